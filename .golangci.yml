@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  timeout: 5m
+  timeout: 20m # the first run on a slow machine compiles everything
 
 linters:
   default: none
@@ -30,9 +30,9 @@ linters:
             - {pkg: net/http, desc: the rows of state and bytes open no socket}
             - {pkg: os, desc: the rows of state and bytes touch no file}
         state:
-          files: ["**/moq/*.go", "**/cluster/route/*.go", "**/cluster/peers/*.go", "!$test"]
+          files: ["**/moq/*.go", "**/moq/route/*.go", "**/cluster/peers/*.go", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/moqmesh/moqmesh/moq/wire$, github.com/moqmesh/moqmesh/moq/address$, github.com/moqmesh/moqmesh/cluster/route$, github.com/moqmesh/moqmesh/internal/backoff$, github.com/moqmesh/moqmesh/internal/gate$, github.com/moqmesh/moqmesh/internal/text$]
+          allow: [$gostd, github.com/moqmesh/moqmesh/moq/wire$, github.com/moqmesh/moqmesh/moq/address$, github.com/moqmesh/moqmesh/moq/route$, github.com/moqmesh/moqmesh/internal/backoff$, github.com/moqmesh/moqmesh/internal/gate$, github.com/moqmesh/moqmesh/internal/text$]
           deny: *effects
         token:
           files: ["**/token/*.go", "!$test"]
@@ -40,14 +40,18 @@ linters:
           allow: [$gostd, github.com/golang-jwt/jwt/v5, github.com/MicahParks/jwkset, github.com/moqmesh/moqmesh/internal/text$]
           deny: *effects
         engine:
-          files: ["**/moq/session/*.go", "!$test"]
+          files: ["**/moq/session/**", "!$test"]
           list-mode: strict
-          allow: [$gostd, github.com/moqmesh/moqmesh/moq$, github.com/moqmesh/moqmesh/moq/wire, github.com/moqmesh/moqmesh/moq/session, github.com/moqmesh/moqmesh/cluster/route$, github.com/moqmesh/moqmesh/internal/gate$]
+          allow: [$gostd, golang.org/x/time/rate, github.com/moqmesh/moqmesh/moq$, github.com/moqmesh/moqmesh/moq/wire, github.com/moqmesh/moqmesh/moq/session, github.com/moqmesh/moqmesh/moq/route$, github.com/moqmesh/moqmesh/internal/gate$, github.com/moqmesh/moqmesh/internal/timing$]
         transport:
           files: ["**/moq/transport/**", "**/moq/client/**", "!$test"]
           deny:
             - {pkg: github.com/moqmesh/moqmesh/relay, desc: imports point down}
             - {pkg: github.com/moqmesh/moqmesh/token, desc: a transport carries credentials and does not read them}
+        connection:
+          files: ["**/moq/transport/**", "!**/moq/transport/deprecated.go", "!$test"]
+          deny:
+            - {pkg: github.com/moqmesh/moqmesh/moq/session$, desc: a transport makes connections (moq/session/core) and knows no protocol}
         relay:
           files: ["**/relay/**", "**/internal/**", "!$test"]
           deny:

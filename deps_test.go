@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // row is one row of the table in docs/architecture.md.
@@ -49,11 +49,11 @@ var impure = []string{"net", "net/http", "os", "os/exec", "github.com/quic-go/qu
 // apart are packages that know less of ours than their row allows: for each folder, with
 // all below it, the folders that it imports from.
 var apart = map[string][]string{
-	"moq":           {"moq", "cluster/route", "internal/backoff", "internal/gate", "internal/text"}, // other programs import it
+	"moq":           {"moq", "internal/backoff", "internal/gate", "internal/text", "internal/timing"}, // other programs import it
 	"admission":     nil,
 	"token":         {"internal/text"},
-	"cluster":       {"moq", "cluster", "internal/backoff", "internal/source", "internal/text"},
-	"relay/auth":    {"token", "internal/backoff", "internal/source"},
+	"cluster":       {"moq", "cluster", "internal/backoff", "internal/source", "internal/text", "internal/throttle"},
+	"relay/auth":    {"token", "internal/backoff", "internal/gate", "internal/source"},
 	"relay/conf":    {"cluster/peers", "relay/auth", "token", "internal"}, // tools read settings, too
 	"control/store": nil,
 	"meter":         {"control/heartbeat", "relay/admin", "relay/conf", "relay/coordfile", "relay/sessionlog", "token", "internal"},
@@ -145,6 +145,35 @@ func TestImportsPointDown(t *testing.T) {
 	}
 }
 
+// Imports between two top-level folders run one way. Each package below internal counts as a folder.
+func TestImportsBetweenFolders(t *testing.T) {
+	top := func(dir string) string {
+		parts := strings.Split(dir, "/")
+		if parts[0] == "internal" {
+			return "internal/" + parts[1]
+		}
+		return parts[0]
+	}
+	importers := make(map[[2]string]string)
+	for _, r := range rows(t) {
+		for _, dir := range r.packages {
+			_, files := sources(t, dir)
+			for _, f := range files {
+				for _, path := range imports(f) {
+					if local, ours := strings.CutPrefix(path, module); ours {
+						importers[[2]string{top(dir), top(local)}] = dir
+					}
+				}
+			}
+		}
+	}
+	for way, dir := range importers {
+		if back, ok := importers[[2]string{way[1], way[0]}]; ok && way[0] < way[1] {
+			t.Errorf("%s imports from %s, and %s from %s", dir, way[1], back, way[0])
+		}
+	}
+}
+
 // allowed says whether the packages that stand apart let dir import a package of ours.
 func allowed(dir, local string) bool {
 	for folder, from := range apart {
@@ -178,4 +207,45 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// TestCommentsBelong: no declaration has the comment of another one, which begins with that one's name.
+func TestCommentsBelong(t *testing.T) {
+	for _, r := range rows(t) {
+		for _, dir := range r.packages {
+			fset, files := sources(t, dir)
+			names, comments := make(map[string]bool), make(map[*ast.Ident]*ast.CommentGroup)
+			for _, f := range files {
+				for _, d := range f.Decls {
+					if name, comment := declared(d); name != nil {
+						names[name.Name], comments[name] = true, comment
+					}
+				}
+			}
+			for name, comment := range comments {
+				if about, _, _ := strings.Cut(comment.Text(), " "); about != name.Name && names[about] {
+					t.Errorf("%s: the comment of %s is about %s", fset.Position(name.Pos()), name.Name, about)
+				}
+			}
+		}
+	}
+}
+
+// declared returns the name and comment of a declaration; nil for those of several names.
+func declared(d ast.Decl) (*ast.Ident, *ast.CommentGroup) {
+	switch d := d.(type) {
+	case *ast.FuncDecl:
+		return d.Name, d.Doc
+	case *ast.GenDecl:
+		if d.Lparen.IsValid() {
+			break
+		}
+		switch spec := d.Specs[0].(type) {
+		case *ast.TypeSpec:
+			return spec.Name, d.Doc
+		case *ast.ValueSpec:
+			return spec.Names[0], d.Doc
+		}
+	}
+	return nil, nil
 }

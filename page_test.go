@@ -12,8 +12,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/control"
 	controlconf "github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/internal/golden"
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay"
 	"github.com/moqmesh/moqmesh/relay/conf"

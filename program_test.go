@@ -2,7 +2,11 @@ package moqmesh_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"go/doc"
+	"go/parser"
+	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // outside makes a module of one source file that needs ours, and returns its folder.
@@ -67,4 +71,24 @@ func execute(t *testing.T, dir, program string, args ...string) string {
 		t.Fatalf("%s: %v\n%s", cmd, err, out)
 	}
 	return string(out)
+}
+
+// An example can be copied into a program as it stands: it uses no helper of the tests.
+func TestExamplesStandAlone(t *testing.T) {
+	for _, r := range rows(t) {
+		for _, dir := range r.packages {
+			f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(dir, "example_test.go"), nil, parser.ParseComments)
+			if errors.Is(err, os.ErrNotExist) {
+				continue
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, e := range doc.Examples(f) {
+				if e.Play == nil {
+					t.Errorf("%s: Example%s is not a complete program", dir, e.Name)
+				}
+			}
+		}
+	}
 }

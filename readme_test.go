@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // example is a fenced block of a document: its language, the word behind that, and its text.

@@ -2,30 +2,28 @@ package admission
 
 import "time"
 
-// Usage is what a relay and its CPUs had used by one moment. All but At, CPUs and
-// MaxSend are totals, which only rise.
+// Usage is a reading of what a relay and its CPUs have used. All fields but At, CPUs and MaxSend are
+// totals, which only rise.
 type Usage struct {
 	At   time.Time
 	Used time.Duration // CPU time of the relay
-	// Idle is the idle time of all CPUs that the relay may run on. Zero: nobody tells,
-	// and what the relay leaves counts as idle.
+	// Idle is the idle time of all CPUs that the relay may run on. Zero = unknown: then all that the
+	// relay does not use counts as idle.
 	Idle time.Duration
-	// CPUs is how many of them it may use up at once: their number or a quota; above 0.
+	// CPUs is how many CPUs the relay may use: their number or a quota; above 0.
 	CPUs float64
-	// Waits counts goroutines that had to wait for a CPU, LongWaits those that did for
-	// more than 20 ms.
+	// Waits counts the times that a goroutine waited for a CPU, LongWaits those above 20 ms.
 	Waits, LongWaits uint64
-	// Periods and Throttled are those of the quota: all, and those in which it ran out.
+	// Periods are those of the CPU quota, Throttled those in which it ran out.
 	Periods, Throttled uint64
-	// Sent counts bytes on their way to viewers. MaxSend is how many a second may be;
-	// 0 = no bound.
+	// Sent counts bytes sent to viewers. MaxSend is the limit a second; 0 = none.
 	Sent, MaxSend uint64
 }
 
-// Cause is what a figure of busy comes from.
+// Cause is the reason for a value of busy.
 type Cause string
 
-// The causes. Each but CPU stands for a figure of 1.
+// The causes. All but CPU come with the value 1.
 const (
 	CPU       Cause = "cpu"       // the share of the CPUs that is in use
 	Waiting   Cause = "waiting"   // goroutines wait too long for a CPU
@@ -34,23 +32,22 @@ const (
 )
 
 const (
-	// window is the time that busy looks back on, which smooths it.
+	// window is the time over which busy is averaged.
 	window = time.Second
-	// maxReadings bounds what is kept for that, should readings come quickly.
+	// maxReadings bounds the readings of a window.
 	maxReadings = 32
-	// fairShare is the part of its CPUs that a relay gets from the kernel's scheduler
-	// even if other programs want all of them. What they use of it counts as idle: a
-	// relay that does little is not full because its neighbours are loud.
+	// fairShare is the part of the CPUs that the kernel's scheduler gives the relay even if other
+	// programs compete for them. Their use of that part counts as idle, so that an idle relay is not
+	// saturated by its neighbours.
 	fairShare = 0.5
-	// fewWaits are no sign of anything: a collection of garbage can do that.
+	// fewWaits is how many long waits are normal: garbage collection causes some.
 	fewWaits = 10
 )
 
-// Load looks at the last second of a relay. The zero value is ready.
+// Load measures how busy a relay was in the last second. The zero value is ready.
 type Load struct{ readings []Usage } // oldest first
 
-// Observe takes a reading and returns how busy the relay was over the last second,
-// from 0 to 1, and what says so.
+// Observe takes a reading and returns how busy the relay was, from 0 to 1, and the cause.
 func (l *Load) Observe(u Usage) (busy float64, cause Cause) {
 	l.readings = append(l.readings, u)
 	for n := len(l.readings); n > 2 && (u.At.Sub(l.readings[1].At) >= window || n > maxReadings); n-- {
@@ -59,7 +56,7 @@ func (l *Load) Observe(u Usage) (busy float64, cause Cause) {
 	return between(l.readings[0], u)
 }
 
-// between judges the time from a to b.
+// between returns the value for the time from a to b.
 func between(a, b Usage) (busy float64, cause Cause) {
 	passed := b.At.Sub(a.At)
 	if passed <= 0 {
@@ -77,13 +74,13 @@ func between(a, b Usage) (busy float64, cause Cause) {
 	return share(b.Used-a.Used, b.Idle-a.Idle, b.Idle != 0, time.Duration(b.CPUs*float64(passed))), CPU
 }
 
-// share is the part in use of what the relay could have used, which is at most all.
-func share(used, idle time.Duration, told bool, all time.Duration) float64 {
+// share returns the used part of the CPU time that was available to the relay, at most 1.
+func share(used, idle time.Duration, idleKnown bool, all time.Duration) float64 {
 	left := max(all-used, 0)
-	if !told || idle > left {
+	if !idleKnown || idle > left {
 		idle = left
 	}
-	idle = max(idle, 0) // the kernel's count has been seen to fall
+	idle = max(idle, 0) // the kernel's counter can fall
 	room := max(used+idle, time.Duration(fairShare*float64(all)))
 	if room <= 0 {
 		return 0

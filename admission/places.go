@@ -7,37 +7,37 @@ import (
 
 // How long places are kept on a relay that takes no new viewers.
 const (
-	// Overlap is how long two sessions may share one place: a viewer whose token is
-	// renewed opens the new session before it closes the old one.
+	// Overlap is how long two sessions may share one place. A viewer with a new token opens its new
+	// session before it closes the old one.
 	Overlap = 10 * time.Second
-	// Return is how long a place waits for a viewer that has left.
+	// Return is how long a place is kept for a viewer that has left.
 	Return = 30 * time.Second
-	// maxKept bounds the places that wait. Beyond it the oldest are given up.
+	// maxKept bounds the places that are kept. The oldest go first.
 	maxKept = 100_000
 )
 
-// Viewer is who holds a place.
+// Viewer identifies the holder of a place.
 type Viewer struct {
-	// Name tells viewers apart: the holder of a token, or an address.
+	// Name is the holder of a token, or an address.
 	Name string
-	// Renews says that the name is one viewer's own, so that another session under it
-	// takes over the place of the first. An address may be that of many.
+	// Renews is true if the name belongs to one viewer alone. A second session under it then takes
+	// over the place of the first. An address may belong to many.
 	Renews bool
 }
 
-// Places remembers who has a place on a relay. The zero value is ready. Sessions have ids,
-// which are not 0.
+// Places remembers who has a place on a relay. The zero value is ready. The id of a session is
+// never 0.
 type Places struct {
 	held  map[string]*held
-	left  []departure // oldest first; those taken up again stay until they are due
-	taken int         // sessions that are in
+	left  []departure // oldest first; those that came back stay until they are due
+	taken int         // sessions with a place, guests included
 }
 
-// held are the places of one viewer.
+// held has the places of one viewer.
 type held struct {
-	seated []uint64    // the sessions that have them
-	guest  uint64      // the session that shares one of them; 0 = none
-	kept   []time.Time // when places began to wait, oldest first
+	seated []uint64    // sessions that hold a place
+	guest  uint64      // a session that shares one of these places; 0 = none
+	kept   []time.Time // places kept for it: when each was left, oldest first
 }
 
 type departure struct {
@@ -45,10 +45,10 @@ type departure struct {
 	at   time.Time
 }
 
-// Taken is how many sessions are in.
+// Taken returns how many sessions have a place, guests included.
 func (p *Places) Taken() int { return p.taken }
 
-// Seated are the sessions that have the places of a viewer.
+// Seated returns the sessions that hold the places of a viewer.
 func (p *Places) Seated(v Viewer) []uint64 {
 	if h := p.held[v.Name]; h != nil {
 		return slices.Clone(h.seated)
@@ -56,15 +56,15 @@ func (p *Places) Seated(v Viewer) []uint64 {
 	return nil
 }
 
-// Known says whether a viewer has a place, or one that waits.
+// Known reports whether a viewer has a place, or one is kept for it.
 func (p *Places) Known(now time.Time, v Viewer) bool {
 	p.forget(now)
 	return p.held[v.Name] != nil
 }
 
-// Enter asks for a place for a session. full says that there are none for new viewers. A
-// guest is let in to take over the place of another session: after Overlap ask Settle
-// whether it has. Leave ends both.
+// Enter asks for a place for a session. full means that there is none for new viewers. A guest is
+// admitted to take over the place of another session: call Settle after Overlap to see whether it
+// has. Call Leave when a session ends.
 func (p *Places) Enter(now time.Time, v Viewer, session uint64, full bool) (in, guest bool) {
 	p.forget(now)
 	h := p.held[v.Name]
@@ -82,8 +82,8 @@ func (p *Places) Enter(now time.Time, v Viewer, session uint64, full bool) (in, 
 	return true, false
 }
 
-// Renew lets a session in as a guest if it can take over the place of another, whatever
-// else there is room for.
+// Renew admits a session as a guest if it can take over the place of another, however full the
+// relay is.
 func (p *Places) Renew(v Viewer, session uint64) bool {
 	h := p.held[v.Name]
 	if !v.Renews || h == nil || len(h.seated) == 0 || h.guest != 0 {
@@ -103,10 +103,9 @@ func (p *Places) add(name string) *held {
 	return h
 }
 
-// Settle ends the time that a guest may share a place, Overlap after it came, and returns
-// which session has to go; 0 = none, because one has left or there is room again. That is
-// the guest, unless another one is among the silent: then the viewer has moved, and the guest
-// has that place from now on.
+// Settle ends a guest's time, Overlap after it came, and returns the session that has to go; 0 =
+// none, because one has left or there is room again. It is the guest, unless one of the viewer's
+// other sessions is among the silent: then the viewer has moved, and the guest gets that place.
 func (p *Places) Settle(v Viewer, guest uint64, full bool, silent []uint64) (goes uint64) {
 	h := p.held[v.Name]
 	if h == nil || h.guest != guest {
@@ -127,8 +126,8 @@ func (p *Places) Settle(v Viewer, guest uint64, full bool, silent []uint64) (goe
 	return goes
 }
 
-// Leave gives a session's place back when it has ended, if it had one. It waits for the
-// viewer, unless a guest has it.
+// Leave gives back the place of a session that has ended, if it had one. A guest takes the place;
+// without one it is kept for the viewer.
 func (p *Places) Leave(now time.Time, v Viewer, session uint64) {
 	p.forget(now)
 	h := p.held[v.Name]
@@ -142,7 +141,7 @@ func (p *Places) Leave(now time.Time, v Viewer, session uint64) {
 	case i < 0:
 		return
 	case h.guest != 0:
-		h.seated[i], h.guest = h.guest, 0 // it stands in the place now
+		h.seated[i], h.guest = h.guest, 0 // the guest takes over
 	default:
 		h.seated = slices.Delete(h.seated, i, i+1)
 		h.kept = append(h.kept, now)
@@ -151,7 +150,7 @@ func (p *Places) Leave(now time.Time, v Viewer, session uint64) {
 	p.taken--
 }
 
-// forget gives up places that nobody came back for.
+// forget drops places whose viewers did not come back.
 func (p *Places) forget(now time.Time) {
 	for len(p.left) > 0 && (len(p.left) > maxKept || now.Sub(p.left[0].at) >= Return) {
 		d := p.left[0]

@@ -20,10 +20,10 @@ import (
 // What clients send takes as long, and is neither lost nor held up.
 type badPath struct {
 	toClient, toServer *lane
-	doors              []*door
+	endpoints          []*endpoint
 }
 
-// newBadPath has no doors yet. seed decides which packets are lost.
+// newBadPath has no endpoints yet. seed decides which packets are lost.
 func newBadPath(s netpath.Shape, seed uint64) *badPath {
 	return &badPath{
 		toClient: newLane(netpath.New(s, seed)),
@@ -31,8 +31,8 @@ func newBadPath(s netpath.Shape, seed uint64) *badPath {
 	}
 }
 
-// door is where one client finds one server.
-type door struct {
+// endpoint is where one client finds one server.
+type endpoint struct {
 	client *net.UDPConn // on which the client's packets come
 	server *net.UDPConn
 	peer   atomic.Pointer[netip.AddrPort] // the client
@@ -40,10 +40,10 @@ type door struct {
 }
 
 // addr is what the client dials.
-func (d *door) addr() string { return d.client.LocalAddr().String() }
+func (d *endpoint) addr() string { return d.client.LocalAddr().String() }
 
-// open adds a door to the server at addr, before run.
-func (p *badPath) open(addr string) (*door, error) {
+// open adds an endpoint to the server at addr, before run.
+func (p *badPath) open(addr string) (*endpoint, error) {
 	to, err := net.ResolveUDPAddr("udp", addr)
 	if err != nil {
 		return nil, err
@@ -60,26 +60,26 @@ func (p *badPath) open(addr string) (*door, error) {
 	for _, c := range []*net.UDPConn{client, server} {
 		c.SetReadBuffer(4 << 20) // as much of it as the system allows
 	}
-	d := &door{client: client, server: server}
-	p.doors = append(p.doors, d)
+	d := &endpoint{client: client, server: server}
+	p.endpoints = append(p.endpoints, d)
 	return d, nil
 }
 
-// close closes all doors.
+// close closes all endpoints.
 func (p *badPath) close() {
-	for _, d := range p.doors {
+	for _, d := range p.endpoints {
 		d.client.Close()
 		d.server.Close()
 	}
 }
 
-// run carries packets until ctx ends, and closes all doors.
+// run carries packets until ctx ends, and closes all endpoints.
 func (p *badPath) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	defer context.AfterFunc(ctx, p.close)()
 	g.Go(func() error { p.toClient.run(ctx); return nil })
 	g.Go(func() error { p.toServer.run(ctx); return nil })
-	for _, d := range p.doors {
+	for _, d := range p.endpoints {
 		g.Go(func() error { return d.read(ctx, d.client, p.toServer, d.answer) })
 		g.Go(func() error { return d.read(ctx, d.server, p.toClient, d.deliver) })
 	}
@@ -87,18 +87,18 @@ func (p *badPath) run(ctx context.Context) error {
 }
 
 // answer hands the server what the client sent.
-func (d *door) answer(packet []byte) { d.server.Write(packet) }
+func (d *endpoint) answer(packet []byte) { d.server.Write(packet) }
 
 // deliver hands the client what the server sent.
-func (d *door) deliver(packet []byte) {
+func (d *endpoint) deliver(packet []byte) {
 	if peer := d.peer.Load(); peer != nil {
-		d.client.WriteToUDPAddrPort(packet, *peer)
 		d.bytes.Add(int64(len(packet)))
+		d.client.WriteToUDPAddrPort(packet, *peer)
 	}
 }
 
 // read puts what comes on a socket into a lane, to be handed to out.
-func (d *door) read(ctx context.Context, from *net.UDPConn, into *lane, out func([]byte)) error {
+func (d *endpoint) read(ctx context.Context, from *net.UDPConn, into *lane, out func([]byte)) error {
 	buf := make([]byte, 64<<10)
 	for {
 		n, peer, err := from.ReadFromUDPAddrPort(buf)
@@ -195,4 +195,20 @@ func (l *lane) deliver() (wait time.Duration, ok bool) {
 		}
 		p.Deliver()
 	}
+}
+
+// OpenPath keeps the first path of a configuration open between the relay at its URL and viewers of the caller's own,
+// until ctx ends. ready is told the address at which they find the relay.
+func OpenPath(ctx context.Context, cfg PathConfig, ready func(addr string)) error {
+	u, err := cfg.running()
+	if err != nil {
+		return err
+	}
+	p := newBadPath(cfg.shape(cfg.Rows[0], cfg.RTTs[0]), 1)
+	d, err := p.open(u.Host)
+	if err != nil {
+		return fmt.Errorf("path to the relay: %w", err)
+	}
+	ready(d.addr())
+	return p.run(ctx)
 }

@@ -80,11 +80,11 @@ func TestBadPath(t *testing.T) {
 			t.Fatalf("in place of packet %d the client got %x, %v", i, buf[:n], err)
 		}
 	}
-	if got := d.bytes.Load(); got != 4*packets {
-		t.Errorf("%d bytes counted, want %d", got, 4*packets)
-	}
 	stop()
 	if err := <-ended; err != nil {
 		t.Errorf("the path ended with %v", err)
+	}
+	if got := d.bytes.Load(); got != 4*packets {
+		t.Errorf("%d bytes counted, want %d", got, 4*packets)
 	}
 }

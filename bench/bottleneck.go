@@ -24,16 +24,16 @@ type Bottleneck struct {
 	Steps []Bottleneck `json:"half_seconds_after_change,omitempty"`
 }
 
-// counted is what the bottleneck and the doors had counted at some time.
+// counted is what the bottleneck and the endpoints had counted at some time.
 type counted struct {
 	at    time.Duration
 	way   netpath.Count
-	bytes []int64 // through each door
+	bytes []int64 // through each endpoint
 }
 
 func (l *live) count() counted {
 	c := counted{at: l.clock.now(), way: l.bad.toClient.count()}
-	for _, d := range l.bad.doors {
+	for _, d := range l.bad.endpoints {
 		c.bytes = append(c.bytes, d.bytes.Load())
 	}
 	return c

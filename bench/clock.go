@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // clock counts from the moment at which the publisher begins. Before that it
@@ -29,12 +31,5 @@ func (c *clock) now() time.Duration {
 
 // until waits until the clock shows t.
 func (c *clock) until(ctx context.Context, t time.Duration) error {
-	timer := time.NewTimer(t - c.now())
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return timing.Sleep(ctx, t-c.now())
 }

@@ -7,6 +7,8 @@ import (
 
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestCoalesced sends packets in one system call and reads them one by one, some
@@ -14,7 +16,7 @@ import (
 func TestCoalesced(t *testing.T) {
 	pc, err := listenCoalesced("udp4")
 	if err != nil {
-		t.Skip("the kernel does not coalesce:", err)
+		testtool.Missing(t, "UDP_GRO", "Linux 5.0 or later: "+err.Error())
 	}
 	defer pc.Close()
 	sender, err := net.DialUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: pc.LocalAddr().(*net.UDPAddr).Port})
@@ -28,7 +30,7 @@ func TestCoalesced(t *testing.T) {
 	}
 	raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_SEGMENT, 1000) })
 	if err != nil {
-		t.Skip("the kernel does not segment:", err)
+		testtool.Missing(t, "UDP_SEGMENT", "Linux 4.18 or later: "+err.Error())
 	}
 	sent := bytes.Repeat([]byte("0123456789"), 350) // 1000, 1000, 1000 and 500 bytes
 	if _, err := sender.Write(sent); err != nil {

@@ -122,10 +122,10 @@ func (c *comparison) fanout(ctx context.Context, r *running, at cell) (*FanoutRe
 		"--ramp", c.cfg.Ramp.String(), "--grace", c.cfg.Grace.String(), "--tls-insecure", "--json")
 	cmd := pinned(ctx, c.cfg.LoadCPUs, c.cfg.Fanout[0], args...)
 	var out bytes.Buffer
-	said := &tail{}
-	cmd.Stdout, cmd.Stderr = &out, said
+	stderr := &tail{}
+	cmd.Stdout, cmd.Stderr = &out, stderr
 	if err := cmd.Run(); err != nil {
-		return nil, fmt.Errorf("measure: %w: %s", err, said)
+		return nil, fmt.Errorf("measure: %w: %s", err, stderr)
 	}
 	var result FanoutResult
 	if err := json.Unmarshal(out.Bytes(), &result); err != nil {

@@ -6,25 +6,25 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
-	"syscall"
 	"time"
 )
 
 // crowd is a process of its own with many sessions, which can be stopped.
 type crowd struct {
-	cmd   *exec.Cmd
-	lines *bufio.Scanner // a Held each
-	said  *tail
+	cmd    *exec.Cmd
+	lines  *bufio.Scanner // a Held each
+	stderr *tail
 }
 
 // startCrowd runs the command that holds sessions and waits until all are up.
 func startCrowd(ctx context.Context, command []string, cfg HoldConfig) (*crowd, error) {
 	args := append(command[1:len(command):len(command)], cfg.URL, "--protocol", cfg.Protocol,
 		"--sessions", strconv.Itoa(cfg.Sessions), "--ramp", cfg.Ramp.String(), "--watch", cfg.Watch, "--tls-insecure")
-	c := &crowd{cmd: exec.CommandContext(ctx, command[0], args...), said: &tail{}}
-	c.cmd.Stderr = c.said
+	c := &crowd{cmd: exec.CommandContext(ctx, command[0], args...), stderr: &tail{}}
+	c.cmd.Stderr = c.stderr
 	c.cmd.WaitDelay = 3 * time.Second
 	out, err := c.cmd.StdoutPipe()
 	if err != nil {
@@ -37,7 +37,7 @@ func startCrowd(ctx context.Context, command []string, cfg HoldConfig) (*crowd, 
 	if _, err := c.next(); err != nil {
 		c.cmd.Cancel()
 		c.cmd.Wait()
-		return nil, fmt.Errorf("%w; it said: %s", err, c.said)
+		return nil, fmt.Errorf("%w; it said: %s", err, c.stderr)
 	}
 	return c, nil
 }
@@ -52,15 +52,15 @@ func (c *crowd) next() (h Held, err error) {
 
 // freeze stops the process in its tracks, as if its machine were gone. A nil
 // crowd is one of no sessions.
-func (c *crowd) freeze() { c.signal(syscall.SIGSTOP) }
+func (c *crowd) freeze() { c.signal(freeze) }
 
 // thaw lets it go on.
-func (c *crowd) thaw() { c.signal(syscall.SIGCONT) }
+func (c *crowd) thaw() { c.signal(thaw) }
 
 // signal fails only when the process has ended, which end tells.
-func (c *crowd) signal(s syscall.Signal) {
+func (c *crowd) signal(send func(*os.Process) error) {
 	if c != nil {
-		c.cmd.Process.Signal(s)
+		send(c.cmd.Process)
 	}
 }
 
@@ -70,13 +70,13 @@ func (c *crowd) end(held *Held) (err error) {
 		return nil
 	}
 	c.thaw()
-	c.signal(syscall.SIGTERM)
+	c.signal(terminate)
 	*held, err = c.next()
 	if waitErr := c.cmd.Wait(); err == nil {
 		err = waitErr
 	}
 	if err != nil {
-		return fmt.Errorf("a process of sessions: %w; it said: %s", err, c.said)
+		return fmt.Errorf("a process of sessions: %w; it said: %s", err, c.stderr)
 	}
 	return nil
 }

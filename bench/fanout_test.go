@@ -9,9 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testquic"
+	"github.com/moqmesh/moqmesh/internal/test/testquic"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/moqlite"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
@@ -26,7 +27,7 @@ func serve(t *testing.T) string {
 func serveOrigin(t *testing.T, origin *moq.Origin) string {
 	t.Helper()
 	return testquic.Serve(t, []string{lite.V05.ALPN()}, func(ctx context.Context, in *transport.Incoming) {
-		s, err := session.Handshake(ctx, in.Conn, session.Config{
+		s, err := moqlite.Handshake(ctx, in.Conn, session.Config{
 			Server: true, Version: lite.V05, Setup: lite.Setup{Hop: origin.ID()},
 		})
 		if err == nil {

@@ -80,18 +80,7 @@ func (h *holder) held() Held {
 
 // openAll opens the sessions, spread over the ramp.
 func (h *holder) openAll(ctx context.Context, running *errgroup.Group) error {
-	dials, dialCtx := errgroup.WithContext(ctx)
-	dials.SetLimit(dialling)
-	pace := time.NewTicker(max(h.cfg.Ramp/time.Duration(h.cfg.Sessions), time.Microsecond))
-	defer pace.Stop()
-	for range h.cfg.Sessions {
-		dials.Go(func() error { return h.openOne(ctx, dialCtx, running) })
-		select {
-		case <-pace.C:
-		case <-dialCtx.Done():
-		}
-	}
-	return dials.Wait()
+	return rampUp(ctx, h.cfg.Sessions, h.cfg.Ramp, func(dialCtx context.Context, _ int) error { return h.openOne(ctx, dialCtx, running) })
 }
 
 // openOne opens a session that runs until ctx ends.

@@ -31,14 +31,14 @@ const (
 
 // live is a stream with two viewers, one behind a bad path and a twin behind a clean one.
 type live struct {
-	cfg   PathConfig
-	relay *url.URL
-	load  Load // its FrameBytes are those of all frames but the first of a group
-	win   window
-	clock *clock // of stamps
-	bad   *badPath
-	door  *door // of the viewer
-	clean *badPath
+	cfg      PathConfig
+	relay    *url.URL
+	load     Load // its FrameBytes are those of all frames but the first of a group
+	win      window
+	clock    *clock // of stamps
+	bad      *badPath
+	endpoint *endpoint // of the viewer
+	clean    *badPath
 }
 
 // liveLoad is a stream of 30 frames a second in groups of 15.
@@ -69,7 +69,7 @@ func (l *live) play(ctx context.Context, g *errgroup.Group, m *PathMeasurement) 
 	if err != nil {
 		return fmt.Errorf("publish: %w", err)
 	}
-	if l.door, err = l.bad.open(l.relay.Host); err != nil {
+	if l.endpoint, err = l.bad.open(l.relay.Host); err != nil {
 		return err
 	}
 	twin, err := l.clean.open(l.relay.Host)
@@ -82,8 +82,8 @@ func (l *live) play(ctx context.Context, g *errgroup.Group, m *PathMeasurement) 
 	}
 	g.Go(func() error { return l.bad.run(ctx) })
 	g.Go(func() error { return l.clean.run(ctx) })
-	seen := [2]*sight{newSight(l), newSight(l)}
-	for i, d := range []*door{l.door, twin} {
+	seen := [2]*reception{newReception(l), newReception(l)}
+	for i, d := range []*endpoint{l.endpoint, twin} {
 		if err := l.watch(ctx, g, d.addr(), name, seen[i]); err != nil {
 			return fmt.Errorf("view: %w", err)
 		}
@@ -166,7 +166,7 @@ func (l *live) publish(ctx context.Context, track *moq.TrackWriter) error {
 }
 
 // watch brings a viewer to the relay at addr and sets it to work.
-func (l *live) watch(ctx context.Context, g *errgroup.Group, addr, name string, s *sight) error {
+func (l *live) watch(ctx context.Context, g *errgroup.Group, addr, name string, s *reception) error {
 	finding, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(viewerCache))
@@ -191,19 +191,19 @@ func (l *live) watch(ctx context.Context, g *errgroup.Group, addr, name string, 
 	return nil
 }
 
-// sight is what a viewer saw.
-type sight struct {
+// reception is what a viewer saw.
+type reception struct {
 	clock *clock
 	took  []atomic.Int64 // nanoseconds of each frame, by its number; 0 = it never came
 	donec chan struct{}  // closed when the stream is over
 }
 
-func newSight(l *live) *sight {
-	return &sight{clock: l.clock, took: make([]atomic.Int64, l.win.end), donec: make(chan struct{})}
+func newReception(l *live) *reception {
+	return &reception{clock: l.clock, took: make([]atomic.Int64, l.win.end), donec: make(chan struct{})}
 }
 
 // read takes groups side by side until the subscription or ctx ends.
-func (s *sight) read(ctx context.Context, sub *moq.Subscription) error {
+func (s *reception) read(ctx context.Context, sub *moq.Subscription) error {
 	var groups sync.WaitGroup
 	defer groups.Wait()
 	for {
@@ -224,7 +224,7 @@ func (s *sight) read(ctx context.Context, sub *moq.Subscription) error {
 }
 
 // frame notes a frame that is whole.
-func (s *sight) frame(payload []byte) {
+func (s *reception) frame(payload []byte) {
 	if len(payload) < stampBytes {
 		return
 	}
@@ -234,7 +234,7 @@ func (s *sight) frame(payload []byte) {
 }
 
 // wait returns when the viewer has seen the end, or when that takes too long.
-func (s *sight) wait(ctx context.Context, most time.Duration) error {
+func (s *reception) wait(ctx context.Context, most time.Duration) error {
 	late := time.NewTimer(most)
 	defer late.Stop()
 	select {
@@ -247,15 +247,15 @@ func (s *sight) wait(ctx context.Context, most time.Duration) error {
 }
 
 // frames is how long each frame of the window took. Those that never came took longest.
-func (s *sight) frames(w window) (all []time.Duration) {
+func (s *reception) frames(w window) (all []time.Duration) {
 	for i := w.first; i < w.end; i++ {
 		all = append(all, cmp.Or(time.Duration(s.took[i].Load()), longest))
 	}
 	return all
 }
 
-// serveDownloads opens the doors to as many greedy downloads as are wanted.
-func (l *live) serveDownloads(ctx context.Context, g *errgroup.Group) (doors []*door, err error) {
+// serveDownloads opens the endpoints to as many greedy downloads as are wanted.
+func (l *live) serveDownloads(ctx context.Context, g *errgroup.Group) (endpoints []*endpoint, err error) {
 	if l.cfg.Beside == 0 {
 		return nil, nil
 	}
@@ -268,7 +268,7 @@ func (l *live) serveDownloads(ctx context.Context, g *errgroup.Group) (doors []*
 		if err != nil {
 			return nil, err
 		}
-		doors = append(doors, d)
+		endpoints = append(endpoints, d)
 	}
-	return doors, nil
+	return endpoints, nil
 }

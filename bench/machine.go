@@ -5,6 +5,8 @@ import (
 	"os"
 	"runtime"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/proc"
 )
 
 // Machine is where a report comes from.
@@ -26,27 +28,16 @@ func thisMachine() Machine {
 	cpu, _ := os.ReadFile("/proc/cpuinfo")
 	load, _ := os.ReadFile("/proc/loadavg")
 	average, _, _ := strings.Cut(string(load), " ")
+	whole, _ := proc.ReadHost() // includes the processors that this process may not use
 	return Machine{
 		Host: host, OS: runtime.GOOS + "/" + runtime.GOARCH, Kernel: strings.TrimSpace(string(kernel)),
-		CPU: cpuModel(string(cpu)), CPUs: cpuCount(string(cpu)), Go: runtime.Version(), Load: average,
+		CPU: cpuModel(string(cpu)), CPUs: max(whole.CPUs, runtime.NumCPU()), Go: runtime.Version(), Load: average,
 	}
 }
 
 // String is the machine on one line.
 func (m Machine) String() string {
 	return fmt.Sprintf("%s, %d processors, Linux %s, %s, load average before %s", m.CPU, m.CPUs, m.Kernel, m.Go, m.Load)
-}
-
-// cpuCount is the number of processors in a /proc/cpuinfo, also of those that this
-// process is kept off; without one, that of those it may use.
-func cpuCount(info string) int {
-	n := 0
-	for line := range strings.Lines(info) {
-		if key, _, _ := strings.Cut(line, ":"); strings.TrimSpace(key) == "processor" {
-			n++
-		}
-	}
-	return max(n, runtime.NumCPU())
 }
 
 // cpuModel is the model of the first processor in a /proc/cpuinfo.

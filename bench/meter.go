@@ -48,8 +48,8 @@ func (m *meter) end() (Usage, error) {
 	}
 	return Usage{
 		Span: time.Since(m.begun), CPU: last.CPU - m.first.CPU, RSS: last.RSS, Threads: last.Threads,
-		Voluntary:   risen(m.first.Voluntary, last.Voluntary),
-		Involuntary: risen(m.first.Involuntary, last.Involuntary),
+		Voluntary:   increase(m.first.Voluntary, last.Voluntary),
+		Involuntary: increase(m.first.Involuntary, last.Involuntary),
 	}, nil
 }
 
@@ -82,5 +82,11 @@ func (m *meters) end() (u usages, err error) {
 	return u, err
 }
 
-// risen is the growth of a count that may lose what ended threads had counted.
-func risen(from, to uint64) uint64 { return max(to, from) - from }
+// increase is the growth of a count that may lose what ended threads had counted.
+func increase(from, to uint64) uint64 { return max(to, from) - from }
+
+// busyNow returns the CPU time of the whole machine since boot; zero if it is unknown.
+func busyNow() time.Duration {
+	host, _ := proc.ReadHost()
+	return host.Busy
+}

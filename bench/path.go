@@ -158,8 +158,8 @@ type paths struct {
 // cleanWindow is how long a clean path is measured.
 const cleanWindow = 5 * time.Second
 
-// bearable is the 95th percentile over a clean path up to which the machine is quick enough.
-const bearable = 20 * time.Millisecond
+// maxCleanP95 is the 95th percentile over a clean path up to which the machine is quick enough.
+const maxCleanP95 = 20 * time.Millisecond
 
 // run measures a clean path, then the others.
 func (p *paths) run(ctx context.Context) error {
@@ -167,7 +167,7 @@ func (p *paths) run(ctx context.Context) error {
 		if err := p.clean(ctx); err != nil {
 			return fmt.Errorf("a clean path: %w", err)
 		}
-		if p.report.AtOnce == 1 || p.report.bears() {
+		if p.report.AtOnce == 1 || p.report.keptUp() {
 			break
 		}
 		fmt.Fprintf(p.cfg.Progress, "the machine is too slow for %d at once\n", p.report.AtOnce)
@@ -214,7 +214,7 @@ func (p *paths) clean(ctx context.Context) error {
 func (p *paths) each(ctx context.Context, all []PathMeasurement, measure func(context.Context, *PathMeasurement) error) error {
 	var g errgroup.Group
 	g.SetLimit(p.report.AtOnce)
-	var telling sync.Mutex
+	var printing sync.Mutex
 	failed := make([]error, len(all))
 	for i := range all {
 		m := &all[i]
@@ -227,8 +227,8 @@ func (p *paths) each(ctx context.Context, all []PathMeasurement, measure func(co
 				m.Error = err.Error()
 				failed[i] = fmt.Errorf("%s: %w", m.name(), err)
 			}
-			telling.Lock()
-			defer telling.Unlock()
+			printing.Lock()
+			defer printing.Unlock()
 			fmt.Fprintln(p.cfg.Progress, m)
 			return nil
 		})

@@ -149,8 +149,8 @@ func TestObserve(t *testing.T) {
 		m := PathMeasurement{PathRow: PathRow{Mbits: 4}}
 		load := liveLoad(m.Mbits)
 		l := &live{cfg: cfg, load: load, win: load.window(0, 10*time.Second), clock: newClock(), bad: newBadPath(cfg.shape(m.PathRow, 0), 1)}
-		d := &door{}
-		l.bad.doors = []*door{d}
+		d := &endpoint{}
+		l.bad.endpoints = []*endpoint{d}
 		go l.bad.toClient.run(ctx)
 		time.Sleep(time.Millisecond) // the clock does not begin at its zero
 		l.clock.begin()

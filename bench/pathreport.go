@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math"
 	"os"
@@ -166,9 +165,9 @@ func newPathReport(ctx context.Context, cfg PathConfig) *PathReport {
 	return r
 }
 
-// bears says whether the machine did as many measurements at once as it was asked to.
-func (r *PathReport) bears() bool {
-	return !slices.ContainsFunc(r.Clean, func(m PathMeasurement) bool { return m.disturbed() || m.P95 > bearable })
+// keptUp says whether the machine did as many measurements at once as it was asked to.
+func (r *PathReport) keptUp() bool {
+	return !slices.ContainsFunc(r.Clean, func(m PathMeasurement) bool { return m.disturbed() || m.P95 > maxCleanP95 })
 }
 
 // Table is the report in Markdown.
@@ -234,7 +233,7 @@ func (r *PathReport) machine() string {
 		clean = append(clean, m.latency())
 	}
 	s := fmt.Sprintf("Over a clean path: %s.", strings.Join(clean, " · "))
-	if !r.bears() {
+	if !r.keptUp() {
 		s += " **The machine was busy**, which adds to the figures below."
 	}
 	held, all := 0, 0
@@ -284,9 +283,5 @@ func (r *PathReport) entry(row PathRow, rtt time.Duration, figure func(*PathMeas
 // Write stores the report as DATE-HOST-path.json and .md in a folder and returns the path of the
 // first.
 func (r *PathReport) Write(dir string) (string, error) {
-	raw, err := json.MarshalIndent(r, "", " ")
-	if err != nil {
-		return "", err
-	}
-	return writeResult(dir, resultName(r.Date, r.Machine.Host)+"-path", map[string][]byte{".json": append(raw, '\n'), ".md": []byte(r.Table())})
+	return writeResult(dir, resultName(r.Date, r.Machine.Host)+"-path", r, map[string][]byte{".md": []byte(r.Table())})
 }

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"time"
 
@@ -30,17 +31,12 @@ func newTrack(b *moq.Broadcast) (*moq.TrackWriter, error) {
 
 // run writes all frames up to the end of the window and ends the track.
 func (p *publisher) run(ctx context.Context) error {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	var group *moq.GroupWriter
 	frame := make([]byte, p.load.FrameBytes)
 	for n := uint64(0); n < p.win.end; n++ {
 		due := p.load.due(n)
-		timer.Reset(due - p.clock.now())
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := p.clock.until(ctx, due); err != nil {
+			return err
 		}
 		stamp{number: n, due: due}.put(frame)
 		if p.win.contains(n) {
@@ -74,4 +70,28 @@ func (p *publisher) write(group *moq.GroupWriter, n uint64, f moq.Frame) (*moq.G
 		return nil, group.Close()
 	}
 	return group, nil
+}
+
+// stampBytes is the size of a stamp, and the smallest frame.
+const stampBytes = 16
+
+// stamp is what the first bytes of each frame say, big-endian: its number and
+// when it was due, in nanoseconds since the publisher's clock began.
+type stamp struct {
+	number uint64
+	due    time.Duration
+}
+
+// put writes the stamp over the start of a frame.
+func (s stamp) put(frame []byte) {
+	binary.BigEndian.PutUint64(frame, s.number)
+	binary.BigEndian.PutUint64(frame[8:], uint64(s.due))
+}
+
+// readStamp is put's inverse; frame holds at least stampBytes.
+func readStamp(frame []byte) stamp {
+	return stamp{
+		number: binary.BigEndian.Uint64(frame),
+		due:    time.Duration(binary.BigEndian.Uint64(frame[8:])),
+	}
 }

@@ -10,10 +10,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
-	"syscall"
+	"sync"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // Relay is a program to compare.
@@ -43,23 +45,9 @@ func OlderConfig(addr string) string {
 func (r Relay) about(ctx context.Context) RelayAbout {
 	a := RelayAbout{Name: r.Name, Version: r.version(ctx)}
 	if info, err := buildinfo.ReadFile(r.Program); err == nil {
-		a.Commit = commit(info.Settings)
+		a.Commit = build.Commit(info.Settings)
 	}
 	return a
-}
-
-// commit is what the Go tool noted of the sources when it built a program.
-func commit(settings []debug.BuildSetting) (revision string) {
-	modified := ""
-	for _, s := range settings {
-		switch {
-		case s.Key == "vcs.revision":
-			revision = s.Value
-		case s.Key == "vcs.modified" && s.Value == "true":
-			modified = "-dirty"
-		}
-	}
-	return revision + modified
 }
 
 // version is what the program says of itself, or why it does not.
@@ -107,18 +95,12 @@ func (r Relay) start(ctx context.Context, dir, cpus string) (*running, error) {
 func (r *running) await(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, 10*time.Second, errors.New("no answer on /health in 10 s"))
 	defer cancel()
-	pause := time.NewTicker(50 * time.Millisecond)
-	defer pause.Stop()
-	for {
+	for range timing.Ticks(ctx, 50*time.Millisecond) {
 		if r.healthy(ctx) {
 			return nil
 		}
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
 	}
+	return context.Cause(ctx)
 }
 
 func (r *running) healthy(ctx context.Context) bool {
@@ -139,7 +121,7 @@ func (r *running) url(scheme string) string { return scheme + "://" + r.addr + "
 
 // stop ends the relay and waits for it.
 func (r *running) stop() {
-	r.cmd.Process.Signal(syscall.SIGTERM)
+	terminate(r.cmd.Process)
 	late := time.AfterFunc(3*time.Second, func() { r.cmd.Process.Kill() })
 	defer late.Stop()
 	r.cmd.Wait()
@@ -172,4 +154,28 @@ func freeAddr() (string, error) {
 		}
 	}
 	return "", errors.New("no port is free for both UDP and TCP")
+}
+
+// tailBytes is what a tail keeps.
+const tailBytes = 2048
+
+// tail is a writer that keeps the end of what is written. The zero value is ready.
+type tail struct {
+	mu   sync.Mutex
+	kept []byte
+}
+
+func (t *tail) Write(p []byte) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.kept = append(t.kept, p[max(0, len(p)-tailBytes):]...)
+	t.kept = t.kept[max(0, len(t.kept)-tailBytes):]
+	return len(p), nil
+}
+
+// String is what was kept, without the space around it.
+func (t *tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return strings.TrimSpace(string(t.kept))
 }

@@ -73,15 +73,21 @@ func newReport(ctx context.Context, cfg CompareConfig) *Report {
 	return r
 }
 
-// command is a command line to show: URLs in it may hold tokens.
+// command is a command line to show: URLs in it may hold tokens, and the folders of one machine mean nothing elsewhere.
 func command(args []string) []string {
 	shown := slices.Clone(args)
 	for i, arg := range shown {
-		if head, url, ok := strings.Cut(arg, "="); ok && strings.HasPrefix(head, "-") && strings.Contains(url, "://") {
-			shown[i] = head + "=" + config.RedactURL(url)
-		} else if strings.Contains(arg, "://") {
-			shown[i] = config.RedactURL(arg)
+		flag, value, ok := strings.Cut(arg, "=")
+		if flag += "="; !ok || arg[0] != '-' {
+			flag, value = "", arg
 		}
+		switch {
+		case strings.Contains(value, "://"):
+			value = config.RedactURL(value)
+		case filepath.IsAbs(value):
+			value = filepath.Base(value)
+		}
+		shown[i] = flag + value
 	}
 	return shown
 }
@@ -144,12 +150,8 @@ func others(m Measurement) float64    { return m.Others }
 // Write stores the report as DATE-HOST.json, .md and .svg in a folder and
 // returns the path of the first.
 func (r *Report) Write(dir string) (string, error) {
-	raw, err := json.MarshalIndent(r, "", " ")
-	if err != nil {
-		return "", err
-	}
 	base := resultName(r.Date, r.Machine.Host)
-	return writeResult(dir, base, map[string][]byte{".json": append(raw, '\n'), ".md": []byte(r.Table()), ".svg": r.SVG()})
+	return writeResult(dir, base, r, map[string][]byte{".md": []byte(r.Table()), ".svg": r.SVG()})
 }
 
 // resultName is how the files of a result begin.
@@ -157,9 +159,14 @@ func resultName(date time.Time, host string) string {
 	return date.Format("2006-01-02T1504") + "-" + strings.ReplaceAll(host, string(filepath.Separator), "_")
 }
 
-// writeResult stores the files of a result, named by what follows base, and
-// returns the path of the one in JSON.
-func writeResult(dir, base string, files map[string][]byte) (string, error) {
+// writeResult stores a result as JSON, along with other files by their extension, and
+// returns the path of the JSON.
+func writeResult(dir, base string, result any, files map[string][]byte) (string, error) {
+	raw, err := json.MarshalIndent(result, "", " ")
+	if err != nil {
+		return "", err
+	}
+	files[".json"] = append(raw, '\n')
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}

@@ -172,20 +172,14 @@ func TestCPUModel(t *testing.T) {
 	if got := cpuModel("processor\t: 0\nmodel name\t: Fast: 9000\nmodel name\t: Other\n"); got != "Fast: 9000" {
 		t.Errorf("cpuModel = %q", got)
 	}
-	if got := cpuCount(strings.Repeat("processor\t: 1\nmodel name\t: Fast\n", 5000)); got != 5000 {
-		t.Errorf("cpuCount = %d, want 5000", got)
-	}
-	if got := cpuCount(""); got < 1 {
-		t.Errorf("cpuCount = %d without a list", got)
-	}
 	if got := cpuModel("Features: none\n"); got != "" {
 		t.Errorf("cpuModel = %q, want none", got)
 	}
 }
 
-func TestCommandWithoutTokens(t *testing.T) {
-	got := command([]string{"moqmesh", "moqt://a/b?jwt=x", "--relay=https://a/?jwt=x"})
-	if want := []string{"moqmesh", "moqt://a/b", "--relay=https://a/"}; !slices.Equal(got, want) {
+func TestCommandToShow(t *testing.T) {
+	got := command([]string{"moqmesh", "moqt://a/b?jwt=x", "--relay=https://a/?jwt=x", "--out", "/home/me/results", "--peers=/opt/peers"})
+	if want := []string{"moqmesh", "moqt://a/b", "--relay=https://a/", "--out", "results", "--peers=peers"}; !slices.Equal(got, want) {
 		t.Errorf("command = %q, want %q", got, want)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // viewerCache bounds what one viewer holds, beyond the newest group.
@@ -22,8 +23,8 @@ const dialling = 16
 
 // dial opens one session, over the transport of the URL and no other. It declares no role,
 // as players and moq-load do: a relay asks each of them what it publishes.
-func dial(ctx context.Context, url string, trust transport.DialConfig, protocol string, origin *moq.Origin) (*client.Client, error) {
-	offer, err := transport.ParseVersions([]string{protocol})
+func dial(ctx context.Context, url string, trust transport.DialConfig, version string, origin *moq.Origin) (*client.Client, error) {
+	offer, err := protocol.ParseVersions([]string{version})
 	if err != nil {
 		return nil, err
 	}
@@ -70,17 +71,23 @@ func (f *fanout) publish(ctx context.Context, g *errgroup.Group) (*moq.TrackWrit
 // connect brings the viewers up, spread over the ramp, and returns when all have
 // found the broadcast.
 func (f *fanout) connect(ctx context.Context, g *errgroup.Group) error {
-	dials, dialCtx := errgroup.WithContext(ctx)
-	dials.SetLimit(dialling)
-	pace := time.NewTicker(max(f.cfg.Ramp/time.Duration(f.cfg.Load.Viewers), time.Microsecond))
-	defer pace.Stop()
 	for range f.cfg.Load.Viewers {
-		v := &viewer{load: f.cfg.Load, win: f.win, clock: f.clock, latency: f.latency}
-		f.viewers = append(f.viewers, v)
-		dials.Go(func() error { return f.view(ctx, dialCtx, g, v) })
+		f.viewers = append(f.viewers, &viewer{load: f.cfg.Load, win: f.win, clock: f.clock, latency: f.latency})
+	}
+	return rampUp(ctx, len(f.viewers), f.cfg.Ramp, func(dialCtx context.Context, i int) error { return f.view(ctx, dialCtx, g, f.viewers[i]) })
+}
+
+// rampUp opens n sessions, spread over ramp, and returns the first error.
+func rampUp(ctx context.Context, n int, ramp time.Duration, open func(ctx context.Context, i int) error) error {
+	dials, ctx := errgroup.WithContext(ctx)
+	dials.SetLimit(dialling)
+	pace := time.NewTicker(max(ramp/time.Duration(n), time.Microsecond))
+	defer pace.Stop()
+	for i := range n {
+		dials.Go(func() error { return open(ctx, i) })
 		select {
 		case <-pace.C:
-		case <-dialCtx.Done():
+		case <-ctx.Done():
 		}
 	}
 	return dials.Wait()

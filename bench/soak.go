@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -76,7 +77,7 @@ func (c SoakConfig) ramp(sessions int) time.Duration {
 // Soak fills a relay with idle sessions, then sends a load through it while some
 // of its viewers stop.
 func Soak(ctx context.Context, cfg SoakConfig) (*SoakResult, error) {
-	if err := cfg.Check(); err != nil {
+	if err := cmp.Or(cfg.Check(), errNoSignals); err != nil {
 		return nil, err
 	}
 	if cfg.Progress == nil {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -190,16 +189,5 @@ func TestCrowdErrors(t *testing.T) {
 	_, err := startCrowd(t.Context(), []string{"sh", "-c", "echo no room >&2"}, HoldConfig{})
 	if err == nil || !strings.Contains(err.Error(), "no room") {
 		t.Errorf("startCrowd = %v, want what it said", err)
-	}
-}
-
-func TestCommit(t *testing.T) {
-	settings := []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}, {Key: "vcs.modified", Value: "false"}}
-	if got := commit(settings); got != "abc" {
-		t.Errorf("commit = %q", got)
-	}
-	settings[1].Value = "true"
-	if got := commit(settings); got != "abc-dirty" {
-		t.Errorf("commit = %q, want it marked", got)
 	}
 }

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -136,10 +135,6 @@ func (r *SoakResult) p99(state string) Spread {
 // Write stores the result as DATE-HOST-soak.json and .md in a folder and returns
 // the path of the first.
 func (r *SoakResult) Write(dir string) (string, error) {
-	raw, err := json.MarshalIndent(r, "", " ")
-	if err != nil {
-		return "", err
-	}
 	base := resultName(r.Date, r.Machine.Host) + "-soak"
-	return writeResult(dir, base, map[string][]byte{".json": append(raw, '\n'), ".md": []byte(r.Table())})
+	return writeResult(dir, base, r, map[string][]byte{".md": []byte(r.Table())})
 }

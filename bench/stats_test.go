@@ -60,10 +60,10 @@ func TestTail(t *testing.T) {
 }
 
 func TestRisen(t *testing.T) {
-	if got := risen(5, 7); got != 2 {
+	if got := increase(5, 7); got != 2 {
 		t.Errorf("risen(5, 7) = %d, want 2", got)
 	}
-	if got := risen(7, 5); got != 0 {
+	if got := increase(7, 5); got != 0 {
 		t.Errorf("risen(7, 5) = %d, want 0", got)
 	}
 }

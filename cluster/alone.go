@@ -2,35 +2,35 @@ package cluster
 
 import "time"
 
-func (c *Cluster) linked() {
+func (c *Cluster) linkUp() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.linkedLocked()
+	c.linkUpLocked()
 }
 
-// linkedLocked counts a link that came up. The first one ends a time in which we could not know who left.
-func (c *Cluster) linkedLocked() {
-	c.met = true
+// linkUpLocked counts a new link. The first one ends a period in which we could not tell whether other relays had left.
+func (c *Cluster) linkUpLocked() {
+	c.everUp = true
 	if c.up++; c.up == 1 {
 		c.adverts.Reprieve(time.Now())
 		c.alone = time.Time{}
 	}
 }
 
-func (c *Cluster) unlinked() {
+func (c *Cluster) linkDown() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.unlinkedLocked()
+	c.linkDownLocked()
 }
 
-// unlinkedLocked counts a link that is up no more.
-func (c *Cluster) unlinkedLocked() {
+// linkDownLocked counts a lost link.
+func (c *Cluster) linkDownLocked() {
 	if c.up--; c.up == 0 {
 		c.alone = time.Now()
 	}
 }
 
-// Alone is how long no peer has been connected, 0 while one is.
+// Alone returns for how long no peer has been connected, 0 while one is.
 func (c *Cluster) Alone(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -40,14 +40,14 @@ func (c *Cluster) Alone(now time.Time) time.Duration {
 	return max(now.Sub(c.alone), 0)
 }
 
-// alarmEvery is the time between two alarms, and how long a relay may be alone before the first.
+// alarmEvery is the interval between two alarms, and the time without a link before the first.
 const alarmEvery = time.Minute
 
-// raiseAlarm says that a relay which has peers, or had, is linked with none of them.
+// raiseAlarm logs an error if a relay with peers, now or before, has no link.
 func (c *Cluster) raiseAlarm(now time.Time) {
 	alone := c.Alone(now)
 	c.mu.Lock()
-	wanted, met := c.set.Len(), c.met
+	wanted, met := c.set.Len(), c.everUp
 	c.mu.Unlock()
 	if alone < alarmEvery || wanted == 0 && !met {
 		return

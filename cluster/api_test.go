@@ -101,7 +101,7 @@ func listed(t *testing.T, cfg Config, body string, test func(t *testing.T, w *wo
 	run(t, cfg, func(t *testing.T, w *world) { test(t, w, api); w.expectSaid(0, "s3cret") })
 }
 
-// TestReconcile is scenario F2: dial, stop, nothing.
+// TestReconcile: dial, stop, nothing.
 func TestReconcile(t *testing.T) {
 	listed(t, Config{}, `["https://a.example/"]`, func(t *testing.T, w *world, api *fakeAPI) {
 		w.expectLinks("https://a.example/")
@@ -174,7 +174,7 @@ func TestListedPeerChanges(t *testing.T) {
 	})
 }
 
-// TestOwnersTakeOver is scenario F3, and what happens when settings change hands.
+// TestOwnersTakeOver: a peer with several owners keeps its link, also when settings change hands.
 func TestOwnersTakeOver(t *testing.T) {
 	listed(t, static(t, "https://a.example/?jwt=1"), `["https://a.example/?jwt=2"]`, func(t *testing.T, w *world, api *fakeAPI) {
 		w.expectLinks("https://a.example/?jwt=1")
@@ -200,7 +200,7 @@ func TestOwnersTakeOver(t *testing.T) {
 	})
 }
 
-// TestOwnNodeIsLeftOut is scenario F4, with the node that the server is told.
+// TestOwnNodeIsLeftOut: the relay does not dial itself, and the server of the list is told its node.
 func TestOwnNodeIsLeftOut(t *testing.T) {
 	cfg := Config{Node: "https://Me.example:443/?cost=2"}
 	listed(t, cfg, `["https://a.example/", "me.example"]`, func(t *testing.T, w *world, api *fakeAPI) {
@@ -211,7 +211,7 @@ func TestOwnNodeIsLeftOut(t *testing.T) {
 	})
 }
 
-// TestBadListsChangeNothing is reports A07 and A53: whatever comes instead of a list, the last one stays.
+// TestBadListsChangeNothing: whatever comes instead of a list, the last one stays.
 func TestBadListsChangeNothing(t *testing.T) {
 	const good = `["https://a.example/", "https://b.example/"]`
 	listed(t, Config{}, good, func(t *testing.T, w *world, api *fakeAPI) {
@@ -245,7 +245,7 @@ func TestBadListsChangeNothing(t *testing.T) {
 	})
 }
 
-// TestListIsCached is scenario F6: fresh answers cost nothing, stale ones a condition.
+// TestListIsCached: fresh answers cost nothing, stale ones a condition.
 func TestListIsCached(t *testing.T) {
 	listed(t, Config{}, `["https://a.example/"]`, func(t *testing.T, w *world, api *fakeAPI) {
 		api.answer(200, `["https://a.example/", "https://b.example/"]`, "Cache-Control", "max-age=100", "ETag", `"1"`)
@@ -278,7 +278,7 @@ func (a *awaitLine) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestListInAFile is scenario F5. It is the only test with files, so not in a bubble.
+// TestListInAFile is the only test with files, so not in a bubble.
 func TestListInAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "peers.json")
 	write := func(body string) {

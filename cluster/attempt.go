@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"errors"
+	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -12,60 +14,61 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// Bounds on one attempt.
+// Timeouts of an attempt.
 const (
-	dialTime  = 10 * time.Second // to have a session
-	setupTime = 10 * time.Second // for the peer to say what it is
-	byeTime   = time.Second      // to tell it that we leave
-	trial     = time.Second      // in which a peer that turns us away has said so: some say what they are first
+	dialTime  = 10 * time.Second // until there is a session
+	setupTime = 10 * time.Second // until the peer has sent its setup
+	byeTime   = time.Second      // for sending a GOAWAY
+	probation = time.Second      // a peer that rejects us does so within this time, though it may send its setup first
 )
 
-// attempt is one dial of a link and the session that comes of it. The link's goroutine owns it, but for what serve uses.
+// attempt is one dial of a link and the resulting session. It belongs to the link's goroutine, except for what serve
+// uses.
 type attempt struct {
 	request Request
 	entry   peers.Entry // as dialled
-	token   string      // that of all peers, as it was then
-	shown   credentials // what the peer was shown
+	token   string      // the common token at that time
+	shown   credentials // credentials sent to the peer
 	cancel  context.CancelCauseFunc
-	goaway  chan string                     // what the peer asked; holds one, it asks once
-	bye     <-chan struct{}                 // closed when the peer is to be told that we leave
-	hold    func(*Dialled) (release func()) // notes the session while there is one
+	goaway  chan string                     // URI of the peer's GOAWAY; holds one, there is only one
+	bye     <-chan struct{}                 // closed when the peer has to be told that we leave
+	hold    func(*Dialled) (release func()) // registers the session
 	began   time.Time
 
-	session Dialled
-	id      uint64 // the peer's hop id; 0 = unknown
-	setup   lite.Setup
-	up      time.Time // zero = not yet
-	taken   bool      // the peer has not turned us away
-	leaving bool      // the peer asked us to leave
-	refused error     // why we refuse the peer
-	auto    peers.AutoPrice
+	session  Dialled
+	id       uint64 // the peer's hop id; 0 = unknown
+	setup    lite.Setup
+	up       time.Time // zero = not up yet
+	accepted bool      // the session has passed its probation
+	leaving  bool      // the peer sent a GOAWAY
+	refused  error     // why we reject the peer
+	auto     peers.AutoPrice
 }
 
-// lived is how long the session has served.
-func (a *attempt) lived(now time.Time) time.Duration {
+// uptime returns how long the session has been up.
+func (a *attempt) uptime(now time.Time) time.Duration {
 	if a.up.IsZero() {
 		return 0
 	}
 	return now.Sub(a.up)
 }
 
-// hung is how long an attempt that came to nothing has taken. That counts as a part of the wait for the next one: a
-// peer that was cut off is then dialled every ten seconds at least, and soon found when it can be reached again.
-func (a *attempt) hung(now time.Time) time.Duration {
+// elapsed returns how long a failed attempt took. That is subtracted from the backoff, so that an unreachable peer is
+// dialled at least every ten seconds and found soon after it is back.
+func (a *attempt) elapsed(now time.Time) time.Duration {
 	if !a.up.IsZero() {
 		return 0
 	}
 	return now.Sub(a.began)
 }
 
-// The things that attempts tell their link.
+// Events that attempts send to their link.
 type (
 	cameUp struct {
 		session Dialled
 		setup   lite.Setup
 	}
-	taken        struct{} // the session has lasted for its trial
+	accepted     struct{} // the session has passed its probation
 	askedToLeave struct{ uri string }
 	ended        struct{ err error }
 )
@@ -75,12 +78,12 @@ type event struct {
 	what any
 }
 
-// try dials and serves the session to its end, and tells what happens to it.
-func (a *attempt) try(ctx context.Context, dial Dial, tell func(any)) {
-	tell(ended{a.serve(ctx, dial, tell)})
+// try dials and serves the session until it ends, and sends the events.
+func (a *attempt) try(ctx context.Context, dial Dial, notify func(any)) {
+	notify(ended{a.serve(ctx, dial, notify)})
 }
 
-func (a *attempt) serve(ctx context.Context, dial Dial, tell func(any)) error {
+func (a *attempt) serve(ctx context.Context, dial Dial, notify func(any)) error {
 	dialling, stop := context.WithTimeout(ctx, dialTime)
 	d, err := dial(dialling, a.request)
 	stop()
@@ -92,12 +95,12 @@ func (a *attempt) serve(ctx context.Context, dial Dial, tell func(any)) error {
 	defer watching.Wait()
 	serving, over := context.WithCancel(ctx)
 	defer over()
-	watching.Go(func() { a.watch(serving, d, tell) })
+	watching.Go(func() { a.watch(serving, d, notify) })
 	return d.Run(ctx)
 }
 
-// watch tells of what the peer says until serving ends.
-func (a *attempt) watch(serving context.Context, d Dialled, tell func(any)) {
+// watch sends events about the peer until serving ends.
+func (a *attempt) watch(serving context.Context, d Dialled, notify func(any)) {
 	waiting, stop := context.WithTimeout(serving, setupTime)
 	setup, err := d.PeerSetup(waiting)
 	stop()
@@ -107,36 +110,51 @@ func (a *attempt) watch(serving context.Context, d Dialled, tell func(any)) {
 		}
 		return
 	}
-	tell(cameUp{d, setup})
-	proven := time.NewTimer(trial)
+	notify(cameUp{d, setup})
+	proven := time.NewTimer(probation)
 	defer proven.Stop()
 	for bye := a.bye; ; {
 		select {
 		case <-proven.C:
-			tell(taken{})
+			notify(accepted{})
 		case uri := <-a.goaway:
-			tell(askedToLeave{uri})
+			notify(askedToLeave{uri})
 		case <-bye:
 			bye = nil
-			a.farewell(serving, d)
+			a.sendGoaway(serving, d)
 		case <-serving.Done():
 			return
 		}
 	}
 }
 
-// farewell tells the peer that we leave. One that cannot be told finds out when we have left.
-func (a *attempt) farewell(ctx context.Context, d Dialled) {
+// sendGoaway tells the peer that we leave. If that fails, it will notice.
+func (a *attempt) sendGoaway(ctx context.Context, d Dialled) {
 	ctx, stop := context.WithTimeout(ctx, byeTime)
 	defer stop()
 	_ = d.Goaway(ctx, "")
 }
 
-// rejected says whether dialling again is useless until somebody changes something.
+// rejected reports whether dialling again is useless until a configuration changes.
 func rejected(err error) bool { return errors.Is(err, errOwnID) || client.Refused(err) }
 
-// clean says whether a session ended without anything being wrong.
+// clean reports whether a session ended without an error.
 func clean(err error) bool {
 	var closed *session.CloseError
 	return err == nil || errors.As(err, &closed) && closed.Code == session.CodeNoError
+}
+
+// redact removes secrets from the text of an error.
+func redact(s string, secrets ...string) string {
+	for _, secret := range secrets {
+		if secret != "" {
+			s = strings.ReplaceAll(s, secret, "(hidden)")
+			s = strings.ReplaceAll(s, url.QueryEscape(secret), "(hidden)")
+		}
+	}
+	const longest = 512
+	if len(s) > longest {
+		s = s[:longest] + "…"
+	}
+	return s
 }

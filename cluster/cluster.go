@@ -9,37 +9,38 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
-// Cluster is the links of one relay. Make it with New.
+// Cluster manages the links of a relay. Create it with New.
 type Cluster struct {
 	cfg  Config
-	own  peers.Key // "" where Node is not set
+	own  peers.Key // "" if Node is not set
 	api  *source.Source[[]peers.Entry]
-	wake chan struct{} // the static list has changed; holds one
+	wake chan struct{} // the static list has changed; holds one signal
 
 	leaving chan struct{} // closed by leave
 	leave   func()
 
-	running sync.WaitGroup // links, and the list's source
+	running sync.WaitGroup // links, and the source of the peer list
 
-	mu         sync.Mutex // guards what follows
+	mu         sync.Mutex // guards the following fields
 	static     []peers.Entry
 	set        *peers.Set
 	adverts    *peers.Adverts
 	links      map[peers.Key]*link
 	inbound    map[*Inbound]struct{}
-	dialled    map[*Dialled]struct{} // every session that we dialled and that has not ended
-	up         int                   // links up, in both directions
-	alone      time.Time             // since when there has been none; zero = there is one, or Run has not begun
-	met        bool                  // there was one
+	dialled    map[*Dialled]struct{} // open sessions that we dialled
+	up         int                   // number of links, in both directions
+	alone      time.Time             // since when there is no link; zero = there is one, or Run has not started
+	everUp     bool                  // there has been a link
 	identities identities
 
-	strangers               strangers
-	badAdverts, fullAdverts repeated // owned by Run
+	gossipLimits   gossipLimits
+	refusedAdverts throttle.Lines
 }
 
-// New checks cfg and prepares the links; it dials nothing yet.
+// New validates cfg. Run dials.
 func New(cfg Config) (*Cluster, error) {
 	cfg = cfg.withDefaults()
 	own, err := cfg.check()
@@ -51,7 +52,7 @@ func New(cfg Config) (*Cluster, error) {
 		wake: make(chan struct{}, 1),
 		set:  peers.NewSet(own), adverts: peers.NewAdverts(),
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
-		leaving: make(chan struct{}), strangers: newStrangers(),
+		leaving: make(chan struct{}), gossipLimits: newGossipLimits(), refusedAdverts: throttle.Lines{Every: time.Minute},
 	}
 	c.leave = sync.OnceFunc(func() { close(c.leaving) })
 	if cfg.ConnectAPI != "" {
@@ -60,8 +61,8 @@ func New(cfg Config) (*Cluster, error) {
 	return c, err
 }
 
-// SetStatic replaces Config.Static: links that are not in list any more and that nobody else wants are closed. The
-// list is checked as peers.Unique does; an error changes nothing.
+// SetStatic replaces Config.Static. Links that are no longer listed, and not wanted by another owner, are closed. An
+// invalid list (see peers.Unique) changes nothing.
 func (c *Cluster) SetStatic(list []peers.Entry) error {
 	if _, err := peers.Unique(list, c.own); err != nil {
 		return err
@@ -76,7 +77,7 @@ func (c *Cluster) SetStatic(list []peers.Entry) error {
 	return nil
 }
 
-// Run keeps the links up until ctx ends, and returns its cause when all of them are closed. Run it once.
+// Run maintains the links until ctx ends, and returns its cause once they are closed. Run it once.
 func (c *Cluster) Run(ctx context.Context) error {
 	defer c.running.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -95,7 +96,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		c.running.Go(func() { c.api.Run(ctx) })
 	}
 	c.follow(ctx, peers.Static)
-	news, pause := adverts.changed(), stoppedTimer()
+	advertised, pause := adverts.changed(), stoppedTimer()
 	defer pause.Stop()
 	sweep, alarm := time.NewTicker(peers.Sweep), time.NewTicker(alarmEvery)
 	defer sweep.Stop()
@@ -110,22 +111,22 @@ func (c *Cluster) Run(ctx context.Context) error {
 			listed = c.api.Changed()
 			c.follow(ctx, peers.API)
 		case <-look:
-			if now := c.cfg.Certificate(); now != shown { // the list may have been refused for the old one
+			if now := c.cfg.Certificate(); now != shown { // the old certificate may have been refused the list
 				shown = now
-				c.running.Go(func() { _ = c.api.Load(ctx) }) // what fails is seen in its status
+				c.running.Go(func() { _ = c.api.Load(ctx) }) // errors are in the status
 			}
-		case <-news:
+		case <-advertised:
 			c.takeAdverts(adverts)
 			c.follow(ctx, peers.Gossip)
-			if wait := c.strangers.rounds.Reserve().Delay(); wait > 0 {
-				news = nil
+			if wait := c.gossipLimits.rounds.Reserve().Delay(); wait > 0 {
+				advertised = nil
 				pause.Reset(wait)
 			}
 		case <-pause.C:
-			news = adverts.changed()
+			advertised = adverts.changed()
 		case <-sweep.C:
 			c.sweep()
-			c.lookForInboundTwins(time.Now())
+			c.findSharedIDs(time.Now())
 			c.follow(ctx, peers.Gossip)
 		case <-alarm.C:
 			c.raiseAlarm(time.Now())
@@ -144,7 +145,8 @@ func (c *Cluster) begin() {
 	}
 }
 
-// follow makes the links what one owner wants now, and what gossip does: that depends on whether there is anybody else.
+// follow applies the peer list of one owner. It also applies that of gossip, which depends on whether there are other
+// peers.
 func (c *Cluster) follow(ctx context.Context, owner peers.Owner) {
 	for _, a := range c.wishes(owner) {
 		c.announceAction(a)
@@ -164,7 +166,7 @@ func (c *Cluster) wishes(owner peers.Owner) (actions []peers.Action) {
 	return append(actions, c.set.Replace(peers.Gossip, c.discoveredLocked())...)
 }
 
-// act does what a change of wishes comes to.
+// act carries out a change of the wanted peers.
 func (c *Cluster) act(ctx context.Context, a peers.Action) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -182,10 +184,12 @@ func (c *Cluster) act(ctx context.Context, a peers.Action) {
 	}
 }
 
-// announceAction logs why a link begins, changes or ends. What the configuration lists goes without saying.
+// announceAction logs why a link is created, changed or closed. Peers in the configuration need no explanation.
 func (c *Cluster) announceAction(a peers.Action) {
-	if a.Owner == peers.Gossip && !c.strangers.lines.Allow() {
-		return
+	if a.Owner == peers.Gossip {
+		if _, ok := c.gossipLimits.lines.Allow(time.Now(), "", ""); !ok {
+			return
+		}
 	}
 	log := c.cfg.Log.With("peer", string(a.Entry.Key), "owner", a.Owner.String())
 	switch {
@@ -206,12 +210,12 @@ func (c *Cluster) announceAction(a peers.Action) {
 	}
 }
 
-// Leave has every peer that we dial, now or later, be told that this relay is about to leave. It does not wait for that.
-// Peers that dialled us are told by whoever accepted them.
+// Leave sends a GOAWAY to every peer that we have dialled or dial later. It does not wait. Peers that dialled us are
+// told by whoever accepted them.
 func (c *Cluster) Leave() { c.leave() }
 
-// Idle says whether no subscription runs over the sessions that we dialled, in either direction. Those that give way to
-// others count, too.
+// Idle reports whether no subscription runs over the sessions that we dialled, in either direction, including sessions
+// that are being replaced.
 func (c *Cluster) Idle() bool {
 	c.mu.Lock()
 	sessions := slices.Collect(maps.Keys(c.dialled))
@@ -219,7 +223,7 @@ func (c *Cluster) Idle() bool {
 	return !slices.ContainsFunc(sessions, func(d *Dialled) bool { return !d.Idle() })
 }
 
-// hold notes a session that we dialled, until release.
+// hold registers a session that we dialled, until release.
 func (c *Cluster) hold(d *Dialled) (release func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -14,47 +14,49 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// Config says whom to link with. It is not changed once handed over.
+// Config says which peers to connect to. It must not be changed after New.
 type Config struct {
-	// Static are the peers of the configuration, each at most once; see peers.Unique. They are never given up.
+	// Static lists the peers in the configuration, each at most once; see peers.Unique.
 	Static []peers.Entry
-	// Token is presented to peers whose entry has none; nil or "" = nothing. See OpenToken.
+	// Token returns the credential for peers without one of their own; nil or "" = none. See OpenToken.
 	Token func() string
-	// Certificate names the certificate that dials show, so that another one is noticed; nil = always the same.
+	// Certificate identifies our client certificate, so that a change is noticed; nil = it never changes.
 	Certificate func() string
-	// Node is this relay's own URL, as others reach it; "" = not said. It is announced and logged: a token in it is
-	// an error.
+	// Node is this relay's own URL for other relays; "" = unknown. It is announced and logged, so it must not contain a
+	// token.
 	Node string
-	// Mesh announces Node, and dials the relays that announce themselves. It needs Node. A relay that has neither
-	// Static nor ConnectAPI waits to be dialled.
+	// Mesh announces Node and dials the relays that announce themselves. It requires Node. A relay with neither Static
+	// nor ConnectAPI does not dial, but waits for others.
 	Mesh bool
-	// ConnectAPI is a URL or file of a JSON array of further peers; "" = none.
+	// ConnectAPI is a URL or file with a JSON array of further peers; "" = none.
 	ConnectAPI string
-	// Client fetches ConnectAPI; nil means http.DefaultClient.
+	// Client fetches ConnectAPI; nil = http.DefaultClient.
 	Client *http.Client
-	// Dial makes the sessions. It may be nil only where nothing is ever dialled.
+	// Dial creates sessions. It may be nil if there is nothing to dial.
 	Dial Dial
-	// Origin is the relay's name space; adverts are read and published there.
+	// Origin is the relay's namespace, in which relays announce themselves.
 	Origin *moq.Origin
-	// Redirect is where a peer that asks us to leave may send us.
+	// Redirect limits where the GOAWAY of a peer may send us.
 	Redirect peers.RedirectPolicy
-	// Handover is how long a session may serve beside its replacement after that. Zero means 10 s.
+	// Handover is how long a session may serve beside its replacement after a GOAWAY. Zero means 10 s.
 	Handover time.Duration
-	// Log receives the events; nil discards them.
+	// Log receives events; nil = discard.
 	Log *slog.Logger
-	// Counters may be read at any time; nil means nobody does.
+	// Counters may be read at any time; nil = not counted.
 	Counters *Counters
 
-	random func() float64 // from 0 to 1; nil = at random
+	random func() float64 // returns 0 to 1; nil = math/rand
 }
 
-// maxToken bounds the file of a token, in bytes.
+// maxToken is the maximum size of a token file, in bytes.
 const maxToken = 64 << 10
 
-// OpenToken reads the file of a token, without white space around it, for Config.Token. Run follows the file.
+// OpenToken reads a token from a file, without surrounding white space, for Config.Token. Run the source to watch the
+// file.
 func OpenToken(file string, log *slog.Logger) (*source.Source[string], error) {
 	s, err := source.New(source.Config[string]{
 		Locations: []string{file}, MaxBytes: maxToken, Parse: source.One(parseToken), Log: log,
@@ -65,7 +67,7 @@ func OpenToken(file string, log *slog.Logger) (*source.Source[string], error) {
 		},
 	})
 	if err == nil {
-		err = s.Load(context.Background()) // only a file is read
+		err = s.Load(context.Background()) // it reads a local file only
 	}
 	if err != nil {
 		return nil, fmt.Errorf("failed to read cluster token: %w", err)
@@ -74,7 +76,7 @@ func OpenToken(file string, log *slog.Logger) (*source.Source[string], error) {
 }
 
 func parseToken(doc []byte) (string, error) {
-	token := strings.TrimSpace(string(doc))
+	token := text.Trim(string(doc))
 	if token == "" {
 		return "", errors.New("empty")
 	}
@@ -97,7 +99,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// check reports everything that is wrong with c, and returns the key of Node.
+// check returns all errors in c, and the key of Node.
 func (c Config) check() (own peers.Key, err error) {
 	var errs []error
 	fail := func(holds bool, text string) {
@@ -119,7 +121,7 @@ func (c Config) check() (own peers.Key, err error) {
 	return own, errors.Join(append(errs, err)...)
 }
 
-// list is the source of cluster.connect_api.
+// list opens the source of cluster.connect_api.
 func (c Config) list(own peers.Key) (*source.Source[[]peers.Entry], error) {
 	at := c.ConnectAPI
 	lines := source.Lines{
@@ -145,7 +147,7 @@ func (c Config) list(own peers.Key) (*source.Source[[]peers.Entry], error) {
 	return s, nil
 }
 
-// noList tells a file that is no list at all from one with a bad peer.
+// noList distinguishes a file that is not a list from one with an invalid peer.
 func noList(err error) string {
 	if errors.Is(err, peers.ErrNotList) {
 		return "cluster.connect_api file is not a JSON array of peers; keeping current peers"
@@ -153,7 +155,7 @@ func noList(err error) string {
 	return ""
 }
 
-// withNode tells the server who asks.
+// withNode adds the URL of this relay to the query.
 func withNode(at, node string) string {
 	if node == "" {
 		return at
@@ -166,7 +168,7 @@ func withNode(at, node string) string {
 	return at + mark + "node=" + url.QueryEscape(node)
 }
 
-// List is how the list of Config.ConnectAPI does; the zero value where there is none.
+// List returns the status of the peer list; the zero value if there is none.
 func (c *Cluster) List() source.Status {
 	if c.api == nil {
 		return source.Status{}

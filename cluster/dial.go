@@ -9,54 +9,54 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// Request is one dial of one peer.
+// Request describes one dial of a peer.
 type Request struct {
-	// URL is where to dial. It may hold a credential and must not be logged.
+	// URL may contain a credential and must not be logged.
 	URL string
-	// Peer is the same to be shown.
+	// Peer identifies the peer in logs.
 	Peer peers.Key
-	// LinkCost prices what we pull; absent = what the peer declares, else 1.
+	// LinkCost is the cost of what we pull over the link; absent = as declared by the peer, else 1.
 	LinkCost lite.Optional
-	// Declare is what to tell the peer that pulling from us costs; absent = nothing.
+	// Declare is the cost that we declare to the peer for pulling from us; absent = none.
 	Declare lite.Optional
-	// PeerID stands for the peer where its wire carries no hop id; 0 = unknown.
+	// PeerID is the hop id of a peer whose protocol does not carry one; 0 = unknown.
 	PeerID uint64
-	// Reached is the transport of the last session with the peer, as [client.Client] names it; "" = there was none.
+	// Reached is the transport of the last session with the peer, as named by [client.Client]; "" = none.
 	Reached string
-	// OnGoaway is told when the peer asks us to leave, for uri where that is not empty. It does not block.
+	// OnGoaway is called when the peer sends a GOAWAY, with its URI or "". It does not block.
 	OnGoaway func(uri string)
 }
 
-// Dial makes a session with a peer. It returns when ctx ends.
+// Dial opens a session with a peer. It returns when ctx ends.
 type Dial func(ctx context.Context, r Request) (Dialled, error)
 
-// Dialled is a session that we made, and how it is shown.
+// Dialled is a session that we opened, with details for the status.
 type Dialled struct {
 	Session
-	Conn      uint64 // its number in logs; 0 = none
-	Transport string // as [client.Client] names it; "" = unknown
-	Proto     string // version of the protocol
-	Remote    string // the peer's address; "" = unknown
+	Conn      uint64 // number in logs; 0 = none
+	Transport string // as named by [client.Client]; "" = unknown
+	Proto     string // protocol version
+	Remote    string // address of the peer; "" = unknown
 }
 
-// Session is what a link needs of a session. Methods are safe for concurrent use.
+// Session is the part of a session that links use. Its methods are safe for concurrent use.
 type Session interface {
-	// Run serves the session until it ends, or ctx does, with whose cause it is closed, and returns why. Nothing of
-	// it is left behind then.
+	// Run serves the session until it ends or ctx does, whose cause then closes it, and returns why. It leaves nothing
+	// running.
 	Run(ctx context.Context) error
-	// PeerSetup waits for what the peer says of itself; nothing on wires that have no setup.
+	// PeerSetup waits for the peer's setup; empty for protocols without one.
 	PeerSetup(ctx context.Context) (lite.Setup, error)
-	// SetLinkCost changes what we pull for, in place; absent = what the peer declares, else 1.
+	// SetLinkCost changes the cost of what we pull; absent = as declared by the peer, else 1.
 	SetLinkCost(price lite.Optional)
-	// Idle says whether no subscription runs in either direction.
+	// Idle reports whether no subscription runs in either direction.
 	Idle() bool
-	// Goaway tells the peer that we leave, for uri where that is not empty.
+	// Goaway tells the peer that we leave, for uri unless that is empty.
 	Goaway(ctx context.Context, uri string) error
-	// Stats is what the transport knows of the path.
+	// Stats returns the transport's measurements of the path.
 	Stats() session.Stats
 }
 
-// DialClient dials with package client, each session alike but for what the request says.
+// DialClient dials with package client. The request overrides settings in base.
 func DialClient(base client.Config) Dial {
 	return func(ctx context.Context, r Request) (Dialled, error) {
 		cfg := base
@@ -70,8 +70,8 @@ func DialClient(base client.Config) Dial {
 	}
 }
 
-// clientSession is a client as a Session.
+// clientSession implements Session with a client.
 type clientSession struct{ *client.Client }
 
-// Stats is what the transport knows of the path.
+// Stats returns the transport's measurements of the path.
 func (c clientSession) Stats() session.Stats { return c.Conn().Stats() }

@@ -1,10 +1,10 @@
-// Package cluster links a relay with others: it dials the peers that the configuration, a peer list or their own
-// announcements name, keeps each session up, follows changes without losing a group, and tells how every link does.
+// Package cluster connects a relay to its peers: those in the configuration, in a peer list, and those that announce
+// themselves. It keeps each session up, applies changes without losing a group, and reports the status of every link.
 //
-// Start from [New] and [Cluster.Run]. How a session is made is the caller's: see [Dial] and [DialClient]. What a
-// peer is and which wish counts are the rules of package peers; which route a broadcast takes is none of this
-// package's business, but for the price of a link.
+// Start from [New] and [Cluster.Run]. The caller provides the function that opens sessions: see [Dial] and
+// [DialClient]. Package peers holds the rules for how peers are written and which settings apply. This package sets the
+// cost of links, but does not choose routes.
 //
-// Run owns the set of peers; each link has one goroutine, which owns its sessions. The methods that report may be
-// called from anywhere, at any time.
+// Run owns the set of peers. Each link has one goroutine, which owns its sessions. Methods that report status are safe
+// for concurrent use.
 package cluster

@@ -1,15 +1,19 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// adverts is this relay's announcement of itself, and its view of those of others. Both are nil where Mesh is off.
+// adverts holds this relay's own announcement and a watcher for those of others. Both are nil without Mesh.
 type adverts struct {
 	own  *moq.Announcement
 	seen *moq.Watcher
@@ -31,23 +35,23 @@ func (a adverts) close() {
 	}
 }
 
-// advertise announces this relay and begins to watch the others.
+// advertise announces this relay and starts watching others.
 func (c *Cluster) advertise() (a adverts) {
 	if !c.cfg.Mesh {
 		return a
 	}
 	path, err := peers.AdvertPath(c.cfg.Node)
-	if err != nil { // check has read the same node
+	if err != nil { // check has parsed the same URL
 		panic("cluster: node that was checked: " + err.Error())
 	}
 	a.seen = c.cfg.Origin.Watch(peers.Prefix, moq.Reader{Hidden: true})
 	a.own = c.cfg.Origin.Publish(path, moq.NewBroadcast(c.cfg.Origin.Cache(), nil))
-	path, _, _ = strings.Cut(path, "?") // no query strings in logs, not even public ones
+	path, _, _ = strings.Cut(path, "?") // query strings do not belong in logs
 	c.cfg.Log.Info("advertising cluster node URL", "node", string(c.own), "path", path)
 	return a
 }
 
-// takeAdverts reads what has changed.
+// takeAdverts processes changed announcements.
 func (c *Cluster) takeAdverts(a adverts) {
 	for {
 		ev, ok := a.seen.Next()
@@ -58,7 +62,7 @@ func (c *Cluster) takeAdverts(a adverts) {
 	}
 }
 
-// takeAdvert follows one change of one advert. It comes from a peer: see Restrict.
+// takeAdvert processes one change. Announcements come from peers only: see Restrict.
 func (c *Cluster) takeAdvert(ev moq.Event, now time.Time) {
 	switch {
 	case ev.Change != moq.Ended && ev.Route.Peer.IsLocal(): // our own
@@ -74,7 +78,7 @@ func (c *Cluster) takeAdvert(ev moq.Event, now time.Time) {
 		if err != nil {
 			c.refuseAdvert(err, now)
 		} else if ok {
-			c.tellTwins(e.Key, twin, ev.Route.Hops[0])
+			c.reportSharedID(e.Key, twin, ev.Route.Hops[0])
 		}
 	}
 }
@@ -82,19 +86,19 @@ func (c *Cluster) takeAdvert(ev moq.Event, now time.Time) {
 func (c *Cluster) refuseAdvert(err error, now time.Time) {
 	if errors.Is(err, peers.ErrFull) {
 		c.cfg.Counters.AdvertsFull.Add(1)
-		if n, ok := c.fullAdverts.say(now); ok {
+		if n, ok := c.refusedAdverts.Allow(now, "full", ""); ok {
 			c.cfg.Log.Error("too many cluster advertisements; ignoring further ones", "repeats", n)
 		}
 		return
 	}
 	c.cfg.Counters.AdvertsInvalid.Add(1)
-	if n, ok := c.badAdverts.say(now); ok {
+	if n, ok := c.refusedAdverts.Allow(now, "invalid", ""); ok {
 		c.cfg.Log.Warn("invalid gossiped cluster peer URL; ignoring update", "err", err, "repeats", n)
 	}
 }
 
-// discoveredLocked lists the relays that gossip says we dial. One that nothing but gossip could lead to anybody waits
-// to be dialled.
+// discoveredLocked returns the discovered relays that we have to dial. A relay without configured peers waits to be
+// dialled.
 func (c *Cluster) discoveredLocked() (list []peers.Entry) {
 	if len(c.static) == 0 && c.api == nil {
 		return nil
@@ -107,7 +111,7 @@ func (c *Cluster) discoveredLocked() (list []peers.Entry) {
 	return list
 }
 
-// sweep forgets relays that have been gone for long. A relay without any link forgets nobody: it is not them who left.
+// sweep drops relays that have been gone for a while. Without any link nobody is dropped: we are the one who is gone.
 func (c *Cluster) sweep() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -116,19 +120,43 @@ func (c *Cluster) sweep() {
 	}
 }
 
-// repeated holds back a line that would be written over and over.
-type repeated struct {
-	last time.Time
-	n    int
+// Limits for a peer that announces an endless number of relays. After an initial burst, everything caused by gossip is
+// delayed, but nothing is dropped except log lines.
+const (
+	gossipRounds, gossipRoundBurst = 4, 20  // batches of announcements processed in a second
+	gossipDials, gossipDialBurst   = 5, 100 // dials in a second of relays known from gossip only that have never been reached
+	gossipLines, gossipLineBurst   = 1, 500 // log lines in a second about relays that appear, leave or share an id
+)
+
+// gossipLimits are the rate limiters for that.
+type gossipLimits struct {
+	rounds, dials *rate.Limiter
+	lines         throttle.Lines
 }
 
-// say reports whether to write the line, at most once a minute, and how often it was held back.
-func (r *repeated) say(now time.Time) (repeats int, ok bool) {
-	if !r.last.IsZero() && now.Sub(r.last) < time.Minute {
-		r.n++
-		return 0, false
+func newGossipLimits() gossipLimits {
+	return gossipLimits{
+		rate.NewLimiter(gossipRounds, gossipRoundBurst),
+		rate.NewLimiter(gossipDials, gossipDialBurst),
+		throttle.Lines{Every: time.Second / gossipLines, Burst: gossipLineBurst},
 	}
-	repeats = r.n
-	*r = repeated{last: now}
-	return repeats, true
+}
+
+// gossipOnly reports whether a peer is known from gossip only.
+func (c *Cluster) gossipOnly(k peers.Key) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	owners := c.set.Owners(k)
+	return len(owners) > 0 && owners[0] == peers.Gossip
+}
+
+// begin dials, unless the rate limit for relays known from gossip only is reached. Then it tries again in a second or
+// two.
+func (l *link) begin(ctx context.Context) {
+	if l.everUp || !l.c.gossipOnly(l.key) || l.c.gossipLimits.dials.Allow() {
+		l.dial(ctx)
+		return
+	}
+	l.c.cfg.Counters.Crowded.Add(1)
+	l.retry.Reset(time.Second + time.Duration(l.c.cfg.random()*float64(time.Second)))
 }

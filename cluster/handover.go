@@ -11,22 +11,22 @@ import (
 )
 
 const (
-	// overlap is how long a session may serve on after a change of settings.
+	// overlap is how long a session may continue after a change of settings.
 	overlap = 10 * time.Second
-	// settle is what announcements get to arrive over a new session before the one it replaces may close.
+	// settle is the time for announcements to arrive over a new session before the old one may close.
 	settle = time.Second
-	// idleEvery is the time between two looks whether the replaced session has nothing to do any more.
+	// idleEvery is the interval at which a replaced session is checked for subscriptions.
 	idleEvery = 250 * time.Millisecond
 )
 
-// follow takes other settings over. Where they need another session it is dialled first.
+// follow applies new settings. If they require a new session, it is dialled first.
 func (l *link) follow(ctx context.Context, e peers.Entry) {
 	from := l.entry
 	l.entry = e
 	switch peers.Transition(from, e) {
 	case peers.Reprice:
 		l.reprice()
-		if from.Declared() != e.Declared() { // the peer is told only when a session begins; until one does, this one is good
+		if from.Declared() != e.Declared() { // the cost is declared only at the start of a session; the current one remains usable until then
 			l.replace(ctx)
 		}
 	case peers.Redial:
@@ -35,18 +35,18 @@ func (l *link) follow(ctx context.Context, e peers.Entry) {
 	}
 }
 
-// replace dials for other settings.
+// replace dials a replacement for the current session.
 func (l *link) replace(ctx context.Context) {
 	l.c.cfg.Counters.Replacements.Add(1)
 	l.target, l.backoff = nil, peers.Backoff{}
 	l.begin(ctx)
 }
 
-// askedToLeave follows a GOAWAY. Where it names no place, or one that we may not go to, the session serves on until the
-// peer closes it: the session itself prices its routes so that nothing new is begun there.
+// askedToLeave handles a GOAWAY. Without a URI, or with one that is not allowed, the session continues until the peer
+// closes it. The session itself raises the cost of its routes, so that nothing new is started there.
 func (l *link) askedToLeave(ctx context.Context, a *attempt, uri string) {
 	if a != l.live {
-		return // it is being replaced already
+		return // it is already being replaced
 	}
 	a.leaving = true
 	log := l.c.cfg.Log.With("peer", string(a.entry.Key))
@@ -61,9 +61,9 @@ func (l *link) askedToLeave(ctx context.Context, a *attempt, uri string) {
 	}
 	l.target = &target
 	l.replaceWithin(l.c.cfg.Handover)
-	if a.lived(time.Now()) < peers.Stable {
-		// Straight after the handshake it counts as a failed attempt: two relays that send us to each other get no faster
-		// game than any other peer that fails.
+	if a.uptime(time.Now()) < peers.Stable {
+		// A redirect straight after the handshake counts as a failed attempt. Two relays that redirect to each other
+		// are therefore dialled no faster than any other peer that fails.
 		wait := l.backoff.Wait(0, l.c.cfg.random())
 		l.c.cfg.Counters.Failures.Add(1)
 		log.Warn("cluster peer redirects at once; will follow", "other", string(target.Key), "wait", wait.Round(time.Millisecond))
@@ -75,8 +75,8 @@ func (l *link) askedToLeave(ctx context.Context, a *attempt, uri string) {
 	l.dial(ctx)
 }
 
-// replaceWithin closes the live session after a time, whether its successor is up by then or not. What still drains for
-// an earlier change has had its time.
+// replaceWithin closes the live session after d, whether its replacement is up or not. A session still draining after
+// an earlier change is closed now.
 func (l *link) replaceWithin(d time.Duration) {
 	if l.live == nil {
 		return
@@ -88,8 +88,8 @@ func (l *link) replaceWithin(d time.Duration) {
 	l.deadline.Reset(d)
 }
 
-// retire lets a session run out behind its successor: its routes are the dearest, so subscriptions move at their next
-// group, and it closes when nothing runs over it, or at its deadline.
+// retire drains a session that has been replaced. Its routes get the highest cost, so subscriptions move away at their
+// next group. It closes when it is idle, or at its deadline.
 func (l *link) retire(a *attempt) {
 	l.old = a
 	a.session.SetLinkCost(lite.Some(moq.MaxCost))
@@ -100,8 +100,8 @@ func (l *link) retire(a *attempt) {
 	}
 }
 
-// part lets the last session run out: those who pull over it may just have been given another peer, which is not up yet.
-func (l *link) part(ctx context.Context) {
+// drain lets the last session of an unwanted link run out, since the peer that replaces it may not be up yet.
+func (l *link) drain(ctx context.Context) {
 	l.retry.Stop()
 	l.measure.Stop()
 	for _, a := range []*attempt{l.next, l.old} {
@@ -115,7 +115,7 @@ func (l *link) part(ctx context.Context) {
 	if last == nil {
 		return
 	}
-	l.due = nil // whatever it had left
+	l.due = nil // regardless of an earlier deadline
 	l.retire(last)
 	l.lookIdle()
 	for l.old != nil {
@@ -125,7 +125,7 @@ func (l *link) part(ctx context.Context) {
 		case ev := <-l.events:
 			l.take(ctx, ev)
 		case <-l.deadline.C:
-			l.overstayed()
+			l.closeOverdue()
 		case <-l.idle.C:
 			l.lookIdle()
 		}
@@ -142,8 +142,8 @@ func (l *link) lookIdle() {
 	}
 }
 
-// overstayed closes what was to be replaced by now.
-func (l *link) overstayed() {
+// closeOverdue closes a session that should have been replaced by now.
+func (l *link) closeOverdue() {
 	if l.due == nil {
 		return
 	}

@@ -210,7 +210,7 @@ func TestPeerRestarts(t *testing.T) {
 	})
 }
 
-// TestMigration is our side of scenario I8.
+// TestMigration is our side of a redirect to a sibling.
 func TestMigration(t *testing.T) {
 	run(t, static(t, "https://a.example/?jwt=1&cost=3"), func(t *testing.T, w *world) {
 		w.sleepTo(time.Minute)

@@ -10,36 +10,37 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// Inbound is a session that a peer dialled.
+// Inbound is a session opened by a peer.
 type Inbound struct {
-	Conn   uint64 // its number in logs
+	Conn   uint64 // number in logs
 	Remote string // the peer's address
-	Proto  string // version of the protocol
+	Proto  string // protocol version
 	Setup  lite.Setup
 	Since  time.Time
-	// Stats is what the transport knows of the path; nil = nothing.
+	// Stats returns the transport's measurements of the path; nil = none.
 	Stats func() session.Stats
 }
 
-// Join notes a session that a peer dialled, until leave is called. An error says that the session must be refused:
-// the peer has our own hop id.
+// Join registers a session opened by a peer, until leave is called. An error means that the session must be rejected,
+// because the peer has our hop id.
 func (c *Cluster) Join(in Inbound) (leave func(), err error) {
-	if err := c.meet(in.Remote, in.Setup.Hop); err != nil {
+	if err := c.checkHopID(in.Remote, in.Setup.Hop); err != nil {
 		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.inbound[&in] = struct{}{}
-	c.linkedLocked()
+	c.linkUpLocked()
 	return sync.OnceFunc(func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		delete(c.inbound, &in)
-		c.unlinkedLocked()
+		c.linkDownLocked()
 	}), nil
 }
 
-// status is the link as it is shown. node is the relay that announces itself with the peer's hop id; "" = none, or several.
+// status returns the status of the link. node is the relay that announces itself with the same hop id; "" = none, or
+// several.
 func (in *Inbound) status(node peers.Key) LinkStatus {
 	s := LinkStatus{
 		Peer: in.Remote, Inbound: true, State: Connected, Since: in.Since,
@@ -57,11 +58,11 @@ func (in *Inbound) status(node peers.Key) LinkStatus {
 	return s
 }
 
-const strangerCure = "make it a peer: a certificate of listen.tls.root, the token of cluster.token, a token with the claim cluster, or cluster.internal_peers"
+const peerAdvice = "make it a peer: a certificate of listen.tls.root, the token of cluster.token, a token with the claim cluster, or cluster.internal_peers"
 
-// Restrict keeps a session that is no peer off the names by which relays find each other, and returns other access
-// unchanged. One that declares a hop id and announces such a name is most likely a relay that nobody made a peer:
-// that is logged, once for the session conn.
+// Restrict prevents sessions that are not peers from announcing or watching the paths by which relays discover each
+// other. It returns the access of peers unchanged. A session with a hop id that tries is probably a relay that was not
+// configured as a peer, which is logged once.
 func (c *Cluster) Restrict(access session.Access, conn, hop uint64) session.Access {
 	if access.Peer {
 		return access
@@ -69,7 +70,7 @@ func (c *Cluster) Restrict(access session.Access, conn, hop uint64) session.Acce
 	tell := sync.OnceFunc(func() {
 		c.cfg.Counters.AdvertsForged.Add(1)
 		if hop != 0 {
-			c.cfg.Log.Warn("cluster advertisement from a session that is no peer; ignoring", "conn", conn, "hop_id", hop, "cure", strangerCure)
+			c.cfg.Log.Warn("cluster advertisement from a session that is no peer; ignoring", "conn", conn, "hop_id", hop, "cure", peerAdvice)
 		}
 	})
 	publish, subscribe := access.Publish, access.Subscribe

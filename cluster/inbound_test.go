@@ -165,10 +165,10 @@ func TestAdvertsWithoutEnd(t *testing.T) {
 			withdraw[n%len(withdraw)] = w.hear(fmt.Sprintf("https:/n%d.example", n), 0, 3)
 			time.Sleep(time.Millisecond)
 		}
-		if n, most := w.dials(), strangerBurst+strangerDials*seconds+1; n > most {
+		if n, most := w.dials(), gossipDialBurst+gossipDials*seconds+1; n > most {
 			t.Errorf("%d dials, want at most %d", n, most)
 		}
-		if n, most := w.said(""), 2*(strangerBurst+strangerDials*seconds)+gossipLineBurst+gossipLines*seconds+10; n > most {
+		if n, most := w.said(""), 2*(gossipDialBurst+gossipDials*seconds)+gossipLineBurst+gossipLines*seconds+10; n > most {
 			t.Errorf("%d lines, want at most %d", n, most)
 		}
 		if w.count.Crowded.Load() == 0 {

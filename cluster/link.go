@@ -10,44 +10,44 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
-// link keeps one peer dialled. Its goroutine owns every field up to mu. Of its sessions there are at most three:
+// link keeps a session with one peer. Its goroutine owns all fields up to mu. There are at most three sessions:
 //
 //	next   being dialled, to become live
 //	live   up and serving
-//	old    was live; serves what has not moved to its successor yet
+//	old    replaced, and serving what has not moved yet
 type link struct {
 	c        *Cluster
 	key      peers.Key
-	orders   chan peers.Entry // the newest settings; holds one
-	unwanted chan struct{}    // closed when nobody wants the link any more
+	orders   chan peers.Entry // latest settings; holds one
+	unwanted chan struct{}    // closed when the link is no longer wanted
 	events   chan event
 
-	entry    peers.Entry  // the settings to follow
-	target   *peers.Entry // where the peer sent us, for the next dial only
+	entry    peers.Entry  // current settings
+	target   *peers.Entry // target of a redirect, for the next dial only
 	backoff  peers.Backoff
-	measured uint64 // the last price that was measured; 0 = none
+	measured uint64 // latest measured cost; 0 = none
 
-	id       uint64 // the peer's hop id, as the cluster knows it; 0 = none
+	id       uint64 // hop id of the peer, as registered in the cluster; 0 = none
 	attempts uint64
-	reached  string // transport of the last session; "" = there was none
+	reached  string // transport of the last session; "" = none
 	lastErr  string
-	rejected bool // the peer turned us away the last time
-	counted  bool // as one that is up
-	met      bool // it has been up
+	rejected bool // the peer rejected the last attempt
+	counted  bool // counted in Cluster.up
+	everUp   bool // it has been up
 
 	next, live, old *attempt
-	due             *attempt    // live or old: what deadline closes
-	retry           *time.Timer // the next dial is due
-	deadline        *time.Timer // the session that is to be replaced closes
-	idle            *time.Timer // look whether old has nothing to do any more
-	measure         *time.Timer // the next sample is due
-	renewal         *time.Timer // look whether the credentials have changed
-	outdated        time.Time   // since when live has others than we have now; zero = it has not
+	due             *attempt    // live or old: the session that deadline closes
+	retry           *time.Timer // the next dial
+	deadline        *time.Timer // the session in due has to close
+	idle            *time.Timer // check whether old is idle
+	measure         *time.Timer // the next measurement
+	renewal         *time.Timer // check for changed credentials
+	outdated        time.Time   // since when live has outdated credentials; zero = it has not
 	sessions        sync.WaitGroup
 
 	mu      sync.Mutex // guards status and serving
 	status  LinkStatus
-	serving Session // nil = there is no session
+	serving Session // nil = no session
 }
 
 func newLink(c *Cluster, e peers.Entry) *link {
@@ -59,7 +59,7 @@ func newLink(c *Cluster, e peers.Entry) *link {
 	return l
 }
 
-// order tells the link to follow other settings. Only the cluster's goroutine calls it.
+// order sets new settings. Only the cluster's goroutine calls it.
 func (l *link) order(e peers.Entry) {
 	select {
 	case <-l.orders:
@@ -74,7 +74,7 @@ func stoppedTimer() *time.Timer {
 	return t
 }
 
-// run keeps the peer dialled until ctx ends, or nobody wants it and what runs over it has moved elsewhere.
+// run maintains the link until ctx ends, or until it is unwanted and drained.
 func (l *link) run(ctx context.Context) {
 	defer l.sessions.Wait()
 	ctx, stop := context.WithCancel(ctx)
@@ -82,7 +82,7 @@ func (l *link) run(ctx context.Context) {
 	defer l.leave()
 	l.retry, l.deadline, l.idle, l.measure = stoppedTimer(), stoppedTimer(), stoppedTimer(), stoppedTimer()
 	l.renewal = stoppedTimer()
-	l.lookLater()
+	l.scheduleRenewal()
 	l.begin(ctx)
 	for {
 		l.publish()
@@ -90,7 +90,7 @@ func (l *link) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-l.unwanted:
-			l.part(ctx)
+			l.drain(ctx)
 			return
 		case e := <-l.orders:
 			l.follow(ctx, e)
@@ -99,7 +99,7 @@ func (l *link) run(ctx context.Context) {
 		case <-l.retry.C:
 			l.begin(ctx)
 		case <-l.deadline.C:
-			l.overstayed()
+			l.closeOverdue()
 		case <-l.idle.C:
 			l.lookIdle()
 		case <-l.renewal.C:
@@ -110,7 +110,7 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// leave stops the timers and the counting of a link that is up.
+// leave stops the timers and updates the cluster.
 func (l *link) leave() {
 	for _, t := range []*time.Timer{l.retry, l.deadline, l.idle, l.measure, l.renewal} {
 		t.Stop()
@@ -121,7 +121,7 @@ func (l *link) leave() {
 	l.publish()
 }
 
-// dial begins an attempt, in place of one that has not come up yet.
+// dial starts an attempt and cancels one that is not up yet.
 func (l *link) dial(ctx context.Context) {
 	if l.next != nil {
 		l.next.cancel(errReplaced)
@@ -144,7 +144,7 @@ func (l *link) dial(ctx context.Context) {
 		a.try(serving, l.c.cfg.Dial, func(what any) {
 			select {
 			case l.events <- event{a, what}:
-			case <-ctx.Done(): // the link is over
+			case <-ctx.Done(): // the link has ended
 			}
 		})
 	})
@@ -165,7 +165,7 @@ func (l *link) request(e peers.Entry, token string, goaway chan<- string) Reques
 
 var errReplaced = &session.CloseError{Code: session.CodeNoError, Reason: "replaced"}
 
-// take follows what an attempt tells. One that is none of the three any more is history.
+// take handles an event. Events of sessions that are none of the three are outdated.
 func (l *link) take(ctx context.Context, ev event) {
 	a := ev.from
 	if a != l.next && a != l.live && a != l.old {
@@ -174,8 +174,8 @@ func (l *link) take(ctx context.Context, ev event) {
 	switch what := ev.what.(type) {
 	case cameUp:
 		l.cameUp(a, what)
-	case taken:
-		l.taken(a)
+	case accepted:
+		l.accepted(a)
 	case askedToLeave:
 		l.askedToLeave(ctx, a, what.uri)
 	case ended:
@@ -188,7 +188,7 @@ func (l *link) cameUp(a *attempt, up cameUp) {
 	if a.id == 0 {
 		a.id = a.entry.ID
 	}
-	if a.refused = l.c.meet(string(a.entry.Key), a.id); a.refused != nil {
+	if a.refused = l.c.checkHopID(string(a.entry.Key), a.id); a.refused != nil {
 		a.cancel(&session.CloseError{Code: session.CodeInternal, Reason: a.refused.Error()})
 		return
 	}
@@ -203,9 +203,9 @@ func (l *link) cameUp(a *attempt, up cameUp) {
 	l.c.identify(l, a.id)
 }
 
-// taken is when a session has lasted long enough to say that the peer takes us.
-func (l *link) taken(a *attempt) {
-	a.taken, l.met = true, true
+// accepted handles the end of the probation: the peer has not rejected us.
+func (l *link) accepted(a *attempt) {
+	a.accepted, l.everUp = true, true
 	if a != l.live {
 		return
 	}
@@ -214,18 +214,18 @@ func (l *link) taken(a *attempt) {
 	l.c.cfg.Log.Info("cluster peer connected", "peer", string(a.entry.Key), "conn", a.session.Conn, "proto", a.session.Proto, "hop_id", a.id)
 }
 
-// count tells the cluster whether the link is up. A session on trial behind one that served does not end it, and alone
-// does not begin it: else a relay that all others turn away would never seem alone.
+// count updates whether the link counts as up. A session on probation continues the state before it. If it counted by
+// itself, a relay rejected by all peers would never be reported as alone.
 func (l *link) count() {
-	up := l.live != nil && (l.counted || l.live.taken)
+	up := l.live != nil && (l.counted || l.live.accepted)
 	if up == l.counted {
 		return
 	}
 	l.counted = up
 	if up {
-		l.c.linked()
+		l.c.linkUp()
 	} else {
-		l.c.unlinked()
+		l.c.linkDown()
 	}
 }
 
@@ -250,19 +250,19 @@ func (l *link) ended(a *attempt, err error) {
 	}
 	wait := time.Duration(0)
 	if l.next == nil {
-		wait = max(0, l.backoff.Wait(a.lived(time.Now()), l.c.cfg.random())-a.hung(time.Now()))
+		wait = max(0, l.backoff.Wait(a.uptime(time.Now()), l.c.cfg.random())-a.elapsed(time.Now()))
 		l.retry.Reset(wait)
 	}
 	l.report(a, err, wait)
 }
 
-// report says why a session ended: one line for each attempt, so that a peer which stays away stays visible.
+// report logs the end of a session. Every attempt is logged, so that an unreachable peer stays visible.
 func (l *link) report(a *attempt, err error, wait time.Duration) {
 	log := l.c.cfg.Log.With("peer", string(a.entry.Key), "wait", wait.Round(time.Millisecond))
 	if !a.up.IsZero() && clean(err) {
 		l.c.cfg.Counters.Closes.Add(1)
 		l.lastErr, l.rejected = "", false
-		log.Info("cluster peer session closed; reconnecting", "dur", a.lived(time.Now()).Round(time.Millisecond))
+		log.Info("cluster peer session closed; reconnecting", "dur", a.uptime(time.Now()).Round(time.Millisecond))
 		return
 	}
 	if err == nil {
@@ -276,7 +276,7 @@ func (l *link) report(a *attempt, err error, wait time.Duration) {
 	log.Warn("cluster peer error; will retry", "err", l.lastErr, "rejected", l.rejected)
 }
 
-// secrets are what an error of this attempt must not show.
+// secrets returns what must not appear in the errors of this attempt.
 func (l *link) secrets(a *attempt) []string {
 	return []string{a.entry.Token, l.entry.Token, a.token}
 }

@@ -68,7 +68,7 @@ func TestPeerIsDialledAsItWasReached(t *testing.T) {
 	})
 }
 
-// TestPeerIsDown is scenario F8: retries for ever, waits under the ceiling, one line for each.
+// TestPeerIsDown: retries for ever, waits under the ceiling, one line for each.
 func TestPeerIsDown(t *testing.T) {
 	run(t, static(t, "https://a.example/?jwt=s3cret"), func(t *testing.T, w *world) {
 		w.answers(func(*fakeSession) error { return errors.New("no route to https://a.example/?jwt=s3cret") })
@@ -87,7 +87,7 @@ func TestPeerIsDown(t *testing.T) {
 	})
 }
 
-// TestRejected is report A09: the peer says no, which is visible, and does not stop us.
+// TestRejected: the peer says no, which is visible, and does not stop us.
 func TestRejected(t *testing.T) {
 	run(t, static(t, "https://a.example/"), func(t *testing.T, w *world) {
 		no := &session.CloseError{Code: session.CodeUnauthorized, Reason: "expired", Remote: true}
@@ -105,13 +105,13 @@ func TestRejected(t *testing.T) {
 			t.Errorf("alone for %v, %d alarms; want two minutes and some", alone, w.count.Alarms.Load())
 		}
 		w.answers(nil)
-		time.Sleep(10*time.Second + trial)
+		time.Sleep(10*time.Second + probation)
 		w.expectState(Connected)
 		w.expectSaid(1, "cluster peer connected")
 	})
 }
 
-// TestClosesQuickly is scenario F9 and report A05: a peer that accepts and closes is not dialled once a second.
+// TestClosesQuickly: a peer that accepts and closes is not dialled once a second.
 func TestClosesQuickly(t *testing.T) {
 	run(t, static(t, "https://a.example/"), func(t *testing.T, w *world) {
 		bye := &session.CloseError{Code: session.CodeNoError, Remote: true}
@@ -265,7 +265,7 @@ func TestMeasuredPrice(t *testing.T) {
 	})
 }
 
-// TestOwnHopID is report A12: one loud line that names both, and no session.
+// TestOwnHopID: one loud line that names both, and no session.
 func TestOwnHopID(t *testing.T) {
 	cfg := static(t, "https://a.example/")
 	cfg.Node = "https://me.example"

@@ -14,14 +14,16 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/internal/testcert"
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/moqlite"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // mesh is relays over real QUIC on a simulated network: what gossip needs of one.
@@ -69,7 +71,7 @@ func (m *mesh) start(number int, dials ...int) *node {
 	n := &node{m: m, number: number, line: goodLine, origin: moq.NewOrigin(uint64(number), moq.NewCache(0))}
 	cfg := Config{Node: nodeURL(number), Mesh: true, Origin: n.origin, Log: slog.New(slog.NewTextHandler(&n.log, nil))}
 	cfg.Dial = DialClient(client.Config{
-		Origin: n.origin, Versions: transport.Versions{Lite: []lite.Version{lite.V06}},
+		Origin: n.origin, Versions: protocol.Versions{Lite: []lite.Version{lite.V06}},
 		Dial: transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1, Listen: n.listen},
 	})
 	for _, d := range dials {
@@ -132,7 +134,7 @@ func (n *node) serve(ctx context.Context) {
 		return
 	}
 	l.Serve(ctx, func(ctx context.Context, in *transport.Incoming) {
-		s, err := session.Handshake(ctx, in.Conn, session.Config{
+		s, err := moqlite.Handshake(ctx, in.Conn, session.Config{
 			Server: true, Version: lite.V06, Setup: lite.Setup{Hop: n.origin.ID()},
 		})
 		if err != nil {
@@ -177,8 +179,8 @@ func (m *mesh) await(most time.Duration, want ...string) {
 	}
 }
 
-// TestGossip is scenario F10: all know one, and end with one session for each pair, the lesser URL dialling. The
-// rendezvous only waits (F11).
+// TestGossip: all know one, and end with one session for each pair, the lesser URL dialling. The
+// rendezvous only waits.
 func TestGossip(t *testing.T) {
 	inMesh(t, func(m *mesh) {
 		m.start(9)
@@ -206,7 +208,7 @@ func TestGossip(t *testing.T) {
 	})
 }
 
-// TestGossipedPeerLeaves is scenarios F13 and F14: one that comes back soon was never given up, one that does not is.
+// TestGossipedPeerLeaves: one that comes back soon was never given up, one that does not is.
 func TestGossipedPeerLeaves(t *testing.T) {
 	inMesh(t, func(m *mesh) {
 		m.start(9)
@@ -236,7 +238,7 @@ func TestGossipedPeerLeaves(t *testing.T) {
 	})
 }
 
-// TestPartition is report A15: one of three is cut off for much longer than others are remembered, and finds back.
+// TestPartition: one of three is cut off for much longer than others are remembered, and finds back.
 func TestPartition(t *testing.T) {
 	inMesh(t, func(m *mesh) {
 		m.start(9)
@@ -336,7 +338,7 @@ func TestHandOverKeepsNames(t *testing.T) {
 	})
 }
 
-// An explicit peer is dialled whatever the order (A06, A08), and stays though gossip withdraws it.
+// An explicit peer is dialled whatever the order, and stays though gossip withdraws it.
 func TestExplicitPeerStays(t *testing.T) {
 	inMesh(t, func(m *mesh) {
 		one := m.start(1)
@@ -353,7 +355,7 @@ func TestExplicitPeerStays(t *testing.T) {
 	})
 }
 
-// TestTwinsAnnounceThemselves is report A12 where the two meet only at a third.
+// TestTwinsAnnounceThemselves is about two relays with one hop id that meet only at a third.
 func TestTwinsAnnounceThemselves(t *testing.T) {
 	run(t, Config{Node: "https://third.example", Mesh: true}, func(t *testing.T, w *world) {
 		for n, name := range []string{"one", "two", "two"} {

@@ -7,7 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// price is what we pull for over this link, as far as we say it ourselves.
+// price returns the cost of what we pull over this link, as far as it is set or measured here.
 func (l *link) price() lite.Optional {
 	switch {
 	case l.entry.Cost.Set:
@@ -18,7 +18,7 @@ func (l *link) price() lite.Optional {
 	return lite.Optional{}
 }
 
-// declared is what the peer is told: a measured price as of now, since it cannot be told again.
+// declared returns the cost to declare to the peer. A measured cost is declared as of now, since it cannot be updated.
 func (l *link) declared(e peers.Entry) lite.Optional {
 	if p := e.Declared(); p.Set {
 		return lite.Some(p.N)
@@ -29,7 +29,7 @@ func (l *link) declared(e peers.Entry) lite.Optional {
 	return lite.Optional{}
 }
 
-// reprice puts the price in force on the live session.
+// reprice applies the current cost to the live session.
 func (l *link) reprice() {
 	l.measure.Stop()
 	if l.live == nil {
@@ -41,7 +41,7 @@ func (l *link) reprice() {
 	l.setPrice()
 }
 
-// setPrice tells the session, unless it has this price.
+// setPrice updates the session if the cost has changed.
 func (l *link) setPrice() {
 	price := l.price()
 	if price == l.live.request.LinkCost {
@@ -52,7 +52,7 @@ func (l *link) setPrice() {
 	l.c.cfg.Counters.Reprices.Add(1)
 }
 
-// takeSample measures the live session for a price that follows what is measured.
+// takeSample measures the live session if the cost is automatic.
 func (l *link) takeSample() {
 	if l.live == nil || !l.entry.Cost.Auto {
 		return

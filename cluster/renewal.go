@@ -7,15 +7,15 @@ import (
 	"github.com/moqmesh/moqmesh/cluster/peers"
 )
 
-// renewEvery is the longest time between two looks whether the credentials of a link have
-// changed, and half of it the shortest: not all relays come at once.
+// renewEvery is the maximum interval between checks for changed credentials. The minimum is half of it, so that relays
+// do not reconnect all at once.
 const renewEvery = 30 * time.Second
 
-// rollout is how long the token of all peers may take to reach them: one that has not got
-// the new one yet takes us for a client.
+// rollout is the time allowed for distributing a new common token: a peer that does not have it yet would treat us as a
+// client.
 const rollout = 10 * time.Minute
 
-// credentials are what a peer is shown; for comparing only.
+// credentials identify what a peer is shown; used for comparison only.
 type credentials struct{ token, certificate string }
 
 func (c *Cluster) credentials(e peers.Entry) credentials {
@@ -26,14 +26,13 @@ func (c *Cluster) credentials(e peers.Entry) credentials {
 	return shown
 }
 
-func (l *link) lookLater() {
+func (l *link) scheduleRenewal() {
 	l.renewal.Reset(time.Duration(float64(renewEvery) * (1 + l.c.cfg.random()) / 2))
 }
 
-// renew replaces a session that began with credentials which others have taken the place
-// of: the peer ends it when those expire, in the middle of everything.
+// renew replaces a session whose credentials are outdated: the peer would end it when they expire.
 func (l *link) renew(ctx context.Context) {
-	l.lookLater()
+	l.scheduleRenewal()
 	if l.live == nil || l.next != nil {
 		return
 	}

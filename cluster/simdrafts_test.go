@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -88,7 +88,7 @@ func TestDraftsRerouteToNewReader(t *testing.T) {
 	}
 }
 
-// G13: a publisher without a hop id is known everywhere in a triangle, and stays.
+// A publisher without a hop id is known everywhere in a triangle, and stays.
 func TestDraftsAnonymousPublisher(t *testing.T) {
 	eachDraft(t, []string{"a-b", "b-c", "c-a"}, func(t *testing.T, m *simmesh.Mesh) {
 		p := m.PublishAs("a", cam, simmesh.Publishing{Anonymous: true})

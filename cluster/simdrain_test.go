@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 )
 
 // TestDrainsGoWrong: relays are stopped in the worst moment. While a leaving relay is the only way it serves, and the

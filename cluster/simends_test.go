@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -77,15 +77,15 @@ func endsOnce(t *testing.T, m *simmesh.Mesh, at *simmesh.Relay) {
 
 // sparse are the links of a mesh in which most relays have two or three.
 func sparse(rng *rand.Rand, relays int) (links []string) {
-	taken := make(map[[2]int]bool)
+	accepted := make(map[[2]int]bool)
 	add := func(a, b int) {
 		if a > b {
 			a, b = b, a
 		}
-		if a == b || taken[[2]int{a, b}] {
+		if a == b || accepted[[2]int{a, b}] {
 			return
 		}
-		taken[[2]int{a, b}] = true
+		accepted[[2]int{a, b}] = true
 		links = append(links, fmt.Sprintf("r%d-r%d", a, b))
 	}
 	for a := 1; a < relays; a++ {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 )
 
 // TestAllJoinAtOnce has viewers come to all relays of a mesh within a moment, in the middle of a group. Subscriptions

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 )
 
 // TestOddOrders has relays crash, stop and come back, with the same hop id or another one, and links be cut and mended, in

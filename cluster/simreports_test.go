@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/cluster/peers"
-	"github.com/moqmesh/moqmesh/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -48,7 +48,7 @@ func local(r *simmesh.Relay, path string) *moq.Announcement {
 	return r.Origin().Publish(path, moq.NewBroadcast(r.Origin().Cache(), nil))
 }
 
-// TestIdleMeshIsStill is report A01: an announcement does not come back to its sender, and is not told twice.
+// TestIdleMeshIsStill: an announcement does not come back to its sender, and is not told twice.
 func TestIdleMeshIsStill(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c", "c-a")
@@ -67,7 +67,7 @@ func TestIdleMeshIsStill(t *testing.T) {
 	})
 }
 
-// TestGhostsOfAFullMesh is report A02: publisher and relay die and the relay comes back, under its id or another one.
+// TestGhostsOfAFullMesh: publisher and relay die and the relay comes back, under its id or another one.
 // Nobody teaches the path to others again.
 func TestGhostsOfAFullMesh(t *testing.T) {
 	deaths := []struct {
@@ -108,7 +108,7 @@ func TestGhostsOfAFullMesh(t *testing.T) {
 	}
 }
 
-// TestMissingTrackInARing is report A03: nobody waits for the answer of somebody who waits for them.
+// TestMissingTrackInARing: nobody waits for the answer of somebody who waits for them.
 func TestMissingTrackInARing(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c", "c-a")
@@ -149,7 +149,7 @@ func toggle(t *testing.T, times int, pause time.Duration) (counts []uint64) {
 	return counts
 }
 
-// TestTogglesInARing is report A04: announcements and withdrawals do not circle, whether the ring has time to settle
+// TestTogglesInARing: announcements and withdrawals do not circle, whether the ring has time to settle
 // between them or not.
 func TestTogglesInARing(t *testing.T) {
 	const perToggle = 4 // each end of a link announces and withdraws at most once
@@ -165,7 +165,7 @@ func TestTogglesInARing(t *testing.T) {
 	}
 }
 
-// TestOneCopyOverTheDearLinks is report A10: relays of one site share what comes over the backbone.
+// TestOneCopyOverTheDearLinks: relays of one site share what comes over the backbone.
 func TestOneCopyOverTheDearLinks(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -215,7 +215,7 @@ func TestOneCopyOverTheDearLinks(t *testing.T) {
 	}
 }
 
-// TestTheWholeWayIsPriced is report A11: a near hub with a long way behind it is not nearer.
+// TestTheWholeWayIsPriced: a near hub with a long way behind it is not nearer.
 func TestTheWholeWayIsPriced(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "hub-a:70", "d-hub:5", "d-a:40")
@@ -227,7 +227,7 @@ func TestTheWholeWayIsPriced(t *testing.T) {
 	})
 }
 
-// TestLongPartition is report A15 with viewers: one of three is cut off for much longer than others are remembered, and
+// TestLongPartition has viewers: one of three is cut off for much longer than others are remembered, and
 // its viewers go on when it is back.
 func TestLongPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

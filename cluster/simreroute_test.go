@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 )
 
 const (
@@ -140,7 +140,7 @@ func TestReplacedSessionLosesNothing(t *testing.T) {
 	})
 }
 
-// TestHundredCostChanges is report A13: announcements that only change in place disturb nobody.
+// TestHundredCostChanges: announcements that only change in place disturb nobody.
 func TestHundredCostChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "b-a", "c-b")
@@ -164,7 +164,7 @@ func TestHundredCostChanges(t *testing.T) {
 	})
 }
 
-// TestPublisherReturns is report A14: the publisher's packets are lost, and it comes back before that is noticed. Its
+// TestPublisherReturns: the publisher's packets are lost, and it comes back before that is noticed. Its
 // viewers go on at once, with the groups of the time between, whether it is the same process or another one.
 func TestPublisherReturns(t *testing.T) {
 	for _, at := range []string{"a", "b"} {

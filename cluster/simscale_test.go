@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
 // TestScale measures meshes of many relays: a ring with chords over a quarter of it. All times are simulated; each link
-// takes 20 ms. What it prints is kept in bench/results.
+// takes 20 ms. bench/README.md sums up what it prints.
 func TestScale(t *testing.T) {
 	sizes := []struct {
 		relays int

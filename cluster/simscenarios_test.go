@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -19,7 +19,7 @@ func changes(w *moq.Watcher) (counts map[moq.Change]int) {
 	return counts
 }
 
-// TestChainOfThree is scenarios G1 and G2.
+// TestChainOfThree: a broadcast crosses each link of a chain once, however many watch it.
 func TestChainOfThree(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "b-a", "c-b")
@@ -40,7 +40,7 @@ func TestChainOfThree(t *testing.T) {
 	})
 }
 
-// TestAllChooseAlike is scenario G3: of two ways that are alike all relays take the same one, the names are spread over
+// TestAllChooseAlike: of two ways that are alike all relays take the same one, the names are spread over
 // both, and a restart under the same ids changes nothing.
 func TestAllChooseAlike(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -81,7 +81,7 @@ func TestAllChooseAlike(t *testing.T) {
 	})
 }
 
-// TestStandby is scenario G7: a live publisher takes the viewers from a dear standby at its relay, which gets them back
+// TestStandby: a live publisher takes the viewers from a dear standby at its relay, which gets them back
 // when it dies. The two have other content: a viewer begins anew each time.
 func TestStandby(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestStandby(t *testing.T) {
 	})
 }
 
-// A standby that is watched is paid for (C9): relays on the way to it stay there, though a live publisher is as near.
+// A standby that is watched is paid for: relays on the way to it stay there, though a live publisher is as near.
 func TestWatchedStandbyStays(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c")
@@ -124,7 +124,7 @@ func TestWatchedStandbyStays(t *testing.T) {
 	})
 }
 
-// TestStandbyIsOffered is scenario G8: who serves is told of the standby behind those whom it serves. The name stays
+// TestStandbyIsOffered: who serves is told of the standby behind those whom it serves. The name stays
 // when it leaves, and goes with the last.
 func TestStandbyIsOffered(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -169,7 +169,7 @@ func startBounded(m *simmesh.Mesh, maxHops int) {
 	m.Start()
 }
 
-// TestHopCap is scenario G9: a list at the bound is used and goes no further, and one that grows beyond it is withdrawn
+// TestHopCap: a list at the bound is used and goes no further, and one that grows beyond it is withdrawn
 // from those who had it.
 func TestHopCap(t *testing.T) {
 	t.Run("moq-lite", func(t *testing.T) { hopCap(t, func(*simmesh.Mesh) {}) })
@@ -200,7 +200,7 @@ func hopCap(t *testing.T, speak func(*simmesh.Mesh)) {
 	})
 }
 
-// TestOneWithdrawalEach is scenario G10: of a hundred broadcasts in a full mesh, all withdrawn, a relay sees each go
+// TestOneWithdrawalEach: of a hundred broadcasts in a full mesh, all withdrawn, a relay sees each go
 // once, and come back.
 func TestOneWithdrawalEach(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -243,7 +243,7 @@ func TestOneWithdrawalEach(t *testing.T) {
 	})
 }
 
-// TestPartialMeshWithACap is scenario G11: a bound of two more than the mesh is wide keeps nobody from learning of a
+// TestPartialMeshWithACap: a bound of two more than the mesh is wide keeps nobody from learning of a
 // broadcast, nor from hearing of its end.
 func TestPartialMeshWithACap(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -264,7 +264,7 @@ func TestPartialMeshWithACap(t *testing.T) {
 	})
 }
 
-// TestAnonymousPublisher is scenario G13: the broadcast of a publisher without an id is never withdrawn.
+// TestAnonymousPublisher: the broadcast of a publisher without an id is never withdrawn.
 func TestAnonymousPublisher(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c", "c-a")
@@ -284,7 +284,7 @@ func TestAnonymousPublisher(t *testing.T) {
 	})
 }
 
-// TestLeavingPeersRoutes is scenario I7 in a mesh: who is asked to leave, in either direction of a link, goes another
+// TestLeavingPeersRoutes is about a mesh: who is asked to leave, in either direction of a link, goes another
 // way before the session ends.
 func TestLeavingPeersRoutes(t *testing.T) {
 	for _, link := range []string{"d-b", "b-d"} {
@@ -313,7 +313,7 @@ func TestLeavingPeersRoutes(t *testing.T) {
 	}
 }
 
-// TestRedirectedToASibling is scenario I8: a relay that is sent to another one moves, and its viewers do not notice.
+// TestRedirectedToASibling: a relay that is sent to another one moves, and its viewers do not notice.
 func TestRedirectedToASibling(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "b-a", "c-a", "d-b")

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simmesh"
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 

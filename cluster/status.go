@@ -4,22 +4,23 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
-// State is how a link does.
+// State is the state of a link.
 type State uint8
 
 // The states.
 const (
 	Connecting State = iota // being dialled
 	Connected               // up
-	Leaving                 // up, and the peer asked us to leave
-	Waiting                 // down, until the next dial is due
-	Rejected                // the same, and the peer turned us away for what we are
+	Leaving                 // up, but the peer sent a GOAWAY
+	Waiting                 // down, until the next dial
+	Rejected                // likewise, after the peer rejected us
 )
 
 func (s State) String() string {
@@ -28,20 +29,20 @@ func (s State) String() string {
 
 func (s State) up() bool { return s == Connected || s == Leaving }
 
-// PriceSource is where the price of a link comes from.
+// PriceSource is where the cost of a link comes from.
 type PriceSource uint8
 
 // The sources of prices.
 const (
-	DefaultPrice  PriceSource = iota // nobody said anything
-	DeclaredPrice                    // the peer did
-	OwnPrice                         // its entry here has it
-	MeasuredPrice                    // its entry here wants it measured
+	DefaultPrice  PriceSource = iota // neither side has set one
+	DeclaredPrice                    // declared by the peer
+	OwnPrice                         // set in the settings of the peer here
+	MeasuredPrice                    // measured, as set in the settings of the peer here
 )
 
 func (p PriceSource) String() string { return [...]string{"default", "declared", "own", "measured"}[p] }
 
-// Direction names the way a link was dialled: inbound or outbound.
+// Direction returns "inbound" or "outbound".
 func Direction(inbound bool) string {
 	if inbound {
 		return "inbound"
@@ -49,26 +50,26 @@ func Direction(inbound bool) string {
 	return "outbound"
 }
 
-// LinkStatus is one link at one moment. It holds no secret.
+// LinkStatus is a snapshot of a link. It contains no secrets.
 type LinkStatus struct {
-	Peer      string        // its URL without query; of an inbound link the one it announces, else its address
+	Peer      string        // URL without query; for an inbound link the announced one, or else its address
 	Inbound   bool          // the peer dialled
-	Owners    []peers.Owner // who wants it, the one that decides first; none of an inbound link
+	Owners    []peers.Owner // who wants the link, the deciding owner first; none for an inbound link
 	State     State
 	Since     time.Time // when State began
-	Attempts  uint64    // dials since it is wanted
-	Err       string    // why the last attempt ended, "" if without an error
-	Price     uint64    // of what we pull over it
+	Attempts  uint64    // dials since the link was wanted
+	Err       string    // error of the last attempt, "" = none
+	Price     uint64    // cost of what we pull over it
 	PriceFrom PriceSource
-	HopID     uint64 // of the peer; 0 = unknown
+	HopID     uint64 // hop id of the peer; 0 = unknown
 	Conn      uint64 // number of the session in logs; 0 = none
 	Proto     string // "" without a session
 	Remote    string // address of the peer; "" without a session
 	Stats     session.Stats
-	Busy      bool // a subscription runs over a link that we dialled
+	Busy      bool // a subscription runs over it; outbound links only
 }
 
-// Links lists the links, those that we dial first, by peer.
+// Links returns all links ordered by peer, outbound ones first.
 func (c *Cluster) Links() []LinkStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,7 +92,7 @@ func (c *Cluster) Links() []LinkStatus {
 	return list
 }
 
-// HopID is the hop id of a relay that is dialled or announces itself; 0 = unknown.
+// HopID returns the hop id of a relay that we dial or that announces itself; 0 = unknown.
 func (c *Cluster) HopID(k peers.Key) uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -104,17 +105,17 @@ func (c *Cluster) HopID(k peers.Key) uint64 {
 	return n.Route.Origin()
 }
 
-// NodeStatus is one relay that is dialled or announces itself.
+// NodeStatus is a relay that we dial or that announces itself.
 type NodeStatus struct {
-	Node      string // its URL without query
+	Node      string // URL without query
 	HopID     uint64 // 0 = unknown
-	Announced bool   // it announces itself now, over Route
+	Announced bool   // it currently announces itself, over Route
 	Route     peers.Route
 	Links     []LinkStatus
 }
 
-// Nodes lists the relays that we know of, by URL, without ourselves. An inbound link stands with the relay whose
-// announcement alone has its hop id; one that fits none is in Links only.
+// Nodes returns the known relays by URL, except this one. An inbound link belongs to the relay that is the only one to
+// announce its hop id; if there is none, it appears in Links only.
 func (c *Cluster) Nodes() []NodeStatus {
 	byNode := make(map[string]*NodeStatus)
 	c.mu.Lock()
@@ -149,7 +150,7 @@ func (l *link) hopID() uint64 {
 	return l.status.HopID
 }
 
-// snapshot is the link's status with the figures of now.
+// snapshot returns the status with current measurements.
 func (l *link) snapshot() LinkStatus {
 	l.mu.Lock()
 	s := l.status
@@ -160,7 +161,7 @@ func (l *link) snapshot() LinkStatus {
 	return s
 }
 
-// Serving is the session with a peer that we dialled; nil = there is none now.
+// Serving returns the current session with a peer that we dialled; nil = none.
 func (c *Cluster) Serving(peer peers.Key) Session {
 	c.mu.Lock()
 	l := c.links[peer]
@@ -171,14 +172,14 @@ func (c *Cluster) Serving(peer peers.Key) Session {
 	return l.session()
 }
 
-// session is the one that serves now; nil = none.
+// session returns the current session; nil = none.
 func (l *link) session() Session {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.serving
 }
 
-// publish makes the link's state visible to others.
+// publish updates the status for other goroutines.
 func (l *link) publish() {
 	s := LinkStatus{Peer: string(l.key), State: l.state(), Attempts: l.attempts, Err: l.lastErr}
 	var serving Session
@@ -199,7 +200,7 @@ func (l *link) publish() {
 func (l *link) state() State {
 	switch {
 	case l.rejected && !l.counted:
-		return Rejected // also while trying again: that is no news
+		return Rejected // also during the next attempt, which changes nothing so far
 	case l.live != nil && l.live.leaving:
 		return Leaving
 	case l.live != nil:
@@ -210,7 +211,7 @@ func (l *link) state() State {
 	return Waiting
 }
 
-// pricing is the price in force and where it comes from.
+// pricing returns the current cost and its source.
 func (l *link) pricing() (uint64, PriceSource) {
 	switch own := l.price(); {
 	case own.OK && l.entry.Cost.Auto:
@@ -221,4 +222,24 @@ func (l *link) pricing() (uint64, PriceSource) {
 		return l.live.setup.Cost.V, DeclaredPrice
 	}
 	return 1, DefaultPrice
+}
+
+// Counters are totals since the start.
+type Counters struct {
+	Dials      atomic.Uint64 // attempts to connect to a peer
+	Failures   atomic.Uint64 // failed attempts, and sessions that ended with an error
+	Rejections atomic.Uint64 // failures because the peer rejected us
+	Closes     atomic.Uint64 // sessions that ended without an error
+
+	Replacements atomic.Uint64 // sessions replaced after a change of settings
+	Migrations   atomic.Uint64 // links moved by a peer's GOAWAY
+	Overstays    atomic.Uint64 // replaced sessions that had to be closed at their deadline
+	Reprices     atomic.Uint64 // changes of a link's cost
+
+	AdvertsInvalid atomic.Uint64 // announcements that are not a valid peer
+	AdvertsFull    atomic.Uint64 // announcements beyond peers.MaxAdverts
+	AdvertsForged  atomic.Uint64 // announcements by sessions that are not peers
+	Crowded        atomic.Uint64 // dials of relays known from gossip only that were delayed
+	Twins          atomic.Uint64 // pairs of relays found with the same hop id
+	Alarms         atomic.Uint64 // minutes without any link
 }

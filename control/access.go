@@ -17,26 +17,31 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// access is who may make a call.
+// access says which credential a call needs.
 type access string
 
 const (
-	probes      access = "probe"    // everybody, as often as they like
-	everybody   access = ""         // within the limits of their address
-	viewerToken access = "viewer"   // a token that this API signed, likewise
+	probes      access = "probe"    // none, and no rate limit
+	everybody   access = ""         // none, within the rate limit of the address
+	viewerToken access = "viewer"   // a viewer's token signed by this API, within the same limit
 	accountKey  access = "account"  // ak_…
+	streamKey   access = "stream"   // sk_…
 	operatorKey access = "operator" // ok_…
-	ownerKey    access = "owner"    // account or operator
-	meterKey    access = "meter"    // of the agents
+	ownerKey    access = "owner"    // an account key or an operator key
+	accountCall access = "either"   // the same, for calls that once took account keys only; the API document names both
+	meterKey    access = "meter"    // the key shared by the agents
 	relayAccess access = "relay"    // a client certificate or a node token
 )
 
-// caller is what is known of who calls, once that is settled.
+// caller is what admit found out about who makes a request.
 type caller struct {
-	scope   string // of an account; "" = an operator
-	tokenID string // of a viewer
-	claims  token.Claims
-	viewer  selection.Viewer
+	scope    string    // of the account; "" = an operator
+	operator keyHolder // without a name for everybody else
+	request  *request  // for the audit trail; nil = nothing is recorded
+	key      store.StreamKey
+	tokenID  string // of a viewer's token
+	claims   token.Claims
+	viewer   selection.Viewer
 }
 
 type callerKey struct{}
@@ -46,7 +51,7 @@ func callerOf(ctx context.Context) caller {
 	return c
 }
 
-// bearer is the credential of a request, "" for none.
+// bearer returns the credential of a request, "" if there is none.
 func bearer(r *http.Request) string {
 	scheme, credential, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Bearer") {
@@ -55,24 +60,27 @@ func bearer(r *http.Request) string {
 	return strings.TrimSpace(credential)
 }
 
-// errNoAccess is a credential that is missing, wrong or of another kind: which of
-// these it is, is not told.
+// errNoAccess stands for a missing, wrong or unsuitable credential. Callers are not told which.
 var errNoAccess = errors.New("no access")
 
-// admit settles who calls before anything else of the request is read.
-func (s *Server) admit(who access) func(huma.Context, func(huma.Context)) {
+// admit checks the credential before the rest of the request is read.
+func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
+	who := called.who
 	return func(ctx huma.Context, next func(huma.Context)) {
 		r, _ := humago.Unwrap(ctx)
-		c, err := s.identify(r, who)
+		c, err := s.identify(r, called)
 		if err == nil {
 			if who == everybody || who == viewerToken {
 				c.viewer = s.place(s.guard.client(r))
+			}
+			if called.changes() {
+				c.request = s.keepRequest(r)
 			}
 			next(huma.WithValue(ctx, callerKey{}, c))
 			return
 		}
 		if errors.Is(err, errNoAccess) {
-			s.tellRefused(r, who)
+			s.logRefused(r, who)
 		}
 		p := s.explain(err)
 		for name, values := range p.GetHeaders() {
@@ -84,7 +92,8 @@ func (s *Server) admit(who access) func(huma.Context, func(huma.Context)) {
 	}
 }
 
-func (s *Server) identify(r *http.Request, who access) (c caller, err error) {
+func (s *Server) identify(r *http.Request, called call) (c caller, err error) {
+	who := called.who
 	if who == everybody || who == viewerToken {
 		if !s.guard.allow(r, time.Now()) {
 			s.metrics.limited.Inc()
@@ -99,15 +108,17 @@ func (s *Server) identify(r *http.Request, who access) (c caller, err error) {
 		return s.viewer(key)
 	case accountKey:
 		return s.account(r.Context(), key)
+	case streamKey:
+		return s.encoder(r.Context(), key)
 	case operatorKey:
-		ok = s.operators.holds(key)
-	case ownerKey:
+		return s.operator(key, called.needs())
+	case ownerKey, accountCall:
 		if strings.HasPrefix(key, "ak_") {
 			return s.account(r.Context(), key)
 		}
-		ok = s.operators.holds(key)
+		return s.operator(key, called.needs())
 	case meterKey:
-		ok = s.meters.holds(key)
+		ok = s.meters.has(key)
 	case relayAccess:
 		ok = s.isRelay(r, key)
 	}
@@ -117,21 +128,20 @@ func (s *Server) identify(r *http.Request, who access) (c caller, err error) {
 	return c, nil
 }
 
-// isRelay accepts a client certificate, which the TLS listener has verified, or the
-// token of the node that is asked about, which may stand in the URL for relays that
-// are only given one.
+// isRelay accepts a client certificate, which the TLS listener has verified, or the token of the node that the request
+// asks about. The token may be in the URL, for relays that are configured with nothing but a URL.
 func (s *Server) isRelay(r *http.Request, key string) bool {
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		return true
 	}
-	q := r.URL.RawQuery // read as it is for the handler: net/url takes another node out of some
+	q := r.URL.RawQuery // parsed as huma parses it for the handler: net/url disagrees about some queries
 	if key == "" {
 		key = queryparam.Get(q, "token")
 	}
-	return s.meters.vouches(queryparam.Get(q, "node"), key)
+	return s.meters.ownsToken(queryparam.Get(q, "node"), key)
 }
 
-// account checks an account's key.
+// account checks an account key.
 func (s *Server) account(ctx context.Context, key string) (c caller, err error) {
 	scope, ok := scopeOfKey(key)
 	if !ok {
@@ -146,15 +156,34 @@ func (s *Server) account(ctx context.Context, key string) (c caller, err error) 
 	if err != nil {
 		return c, err
 	}
-	if subtle.ConstantTimeCompare([]byte(a.SecretHash), []byte(hash(key))) != 1 {
-		return c, errNoAccess
+	known := subtle.ConstantTimeCompare([]byte(a.SecretHash), []byte(hash(key))) == 1
+	if !known {
+		known, err = s.store.HasAccountKey(ctx, scope, hash(key))
 	}
-	return caller{scope: scope}, nil
+	if err == nil && !known {
+		err = errNoAccess
+	}
+	return caller{scope: scope}, err
 }
 
-// viewer checks a viewer's token as a relay does.
+// encoder checks a stream key. There is no limit on calls, because one ingest makes them for many encoders, and the keys
+// cannot be guessed.
+func (s *Server) encoder(ctx context.Context, key string) (c caller, err error) {
+	if !strings.HasPrefix(key, "sk_") {
+		return c, errNoAccess
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	c.key, err = s.store.StreamKey(ctx, hash(key))
+	if errors.Is(err, store.ErrNotFound) {
+		err = errNoAccess
+	}
+	return c, err
+}
+
+// viewer checks a viewer's token the way a relay does.
 func (s *Server) viewer(key string) (c caller, err error) {
-	t := s.sharing.get()
+	t := s.storeCache.get()
 	if t == nil {
 		return c, errNotReady
 	}
@@ -163,8 +192,27 @@ func (s *Server) viewer(key string) (c caller, err error) {
 	if errors.As(err, &refused) && refused.Code == token.Closed {
 		return c, store.ErrEnded
 	}
-	if err != nil || claims.ID == "" || len(claims.Publish) > 0 { // a publisher's
+	if err != nil || claims.ID == "" || len(claims.Publish) > 0 { // it is a publisher's token
 		return c, errNoAccess
 	}
-	return caller{scope: scope, tokenID: claims.ID, claims: claims}, nil
+	return caller{scope: scope, tokenID: claims.ID, claims: claims}, t.open(scope)
+}
+
+// lacks says what a refused request was missing. Viewers are not listed: their tokens expire all the time.
+var lacks = map[access]string{
+	meterKey: "no key of meter_key_file", operatorKey: "no key of operator_key_file", accountKey: "no key of an account", streamKey: "no key of a stream",
+	ownerKey: "no key of an account or of operator_key_file", accountCall: "no key of an account or of operator_key_file", relayAccess: "neither the token of this node nor a client certificate",
+}
+
+// logRefused logs a refused credential, once a minute for each address. Requests without a credential, which browsers
+// send, are not logged.
+func (s *Server) logRefused(r *http.Request, who access) {
+	reason := lacks[who]
+	if reason == "" || bearer(r) == "" && who != relayAccess {
+		return
+	}
+	from := s.guard.client(r).String()
+	if _, ok := s.refused.Allow(time.Now(), from, ""); ok {
+		s.log.Warn("credential refused", "peer", from, "reason", reason)
+	}
 }

@@ -7,49 +7,75 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// pageSize is how many entries a list has at most; "after" goes on from the last.
+// pageSize is the most entries a list returns; "after" continues behind the last one.
 const pageSize = 1000
 
-// Account is an account as its operator sees it.
+// Account is an account as operators see it.
 type Account struct {
-	Scope   string    `json:"scope" doc:"the path that its streams are below, tn_…"`
-	Name    string    `json:"name,omitempty"`
-	Created time.Time `json:"created"`
+	Scope         string     `json:"scope" doc:"root path of its streams, tn_…"`
+	Name          string     `json:"name,omitempty"`
+	Created       time.Time  `json:"created"`
+	Suspended     *time.Time `json:"suspended,omitempty" doc:"since when relays refuse its viewers and publishers; absent = they do not"`
+	MaxStreams    *int64     `json:"max_streams,omitempty" doc:"how many streams it may have; absent = no limit"`
+	MaxViewers    *int64     `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; absent = no limit"`
+	MaxMonthBytes *int64     `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; absent = no limit"`
+}
+
+func showAccount(a store.Account) Account {
+	return Account{a.Scope, a.Name, a.Created, a.Suspended, a.Streams, a.Viewers, a.MonthBytes}
 }
 
 type newAccount struct {
-	Body *struct { // may be left out, as a whole too
-		Name string `json:"name,omitempty" maxLength:"200" doc:"for people"`
+	Body *struct { // the whole body is optional
+		Name          string         `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
+		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
+		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
+	}
+}
+
+// setLimits sets the limits that were sent.
+func setLimits(v *store.Limits, streams, viewers limit[seats], bytes limit[traffic]) {
+	if streams.sent {
+		v.Streams = streams.value
+	}
+	if viewers.sent {
+		v.Viewers = viewers.value
+	}
+	if bytes.sent {
+		v.MonthBytes = bytes.value
 	}
 }
 
 type madeAccount struct {
 	Body struct {
 		Account
-		Key string `json:"key" doc:"ak_…; it is not kept and cannot be shown again"`
+		Key string `json:"key" doc:"ak_…; it is not stored and cannot be shown again"`
 	}
 }
 
 func (s *Server) addAccount(ctx context.Context, in *newAccount) (*madeAccount, error) {
-	out := new(madeAccount)
-	out.Body.Account = Account{Scope: newName("tn_", shortName), Created: now()}
+	a := store.Account{Scope: newName("tn_", shortName), Created: now()}
 	if in.Body != nil {
-		out.Body.Name = in.Body.Name
+		a.Name = in.Body.Name
+		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes)
 	}
-	out.Body.Key = newAccountKey(out.Body.Scope)
-	err := s.store.AddAccount(ctx, store.Account{Scope: out.Body.Scope, Name: out.Body.Name, SecretHash: hash(out.Body.Key), Created: out.Body.Created})
-	if err != nil {
+	out := new(madeAccount)
+	out.Body.Account, out.Body.Key = showAccount(a), newAccountKey(a.Scope)
+	a.SecretHash = hash(out.Body.Key)
+	about(ctx, "accounts", a.Scope)
+	if err := s.store.AddAccount(ctx, a); err != nil {
 		return nil, err
 	}
-	s.sharing.hasten(ctx)
+	s.storeCache.refreshNow(ctx)
 	return out, nil
 }
 
-// now is the time in what the store keeps of it.
+// now returns the current time in the resolution that the store keeps.
 func now() time.Time { return time.Now().UTC().Truncate(time.Millisecond) }
 
 type page struct {
-	After string `query:"after" maxLength:"200" doc:"begin behind this one: the last of the page before"`
+	After string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
 }
 
 type accountList struct {
@@ -63,7 +89,7 @@ func (s *Server) listAccounts(ctx context.Context, in *page) (*accountList, erro
 	out := new(accountList)
 	out.Body.Accounts = make([]Account, len(all))
 	for i, a := range all {
-		out.Body.Accounts[i] = Account{Scope: a.Scope, Name: a.Name, Created: a.Created}
+		out.Body.Accounts[i] = showAccount(a)
 	}
 	return out, err
 }
@@ -72,10 +98,71 @@ type accountPath struct {
 	Scope string `path:"scope" maxLength:"200"`
 }
 
+type usedAccount struct {
+	Body struct {
+		Account
+		Streams    int64 `json:"streams" doc:"how many streams it has"`
+		Viewers    int64 `json:"viewers" doc:"how many viewers have a seat"`
+		MonthBytes int64 `json:"month_bytes" doc:"bytes sent to viewers whose sessions ended this month (UTC)"`
+	}
+}
+
+func (s *Server) oneAccount(ctx context.Context, in *accountPath) (*usedAccount, error) {
+	a, err := s.store.Account(ctx, in.Scope)
+	if err != nil {
+		return nil, err
+	}
+	out := new(usedAccount)
+	out.Body.Account = showAccount(a)
+	at := now()
+	if out.Body.Streams, err = s.store.CountStreams(ctx, a.Scope); err != nil {
+		return nil, err
+	}
+	if out.Body.Viewers, err = s.store.Viewers(ctx, at, a.Scope); err != nil {
+		return nil, err
+	}
+	out.Body.MonthBytes, err = s.store.Sent(ctx, a.Scope, month(at))
+	return out, err
+}
+
+type accountChange struct {
+	Scope string `path:"scope" maxLength:"200"`
+	Body  struct {
+		Name          *string        `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		Suspended     *bool          `json:"suspended,omitempty" doc:"true: relays refuse its viewers and publishers until this is false again"`
+		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
+		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
+		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
+	}
+}
+
+type changedAccount struct{ Body Account }
+
+func (s *Server) changeAccount(ctx context.Context, in *accountChange) (*changedAccount, error) {
+	at := now()
+	a, err := s.store.UpdateAccount(ctx, at, in.Scope, func(a *store.Account) {
+		if in.Body.Name != nil {
+			a.Name = *in.Body.Name
+		}
+		if want := in.Body.Suspended; want != nil && *want != (a.Suspended != nil) {
+			a.Suspended = nil
+			if *want {
+				a.Suspended = &at
+			}
+		}
+		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes)
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.storeCache.refreshNow(ctx)
+	return &changedAccount{showAccount(a)}, nil
+}
+
 func (s *Server) removeAccount(ctx context.Context, in *accountPath) (*struct{}, error) {
 	if err := s.store.RemoveAccount(ctx, now(), in.Scope); err != nil {
 		return nil, err
 	}
-	s.sharing.hasten(ctx)
+	s.storeCache.refreshNow(ctx)
 	return nil, nil
 }

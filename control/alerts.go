@@ -15,81 +15,80 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// maxPending bounds the alerts that wait for the store; what is beyond is told again after a
-// restart.
+// maxPending bounds the alerts waiting to be saved. Any beyond it are sent again after a restart.
 const maxPending = alert.MaxQueue
 
-// Without the lead an instance looks every followPeriod what the operator was told of the
-// alerts that it holds, and now and then without any.
+// An instance that is not the leader checks every followPeriod which of its pending alerts were delivered, and every
+// idlePeriod if it has none pending.
 const (
 	followPeriod = time.Second
 	idlePeriod   = 10 * time.Second
 )
 
-// channel sends alerts to the operator. It never blocks.
+// channel delivers alerts to the operator. It never blocks.
 type channel interface {
 	Run(ctx context.Context) error
 	SendAll([]fleet.Alert)
-	Told([]fleet.Alert) // by another instance
+	MarkDelivered([]fleet.Alert) // delivered by another instance
 	Waits() bool
-	Waiting() []fleet.Alert // that were not delivered yet
+	Configured() bool                          // false = it delivers nothing, and others may
+	Remind(now time.Time, going []fleet.Alert) // of what goes on
+	Waiting() []fleet.Alert                    // not delivered yet
 	Reach(ctx context.Context) error
 	Failing() (since time.Time, err error)
 }
 
-// alerts logs, keeps and sends what the fleet reports. It is never in the way of a beat.
+// alerts logs, saves and sends the alerts of the fleet. It never delays a heartbeat.
 type alerts struct {
-	log     *slog.Logger
-	term    func() uint64                                // that of store.Store
-	told    func(context.Context) ([]fleet.Alert, error) // what the operator knows, by the store
-	learn   func([]fleet.Alert)                          // has the fleet know that, too
-	keep    func(context.Context, fleet.Alert) error     // in the store
-	others  func(context.Context) (bool, error)          // whether another instance sends, if this one has no channel
-	count   func(fleet.Alert)
-	channel channel          // nil = none
-	settled chan fleet.Alert // the channel has taken them, or given them up
+	log  *slog.Logger
+	term func() uint64 // see store.Store
+	// delivered returns the alerts that the operator has received, according to the store. It takes what it last returned.
+	delivered     func(context.Context, time.Time, delivered) (delivered, error)
+	markDelivered func([]fleet.Alert)                      // tells the fleet about them
+	keep          func(context.Context, fleet.Alert) error // saves one in the store
+	others        func(context.Context) (bool, error)      // reports whether another instance sends alerts, where this one has no channel
+	count         func(fleet.Alert)
+	channel       channel
+	ongoing       func() []fleet.Alert // what goes on, and nobody has acknowledged
+	settled       chan fleet.Alert     // delivered, or given up
 
-	ready    atomic.Uint64 // the term in which it is known what was told before
-	followed time.Time     // when that was last read; only for run
+	ready  atomic.Uint64 // the leader term for which delivered alerts have been read
+	synced time.Time     // when they were last read; used only by run
+	known  delivered     // used only by run
 }
 
-// settle notes that the operator was told, or cannot be. An alert that is kept is not
-// raised again after a restart, so those are not kept that still wait.
+// settle records that an alert was delivered or cannot be. Saved alerts are not raised again after a restart, so alerts
+// that are still pending are not saved.
 func (a *alerts) settle(v fleet.Alert) {
 	select {
 	case a.settled <- v:
-	default: // told again after a restart: better than never
+	default: // it is sent again after a restart, which is better than never
 	}
 }
 
-// webhook says how alerts get to the operator.
+// webhook describes the state of the operator's webhook.
 func (a *alerts) webhook() *fleet.Webhook {
-	if a.channel == nil {
-		return &fleet.Webhook{}
-	}
-	is := &fleet.Webhook{Set: true}
+	is := &fleet.Webhook{Set: a.channel.Configured()}
 	if since, err := a.channel.Failing(); err != nil {
-		is.Reason, is.Since = err.Error(), new(since.UTC().Truncate(time.Second))
+		is.Reason = err.Error()
+		if !since.IsZero() {
+			is.Since = new(since.UTC().Truncate(time.Second))
+		}
 	}
 	return is
 }
 
-// take is called for what happened, also with nothing.
+// take handles new alerts. all may be empty.
 func (a *alerts) take(all []fleet.Alert) {
 	for _, v := range all {
 		a.count(v)
 		a.log.Warn("alert", "type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope, "reason", v.Reason)
-		if a.channel == nil {
-			a.settle(v)
-		}
 	}
-	if a.channel != nil {
-		a.channel.SendAll(all)
-	}
+	a.channel.SendAll(all)
 }
 
-// leads says whether this instance sends. All hold what happens until they know that the
-// operator was told; one that begins to lead learns first what the one before has sent.
+// leads reports whether this instance sends alerts. Every instance keeps an alert until it knows that it was delivered;
+// a new leader first reads what its predecessor delivered.
 func (a *alerts) leads() bool {
 	term := a.term()
 	return term != 0 && term == a.ready.Load()
@@ -98,21 +97,21 @@ func (a *alerts) leads() bool {
 func (a *alerts) run(ctx context.Context) error {
 	var sending, keeping sync.WaitGroup
 	over := make(chan struct{})
-	keeping.Go(func() { a.keepSettled(context.WithoutCancel(ctx), over) })
-	defer func() { // what the operator was told last is kept as well: others would tell it again
+	keeping.Go(func() { a.saveSettled(context.WithoutCancel(ctx), over) })
+	defer func() { // also save the last deliveries, or another instance would repeat them
 		sending.Wait()
 		close(over)
 		keeping.Wait()
 	}()
-	if a.channel == nil {
-		<-ctx.Done()
-		return context.Cause(ctx)
-	}
-	sending.Go(func() { _ = a.channel.Run(ctx) }) // ends with ctx alone
+	sending.Go(func() { _ = a.channel.Run(ctx) }) // returns only when ctx ends
 	tick := time.NewTicker(followPeriod)
 	defer tick.Stop()
 	for {
-		a.follow(ctx, time.Now())
+		now := time.Now()
+		if a.channel.Configured() {
+			a.syncDelivered(ctx, now)
+			a.remind(now)
+		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -121,78 +120,110 @@ func (a *alerts) run(ctx context.Context) error {
 	}
 }
 
-// follow learns what other instances have sent.
-func (a *alerts) follow(ctx context.Context, now time.Time) {
+// remind makes the leading instance remind the operator of what goes on.
+func (a *alerts) remind(now time.Time) {
+	var going []fleet.Alert
+	if a.leads() {
+		going = a.ongoing()
+	}
+	a.channel.Remind(now, going)
+}
+
+// delivered are the alerts in the store, as of a revision.
+type delivered struct {
+	rev  uint64
+	at   time.Time
+	list []fleet.Alert
+}
+
+// readDelivered reads the alerts in the store only if there are new ones, because an instance with pending alerts asks
+// every second, and there may be thousands. Instances of earlier releases do not say that there are: what they add is
+// read within idlePeriod.
+func (s *Server) readDelivered(ctx context.Context, now time.Time, last delivered) (delivered, error) {
+	rev, err := s.store.AlertsRevision(ctx)
+	if err != nil || rev == last.rev && now.Sub(last.at) < idlePeriod {
+		return last, err
+	}
+	all, err := s.deliveredAlerts(ctx)
+	if err != nil {
+		return last, err
+	}
+	return delivered{rev, now, all}, nil
+}
+
+// syncDelivered reads which alerts other instances have delivered.
+func (a *alerts) syncDelivered(ctx context.Context, now time.Time) {
 	term := a.term()
-	if term != 0 && term == a.ready.Load() || term == 0 && !a.channel.Waits() && now.Sub(a.followed) < idlePeriod {
+	if term != 0 && term == a.ready.Load() || term == 0 && !a.channel.Waits() && now.Sub(a.synced) < idlePeriod {
 		return
 	}
-	a.followed = now
+	a.synced = now
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	if all, err := a.told(ctx); err == nil {
-		a.channel.Told(all)
-		a.learn(all)
+	if known, err := a.delivered(ctx, now, a.known); err == nil {
+		a.known = known
+		a.channel.MarkDelivered(known.list)
+		a.markDelivered(known.list)
 	} else {
-		a.log.Debug("it is not known what other instances have sent", "err", err)
+		a.log.Debug("delivered alerts could not be read", "err", err)
 	}
 	a.ready.Store(term)
 }
 
-// keepSettled is apart from run, so that a store which hangs holds up no alert. Once it is over, the store has
+// saveSettled runs apart from run, so that a store that hangs delays no alert. After over is closed the store has
 // storeTime to take the rest.
-func (a *alerts) keepSettled(ctx context.Context, over <-chan struct{}) {
+func (a *alerts) saveSettled(ctx context.Context, over <-chan struct{}) {
 	for {
 		select {
 		case v := <-a.settled:
-			a.keepOne(ctx, over, v)
+			a.save(ctx, over, v)
 		case <-over:
 			ctx, cancel := context.WithTimeout(ctx, storeTime)
 			defer cancel()
 			for len(a.settled) > 0 {
-				a.keepOne(ctx, over, <-a.settled)
+				a.save(ctx, over, <-a.settled)
 			}
 			return
 		}
 	}
 }
 
-// leftToOthers says that an alert which only this instance's log tells is not to count as told.
-func (a *alerts) leftToOthers(ctx context.Context) bool {
+// othersDeliver reports whether an alert that this instance only logs must not count as delivered.
+func (a *alerts) othersDeliver(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	others, err := a.others(ctx)
 	return others || err != nil
 }
 
-// keepOne tries until the store is there to take the alert.
-func (a *alerts) keepOne(ctx context.Context, over <-chan struct{}, v fleet.Alert) {
-	if a.channel == nil && a.leftToOthers(ctx) {
-		a.log.Debug("alert is not kept: another instance sends it", "type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope)
+// save retries until the store is available.
+func (a *alerts) save(ctx context.Context, over <-chan struct{}, v fleet.Alert) {
+	if !a.channel.Configured() && a.othersDeliver(ctx) {
+		a.log.Debug("alert not saved: another instance sends it", "type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope)
 		return
 	}
-	err := a.keepSoon(ctx, v)
+	err := a.trySave(ctx, v)
 	for again := true; again && (store.Unreachable(err) || store.Refuses(err)); {
 		select {
 		case <-time.After(followPeriod):
-			err = a.keepSoon(ctx, v)
+			err = a.trySave(ctx, v)
 		case <-over:
 			again = false
 		}
 	}
 	if err != nil {
-		a.log.Warn("alert is not kept", "type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope, "err", err)
+		a.log.Warn("alert not saved", "type", string(v.Type), "node", v.Node, "region", v.Region, "root", v.Scope, "err", err)
 	}
 }
 
-func (a *alerts) keepSoon(ctx context.Context, v fleet.Alert) error {
+func (a *alerts) trySave(ctx context.Context, v fleet.Alert) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	return a.keep(ctx, v)
 }
 
-// keepAlert writes an alert into the store.
-func (s *Server) keepAlert(ctx context.Context, v fleet.Alert) error {
+// saveAlert writes an alert to the store.
+func (s *Server) saveAlert(ctx context.Context, v fleet.Alert) error {
 	body, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -200,8 +231,8 @@ func (s *Server) keepAlert(ctx context.Context, v fleet.Alert) error {
 	return s.store.AddAlert(ctx, v.ID(), v.At, body)
 }
 
-// toldAlerts are those that the store keeps.
-func (s *Server) toldAlerts(ctx context.Context) ([]fleet.Alert, error) {
+// deliveredAlerts returns the alerts in the store.
+func (s *Server) deliveredAlerts(ctx context.Context) ([]fleet.Alert, error) {
 	bodies, err := s.store.Alerts(ctx)
 	if err != nil {
 		return nil, err
@@ -215,17 +246,16 @@ func (s *Server) toldAlerts(ctx context.Context) ([]fleet.Alert, error) {
 	return all, nil
 }
 
-// storeSubject is that of alerts about the store itself.
+// storeSubject is the subject of alerts about the store itself.
 var storeSubject = fleet.Alert{Type: fleet.StoreDown}.Subject()
 
-// recall tells the fleet what was alerted before a restart, unless it has raised alerts
-// since.
-func (s *Server) recall(ctx context.Context) error {
-	all, err := s.toldAlerts(ctx)
+// restoreState gives the fleet the alerts and figures from before a restart, unless it has raised alerts since.
+func (s *Server) restoreState(ctx context.Context) error {
+	all, err := s.deliveredAlerts(ctx)
 	if err != nil || s.board.fleet == nil {
 		return err
 	}
-	memory, waiting, err := s.lastMemory(ctx, all)
+	memory, waiting, err := s.loadMemory(ctx, all)
 	if err != nil {
 		return err
 	}
@@ -233,10 +263,10 @@ func (s *Server) recall(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.recallFigures(ctx); err != nil {
+	if err := s.loadFigures(ctx); err != nil {
 		return err
 	}
-	last, err := s.lastPublishers(ctx)
+	last, err := s.loadPublishers(ctx)
 	if err != nil {
 		return err
 	}
@@ -250,9 +280,9 @@ func (s *Server) recall(ctx context.Context) error {
 		s.board.fleet.Remember(memory, slices.Concat(all, waiting, raised))
 	}
 	s.board.fleet.Resume(now, last.At, last.Nodes)
-	if s.alerts.channel != nil {
+	if len(waiting) > 0 && s.alerts.channel.Configured() {
 		s.alerts.channel.SendAll(waiting)
 	}
-	s.recalled.Store(true)
+	s.restored.Store(true)
 	return nil
 }

@@ -25,8 +25,12 @@ func (c *fakeChannel) SendAll(all []fleet.Alert) {
 	}
 }
 
-func (c *fakeChannel) Told([]fleet.Alert) {}
-func (c *fakeChannel) Waits() bool        { return false }
+func (c *fakeChannel) Configured() bool { return true }
+
+func (c *fakeChannel) Remind(time.Time, []fleet.Alert) {}
+
+func (c *fakeChannel) MarkDelivered([]fleet.Alert) {}
+func (c *fakeChannel) Waits() bool                 { return false }
 
 func (c *fakeChannel) Waiting() []fleet.Alert { return nil }
 
@@ -34,13 +38,17 @@ func (c *fakeChannel) Reach(context.Context) error { return nil }
 
 func (c *fakeChannel) Failing() (time.Time, error) { return time.Time{}, nil }
 
-// TestStoreThatHangsHoldsUpNoAlert: what takes the store down may take relays down as well.
+// TestStoreThatHangsHoldsUpNoAlert: an outage may affect the store and the relays at the same time.
 func TestStoreThatHangsHoldsUpNoAlert(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		a := &alerts{
 			log: discard, term: func() uint64 { return 1 }, count: func(fleet.Alert) {},
-			told:    func(ctx context.Context) ([]fleet.Alert, error) { <-ctx.Done(); return nil, ctx.Err() },
+			delivered: func(ctx context.Context, _ time.Time, v delivered) (delivered, error) {
+				<-ctx.Done()
+				return v, ctx.Err()
+			},
+			ongoing: func() []fleet.Alert { return nil },
 			keep:    func(ctx context.Context, _ fleet.Alert) error { <-ctx.Done(); return ctx.Err() },
 			settled: make(chan fleet.Alert, maxPending),
 		}
@@ -58,8 +66,8 @@ func TestStoreThatHangsHoldsUpNoAlert(t *testing.T) {
 	})
 }
 
-// TestWhatWasToldIsKept: the store hears of what the operator was told when it is back, and of the last alerts
-// before an instance ends. Other instances would tell them again.
+// TestWhatWasToldIsKept: delivered alerts are saved when the store is back, and before an instance ends. Otherwise
+// other instances would repeat them.
 func TestWhatWasToldIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -68,7 +76,8 @@ func TestWhatWasToldIsKept(t *testing.T) {
 		down.Store(true)
 		a := &alerts{
 			log: discard, term: func() uint64 { return 1 }, count: func(fleet.Alert) {},
-			told: func(context.Context) ([]fleet.Alert, error) { return nil, nil }, learn: func([]fleet.Alert) {},
+			delivered: func(_ context.Context, _ time.Time, v delivered) (delivered, error) { return v, nil }, markDelivered: func([]fleet.Alert) {},
+			ongoing: func() []fleet.Alert { return nil },
 			keep: func(ctx context.Context, _ fleet.Alert) error {
 				if down.Load() {
 					return context.DeadlineExceeded

@@ -11,80 +11,127 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/internal/build"
 )
 
-// smallBody bounds the body of every call that does not say otherwise, in bytes.
+// smallBody is the default limit for a request body, in bytes.
 const smallBody = 64 << 10
 
-// call is one line of the API.
+// call describes one operation of the API.
 type call struct {
 	method, path string
 	who          access
-	name         string // operationId, and the label of its metrics
+	role         Role   // of operators; "" = Read for GET, else Administer
+	name         string // operationId, and its label in metrics
 	summary      string
-	status       int          // of success; 0 = 200, or 204 without a body
-	body         int64        // bound in bytes; 0 = smallBody
-	sent         reflect.Type // what a handler that reads the body itself expects
-	also         reflect.Type // what 202 carries, beside 200 with a Descriptor
-	refused      refusals     // what it means that the call fails, where clients go by that
+	status       int          // on success; 0 = 200, or 204 without a body
+	body         int64        // limit in bytes; 0 = smallBody
+	sent         reflect.Type // type of the body, where the handler decodes it itself
+	also         reflect.Type // type of a 202 response, besides 200 with a Descriptor
+	csv          reflect.Type // type of the response, where it can also be CSV
+	lines        reflect.Type // type of a line of the response, which is JSON lines
+	refused      refusals     // responses that clients act on
 }
 
-// refusals are descriptions by status.
+// needs returns the role that an operator needs.
+func (c call) needs() Role {
+	switch {
+	case c.role != "":
+		return c.role
+	case c.method == http.MethodGet:
+		return Read
+	}
+	return Administer
+}
+
+// byOperators reports whether operators may make the call.
+func (c call) byOperators() bool {
+	return c.who == operatorKey || c.who == ownerKey || c.who == accountCall
+}
+
+// changes reports whether the audit trail tells of the call. Tokens are not in it: GET /v1/tokens lists them.
+func (c call) changes() bool {
+	return c.byOperators() && c.method != http.MethodGet && c.name != "publisher-token" && c.name != "viewer-token"
+}
+
+// refusals are descriptions by status code.
 type refusals map[string]string
 
-// Those of calls with a viewer's token, and of calls for a seat.
+// Refusals of calls with a viewer's token, and of calls for a seat.
 var (
 	seatLost = refusals{
-		"401": "The token is not valid, or the API no longer knows its seat, as after its store was restored from a backup: take another seat",
+		"401": "The token is not valid, or its seat is unknown, as after the store was restored from a backup: take another seat",
 		"410": "The seat has ended: its turn is over, its viewer was kicked or has been gone for too long",
 	}
-	seatRefused = refusals{"404": "There is no such stream for this caller", "503": "The store takes no changes, or the waiting room is full: ask again after Retry-After"}
+	seatRefused = refusals{"404": "The caller has no such stream", "503": "The store takes no changes, the waiting room is full, or the account is suspended or at a limit: ask again after Retry-After"}
 )
 
-// register lists every call of the API.
+// register adds every operation of the API.
 func (s *Server) register(api huma.API) {
-	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Make an account. Its key is in the answer and nowhere else", status: 201}, s.addAccount)
-	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List the accounts"}, s.listAccounts)
-	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}", who: operatorKey, name: "remove-account", summary: "Remove an account with its streams, and close its tokens"}, s.removeAccount)
+	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Create an account. Its key is in this response only", status: 201}, s.addAccount)
+	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List accounts"}, s.listAccounts)
+	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}", who: operatorKey, name: "account", summary: "Show an account and what it uses"}, s.oneAccount)
+	add(s, api, call{method: "PATCH", path: "/v1/accounts/{scope}", who: operatorKey, name: "change-account", summary: "Change the name or the limits of an account, suspend or resume it; absent fields stay the same"}, s.changeAccount)
+	add(s, api, call{method: "POST", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "add-account-key", summary: "Create another key of an account. It is in this response only", status: 201}, s.addAccountKey)
+	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "list-account-keys", summary: "List the keys of an account"}, s.listAccountKeys)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/keys/{key}", who: operatorKey, name: "remove-account-key", summary: "Withdraw a key of an account; its streams and tokens stay"}, s.removeAccountKey)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}", who: operatorKey, name: "remove-account", summary: "Delete an account with its streams, and close its tokens"}, s.removeAccount)
 
-	add(s, api, call{method: "POST", path: "/v1/streams", who: accountKey, name: "add-stream", summary: "Make a stream", status: 201}, s.addStream)
-	add(s, api, call{method: "GET", path: "/v1/streams", who: accountKey, name: "list-streams", summary: "List the streams of the account"}, s.listStreams)
-	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountKey, name: "change-stream", summary: "Change seats, turn or access; what is not sent stays"}, s.changeStream)
-	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountKey, name: "remove-stream", summary: "Remove a stream, and close its tokens"}, s.removeStream)
+	add(s, api, call{method: "POST", path: "/v1/streams", who: accountCall, role: Operate, name: "add-stream", summary: "Create a stream", status: 201}, s.addStream)
+	add(s, api, call{method: "GET", path: "/v1/streams", who: accountCall, name: "list-streams", summary: "List streams"}, s.listStreams)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}", who: accountCall, name: "stream", summary: "Show a stream"}, s.oneStream)
+	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn or access; absent fields stay the same"}, s.changeStream)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, s.removeStream)
 
-	add(s, api, call{method: "POST", path: "/v1/tokens/publisher", who: accountKey, name: "publisher-token", summary: "Make a token to publish a stream with"}, s.publisherToken)
-	add(s, api, call{method: "POST", path: "/v1/tokens/viewer", who: accountKey, name: "viewer-token", summary: "Seat a viewer", also: reflect.TypeFor[Waiting](), refused: seatRefused}, s.viewerToken)
+	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, s.addStreamKey)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, s.listStreamKeys)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, s.removeStreamKey)
+
+	add(s, api, call{method: "POST", path: "/v1/tokens/publisher", who: accountCall, role: Operate, name: "publisher-token", summary: "Create a token for publishing a stream"}, s.publisherToken)
+	add(s, api, call{method: "POST", path: "/v1/tokens/ingest", who: streamKey, name: "ingest-token", summary: "Create a token for publishing the stream of a stream key"}, s.ingestToken)
+	add(s, api, call{method: "POST", path: "/v1/tokens/viewer", who: accountCall, role: Operate, name: "viewer-token", summary: "Give a viewer a seat", also: reflect.TypeFor[Waiting](), refused: seatRefused}, s.viewerToken)
 	add(s, api, call{method: "POST", path: "/v1/play/{id}/admit", who: everybody, name: "admit", summary: "Take a seat in a public stream", also: reflect.TypeFor[Waiting](), refused: seatRefused}, s.play)
-	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Make a new token for the same seat", refused: seatLost}, s.refresh)
-	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List who may watch or publish, and where they do"}, s.listTokens)
-	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, name: "kick", summary: "Close a token: its session ends on every relay, and its seat"}, s.kick)
-	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report how fast relays were"}, s.measure)
+	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Renew the token of a seat", refused: seatLost}, s.refresh)
+	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, s.listTokens)
+	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, s.kick)
+	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays"}, s.measure)
 
-	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report how a relay is, and learn what it is to know",
+	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, s.heartbeat)
-	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Hand in sessions that ended; what was handed in before counts once",
+	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.addUsage)
-	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Add up the sessions of an account that ended within a time"}, s.usage)
-	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that one is to pull from"}, s.connect)
+	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the sessions of an account that ended within a period, as JSON or CSV",
+		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage)
+	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that a relay pulls from"}, s.connect)
 
-	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show all that is known of the relays"}, s.overview)
-	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, name: "cordon", summary: "Keep new viewers off a relay, or let them come again"}, s.cordon)
-	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show how the relays are"}, s.status)
-	add(s, api, call{method: "GET", path: "/health", who: probes, name: "health", summary: "Answer, as long as this instance lives"}, s.health)
+	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, s.overview)
+	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, s.cordon)
+	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/test", who: operatorKey, role: Operate, name: "test-alert", summary: "Send a test alert to every channel"}, s.testAlert)
+	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/{name}/acknowledge", who: operatorKey, role: Operate, name: "acknowledge", summary: "Stop the reminders of what goes on"}, s.acknowledge)
+	add(s, api, call{method: "GET", path: "/v1/changes", who: operatorKey, name: "changes", summary: "Show the audit trail as JSON lines, oldest first",
+		lines: reflect.TypeFor[Change]()}, s.changes)
+	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show the public status of the fleet"}, s.status)
+	add(s, api, call{method: "GET", path: "/health", who: probes, name: "health", summary: "Respond while this instance is running"}, s.health)
 }
 
-// add registers a handler. The store has storeTime to do its part.
+// add registers a handler. Each call may use the store for storeTime.
 func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context, *I) (*O, error)) {
 	op := huma.Operation{
 		Method: c.method, Path: c.path, OperationID: c.name, Summary: c.summary, DefaultStatus: c.status, MaxBodyBytes: c.body,
-		Middlewares: huma.Middlewares{s.metrics.measure, s.admit(c.who)},
+		Middlewares: huma.Middlewares{s.metrics.measure, s.admit(c)},
 	}
 	if op.MaxBodyBytes == 0 {
 		op.MaxBodyBytes = smallBody
 	}
-	if c.who != everybody && c.who != probes {
+	switch c.who {
+	case everybody, probes:
+	case accountCall:
+		op.Security = []map[string][]string{{string(accountKey): {}}, {string(operatorKey): {}}}
+	default:
 		op.Security = []map[string][]string{{string(c.who): {}}}
+	}
+	if c.byOperators() {
+		op.Extensions = map[string]any{"x-role": c.needs()}
 	}
 	schemas := api.OpenAPI().Components.Schemas
 	content := func(t reflect.Type) map[string]*huma.MediaType {
@@ -106,11 +153,19 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 		op.Responses["200"] = &huma.Response{Description: "OK", Content: content(reflect.TypeFor[Descriptor]())}
 		op.Responses["202"] = &huma.Response{Description: "All seats are taken: ask again with the ticket", Content: content(c.also)}
 	}
+	if c.csv != nil {
+		op.Responses["200"] = &huma.Response{Description: "OK", Content: content(c.csv)}
+		op.Responses["200"].Content[csvType] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
+	}
+	if c.lines != nil {
+		op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{linesType: {Schema: schemas.Schema(c.lines, true, c.name)}}}
+	}
 	s.metrics.expose(c.name)
 	huma.Register(api, op, func(ctx context.Context, in *I) (*O, error) {
 		ctx, cancel := context.WithTimeout(ctx, storeTime)
 		defer cancel()
-		out, err := handle(ctx, in)
+		var out *O
+		err := s.recorded(ctx, c.name, func(ctx context.Context) (err error) { out, err = handle(ctx, in); return err })
 		if err != nil {
 			return nil, s.explain(err)
 		}
@@ -118,29 +173,29 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	})
 }
 
-// handler is everything that the public listener serves.
+// handler serves the public listener.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	schemes := map[string]*huma.SecurityScheme{string(relayAccess): {Type: "http", Scheme: "bearer", Description: "a node token; or a client certificate"}}
 	for who, description := range map[access]string{
-		viewerToken: "the token of a descriptor", accountKey: "ak_…", operatorKey: "ok_…", ownerKey: "ak_… or ok_…", meterKey: "the key of the agents",
+		viewerToken: "the token of a descriptor", accountKey: "ak_…", streamKey: "sk_…", operatorKey: "ok_…", ownerKey: "ak_… or ok_…", meterKey: "the key of the agents",
 	} {
 		schemes[string(who)] = &huma.SecurityScheme{Type: "http", Scheme: "bearer", Description: description}
 	}
 	api := humago.New(mux, huma.Config{
 		OpenAPI: &huma.OpenAPI{
-			Info:       &huma.Info{Title: "moqmesh control API", Version: conf.Build},
+			Info:       &huma.Info{Title: "moqmesh control API", Version: build.Read().Version},
 			Components: &huma.Components{SecuritySchemes: schemes, Schemas: huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)},
 		},
 		Formats: formats(), DefaultFormat: "application/json",
 	})
 	s.register(api)
-	// What handlers read themselves may lack more than its Go type tells.
+	// Types that handlers decode themselves have more optional fields than their Go type says.
 	for name, needed := range map[string][]string{"Beat": {"node", "seq", "relay_ok"}, "Live": nil, "UsageReport": {"records"}, "Record": {"id"}} {
 		api.OpenAPI().Components.Schemas.Map()[name].Required = needed
 	}
 	document, err := json.Marshal(api.OpenAPI())
-	if err != nil { // made of our own types
+	if err != nil { // these are our own types
 		panic(err)
 	}
 	mux.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) {
@@ -151,13 +206,17 @@ func (s *Server) handler() http.Handler {
 	return browsers(problems(mux))
 }
 
-// problems answers in the API's form where no call matches.
+// problems answers requests that match no operation with a Problem.
 func problems(mux *http.ServeMux) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/v1/") {
-			r.Header.Set("Content-Type", "application/json") // bodies are nothing else, whatever a client calls them
-			r.Header.Set("Accept", "application/json")       // nor are answers; huma panics over some of what clients write here
-			w.Header().Set("Cache-Control", "no-store")      // answers hold tokens; calls that know better say so
+			accept := "application/json" // huma panics over some Accept headers
+			if wantsCSV(r) {
+				accept = csvType
+			}
+			r.Header.Set("Accept", accept)
+			r.Header.Set("Content-Type", "application/json") // every body is JSON, whatever the client calls it
+			w.Header().Set("Cache-Control", "no-store")      // responses hold tokens; handlers may override this
 			w.Header().Set("X-Content-Type-Options", "nosniff")
 		}
 		if !readable(r) {
@@ -173,7 +232,7 @@ func problems(mux *http.ServeMux) http.Handler {
 	})
 }
 
-// plain replaces the text that http.ServeMux answers.
+// plain replaces the plain-text errors of http.ServeMux.
 type plain struct{ http.ResponseWriter }
 
 func (p *plain) WriteHeader(status int) {
@@ -184,8 +243,7 @@ func (p *plain) WriteHeader(status int) {
 
 func (p *plain) Write(b []byte) (int, error) { return len(b), nil }
 
-// browsers lets pages of any origin make the calls of viewers. These carry their
-// credential in a header, never in a cookie.
+// browsers allows pages of any origin to make the viewers' calls. Their credential is in a header, never in a cookie.
 func browsers(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !forPages(r.URL.Path) {

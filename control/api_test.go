@@ -11,14 +11,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestAccess: each call is refused to everybody but whom it is for, before its body is
-// looked at.
+// TestAccess: each call rejects the wrong credentials before it reads the body.
 func TestAccess(t *testing.T) {
 	i := start(t, settings(t))
 	_, account := i.account()
 	stream := i.stream(account, `{"namespace":"demo/cam","public":true}`)
 	viewer := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)).Token
-	keys := map[string]string{"none": "", "operator": testOperator, "meter": testMeter, "account": account, "viewer": viewer, "wrong account": account + "x", "wrong": "ak_x_y"}
+	encoder := read[struct{ Key string }](i.call("POST", "/v1/streams/"+stream+"/keys", account, "").want(201)).Key
+	keys := map[string]string{"none": "", "encoder": encoder, "operator": testOperator, "meter": testMeter, "account": account, "viewer": viewer, "wrong account": account + "x", "wrong": "ak_x_y"}
 	for _, tc := range []struct {
 		method, path string
 		admits       []string
@@ -26,12 +26,21 @@ func TestAccess(t *testing.T) {
 		{"POST", "/v1/accounts", []string{"operator"}},
 		{"GET", "/v1/accounts", []string{"operator"}},
 		{"DELETE", "/v1/accounts/tn_x", []string{"operator"}},
-		{"POST", "/v1/streams", []string{"account"}},
-		{"GET", "/v1/streams", []string{"account"}},
-		{"PATCH", "/v1/streams/x", []string{"account"}},
-		{"DELETE", "/v1/streams/x", []string{"account"}},
-		{"POST", "/v1/tokens/publisher", []string{"account"}},
-		{"POST", "/v1/tokens/viewer", []string{"account"}},
+		{"GET", "/v1/accounts/tn_x", []string{"operator"}},
+		{"PATCH", "/v1/accounts/tn_x", []string{"operator"}},
+		{"POST", "/v1/accounts/tn_x/keys", []string{"operator"}},
+		{"GET", "/v1/accounts/tn_x/keys", []string{"operator"}},
+		{"DELETE", "/v1/accounts/tn_x/keys/first", []string{"operator"}},
+		{"POST", "/v1/streams", []string{"account", "operator"}},
+		{"GET", "/v1/streams", []string{"account", "operator"}},
+		{"PATCH", "/v1/streams/x", []string{"account", "operator"}},
+		{"DELETE", "/v1/streams/x", []string{"account", "operator"}},
+		{"POST", "/v1/streams/x/keys", []string{"account", "operator"}},
+		{"GET", "/v1/streams/x/keys", []string{"account", "operator"}},
+		{"DELETE", "/v1/streams/x/keys/y", []string{"account", "operator"}},
+		{"POST", "/v1/tokens/publisher", []string{"account", "operator"}},
+		{"POST", "/v1/tokens/ingest", []string{"encoder"}},
+		{"POST", "/v1/tokens/viewer", []string{"account", "operator"}},
 		{"POST", "/v1/tokens/refresh", []string{"viewer"}},
 		{"GET", "/v1/tokens", []string{"account", "operator"}},
 		{"DELETE", "/v1/tokens/x", []string{"account", "operator"}},
@@ -40,7 +49,10 @@ func TestAccess(t *testing.T) {
 		{"POST", "/v1/usage", []string{"meter"}},
 		{"GET", "/v1/usage", []string{"account", "operator"}},
 		{"GET", "/v1/fleet", []string{"operator"}},
+		{"GET", "/v1/changes", []string{"operator"}},
 		{"POST", "/v1/fleet/x/cordon", []string{"operator"}},
+		{"POST", "/v1/fleet/alerts/test", []string{"operator"}},
+		{"POST", "/v1/fleet/alerts/x/acknowledge", []string{"operator"}},
 		{"GET", "/v1/cluster/connect?node=https://x", nil},
 	} {
 		for who, key := range keys {
@@ -55,7 +67,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestProblems: whatever is wrong with a request is said in one form.
+// TestProblems: all errors have the same form.
 func TestProblems(t *testing.T) {
 	i := start(t, settings(t))
 	_, account := i.account()
@@ -63,7 +75,7 @@ func TestProblems(t *testing.T) {
 	for _, tc := range []struct {
 		method, path, key, body string
 		status                  int
-		want                    string // in the answer
+		want                    string // in the response
 	}{
 		{"GET", "/v1/nothing", "", "", 404, "no such call"},
 		{"PUT", "/v1/streams", "", "", 405, "no such call"},
@@ -78,7 +90,7 @@ func TestProblems(t *testing.T) {
 		{"POST", "/v1/streams", account, `{"namespace":"demo/cam"}`, 409, "exists"},
 		{"POST", "/v1/streams", account, `{"namespace":"` + strings.Repeat("x", smallBody) + `"}`, 413, "large"},
 		{"PATCH", "/v1/streams/st_x", account, `{}`, 404, "no such thing"},
-		{"POST", "/v1/play/" + stream + "/admit", "", "", 404, "no such thing"}, // not public
+		{"POST", "/v1/play/" + stream + "/admit", "", "", 404, "no such thing"}, // the stream is not public
 		{"POST", "/v1/tokens/viewer", account, `{"stream":"` + stream + `","ttl_s":5}`, 400, "body.ttl_s"},
 		{"DELETE", "/v1/tokens/x", account, "", 404, "no such token"},
 		{"DELETE", "/v1/accounts/tn_x", testOperator, "", 404, "no such thing"},
@@ -99,7 +111,7 @@ func TestProblems(t *testing.T) {
 	}
 }
 
-// TestAcceptIsIgnored: answers are JSON, whatever a client would rather have.
+// TestAcceptIsIgnored: responses are JSON, whatever the Accept header says.
 func TestAcceptIsIgnored(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	for _, accept := range []string{"text/html", "json", "text/html; ,", ";  .,", "\t;/,//.="} {
@@ -109,8 +121,7 @@ func TestAcceptIsIgnored(t *testing.T) {
 	}
 }
 
-// TestOpenAPI: the document has every call that is served, with what it takes and
-// answers, and each reference in it leads somewhere.
+// TestOpenAPI: the document contains every call with its parameters and responses, and all references in it are valid.
 func TestOpenAPI(t *testing.T) {
 	i := start(t, settings(t))
 	doc := read[struct {
@@ -129,8 +140,8 @@ func TestOpenAPI(t *testing.T) {
 	for path, calls := range doc.Paths {
 		for method, op := range calls {
 			got = append(got, strings.ToUpper(method)+" "+path)
-			// A served call answers something else than "no such call".
-			a := i.call(strings.ToUpper(method), strings.NewReplacer("{scope}", "x", "{id}", "x", "{node}", "x").Replace(path), "", "")
+			// An existing call does not respond with "no such call".
+			a := i.call(strings.ToUpper(method), strings.NewReplacer("{scope}", "x", "{id}", "x", "{node}", "x", "{key}", "x").Replace(path), "", "")
 			if strings.Contains(a.body, "no such call") {
 				t.Errorf("%s %s is in the document and not served", method, path)
 			}
@@ -151,10 +162,41 @@ func TestOpenAPI(t *testing.T) {
 	}
 	slices.Sort(got)
 	want := []string{
-		"DELETE /v1/accounts/{scope}", "DELETE /v1/streams/{id}", "DELETE /v1/tokens/{id}", "GET /health", "GET /v1/accounts",
-		"GET /v1/cluster/connect", "GET /v1/fleet", "GET /v1/status", "GET /v1/streams", "GET /v1/tokens", "GET /v1/usage", "PATCH /v1/streams/{id}", "POST /v1/accounts",
-		"POST /v1/fleet/heartbeat", "POST /v1/fleet/{node}/cordon", "POST /v1/measurements", "POST /v1/play/{id}/admit", "POST /v1/streams",
-		"POST /v1/tokens/publisher", "POST /v1/tokens/refresh", "POST /v1/tokens/viewer", "POST /v1/usage",
+		"DELETE /v1/accounts/{scope}",
+		"DELETE /v1/accounts/{scope}/keys/{key}",
+		"DELETE /v1/streams/{id}",
+		"DELETE /v1/streams/{id}/keys/{key}",
+		"DELETE /v1/tokens/{id}",
+		"GET /health",
+		"GET /v1/accounts",
+		"GET /v1/accounts/{scope}",
+		"GET /v1/accounts/{scope}/keys",
+		"GET /v1/changes",
+		"GET /v1/cluster/connect",
+		"GET /v1/fleet",
+		"GET /v1/status",
+		"GET /v1/streams",
+		"GET /v1/streams/{id}",
+		"GET /v1/streams/{id}/keys",
+		"GET /v1/tokens",
+		"GET /v1/usage",
+		"PATCH /v1/accounts/{scope}",
+		"PATCH /v1/streams/{id}",
+		"POST /v1/accounts",
+		"POST /v1/accounts/{scope}/keys",
+		"POST /v1/fleet/alerts/test",
+		"POST /v1/fleet/alerts/{name}/acknowledge",
+		"POST /v1/fleet/heartbeat",
+		"POST /v1/fleet/{node}/cordon",
+		"POST /v1/measurements",
+		"POST /v1/play/{id}/admit",
+		"POST /v1/streams",
+		"POST /v1/streams/{id}/keys",
+		"POST /v1/tokens/ingest",
+		"POST /v1/tokens/publisher",
+		"POST /v1/tokens/refresh",
+		"POST /v1/tokens/viewer",
+		"POST /v1/usage",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("calls in the document (-want +got):\n%s", diff)

@@ -16,7 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// bigFleet is a fleet file of regions with ten nodes each.
+// bigFleet returns a fleet file with regions of ten nodes.
 func bigFleet(regions int) (file string, nodes []string) {
 	var all []string
 	for r := range regions {
@@ -35,9 +35,8 @@ func bigFleet(regions int) (file string, nodes []string) {
 	return `{"home":"r0","regions":[` + strings.Join(all, ",") + `]}`, nodes
 }
 
-// BenchmarkHeartbeats has the agents of 1,000 nodes beat as they do, every 2 s and each
-// over a connection of its own, and reports how long they wait for the reply. Each node
-// has 100 sessions, of which some come and go.
+// BenchmarkHeartbeats simulates the agents of 1,000 nodes, each with its own connection and a heartbeat every 2 s, and
+// reports how long they wait for replies. Each node has 100 sessions, some of which change.
 func BenchmarkHeartbeats(b *testing.B) {
 	cfg := settings(b)
 	file, nodes := bigFleet(100)
@@ -54,7 +53,7 @@ func BenchmarkHeartbeats(b *testing.B) {
 		for n, node := range nodes {
 			body := beatOf(node, uint64(round))
 			wg.Go(func() {
-				time.Sleep(time.Duration(n) * 2 * time.Second / time.Duration(len(nodes))) // agents do not beat in step
+				time.Sleep(time.Duration(n) * 2 * time.Second / time.Duration(len(nodes))) // spread the heartbeats
 				began := time.Now()
 				r, _ := http.NewRequest("POST", i.url+"/v1/fleet/heartbeat", bytes.NewReader(body))
 				r.Header.Set("Authorization", "Bearer "+testMeter)

@@ -14,58 +14,57 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/live"
 	"github.com/moqmesh/moqmesh/control/selection"
-	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/source"
 )
 
-// maxLoose bounds the agents that report where there is no fleet file to name them.
-const maxLoose = 64
+// maxStandalone is the most agents accepted without a fleet file.
+const maxStandalone = 64
 
-// boardPeriod is how soon a node's silence is noticed.
+// boardPeriod is the interval at which missing heartbeats are noticed.
 const boardPeriod = 250 * time.Millisecond
 
-// asleep is how late that may be before this process is taken to have been frozen. Agents had no
-// answer then, and are not blamed for it.
-const asleep = 2 * time.Second
+// frozenAfter is how late a tick must be for this process to count as having been frozen. Agents got no answer during
+// that time and are not blamed for it.
+const frozenAfter = 2 * time.Second
 
-// clockSpan has a beat that came as fast as they do.
+// clockSpan is the window for the fastest heartbeat, whose time is compared with ours.
 const clockSpan = 5 * time.Second
 
-// board knows how the relays are and who is on them.
+// board holds the state of the relays and of the sessions on them.
 type board struct {
-	file    *source.Source[*fleet.File] // nil = relays without a fleet
-	changed <-chan struct{}             // closed when there is another file than was taken; only for run
-	alert   func([]fleet.Alert)
-	webhook func() *fleet.Webhook
-	heed    func(*fleet.File) // called with each file that is taken
-	loose   selection.Offer   // what is offered without a fleet
+	file        *source.Source[*fleet.File] // nil = no fleet file
+	changed     <-chan struct{}             // closed when the file has changed; used only by run
+	alert       func([]fleet.Alert)
+	webhook     func() *fleet.Webhook
+	logWarnings func(*fleet.File) // called with each fleet file that is put in use
+	standalone  selection.Offer   // what is offered without a fleet file
 
-	mu       sync.Mutex   // guards what follows
-	fleet    *fleet.State // nil = relays without a fleet
-	urls     map[string]string
-	live     *live.Sessions
-	cordoned []string
-	clocks   map[string]*fleet.Drift // of agents without a fleet
-	shut     time.Time               // when no edge took viewers last, or this was cut off; zero = never
-	looked   time.Time               // when run last had its turn; zero = it does not run
-	forgiven time.Time               // until when agents may not have told yet what happened while it was frozen, or cut off
-	heard    time.Time               // when any agent was last heard from, or this began
-	store    fleet.StoreWatch
-	trouble  *fleet.StoreTrouble // of the store; nil = none
-	strange  time.Time           // when an agent last had accounts while the store knows none; zero = never
-	isolated bool                // this instance is cut off, and judges nobody
+	mu         sync.Mutex   // guards the following fields
+	fleet      *fleet.State // nil = no fleet file
+	urls       map[string]string
+	live       *live.Sessions
+	cordoned   []string
+	clocks     map[string]*fleet.Drift // of agents, without a fleet file
+	noEdgeAt   time.Time               // last time at which no edge took viewers, or this instance was cut off; zero = never
+	lastTick   time.Time               // last tick of run; zero = not running
+	graceUntil time.Time               // until then agents may not have reported what happened while this instance was frozen or cut off
+	lastBeat   time.Time               // last heartbeat of any agent, or the start
+	store      fleet.StoreWatch
+	trouble    *fleet.StoreTrouble // why the store takes no changes; nil = it does
+	foreign    time.Time           // last time an agent had accounts while the store had none; zero = never
+	isolated   bool                // this instance is cut off and must not judge relays
 }
 
-// errUnknownNode is a node that does not exist.
+// errUnknownNode is returned for a node that does not exist.
 var errUnknownNode = errors.New("unknown node")
 
-// openFleet reads the fleet file, if there is one.
+// openFleet reads the fleet file, if one is configured.
 func (s *Server) openFleet(ctx context.Context) error {
 	b := &board{live: live.New(), urls: make(map[string]string), clocks: make(map[string]*fleet.Drift), alert: func(all []fleet.Alert) { s.alerts.take(all) }, webhook: func() *fleet.Webhook { return s.alerts.webhook() }}
 	s.board = b
 	for _, relay := range s.cfg.Relays {
-		if r := (selection.Relay{URL: strings.TrimRight(relay, "/") + "/"}); !slices.Contains(b.loose.Relays, r) {
-			b.loose.Relays = append(b.loose.Relays, r)
+		if r := (selection.Relay{URL: strings.TrimRight(relay, "/") + "/"}); !slices.Contains(b.standalone.Relays, r) {
+			b.standalone.Relays = append(b.standalone.Relays, r)
 		}
 	}
 	if s.cfg.FleetFile == "" {
@@ -88,26 +87,31 @@ func (s *Server) openFleet(ctx context.Context) error {
 		}
 		return fmt.Errorf("fleet: %w", err)
 	}
-	b.file, b.changed = file, file.Changed() // before it is read: it may change again
-	b.heard = time.Now()
-	b.fleet = fleet.NewState(b.heard, file.Get())
+	b.file, b.changed = file, file.Changed() // before Get, so that no change is missed
+	b.lastBeat = time.Now()
+	b.fleet = fleet.NewState(b.lastBeat, file.Get())
 	b.name(file.Get())
-	b.heed = s.heed
-	b.heed(file.Get())
+	b.logWarnings = func(f *fleet.File) {
+		s.logWarnings(f)
+		if err := s.useChannels(f.Channels); err != nil {
+			s.log.Error("the channels for alerts in the fleet file cannot be used; keeping the last good ones", "err", err)
+		}
+	}
+	s.logWarnings(file.Get())
 	return nil
 }
 
-// heed says what a fleet file asks for and does not get.
-func (s *Server) heed(f *fleet.File) {
+// logWarnings logs what in a fleet file has no effect.
+func (s *Server) logWarnings(f *fleet.File) {
 	for _, w := range f.Warnings.In(s.cfg.FleetFile) {
-		s.log.Warn("the fleet file may not say what was meant", "reason", w.String())
+		s.log.Warn("the fleet file may contain a mistake", "reason", w.String())
 	}
 	if f.Selection == fleet.Measured && s.cfg.GeoCity == "" {
-		s.log.Warn("viewers are offered relays by regions, not by measurements: nobody knows where they are", "reason", "geo_city_mmdb is not set")
+		s.log.Warn("offering relays by region, not by measurements: viewers cannot be located", "reason", "geo_city_mmdb is not set")
 	}
 }
 
-// name notes the URLs of the nodes.
+// name indexes the nodes' URLs by id.
 func (b *board) name(f *fleet.File) {
 	clear(b.urls)
 	for _, r := range f.Regions {
@@ -117,7 +121,7 @@ func (b *board) name(f *fleet.File) {
 	}
 }
 
-// run lets time pass for the fleet and follows its file.
+// run advances the fleet's timers and follows its file.
 func (b *board) run(ctx context.Context) error {
 	if b.file != nil {
 		done := make(chan struct{})
@@ -146,8 +150,8 @@ func (b *board) run(ctx context.Context) error {
 func (b *board) advance(now time.Time) {
 	b.mu.Lock()
 	var all []fleet.Alert
-	b.wakeLocked(now)
-	b.looked = now
+	b.noticeFreezeLocked(now)
+	b.lastTick = now
 	if b.fleet != nil && !b.isolated {
 		if at := b.fleet.Next(); !at.IsZero() && !now.Before(at) {
 			all = b.fleet.Advance(now)
@@ -157,29 +161,29 @@ func (b *board) advance(now time.Time) {
 	b.alert(all)
 }
 
-// wakeLocked notices that this process was frozen. Whoever has the first turn afterwards calls it.
-func (b *board) wakeLocked(now time.Time) {
-	if b.looked.IsZero() || now.Sub(b.looked) < asleep {
+// noticeFreezeLocked detects that this process was frozen. Whoever runs first after that calls it.
+func (b *board) noticeFreezeLocked(now time.Time) {
+	if b.lastTick.IsZero() || now.Sub(b.lastTick) < frozenAfter {
 		return
 	}
-	b.looked = now
-	b.forgiveLocked(now)
+	b.lastTick = now
+	b.graceLocked(now)
 }
 
-// forgiveLocked gives agents time to report again. They were not heard, or had no answer.
-func (b *board) forgiveLocked(now time.Time) {
-	b.forgiven = now.Add(fleet.Forgiven)
+// graceLocked gives agents time to report again after they could not reach this instance.
+func (b *board) graceLocked(now time.Time) {
+	b.graceUntil = now.Add(fleet.Forgiven)
 	if b.fleet != nil {
 		b.fleet.Slept(now)
 	}
 }
 
-// woke says whether agents may not have told yet what happened while this process was frozen.
-func (b *board) woke(now time.Time) bool {
+// wasFrozen reports whether agents may not have reported yet what happened while this process was frozen.
+func (b *board) wasFrozen(now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.wakeLocked(now)
-	return now.Before(b.forgiven)
+	b.noticeFreezeLocked(now)
+	return now.Before(b.graceUntil)
 }
 
 func (b *board) replace(f *fleet.File) {
@@ -188,15 +192,15 @@ func (b *board) replace(f *fleet.File) {
 	all := b.fleet.Replace(now, f)
 	b.name(f)
 	b.live.Forget(now, func(node string) bool { return b.urls[node] != "" })
-	for _, node := range b.cordoned { // it may be new in the file
+	for _, node := range b.cordoned { // the node may be new in the file
 		b.fleet.Cordon(now, node, true)
 	}
 	b.mu.Unlock()
-	b.heed(f)
+	b.logWarnings(f)
 	b.alert(all)
 }
 
-// reload reads the fleet file now, as SIGHUP asks.
+// reload reads the fleet file now; for SIGHUP.
 func (b *board) reload(ctx context.Context) error {
 	if b.file == nil {
 		return nil
@@ -204,23 +208,23 @@ func (b *board) reload(ctx context.Context) error {
 	return b.file.Load(ctx)
 }
 
-// beat takes in a heartbeat and returns what the reply says of sessions, and the URL
-// that the relay pulls from. issued is the newest revision of the scope file for it.
+// beat processes a heartbeat. It returns the part of the reply that is about sessions, and the URL of the relay's
+// upstream. issued is the newest scope file revision for this agent.
 func (b *board) beat(now time.Time, beat heartbeat.Beat, issued uint64) (reply heartbeat.Reply, upstream string, err error) {
 	var all []fleet.Alert
-	defer func() { b.alert(all) }() // without the lock
+	defer func() { b.alert(all) }() // after the lock is released
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.wakeLocked(now)
+	b.noticeFreezeLocked(now)
 	if b.isolated {
 		b.isolated = false
-		b.forgiveLocked(now)
+		b.graceLocked(now)
 	}
-	b.heard = now
+	b.lastBeat = now
 	reply.NextS = 2
 	if b.fleet == nil {
-		if b.urls[beat.Node] == "" && len(b.urls) >= maxLoose {
-			return reply, "", fmt.Errorf("%w: %d agents report already, and there is no fleet file", errUnknownNode, maxLoose)
+		if b.urls[beat.Node] == "" && len(b.urls) >= maxStandalone {
+			return reply, "", fmt.Errorf("%w: %d agents report already, and there is no fleet file", errUnknownNode, maxStandalone)
 		}
 		b.urls[beat.Node] = beat.Node
 	} else {
@@ -238,8 +242,7 @@ func (b *board) beat(now time.Time, beat heartbeat.Beat, issued uint64) (reply h
 	return reply, upstream, nil
 }
 
-// behind is how far the clock of an agent is behind ours, whose beat was taken in. A beat that took
-// long is no wrong clock.
+// behind returns how far an agent's clock is behind ours. Heartbeats that were delayed do not count.
 func (b *board) behind(now time.Time, beat heartbeat.Beat) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -255,68 +258,17 @@ func (b *board) behind(now time.Time, beat heartbeat.Beat) time.Duration {
 	return clock.Behind()
 }
 
-// told takes in what the operator was told.
-func (b *board) told(all []fleet.Alert) {
+// markDelivered records alerts that the operator has received.
+func (b *board) markDelivered(all []fleet.Alert) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.store.Told(all)
+	b.store.MarkDelivered(all)
 	if b.fleet != nil {
-		b.fleet.Told(time.Now(), all)
+		b.fleet.MarkDelivered(time.Now(), all)
 	}
 }
 
-// errNoAccounts is a store that is strange to the relays: see [told.strange].
-var errNoAccounts = errors.New("the store knows no accounts, but relays do")
-
-// estrange notes that an agent has accounts while the store knows none.
-func (b *board) estrange(now time.Time) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.strange = now
-}
-
-// estranged says whether an agent has told so of late.
-func (b *board) estranged(now time.Time) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.file != nil && !b.strange.IsZero() && now.Sub(b.strange) < b.file.Get().DownAfter
-}
-
-// renumber has alerts about the store go on from a time, in seconds: of those before it nobody knows.
-func (b *board) renumber(from time.Time) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.store.Restored(from)
-}
-
-// storeIs takes in why nobody can be seated; nil = the store takes changes. Who is cut off cannot tell.
-func (b *board) storeIs(now time.Time, err error) {
-	reason, advice := "", ""
-	switch {
-	case errors.Is(err, errNoAccounts):
-		reason, advice = err.Error(), "Restore the store from a backup, or start the API on the right one."
-		b.renumber(now)
-	case err != nil:
-		reason, advice = store.Cause(err), store.Advice(err)
-	}
-	b.mu.Lock()
-	if b.isolated {
-		b.store.Rest(now)
-		b.mu.Unlock()
-		return
-	}
-	a, due := b.store.Look(now, reason)
-	b.trouble = b.store.Trouble(advice)
-	if due && b.fleet != nil {
-		b.fleet.Noted(a)
-	}
-	b.mu.Unlock()
-	if due {
-		b.alert([]fleet.Alert{a})
-	}
-}
-
-// close and cordon take over what the store says.
+// close and cordon apply what the store says.
 func (b *board) close(ids []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -332,7 +284,7 @@ func (b *board) cordon(nodes []string) {
 	now := time.Now()
 	for _, node := range nodes {
 		if !slices.Contains(b.cordoned, node) {
-			b.fleet.Cordon(now, node, true) // an unknown one left the file
+			b.fleet.Cordon(now, node, true) // an unknown node has left the file
 		}
 	}
 	for _, node := range b.cordoned {
@@ -341,60 +293,4 @@ func (b *board) cordon(nodes []string) {
 		}
 	}
 	b.cordoned = nodes
-}
-
-// absent lists the tokens of viewers who left, or never came. While no edge takes viewers or this instance
-// is cut off, and as long as those may need who wait for an edge, there are none.
-func (b *board) absent(now time.Time) []string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.fleet != nil && (b.isolated || !b.fleet.Open()) && now.After(b.shut) {
-		b.shut = now
-	}
-	if now.Sub(b.shut) < store.Absence {
-		return nil
-	}
-	return append(b.live.Ended(now.Add(-store.Absence)), b.missingLocked(now.Add(-noShow))...)
-}
-
-// recheck is that of live.Sessions.
-func (b *board) recheck(id string, at time.Time) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.live.Recheck(id, at)
-}
-
-// isLive reports whether a token has a session.
-func (b *board) isLive(id string) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.live.Live(id)
-}
-
-// places are the nodes where a token has a session.
-func (b *board) places(id string) []string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.live.Places(id)
-}
-
-// await expects the session of a viewer who has just been seated.
-func (b *board) await(id string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.live.Await(id, time.Now())
-}
-
-// missingLocked lists the tokens that nobody came with since a time. While an agent does not
-// report there are none: the viewer may be on its relay.
-func (b *board) missingLocked(since time.Time) []string {
-	if b.fleet == nil {
-		return nil
-	}
-	for id := range b.fleet.Edges() {
-		if !b.fleet.Reports(id) || !b.live.Lists(id) {
-			return nil
-		}
-	}
-	return b.live.Missing(since)
 }

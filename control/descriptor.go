@@ -10,29 +10,29 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// Descriptor is all that a player needs.
+// Descriptor is everything a player needs to watch a stream.
 type Descriptor struct {
 	Stream          string            `json:"stream"`
 	Broadcast       string            `json:"broadcast" doc:"path of the broadcast below the relay's URL"`
 	Token           string            `json:"token" doc:"JWT for the relay"`
 	TokenID         string            `json:"token_id"`
-	ExpiresAt       int64             `json:"expires_at" doc:"end of the token, in Unix seconds"`
-	Relays          []selection.Relay `json:"relays" nullable:"false" doc:"where to watch, in the order to try"`
-	Ahead           int               `json:"ahead,omitempty" doc:"how many of the relays to connect to at once, the others when these fail; absent = all"`
-	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 of certificates to trust, in hex, commas between them"`
-	Degraded        bool              `json:"degraded,omitempty" doc:"no relay is known to serve"`
+	ExpiresAt       int64             `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
+	Relays          []selection.Relay `json:"relays" nullable:"false" doc:"relays to watch from, in the order to try them"`
+	Ahead           int               `json:"ahead,omitempty" doc:"number of relays to connect to at once; the others are for when these fail; absent = all"`
+	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 fingerprints of certificates to trust, in hex, separated by commas"`
+	Degraded        bool              `json:"degraded,omitempty" doc:"no relay is known to work"`
 }
 
-// Waiting is the answer while all seats are taken.
+// Waiting is the response while all seats are taken.
 type Waiting struct {
 	Waiting  bool   `json:"waiting"`
-	Position int    `json:"position" doc:"in the waiting room, from 1"`
+	Position int    `json:"position" doc:"position in the waiting room, from 1"`
 	RetryMs  int64  `json:"retry_ms" doc:"when to ask again"`
-	Ticket   string `json:"ticket" doc:"keeps the place: to be sent when asking again"`
+	Ticket   string `json:"ticket" doc:"keeps the place; send it when asking again"`
 }
 
-// waitingRetry is when somebody who waits is to ask again: those far behind less often,
-// and all well within store.Patience.
+// waitingRetry returns when a waiting viewer is to ask again: later for those far behind, but well within
+// store.Patience.
 func waitingRetry(position int) time.Duration {
 	return min(2*time.Second+time.Duration(position-1)*10*time.Millisecond, store.Patience/3)
 }
@@ -43,7 +43,7 @@ type seated struct {
 	Body   any
 }
 
-// tokenTimes reads a wanted life in seconds; 0 = the usual one.
+// tokenTimes returns the issue and expiry times for a requested lifetime in seconds; 0 = the default.
 func tokenTimes(ttl int64, usual time.Duration) (issued, expires time.Time) {
 	life := usual
 	if ttl > 0 {
@@ -53,10 +53,10 @@ func tokenTimes(ttl int64, usual time.Duration) (issued, expires time.Time) {
 	return issued, issued.Add(life)
 }
 
-// sign makes the JWT of t for a stream.
+// sign returns the JWT of t for a stream.
 func (s *Server) sign(t store.Token, v store.Stream) (string, error) {
-	told := s.sharing.get()
-	if told == nil {
+	snapshot := s.storeCache.get()
+	if snapshot == nil {
 		return "", errNotReady
 	}
 	below, err := token.Below(v.Namespace)
@@ -69,10 +69,10 @@ func (s *Server) sign(t store.Token, v store.Stream) (string, error) {
 	} else {
 		claims.Subscribe = token.Patterns{below}
 	}
-	return told.signer(t.Issued).Sign(claims)
+	return snapshot.signer(t.Issued).Sign(claims)
 }
 
-// describe makes the descriptor of a viewer who has a seat.
+// describe returns the descriptor for a viewer who has a seat.
 func (s *Server) describe(at selection.Viewer, t store.Token, v store.Stream, fresh bool) (*seated, error) {
 	signed, err := s.sign(t, v)
 	if err != nil {
@@ -87,8 +87,16 @@ func (s *Server) describe(at selection.Viewer, t store.Token, v store.Stream, fr
 
 // seat gives a viewer a seat, or a place in the waiting room.
 func (s *Server) seat(ctx context.Context, at selection.Viewer, v store.Stream, t store.Token, ticket string) (*seated, error) {
-	if s.sharing.get() == nil {
+	known := s.storeCache.get()
+	if known == nil {
 		return nil, errNotReady
+	}
+	if err := known.open(v.Scope); err != nil {
+		return nil, err
+	}
+	settle, err := s.reserve(ctx, v, t.Subject)
+	if err != nil {
+		return nil, err
 	}
 	if t.Subject == "" {
 		t.Subject = newName("vw_", shortName)
@@ -96,8 +104,9 @@ func (s *Server) seat(ctx context.Context, at selection.Viewer, v store.Stream, 
 	if ticket == "" {
 		ticket = newName("tk_", shortName)
 	}
-	t.ID, t.Scope, t.Stream = newName("", longName/2), v.Scope, v.ID
+	t.ID, t.Scope, t.Stream = newTokenID(v.ID), v.Scope, v.ID
 	place, err := s.store.Seat(ctx, t, ticket)
+	settle(err == nil && place.Seated)
 	if err != nil {
 		return nil, err
 	}

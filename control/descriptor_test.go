@@ -8,9 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestDescriptorDocument: whoever is seated is told where to watch, whichever call it was:
-// with id and region in a fleet, by URL alone without one, and with a fingerprint where
-// the relays sign their certificates themselves.
+// TestDescriptorDocument: every call that gives a seat returns the relays: with id and region if there is a fleet file,
+// otherwise with the URL only, and with a fingerprint if the relays have self-signed certificates.
 func TestDescriptorDocument(t *testing.T) {
 	hash := strings.Repeat("ab", 32)
 	for name, tc := range map[string]struct {

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -18,15 +19,15 @@ import (
 	"github.com/moqmesh/moqmesh/relay/coordfile"
 )
 
-// patient keeps nodes up that beat once, however busy the machine is.
+// patient keeps nodes up after a single heartbeat, however slow the machine is.
 const patient = `"heartbeat_s":600,"down_after_s":1800,`
 
-// twoRegions is a fleet of an origin and an edge in each of two regions.
+// twoRegions is a fleet with two regions of an origin and an edge each.
 const twoRegions = `{"home":"east",` + patient + `"regions":[
 {"id":"east","name":"East","origin":{"id":"east-origin","url":"https://origin.east.example/"},"edges":[{"id":"east-edge1","url":"https://edge1.east.example/"}]},
 {"id":"west","name":"West","origin":{"id":"west-origin","url":"https://origin.west.example/"},"edges":[{"id":"west-edge1","url":"https://edge1.west.example/"}]}]}`
 
-// fleetSettings are those of a fleet.
+// fleetSettings returns a configuration with a fleet file.
 func fleetSettings(t *testing.T) conf.Control {
 	cfg := settings(t)
 	cfg.Relays, cfg.FleetFile = nil, write(t, "fleet.json", twoRegions)
@@ -42,7 +43,7 @@ func (i *instance) beatAll(seq uint64) {
 	}
 }
 
-// offered are the ids in a new viewer's list.
+// offered returns the ids of the relays for a new viewer.
 func (i *instance) offered(key, stream string) (ids []string) {
 	i.t.Helper()
 	for _, r := range read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`"}`).want(200)).Relays {
@@ -76,7 +77,7 @@ func TestFleet(t *testing.T) {
 	}
 	i.stop()
 
-	i = start(t, cfg) // cordons survive
+	i = start(t, cfg) // cordons survive a restart
 	i.beatAll(1)
 	if got := i.offered(key, stream); !cmp.Equal(got, both[1:]) {
 		t.Errorf("offered %v after a restart", got)
@@ -95,8 +96,8 @@ func TestFleet(t *testing.T) {
 	}
 }
 
-// TestMistakenRelay: a relay whose cluster.node is another's URL is told that one's peers.
-// The operator learns of it, and so does whoever reads the log of the API or of the agent.
+// TestMistakenRelay: a relay with the URL of another one as its cluster.node would get that one's peers. This is
+// reported to the operator and in the logs of the API and the agent.
 func TestMistakenRelay(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	warned := func() string {
@@ -105,7 +106,7 @@ func TestMistakenRelay(t *testing.T) {
 	beat := func(seq uint64, relayURL string) string {
 		return i.beat(heartbeat.Beat{Node: "east-edge1", Seq: seq, RelayOK: true, RelayURL: relayURL}).Warning
 	}
-	for seq, url := range []string{"", "https://edge1.EAST.example:443", "https://10.0.0.1:4443/"} { // the last is for relays alone
+	for seq, url := range []string{"", "https://edge1.EAST.example:443", "https://10.0.0.1:4443/"} { // the last URL is for other relays only
 		if got := beat(uint64(seq+1), url) + warned(); got != "" {
 			t.Errorf("a relay that calls itself %q: warning %q", url, got)
 		}
@@ -123,7 +124,7 @@ func TestMistakenRelay(t *testing.T) {
 	}
 }
 
-// TestRoutes: each agent learns where its relay pulls the streams from, once.
+// TestRoutes: each agent receives the upstream of its relay's streams once.
 func TestRoutes(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	scope, key := i.account()
@@ -142,7 +143,7 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-// TestFleetFileIsFollowed: a change counts without a restart, a faulty file does not.
+// TestFleetFileIsFollowed: changes take effect without a restart, and an invalid file is ignored.
 func TestFleetFileIsFollowed(t *testing.T) {
 	cfg := fleetSettings(t)
 	i := start(t, cfg)
@@ -171,12 +172,12 @@ func TestFleetFileIsFollowed(t *testing.T) {
 	i.call("POST", "/v1/fleet/heartbeat", testMeter, `{"node":"west-edge1","seq":2,"relay_ok":true}`).want(400)
 }
 
-// TestFleetFileWithoutEffect: who chooses a rule that cannot be followed is told so, at the start
-// and when the file changes.
+// TestFleetFileWithoutEffect: a selection rule that cannot be applied causes a warning, at the start and when the file
+// changes.
 func TestFleetFileWithoutEffect(t *testing.T) {
 	cfg := fleetSettings(t)
 	i := start(t, cfg)
-	if log := i.log.String(); strings.Contains(log, "may not say what was meant") || strings.Contains(log, "relays are chosen") {
+	if log := i.log.String(); strings.Contains(log, "may contain a mistake") || strings.Contains(log, "relays are chosen") {
 		t.Errorf("warnings of a good file:\n%s", log)
 	}
 	measured := strings.Replace(twoRegions, `{"home":"east",`, `{"home":"east","selection":"measured",`, 1)
@@ -210,7 +211,7 @@ func TestFaultyStoreIsNamed(t *testing.T) {
 	}
 }
 
-// TestConnect: what a relay's connect_api reads.
+// TestConnect: the list for connect_api of a relay.
 func TestConnect(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	i.beatAll(1)
@@ -236,11 +237,11 @@ func TestConnect(t *testing.T) {
 		ask(node, NodeToken(testMeter, "https://other.example")).want(401)
 	}
 	ask("https://other.example", NodeToken(testMeter, "https://other.example")).want(404)
-	// The node that is vouched for is the one that is answered for.
+	// The token is only valid for its own node.
 	ask("https://edge1.west.example/%3F;&node=https://other.example", NodeToken(testMeter, "https://other.example")).want(401)
 }
 
-// TestAlerts: what the fleet raises is logged, kept over a restart and shown.
+// TestAlerts: alerts are logged, shown, and kept after a restart.
 func TestAlerts(t *testing.T) {
 	cfg := fleetSettings(t)
 	i := start(t, cfg)
@@ -265,7 +266,7 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestPages: people see the fleet, and operators act on it.
+// TestPages: the pages show the fleet, and operators can act on it.
 func TestPages(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	i.beatAll(1)
@@ -294,18 +295,20 @@ func TestPages(t *testing.T) {
 	if res.StatusCode != 200 {
 		t.Errorf("the operator's page: %s", res.Status)
 	}
-	if err := (desk{i.s}).Cordon(t.Context(), "west-edge1", true); err != nil {
+	o, _ := i.s.operators.find(testOperator)
+	signedIn := context.WithValue(t.Context(), callerKey{}, caller{operator: o, request: new(request)})
+	if err := (desk{i.s}).Cordon(signedIn, "west-edge1", true); err != nil {
 		t.Error(err)
 	}
 	if v, _, ok := (desk{i.s}).Fleet(time.Now()); !ok || !v.Regions[1].Nodes[1].Cordoned {
 		t.Errorf("not cordoned: %+v", v)
 	}
-	if err := (desk{i.s}).Kick(t.Context(), "none"); err == nil {
+	if err := (desk{i.s}).Kick(signedIn, "none"); err == nil {
 		t.Error("a token that is not there was closed")
 	}
 }
 
-// TestCutOffSaysSo: an instance that judges nobody does not go on with "All relays work".
+// TestCutOffSaysSo: an instance that is cut off does not claim that all relays work.
 func TestCutOffSaysSo(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	i.beatAll(1)
@@ -313,15 +316,15 @@ func TestCutOffSaysSo(t *testing.T) {
 	now := time.Now()
 	for _, off := range []bool{true, false} {
 		i.s.board.isolate(now, off)
-		status, _, _ := i.s.board.shown(now)
-		overview, _, _ := i.s.board.overviewed(now)
+		status, _, _ := i.s.board.statusWithHistory(now)
+		overview, _, _ := i.s.board.overviewWithHistory(now)
 		if got := status.Headline(); status.CutOff != off || strings.Contains(got, "hears from nobody") != off || overview.Headline() != got {
 			t.Errorf("cut off %v: %q for everybody, %q for operators", off, got, overview.Headline())
 		}
 	}
 }
 
-// A fleet file that cannot be used is shown to operators with its place until it is mended.
+// Errors in the fleet file are shown to operators until it is corrected.
 func TestRefusedFleetFile(t *testing.T) {
 	cfg := fleetSettings(t)
 	i := start(t, cfg)

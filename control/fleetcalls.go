@@ -17,40 +17,38 @@ type rawBody struct{ RawBody []byte }
 
 type beatReply struct{ Body heartbeat.Reply }
 
-// maxSkew is how far an agent's clock may be off before that is worth a warning.
+// maxSkew is how far an agent's clock may be off before a warning.
 const maxSkew = time.Second
 
-// heartbeat answers from memory.
+// heartbeat is answered from memory.
 func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
 	b, err := heartbeat.Decode(bytes.NewReader(in.RawBody))
 	if err != nil {
 		return nil, problem(http.StatusBadRequest, err.Error())
 	}
-	now, read := time.Now(), s.sharing.lastRead()
-	t, has := s.sharing.get(), s.handouts.holds(b, read)
+	now, read := time.Now(), s.storeCache.lastRead()
+	t, has := s.storeCache.get(), s.handouts.reported(b, read)
 	reply, upstream, err := s.board.beat(now, b, t.issued(has))
 	if err != nil {
-		s.mistakes.warn(now, "agents", err.Error(), func() { s.log.Warn("agent refused", "reason", err.Error()) })
+		s.warn(now, "agents", err.Error(), "agent refused", "reason", err.Error())
 		return nil, problem(http.StatusBadRequest, err.Error())
 	}
 	s.pins.take(b)
 	if skew := s.board.behind(now, b); skew.Abs() > maxSkew {
-		s.skews.warn(now, b.Node, "", func() {
-			s.log.Warn("the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
-		})
+		s.warn(now, "clock of "+b.Node, "", "the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
 	}
-	if name := s.sharing.name.Load(); name != nil {
+	if name := s.storeCache.name.Load(); name != nil {
 		reply.Store = *name
 	}
 	reply.Scope = t.scopeFor(has)
-	if t.strange(has) {
-		reply.Warning = keptAccounts
-		s.board.estrange(now)
+	if t.foreign(has) {
+		reply.Warning = warnForeign
+		s.board.noteForeign(now)
 	}
 	reply.Routes = t.routesFor(has, upstream)
 	s.handouts.limit(now, b, &reply)
 	if reply.Warning != "" {
-		s.mistakes.warn(now, b.Node, reply.Warning, func() { s.log.Warn("something is wrong with a relay", "node", b.Node, "reason", reply.Warning) })
+		s.warn(now, "relay "+b.Node, reply.Warning, "something is wrong with a relay", "node", b.Node, "reason", reply.Warning)
 	}
 	return &beatReply{reply}, nil
 }
@@ -62,6 +60,7 @@ func (s *Server) overview(context.Context, *nothing) (*fleetDocument, error) {
 	if !ok {
 		return nil, errNoFleet
 	}
+	v.Ongoing = s.troubles()
 	return &fleetDocument{v}, nil
 }
 
@@ -80,11 +79,11 @@ func (s *Server) status(context.Context, *nothing) (*statusDocument, error) {
 
 type cordonRequest struct {
 	Node string      `path:"node" maxLength:"63"`
-	Body *cordonBody // may be left out, as a whole too
+	Body *cordonBody // the whole body is optional
 }
 
 type cordonBody struct {
-	On *bool `json:"on,omitempty" doc:"false lets viewers come again"`
+	On *bool `json:"on,omitempty" doc:"false reopens the relay"`
 }
 
 func (s *Server) cordon(ctx context.Context, in *cordonRequest) (*struct{}, error) {
@@ -95,13 +94,13 @@ func (s *Server) cordon(ctx context.Context, in *cordonRequest) (*struct{}, erro
 	if err := s.store.Cordon(ctx, now(), in.Node, on); err != nil {
 		return nil, err
 	}
-	s.sharing.hasten(ctx)
+	s.storeCache.refreshNow(ctx)
 	return nil, nil
 }
 
 type connectRequest struct {
-	Node        string `query:"node" required:"true" maxLength:"2048" doc:"URL of the relay that asks, as in the fleet file"`
-	Token       string `query:"token" maxLength:"200" doc:"node token, for relays that are only given a URL"`
+	Node        string `query:"node" required:"true" maxLength:"2048" doc:"URL of the calling relay, as in the fleet file"`
+	Token       string `query:"token" maxLength:"200" doc:"node token, for relays that are configured with a URL only"`
 	IfNoneMatch string `header:"If-None-Match"`
 }
 
@@ -141,7 +140,7 @@ func (s *Server) health(context.Context, *nothing) (*healthDocument, error) {
 	return &healthDocument{"text/plain; charset=utf-8", []byte("ok\n")}, nil
 }
 
-// inside is what the internal listener serves.
+// inside serves the internal listener.
 func (s *Server) inside() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", s.metrics.handler())
@@ -156,7 +155,7 @@ func (s *Server) inside() http.Handler {
 	return mux
 }
 
-// unready says why no viewers are to be sent to this instance; nil = it can seat them.
+// unready returns why a load balancer should send no viewers to this instance; nil = it is ready.
 func (s *Server) unready(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
@@ -167,7 +166,7 @@ func (s *Server) unready(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return errors.New(store.Cause(err))
 	}
-	if now.Sub(agreed) > leapFrom { // seats that others gave would count as free here
+	if now.Sub(agreed) > minJump { // seats given by other instances would look free here
 		return errors.New("the clock of this machine is ahead of the database's")
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// FuzzCall: whatever is asked, nothing breaks, and the fault is the caller's.
+// FuzzCall: no request causes an internal error.
 func FuzzCall(f *testing.F) {
 	i := start(f, settings(f))
 	_, account := i.account()

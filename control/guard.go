@@ -13,17 +13,17 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 )
 
-// maxAddresses bounds the addresses that are remembered. Beyond it those that have not
-// called lately are forgotten, all at once.
+// maxAddresses bounds the addresses that are remembered. Beyond it, all that have not called recently are forgotten at
+// once.
 const maxAddresses = 50_000
 
-// burst is how many seconds' worth of calls may come at once.
+// burst is the number of seconds' worth of calls that may come at once.
 const burst = 10
 
-// guard limits what one address may ask without a key.
+// guard limits the rate of calls without a key by address.
 type guard struct {
 	proxies []netip.Prefix
-	rate    rate.Limit // 0 = no limit
+	rate    rate.Limit // 0 = unlimited
 
 	mu     sync.Mutex // guards both maps
 	recent map[netip.Prefix]*rate.Limiter
@@ -42,12 +42,12 @@ func newGuard(cfg conf.Control) (*guard, error) {
 	return g, nil
 }
 
-// allow reports whether the address behind a request may make another.
+// allow reports whether the address behind a request may make another call.
 func (g *guard) allow(r *http.Request, now time.Time) bool {
 	if g.rate == 0 {
 		return true
 	}
-	// Whoever has an IPv6 address has a whole network of them.
+	// An IPv6 host usually has a whole /64.
 	addr := g.client(r)
 	bits := 32
 	if addr.Is6() {
@@ -55,7 +55,7 @@ func (g *guard) allow(r *http.Request, now time.Time) bool {
 	}
 	network, err := addr.Prefix(bits)
 	if err != nil {
-		return true // no TCP connection
+		return true // not a TCP connection
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -72,8 +72,8 @@ func (g *guard) allow(r *http.Request, now time.Time) bool {
 	return l.AllowN(now, 1)
 }
 
-// client is the address that a request comes from: that of the connection, or what the
-// last proxy that is not ours was told to be, where a trusted one passed it on.
+// client returns the address that a request comes from: that of the connection, or the one in X-Forwarded-For that the
+// last trusted proxy received it from.
 func (g *guard) client(r *http.Request) netip.Addr {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	addr, _ := netip.ParseAddr(host)
@@ -82,7 +82,7 @@ func (g *guard) client(r *http.Request) netip.Addr {
 	for i := len(hops) - 1; i >= 0 && g.trusts(addr); i-- {
 		hop := strings.TrimSpace(hops[i])
 		next, err := netip.ParseAddr(hop)
-		if err != nil { // some proxies write the port behind it
+		if err != nil { // some proxies append the port
 			withPort, err := netip.ParseAddrPort(hop)
 			if err != nil {
 				break

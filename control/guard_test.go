@@ -28,10 +28,10 @@ func TestClientAddress(t *testing.T) {
 		want string
 	}{
 		{from("203.0.113.1:1"), "203.0.113.1"},
-		{from("203.0.113.1:1", "198.51.100.1"), "203.0.113.1"}, // anybody can write that
+		{from("203.0.113.1:1", "198.51.100.1"), "203.0.113.1"}, // the header could be forged
 		{from("10.0.0.1:1"), "10.0.0.1"},
 		{from("10.0.0.1:1", "198.51.100.1"), "198.51.100.1"},
-		{from("10.0.0.1:1", "192.0.2.9, 198.51.100.1"), "198.51.100.1"}, // the first is the client's own word
+		{from("10.0.0.1:1", "192.0.2.9, 198.51.100.1"), "198.51.100.1"}, // the first address was set by the client
 		{from("10.0.0.1:1", "192.0.2.9, 198.51.100.1, 10.0.0.2"), "198.51.100.1"},
 		{from("[::1]:1", "192.0.2.9", "10.9.9.9"), "192.0.2.9"},
 		{from("10.0.0.1:1", "nonsense"), "10.0.0.1"},
@@ -80,8 +80,7 @@ func TestAddressesAreLimited(t *testing.T) {
 	}
 }
 
-// TestLimitIsAnswered: who asks too much is told when to come back; checks of a
-// balancer are not counted.
+// TestLimitIsAnswered: a client over its limit is told when to retry. Health checks are not limited.
 func TestLimitIsAnswered(t *testing.T) {
 	cfg := settings(t)
 	cfg.CallsPerAddress = 0.1

@@ -7,50 +7,49 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// An agent that cannot write a document does not report that it has it. It gets
-// each revision handoutTries times, for replies may be lost, and then once in a while.
+// An agent that cannot write a document does not report its revision. It gets each revision handoutTries times, because
+// replies may be lost, and then once every handoutPeriod.
 const (
 	handoutTries  = 3
 	handoutPeriod = time.Minute
 )
 
-// twoAgents is what both are told.
+// twoAgents is the warning to both.
 const twoAgents = "another agent reports as the same node: one of them has the wrong id in its settings"
 
-// handouts remembers what each agent was given. The agents are those of the fleet file,
-// so their number is bounded.
+// handouts remembers which documents each agent was sent. The number of agents is bounded by the fleet file.
 type handouts struct {
 	mu    sync.Mutex
 	nodes map[string]*handout
 }
 
 type handout struct {
-	instance      string    // of the agent
-	has           holds     // what it reports
+	instance      string    // of the agent process
+	has           revisions // what it reports to have
 	since         time.Time // when it first reported that
-	before        string    // the instance that it took over from
-	rivals        time.Time // when that was last found to be there still
+	before        string    // the instance before this one
+	overlap       time.Time // when both were last seen at the same time
 	scope, routes given
 }
 
 type given struct {
 	rev   uint64
 	times int
-	at    time.Time // of the last time
+	at    time.Time // last time
 }
 
-// holds is what an agent reports to have, where the store was read last at a given time.
-func (h *handouts) holds(b heartbeat.Beat, read time.Time) holds {
+// reported returns the revisions that an agent has. read is when the store was last read.
+func (h *handouts) reported(b heartbeat.Beat, read time.Time) revisions {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	has := holds{scope: b.ScopeRev, routes: b.RoutesRev}
+	has := revisions{scope: b.ScopeRev, routes: b.RoutesRev}
 	n := h.nodes[b.Node]
 	has.settled = n != nil && n.instance == b.Instance && n.has == has && n.since.Before(read)
 	return has
 }
 
-// limit takes out of a reply what the agent was given often enough. An agent that was
-// taken for replaced and is still there is warned: two report as one node.
+// limit removes documents from a reply that the agent was sent often enough. Two agents that report as one node are
+// warned.
 func (h *handouts) limit(now time.Time, b heartbeat.Beat, r *heartbeat.Reply) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -61,18 +60,18 @@ func (h *handouts) limit(now time.Time, b heartbeat.Beat, r *heartbeat.Reply) {
 		}
 		next := &handout{instance: b.Instance}
 		if n != nil {
-			next.before, next.rivals = n.instance, n.rivals
+			next.before, next.overlap = n.instance, n.overlap
 			if b.Instance != "" && n.before == b.Instance {
-				next.rivals = now
+				next.overlap = now
 			}
 		}
 		n = next
 		h.nodes[b.Node] = n
 	}
-	if has := (holds{scope: b.ScopeRev, routes: b.RoutesRev}); n.has != has || n.since.IsZero() {
+	if has := (revisions{scope: b.ScopeRev, routes: b.RoutesRev}); n.has != has || n.since.IsZero() {
 		n.has, n.since = has, now
 	}
-	if now.Sub(n.rivals) < handoutPeriod {
+	if now.Sub(n.overlap) < handoutPeriod {
 		r.Warning = twoAgents
 	}
 	r.Scope, r.Routes = n.scope.limit(now, r.Scope), n.routes.limit(now, r.Routes)

@@ -16,10 +16,10 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
-// TestMain fails when a server leaves a goroutine behind.
+// TestMain fails if a server leaves a goroutine behind.
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // Credentials of the tests.
@@ -36,12 +36,12 @@ type instance struct {
 	s    *Server
 	url  string
 	log  *testlog.Log
-	stop func() // waits until it has ended
+	stop func() // stops it and waits
 
 	client *http.Client // nil = http.DefaultClient
 }
 
-// settings are those of one relay without a fleet, and a store of its own.
+// settings returns a configuration with one relay, no fleet file, and a new store.
 func settings(t testing.TB) conf.Control {
 	cfg := conf.Default()
 	cfg.Listen, cfg.InternalListen = "127.0.0.1:0", "127.0.0.1:0"
@@ -103,7 +103,7 @@ func startWith(t testing.TB, cfg conf.Control, log *slog.Logger) *instance {
 	return i
 }
 
-// answer is what came back.
+// answer is a response.
 type answer struct {
 	t      testing.TB
 	status int
@@ -140,7 +140,7 @@ func (i *instance) call(method, path, key, body string, headers ...string) answe
 	return answer{i.t, res.StatusCode, res.Header, string(b)}
 }
 
-// want ends the test unless the status is as wanted.
+// want ends the test if the status differs.
 func (a answer) want(status int) answer {
 	a.t.Helper()
 	if a.status != status {
@@ -149,7 +149,7 @@ func (a answer) want(status int) answer {
 	return a
 }
 
-// read decodes an answer.
+// read decodes the response.
 func read[T any](a answer) (v T) {
 	a.t.Helper()
 	if err := json.Unmarshal([]byte(a.body), &v); err != nil {
@@ -158,20 +158,20 @@ func read[T any](a answer) (v T) {
 	return v
 }
 
-// account makes one and returns its scope and key.
+// account creates an account and returns its scope and key.
 func (i *instance) account() (scope, key string) {
 	i.t.Helper()
 	v := read[struct{ Scope, Key string }](i.call("POST", "/v1/accounts", testOperator, "").want(201))
 	return v.Scope, v.Key
 }
 
-// stream makes one with the given settings.
+// stream creates a stream.
 func (i *instance) stream(key, settings string) string {
 	i.t.Helper()
 	return read[Stream](i.call("POST", "/v1/streams", key, settings).want(201)).ID
 }
 
-// eventually asks until something is so.
+// eventually waits for a condition.
 func eventually(t testing.TB, what string, so func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); !so(); {

@@ -5,36 +5,36 @@ import (
 	"time"
 )
 
-// reachTime bounds an attempt to reach the webhook.
+// reachTime bounds an attempt to connect to the webhook.
 const reachTime = 3 * time.Second
 
-// noticeIsolation tells an instance that is cut off from one whose relays are lost. Who hears from no agent and reaches
-// neither PostgreSQL nor the operator's webhook knows nothing of the relays: it is as if it were frozen. Otherwise it
-// would alert of them all once it is back.
+// noticeIsolation tells a network failure of this instance from a loss of relays. An instance that hears from no agent
+// and reaches neither PostgreSQL nor the operator's webhook is cut off: it stops judging relays, or it would raise
+// alerts for all of them.
 func (s *Server) noticeIsolation(ctx context.Context) error {
 	tick := time.NewTicker(boardPeriod)
 	defer tick.Stop()
-	told, reached := false, false // the webhook was, since anybody else was heard last
+	reported, reached := false, false // reached: since the last sign of an agent or the store
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-tick.C:
 		}
-		read := s.sharing.lastRead()
-		if !s.store.Many() { // a file on this host answers whatever becomes of the network
+		read := s.storeCache.lastRead()
+		if !s.store.Many() { // a local file is readable without a network
 			read = time.Time{}
 		}
-		alone := s.board.alone(time.Now(), read)
+		alone := s.board.cutOff(time.Now(), read)
 		reached = reached && alone
 		s.board.isolate(time.Now(), alone && !reached)
 		if alone && !reached {
 			reached = s.reachesWebhook(ctx)
 		}
-		if isolated := alone && !reached; isolated != told && ctx.Err() == nil {
-			told = isolated
+		if isolated := alone && !reached; isolated != reported && ctx.Err() == nil {
+			reported = isolated
 			if isolated {
-				s.log.Warn("cut off: no agent is heard from and the alert webhook is out of reach; relays are not judged until that changes. Check this machine's network")
+				s.log.Warn("cut off: no agent reports and the alert webhook is unreachable; the state of relays is frozen until that changes. Check this machine's network")
 			} else {
 				s.log.Info("no longer cut off")
 			}
@@ -48,26 +48,26 @@ func (s *Server) reachesWebhook(ctx context.Context) bool {
 	return s.alerts.channel.Reach(ctx) == nil
 }
 
-// alone says whether neither an agent nor the store, which was read last at a time, have been heard for longer than any of them is
-// silent, but not for so long yet that a relay is down.
-func (b *board) alone(now, read time.Time) bool {
+// cutOff reports whether neither an agent nor the store has been heard for longer than the heartbeat interval. read is
+// when the store was last read.
+func (b *board) cutOff(now, read time.Time) bool {
 	if b.file == nil {
 		return false
 	}
 	long := b.file.Get().Heartbeat * 3 / 2
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return now.Sub(b.heard) > long && now.Sub(read) > long
+	return now.Sub(b.lastBeat) > long && now.Sub(read) > long
 }
 
-// isolate says whether this instance is cut off. A beat ends that, too. After it agents have time to report again, as after a
-// time in which it was frozen; not so if the webhook was reached before any of them was late.
+// isolate sets whether this instance is cut off. A heartbeat resets it, too. Afterwards agents get time to report
+// again, unless the webhook was reached before any of them was overdue.
 func (b *board) isolate(now time.Time, on bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.isolated && !on {
 		if due := b.fleet.Next(); !due.IsZero() && !now.Before(due) {
-			b.forgiveLocked(now)
+			b.graceLocked(now)
 		}
 	}
 	b.isolated = on

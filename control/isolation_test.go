@@ -10,14 +10,14 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// TestCutOffForAMoment: an instance that is back after some seconds takes nobody for lost who has not had the time to
-// report again.
+// TestCutOffForAMoment: after some seconds without a network, an instance gives relays time to report before it
+// considers them lost.
 func TestCutOffForAMoment(t *testing.T) {
 	const tick = boardPeriod
 	for name, tt := range map[string]struct {
-		back time.Duration // when it is, after the last beats of all
-		beat bool          // which it learns from one agent, and not from the webhook
-		lost time.Duration // when the others are alerted of
+		back time.Duration // when that happens, after the last heartbeat
+		beat bool          // it learns this from an agent, not from the webhook
+		lost time.Duration // when alerts about the others are raised
 	}{
 		"one agent is back":         {6*time.Second + tick, true, 6*time.Second + tick + fleet.Forgiven},
 		"one is, and others late":   {5 * time.Second, true, 5*time.Second + fleet.Forgiven},
@@ -27,7 +27,7 @@ func TestCutOffForAMoment(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := fleetSettings(t)
 			cfg.FleetFile = write(t, "fleet.json", strings.Replace(twoRegions, patient, "", 1))
-			s, err := New(t.Context(), cfg, discard) // it does not run: time passes as we say
+			s, err := New(t.Context(), cfg, discard) // the server is not running: the test controls the time
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -67,7 +67,7 @@ func TestCutOffForAMoment(t *testing.T) {
 	}
 }
 
-// TestSeatWhileCutOff: who came while nobody is heard from did so, as far as is known.
+// TestSeatWhileCutOff: viewers who got a seat while the instance was cut off count as connected.
 func TestSeatWhileCutOff(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	_, key := i.account()

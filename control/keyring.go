@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -12,13 +13,13 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// minKey is the shortest key that is taken, in bytes.
+// minKey is the minimum length of a key, in bytes.
 const minKey = 16
 
-// keyring is the keys in a file, which may change while it is used. Without a file it
-// holds none.
+// keyring holds the keys of a file, which is watched. It is empty without a file.
 type keyring struct{ file *source.Source[[]string] }
 
 func openKeyring(ctx context.Context, name string, log *slog.Logger) (*keyring, error) {
@@ -32,26 +33,44 @@ func openKeyring(ctx context.Context, name string, log *slog.Logger) (*keyring, 
 	return &keyring{file}, err
 }
 
-// ParseKeys reads a file of keys, one a line; lines that begin with # are for people.
-// Its errors do not repeat the keys.
+// ParseKeys reads a file of keys, one on each line, with # for comments. Errors do not contain keys.
 func ParseKeys(doc []byte) ([]string, error) {
 	var keys []string
-	n := 0
+	err := eachKey(doc, func(n int, line string) error {
+		keys = append(keys, line)
+		return longEnough(n, line)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return keys, nil
+}
+
+// eachKey calls do with each line that holds a key, and its number. A file without any is an error.
+func eachKey(doc []byte, do func(n int, line string) error) error {
+	n, found := 0, false
 	for line := range strings.Lines(string(doc)) {
 		n++
-		line = strings.TrimSpace(line)
+		line = text.Trim(line)
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		if len(line) < minKey {
-			return nil, fmt.Errorf("line %d: a key of %d bytes, want at least %d", n, len(line), minKey)
+		found = true
+		if err := do(n, line); err != nil {
+			return err
 		}
-		keys = append(keys, line)
 	}
-	if len(keys) == 0 {
-		return nil, errors.New("no key in the file")
+	if !found {
+		return errors.New("no key in the file")
 	}
-	return keys, nil
+	return nil
+}
+
+func longEnough(n int, key string) error {
+	if len(key) < minKey {
+		return fmt.Errorf("line %d: a key of %d bytes, want at least %d", n, len(key), minKey)
+	}
+	return nil
 }
 
 func (k *keyring) run(ctx context.Context) error {
@@ -69,8 +88,8 @@ func (k *keyring) keys() []string {
 	return k.file.Get()
 }
 
-// holds takes the same time whichever key it is compared with.
-func (k *keyring) holds(key string) bool {
+// has compares in constant time.
+func (k *keyring) has(key string) bool {
 	found := 0
 	for _, known := range k.keys() {
 		found |= subtle.ConstantTimeCompare([]byte(hash(key)), []byte(hash(known)))
@@ -78,8 +97,8 @@ func (k *keyring) holds(key string) bool {
 	return found == 1
 }
 
-// vouches checks a token of NodeToken.
-func (k *keyring) vouches(node, token string) bool {
+// ownsToken checks a token made by NodeToken.
+func (k *keyring) ownsToken(node, token string) bool {
 	found := 0
 	for _, known := range k.keys() {
 		found |= subtle.ConstantTimeCompare([]byte(NodeToken(known, node)), []byte(token))
@@ -87,15 +106,15 @@ func (k *keyring) vouches(node, token string) bool {
 	return found == 1
 }
 
-// NodeToken is what the relay at a URL presents to read its list of peers. It follows
-// from the key of the agents, and holds as long as that does.
+// NodeToken returns the token with which the relay at a URL reads its list of peers. It is derived from the agents' key
+// and valid as long as that key is.
 func NodeToken(meterKey, nodeURL string) string {
 	mac := hmac.New(sha256.New, []byte(meterKey))
 	mac.Write([]byte("connect " + strings.TrimRight(nodeURL, "/")))
 	return "nt_" + hex.EncodeToString(mac.Sum(nil))
 }
 
-// hash is how a secret is kept. Ours are random and long, so that it cannot be guessed.
+// hash is how secrets are stored. They are long and random, so a plain SHA-256 is enough.
 func hash(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
@@ -107,4 +126,37 @@ func (k *keyring) reload(ctx context.Context) error {
 		return nil
 	}
 	return k.file.Load(ctx)
+}
+
+// newName returns prefix and n random letters and digits, of five bits each.
+func newName(prefix string, n int) string {
+	const alphabet = "abcdefghijklmnopqrstuvwxyz234567"
+	b := make([]byte, n)
+	rand.Read(b)
+	for i := range b {
+		b[i] = alphabet[b[i]%32]
+	}
+	return prefix + string(b)
+}
+
+// Lengths of the random part of a name.
+const (
+	shortName = 16 // for identifiers
+	typedName = 26 // for secrets that are typed into cameras: 130 bits
+	longName  = 52 // for secrets: 260 bits
+)
+
+// NewOperatorKey returns a new key for the file of operator keys.
+func NewOperatorKey() string { return newName("ok_", longName) }
+
+// newAccountKey returns a new key for an account. It contains the account's scope.
+func newAccountKey(scope string) string {
+	return newName("ak_"+strings.TrimPrefix(scope, "tn_")+"_", longName)
+}
+
+// scopeOfKey returns the scope that an account key contains.
+func scopeOfKey(key string) (scope string, ok bool) {
+	rest, ok := strings.CutPrefix(key, "ak_")
+	name, _, found := strings.Cut(rest, "_")
+	return "tn_" + name, ok && found && isText(name)
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
-// operator is a webhook that notes the ids of what it is told.
+// operator is a webhook that records the ids of alerts.
 type operator struct {
 	*httptest.Server
 	mu  sync.Mutex
@@ -33,15 +33,15 @@ func hire(t *testing.T) *operator {
 	return o
 }
 
-// told returns the ids, sorted.
+// told returns the sorted ids.
 func (o *operator) told() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(slices.Values(o.got))
 }
 
-// startHeard runs an API that has heard from every relay. Of those that it has not, it would alert after
-// half a minute, which may be over before another instance is there.
+// startHeard runs an API that has heard from every relay. Otherwise it would raise alerts after half a minute, which
+// may pass before another instance has started.
 func startHeard(t *testing.T, cfg conf.Control) *instance {
 	t.Helper()
 	i := start(t, cfg)
@@ -49,14 +49,14 @@ func startHeard(t *testing.T, cfg conf.Control) *instance {
 	return i
 }
 
-// fill has the only edge of the west take nobody: two alerts, of the edge and of its region.
+// fill saturates the only edge in the west, which causes two alerts: one for the edge and one for its region.
 func (i *instance) fill() {
 	i.t.Helper()
 	i.beat(heartbeat.Beat{Node: "west-edge1", Seq: 2, Admission: &heartbeat.Admission{Enabled: true, Saturated: true, Busy: 1}})
 	eventually(i.t, "every instance notices", func() bool { return strings.Contains(i.log.String(), "type=region.down") })
 }
 
-// TestOneInstanceSendsAlerts: all see what happens, one tells the operator.
+// TestOneInstanceSendsAlerts: all instances notice an event, one sends the alert.
 func TestOneInstanceSendsAlerts(t *testing.T) {
 	hook := hire(t)
 	cfg := fleetSettings(t)
@@ -78,19 +78,18 @@ func TestOneInstanceSendsAlerts(t *testing.T) {
 	}
 }
 
-// TestLeaderIsGone: what the instance that leads does not tell any more, since it is frozen or cut
-// off, another one does.
+// TestLeaderIsGone: if the leader is frozen or cut off, another instance sends its alerts.
 func TestLeaderIsGone(t *testing.T) {
 	hook := hire(t)
 	cfg := fleetSettings(t)
 	cfg.Store, cfg.AlertURLFile = testpostgres.Start(t).Database(), write(t, "hook", hook.URL)
-	start(t, cfg).stop() // makes the tables
+	start(t, cfg).stop() // creates the tables
 	db, err := sql.Open("pgx", cfg.Store)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	// As if it had been asked for a moment ago, by somebody who never asks again.
+	// Simulate a recent request for the lead by an instance that is gone.
 	_, err = db.Exec(`INSERT INTO notes (name, value, at_ms) VALUES ('leader', 'frozen', $1)`, time.Now().UnixMilli())
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +99,7 @@ func TestLeaderIsGone(t *testing.T) {
 	eventually(t, "both alerts arrive", func() bool { return len(hook.told()) == 2 })
 }
 
-// TestAlertsWithoutStore: instances that cannot agree on who sends both do, under the same ids.
+// TestAlertsWithoutStore: if instances cannot elect a leader, all of them send alerts, with the same ids.
 func TestAlertsWithoutStore(t *testing.T) {
 	hooks := [2]*operator{hire(t), hire(t)}
 	server := testpostgres.Start(t)
@@ -123,8 +122,8 @@ func TestAlertsWithoutStore(t *testing.T) {
 	}
 }
 
-// TestAlertsWithoutWebhook: an instance that has nowhere to send alerts leaves them to one that has,
-// also if that is away just then.
+// TestAlertsWithoutWebhook: an instance without a webhook leaves alerts to one that has a webhook, even if that is down
+// at the moment.
 func TestAlertsWithoutWebhook(t *testing.T) {
 	hook := hire(t)
 	silent := fleetSettings(t)

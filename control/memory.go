@@ -11,22 +11,22 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// memoryNote is where the store has what happened to the relays, and what the operator is to be told of it.
+// memoryNote names the note with the history of the relays and the alerts that are not delivered yet.
 const memoryNote = "memory"
 
-// memoryPeriod is how much of that a process may lose that is killed.
+// memoryPeriod is the interval at which it is saved, and so how much a killed process can lose.
 const memoryPeriod = time.Second / 2
 
 type memory struct {
 	Fleet   fleet.Memory `json:"fleet"`
-	Waiting []fleet.Kept `json:"waiting,omitempty"` // alerts that were not delivered
+	Waiting []fleet.Kept `json:"waiting,omitempty"` // not delivered yet
 }
 
-// keepMemory has it outlive this process, until ctx ends. Of several instances the one that sends alerts does.
-func (s *Server) keepMemory(ctx context.Context) error {
+// saveMemory saves it periodically until ctx ends. With several instances only the leader does.
+func (s *Server) saveMemory(ctx context.Context) error {
 	var kept string
 	return every(ctx, memoryPeriod, func(ctx context.Context) {
-		if !s.recalled.Load() || s.store.Many() && !s.alerts.leads() {
+		if !s.restored.Load() || s.store.Many() && !s.alerts.leads() {
 			return
 		}
 		text, err := json.Marshal(s.memory())
@@ -34,14 +34,14 @@ func (s *Server) keepMemory(ctx context.Context) error {
 			return
 		}
 		if err := s.setNote(ctx, time.Now(), memoryNote, string(text)); err != nil {
-			s.log.Debug("what happened is not kept", "err", err)
+			s.log.Debug("history of the relays not saved", "err", err)
 			return
 		}
 		kept = string(text)
 	})
 }
 
-// every does something once in a period until ctx ends, and then a last time.
+// every calls do once a period until ctx ends, and then a last time.
 func every(ctx context.Context, period time.Duration, do func(context.Context)) error {
 	tick := time.NewTicker(period)
 	defer tick.Stop()
@@ -60,30 +60,27 @@ func (s *Server) memory() (m memory) {
 	s.board.mu.Lock()
 	m.Fleet = s.board.fleet.Memory()
 	s.board.mu.Unlock()
-	if s.alerts.channel != nil {
-		for _, a := range s.alerts.channel.Waiting() {
-			m.Waiting = append(m.Waiting, a.Keep())
-		}
+	for _, a := range s.alerts.channel.Waiting() {
+		m.Waiting = append(m.Waiting, a.Keep())
 	}
 	return m
 }
 
-// lastMemory is what was kept before a restart. Of the alerts that waited then, those are left that were not
-// told since.
-func (s *Server) lastMemory(ctx context.Context, told []fleet.Alert) (m fleet.Memory, waiting []fleet.Alert, err error) {
+// loadMemory reads what was saved before a restart. waiting are the pending alerts, without those delivered since.
+func (s *Server) loadMemory(ctx context.Context, delivered []fleet.Alert) (m fleet.Memory, waiting []fleet.Alert, err error) {
 	text, err := s.store.Note(ctx, memoryNote)
 	if errors.Is(err, store.ErrNotFound) {
 		return m, nil, nil
 	}
 	var last memory
-	if err != nil || json.Unmarshal([]byte(text), &last) != nil { // of a program to come
+	if err != nil || json.Unmarshal([]byte(text), &last) != nil { // written by a newer version
 		return m, nil, err
 	}
 	for _, k := range last.Waiting {
 		same := func(a fleet.Alert) bool {
 			return a.Type == k.Type && a.Subject() == k.Subject() && a.Seq == k.Seq && a.At.Equal(k.At)
 		}
-		if !slices.ContainsFunc(told, same) {
+		if !slices.ContainsFunc(delivered, same) {
 			waiting = append(waiting, k.Back())
 		}
 	}

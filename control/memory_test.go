@@ -12,8 +12,8 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
-// TestAlertsOutliveAKill: what was noticed and not delivered is told by the next process, once and under the same
-// ids, and what happened is shown as before.
+// TestAlertsOutliveAKill: undelivered alerts are sent once by the next process, with the same ids, and the history is
+// kept.
 func TestAlertsOutliveAKill(t *testing.T) {
 	var away atomic.Bool
 	away.Store(true)
@@ -35,13 +35,13 @@ func TestAlertsOutliveAKill(t *testing.T) {
 	i.fill()
 	first := <-tried
 	eventually(t, "both alerts are kept", func() bool {
-		_, waiting, err := i.s.lastMemory(t.Context(), nil)
+		_, waiting, err := i.s.loadMemory(t.Context(), nil)
 		return err == nil && len(waiting) == 2
 	})
 	events := func() []fleet.Event { return read[fleet.Status](i.call("GET", "/v1/status", "", "").want(200)).Events }
 	before := events()
 	killed := filepath.Join(t.TempDir(), "store.db")
-	for _, end := range []string{"", "-wal"} { // as a process leaves them that is killed
+	for _, end := range []string{"", "-wal"} { // the state after a process was killed
 		content, err := os.ReadFile(cfg.Store + end)
 		if err != nil {
 			t.Fatal(err)
@@ -66,7 +66,7 @@ func TestAlertsOutliveAKill(t *testing.T) {
 	}
 	cfg.Store = killed
 	i = start(t, cfg)
-	if _, waiting, err := i.s.lastMemory(t.Context(), nil); err != nil || len(waiting) != 0 {
+	if _, waiting, err := i.s.loadMemory(t.Context(), nil); err != nil || len(waiting) != 0 {
 		t.Errorf("%v still wait after they were told: %v", waiting, err)
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/internal/build"
 )
 
 const prefix = "moqmesh_control_"
 
-// metrics counts what the API does.
+// metrics are the Prometheus metrics of the API.
 type metrics struct {
 	registry    *prometheus.Registry
 	calls       *prometheus.CounterVec
@@ -31,19 +31,19 @@ func newMetrics() *metrics {
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		calls: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: prefix + "calls_total", Help: "Calls answered, by operation and class of status."}, []string{"call", "status"}),
+			Name: prefix + "calls_total", Help: "Calls answered, by operation and status class."}, []string{"call", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: prefix + "call_seconds", Help: "Time that calls took.", Buckets: prometheus.ExponentialBuckets(0.0005, 4, 8)}, []string{"call"}),
+			Name: prefix + "call_seconds", Help: "Duration of calls.", Buckets: prometheus.ExponentialBuckets(0.0005, 4, 8)}, []string{"call"}),
 		alerts:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "alerts_total", Help: "Alerts raised."}, []string{"type"}),
-		limited:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because their address made too many."}),
-		storeErrors: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because the store did."}),
+		limited:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because one address made too many."}),
+		storeErrors: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because of the store."}),
 	}
-	build := prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "build_info", Help: "Version of the program.", ConstLabels: prometheus.Labels{"version": conf.Build}})
-	build.Set(1)
-	for _, t := range []fleet.AlertType{fleet.RelayDown, fleet.RelayUp, fleet.RelaySaturated, fleet.RelayAdmitting, fleet.RegionDown, fleet.RegionUp, fleet.PublisherGone, fleet.PublisherBack, fleet.StoreDown, fleet.StoreUp} {
+	info := prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "build_info", Help: "Version of the program.", ConstLabels: prometheus.Labels{"version": build.Read().Version}})
+	info.Set(1)
+	for _, t := range fleet.AlertTypes {
 		m.alerts.WithLabelValues(string(t))
 	}
-	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, build,
+	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, info,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -60,8 +60,8 @@ func (m *metrics) expose(call string) {
 	}
 }
 
-// watch shows what changes by itself: how the relays are and whether the store answers.
-func (m *metrics) watch(b *board, s *sharing) {
+// watch registers gauges for the relays and the store.
+func (m *metrics) watch(b *board, s *storeCache) {
 	for _, status := range []fleet.NodeStatus{fleet.Unknown, fleet.Up, fleet.Saturated, fleet.Cordoned, fleet.Down} {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: prefix + "relays", Help: "Relays of the fleet, by status.", ConstLabels: prometheus.Labels{"status": string(status)},
@@ -73,7 +73,7 @@ func (m *metrics) watch(b *board, s *sharing) {
 		}, func() float64 { return float64(b.unfit(reason)) }))
 	}
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: prefix + "store_up", Help: "Whether the store answered when it was last asked, every second, and took changes.",
+		Name: prefix + "store_up", Help: "1 if the store can be read and written; checked every second.",
 	}, func() float64 {
 		if s.ready.Load() && !s.failing.Load() {
 			return 1
@@ -82,7 +82,7 @@ func (m *metrics) watch(b *board, s *sharing) {
 	}))
 }
 
-// measure counts a call.
+// measure counts a call and its duration.
 func (m *metrics) measure(ctx huma.Context, next func(huma.Context)) {
 	began := time.Now()
 	next(ctx)

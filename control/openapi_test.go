@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestPromisedAPI: programs that were written for the first API still work with this one,
-// and those written for this one with servers of the first: nothing is gone, what was
-// accepted is, and what is answered has the same types. More of anything is fine.
+// TestPromisedAPI: clients of the first release work with this API, and clients of this API with servers of the first
+// release. Nothing was removed, all accepted values still are, and responses have the same types. Additions are
+// allowed.
 func TestPromisedAPI(t *testing.T) {
 	promised, err := os.ReadFile("testdata/openapi-promised.json")
 	if err != nil {
@@ -25,7 +25,7 @@ func TestPromisedAPI(t *testing.T) {
 	}
 }
 
-// TestMissingFromAPI: each kind of breach is found and named by its path.
+// TestMissingFromAPI: each kind of incompatibility is found and reported with its path.
 func TestMissingFromAPI(t *testing.T) {
 	const before = `{"paths":{"/a":{"get":{
 		"parameters":[{"in":"query","name":"n","schema":{"type":"integer","maximum":9}}],
@@ -66,7 +66,7 @@ func TestMissingFromAPI(t *testing.T) {
 
 type object = map[string]any
 
-// missing lists what of one OpenAPI document another does not keep.
+// missing returns the incompatible changes between two OpenAPI documents.
 func missing(t *testing.T, before, now string) []string {
 	t.Helper()
 	c := comparison{seen: make(map[string]bool)}
@@ -84,7 +84,7 @@ func missing(t *testing.T, before, now string) []string {
 // comparison of two documents.
 type comparison struct {
 	before, now object
-	seen        map[string]bool // pairs of named schemas
+	seen        map[string]bool // pairs of schemas already compared
 	gone        []string
 }
 
@@ -138,7 +138,7 @@ func (c *comparison) operation(at string, was, is object) {
 	})
 }
 
-// callers: each kind of credential that opened a call still does.
+// callers: each credential that was accepted still is.
 func (c *comparison) callers(at string, was, is any) {
 	now, _ := is.([]any)
 	before, _ := was.([]any)
@@ -152,7 +152,7 @@ func (c *comparison) callers(at string, was, is any) {
 	}
 }
 
-// parameters are those of an operation by where they are and their name.
+// parameters returns the parameters of an operation by location and name.
 func parameters(operation object) object {
 	all := make(object)
 	list, _ := operation["parameters"].([]any)
@@ -163,7 +163,7 @@ func parameters(operation object) object {
 	return all
 }
 
-// schema compares what is taken (in), or what is answered.
+// schema compares the schemas of a request (in) or a response.
 func (c *comparison) schema(at string, was, is any, in bool) {
 	before, now, again := c.resolve(was, is, in)
 	if again {
@@ -197,7 +197,7 @@ func (c *comparison) schema(at string, was, is any, in bool) {
 	}
 }
 
-// resolve follows references. again = these two were compared before.
+// resolve follows references. again means that the two were already compared.
 func (c *comparison) resolve(was, is any, in bool) (before, now object, again bool) {
 	before, _ = was.(object)
 	now, _ = is.(object)
@@ -238,7 +238,7 @@ func names(list any) (all []string) {
 	return all
 }
 
-// keeps: more types may be taken; answers fit both old clients and old servers.
+// keeps: requests may accept more types; responses must suit old clients.
 func keeps(before, now []string, in bool) bool {
 	if !in {
 		return slices.Equal(before, now)
@@ -251,7 +251,7 @@ func keeps(before, now []string, in bool) bool {
 	return len(before) > 0 || len(now) == 0
 }
 
-// bounds: nothing that was taken is refused now.
+// bounds: no accepted value is rejected now.
 func (c *comparison) bounds(at string, before, now object) {
 	for _, name := range []string{"maximum", "maxLength", "maxItems", "minimum", "minLength", "minItems"} {
 		is, bound := now[name].(float64)

@@ -14,11 +14,11 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/testdisk"
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testdisk"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
-// TestInstancesShare: what one instance is told, another acts on.
+// TestInstancesShare: a change made at one instance takes effect at another.
 func TestInstancesShare(t *testing.T) {
 	cfg := fleetSettings(t)
 	cfg.Store = testpostgres.Start(t).Database()
@@ -50,7 +50,7 @@ func TestInstancesShare(t *testing.T) {
 	b.call("POST", "/v1/play/"+stream+"/admit", "", `{"ticket":"`+w.Ticket+`"}`).want(200) // the kicked viewer's seat
 }
 
-// ready is what a balancer learns.
+// ready returns what a load balancer sees.
 func (i *instance) ready() int {
 	i.t.Helper()
 	res, err := http.Get("http://" + i.s.Addrs()["internal"] + "/ready")
@@ -61,8 +61,8 @@ func (i *instance) ready() int {
 	return res.StatusCode
 }
 
-// TestStoreOutage: without its store the API knows how the relays are and whom they
-// pull from, says what it cannot do, and goes on when the store is back.
+// TestStoreOutage: without its store the API still reports the state of the relays and their peers, rejects other calls
+// with a reason, and recovers.
 func TestStoreOutage(t *testing.T) {
 	server := testpostgres.Start(t)
 	cfg := fleetSettings(t)
@@ -80,7 +80,7 @@ func TestStoreOutage(t *testing.T) {
 		t.Errorf("ready is answered %d", got)
 	}
 	const ahead = "the clock of this machine is ahead of the database's"
-	if err := i.s.unready(t.Context(), time.Now().Add(leapFrom+time.Second)); err == nil || err.Error() != ahead {
+	if err := i.s.unready(t.Context(), time.Now().Add(minJump+time.Second)); err == nil || err.Error() != ahead {
 		t.Errorf("with a clock that is a minute ahead: %v", err)
 	}
 
@@ -107,7 +107,7 @@ func TestStoreOutage(t *testing.T) {
 
 	i.call("POST", "/v1/tokens/refresh", d.Token, "").want(200)
 
-	late := start(t, cfg) // an instance that starts meanwhile
+	late := start(t, cfg) // an instance started during the outage
 	late.beatAll(1)
 	works(late)
 	late.call("POST", "/v1/play/"+stream+"/admit", "", "").want(503)
@@ -122,7 +122,7 @@ func TestStoreOutage(t *testing.T) {
 	})
 }
 
-// storeUp is the metric.
+// storeUp returns the metric.
 func (i *instance) storeUp() string {
 	i.t.Helper()
 	res, err := http.Get("http://" + i.s.Addrs()["internal"] + "/metrics")
@@ -139,8 +139,8 @@ func (i *instance) storeUp() string {
 	return value
 }
 
-// TestStoreTakesNoChanges: a store that can only be read is not ready, and everybody is
-// told why. It is ready when it takes changes again.
+// TestStoreTakesNoChanges: an instance with a read-only store is not ready and reports why, until the store takes
+// changes again.
 func TestStoreTakesNoChanges(t *testing.T) {
 	file := fleetSettings(t)
 	replica := fleetSettings(t)
@@ -183,11 +183,11 @@ func TestStoreTakesNoChanges(t *testing.T) {
 	}
 }
 
-// saysStore checks what people and programs are told of the store; "" = nothing.
+// saysStore checks what pages and API report about the store; "" = nothing.
 func (i *instance) saysStore(reason string) {
 	i.t.Helper()
 	for path, key := range map[string]string{"/v1/status": "", "/v1/fleet": testOperator, "/status": ""} {
-		eventually(i.t, path+" says "+reason, func() bool { // pages are up to a second old
+		eventually(i.t, path+" says "+reason, func() bool { // pages may be a second old
 			body := i.call("GET", path, key, "").want(200).body
 			says := strings.Contains(body, "on the disk of the store.") || strings.Contains(body, "primary server")
 			return says == (reason != "") && strings.Contains(body, reason)
@@ -195,8 +195,8 @@ func (i *instance) saysStore(reason string) {
 	}
 }
 
-// TestFullStoreIsAlerted: the operator is told once that nobody new is seated, although the store cannot keep that, and
-// that it is over.
+// TestFullStoreIsAlerted: one alert is sent when no seats can be given, although it cannot be saved, and one when that
+// is over.
 func TestFullStoreIsAlerted(t *testing.T) {
 	hook := hire(t)
 	cfg := fleetSettings(t)
@@ -212,7 +212,7 @@ func TestFullStoreIsAlerted(t *testing.T) {
 	eventually(t, "the operator is told", func() bool { return len(hook.told()) == 1 })
 	end()
 	eventually(t, "the store works again", func() bool { return i.storeUp() == "1" })
-	i.s.board.storeIs(time.Now().Add(2*time.Minute), nil)
+	i.s.board.recordStore(time.Now().Add(2*time.Minute), nil)
 	eventually(t, "the operator is told that it is over", func() bool { return len(hook.told()) == 2 })
 	eventually(t, "both alerts are kept", func() bool { all, err := i.s.store.Alerts(t.Context()); return err == nil && len(all) == 2 })
 	if v := read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)); len(v.Alerts) != 2 || v.Alerts[0].Type != fleet.StoreUp || v.Alerts[1].Reason != store.ErrDisk.Error() {
@@ -220,8 +220,8 @@ func TestFullStoreIsAlerted(t *testing.T) {
 	}
 }
 
-// TestStartOnAFullDisk: an API that is started while its disk is full says so where people look, watches the relays, and
-// seats viewers once there is room. Without a file of its own beside the store SQLite cannot even read that.
+// TestStartOnAFullDisk: an API started with a full disk reports that, tracks the relays, and gives seats once there is
+// space. SQLite cannot even read the store without a temporary file beside it.
 func TestStartOnAFullDisk(t *testing.T) {
 	if !testdisk.Alone(t) {
 		return

@@ -2,6 +2,8 @@ package control
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -10,19 +12,19 @@ import (
 	"github.com/moqmesh/moqmesh/control/web"
 )
 
-// pages adds what people look at.
+// pages registers the HTML pages.
 func (s *Server) pages(mux *http.ServeMux) {
-	mux.Handle("GET /status", s.limited(web.StatusPage{Name: s.cfg.StatusName, Read: s.board.shown}.Shared()))
+	mux.Handle("GET /status", s.limited(web.StatusPage{Name: s.cfg.StatusName, Read: s.board.statusWithHistory}.Shared()))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Location", "status") // a proxy may serve all this below a path of its own
+		w.Header().Set("Location", "status") // relative, because a proxy may serve this below another path
 		w.WriteHeader(http.StatusFound)
 	})
-	operator := s.limited(web.Operator(s.cfg.StatusName, desk{s}))
+	operator := s.limited(s.signedIn(web.Operator(s.cfg.StatusName, desk{s})))
 	mux.Handle("/operator", operator)
 	mux.Handle("/operator/", operator)
 }
 
-// limited holds pages to the limits of calls without a key.
+// limited applies the rate limit of calls without a key.
 func (s *Server) limited(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.guard.allow(r, time.Now()) {
@@ -35,13 +37,46 @@ func (s *Server) limited(next http.Handler) http.Handler {
 	})
 }
 
-// desk is what the operator's page works with.
+// signedIn lets the actions of the operator's page know who takes them.
+func (s *Server) signedIn(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, key, _ := r.BasicAuth()
+		if o, ok := s.operators.find(key); ok {
+			c := caller{operator: o, request: &request{from: s.guard.client(r).String()}}
+			r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// desk implements the operator's page.
 type desk struct{ s *Server }
 
-func (d desk) Admits(key string) bool { return d.s.operators.holds(key) }
+func (d desk) Admits(key string) bool { _, ok := d.s.operators.find(key); return ok }
 
 func (d desk) Fleet(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
-	return d.s.board.overviewed(now)
+	v, history, ok = d.s.board.overviewWithHistory(now)
+	v.Ongoing = d.s.troubles()
+	return v, history, ok
+}
+
+func (d desk) Acknowledge(ctx context.Context, name string) error {
+	return d.does(ctx, "acknowledge", "fleet/alerts/"+name, func(ctx context.Context) (err error) { _, err = d.s.acknowledge(ctx, &ackRequest{name}); return err })
+}
+
+// TestAlerts fails if a channel did not take the alert.
+func (d desk) TestAlerts(ctx context.Context) error {
+	var out *channelTest
+	err := d.does(ctx, "test-alert", "fleet/alerts/test", func(ctx context.Context) (err error) { out, err = d.s.testAlert(ctx, nil); return err })
+	if err != nil {
+		return err
+	}
+	for _, c := range out.Body.Channels {
+		if c.Error != "" {
+			err = errors.Join(err, fmt.Errorf("channel %s: %s", c.Name, c.Error))
+		}
+	}
+	return err
 }
 
 func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more bool, err error) {
@@ -66,18 +101,22 @@ func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more boo
 
 func (d desk) Cordon(ctx context.Context, node string, on bool) error {
 	in := &cordonRequest{Node: node, Body: &cordonBody{On: &on}}
-	return d.does(ctx, func(ctx context.Context) (err error) { _, err = d.s.cordon(ctx, in); return err })
+	return d.does(ctx, "cordon", fmt.Sprintf("fleet/%s/cordon?on=%v", node, on), func(ctx context.Context) (err error) { _, err = d.s.cordon(ctx, in); return err })
 }
 
 func (d desk) Kick(ctx context.Context, token string) error {
-	return d.does(ctx, func(ctx context.Context) (err error) { _, err = d.s.kick(ctx, &tokenPath{token}); return err })
+	return d.does(ctx, "kick", "tokens/"+token, func(ctx context.Context) (err error) { _, err = d.s.kick(ctx, &tokenPath{token}); return err })
 }
 
-// does runs an action as the API's call does.
-func (d desk) does(ctx context.Context, action func(context.Context) error) error {
+// does runs an action like a call of the API, for those who may operate.
+func (d desk) does(ctx context.Context, call, target string, action func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	if err := action(ctx); err != nil {
+	if o := callerOf(ctx).operator; !o.role.includes(Operate) {
+		return errRole(o, Operate)
+	}
+	about(ctx, target)
+	if err := d.s.recorded(ctx, call, action); err != nil {
 		return d.s.explain(err)
 	}
 	return nil

@@ -13,10 +13,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 )
 
-// pins are the hashes of certificates that browsers are to trust: those of the configuration,
-// and those of the certificates that relays show now. A relay that makes its own has another one
-// after a restart, and every week. Where the configuration has none nobody is given any: browsers
-// would trust nothing else.
+// pins are the certificate hashes that browsers are to accept: those of the configuration, and those that relays
+// currently use, since a relay with a generated certificate replaces it weekly and at every restart. Without configured
+// hashes none are given out, because browsers would then accept nothing else.
 type pins struct {
 	configured []string
 
@@ -24,7 +23,7 @@ type pins struct {
 	shown map[string]string // by node
 }
 
-// take notes what an agent says of its relay. The agents are known: their number is bounded.
+// take records the certificate of an agent's relay. The number of agents is bounded.
 func (p *pins) take(b heartbeat.Beat) {
 	sum, err := certs.ParseFingerprint(b.RelayCertSHA256)
 	if err != nil || len(p.configured) == 0 {
@@ -38,8 +37,7 @@ func (p *pins) take(b heartbeat.Beat) {
 	p.shown[b.Node] = hex.EncodeToString(sum[:])
 }
 
-// of lists the hashes for those who connect to some relays, with commas between them. A relay
-// without an id may be any.
+// of returns the hashes for the given relays, separated by commas. A relay without an id may be any.
 func (p *pins) of(relays ...selection.Relay) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,7 +59,7 @@ func (p *pins) of(relays ...selection.Relay) string {
 	return strings.Join(list, ",")
 }
 
-// knows reports whether some relay shows the certificate with a hash.
+// knows reports whether some relay uses the certificate with this hash.
 func (p *pins) knows(sum [sha256.Size]byte) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

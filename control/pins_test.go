@@ -8,8 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// TestHashesFollowTheRelays: browsers trust the certificate that a relay made after the API was
-// configured.
+// TestHashesFollowTheRelays: browsers get the fingerprint of a certificate that a relay has generated later.
 func TestHashesFollowTheRelays(t *testing.T) {
 	first, east, west, origin := strings.Repeat("ab", 32), strings.Repeat("01", 32), strings.Repeat("02", 32), strings.Repeat("03", 32)
 	for _, configured := range [][]string{{first}, nil} {
@@ -23,7 +22,7 @@ func TestHashesFollowTheRelays(t *testing.T) {
 		_, key := i.account()
 		stream := i.stream(key, `{"namespace":"demo/cam","public":true}`)
 		viewer, publisher := first+","+east+","+west, first+","+origin
-		if configured == nil { // their certificates are trusted as any site's are
+		if configured == nil { // these certificates need no fingerprint
 			viewer, publisher = "", ""
 		}
 		if got := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)).RelayCertSHA256; got != viewer {

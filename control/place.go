@@ -4,13 +4,14 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/geo"
 	"github.com/moqmesh/moqmesh/control/probe"
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// openGeo reads the databases that place viewers, where there are any.
+// openGeo opens the databases that locate viewers, if configured.
 func (s *Server) openGeo(ctx context.Context) (err error) {
 	if s.cfg.GeoCity == "" && s.cfg.GeoASN == "" {
 		return nil
@@ -21,7 +22,7 @@ func (s *Server) openGeo(ctx context.Context) (err error) {
 	return s.geo.Load(ctx)
 }
 
-// place says where an address is, as far as is known. The address is not kept.
+// place returns where an address is, as far as is known. The address is not stored.
 func (s *Server) place(addr netip.Addr) (v selection.Viewer) {
 	if s.geo == nil || !addr.IsValid() {
 		return v
@@ -33,11 +34,39 @@ func (s *Server) place(addr netip.Addr) (v selection.Viewer) {
 	return v
 }
 
-// prober checks edges from outside, if the fleet's rule of selection asks for that.
+// prober returns the health checker for edges. The fleet's selection rule decides whether it has anything to do.
 func (s *Server) prober() *probe.Prober {
 	p := &probe.Prober{Fleet: s.board, Log: s.log}
 	if len(s.cfg.RelayCertSHA256) > 0 {
 		p.Known = s.pins.knows
 	}
 	return p
+}
+
+// maxFirstFrameMs caps reported times.
+const maxFirstFrameMs = 3_600_000
+
+// Timing is what a browser measured of one relay.
+type Timing struct {
+	ID           string  `json:"id" maxLength:"63" doc:"id of a relay in the descriptor"`
+	RTTMs        float64 `json:"rtt_ms,omitempty" minimum:"0"`
+	FirstFrameMs float64 `json:"first_frame_ms,omitempty" minimum:"0" doc:"time from the subscription to the first frame, for the relay in use"`
+}
+
+type measurement struct {
+	Body struct {
+		Timings []Timing `json:"timings" maxItems:"16"`
+	}
+}
+
+func (s *Server) measure(ctx context.Context, in *measurement) (*struct{}, error) {
+	c := callerOf(ctx)
+	for _, t := range in.Body.Timings {
+		if t.FirstFrameMs > 0 {
+			first := min(t.FirstFrameMs, maxFirstFrameMs) // a time.Duration holds at most 292 years
+			s.board.report(c.viewer, t.ID, c.tokenID, time.Duration(first*float64(time.Millisecond)))
+			break // a player uses one relay; reports about others would take up room
+		}
+	}
+	return nil, nil
 }

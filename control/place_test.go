@@ -22,7 +22,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// cities is a database that knows where two networks are.
+// cities is a database with the locations of two networks.
 func cities(t *testing.T) string {
 	t.Helper()
 	tree, err := mmdbwriter.New(mmdbwriter.Options{DatabaseType: "Test"})
@@ -51,8 +51,8 @@ func cities(t *testing.T) string {
 	return name
 }
 
-// measuredSettings are those of a fleet whose viewers are placed by the address that a
-// proxy says. Its edges are well.
+// measuredSettings returns a configuration in which viewers are located by the address in X-Forwarded-For. All edges
+// pass their health checks.
 func measuredSettings(t *testing.T) conf.Control {
 	edges := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(edges.Close)
@@ -65,8 +65,7 @@ func measuredSettings(t *testing.T) conf.Control {
 	return cfg
 }
 
-// TestMeasured: viewers are offered what is near them, by the address that the proxy
-// says, and what they measure changes the order for others nearby.
+// TestMeasured: viewers are offered relays nearby, and their measurements change the order for others nearby.
 func TestMeasured(t *testing.T) {
 	cfg := measuredSettings(t)
 	i := start(t, cfg)
@@ -86,7 +85,7 @@ func TestMeasured(t *testing.T) {
 		}
 		return d, order
 	}
-	// Nobody has measured anything yet: the nearest first.
+	// Without measurements the nearest come first.
 	berlin, newYork := []string{"ber1", "par1", "nyc1", "syd1"}, []string{"nyc1", "par1", "ber1", "syd1"}
 	if d, got := admit("81.2.69.1"); !cmp.Equal(got, berlin) || d.Ahead != 3 {
 		t.Errorf("a viewer in Berlin is offered %v, %d ahead, want %v, three ahead", got, d.Ahead, berlin)
@@ -99,7 +98,7 @@ func TestMeasured(t *testing.T) {
 		t.Errorf("an account that says where its viewer is gets %v", d.Relays)
 	}
 
-	// New York delivers to Berlin: twenty sessions say so, and its agent has seen them.
+	// New York delivers to Berlin: twenty sessions report that, and the agent confirms them.
 	var tokens []string
 	for range 20 {
 		d, _ := admit("81.2.69.1")
@@ -125,8 +124,7 @@ func TestMeasured(t *testing.T) {
 	}
 }
 
-// TestAddressesAreDropped: of a viewer's address nothing stays but the metro and network that
-// it stood for.
+// TestAddressesAreDropped: only metro and network of a viewer are kept, not the address.
 func TestAddressesAreDropped(t *testing.T) {
 	cfg := measuredSettings(t)
 	i := start(t, cfg)
@@ -165,8 +163,7 @@ func TestAddressesAreDropped(t *testing.T) {
 	}
 }
 
-// TestForgedMeasurements: nobody makes an edge look fast with reports alone, however often
-// one is sent, with whose token or with which figures.
+// TestForgedMeasurements: reports alone cannot make an edge look fast, whatever their number, token and content.
 func TestForgedMeasurements(t *testing.T) {
 	i := start(t, measuredSettings(t))
 	for _, node := range []string{"ber1", "par1", "nyc1"} {
@@ -185,7 +182,7 @@ func TestForgedMeasurements(t *testing.T) {
 	const fast = `{"id":"nyc1","first_frame_ms":1}`
 	one, kicked := admit(), admit()
 	i.beat(heartbeat.Beat{Node: "nyc1", Seq: 2, Live: &heartbeat.Live{Added: []string{one.TokenID, kicked.TokenID}}})
-	for range 2 * selection.MeasuredFrom { // one session, told again and again
+	for range 2 * selection.MeasuredFrom { // one session, reported repeatedly
 		report(one.Token, fast+","+fast).want(204)
 	}
 	i.call("DELETE", "/v1/tokens/"+kicked.TokenID, key, "").want(204)
@@ -206,7 +203,7 @@ func TestForgedMeasurements(t *testing.T) {
 			t.Errorf("%.80s: %d, want 400", timing, a.status)
 		}
 	}
-	for range selection.MeasuredFrom { // many sessions, each told of a second relay that was fast
+	for range selection.MeasuredFrom { // many sessions, each with a report about a second relay
 		d := admit()
 		i.beat(heartbeat.Beat{Node: "nyc1", Seq: 2, Live: &heartbeat.Live{Added: []string{d.TokenID}}})
 		report(d.Token, `{"id":"par1","first_frame_ms":9},`+fast).want(204)

@@ -13,22 +13,22 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// Problem is the answer to a request that failed, RFC 9457.
+// Problem is the response to a failed request (RFC 9457).
 type Problem struct {
 	Title  string   `json:"title" doc:"the status in words"`
 	Status int      `json:"status" doc:"the HTTP status"`
-	Detail string   `json:"detail,omitempty" doc:"what was wrong with this request"`
-	Errors []string `json:"errors,omitempty" doc:"each thing that was wrong, with its place"`
-	retry  int      // seconds; 0 = trying again does not help
+	Detail string   `json:"detail,omitempty" doc:"what is wrong with this request"`
+	Errors []string `json:"errors,omitempty" doc:"all errors, with their places"`
+	retry  int      // Retry-After in seconds; 0 = retrying does not help
 }
 
 func (p *Problem) Error() string  { return p.Detail }
 func (p *Problem) GetStatus() int { return p.Status }
 
-// ContentType makes huma answer with the type of problems.
+// ContentType makes huma use the media type of problems.
 func (p *Problem) ContentType(string) string { return "application/problem+json" }
 
-// GetHeaders tells when to try again, or with what.
+// GetHeaders returns Retry-After or WWW-Authenticate where one applies.
 func (p *Problem) GetHeaders() http.Header {
 	switch {
 	case p.Status == http.StatusUnauthorized:
@@ -41,7 +41,7 @@ func (p *Problem) GetHeaders() http.Header {
 
 func (p *Problem) body() []byte {
 	b, err := json.Marshal(p)
-	if err != nil { // texts and a number
+	if err != nil { // these are strings and a number
 		panic(err)
 	}
 	return b
@@ -51,7 +51,7 @@ func problem(status int, detail string) *Problem {
 	return &Problem{Title: http.StatusText(status), Status: status, Detail: detail}
 }
 
-// What is wrong with requests apart from what the store says.
+// Errors that do not come from the store.
 var (
 	errTooMany  = errors.New("too many calls from this address")
 	errNotReady = errors.New("the store has not been read yet")
@@ -59,8 +59,8 @@ var (
 )
 
 func init() {
-	// huma makes the errors of what it checks itself with this variable. Values are left
-	// out: a request may hold a secret. A body that is not as it should be is 400 here.
+	// huma creates its validation errors with this function. Values are left out, since a request may hold a secret. An
+	// invalid body is 400 here, not 422.
 	huma.NewError = func(status int, detail string, errs ...error) huma.StatusError {
 		if status == http.StatusUnprocessableEntity {
 			status = http.StatusBadRequest
@@ -78,11 +78,20 @@ func init() {
 	}
 }
 
-// explain turns an error into the answer. What only the operator may know is logged.
+// explain turns an error into a response. Details that are only for the operator are logged.
 func (s *Server) explain(err error) *Problem {
 	var p *Problem
+	var full *store.LimitError
 	switch {
 	case errors.As(err, &p):
+	case errors.As(err, &full) && full.What == store.StreamsLimit:
+		p = problem(http.StatusConflict, full.Error())
+	case errors.As(err, &full):
+		p = problem(http.StatusServiceUnavailable, full.Error())
+		p.retry = 10
+	case errors.Is(err, errSuspended): // a 4xx would make players give up, and they would not be back when the account is
+		p = problem(http.StatusServiceUnavailable, errSuspended.Error())
+		p.retry = 30
 	case errors.Is(err, errNoAccess):
 		p = problem(http.StatusUnauthorized, "the credential for this call is missing or wrong")
 	case errors.Is(err, errTooMany):
@@ -94,7 +103,7 @@ func (s *Server) explain(err error) *Problem {
 		p = problem(http.StatusNotFound, err.Error())
 	case errors.Is(err, store.ErrExists):
 		p = problem(http.StatusConflict, "it exists already")
-	case errors.Is(err, store.ErrLost): // not 410: whoever is told that was sent away, and is not to come back by itself
+	case errors.Is(err, store.ErrLost): // not 410: that would tell the player that it was sent away and must not come back by itself
 		p = problem(http.StatusUnauthorized, "the API no longer knows this seat, as after its store was restored from a backup: take another one")
 	case errors.Is(err, store.ErrEnded):
 		p = problem(http.StatusGone, "the seat has ended")
@@ -103,26 +112,34 @@ func (s *Server) explain(err error) *Problem {
 	case errors.Is(err, store.ErrCrowded):
 		p = problem(http.StatusServiceUnavailable, store.ErrCrowded.Error())
 		p.retry = 10
-	case errors.Is(err, context.Canceled): // nobody is there to read it
+	case errors.Is(err, context.Canceled): // the client is gone
 		p = problem(http.StatusServiceUnavailable, "the request was given up")
 	default:
 		s.metrics.storeErrors.Inc()
-		s.complain(err)
+		s.logFailure(err)
 		p = problem(http.StatusServiceUnavailable, store.Cause(err))
 		p.retry = 2
 	}
 	return p
 }
 
-// complain logs what the store did not do. That it is away is said by sharing, once; if
-// that reads it all the same, as while somebody has it locked, it is said here, once in a while.
-func (s *Server) complain(err error) {
+// logFailure logs a failure of the store. An outage is logged once by storeCache. If that still reads the store, as
+// when another program has it locked, a warning is logged here from time to time.
+func (s *Server) logFailure(err error) {
 	if !store.Unreachable(err) && !errors.Is(err, errNotReady) {
 		s.log.Warn("request failed", "err", err)
 		return
 	}
 	s.log.Debug("request failed", "err", err)
-	if s.sharing.ready.Load() && !s.sharing.failing.Load() {
-		s.mistakes.warn(time.Now(), "the store", "", func() { s.log.Warn("the store answers some calls too late", "err", err) })
+	if s.storeCache.ready.Load() && !s.storeCache.failing.Load() {
+		s.warn(time.Now(), "store", "", "the store is too slow for some calls", "err", err)
+	}
+}
+
+// warn logs a warning about a subject once an hour, or once a minute if its cause changes: agents may word it
+// differently in each heartbeat.
+func (s *Server) warn(now time.Time, subject, cause, msg string, attrs ...any) {
+	if _, ok := s.warnings.Allow(now, subject, cause); ok {
+		s.log.Warn(msg, attrs...)
 	}
 }

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
-// TestStoreTroubleIsLogged: the operator hears of it, and not with every call.
+// TestStoreTroubleIsLogged: failures of the store are logged, but not for each call.
 func TestStoreTroubleIsLogged(t *testing.T) {
 	late := fmt.Errorf("take seat: %w", context.DeadlineExceeded)
 	for name, tc := range map[string]struct {
@@ -17,15 +19,15 @@ func TestStoreTroubleIsLogged(t *testing.T) {
 		ready, failing bool
 		warnings       int // after two calls
 	}{
-		"locked":                {late, true, false, 1},
-		"away, as sharing said": {late, true, true, 0},
-		"away since the start":  {errNotReady, false, true, 0},
-		"broken":                {errors.New("disk I/O error"), true, false, 2},
+		"locked":                     {late, true, false, 1},
+		"away, as storeCache logged": {late, true, true, 0},
+		"away since the start":       {errNotReady, false, true, 0},
+		"broken":                     {errors.New("disk I/O error"), true, false, 2},
 	} {
 		log := new(testlog.Log)
-		s := &Server{log: log.Logger(), metrics: newMetrics(), sharing: new(sharing)}
-		s.sharing.ready.Store(tc.ready)
-		s.sharing.failing.Store(tc.failing)
+		s := &Server{log: log.Logger(), metrics: newMetrics(), storeCache: new(storeCache), warnings: throttle.Lines{Every: time.Hour}}
+		s.storeCache.ready.Store(tc.ready)
+		s.storeCache.failing.Store(tc.failing)
 		for range 2 {
 			if p := s.explain(tc.err); p.Status != 503 || p.retry == 0 {
 				t.Errorf("%s: answered %+v", name, p)

@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// restored begins a store with the backup of another.
+// restored creates a store from the backup of another.
 func restored(t *testing.T, backup []byte) (at string) {
 	t.Helper()
 	at = filepath.Join(t.TempDir(), "restored.db")
@@ -27,7 +27,7 @@ func restored(t *testing.T, backup []byte) (at string) {
 	return at
 }
 
-// TestAfterARestore: what everybody meets who came after the backup was made, as docs/fleet.md tells it.
+// TestAfterARestore: what clients experience that were added after the backup, as described in docs/fleet.md.
 func TestAfterARestore(t *testing.T) {
 	cfg := settings(t)
 	i := start(t, cfg)
@@ -57,7 +57,7 @@ func TestAfterARestore(t *testing.T) {
 		t.Errorf("a viewer who came later is told %s %v", lost.body, lost.header)
 	}
 	admit(stream).want(200)
-	i.call("POST", "/v1/tokens/refresh", before.Token, "").want(200) // the kick is forgotten
+	i.call("POST", "/v1/tokens/refresh", before.Token, "").want(200) // the kick is lost
 	i.call("GET", "/v1/streams", newKey, "").want(401)
 	admit(newStream).want(404)
 	i.call("DELETE", "/v1/tokens/"+publisher, key, "").want(404)
@@ -72,11 +72,11 @@ func TestAfterARestore(t *testing.T) {
 	}
 }
 
-// TestAlertsAfterARestore: nobody knows how an outage went on that the backup tells of.
+// TestAlertsAfterARestore: it is unknown how an outage continued that was ongoing at the backup.
 func TestAlertsAfterARestore(t *testing.T) {
 	cfg := fleetSettings(t)
 	i := start(t, cfg)
-	if err := i.s.keepAlert(t.Context(), fleet.Alert{Type: fleet.RelayDown, Node: "east-edge1", At: time.Now().Add(-time.Hour)}); err != nil {
+	if err := i.s.saveAlert(t.Context(), fleet.Alert{Type: fleet.RelayDown, Node: "east-edge1", At: time.Now().Add(-time.Hour)}); err != nil {
 		t.Fatal(err)
 	}
 	var backup bytes.Buffer

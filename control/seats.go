@@ -11,10 +11,10 @@ import (
 type viewerRequest struct {
 	Body struct {
 		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
-		Subject string `json:"subject,omitempty" maxLength:"128" doc:"the account's own name of the viewer, who has one seat; made up if left out"`
-		TTL     int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"86400" doc:"life of the token in seconds"`
-		Ticket  string `json:"ticket,omitempty" maxLength:"64" doc:"of the last answer, if that was to wait"`
-		Address string `json:"address,omitempty" maxLength:"64" doc:"IP address of the viewer, to offer relays near it; not kept"`
+		Subject string `json:"subject,omitempty" maxLength:"128" doc:"the account's id for the viewer, who gets one seat; default: random"`
+		TTL     int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"86400" doc:"lifetime of the token in seconds"`
+		Ticket  string `json:"ticket,omitempty" maxLength:"64" doc:"from the last response, if that was to wait"`
+		Address string `json:"address,omitempty" maxLength:"64" doc:"IP address of the viewer, to choose relays nearby; not stored"`
 	}
 }
 
@@ -32,10 +32,10 @@ func (s *Server) viewerToken(ctx context.Context, in *viewerRequest) (*seated, e
 	return s.seat(ctx, s.place(addr), v, t, in.Body.Ticket)
 }
 
-// ownStream is a stream of the account that calls.
+// ownStream returns a stream if it belongs to the calling account, or an operator calls.
 func (s *Server) ownStream(ctx context.Context, id string) (store.Stream, error) {
 	v, err := s.store.Stream(ctx, id)
-	if err == nil && v.Scope != callerOf(ctx).scope {
+	if own := callerOf(ctx).scope; err == nil && own != "" && v.Scope != own {
 		err = store.ErrNotFound
 	}
 	return v, err
@@ -43,8 +43,8 @@ func (s *Server) ownStream(ctx context.Context, id string) (store.Stream, error)
 
 type playRequest struct {
 	ID   string    `path:"id" maxLength:"200"`
-	Body *struct { // may be left out, as a whole too
-		Ticket string `json:"ticket,omitempty" maxLength:"64" doc:"of the last answer, if that was to wait"`
+	Body *struct { // the whole body is optional
+		Ticket string `json:"ticket,omitempty" maxLength:"64" doc:"from the last response, if that was to wait"`
 	}
 }
 
@@ -74,7 +74,7 @@ type nothing struct{}
 type described struct{ Body Descriptor }
 
 func (s *Server) refresh(ctx context.Context, _ *nothing) (*described, error) {
-	t := store.Token{ID: newName("", longName/2)}
+	t := store.Token{ID: newTokenID(store.StreamOfToken(callerOf(ctx).tokenID))}
 	t.Issued, t.Expires = tokenTimes(0, s.cfg.TokenTTL)
 	v, t, err := s.renew(ctx, t)
 	if err != nil {

@@ -30,7 +30,7 @@ func (i *instance) beat(b heartbeat.Beat) heartbeat.Reply {
 	return read[heartbeat.Reply](i.call("POST", "/v1/fleet/heartbeat", testMeter, string(body)).want(200))
 }
 
-// scopeFile is what a relay knows after a beat.
+// scopeFile returns the scope file that a relay receives.
 func (i *instance) scopeFile(b heartbeat.Beat) *token.ScopeFile {
 	i.t.Helper()
 	f, err := token.ParseScopeFile(i.beat(b).Scope.Content)
@@ -40,8 +40,7 @@ func (i *instance) scopeFile(b heartbeat.Beat) *token.ScopeFile {
 	return f
 }
 
-// TestTokens: a relay accepts what the API signs with nothing but the scope file, for
-// the stream alone.
+// TestTokens: with the scope file alone, a relay accepts the API's tokens, for their stream only.
 func TestTokens(t *testing.T) {
 	i := start(t, settings(t))
 	scope, key := i.account()
@@ -98,8 +97,8 @@ func TestAnotherAccountHasNoPart(t *testing.T) {
 	}
 }
 
-// TestKick: a kicked viewer is closed with the next beat, repeated until that is
-// acknowledged, and refused from then on.
+// TestKick: the agent is told to close a kicked viewer, repeatedly until it acknowledges, and the token is rejected
+// from then on.
 func TestKick(t *testing.T) {
 	i := start(t, settings(t))
 	scope, key := i.account()
@@ -150,13 +149,13 @@ func TestRefresh(t *testing.T) {
 	i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(202)
 }
 
-// TestTurnEnds: with a turn its token ends, and the next is seated.
+// TestTurnEnds: at the end of a turn the token expires and the next viewer gets the seat.
 func TestTurnEnds(t *testing.T) {
 	i := start(t, settings(t))
 	_, key := i.account()
 	stream := i.stream(key, `{"namespace":"demo/cam","public":true,"seats":1,"turn_s":1}`)
 	d := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200))
-	if left := time.Until(time.Unix(d.ExpiresAt, 0)); left > time.Second { // then every relay ends the session by itself
+	if left := time.Until(time.Unix(d.ExpiresAt, 0)); left > time.Second { // relays then end the session by themselves
 		t.Errorf("the token outlives the turn by %v", left)
 	}
 	w := read[Waiting](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(202))
@@ -184,8 +183,8 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// TestNoShow: the seat of somebody who never comes goes to the next, but only while
-// every edge's agent reports who is there.
+// TestNoShow: the seat of a viewer who does not connect is given to the next, but only while all edges report their
+// sessions.
 func TestNoShow(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	_, key := i.account()
@@ -204,13 +203,13 @@ func TestNoShow(t *testing.T) {
 	later().want(202) // no lists yet
 	i.beat(heartbeat.Beat{Node: "east-edge1", Seq: 2, Live: &heartbeat.Live{Added: []string{came.TokenID}}})
 	later().want(202)
-	i.beat(heartbeat.Beat{Node: "west-edge1", Seq: 2, Live: &heartbeat.Live{}, RelayCertificate: "ended"}) // it cannot serve, and reports
+	i.beat(heartbeat.Beat{Node: "west-edge1", Seq: 2, Live: &heartbeat.Live{}, RelayCertificate: "ended"}) // it cannot serve, but reports
 	later().want(200)
 	i.call("POST", "/v1/tokens/refresh", came.Token, "").want(200)
 }
 
-// TestSeatWhileAllAreFull: relays do not report whom they turn away. Nobody loses a seat while there
-// is no relay to come to, and for as long afterwards as it takes to come.
+// TestSeatWhileAllAreFull: relays do not report whom they reject. While no relay takes viewers, and for a while after
+// that, nobody loses a seat.
 func TestSeatWhileAllAreFull(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	_, key := i.account()
@@ -233,7 +232,7 @@ func TestSeatWhileAllAreFull(t *testing.T) {
 		}
 	}
 	report(false, lost.TokenID)
-	report(true) // one was there, the other never came; both are turned away now
+	report(true) // one viewer was connected, the other never was; both are rejected now
 	sweep(5 * time.Minute)
 	report(false)
 	sweep(5*time.Minute + store.Absence/2)
@@ -241,11 +240,11 @@ func TestSeatWhileAllAreFull(t *testing.T) {
 	for _, d := range []Descriptor{lost, came} {
 		i.call("POST", "/v1/tokens/refresh", d.Token, "").want(200)
 	}
-	sweep(8 * time.Minute) // and who does not come then has left
+	sweep(8 * time.Minute) // whoever has not connected by then has left
 	i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)
 }
 
-// TestLostViewer: who has been gone for 30 s has no seat any more.
+// TestLostViewer: a seat is ended 30 s after its session.
 func TestLostViewer(t *testing.T) {
 	i := start(t, settings(t))
 	_, key := i.account()
@@ -270,7 +269,7 @@ func TestLostViewer(t *testing.T) {
 	eventually(t, "the lost viewer's token is closed", func() bool { return i.call("POST", "/v1/tokens/refresh", d.Token, "").status == 410 })
 }
 
-// TestTurnsEndTogether: a large audience leaves its seats at once, not over minutes.
+// TestTurnsEndTogether: the seats of a large audience are ended at once.
 func TestTurnsEndTogether(t *testing.T) {
 	cfg := settings(t)
 	s, err := New(t.Context(), cfg, discard)

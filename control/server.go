@@ -8,17 +8,19 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/geo"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/certs/acme"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
 // Server is one instance of the control API.
@@ -27,29 +29,36 @@ type Server struct {
 	log   *slog.Logger
 	store *store.Store
 
-	operators, meters *keyring
-	board             *board
-	sharing           *sharing
-	alerts            *alerts
-	guard             *guard
-	metrics           *metrics
-	skews, mistakes   warnings
-	refused           refused
-	handouts          handouts
-	pins              pins
-	recalled          atomic.Bool // what happened before this process is known
-	renewals          renewals
-	certs             *certs.Store // nil = plain HTTP
-	geo               *geo.Locator // nil = nobody is placed
+	operators    *operators
+	meters       *keyring
+	board        *board
+	storeCache   *storeCache
+	alerts       *alerts
+	channels     *alert.Group // of alerts
+	acks         acks
+	accountNames accountNames
+	guard        *guard
+	metrics      *metrics
+	warnings     throttle.Lines // warnings about agents and the store, by subject
+	refused      throttle.Lines // refused credentials, by address
+	handouts     handouts
+	pins         pins
+	restored     atomic.Bool // the state from before a restart was loaded
+	renewals     renewals
+	allowances   allowances
+	certs        *certs.Store  // nil = plain HTTP
+	acme         *acme.Manager // nil = all certificates are from files
+	geo          *geo.Locator  // nil = viewers are not located
 
 	public, internal net.Listener
 	api              http.Handler
 }
 
-// New reads the files that cfg names and opens its store. Its error is a reason not to
-// start; a PostgreSQL that is down is none.
+// New reads the files that cfg names and opens the store. An error means that the program cannot start; PostgreSQL
+// being down is not an error.
 func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, error) {
-	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: pins{configured: cfg.RelayCertSHA256}}
+	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: pins{configured: cfg.RelayCertSHA256},
+		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}
 	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openAlerts(), s.openCerts(ctx), s.openGeo(ctx))
 	if err != nil {
 		return nil, err
@@ -67,18 +76,18 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if s.store, err = store.Open(at); err != nil {
 		return nil, err
 	}
-	s.sharing = &sharing{store: s.store, log: log, rotate: cfg.KeyRotation, closed: s.board.close, cordoned: s.board.cordon, settle: s.keepRenewals, seen: s.storeIs}
+	s.storeCache = &storeCache{store: s.store, log: log, rotate: cfg.KeyRotation, onClosed: s.board.close, cordoned: s.board.cordon, flush: s.saveRenewals, onPoll: s.recordStore}
 	if err := s.prepareStore(ctx); err != nil {
 		s.store.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
-	s.metrics.watch(s.board, s.sharing)
+	s.metrics.watch(s.board, s.storeCache)
 	s.api = s.handler()
 	return s, nil
 }
 
 func (s *Server) openKeys(ctx context.Context) (err error) {
-	if s.operators, err = openKeyring(ctx, s.cfg.OperatorKeyFile, s.log); err != nil {
+	if s.operators, err = openOperators(ctx, s.cfg.OperatorKeyFile, s.log); err != nil {
 		return fmt.Errorf("operator keys: %w", err)
 	}
 	if s.meters, err = openKeyring(ctx, s.cfg.MeterKeyFile, s.log); err != nil {
@@ -88,17 +97,24 @@ func (s *Server) openKeys(ctx context.Context) (err error) {
 }
 
 func (s *Server) openCerts(ctx context.Context) (err error) {
-	if len(s.cfg.TLSCert) == 0 {
+	if len(s.cfg.TLSCert)+len(s.cfg.TLSACME) == 0 {
 		return nil
 	}
-	s.certs, err = certs.New(certs.Config{Certs: s.cfg.TLSCert, Keys: s.cfg.TLSKey, Roots: s.cfg.TLSRoots, Web: true, Log: s.log})
-	if err != nil {
+	c := certs.Config{Certs: s.cfg.TLSCert, Keys: s.cfg.TLSKey, Roots: s.cfg.TLSRoots, Web: true, Log: s.log}
+	if len(s.cfg.TLSACME) > 0 {
+		s.acme = acme.New(acme.Config{Authority: s.cfg.ACME, Names: s.cfg.TLSACME, ListenTLS: ":443", ListenHTTP: ":80", Forwarded: true, Log: s.log})
+		if err := s.acme.Load(); err != nil {
+			return err
+		}
+		c.Managed = s.acme
+	}
+	if s.certs, err = certs.New(c); err != nil {
 		return err
 	}
 	return s.certs.Load(ctx)
 }
 
-// Listen binds the addresses of the configuration.
+// Listen binds the configured addresses.
 func (s *Server) Listen() (err error) {
 	if s.public, err = net.Listen("tcp", string(s.cfg.Listen)); err != nil {
 		return fmt.Errorf("listen: %w", err)
@@ -106,7 +122,7 @@ func (s *Server) Listen() (err error) {
 	if s.certs != nil {
 		s.public = tls.NewListener(s.public, s.certs.TLS("h2", "http/1.1"))
 	} else if addr := s.public.Addr().(*net.TCPAddr); !addr.IP.IsLoopback() {
-		s.log.Warn("plain HTTP beyond this machine: keys and tokens can be read on the way", "addr", addr.String())
+		s.log.Warn("serving plain HTTP to other machines: keys and tokens are not encrypted", "addr", addr.String())
 	}
 	if s.cfg.InternalListen != "" {
 		if s.internal, err = net.Listen("tcp", string(s.cfg.InternalListen)); err != nil {
@@ -117,7 +133,7 @@ func (s *Server) Listen() (err error) {
 	return nil
 }
 
-// Addrs are the addresses that Listen got: "public" and "internal".
+// Addrs returns the bound addresses, by "public" and "internal".
 func (s *Server) Addrs() map[string]string {
 	all := map[string]string{"public": s.public.Addr().String()}
 	if s.internal != nil {
@@ -126,39 +142,43 @@ func (s *Server) Addrs() map[string]string {
 	return all
 }
 
-// Reload reads the fleet file, the keys and the certificates now; they are also
-// followed by themselves. What cannot be used is an error, and the last good one stays.
+// Reload reads the fleet file, the keys and the certificates now. They are also watched. Invalid content is an error,
+// and the last valid version stays in use.
 func (s *Server) Reload(ctx context.Context) error {
 	err := errors.Join(s.board.reload(ctx), s.operators.reload(ctx), s.meters.reload(ctx))
 	if s.certs != nil {
 		err = errors.Join(err, s.certs.Load(ctx))
 	}
-	return err
+	return errors.Join(err, s.useChannels(s.board.channels()))
 }
 
-// Close lets go of the store of a server that does not run.
+// Close closes the store of a server that does not run.
 func (s *Server) Close() error { return s.store.Close() }
 
-// Run serves until ctx ends, lets requests under way finish, and closes the store.
+// Run serves until ctx ends, finishes requests in progress and closes the store.
 func (s *Server) Run(ctx context.Context) error {
 	defer s.store.Close()
 	g, ctx := errgroup.WithContext(ctx)
-	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // until it is kept what the operator was told
+	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
-		s.operators.run, s.meters.run, s.board.run, s.sharing.run, s.sweep, s.prober().Run,
+		s.operators.run, s.meters.run, s.board.run, s.followAcks, s.storeCache.run, s.sweep, s.prober().Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.run(ctx) },
 	}
-	if s.alerts.channel != nil { // the others go on without a lead: one that cannot send must not have it
-		background = append(background, func(context.Context) error { return s.store.Lead(lead) }, s.noteSender, s.noticeIsolation)
+	// An instance that cannot send alerts must not lead.
+	for _, run := range []func(context.Context) error{func(context.Context) error { return s.store.Lead(lead) }, s.noteSender, s.noticeIsolation} {
+		background = append(background, s.onceSending(run))
 	}
 	if s.geo != nil {
 		background = append(background, s.geo.Run)
 	}
 	if s.board.file != nil {
-		background = append(background, s.keepNotes, s.keepMemory)
+		background = append(background, s.saveNotes, s.saveMemory)
 	}
 	if s.certs != nil {
 		background = append(background, s.certs.Run)
+	}
+	if s.acme != nil {
+		background = append(background, s.acme.Run)
 	}
 	for _, run := range background {
 		g.Go(func() error { return ended(ctx, run(ctx)) })
@@ -173,54 +193,10 @@ func (s *Server) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// ended drops the error of something that ran until it was told to end.
+// ended drops the error of a task that ran until ctx ended.
 func ended(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return nil
 	}
 	return err
-}
-
-// Bounds on a connection. Bodies are bounded by each call.
-const (
-	headerTime  = 10 * time.Second
-	requestTime = 30 * time.Second
-	idleTime    = 2 * time.Minute
-	maxHeader   = 32 << 10
-)
-
-// serve answers on a listener until ctx ends and what is under way is answered.
-func (s *Server) serve(ctx context.Context, l net.Listener, h http.Handler) error {
-	server := &http.Server{
-		Handler: s.aloud(unhurried(h)), ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: idleTime,
-		MaxHeaderBytes: maxHeader, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	stopped := make(chan struct{})
-	unasked := context.AfterFunc(ctx, func() {
-		defer close(stopped)
-		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.ShutdownPatience)
-		defer cancel()
-		if err := server.Shutdown(patience); err != nil {
-			server.Close()
-		}
-	})
-	err := server.Serve(l)
-	if unasked() {
-		return err
-	}
-	<-stopped
-	return nil
-}
-
-// aloud logs a panic of a handler, of which net/http only tells those who debug.
-func (s *Server) aloud(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		defer func() {
-			if cause := recover(); cause != nil {
-				s.log.Error("a call broke off; please report this", "err", fmt.Sprintf("%v\n%s", cause, debug.Stack()))
-				panic(http.ErrAbortHandler)
-			}
-		}()
-		next.ServeHTTP(w, r)
-	})
 }

@@ -11,14 +11,14 @@ import (
 // Signing keys.
 const (
 	keyAlgorithm = "ES256"
-	// KeyLead is how long a new key is known to relays before tokens are signed with it.
+	// KeyLead is how long relays know a new key before tokens are signed with it.
 	KeyLead = time.Minute
-	// maxTokenLife bounds every token, and so how long a key is needed after the last.
+	// maxTokenLife bounds the lifetime of tokens, and so how long an old key is kept.
 	maxTokenLife = 7 * 24 * time.Hour
 )
 
-// signer is the key to sign with: the newest that relays must know by now.
-func (t *told) signer(now time.Time) *token.Key {
+// signer returns the newest key that all relays must know by now.
+func (t *snapshot) signer(now time.Time) *token.Key {
 	best := t.file.Keys[0]
 	for i, k := range t.Keys {
 		if !now.Before(k.Created.Add(KeyLead)) {
@@ -28,8 +28,8 @@ func (t *told) signer(now time.Time) *token.Key {
 	return best
 }
 
-// rotateKey makes a signing key when the newest is older than it should be.
-func (s *sharing) rotateKey(ctx context.Context) error {
+// rotateKey adds a signing key if the newest one is too old.
+func (s *storeCache) rotateKey(ctx context.Context) error {
 	now := time.Now()
 	if t := s.get(); t != nil && now.Before(t.newestKey(now).Add(s.rotate)) {
 		return nil
@@ -37,9 +37,8 @@ func (s *sharing) rotateKey(ctx context.Context) error {
 	return AddSigningKey(ctx, s.store, now, s.rotate)
 }
 
-// newestKey is when the newest key was made, without those that a clock made which ran
-// ahead.
-func (t *told) newestKey(now time.Time) (made time.Time) {
+// newestKey returns when the newest key was made. Keys from the future, made by a clock that ran ahead, are ignored.
+func (t *snapshot) newestKey(now time.Time) (made time.Time) {
 	for _, k := range t.Keys {
 		if !k.Created.After(now) {
 			made = k.Created
@@ -48,7 +47,7 @@ func (t *told) newestKey(now time.Time) (made time.Time) {
 	return made
 }
 
-// AddSigningKey makes a new signing key unless one is younger than age.
+// AddSigningKey adds a signing key unless there is one younger than age.
 func AddSigningKey(ctx context.Context, to *store.Store, now time.Time, age time.Duration) error {
 	key, err := token.GenerateKey(keyAlgorithm, "", nil)
 	if err != nil {

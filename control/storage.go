@@ -3,24 +3,24 @@ package control
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// storeTime bounds what one request or one background step waits for the store.
+// storeTime limits how long a request or a background step may use the store.
 const storeTime = 5 * time.Second
 
-// StoreAt is where the store is that a configuration names, for [store.Open].
+// StoreAt returns the location of the configured store, for [store.Open].
 func StoreAt(cfg conf.Control) (string, error) {
 	at, _, err := FindStore(cfg)
 	return at, err
 }
 
-// FindStore is StoreAt with a warning for the operator, "" for none.
+// FindStore is StoreAt with a warning for the operator, or "".
 func FindStore(cfg conf.Control) (at, warning string, err error) {
 	setting, at := "store", cfg.Store
 	if cfg.StoreFile != "" {
@@ -28,8 +28,7 @@ func FindStore(cfg conf.Control) (at, warning string, err error) {
 		if err != nil {
 			return "", "", fmt.Errorf("store_file: %w", err)
 		}
-		first, _, _ := strings.Cut(string(b), "\n")
-		setting, at = "store_file", strings.TrimSpace(first)
+		setting, at = "store_file", text.FirstLine(b)
 	}
 	if at, warning, err = conf.Store(at); err != nil {
 		err = fmt.Errorf("%s: %w", setting, err)
@@ -37,17 +36,17 @@ func FindStore(cfg conf.Control) (at, warning string, err error) {
 	return at, warning, err
 }
 
-// prepareStore migrates and reads the store. While PostgreSQL is down, or the disk is full, that is left
-// to the background.
+// prepareStore migrates and reads the store. If PostgreSQL is down or the disk is full, that happens later in the
+// background.
 func (s *Server) prepareStore(ctx context.Context) error {
-	err := s.sharing.start(ctx)
+	err := s.storeCache.load(ctx)
 	if store.Unreachable(err) || store.Refuses(err) {
-		s.log.Warn(store.Cause(err)+"; going on without it", "err", err)
-		s.sharing.late = s.recall
+		s.log.Warn(store.Cause(err)+"; continuing without it", "err", err)
+		s.storeCache.onConnect = s.restoreState
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return s.recall(ctx)
+	return s.restoreState(ctx)
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,15 +17,19 @@ import (
 // Stream is a stream as its account sees it.
 type Stream struct {
 	ID        string    `json:"id" doc:"st_…"`
+	Scope     string    `json:"scope,omitempty" doc:"account that it belongs to, tn_…; only for operators"`
 	Namespace string    `json:"namespace" doc:"path of the broadcast below the account's scope"`
 	Seats     *int64    `json:"seats" doc:"how many may watch at once; null = no limit"`
 	TurnS     *int64    `json:"turn_s" doc:"seconds that one viewer may stay; null = no limit"`
-	Public    bool      `json:"public" doc:"viewers need no key"`
+	Public    bool      `json:"public" doc:"anybody may watch"`
 	Created   time.Time `json:"created"`
 }
 
-func showStream(v store.Stream) Stream {
+func showStream(ctx context.Context, v store.Stream) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Created: v.Created}
+	if callerOf(ctx).scope == "" {
+		out.Scope = v.Scope
+	}
 	if v.Turn != nil {
 		s := int64(*v.Turn / time.Second)
 		out.TurnS = &s
@@ -32,7 +37,7 @@ func showStream(v store.Stream) Stream {
 	return out
 }
 
-// maxTurn bounds a turn, in seconds.
+// maxTurn is the longest turn, in seconds.
 const maxTurn = 30 * 24 * 3600
 
 func turn(seconds *int64) *time.Duration {
@@ -44,11 +49,12 @@ func turn(seconds *int64) *time.Duration {
 }
 
 type newStream struct {
-	Body struct {
+	Scope string `query:"scope" maxLength:"200" doc:"account that the stream is for, for operators"`
+	Body  struct {
 		Namespace string       `json:"namespace" minLength:"1" maxLength:"1024" doc:"path of the broadcast below the account's scope, such as demo/cam"`
 		Seats     limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
 		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
-		Public    bool         `json:"public,omitempty" doc:"viewers need no key"`
+		Public    bool         `json:"public,omitempty" doc:"anybody may watch"`
 	}
 }
 
@@ -58,18 +64,23 @@ func (s *Server) addStream(ctx context.Context, in *newStream) (*oneStream, erro
 	if err := checkNamespace(in.Body.Namespace); err != nil {
 		return nil, err
 	}
+	scope := cmp.Or(callerOf(ctx).scope, in.Scope)
+	if scope == "" {
+		return nil, problem(http.StatusBadRequest, "scope is missing: an operator names the account that the stream is for")
+	}
 	v := store.Stream{
-		ID: newName("st_", shortName), Scope: callerOf(ctx).scope, Namespace: in.Body.Namespace,
+		ID: newName("st_", shortName), Scope: scope, Namespace: in.Body.Namespace,
 		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Created: now(),
 	}
+	about(ctx, "accounts", scope, "streams", v.ID)
 	if err := s.store.AddStream(ctx, v); err != nil {
 		return nil, err
 	}
-	s.sharing.hasten(ctx)
-	return &oneStream{showStream(v)}, nil
+	s.storeCache.refreshNow(ctx)
+	return &oneStream{showStream(ctx, v)}, nil
 }
 
-// checkNamespace takes paths that a token can grant.
+// checkNamespace accepts paths that a token can grant.
 func checkNamespace(path string) error {
 	if _, err := token.Below(path); err != nil || path != token.Clean(path) {
 		return problem(http.StatusBadRequest, "namespace is not a path such as demo/cam, without *")
@@ -83,12 +94,17 @@ type streamList struct {
 	}
 }
 
-func (s *Server) listStreams(ctx context.Context, in *page) (*streamList, error) {
-	all, err := s.store.Streams(ctx, callerOf(ctx).scope, in.After, pageSize)
+type streamFilter struct {
+	Scope string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; default: all"`
+	After string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
+}
+
+func (s *Server) listStreams(ctx context.Context, in *streamFilter) (*streamList, error) {
+	all, err := s.store.Streams(ctx, cmp.Or(callerOf(ctx).scope, in.Scope), in.After, pageSize)
 	out := new(streamList)
 	out.Body.Streams = make([]Stream, len(all))
 	for i, v := range all {
-		out.Body.Streams[i] = showStream(v)
+		out.Body.Streams[i] = showStream(ctx, v)
 	}
 	return out, err
 }
@@ -101,13 +117,22 @@ type streamChange struct {
 	ID   string `path:"id" maxLength:"200"`
 	Body struct {
 		Seats  limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
-		TurnS  limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, from the next on; null = no limit"`
-		Public *bool        `json:"public,omitempty" doc:"viewers need no key"`
+		TurnS  limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
+		Public *bool        `json:"public,omitempty" doc:"anybody may watch"`
 	}
 }
 
+func (s *Server) oneStream(ctx context.Context, in *streamPath) (*oneStream, error) {
+	v, err := s.ownStream(ctx, in.ID)
+	return &oneStream{showStream(ctx, v)}, err
+}
+
 func (s *Server) changeStream(ctx context.Context, in *streamChange) (*oneStream, error) {
-	v, err := s.store.UpdateStream(ctx, callerOf(ctx).scope, in.ID, func(v *store.Stream) {
+	v, err := s.ownStream(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	v, err = s.store.UpdateStream(ctx, v.Scope, v.ID, func(v *store.Stream) {
 		if in.Body.Seats.sent {
 			v.Seats = in.Body.Seats.value
 		}
@@ -118,18 +143,22 @@ func (s *Server) changeStream(ctx context.Context, in *streamChange) (*oneStream
 			v.Public = *in.Body.Public
 		}
 	})
-	return &oneStream{showStream(v)}, err
+	return &oneStream{showStream(ctx, v)}, err
 }
 
 func (s *Server) removeStream(ctx context.Context, in *streamPath) (*struct{}, error) {
-	if err := s.store.RemoveStream(ctx, now(), callerOf(ctx).scope, in.ID); err != nil {
+	v, err := s.ownStream(ctx, in.ID)
+	if err != nil {
 		return nil, err
 	}
-	s.sharing.hasten(ctx)
+	if err := s.store.RemoveStream(ctx, now(), v.Scope, v.ID); err != nil {
+		return nil, err
+	}
+	s.storeCache.refreshNow(ctx)
 	return nil, nil
 }
 
-// limit is a number that may be null for none, and may be left out.
+// limit is a number that may be null, for no limit, or absent.
 type limit[B bounds] struct {
 	sent  bool
 	value *int64
@@ -145,7 +174,11 @@ type turns struct{}
 
 func (turns) bounds() (int64, int64) { return 1, maxTurn }
 
-// Schema tells the API's document what is accepted.
+type traffic struct{}
+
+func (traffic) bounds() (int64, int64) { return 0, 1 << 53 } // what JavaScript reads exactly
+
+// Schema describes the accepted values in the API document.
 func (limit[B]) Schema(huma.Registry) *huma.Schema {
 	var b B
 	least, most := b.bounds()
@@ -153,7 +186,7 @@ func (limit[B]) Schema(huma.Registry) *huma.Schema {
 	return &huma.Schema{Type: huma.TypeInteger, Nullable: true, Minimum: &low, Maximum: &high}
 }
 
-// UnmarshalJSON notes that the number was sent.
+// UnmarshalJSON records that the number was sent.
 func (l *limit[B]) UnmarshalJSON(b []byte) error {
 	l.sent = true
 	if err := json.Unmarshal(b, &l.value); err != nil {

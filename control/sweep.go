@@ -7,53 +7,53 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// How often seats are looked at, and what has expired is forgotten.
+// Intervals at which seats are checked and expired rows are deleted.
 const (
 	sweepPeriod = time.Second
 	prunePeriod = time.Minute
 )
 
-// noShow is how long the seat of a viewer without a key is kept who does not come.
-// Without that one page could take all seats and leave them empty.
+// noShow is how long a seat taken without a key is kept for a viewer who does not connect. Otherwise one page could
+// take all seats and leave them empty.
 const noShow = time.Minute
 
-// sweep ends seats and forgets what has expired, until ctx ends.
+// sweep ends seats and deletes expired rows until ctx ends.
 func (s *Server) sweep(ctx context.Context) error {
 	tick := time.NewTicker(sweepPeriod)
 	defer tick.Stop()
-	var clock leap
+	var clock clockJumps
 	began := time.Now()
 	var pruned time.Time
-	troubled := began // after a time without answers places are kept as long as after an answer
+	troubled := began // after an outage, waiting viewers keep their places as long as after a response
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case now := <-tick.C:
 			passed := now.Sub(began)
-			if by := clock.look(now.Round(0).Sub(began.Round(0)), passed); by != 0 { // Round(0) leaves what the clock says
+			if by := clock.observe(now.Round(0).Sub(began.Round(0)), passed); by != 0 { // Round(0) strips the monotonic reading
 				s.log.Warn("the clock of this machine was set", "dur", by.Round(time.Second))
 			}
-			if !s.sharing.ready.Load() || !clock.settled(passed) {
+			if !s.storeCache.ready.Load() || !clock.settled(passed) {
 				continue
 			}
-			if s.board.woke(now) {
+			if s.board.wasFrozen(now) {
 				troubled = now
 				continue
 			}
-			if !s.sharing.steady(now) {
+			if !s.storeCache.stable(now) {
 				troubled = now
 			}
 			if err := s.endSeats(ctx, now); err != nil {
 				troubled = now
-				s.log.Debug("seats are not looked at", "err", err)
+				s.log.Debug("seats not checked", "err", err)
 			}
 			if now.Sub(pruned) < prunePeriod || now.Sub(troubled) < store.Doze {
 				continue
 			}
 			pruned = now
 			if err := s.prune(ctx, now); err != nil {
-				s.log.Debug("store is not pruned", "err", err)
+				s.log.Debug("store not pruned", "err", err)
 			}
 		}
 	}
@@ -66,7 +66,7 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	for more := 1; more > 0 && s.sharing.steady(now); { // an audience that came together has its turns end together
+	for more := 1; more > 0 && s.storeCache.stable(now); { // the turns of viewers who came together end together
 		if more, err = s.store.EndTurns(ctx, agreed); err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 func (s *Server) prune(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	if err := s.sharing.rotateKey(ctx); err != nil {
+	if err := s.storeCache.rotateKey(ctx); err != nil {
 		return err
 	}
 	agreed, err := s.store.Earlier(ctx, now)
@@ -99,9 +99,37 @@ func (s *Server) prune(ctx context.Context, now time.Time) error {
 		return err
 	}
 	if ahead := now.Sub(agreed); ahead > maxSkew {
-		s.mistakes.warn(now, "", "clock", func() {
-			s.log.Warn("the clock of this machine is ahead of the database's; all instances need the same time", "dur", ahead.Round(time.Second))
-		})
+		s.warn(now, "clock", "", "the clock of this machine is ahead of the database's; all instances need the same time", "dur", ahead.Round(time.Second))
 	}
 	return s.store.Prune(ctx, agreed, agreed.Add(-s.cfg.UsageKeep))
 }
+
+// A clock that is wrong for a moment must not cost all viewers their seats: an ended seat does not come back.
+const (
+	minJump   = time.Minute     // smaller differences are normal drift
+	jumpGrace = 5 * time.Minute // nothing is ended for this long after the clock was set forward
+)
+
+// clockJumps detects that the clock was set.
+type clockJumps struct {
+	off   time.Duration // total adjustment since the start
+	until time.Duration // nothing may be ended before this, counted from the start
+}
+
+// observe takes the time since the start by the wall clock and by the monotonic clock. It returns by how much the clock
+// was set since the last call.
+func (l *clockJumps) observe(clock, passed time.Duration) (by time.Duration) {
+	by = clock - passed - l.off
+	if by.Abs() < minJump {
+		return 0
+	}
+	l.off += by
+	l.until = 0
+	if by > 0 {
+		l.until = passed + jumpGrace
+	}
+	return by
+}
+
+// settled reports whether the clock can be trusted again.
+func (l *clockJumps) settled(passed time.Duration) bool { return passed >= l.until }

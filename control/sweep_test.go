@@ -9,8 +9,8 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// TestPlacesOutliveAnOutage: pages that are hidden ask once a minute, and a while later if that fails. After a restart they find
-// their place, and whoever came meanwhile is behind them.
+// TestPlacesOutliveAnOutage: hidden pages ask once a minute, and a little later after a failure. After a restart they
+// keep their places ahead of later viewers.
 func TestPlacesOutliveAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := New(t.Context(), settings(t), discard)
@@ -44,4 +44,26 @@ func TestPlacesOutliveAnOutage(t *testing.T) {
 		stop()
 		<-ended
 	})
+}
+
+// TestLeap: a clock that was set forward is trusted after a while, or once it is set back.
+func TestLeap(t *testing.T) {
+	var l clockJumps
+	for _, step := range []struct {
+		clock, passed, by time.Duration
+		settled           bool
+	}{
+		{time.Second, time.Second, 0, true},
+		{time.Minute + 10*time.Second, 20 * time.Second, 0, true}, // normal drift
+		{time.Hour + 30*time.Second, 30 * time.Second, time.Hour, false},
+		{time.Hour + time.Minute, time.Minute, 0, false},
+		{2 * time.Minute, 2 * time.Minute, -time.Hour, true}, // set back
+		{time.Hour + 3*time.Minute, 3 * time.Minute, time.Hour, false},
+		{time.Hour + 7*time.Minute, 7 * time.Minute, 0, false},
+		{time.Hour + 8*time.Minute, 8 * time.Minute, 0, true},
+	} {
+		if by := l.observe(step.clock, step.passed); by != step.by || l.settled(step.passed) != step.settled {
+			t.Errorf("after %v, the clock says %v: set by %v, settled %v; want %v, %v", step.passed, step.clock, by, l.settled(step.passed), step.by, step.settled)
+		}
+	}
 }

@@ -14,9 +14,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// PostgreSQL keeps no text with a zero byte or broken UTF-8, and fails when asked for it.
-// So none comes in: in JSON it becomes U+FFFD, as encoding/json does with the latter, and
-// no address or credential holds any.
+// PostgreSQL rejects text with a zero byte or invalid UTF-8. In JSON both become U+FFFD, and requests with either in
+// the URL or credential are refused.
 
 // formats reads and writes JSON.
 func formats() map[string]huma.Format {
@@ -24,7 +23,7 @@ func formats() map[string]huma.Format {
 	return map[string]huma.Format{"application/json": f, "json": f}
 }
 
-// marshal reports what is no JSON, over which huma panics, but not a client that went away.
+// marshal returns encoding errors, over which huma panics, but not write errors of clients that disconnected.
 func marshal(w io.Writer, v any) error {
 	var b bytes.Buffer
 	err := huma.DefaultJSONFormat.Marshal(&b, v)
@@ -34,7 +33,7 @@ func marshal(w io.Writer, v any) error {
 	return err
 }
 
-// unmarshal takes a document as editors save it: people send such files.
+// unmarshal accepts any encoding that editors save files in, since people upload such files.
 func unmarshal(doc []byte, to any) error { return json.Unmarshal(withoutZeros(text.Decode(doc)), to) }
 
 // withoutZeros replaces escaped zero bytes in a JSON document.
@@ -51,12 +50,12 @@ func withoutZeros(doc []byte) []byte {
 		if bytes.HasPrefix(doc[i:], zero) {
 			copy(doc[i:], `\ufffd`)
 		}
-		i++ // whatever is escaped begins nothing
+		i++ // skip the escaped character
 	}
 	return doc
 }
 
-// readable reports whether path and query of a request are text.
+// readable reports whether the path and query of a request are valid text.
 func readable(r *http.Request) bool {
 	query, err := url.QueryUnescape(r.URL.RawQuery)
 	return err == nil && isText(r.URL.Path) && isText(query)

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
-// TestTextThatNoStoreKeeps: zero bytes and broken UTF-8 from anybody are the caller's
-// fault or read over, and both stores take the rest.
+// TestTextThatNoStoreKeeps: zero bytes and invalid UTF-8 are rejected or replaced, and both databases accept everything
+// else.
 func TestTextThatNoStoreKeeps(t *testing.T) {
 	for store, at := range map[string]string{"sqlite": "", "postgres": testpostgres.Start(t).Database()} {
 		t.Run(store, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestTextThatNoStoreKeeps(t *testing.T) {
 	}
 }
 
-// TestUsageAddsUp: no figure of a broken relay makes the sums fail.
+// TestUsageAddsUp: no value reported by a relay makes the sums overflow.
 func TestUsageAddsUp(t *testing.T) {
 	i := start(t, settings(t))
 	i.call("POST", "/v1/usage", testMeter, `{"records":[{"id":"1","scope":"tn_a","at":"2026-12-01T00:00:00Z","sent_bytes":18446744073709551615},

@@ -12,11 +12,11 @@ import (
 type publisherRequest struct {
 	Body struct {
 		Stream string `json:"stream" maxLength:"200" doc:"st_…"`
-		TTL    int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"604800" doc:"life of the token in seconds; a day if left out"`
+		TTL    int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
 	}
 }
 
-// publisherLife is the life of a publisher's token unless asked otherwise.
+// publisherLife is the default lifetime of a publisher's token.
 const publisherLife = 24 * time.Hour
 
 type publisherAnswer struct {
@@ -26,7 +26,7 @@ type publisherAnswer struct {
 		URL             string `json:"url" doc:"relay to connect to"`
 		Token           string `json:"token" doc:"JWT for the relay"`
 		TokenID         string `json:"token_id"`
-		ExpiresAt       int64  `json:"expires_at" doc:"end of the token, in Unix seconds"`
+		ExpiresAt       int64  `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
 		RelayCertSHA256 string `json:"relay_cert_sha256,omitempty"`
 	}
 }
@@ -36,13 +36,53 @@ func (s *Server) publisherToken(ctx context.Context, in *publisherRequest) (*pub
 	if err != nil {
 		return nil, err
 	}
-	t := store.Token{ID: newName("", longName/2), Scope: v.Scope, Stream: v.ID, Publisher: true}
-	t.Issued, t.Expires = tokenTimes(in.Body.TTL, publisherLife)
-	signed, err := s.sign(t, v)
+	return s.publish(v, newPublisher(v, in.Body.TTL), func(t store.Token) (store.Token, error) { return t, s.store.AddToken(ctx, t) })
+}
+
+// ingestToken is publisherToken for the holder of a stream key.
+func (s *Server) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer, error) {
+	key := callerOf(ctx).key
+	v, err := s.store.Stream(ctx, key.Stream)
+	if err != nil {
+		return nil, withdrawn(err)
+	}
+	t := newPublisher(v, 0)
+	t.Subject = key.ID
+	return s.publish(v, t, func(t store.Token) (store.Token, error) {
+		t, err := s.store.AddKeyToken(ctx, t)
+		return t, withdrawn(err)
+	})
+}
+
+// withdrawn turns the absence of a key's stream, or of the key, into the answer to an unknown key.
+func withdrawn(err error) error {
+	if errors.Is(err, store.ErrNotFound) {
+		return errNoAccess
+	}
+	return err
+}
+
+func newPublisher(v store.Stream, ttl int64) store.Token {
+	t := store.Token{ID: newTokenID(v.ID), Scope: v.Scope, Stream: v.ID, Publisher: true}
+	t.Issued, t.Expires = tokenTimes(ttl, publisherLife)
+	return t
+}
+
+// publish saves a publisher's token and returns what its holder needs. save may return another token instead.
+func (s *Server) publish(v store.Stream, t store.Token, save func(store.Token) (store.Token, error)) (*publisherAnswer, error) {
+	known := s.storeCache.get()
+	if known == nil {
+		return nil, errNotReady
+	}
+	if err := known.open(v.Scope); err != nil {
+		return nil, problem(http.StatusForbidden, err.Error())
+	}
+	t, err := save(t)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.store.AddToken(ctx, t); err != nil {
+	signed, err := s.sign(t, v)
+	if err != nil {
 		return nil, err
 	}
 	out := new(publisherAnswer)
@@ -52,13 +92,13 @@ func (s *Server) publisherToken(ctx context.Context, in *publisherRequest) (*pub
 	return out, nil
 }
 
-// Token is one that holds, without its secret.
+// Token is a valid token without its secret.
 type Token struct {
 	ID        string    `json:"id"`
 	Scope     string    `json:"scope"`
 	Stream    string    `json:"stream"`
-	Namespace string    `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope; absent for a stream that was made a moment ago"`
-	Subject   string    `json:"subject,omitempty" doc:"the seat of a viewer"`
+	Namespace string    `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope; absent for a very new stream"`
+	Subject   string    `json:"subject,omitempty" doc:"seat of a viewer, or the stream key that a publisher's token was made with"`
 	Publisher bool      `json:"publisher,omitempty"`
 	Issued    time.Time `json:"issued"`
 	Expires   time.Time `json:"expires"`
@@ -68,7 +108,7 @@ type Token struct {
 type tokenFilter struct {
 	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators"`
 	Stream string `query:"stream" maxLength:"200"`
-	After  string `query:"after" maxLength:"200" doc:"begin behind this one: the last of the page before"`
+	After  string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
 }
 
 type tokenList struct {
@@ -85,7 +125,7 @@ func (s *Server) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, e
 	all, err := s.store.Tokens(ctx, now(), scope, in.Stream, in.After, pageSize)
 	out := new(tokenList)
 	out.Body.Tokens = make([]Token, len(all))
-	names := s.sharing.get().names(all)
+	names := s.storeCache.get().names(all)
 	for i, t := range all {
 		out.Body.Tokens[i] = Token{t.ID, t.Scope, t.Stream, names[t.Stream], t.Subject, t.Publisher, t.Issued, t.Expires, append([]string{}, s.board.places(t.ID)...)}
 	}
@@ -104,6 +144,6 @@ func (s *Server) kick(ctx context.Context, in *tokenPath) (*struct{}, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.sharing.hasten(ctx)
+	s.storeCache.refreshNow(ctx)
 	return nil, nil
 }

@@ -13,14 +13,14 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// firstSchema is what is left of the first release: a store, its backup, and what the API said of it.
+// firstSchema contains data of the first release: a store, its backup, and responses of its API.
 const firstSchema = "store/testdata/schema-1/"
 
-// firstAnswers are those that callers of the first release kept. The keys of Keys and Scopes are accounts.
+// firstAnswers are these responses. The keys of Keys and Scopes are accounts.
 type firstAnswers struct {
 	Keys, Scopes, Streams         map[string]string
 	Publisher, Anna, Bert, Closed struct{ Token string }
@@ -30,7 +30,7 @@ type firstAnswers struct {
 	Tokens                              map[string]any
 }
 
-// added passes over fields that answers have got since.
+// added ignores fields that were added to responses since.
 var added = cmp.FilterPath(func(p cmp.Path) bool {
 	field, ok := p.Last().(cmp.MapIndex)
 	if !ok {
@@ -40,7 +40,7 @@ var added = cmp.FilterPath(func(p cmp.Path) bool {
 	return !had.IsValid()
 }, cmp.Ignore())
 
-// moveToNow makes the last token of a store one of now, and moves all that ends by itself as far.
+// moveToNow shifts all times in a store so that its last token was issued now.
 func moveToNow(t *testing.T, at string) (by time.Duration) {
 	t.Helper()
 	db, err := sql.Open("sqlite", at)
@@ -65,8 +65,8 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 	return time.Duration(ms) * time.Millisecond
 }
 
-// TestFirstStore: an API of today that is given the store of the first release answers as that did, and
-// relays take the tokens that are out.
+// TestFirstStore: with the store of the first release this API gives the same responses, and relays accept the issued
+// tokens.
 func TestFirstStore(t *testing.T) {
 	for name, fill := range map[string]func(at string) error{
 		"file": func(at string) error { return os.WriteFile(at, golden.Gunzip(t, firstSchema+"control.db.gz"), 0o600) },
@@ -81,7 +81,7 @@ func TestFirstStore(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := fleetSettings(t)
-			cfg.KeyRotation, cfg.UsageKeep = 100*365*24*time.Hour, 100*365*24*time.Hour // the store is of 2026
+			cfg.KeyRotation, cfg.UsageKeep = 100*365*24*time.Hour, 100*365*24*time.Hour // the store is from 2026
 			if err := fill(cfg.Store); err != nil {
 				t.Fatal(err)
 			}
@@ -95,7 +95,7 @@ func TestFirstStore(t *testing.T) {
 	}
 }
 
-// move does with the answers as moveToNow with the store.
+// move shifts the responses like moveToNow.
 func (had *firstAnswers) move(t *testing.T, by time.Duration) {
 	t.Helper()
 	for _, v := range had.Tokens["tokens"].([]any) {
@@ -110,7 +110,7 @@ func (had *firstAnswers) move(t *testing.T, by time.Duration) {
 	}
 }
 
-// answersAsFirst: with the old keys, everything that can be listed is there.
+// answersAsFirst: with the old keys all lists are the same.
 func (i *instance) answersAsFirst(had firstAnswers) {
 	i.t.Helper()
 	for _, tc := range []struct {
@@ -129,7 +129,7 @@ func (i *instance) answersAsFirst(had firstAnswers) {
 	}
 }
 
-// seatsAsFirst: two sit before a stream of two seats, and one waits.
+// seatsAsFirst: a stream with two seats has two viewers, and one is waiting.
 func (i *instance) seatsAsFirst(had firstAnswers) {
 	i.t.Helper()
 	admit := "/v1/play/" + had.Streams["pub"] + "/admit"
@@ -143,8 +143,7 @@ func (i *instance) seatsAsFirst(had firstAnswers) {
 	i.call("POST", "/v1/tokens/viewer", had.Keys["b"], `{"stream":"`+had.Streams["none"]+`"}`).want(202)
 }
 
-// relaysAsFirst: relays take the tokens that were given out, but for the closed one. A
-// cordoned relay is not offered.
+// relaysAsFirst: relays accept the issued tokens except the closed one. A cordoned relay is not offered.
 func (i *instance) relaysAsFirst(had firstAnswers) {
 	i.t.Helper()
 	i.beatAll(1)

@@ -17,12 +17,12 @@ func (b *board) has(node string) bool {
 	return b.fleet != nil && b.urls[node] != ""
 }
 
-// offer is the list for a viewer, who counts as load there if new.
+// offer returns the relays for a viewer. A fresh viewer counts as load there.
 func (b *board) offer(v selection.Viewer, fresh bool) selection.Offer {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.fleet == nil {
-		return b.loose
+		return b.standalone
 	}
 	now := time.Now()
 	offer := b.fleet.OfferTo(now, v)
@@ -32,10 +32,10 @@ func (b *board) offer(v selection.Viewer, fresh bool) selection.Offer {
 	return offer
 }
 
-// home is the relay that publishers connect to.
+// home returns the relay that publishers connect to.
 func (b *board) home() selection.Relay {
 	if b.file == nil {
-		return b.loose.Relays[0]
+		return b.standalone.Relays[0]
 	}
 	f := b.file.Get()
 	for _, r := range f.Regions {
@@ -46,7 +46,7 @@ func (b *board) home() selection.Relay {
 	panic("control: a fleet without its home region")
 }
 
-// status and overview are false without a fleet.
+// status and overview return false without a fleet file.
 func (b *board) status(now time.Time) (v fleet.Status, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -70,7 +70,7 @@ func (b *board) overview(now time.Time) (v fleet.Overview, ok bool) {
 	return v, true
 }
 
-// refused says what is wrong with the newest fleet file, a line each; nil = it is in use.
+// refused returns the errors in the newest fleet file, one on each line; nil = it is in use.
 func (b *board) refused() []string {
 	if b.file == nil {
 		return nil
@@ -85,13 +85,13 @@ func (b *board) refused() []string {
 	return strings.Split(is.Err.Error(), "\n")
 }
 
-// shown and overviewed are what pages show, with how it was of late.
-func (b *board) shown(now time.Time) (v fleet.Status, history map[string][]fleet.Sample, ok bool) {
+// statusWithHistory and overviewWithHistory are for the pages.
+func (b *board) statusWithHistory(now time.Time) (v fleet.Status, history map[string][]fleet.Sample, ok bool) {
 	v, ok = b.status(now)
 	return v, b.history(), ok
 }
 
-func (b *board) overviewed(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
+func (b *board) overviewWithHistory(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
 	v, ok = b.overview(now)
 	return v, b.history(), ok
 }
@@ -103,22 +103,22 @@ func (b *board) history() map[string][]fleet.Sample {
 		return nil
 	}
 	all := b.fleet.History()
-	for node, samples := range all { // they change with the next beat
+	for node, samples := range all { // the originals change with the next heartbeat
 		all[node] = slices.Clone(samples)
 	}
 	return all
 }
 
-// count says how many nodes have a status, and unfit how many a reason.
+// count returns the number of nodes with a status, unfit of those with a reason.
 func (b *board) count(status fleet.NodeStatus) int {
-	return b.number(func(n fleet.NodeBrief) bool { return n.Status == status })
+	return b.countNodes(func(n fleet.NodeBrief) bool { return n.Status == status })
 }
 
 func (b *board) unfit(reason fleet.Reason) int {
-	return b.number(func(n fleet.NodeBrief) bool { return n.Reason == reason })
+	return b.countNodes(func(n fleet.NodeBrief) bool { return n.Reason == reason })
 }
 
-func (b *board) number(of func(fleet.NodeBrief) bool) (n int) {
+func (b *board) countNodes(of func(fleet.NodeBrief) bool) (n int) {
 	v, _ := b.status(time.Now())
 	for _, r := range v.Regions {
 		for _, node := range r.Nodes {
@@ -130,7 +130,7 @@ func (b *board) number(of func(fleet.NodeBrief) bool) (n int) {
 	return n
 }
 
-// peers lists whom the relay at a URL pulls from.
+// peers returns the peers of the relay at a URL.
 func (b *board) peers(url string) ([]fleet.Peer, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -140,7 +140,7 @@ func (b *board) peers(url string) ([]fleet.Peer, bool) {
 	return b.fleet.Peers(url)
 }
 
-// metro is the metro of the fleet file that is nearest to a place.
+// metro returns the metro of the fleet file nearest to a place.
 func (b *board) metro(p selection.Place) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -150,7 +150,7 @@ func (b *board) metro(p selection.Place) string {
 	return b.fleet.Metro(p)
 }
 
-// report takes in how long the first frame from a node took a viewer.
+// report records how long a viewer waited for the first frame from a node.
 func (b *board) report(v selection.Viewer, node, token string, firstFrame time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -159,7 +159,7 @@ func (b *board) report(v selection.Viewer, node, token string, firstFrame time.D
 	}
 }
 
-// figures and restore carry what viewers measured over a restart.
+// figures and restore save and load the measurements of viewers.
 func (b *board) figures(now time.Time) []selection.Figure {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -172,14 +172,14 @@ func (b *board) restore(now time.Time, all []selection.Figure) {
 	b.fleet.Restore(now, all)
 }
 
-// publishing lists the accounts that publish at each node.
+// publishing returns the accounts that publish at each node.
 func (b *board) publishing() map[string][]string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.fleet.Publishing()
 }
 
-// Checks and Checked are for the prober.
+// Checks and Checked implement probe.Fleet.
 func (b *board) Checks(now time.Time) []selection.Check {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -193,7 +193,7 @@ func (b *board) Checked(edge string, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := time.Now()
-	if b.wakeLocked(now); !ok && now.Before(b.forgiven) { // nobody was there to take the answer
+	if b.noticeFreezeLocked(now); !ok && now.Before(b.graceUntil) { // this process could not receive the answer
 		return
 	}
 	b.fleet.Checked(edge, ok)

@@ -11,8 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
-// TestWebhookTrouble: an operator who looks at the fleet sees that alerts do not arrive, and why, until one does. Where they
-// would go is nobody's business.
+// TestWebhookTrouble: operators see why alerts are not delivered, until one is. The URL of the webhook is not shown.
 func TestWebhookTrouble(t *testing.T) {
 	var broken atomic.Bool
 	broken.Store(true)
@@ -44,7 +43,7 @@ func TestWebhookTrouble(t *testing.T) {
 	eventually(t, "that is over", func() bool { return webhook().Reason == "" })
 }
 
-// TestNoWebhook: nor does it stay hidden that there is none.
+// TestNoWebhook: a missing webhook is shown, too.
 func TestNoWebhook(t *testing.T) {
 	i := start(t, fleetSettings(t))
 	if got := read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).Webhook; got == nil || got.Set {
@@ -55,7 +54,7 @@ func TestNoWebhook(t *testing.T) {
 	}
 }
 
-// operatorPage is what an operator's browser gets.
+// operatorPage returns the operators' page.
 func (i *instance) operatorPage() string {
 	r := httptest.NewRequest("GET", "/operator", nil)
 	r.SetBasicAuth("", testOperator)
@@ -64,7 +63,7 @@ func (i *instance) operatorPage() string {
 	return w.Body.String()
 }
 
-// TestAlertsInTheLog: who has nothing but the log finds there what each alert is about, also those that did not arrive.
+// TestAlertsInTheLog: the log contains what each alert is about, also if it was not delivered.
 func TestAlertsInTheLog(t *testing.T) {
 	hook := httptest.NewServer(http.NotFoundHandler())
 	defer hook.Close()

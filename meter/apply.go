@@ -15,25 +15,25 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// applyTime bounds one round of applying, which may wait for the lock of the coordinator file.
+// applyTime limits one round, which may wait for the lock of the coordinator file.
 const applyTime = 5 * time.Second
 
-// applier does at the relay what the orders say.
+// applier carries out orders at the relay.
 type applier struct {
 	orders      *orders
 	relay       *admin.Client
-	scopeFile   string // "" = none is kept
-	coordinator string // "" = none is kept
-	grumble     *grumble
+	scopeFile   string // "" = not managed
+	coordinator string // "" = not managed
+	failures    *failureLog
 
-	scopes os.FileInfo // of the scope file when it was last found as it should be; nil = never
+	scopes os.FileInfo // state of the scope file when it was last found correct; nil = never
 
-	ours  []coordfile.Routes // what of ours may be in the coordinator file
-	noted uint64             // the revision of routes that is the last of ours
+	ours  []coordfile.Routes // our routes that may be in the coordinator file
+	noted uint64             // revision of the newest of them
 }
 
-// run works whenever there is something new, and every period: a relay may have been
-// restarted with an empty coordinator file.
+// run applies new orders at once, and all orders every period: the relay may have been restarted with an empty
+// coordinator file.
 func (a *applier) run(ctx context.Context) error {
 	tick := time.NewTicker(period)
 	defer tick.Stop()
@@ -48,17 +48,17 @@ func (a *applier) run(ctx context.Context) error {
 	}
 }
 
-// round reports whether everything that is wanted is done.
+// round reports whether all orders were carried out.
 func (a *applier) round(ctx context.Context) (ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, applyTime)
 	defer cancel()
 	scope, routes := a.orders.wanted()
 	closeErr, scopeErr, routesErr := a.closeTokens(ctx), a.keepScopes(scope), a.keepRoutes(ctx, routes)
 	a.orders.report(scopeErr)
-	if ctx.Err() == nil || errors.Is(context.Cause(ctx), context.DeadlineExceeded) { // not on our way out
-		a.grumble.about("sessions not closed", a.relay.URL, closeErr)
-		a.grumble.about("scope file not written", a.scopeFile, scopeErr)
-		a.grumble.about("coordinator file not written", a.coordinator, routesErr)
+	if ctx.Err() == nil || errors.Is(context.Cause(ctx), context.DeadlineExceeded) { // unless we are shutting down
+		a.failures.note("sessions not closed", a.relay.URL, closeErr)
+		a.failures.note("scope file not written", a.scopeFile, scopeErr)
+		a.failures.note("coordinator file not written", a.coordinator, routesErr)
 	}
 	return errors.Join(closeErr, scopeErr, routesErr) == nil
 }
@@ -75,8 +75,8 @@ func (a *applier) closeTokens(ctx context.Context) error {
 	return nil
 }
 
-// keepScopes writes the scope file if it is not there as wanted. Where none is kept it is
-// as good as written, so that the API does not send it with every reply.
+// keepScopes writes the scope file if its content is not the wanted one. Without a scope file the revision counts as
+// written, so that the API does not send it again.
 func (a *applier) keepScopes(d document) error {
 	if a.scopeFile == "" || d.want.Rev == 0 {
 		a.orders.wrote(d.want.Rev, 0)
@@ -88,15 +88,14 @@ func (a *applier) keepScopes(d document) error {
 	if _, err := token.ParseScopeFile(d.want.Content); err != nil { // the relay would refuse it
 		return fmt.Errorf("the API sent none: %w", err)
 	}
-	if err := replace(a.scopeFile, d.want.Content, 0o640); err != nil {
+	if err := writeFile(a.scopeFile, d.want.Content, 0o640); err != nil {
 		return err
 	}
 	a.orders.wrote(d.want.Rev, 0)
 	return nil
 }
 
-// scopesStand reports whether the scope file holds what was written. It is read again only
-// after somebody else has touched it.
+// scopesStand reports whether the scope file has the wanted content. It is read again only if the file has changed.
 func (a *applier) scopesStand(want []byte) bool {
 	info, err := os.Stat(a.scopeFile)
 	if err != nil {
@@ -113,7 +112,7 @@ func (a *applier) scopesStand(want []byte) bool {
 	return true
 }
 
-// keepRoutes sees to it that our routes are in the coordinator file, whoever wrote it last.
+// keepRoutes ensures that our routes are in the coordinator file, whoever wrote it last.
 func (a *applier) keepRoutes(ctx context.Context, d document) error {
 	if a.coordinator == "" || d.want.Rev == 0 {
 		a.orders.wrote(0, d.want.Rev)
@@ -123,7 +122,7 @@ func (a *applier) keepRoutes(ctx context.Context, d document) error {
 	if err != nil {
 		return fmt.Errorf("the API sent none: %w", err)
 	}
-	if a.noted != d.want.Rev { // first: what we put there and forgot would stay for ever
+	if a.noted != d.want.Rev { // first save what we are about to add, or it could never be removed
 		if err := a.remember(d.want, next); err != nil {
 			return err
 		}
@@ -145,24 +144,24 @@ func (a *applier) keepRoutes(ctx context.Context, d document) error {
 	return nil
 }
 
-// keepDamaged puts what could not be read beside the coordinator file, which began anew:
-// somebody may have mistyped, and lost what others wrote there.
+// keepDamaged saves the unreadable content of a coordinator file that was replaced: it may contain a typo and the
+// entries of others.
 func (a *applier) keepDamaged(d *coordfile.Damage) {
 	kept := a.coordinator + ".damaged"
-	if err := replace(kept, d.Content, 0o640); err != nil {
+	if err := writeFile(kept, d.Content, 0o640); err != nil {
 		kept = ""
 	}
-	a.grumble.log.Warn("coordinator file was no document; it began anew", "source", a.coordinator, "kept", kept, "err", d.Err)
+	a.failures.log.Warn("coordinator file was invalid and has been replaced", "source", a.coordinator, "kept", kept, "err", d.Err)
 }
 
-// memory is what the agent keeps beside the coordinator file, to take back later what it
-// has put there, and to put it there again while no API answers.
+// memory is saved beside the coordinator file, so that the agent can remove or restore its entries while no API
+// responds.
 type memory struct {
-	Ours []coordfile.Routes `json:"ours"` // those that are wanted now included
+	Ours []coordfile.Routes `json:"ours"` // including the current ones
 	Want heartbeat.Document `json:"want"`
 }
 
-// maxOurs bounds the routes that are remembered while none can be written.
+// maxOurs limits the routes that are remembered while none can be written.
 const maxOurs = 8
 
 func (a *applier) memoryFile() string { return a.coordinator + ".meter" }
@@ -171,7 +170,7 @@ func (a *applier) remember(want heartbeat.Document, next coordfile.Routes) error
 	ours := append(a.ours[max(0, len(a.ours)-maxOurs+1):len(a.ours):len(a.ours)], next)
 	content, err := json.Marshal(memory{Ours: ours, Want: want})
 	if err == nil {
-		err = replace(a.memoryFile(), content, 0o640)
+		err = writeFile(a.memoryFile(), content, 0o640)
 	}
 	if err == nil {
 		a.ours, a.noted = ours, want.Rev
@@ -179,7 +178,7 @@ func (a *applier) remember(want heartbeat.Document, next coordfile.Routes) error
 	return err
 }
 
-// recall takes up what an earlier life of the agent has written.
+// recall loads what an earlier process has written.
 func (a *applier) recall() {
 	if content, err := os.ReadFile(a.scopeFile); err == nil {
 		if f, err := token.ParseScopeFile(content); err == nil {

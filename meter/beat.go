@@ -3,30 +3,32 @@ package meter
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"net/http"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// beater sends the heartbeats for one API. Nothing else runs on its goroutine or over
-// its connection.
+// beater sends the heartbeats for one API, with a goroutine and a connection of its own.
 type beater struct {
-	api     int // its place in orders
-	to      *endpoint
-	talk    talk
-	older   older
-	watch   *watcher
-	orders  *orders
-	grumble *grumble
-	usual   time.Duration // between beats, as the API asked last
+	api      int // index in orders
+	to       *endpoint
+	builder  beatBuilder
+	compat   compat
+	watch    *watcher
+	orders   *orders
+	failures *failureLog
+	usual    time.Duration // interval requested by the API
 }
 
-// beatTime bounds the exchange of one beat.
+// beatTime limits the exchange of one heartbeat.
 const beatTime = period
 
-// run beats until ctx ends.
+// run sends heartbeats until ctx ends.
 func (b *beater) run(ctx context.Context) error {
 	failures := 0
 	for {
@@ -34,9 +36,9 @@ func (b *beater) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		b.grumble.about("no heartbeat", b.to.url, err)
+		b.failures.note("no heartbeat", b.to.url, err)
 		if failures++; err != nil {
-			wait = min(retryAfter(failures), max(b.usual, period)) // rarer beats would look like silence
+			wait = min(retryAfter(failures), max(b.usual, period)) // longer intervals would look like silence
 		} else {
 			failures = 0
 		}
@@ -46,35 +48,35 @@ func (b *beater) run(ctx context.Context) error {
 	}
 }
 
-// once sends one beat and takes the orders. wait is what is left until the next is due.
+// once sends a heartbeat and takes the orders from the reply. wait is the time until the next one.
 func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 	o, err := b.watch.latest(ctx)
 	if err != nil {
 		return 0, err
 	}
 	began := time.Now()
-	beat := b.talk.beat(began, o, b.orders.done(b.api))
+	beat := b.builder.beat(began, o, b.orders.done(b.api))
 	reply, err := b.exchange(ctx, beat)
 	if err != nil {
-		b.talk.lost()
+		b.builder.reset()
 		b.orders.lost(b.api)
 		return 0, err
 	}
-	b.talk.heard(reply)
-	b.grumble.about("orders of an API are not followed", b.to.url, b.orders.take(b.api, beat, reply))
-	b.grumble.about("the API warns", b.to.url, warning(reply))
+	b.builder.acknowledged(reply)
+	b.failures.note("files of an API are ignored", b.to.url, b.orders.take(b.api, beat, reply))
+	b.failures.note("the API warns", b.to.url, warning(reply))
 	b.usual = nextBeat(reply)
 	return b.usual - time.Since(began), nil
 }
 
 func (b *beater) exchange(ctx context.Context, beat heartbeat.Beat) (r heartbeat.Reply, err error) {
 	for {
-		body, err := b.older.encode(time.Now(), beat)
+		body, err := b.compat.encode(time.Now(), beat)
 		if err != nil {
 			return r, fmt.Errorf("encode heartbeat: %w", err)
 		}
 		answer, err := b.to.post(ctx, "v1/fleet/heartbeat", body, beatTime)
-		if b.older.refuses(time.Now(), err) {
+		if b.compat.refuses(time.Now(), err) {
 			continue
 		}
 		if err != nil {
@@ -91,10 +93,56 @@ func warning(r heartbeat.Reply) error {
 	return errors.New(cut(r.Warning, 200))
 }
 
-// nextBeat is what the API asks for, within reason.
+// nextBeat returns the interval that the API requests, within limits.
 func nextBeat(r heartbeat.Reply) time.Duration {
 	if !(r.NextS > 0 && r.NextS < 1e6) {
 		return period
 	}
 	return min(max(time.Duration(r.NextS*float64(time.Second)), period/4), time.Minute)
+}
+
+// compat holds the fields that an older API does not know. It rejects a heartbeat with such a field, so they are left
+// out.
+type compat struct {
+	unknown map[string]bool // by name
+	since   time.Time       // when the first one was rejected
+}
+
+// again is when these fields are tried again: the API may have been upgraded.
+const again = time.Hour
+
+// maxUnknown is more than the number of fields in a heartbeat.
+const maxUnknown = 32
+
+func (o *compat) encode(now time.Time, b heartbeat.Beat) ([]byte, error) {
+	body, err := json.Marshal(b)
+	if now.Sub(o.since) >= again {
+		*o = compat{}
+	}
+	if err != nil || len(o.unknown) == 0 {
+		return body, err
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(body, &fields); err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(fields, func(name string, _ json.RawMessage) bool { return o.unknown[name] })
+	return json.Marshal(fields)
+}
+
+// refuses reports whether a heartbeat was rejected because of a field that can still be left out.
+func (o *compat) refuses(now time.Time, err error) bool {
+	var answer *statusError
+	if !errors.As(err, &answer) || answer.status != http.StatusBadRequest {
+		return false
+	}
+	name := heartbeat.Unknown(answer.detail)
+	if name == "" || o.unknown[name] || len(o.unknown) >= maxUnknown {
+		return false
+	}
+	if o.unknown == nil {
+		*o = compat{unknown: make(map[string]bool), since: now}
+	}
+	o.unknown[name] = true
+	return true
 }

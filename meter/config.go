@@ -11,36 +11,36 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// Config is what an agent is told. The zero value of a field means "none".
+// Config is the configuration of an agent. The zero value of a field means "none".
 type Config struct {
-	API     []string `key:"api" help:"URL of the control API; may be given several times: each gets every beat"`
-	KeyFile string   `key:"key_file" help:"file whose first line is the meter key of the API; watched"`
-	Node    string   `key:"node" help:"id of this relay in the fleet file; without it there are no heartbeats"`
+	API     []string `key:"api" help:"URL of the control API; repeat it for several instances: each gets every heartbeat"`
+	KeyFile string   `key:"key_file" help:"file whose first line is the API's meter key; reloaded when it changes"`
+	Node    string   `key:"node" help:"id of this relay in the fleet file; without it no heartbeats are sent"`
 
-	AdminURL     string `key:"admin_url" help:"admin port of the relay, such as http://127.0.0.1:4480"`
-	AdminKeyFile string `key:"admin_key_file" help:"file whose first line is the key of the admin port; watched"`
+	AdminURL     string `key:"admin_url" help:"URL of the relay's admin port, such as http://127.0.0.1:4481"`
+	AdminKeyFile string `key:"admin_key_file" help:"file whose first line is the key of the admin port; reloaded when it changes"`
 
-	ScopeFile       string `key:"scope_file" help:"file to keep for the relay's auth.scope_file"`
-	CoordinatorFile string `key:"coordinator_file" help:"the relay's coordinator file, to merge the API's routes into"`
+	ScopeFile       string `key:"scope_file" help:"the relay's auth.scope_file, which the agent writes"`
+	CoordinatorFile string `key:"coordinator_file" help:"the relay's cluster.coordinator_file, into which the agent merges the API's routes"`
 
-	RelayPIDFile string  `key:"relay_pid_file" help:"file with the relay's process id, to report its CPU time and memory; without it those of the host are"`
-	CPUCores     float64 `key:"cpu_cores" help:"cores that the relay may use; 0 = all of the host"`
-	MemLimitMB   uint64  `key:"mem_limit_mb" help:"memory that the relay may use, in MiB; 0 = report the host's memory in use"`
+	RelayPIDFile string  `key:"relay_pid_file" help:"file with the relay's process id, to report the CPU time and memory of the relay and not of the host"`
+	CPUCores     float64 `key:"cpu_cores" help:"CPU cores that the relay may use; 0 = all of the host"`
+	MemLimitMB   uint64  `key:"mem_limit_mb" help:"memory that the relay may use, in MiB; 0 = report how much of the host's memory is in use"`
 
-	Log        string `key:"log" help:"session log of the relay (its session_log.file), to hand in as usage; empty = none"`
-	RelayID    string `key:"relay_id" help:"name of this relay in usage; default: node"`
-	OffsetFile string `key:"offset_file" help:"where to keep how much of the log is handed in; default: beside the log, with .offset behind its name"`
+	Log        string `key:"log" help:"the relay's session_log.file, whose records are sent to the API as usage; empty = none"`
+	RelayID    string `key:"relay_id" help:"name of this relay in usage records; default: node"`
+	OffsetFile string `key:"offset_file" help:"file that records how much of the log has been sent; default: the log's name with .offset appended"`
 
-	Once   bool `key:"once" help:"send one heartbeat, do what the reply says and exit: with 0 if the relay and every API answered, else with 1"`
+	Once   bool `key:"once" help:"send one heartbeat, carry out the reply and exit: status 0 if the relay and every API answered, else 1"`
 	DryRun bool `key:"dry_run" help:"print the heartbeat instead of sending it, and exit"`
 
 	Logging logging.Config `key:"logging"`
 }
 
-// Default is the configuration when no source says anything.
+// Default is the configuration before any source is read.
 func Default() Config { return Config{Logging: logging.Default} }
 
-// WithDefaults fills in what follows from other settings.
+// WithDefaults sets defaults that depend on other settings.
 func (c Config) WithDefaults() Config {
 	if c.RelayID == "" {
 		c.RelayID = c.Node
@@ -53,7 +53,7 @@ func (c Config) WithDefaults() Config {
 
 var nodeID = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
-// Validate reports everything that is wrong with c. It looks at no file.
+// Validate returns all errors in c. It opens no files.
 func (c Config) Validate() config.Problems {
 	var found config.Problems
 	fail := func(holds bool, key, format string, args ...any) {
@@ -78,7 +78,7 @@ func (c Config) Validate() config.Problems {
 	return found
 }
 
-// InClear returns the APIs whose key would cross a network in plain text.
+// InClear returns the APIs to which the key would be sent unencrypted over a network.
 func (c Config) InClear() (urls []string) {
 	for _, a := range c.API {
 		u, err := url.Parse(a)

@@ -6,42 +6,45 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
-// reading is one look at the relay and its host.
+// reading is one sample of the relay and its host.
 type reading struct {
-	at      time.Time // its monotonic part counts: clocks jump
+	at      time.Time // compared by the monotonic clock
 	relay   admin.State
-	err     error         // why the admin port did not answer; nil = it did
+	err     error         // why the admin port did not respond; nil = it did
 	process *proc.Process // nil = unknown
 	host    *proc.Host    // nil = unknown
 }
 
-// observation is what a beat reports.
+// observation is what a heartbeat reports.
 type observation struct {
 	relay    admin.State
-	ok       bool // the admin port answers
-	gone     bool // nobody listens there: the relay has no session
-	refused  bool // it has another key than we
+	ok       bool // the admin port responds
+	gone     bool // connection refused: the relay has no sessions
+	refused  bool // it rejects our key
 	sendMbps float64
+	links    []heartbeat.PeerLink
 	cpu, mem *float64 // shares, 0 to 1; nil = unknown
 }
 
-// patience is how long an admin port may be slow before the relay counts as not
-// answering. One that refuses connections does at once.
+// patience is how long an admin port may be too slow to respond before the relay counts as not responding. A refused
+// connection counts at once.
 const patience = 5 * time.Second
 
-// gauge makes observations of readings, one after the other.
+// gauge turns consecutive readings into observations.
 type gauge struct {
-	cores    float64 // 0 = all
+	cores    float64 // 0 = all of the host
 	memBytes uint64  // 0 = report the host's
-	byPID    bool    // the relay's process is known
+	byPID    bool    // the relay's process id is known
 
 	last     reading
-	answered reading // the last one that had an answer
+	answered reading // the last one with a response
 	rate     float64
+	links    linkGauge
 }
 
 func (g *gauge) take(r reading) observation {
@@ -51,22 +54,23 @@ func (g *gauge) take(r reading) observation {
 	}
 	if r.err == nil {
 		g.rate = sendRate(g.answered, r, g.rate)
+		g.links.take(r.at, r.relay.Peers)
 		g.answered = r
 	}
 	if o.ok {
-		o.sendMbps = g.rate
+		o.sendMbps, o.links = g.rate, g.links.are
 	}
 	o.cpu, o.mem = g.cpu(r), g.mem(r)
 	g.last = r
 	return o
 }
 
-// sendRate is in megabits a second; keep is what it was.
+// sendRate returns Mbit/s; keep is the previous value.
 func sendRate(was, is reading, keep float64) float64 {
 	d := is.at.Sub(was.at).Seconds()
 	switch {
 	case was.at.IsZero() || !was.relay.Started.Equal(is.relay.Started) || is.relay.SentBytes < was.relay.SentBytes:
-		return 0 // another life of the relay
+		return 0 // the relay was restarted
 	case d <= 0:
 		return keep
 	}
@@ -101,7 +105,7 @@ func (g *gauge) mem(r reading) *float64 {
 	return share(float64(r.host.Total-min(r.host.Available, r.host.Total)), float64(r.host.Total))
 }
 
-// share is part of whole, 0 to 1; nil where that says nothing.
+// share returns part/whole, 0 to 1; nil = undefined.
 func share(part, whole float64) *float64 {
 	if whole <= 0 || part < 0 {
 		return nil

@@ -34,8 +34,8 @@ func TestGaugeOfAProcess(t *testing.T) {
 		{reading{at: at(0), host: host, process: process(time.Second, 1)}, "-", "0.250"},
 		{reading{at: at(2), host: host, process: process(3*time.Second, 1)}, "0.250", "0.250"}, // 2 s of 8
 		{reading{at: at(4), host: host, process: process(time.Second, 2)}, "-", "0.250"},       // another process
-		{reading{at: at(4), host: host, process: process(time.Second, 2)}, "-", "0.250"},       // no time between
-		{reading{at: at(3), host: host, process: process(time.Minute, 2)}, "-", "0.250"},       // a clock that was put back
+		{reading{at: at(4), host: host, process: process(time.Second, 2)}, "-", "0.250"},       // no time has passed
+		{reading{at: at(3), host: host, process: process(time.Minute, 2)}, "-", "0.250"},       // the clock was set back
 		{reading{at: at(6), host: host}, "-", "-"},
 		{reading{at: at(8), host: host, process: process(time.Second, 2)}, "-", "0.250"},
 		{reading{at: at(9), host: host, process: process(time.Minute, 2)}, "1.000", "0.250"},
@@ -44,7 +44,7 @@ func TestGaugeOfAProcess(t *testing.T) {
 			t.Errorf("reading %d: cpu %s, mem %s, want %s, %s", i, shown(o.cpu), shown(o.mem), step.cpu, step.mem)
 		}
 	}
-	g = gauge{byPID: true, cores: 0.5} // without a limit the host's memory
+	g = gauge{byPID: true, cores: 0.5} // without a limit the host's memory counts
 	g.take(reading{at: at(0), host: host, process: process(0, 1)})
 	if o := g.take(reading{at: at(2), host: host, process: process(time.Second/2, 1)}); shown(o.cpu) != "0.500" || shown(o.mem) != "0.750" {
 		t.Errorf("cpu %s, mem %s", shown(o.cpu), shown(o.mem))
@@ -78,16 +78,16 @@ func TestGaugeOfTheRelay(t *testing.T) {
 		ok, gone bool
 		mbps     float64
 	}{
-		{reading{at: at(0), err: timeout}, false, false, 0}, // it never answered
+		{reading{at: at(0), err: timeout}, false, false, 0}, // it never responded
 		{answer(2, 1, 1e6), true, false, 0},
 		{answer(4, 1, 2e6), true, false, 4},
-		{answer(4, 1, 3e6), true, false, 4}, // no time between
-		{answer(3, 1, 4e6), true, false, 4}, // a clock that was put back
+		{answer(4, 1, 3e6), true, false, 4}, // no time has passed
+		{answer(3, 1, 4e6), true, false, 4}, // the clock was set back
 		{reading{at: at(6), err: timeout}, true, false, 4},
 		{reading{at: at(9), err: timeout}, false, false, 0},
 		{answer(10, 1, 11e6), true, false, 8},
 		{reading{at: at(11), err: refused}, false, true, 0},
-		{answer(12, 2, 20e6), true, false, 0}, // restarted
+		{answer(12, 2, 20e6), true, false, 0}, // the relay was restarted
 		{reading{at: at(13), err: errors.New("status 401")}, false, false, 0},
 	} {
 		o := g.take(step.r)

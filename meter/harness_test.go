@@ -20,8 +20,8 @@ import (
 	"github.com/moqmesh/moqmesh/relay/coordfile"
 )
 
-// host is what an agent reaches: a relay and any number of APIs, without a socket, so
-// that time can be a bubble's. It is an [http.RoundTripper].
+// host simulates everything that an agent connects to: a relay and any number of APIs. It uses no sockets, so that it
+// works with simulated time. It implements [http.RoundTripper].
 type host struct {
 	mu    sync.Mutex
 	relay *fakeRelay // nil = not running
@@ -79,11 +79,11 @@ func (r *fakeRelay) CloseTokens(ids []string) int {
 
 func (r *fakeRelay) Cordon(bool) {}
 
-// fakeAPI notes beats and answers as it is told.
+// fakeAPI records heartbeats and sends prepared replies.
 type fakeAPI struct {
 	mu    sync.Mutex
 	reply heartbeat.Reply
-	fault func(w http.ResponseWriter, req *http.Request) // answers instead; nil = all is well
+	fault func(w http.ResponseWriter, req *http.Request) // replaces the reply; nil = success
 	beats []heartbeat.Beat
 	times []time.Time
 	usage []string // ids
@@ -93,7 +93,7 @@ func (a *fakeAPI) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	a.mu.Lock()
 	fault := a.fault
 	a.mu.Unlock()
-	if fault != nil { // it may take its time, and a wait for the mutex would stop the clock
+	if fault != nil { // without the mutex, because waiting for a mutex would stop the simulated clock
 		fault(w, req)
 		return
 	}
@@ -156,7 +156,7 @@ func (a *fakeAPI) set(change func(a *fakeAPI)) {
 	change(a)
 }
 
-// last returns the newest beat, and how many there were.
+// last returns the latest heartbeat and their number.
 func (a *fakeAPI) last() (b heartbeat.Beat, n int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -166,7 +166,7 @@ func (a *fakeAPI) last() (b heartbeat.Beat, n int) {
 	return b, n
 }
 
-// folder is where an agent of a test keeps its files.
+// folder is the directory for the files of an agent.
 type folder struct {
 	t   *testing.T
 	dir string
@@ -191,7 +191,7 @@ func (f folder) read(name string) string {
 	return string(content)
 }
 
-// upstream is where the coordinator file says that demo/cam of tn_x is.
+// upstream returns the entry for demo/cam of tn_x in the coordinator file.
 func (f folder) upstream() string {
 	f.t.Helper()
 	doc, err := coordfile.Read(f.t.Context(), f.path("coordinator.json"))
@@ -229,7 +229,7 @@ func start(t *testing.T, h *host, c Config) (stop func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.keys = nil // their files are not watched: that is no work for a bubble
+	m.keys = nil // key files are not watched, which does not work with simulated time
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); m.Run(ctx) }()

@@ -13,8 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// asWriter makes the test binary be a program that locks the file it names, overwrites a
-// part of it if half is set, and then hangs.
+// asWriter turns the test binary into a program that locks a file, overwrites part of it if half is set, and hangs.
 const asWriter, half = "MOQMESH_TEST_WRITER", "MOQMESH_TEST_HALF"
 
 func TestMain(m *testing.M) {
@@ -30,11 +29,10 @@ func TestMain(m *testing.M) {
 		_, err = f.WriteAt([]byte(`{"namespaces":{"/tn_y":{`), 0)
 	}
 	fmt.Println("locked", err)
-	<-time.After(time.Minute) // its parent ends it long before
+	<-time.After(time.Minute) // killed by the parent much earlier
 }
 
-// A writer of the coordinator file that is killed while it has the lock, before or within
-// its rewrite, keeps nobody from going on.
+// A process that is killed while it holds the lock of the coordinator file, or while it writes, does not block others.
 func TestWriterKilledUnderTheLock(t *testing.T) {
 	for _, within := range []string{"", "1"} {
 		f := newFolder(t)

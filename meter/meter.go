@@ -19,25 +19,25 @@ import (
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
-// Options are what an agent gets from its program.
+// Options are set by the program, not by the configuration.
 type Options struct {
-	Log       *slog.Logger      // nil discards everything
-	Version   string            // reported with each beat
-	Transport http.RoundTripper // carries all requests; nil = connections of their own for each kind
+	Log       *slog.Logger      // nil = discard
+	Version   string            // sent with each heartbeat
+	Transport http.RoundTripper // for all requests; nil = separate connections for each task
 }
 
-// Meter is one agent. Make it with New.
+// Meter is an agent. Create it with New.
 type Meter struct {
 	cfg     Config
 	keys    []*source.Source[string]
 	watch   *watcher
-	beats   []*beater // one for each API; none without a node
+	beats   []*beater // one for each API; none without a node id
 	apply   *applier
-	usage   *reporter // nil without a log
+	usage   *reporter // nil without a session log
 	version string
 }
 
-// New takes a valid configuration and reads the key files. It contacts nobody.
+// New reads the key files of a valid configuration. It makes no requests.
 func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	cfg = cfg.WithDefaults()
 	log := cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
@@ -47,36 +47,36 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	grumble, orders := newGrumble(log), newOrders(len(cfg.API))
-	relay := func() *admin.Client { // each has connections of its own
+	failures, orders := newFailureLog(log), newOrders(len(cfg.API))
+	relay := func() *admin.Client { // separate connections for each task
 		return &admin.Client{URL: cfg.AdminURL, Key: adminKey, HTTP: newEndpoint("", nil, opts.Transport).http}
 	}
 	m.watch = &watcher{
-		relay: relay(), pidFile: cfg.RelayPIDFile, grumble: grumble, seen: make(chan struct{}),
+		relay: relay(), pidFile: cfg.RelayPIDFile, failures: failures, seen: make(chan struct{}),
 		gauge: gauge{cores: cfg.CPUCores, memBytes: cfg.MemLimitMB << 20, byPID: cfg.RelayPIDFile != ""},
 	}
-	m.apply = &applier{orders: orders, relay: relay(), scopeFile: cfg.ScopeFile, coordinator: cfg.CoordinatorFile, grumble: grumble}
+	m.apply = &applier{orders: orders, relay: relay(), scopeFile: cfg.ScopeFile, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
 	var to []*endpoint
 	for i, at := range cfg.API {
 		to = append(to, newEndpoint(at, apiKey, opts.Transport))
 		if cfg.Node != "" {
 			m.beats = append(m.beats, &beater{
-				api: i, to: newEndpoint(at, apiKey, opts.Transport), watch: m.watch, orders: orders, grumble: grumble, talk: m.talk(),
+				api: i, to: newEndpoint(at, apiKey, opts.Transport), watch: m.watch, orders: orders, failures: failures, builder: m.newBuilder(),
 			})
 		}
 	}
 	if cfg.Log != "" {
-		m.usage = &reporter{node: cfg.RelayID, to: to, tail: tail{name: cfg.Log}, offsetFile: cfg.OffsetFile, grumble: grumble, log: log}
+		m.usage = &reporter{node: cfg.RelayID, to: to, tail: tail{name: cfg.Log}, offsetFile: cfg.OffsetFile, failures: failures, log: log}
 	}
 	return m, nil
 }
 
-func (m *Meter) talk() talk {
-	return talk{node: m.cfg.Node, instance: strconv.FormatUint(rand.Uint64(), 36), version: m.version}
+func (m *Meter) newBuilder() beatBuilder {
+	return beatBuilder{node: m.cfg.Node, instance: strconv.FormatUint(rand.Uint64(), 36), version: m.version}
 }
 
-// key reads a key file, which is followed while the agent runs. Without a file the key is empty.
+// key reads a key file, which is then watched. Without a file the key is empty.
 func (m *Meter) key(ctx context.Context, setting, name string, log *slog.Logger) (func() string, error) {
 	if name == "" {
 		return func() string { return "" }, nil
@@ -94,7 +94,7 @@ func (m *Meter) key(ctx context.Context, setting, name string, log *slog.Logger)
 	return file.Get, nil
 }
 
-// Run works until ctx ends.
+// Run runs the agent until ctx ends.
 func (m *Meter) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, key := range m.keys {
@@ -113,11 +113,10 @@ func (m *Meter) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// sampling is the time between the two looks that one observation needs: what the CPUs
-// did is a difference.
+// sampling is the interval between the two readings of a single observation: CPU load is a difference.
 const sampling = 500 * time.Millisecond
 
-// observe looks twice.
+// observe makes an observation from two readings.
 func (m *Meter) observe(ctx context.Context) {
 	m.watch.look(ctx)
 	pause(ctx.Done(), sampling)
@@ -126,8 +125,7 @@ func (m *Meter) observe(ctx context.Context) {
 	close(m.watch.seen)
 }
 
-// Once sends one heartbeat to each API and does what the replies say. An error says what
-// did not work: an API, the relay, or an order.
+// Once sends one heartbeat to each API and carries out the orders. The error lists everything that failed.
 func (m *Meter) Once(ctx context.Context) error {
 	m.observe(ctx)
 	var errs []error
@@ -145,10 +143,10 @@ func (m *Meter) Once(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// DryRun writes the heartbeat that would be sent.
+// DryRun prints the heartbeat instead of sending it.
 func (m *Meter) DryRun(ctx context.Context, to io.Writer) error {
 	m.observe(ctx)
-	t := m.talk()
+	t := m.newBuilder()
 	text, err := json.MarshalIndent(t.beat(time.Now(), *m.watch.newest.Load(), m.apply.orders.done(len(m.cfg.API))), "", "  ")
 	if err != nil {
 		return err

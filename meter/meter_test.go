@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/internal/testdisk"
+	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 )
 
 const (
@@ -28,13 +28,13 @@ func scope(rev uint64, content string) *heartbeat.Document {
 	return &heartbeat.Document{Rev: rev, Content: []byte(content)}
 }
 
-// pass lets time go by, and whoever it wakes do what they have to do.
+// pass advances the time and lets all goroutines finish.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// bubble runs a test in fake time, with a folder and what an agent reaches.
+// bubble runs a test in simulated time, with a directory and a host.
 func bubble(t *testing.T, test func(t *testing.T, f folder, h *host, api *fakeAPI)) {
 	f := newFolder(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -43,7 +43,7 @@ func bubble(t *testing.T, test func(t *testing.T, f folder, h *host, api *fakeAP
 	})
 }
 
-// The whole of a beat: what the relay says goes up, what the API wants comes down.
+// A complete exchange: the state of the relay is reported, and the orders are carried out.
 func TestMeter(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		relay := &fakeRelay{live: []string{"a", "b"}}
@@ -69,8 +69,8 @@ func TestMeter(t *testing.T) {
 	})
 }
 
-// The agent is there before the relay and reports it when it comes. A relay that starts
-// with an empty coordinator file gets its routes at the next round, API or not.
+// An agent started before its relay reports it as soon as it is up. If a relay starts with an empty coordinator file,
+// its routes are restored in the next round, even without an API.
 func TestMeterBeforeRelay(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Routes: scope(7, routes1), Close: []string{"a"}}
@@ -94,7 +94,7 @@ func TestMeterBeforeRelay(t *testing.T) {
 	})
 }
 
-// Whatever becomes of the scope file, the relay finds it whole again.
+// The scope file is restored after any change by others.
 func TestMeterRepairsTheScopeFile(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Scope: scope(1, scope1)}
@@ -114,8 +114,7 @@ func TestMeterRepairsTheScopeFile(t *testing.T) {
 	})
 }
 
-// An API that fails in whatever way is asked again soon, changes nothing at the relay, and
-// keeps no other API waiting.
+// If an API fails in any way, the agent retries soon, changes nothing at the relay, and does not delay other APIs.
 func TestMeterBadAPI(t *testing.T) {
 	for name, fault := range map[string]func(w http.ResponseWriter, req *http.Request){
 		"slow":    func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() },
@@ -159,8 +158,7 @@ func TestMeterBadAPI(t *testing.T) {
 	}
 }
 
-// A39: beats are on time whatever else hangs: here somebody keeps the coordinator file
-// locked, and the relay takes its time.
+// Heartbeats are on time even if the coordinator file is locked and the relay is slow.
 func TestBeatsWaitForNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		h.run(&fakeRelay{})
@@ -192,7 +190,7 @@ func TestBeatsWaitForNothing(t *testing.T) {
 	})
 }
 
-// On a full disk the files keep what they held; when there is room they follow.
+// With a full disk the files keep their content, and are updated once there is space.
 func TestMeterFullDisk(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Scope: scope(1, scope1), Routes: scope(1, routes1)}
@@ -228,7 +226,7 @@ func TestMeterFullDisk(t *testing.T) {
 	})
 }
 
-// An API that is older than the agent refuses a beat for a field that it does not know.
+// An older API rejects a heartbeat with an unknown field.
 func TestOlderAPI(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Scope: scope(1, scope1)}
@@ -258,8 +256,7 @@ func TestOlderAPI(t *testing.T) {
 	})
 }
 
-// A later life of the agent takes back what an earlier one has put into the coordinator
-// file, and keeps it there while no API answers.
+// A new process removes or keeps the entries of an earlier one in the coordinator file while no API responds.
 func TestMeterRemembersItsRoutes(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Routes: scope(1, routes1)}
@@ -284,7 +281,7 @@ func TestMeterRemembersItsRoutes(t *testing.T) {
 	})
 }
 
-// Whoever mistypes in the coordinator file finds again what was in it.
+// A coordinator file with a typo is saved before it is replaced.
 func TestMeterKeepsADamagedFile(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		api.reply = heartbeat.Reply{Routes: scope(1, routes1)}
@@ -299,7 +296,7 @@ func TestMeterKeepsADamagedFile(t *testing.T) {
 	})
 }
 
-// An agent that keeps no files is sent them once, not with every reply.
+// An agent without these files receives them once, not with every reply.
 func TestMeterWithoutFiles(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		h.run(&fakeRelay{})
@@ -317,7 +314,7 @@ func TestMeterWithoutFiles(t *testing.T) {
 	})
 }
 
-// Usage comes at least once, from where it was, past what the API refuses.
+// Every usage record is uploaded at least once, from the last position, and those that the API rejects are skipped.
 func TestMeterUsage(t *testing.T) {
 	bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
 		c := f.config("away", "api")

@@ -8,42 +8,42 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// orders is what the APIs want done at the relay, and what of it is done. Beats write
-// and read it, apply works through it.
+// orders is what the APIs want done at the relay, and the progress. The beaters add orders and report progress, the
+// applier carries them out.
 type orders struct {
-	mu     sync.Mutex // guards the rest
-	close  [][]string // token ids to close, by API, as its last reply has them
-	stores []string   // the store that each API speaks for, by its last reply; "" = unknown
+	mu     sync.Mutex // guards the following fields
+	close  [][]string // ids of tokens to close, from the last reply of each API
+	stores []string   // identity of each API's store, from its last reply; "" = unknown
 	closed map[string]struct{}
 	scope  document
 	routes document
-	// scopeTrouble is why the scope file could not be written last; "" = it could.
+	// scopeTrouble is why the scope file could not be written; "" = it could.
 	scopeTrouble string
-	wake         chan struct{} // has a token when there is something new
+	wake         chan struct{} // signals new orders
 }
 
-// document is a file that the APIs want.
+// document is a file that the APIs want written.
 type document struct {
 	want    heartbeat.Document // Rev 0 = none yet
-	store   string             // that it is from; "" = unknown
-	written uint64             // the revision that is in place
+	store   string             // its store; "" = unknown
+	written uint64             // revision in place
 }
 
 func newOrders(apis int) *orders {
 	return &orders{close: make([][]string, apis), stores: make([]string, apis), closed: make(map[string]struct{}), wake: make(chan struct{}, 1)}
 }
 
-// errStores is an API whose files are not taken, for another one's are.
+// errStores means that the files of an API are ignored, because the relay has those of another store.
 var errStores = errors.New("it has another store than the APIs that this relay follows: they are to share one")
 
-// take notes the reply of an API to a beat. While APIs speak for several stores the relay goes
-// on with the files of the one that it has.
+// take records the reply of an API to a heartbeat. If the APIs use different stores, the relay keeps the files of the
+// store that it has.
 func (o *orders) take(api int, beat heartbeat.Beat, r heartbeat.Reply) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.stores[api] = r.Store
 	o.close[api] = slices.DeleteFunc(r.Close, noID)
-	for _, id := range o.close[api] { // whoever was closed before is to be closed again
+	for _, id := range o.close[api] { // close tokens again that were closed before
 		delete(o.closed, id)
 	}
 	select {
@@ -60,26 +60,25 @@ func (o *orders) take(api int, beat heartbeat.Beat, r heartbeat.Reply) error {
 	return nil
 }
 
-// lost notes that an API does not answer: others need not wait for what it says.
+// lost records that an API does not respond, so that files of other stores may be taken.
 func (o *orders) lost(api int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.stores[api] = ""
 }
 
-// take accepts a newer revision, and an older one only from an API that knew of the one
-// in place: one that lags behind the others must not take us back. Between two stores the
-// numbers say nothing.
-func (d *document) take(told uint64, store string, next *heartbeat.Document) {
+// take accepts a newer revision. It accepts an older one only from an API that knew the one in place, because an API
+// may lag behind the others. Revisions of different stores cannot be compared.
+func (d *document) take(reported uint64, store string, next *heartbeat.Document) {
 	if next == nil || next.Rev == 0 {
 		return
 	}
-	if other := store != "" && d.store != "" && store != d.store; other || next.Rev > d.want.Rev || told == d.want.Rev {
+	if other := store != "" && d.store != "" && store != d.store; other || next.Rev > d.want.Rev || reported == d.want.Rev {
 		d.want, d.store = *next, store
 	}
 }
 
-// done is what an API is told of its orders; one that gave none is told the revisions.
+// done returns the progress for an API. One that has given no orders gets the revisions only.
 func (o *orders) done(api int) done {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -95,7 +94,7 @@ func (o *orders) done(api int) done {
 	return d
 }
 
-// toClose lists the token ids that are still to be closed, sorted.
+// toClose returns the sorted ids of tokens still to be closed.
 func (o *orders) toClose() (ids []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -110,8 +109,7 @@ func (o *orders) toClose() (ids []string) {
 	return slices.Compact(ids)
 }
 
-// haveClosed notes that the relay has closed ids, and forgets those that nobody wants
-// closed any more.
+// haveClosed records closed tokens and drops those that no API mentions any more.
 func (o *orders) haveClosed(ids []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -135,7 +133,7 @@ func (o *orders) wanted() (scope, routes document) {
 	return o.scope, o.routes
 }
 
-// wrote notes which revisions are in place; 0 leaves what was.
+// wrote records the revisions in place; 0 = unchanged.
 func (o *orders) wrote(scope, routes uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -147,7 +145,7 @@ func (o *orders) wrote(scope, routes uint64) {
 	}
 }
 
-// report notes how writing the scope file went.
+// report records the result of writing the scope file.
 func (o *orders) report(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -23,7 +23,7 @@ func TestOrdersToClose(t *testing.T) {
 	if d := o.done(0); !slices.Equal(d.closed, []string{"b", "a"}) || len(o.toClose()) > 0 {
 		t.Errorf("done %q, still to close %q", d.closed, o.toClose())
 	}
-	// An API that says it again means it: there is a new session.
+	// If an API repeats an order, there is a new session.
 	o.take(1, heartbeat.Beat{}, heartbeat.Reply{Close: []string{"c"}})
 	if ids := o.toClose(); !slices.Equal(ids, []string{"c"}) {
 		t.Errorf("to close again: %q", ids)
@@ -35,8 +35,8 @@ func TestOrdersToClose(t *testing.T) {
 	}
 }
 
-// With several APIs the newest document wins, and one that lags takes nothing back; but
-// an API that knows what we have may go back.
+// With several APIs the newest document applies, and one that lags behind changes nothing. An API that knows the
+// current document may replace it with an older one.
 func TestOrdersTakeDocuments(t *testing.T) {
 	o := newOrders(2)
 	take := func(told, rev uint64) uint64 {
@@ -51,8 +51,8 @@ func TestOrdersTakeDocuments(t *testing.T) {
 	}
 }
 
-// Revisions of two stores are never compared. APIs that each have a store of their own do not
-// take turns with a relay: it stays with one of them for as long as that answers.
+// Revisions of different stores are not compared. If APIs have different stores, the relay follows one of them as long
+// as it responds.
 func TestOrdersOfTwoStores(t *testing.T) {
 	o := newOrders(2)
 	for _, step := range []struct {

@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// endpoint is one API over connections of its own.
+// endpoint is an API with connections of its own.
 type endpoint struct {
 	url  string
 	key  func() string
@@ -28,14 +28,14 @@ func newEndpoint(at string, key func() string, transport http.RoundTripper) *end
 	}
 	return &endpoint{url: at, key: key, http: &http.Client{
 		Transport:     transport,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // it would lose the body or the key
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // a redirect would lose the body or the key
 	}}
 }
 
-// statusError is an answer other than 200.
+// statusError is a response other than 200.
 type statusError struct {
 	status int
-	detail string // what the API says, cut short; "" = nothing
+	detail string // from the response, shortened; "" = none
 }
 
 func (e *statusError) Error() string {
@@ -45,7 +45,7 @@ func (e *statusError) Error() string {
 	return fmt.Sprintf("status %d: %s", e.status, e.detail)
 }
 
-// post sends a document and returns the answer's body, at most heartbeat.MaxReply long.
+// post sends a document and returns the response body, at most heartbeat.MaxReply bytes.
 func (e *endpoint) post(ctx context.Context, path string, body []byte, limit time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -76,7 +76,7 @@ func (e *endpoint) post(ctx context.Context, path string, body []byte, limit tim
 	return answer, nil
 }
 
-// detail is that of an RFC 9457 problem.
+// detail returns the detail of an RFC 9457 problem.
 func detail(body []byte) string {
 	var problem struct{ Detail string }
 	if json.Unmarshal(body, &problem) != nil {

@@ -13,35 +13,34 @@ import (
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
-// position is how far a session log has been read. Full logs are renamed and numbered,
-// so a file is known by its first line: each has another, for records have ids.
+// position is how far the session log has been read. Log files are rotated, so a file is identified by its first line,
+// which contains a unique id.
 type position struct {
-	File   string `json:"file"`   // hash of its first line; "" = nothing was read yet
-	Offset int64  `json:"offset"` // bytes, to the end of a line
+	File   string `json:"file"`   // hash of its first line; "" = nothing read yet
+	Offset int64  `json:"offset"` // in bytes, at the end of a line
 }
 
-// batch is what was read, and where reading goes on behind it.
+// batch is the result of a read, and the position behind it.
 type batch struct {
 	records []sessionlog.Record
-	skipped int  // lines that are no record, or broken off
-	missed  bool // the file that was read last is gone
+	skipped int  // invalid or incomplete lines
+	missed  bool // the file read last is gone
 	to      position
 }
 
-// Bounds of one batch; its JSON is to stay below 1 MiB.
+// Limits of a batch; its JSON is below 1 MiB.
 const (
 	maxRecords = 1000
 	maxRead    = 512 << 10 // bytes
 )
 
-// maxFiles bounds the numbered files that are looked at.
+// maxFiles limits the rotated files that are searched.
 const maxFiles = 1000
 
-// tail reads a session log and the full files beside it, from the oldest record to the
-// newest.
+// tail reads a session log and its rotated files, oldest record first.
 type tail struct {
 	name string
-	last *os.File // that was read last: it stays open, for it may be renamed or removed before it is read to its end
+	last *os.File // the file read last; kept open, because it may be renamed or deleted before its end is read
 }
 
 func (t *tail) close() {
@@ -49,9 +48,8 @@ func (t *tail) close() {
 	t.last = nil
 }
 
-// read returns what follows from, at most limit records. Where the file that was read
-// last is gone, it begins with the oldest that is there: a record may come twice, its id
-// tells, but none is left out.
+// read returns up to limit records behind from. If the file read last is gone, it starts with the oldest file: records
+// may be repeated, which their ids show, but none are skipped.
 func (t *tail) read(from position, limit int) (b batch, err error) {
 	n, f, err := t.find(from.File)
 	if err != nil || f == nil {
@@ -66,7 +64,7 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 	b.to = from
 	if id := identity(f); id != from.File {
 		b.to, b.missed = position{File: id}, from.File != ""
-	} else if info, err := f.Stat(); err == nil && info.Size() < from.Offset { // somebody cut it
+	} else if info, err := f.Stat(); err == nil && info.Size() < from.Offset { // the file was truncated
 		b.to.Offset = 0
 	}
 	for {
@@ -83,7 +81,7 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 		if newer == nil {
 			return b, nil
 		}
-		if info, err := f.Stat(); err == nil && info.Size() > b.to.Offset { // half a line, and nothing comes behind it any more
+		if info, err := f.Stat(); err == nil && info.Size() > b.to.Offset { // an incomplete last line that will never be completed
 			b.skipped++
 		}
 		if f != t.last {
@@ -93,11 +91,11 @@ func (t *tail) read(from position, limit int) (b batch, err error) {
 	}
 }
 
-// unnamed is the number of a file that is not in the row any more.
+// unnamed stands for a file that is not among the rotated files any more.
 const unnamed = -1
 
-// find opens the file with the given identity and returns its number, else the oldest.
-// f is nil when there is no file with a line.
+// find opens the file with the given identity, or else the oldest, and returns its number. f is nil if no file contains
+// a line.
 func (t *tail) find(id string) (n int, f *os.File, err error) {
 	for range looks {
 		closeAll(f)
@@ -112,9 +110,8 @@ func (t *tail) find(id string) (n int, f *os.File, err error) {
 	return n, f, err
 }
 
-// While the log is rotated its files move one after the other, which leaves a hole in
-// the row, and may carry one past us: a file counts as gone when several looks, each over
-// several holes, do not find it.
+// During rotation the files are renamed one by one. This leaves gaps in the numbers, and a file may be renamed past us.
+// It counts as gone if several searches, each across several gaps, do not find it.
 const (
 	looks = 3
 	holes = 3
@@ -133,7 +130,7 @@ func (t *tail) look(id string) (n int, f *os.File, err error) {
 		}
 		missing = 0
 		found := identity(next)
-		if found == "" { // no whole line yet
+		if found == "" { // no complete line yet
 			next.Close()
 			continue
 		}
@@ -151,12 +148,12 @@ func closeAll(f *os.File) {
 	}
 }
 
-// after opens the file that follows the nth, f, if that has a line: then nothing is
-// written to f any more. What follows a file without a name is the oldest of the row.
+// after opens the successor of f, the file with number n, if it contains a line: then f is complete. The successor of
+// an unnamed file is the oldest one.
 func (t *tail) after(n int, f *os.File) (next int, newer *os.File) {
 	if n == unnamed {
 		next, newer, _ = t.look("")
-		if newer != nil && identity(newer) == identity(f) { // it has a name again
+		if newer != nil && identity(newer) == identity(f) { // the file has a name again
 			newer.Close()
 			return 0, nil
 		}
@@ -168,14 +165,14 @@ func (t *tail) after(n int, f *os.File) (next int, newer *os.File) {
 	}
 	there, err1 := os.Stat(sessionlog.Rotated(t.name, n))
 	ours, err2 := f.Stat()
-	if errors.Join(err1, err2) != nil || !os.SameFile(there, ours) || identity(newer) == "" { // renamed meanwhile: next time
+	if errors.Join(err1, err2) != nil || !os.SameFile(there, ours) || identity(newer) == "" { // renamed meanwhile: retry later
 		newer.Close()
 		return 0, nil
 	}
 	return n - 1, newer
 }
 
-// identity is the hash of a file's first line; "" while that is not whole.
+// identity returns the hash of a file's first line; "" = the line is incomplete.
 func identity(f *os.File) string {
 	head := make([]byte, sessionlog.MaxLine)
 	n, err := f.ReadAt(head, 0)
@@ -187,8 +184,7 @@ func identity(f *os.File) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// take reads whole lines of f behind b.to, a part of them. end says that no whole line
-// follows.
+// take reads complete lines of f from b.to, up to maxRead bytes. end means that no complete line follows.
 func (b *batch) take(f *os.File, limit int) (end bool, err error) {
 	data := make([]byte, maxRead)
 	n, err := f.ReadAt(data, b.to.Offset)
@@ -198,7 +194,7 @@ func (b *batch) take(f *os.File, limit int) (end bool, err error) {
 	data = data[:n]
 	for len(b.records) < limit {
 		line, after, whole := bytes.Cut(data, []byte("\n"))
-		if !whole && len(data) == maxRead { // far too long for a record
+		if !whole && len(data) == maxRead { // too long for a record
 			b.skipped++
 			b.to.Offset += maxRead
 			return false, nil
@@ -213,7 +209,7 @@ func (b *batch) take(f *os.File, limit int) (end bool, err error) {
 			b.skipped++
 			continue
 		}
-		r.Address = "" // it stays on this host
+		r.Address = "" // addresses do not leave the host
 		b.records = append(b.records, r)
 	}
 	return false, nil

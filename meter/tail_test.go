@@ -16,7 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
-// sessions is a log in a folder of its own.
+// sessions creates a log in a new directory.
 type sessions struct {
 	t    *testing.T
 	name string
@@ -89,21 +89,21 @@ func TestTail(t *testing.T) {
 	s.want(2, "d")
 }
 
-// The log is renamed while a line is half written: it is read once, when it is whole.
+// If the log is rotated in the middle of a line, the record is read once it is complete.
 func TestTailRotationWithinALine(t *testing.T) {
 	s := newSessions(t)
 	half := line("b")
 	s.add(line("a") + half[:5])
 	s.want(0, "a")
 	s.rename(0, 1)
-	s.want(0) // nothing new began, so the rest may still come
+	s.want(0) // there is no new file yet, so the line may be completed
 	old := s.name
 	s.name = sessionlog.Rotated(old, 1)
 	s.add(half[5:])
 	s.name = old
 	s.add(line("c"))
 	s.want(0, "b", "c")
-	// Now it stays half: what comes behind is not spoilt.
+	// Now it stays incomplete, and the following records are read.
 	s.add(half[:5])
 	s.rename(1, 2)
 	s.rename(0, 1)
@@ -111,7 +111,7 @@ func TestTailRotationWithinALine(t *testing.T) {
 	s.want(1, "d")
 }
 
-// logrotate may call a full log what it likes, or compress it at once: it is read to its end all the same.
+// logrotate may choose any name or compress the file at once. It is still read to the end.
 func TestTailFileLosesItsName(t *testing.T) {
 	s := newSessions(t)
 	s.add(line("a"))
@@ -151,7 +151,7 @@ func TestTailCatchesUpOverSeveralFiles(t *testing.T) {
 	s.want(0, "b", "c", "d", "e")
 }
 
-// Without the file that was read last, all that is there is read: ids tell what is new.
+// If the last file is gone, all others are read again: ids show which records are new.
 func TestTailAfterTheFileIsGone(t *testing.T) {
 	s := newSessions(t)
 	s.add(line("a") + line("b"))
@@ -178,7 +178,7 @@ func TestTailLongLines(t *testing.T) {
 	}
 }
 
-// However the writer rotates while the tail reads, no record is missed or read twice.
+// However the log is rotated while it is read, no record is missed or repeated.
 func TestTailFollowsTheWriter(t *testing.T) {
 	s := newSessions(t)
 	w, err := sessionlog.New(sessionlog.Config{File: s.name, MaxSize: 10_000, Keep: 99})
@@ -199,7 +199,7 @@ func TestTailFollowsTheWriter(t *testing.T) {
 	for len(got) < records {
 		select {
 		case <-done:
-			done = nil // all is written: one more look shows the rest
+			done = nil // everything is written: one more read returns the rest
 		default:
 		}
 		b, err := s.tail.read(s.at, 1+rand.IntN(50))

@@ -13,26 +13,25 @@ import (
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
-// usageTime bounds one report.
+// usageTime limits one report.
 const usageTime = 30 * time.Second
 
-// reporter hands the session log in: each record at least once, to one of the APIs,
-// which share their store.
+// reporter uploads the session log: each record at least once, to one of the APIs, which share their store.
 type reporter struct {
 	node       string
 	to         []*endpoint
-	next       int // of to, to ask first
+	next       int // index in to of the API to try first
 	tail       tail
 	offsetFile string
-	grumble    *grumble
+	failures   *failureLog
 	log        *slog.Logger
 
 	at     position
-	limit  int // of records in one report: fewer after one was refused
-	failed int // reports in a row that nobody took
+	limit  int // records in a report; reduced after a rejection
+	failed int // consecutive failures
 }
 
-// run reports until ctx ends.
+// run uploads records until ctx ends.
 func (r *reporter) run(ctx context.Context) error {
 	r.recall()
 	defer r.tail.close()
@@ -42,7 +41,7 @@ func (r *reporter) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		r.grumble.about("usage not handed in", r.tail.name, err)
+		r.failures.note("usage not uploaded", r.tail.name, err)
 		if r.failed++; err != nil {
 			wait = retryAfter(r.failed)
 		} else {
@@ -54,8 +53,7 @@ func (r *reporter) run(ctx context.Context) error {
 	}
 }
 
-// recall goes on where an earlier life stopped. Without a readable note it begins with
-// the oldest record.
+// recall loads the position of an earlier process. Without one it starts with the oldest record.
 func (r *reporter) recall() {
 	r.limit = maxRecords
 	text, err := os.ReadFile(r.offsetFile)
@@ -64,17 +62,17 @@ func (r *reporter) recall() {
 	}
 }
 
-// round hands in one batch. more says that there is another at once.
+// round uploads one batch. more means that another one may follow at once.
 func (r *reporter) round(ctx context.Context) (more bool, err error) {
 	b, err := r.tail.read(r.at, r.limit)
 	if err != nil {
 		return false, err
 	}
 	if b.missed {
-		r.log.Warn("a session log was removed before it was read to its end", "source", r.tail.name)
+		r.log.Warn("a session log was deleted before it was read completely", "source", r.tail.name)
 	}
 	if b.skipped > 0 {
-		r.log.Warn("lines of the session log are no records", "source", r.tail.name, "skipped", b.skipped)
+		r.log.Warn("skipped invalid lines of the session log", "source", r.tail.name, "skipped", b.skipped)
 	}
 	if len(b.records) > 0 {
 		if err := r.post(ctx, b.records); err != nil {
@@ -85,8 +83,8 @@ func (r *reporter) round(ctx context.Context) (more bool, err error) {
 	return len(b.records) > 0, r.advance(b.to)
 }
 
-// refused tells a report that nobody can take from one that nobody took now. Of the first
-// kind the records are tried in ever smaller reports, until the faulty one is alone.
+// refused handles a failed report. If the API rejects its content, smaller reports follow until the invalid record is
+// alone and can be skipped.
 func (r *reporter) refused(b batch, err error) (more bool, _ error) {
 	var status *statusError
 	if !errors.As(err, &status) || status.status != http.StatusBadRequest &&
@@ -97,11 +95,11 @@ func (r *reporter) refused(b batch, err error) (more bool, _ error) {
 		r.limit = len(b.records) / 2
 		return true, nil
 	}
-	r.log.Error("the API refuses a session record; it is left out", "source", r.tail.name, "err", err)
+	r.log.Error("the API rejected a session record; skipping it", "source", r.tail.name, "err", err)
 	return true, r.advance(b.to)
 }
 
-// advance remembers how far we are. While that cannot be written, it holds for this life.
+// advance saves the position. If that fails, it applies to this process only.
 func (r *reporter) advance(to position) error {
 	if to == r.at {
 		return nil
@@ -109,9 +107,9 @@ func (r *reporter) advance(to position) error {
 	r.at = to
 	text, err := json.Marshal(to)
 	if err == nil {
-		err = replace(r.offsetFile, text, 0o600)
+		err = writeFile(r.offsetFile, text, 0o600)
 	}
-	r.grumble.about("offset not written", r.offsetFile, err)
+	r.failures.note("offset not written", r.offsetFile, err)
 	return nil
 }
 
@@ -120,7 +118,7 @@ type report struct {
 	Records []sessionlog.Record `json:"records"`
 }
 
-// post asks one API after the other, beginning with the last that answered.
+// post tries one API after the other, starting with the last that responded.
 func (r *reporter) post(ctx context.Context, records []sessionlog.Record) (err error) {
 	body, err := json.Marshal(report{r.node, records})
 	if err != nil {

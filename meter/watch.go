@@ -13,22 +13,21 @@ import (
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
-// period is the time between two beats, unless an API wants another, and between two
-// looks at everything else.
+// period is the default interval between heartbeats, and the interval of everything else.
 const period = 2 * time.Second
 
-// watcher keeps the newest observation.
+// watcher keeps the latest observation.
 type watcher struct {
-	relay   *admin.Client
-	pidFile string // "" = look at the host
-	gauge   gauge
-	grumble *grumble
+	relay    *admin.Client
+	pidFile  string // "" = report the host
+	gauge    gauge
+	failures *failureLog
 
 	newest atomic.Pointer[observation]
-	seen   chan struct{} // closed with the first one
+	seen   chan struct{} // closed when there is an observation
 }
 
-// run looks every period until ctx ends.
+// run makes an observation every period until ctx ends.
 func (w *watcher) run(ctx context.Context) error {
 	tick := time.NewTicker(period)
 	defer tick.Stop()
@@ -45,7 +44,7 @@ func (w *watcher) run(ctx context.Context) error {
 	}
 }
 
-// latest waits for the first observation only.
+// latest returns the latest observation. It waits only for the first one.
 func (w *watcher) latest(ctx context.Context) (observation, error) {
 	select {
 	case <-w.seen:
@@ -66,16 +65,16 @@ func (w *watcher) look(ctx context.Context) observation {
 	}
 	if w.pidFile != "" {
 		p, err := readProcess(w.pidFile)
-		w.grumble.about("process of the relay unknown", w.pidFile, err)
+		w.failures.note("process of the relay unknown", w.pidFile, err)
 		if err == nil {
 			r.process = &p
 		}
 	}
-	w.grumble.about("relay does not answer", w.relay.URL, r.err)
+	w.failures.note("relay does not answer", w.relay.URL, r.err)
 	return w.gauge.take(r)
 }
 
-// readProcess reads the process that a file names.
+// readProcess reads the process whose id is in a file.
 func readProcess(pidFile string) (proc.Process, error) {
 	text, err := os.ReadFile(pidFile)
 	if err != nil {

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// Source supplies the tracks of a broadcast that lives elsewhere. Its methods
-// are called without locks held and must not block.
+// Source provides the tracks of a broadcast from elsewhere. Its methods are called without locks
+// and must not block.
 type Source interface {
-	// Open says that somebody wants this track. The source sets its info, writes
-	// groups while Demand has subscribers, and ends it. It says of each group when it
-	// began to arrive ([GroupWriter.Arrives]): a source that has just been moved to
-	// stays on trial until one came in time.
+	// Open is called when a track is wanted. The source sets its info, writes groups while Demand
+	// has subscribers, and ends the track. It reports when each group started to arrive
+	// ([GroupWriter.Arrives]), because a broadcast that has switched to this source does not trust
+	// it until a group arrives in time.
 	Open(w *TrackWriter)
-	// Fetch says that somebody wants one group that is not here, from frame on.
-	// The source writes it to g and closes it, or aborts it. cancel is called
-	// when nobody waits any more. A nil cancel: this source cannot fetch.
+	// Fetch is called when a group is wanted from frame on that is not in the track. The source
+	// writes it to g and closes or aborts it. It returns a function that is called when nobody
+	// wants the group any more, or nil if it cannot fetch.
 	Fetch(key TrackKey, g *GroupWriter, frame uint64, priority uint8) (cancel func())
 }
 
@@ -24,28 +24,28 @@ type Source interface {
 type Broadcast struct {
 	cache   *Cache
 	sourced bool  // its tracks come from a source
-	carried carry // told when the first reader comes and the last one leaves
-	trial   trial // of the source that it has moved to, and of those on the way there
+	carried carry // called when the first reader comes and the last one leaves
+	trial   trial // for the current source and those on the way to it
 	listing listing
 
-	others func() []Source // of other publishers of the name; nil: there are none
+	others func() []Source // other publishers of the name; nil: none
 
 	mu     sync.Mutex
-	source Source // nil where !sourced, and where no route leads to it any more
-	proven Source // the last one that was not on trial; valid while trial runs
-	moves  bool   // the origin changes source as routes change
+	source Source // nil if !sourced, or if no route leads to it any more
+	proven Source // the last source that was trusted; valid while the trial runs
+	moves  bool   // the origin switches the source when routes change
 	tracks map[TrackKey]*Track
-	err    error // why it is closed
+	err    error // why it was closed
 }
 
-// NewBroadcast returns a broadcast whose tracks come from source, or only from
-// Create where that is nil.
+// NewBroadcast returns a broadcast whose tracks come from source. If that is nil, they only come
+// from Create.
 func NewBroadcast(cache *Cache, source Source) *Broadcast {
 	return &Broadcast{cache: cache, source: source, sourced: source != nil, tracks: make(map[TrackKey]*Track)}
 }
 
-// Create adds a track of our own. ErrDuplicate where the name is taken by a live one. One that
-// has ended makes room: who reads it still gets the rest, later readers get the new one.
+// Create adds a track. It returns ErrDuplicate if an active track has that name. A track that has
+// ended is replaced: its readers still get the rest of it, new ones get the new track.
 func (b *Broadcast) Create(name string, info TrackInfo) (*TrackWriter, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -61,7 +61,7 @@ func (b *Broadcast) Create(name string, info TrackInfo) (*TrackWriter, error) {
 	return w, w.SetInfo(info)
 }
 
-// open finds the track, or asks the source for it.
+// open returns the track, or requests it from the source.
 func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 	b.mu.Lock()
 	if b.err != nil {
@@ -88,8 +88,8 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 	return nil
 }
 
-// retire lets a track make room for a new one of its name, if it is due. Who reads it goes on
-// to its end.
+// retire removes a track so that a new one can have its name, if due returns true. Current readers
+// can read it to the end.
 func (t *Track) retire(due func() bool) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -102,14 +102,13 @@ func (t *Track) retire(due func() bool) bool {
 	return true
 }
 
-// replaceableLocked says whether to ask the source for the track anew: it has ended, and the
-// publisher may have created another one since, or have one now that it lacked. Not so while
-// somebody has yet to read it.
+// replaceableLocked reports whether to request the track again: it has ended, and the publisher may
+// have created another one, or now have one that it lacked. But not if somebody has yet to read it.
 func (t *Track) replaceableLocked() bool {
-	return t.complete && !t.unread && t.holders == len(t.subs) || t.strayLocked() && t.holders+t.feeding == 0
+	return t.complete && !t.unread && t.holders == len(t.subs) || t.fromOtherLocked() && t.holders+t.feeding == 0
 }
 
-// absence is why a track cannot be opened where there is no source.
+// absence returns why a track cannot be opened without a source.
 func (b *Broadcast) absence() error {
 	if b.sourced {
 		return ErrUnroutable
@@ -117,22 +116,22 @@ func (b *Broadcast) absence() error {
 	return ErrNotFound
 }
 
-// supply is where groups can be fetched from now; nil where nowhere.
+// supply returns the source to fetch groups from, or nil.
 func (b *Broadcast) supply() Source {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.source
 }
 
-// movable says whether a lost supply may be replaced by another.
+// movable reports whether another source can replace one that is lost.
 func (b *Broadcast) movable() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.moves && b.source != nil && b.err == nil
 }
 
-// reroute moves the broadcast to another source. Tracks that somebody wants go on
-// from there: the old supply is let go when the new one has begun.
+// reroute switches the broadcast to another source. Tracks in use continue from there; the old
+// source is stopped when the new one delivers.
 func (b *Broadcast) reroute(source Source, now time.Time) {
 	b.mu.Lock()
 	if !b.trial.runs() {
@@ -145,7 +144,7 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 		t.mu.Lock()
 		switch {
 		case t.err != nil || t.complete:
-		case t.strayLocked() && t.holders+t.feeding > 0: // it has another publisher
+		case t.fromOtherLocked() && t.holders+t.feeding > 0: // it comes from another publisher
 		case t.holders+t.feeding == 0:
 			t.orphan = true
 			t.closeLocked(ErrClosed)
@@ -163,14 +162,15 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 	}
 }
 
-// retry asks the present source again for a track that has lost the one before, which
-// it had stayed with because this one failed. false: there is nothing to ask for.
+// retry requests a track again from the current source. The track had stayed with an earlier source
+// because this one had failed, and has now lost that one, too. It returns false if there is nothing
+// to request.
 func (b *Broadcast) retry(lost *TrackWriter) bool {
 	b.mu.Lock()
 	source, t := b.source, lost.t
 	t.mu.Lock()
 	var f *feed
-	if b.moves && !t.strayLocked() && source != nil && source != lost.feed.source && t.stranded && t.err == nil && !t.complete && t.holders > 0 {
+	if b.moves && !t.fromOtherLocked() && source != nil && source != lost.feed.source && t.stranded && t.err == nil && !t.complete && t.holders > 0 {
 		f = t.moveLocked(source)
 	}
 	t.mu.Unlock()
@@ -182,8 +182,8 @@ func (b *Broadcast) retry(lost *TrackWriter) bool {
 	return true
 }
 
-// detach says that no route leads here any more. What runs goes on as long as its
-// supply does, unless that has not passed its trial; nothing new begins.
+// detach is called when no route leads to the source any more. Existing subscriptions continue as
+// long as the source delivers, unless it is still on trial. New ones fail.
 func (b *Broadcast) detach() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -193,7 +193,7 @@ func (b *Broadcast) detach() {
 		if b.trial.runs() {
 			t.rejectLocked(b.proven)
 		}
-		if len(t.feeds) == 0 && t.err == nil && !t.complete { // its supply is lost already
+		if len(t.feeds) == 0 && t.err == nil && !t.complete { // its source is already lost
 			t.orphan = true
 			t.closeLocked(ErrClosed)
 			delete(b.tracks, key)
@@ -202,9 +202,9 @@ func (b *Broadcast) detach() {
 	}
 }
 
-// Subscribe starts reading a track. wake, if not nil, is called at every change,
-// with locks held: it must neither block nor call back. Errors: ErrNotFound, or
-// why the broadcast is closed. Failures that take time end the subscription.
+// Subscribe starts to read a track. wake can be nil; it is called after each change, with locks
+// held, so it must not block or call back. Subscribe returns ErrNotFound, or the reason why the
+// broadcast was closed. Later failures end the subscription.
 func (b *Broadcast) Subscribe(key TrackKey, opts SubscribeOptions, wake func()) (s *Subscription, err error) {
 	err = b.open(key, func(t *Track) { s = t.subscribeLocked(opts, wake) })
 	if err == nil {
@@ -213,33 +213,33 @@ func (b *Broadcast) Subscribe(key TrackKey, opts SubscribeOptions, wake func()) 
 	return s, err
 }
 
-// Hold opens a track without reading it, to learn its info or fetch from it. The
-// caller calls Drop when done.
+// Hold opens a track without reading it, to get its info or to fetch groups. The caller must call
+// Drop.
 func (b *Broadcast) Hold(key TrackKey) (t *Track, err error) {
 	err = b.open(key, func(held *Track) {
 		t = held
 		t.unread = t.unread || t.holders == 0 && len(t.groups) == 0
 		t.holders++
-		t.redemandLocked()
+		t.updateDemandLocked()
 	})
 	return t, err
 }
 
-// Drop undoes a Hold.
+// Drop undoes Hold.
 func (t *Track) Drop() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.holders--
-	t.redemandLocked()
+	t.updateDemandLocked()
 }
 
-// release forgets the track of w if nobody wants it.
+// release removes the track of w if nobody wants it.
 func (b *Broadcast) release(w *TrackWriter) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
-	if len(w.t.feeds) > 1 || !slices.Contains(w.t.feeds, w.feed) { // another one decides
+	if len(w.t.feeds) > 1 || !slices.Contains(w.t.feeds, w.feed) { // another source decides
 		w.t.dropFeedLocked(w.feed)
 		return true
 	}
@@ -254,7 +254,7 @@ func (b *Broadcast) release(w *TrackWriter) bool {
 	return true
 }
 
-// forget ends a track with err; a sourced one can be opened anew.
+// forget ends a track with err. If it came from a source, it can be opened again.
 func (b *Broadcast) forget(t *Track, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -266,8 +266,7 @@ func (b *Broadcast) forget(t *Track, err error) {
 	}
 }
 
-// Close ends the broadcast: tracks that are not complete end with err, requests
-// are refused with it.
+// Close ends the broadcast. Incomplete tracks end with err, and new requests return it.
 func (b *Broadcast) Close(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -284,7 +283,7 @@ func (b *Broadcast) Close(err error) {
 	clear(b.tracks)
 }
 
-// Err is why the broadcast is closed; nil while it is open.
+// Err returns why the broadcast was closed, or nil.
 func (b *Broadcast) Err() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

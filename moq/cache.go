@@ -1,41 +1,43 @@
 package moq
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// CacheExpiry is how long a group that is neither read nor written stays, unless
-// it is its track's newest.
+// CacheExpiry is how long a group stays after it was last read or written, unless it is the newest
+// of its track.
 const CacheExpiry = 30 * time.Second
 
-// Cache bounds the memory of all groups of an Origin, bookkeeping included.
-// When it is over its capacity the groups that were least recently written or
-// fetched go first; the newest group of a live track never goes.
+// Cache limits the memory for all groups of an Origin, bookkeeping included. When it is full, it
+// drops the groups that were written or fetched least recently, but never the newest group of a
+// live track.
 type Cache struct {
-	capacity atomic.Int64 // bytes; 0 = no bound
-	maxAge   atomic.Int64 // nanoseconds; 0 = no ceiling
+	capacity atomic.Int64 // bytes; 0 = no limit
+	maxAge   atomic.Int64 // nanoseconds; 0 = no limit
 	used     atomic.Int64 // bytes
 	groups   atomic.Int64
-	evicted  atomic.Int64 // groups dropped for memory
-	expired  atomic.Int64 // groups dropped for age
+	evicted  atomic.Int64 // groups dropped to free memory
+	expired  atomic.Int64 // groups dropped because of their age
 
 	mu    sync.Mutex
+	began time.Time  // of the first Advance
 	now   time.Time  // as of the last Advance
-	first cacheEntry // sentinel of a ring of what may go, least recently used next to it
+	first cacheEntry // head of a ring of groups that can be dropped, least recently used first
 }
 
-// cacheEntry links a group into the ring. A group that must stay for now is out of
-// it, so that nobody looks at it in vain again. Guarded by Cache.mu.
+// cacheEntry is a group's place in the ring. Groups that must stay are not in it. Guarded by
+// Cache.mu.
 type cacheEntry struct {
-	prev, next *cacheEntry // nil while out of the ring
+	prev, next *cacheEntry // nil if not in the ring
 	group      *Group
 	touched    time.Time
-	counted    int64 // bytes charged for the group; 0 = not in the cache
+	counted    int64 // bytes counted for the group; 0 = not in the cache
 }
 
-// NewCache returns a cache that holds capacity bytes, or any amount where that is 0.
+// NewCache returns a cache of capacity bytes; 0 means unlimited.
 func NewCache(capacity int64) *Cache {
 	c := &Cache{}
 	c.first.prev, c.first.next = &c.first, &c.first
@@ -43,15 +45,14 @@ func NewCache(capacity int64) *Cache {
 	return c
 }
 
-// SetCapacity changes the bound. It takes effect with the next write or Advance.
+// SetCapacity changes the limit. It takes effect with the next write or Advance.
 func (c *Cache) SetCapacity(bytes int64) { c.capacity.Store(bytes) }
 
-// SetMaxAge sets a ceiling on how long any group but a live edge is kept, by the
-// wall clock since it was last written or fetched, and on every track's own
-// MaxAge. Zero: none.
+// SetMaxAge limits how long groups are kept after they were last written or fetched, except the
+// newest of each track, and limits each track's own MaxAge. Zero: no limit.
 func (c *Cache) SetMaxAge(d time.Duration) { c.maxAge.Store(int64(d)) }
 
-// clamp is a track's MaxAge under the ceiling.
+// clamp applies that limit to a track's MaxAge.
 func (c *Cache) clamp(d time.Duration) time.Duration {
 	if limit := time.Duration(c.maxAge.Load()); limit > 0 {
 		return min(d, limit)
@@ -59,16 +60,16 @@ func (c *Cache) clamp(d time.Duration) time.Duration {
 	return d
 }
 
-// CacheStats are the figures of a cache. Counts only rise.
+// CacheStats are statistics of a cache.
 type CacheStats struct {
-	Capacity int64 // bytes; 0 = no bound
+	Capacity int64 // bytes; 0 = no limit
 	Used     int64 // bytes
-	Groups   int64 // held now
-	Evicted  int64 // groups dropped to free memory
-	Expired  int64 // groups dropped by age
+	Groups   int64 // current number
+	Evicted  int64 // dropped to free memory
+	Expired  int64 // dropped because of their age
 }
 
-// Stats reads the figures.
+// Stats returns the current statistics.
 func (c *Cache) Stats() CacheStats {
 	return CacheStats{
 		Capacity: c.capacity.Load(),
@@ -79,7 +80,7 @@ func (c *Cache) Stats() CacheStats {
 	}
 }
 
-// charge accounts for bytes more of g and makes it the most recently used.
+// charge counts more bytes for g and makes it the most recently used.
 func (c *Cache) charge(g *Group, bytes int64) {
 	c.mu.Lock()
 	e := &g.entry
@@ -105,14 +106,14 @@ func (c *Cache) touch(g *Group) {
 	c.mu.Unlock()
 }
 
-// keep takes g out of what may go.
+// keep removes g from the groups that can be dropped.
 func (c *Cache) keep(g *Group) {
 	c.mu.Lock()
 	g.entry.unlink()
 	c.mu.Unlock()
 }
 
-// free makes g, if it was kept, the next to go: it was when it was last looked at.
+// free makes g the next to be dropped, if it was kept.
 func (c *Cache) free(g *Group) {
 	c.mu.Lock()
 	if e := &g.entry; e.counted > 0 && e.next == nil {
@@ -121,7 +122,7 @@ func (c *Cache) free(g *Group) {
 	c.mu.Unlock()
 }
 
-// release forgets g.
+// release removes g.
 func (c *Cache) release(g *Group) {
 	c.mu.Lock()
 	if e := &g.entry; e.counted > 0 {
@@ -141,34 +142,34 @@ func (e *cacheEntry) unlink() {
 	e.prev, e.next = nil, nil
 }
 
-// link puts e before another, or at the end where that is the sentinel.
+// link inserts e before another entry.
 func (e *cacheEntry) link(before *cacheEntry) {
 	e.prev, e.next = before.prev, before
 	before.prev.next, before.prev = e, e
 }
 
-// Advance tells the cache the time and drops what has aged out. Call it about
-// once a second.
+// Advance sets the time and drops groups that are too old. Call it about once a second. Groups
+// that were written before the first call count as written then.
 func (c *Cache) Advance(now time.Time) {
 	c.mu.Lock()
-	c.now = now
+	c.began, c.now = cmp.Or(c.began, now), now
 	c.mu.Unlock()
 	expiry := c.clamp(CacheExpiry)
-	c.drop(&c.expired, ErrExpired, func(e *cacheEntry) bool { return now.Sub(e.touched) >= expiry })
+	c.drop(&c.expired, ErrExpired, func(e *cacheEntry) bool { return now.Sub(cmp.Or(e.touched, c.began)) >= expiry })
 	c.enforce()
 }
 
-// enforce brings the cache back under its capacity as far as it can. It takes
-// track locks: call it without any.
+// enforce drops groups until the cache is below its capacity, if possible. It takes track locks, so
+// call it without any.
 func (c *Cache) enforce() {
 	if limit := c.capacity.Load(); limit > 0 && c.used.Load() > limit {
 		c.drop(&c.evicted, ErrEvicted, func(*cacheEntry) bool { return c.used.Load() > limit })
 	}
 }
 
-// drop removes groups from the least recently used on, as long as due says so.
-// Newest groups of live tracks stay. Each look takes a group out of the ring, so
-// that looks are no more than writes and reads.
+// drop removes groups while due returns true, the least recently used first. The newest groups of
+// live tracks stay. Each group that is checked leaves the ring, so it is not checked again until it
+// is used.
 func (c *Cache) drop(counter *atomic.Int64, reason error, due func(*cacheEntry) bool) {
 	for g := c.victim(due); g != nil; g = c.victim(due) {
 		if g.track.evict(g, reason) {
@@ -177,7 +178,7 @@ func (c *Cache) drop(counter *atomic.Int64, reason error, due func(*cacheEntry) 
 	}
 }
 
-// victim returns the least recently used group that is due.
+// victim returns the least recently used group that can be dropped.
 func (c *Cache) victim(due func(*cacheEntry) bool) *Group {
 	c.mu.Lock()
 	defer c.mu.Unlock()

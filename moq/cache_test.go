@@ -25,7 +25,7 @@ func TestCacheDropsTheLeastRecent(t *testing.T) {
 	}
 }
 
-// TestCacheKeepsTheEdge: a live track can always be joined (A25).
+// TestCacheKeepsTheEdge: the newest group of a live track is never evicted.
 func TestCacheKeepsTheEdge(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	b.cache.SetCapacity(1)
@@ -44,8 +44,8 @@ func TestCacheKeepsTheEdge(t *testing.T) {
 	}
 }
 
-// TestCacheLooksOnceAtWhatMustStay: under a capacity below what the live edges take,
-// a write looks at what has changed since the last one and not at every edge.
+// TestCacheLooksOnceAtWhatMustStay: if the live edges alone exceed the capacity, a write only
+// checks what has changed since the last one, not every edge.
 func TestCacheLooksOnceAtWhatMustStay(t *testing.T) {
 	b := NewBroadcast(NewCache(1), nil)
 	var writers []*TrackWriter
@@ -67,7 +67,7 @@ func TestCacheLooksOnceAtWhatMustStay(t *testing.T) {
 		t.Errorf("%d of 100 live edges are to be looked at by the next write", n)
 	}
 	for i, w := range writers {
-		one(t, w, 1, 1) // frees the edge before
+		one(t, w, 1, 1) // frees the previous edge
 		if s := b.cache.Stats(); s.Groups != 100 || s.Evicted != int64(i+1) || candidates() > 1 {
 			t.Fatalf("after write %d: %+v, %d to be looked at", i, s, candidates())
 		}
@@ -96,7 +96,24 @@ func TestCacheExpires(t *testing.T) {
 	}
 }
 
-// TestChurnLeavesNothing: many tiny groups pass without a trace (A24).
+// Groups that were written before the cache knew the time age from the first Advance on.
+func TestCacheAgesFromTheFirstAdvance(t *testing.T) {
+	b, w := newTestTrack(t, time.Hour)
+	one(t, w, 0, 0)
+	one(t, w, 1, 1)
+	now := time.Unix(1000, 0)
+	b.cache.Advance(now)
+	b.cache.Advance(now.Add(CacheExpiry - time.Second))
+	if s := b.cache.Stats(); s.Expired != 0 {
+		t.Errorf("expired early: %+v", s)
+	}
+	b.cache.Advance(now.Add(CacheExpiry))
+	if s := b.cache.Stats(); s.Expired != 1 {
+		t.Errorf("after %v: %+v, want one expired", CacheExpiry, s)
+	}
+}
+
+// TestChurnLeavesNothing: after many tiny groups nothing remains in memory.
 func TestChurnLeavesNothing(t *testing.T) {
 	b, w := newTestTrack(t, 5*time.Second)
 	s := subscribe(t, b, SubscribeOptions{MaxAge: time.Second})
@@ -123,8 +140,8 @@ func TestChurnLeavesNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkWriteOverCapacity writes under a capacity below what the live edges take:
-// the time of a write does not depend on how many there are.
+// BenchmarkWriteOverCapacity writes while the live edges alone exceed the capacity. The time of a
+// write does not depend on their number.
 func BenchmarkWriteOverCapacity(b *testing.B) {
 	for _, edges := range []int{10, 10_000} {
 		b.Run(fmt.Sprintf("edges=%d", edges), func(b *testing.B) {
@@ -142,7 +159,7 @@ func BenchmarkWriteOverCapacity(b *testing.B) {
 	}
 }
 
-// TestNotesCount: what a dialect keeps with frames is part of what a group may hold.
+// TestNotesCount: what a protocol stores with frames counts towards the size limit of a group.
 func TestNotesCount(t *testing.T) {
 	_, w := newTestTrack(t, time.Second)
 	g, err := w.Group(0)

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// pulled is a source whose tracks each have a writer of their own, as a session's do.
+// pulled is a source whose tracks each have their own writer goroutine, like those of a session.
 type pulled struct {
 	b  *Broadcast
 	wg sync.WaitGroup
 }
 
-// Open writes groups while somebody subscribes, then offers the track for release.
+// Open writes groups while there are subscribers, then releases the track.
 func (p *pulled) Open(w *TrackWriter) {
 	p.wg.Go(func() {
 		w.SetInfo(TrackInfo{MaxAge: 200 * time.Millisecond, Timescale: 1000})
@@ -49,8 +49,8 @@ func (p *pulled) Fetch(_ TrackKey, g *GroupWriter, _ uint64, _ uint8) func() {
 	return func() { g.Abort(ErrCancelled) }
 }
 
-// TestConcurrentUse has readers come, go, and fetch while groups come, age, and are
-// dropped for memory. The race detector and the reader's own checks judge.
+// TestConcurrentUse subscribes, leaves and fetches while groups arrive, expire and are evicted. The
+// race detector and the readers check the result.
 func TestConcurrentUse(t *testing.T) {
 	o := NewOrigin(1, NewCache(20_000))
 	src := &pulled{}
@@ -78,13 +78,14 @@ func TestConcurrentUse(t *testing.T) {
 	readers.Wait()
 	src.wg.Wait()
 	src.b.Close(ErrClosed)
+	o.Cache().Advance(time.Now()) // in case the loop above never ran
 	o.Cache().Advance(time.Now().Add(time.Hour))
 	if s := o.Cache().Stats(); s.Used != 0 || s.Groups != 0 {
 		t.Errorf("left in the cache: %+v", s)
 	}
 }
 
-// visit is one reader's stay.
+// visit is one reader's subscription.
 func visit(t *testing.T, ctx context.Context, b *Broadcast, r *rand.Rand) {
 	s, err := b.Subscribe(TrackKey{Name: "v"}, SubscribeOptions{
 		MaxAge: time.Duration(r.IntN(300)) * time.Millisecond,

@@ -1,24 +1,47 @@
 package moq
 
 import (
+	"cmp"
+	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
-// Demand is what all subscribers of a track together want.
+// Demand is the combined demand of all subscribers of a track.
 type Demand struct {
-	Subscribers int           // and fetches that read off the feed
-	Holders     int           // subscribers and whoever asks about the track or fetches
-	Priority    uint8         // the highest
-	MaxAge      time.Duration // the longest, at most the track's own
-	Start       Start         // the lowest
-	Named       Limit         // the lowest group that anybody has asked for by number, whatever others want
-	End         Limit         // the highest; open where any is open
-	Over        bool          // nothing more is wanted of this feed, ever
+	Subscribers int           // including fetches that read from the feed
+	Holders     int           // subscribers, fetches, and requests for the track's info
+	Priority    uint8         // highest of all
+	MaxAge      time.Duration // longest of all, at most the track's own
+	Start       Start         // lowest of all
+	Named       Limit         // lowest group that any reader requested by number
+	End         Limit         // highest of all; unset if any reader has none
+	Over        bool          // this feed is no longer needed
 }
 
-// Demand returns the present demand on this feed, and a channel that gets a token
-// whenever it has changed since.
+// Wanted waits until somebody subscribes to the track. If the track is closed first, it returns the reason.
+func (w *TrackWriter) Wanted(ctx context.Context) error {
+	for {
+		d, changed := w.Demand()
+		if d.Subscribers > 0 {
+			return nil
+		}
+		if d.Over {
+			w.t.mu.Lock()
+			defer w.t.mu.Unlock()
+			return cmp.Or(w.t.err, ErrCancelled)
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// Demand returns the current demand on this feed, and a channel that receives a token after each
+// change.
 func (w *TrackWriter) Demand() (Demand, <-chan struct{}) {
 	t := w.t
 	t.mu.Lock()
@@ -36,18 +59,18 @@ func (w *TrackWriter) Demand() (Demand, <-chan struct{}) {
 	return d, w.feed.demandC
 }
 
-// wishLocked counts more subscribers, or less, that want the same.
-func (t *Track) wishLocked(o SubscribeOptions, more int) {
-	if t.wishes[o] += more; t.wishes[o] == 0 {
-		delete(t.wishes, o)
+// countOptionsLocked adds n subscribers with these options.
+func (t *Track) countOptionsLocked(o SubscribeOptions, more int) {
+	if t.options[o] += more; t.options[o] == 0 {
+		delete(t.options, o)
 	}
 }
 
-// redemandLocked recomputes the demand after a subscriber came, changed or left.
-func (t *Track) redemandLocked() {
+// updateDemandLocked recomputes the demand after a change of the subscribers.
+func (t *Track) updateDemandLocked() {
 	var d Demand
 	first := true
-	for o := range t.wishes { // of thousands of subscribers there are a few
+	for o := range t.options { // thousands of subscribers share a few options
 		if o.Start.Kind == StartAt && (!d.Named.Set || o.Start.Group < d.Named.V) {
 			d.Named = Limit{Set: true, V: o.Start.Group}
 		}
@@ -62,7 +85,7 @@ func (t *Track) redemandLocked() {
 		d.End = d.End.widen(o.End)
 	}
 	if len(t.subs) == 0 && t.feeding > 0 {
-		d = t.wanted // a fetch goes on with what was there
+		d = t.wanted // a fetch continues with the previous demand
 	}
 	d.Subscribers, d.Holders = len(t.subs)+t.feeding, t.holders+t.feeding
 	if d == t.wanted {
@@ -76,3 +99,23 @@ func (t *Track) redemandLocked() {
 		f.signal()
 	}
 }
+
+// carry counts the subscriptions to a broadcast, and tells the origin when the first one starts and
+// the last one ends. In between, pulling the broadcast through this process costs nothing extra.
+type carry struct {
+	readers atomic.Int64
+	changed atomic.Pointer[func()] // nil if no route depends on it
+}
+
+func (c *carry) add(n int64) {
+	now := c.readers.Add(n)
+	if now > 1 || now == 1 && n < 0 {
+		return
+	}
+	if f := c.changed.Load(); f != nil {
+		(*f)()
+	}
+}
+
+// on reports whether there is a subscription.
+func (c *carry) on() bool { return c.readers.Load() > 0 }

@@ -2,42 +2,42 @@ package moq
 
 import "errors"
 
-// Reasons for which a broadcast, track or group ends early. A session maps them
-// to the codes of its draft.
+// Reasons why a broadcast, track or group ends early. Sessions translate them to the codes of their
+// protocol.
 var (
-	// ErrNotFound: no such track or group.
+	// ErrNotFound: the track or group does not exist.
 	ErrNotFound = errors.New("not found")
-	// ErrUnroutable: nobody announces the broadcast, or only through the asker.
+	// ErrUnroutable: nobody announces the broadcast, or the only route leads back to the reader.
 	ErrUnroutable = errors.New("unroutable")
 	// ErrCancelled: the reader or the writer gave up.
 	ErrCancelled = errors.New("cancelled")
-	// ErrClosed: the session or broadcast behind it is gone.
+	// ErrClosed: the session or broadcast has ended.
 	ErrClosed = errors.New("closed")
-	// ErrExpired: a group fell behind the live edge by more than the maximum age.
+	// ErrExpired: the group is older than the maximum age.
 	ErrExpired = errors.New("expired")
-	// ErrEvicted: a group was dropped to free memory.
+	// ErrEvicted: the group was dropped to free memory.
 	ErrEvicted = errors.New("evicted")
-	// ErrDuplicate: that group is already there.
+	// ErrDuplicate: the group already exists.
 	ErrDuplicate = errors.New("duplicate group")
-	// ErrWrongSize: a frame ended before its declared size, or ran over it.
+	// ErrWrongSize: a frame is shorter or longer than declared.
 	ErrWrongSize = errors.New("frame of wrong size")
-	// ErrFrameTooLarge: a frame above MaxFrame.
+	// ErrFrameTooLarge: a frame is larger than MaxFrame.
 	ErrFrameTooLarge = errors.New("frame too large")
-	// ErrGroupTooLarge: a group above MaxGroup or MaxFrames.
+	// ErrGroupTooLarge: a group exceeds MaxGroup or MaxFrames.
 	ErrGroupTooLarge = errors.New("group too large")
-	// ErrTimestamp: a timestamp outside 0 … 2^62-1.
+	// ErrTimestamp: a timestamp is outside 0 … 2^62-1.
 	ErrTimestamp = errors.New("timestamp out of range")
-	// ErrMalformed: the sender broke the rules of the track.
+	// ErrMalformed: the publisher violated the rules for tracks.
 	ErrMalformed = errors.New("malformed track")
-	// ErrGoingAway: the session takes no new requests.
+	// ErrGoingAway: the session accepts no new requests.
 	ErrGoingAway = errors.New("going away")
-	// ErrTimeout: no answer in time.
+	// ErrTimeout: there was no answer in time.
 	ErrTimeout = errors.New("timeout")
 )
 
-// Limits that every group obeys.
+// Limits for groups.
 const (
-	MaxFrame  = 32 << 20 // bytes of one frame's payload
-	MaxGroup  = 32 << 20 // bytes of one group, with frame headers and notes
-	MaxFrames = 8192     // frames of one group
+	MaxFrame  = 32 << 20 // payload bytes of a frame
+	MaxGroup  = 32 << 20 // bytes of a group, with frame headers and notes
+	MaxFrames = 8192     // frames of a group
 )

@@ -20,7 +20,7 @@ func ExampleOrigin_Publish() {
 	a := origin.Publish("room/alice", b)
 	defer a.Withdraw()
 
-	// A group at once, or frame by frame.
+	// Write a whole group, or frame by frame.
 	chat.WriteGroup(0, moq.Frame{Timestamp: 0, Payload: []byte("hello")})
 	g, _ := chat.Group(1)
 	g.WriteFrame(moq.Frame{Timestamp: 500, Payload: []byte("how are")})
@@ -32,16 +32,24 @@ func ExampleOrigin_Publish() {
 	// Output: [room/alice]
 }
 
-// A viewer waits for the broadcast, subscribes, and reads group by group. Over a
-// network the origin is filled by a session instead of by the publisher.
+// A viewer waits for the broadcast, subscribes, and reads group by group. Over a network a session
+// adds the broadcast to the origin, not the publisher.
 func ExampleBroadcast_Subscribe() {
 	origin := moq.NewOrigin(1, moq.NewCache(64<<20))
-	publish(origin)
+	b := moq.NewBroadcast(origin.Cache(), nil)
+	chat, err := b.Create("chat", moq.TrackInfo{Timescale: 1000, MaxAge: 10 * time.Second})
+	if err != nil {
+		panic(err)
+	}
+	chat.WriteGroup(0, moq.Frame{Payload: []byte("hello")})
+	chat.WriteGroup(1, moq.Frame{Timestamp: 1000, Payload: []byte("goodbye")})
+	chat.Finish()
+	origin.Publish("room/alice", b)
 
 	ctx := context.Background()
-	news := origin.Watch("room", moq.Reader{})
-	defer news.Close()
-	ev, err := news.Wait(ctx)
+	watcher := origin.Watch("room", moq.Reader{})
+	defer watcher.Close()
+	ev, err := watcher.Wait(ctx)
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -69,16 +77,4 @@ func ExampleBroadcast_Subscribe() {
 	// room/alice 0: hello
 	// room/alice 1: goodbye
 	// end: <nil>
-}
-
-func publish(origin *moq.Origin) {
-	b := moq.NewBroadcast(origin.Cache(), nil)
-	chat, err := b.Create("chat", moq.TrackInfo{Timescale: 1000, MaxAge: 10 * time.Second})
-	if err != nil {
-		panic(err)
-	}
-	chat.WriteGroup(0, moq.Frame{Payload: []byte("hello")})
-	chat.WriteGroup(1, moq.Frame{Timestamp: 1000, Payload: []byte("goodbye")})
-	chat.Finish()
-	origin.Publish("room/alice", b)
 }

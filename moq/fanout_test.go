@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// fanout is a track with readers that follow it.
+// fanout is a track with readers that keep up.
 type fanout struct {
 	w    *TrackWriter
 	subs []*Subscription
@@ -30,7 +30,7 @@ func newFanout(tb testing.TB, readers int) *fanout {
 	return f
 }
 
-// send writes a group of one frame and has all read it.
+// send writes a group of one frame, which all readers read.
 func (f *fanout) send(tb testing.TB, payload []byte) {
 	if err := f.w.WriteGroup(f.next, Frame{Timestamp: 20 * f.next, Payload: payload}); err != nil {
 		tb.Fatal(err)
@@ -47,7 +47,8 @@ func (f *fanout) send(tb testing.TB, payload []byte) {
 	}
 }
 
-// TestFanoutAllocatesOnce: what a frame costs does not grow with its readers (A28).
+// TestFanoutAllocatesOnce: the number of allocations for a frame does not depend on the number of
+// readers.
 func TestFanoutAllocatesOnce(t *testing.T) {
 	payload := make([]byte, 1000)
 	per := func(readers int) float64 {
@@ -74,8 +75,8 @@ func BenchmarkFanout(b *testing.B) {
 	}
 }
 
-// BenchmarkPausedReader: a reader that takes nothing more, and changes its mind now and then,
-// costs the others nothing, however much the track keeps.
+// BenchmarkPausedReader: a reader that has paused and sometimes changes its options does not slow
+// down others, however much the track keeps.
 func BenchmarkPausedReader(b *testing.B) {
 	for _, kept := range []int{100, 10_000} {
 		b.Run(fmt.Sprint(kept), func(b *testing.B) {
@@ -105,7 +106,7 @@ func BenchmarkPausedReader(b *testing.B) {
 	}
 }
 
-// BenchmarkUpdate is what one reader who changes its mind costs the others of a track.
+// BenchmarkUpdate measures what one reader's change of options costs the others of a track.
 func BenchmarkUpdate(b *testing.B) {
 	for _, readers := range []int{16, 10_000} {
 		b.Run(fmt.Sprint(readers), func(b *testing.B) {

@@ -3,28 +3,29 @@ package moq
 import (
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
-// feed is one supply of a track. While the broadcast moves to another route a
-// track has two: the older goes on until the newer has begun, and then only with
-// groups that the newer does not bring. Those may be some that have not begun to
-// arrive, as the newer may start beyond what it was asked for. Guarded by track.mu.
+// feed is one source of a track. While the broadcast switches to another route, a track has two:
+// the old one continues until the new one delivers, and after that only with groups that the new
+// one does not have. Those may not have started to arrive yet, as the new feed can start later than
+// requested. Guarded by track.mu.
 type feed struct {
-	source  Source        // who writes it; nil for what this process publishes
-	demandC chan struct{} // has a token when the demand changed
-	resume  *Start        // where it goes on for those who were there when it began; nil: where they want
-	retired bool          // a newer feed has begun: no groups that it brings, no demand once open is 0
-	open    int           // groups under way that this feed writes
-	due     Limit         // the first group that it should bring, where an older feed was there
-	lowest  uint64        // group that it has brought; the highest number until there is one
-	since   time.Time     // when it took over; zero = it has not, or nobody said
-	alone   bool          // what it has left out until now will not come
+	source  Source        // nil for tracks of this process
+	demandC chan struct{} // has a token when the demand has changed
+	resume  *Start        // where to continue for readers that were there before; nil: where they want
+	retired bool          // a newer feed delivers: this one only finishes its open groups
+	open    int           // unfinished groups of this feed
+	due     Limit         // first group that it should deliver, if it replaces another feed
+	lowest  uint64        // lowest group delivered; MaxUint64 before the first
+	since   time.Time     // when it took over; zero = it has not, or the time is unknown
+	alone   bool          // groups that it has left out so far will not come
 }
 
-// overlap is how long an older feed goes on for groups that the newer has left out,
-// and a group that broke off waits for one that goes on with it while newer ones come.
-// They are on their way already, unless the publisher has left them out as well.
+// overlap is how long an old feed continues for groups that the new one left out, and how long an
+// interrupted group waits to be continued while newer ones arrive. Such groups are already on their
+// way, unless the publisher has left them out.
 const overlap = time.Second
 
 func newFeed(s Source) *feed {
@@ -38,8 +39,8 @@ func (f *feed) signal() {
 	}
 }
 
-// moveLocked adds a feed that takes over as soon as it begins; nil where the track
-// still has one from that source, and keeps it.
+// moveLocked adds a feed that takes over as soon as it delivers. It returns nil if the track
+// already has one from that source.
 func (t *Track) moveLocked(to Source) *feed {
 	for _, f := range t.feeds {
 		if f.source == to && !f.retired {
@@ -53,14 +54,14 @@ func (t *Track) moveLocked(to Source) *feed {
 		f.due = Limit{Set: true, V: f.resume.Group}
 	}
 	t.feeds, t.stranded = append(t.feeds, f), false
-	for len(t.feeds) > 2 { // moved again before the last move was through
+	for len(t.feeds) > 2 { // switched again before the last switch was complete
 		t.dropFeedLocked(t.feeds[0])
 	}
 	return f
 }
 
-// resumeLocked is where a new feed has to begin: at the oldest group that is not
-// whole, else behind the newest. nil: nothing has come yet.
+// resumeLocked returns where a new feed has to start: at the oldest incomplete group, or after the
+// newest one. nil: nothing has arrived yet.
 func (t *Track) resumeLocked() *Start {
 	for _, g := range t.groups {
 		if !g.finished {
@@ -73,7 +74,7 @@ func (t *Track) resumeLocked() *Start {
 	return nil
 }
 
-// takeOverLocked retires every feed older than f: it has begun a group.
+// takeOverLocked retires all feeds older than f, which has started a group.
 func (t *Track) takeOverLocked(f *feed, sequence uint64) {
 	f.lowest = min(f.lowest, sequence)
 	for _, older := range t.feeds {
@@ -84,13 +85,13 @@ func (t *Track) takeOverLocked(f *feed, sequence uint64) {
 	}
 }
 
-// refusesLocked says whether a group of f is no longer wanted: a newer feed brings it.
+// refusesLocked reports whether a group of f is not wanted because a newer feed delivers it.
 func (t *Track) refusesLocked(f *feed, sequence uint64) bool {
 	return f.retired && (!slices.Contains(t.feeds, f) || sequence >= t.feeds[len(t.feeds)-1].lowest)
 }
 
-// gapLocked says whether the newest feed has left out groups that an older one may
-// still bring.
+// gapLocked reports whether the newest feed has left out groups that an older one may still
+// deliver.
 func (t *Track) gapLocked() bool {
 	f := t.feeds[len(t.feeds)-1]
 	if f.alone || !f.due.Set || f.lowest <= f.due.V {
@@ -100,7 +101,7 @@ func (t *Track) gapLocked() bool {
 	return uint64(here) < f.lowest-f.due.V
 }
 
-// overlapLocked ends the wait for such groups when it has lasted.
+// overlapLocked stops waiting for such groups after a while.
 func (t *Track) overlapLocked(f *feed, now time.Time) {
 	switch {
 	case len(t.feeds) < 2 || f != t.feeds[len(t.feeds)-1]:
@@ -112,8 +113,8 @@ func (t *Track) overlapLocked(f *feed, now time.Time) {
 	}
 }
 
-// giveUpLocked ends the groups below a sequence, which has just come, that broke off and
-// have waited long enough for a feed to go on with them: readers may wait for their end.
+// giveUpLocked ends interrupted groups below sequence, which has just arrived, after they have
+// waited long enough to be continued. Readers may be waiting for their end.
 func (t *Track) giveUpLocked(sequence uint64, now time.Time) {
 	for g, since := range t.broken {
 		switch {
@@ -127,8 +128,7 @@ func (t *Track) giveUpLocked(sequence uint64, now time.Time) {
 	}
 }
 
-// settleFeedsLocked lets go of retired feeds that bring nothing any more that the
-// newer one does not.
+// settleFeedsLocked drops retired feeds that have nothing to add.
 func (t *Track) settleFeedsLocked() {
 	if len(t.feeds) < 2 || t.gapLocked() {
 		return
@@ -140,14 +140,14 @@ func (t *Track) settleFeedsLocked() {
 	}
 }
 
-// soleWriterLocked says whether some group comes from f alone.
+// soleWriterLocked reports whether f is the only writer of a group.
 func (t *Track) soleWriterLocked(f *feed) bool {
 	return f.open > 0 && slices.ContainsFunc(t.groups, func(g *Group) bool {
 		return len(g.writers) == 1 && g.writers[0] == f
 	})
 }
 
-// dropFeedLocked ends a feed: its demand is none from now on.
+// dropFeedLocked ends a feed.
 func (t *Track) dropFeedLocked(f *feed) {
 	f.retired = true
 	t.feeds = slices.DeleteFunc(t.feeds, func(o *feed) bool { return o == f })
@@ -157,8 +157,7 @@ func (t *Track) dropFeedLocked(f *feed) {
 	f.signal()
 }
 
-// rejectLocked ends every feed that does not come from a source that has proven
-// itself. That one goes on after all.
+// rejectLocked ends all feeds except that of the last trusted source, which continues.
 func (t *Track) rejectLocked(proven Source) {
 	for _, f := range slices.Clone(t.feeds) {
 		if f.source == proven {
@@ -169,7 +168,7 @@ func (t *Track) rejectLocked(proven Source) {
 	}
 }
 
-// dropFeedsLocked ends every feed but keep, which may be nil.
+// dropFeedsLocked ends all feeds except keep, which can be nil.
 func (t *Track) dropFeedsLocked(keep *feed) {
 	for _, f := range slices.Clone(t.feeds) {
 		if f != keep {
@@ -178,8 +177,35 @@ func (t *Track) dropFeedsLocked(keep *feed) {
 	}
 }
 
-// otherFeedLocked says whether a feed other than f may bring what f does not. A
-// fetched group comes by no feed.
+// otherFeedLocked reports whether another feed may deliver what f does not. Fetched groups do not
+// come from feeds.
 func (t *Track) otherFeedLocked(f *feed) bool {
 	return f != nil && slices.ContainsFunc(t.feeds, func(o *feed) bool { return o != f && !o.retired })
 }
+
+// probation is how long after a switch a source may deliver only old data: relays whose routes form
+// a loop pass on what each of them still has.
+const probation = 2 * time.Second
+
+// trial tells whether a broadcast's new source has yet to prove that it leads to the publisher.
+// When a publisher disappears, relays fall back to each other's routes, which are about to end as
+// well. Their subscriptions can then form a loop that keeps itself alive. So when no route is left,
+// subscriptions to a source on trial end.
+type trial struct {
+	until atomic.Pointer[time.Time] // from then on new groups can only come from the publisher; nil = no trial
+}
+
+// begin starts a trial when the source changes.
+func (t *trial) begin(now time.Time) {
+	until := now.Add(probation)
+	t.until.Store(&until)
+}
+
+// groupArrived is called when a group starts to arrive.
+func (t *trial) groupArrived(now time.Time) {
+	if until := t.until.Load(); until != nil && !now.Before(*until) {
+		t.until.CompareAndSwap(until, nil)
+	}
+}
+
+func (t *trial) runs() bool { return t.until.Load() != nil }

@@ -2,34 +2,33 @@ package moq
 
 import "context"
 
-// fetch is one group being pulled, or pulled lately, for those who asked for it.
+// fetch is a group that is being fetched, or was fetched recently.
 type fetch struct {
 	g       *Group
 	readers int
-	cancel  func() // nil until the source has answered
+	cancel  func() // nil until the source has returned it
 }
 
-// Fetched is a reader of one group that may still be on its way.
+// Fetched reads one group, which may still be arriving.
 type Fetched struct {
 	GroupReader
 	t *Track
 	f *fetch // nil: the group is in the track
 
-	feeding bool // the group was still being written: the feed must go on
+	feeding bool // the group was still being written, so the feed must continue
 }
 
-// Fetch reads one group from frame on: out of the track where it is there with
-// its head, else through the source, once for all who ask. Where the source
-// cannot fetch, the group must come by in the live feed: until the feed has begun
-// Fetch waits for it. ErrNotFound where there is no such group.
-// The caller closes what it gets.
+// Fetch returns a group from frame on. It reads the track if the group is there from its start,
+// otherwise it fetches the group from the source, once for all callers. If the source cannot fetch,
+// the group has to arrive in the live feed, and Fetch waits until that has started. It returns
+// ErrNotFound if the group does not exist. The caller closes the result.
 func (t *Track) Fetch(ctx context.Context, sequence, frame uint64, priority uint8) (*Fetched, error) {
 	if f := t.cached(sequence, frame); f != nil {
 		return f, nil
 	}
 	f, g := t.startFetch(sequence, frame)
 	if g == nil {
-		return f, nil // joined, or nothing to fetch through
+		return f, nil // joined another fetch, or there is no source
 	}
 	if source := t.supply(); source != nil {
 		if cancel := source.Fetch(t.key, &GroupWriter{g: g}, frame, priority); cancel != nil {
@@ -41,10 +40,10 @@ func (t *Track) Fetch(ctx context.Context, sequence, frame uint64, priority uint
 	return t.awaitLive(ctx, sequence, frame)
 }
 
-// supply is where groups can be fetched from now; nil where nowhere.
+// supply returns the source to fetch groups from, or nil.
 func (t *Track) supply() Source {
 	t.mu.Lock()
-	if t.strayLocked() && len(t.feeds) > 0 {
+	if t.fromOtherLocked() && len(t.feeds) > 0 {
 		defer t.mu.Unlock()
 		return t.feeds[len(t.feeds)-1].source
 	}
@@ -52,7 +51,7 @@ func (t *Track) supply() Source {
 	return t.b.supply()
 }
 
-// cached returns a reader of a group that is here, head included.
+// cached returns a reader for a group that is available from its start.
 func (t *Track) cached(sequence, frame uint64) *Fetched {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -69,12 +68,12 @@ func (t *Track) cached(sequence, frame uint64) *Fetched {
 	f := &Fetched{GroupReader: r, t: t, feeding: !g.finished}
 	if f.feeding {
 		t.feeding++
-		t.redemandLocked()
+		t.updateDemandLocked()
 	}
 	return f
 }
 
-// startFetch joins a fetch that serves frame, or begins one: g is then new.
+// startFetch joins a fetch that serves frame, or starts one; then it returns a new group.
 func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -82,7 +81,7 @@ func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 		if r, ok := newGroupReaderLocked(f.g, int(min(frame, MaxFrames))); ok {
 			f.readers++
 			return &Fetched{GroupReader: r, t: t, f: f}, nil
-		} // else its readers keep it, and later ones take ours
+		} // otherwise its readers keep it, and new ones get ours
 	}
 	g = &Group{Sequence: sequence, track: t, first: int(min(frame, MaxFrames)), backfill: true}
 	f := &fetch{g: g, readers: 1}
@@ -99,8 +98,8 @@ func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 	return &Fetched{GroupReader: r, t: t, f: f}, g
 }
 
-// shelveLocked makes a finished group one that can only be fetched.
-func (t *Track) shelveLocked(g *Group) {
+// keepFetchableLocked moves a finished group to those that can only be fetched.
+func (t *Track) keepFetchableLocked(g *Group) {
 	if t.fetched[g.Sequence] != nil {
 		t.removeLocked(g, ErrExpired)
 		return
@@ -114,7 +113,7 @@ func (t *Track) shelveLocked(g *Group) {
 	t.fetched[g.Sequence] = &fetch{g: g}
 }
 
-// armFetch stores how to cancel, or cancels where everybody has left already.
+// armFetch stores the function to cancel the fetch, or calls it if nobody is waiting any more.
 func (t *Track) armFetch(f *fetch, cancel func()) {
 	t.mu.Lock()
 	f.cancel = cancel
@@ -125,7 +124,7 @@ func (t *Track) armFetch(f *fetch, cancel func()) {
 	}
 }
 
-// awaitLive waits until the live feed has begun and then looks for the group there.
+// awaitLive waits until the live feed has started, and looks for the group there.
 func (t *Track) awaitLive(ctx context.Context, sequence, frame uint64) (*Fetched, error) {
 	err := t.wait(ctx, func() bool { return t.arrived > 0 || t.err != nil || t.complete })
 	if err != nil {
@@ -137,14 +136,14 @@ func (t *Track) awaitLive(ctx context.Context, sequence, frame uint64) (*Fetched
 	return nil, ErrNotFound
 }
 
-// Close lets go of the group. The last reader of a fetch that is still under way
-// cancels it: a cut group is never kept as whole.
+// Close releases the group. The last reader cancels a fetch that is still running, and an
+// incomplete group is not kept.
 func (f *Fetched) Close() {
 	f.t.mu.Lock()
 	if f.feeding {
 		f.feeding = false
 		f.t.feeding--
-		f.t.redemandLocked()
+		f.t.updateDemandLocked()
 	}
 	if f.f == nil {
 		f.t.mu.Unlock()

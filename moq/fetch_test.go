@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestFetchFromEarlierFrame: who asks for more of a group does not cut those who
-// asked for less.
+// TestFetchFromEarlierFrame: a fetch that starts at an earlier frame does not disturb one that
+// starts later.
 func TestFetchFromEarlierFrame(t *testing.T) {
 	src := &fakeSource{}
 	b := NewBroadcast(NewCache(0), src)
@@ -44,7 +44,7 @@ type feedSource struct{ fakeSource }
 
 func (f *feedSource) Fetch(TrackKey, *GroupWriter, uint64, uint8) func() { return nil }
 
-// TestFetchFromFeed: where the source cannot fetch, the live feed serves (H7).
+// TestFetchFromFeed: if the source cannot fetch, the group is taken from the live feed.
 func TestFetchFromFeed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		src := &feedSource{}
@@ -77,7 +77,7 @@ func TestFetchFromFeed(t *testing.T) {
 	})
 }
 
-// TestFetchOfADeadTrack: there is nothing to wait for.
+// TestFetchOfADeadTrack: a fetch from a track that has ended fails at once.
 func TestFetchOfADeadTrack(t *testing.T) {
 	src := &fakeSource{}
 	b := NewBroadcast(NewCache(0), src)
@@ -103,8 +103,8 @@ func TestFetchOfADeadTrack(t *testing.T) {
 	}
 }
 
-// TestFetchKeepsTheFeed: who fetches the group that is being written keeps the feed
-// running when the last subscriber leaves.
+// TestFetchKeepsTheFeed: a fetch of the group that is being written keeps the feed open when the
+// last subscriber leaves.
 func TestFetchKeepsTheFeed(t *testing.T) {
 	src := &fakeSource{}
 	b := NewBroadcast(NewCache(0), src)

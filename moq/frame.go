@@ -5,36 +5,36 @@ import (
 	"time"
 )
 
-// Frame is one timed payload.
+// Frame is a payload with a timestamp.
 type Frame struct {
 	// Timestamp is in units of the track's timescale, 0 … 2^62-1.
 	Timestamp uint64
-	// Payload belongs to the receiver of a read, and is not kept by a write.
+	// Payload of a frame that was read belongs to the caller. Writing a frame copies it.
 	Payload []byte
 }
 
-// Datagram is a group of one frame that travels outside streams, unreliably.
+// Datagram is a group of one frame that is sent unreliably.
 type Datagram struct {
-	Sequence  uint64 // shares the number space of the track's groups
-	Timestamp uint64 // as Frame.Timestamp
-	Payload   []byte // shared by all readers: do not change it
+	Sequence  uint64 // in the same sequence as the track's groups
+	Timestamp uint64 // see Frame.Timestamp
+	Payload   []byte // shared by all readers, so it must not be changed
 }
 
-// TrackInfo is what a publisher says of a track; it is fixed for the track's life.
+// TrackInfo describes a track. It does not change during the track's life.
 type TrackInfo struct {
-	// Priority is the publisher's wish, higher = more urgent. Relays pass it on.
+	// Priority is set by the publisher; higher is more urgent. Relays pass it on.
 	Priority uint8
-	// MaxAge is how far behind the live edge, in media time, a group is kept.
-	// Zero keeps the live edge only.
+	// MaxAge is how far behind the newest group, in media time, groups are kept. Zero keeps only
+	// the newest.
 	MaxAge time.Duration
-	// Timescale is the number of timestamp units in a second, 1 … 2^62-1.
+	// Timescale is the number of timestamp units per second, 1 … 2^62-1.
 	Timescale uint64
 }
 
-// DefaultTrackInfo is what readers assume of tracks whose wire carries no info.
+// DefaultTrackInfo applies where the protocol carries no info.
 var DefaultTrackInfo = TrackInfo{Priority: 127, MaxAge: 5 * time.Second, Timescale: 1000}
 
-// units converts d to timestamp units, saturating.
+// units converts d to timestamp units. It saturates.
 func (i TrackInfo) units(d time.Duration) uint64 {
 	hi, lo := bits.Mul64(uint64(max(d, 0)), i.Timescale)
 	if hi >= uint64(time.Second) {

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// late is a broadcast whose new route begins with group 4, where group 2 was due: the relay there has just subscribed,
-// and what it was sent first is newer than what our old route has brought.
+// late returns a broadcast whose new route starts with group 4, although group 2 was next: the
+// relay there has just subscribed, and the first group it received is newer than the last one over
+// our old route.
 func late(t *testing.T) (m *mover, s *Subscription) {
 	t.Helper()
 	m = newMover(t)
@@ -21,7 +22,7 @@ func late(t *testing.T) (m *mover, s *Subscription) {
 	return m, s
 }
 
-// begins has the new route bring a whole group, so long after the move.
+// begins delivers a whole group over the new route, a given time after the change.
 func begins(t *testing.T, m *mover, sequence uint64, after time.Duration) {
 	t.Helper()
 	g := m.group(1, sequence)
@@ -30,7 +31,8 @@ func begins(t *testing.T, m *mover, sequence uint64, after time.Duration) {
 	g.Close()
 }
 
-// TestOldRouteFillsTheGap: the old route goes on until it has brought what the new one has left out.
+// TestOldRouteFillsTheGap: the old route continues until it has delivered what the new one left
+// out.
 func TestOldRouteFillsTheGap(t *testing.T) {
 	m, s := late(t)
 	if _, err := m.feed(0).Group(4); !errors.Is(err, ErrCancelled) {
@@ -52,7 +54,8 @@ func TestOldRouteFillsTheGap(t *testing.T) {
 	}
 }
 
-// TestGapThatStays: numbers may be left out by the publisher, so the old route is not waited for beyond a moment.
+// TestGapThatStays: the publisher may have left out the numbers, so the old route continues only
+// briefly.
 func TestGapThatStays(t *testing.T) {
 	m, _ := late(t)
 	begins(t, m, 5, overlap/2)
@@ -65,8 +68,8 @@ func TestGapThatStays(t *testing.T) {
 	}
 }
 
-// TestGroupThatNobodyCompletes: who reads in order waits for what has broken off with its route for no longer than the
-// new route may take to go on with it.
+// TestGroupThatNobodyCompletes: a reader in order waits for a group that broke off with its route
+// only as long as the new route has to continue it.
 func TestGroupThatNobodyCompletes(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -90,7 +93,8 @@ func TestGroupThatNobodyCompletes(t *testing.T) {
 	}
 }
 
-// TestGroupGoneOnWithLate: what the new route has gone on with before the wait was over stays, however long it takes.
+// TestGroupGoneOnWithLate: a group that the new route has continued in time stays, however long it
+// takes.
 func TestGroupGoneOnWithLate(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -107,8 +111,9 @@ func TestGroupGoneOnWithLate(t *testing.T) {
 	}
 }
 
-// TestNumberedFromTheStartAgain: browsers number a track anew for each subscription of ours. Who comes from another relay
-// and names a group of before is told that this never comes; who names one that has never been may wait for it.
+// TestNumberedFromTheStartAgain: browsers number a track from 0 for each of our subscriptions. A
+// reader that comes from another relay and requests a group of an earlier subscription gets an
+// error, as it will never arrive. One that requests a future group can wait for it.
 func TestNumberedFromTheStartAgain(t *testing.T) {
 	m := newMover(t)
 	first := m.subscribe()
@@ -148,7 +153,8 @@ func TestNumberedFromTheStartAgain(t *testing.T) {
 	}
 }
 
-// TestLoweredStart: who asks for older groups later gets those that are here, and nothing twice.
+// TestLoweredStart: a reader that requests older groups later gets those that are available, and
+// nothing twice.
 func TestLoweredStart(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	for sequence := range uint64(6) {
@@ -170,8 +176,8 @@ func TestLoweredStart(t *testing.T) {
 	}
 }
 
-// TestDemandNamesTheLowest: a reader that has come from another relay asks for the group that it needs next. What
-// others want, which is the live edge, does not cover that on every wire.
+// TestDemandNamesTheLowest: a reader that comes from another relay requests the next group that it
+// needs. If others request the live edge, that does not include it in every protocol version.
 func TestDemandNamesTheLowest(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	subscribe(t, b, SubscribeOptions{})

@@ -8,48 +8,48 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Group is an append-only run of frames: the unit of joining, skipping and
-// dropping. Its bytes are kept once, in the frame encoding that most readers
-// want (moq-lite-05 and later), so that fanning out copies nothing.
+// Group is an append-only sequence of frames. Readers join, skip and drop whole groups. It is
+// stored once, in the frame encoding that most readers use (moq-lite-05 and later), so that it can
+// be sent without copying.
 type Group struct {
-	// Sequence numbers the group within its track. Gaps are normal.
+	// Sequence is the group's number in its track. Gaps are normal.
 	Sequence uint64
 	track    *Track
 
-	// Guarded by track.mu.
-	first    int            // index of the first frame held here; above 0 where the head is missing
-	frames   []frameMark    // frames begun
-	chunks   [][]byte       // encoded frames; a chunk only ever grows within its capacity
-	size     int            // bytes in chunks
-	pending  uint64         // payload bytes of the last frame still to come
-	finished bool           // no more frames will come
-	err      error          // ended early; chunks are gone
-	notes    map[int][]byte // what dialects keep with frames, by index into frames
-	noted    int            // bytes in notes, with their slots
-	writers  []*feed        // those that write it; two while a route changes
-	backfill bool           // fetched: never the live edge
-	framed   bool           // it is in track.framed
-	arrival  uint64         // position in the track's arrival order
-	came     time.Time      // when it began to arrive; zero = nobody said
+	// Guarded by track.mu:
+	first     int            // index of the first available frame; above 0 if the start is missing
+	frames    []frameMark    // frames started
+	chunks    [][]byte       // encoded frames; a chunk never grows beyond its capacity
+	size      int            // bytes in chunks
+	pending   uint64         // missing payload bytes of the last frame
+	finished  bool           // no more frames will follow
+	err       error          // why it ended early; chunks are gone
+	notes     map[int][]byte // what protocols keep with frames, by index into frames
+	noted     int            // bytes in notes, with their overhead
+	writers   []*feed        // feeds that write it; two while a route changes
+	backfill  bool           // fetched: never the live edge
+	framed    bool           // it is in track.framed
+	arrival   uint64         // position in the track's arrival order
+	arrivedAt time.Time      // when it started to arrive; zero = unknown
 
 	entry cacheEntry
 }
 
-// frameMark says where a frame stands in its group's encoded bytes.
+// frameMark is the position of a frame in the encoded bytes.
 type frameMark struct {
 	timestamp uint64
-	start     uint32 // of its header
-	body      uint32 // of its payload
-	size      uint32 // of its payload, declared
+	start     uint32 // start of the header
+	body      uint32 // start of the payload
+	size      uint32 // declared size of the payload
 }
 
 const (
 	minChunk = 256
 	maxChunk = 32 << 10
-	// maxHeader is the longest frame header: two 8-byte varints.
+	// maxHeader is the longest frame header: two varints of 8 bytes.
 	maxHeader = 16
-	// groupOverhead is what a group costs beside its payload bytes: the struct,
-	// its slots in the track and the cache, slice headers.
+	// groupOverhead is the memory of a group besides its payload: the struct, its places in the
+	// track and the cache, slice headers.
 	groupOverhead = 512
 )
 
@@ -86,7 +86,7 @@ func (g *Group) beginLocked(timestamp, size uint64) error {
 	return nil
 }
 
-// writeLocked appends payload of the frame begun last.
+// writeLocked appends payload to the last frame.
 func (g *Group) writeLocked(p []byte) error {
 	if g.err != nil {
 		return g.err
@@ -99,8 +99,8 @@ func (g *Group) writeLocked(p []byte) error {
 	return nil
 }
 
-// appendLocked stores p, making room for more bytes that are expected soon but
-// never for more than have already come: a peer does not choose our allocation.
+// appendLocked stores p and reserves room for expected bytes, but never more than have already
+// arrived, so that a peer cannot control our allocations.
 func (g *Group) appendLocked(p []byte, expected int) {
 	g.size += len(p)
 	if n := len(g.chunks); n > 0 {
@@ -118,10 +118,10 @@ func (g *Group) appendLocked(p []byte, expected int) {
 	g.chunks = append(g.chunks, chunk)
 }
 
-// noteSlot is what a note costs beside its bytes.
+// noteSlot is the memory of a note besides its bytes.
 const noteSlot = 64
 
-// noteLocked keeps a note with the frame begun last.
+// noteLocked stores a note with the last frame.
 func (g *Group) noteLocked(note []byte) {
 	if g.notes == nil {
 		g.notes = make(map[int][]byte)
@@ -130,7 +130,7 @@ func (g *Group) noteLocked(note []byte) {
 	g.noted += len(note) + noteSlot
 }
 
-// memoryLocked is what the group counts for in the cache.
+// memoryLocked is the memory that the cache counts for the group.
 func (g *Group) memoryLocked() int64 {
 	n := int64(groupOverhead+g.noted) + 24*int64(cap(g.frames)+cap(g.chunks))
 	for _, c := range g.chunks {
@@ -139,7 +139,7 @@ func (g *Group) memoryLocked() int64 {
 	return n
 }
 
-// endLocked drops the bytes and remembers why. Readers see err from now on.
+// endLocked drops the data and stores the reason, which readers get from now on.
 func (g *Group) endLocked(err error) {
 	if g.err != nil {
 		return
@@ -148,18 +148,18 @@ func (g *Group) endLocked(err error) {
 	g.chunks, g.frames, g.notes = nil, nil, nil
 }
 
-// indexOf finds where a group of that sequence stands or would stand.
+// indexOf returns the position of a group with that sequence, or where it would be.
 func indexOf(groups []*Group, sequence uint64) int {
 	if n := len(groups); n > 0 && groups[n-1].Sequence < sequence {
-		return n // the usual case: newest last
+		return n // usually the newest is last
 	}
 	return sort.Search(len(groups), func(i int) bool { return groups[i].Sequence >= sequence })
 }
 
-// without takes g out of groups, mostly from the front.
+// without removes g from groups.
 func without(groups []*Group, g *Group) []*Group { return cut(groups, indexOf(groups, g.Sequence)) }
 
-// cut takes out the group at i.
+// cut removes the group at i.
 func cut(groups []*Group, i int) []*Group {
 	if i > 0 {
 		return slices.Delete(groups, i, i+1)
@@ -168,7 +168,7 @@ func cut(groups []*Group, i int) []*Group {
 	return groups[1:]
 }
 
-// newest is the last of groups; nil where there is none.
+// newest returns the last of groups, or nil.
 func newest(groups []*Group) *Group {
 	if len(groups) == 0 {
 		return nil

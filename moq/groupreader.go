@@ -5,18 +5,17 @@ import (
 	"time"
 )
 
-// GroupReader is a cursor into a group. Copies are independent cursors; one
-// goroutine uses a cursor at a time.
+// GroupReader is a cursor in a group. Copies are independent. Only one goroutine can use a cursor
+// at a time.
 type GroupReader struct {
 	g     *Group
-	frame int    // index into g.frames of the frame at pos
-	pos   uint32 // of the next byte to read
-	chunk int    // index of the chunk that holds pos
+	frame int    // index into g.frames for pos
+	pos   uint32 // next byte to read
+	chunk int    // index of the chunk that contains pos
 	base  uint32 // position of that chunk's first byte
 }
 
-// newGroupReaderLocked starts at frame start (counted from the group's head);
-// ok is false where that frame is missing from the head of g.
+// newGroupReaderLocked starts at frame start of the group. ok is false if that frame is missing.
 func newGroupReaderLocked(g *Group, start int) (r GroupReader, ok bool) {
 	return GroupReader{g: g, frame: max(start-g.first, 0)}, start >= g.first || len(g.frames) == 0 && g.first == 0
 }
@@ -24,33 +23,32 @@ func newGroupReaderLocked(g *Group, start int) (r GroupReader, ok bool) {
 // Sequence is the group's number.
 func (r *GroupReader) Sequence() uint64 { return r.g.Sequence }
 
-// Group identifies what the cursor reads.
+// Group returns the group.
 func (r *GroupReader) Group() *Group { return r.g }
 
-// Arrived is when the group began to arrive, as its writer says. Zero: it did not say.
+// Arrived returns when the group started to arrive. Zero: unknown.
 func (r *GroupReader) Arrived() time.Time {
 	r.g.track.mu.Lock()
 	defer r.g.track.mu.Unlock()
-	return r.g.came
+	return r.g.arrivedAt
 }
 
-// State says how a group stands for one cursor.
+// State is the state of a group for a cursor.
 type State uint8
 
 const (
-	// Open: more may come.
+	// Open: more data may follow.
 	Open State = iota
-	// Done: everything was read and the group is complete.
+	// Done: the group is complete and has been read.
 	Done
-	// Aborted: the group ended early; the error says why.
+	// Aborted: the group ended early, see the error.
 	Aborted
 )
 
-// Raw returns the next run of bytes in the frame encoding of moq-lite-05 and
-// later (zigzag timestamp delta, size, payload) and moves over it. The run may
-// end anywhere, and stays valid and unchanged for ever. It is empty when there
-// is nothing new; state Done says that nothing comes after it. Only for cursors
-// that start at the first frame the group holds.
+// Raw returns the next bytes in the frame encoding of moq-lite-05 and later (zigzag timestamp
+// delta, size, payload). They can end anywhere and never change. The result is empty if there is
+// nothing new. After state Done nothing follows. Raw works only for cursors that start at the first
+// available frame.
 func (r *GroupReader) Raw() (run []byte, state State, err error) {
 	r.g.track.mu.Lock()
 	defer r.g.track.mu.Unlock()
@@ -69,15 +67,14 @@ func (r *GroupReader) Raw() (run []byte, state State, err error) {
 	return run, r.restStateLocked(), nil
 }
 
-// Frames is the number of frames begun by what was read, those before the
-// cursor's start included.
+// Frames is the number of frames started so far, including those before the cursor's start.
 func (r *GroupReader) Frames() int { return r.frame }
 
-// First is the index, within the group, of the first frame that is here.
+// First is the index of the first available frame.
 func (r *GroupReader) First() int { return r.g.first }
 
-// Indivisible says whether the group is one frame and will be no more: a part of it is
-// of no use.
+// Indivisible reports whether the group has one frame and will not get more, so that a part of it
+// is useless.
 func (r *GroupReader) Indivisible() bool {
 	r.g.track.mu.Lock()
 	defer r.g.track.mu.Unlock()
@@ -91,7 +88,7 @@ func (r *GroupReader) restStateLocked() State {
 	return Open
 }
 
-// runLocked returns the contiguous bytes from pos, not beyond limit.
+// runLocked returns the contiguous bytes from pos, up to limit.
 func (r *GroupReader) runLocked(limit uint32) []byte {
 	for r.chunk < len(r.g.chunks) {
 		c := r.g.chunks[r.chunk]
@@ -100,7 +97,7 @@ func (r *GroupReader) runLocked(limit uint32) []byte {
 			return c[at:end:end]
 		}
 		if r.chunk == len(r.g.chunks)-1 {
-			return nil // the last chunk may still grow
+			return nil // the last chunk may grow
 		}
 		r.base += uint32(len(c))
 		r.chunk++
@@ -108,22 +105,22 @@ func (r *GroupReader) runLocked(limit uint32) []byte {
 	return nil
 }
 
-// Part is a piece of a group for readers of another dialect: a frame's header
-// fields where Start is set, then payload as far as it has come.
+// Part is a piece of a group for protocols with another encoding: the header fields of a frame, if
+// Start is set, and the payload available so far.
 type Part struct {
-	Index     int // of the frame within its group
+	Index     int // of the frame in its group
 	Start     bool
 	Timestamp uint64
-	Previous  uint64 // timestamp of the frame before; 0 for the cursor's first frame
+	Previous  uint64 // timestamp of the previous frame; 0 for the cursor's first
 	Size      uint64
-	Payload   []byte // as Raw's bytes
-	// Note is what the writer's dialect keeps with the frame, where Start is set; nil for
-	// most. Readers of other dialects pass it over.
+	Payload   []byte // like Raw's bytes
+	// Note is additional data that the writer's protocol keeps with a frame. It is set only with
+	// Start, and usually nil. Other protocols ignore it.
 	Note []byte
 }
 
-// Next returns the next piece and moves over it. ok is false when there is
-// nothing new. State Done says that nothing comes after it.
+// Next returns the next part. ok is false if there is nothing new. After state Done nothing
+// follows.
 func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
 	r.g.track.mu.Lock()
 	defer r.g.track.mu.Unlock()
@@ -156,14 +153,14 @@ func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
 	return p, state, p.Start || len(p.Payload) > 0, nil
 }
 
-// Err is why the group ended early; nil while it lives and when it is complete.
+// Err returns why the group ended early, or nil.
 func (r *GroupReader) Err() error {
 	r.g.track.mu.Lock()
 	defer r.g.track.mu.Unlock()
 	return r.g.err
 }
 
-// Wait blocks until Raw, Next or ReadFrame may have something new to say.
+// Wait blocks until there may be something new to read.
 func (r *GroupReader) Wait(ctx context.Context) error {
 	return r.g.track.wait(ctx, func() bool {
 		g := r.g
@@ -171,8 +168,7 @@ func (r *GroupReader) Wait(ctx context.Context) error {
 	})
 }
 
-// ReadFrame waits for the next whole frame. ok is false, without an error, when
-// the group is complete.
+// ReadFrame waits for the next whole frame. ok is false, without an error, at the end of the group.
 func (r *GroupReader) ReadFrame(ctx context.Context) (f Frame, ok bool, err error) {
 	for {
 		f, state, err := r.frameNow()
@@ -185,14 +181,14 @@ func (r *GroupReader) ReadFrame(ctx context.Context) (f Frame, ok bool, err erro
 	}
 }
 
-// frameReadyLocked: frameNow has something to say.
+// frameReadyLocked reports whether frameNow has a result.
 func (r *GroupReader) frameReadyLocked() bool {
 	g := r.g
 	return g.err != nil || g.finished || r.frame+1 < len(g.frames) ||
 		r.frame < len(g.frames) && g.pending == 0
 }
 
-// frameNow returns the next frame if all of it is here; Payload is then non-nil.
+// frameNow returns the next frame if it is complete; then Payload is not nil.
 func (r *GroupReader) frameNow() (f Frame, state State, err error) {
 	r.g.track.mu.Lock()
 	defer r.g.track.mu.Unlock()

@@ -5,49 +5,48 @@ import (
 	"time"
 )
 
-// GroupWriter is the writing side of one group. One goroutine writes at a time.
+// GroupWriter writes a group. Only one goroutine can use it at a time.
 //
-// While a route changes, two feeds may bring the same group. Each has a writer of
-// its own, which keeps count of what it has said: what another writer has said
-// before is passed over, so the group goes on without a gap and nothing twice.
+// While a route changes, two feeds can deliver the same group. Each has its own writer, which skips
+// what the other has already written, so the group continues without gaps or duplicates.
 type GroupWriter struct {
 	g    *Group
 	feed *feed  // nil for a fetched group
-	at   int    // index into g.frames of the frame that comes next; below 0 before the head
-	left uint64 // payload of the frame begun last that is still to come
+	at   int    // index into g.frames of the next frame; negative before the first available one
+	left uint64 // missing payload of the last frame
 }
 
 // Sequence is the group's number.
 func (w *GroupWriter) Sequence() uint64 { return w.g.Sequence }
 
-// Arrives says when the group began to arrive; the first writer to say so is right.
+// Arrives sets when the group started to arrive. Only the first call counts.
 func (w *GroupWriter) Arrives(now time.Time) {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
-	if w.g.came.IsZero() {
-		w.g.came = now
+	if w.g.arrivedAt.IsZero() {
+		w.g.arrivedAt = now
 	}
 	if w.feed != nil {
-		w.g.track.b.trial.brought(now)
+		w.g.track.b.trial.groupArrived(now)
 		w.g.track.overlapLocked(w.feed, now)
 		w.g.track.giveUpLocked(w.g.Sequence, now)
 	}
 }
 
-// BeginFrame starts a frame of exactly size bytes. Readers see it at the next
-// Flush, WriteFrame or Close.
+// BeginFrame starts a frame of exactly size bytes. Readers see it after the next Flush, WriteFrame
+// or Close.
 func (w *GroupWriter) BeginFrame(timestamp, size uint64) error {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
 	return w.beginLocked(timestamp, size)
 }
 
-// BeginNoted is BeginFrame for a frame with which the writer's dialect keeps something
-// that the model has no word for: see [Part]. The group keeps note.
+// BeginNoted is like BeginFrame, and stores additional data of the writer's protocol, see [Part].
+// The group keeps note.
 func (w *GroupWriter) BeginNoted(timestamp, size uint64, note []byte) error {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
-	fresh := w.at == len(w.g.frames) // and not brought by another feed before
+	fresh := w.at == len(w.g.frames) // not already written by another feed
 	if err := w.beginLocked(timestamp, size); err != nil {
 		return err
 	}
@@ -69,14 +68,14 @@ func (w *GroupWriter) beginLocked(timestamp, size uint64) error {
 			return err
 		}
 	case w.at >= 0 && uint64(g.frames[w.at].size) != size:
-		return ErrMalformed // not the group that the other feed brings
+		return ErrMalformed // differs from what the other feed delivered
 	}
 	w.at++
 	w.left = size
 	return nil
 }
 
-// Write appends payload to the frame begun last, as much as has come.
+// Write appends payload to the last frame.
 func (w *GroupWriter) Write(p []byte) (int, error) {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
@@ -96,15 +95,15 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 	}
 	w.left -= uint64(len(p))
 	if w.at < len(g.frames) || g.pending <= w.left {
-		return nil // here already
+		return nil // already there
 	}
 	return g.writeLocked(p[uint64(len(p))-(g.pending-w.left):])
 }
 
-// Flush shows readers what was written.
+// Flush makes new data visible to readers.
 func (w *GroupWriter) Flush() { w.g.track.groupChanged(w.g) }
 
-// WriteFrame appends one whole frame and flushes.
+// WriteFrame appends a whole frame and flushes.
 func (w *GroupWriter) WriteFrame(f Frame) error {
 	if err := w.append(f); err != nil {
 		return err
@@ -122,8 +121,8 @@ func (w *GroupWriter) append(f Frame) error {
 	return w.writeLocked(f.Payload)
 }
 
-// Close says that the group is complete. In the middle of a frame it aborts the
-// group with ErrWrongSize instead, and returns that.
+// Close completes the group. If the last frame is incomplete, it aborts the group with ErrWrongSize
+// instead and returns that.
 func (w *GroupWriter) Close() error {
 	if err := w.finish(); err != nil {
 		w.Abort(err)
@@ -148,17 +147,17 @@ func (w *GroupWriter) finish() error {
 		f.open--
 	}
 	w.g.writers = nil
-	delete(t.broken, w.g) // whose writer's feed may be gone
+	delete(t.broken, w.g) // its writer's feed may be gone
 	t.settleFeedsLocked()
 	return nil
 }
 
-// Abort ends the group early: readers get err, and it may be asked for again.
-// Where another feed brings it too, or may, it goes on from there.
+// Abort ends the group with an error. It can be requested again. If another feed can deliver the
+// group, it continues from there.
 func (w *GroupWriter) Abort(err error) { w.leave(err, false) }
 
-// Lose says that the way to the publisher is gone: the group waits for its
-// broadcast to move to another route, or to end.
+// Lose is called when the route to the publisher is lost: the group waits until another route
+// continues it or the broadcast ends.
 func (w *GroupWriter) Lose(err error) { w.leave(err, w.g.track.b.movable()) }
 
 func (w *GroupWriter) leave(err error, keep bool) {
@@ -171,19 +170,19 @@ func (w *GroupWriter) leave(err error, keep bool) {
 	g.leaveLocked(w.feed)
 	if !keep && len(g.writers) == 0 && !t.otherFeedLocked(w.feed) {
 		t.removeLocked(g, err)
-		t.tellLocked(g)
+		t.wakeReadersLocked(g)
 	}
 	t.settleFeedsLocked()
 }
 
-// Err is why the group ended early, by whichever side; nil while it lives.
+// Err returns why the group ended early, or nil.
 func (w *GroupWriter) Err() error {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
 	return w.g.err
 }
 
-// joinLocked makes f a writer of the group.
+// joinLocked adds f to the group's writers.
 func (g *Group) joinLocked(f *feed) {
 	g.writers = append(g.writers, f)
 	f.open++

@@ -6,8 +6,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// A reader that wants the live edge alone gets what comes while it waits, but for what was
-// there before it; one that has fallen behind goes on at the edge.
+// A reader of the live edge gets everything that arrives while it waits, but nothing earlier; one
+// that has fallen behind continues at the edge.
 func TestNextInTime(t *testing.T) {
 	b := moq.NewBroadcast(moq.NewCache(0), nil)
 	w, err := b.Create("v", moq.DefaultTrackInfo)

@@ -6,19 +6,18 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
-// TestLinger is field report A17: what breaks off stays announced for a while, and a
-// publisher that is back by then goes on with the same broadcast. A withdrawal ends
-// it at once.
+// TestLinger: a broadcast whose connection broke remains announced for a while, and a publisher
+// that returns in time continues it. A withdrawal ends it at once.
 func TestLinger(t *testing.T) {
 	const linger = 5 * time.Second
 	for _, tt := range []struct {
 		name string
 		ends func(n neighbour)
 		back time.Duration // when the publisher returns; 0 = never
-		want []string      // told to a watcher who was told of the start
+		want []string      // reported to a watcher that knows the start
 	}{
 		{"withdrawn", func(n neighbour) { n.Withdraw(at, "x") }, 0, []string{"-"}},
 		{"broken off for good", func(n neighbour) { n.Leave(at) }, 0, []string{"-"}},
@@ -51,7 +50,7 @@ func TestLinger(t *testing.T) {
 			t.Errorf("%s: told (-want +got):\n%s", tt.name, diff)
 		}
 		_, _, _, err = s.End()
-		if goesOn := err == nil; goesOn != (tt.want == nil) {
+		if continues := err == nil; continues != (tt.want == nil) {
 			t.Errorf("%s: the subscription ends with %v", tt.name, err)
 		}
 		w.Close()

@@ -1,18 +1,22 @@
 package moq
 
-import "sync"
+import (
+	"maps"
+	"slices"
+	"sync"
+)
 
-// Sees says whether the reader may learn of path when it watches prefix.
+// Sees reports whether the reader may see path when it watches prefix.
 func (r Reader) Sees(path, prefix string) bool { return visible(path, prefix, r) }
 
-// listing tells who wants to know of the tracks of a broadcast.
+// listing notifies watchers of a broadcast's tracks.
 type listing struct {
 	mu       sync.Mutex // guards what follows
 	last     int
 	watchers map[int]func(TrackKey)
 }
 
-func (l *listing) add(tell func(TrackKey)) (remove func()) {
+func (l *listing) add(report func(TrackKey)) (remove func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.watchers == nil {
@@ -20,7 +24,7 @@ func (l *listing) add(tell func(TrackKey)) (remove func()) {
 	}
 	l.last++
 	n := l.last
-	l.watchers[n] = tell
+	l.watchers[n] = report
 	return func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -28,28 +32,65 @@ func (l *listing) add(tell func(TrackKey)) (remove func()) {
 	}
 }
 
-func (l *listing) tell(key TrackKey) {
+func (l *listing) report(key TrackKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, tell := range l.watchers {
-		tell(key)
+	for _, report := range l.watchers {
+		report(key)
 	}
 }
 
-// WatchTracks calls tell for each track that is here and whose publisher has said what it
-// is, and for each that comes later, until stop; for one now and then twice. tell is called
-// with locks held: it must neither block nor call back. Of a broadcast that lives elsewhere
-// the tracks are here that somebody reads, or that were offered.
-func (b *Broadcast) WatchTracks(tell func(TrackKey)) (stop func()) {
-	stop = b.listing.add(tell)
+// WatchTracks calls report for each available track with known info, and for later ones, until stop
+// is called; occasionally twice for the same. report is called with locks held, so it must not
+// block or call back. If the broadcast comes from elsewhere, only tracks that somebody reads, or
+// that were offered, are available.
+func (b *Broadcast) WatchTracks(report func(TrackKey)) (stop func()) {
+	stop = b.listing.add(report)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for key, t := range b.tracks {
 		t.mu.Lock()
 		if t.info != nil && t.err == nil && !t.complete {
-			tell(key)
+			report(key)
 		}
 		t.mu.Unlock()
 	}
 	return stop
+}
+
+// Unread lists the tracks of this process that still have readers, as path and name. They are live,
+// or have ended but were not completely read.
+func (o *Origin) Unread() []string {
+	own := make(map[string]*Broadcast)
+	o.mu.Lock()
+	for path, n := range o.names {
+		for _, s := range n.supplies {
+			if s.own != nil {
+				own[path] = s.own
+			}
+		}
+	}
+	o.mu.Unlock()
+	var list []string
+	for _, path := range slices.Sorted(maps.Keys(own)) {
+		for _, track := range own[path].unread() {
+			list = append(list, path+" "+track)
+		}
+	}
+	return list
+}
+
+// unread returns the tracks that have subscribers.
+func (b *Broadcast) unread() (names []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for key, t := range b.tracks {
+		t.mu.Lock()
+		if len(t.subs) > 0 {
+			names = append(names, key.Name)
+		}
+		t.mu.Unlock()
+	}
+	slices.Sort(names)
+	return names
 }

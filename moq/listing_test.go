@@ -7,8 +7,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// Whoever watches the tracks of a broadcast is told of those that are here and of those
-// that come later, once their publisher has said what they are.
+// WatchTracks reports the existing tracks of a broadcast and later ones, as soon as their publisher
+// has sent their info.
 func TestWatchTracks(t *testing.T) {
 	b := moq.NewBroadcast(moq.NewCache(0), nil)
 	create := func(name string) *moq.TrackWriter {
@@ -32,7 +32,7 @@ func TestWatchTracks(t *testing.T) {
 	}
 }
 
-// A track that lives elsewhere is told of when its publisher has answered.
+// A track of a remote publisher is reported when that has answered.
 func TestWatchSourcedTracks(t *testing.T) {
 	source := new(answering)
 	b := moq.NewBroadcast(moq.NewCache(0), source)
@@ -52,7 +52,7 @@ func TestWatchSourcedTracks(t *testing.T) {
 	}
 }
 
-// answering keeps the track that it was asked for.
+// answering records the track that was requested.
 type answering struct{ w *moq.TrackWriter }
 
 func (s *answering) Open(w *moq.TrackWriter) { s.w = w }

@@ -4,20 +4,20 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
-// Neighbour is one connection's place in an origin: what its peer announces, at
-// the price of its link. Methods are safe for concurrent use.
+// Neighbour is a connection's place in an origin, through which the peer's announcements come. Its
+// methods are safe for concurrent use.
 type Neighbour struct {
 	o     *Origin
 	id    route.Peer
-	relay atomic.Bool         // the peer has announced what others publish
-	paths map[string]struct{} // with a supply of it; guarded by o.mu
-	pulls map[string]int      // announced paths that it pulls from us, and how often; guarded by o.mu
+	relay atomic.Bool         // the peer has announced broadcasts of others
+	paths map[string]struct{} // announced paths; guarded by o.mu
+	pulls map[string]int      // how often it pulls each announced path from us; guarded by o.mu
 }
 
-// Join makes place for a connection.
+// Join adds a connection.
 func (o *Origin) Join(now time.Time, l route.Link) *Neighbour {
 	n := o.join(func(n uint64) route.Peer { return route.Peer(n) })
 	n.SetLink(now, l)
@@ -31,15 +31,14 @@ func (o *Origin) join(peer func(n uint64) route.Peer) *Neighbour {
 	return &Neighbour{o: o, id: peer(o.joined), paths: make(map[string]struct{}), pulls: make(map[string]int)}
 }
 
-// SetLink changes what is known of the connection, and with it the price of every
-// route over it.
+// SetLink updates the link, and with it the price of its routes.
 func (n *Neighbour) SetLink(now time.Time, l route.Link) {
 	n.o.update(now, func(now time.Time) []route.Change { return n.o.table.SetLink(now, n.id, l) })
 }
 
-// Announce says that the peer offers a broadcast, or changes its route in place:
-// subscriptions then stay. path is clean (see wire.CleanPath). A route that must not
-// be used (a loop, too long) counts as none until it is changed.
+// Announce adds a broadcast of the peer or changes its route, which does not affect subscriptions.
+// path must be clean (see wire.CleanPath). Invalid routes (with a loop, or too long) are ignored
+// until they change.
 func (n *Neighbour) Announce(now time.Time, path string, s Source, r route.Route) {
 	if len(r.Hops) > 1 {
 		n.relay.Store(true)
@@ -47,8 +46,8 @@ func (n *Neighbour) Announce(now time.Time, path string, s Source, r route.Route
 	n.learn(now, path, supply{source: s}, r)
 }
 
-// Relays says whether the peer has announced what others publish: it is a relay then, also
-// without credentials of the cluster.
+// Relays reports whether the peer has announced broadcasts of others. Then it is a relay, even
+// without the cluster's credentials.
 func (n *Neighbour) Relays() bool { return n.relay.Load() }
 
 func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
@@ -63,13 +62,12 @@ func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
 		known.drop(n.id)
 		known.supplies = append(known.supplies, s)
 		n.paths[path] = struct{}{}
-		changes, _ := n.o.table.Learn(now, n.id, path, r) // a refused list is no route until it is changed
+		changes, _ := n.o.table.Learn(now, n.id, path, r) // a refused hop list counts as no route
 		return changes
 	})
 }
 
-// Withdraw says that the peer offers it no more. What runs goes on for as long as
-// the peer serves it.
+// Withdraw removes a broadcast. Existing subscriptions continue as long as the peer serves them.
 func (n *Neighbour) Withdraw(now time.Time, path string) {
 	n.o.update(now, func(now time.Time) []route.Change {
 		n.dropLocked(path)
@@ -77,25 +75,24 @@ func (n *Neighbour) Withdraw(now time.Time, path string) {
 	})
 }
 
-// Unanswered says that requests for a path wait for the peer in vain: it serves only where
-// nobody else does, for a while. news: that was not so before.
-func (n *Neighbour) Unanswered(now time.Time, path string) (news bool) {
+// Unanswered reports that the peer does not answer requests for a path. For a while it is used only
+// if there is no other route. changed: this has changed something.
+func (n *Neighbour) Unanswered(now time.Time, path string) (changed bool) {
 	n.o.update(now, func(now time.Time) []route.Change {
 		changes := n.o.table.Unanswered(now, n.id, path)
-		news = len(changes) > 0
+		changed = len(changes) > 0
 		return changes
 	})
-	return news
+	return changed
 }
 
-// Answered takes back what Unanswered has said.
+// Answered undoes Unanswered.
 func (n *Neighbour) Answered(now time.Time, path string) {
 	n.o.update(now, func(now time.Time) []route.Change { return n.o.table.Answered(now, n.id, path) })
 }
 
-// Pull says that the peer, another relay, asks us for a path and so has us on its way
-// there: our own way leads through it no more while there is another. release takes
-// that back.
+// Pull records that the peer, another relay, pulls a path from us. We then avoid routes through it
+// if there is another one. release undoes this.
 func (n *Neighbour) Pull(now time.Time, path string) (release func(now time.Time)) {
 	at := ""
 	n.o.update(now, func(now time.Time) []route.Change {
@@ -119,14 +116,14 @@ func (n *Neighbour) pullLocked(now time.Time, path string, more int) []route.Cha
 	return nil
 }
 
-// Offers is how many broadcasts the peer offers now.
+// Offers is the number of broadcasts that the peer announces.
 func (n *Neighbour) Offers() int {
 	n.o.mu.Lock()
 	defer n.o.mu.Unlock()
 	return len(n.paths)
 }
 
-// Leave says that the connection is over, and everything it offered with it.
+// Leave removes the connection and all its announcements.
 func (n *Neighbour) Leave(now time.Time) {
 	n.o.update(now, func(now time.Time) []route.Change {
 		for path := range n.paths {
@@ -136,7 +133,7 @@ func (n *Neighbour) Leave(now time.Time) {
 	})
 }
 
-// dropLocked forgets the supply of a path.
+// dropLocked removes the supply of a path.
 func (n *Neighbour) dropLocked(path string) {
 	delete(n.paths, path)
 	known := n.o.names[path]
@@ -144,5 +141,5 @@ func (n *Neighbour) dropLocked(path string) {
 		return
 	}
 	known.drop(n.id)
-	n.o.tidyLocked(path, known)
+	n.o.forgetLocked(path, known)
 }

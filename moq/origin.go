@@ -7,40 +7,40 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
-// MaxHops is the longest hop list on any wire.
+// MaxHops is the longest hop list in any protocol.
 const MaxHops = 32
 
-// MaxCost is where route costs saturate.
+// MaxCost is the highest route cost.
 const MaxCost = route.MaxCost
 
-// Origin is a name space of broadcasts: for each path the routes that lead to it,
-// and the broadcast that the chosen one serves. Sessions join it, announce into it
-// and read from it. What passes with time (holds, grace periods) happens in
-// Advance, which somebody has to call when Due says: see session.Keep.
+// Origin is a name space of broadcasts: for each path it has the routes that lead there and the
+// broadcast of the chosen one. Sessions join it, announce broadcasts to it and read them. Somebody
+// has to call Advance when Due says so, because routes also change with time; session.Keep does
+// that.
 type Origin struct {
 	id     uint64
 	cache  *Cache
 	seeker Seeker // nil = none
 
-	keeper chan struct{} // holds a token while somebody calls Advance
-	moving sync.Mutex    // held while moves are made, so that they are made in order
+	keeper chan struct{} // has a token while somebody calls Advance
+	moving sync.Mutex    // held while broadcasts are moved, to keep their order
 
 	mu       sync.Mutex // guards what follows
 	table    *route.Table
-	now      time.Time // the newest that we were told; some time in the past before that
-	joined   uint64    // connections and publications so far
+	now      time.Time // latest time known; a time in the past before the first
+	joined   uint64    // number of connections and publications so far
 	names    map[string]*name
 	paths    pathList                         // the keys of names
-	serving  int                              // names that something serves
+	serving  int                              // number of available names
 	watchers map[string]map[*Watcher]struct{} // by prefix
 	watched  pathList                         // the keys of watchers
-	carries  map[string]struct{}              // paths whose readers came or left since Advance
-	moves    []func()                         // broadcasts to move or end, not done yet
-	news     gate.Gate                        // opens when any path changes
+	carries  map[string]struct{}              // paths that have gained or lost readers since Advance
+	moves    []func()                         // pending switches and ends of broadcasts
+	changed  gate.Gate                        // opens when any path changes
 	duec     chan struct{}                    // has a token when Due may have changed
 }
 
@@ -48,12 +48,11 @@ type Origin struct {
 type name struct {
 	supplies []supply   // one for each connection that announces it
 	serving  route.Peer // whose supply feeds b
-	b        *Broadcast // nil while nothing serves
-	from     uint64     // the publisher of b
+	b        *Broadcast // nil if there is none
+	from     uint64     // publisher of b
 }
 
-// supply is what one connection has under a path: a source to make a broadcast
-// from, or this process a broadcast of its own.
+// supply is what a connection offers under a path: a source, or for this process a broadcast.
 type supply struct {
 	peer   route.Peer
 	source Source
@@ -73,13 +72,13 @@ func (n *name) drop(p route.Peer) {
 	n.supplies = slices.DeleteFunc(n.supplies, func(s supply) bool { return s.peer == p })
 }
 
-// NewOrigin returns an empty name space. id is the hop id of this process, 1 to
-// 2^62-1 (below 2^53 for old browsers); 0 withholds it.
+// NewOrigin returns an empty origin. id is the hop id of this process, 1 to 2^62-1 (below 2^53 for
+// old browsers); 0 keeps it secret.
 func NewOrigin(id uint64, cache *Cache) *Origin {
 	return NewRoutedOrigin(route.Config{Self: id}, cache)
 }
 
-// NewRoutedOrigin is NewOrigin for a relay that bounds its routes.
+// NewRoutedOrigin is like NewOrigin, with limits for routes.
 func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
 	return &Origin{
 		id: cfg.Self, cache: cache, table: route.New(cfg), names: make(map[string]*name), watchers: make(map[string]map[*Watcher]struct{}),
@@ -90,11 +89,11 @@ func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
 // ID is the hop id of this process.
 func (o *Origin) ID() uint64 { return o.id }
 
-// Cache bounds what the origin's broadcasts hold.
+// Cache returns the cache for the origin's broadcasts.
 func (o *Origin) Cache() *Cache { return o.cache }
 
-// update runs f on the table at now and does what follows from it: watchers are
-// told, broadcasts move to other routes.
+// update runs f on the table and applies the changes: it notifies watchers and switches broadcasts
+// to other routes.
 func (o *Origin) update(now time.Time, f func(now time.Time) []route.Change) {
 	o.mu.Lock()
 	if now.After(o.now) {
@@ -114,7 +113,7 @@ func (o *Origin) update(now time.Time, f func(now time.Time) []route.Change) {
 	}
 }
 
-// move makes the moves that are due, one after the other.
+// move applies pending switches in order.
 func (o *Origin) move() {
 	o.moving.Lock()
 	defer o.moving.Unlock()
@@ -134,26 +133,26 @@ func (o *Origin) signalLocked() {
 	}
 }
 
-// settleLocked brings a path in step with the table.
+// settleLocked updates a path after a change of the table.
 func (o *Origin) settleLocked(path string) {
 	if n := o.names[path]; n != nil {
 		o.serveLocked(path, n)
-		o.tidyLocked(path, n)
+		o.forgetLocked(path, n)
 	}
 	o.changedLocked(path)
 }
 
-// tidyLocked forgets a path that nobody has anything under.
-func (o *Origin) tidyLocked(path string, n *name) {
+// forgetLocked removes a path that has no supplies.
+func (o *Origin) forgetLocked(path string, n *name) {
 	if len(n.supplies) == 0 && n.b == nil {
 		delete(o.names, path)
 		o.paths.remove(path)
 	}
 }
 
-// serveLocked makes the serving route's supply feed the path's broadcast. Another
-// route to the same publisher goes on with it; another publisher has a new one,
-// and what runs on the old one ends.
+// serveLocked connects the path's broadcast to the serving route. Another route to the same
+// publisher continues the broadcast. Another publisher gets a new broadcast, and subscriptions to
+// the old one end.
 func (o *Origin) serveLocked(path string, n *name) {
 	best, ok := o.table.Serving(path)
 	if !ok {
@@ -163,7 +162,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	}
 	s, here := n.supply(best.Peer)
 	switch {
-	case !here || best.Peer == n.serving && n.b != nil: // lingering, or as before
+	case !here || best.Peer == n.serving && n.b != nil: // the connection is lost but may return, or nothing has changed
 	case s.own != nil:
 		o.replaceLocked(n, s.own)
 		o.carryLocked(path, s.own)
@@ -180,7 +179,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	n.serving, n.from = best.Peer, best.Publisher()
 }
 
-// replaceLocked puts b, which may be nil, in the place of what was served.
+// replaceLocked replaces the broadcast by b, which can be nil.
 func (o *Origin) replaceLocked(n *name, b *Broadcast) {
 	old := n.b
 	n.b = b
@@ -194,7 +193,7 @@ func (o *Origin) replaceLocked(n *name, b *Broadcast) {
 	}
 	old.carried.changed.Store(nil)
 	switch {
-	case !old.moves: // a publisher of this process ends its broadcasts itself
+	case !old.moves: // this process ends its own broadcasts itself
 	case b == nil:
 		o.moves = append(o.moves, old.detach)
 	default:
@@ -202,7 +201,7 @@ func (o *Origin) replaceLocked(n *name, b *Broadcast) {
 	}
 }
 
-// carryLocked has the price of path follow the readers of b.
+// carryLocked makes the price of path depend on the readers of b.
 func (o *Origin) carryLocked(path string, b *Broadcast) {
 	changed := func() {
 		o.mu.Lock()
@@ -215,8 +214,8 @@ func (o *Origin) carryLocked(path string, b *Broadcast) {
 	o.signalLocked()
 }
 
-// Claim makes the caller the one who calls Advance, until release. It waits for
-// another to release it; ok is false where ctx ends first.
+// Claim makes the caller responsible for calling Advance until release. It waits for another caller
+// to release it; ok is false if ctx ends first.
 func (o *Origin) Claim(ctx context.Context) (release func(), ok bool) {
 	select {
 	case o.keeper <- struct{}{}:
@@ -239,8 +238,8 @@ func (o *Origin) Advance(now time.Time) {
 	})
 }
 
-// Due is when Advance has something to do next; zero = nothing. changed gets a
-// token when that may have become another time.
+// Due returns when Advance has to be called next; zero = not yet. changed receives a token when
+// that may have changed.
 func (o *Origin) Due() (at time.Time, changed <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -250,7 +249,7 @@ func (o *Origin) Due() (at time.Time, changed <-chan struct{}) {
 	return o.table.Next(), o.duec
 }
 
-// changedLocked tells the watchers that path changed.
+// changedLocked notifies the watchers of path.
 func (o *Origin) changedLocked(path string) {
 	for at := path; ; at = parent(at) {
 		for w := range o.watchers[at] {
@@ -273,12 +272,44 @@ func (o *Origin) changedLocked(path string) {
 			}
 		}
 	}
-	o.news.Open()
+	o.changed.Open()
 }
 
-// Explain lists every route to path, the best first, with what decided.
+// Explain lists all routes to path, the best first, with the rule that decided.
 func (o *Origin) Explain(path string) []route.Candidate {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.table.Explain(path)
 }
+
+// Announcement is a broadcast published by this process.
+type Announcement struct {
+	n    *Neighbour
+	path string
+	b    *Broadcast
+}
+
+// Publish announces a broadcast of this process. path must be clean (see wire.CleanPath). The
+// broadcast also serves requests for paths below it, unless a deeper path is announced. The caller
+// closes it.
+func (o *Origin) Publish(path string, b *Broadcast) *Announcement { return o.PublishAt(path, b, 0) }
+
+// PublishAt announces a standby: a broadcast with a price that applies while it has no readers. It
+// is chosen only if there is nothing cheaper.
+func (o *Origin) PublishAt(path string, b *Broadcast, cost uint64) *Announcement {
+	a := &Announcement{o.join(route.Own), path, b}
+	a.SetCost(cost)
+	return a
+}
+
+// SetCost changes the price.
+func (a *Announcement) SetCost(cost uint64) {
+	a.n.learn(time.Time{}, a.path, supply{own: a.b}, route.Route{Warm: cost, Cold: cost})
+}
+
+// Withdraw ends the announcement. Existing subscriptions continue until the broadcast ends. Only
+// the first call has an effect.
+func (a *Announcement) Withdraw() { a.n.Withdraw(time.Time{}, a.path) }
+
+// Path returns the announced path.
+func (a *Announcement) Path() string { return a.path }

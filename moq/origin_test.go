@@ -9,18 +9,17 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
-// neighbour is a connection whose peer announces what a test says, over a free
-// link.
+// neighbour is a connection whose peer announces what a test wants, over a link without a price.
 type neighbour struct {
 	*Neighbour
 	t   *testing.T
 	src *fakeSource
 }
 
-// at is the time in these tests; nothing in them waits.
+// at is the time in these tests; none of them waits.
 var at = time.Unix(1000, 0)
 
 func join(t *testing.T, o *Origin, hop uint64) neighbour {
@@ -28,7 +27,7 @@ func join(t *testing.T, o *Origin, hop uint64) neighbour {
 	return neighbour{o.Join(at, l), t, &fakeSource{}}
 }
 
-// announce offers a path at a price, over hops and the neighbour itself.
+// announce announces a path at a price, with these hops and the neighbour itself.
 func (n neighbour) announce(path string, cost uint64, hops ...uint64) {
 	n.Announce(at, path, n.src, route.Route{Hops: hops, Warm: cost, Cold: cost})
 }
@@ -80,7 +79,7 @@ func TestWatcher(t *testing.T) {
 	defer w.Close()
 	step := func(what string, want ...string) {
 		t.Helper()
-		o.Advance(o.now.Add(time.Minute)) // past every hold
+		o.Advance(o.now.Add(time.Minute)) // longer than all delays
 		if diff := cmp.Diff(want, events(w)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", what, diff)
 		}
@@ -114,7 +113,7 @@ func TestWatcher(t *testing.T) {
 	}
 }
 
-// TestHopBudget: a route without room for our own hop is used here and not passed on.
+// TestHopBudget: a route without room for our own hop is used here but not announced.
 func TestHopBudget(t *testing.T) {
 	o := NewOrigin(99, NewCache(0))
 	join(t, o, 3).announce("x", 0, 1, 2, 3)
@@ -128,8 +127,8 @@ func TestHopBudget(t *testing.T) {
 	}
 }
 
-// TestRouteChangeMovesTheBroadcast: a cheaper way to the same publisher feeds the
-// same broadcast; the way back is taken when it breaks.
+// TestRouteChangeMovesTheBroadcast: a cheaper route to the same publisher feeds the same broadcast.
+// If it breaks, the old one is used again.
 func TestRouteChangeMovesTheBroadcast(t *testing.T) {
 	o := NewOrigin(99, NewCache(0))
 	dear, cheap := join(t, o, 5), join(t, o, 6)
@@ -162,8 +161,8 @@ func TestRouteChangeMovesTheBroadcast(t *testing.T) {
 	}
 }
 
-// TestAnotherPublisherEndsWhatRuns: the dead session of a publisher that was replaced
-// holds nobody.
+// TestAnotherPublisherEndsWhatRuns: readers of a publisher that was replaced do not remain on its
+// dead session.
 func TestAnotherPublisherEndsWhatRuns(t *testing.T) {
 	o := NewOrigin(99, NewCache(0))
 	join(t, o, 1).announce("x", 1, 1)
@@ -181,8 +180,8 @@ func TestAnotherPublisherEndsWhatRuns(t *testing.T) {
 	}
 }
 
-// TestNewestLacksTheTrack: two publishers have one name. What the newest does not have comes
-// from the other; when nobody reads that any more, the newest is asked again.
+// TestNewestLacksTheTrack: two publishers have the same name. Tracks that the newest one lacks come
+// from the other. When nobody reads them any more, the newest is asked again.
 func TestNewestLacksTheTrack(t *testing.T) {
 	o := NewOrigin(99, NewCache(0))
 	first, second := join(t, o, 1), join(t, o, 2)
@@ -224,7 +223,7 @@ func TestNewestLacksTheTrack(t *testing.T) {
 	}
 }
 
-// TestAwait: a reader that our route runs through is served once we have another.
+// TestAwait: a reader through which our route leads is served once we have another route.
 func TestAwait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := NewOrigin(99, NewCache(0))
@@ -247,8 +246,8 @@ func TestAwait(t *testing.T) {
 	})
 }
 
-// TestCarriedCostsNothing: while somebody reads a broadcast it is offered at no
-// warm cost, and for 5 s more; a standby of our own likewise.
+// TestCarriedCostsNothing: while somebody reads a broadcast, and for 5 s after that, it is
+// announced with a warm cost of 0. This includes our own standby.
 func TestCarriedCostsNothing(t *testing.T) {
 	o := NewOrigin(99, NewCache(0))
 	b := NewBroadcast(o.Cache(), nil)
@@ -274,7 +273,7 @@ func TestCarriedCostsNothing(t *testing.T) {
 	step("and has lasted", at.Add(5300*time.Millisecond), 1000, true)
 }
 
-// fakeSource counts what it is asked for.
+// fakeSource counts requests.
 type fakeSource struct {
 	opened    []*TrackWriter
 	fetched   []*GroupWriter
@@ -288,7 +287,7 @@ func (f *fakeSource) Fetch(_ TrackKey, g *GroupWriter, _ uint64, _ uint8) func()
 	return func() { f.cancelled++ }
 }
 
-// TestSingleFlight: however many ask, the source is asked once (A22).
+// TestSingleFlight: the source gets one request for any number of readers.
 func TestSingleFlight(t *testing.T) {
 	src := &fakeSource{}
 	b := NewBroadcast(NewCache(0), src)
@@ -315,7 +314,8 @@ func TestSingleFlight(t *testing.T) {
 	held.Drop()
 }
 
-// TestFetch: joined by all, cancelled with the last, never kept cut (H6).
+// TestFetch: a fetch is shared by all readers and cancelled with the last. An incomplete group is
+// not kept.
 func TestFetch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		src := &fakeSource{}
@@ -368,7 +368,7 @@ func TestFetch(t *testing.T) {
 	})
 }
 
-// TestBlockedReaderWakes: a reader that waits sees the end of its track.
+// TestBlockedReaderWakes: a waiting reader gets the end of its track.
 func TestBlockedReaderWakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, w := newTestTrack(t, 0)
@@ -389,8 +389,8 @@ func TestBlockedReaderWakes(t *testing.T) {
 	})
 }
 
-// TestWatchInsideABroadcast: who watches a prefix inside an announced path is told of
-// that path, as the prefix itself.
+// TestWatchInsideABroadcast: a watcher of a prefix inside an announced path gets that path,
+// reported as the prefix itself.
 func TestWatchInsideABroadcast(t *testing.T) {
 	o := NewOrigin(99, NewCache(0))
 	a, b := join(t, o, 1), join(t, o, 2)
@@ -430,10 +430,10 @@ func TestWatchInsideABroadcast(t *testing.T) {
 	if ev, ok = denied.Next(); ok {
 		t.Errorf("event %+v outside what is allowed", ev)
 	}
-	elsewhere := o.Watch("stage", Reader{})
-	defer elsewhere.Close()
+	other := o.Watch("stage", Reader{})
+	defer other.Close()
 	a.announce("", 0, 1) // above everything
-	if ev, ok = elsewhere.Next(); !ok || ev.Path != "stage" || ev.Below != "stage" {
+	if ev, ok = other.Next(); !ok || ev.Path != "stage" || ev.Below != "stage" {
 		t.Errorf("event %+v, %v, want stage, served by the root", ev, ok)
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// pathList keeps paths in order, so that those below one are found without a look at all
-// others. They stand in runs, which are short enough to insert into.
+// pathList is a sorted list of paths, so that those below a prefix are found quickly. It is split
+// into runs, which are short enough to insert into.
 type pathList struct{ runs [][]string }
 
-// longestRun is how many paths a run holds before it is cut in two.
+// longestRun is the length at which a run is split.
 const longestRun = 512
 
-// find returns where path stands or would stand: in which run, and where in that.
+// find returns the position of path, or where it would be: the run and the index in it.
 func (l *pathList) find(path string) (run, i int) {
 	if len(l.runs) == 0 {
 		return 0, 0
@@ -24,7 +24,7 @@ func (l *pathList) find(path string) (run, i int) {
 	return run, i
 }
 
-// add adds a path that is not there.
+// add adds a path that is not in the list.
 func (l *pathList) add(path string) {
 	if len(l.runs) == 0 {
 		l.runs = [][]string{{path}}
@@ -39,7 +39,7 @@ func (l *pathList) add(path string) {
 	l.runs[r] = run
 }
 
-// remove removes a path that is there.
+// remove removes a path that is in the list.
 func (l *pathList) remove(path string) {
 	r, i := l.find(path)
 	if l.runs[r] = slices.Delete(l.runs[r], i, i+1); len(l.runs[r]) == 0 {
@@ -47,7 +47,7 @@ func (l *pathList) remove(path string) {
 	}
 }
 
-// beginning yields the paths that begin with a string, in order. The list must not change
+// beginning yields the paths that start with a string, in order. The list must not change
 // meanwhile.
 func (l *pathList) beginning(start string) iter.Seq[string] {
 	return func(yield func(string) bool) {

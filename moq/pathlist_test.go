@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestPathList compares with a plain list, through growth and decline.
+// TestPathList compares it with a plain list while paths are added and removed.
 func TestPathList(t *testing.T) {
 	var l pathList
 	var want []string
@@ -41,7 +41,7 @@ func TestPathList(t *testing.T) {
 	}
 }
 
-// BenchmarkWatch is what a viewer of one room costs an origin that has many.
+// BenchmarkWatch measures what a viewer of one room costs an origin with many rooms.
 func BenchmarkWatch(b *testing.B) {
 	for _, rooms := range []int{100, 10_000} {
 		b.Run(fmt.Sprint(rooms), func(b *testing.B) {
@@ -56,7 +56,7 @@ func BenchmarkWatch(b *testing.B) {
 	}
 }
 
-// BenchmarkChange is what a change in one room costs beside the viewers of others.
+// BenchmarkChange measures what a change in one room costs if others have viewers.
 func BenchmarkChange(b *testing.B) {
 	for _, viewers := range []int{100, 10_000} {
 		b.Run(fmt.Sprint(viewers), func(b *testing.B) {

@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestCreateAgain: the name of a track that has ended is free. Who reads that one gets it to
-// its end, later readers get the new one.
+// TestCreateAgain: the name of a finished track can be used again. Existing readers get the old
+// track to its end, later ones the new one.
 func TestCreateAgain(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	info := TrackInfo{MaxAge: time.Hour, Timescale: 90_000}

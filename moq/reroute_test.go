@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// mover is a broadcast that moves between sources as its route changes.
+// mover is a broadcast that changes between sources with its route.
 type mover struct {
 	t   *testing.T
 	b   *Broadcast
 	src []*fakeSource
 }
 
-// moved is when all moves are made.
+// moved is the time of all changes.
 var moved = time.Unix(1000, 0)
 
 func newMover(t *testing.T) *mover {
@@ -25,13 +25,13 @@ func newMover(t *testing.T) *mover {
 	return m
 }
 
-// move reroutes to a new source.
+// move changes to a new source.
 func (m *mover) move() {
 	m.src = append(m.src, &fakeSource{})
 	m.b.reroute(m.src[len(m.src)-1], moved)
 }
 
-// feed is the writer that the source of route n was given last.
+// feed returns the last writer that the source of route n received.
 func (m *mover) feed(n int) *TrackWriter {
 	m.t.Helper()
 	opened := m.src[n].opened
@@ -68,7 +68,7 @@ func write(t *testing.T, g *GroupWriter, payloads ...string) {
 	}
 }
 
-// drain reads what is there: "1:a,b." is group 1, closed, with two frames.
+// drain reads what is available: "1:a,b." is group 1, closed, with two frames.
 func drain(s *Subscription) string {
 	var all []string
 	for {
@@ -96,8 +96,8 @@ func frames(r *GroupReader) string {
 	}
 }
 
-// TestMoveAtAGroupBoundary: the old route is let go when the new one has begun and
-// the group under way is whole; nothing is lost or comes twice.
+// TestMoveAtAGroupBoundary: the old route ends when the new one has started and the current group
+// is complete. Nothing is lost or duplicated.
 func TestMoveAtAGroupBoundary(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -129,8 +129,8 @@ func TestMoveAtAGroupBoundary(t *testing.T) {
 	}
 }
 
-// TestMoveWithinAGroup: the new route goes on with the group that the old one left,
-// in the middle of a frame too.
+// TestMoveWithinAGroup: the new route continues the group that the old one left unfinished, even in
+// the middle of a frame.
 func TestMoveWithinAGroup(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -154,7 +154,7 @@ func TestMoveWithinAGroup(t *testing.T) {
 	}
 }
 
-// TestBothRoutesBringAGroup: whichever is ahead is followed; the other may fall
+// TestBothRoutesBringAGroup: a group continues from whichever route is ahead; the other can fall
 // behind or end.
 func TestBothRoutesBringAGroup(t *testing.T) {
 	m := newMover(t)
@@ -174,8 +174,8 @@ func TestBothRoutesBringAGroup(t *testing.T) {
 	}
 }
 
-// TestOtherContentIsRefused: a route that brings other frames under the same
-// numbers does not mix into the group.
+// TestOtherContentIsRefused: if a route delivers other frames under the same numbers, they are not
+// mixed into the group.
 func TestOtherContentIsRefused(t *testing.T) {
 	m := newMover(t)
 	m.subscribe()
@@ -187,7 +187,7 @@ func TestOtherContentIsRefused(t *testing.T) {
 	}
 }
 
-// TestNewRouteFails: the old one goes on as if nothing had been.
+// TestNewRouteFails: if the new route fails, the old one continues.
 func TestNewRouteFails(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -211,8 +211,7 @@ func TestNewRouteFails(t *testing.T) {
 	}
 }
 
-// TestLostForGood: a track whose last route is gone waits only as long as there may
-// be another.
+// TestLostForGood: a track without a route waits only as long as there may be another one.
 func TestLostForGood(t *testing.T) {
 	for _, first := range []string{"supply", "route"} {
 		m := newMover(t)
@@ -236,8 +235,8 @@ func TestLostForGood(t *testing.T) {
 	}
 }
 
-// TestRouteOnTrial: when no route is left, what runs over the last one goes on if that
-// has brought something long after the move, and ends if it may lead in a circle.
+// TestRouteOnTrial: when no route is left, subscriptions over the last one continue if it has
+// delivered something long after the change. They end if it may be part of a loop.
 func TestRouteOnTrial(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
@@ -263,8 +262,8 @@ func TestRouteOnTrial(t *testing.T) {
 	}
 }
 
-// TestRouteOnTrialGivesBack: a route that has not yet taken over leaves the old one
-// as it was.
+// TestRouteOnTrialGivesBack: a new route that has not delivered anything yet does not affect the
+// old one.
 func TestRouteOnTrialGivesBack(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -282,8 +281,8 @@ func TestRouteOnTrialGivesBack(t *testing.T) {
 	}
 }
 
-// TestRoutesOnTrial: of several moves in a row none has proven itself, nor has what is
-// opened over the last one.
+// TestRoutesOnTrial: after several changes in quick succession none of the routes has proven
+// itself, nor has anything opened over the last one.
 func TestRoutesOnTrial(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -302,7 +301,7 @@ func TestRoutesOnTrial(t *testing.T) {
 	}
 }
 
-// TestMovedAgain: of several moves in a row only the last two routes are in use.
+// TestMovedAgain: after several changes in quick succession only the last two routes are in use.
 func TestMovedAgain(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -323,7 +322,7 @@ func TestMovedAgain(t *testing.T) {
 	}
 }
 
-// TestIdleTracksDoNotMove: what nobody wants is not asked for on the new route.
+// TestIdleTracksDoNotMove: tracks that nobody wants are not requested over the new route.
 func TestIdleTracksDoNotMove(t *testing.T) {
 	m := newMover(t)
 	m.subscribe().Close()
@@ -336,7 +335,7 @@ func TestIdleTracksDoNotMove(t *testing.T) {
 	}
 }
 
-// TestEndOnEitherRoute: the clean end counts once, from whichever route it comes.
+// TestEndOnEitherRoute: the normal end of a track counts once, whichever route reports it.
 func TestEndOnEitherRoute(t *testing.T) {
 	for from := range 2 {
 		m := newMover(t)
@@ -352,7 +351,7 @@ func TestEndOnEitherRoute(t *testing.T) {
 	}
 }
 
-// TestMovedBack: a route that is still in use when it is chosen again goes on.
+// TestMovedBack: a route that is still in use continues if it is chosen again.
 func TestMovedBack(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -373,8 +372,8 @@ func TestMovedBack(t *testing.T) {
 	}
 }
 
-// TestResumeIsForThoseWhoWereThere: where a move began is of no interest to readers
-// who come when all earlier ones have left.
+// TestResumeIsForThoseWhoWereThere: the group where a route changed does not matter for readers
+// that come after all earlier ones have left.
 func TestResumeIsForThoseWhoWereThere(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestStaleness: a group is as old as the time from where the next group
-// begins to the newest frame of the newest group.
+// TestStaleness: the age of a group is the time from the start of the next group to the newest
+// frame of the newest group.
 func TestStaleness(t *testing.T) {
 	type frames map[uint64][]uint64 // timestamps in ms, by group
 	for _, tt := range []struct {
@@ -55,8 +55,8 @@ func TestStaleness(t *testing.T) {
 	}
 }
 
-// TestLateGroups: those that come out of order are served while they are fresh, and
-// above the floor.
+// TestLateGroups: groups that arrive out of order are served if they have not expired and are not
+// below the start.
 func TestLateGroups(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	fresh := subscribe(t, b, SubscribeOptions{MaxAge: time.Second, Start: Start{Kind: StartFresh}})
@@ -72,14 +72,14 @@ func TestLateGroups(t *testing.T) {
 		t.Errorf("below the newest group of when it came: %v", got)
 	}
 	one(t, w, 20, 2000)
-	one(t, w, 4, 400) // reaches to 500, a second and a half behind
+	one(t, w, 4, 400) // lasts until 500, a second and a half behind
 	if got := served(fresh); len(got) != 1 || got[0] != 20 || fresh.Skipped() != (Amount{1, 1, 4}) {
 		t.Errorf("served %v, skipped %+v, want 20 and one skipped", got, fresh.Skipped())
 	}
 }
 
-// TestWatchersRememberPathsNotChanges: a reader that does not keep up is told where
-// things stand.
+// TestWatchersRememberPathsNotChanges: a reader that does not keep up gets only the current state
+// of each path.
 func TestWatchersRememberPathsNotChanges(t *testing.T) {
 	o := NewOrigin(1, NewCache(0))
 	w := o.Watch("", Reader{})
@@ -103,12 +103,12 @@ func TestWatchersRememberPathsNotChanges(t *testing.T) {
 	}
 }
 
-// TestClosedBroadcast is scenario H2.
+// TestClosedBroadcast: a closed broadcast stays closed.
 func TestClosedBroadcast(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	s := subscribe(t, b, SubscribeOptions{})
 	b.Close(ErrUnroutable)
-	b.Close(ErrClosed) // the first reason stays
+	b.Close(ErrClosed) // the first reason remains
 	if _, _, _, err := s.End(); err != ErrUnroutable {
 		t.Errorf("a running subscription ends with %v", err)
 	}

@@ -5,34 +5,34 @@ import (
 	"math"
 )
 
-// Start says where a subscription begins.
+// Start is where a subscription begins.
 type Start struct {
-	// Kind chooses the rule; the zero value is the latest group.
+	// Kind is the rule; the zero value is the newest group.
 	Kind StartKind
-	// Group is the lowest sequence wanted; only for StartAt.
+	// Group is the lowest group wanted, for StartAt.
 	Group uint64
-	// Frame is the first frame wanted inside Group; only for StartAt.
+	// Frame is the first frame wanted in Group, for StartAt.
 	Frame uint64
-	// NoEarlier has a publisher elsewhere begin at its newest group, too; only for
-	// StartLatest. Else one that is asked by age alone, as by moq-lite-06 and later,
-	// begins as far back as MaxAge allows.
+	// NoEarlier, for StartLatest, makes a remote publisher start at its newest group, too.
+	// Otherwise one that only receives an age, as in moq-lite-06 and later, starts as far back as
+	// MaxAge allows.
 	NoEarlier bool
 }
 
-// StartKind is a rule for the first group of a subscription.
+// StartKind is a rule for the first group.
 type StartKind uint8
 
 const (
-	// StartLatest begins at the newest group and takes later ones only. Who is there before
-	// the first group takes all of them, in whatever order they arrive.
+	// StartLatest begins at the newest group. A reader that subscribes before the first group gets
+	// all groups, in whatever order they arrive.
 	StartLatest StartKind = iota
-	// StartFresh begins at the oldest group that is not stale.
+	// StartFresh begins at the oldest group that has not expired.
 	StartFresh
-	// StartAt begins at a given group, as far as it is not stale.
+	// StartAt begins at a given group, unless it has expired.
 	StartAt
 )
 
-// widen returns a start that serves both.
+// widen returns a start that includes both.
 func (s Start) widen(o Start) Start {
 	switch {
 	case s == o:
@@ -45,13 +45,13 @@ func (s Start) widen(o Start) Start {
 	case s.Kind == StartFresh || o.Kind == StartFresh:
 		return Start{Kind: StartFresh}
 	case s.Kind == o.Kind:
-		return Start{} // one of them takes earlier ones
+		return Start{} // one of them wants earlier groups
 	}
-	// A latest and a position: the live edge, the rest is fetched or cached.
+	// Newest group and a position: start at the live edge; the rest is fetched or cached.
 	return Start{NoEarlier: s.NoEarlier || o.NoEarlier}
 }
 
-// seekLocked places the cursor according to the start rule.
+// seekLocked positions the cursor for the start rule.
 func (s *Subscription) seekLocked() {
 	t := s.t
 	s.parked = nil
@@ -65,7 +65,7 @@ func (s *Subscription) seekLocked() {
 		if edge := t.edgeLocked(); edge != nil && !t.unread {
 			s.floor, s.next = edge.Sequence, edge.arrival
 			for _, g := range t.groups[indexOf(t.groups, edge.Sequence):] {
-				s.next = min(s.next, g.arrival) // a later one may have begun before it
+				s.next = min(s.next, g.arrival) // a later group may have arrived before it
 			}
 		}
 	}
@@ -84,16 +84,16 @@ func (s *Subscription) moveFloorLocked() {
 	}
 }
 
-// origins is what a track knows of where its supply begins.
+// origins is what a track knows about where its feed begins.
 type origins struct {
-	due   bool   // the supply will name it
+	due   bool   // the feed will report it
 	known bool   // it has, or never will
-	named Limit  // the first group that it brings
-	gone  uint64 // one past the highest group that has left the track
+	named Limit  // first group of the feed
+	gone  uint64 // one past the highest group that was removed
 }
 
-// AwaitStart says that SetStart will follow, once the first group is on its way, or where the
-// supply does not name its start SkipStart.
+// AwaitStart announces that SetStart will be called when the first group is on its way or, if the
+// source does not report its start, SkipStart.
 func (w *TrackWriter) AwaitStart(named bool) {
 	t := w.t
 	t.mu.Lock()
@@ -103,7 +103,7 @@ func (w *TrackWriter) AwaitStart(named bool) {
 	}
 }
 
-// SetStart says that the supply brings no group below that one.
+// SetStart reports that the feed has no earlier groups.
 func (w *TrackWriter) SetStart(sequence uint64) {
 	t := w.t
 	t.mu.Lock()
@@ -114,8 +114,8 @@ func (w *TrackWriter) SetStart(sequence uint64) {
 	}
 }
 
-// SkipStart says that the supply will not name its start: what has come by now is where it
-// begins, as far as anybody knows.
+// SkipStart reports that the source does not say where it begins, so what has arrived by now
+// counts.
 func (w *TrackWriter) SkipStart() {
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
@@ -123,9 +123,9 @@ func (w *TrackWriter) SkipStart() {
 	w.t.notifyLocked()
 }
 
-// Joined is the newest frame that there was when the reader came. ok is false where there was
-// none, however many have come since. Where the supply had more than was here then, it is the
-// first frame of what that begins with: Joined waits until that is known, or ctx ends.
+// Joined returns the newest frame that existed when the reader subscribed. ok is false if there was
+// none. If the source had more than this process, it is the first frame of what the source sends;
+// Joined waits until that is known or ctx ends.
 func (s *Subscription) Joined(ctx context.Context) (sequence uint64, frame int, ok bool) {
 	if s.met {
 		return s.group, s.frame, true
@@ -142,9 +142,9 @@ func (s *Subscription) Joined(ctx context.Context) (sequence uint64, frame int, 
 	return named.V, 0, named.Set && named.V > 0
 }
 
-// First is the lowest group that the reader has been handed or will be: one that is here,
-// or that the supply still owes. stated: the supply has said where it begins, so that none
-// below will come. ok is false as long as that is on its way, and while there is no group.
+// First returns the lowest group that the reader gets: one that is available, or that the source
+// will still send. stated: the source has reported its start, so no lower one will follow. ok is
+// false until that is known or a group is available.
 func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 	t := s.t
 	t.mu.Lock()

@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestFirstViewerLosesNothing: streams overtake each other, so the first group to arrive is
-// not where a track begins. Who was there before it gets all; who comes later begins at the
-// newest.
+// TestFirstViewerLosesNothing: groups can overtake each other, so the first to arrive need not be
+// the first of the track. A reader that subscribed before gets all of them; a later one starts at
+// the newest.
 func TestFirstViewerLosesNothing(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	first := subscribe(t, b, SubscribeOptions{MaxAge: time.Second})
@@ -29,8 +29,8 @@ func TestFirstViewerLosesNothing(t *testing.T) {
 	}
 }
 
-// TestAskedBeforeRead: some sources begin when somebody asks what the track is. Who reads it
-// next was there first, also when it has ended by then; later ones were not.
+// TestAskedBeforeRead: some sources start when asked for a track's info. The next reader counts as
+// having been there from the start, even if the track has ended by then; later ones do not.
 func TestAskedBeforeRead(t *testing.T) {
 	src := &opener{}
 	b := NewBroadcast(NewCache(0), src)
@@ -45,7 +45,7 @@ func TestAskedBeforeRead(t *testing.T) {
 		one(t, w, n, n*10)
 	}
 	w.Finish()
-	first := subscribe(t, b, SubscribeOptions{Start: Start{Kind: StartFresh}}) // as a relay does that looks for the newest
+	first := subscribe(t, b, SubscribeOptions{Start: Start{Kind: StartFresh}}) // like a relay that requests the newest group
 	if diff := cmp.Diff([]uint64{1, 0, 2}, served(first)); diff != "" {
 		t.Errorf("who has asked (-want +got):\n%s", diff)
 	}
@@ -55,15 +55,15 @@ func TestAskedBeforeRead(t *testing.T) {
 	}
 }
 
-// opener is a source that keeps what it is asked for.
+// opener is a source that records requests.
 type opener struct{ opened []*TrackWriter }
 
 func (s *opener) Open(w *TrackWriter) { s.opened = append(s.opened, w) }
 
 func (s *opener) Fetch(TrackKey, *GroupWriter, uint64, uint8) func() { return nil }
 
-// TestNewestHasBegunBeforeTheEdge: who joins takes a newer group too that had no frame yet
-// when the live edge began.
+// TestNewestHasBegunBeforeTheEdge: a reader that joins also gets a newer group that had no frame
+// yet when the live edge started.
 func TestNewestHasBegunBeforeTheEdge(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	newer, err := w.Group(5)
@@ -79,7 +79,7 @@ func TestNewestHasBegunBeforeTheEdge(t *testing.T) {
 	}
 }
 
-// TestFirst: a reader learns where it begins, though another group comes before that.
+// TestFirst: a reader learns its lowest group, even if another one arrives before it.
 func TestFirst(t *testing.T) {
 	at := func(n uint64) SubscribeOptions {
 		return SubscribeOptions{MaxAge: time.Minute, Start: Start{Kind: StartAt, Group: n}}
@@ -88,9 +88,9 @@ func TestFirst(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		opts   SubscribeOptions
-		before bool     // the reader is there before the groups
-		start  Limit    // what the supply says
-		come   []uint64 // one for each second
+		before bool     // the reader subscribes before the groups arrive
+		start  Limit    // reported by the source
+		come   []uint64 // one each second
 		want   uint64
 	}{
 		{"it is here", at(1), false, Limit{}, []uint64{2, 1}, 1},

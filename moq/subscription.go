@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Unlimited is a MaxAge that skips nothing.
+// Unlimited is a MaxAge with which groups never expire.
 const Unlimited = time.Duration(1<<63 - 1)
 
-// Limit is an optional inclusive bound.
+// Limit is an optional upper bound, included.
 type Limit struct {
 	Set bool
 	V   uint64
@@ -24,70 +24,70 @@ func (l Limit) widen(o Limit) Limit {
 	return Limit{Set: true, V: max(l.V, o.V)}
 }
 
-// SubscribeOptions are a reader's wishes. The zero value takes the live edge.
+// SubscribeOptions are the options of a subscription. The zero value starts at the newest group.
 type SubscribeOptions struct {
-	// Priority ranks the track against others of the same reader, higher first.
+	// Priority ranks the track among others of the same reader; higher is more urgent.
 	Priority uint8
-	// MaxAge is how far behind the live edge, in media time, a group is still
-	// worth sending. Zero: the live edge only. The track's own bound applies too.
+	// MaxAge is how far behind the newest group, in media time, a group can be before it expires.
+	// Zero: only the newest. The track's own limit applies as well.
 	MaxAge time.Duration
-	// Start says where to begin.
+	// Start is where to begin.
 	Start Start
-	// End pauses the subscription after that group; raise it to go on.
+	// End pauses the subscription after this group. It can be raised later.
 	End Limit
-	// EndFrame is the last frame wanted inside End's group.
+	// EndFrame is the last frame wanted in End.
 	EndFrame Limit
 }
 
-// Subscription is one reader's cursor over a track. One goroutine uses it at a time.
+// Subscription is a reader's cursor in a track. Only one goroutine can use it at a time.
 type Subscription struct {
 	t    *Track
 	wake func()
 
-	// The newest frame when the reader came; valid where met.
+	// The newest frame when the reader subscribed; valid if met.
 	group uint64
 	frame int
 	met   bool
 
-	// Guarded by t.mu.
-	opts    SubscribeOptions
-	next    uint64    // arrival number to look at next
-	floor   uint64    // lowest sequence to serve
-	lowest  uint64    // sequence served; the highest number until there is one
-	above   uint64    // one past the highest sequence served
-	joined  uint64    // arrival number that the first group to come had
-	inTime  bool      // see NextInTime
-	since   time.Time // when the first group came after that; see earlyLocked
-	parked  []*Group  // above End, or below an earlier floor, in order of arrival
-	recall  bool      // some of them may be wanted by now
-	sweep   int       // how many there may be before those that are gone are dropped
-	gram    uint64    // datagrams up to here were seen
-	closed  bool
-	skipped Amount    // passed over as stale, or gone before its turn
-	below   time.Time // when the live edge was first seen to begin below the start; see aheadLocked
-	err     error     // why it ended while the track goes on
+	// Guarded by t.mu:
+	opts          SubscribeOptions
+	next          uint64    // next arrival to look at
+	floor         uint64    // lowest group wanted
+	lowest        uint64    // lowest group served; MaxUint64 before the first
+	above         uint64    // one past the highest group served
+	joined        uint64    // arrival number of the first group that came
+	inTime        bool      // see NextInTime
+	since         time.Time // when the first group after that arrived; see earlyLocked
+	parked        []*Group  // above End or below an earlier floor, in order of arrival
+	recall        bool      // some of them may be wanted now
+	sweep         int       // length at which removed groups are dropped from parked
+	datagramsSeen uint64    // datagrams already seen
+	closed        bool
+	skipped       Amount    // groups that expired, or were removed before their turn
+	below         time.Time // when the live edge was first seen below the start; see aheadLocked
+	err           error     // why it ended while the track continues
 }
 
-// subscribeLocked attaches a reader.
+// subscribeLocked adds a reader.
 func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscription {
-	s := &Subscription{t: t, wake: wake, opts: opts, gram: t.grams.count, lowest: math.MaxUint64, joined: t.arrived}
+	s := &Subscription{t: t, wake: wake, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
 	s.seekLocked()
 	if edge := t.edgeLocked(); edge != nil && !t.unread {
 		s.group, s.frame, s.met = edge.Sequence, edge.first+len(edge.frames)-1, true
 	}
-	if t.unread { // as if it had been there
+	if t.unread { // as if it had subscribed earlier
 		s.joined = 0
 	}
 	t.unread = false
 	t.subs = append(t.subs, s)
-	t.wishLocked(opts, 1)
+	t.countOptionsLocked(opts, 1)
 	t.holders++
-	t.redemandLocked()
+	t.updateDemandLocked()
 	return s
 }
 
-// Update replaces all wishes. Groups that were served are not served again; those
-// before them that are wanted now are, as far as they are here.
+// Update replaces all options. Groups that were already served are not served again. Earlier ones
+// that are wanted now are, if they are available.
 func (s *Subscription) Update(opts SubscribeOptions) {
 	t := s.t
 	t.mu.Lock()
@@ -101,17 +101,16 @@ func (s *Subscription) Update(opts SubscribeOptions) {
 	} else if opts.MaxAge > old.MaxAge && opts.Start.Kind == StartFresh {
 		s.returnLocked(s.lowest)
 	}
-	t.wishLocked(old, -1)
-	t.wishLocked(opts, 1)
-	t.redemandLocked()
+	t.countOptionsLocked(old, -1)
+	t.countOptionsLocked(opts, 1)
+	t.updateDemandLocked()
 	t.changed.Open()
 	if s.wake != nil {
 		s.wake()
 	}
 }
 
-// returnLocked parks what is wanted of that which the cursor has passed, below a
-// sequence before which nothing was served.
+// returnLocked parks groups below upTo that the cursor has passed and that are wanted now.
 func (s *Subscription) returnLocked(upTo uint64) {
 	parked := make(map[*Group]bool, len(s.parked))
 	for _, g := range s.parked {
@@ -124,14 +123,14 @@ func (s *Subscription) returnLocked(upTo uint64) {
 	}
 }
 
-// Close detaches the reader.
+// Close ends the subscription.
 func (s *Subscription) Close() {
 	if s.detach() {
 		s.t.b.carried.add(-1)
 	}
 }
 
-// detach takes the reader off the track; false if it was off already.
+// detach removes the reader from the track. It returns false if that was done before.
 func (s *Subscription) detach() bool {
 	t := s.t
 	t.mu.Lock()
@@ -142,35 +141,34 @@ func (s *Subscription) detach() bool {
 	s.closed = true
 	i := slices.Index(t.subs, s)
 	t.subs = slices.Delete(t.subs, i, i+1)
-	t.wishLocked(s.opts, -1)
+	t.countOptionsLocked(s.opts, -1)
 	s.parked = nil
 	t.holders--
-	t.redemandLocked()
+	t.updateDemandLocked()
 	return true
 }
 
-// Track is what the subscription reads.
+// Track returns the track.
 func (s *Subscription) Track() *Track { return s.t }
 
-// Skipped is what was passed over because it was stale. Of groups that were gone
-// from the track before their turn only the number is known.
+// Skipped returns how much was skipped because it had expired. For groups that were removed before
+// their turn only the number is known.
 func (s *Subscription) Skipped() Amount {
 	s.t.mu.Lock()
 	defer s.t.mu.Unlock()
 	return s.skipped
 }
 
-// Next returns a cursor on the next group to serve, in order of arrival; ok is
-// false when there is none now.
+// Next returns a cursor in the next group, in order of arrival. ok is false if there is none yet.
 func (s *Subscription) Next() (r GroupReader, ok bool) {
 	s.t.mu.Lock()
 	defer s.t.mu.Unlock()
 	return s.nextLocked()
 }
 
-// NextInTime is Next for a reader that has taken all that it could. Then a group that came
-// since the reader is there is not passed over because others have followed it before anybody
-// looked: whoever waits for a publisher gets everything, however fast that writes.
+// NextInTime is like Next, for a reader that has kept up. Groups that arrived after it subscribed
+// do not expire just because others followed before it looked, so a reader that waits for a
+// publisher gets everything, however fast it writes.
 func (s *Subscription) NextInTime() (r GroupReader, ok bool) {
 	s.t.mu.Lock()
 	defer s.t.mu.Unlock()
@@ -202,7 +200,7 @@ func (s *Subscription) nextLocked() (r GroupReader, ok bool) {
 	return r, false
 }
 
-// passLocked moves on to arrival n: what lies between is gone.
+// passLocked skips to arrival n. The groups in between have been removed.
 func (s *Subscription) passLocked(n uint64) {
 	s.skipped.Groups += n - s.next
 	s.next = n
@@ -212,8 +210,7 @@ func (s *Subscription) aboveLocked(g *Group) bool {
 	return s.opts.End.Set && g.Sequence > s.opts.End.V
 }
 
-// parkLocked remembers g for when End is raised, and from time to time forgets those that
-// are gone.
+// parkLocked keeps g for when End is raised. From time to time it drops removed groups.
 func (s *Subscription) parkLocked(g *Group) {
 	if len(s.parked) >= s.sweep {
 		s.parked = slices.DeleteFunc(s.parked, func(p *Group) bool { return p.err != nil })
@@ -222,7 +219,7 @@ func (s *Subscription) parkLocked(g *Group) {
 	s.parked = append(s.parked, g)
 }
 
-// unparkLocked serves the first parked group that is wanted by now.
+// unparkLocked serves the first parked group that is wanted now.
 func (s *Subscription) unparkLocked() (r GroupReader, ok bool) {
 	for i := 0; s.recall && i < len(s.parked); {
 		g := s.parked[i]
@@ -239,7 +236,8 @@ func (s *Subscription) unparkLocked() (r GroupReader, ok bool) {
 	return r, false
 }
 
-// serveLocked decides on g: below the floor, stale and headless groups are passed over.
+// serveLocked decides whether to serve g. It skips groups that are below the floor, have expired or
+// lack their start.
 func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
 	if g.Sequence < s.floor {
 		s.aheadLocked(g)
@@ -261,62 +259,29 @@ func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
 	return r, true
 }
 
-// aheadLocked ends a subscription that waits for a group which will not come, as g shows,
-// which is below its start. Browsers number a track from 0 for each subscription of ours: a
-// reader that goes on from another relay then names a group of the numbering before.
+// aheadLocked ends a subscription whose start is above all groups of the publisher, as g shows.
+// Browsers number the groups from 0 for each of our subscriptions, so a reader that comes from
+// another relay can request a number of an earlier subscription.
 func (s *Subscription) aheadLocked(g *Group) {
 	switch {
-	case s.opts.Start.Kind != StartAt || s.floor > s.t.reached || g != s.t.lastLocked() || g.came.IsZero():
+	case s.opts.Start.Kind != StartAt || s.floor > s.t.reached || g != s.t.lastLocked() || g.arrivedAt.IsZero():
 	case s.below.IsZero():
-		s.below = g.came
-	case g.came.Sub(s.below) >= overlap: // no group that was late
+		s.below = g.arrivedAt
+	case g.arrivedAt.Sub(s.below) >= overlap: // not just a late group
 		s.err = ErrCancelled
 	}
 }
 
-func (s *Subscription) staleLocked(g *Group) bool {
-	age := s.opts.MaxAge
-	if s.t.info == nil || age == Unlimited {
-		return false
-	}
-	if s.earlyLocked(g) {
-		age = max(age, overlap)
-	}
-	return s.t.staleLocked(g, s.t.info.units(min(age, s.t.info.MaxAge)))
-}
-
-// earlyLocked says whether g is one of the first groups to come from elsewhere since the
-// reader is there. Their order means nothing yet: none is stale because others have
-// overtaken it.
-func (s *Subscription) earlyLocked(g *Group) bool {
-	if start := s.t.start.named; !s.t.b.sourced || g.arrival < s.joined || start.Set && g.Sequence < start.V {
-		return false
-	}
-	if s.since.IsZero() {
-		s.since = g.came
-	}
-	return g.came.IsZero() || g.came.Sub(s.since) < overlap
-}
-
-// Stale says whether what r reads has fallen too far behind to be worth sending.
-func (s *Subscription) Stale(r *GroupReader) bool {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
-	return r.g.err == nil && s.staleLocked(r.g)
-}
-
-// NextDatagram returns the next datagram that the reader has not seen, as far as
-// it is still here.
+// NextDatagram returns the next available datagram.
 func (s *Subscription) NextDatagram() (d Datagram, ok bool) {
 	s.t.mu.Lock()
 	defer s.t.mu.Unlock()
-	d, s.gram, ok = s.t.grams.after(s.gram)
+	d, s.datagramsSeen, ok = s.t.datagrams.after(s.datagramsSeen)
 	return d, ok
 }
 
-// End says how the track stands for this reader: known once the publisher has
-// said its end (one past the last group), complete once everything was handed
-// out by Next, err when it ended early.
+// End reports the end of the track for this reader. known: the publisher has announced it; end is
+// one past the last group. complete: Next has returned everything. err: the track ended early.
 func (s *Subscription) End() (end uint64, known, complete bool, err error) {
 	t := s.t
 	t.mu.Lock()
@@ -329,8 +294,7 @@ func (s *Subscription) End() (end uint64, known, complete bool, err error) {
 	return t.end, t.ended, complete, nil
 }
 
-// NextGroup waits for the next group. ok is false, without an error, when the
-// track is over.
+// NextGroup waits for the next group. ok is false, without an error, at the end of the track.
 func (s *Subscription) NextGroup(ctx context.Context) (r GroupReader, ok bool, err error) {
 	over := false
 	err = s.t.wait(ctx, func() bool {

@@ -10,57 +10,56 @@ import (
 	"github.com/moqmesh/moqmesh/internal/gate"
 )
 
-// Track is a sequence of groups under one name. Readers subscribe to it; the
-// writing side is a TrackWriter.
+// Track is a sequence of groups with a name. A TrackWriter writes it, and readers subscribe to it.
 type Track struct {
 	key   TrackKey
 	b     *Broadcast
 	cache *Cache
 
-	mu       sync.Mutex
-	info     *TrackInfo // nil until the publisher has said
-	groups   []*Group   // by sequence
-	arrivals []*Group   // those that are here, in order of arrival
-	arrived  uint64     // groups that ever arrived
-	reached  uint64     // one past the highest group that ever arrived
-	start    origins    // where its supply begins
-	framed   []*Group   // those of groups whose first frame has been shown; the newest is the live edge
-	end      uint64     // one past the last group; valid where ended
-	ended    bool       // the publisher has said the end
-	complete bool       // and all that will come has come
-	err      error      // ended early
-	subs     []*Subscription
-	wishes   map[SubscribeOptions]int // of subs, and how many have them
-	feeds    []*feed                  // who brings it, the newest last; none once it is over
-	broken   map[*Group]time.Time     // groups under way that no feed brings, and when a newer one came first; zero = none has
-	stranded bool                     // the feed that should have replaced the present one has failed
-	wanted   Demand
-	grams    datagrams
-	changed  gate.Gate
-	fetched  map[uint64]*fetch
-	lacking  []Source // of publishers that do not have it: another brings it
-	feeding  int      // fetches that read a group off the feed as it comes
-	holders  int      // handles and subscriptions open
-	unread   bool     // whoever has asked what it is has yet to read it: some sources begin before that
-	orphan   bool     // its broadcast is gone: nothing is worth keeping
+	mu        sync.Mutex
+	info      *TrackInfo // nil until known
+	groups    []*Group   // by sequence
+	arrivals  []*Group   // available groups by arrival
+	arrived   uint64     // number of groups that ever arrived
+	reached   uint64     // one past the highest group that ever arrived
+	start     origins    // where its feed begins
+	framed    []*Group   // groups with a visible frame; the newest is the live edge
+	end       uint64     // one past the last group; valid if ended
+	ended     bool       // the publisher has announced the end
+	complete  bool       // all groups have arrived
+	err       error      // why it ended early
+	subs      []*Subscription
+	options   map[SubscribeOptions]int // how many subs have these options
+	feeds     []*feed                  // the newest last; none after the end
+	broken    map[*Group]time.Time     // interrupted groups without a feed, and when a newer group first arrived; zero = none has
+	stranded  bool                     // the feed that should have replaced the current one has failed
+	wanted    Demand
+	datagrams datagrams
+	changed   gate.Gate
+	fetched   map[uint64]*fetch
+	lacking   []Source // publishers that do not have the track, so another one provides it
+	feeding   int      // fetches that read a group from the feed
+	holders   int      // open subscriptions and handles
+	unread    bool     // it was opened for its info and has not been read yet; some sources already send
+	orphan    bool     // its broadcast has been removed, so nothing is kept
 }
 
-// TrackKey names a track within a broadcast.
+// TrackKey identifies a track in a broadcast.
 type TrackKey struct {
-	// Suffix is the requested path below the announced one, mostly "".
+	// Suffix is the requested path below the announced one, usually "".
 	Suffix string
 	Name   string
 }
 
 func newTrack(key TrackKey, b *Broadcast, s Source) (*Track, *TrackWriter) {
-	t := &Track{key: key, b: b, cache: b.cache, feeds: []*feed{newFeed(s)}, wishes: make(map[SubscribeOptions]int)}
+	t := &Track{key: key, b: b, cache: b.cache, feeds: []*feed{newFeed(s)}, options: make(map[SubscribeOptions]int)}
 	return t, &TrackWriter{t, t.feeds[0]}
 }
 
-// Key is the track's name within its broadcast.
+// Key identifies the track in its broadcast.
 func (t *Track) Key() TrackKey { return t.key }
 
-// Info waits for what the publisher says of the track.
+// Info waits until the publisher has described the track.
 func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
 	err := t.wait(ctx, func() bool { return t.info != nil || t.err != nil })
 	if err != nil {
@@ -74,32 +73,19 @@ func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
 	return *t.info, nil
 }
 
-// Err is why the track ended early; nil while it lives and after a clean end.
+// Err returns why the track ended early, or nil.
 func (t *Track) Err() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.err
 }
 
-// wait blocks until ready (called with the lock held) or ctx ends.
+// wait blocks until ready returns true or ctx ends. ready is called with the lock held.
 func (t *Track) wait(ctx context.Context, ready func() bool) error {
-	for {
-		t.mu.Lock()
-		if ready() {
-			t.mu.Unlock()
-			return nil
-		}
-		changed := t.changed.Next()
-		t.mu.Unlock()
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return t.changed.Wait(ctx, &t.mu, ready)
 }
 
-// notifyLocked wakes everybody who follows the track.
+// notifyLocked wakes all readers.
 func (t *Track) notifyLocked() {
 	t.changed.Open()
 	for _, s := range t.subs {
@@ -109,9 +95,9 @@ func (t *Track) notifyLocked() {
 	}
 }
 
-// tellLocked wakes those who may read g: a fetched group comes by no subscription, and must
-// not cost all viewers of the track something.
-func (t *Track) tellLocked(g *Group) {
+// wakeReadersLocked wakes the readers of g. A fetched group is in no subscription and must not wake
+// all viewers of the track.
+func (t *Track) wakeReadersLocked(g *Group) {
 	if g.backfill {
 		t.changed.Open()
 	} else {
@@ -119,7 +105,7 @@ func (t *Track) tellLocked(g *Group) {
 	}
 }
 
-// groupChanged shows readers what was written to g and settles its memory.
+// groupChanged makes new data of g visible and updates its memory.
 func (t *Track) groupChanged(g *Group) {
 	t.mu.Lock()
 	if g.err != nil {
@@ -129,12 +115,12 @@ func (t *Track) groupChanged(g *Group) {
 	t.frameLocked(g)
 	t.cache.charge(g, g.memoryLocked())
 	t.expireLocked()
-	t.tellLocked(g)
+	t.wakeReadersLocked(g)
 	t.mu.Unlock()
 	t.cache.enforce()
 }
 
-// frameLocked takes note of a group's first frame, which may make it the live edge.
+// frameLocked handles a group's first frame, which can make it the live edge.
 func (t *Track) frameLocked(g *Group) {
 	if g.framed || g.backfill || len(g.frames) == 0 {
 		return
@@ -147,34 +133,10 @@ func (t *Track) frameLocked(g *Group) {
 	}
 }
 
-// edgeLocked is the newest group that has a frame; nil where there is none.
+// edgeLocked returns the newest group with a frame, or nil.
 func (t *Track) edgeLocked() *Group { return newest(t.framed) }
 
-// expireLocked drops groups that fell behind the edge by more than the track keeps.
-func (t *Track) expireLocked() {
-	if t.info == nil {
-		return
-	}
-	budget := t.info.units(t.info.MaxAge)
-	for len(t.groups) > 0 && t.staleLocked(t.groups[0], budget) {
-		t.removeLocked(t.groups[0], ErrExpired)
-	}
-}
-
-// staleLocked says whether g is behind the live edge by budget timestamp units or
-// more: measured from where the group after it begins. A group after it that has no
-// frame is passed over: it may never get one, and what follows it begins no earlier.
-func (t *Track) staleLocked(g *Group, budget uint64) bool {
-	edge := t.edgeLocked()
-	if edge == nil || edge.Sequence <= g.Sequence {
-		return false
-	}
-	next := t.framed[indexOf(t.framed, g.Sequence+1)]
-	at, reach := edge.frames[len(edge.frames)-1].timestamp, next.frames[0].timestamp
-	return at >= reach && at-reach >= budget
-}
-
-// insertLocked adds a group that just arrived.
+// insertLocked adds a group that has just arrived.
 func (t *Track) insertLocked(g *Group) {
 	if last := t.lastLocked(); last != nil && last.Sequence < g.Sequence {
 		t.cache.free(last)
@@ -186,13 +148,13 @@ func (t *Track) insertLocked(g *Group) {
 	t.arrivals = append(t.arrivals, g)
 }
 
-// arrivalOf finds where in arrivals the group stands that arrived as number n, or the next
-// one that is here.
+// arrivalOf returns the position in arrivals of the group that arrived as number n, or of the next
+// available one.
 func (t *Track) arrivalOf(n uint64) int {
 	return sort.Search(len(t.arrivals), func(i int) bool { return t.arrivals[i].arrival >= n })
 }
 
-// removeLocked takes g out of the track; its readers see err.
+// removeLocked removes g from the track. Its readers get err.
 func (t *Track) removeLocked(g *Group, err error) {
 	if g.err != nil {
 		return
@@ -213,7 +175,7 @@ func (t *Track) removeLocked(g *Group, err error) {
 	t.cache.release(g)
 }
 
-// findLocked returns the group of a sequence; nil where it is not here.
+// findLocked returns the group with that sequence, or nil.
 func (t *Track) findLocked(sequence uint64) *Group {
 	if i := indexOf(t.groups, sequence); i < len(t.groups) && t.groups[i].Sequence == sequence {
 		return t.groups[i]
@@ -230,16 +192,16 @@ func (t *Track) unlistLocked(g *Group) {
 	t.start.gone = max(t.start.gone, g.Sequence+1)
 }
 
-// dropGroup ends g early, whoever writes it.
+// dropGroup ends g early.
 func (t *Track) dropGroup(g *Group, err error) {
 	t.mu.Lock()
 	t.removeLocked(g, err)
-	t.tellLocked(g)
+	t.wakeReadersLocked(g)
 	t.mu.Unlock()
 }
 
-// evict drops g for age or memory. The live edge of a live track stays, and the
-// cache is told not to ask again until it has ceased to be that.
+// evict drops g because of its age or to free memory. The live edge stays; the cache does not ask
+// for it again until another group takes its place.
 func (t *Track) evict(g *Group, reason error) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -251,18 +213,17 @@ func (t *Track) evict(g *Group, reason error) bool {
 		return false
 	}
 	t.removeLocked(g, reason)
-	t.tellLocked(g)
+	t.wakeReadersLocked(g)
 	return true
 }
 
 func (t *Track) lastLocked() *Group { return newest(t.groups) }
 
-// closeLocked ends the track, and drops all that it has. One that is over already stays
-// as it is.
+// closeLocked ends the track and drops all groups. It does nothing after the end.
 func (t *Track) closeLocked(err error) {
 	for _, g := range []*Group{t.edgeLocked(), t.lastLocked()} {
 		if g != nil {
-			t.cache.free(g) // an orphan keeps nothing
+			t.cache.free(g) // a removed broadcast keeps nothing
 		}
 	}
 	if t.err != nil || t.complete {
@@ -279,11 +240,41 @@ func (t *Track) closeLocked(err error) {
 	t.notifyLocked()
 }
 
-// dropOpenLocked ends the groups that were still being written.
+// dropOpenLocked ends unfinished groups.
 func (t *Track) dropOpenLocked(err error) {
 	for i := len(t.groups) - 1; i >= 0; i-- {
 		if g := t.groups[i]; !g.finished {
 			t.removeLocked(g, err)
 		}
 	}
+}
+
+// maxDatagrams is how many datagrams a track keeps for subscribers that have not read them yet.
+// Older ones are lost.
+const maxDatagrams = 64
+
+// datagrams is a ring of a track's newest datagrams.
+type datagrams struct {
+	ring  []Datagram
+	count uint64 // total number added
+}
+
+func (d *datagrams) add(g Datagram) {
+	if len(d.ring) < maxDatagrams {
+		d.ring = append(d.ring, g)
+	} else {
+		d.ring[d.count%maxDatagrams] = g
+	}
+	d.count++
+}
+
+// after returns the first available datagram after the first n, and its number.
+func (d *datagrams) after(n uint64) (g Datagram, seen uint64, ok bool) {
+	if oldest := d.count - uint64(len(d.ring)); n < oldest {
+		n = oldest
+	}
+	if n >= d.count {
+		return g, n, false
+	}
+	return d.ring[n%maxDatagrams], n + 1, true
 }

@@ -2,6 +2,7 @@ package moq
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -10,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// newTestTrack is a track of ours: timestamps in milliseconds.
+// newTestTrack returns a local track with timestamps in milliseconds.
 func newTestTrack(t *testing.T, maxAge time.Duration) (*Broadcast, *TrackWriter) {
 	t.Helper()
 	b := NewBroadcast(NewCache(0), nil)
@@ -39,7 +40,7 @@ func one(t *testing.T, w *TrackWriter, sequence, timestamp uint64) {
 	}
 }
 
-// served are the sequences that a subscription hands out now.
+// served returns the sequences that a subscription delivers now.
 func served(s *Subscription) []uint64 {
 	list := []uint64{}
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
@@ -58,7 +59,7 @@ func TestStartRules(t *testing.T) {
 		{"latest", SubscribeOptions{MaxAge: Unlimited}, []uint64{4}, []uint64{6}},
 		{"latest, live edge only", SubscribeOptions{}, []uint64{4}, []uint64{6}},
 		{"fresh, all", SubscribeOptions{MaxAge: Unlimited, Start: Start{Kind: StartFresh}}, []uint64{0, 1, 3, 4}, []uint64{2, 6}},
-		// Group 3 reaches to 4000, the edge: its age is 0. Group 1 reaches to 3000.
+		// Group 3 lasts until 4000, the edge: its age is 0. Group 1 lasts until 3000.
 		{"fresh, 1.5 s", SubscribeOptions{MaxAge: 1500 * time.Millisecond, Start: Start{Kind: StartFresh}}, []uint64{1, 3, 4}, []uint64{6}},
 		{"fresh, live edge only", SubscribeOptions{Start: Start{Kind: StartFresh}}, []uint64{4}, []uint64{6}},
 		{"at 3", SubscribeOptions{MaxAge: Unlimited, Start: Start{Kind: StartAt, Group: 3}}, []uint64{3, 4}, []uint64{6}},
@@ -83,7 +84,7 @@ func TestStartRules(t *testing.T) {
 	}
 }
 
-// TestEndPauses: a group end parks what is above it until it is raised.
+// TestEndPauses: a subscription pauses at its end group, and continues if that is raised.
 func TestEndPauses(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	o := SubscribeOptions{MaxAge: Unlimited, Start: Start{Kind: StartFresh}, End: Limit{Set: true, V: 1}}
@@ -113,8 +114,8 @@ func TestEndPauses(t *testing.T) {
 	}
 }
 
-// TestParkedGroupsThatAreGone: what was dropped while it waited above the end does
-// not hold up the end of the track.
+// TestParkedGroupsThatAreGone: groups above the end that were removed do not delay the end of the
+// track.
 func TestParkedGroupsThatAreGone(t *testing.T) {
 	b, w := newTestTrack(t, 100*time.Millisecond)
 	o := SubscribeOptions{MaxAge: Unlimited, Start: Start{Kind: StartFresh}, End: Limit{Set: true, V: 0}}
@@ -127,6 +128,7 @@ func TestParkedGroupsThatAreGone(t *testing.T) {
 	served(s)
 	w.Finish()
 	b.Close(ErrClosed)
+	b.cache.Advance(time.Unix(1, 0))
 	b.cache.Advance(time.Unix(1, 0).Add(CacheExpiry)) // drops the others
 	if s := b.cache.Stats(); s.Groups != 0 {
 		t.Fatalf("%d groups left", s.Groups)
@@ -136,8 +138,8 @@ func TestParkedGroupsThatAreGone(t *testing.T) {
 	}
 }
 
-// TestTrackKeepsItsAge: groups behind the edge by the track's own age are dropped,
-// and their readers are told.
+// TestTrackKeepsItsAge: groups older than the track's maximum age are dropped, and their readers
+// get an error.
 func TestTrackKeepsItsAge(t *testing.T) {
 	b, w := newTestTrack(t, 2*time.Second)
 	s := subscribe(t, b, SubscribeOptions{MaxAge: Unlimited, Start: Start{Kind: StartFresh}})
@@ -188,7 +190,7 @@ func TestReadersOfAllDialects(t *testing.T) {
 	g.BeginFrame(990, 0)
 	g.Close()
 	var rest []byte
-	for state = Open; state == Open; { // a run ends where a chunk does
+	for state = Open; state == Open; { // a run ends with its chunk
 		run, state, _ = raw.Raw()
 		rest = append(rest, run...)
 	}
@@ -208,7 +210,7 @@ func TestReadersOfAllDialects(t *testing.T) {
 	}
 }
 
-// TestWaitForTheRestOfAFrame: a reader of raw bytes wakes for each piece.
+// TestWaitForTheRestOfAFrame: a reader of raw bytes is woken for each piece.
 func TestWaitForTheRestOfAFrame(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, w := newTestTrack(t, time.Hour)
@@ -265,7 +267,7 @@ func TestGroupWriterRefuses(t *testing.T) {
 	}
 }
 
-// TestClaimsDoNotAllocate: what a peer declares costs nothing until it comes.
+// TestClaimsDoNotAllocate: a declared size takes no memory until the data arrives.
 func TestClaimsDoNotAllocate(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	g, _ := w.Group(0)
@@ -279,7 +281,7 @@ func TestClaimsDoNotAllocate(t *testing.T) {
 	}
 }
 
-// TestDatagrams: the newest 64 wait, numbers are kept.
+// TestDatagrams: up to 64 datagrams wait, and numbers are preserved.
 func TestDatagrams(t *testing.T) {
 	b, w := newTestTrack(t, time.Hour)
 	s := subscribe(t, b, SubscribeOptions{})
@@ -315,7 +317,8 @@ func TestDemandIsTheSum(t *testing.T) {
 	}
 }
 
-// TestGoneGroupsLeaveNothing: also where the first to arrive stays, as the highest does.
+// TestGoneGroupsLeaveNothing: removed groups leave nothing behind, even if the first to arrive
+// stays because it is the newest.
 func TestGoneGroupsLeaveNothing(t *testing.T) {
 	b, w := newTestTrack(t, 0)
 	if err := w.WriteGroup(1<<40, Frame{Timestamp: 1}); err != nil {
@@ -335,7 +338,7 @@ func TestGoneGroupsLeaveNothing(t *testing.T) {
 	}
 }
 
-// TestOthersAreLeftAlone: what one reader asks for wakes no other.
+// TestOthersAreLeftAlone: a reader's request does not wake others.
 func TestOthersAreLeftAlone(t *testing.T) {
 	src := &fakeSource{}
 	b := NewBroadcast(NewCache(0), src)
@@ -361,4 +364,18 @@ func TestOthersAreLeftAlone(t *testing.T) {
 		t.Errorf("a viewer is woken %d times for the sake of another", wakes)
 	}
 	b.Close(ErrClosed)
+}
+
+// A publisher that waits for subscribers learns that none can come any more.
+func TestWantedEndsWithTheBroadcast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, w := newTestTrack(t, time.Hour)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		refused := errors.New("refused")
+		time.AfterFunc(time.Second, func() { b.Close(refused) })
+		if err := w.Wanted(ctx); !errors.Is(err, refused) {
+			t.Errorf("Wanted returns %v, want %v", err, refused)
+		}
+	})
 }

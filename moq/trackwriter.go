@@ -2,20 +2,20 @@ package moq
 
 import "slices"
 
-// TrackWriter is the writing side of a track: one feed of it.
+// TrackWriter writes a track. There is one for each feed.
 type TrackWriter struct {
 	t    *Track
 	feed *feed
 }
 
-// Track is the reading side of the same track.
+// Track returns the track for reading.
 func (w *TrackWriter) Track() *Track { return w.t }
 
-// Key is the track's name within its broadcast.
+// Key identifies the track in its broadcast.
 func (w *TrackWriter) Key() TrackKey { return w.t.key }
 
-// SetInfo says once what the track is. Readers wait for it. ErrMalformed where
-// another feed has said something else: then this one cannot go on from there.
+// SetInfo describes the track, for which readers wait. It returns ErrMalformed if another feed has
+// described it differently, so this one cannot continue it.
 func (w *TrackWriter) SetInfo(info TrackInfo) error {
 	info.Timescale = max(info.Timescale, 1)
 	info.MaxAge = w.t.cache.clamp(info.MaxAge)
@@ -25,21 +25,21 @@ func (w *TrackWriter) SetInfo(info TrackInfo) error {
 	case w.t.info == nil:
 		w.t.info = &info
 		w.t.notifyLocked()
-		w.t.b.listing.tell(w.t.key)
+		w.t.b.listing.report(w.t.key)
 	case *w.t.info != info:
 		return ErrMalformed
 	}
 	return nil
 }
 
-// Group starts a group. ErrDuplicate where that sequence is already there.
+// Group starts a group. It returns ErrDuplicate if the group exists.
 func (w *TrackWriter) Group(sequence uint64) (*GroupWriter, error) {
 	return w.GroupAt(sequence, 0)
 }
 
-// GroupAt starts a group whose first frames are missing: firstFrame is the index
-// of the first that will be written. A group that another feed has begun is gone
-// on with. ErrCancelled: another feed brings the track now.
+// GroupAt starts a group without its first frames; firstFrame is the index of the first one that
+// follows. If another feed has started the group, it is continued. It returns ErrCancelled if
+// another feed has taken over the track.
 func (w *TrackWriter) GroupAt(sequence uint64, firstFrame int) (*GroupWriter, error) {
 	t := w.t
 	t.mu.Lock()
@@ -67,7 +67,7 @@ func (w *TrackWriter) GroupAt(sequence uint64, firstFrame int) (*GroupWriter, er
 	return &GroupWriter{g: g, feed: w.feed, at: firstFrame - g.first}, nil
 }
 
-// WriteGroup publishes a whole group at once, so that it can leave in one packet.
+// WriteGroup publishes a whole group at once, so that it fits into one packet if it is small.
 func (w *TrackWriter) WriteGroup(sequence uint64, frames ...Frame) error {
 	g, err := w.Group(sequence)
 	if err != nil {
@@ -82,20 +82,18 @@ func (w *TrackWriter) WriteGroup(sequence uint64, frames ...Frame) error {
 	return g.Close()
 }
 
-// WriteDatagram publishes a datagram. It is handed to current subscribers and
-// not cached beyond the newest 64.
+// WriteDatagram publishes a datagram for current subscribers. Only the newest 64 are kept.
 func (w *TrackWriter) WriteDatagram(d Datagram) {
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
 	if w.t.err == nil {
-		w.t.grams.add(d)
+		w.t.datagrams.add(d)
 		w.t.notifyLocked()
 	}
 }
 
-// SetEnd says that no group of that sequence or above will come. Groups below
-// may still be on their way until Finish. ErrMalformed where a later group was
-// already seen.
+// SetEnd announces that no group from end on will follow. Earlier ones may still arrive until
+// Finish. It returns ErrMalformed if such a group has already arrived.
 func (w *TrackWriter) SetEnd(end uint64) error {
 	t := w.t
 	t.mu.Lock()
@@ -108,9 +106,8 @@ func (w *TrackWriter) SetEnd(end uint64) error {
 	return nil
 }
 
-// Finish ends the track cleanly: whatever is here is all there is. Without a
-// SetEnd before, the end is one past the newest group. It does not wait for readers: a
-// program that ends next lets a session deliver the rest, see Shutdown of package client.
+// Finish ends the track. Without SetEnd its end is one past the newest group. It does not wait for
+// readers; before a program exits it should call Shutdown of package client.
 func (w *TrackWriter) Finish() {
 	t := w.t
 	t.mu.Lock()
@@ -130,12 +127,11 @@ func (w *TrackWriter) Finish() {
 	t.notifyLocked()
 }
 
-// Abort ends the track with an error for everybody, and forgets it, so that names
-// that do not exist leave nothing behind. Where another feed brings the track,
-// only this one ends. Where the publisher does not have the track, others of the
-// same name are asked first.
+// Abort ends the track with an error and removes it, so that requests for names that do not exist
+// use no memory. If another feed has the track, only this one ends. If the publisher does not have
+// it, others of the same name are tried first.
 func (w *TrackWriter) Abort(err error) {
-	if lacks(err) && w.t.b.elsewhere(w) {
+	if lacks(err) && w.t.b.tryOthers(w) {
 		return
 	}
 	if last, _ := w.leave(); last {
@@ -143,9 +139,9 @@ func (w *TrackWriter) Abort(err error) {
 	}
 }
 
-// Lose says that the way to the publisher is gone, not the track. It waits for its
-// broadcast to move to another route, or to end. Where that has moved and the track
-// could not follow, it is asked for there once more.
+// Lose is called when the route to the publisher is lost. The track waits until its broadcast
+// switches to another route, or ends. If the broadcast has already switched but the track could
+// not, it is requested again.
 func (w *TrackWriter) Lose(err error) {
 	last, settled := w.leave()
 	if last && (settled || !w.t.b.movable()) && !w.t.b.retry(w) {
@@ -153,9 +149,8 @@ func (w *TrackWriter) Lose(err error) {
 	}
 }
 
-// leave takes the feed off the track. last: no other is left. settled: none will
-// come, because the one that should have has failed, or the track is complete and
-// unread.
+// leave removes the feed. last: there is no other one. settled: no other one will follow, because
+// it has failed, or because the track is complete and unread.
 func (w *TrackWriter) leave() (last, settled bool) {
 	t := w.t
 	t.mu.Lock()
@@ -168,20 +163,19 @@ func (w *TrackWriter) leave() (last, settled bool) {
 	t.dropFeedLocked(w.feed)
 	if newest && len(t.feeds) > 0 {
 		t.stranded = true
-		for _, f := range t.feeds { // it goes on after all
+		for _, f := range t.feeds { // it continues after all
 			f.retired = false
 		}
 	}
-	return len(t.feeds) == 0, t.stranded || t.strayLocked() || t.complete && t.holders == 0
+	return len(t.feeds) == 0, t.stranded || t.fromOtherLocked() || t.complete && t.holders == 0
 }
 
-// Release is the source's offer to forget a track that nobody wants. false:
-// somebody does. After true the writer is finished with.
+// Release lets the source drop a track that nobody wants. It returns false if somebody does. After
+// true the writer must not be used.
 func (w *TrackWriter) Release() bool { return w.t.b.release(w) }
 
-// Idle drops the groups still being written, when the supply stops because nobody wants
-// the track. Finished ones can be fetched still. But they are not live any more: who
-// returns begins with what the supply then brings.
+// Idle drops unfinished groups when the source stops because nobody wants the track. Finished ones
+// can still be fetched but are no longer live: new readers start with what the source sends next.
 func (w *TrackWriter) Idle() {
 	t := w.t
 	t.mu.Lock()
@@ -190,8 +184,8 @@ func (w *TrackWriter) Idle() {
 		return
 	}
 	t.dropOpenLocked(ErrCancelled)
-	for len(t.groups) > 0 && len(t.subs) == 0 { // whoever is back already has seen them
-		t.shelveLocked(t.groups[len(t.groups)-1])
+	for len(t.groups) > 0 && len(t.subs) == 0 { // a reader that has returned has already seen them
+		t.keepFetchableLocked(t.groups[len(t.groups)-1])
 	}
 	if len(t.groups) == 0 {
 		t.start = origins{}

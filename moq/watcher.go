@@ -4,79 +4,73 @@ import (
 	"context"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Change is what happened to a path in a watcher's eyes.
+// Change is a kind of change of a watched path.
 type Change uint8
 
 const (
-	// Started: the path was not there and now is.
+	// Started: the path is now available.
 	Started Change = iota
-	// Updated: same publisher, other hops or cost.
+	// Updated: the hops or the cost have changed, but not the publisher.
 	Updated
-	// Replaced: another publisher took the path over; what runs on the old one
-	// does not go on.
+	// Replaced: another publisher has taken over the path, and subscriptions to the old one end.
 	Replaced
-	// Ended: the path is gone.
+	// Ended: the path is no longer available.
 	Ended
 )
 
-// String is the change in a word.
+// String names the change.
 func (c Change) String() string {
 	return [...]string{Started: "started", Updated: "updated", Replaced: "replaced", Ended: "ended"}[c]
 }
 
-// Event is one change of a watched path.
+// Event is a change of a watched path.
 type Event struct {
 	Path      string // absolute
 	Suffix    string // below the watched prefix
 	Change    Change
-	Route     route.Choice // as the reader is told; not for Ended
-	Rerouted  bool         // with Updated: the hops are others, and not only the price
-	Broadcast *Broadcast   // nil where requests are not served this way yet, see Await
-	// Below is what of Path lies below what is announced, for TrackKey.Suffix. Not
-	// empty only where the watched prefix is inside a broadcast.
+	Route     route.Choice // the route that the reader is told; not for Ended
+	Rerouted  bool         // with Updated: the hops have changed, not only the price
+	Broadcast *Broadcast   // nil if requests cannot be served yet, see Await
+	// Below is the part of Path below the announced path, for TrackKey.Suffix. It is usually empty,
+	// except if the watched prefix is inside a broadcast.
 	Below string
 }
 
-// Watcher follows the announcements at and below a prefix for one reader. Where
-// nothing announces the prefix itself, the nearest path above stands for it. It
-// remembers which paths changed, not how often: its memory is bounded by the
-// number of paths. One goroutine reads it at a time.
+// Watcher reports the announcements at and below a prefix to one reader. If the prefix itself is
+// not announced, the closest announced parent counts. The watcher remembers which paths have
+// changed, not how often, so its memory is limited by the number of paths. Only one goroutine can
+// use it at a time.
 type Watcher struct {
 	o      *Origin
 	prefix string
 	reader Reader
 	wakec  chan struct{}
 
-	// Guarded by o.mu.
-	told  map[string]*told // as last reported
-	dirty map[string]struct{}
-	queue []string // dirty paths, in order of change
+	// Guarded by o.mu:
+	reported map[string]*report // as last reported
+	dirty    map[string]struct{}
+	queue    []string // changed paths in order
 }
 
-// told is what a reader was told of a path.
-type told struct {
+// report is what a reader was told about a path.
+type report struct {
 	route route.Choice
-	b     *Broadcast // nil where it was told of a standby
+	b     *Broadcast // nil if it was told a standby route
 }
 
-// Watch begins with all paths that are there, sorted.
+// Watch starts with all available paths, sorted.
 func (o *Origin) Watch(prefix string, r Reader) *Watcher {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	w := &Watcher{
 		o: o, prefix: prefix, reader: r, wakec: make(chan struct{}, 1),
-		told: make(map[string]*told), dirty: make(map[string]struct{}),
+		reported: make(map[string]*report), dirty: make(map[string]struct{}),
 	}
-	if t, _ := o.coverLocked(prefix, r); t != nil && w.mayCover() {
-		w.markLocked(prefix)
-	}
-	for _, path := range o.pathsLocked(prefix, r) {
-		w.markLocked(path)
-	}
+	w.markAllLocked()
 	if o.watchers[prefix] == nil {
 		o.watchers[prefix] = make(map[*Watcher]struct{})
 		o.watched.add(prefix)
@@ -85,7 +79,24 @@ func (o *Origin) Watch(prefix string, r Reader) *Watcher {
 	return w
 }
 
-// mayCover says whether the reader may learn that a path above serves the prefix.
+// Recheck looks at all paths again, because the reader's Allow allows more than before.
+func (w *Watcher) Recheck() {
+	w.o.mu.Lock()
+	defer w.o.mu.Unlock()
+	w.markAllLocked()
+}
+
+// markAllLocked marks everything that the reader may see.
+func (w *Watcher) markAllLocked() {
+	if t, _ := w.o.coverLocked(w.prefix, w.reader); t != nil && w.mayCover() {
+		w.markLocked(w.prefix)
+	}
+	for _, path := range w.o.pathsLocked(w.prefix, w.reader) {
+		w.markLocked(path)
+	}
+}
+
+// mayCover reports whether the reader may learn that a parent path serves the prefix.
 func (w *Watcher) mayCover() bool {
 	return w.reader.Allow == nil || w.reader.Allow(w.prefix)
 }
@@ -160,7 +171,7 @@ func (w *Watcher) Wait(ctx context.Context) (Event, error) {
 func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 	suffix, _ := wire.TrimPathPrefix(path, w.prefix)
 	ev = Event{Path: path, Suffix: suffix}
-	old, now := w.told[path], w.o.offerLocked(path, w.reader)
+	old, now := w.reported[path], w.o.offerLocked(path, w.reader)
 	if now == nil && path == w.prefix {
 		now, ev.Below = w.o.coverLocked(path, w.reader)
 	}
@@ -169,11 +180,11 @@ func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 		return ev, false
 	case now == nil:
 		ev.Change = Ended
-		delete(w.told, path)
+		delete(w.reported, path)
 		return ev, true
 	case old == nil:
 		ev.Change = Started
-	case !old.goesOn(now):
+	case !old.continues(now):
 		ev.Change = Replaced
 	case old.b != now.b || !alike(old.route, now.route):
 		ev.Change, ev.Rerouted = Updated, !slices.Equal(old.route.Hops, now.route.Hops)
@@ -181,7 +192,7 @@ func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 		return ev, false
 	}
 	ev.Route, ev.Broadcast = now.route, now.b
-	w.told[path] = now
+	w.reported[path] = now
 	return ev, true
 }
 
@@ -190,9 +201,9 @@ func alike(a, b route.Choice) bool {
 	return a.Warm == b.Warm && a.Cold == b.Cold && slices.Equal(a.Hops, b.Hops)
 }
 
-// goesOn says whether a subscription may go on over the new route: it leads to the
+// continues says whether a subscription may go on over the new route: it leads to the
 // same broadcast, or at least to the same publisher.
-func (t *told) goesOn(now *told) bool {
+func (t *report) continues(now *report) bool {
 	if t.b != nil && now.b != nil {
 		return t.b == now.b
 	}
@@ -200,12 +211,12 @@ func (t *told) goesOn(now *told) bool {
 }
 
 // offerLocked is what a reader should know of path; nil: nothing.
-func (o *Origin) offerLocked(path string, r Reader) *told {
+func (o *Origin) offerLocked(path string, r Reader) *report {
 	c, ok := o.table.Offer(path, r.route())
 	if !ok {
 		return nil
 	}
-	offered := &told{route: c}
+	offered := &report{route: c}
 	if n := o.names[path]; n != nil && n.from == c.Publisher() {
 		offered.b = n.b
 	}
@@ -213,7 +224,7 @@ func (o *Origin) offerLocked(path string, r Reader) *told {
 }
 
 // coverLocked is what a reader should know of the nearest announced path above.
-func (o *Origin) coverLocked(path string, r Reader) (t *told, below string) {
+func (o *Origin) coverLocked(path string, r Reader) (t *report, below string) {
 	for at := path; ; at = parent(at) {
 		if t := o.offerLocked(at, r); t != nil {
 			below, _ = wire.TrimPathPrefix(path, at)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -122,7 +122,7 @@ func TestClientCertificate(t *testing.T) {
 	n.settled(t, 3)
 }
 
-// A58: the scope of a certificate is told from the root of the relay, whatever path
+// The scope of a certificate is told from the root of the relay, whatever path
 // its client chooses to dial.
 func TestScopesCountFromTheRoot(t *testing.T) {
 	ca := testcert.NewCA(t, "clients")
@@ -249,7 +249,7 @@ func TestKeyDirectoryRotates(t *testing.T) {
 	n.settled(t, 2)
 }
 
-// A61: each refusal has its own code, and no token is in any line of the log.
+// Each refusal has its own code, and no token is in any line of the log.
 func TestTokensAreNeverLogged(t *testing.T) {
 	k, file := signer(t, "root")
 	stranger, err := token.GenerateKey("EdDSA", "stranger", nil)

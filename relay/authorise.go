@@ -1,14 +1,30 @@
 package relay
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
+	"github.com/moqmesh/moqmesh/token"
 )
 
-// newAuth makes the authoriser of a configuration. It needs r.dials.
+// newAuth makes the authorizer of a configuration; nil where the program decides. It needs r.dials.
 func (r *Relay) newAuth(cfg conf.Relay) (*auth.Authorizer, error) {
+	if r.ownAuth != nil {
+		return nil, nil
+	}
 	a := cfg.Access()
-	a.Log, a.OnRefusal, a.ClusterToken = r.log, r.refusals.add, r.sharedToken
+	a.Log, a.OnRefusal, a.ClusterToken, a.Tally = r.log, r.sessions.Refusals.Add, r.sharedToken, r.tally
 	if cfg.Auth.ScopeFile != "" {
 		a.ScopeFile = r.scopes.get
 	}
@@ -16,4 +32,130 @@ func (r *Relay) newAuth(cfg conf.Relay) (*auth.Authorizer, error) {
 		a.Client = r.dials.HTTPClient()
 	}
 	return auth.New(a)
+}
+
+// authorize decides what a session may do.
+func (r *Relay) authorize(ctx context.Context, asked auth.Request) (auth.Grant, error) {
+	if r.ownAuth == nil {
+		return r.auth.Load().Authorize(ctx, time.Now(), asked)
+	}
+	g, err := r.ownAuth(ctx, asked)
+	if err == nil {
+		g.Root = token.Clean(g.Root)
+		return g, nil
+	}
+	no := &auth.Refusal{Status: http.StatusBadGateway, Code: auth.CodeUpstream, Err: err}
+	if own, ok := errors.AsType[*auth.Refusal](err); ok {
+		no = &auth.Refusal{Status: cmp.Or(own.Status, http.StatusUnauthorized), Code: cmp.Or(own.Code, auth.CodeRefused), Err: own.Err}
+	}
+	r.sessions.Refusals.Add(no.Code)
+	return auth.Grant{}, no
+}
+
+// scopes holds the scope file in force.
+type scopes struct {
+	file  atomic.Pointer[source.Source[*token.ScopeFile]] // nil = none configured
+	moved chan struct{}                                   // receives when another file is in force
+}
+
+// openScopes reads a scope file; "" = none.
+func openScopes(ctx context.Context, name string, log *slog.Logger) (*source.Source[*token.ScopeFile], error) {
+	if name == "" {
+		return nil, nil
+	}
+	file, err := source.New(source.Config[*token.ScopeFile]{
+		Locations: []string{name}, Parse: source.One(token.ParseScopeFile), MaxBytes: token.MaxScopeFile, Log: log,
+	})
+	if err == nil {
+		err = file.Load(ctx)
+	}
+	return file, err
+}
+
+func (s *scopes) put(file *source.Source[*token.ScopeFile]) {
+	s.file.Store(file)
+	select {
+	case s.moved <- struct{}{}:
+	default: // one is pending, and keep will find this file
+	}
+}
+
+// get returns the last good content; nil = none configured.
+func (s *scopes) get() *token.ScopeFile {
+	if file := s.file.Load(); file != nil {
+		return file.Get()
+	}
+	return nil
+}
+
+// keep watches the scope file until ctx ends, and ends the sessions whose tokens it closes.
+func (s *scopes) keep(ctx context.Context, open *sessions.Table) error {
+	for ctx.Err() == nil {
+		s.follow(ctx, open)
+	}
+	return context.Cause(ctx)
+}
+
+// follow watches one file until another is in force.
+func (s *scopes) follow(ctx context.Context, open *sessions.Table) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	var changed <-chan struct{}
+	file := s.file.Load()
+	if file != nil {
+		wg.Go(func() { file.Run(ctx) })
+	}
+	for {
+		if file != nil {
+			changed = file.Changed() // first, so that no change is missed
+		}
+		open.CloseTokens(s.closed)
+		select {
+		case <-changed:
+		case <-s.moved:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// closed reports whether the scope file has closed a token.
+func (s *scopes) closed(scope, tokenID string) bool {
+	file := s.get()
+	return scope != "" && file != nil && !file.Open(scope, tokenID)
+}
+
+// keepLease renews the lease of a session, and closes the session when the lease ends. stop ends that.
+func keepLease(ctx context.Context, s *sessions.Session, e session.Engine, l *auth.Lease) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var keeping sync.WaitGroup
+	keeping.Go(func() {
+		if why := l.Keep(ctx); why != "" {
+			s.Log.Info("lease ended, closing session", "reason", string(why))
+			e.Close(closeOf(why))
+		}
+	})
+	return func() { cancel(); keeping.Wait() }
+}
+
+// closeOf says with which code and reason a session ends with its lease. Clients that were refused do not come back.
+func closeOf(why auth.LeaseEnd) (session.SessionCode, string) {
+	switch why {
+	case auth.LeaseChanged: // what is left is granted to a new session
+		return session.CodeNoError, "rights changed"
+	case auth.LeaseInvalid, auth.LeaseUnreachable: // the service may be back by then
+		return 64 + 502, auth.CodeUpstream
+	}
+	return session.CodeUnauthorized, string(why)
+}
+
+// endLease tells the service that let a session in that it is over, and what it came to.
+func endLease(ctx context.Context, s *sessions.Session, l *auth.Lease, cause error) {
+	if l != nil {
+		stats := s.Conn.Stats()
+		l.End(ctx, sessions.ReasonOf(cause), stats.BytesSent, stats.BytesReceived)
+	}
 }

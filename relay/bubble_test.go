@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
@@ -51,7 +51,7 @@ func inBubble(t *testing.T, edits ...edit) *bubble {
 		r.quic.Serve(ctx, r.serveIncoming)
 	}()
 	t.Cleanup(func() {
-		r.sessions.closeAll(session.CodeNoError, "")
+		r.sessions.CloseAll(session.CodeNoError, "")
 		stop()
 		<-over
 	})

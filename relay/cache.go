@@ -5,39 +5,34 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// keepCache gives the cache its time, and its capacity.
+// keepCache tells the cache the time, and sets its capacity.
 func (r *Relay) keepCache(ctx context.Context) error {
 	var g governor
 	g.govern(r)
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case now := <-tick.C:
-			r.cache.Advance(now)
-			g.govern(r)
-		case <-ctx.Done():
-			return nil
-		}
+	for now := range timing.Ticks(ctx, time.Second) {
+		r.cache.Advance(now)
+		g.govern(r)
 	}
+	return nil
 }
 
-// governor fits the cache to the memory. A cache that grows by what a busy relay takes in
-// is looked at every second: in five it could take all that is left.
+// governor fits the cache to the free memory, every second: a busy relay could fill the rest
+// within five.
 type governor struct {
-	collection uint64 // the last that was seen
-	beside     int64  // what it found in use beside the cache
+	collection uint64 // number of the last garbage collection seen
+	beside     int64  // heap that was in use then, without the cache
 }
 
-// govern sets the capacity from cache.capacity, cache.headroom and what there is room for.
+// govern sets the capacity from cache.capacity, cache.headroom and the free memory.
 func (g *governor) govern(r *Relay) {
 	c := r.cfg.Load().Cache
 	r.cache.SetMaxAge(c.Duration)
 	mem, err := r.memory()
 	if err != nil {
-		r.cache.SetCapacity(int64(c.Capacity.Bytes)) // a share of what nobody knows is no bound
+		r.cache.SetCapacity(int64(c.Capacity.Bytes)) // a percentage of an unknown size is no bound
 		return
 	}
 	used := r.cache.Stats().Used
@@ -45,8 +40,8 @@ func (g *governor) govern(r *Relay) {
 	r.cache.SetCapacity(capacity(bound, c.Headroom.Of(int64(mem.Total)), used, int64(mem.Available)))
 }
 
-// room is how large the cache may be beside all else that is in use, with the garbage that
-// piles up between two collections.
+// room returns how large the cache may be beside the rest of the heap, including the garbage that
+// collects between two collections.
 func (g *governor) room(h proc.Heap, total, used int64) int64 {
 	if h.Collection != g.collection {
 		g.collection, g.beside = h.Collection, max(int64(h.Live)-used, 0)
@@ -54,10 +49,10 @@ func (g *governor) room(h proc.Heap, total, used int64) int64 {
 	return max(int64(h.Room(uint64(total)))-g.beside, minCapacity)
 }
 
-// minCapacity keeps a squeezed cache useful, and above "no bound".
+// minCapacity keeps a small cache useful, and different from 0, which is no bound.
 const minCapacity = 1 << 20
 
-// capacity is the lesser of a bound and what keeps headroom bytes free. 0 = no bound.
+// capacity returns the smaller of bound and what leaves headroom bytes free; 0 = no bound.
 func capacity(bound, headroom, used, available int64) int64 {
 	if headroom == 0 {
 		return bound
@@ -65,7 +60,7 @@ func capacity(bound, headroom, used, available int64) int64 {
 	return least(bound, max(used+available-headroom, minCapacity))
 }
 
-// least is the lesser of a bound, where it is one, and what fits.
+// least returns the smaller of bound, if there is one, and fit.
 func least(bound, fit int64) int64 {
 	if bound == 0 {
 		return fit

@@ -23,7 +23,7 @@ func measure() footprint {
 	return footprint{m.HeapAlloc, runtime.NumGoroutine()}
 }
 
-// A24: 200,000 groups through a relay leave no more behind than the first few
+// 200,000 groups through a relay leave no more behind than the first few
 // thousand did, neither memory nor goroutines, and none of them is lost.
 func TestChurnThroughTheRelay(t *testing.T) {
 	if testing.Short() {
@@ -68,7 +68,7 @@ func TestChurnThroughTheRelay(t *testing.T) {
 	})
 	t.Logf("after %d groups %d KiB and %d goroutines, after %d %d KiB and %d",
 		warm, before.heap>>10, before.goroutines, groups, after.heap>>10, after.goroutines)
-	c := n.tiers.counters("")
+	c := n.sessions.Tiers.Get("")
 	if in, out := c.Ingress.Groups.Load(), c.Egress.Groups.Load(); in != groups-burst+1 || out != in {
 		t.Errorf("%d groups came in and %d went out, want %d", in, out, groups-burst+1)
 	}

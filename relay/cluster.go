@@ -3,8 +3,10 @@ package relay
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"time"
 
@@ -14,13 +16,15 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 )
 
-// makeCluster prepares the links that a configuration asks for.
+// makeCluster prepares the links of a configuration.
 func (r *Relay) makeCluster(cfg conf.Relay) error {
-	static, err := r.staticPeers(cfg)
+	static, err := staticPeers(cfg, r.log)
 	if err != nil {
 		return err
 	}
@@ -32,8 +36,6 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 	if cfg.Cluster.Mesh.Node != "" {
 		r.log.Warn("DEPRECATED: cluster.mesh takes true or false; give the URL as cluster.node")
 	}
-	r.demand.static, r.demand.file = static, cfg.Cluster.CoordinatorFile
-	r.demand.wanted, r.demand.sought = make(map[peers.Key]*demanded), make(map[string]bool)
 	r.cluster, err = cluster.New(cluster.Config{
 		Static: static, Token: r.sharedToken, Certificate: r.dials.Fingerprint,
 		Node: cfg.Cluster.NodeURL(), Mesh: cfg.Cluster.Mesh.On,
@@ -42,10 +44,15 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 		Redirect: redirects[cfg.Connect.Goaway.Redirect], Handover: cfg.Connect.Goaway.Handover,
 		Log: r.log, Counters: &r.links,
 	})
+	r.demand = &demand{
+		file: cfg.Cluster.CoordinatorFile, cluster: r.cluster, origin: r.origin, log: r.log,
+		static: static, wanted: make(map[peers.Key]*demanded), sought: make(map[string]bool),
+	}
+	r.origin.SeekWith(r.demand.seek)
 	return err
 }
 
-// sharedToken is what relays of the cluster show each other; "" = none.
+// sharedToken returns the token that relays of the cluster use; "" = none.
 func (r *Relay) sharedToken() string {
 	if r.clusterToken == nil {
 		return ""
@@ -57,44 +64,44 @@ var redirects = map[conf.Redirect]peers.RedirectPolicy{
 	"same-host": peers.SameHost, "follow": peers.Follow, "ignore": peers.Ignore,
 }
 
-// staticPeers are the relays to dial, with a warning for each that is written in
-// the released way.
-func (r *Relay) staticPeers(cfg conf.Relay) ([]peers.Entry, error) {
+// staticPeers returns the configured relays to dial. It warns about each that is written in the
+// old way, without a scheme.
+func staticPeers(cfg conf.Relay, log *slog.Logger) ([]peers.Entry, error) {
 	list, bare, errs := cfg.Cluster.Entries()
 	if len(errs) > 0 {
 		return nil, fmt.Errorf("cluster.connect: %w", errors.Join(errs...))
 	}
 	for _, url := range bare {
-		r.log.Warn("DEPRECATED: pass --cluster-connect as a full URL", "peer", url)
+		log.Warn("DEPRECATED: pass --cluster-connect as a full URL", "peer", url)
 	}
 	return list, nil
 }
 
-// dialPeer makes a session with another relay; a [cluster.Dial].
+// dialPeer opens a session with another relay; it is a [cluster.Dial].
 func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dialled, error) {
-	id := r.sessions.nextID.Add(1)
+	id := r.sessions.NextID()
 	c := r.cfg.Load()
-	offered, err := transport.ParseVersions(c.Connect.Version)
+	offered, err := protocol.ParseVersions(c.Connect.Version)
 	if err != nil {
 		return cluster.Dialled{}, err
 	}
 	d, err := cluster.DialClient(client.Config{
-		Dial:     r.peerDial(c),
+		Dial:     peerDial(c, r.dials.TLS()),
 		Versions: offered,
 		Origin:   r.origin,
-		Limits:   *r.peerLimits(),
-		Counters: r.tiers.counters(c.Cluster.Tier),
+		Limits:   peerLimits(c),
+		Counters: &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
 		Log:      r.log.With("conn", id),
 	})(ctx, req)
 	d.Conn = id
 	return d, err
 }
 
-func (r *Relay) peerDial(c *conf.Relay) transport.DialConfig {
+func peerDial(c *conf.Relay, tls *tls.Config) transport.DialConfig {
 	d := transport.DialConfig{
-		TLS: r.dials.TLS(), QUIC: quicConfig(c.QUIC), Congestion: congestion(c.QUIC),
+		TLS: tls, QUIC: quicConfig(c.QUIC), Congestion: congestion(c.QUIC),
 		Timeout: cmp.Or(c.Connect.Timeout, forever), Race: c.Connect.Race, ResolutionDelay: cmp.Or(c.Connect.ResolutionDelay, -1),
-		WebSocketDelay: c.Connect.WebSocket.Delay, Listen: boundTo(string(c.Connect.Bind)),
+		WebSocketDelay: c.Connect.WebSocket.Delay, Listen: listenAt(string(c.Connect.Bind)),
 	}
 	if !c.Connect.WebSocket.Enabled {
 		d.WebSocketDelay = -1
@@ -102,9 +109,9 @@ func (r *Relay) peerDial(c *conf.Relay) transport.DialConfig {
 	return d
 }
 
-// boundTo opens sockets of dials at a local address; an unspecified one is that of either
-// family.
-func boundTo(addr string) func(network string) (net.PacketConn, error) {
+// listenAt opens the sockets of dials at a local address. An unspecified address fits both
+// families.
+func listenAt(addr string) func(network string) (net.PacketConn, error) {
 	return func(network string) (net.PacketConn, error) {
 		host, port, err := net.SplitHostPort(addr)
 		if err != nil {
@@ -121,25 +128,23 @@ func boundTo(addr string) func(network string) (net.PacketConn, error) {
 	}
 }
 
-// errTwin is what a relay with our own hop id is told.
-var errTwin = errors.New("hop id in use")
+// errSameID refuses a peer that has our own hop id.
+var errSameID = errors.New("hop id in use")
 
-// joinCluster takes note of a session that is a peer's. An error says that it must
-// not be served.
-func (r *Relay) joinCluster(s session.Engine, e *live, g auth.Grant, setup lite.Setup) (leave func(), err error) {
+// joinCluster registers the session of a peer. After an error it must not be served.
+func (r *Relay) joinCluster(s *sessions.Session, e session.Engine, g auth.Grant, setup lite.Setup) (leave func(), err error) {
 	if !g.Peer {
 		return func() {}, nil
 	}
 	leave, err = r.cluster.Join(cluster.Inbound{
-		Conn: e.id, Remote: e.from(), Proto: s.Protocol(), Setup: setup,
-		Since: e.started, Stats: e.conn.Stats,
+		Conn: s.ID, Remote: s.From(), Proto: e.Protocol(), Setup: setup,
+		Since: s.Started, Stats: s.Conn.Stats,
 	})
 	if err != nil {
-		s.Close(session.CodeUnauthorized, errTwin.Error())
+		e.Close(session.CodeUnauthorized, errSameID.Error())
 	}
 	return leave, err
 }
 
-// forever is a time that nobody waits for, for those who take zero as a default and
-// not as "none".
+// forever stands for "no timeout" where zero would mean the default.
 const forever = 24 * time.Hour

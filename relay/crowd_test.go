@@ -12,10 +12,10 @@ import (
 
 // Viewers come, renew and leave in a hurry while the relay fills up, is cordoned and has room
 // again. It knows at any time who has a place, and in the end that nobody has.
-func TestCrowdAtAMovingDoor(t *testing.T) {
+func TestAdmissionUnderChurn(t *testing.T) {
 	k, file := signer(t, "root")
 	n := start(t, judging, withKey(file))
-	n.door.overlap = 5 * time.Millisecond
+	n.sessions.Overlap = 5 * time.Millisecond
 	var crowd sync.WaitGroup
 	for i := range 20 {
 		crowd.Go(func() {
@@ -28,7 +28,7 @@ func TestCrowdAtAMovingDoor(t *testing.T) {
 	gone := make(chan struct{})
 	go func() { crowd.Wait(); close(gone) }()
 	for i, busy := 0, true; busy; i++ {
-		n.cordon(i%3 == 0)
+		n.sessions.Cordon(i%3 == 0)
 		n.verdict(t, i%2 == 0)
 		select {
 		case <-gone:
@@ -37,7 +37,7 @@ func TestCrowdAtAMovingDoor(t *testing.T) {
 		}
 	}
 	n.settled(t, 0)
-	eventually(t, "nobody has a place", func() bool { return n.door.state(time.Now()).taken == 0 })
+	eventually(t, "nobody has a place", func() bool { return n.sessions.State().Places == 0 })
 }
 
 // hurry opens a session, whether there is a place or not, and leaves soon.

@@ -21,12 +21,12 @@ import (
 
 // upstreams is how many subscriptions the relay has begun and ended at publishers.
 func (n *node) upstreams() (begun, ended uint64) {
-	in := &n.tiers.counters("").Ingress
+	in := &n.sessions.Tiers.Get("").Ingress
 	ended = in.SubscriptionsClosed.Load()
 	return in.SubscriptionsOpened.Load(), ended
 }
 
-// A16: a viewer that reloads is served on, however its sessions overlap.
+// A viewer that reloads is served on, however its sessions overlap.
 func TestViewerReloads(t *testing.T) {
 	for _, scheme := range allTransports {
 		t.Run(scheme, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestViewerReloads(t *testing.T) {
 	}
 }
 
-// A18: the upstream subscription is there exactly while somebody views.
+// The upstream subscription is there exactly while somebody views.
 func TestUpstreamFollowsTheViewers(t *testing.T) {
 	n := start(t)
 	w := dial(t, n.url("moqt", "/")).publish(t, "x", "video")
@@ -70,7 +70,7 @@ func TestUpstreamFollowsTheViewers(t *testing.T) {
 	eventually(t, "the publisher told", func() bool { d, _ := w.Demand(); return d.Subscribers == 0 })
 }
 
-// A22: viewers that come and go at once share one upstream subscription while
+// Viewers that come and go at once share one upstream subscription while
 // anybody is there, and leave none behind.
 func TestChurn(t *testing.T) {
 	for _, anchored := range []bool{true, false} {
@@ -124,7 +124,7 @@ func glance(ctx context.Context, b *moq.Broadcast) error {
 	return err
 }
 
-// A25: a catalog, written once, is there for whoever joins however late.
+// A catalog, written once, is there for whoever joins however late.
 func TestCatalogForLateViewers(t *testing.T) {
 	n := start(t)
 	w := dial(t, n.url("moqt", "/")).publish(t, "x", "catalog.json")
@@ -139,7 +139,7 @@ func TestCatalogForLateViewers(t *testing.T) {
 	}
 }
 
-// A26: a viewer that stops reading loses groups, and costs others nothing.
+// A viewer that stops reading loses groups, and costs others nothing.
 func TestSlowViewer(t *testing.T) {
 	for _, scheme := range allTransports {
 		t.Run(scheme, func(t *testing.T) {
@@ -160,7 +160,7 @@ func TestSlowViewer(t *testing.T) {
 			}
 			big := strings.Repeat("x", 50_000)
 			lost := func() uint64 {
-				c := n.tiers.counters("")
+				c := n.sessions.Tiers.Get("")
 				return c.GroupsReset.Load() + c.GroupsSkipped.Load()
 			}
 			newest := uint64(0)
@@ -256,7 +256,7 @@ func through(s *severed) func(*client.Config) {
 	}
 }
 
-// A14: a publisher vanishes without a word and another takes its name over while
+// A publisher vanishes without a word and another takes its name over while
 // the first still counts as there. Viewers move at once, and what hung on the
 // first ends with it.
 func TestPublisherVanishesAndReturns(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -27,7 +28,7 @@ func speakingDraft(v moqt.Version) func(*client.Config) {
 // One relay joins clients of both protocols, over every transport and at any path.
 func TestEveryDraftOnEveryTransport(t *testing.T) {
 	n := start(t)
-	for _, v := range transport.Finished.Moqt {
+	for _, v := range protocol.Finished.Moqt {
 		for _, scheme := range allTransports {
 			t.Run(v.String()+"/"+scheme, func(t *testing.T) {
 				name := v.ALPN() + scheme
@@ -60,8 +61,8 @@ func connectRaw(t *testing.T, n *node, scheme, alpn string) *transport.Dialled {
 
 // A client may ask for draft 14 in its setup alone, as those do that name no protocol.
 func TestDraft14ByItsSetup(t *testing.T) {
-	n := start(t)
 	for _, c := range []struct{ scheme, alpn string }{{"moqt", "moql"}, {"https", "moql"}, {"https", "their-own"}} {
+		n := start(t)
 		d := connectRaw(t, n, c.scheme, c.alpn)
 		s, err := ietf.Handshake(bounded(t), d.Conn, moqt.Draft14, session.Config{Setup: lite.Setup{Path: d.Path, Hop: 7}})
 		if err != nil {
@@ -77,7 +78,7 @@ func TestTokenInSetup(t *testing.T) {
 	k, file := signer(t, "k")
 	n := start(t, withKey(file))
 	jwt := strings.TrimPrefix(signed(t, k, time.Now().Add(time.Hour), ""), "?jwt=")
-	for _, v := range transport.Finished.Moqt {
+	for _, v := range protocol.Finished.Moqt {
 		for _, scheme := range []string{"moqt", "https"} {
 			for _, token := range []string{jwt, "wrong"} {
 				err := identify(t, n, scheme, v, token)
@@ -134,7 +135,7 @@ func identify(t *testing.T, n *node, scheme string, v moqt.Version, token string
 // everything, over every transport, counts what it says by class, and tells all of them once
 // that it is going away.
 func TestOneDraftAlone(t *testing.T) {
-	for _, v := range transport.Finished.Moqt {
+	for _, v := range protocol.Finished.Moqt {
 		t.Run(v.String(), func(t *testing.T) {
 			t.Parallel()
 			n := start(t, withDrain(time.Minute), func(c *conf.Relay) { c.Listen.Version = []conf.Version{conf.Version(v.String())} })
@@ -142,7 +143,7 @@ func TestOneDraftAlone(t *testing.T) {
 			var all []*party
 			for _, scheme := range allTransports {
 				p := dial(t, n.url(scheme, "/"), hearing(said), func(c *client.Config) {
-					c.Versions = transport.Finished
+					c.Versions = protocol.Finished
 					if scheme == "tls" || scheme == "tcp" || scheme == "unix" {
 						c.Versions.Lite = nil // sockets take moq-lite-05 whatever is listed
 					}
@@ -225,7 +226,7 @@ func TestLinksSpeakWhatConnectSays(t *testing.T) {
 	}
 }
 
-// I2: who overstays a drain is told the time before, and closed with the code for it.
+// Who overstays a drain is told the time before, and closed with the code for it.
 func TestDraftsAreToldWhen(t *testing.T) {
 	const window = 300 * time.Millisecond
 	n := start(t, withDrain(window))

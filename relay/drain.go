@@ -7,9 +7,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
-// drain asks every session to leave and waits until all have, drain_timeout has
-// passed, or kill ends. Those left are closed by force. Sessions that we dialled need
-// not end, but nothing may be pulled over them any more.
+// drain sends GOAWAY to every session and waits until all have left, drain_timeout has passed, or
+// kill ends; then the rest is closed. Links that we dialled may stay open, once nothing is pulled
+// over them.
 func (r *Relay) drain(kill context.Context) {
 	timeout := r.cfg.Load().DrainTimeout
 	if timeout <= 0 {
@@ -17,11 +17,11 @@ func (r *Relay) drain(kill context.Context) {
 	}
 	r.log.Info("shutdown requested; draining sessions")
 	end := time.Now().Add(timeout)
-	r.leaves.Store(&end)
+	r.drainEnd.Store(&end)
 	r.draining.Store(true)
-	for _, e := range r.sessions.list() {
-		if s, _ := e.opened(); s != nil {
-			r.handlers.Go(func() { r.sayGoodbye(kill, s) })
+	for _, s := range r.sessions.List() {
+		if e := s.Status().Engine; e != nil {
+			r.handlers.Go(func() { r.goaway(kill, e) })
 		}
 	}
 	r.cluster.Leave()
@@ -31,10 +31,10 @@ func (r *Relay) drain(kill context.Context) {
 func (r *Relay) awaitEmpty(kill context.Context, timeout time.Duration) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	look := time.NewTicker(drainLook)
-	defer look.Stop()
+	poll := time.NewTicker(drainPoll)
+	defer poll.Stop()
 	for {
-		empty := r.sessions.empty()
+		empty := r.sessions.Empty()
 		if !r.cluster.Idle() {
 			empty = nil
 		}
@@ -42,7 +42,7 @@ func (r *Relay) awaitEmpty(kill context.Context, timeout time.Duration) {
 		case <-empty:
 			r.log.Info("drain complete: every session left; exiting")
 			return
-		case <-look.C:
+		case <-poll.C:
 			if r.onlyIdlePeers() {
 				r.log.Info("drain complete: those left are relays that pull nothing; exiting")
 				return
@@ -51,42 +51,43 @@ func (r *Relay) awaitEmpty(kill context.Context, timeout time.Duration) {
 			r.log.Warn("second shutdown signal; exiting immediately")
 			return
 		case <-timer.C:
-			n := r.sessions.closeAll(session.CodeGoawayTimeout, "drain timeout")
+			n := r.sessions.CloseAll(session.CodeGoawayTimeout, "drain timeout")
 			r.log.Warn("drain deadline force-closed sessions; exiting", "sessions", n)
 			return
 		}
 	}
 }
 
-// onlyIdlePeers says that the open sessions are those of relays, and that nothing is
-// pulled between them and us: they stay until we have gone, and dial again then.
+// onlyIdlePeers reports whether only peers are left and nothing is pulled between them and us. They
+// stay until we are gone, and then dial again.
 func (r *Relay) onlyIdlePeers() bool {
-	left := r.sessions.list()
+	left := r.sessions.List()
 	if len(left) == 0 || !r.cluster.Idle() {
 		return false
 	}
-	for _, e := range left {
-		if s, grant := e.opened(); s == nil || !grant.Peer || !s.Idle() {
+	for _, s := range left {
+		if st := s.Status(); st.Engine == nil || !st.Grant.Peer || !st.Engine.Idle() {
 			return false
 		}
 	}
 	return true
 }
 
-// drainLook is the time between two looks at who is left.
-const drainLook = 200 * time.Millisecond
+// drainPoll is the time between two checks of who is left.
+const drainPoll = 200 * time.Millisecond
 
-// drainNotice is how long a session may take to hear that we leave.
-const drainNotice = time.Second
+// goawayWait bounds the sending of a GOAWAY.
+const goawayWait = time.Second
 
-func (r *Relay) sayGoodbye(ctx context.Context, s session.Engine) {
-	ctx, cancel := context.WithTimeout(ctx, drainNotice)
+// goaway asks a session to leave, and says by when if the protocol can.
+func (r *Relay) goaway(ctx context.Context, s session.Engine) {
+	ctx, cancel := context.WithTimeout(ctx, goawayWait)
 	defer cancel()
 	var err error
 	if timed, ok := s.(interface {
 		GoawayWithin(ctx context.Context, uri string, timeout time.Duration) error
 	}); ok {
-		err = timed.GoawayWithin(ctx, "", max(time.Until(*r.leaves.Load()), time.Millisecond)) // 0 would be no limit
+		err = timed.GoawayWithin(ctx, "", max(time.Until(*r.drainEnd.Load()), time.Millisecond)) // 0 would be no limit
 	} else {
 		err = s.Goaway(ctx, "")
 	}

@@ -9,13 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -60,7 +60,7 @@ func (n *node) logged(t *testing.T, lines ...string) {
 	}
 }
 
-// I1, I4: every version with GOAWAY hears it on every transport, once and
+// Every version with GOAWAY hears it on every transport, once and
 // without a URI; when all have left the relay ends at once.
 func TestGoawayOnEveryVersion(t *testing.T) {
 	for _, v := range []lite.Version{lite.V04, lite.V05, lite.V06WIP, lite.V06, lite.V07WIP} {
@@ -97,7 +97,7 @@ func TestGoawayOnEveryVersion(t *testing.T) {
 	}
 }
 
-// I3: a version without GOAWAY is told nothing and closed on time; I10: who
+// A version without GOAWAY is told nothing and closed on time; who
 // overstays is closed by force, with the code that says so.
 func TestOverstayingIsClosedByForce(t *testing.T) {
 	const window = 300 * time.Millisecond
@@ -161,7 +161,7 @@ func TestDrainIsExact(t *testing.T) {
 	}
 }
 
-// I6: what runs goes on during a drain, and nothing new begins.
+// What runs goes on during a drain, and nothing new begins.
 func TestRunningSubscriptionsGoOn(t *testing.T) {
 	n := start(t, withDrain(time.Minute))
 	said := make(chan string, 8)
@@ -210,7 +210,7 @@ func TestLateArrivalsAreToldWhatIsLeft(t *testing.T) {
 		b := inBubble(t, withDrain(8*time.Second))
 		var log testlog.Log
 		late := func(c *client.Config) {
-			c.Versions = transport.Versions{Moqt: []moqt.Version{moqt.Draft18}}
+			c.Versions = protocol.Versions{Moqt: []moqt.Version{moqt.Draft18}}
 			c.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		}
 		dial(t, "moqt://10.0.0.1/", b.link)
@@ -307,7 +307,7 @@ func TestDrainServesDialledPeers(t *testing.T) {
 	between.logged(t, "drain complete: every session left; exiting")
 }
 
-// I11: a relay that is told to stop before it runs takes nobody in.
+// A relay that is told to stop before it runs takes nobody in.
 func TestStoppedBeforeItRuns(t *testing.T) {
 	r, err := New(testConfig(), Options{})
 	if err == nil {

@@ -3,10 +3,12 @@ package relay
 import (
 	"crypto/x509"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -30,16 +32,22 @@ func TestEndsOfClientCertificates(t *testing.T) {
 		if got, _ := strconv.ParseFloat(of.metric(t, series), 64); int64(got) != end.Unix() {
 			t.Errorf("%s is %.0f, want %d", series, got, end.Unix())
 		}
+		series = strings.Replace(series, "_end_", "_start_", 1)
+		if got, _ := strconv.ParseFloat(of.metric(t, series), 64); got <= 0 || int64(got) >= time.Now().Unix()+1 {
+			t.Errorf("%s is %.0f, want a time in the past", series, got)
+		}
 	}
+	const endsSoon = 3 * 24 * time.Hour
 	for _, tt := range []struct {
 		of   *node
 		says string
 	}{{n, "key=connect.tls.cert"}, {h, `subject="certificate b"`}} {
-		warned := tt.of.warnOfEnds(end.Add(-endsSoon-time.Hour), nil)
+		warned := &throttle.Lines{Every: 24 * time.Hour}
+		tt.of.ops.WarnOfExpiry(end.Add(-endsSoon-time.Hour), warned)
 		for _, left := range []time.Duration{endsSoon - time.Hour, endsSoon - 2*time.Hour, time.Hour} {
-			warned = tt.of.warnOfEnds(end.Add(-left), warned)
+			tt.of.ops.WarnOfExpiry(end.Add(-left), warned)
 		}
-		tt.of.warnOfEnds(end.Add(time.Hour), warned)
+		tt.of.ops.WarnOfExpiry(end.Add(time.Hour), warned)
 		if got := tt.of.log.Count("has expired"); got != 1 {
 			t.Errorf("that it has ended is said %d times, want once:\n%s", got, tt.of.log.String())
 		}

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -61,7 +61,7 @@ func (n *node) enter(t *testing.T, url, under string, edits ...func(*client.Conf
 	return p, nil
 }
 
-// D8, A57: a session ends with its credential, however it came.
+// A session ends with its credential, however it came.
 func TestExpiryClosesOnEveryTransport(t *testing.T) {
 	k, file := signer(t, "root")
 	n := start(t, withKey(file))
@@ -153,6 +153,6 @@ func TestExpiryIsExact(t *testing.T) {
 				t.Errorf("the fetch ended with %v, %v after the expiry", cut, late)
 			}
 		}()
-		b.publicHandler().ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/fetch/fetched/video"+signed(t, k, exp, "fetched"), nil))
+		b.public().Handler().ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/fetch/fetched/video"+signed(t, k, exp, "fetched"), nil))
 	})
 }

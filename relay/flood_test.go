@@ -143,7 +143,7 @@ func TestSlowPeersLeaveOthersAlone(t *testing.T) {
 
 	eventually(t, "the slow are let go", func() bool { return slow.Load() == 200 && mute.Load() == 60 })
 	n.settled(t, 1+len(viewers))
-	if c := n.tiers.counters(""); c.GroupsReset.Load()+c.GroupsSkipped.Load() != 0 {
+	if c := n.sessions.Tiers.Get(""); c.GroupsReset.Load()+c.GroupsSkipped.Load() != 0 {
 		t.Errorf("%d groups reset and %d skipped for others", c.GroupsReset.Load(), c.GroupsSkipped.Load())
 	}
 	write(t, w, 101, "after")

@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// A23: what is open returns to nothing however it ends.
+// What is open returns to nothing however it ends.
 func TestGaugesReturnToZero(t *testing.T) {
 	t.Setenv("QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING", "true") // of the socket in between
 	type scene struct {

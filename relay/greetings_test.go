@@ -19,11 +19,7 @@ import (
 func TestSilentSessionsAreBounded(t *testing.T) {
 	n := start(t)
 	taken := func(places int) func() bool {
-		return func() bool {
-			n.greetings.mu.Lock()
-			defer n.greetings.mu.Unlock()
-			return n.greetings.all == places
-		}
+		return func() bool { return n.sessions.Setups.Taken() == places }
 	}
 	silent := func(scheme string) (session.Conn, error) {
 		d, err := transport.Dial(bounded(t), n.url(scheme, "/"), transport.DialConfig{
@@ -47,9 +43,7 @@ func TestSilentSessionsAreBounded(t *testing.T) {
 	}
 	n.settled(t, 5)
 	eventually(t, "all have spoken", taken(0))
-	n.greetings.mu.Lock()
-	n.greetings.each = 3
-	n.greetings.mu.Unlock()
+	n.sessions.Setups.SetEach(3)
 	for _, scheme := range []string{"moqt", "https", "ws"} {
 		if _, err := silent(scheme); err != nil {
 			t.Fatal(err)
@@ -70,7 +64,7 @@ func TestSilentSessionsAreBounded(t *testing.T) {
 		if !errors.As(err, &closed) || closed.Code != appCode(503) {
 			t.Errorf("one too many over %s: %v, want code %v", scheme, err, appCode(503))
 		}
-		if got := n.refusals.byReason[refusedGreeting].Load(); got != uint64(i+1) {
+		if got := n.refused("limit_greeting"); got != uint64(i+1) {
 			t.Errorf("%d refusals counted, want %d", got, i+1)
 		}
 	}
@@ -86,11 +80,8 @@ func TestWaitingForTheAuthAPIIsBounded(t *testing.T) {
 	}))
 	defer api.Close()
 	n := start(t, func(c *conf.Relay) { c.Auth.Public, c.Auth.API = nil, api.URL })
-	for _, w := range []*waiting{n.greetings, n.asking} {
-		w.mu.Lock()
-		w.each = 1
-		w.mu.Unlock()
-	}
+	n.sessions.Setups.SetEach(1)
+	n.sessions.Requests.SetEach(1)
 	first := dial(t, n.url("moqt", "/"), as(lite.RoleSubscriber))
 	<-asked
 	second, err := tryDial(t, n.url("moqt", "/"), as(lite.RoleSubscriber))

@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -83,13 +83,19 @@ type node struct {
 // start runs a relay.
 func start(t *testing.T, edits ...edit) *node {
 	t.Helper()
+	return startEmbedded(t, Options{}, edits...)
+}
+
+// startEmbedded runs a relay with the options of a program.
+func startEmbedded(t *testing.T, opts Options, edits ...edit) *node {
+	t.Helper()
 	cfg := testConfig()
 	for _, e := range append([]edit{withSockets(t)}, edits...) {
 		e(&cfg)
 	}
 	n := &node{log: new(testlog.Log), over: make(chan struct{})}
-	log := slog.New(slog.NewTextHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	r, err := New(cfg, Options{Log: log})
+	opts.Log = slog.New(slog.NewTextHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+	r, err := New(cfg, opts)
 	if err == nil {
 		err = r.Listen(t.Context())
 	}
@@ -351,6 +357,19 @@ func (n *node) metric(t *testing.T, series string) string {
 	t.Fatalf("/metrics has no %s", series)
 	return ""
 }
+
+// refused is how many were turned away for a reason.
+func (r *Relay) refused(reason string) (count uint64) {
+	r.sessions.Refusals.Each(func(of string, n uint64) {
+		if of == reason {
+			count = n
+		}
+	})
+	return count
+}
+
+// appCode carries an HTTP status in a session close.
+func appCode(status int) session.SessionCode { return session.SessionCode(64 + status) }
 
 // cancelled is a context that has ended.
 func cancelled(t *testing.T) context.Context {

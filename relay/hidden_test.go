@@ -88,7 +88,7 @@ func (p wirePeer) subscribes(t *testing.T, broadcast, track string) error {
 	return err
 }
 
-// E1, E2: a name that starts with a dot is found only by those who ask for it,
+// A name that starts with a dot is found only by those who ask for it,
 // which versions before 07 cannot; whoever knows it may read it.
 func TestHiddenNames(t *testing.T) {
 	for _, tt := range []struct {

@@ -14,7 +14,12 @@ import (
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/listener"
+	"github.com/moqmesh/moqmesh/relay/internal/ops"
 )
+
+// prefix begins the name of every series.
+const prefix = "moqmesh_relay_"
 
 // metrics is a parsed scrape.
 type metrics struct {
@@ -137,14 +142,14 @@ func TestForwardingIsTimed(t *testing.T) {
 	}
 }
 
-// B7: what closed is never more than what opened, also while both change.
+// What closed is never more than what opened, also while both change.
 func TestClosedNeverAboveOpened(t *testing.T) {
 	n := start(t)
 	var stop atomic.Bool
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		egress := &n.tiers.counters("").Egress
+		egress := &n.sessions.Tiers.Get("").Egress
 		for !stop.Load() {
 			egress.SubscriptionsOpened.Add(1)
 			egress.AnnouncesStarted.Add(1)
@@ -153,30 +158,20 @@ func TestClosedNeverAboveOpened(t *testing.T) {
 		}
 	}()
 	defer func() { stop.Store(true); <-done }()
-	reg := n.metrics()
 	for range 200 {
-		families, err := reg.Gather()
-		if err != nil {
-			t.Fatal(err)
-		}
-		totals := make(map[string]float64)
-		for _, f := range families {
-			for _, m := range f.GetMetric() {
-				totals[strings.TrimPrefix(f.GetName(), prefix)] += m.GetCounter().GetValue()
-			}
-		}
+		m := n.scrape(t)
 		for closed, opened := range map[string]string{
 			"subscriptions_closed_total": "subscriptions_opened_total",
 			"announces_ended_total":      "announces_started_total",
 		} {
-			if totals[closed] > totals[opened] {
-				t.Fatalf("%s %v is above %s %v", closed, totals[closed], opened, totals[opened])
+			if ended, begun := m.sum(prefix+closed), m.sum(prefix+opened); ended > begun {
+				t.Fatalf("%s %v is above %s %v", closed, ended, opened, begun)
 			}
 		}
 	}
 }
 
-// B9: each kind of control traffic is counted in its class, both ways, and
+// Each kind of control traffic is counted in its class, both ways, and
 // media in none.
 func TestControlBytesByClass(t *testing.T) {
 	for _, v := range []lite.Version{lite.V03, lite.V04, lite.V05, lite.V06} {
@@ -242,7 +237,7 @@ func TestSessionsFilters(t *testing.T) {
 	list := func(query string) (paths []string) {
 		t.Helper()
 		status, body := get(t, n.url("internal", "/sessions"+query))
-		var answer struct{ Sessions []sessionInfo }
+		var answer struct{ Sessions []ops.SessionInfo }
 		if err := json.Unmarshal([]byte(body), &answer); status != 200 || err != nil {
 			t.Fatalf("GET /sessions%s = %d %q: %v", query, status, body, err)
 		}
@@ -291,7 +286,7 @@ func TestNodesOfARelayOnItsOwn(t *testing.T) {
 	}
 }
 
-// A70: names of broadcasts, tracks and paths are never labels.
+// Names of broadcasts, tracks and paths are never labels.
 func TestSeriesStayAsManyUnderManyNames(t *testing.T) {
 	const names = 1_000
 	n := start(t, func(c *conf.Relay) { c.Limits.AnnouncementsPerSession = 0 })
@@ -320,5 +315,74 @@ func TestSeriesStayAsManyUnderManyNames(t *testing.T) {
 	}
 	if after := ours(); after != before {
 		t.Errorf("%d series before, %d after %d names", before, after, names)
+	}
+}
+
+// The status says when a session last came in each way.
+func TestLastSessions(t *testing.T) {
+	n := start(t)
+	status := func() (kinds map[string]bool) {
+		t.Helper()
+		_, body := get(t, n.url("internal", "/sessions"))
+		var answer struct{ Listeners []ops.ListenerInfo }
+		if err := json.Unmarshal([]byte(body), &answer); err != nil {
+			t.Fatal(err)
+		}
+		kinds = make(map[string]bool)
+		for _, l := range answer.Listeners {
+			if l.Addr != n.Addrs()[l.Listener].String() {
+				t.Errorf("%s is said to listen on %s", l.Listener, l.Addr)
+			}
+			for transport, at := range l.LastSession {
+				kinds[l.Listener+" "+transport] = at > 0
+			}
+		}
+		return kinds
+	}
+	const quic, wt, ws = "quic quic", "quic webtransport", "http websocket"
+	for _, step := range []struct {
+		scheme string
+		seen   []string
+	}{{"", nil}, {"ws", []string{ws}}, {"moqt", []string{ws, quic}}, {"https", []string{ws, quic, wt}}} {
+		if step.scheme != "" {
+			dial(t, n.url(step.scheme, "/"))
+		}
+		var got map[string]bool
+		eventually(t, fmt.Sprintf("after %q: %v seen", step.scheme, step.seen), func() bool {
+			got = status() // the client is through before the relay has taken note
+			return !slices.ContainsFunc(step.seen, func(kind string) bool { return !got[kind] })
+		})
+		if len(got) != 6 {
+			t.Fatalf("last sessions: %v", got)
+		}
+		for _, kind := range step.seen {
+			delete(got, kind)
+		}
+		for kind, seen := range got {
+			if seen {
+				t.Errorf("after %q: %s seen", step.scheme, kind)
+			}
+		}
+	}
+	for _, labels := range []string{`listener="http",transport="websocket"`, `listener="quic",transport="quic"`} {
+		if at := n.scrape(t).value[prefix+`last_session_timestamp_seconds{`+labels+`}`]; at < float64(time.Now().Add(-time.Minute).Unix()) {
+			t.Errorf("%s: last session at %v", labels, at)
+		}
+	}
+}
+
+func TestAcceptFailuresAreExported(t *testing.T) {
+	n := start(t)
+	m := n.scrape(t)
+	for _, name := range []string{"web", "internal"} {
+		for _, class := range listener.Failures {
+			series := prefix + `accept_failures_total{class="` + class + `",listener="` + name + `"}`
+			if got, ok := m.value[series]; !ok || got != 0 {
+				t.Errorf("%s = %v (there: %v), want 0", series, got, ok)
+			}
+		}
+		if _, ok := m.value[prefix+`accept_stalled_seconds{listener="`+name+`"}`]; !ok {
+			t.Errorf("no gauge of %s", name)
+		}
 	}
 }

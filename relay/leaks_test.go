@@ -33,7 +33,7 @@ func holding(t *testing.T) held {
 	return held{runtime.NumGoroutine(), len(fds), int64(m.HeapAlloc)}
 }
 
-// A68: sessions that have come and gone leave nothing behind, on any transport. What
+// Sessions that have come and gone leave nothing behind, on any transport. What
 // 2,000 of them may leave is less than 2 KiB each; the defect held 26.
 func TestSessionsLeaveNothing(t *testing.T) {
 	const (

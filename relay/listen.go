@@ -1,25 +1,21 @@
 package relay
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"os"
-	"slices"
 	"strings"
 	"syscall"
-	"time"
-
-	"github.com/quic-go/quic-go"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/hostcheck"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/listener"
+	"github.com/moqmesh/moqmesh/relay/internal/ops"
+	"github.com/moqmesh/moqmesh/relay/internal/web"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // Listen reads the certificates and opens all sockets, or none.
@@ -33,6 +29,9 @@ func (r *Relay) Listen(ctx context.Context) error {
 
 func (r *Relay) listen(ctx context.Context) error {
 	cfg := r.cfg.Load()
+	if err := r.acme.Load(); err != nil {
+		return fmt.Errorf("acme.folder: %w", err)
+	}
 	for _, store := range []*certs.Store{r.certs, r.webCerts, r.adminCerts} {
 		if store == nil {
 			continue
@@ -50,111 +49,67 @@ func (r *Relay) listen(ctx context.Context) error {
 	if err := r.listenSockets(cfg); err != nil {
 		return err
 	}
-	if err := r.openSessionLog(cfg.SessionLog); err != nil {
-		return err
+	if c := cfg.SessionLog; c.File != "" {
+		var err error
+		if r.sessionLog, err = sessionlog.New(sessionlog.Config{File: c.File, MaxSize: int64(c.MaxSize), Keep: c.Keep, Log: r.log}); err != nil {
+			return err
+		}
+	}
+	r.ops = &ops.Relay{
+		Config: r.cfg.Load, Log: r.log, Started: r.started, Draining: r.draining.Load,
+		Sessions: r.sessions, SessionLog: r.sessionLog, Origin: r.origin, Cluster: r.cluster, Links: &r.links,
+		ScopeFile: r.scopes.get, Addrs: r.Addrs, Listeners: r.accepting,
+		Certs: r.certs, WebCerts: r.webCerts, AdminCerts: r.adminCerts, Dials: r.dials,
+		Tally: r.tally,
 	}
 	return r.listenWeb(cfg)
 }
 
-func (r *Relay) listenQUIC(cfg *conf.Relay) error {
-	if cfg.Listen.Bind == "" {
-		return nil
-	}
-	pc, err := net.ListenPacket("udp", string(cfg.Listen.Bind))
-	if err != nil {
-		return bindError("listen.bind", string(cfg.Listen.Bind), err)
-	}
-	return r.takeQUIC(pc, cfg)
-}
-
-// takeQUIC begins to take connections on pc, which the relay then owns.
-func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
-	r.quic, err = transport.Listen(pc, transport.ListenConfig{
-		ALPNs: r.versions.ALPNs(), TLS: r.certs.TLS(), QUIC: quicConfig(cfg.QUIC), Congestion: congestion(cfg.QUIC),
-		Handshake: cmp.Or(cfg.Listen.Timeout, forever), Refuse: r.refuseEarly, Unproven: func(net.Addr) bool { return r.door.unproven(time.Now()) },
-		Crowded:  func() { r.refusals.add(refusedFlood) },
-		ResetKey: resetKey(r.certs, pc.LocalAddr()), Log: r.log,
-	})
-	if err != nil {
-		return err
-	}
-	r.log.Info("listening", "addr", r.quic.Addr().String(), "kind", "quic")
-	logCongestion(r.log, cfg.QUIC)
-	return nil
-}
-
-// refuseEarly turns QUIC clients away before TLS.
-func (r *Relay) refuseEarly(remote net.Addr) bool { return r.flooded() || r.sessions.refuse(remote) }
-
-// flooded says whether there is no time for another TLS handshake.
-func (r *Relay) flooded() bool {
-	if !r.door.flooded(time.Now()) {
-		return false
-	}
-	r.refusals.add(refusedFlood)
-	return true
-}
-
-// resetKey lets publishers notice at once that a relay was killed and started again: it
-// is the same as long as the certificate's key is. (Packets as small as those of a
-// viewer who only acknowledges get no reset, by RFC 9000 §10.3.3.) The key may be shared by many relays, so
-// host and address are part of it: none of them can be made to end the sessions of
-// another (RFC 9000 §21.11).
-func resetKey(store *certs.Store, at net.Addr) *quic.StatelessResetKey {
-	host, err := os.Hostname()
-	if err != nil {
-		return nil
-	}
-	secret := store.Secret("stateless reset " + host + " " + at.String())
-	if secret == nil {
-		return nil
-	}
-	return (*quic.StatelessResetKey)(secret)
-}
-
 func (r *Relay) listenWeb(cfg *conf.Relay) error {
-	public := r.publicHandler()
+	public, internal := r.public(), http.NewServeMux()
+	public.HandleHealth(internal)
+	r.ops.Handle(internal)
 	for _, l := range []struct {
 		name, key, addr string
 		tls             *certs.Store
 		handler         http.Handler
 	}{
-		{"http", "web.http.listen", string(cfg.Web.HTTP.Listen), nil, public},
-		{"https", "web.https.listen", string(cfg.Web.HTTPS.Listen), r.webCerts, public},
-		{"internal", "internal.listen", string(cfg.Internal.Listen), nil, r.internalHandler()},
-		{"admin", "admin.listen", string(cfg.Admin.Listen), r.adminCerts, admin.Handler(adminPort{r}, r.adminKey.Get)},
+		{"http", "web.http.listen", string(cfg.Web.HTTP.Listen), nil, r.acme.Handler(public.Handler())},
+		{"https", "web.https.listen", string(cfg.Web.HTTPS.Listen), r.webCerts, public.Handler()},
+		{"internal", "internal.listen", string(cfg.Internal.Listen), nil, internal},
+		{"admin", "admin.listen", string(cfg.Admin.Listen), r.adminCerts, admin.Handler(r.ops, r.adminKey.Get)},
 	} {
 		if l.addr == "" {
 			continue
 		}
-		w, err := listenHTTP(l.name, l.addr, l.tls, l.handler, cfg.Listen.Timeout, r.log)
+		forClients := l.name == "http" || l.name == "https"
+		s, err := listener.ListenHTTP(l.name, l.addr, forClients, l.tls, l.handler, cfg.Listen.Timeout, r.log)
 		if err != nil {
 			return bindError(l.key, l.addr, err)
 		}
-		switch l.name {
-		case "internal":
-			r.internal = w
-		case "admin":
-			r.admin = w
-		case "https":
-			w.refuse = r.flooded
-			fallthrough
-		default:
-			w.ln.files = filesForClients()
-			r.web = append(r.web, w)
+		if l.name == "https" {
+			s.Refuse = r.sessions.Flooded
 		}
-		r.log.Info("listening", "addr", w.ln.Addr().String(), "kind", l.name)
+		r.http = append(r.http, s)
+		r.log.Info("listening", "addr", s.Addr().String(), "kind", l.name)
 	}
 	return nil
 }
 
-// filesForClients bounds the descriptors that public listeners take; 0 = not known.
-func filesForClients() uint64 {
-	host, _ := hostcheck.Read() // what cannot be read is 0
-	return host.FilesForClients()
+// public is what clients reach over HTTP.
+func (r *Relay) public() *web.Relay {
+	var quic net.Addr
+	if r.quic != nil {
+		quic = r.quic.Addr()
+	}
+	return &web.Relay{
+		Config: r.cfg.Load, Log: r.log, Versions: r.versions, Draining: r.draining.Load, Ready: r.serves,
+		QUIC: quic, Certs: r.certs, Authorize: r.authorize, Origin: r.origin, Sessions: r.sessions,
+		Serve: r.serveSession, Handlers: &r.handlers,
+	}
 }
 
-// bindError says which setting could not be served, and what to write where the
+// bindError names the setting whose address could not be opened, and suggests an IPv4 address if the
 // machine has no IPv6.
 func bindError(key, addr string, err error) error {
 	if host, port, _ := net.SplitHostPort(addr); errors.Is(err, syscall.EAFNOSUPPORT) && strings.Contains(host, ":") {
@@ -169,38 +124,32 @@ func (r *Relay) closeSockets() {
 		cancel()
 		r.quic.Serve(ctx, nil)
 	}
-	for _, w := range r.http() {
-		w.ln.Close()
-	}
-	for _, l := range r.sockets {
+	for _, l := range r.accepting() {
 		l.Close()
 	}
 	r.writeSessions()()
 }
 
-// Addrs are the addresses that Listen opened, by kind: quic, http, https, internal,
+// Addrs returns the addresses that Listen opened, by kind: quic, http, https, internal,
 // admin, tls, tcp, unix.
 func (r *Relay) Addrs() map[string]net.Addr {
 	addrs := make(map[string]net.Addr)
 	if r.quic != nil {
 		addrs["quic"] = r.quic.Addr()
 	}
-	for _, w := range r.http() {
-		addrs[w.name] = w.ln.Addr()
-	}
-	for _, l := range r.sockets {
-		addrs[l.name] = l.Addr()
+	for _, l := range r.accepting() {
+		addrs[l.Name] = l.Addr()
 	}
 	return addrs
 }
 
-// http are the HTTP listeners that are open.
-func (r *Relay) http() []*webListener {
-	all := slices.Clone(r.web)
-	for _, w := range []*webListener{r.internal, r.admin} {
-		if w != nil {
-			all = append(all, w)
-		}
+// accepting returns the open TCP and Unix listeners.
+func (r *Relay) accepting() (all []*listener.Listener) {
+	for _, s := range r.http {
+		all = append(all, s.Listener)
+	}
+	for _, l := range r.sockets {
+		all = append(all, l.Listener)
 	}
 	return all
 }

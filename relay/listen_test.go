@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// A52: each form of address is served on the addresses it names, for UDP and TCP, and
+// Each form of address is served on the addresses it names, for UDP and TCP, and
 // the log has what was bound in the end.
 func TestFormsOfListenAddresses(t *testing.T) {
 	const v4, v6 = "127.0.0.1", "::1"
@@ -62,7 +62,7 @@ func hasIPv6() bool {
 	return true
 }
 
-// A52: an address that cannot be bound is named with its setting, and everything
+// An address that cannot be bound is named with its setting, and everything
 // that was bound is let go.
 func TestAddressesThatCannotBeBound(t *testing.T) {
 	const elsewhere = "192.0.2.1:0" // TEST-NET-1: of no machine
@@ -83,7 +83,7 @@ func TestAddressesThatCannotBeBound(t *testing.T) {
 	}
 }
 
-// A52: without IPv6 the error says what to write instead.
+// Without IPv6 the error says what to write instead.
 func TestNoIPv6(t *testing.T) {
 	none := &net.OpError{Op: "listen", Err: os.NewSyscallError("socket", syscall.EAFNOSUPPORT)}
 	for addr, want := range map[string]string{"[::]:443": "0.0.0.0:443", "[::1]:0": "0.0.0.0:0"} {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/topology"

@@ -49,7 +49,7 @@ func TestPeersAreNotClients(t *testing.T) {
 		}
 	}
 	for name, n := range map[string]*node{"a": a, "b": b} {
-		if got := n.tiers.counters("").Limited.Load(); got != 0 {
+		if got := n.sessions.Tiers.Get("").Limited.Load(); got != 0 {
 			t.Errorf("%s refused %d times", name, got)
 		}
 	}
@@ -69,7 +69,7 @@ func TestLinkWithATokenCarriesAll(t *testing.T) {
 		edge.origin.Publish(fmt.Sprint("cam", i), moq.NewBroadcast(edge.origin.Cache(), nil))
 	}
 	eventually(t, "the hub knows all", func() bool { return h.origin.Len() == many })
-	if got := h.tiers.counters("").Limited.Load(); got != 0 {
+	if got := h.sessions.Tiers.Get("").Limited.Load(); got != 0 {
 		t.Errorf("%d refusals counted, want none", got)
 	}
 }
@@ -80,7 +80,7 @@ func TestClientsKeepTheirLimit(t *testing.T) {
 	k, keyFile := signer(t, "root")
 	few := func(c *conf.Relay) { c.Limits.AnnouncementsPerSession = 2 }
 	h := start(t, few, func(c *conf.Relay) { c.Auth.Key = keyFile })
-	refused := func() uint64 { return h.tiers.counters("").Limited.Of(session.LimitAnnouncements) }
+	refused := func() uint64 { return h.sessions.Tiers.Get("").Limited.Of(session.LimitAnnouncements) }
 	for _, query := range []string{"", signed(t, k, time.Time{}, "", "cam*")} {
 		p, before := dial(t, h.url("moqt", "/"+query)), refused()
 		for i := range 5 {

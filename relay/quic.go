@@ -1,17 +1,64 @@
 package relay
 
 import (
+	"cmp"
 	"log/slog"
+	"net"
 	"os"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/qlog"
 
+	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 )
 
-// congestion says our setting in the transport's words.
+func (r *Relay) listenQUIC(cfg *conf.Relay) error {
+	if cfg.Listen.Bind == "" {
+		return nil
+	}
+	pc, err := net.ListenPacket("udp", string(cfg.Listen.Bind))
+	if err != nil {
+		return bindError("listen.bind", string(cfg.Listen.Bind), err)
+	}
+	return r.takeQUIC(pc, cfg)
+}
+
+// takeQUIC listens on pc, which the relay then owns.
+func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
+	r.quic, err = transport.Listen(pc, transport.ListenConfig{
+		ALPNs: r.versions.ALPNs(), TLS: r.certs.TLS(), QUIC: quicConfig(cfg.QUIC), Congestion: congestion(cfg.QUIC),
+		Handshake: cmp.Or(cfg.Listen.Timeout, forever), Refuse: r.sessions.RefuseEarly, Unproven: r.sessions.Unproven,
+		Crowded:  func() { r.sessions.Refusals.Add(sessions.RefusedFlood) },
+		ResetKey: resetKey(r.certs, pc.LocalAddr()), Log: r.log,
+	})
+	if err != nil {
+		return err
+	}
+	r.log.Info("listening", "addr", r.quic.Addr().String(), "kind", "quic")
+	logCongestion(r.log, cfg.QUIC)
+	return nil
+}
+
+// resetKey makes stateless resets work across a restart, so that publishers notice a killed relay at
+// once: it depends on the certificate's key. (The small packets of a viewer that only acknowledges
+// get no reset, see RFC 9000 §10.3.3.) Relays may share a certificate, so host and address
+// are part of it: no relay can reset the connections of another (RFC 9000 §21.11).
+func resetKey(store *certs.Store, at net.Addr) *quic.StatelessResetKey {
+	host, err := os.Hostname()
+	if err != nil {
+		return nil
+	}
+	secret := store.Secret("stateless reset " + host + " " + at.String())
+	if secret == nil {
+		return nil
+	}
+	return (*quic.StatelessResetKey)(secret)
+}
+
+// congestion converts the setting quic.congestion_control.
 func congestion(c conf.QUIC) transport.Congestion {
 	if c.Congestion == "loss" {
 		return transport.CongestionLoss
@@ -19,8 +66,7 @@ func congestion(c conf.QUIC) transport.Congestion {
 	return transport.CongestionDelay
 }
 
-// logCongestion says which congestion control the relay has, and what to do if it is not the one
-// that was asked for.
+// logCongestion logs the congestion control in use, and warns if it is not the configured one.
 func logCongestion(log *slog.Logger, c conf.QUIC) {
 	if congestion(c) == transport.CongestionDelay && !transport.DelayBased() {
 		log.Warn("congestion control", "kind", "loss",
@@ -30,7 +76,7 @@ func logCongestion(log *slog.Logger, c conf.QUIC) {
 	log.Info("congestion control", "kind", string(c.Congestion))
 }
 
-// quicConfig says our settings in quic-go's words.
+// quicConfig converts the settings of QUIC.
 func quicConfig(c conf.QUIC) *quic.Config {
 	q := transport.DefaultQUIC()
 	q.MaxIncomingStreams = int64(c.MaxStreams)

@@ -1,3 +1,10 @@
+// Package relay is one relay: it takes sessions over QUIC, WebTransport and
+// WebSocket, asks package auth what each may do, and lets them publish into and
+// read from one name space.
+//
+// [New] takes a configuration, [Relay.Listen] opens everything or nothing, and
+// [Relay.Run] serves until its context ends, then drains. A running relay takes
+// a changed configuration through [Relay.Reload].
 package relay
 
 import (
@@ -5,22 +12,25 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster"
-	"github.com/moqmesh/moqmesh/cluster/route"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/certs/acme"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/listener"
+	"github.com/moqmesh/moqmesh/relay/internal/ops"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -30,6 +40,13 @@ type Options struct {
 	Log *slog.Logger
 	// Level, if not nil, follows log.level on a reload.
 	Level *slog.LevelVar
+	// Authorize, if not nil, decides who may open a session and what for, instead of the rules of the configuration. It
+	// is called by many sessions at once. The names of a session are relative to the Root of its grant, which is usually
+	// the path of the request.
+	//
+	// An [*auth.Refusal] turns the client away, by default with status 401. Any other error means that no decision was
+	// possible, and the client tries again. Errors are logged, so they must not contain credentials.
+	Authorize func(ctx context.Context, r auth.Request) (auth.Grant, error)
 }
 
 // Relay is one relay. Make it with New.
@@ -37,33 +54,26 @@ type Relay struct {
 	cfg      atomic.Pointer[conf.Relay]
 	log      *slog.Logger
 	level    *slog.LevelVar
-	versions transport.Versions // that listeners offer
+	versions protocol.Versions // that listeners offer
+	started  time.Time
 
-	started time.Time
-	life    string // made up for this run; the ids of session records begin with it
-
-	origin    *moq.Origin
-	cache     *moq.Cache
-	memory    func() (proc.Memory, error) // what the cache is fitted to
-	heap      func() proc.Heap            // what takes of that memory beside it
-	certs     *certs.Store                // nil without a QUIC listener
-	webCerts  *certs.Store                // nil without web.https
-	dials     *certs.Client
-	auth      atomic.Pointer[auth.Authorizer]
-	scopes    scopes
-	sessions  *registry
-	tiers     *tiers
-	refusals  *refusals
-	greetings *waiting // sessions that have not said what they want, or wait to hear whether they may
-	asking    *waiting // HTTP requests that wait for the latter
-	fetches   *waiting // requests of /fetch for what is not there yet
-	waysIn    *waysIn
-	door      *door
-
-	subscriptions session.Slots // of all clients together
+	origin   *moq.Origin
+	cache    *moq.Cache
+	memory   func() (proc.Memory, error) // limits the cache
+	heap     func() proc.Heap            // other users of that memory
+	acme     *acme.Manager               // of listen.tls.acme
+	certs    *certs.Store                // nil without a QUIC listener
+	webCerts *certs.Store                // nil without web.https
+	dials    *certs.Client
+	auth     atomic.Pointer[auth.Authorizer]
+	ownAuth  func(context.Context, auth.Request) (auth.Grant, error) // of Options; nil = auth decides
+	tally    *auth.Tally                                             // of the service at auth.url
+	scopes   scopes
+	sessions *sessions.Table
+	ops      *ops.Relay // nil before Listen
 
 	cluster      *cluster.Cluster
-	demand       demand
+	demand       *demand
 	clusterToken *source.Source[string] // nil = none
 	links        cluster.Counters
 
@@ -72,30 +82,28 @@ type Relay struct {
 	sessionLog *sessionlog.Writer     // nil = none
 
 	quic     *transport.Listener
-	web      []*webListener
-	internal *webListener
-	admin    *webListener
+	http     []*listener.Server
 	sockets  []*socketListener
-	handlers sync.WaitGroup // HTTP handlers that hold a session
+	handlers sync.WaitGroup // that hold a session
 	draining atomic.Bool
-	leaves   atomic.Pointer[time.Time] // when those that are left are closed; set before draining
+	drainEnd atomic.Pointer[time.Time] // when the rest is closed; set before draining
 	ready    atomic.Bool
 
 	reloading sync.Mutex // held over each Reload
 }
 
-// New checks cfg and prepares a relay; it reads key files but opens no socket.
+// New prepares a relay; it reads key files but opens no socket. Start cfg from [conf.Default] or [conf.Load].
 func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	if opts.Log == nil {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
-	offered, err := transport.ParseVersions(cfg.Listen.Version)
+	offered, err := protocol.ParseVersions(cfg.Listen.Version)
 	if err != nil {
 		return nil, fmt.Errorf("listen.version: %w", err)
 	}
 	r := &Relay{
-		log: opts.Log, level: opts.Level, versions: offered,
-		started: time.Now(), life: strconv.FormatUint(rand.Uint64(), 36), scopes: scopes{moved: make(chan struct{}, 1)},
+		log: opts.Log, level: opts.Level, versions: offered, ownAuth: opts.Authorize,
+		started: time.Now(), tally: auth.NewTally(), scopes: scopes{moved: make(chan struct{}, 1)},
 	}
 	r.cfg.Store(&cfg)
 	id := session.RandomID()
@@ -103,16 +111,9 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 		id = *cfg.Cluster.ID
 	}
 	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadMemory, proc.ReadHeap
-	r.cache.Advance(r.started) // what comes before keepCache says the time would be as old as can be
+	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
-	r.origin.SeekWith(r.seek)
-	r.sessions = newRegistry(r)
-	r.tiers = newTiers()
-	r.refusals = newRefusals()
-	r.greetings, r.asking, r.fetches = newWaiting(), newWaiting(), newWaiting()
-	r.waysIn = newWaysIn(cfg)
-	r.door = newDoor()
-	r.configure(cfg)
+	r.sessions = sessions.New(r.cfg.Load, r.log)
 	if err := r.makeCerts(cfg); err != nil {
 		return nil, err
 	}
@@ -153,7 +154,7 @@ func (r *Relay) Run(ctx, kill context.Context) error {
 	case err = <-failed:
 	}
 	r.ready.Store(false)
-	r.sessions.closeAll(session.CodeNoError, "relay is shutting down")
+	r.sessions.CloseAll(session.CodeNoError, "relay is shutting down")
 	stop()
 	wg.Wait()
 	r.handlers.Wait() // last: nothing accepts any more
@@ -161,4 +162,73 @@ func (r *Relay) Run(ctx, kill context.Context) error {
 }
 
 // Ready says whether the relay takes sessions and is not draining.
-func (r *Relay) Ready() bool { return r.ready.Load() && !r.draining.Load() }
+func (r *Relay) Ready() bool { return r.serves() && !r.draining.Load() }
+
+func (r *Relay) serves() bool { return r.ready.Load() && r.certified() }
+
+// writeSessions begins to write the log of sessions; stop waits for what is left to write.
+func (r *Relay) writeSessions() (stop func()) {
+	if r.sessionLog == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	wg.Go(func() { r.sessionLog.Run(ctx) })
+	return func() { cancel(); wg.Wait() }
+}
+
+// task runs for as long as the relay serves. run blocks until its context ends; an error before
+// that ends the relay.
+type task struct {
+	name string
+	run  func(context.Context) error
+}
+
+// tasks returns what the configuration needs. Call it after Listen.
+func (r *Relay) tasks() []task {
+	all := []task{
+		{"scope file", func(ctx context.Context) error { return r.scopes.keep(ctx, r.sessions) }},
+		{"client certificates", r.dials.Run},
+		{"certificate expiry", r.ops.WatchCerts},
+		{"certificates of the authority", r.acme.Run},
+		{"cache", r.keepCache},
+		{"admission", r.sessions.WatchLoad},
+		{"routes", func(ctx context.Context) error { session.Keep(ctx, r.origin); return nil }},
+		{"cluster", r.cluster.Run},
+		{"demand", r.demand.keep},
+	}
+	return append(append(all, r.watchers()...), r.servers()...)
+}
+
+// watchers reload files that change while the relay runs.
+func (r *Relay) watchers() (all []task) {
+	for name, store := range map[string]*certs.Store{"certificates": r.certs, "web certificates": r.webCerts, "admin certificates": r.adminCerts} {
+		if store != nil {
+			all = append(all, task{name, store.Run})
+		}
+	}
+	for name, secret := range map[string]*source.Source[string]{"cluster token": r.clusterToken, "admin key": r.adminKey} {
+		if secret != nil {
+			all = append(all, task{name, secret.Run})
+		}
+	}
+	return all
+}
+
+// servers accept connections.
+func (r *Relay) servers() (all []task) {
+	if r.quic != nil {
+		all = append(all,
+			task{"quic", func(ctx context.Context) error { return r.quic.Serve(ctx, r.serveIncoming) }},
+			task{"arrivals", func(ctx context.Context) error {
+				return r.sessions.Arrivals.Watch(ctx, r.log, r.quic.Addr().String(), r.sessions.OverUDP)
+			}})
+	}
+	for _, s := range r.http {
+		all = append(all, task{s.Name, s.Serve})
+	}
+	for _, l := range r.sockets {
+		all = append(all, task{l.Name, func(ctx context.Context) error { return r.serveSockets(ctx, l) }})
+	}
+	return all
+}

@@ -9,10 +9,9 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// Reload applies what can change while running, all of it or nothing, and logs
-// what waits for a restart. Certificates, authorities and keys are read beside
-// those in use, which stay when anything of the new configuration is wrong.
-// Sessions that are open stay, and so does what has not changed.
+// Reload applies the settings that can change while the relay runs, all or none, and logs those that
+// need a restart. New certificates, authorities and keys are read first; if anything is wrong,
+// everything stays as it is. Open sessions stay.
 func (r *Relay) Reload(next conf.Relay) error {
 	r.reloading.Lock()
 	defer r.reloading.Unlock()
@@ -32,21 +31,21 @@ func (r *Relay) Reload(next conf.Relay) error {
 	return nil
 }
 
-// withLive is the running configuration with the settings of next that can
-// change while running: those that package conf marks live.
+// withLive returns the running configuration with those settings of next that package conf
+// marks as live.
 func withLive(running, next conf.Relay) conf.Relay {
 	c := running
 	c.Auth, c.Limits, c.Cache, c.Admission = next.Auth, next.Limits, next.Cache, next.Admission
 	c.Listen.TLS, c.Connect.TLS = next.Listen.TLS, next.Connect.TLS
-	c.Web.HTTPS = next.Web.HTTPS
+	c.Web.HTTPS, c.Web.Page, c.Web.Ingest = next.Web.HTTPS, next.Web.Page, next.Web.Ingest
 	c.Web.HTTPS.Listen = running.Web.HTTPS.Listen
 	c.Cluster.Connect, c.Cluster.InternalPeers = next.Cluster.Connect, next.Cluster.InternalPeers
 	c.Log.Level = next.Log.Level
 	return c
 }
 
-// prepare reads and checks what differs from the running configuration. commit
-// puts it in force and cannot fail.
+// prepare reads and checks what differs from the running configuration. commit applies it and
+// cannot fail.
 func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 	var (
 		steps []func()
@@ -56,10 +55,13 @@ func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 	add := func(step func(), err error) {
 		steps, errs = append(steps, step), append(errs, err)
 	}
-	if tls := quicCerts(next.Listen.TLS); r.certs != nil && differ(tls, quicCerts(running.Listen.TLS)) {
+	if names := next.Listen.TLS.ACME; differ(names, running.Listen.TLS.ACME) {
+		add(func() { r.acme.Use(names) }, nil)
+	}
+	if tls := r.listenCerts(next); r.certs != nil && differ(tls, r.listenCerts(running)) {
 		add(r.certs.Prepare(ctx, tls))
 	}
-	if tls := webCerts(next.Web.HTTPS); r.webCerts != nil && differ(tls, webCerts(running.Web.HTTPS)) {
+	if tls := r.httpsCerts(next); r.webCerts != nil && differ(tls, r.httpsCerts(running)) {
 		add(r.webCerts.Prepare(ctx, tls))
 	}
 	if tls := dialCerts(next.Connect.TLS); differ(tls, dialCerts(running.Connect.TLS)) {
@@ -74,8 +76,8 @@ func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 		add(func() { r.auth.Store(authorizer) }, err)
 	}
 	if differ(next.Cluster.Connect, running.Cluster.Connect) {
-		static, err := r.staticPeers(next)
-		add(func() { r.setStatic(static) }, err)
+		static, err := staticPeers(next, r.log)
+		add(func() { r.demand.setStatic(static) }, err)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
@@ -85,7 +87,7 @@ func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 			step()
 		}
 		r.cfg.Store(&next)
-		r.configure(next)
+		r.sessions.Configure()
 		if r.level != nil {
 			r.level.Set(next.Log.Level.Level())
 		}

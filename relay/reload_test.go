@@ -46,7 +46,7 @@ func TestAnotherPeerInsteadOfTheServingOne(t *testing.T) {
 	})
 }
 
-// A48: a reload changes what it says, and leaves alone what plays.
+// A reload changes what it says, and leaves alone what plays.
 func TestReloadDuringPlayback(t *testing.T) {
 	n := start(t)
 	w := dial(t, n.url("moqt", "/")).publish(t, "x", "video")
@@ -133,7 +133,7 @@ func TestLimitPerAddress(t *testing.T) {
 	for _, scheme := range addressed {
 		first := dial(t, n.url(scheme, "/"))
 		n.settled(t, 1)
-		if closed := turnedAway(t, n.url(scheme, "/")); closed.Code != session.CodeTooMany || closed.Reason != refusedAddress {
+		if closed := turnedAway(t, n.url(scheme, "/")); closed.Code != session.CodeTooMany || closed.Reason != "limit_sessions_per_address" {
 			t.Errorf("%s: closed with %v", scheme, closed)
 		}
 		first.leave()

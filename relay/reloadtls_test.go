@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
@@ -49,7 +49,7 @@ func (n *node) trusted(t *testing.T, ca *testcert.CA) (over string) {
 	return over
 }
 
-// A48: other certificate files serve the next handshake on each listener, and leave
+// Other certificate files serve the next handshake on each listener, and leave
 // alone what plays.
 func TestReloadOfCertificatePaths(t *testing.T) {
 	one, two := testcert.NewCA(t, "one"), testcert.NewCA(t, "two")

@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// A38: one client asks for 4,000 tracks at once and hangs up on none. What is over its
+// One client asks for 4,000 tracks at once and hangs up on none. What is over its
 // limit is refused and counted, its session lives, and others miss nothing.
 func TestFloodOfSubscriptions(t *testing.T) {
 	const asked, granted = 4000, 100
@@ -57,9 +57,9 @@ func TestFloodOfSubscriptions(t *testing.T) {
 	if err := <-flooded; err != nil {
 		t.Fatalf("the session of the flood: %v", err)
 	}
-	refused := func() uint64 { return n.tiers.counters("").Limited.Load() }
+	refused := func() uint64 { return n.sessions.Tiers.Get("").Limited.Load() }
 	eventually(t, "all but the granted are refused", func() bool { return refused() == asked-granted })
-	if held := n.subscriptions.Taken(); held != granted+1 {
+	if held := n.sessions.Subscriptions.Taken(); held != granted+1 {
 		t.Errorf("%d subscriptions are held, want %d and that of the viewer", held, granted)
 	}
 }

@@ -49,7 +49,7 @@ func TestLinksAreBound(t *testing.T) {
 		c.Cluster.InternalPeers = []conf.AddressRange{{Prefix: netip.MustParsePrefix("127.0.0.2/32")}}
 	})
 	start(t, dialling(h), func(c *conf.Relay) { c.Connect.Bind = "127.0.0.2:0" })
-	if at := h.settled(t, 1)[0].remote.Addr(); at != netip.MustParseAddr("127.0.0.2") {
+	if at := h.settled(t, 1)[0].Request.Remote.Addr(); at != netip.MustParseAddr("127.0.0.2") {
 		t.Errorf("dialled from %v, want 127.0.0.2", at)
 	}
 }
@@ -66,7 +66,7 @@ func (n *node) linked(t *testing.T, count int) {
 	})
 }
 
-// B10: relays stand in order, under their URL without query, and their sessions
+// Relays stand in order, under their URL without query, and their sessions
 // under the number that logs give.
 func TestNodesOfDialledPeers(t *testing.T) {
 	a, b := hub(t), hub(t)
@@ -180,20 +180,5 @@ func TestRoutesAnswerInTheFormAskedFor(t *testing.T) {
 	res, _ := n.visit(t, "", "")
 	if got := res.Header.Get("Content-Security-Policy"); got != topology.ContentSecurityPolicy {
 		t.Errorf("policy %q", got)
-	}
-}
-
-// The page links to that of the control API only where the relay's peers come from there.
-func TestStatusPageOfTheAPI(t *testing.T) {
-	for api, want := range map[string]string{
-		"https://user:hunter2@api.example/v1/cluster/connect?token=hunter2": "https://api.example/status",
-		"http://10.0.0.1:8080/mesh/v1/cluster/connect":                      "http://10.0.0.1:8080/mesh/status",
-		"https://api.example/peers.json":                                    "",
-		"/etc/v1/cluster/connect":                                           "",
-		"":                                                                  "",
-	} {
-		if got := statusPage(api); got != want {
-			t.Errorf("%s: %q, want %q", api, got, want)
-		}
 	}
 }

@@ -10,13 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/admission"
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
-	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // deadEnd stands between clients and a TCP address. From cut on it passes nothing to the
@@ -76,7 +74,7 @@ func deadEnd(t *testing.T, addr string) (at string, cut func()) {
 func TestMovedViewerKeepsItsPlace(t *testing.T) {
 	k, file := signer(t, "root")
 	n := start(t, judging, withKey(file))
-	n.door.overlap = 100 * time.Millisecond // the old one is silent for longer
+	n.sessions.Overlap = 100 * time.Millisecond // the old one is silent for longer
 	at, cut := deadEnd(t, n.Addrs()["http"].String())
 	ann := func(id string) string { return "/tn_a" + viewing(t, k, "ann", id) }
 	dial(t, "ws://"+at+ann("1"))
@@ -85,10 +83,10 @@ func TestMovedViewerKeepsItsPlace(t *testing.T) {
 	cut()
 	moved := dial(t, n.url("ws", ann("2")))
 	eventually(t, "only the new session is there", func() bool {
-		list := n.sessions.list()
-		return len(list) == 1 && list[0].id == 2
+		list := n.sessions.List()
+		return len(list) == 1 && list[0].ID == 2
 	})
-	if taken := n.door.state(time.Now()).taken; taken != 1 {
+	if taken := n.sessions.State().Places; taken != 1 {
 		t.Errorf("%d places are taken, want 1", taken)
 	}
 	select {
@@ -111,7 +109,7 @@ func TestPublishersOfEverybody(t *testing.T) {
 	for _, v := range []lite.Version{lite.V01, lite.V04, lite.V06} {
 		speak[v.String()] = speaking(v)
 	}
-	for _, v := range transport.Finished.Moqt {
+	for _, v := range protocol.Finished.Moqt {
 		speak[v.String()] = speakingDraft(v)
 	}
 	for name, speaks := range speak {
@@ -127,12 +125,12 @@ func TestPublishersOfEverybody(t *testing.T) {
 	both := dial(t, n.url("moqt", "/"))
 	write(t, both.publish(t, "x", "video"), 0, "hello")
 	n.settled(t, 1)
-	if got := (adminPort{n.Relay}).State().Viewers; got != 0 {
+	if got := n.ops.State().Viewers; got != 0 {
 		t.Errorf("a session that only publishes counts as %d viewers", got)
 	}
 	reader := dial(t, n.url("moqt", "/"))
 	expect(t, reader.view(t, "x", "video"), 0, "hello")
-	if got := (adminPort{n.Relay}).State().Viewers; got != 1 {
+	if got := n.ops.State().Viewers; got != 1 {
 		t.Errorf("with one that reads there are %d viewers, want 1", got)
 	}
 }
@@ -170,9 +168,7 @@ func TestFetchOfAFullRelay(t *testing.T) {
 // TLS over TCP takes its share of the handshakes that a full relay has time for.
 func TestHandshakesOverTCPOfAFullRelay(t *testing.T) {
 	ca := testcert.NewCA(t, "test CA")
-	n := start(t, judging, withCerts(t, ca, "relay"))
-	n.door.shakes.SetLimit(0) // the one that is left is not followed by another
-	n.door.shakes.SetBurst(1)
+	n := start(t, judging, oneHandshake, withCerts(t, ca, "relay"))
 	health := func() error {
 		web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: ca.Pool()}}}
 		res, err := web.Get("https://" + n.Addrs()["https"].String() + "/health")
@@ -185,10 +181,8 @@ func TestHandshakesOverTCPOfAFullRelay(t *testing.T) {
 	if err := health(); err != nil {
 		t.Errorf("the handshake that is left: %v", err)
 	}
-	if health() == nil {
-		t.Error("a second handshake was taken")
-	}
-	if n.refusals.byReason[refusedFlood].Load() == 0 {
+	eventually(t, "a second handshake in one second is refused", func() bool { return health() != nil })
+	if n.refused("limit_handshakes") == 0 {
 		t.Error("nobody is counted as turned away")
 	}
 	if status, _ := get(t, n.url("http", "/health")); status != 200 {
@@ -197,26 +191,6 @@ func TestHandshakesOverTCPOfAFullRelay(t *testing.T) {
 	n.verdict(t, false)
 	if err := health(); err != nil {
 		t.Error(err)
-	}
-}
-
-// Without a limit nobody has to prove an address, and half of the limit is for those who have.
-func TestHandshakeLimit(t *testing.T) {
-	now := time.Now()
-	for _, c := range []struct{ limit, before uint64 }{{0, 1000}, {10, 5}, {1, 1}} {
-		d := newDoor()
-		d.configure(conf.Admission{Handshakes: c.limit})
-		d.judge(now, 1, admission.Rule{Busy: 0.85})
-		free := uint64(0)
-		for free < 1000 && !d.unproven(now) && !d.flooded(now) {
-			free++
-		}
-		if free != c.before {
-			t.Errorf("limit %d: %d clients came without a proof, want %d", c.limit, free, c.before)
-		}
-		if c.limit == 10 && d.flooded(now) {
-			t.Error("who has proven its address is turned away")
-		}
 	}
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 )
 
 var (
@@ -237,7 +238,7 @@ func TestPublishersDoNotDisturbEachOther(t *testing.T) {
 	expect(t, fromB, 3, "from b")
 }
 
-// A63: a burst of dials is longer than QUIC's queue of new connections. None of them is refused, however long the
+// A burst of dials is longer than QUIC's queue of new connections. None of them is refused, however long the
 // machine takes for their handshakes: nobody gives up for that here.
 func TestBurstOfDials(t *testing.T) {
 	const dials = 500
@@ -277,7 +278,7 @@ func TestCloseCodesArrive(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/%#x", scheme, uint32(code)), func(t *testing.T) {
 				p := dial(t, n.url(scheme, "/"))
 				e := n.settled(t, 1)[0]
-				e.conn.Close(code, "because")
+				e.Conn.Close(code, "because")
 				if got := p.closedWith(t); got.Code != code || got.Reason != "because" {
 					t.Errorf("closed with %v, want %v (because)", got, code)
 				}
@@ -288,13 +289,13 @@ func TestCloseCodesArrive(t *testing.T) {
 }
 
 // settled waits until exactly count sessions are open, and authorised.
-func (n *node) settled(t *testing.T, count int) []*live {
+func (n *node) settled(t *testing.T, count int) []*sessions.Session {
 	t.Helper()
-	var list []*live
+	var list []*sessions.Session
 	eventually(t, fmt.Sprintf("%d sessions", count), func() bool {
-		list = n.sessions.list()
+		list = n.sessions.List()
 		for _, e := range list {
-			if s, _ := e.opened(); s == nil {
+			if e.Status().Engine == nil {
 				return false
 			}
 		}
@@ -303,7 +304,7 @@ func (n *node) settled(t *testing.T, count int) []*live {
 	return list
 }
 
-// C4: a listener that cannot be opened takes the others down with it.
+// A listener that cannot be opened takes the others down with it.
 func TestNothingHalfOpen(t *testing.T) {
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -14,10 +14,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
+
+// fetchWait is how long a request of /fetch may wait.
+const fetchWait = 30 * time.Second
 
 func withPublic(rules ...string) edit {
 	return func(c *conf.Relay) { c.Auth.Public = rules }
@@ -54,7 +57,7 @@ func TestAnnouncedNamesAreRelative(t *testing.T) {
 	}
 }
 
-// B3: the bytes of an open group come before it ends; a group that breaks off
+// The bytes of an open group come before it ends; a group that breaks off
 // must not look whole.
 func TestFetchStreamsAnOpenGroup(t *testing.T) {
 	n := start(t)
@@ -180,7 +183,7 @@ func TestFetchWaitsThirtySeconds(t *testing.T) {
 		}
 		fetch := func() int {
 			w := httptest.NewRecorder()
-			r.publicHandler().ServeHTTP(w, httptest.NewRequest("GET", "/fetch/x/video", nil))
+			r.public().Handler().ServeHTTP(w, httptest.NewRequest("GET", "/fetch/x/video", nil))
 			return w.Code
 		}
 		began := time.Now()
@@ -207,17 +210,17 @@ func TestWaitingFetchesAreBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.fetches.each = 2
+		r.sessions.Fetches.SetEach(2)
 		fetch := func() *httptest.ResponseRecorder {
 			w := httptest.NewRecorder()
-			r.publicHandler().ServeHTTP(w, httptest.NewRequest("GET", "/fetch/x/video", nil))
+			r.public().Handler().ServeHTTP(w, httptest.NewRequest("GET", "/fetch/x/video", nil))
 			return w
 		}
 		for range 2 {
 			go fetch()
 		}
 		synctest.Wait()
-		if w := fetch(); w.Code != 503 || w.Header().Get("Retry-After") == "" || r.refusals.byReason[refusedFetches].Load() != 1 {
+		if w := fetch(); w.Code != 503 || w.Header().Get("Retry-After") == "" || r.refused("limit_fetches") != 1 {
 			t.Errorf("beside two that wait: %d %v, want 503 and when to come again", w.Code, w.Header())
 		}
 		time.Sleep(fetchWait)
@@ -383,7 +386,7 @@ func TestUnreadAnswersAreCutOff(t *testing.T) {
 	n := start(t)
 	for _, path := range []string{"/announced", "/announced/x", "/health", "/certificates.json", "/fetch/nowhere"} {
 		w := &deadlines{ResponseRecorder: httptest.NewRecorder()}
-		n.publicHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		n.public().Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
 		if left := time.Until(w.write); left <= 0 || left > fetchWait {
 			t.Errorf("%s: %v to read the answer, want up to %v", path, left, fetchWait)
 		}

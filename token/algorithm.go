@@ -7,6 +7,8 @@ import (
 	"crypto/elliptic"
 	"crypto/rsa"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/golang-jwt/jwt/v5"
 )
@@ -25,6 +27,9 @@ var algorithms = map[string]func(key any) bool{
 	"ES256": isCurve(elliptic.P256()), "ES384": isCurve(elliptic.P384()),
 	"EdDSA": isEd25519,
 }
+
+// Algorithms lists the names that [GenerateKey] takes, in order.
+func Algorithms() []string { return slices.Sorted(maps.Keys(algorithms)) }
 
 func isSecret(key any) bool {
 	secret, ok := key.([]byte)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // peer returns a program of the Rust implementation.

@@ -5,5 +5,5 @@ import "embed"
 
 // Files are the pages as they are served, index.html at the root.
 //
-//go:embed index.html icon.svg watch.css *.js chooser/*.js qmux/*.js
+//go:embed *.html icon.svg *.css *.js chooser/*.js media/*.js publish/*.js qmux/*.js
 var Files embed.FS

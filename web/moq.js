@@ -14,8 +14,8 @@ import { openEither, VERSION } from "./transport.js";
 const ANNOUNCE = 1, SUBSCRIBE = 2, GOAWAY = 5, TRACK = 6; // bidirectional
 const GROUP = 0, SETUP = 1; // unidirectional
 
-// SETUP's parameters (section 5), and the role of one who only reads.
-const ROLE = 3, HOP = 5, SUBSCRIBER = 2;
+// SETUP's parameters (section 5), and the roles of those who only publish and only read.
+const ROLE = 3, HOP = 5, PUBLISHER = 1, SUBSCRIBER = 2;
 
 /** The largest frame taken, in bytes: as large as relays pass on. */
 const MAX_FRAME = 32 << 20;
@@ -176,10 +176,14 @@ export class Session {
   #tracks = /** @type {Map<number, Track>} */ (new Map());
   #next = 0; // subscribe id
   #hop = 1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1)); // our identity
+  #published;
 
-  /** @param {WebTransport | Connection} transport */
-  constructor(transport) {
+  /** @param {WebTransport | Connection} transport
+   * @param {{ publish?: import("./broadcast.js").Broadcast }} [options] publish: what the relay may ask for; such a session
+   *   does not watch */
+  constructor(transport, { publish } = {}) {
     this.#transport = transport;
+    this.#published = publish;
     /** "WebTransport" or "WebSocket". */
     this.kind = transport instanceof Connection ? "WebSocket" : "WebTransport";
     /** Resolves with { closeCode, reason } when a side ended the session, rejects when it broke. */
@@ -201,8 +205,8 @@ export class Session {
     const writer = (await this.#transport.createUnidirectionalStream()).getWriter();
     await writer.write(new Writer().varint(SETUP).message((m) => {
       m.varint(2);
-      m.varint(ROLE).message((v) => v.varint(SUBSCRIBER));
-      m.varint(HOP).message((v) => v.varint(this.#hop));
+      m.varint(ROLE).message((v) => v.varint(this.#published ? PUBLISHER : SUBSCRIBER));
+      m.varint(HOP).message((v) => v.varint(this.#published?.hop ?? this.#hop));
     }).done());
     await writer.close();
   }
@@ -304,14 +308,13 @@ export class Session {
   /** Takes what the relay asks. @param {(url: string) => void} leave */
   async #acceptRequests(leave) {
     await each(this.#transport.incomingBidirectionalStreams, async ({ readable, writable }) => {
-      const reader = new Reader(readable);
-      switch (await reader.varint()) {
-        case ANNOUNCE:
-          return this.#announceNothing(reader, writable.getWriter());
-        case GOAWAY:
-          leave((await reader.message()).string());
-          return writable.close();
+      const reader = new Reader(readable), type = await reader.varint();
+      if (type === GOAWAY) {
+        leave((await reader.message()).string());
+        return writable.close();
       }
+      if (this.#published) return this.#published.serve(type, reader, writable, this.#transport);
+      if (type === ANNOUNCE) return this.#announceNothing(reader, writable.getWriter());
       reader.cancel();
       return writable.abort();
     });
@@ -342,20 +345,21 @@ async function each(stream, take) {
 
 /** Opens a session.
  * @param {string} url of the relay: https for WebTransport, ws or wss for a WebSocket
- * @param {{ hashes?: string[], webSocket?: string, delay?: number }} [options] hashes: SHA-256 of the
+ * @param {{ hashes?: string[], webSocket?: string, delay?: number, publish?: import("./broadcast.js").Broadcast }} [options] hashes: SHA-256 of the
  *   certificates to trust with WebTransport, in hex; none leaves it to the browser. webSocket: URL
  *   to try, too, once WebTransport has failed or delay milliseconds have passed; the first wins. By default
  *   it is the same place by wss, and for certificates that only their hash vouches for also by ws, if the relay is on
- *   this machine or the page itself came by http; "" = none
+ *   this machine or the page itself came by http; "" = none. publish: makes it a session that publishes
  * @returns {Promise<Session>} */
 export async function connect(url, options) {
-  return join(await (url.startsWith("ws") ? dial(url, VERSION) : openEither(url, options)));
+  return join(await (url.startsWith("ws") ? dial(url, VERSION) : openEither(url, options)), options);
 }
 
 /** Opens a session on a transport that is there already, such as the chooser's.
- * @param {WebTransport | Connection} transport that speaks moq-lite-05 @returns {Promise<Session>} */
-export async function join(transport) {
-  const session = new Session(transport);
+ * @param {WebTransport | Connection} transport that speaks moq-lite-05
+ * @param {{ publish?: import("./broadcast.js").Broadcast }} [options] see connect @returns {Promise<Session>} */
+export async function join(transport, options) {
+  const session = new Session(transport, options);
   await session.setup();
   return session;
 }

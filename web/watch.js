@@ -1,26 +1,17 @@
-// The page that watches the demo's broadcast: from which relay, with what latency and bitrate.
+// The demo's page: plays its film from the nearest relay, says from which one, and lets the visitor kill that and publish a camera.
 // ?transport=websocket in its address does without WebTransport.
 
-import { API } from "./api.js";
-import { Chooser } from "./chooser.js";
 import { clock } from "./chooser/clock.js";
-import { Meter, showBitrate, showLatency } from "./meter.js";
-import { Pictures } from "./pictures.js";
-import { Player } from "./player.js";
-import { Connection } from "./qmux/connection.js";
+import { showBitrate, showLatency } from "./meter.js";
 import { Reach } from "./reach.js";
 import { ServerTime } from "./servertime.js";
 
 const REFRESH = 500; // milliseconds
-const AGAIN = 3000; // milliseconds until a seat is asked for again
 
 const $ = (id) => document.getElementById(id);
-const meter = new Meter();
 const time = new ServerTime(async () => (await fetch("time")).json(), clock);
-const player = new Player({
-  mjpeg: new Pictures($("picture"), (sent) => meter.shown(time.now() - sent)),
-}, meter, (live, text) => say(live ? "live" : "waiting", live ? `Live from ${from}` : text));
 let from = ""; // the relay in use
+let id = ""; // of the same
 
 /** @param {"starting" | "live" | "waiting" | "full" | "lost"} state @param {string} text */
 function say(state, text) {
@@ -34,31 +25,10 @@ function nameOf({ url, id, region }) {
   return id ? `${id} (${region})` : new URL(url).host;
 }
 
-/** Shows which relays answer, and which one is in use. @param {Chooser} chooser @param {Reach} reach */
-function showRelays({ relays, stats }, reach) {
-  const live = $("state").dataset.state === "live";
-  $("relays").replaceChildren(...relays.map((relay) => {
-    const item = document.createElement("li"), name = document.createElement("b"), ms = reach.of(relay.url);
-    name.textContent = nameOf(relay);
-    item.append(name, ms === undefined ? "" : ms === null ? " does not answer" : ` answers in ${showLatency(ms)}`);
-    if (ms === null) item.className = "lost";
-    if (live && relay.url === stats.relay) item.setAttribute("aria-current", "true");
-    return item;
-  }));
-}
-
-function inLine({ position }) {
-  say("waiting", `Waiting for a seat, ${position} in line`);
-}
-
-function apiOf({ api }) {
-  return api && new API(new URL(api, location.href).href);
-}
-
 /** Where a relay takes WebSockets: the page's own server passes them on where it can, since browsers trust no
- * certificate by its hash there. */
-function webSocketOf({ websockets = {} }) {
-  return (url) => {
+ * certificate by its hash there. @param {Record<string, string>} websockets */
+function webSocketOf(websockets) {
+  return (/** @type {string} */ url) => {
     const { origin, pathname, search } = new URL(url);
     return new URL(origin in websockets ? websockets[origin] + pathname + search : url, location.href).href.replace(/^http/, "ws");
   };
@@ -73,44 +43,91 @@ function probeOf(websockets) {
   };
 }
 
-/** Watches until the seat is gone. */
-async function watch(config, descriptor) {
-  const over = new AbortController();
-  const { websockets = {} } = config, reach = new Reach(probeOf(websockets), clock);
-  let newest;
-  const chooser = new Chooser(descriptor, {
-    api: apiOf(config),
-    webSocket: webSocketOf(config),
-    play(link) {
-      newest = link;
-      $("transport").textContent = link.transport instanceof Connection ? "WebSocket" : "WebTransport";
-      link.signal.addEventListener("abort", () => {
-        if (link !== newest) return; // another has taken over
-        $("transport").textContent = "–";
-        reach.again();
-      });
-      return player.play(link, descriptor.broadcast);
-    },
-  });
-  chooser.addEventListener("relay", ({ detail }) => {
-    const name = nameOf(detail), what = name === from ? "interrupted at" : "moved from";
+/** A player of one of the demo's streams. @returns {import("./moq-player.js").MoqPlayer} */
+function playerOf({ api, websockets = {} }, stream) {
+  const player = /** @type {any} */ (document.createElement("moq-player"));
+  player.webSocket = webSocketOf(websockets);
+  player.setAttribute("api", api);
+  player.setAttribute("stream", stream);
+  return player;
+}
+
+/** Shows which relays answer, and which one is in use. @param {import("./moq-player.js").MoqPlayer} player @param {Reach} reach */
+function showRelays({ relays, stats }, reach) {
+  $("relays").replaceChildren(...relays.map((relay) => {
+    const item = document.createElement("li"), name = document.createElement("b"), ms = reach.of(relay.url);
+    name.textContent = nameOf(relay);
+    item.append(name, ms === undefined ? "" : ms === null ? " does not answer" : ` answers in ${showLatency(ms)}`);
+    if (ms === null) item.className = "lost";
+    if (stats.playing && relay.url === stats.relay) item.setAttribute("aria-current", "true");
+    return item;
+  }));
+}
+
+/** Shows the figures of now. What is over is not shown. @param {import("./moq-player.js").MoqPlayer} player @param {boolean} kills */
+function refresh({ stats }, kills) {
+  if (stats.playing) say("live", `Live from ${from}`);
+  else if ($("state").dataset.state === "live") say("waiting", "Waiting for pictures");
+  const late = stats.playing && stats.latency !== null ? Math.max(0, stats.latency + time.now() - clock.wall()) : null;
+  $("latency").textContent = showLatency(late);
+  $("bitrate").textContent = showBitrate(stats.bitrate);
+  $("transport").textContent = stats.transport || "–";
+  $("frames").textContent = String(stats.frames);
+  $("kill").hidden = !kills || !stats.playing || id === "";
+}
+
+/** Plays the film, and shows all about it. */
+function watch(config) {
+  const { websockets = {}, kills = false } = config, player = playerOf(config, config.stream), reach = new Reach(probeOf(websockets), clock);
+  player.addEventListener("relay", (event) => {
+    const { detail } = /** @type {CustomEvent} */ (event), name = nameOf(detail), what = name === from ? "interrupted at" : "moved from";
     if (detail.failover && from) $("moved").textContent = `${new Date().toLocaleTimeString()}: ${what} ${from}${detail.full ? ", which is full" : ""}`;
     from = name;
+    id = detail.id ?? "";
+    $("kill").textContent = `Kill ${id}`;
     reach.again();
   });
-  chooser.addEventListener("waiting", ({ detail: { full, waitMs, position } }) => {
-    if (position) return inLine({ position });
+  player.addEventListener("waiting", (event) => {
+    const { full, waitMs, position } = /** @type {CustomEvent} */ (event).detail;
+    if (position) return say("waiting", `Waiting for a seat, ${position} in line`);
     const again = `trying again in ${Math.ceil(waitMs / 1000)} s`;
     if (full) say("full", `The stream is full, ${again}`);
     else say("lost", `No relay answers, ${again}`);
   });
-  const timer = setInterval(() => showRelays(chooser, reach), REFRESH);
-  document.addEventListener("visibilitychange", () => reach.again(), { signal: over.signal });
-  reach.run(() => (document.hidden ? [] : chooser.relays.filter(({ url }) => new URL(url).origin in websockets)), over.signal);
-  await chooser.run().finally(() => {
-    clearInterval(timer);
-    over.abort();
+  player.addEventListener("refused", (event) => {
+    const { status, message } = /** @type {CustomEvent} */ (event).detail;
+    say("lost", status < 500 ? `No seat: ${message}` : "The control API does not answer, trying again");
   });
+  $("kill").addEventListener("click", () => fetch(`kill/${id}`, { method: "POST" }).catch(() => {}));
+  $("film").append(player);
+  let transport = "";
+  setInterval(() => {
+    const { stats } = player;
+    if (stats.transport !== transport) reach.again(); // a relay has gone, or come
+    ({ transport } = stats);
+    refresh(player, kills);
+    showRelays(player, reach);
+  }, REFRESH);
+  document.addEventListener("visibilitychange", () => {
+    reach.again();
+    if (!document.hidden) time.compare();
+  });
+  reach.run(() => (document.hidden ? [] : player.relays.filter(({ url }) => new URL(url).origin in websockets)), new AbortController().signal);
+}
+
+/** Lets the visitor publish a camera, and shows the one that is on, whoever has it. */
+function showCamera(config) {
+  const { camera, websockets = {} } = config;
+  if (!camera) return;
+  const publisher = document.createElement("moq-publisher"), player = playerOf(config, camera.stream);
+  const { origin } = new URL(camera.url);
+  for (const [name, value] of Object.entries({ src: camera.url, token: camera.token, certificate: camera.certificate, websocket: `${websockets[origin] ?? ""}/`, share: camera.share })) {
+    publisher.setAttribute(name, value);
+  }
+  $("publisher").append(publisher);
+  $("camera").append(player);
+  $("cameras").hidden = false;
+  setInterval(() => { $("camera").hidden = !player.stats.playing; }, REFRESH);
 }
 
 /** Links to what else there is to see, and from plain HTTP to the page over HTTPS. */
@@ -126,39 +143,14 @@ function showLinks({ links = [] }) {
   $("insecure").hidden = isSecureContext;
 }
 
-/** Gets a seat where the API gives them, again and again. */
 async function run() {
   if (new URLSearchParams(location.search).get("transport") === "websocket") delete globalThis.WebTransport;
-  const config = await (await fetch("config.json")).json(), api = apiOf(config);
+  await Promise.all([import("./moq-player.js"), import("./moq-publisher.js")]); // they look at what the browser has
+  const config = await (await fetch("config.json")).json();
   showLinks(config);
-  for (;;) {
-    try {
-      await watch(config, api ? await api.admit(config.stream, { waiting: inLine }) : config);
-    } catch (err) {
-      say("lost", err.status < 500 ? `No seat: ${err.message}` : "The control API does not answer, trying again");
-    }
-    await new Promise((wake) => { setTimeout(wake, AGAIN); });
-  }
+  watch(config);
+  showCamera(config);
 }
 
-/** Shows the figures of now. What is over is not shown. */
-function refresh() {
-  const bitrate = meter.bitrate(performance.now());
-  if (bitrate === 0) {
-    meter.pause();
-    if ($("state").dataset.state === "live") say("waiting", "Waiting for pictures"); // the next one says "live"
-  }
-  $("bitrate").textContent = showBitrate(bitrate);
-  $("latency").textContent = showLatency(meter.latency);
-  $("frames").textContent = String(meter.frames);
-  $("skipped").textContent = String(meter.skipped);
-}
-
-setInterval(refresh, REFRESH);
-document.addEventListener("visibilitychange", () => {
-  if (document.hidden) return;
-  refresh();
-  time.compare();
-});
 time.compare();
 run().catch((err) => say("lost", `The page does not know its relays: ${err.message}`));

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestModules runs test/*.test.mjs in Node.

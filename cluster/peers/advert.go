@@ -8,10 +8,10 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// The paths by which relays find each other. Only relays may announce below Reserved or learn of what is there.
+// The paths by which relays discover each other. Only relays may announce or watch anything below Reserved.
 const (
 	Reserved = ".internal"
-	Prefix   = Reserved + "/origins" // adverts: one broadcast for each relay, whose name is all of the message
+	Prefix   = Reserved + "/origins" // one broadcast for each relay, whose name is the only information
 )
 
 var (
@@ -19,7 +19,7 @@ var (
 	errSocket = errors.New("is a Unix socket, which other machines cannot reach")
 )
 
-// ParseNode reads a relay's own URL. A token in it is an error that does not show it.
+// ParseNode parses a relay's own URL. A token in it is an error, which does not contain the token.
 func ParseNode(s string) (Entry, error) {
 	e, _, err := Parse(s)
 	if err == nil && e.Token != "" {
@@ -31,8 +31,8 @@ func ParseNode(s string) (Entry, error) {
 	return e, err
 }
 
-// AdvertPath is the path at which the relay with this URL announces itself. The URL becomes part of a path, so runs of
-// slashes are one there and a last one is gone.
+// AdvertPath returns the path at which the relay with this URL announces itself. In a path, repeated slashes are merged
+// and a trailing one is removed.
 func AdvertPath(node string) (string, error) {
 	if _, err := ParseNode(node); err != nil {
 		return "", err
@@ -44,7 +44,7 @@ func AdvertPath(node string) (string, error) {
 	return path, nil
 }
 
-// ParseAdvert is the peer that announces itself at path. Errors do not repeat path, which anybody chose.
+// ParseAdvert returns the peer announced at a path. Errors do not contain the path, which anybody may have chosen.
 func ParseAdvert(path string) (Entry, error) {
 	node, ok := wire.TrimPathPrefix(path, Prefix)
 	if !ok || node == "" {

@@ -6,35 +6,35 @@ import (
 	"time"
 )
 
-// The rule of "?cost=auto".
+// Rules of "?cost=auto".
 const (
 	AutoEvery  = 5 * time.Second  // between two samples
-	autoWindow = 30 * time.Second // what a price is derived from
-	autoHold   = 30 * time.Second // how long a price must be wrong to change
-	autoShare  = 4                // wrong is a quarter of the price in force, or more
-	autoCalm   = time.Hour        // a change so soon after another doubles the time for the next
-	autoLast   = 16 * time.Minute // the longest such time
+	autoWindow = 30 * time.Second // period that a cost is based on
+	autoHold   = 30 * time.Second // how long a cost must be wrong before it changes
+	autoShare  = 4                // a cost is wrong if it is off by a quarter or more
+	autoCalm   = time.Hour        // a change this soon after another doubles autoHold
+	autoLast   = 16 * time.Minute // maximum of autoHold
 
-	// autoPackets is how many must have been sent in the window for their loss to count: one of a few is no measure.
+	// autoPackets is the minimum number of packets in the window for their loss to count.
 	autoPackets = 100
 )
 
-// Sample is what a transport measured of a link up to one moment.
+// Sample is a measurement of a link by its transport.
 type Sample struct {
-	RTT        time.Duration // now; 0 = unknown
-	Sent, Lost uint64        // packets, since the link is up
+	RTT        time.Duration // current; 0 = unknown
+	Sent, Lost uint64        // packets since the link came up
 }
 
-// AutoPrice derives the price of one session from samples: the least round trip of the last 30 s in units of 5 ms,
-// at least 1, and 10 for each percent of packets lost in them. A price changes once what would be right has been lower,
-// or higher, by a quarter or more for 30 s, and no further than was right all the time. Each change within an hour of the
-// last doubles that time, up to 16 min, so that a restless link comes to rest. The zero value is for a new session.
+// AutoPrice derives the cost of a session from measurements: the lowest round-trip time of the last 30 s in units of 5
+// ms, at least 1, plus 10 for each percent of lost packets. The cost changes when the measured one has been higher, or
+// lower, by a quarter or more for 30 s, and then by the smallest such difference. Each change within an hour of the
+// last one doubles that time, up to 16 min, to dampen flapping. The zero value is ready for a new session.
 type AutoPrice struct {
 	window []timed       // oldest first
-	price  uint64        // in force; 0 = none yet
+	price  uint64        // current cost; 0 = none yet
 	wrong  time.Time     // since when it is too low, or too high; zero = it is right
-	near   uint64        // of what has been right since, the nearest to price
-	moved  time.Time     // when the price changed last
+	near   uint64        // the measured cost closest to price since then
+	moved  time.Time     // last change of the cost
 	hold   time.Duration // how long it had to be wrong for that
 }
 
@@ -43,7 +43,7 @@ type timed struct {
 	Sample
 }
 
-// Take adds a sample and returns the price in force, 0 while nothing is known, and whether it is another than before.
+// Take adds a measurement. It returns the current cost, 0 while unknown, and whether it has changed.
 func (a *AutoPrice) Take(now time.Time, s Sample) (price uint64, changed bool) {
 	fresh := slices.IndexFunc(a.window, func(t timed) bool { return now.Sub(t.at) < autoWindow })
 	if fresh < 0 {
@@ -78,7 +78,7 @@ func (a *AutoPrice) Take(now time.Time, s Sample) (price uint64, changed bool) {
 	return a.price, true
 }
 
-// right is the price that the window comes to.
+// right returns the cost according to the window.
 func (a *AutoPrice) right() (price uint64, ok bool) {
 	var least time.Duration
 	for _, t := range a.window {

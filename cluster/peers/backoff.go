@@ -6,26 +6,25 @@ import (
 	"github.com/moqmesh/moqmesh/internal/backoff"
 )
 
-// Waits between two dials of one peer, before jitter.
+// Backoff between two dials of a peer, before jitter.
 const (
 	FirstWait = time.Second
 	LastWait  = 10 * time.Second
 )
 
-// Stable is how long a session must have lived for the peer to count as reachable again.
+// Stable is how long a session must last for the backoff to start over.
 const Stable = 10 * time.Second
 
-// Backoff spaces the dials of one peer. It never gives up. The zero value is ready.
-type Backoff struct{ next time.Duration }
+// Backoff is the backoff of a peer. It never gives up. The zero value is ready.
+type Backoff struct{ tries int }
 
-// Wait is how long to wait before the next dial: FirstWait doubling to LastWait, times a factor from 0.5 to 1 that
-// random, from 0 to 1, picks. lived is how long the session lasted, 0 if there was none: only Stable starts anew,
-// so that a peer which accepts and closes is not dialled once a second for ever.
+// Wait returns the time until the next dial: FirstWait, doubled up to LastWait, times a factor from 0.5 to 1 chosen by
+// random, which is from 0 to 1. lived is how long the last session lasted, 0 if there was none. Only Stable starts the
+// backoff over, or a peer that accepts and then closes sessions would be dialled every second.
 func (b *Backoff) Wait(lived time.Duration, random float64) time.Duration {
-	if b.next == 0 || lived >= Stable {
-		b.next = FirstWait
+	if lived >= Stable {
+		b.tries = 0
 	}
-	wait := b.next
-	b.next = min(2*b.next, LastWait)
-	return backoff.Spread(wait, random)
+	b.tries++
+	return backoff.Spread(backoff.After(b.tries, FirstWait, LastWait), random)
 }

@@ -1,11 +1,10 @@
-// Package peers holds the rules of who is linked with whom: how a peer is written, which spellings mean the same
-// relay, whose wish decides how it is dialled, what gossip says of it, when to try again, and what a link costs that
-// is priced by what is measured.
+// Package peers contains the rules for connecting relays: how a peer is written, which spellings mean the same relay,
+// which of several settings apply, discovery by gossip, backoff, and costs based on measurements.
 //
-// Start from [Parse] and [ParseList], which make an [Entry] of what an operator or a peer list wrote; [Set], which
-// turns the wishes of several owners into the [Action] that is due; and [Adverts], which follows what relays announce
-// of themselves.
+// Start from [Parse] and [ParseList], which return an [Entry] for what an operator or a peer list contains; [Set],
+// which turns the lists of several owners into the required [Action]; and [Adverts], which tracks the announcements of
+// relays.
 //
-// Nothing here opens a socket, reads a clock or starts a goroutine: the caller passes the time in, and randomness.
-// Nothing here is safe for concurrent use. No error and no String method shows a token.
+// The package opens no socket, reads no clock and starts no goroutine: the caller passes time and random numbers. Its
+// types are not safe for concurrent use. No error or String method reveals a token.
 package peers

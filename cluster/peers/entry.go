@@ -13,31 +13,31 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Entry is one peer as somebody wants it dialled. Two entries are equal when the peer is to be dialled in the same
-// way, however they were written.
+// Entry is a peer with its settings. Entries are equal if the peer has to be dialled in the same way, however they were
+// written.
 type Entry struct {
 	Key    Key
-	Query  string // of the URL, without cost and token; sent when dialling
-	Cost   Price  // of what we pull over the link; the zero value leaves it to the peer
-	Egress Price  // what we declare to the peer; never Auto, the zero value says Cost
+	Query  string // of the URL, without cost and token; sent to the peer
+	Cost   Price  // of what we pull over the link; zero = as declared by the peer
+	Egress Price  // declared to the peer for pulling from us; never Auto, zero = Cost
 	Token  string // credential; "" = none of its own
-	ID     uint64 // the peer's hop id where the wire carries none; 0 = unknown
+	ID     uint64 // hop id of a peer whose protocol does not carry one; 0 = unknown
 }
 
-// Price is a link price. The zero value says nothing.
+// Price is the cost of a link. The zero value means not set.
 type Price struct {
-	N    uint64 // unitless, at most wire.MaxVarint; meaningful where Set
+	N    uint64 // unitless, at most wire.MaxVarint; only valid if Set
 	Set  bool
-	Auto bool // to be derived from what is measured; never together with Set
+	Auto bool // based on measurements; never together with Set
 }
 
-// Fixed is a price of n, or of wire.MaxVarint where n is more.
+// Fixed returns a cost of n, at most wire.MaxVarint.
 func Fixed(n uint64) Price { return Price{N: min(n, wire.MaxVarint), Set: true} }
 
-// Auto is a price that follows what is measured.
+// Auto is a cost based on measurements.
 var Auto = Price{Auto: true}
 
-// String is the price as a URL has it, or "" for none.
+// String returns the form used in URLs, "" if not set.
 func (p Price) String() string {
 	switch {
 	case p.Auto:
@@ -48,7 +48,7 @@ func (p Price) String() string {
 	return ""
 }
 
-// Declared is what the peer is told that pulling from us costs. The zero value: nothing.
+// Declared returns the cost declared to the peer for pulling from us; zero = none.
 func (e Entry) Declared() Price {
 	if e.Egress.Set {
 		return e.Egress
@@ -59,7 +59,7 @@ func (e Entry) Declared() Price {
 	return e.Cost
 }
 
-// DialURL is where to dial, with the entry's own token or else fallback; "" for none. It must not be logged.
+// DialURL returns the URL to dial, with the entry's token or else fallback; "" = none. It must not be logged.
 func (e Entry) DialURL(fallback string) string {
 	dial := string(e.Key)
 	add := func(query string) {
@@ -78,14 +78,14 @@ func (e Entry) DialURL(fallback string) string {
 	return dial
 }
 
-// String shows the key alone: everything else may hold a secret.
+// String returns the key, since everything else may be secret.
 func (e Entry) String() string { return string(e.Key) }
 
-// GoString is String, so that no verb of fmt shows more.
+// GoString is String, so that no verb of fmt reveals more.
 func (e Entry) GoString() string { return e.String() }
 
-// Parse reads a full URL, or a bare host or host:port, which is taken as https and reported as such. "?cost=" and
-// "?jwt=" are taken out of the query; an empty one of these counts as absent. Errors do not repeat s.
+// Parse parses a URL, or a host with an optional port, for which it assumes https and sets bare. "?cost=" and "?jwt="
+// are removed from the query; empty ones are ignored. Errors do not contain s.
 func Parse(s string) (e Entry, bare bool, err error) {
 	if s = text.Trim(s); !strings.Contains(s, "://") {
 		if s == "" {
@@ -107,8 +107,8 @@ func Parse(s string) (e Entry, bare bool, err error) {
 	return e, bare, nil
 }
 
-// takeQuery splits the query into what is for us and what goes to the peer, which keeps its order and spelling. That of a
-// socket's URL has a part which belongs to the key.
+// takeQuery splits the query into our settings and the part for the peer, which is left unchanged. A parameter of a
+// socket's URL belongs to the key.
 func (e *Entry) takeQuery(raw string, socket bool) error {
 	var rest []string
 	for part := range strings.SplitSeq(raw, "&") {

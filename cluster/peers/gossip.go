@@ -7,25 +7,25 @@ import (
 	"time"
 )
 
-// How long a withdrawn advert still counts: relays restart, and lose a link.
+// How long withdrawn announcements are kept, because relays restart and links break.
 const (
-	Sweep = 30 * time.Second // between two calls of Adverts.Sweep
-	Stale = time.Minute      // after its withdrawal Sweep drops a relay
+	Sweep = 30 * time.Second // interval at which to call Adverts.Sweep
+	Stale = time.Minute      // age at which Sweep drops a withdrawn relay
 )
 
-// MaxAdverts is how many adverts are followed; further ones are refused.
+// MaxAdverts limits the announcements that are tracked.
 const MaxAdverts = 2048
 
-// ErrFull refuses an advert beyond MaxAdverts.
+// ErrFull is returned for announcements beyond MaxAdverts.
 var ErrFull = errors.New("too many cluster advertisements")
 
-// Route is how an advert came to us.
+// Route is how an announcement reached us.
 type Route struct {
-	Hops []uint64 // the relay that announces itself first
+	Hops []uint64 // from the announcing relay to us
 	Cost uint64
 }
 
-// Origin is the hop id of the relay that announces itself; 0 = unknown.
+// Origin returns the hop id of the announcing relay; 0 = unknown.
 func (r Route) Origin() uint64 {
 	if len(r.Hops) == 0 {
 		return 0
@@ -33,25 +33,24 @@ func (r Route) Origin() uint64 {
 	return r.Hops[0]
 }
 
-// Node is a relay that announces itself, or did until a moment ago.
+// Node is a relay that announces itself, or did until recently.
 type Node struct {
 	Key   Key
-	Entry Entry // as the advert that counts has it
+	Entry Entry // according to the announcement that applies
 	Route Route
-	Live  bool // false: withdrawn, and not stale yet
+	Live  bool // false = withdrawn, but not dropped yet
 }
 
-// Adverts follows what relays announce of themselves. A relay may be announced by several spellings of its URL: the
-// newest that is live counts. One that withdraws everything is known until Sweep finds it stale. Make it with
-// NewAdverts.
+// Adverts tracks the announcements of relays. A relay may announce several spellings of its URL, of which the newest
+// applies. After its last announcement is withdrawn, the relay is kept until Sweep drops it. Create it with NewAdverts.
 type Adverts struct {
 	nodes  map[Key]*advertised
 	byPath map[string]Key
 }
 
 type advertised struct {
-	live []advert // the newest last
-	gone advert   // the last of live, where that is empty
+	live []advert // newest last
+	gone advert   // last element of live when that became empty
 	at   time.Time
 }
 
@@ -61,7 +60,7 @@ type advert struct {
 	route Route
 }
 
-// NewAdverts returns an empty set.
+// NewAdverts returns an empty Adverts.
 func NewAdverts() *Adverts {
 	return &Adverts{nodes: make(map[Key]*advertised), byPath: make(map[string]Key)}
 }
@@ -73,8 +72,8 @@ func (n *advertised) counting() advert {
 	return n.live[len(n.live)-1]
 }
 
-// Announce notes that path is announced over a route, or that its route is another now, and returns the settings of
-// its relay that count. An error leaves everything as it was.
+// Announce records a new announcement, or a new route of a known one, and returns the settings that apply to its relay.
+// After an error nothing has changed.
 func (a *Adverts) Announce(path string, r Route) (Entry, error) {
 	if k, ok := a.byPath[path]; ok {
 		n := a.nodes[k]
@@ -99,7 +98,8 @@ func (a *Adverts) Announce(path string, r Route) (Entry, error) {
 	return e, nil
 }
 
-// Withdraw notes that path is not announced any more. ok says that its relay still is, with the settings in e.
+// Withdraw records that an announcement was withdrawn. ok reports whether its relay still has another, with the
+// settings in e.
 func (a *Adverts) Withdraw(now time.Time, path string) (e Entry, ok bool) {
 	k, known := a.byPath[path]
 	if !known {
@@ -113,7 +113,7 @@ func (a *Adverts) Withdraw(now time.Time, path string) (e Entry, ok bool) {
 	return n.counting().entry, len(n.live) > 0
 }
 
-// Sweep forgets the relays that have been withdrawn for Stale, and returns them in order.
+// Sweep drops relays that were withdrawn at least Stale ago, and returns them in order.
 func (a *Adverts) Sweep(now time.Time) (stale []Key) {
 	for _, k := range slices.Sorted(maps.Keys(a.nodes)) {
 		if n := a.nodes[k]; len(n.live) == 0 && now.Sub(n.at) >= Stale {
@@ -124,15 +124,15 @@ func (a *Adverts) Sweep(now time.Time) (stale []Key) {
 	return stale
 }
 
-// Reprieve begins the time of every withdrawn relay anew: for a relay that was cut off from all others, and whose own
-// loss the withdrawals were.
+// Reprieve restarts the time of all withdrawn relays. It is for a relay that was cut off from all others, and therefore
+// lost their announcements.
 func (a *Adverts) Reprieve(now time.Time) {
 	for _, n := range a.nodes {
 		n.at = now
 	}
 }
 
-// Nodes lists the known relays, by key.
+// Nodes returns the known relays ordered by key.
 func (a *Adverts) Nodes() []Node {
 	nodes := make([]Node, 0, len(a.nodes))
 	for _, k := range slices.Sorted(maps.Keys(a.nodes)) {
@@ -142,7 +142,7 @@ func (a *Adverts) Nodes() []Node {
 	return nodes
 }
 
-// Node is one of them; ok is false where it is not known.
+// Node returns a known relay.
 func (a *Adverts) Node(k Key) (n Node, ok bool) {
 	known := a.nodes[k]
 	if known == nil {
@@ -152,7 +152,7 @@ func (a *Adverts) Node(k Key) (n Node, ok bool) {
 	return Node{Key: k, Entry: ad.entry, Route: ad.route, Live: len(known.live) > 0}, true
 }
 
-// Names are the live relays by hop id, without those that share one.
+// Names returns the announced relays by hop id, except for those that share one.
 func (a *Adverts) Names() map[uint64]Key {
 	names := make(map[uint64]Key, len(a.nodes))
 	for k, n := range a.nodes {
@@ -168,7 +168,7 @@ func (a *Adverts) Names() map[uint64]Key {
 	return names
 }
 
-// Named is the one live relay that has the hop id; ok is false where there is none, or more than one.
+// Named returns the announced relay with a hop id. ok is false if there is none, or more than one.
 func (a *Adverts) Named(id uint64) (k Key, ok bool) {
 	for at, n := range a.nodes {
 		if id == 0 || len(n.live) == 0 || n.counting().route.Origin() != id {
@@ -182,7 +182,8 @@ func (a *Adverts) Named(id uint64) (k Key, ok bool) {
 	return k, ok
 }
 
-// Twin is another live relay with the hop id of k, the first by key: each hides the other's broadcasts.
+// Twin returns another announced relay with the same hop id, the first by key. Such relays hide each other's
+// broadcasts.
 func (a *Adverts) Twin(k Key) (twin Key, ok bool) {
 	n := a.nodes[k]
 	if n == nil || len(n.live) == 0 || n.counting().route.Origin() == 0 {

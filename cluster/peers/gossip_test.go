@@ -11,7 +11,7 @@ import (
 
 var start = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// TestAdvertRoundTrip is scenario F12: what is read back can be dialled and is what was advertised, but for a slash
+// TestAdvertRoundTrip: what is read back can be dialled and is what was advertised, but for a slash
 // at the end.
 func TestAdvertRoundTrip(t *testing.T) {
 	for _, tc := range []struct{ node, path, dial string }{
@@ -92,7 +92,7 @@ func withdraw(t *testing.T, a *Adverts, at time.Duration, node string) (Entry, b
 	return a.Withdraw(start.Add(at), path)
 }
 
-// TestStale is scenarios F13 and F14: a relay that is away for less than a minute was never away.
+// TestStale: a relay that is away for less than a minute was never away.
 func TestStale(t *testing.T) {
 	a := NewAdverts()
 	announce(t, a, "https://b/")
@@ -118,7 +118,7 @@ func TestStale(t *testing.T) {
 	}
 }
 
-// A relay that was cut off does not forget the others for it (A15).
+// A relay that was cut off does not forget the others for it.
 func TestReprieve(t *testing.T) {
 	a := NewAdverts()
 	announce(t, a, "https://b/")

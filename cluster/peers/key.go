@@ -9,12 +9,12 @@ import (
 	"github.com/moqmesh/moqmesh/moq/address"
 )
 
-// Key identifies a peer: its URL without query, fragment and user, scheme and host in lower case, the scheme's own
-// port left out, runs of slashes one, none at the end of a path. Two spellings with one key are one peer. It may be
-// shown. For a Unix socket it is that and the path at the relay, as "?path=".
+// Key identifies a peer: its URL without query, fragment and user info, with scheme and host in lower case, without the
+// default port, and with single slashes and none at the end. Spellings with the same key mean the same peer. It is not
+// secret. The key of a Unix socket contains the path at the relay as "?path=".
 type Key string
 
-// longest bounds the URL of a peer, in bytes.
+// longest is the maximum length of a peer's URL, in bytes.
 const longest = 2048
 
 var (
@@ -22,7 +22,7 @@ var (
 	errTooLong = fmt.Errorf("URL longer than %d bytes", longest)
 )
 
-// parseURL never repeats what it was given: that may hold a token.
+// parseURL returns errors that do not contain s, which may hold a token.
 func parseURL(s string) (*url.URL, error) {
 	if len(s) > longest {
 		return nil, errTooLong
@@ -51,7 +51,7 @@ func keyOf(u *url.URL) Key {
 	return Key(u.Scheme + "://" + host + cleanPath(u.EscapedPath()))
 }
 
-// socketKey is the key of a relay behind a Unix socket.
+// socketKey returns the key of a relay behind a Unix socket.
 func socketKey(u *url.URL) Key {
 	key := address.Unix + "://" + cleanPath(u.EscapedPath())
 	room := url.URL{Path: cleanPath(u.Query().Get(roomOfSocket))}
@@ -61,10 +61,11 @@ func socketKey(u *url.URL) Key {
 	return Key(key)
 }
 
-// roomOfSocket is the parameter that says where names begin, in the URL of a Unix socket.
+// roomOfSocket is the query parameter with the root path, in the URL of a Unix socket.
 const roomOfSocket = "path"
 
-// cleanPath puts one slash before each segment; none is "/", as in every other relay's keys, whose order decides who dials.
+// cleanPath merges slashes and removes a trailing one; an empty path is "/". All relays have to agree on this, because
+// the order of keys decides who dials.
 func cleanPath(escaped string) string {
 	var path strings.Builder
 	for segment := range strings.SplitSeq(escaped, "/") {
@@ -78,7 +79,7 @@ func cleanPath(escaped string) string {
 	return path.String()
 }
 
-// host is the name or address in k, without the port; "" = this machine, behind a socket.
+// host returns the host without the port; "" = a Unix socket.
 func (k Key) host() string {
 	u, err := url.Parse(string(k))
 	if err != nil {
@@ -87,6 +88,6 @@ func (k Key) host() string {
 	return u.Hostname()
 }
 
-// Dials says whether, of two relays that found each other by gossip, own is the one that dials: the lesser key. A
-// relay does not dial itself.
+// Dials reports which of two relays that discovered each other dials: the one with the lesser key. A relay does not
+// dial itself.
 func Dials(own, peer Key) bool { return own != "" && own < peer }

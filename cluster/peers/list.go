@@ -9,15 +9,15 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// MaxPeers is the longest list of peers that is taken.
+// MaxPeers is the maximum length of a peer list.
 const MaxPeers = 1024
 
-// ErrNotList says that a document is not a JSON array.
+// ErrNotList is returned for a document that is not a JSON array.
 var ErrNotList = errors.New("not a JSON array of peers")
 
-// ParseList reads a JSON array of URLs and objects. The relay whose key is own is left out of it; "" is nobody. A list
-// is good as a whole or not at all: the error tells everything that is wrong, by index, and wraps ErrNotList where
-// there is no array. Bare hosts are accepted.
+// ParseList parses a JSON array of URLs and objects, and omits the relay with key own, "" = none. One invalid peer
+// makes the whole list invalid: the error contains all problems with their index, and wraps ErrNotList if there is no
+// array. Hosts without a scheme are accepted.
 func ParseList(doc []byte, own Key) ([]Entry, error) {
 	var raw []json.RawMessage
 	err := text.JSON(doc, &raw)
@@ -34,7 +34,7 @@ func ParseList(doc []byte, own Key) ([]Entry, error) {
 	var errs []error
 	doc = text.Decode(doc)
 	for i, end := 0, 0; i < len(raw); i++ {
-		begin := end + bytes.Index(doc[end:], raw[i]) // between two there are only spaces and a comma
+		begin := end + bytes.Index(doc[end:], raw[i]) // only white space and a comma are between them
 		end = begin + len(raw[i])
 		e, err := decode(raw[i])
 		if err != nil {
@@ -58,8 +58,8 @@ func decode(raw json.RawMessage) (Entry, error) {
 	return e, err
 }
 
-// Unique returns list with repetitions and the relay whose key is own left out, in its order. A peer that is there
-// twice with different settings is an error.
+// Unique returns list without repetitions and without the relay with key own. It is an error if a peer is listed twice
+// with different settings.
 func Unique(list []Entry, own Key) ([]Entry, error) {
 	first := make(map[Key]int, len(list))
 	kept := make([]Entry, 0, len(list))

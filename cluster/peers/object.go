@@ -11,16 +11,16 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Object is the written form of a peer with a field for each setting.
+// Object is the JSON form of a peer with a field for each setting.
 type Object struct {
 	URL    string
-	Cost   *uint64 // nil = not said here
-	Egress *uint64 // nil = as Cost; may differ from it
-	Token  string  // "" = none here
+	Cost   *uint64 // nil = not set
+	Egress *uint64 // nil = same as Cost
+	Token  string  // "" = not set
 	ID     *uint64 // 1 to 2^62-1; nil = unknown
 }
 
-// Entry checks o and reports whether its URL is a bare host. A price or token is given either here or in the URL.
+// Entry validates o and reports whether its URL lacks a scheme. Cost and token may be set either here or in the URL.
 func (o Object) Entry() (e Entry, bare bool, err error) {
 	if e, bare, err = Parse(o.URL); err != nil {
 		return e, bare, err
@@ -50,7 +50,7 @@ func (o Object) Entry() (e Entry, bare bool, err error) {
 	return e, bare, nil
 }
 
-// UnmarshalJSON reads a URL, or an object. Errors name fields and never repeat values.
+// UnmarshalJSON accepts a URL or an object. Errors name fields, but do not contain values.
 func (o *Object) UnmarshalJSON(b []byte) error {
 	*o = Object{}
 	if b = bytes.TrimSpace(b); len(b) > 0 && b[0] == '"' {

@@ -5,46 +5,46 @@ import (
 	"slices"
 )
 
-// Owner is who wants a peer dialled. A lesser one decides how.
+// Owner is a source of wanted peers. If several want a peer, the settings of the lowest apply.
 type Owner uint8
 
 // The owners.
 const (
-	Static Owner = iota // the configuration
-	API                 // the list of cluster.connect_api
-	Gossip              // the peer's own announcement
+	Static Owner = iota // configuration
+	API                 // list of cluster.connect_api
+	Gossip              // announcement of the peer itself
 	owners
 )
 
 func (o Owner) String() string { return [...]string{"connect", "connect_api", "gossip"}[o] }
 
-// ActionKind is what is to be done about a link.
+// ActionKind is what to do about a link.
 type ActionKind uint8
 
-// The kinds of actions. Nothing is the zero value.
+// The kinds of actions.
 const (
 	Nothing ActionKind = iota
-	Dial               // there is no link yet
-	Redial             // the link stays until one with the new settings is up
-	Reprice            // the link stays, at another price
-	Stop               // nobody wants the link any more
+	Dial               // create a link
+	Redial             // replace the session once one with the new settings is up
+	Reprice            // change the cost of the session
+	Stop               // close the link
 )
 
 func (k ActionKind) String() string {
 	return [...]string{"nothing", "dial", "redial", "reprice", "stop"}[k]
 }
 
-// Action is what a change of wishes comes to, for one link.
+// Action is the required change of a link.
 type Action struct {
 	Kind  ActionKind
-	Entry Entry // the settings now in force; for Stop those that were
-	Owner Owner // whose they are
-	// Handed says that the settings are another owner's than before. Not for Dial and Stop.
+	Entry Entry // the settings that apply now, or for Stop those before
+	Owner Owner // owner of the settings
+	// Handed: the settings of another owner apply now. Not set for Dial and Stop.
 	Handed bool
 }
 
-// Set is who wants which peers. Each owner's settings are kept for as long as it wants the peer; those of the first
-// owner count. Make one with NewSet.
+// Set tracks which owners want which peers, with the settings of each. Those of the first owner apply. Create it with
+// NewSet.
 type Set struct {
 	own   Key
 	peers map[Key]*wishes
@@ -55,16 +55,16 @@ type wishes struct {
 	wanted  [owners]bool
 }
 
-// NewSet returns an empty set for the relay with the key own, which never links with itself; "" is nobody.
+// NewSet returns an empty set for the relay with key own, "" = none, which is never linked to itself.
 func NewSet(own Key) *Set { return &Set{own: own, peers: make(map[Key]*wishes)} }
 
-// first is the owner that decides; ok is false where there is none.
+// first returns the owner whose settings apply, if any.
 func (w *wishes) first() (o Owner, ok bool) {
 	i := slices.Index(w.wanted[:], true)
 	return Owner(max(i, 0)), i >= 0
 }
 
-// Want notes that o wants a peer in this way, in place of what it wanted before.
+// Want records that an owner wants a peer, and replaces its earlier settings.
 func (s *Set) Want(o Owner, e Entry) Action {
 	if e.Key == s.own {
 		return Action{}
@@ -72,7 +72,7 @@ func (s *Set) Want(o Owner, e Entry) Action {
 	return s.change(e.Key, func(w *wishes) { w.entries[o], w.wanted[o] = e, true })
 }
 
-// Drop notes that o does not want the peer any more.
+// Drop records that an owner no longer wants a peer.
 func (s *Set) Drop(o Owner, k Key) Action {
 	if s.peers[k] == nil {
 		return Action{}
@@ -80,8 +80,8 @@ func (s *Set) Drop(o Owner, k Key) Action {
 	return s.change(k, func(w *wishes) { w.entries[o], w.wanted[o] = Entry{}, false })
 }
 
-// Replace makes list all that o wants. Actions come in the order of the list, those for peers that are not in it
-// afterwards, by key; without those that are Nothing.
+// Replace sets the complete list of an owner. It returns the actions for the peers in the list in its order, and then
+// for removed peers by key.
 func (s *Set) Replace(o Owner, list []Entry) []Action {
 	var actions []Action
 	add := func(a Action) {
@@ -126,7 +126,7 @@ func (s *Set) change(k Key, apply func(*wishes)) Action {
 	return Action{Kind: Transition(old, w.entries[after]), Entry: w.entries[after], Owner: after, Handed: before != after}
 }
 
-// Transition is what a link needs to follow other settings.
+// Transition returns the action that changes the settings of a link.
 func Transition(from, to Entry) ActionKind {
 	if from == to {
 		return Nothing
@@ -137,13 +137,13 @@ func Transition(from, to Entry) ActionKind {
 	return Redial
 }
 
-// Keys lists the peers that somebody wants, in order.
+// Keys returns the wanted peers in order.
 func (s *Set) Keys() []Key { return slices.Sorted(maps.Keys(s.peers)) }
 
-// Len is how many peers somebody wants.
+// Len returns the number of wanted peers.
 func (s *Set) Len() int { return len(s.peers) }
 
-// Owners lists who wants a peer, the one that decides first.
+// Owners returns the owners that want a peer, the deciding one first.
 func (s *Set) Owners(k Key) (list []Owner) {
 	if w := s.peers[k]; w != nil {
 		for o := range owners {

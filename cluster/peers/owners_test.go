@@ -13,7 +13,7 @@ const key = Key("https://a.example/")
 // of is an entry that differs between owners in what cannot be changed in place.
 func of(o Owner) Entry { return Entry{Key: key, Token: o.String()} }
 
-// TestOwners removes one owner from each set of owners (A07): the link ends with the last one, changes hands when
+// TestOwners removes one owner from each set of owners: the link ends with the last one, changes hands when
 // the one that decided goes, and stays as it is otherwise.
 func TestOwners(t *testing.T) {
 	for set := range 1 << owners {

@@ -7,21 +7,21 @@ import (
 	"github.com/moqmesh/moqmesh/moq/address"
 )
 
-// RedirectPolicy is where a peer that asks us to leave may send us.
+// RedirectPolicy is where the GOAWAY of a peer may redirect us.
 type RedirectPolicy uint8
 
 // The policies.
 const (
-	SameHost RedirectPolicy = iota // only to another port or path of its host
+	SameHost RedirectPolicy = iota // another port or path on the same host
 	Follow                         // anywhere
 	Ignore                         // nowhere
 )
 
-// ErrRedirect says that the policy forbids a target.
+// ErrRedirect is returned for targets that the policy forbids.
 var ErrRedirect = errors.New("redirect is not allowed")
 
-// Redirected is how to dial the target of a peer's redirect: with the settings of from, which it stands in for. Its
-// own token goes only to the host that it was meant for, and encryption is never given up.
+// Redirected returns the entry for the target of a redirect, with the settings of from. The token of from is sent to
+// the same host only, and an encrypted link is never replaced by an unencrypted one.
 func Redirected(from Entry, uri string, policy RedirectPolicy) (Entry, error) {
 	to, _, err := Parse(uri)
 	if err != nil {
@@ -39,11 +39,11 @@ func Redirected(from Entry, uri string, policy RedirectPolicy) (Entry, error) {
 	return to, nil
 }
 
-// plain says whether the scheme protects nothing.
+// plain reports whether the scheme is unencrypted.
 func (k Key) plain() bool {
 	scheme, _, _ := strings.Cut(string(k), ":")
 	return scheme == "http" || scheme == "ws" || scheme == "tcp" || k.socket()
 }
 
-// socket says whether the peer is behind a Unix socket of this machine.
+// socket reports whether the peer is behind a Unix socket.
 func (k Key) socket() bool { return strings.HasPrefix(string(k), address.Unix+":") }

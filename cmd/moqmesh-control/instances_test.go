@@ -4,7 +4,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // balancer asks the first instance that answers.

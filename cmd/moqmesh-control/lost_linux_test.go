@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testnet"
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // TestHostCutOff cuts the host off on which the instance runs that sends the alerts. Nobody is told:

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 const twoRegions = `{"home":"east","regions":[
@@ -279,7 +279,7 @@ func TestEverythingLost(t *testing.T) {
 	database.Kill()
 	began := time.Now()
 	p.agents.lose(t, p.both[:], slices.Clone(p.agents.nodes)...)
-	_, last := p.told(p.both[1], "region.down east", "region.down west", "relay.down east east-origin", "relay.down west west-origin",
+	_, last := p.told(p.both[1], "fleet.down", "region.down east", "region.down west", "relay.down east east-origin", "relay.down west west-origin",
 		"relay.down east east-edge1", "relay.down east east-edge2", "relay.down west west-edge1")
 	if took := last.Sub(began); took > time.Minute {
 		t.Errorf("told after %v", took)
@@ -332,7 +332,7 @@ func (p *pair) goOn() {
 	})
 	p.both[1].end()
 	p.agents.lose(p.t, p.both[:1], "east-edge2")
-	p.told(p.both[0], "region.down east", "relay.down east east-edge2")
+	p.told(p.both[0], "fleet.down", "region.down east", "relay.down east east-edge2")
 	p.both[0].end() // what it still holds goes out now, if anything does
 	p.told(p.both[0])
 }

@@ -1,10 +1,9 @@
-// Command moqmesh-control runs the control API of a fleet of relays and looks after
-// its store.
+// Command moqmesh-control runs the control API of a fleet of relays and maintains its store.
 //
 //	moqmesh-control [COMMAND] [flags]
 //
-// Without a command it serves. SIGINT and SIGTERM end it when requests under way are
-// answered, SIGHUP reads the fleet file and the keys again.
+// Without a command it serves. SIGINT and SIGTERM stop it after requests in progress, SIGHUP reloads the fleet file and
+// the keys.
 package main
 
 import (
@@ -21,7 +20,9 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/manual"
 )
 
 func main() {
@@ -32,7 +33,7 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], program{os.LookupEnv, os.Stdin, os.Stdout, os.Stderr, hangup}))
 }
 
-// program is what a command works with.
+// program is the environment of a command.
 type program struct {
 	env      func(string) (string, bool)
 	in       io.Reader
@@ -47,23 +48,27 @@ type command struct {
 
 func commands() []command {
 	return []command{
-		{"serve", "", "run the API; what happens without a command", serve},
-		{"migrate", "", "bring the store to this program's schema", migrate},
-		{"backup", "FILE", "write all of the store to a new file, - = standard output; it holds secrets", backup},
+		{"serve", "", "run the API; the default command", serve},
+		{"migrate", "", "update the store to this program's schema", migrate},
+		{"backup", "FILE", "write the whole store, secrets included, to a new file; - = standard output", backup},
 		{"restore", "FILE", "fill an empty store from a backup, - = standard input", restore},
-		{"rotate-key", "", "make a new key to sign tokens, used a minute later", rotateKey},
-		{"operator-key", "", "print a new key for the file of operators' keys", operatorKey},
-		{"node-token", "URL", "print what the relay at URL presents to read its peers", nodeToken},
+		{"rotate-key", "", "create a new key to sign tokens; it is used after a minute", rotateKey},
+		{"operator-key", "", "print a new key to add to the file of operators' keys", operatorKey},
+		{"node-token", "URL", "print the token with which the relay at URL reads its peers", nodeToken},
 	}
 }
 
-// usageError is a command line that is wrong.
+// usageError is an error in the command line.
 type usageError struct{ text string }
 
 func (e usageError) Error() string { return e.text }
 
-// run is the program: it returns the exit status.
+// run returns the exit status.
 func run(ctx context.Context, args []string, p program) int {
+	if text, asked := manual.Answer(args, build.Read().Version, describe); asked {
+		io.WriteString(p.out, text)
+		return 0
+	}
 	list := commands()
 	c := list[0]
 	if len(args) > 0 {
@@ -87,7 +92,7 @@ func run(ctx context.Context, args []string, p program) int {
 	return p.end(c, c.main(ctx, p, argument, args))
 }
 
-// misspelt is the hint at a command where word is near one and no file of settings.
+// misspelt returns a hint if word resembles a command and is not a file.
 func misspelt(list []command, word string) string {
 	if _, err := os.Stat(word); err == nil || strings.HasPrefix(word, "-") {
 		return ""
@@ -99,7 +104,7 @@ func misspelt(list []command, word string) string {
 	return config.Meant(word, names)
 }
 
-// end reports how a command ended: 0 done, 1 failed, 2 wrong use.
+// end prints the result of a command and returns the exit status: 0 = success, 1 = failure, 2 = wrong usage.
 func (p program) end(c command, err error) int {
 	var stop *config.Stop
 	var problems config.Problems
@@ -110,7 +115,7 @@ func (p program) end(c command, err error) int {
 		return 0
 	case errors.As(err, &stop), errors.As(err, &problems):
 		return config.Exit(err, p.out, p.err)
-	case errors.As(err, &fleet): // each line says where it comes from
+	case errors.As(err, &fleet): // each line names the file
 		fmt.Fprintln(p.err, fleet)
 		return 1
 	}
@@ -121,7 +126,11 @@ func (p program) end(c command, err error) int {
 	return 1
 }
 
-// help lists the commands and the settings.
+const storeCommands = `Commands that use the store read its settings from flags or from the API's file:
+moqmesh-control backup copy.jsonl /etc/moqmesh/control.toml
+`
+
+// help prints the commands and settings.
 func (p program) help() {
 	fmt.Fprint(p.out, "Usage: moqmesh-control [COMMAND] [flags]\n\n")
 	w := tabwriter.NewWriter(p.out, 0, 8, 2, ' ', 0)
@@ -129,8 +138,18 @@ func (p program) help() {
 		fmt.Fprintf(w, "  %s\t%s\n", strings.TrimSpace(c.name+" "+c.argument), c.summary)
 	}
 	w.Flush()
-	fmt.Fprint(p.out, "\nThe commands that use the store take its settings, as flags or in the API's file:\n"+
-		"moqmesh-control backup copy.jsonl /etc/moqmesh/control.toml\n\n")
+	fmt.Fprint(p.out, "\n"+storeCommands+"\n")
 	_, _, err := conf.Load([]string{"--help"}, p.env, config.ReadFile)
 	config.Exit(err, p.out, p.err)
+}
+
+// describe is this program for its man page and for completions.
+func describe() manual.Command {
+	m := conf.Manual()
+	m.Synopsis = "[COMMAND] [FLAGS] [FILE.toml]"
+	m.About += "\n\n" + strings.Replace(storeCommands, "\n", "\n\n  ", 1) // an example
+	for _, c := range commands() {
+		m.Commands = append(m.Commands, manual.Command{Name: m.Name + " " + c.name, Summary: c.summary, Synopsis: c.argument})
+	}
+	return m
 }

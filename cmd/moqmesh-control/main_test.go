@@ -66,6 +66,9 @@ func TestCommands(t *testing.T) {
 		t.Errorf("the backup, with its signing keys: %v, %v", info, err)
 	}
 	_, copied, _ := invoke(t, "", "backup", "-", "--store", at("b"))
+	if n := strings.Count(copied, `"rotate-key"`); n != 2 {
+		t.Errorf("the audit trail has %d new signing keys, want 2", n)
+	}
 	if status, _, err := invoke(t, copied, "restore", "-", "--store", at("d")); status != 0 {
 		t.Errorf("through pipes: %s", err)
 	}

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
 // asControl makes the test binary be the program.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 const oneRegion = `{"home":"east","regions":[{"id":"east","name":"East","origin":{"id":"east-origin","url":"https://o.example"},
@@ -76,7 +76,7 @@ func TestSecretsStaySecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.cmd.Process.Signal(syscall.SIGHUP)
-	c.eventually("the faulty file is reported", func() bool { return c.log.Count("not reloaded") > 0 })
+	c.eventually("the faulty file is reported", func() bool { return c.log.Count("reload failed") > 0 })
 	database.Run()
 
 	res, err := http.Get(c.internal + "/metrics")

@@ -44,7 +44,7 @@ func serve(ctx context.Context, p program, _ string, flags []string) error {
 	return s.Run(ctx)
 }
 
-// reload reads the files again when asked to.
+// reload reloads the files on SIGHUP.
 func (p program) reload(ctx context.Context, s *control.Server, log *slog.Logger) {
 	for {
 		select {
@@ -52,7 +52,7 @@ func (p program) reload(ctx context.Context, s *control.Server, log *slog.Logger
 			return
 		case <-p.hangup:
 			if err := s.Reload(ctx); err != nil {
-				log.Error("not reloaded; keeping what is in use", "err", err)
+				log.Error("reload failed; keeping the current configuration", "err", err)
 			}
 		}
 	}

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control"
@@ -15,8 +17,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// withStore lets do work on the store that flags and environment name. open is [store.Open],
-// or existing where a new store would not be the one that is meant.
+// withStore calls do with the configured store. open is [store.Open], or existing for commands that must not create a
+// store.
 func withStore(p program, flags []string, open func(string) (*store.Store, error), do func(*store.Store) error) error {
 	cfg, err := conf.LoadStore(flags, p.env, config.ReadFile)
 	if err != nil {
@@ -37,7 +39,7 @@ func withStore(p program, flags []string, open func(string) (*store.Store, error
 	return do(s)
 }
 
-// existing is [store.Open] for a store that has to be there: it makes no file.
+// existing is [store.Open] for a store that must exist.
 func existing(at string) (*store.Store, error) {
 	if _, err := os.Stat(at); !store.IsPostgres(at) && errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("there is no store in %s: name the API's with --store, or its file of settings", at)
@@ -63,7 +65,7 @@ func backup(ctx context.Context, p program, file string, flags []string) error {
 		if file == "-" {
 			return s.Backup(ctx, time.Now(), p.out)
 		}
-		// Written beside, so that a file with this name is always a whole backup.
+		// Write to a temporary name, so that a file with this name is always complete.
 		taken := fmt.Errorf("%s exists, and no backup is overwritten: give another name", file)
 		if _, err := os.Lstat(file); err == nil {
 			return taken
@@ -84,7 +86,7 @@ func backup(ctx context.Context, p program, file string, flags []string) error {
 		if err := f.Sync(); err != nil {
 			return err
 		}
-		err = os.Link(part, file) // unlike a rename it replaces nothing
+		err = os.Link(part, file) // unlike a rename it overwrites nothing
 		if errors.Is(err, fs.ErrExist) {
 			return taken
 		}
@@ -110,12 +112,22 @@ func rotateKey(ctx context.Context, p program, _ string, flags []string) error {
 		if err := s.Migrate(ctx); err != nil {
 			return err
 		}
-		if err := control.AddSigningKey(ctx, s, time.Now(), 0); err != nil {
+		recorded := store.WithRecording(ctx, &store.Recording{Change: func() store.Change {
+			return store.Change{At: time.Now(), Who: p.user(), Operator: true, Call: "rotate-key", Target: "signing keys", From: "command line"}
+		}})
+		if err := control.AddSigningKey(recorded, s, time.Now(), 0); err != nil {
 			return err
 		}
 		fmt.Fprintf(p.out, "There is a new key. Tokens are signed with it in %v, when relays know it.\n", control.KeyLead)
 		return nil
 	})
+}
+
+// user names who runs a command, for the audit trail.
+func (p program) user() string {
+	behindSudo, _ := p.env("SUDO_USER")
+	name, _ := p.env("USER")
+	return "user " + cmp.Or(behindSudo, name, strconv.Itoa(os.Getuid()))
 }
 
 func operatorKey(_ context.Context, p program, _ string, _ []string) error {
@@ -142,7 +154,7 @@ func nodeToken(_ context.Context, p program, node string, flags []string) error 
 	if err != nil {
 		return fmt.Errorf("%s: %w", cfg.MeterKeyFile, err)
 	}
-	newest := keys[len(keys)-1] // the one that stays when keys are changed
+	newest := keys[len(keys)-1] // the one that remains after a key change
 	fmt.Fprintln(p.out, control.NodeToken(newest, text.Trim(node)))
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // The words of libpq name the same database as its URL, and make no file.

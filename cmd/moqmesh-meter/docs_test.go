@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 func TestAgentDocument(t *testing.T) {

@@ -1,5 +1,5 @@
-// Command moqmesh-meter is the agent beside a relay: it tells the control API how the
-// relay is, does what the API answers, and hands in the relay's session log.
+// Command moqmesh-meter is the agent beside a relay: it reports the relay's state to the control API, carries out the
+// orders in the replies, and uploads the relay's session log.
 //
 //	moqmesh-meter --node edge1 --api https://api.example/ --key-file meter.key \
 //		--admin-url http://127.0.0.1:4481 --admin-key-file admin.key
@@ -13,10 +13,10 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/meter"
-	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
 func main() {
@@ -27,12 +27,12 @@ func main() {
 
 func schema() *config.Schema[meter.Config] {
 	return config.New(meter.Default(), config.Options{
-		Program: "moqmesh-meter", Version: conf.Build, Prefix: "MOQMESH_METER_",
+		Program: "moqmesh-meter", Version: build.Read().Version, Prefix: "MOQMESH_METER_",
 		Summary: "moqmesh-meter is the agent of the control API beside a relay.",
 	})
 }
 
-// run is the program: it returns the exit status.
+// run returns the exit status.
 func run(ctx context.Context, args []string, env func(string) (string, bool), stdout, stderr io.Writer) int {
 	cfg, _, err := schema().Load(config.Sources{Args: args, Env: env, ReadFile: config.ReadFile}, func(c *meter.Config, _ *config.Report) config.Problems {
 		return c.Validate()
@@ -53,9 +53,9 @@ func serve(ctx context.Context, cfg meter.Config, stdout, stderr io.Writer) erro
 		log.Warn("configuration", "warning", w)
 	}
 	for _, at := range cfg.InClear() {
-		log.Warn("the meter key crosses the network in plain text", "source", at)
+		log.Warn("the meter key is sent over the network unencrypted", "source", at)
 	}
-	m, err := meter.New(ctx, cfg, meter.Options{Log: log, Version: conf.Build})
+	m, err := meter.New(ctx, cfg, meter.Options{Log: log, Version: build.Read().Version})
 	switch {
 	case err != nil:
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -100,7 +100,7 @@ func webLeaf(t *testing.T, c *child) string {
 	return certs.Fingerprint(conn.ConnectionState().PeerCertificates[0].Raw)
 }
 
-// A15, A55: certificate and key are replaced one after the other. No handshake
+// Certificate and key are replaced one after the other. No handshake
 // fails meanwhile, new ones get the new pair, and open sessions stay.
 func TestCertificateRotation(t *testing.T) {
 	dir := t.TempDir()
@@ -149,7 +149,7 @@ func replace(t *testing.T, name string, content []byte) {
 	}
 }
 
-// A48: the configuration is read again when its file changes and on SIGHUP.
+// The configuration is read again when its file changes and on SIGHUP.
 // What is wrong with it leaves the running one alone; sessions stay.
 func TestConfigurationReload(t *testing.T) {
 	dir := t.TempDir()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // heapFloor is the heap, in bytes, below which the collector is not to run. A relay
@@ -35,13 +36,11 @@ const (
 const heapLook = time.Second
 
 // tuneHeap fits the collector to the heap and to the memory, until ctx ends. GOGC and
-// GOMEMLIMIT, where they are set, have the word.
+// GOMEMLIMIT, where they are set, take precedence.
 func tuneHeap(ctx context.Context) {
 	percent, limit := int(proc.ReadHeap().Percent), debug.SetMemoryLimit(-1)
 	defer debug.SetGCPercent(percent) // as they were
 	defer debug.SetMemoryLimit(limit)
-	look := time.NewTicker(heapLook)
-	defer look.Stop()
 	for {
 		memory, _ := proc.ReadMemory() // unknown: none to spare, and no limit
 		if next := percentFor(proc.ReadHeap().Live, memory.Total); next != percent && os.Getenv("GOGC") == "" {
@@ -52,9 +51,7 @@ func tuneHeap(ctx context.Context) {
 			debug.SetMemoryLimit(next)
 			limit = next
 		}
-		select {
-		case <-look.C:
-		case <-ctx.Done():
+		if timing.Sleep(ctx, heapLook) != nil {
 			return
 		}
 	}

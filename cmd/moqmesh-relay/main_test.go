@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -249,7 +249,7 @@ func TestExitStatus(t *testing.T) {
 		{[]string{"missing.toml"}, 1, "missing.toml"},
 		{[]string{"files.toml"}, 1, "files.toml:2:1: listen.tls.cert: read no.pem with no.key: open no.pem: no such file or directory\n" +
 			"files.toml:5:1: auth.key: stat no.jwk: no such file or directory"},
-		{[]string{"--listen=127.0.0.1:0", "--listen-tls-generate=localhost"}, 1, "auth"}, // D9
+		{[]string{"--listen=127.0.0.1:0", "--listen-tls-generate=localhost"}, 1, "auth"},
 		{append(open[1:], "--listen=nowhere.invalid:1"), 1, "listen.bind"},
 		{[]string{"--version"}, 0, ""},
 		{[]string{"--help"}, 0, ""},
@@ -261,7 +261,7 @@ func TestExitStatus(t *testing.T) {
 	}
 }
 
-// C4: a busy port stops the start, and says which.
+// A busy port stops the start, and says which.
 func TestBusyPort(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -275,7 +275,7 @@ func TestBusyPort(t *testing.T) {
 	}
 }
 
-// I10: the first signal drains, and the relay ends when all have left.
+// The first signal drains, and the relay ends when all have left.
 func TestSignalDrains(t *testing.T) {
 	for _, s := range []os.Signal{syscall.SIGTERM, os.Interrupt} {
 		c := spawn(t, t.TempDir(), append(open, "--drain-timeout=1m")...)

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestTimerSlack: the relay relaxes its timers, unless somebody has chosen otherwise.

@@ -12,9 +12,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-const announcedAbout = `Prints the broadcasts at and below PREFIX as they come and go: what happened and
-the path. With --once it prints the paths that are there now and ends, with
-status 4 if there is none.
+const announcedAbout = `Prints the broadcasts at and below PREFIX as they start and end: what happened, and
+the path. With --once it prints the current paths and exits, with status 4 if there
+are none.
 ` + connectAbout
 
 // announced is the command line of "moqmesh announced".
@@ -40,10 +40,10 @@ func announcedMain(ctx context.Context, args []string, std streams) int {
 func newAnnounced() *announced {
 	f := newFlags("moqmesh announced", "URL [PREFIX]", announcedAbout)
 	a := &announced{flags: f, conn: addConnection(f)}
-	f.BoolVar(&a.once, "once", false, "print what is there now, and end")
-	f.DurationVar(&a.settle, "settle", 500*time.Millisecond, "with --once, how long nothing more must have come")
-	f.BoolVar(&a.hidden, "hidden", false, "show names that begin with a dot too")
-	f.BoolVar(&a.json, "json", false, "print objects")
+	f.BoolVar(&a.once, "once", false, "print the current paths and exit")
+	f.DurationVar(&a.settle, "settle", 500*time.Millisecond, "with --once, exit when nothing new has arrived for this long")
+	f.BoolVar(&a.hidden, "hidden", false, "include names that begin with a dot")
+	f.BoolVar(&a.json, "json", false, "print JSON objects")
 	return a
 }
 

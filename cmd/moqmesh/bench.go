@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/bench"
 	"github.com/moqmesh/moqmesh/moq/transport"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // loadMemory is how much memory the load takes before it collects garbage, in
@@ -18,17 +19,17 @@ const loadMemory = 2 << 30
 // benchMain is "moqmesh bench".
 func benchMain(ctx context.Context, args []string, std streams) int {
 	list := []command{
-		{"fanout", "one publisher and many viewers through any relay", benchFanoutMain},
-		{"compare", "several relays in turn, into a report", benchCompareMain},
-		{"path", "a live stream over bad networks, through several relays", benchPathMain},
-		{"hold", "many sessions, idle or watching, until interrupted", benchHoldMain},
-		{"soak", "a relay full of sessions, some of which stop", benchSoakMain},
+		{"fanout", "load any relay with one publisher and many viewers", benchFanoutMain},
+		{"compare", "compare several relays and write a report", benchCompareMain},
+		{"path", "compare relays by a live stream over bad networks", benchPathMain},
+		{"hold", "keep many sessions open, idle or watching", benchHoldMain},
+		{"soak", "fill a relay with sessions, some of which stop reading", benchSoakMain},
 	}
 	return dispatch(ctx, "moqmesh bench", list, args, std)
 }
 
-const benchFanoutAbout = `Publishes made-up frames through a relay to many viewers, each with a session of
-its own, and tells what arrived, how late, and what that cost the relay.
+const benchFanoutAbout = `Publishes generated frames through a relay to many viewers, each with a session of
+its own, and reports what arrived, how late, and what it cost the relay.
 ` + connectAbout
 
 // benchFanoutMain is "moqmesh bench fanout".
@@ -53,15 +54,15 @@ func benchFanout(ctx context.Context, args []string, std streams) error {
 	f := newFlags("moqmesh bench fanout", "[URL]", benchFanoutAbout)
 	conn := addConnection(f)
 	f.StringVar(&conn.url, "relay", "", "`URL` of the relay, the same as --connect")
-	f.StringVar(&cfg.Ingest, "ingest", "", "`URL` of another relay to publish to, from which that of the viewers pulls")
+	f.StringVar(&cfg.Ingest, "ingest", "", "`URL` of another relay to publish to, from which the viewers' relay pulls")
 	f.IntVar(&cfg.PID, "pid", 0, "process `ID` of the relay, to measure its CPU and memory")
 	f.Float64Var(&cfg.Load.Rate, "rate", 10, "`FRAMES` a second")
 	f.sizeVar(&cfg.Load.FrameBytes, "frame-size", 300, "`BYTES` of a frame's payload")
-	f.IntVar(&cfg.Load.GroupFrames, "group-size", 1, "`FRAMES` of a group")
+	f.IntVar(&cfg.Load.GroupFrames, "group-size", 1, "`FRAMES` in a group")
 	f.IntVar(&cfg.Load.Viewers, "viewers", 100, "`NUMBER` of viewers")
 	f.DurationVar(&cfg.Window, "duration", 10*time.Second, "`TIME` to measure")
-	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before that")
-	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "spread the viewers' connects over this `TIME`")
+	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before the measurement")
+	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "connect the viewers over this `TIME`")
 	f.DurationVar(&cfg.Grace, "grace", time.Second, "`TIME` to wait for late frames")
 	f.StringVar(&cfg.Path, "broadcast", "", "`PATH` to publish under (default: a new one)")
 	f.BoolVar(&asJSON, "json", false, "print everything as JSON")
@@ -122,7 +123,7 @@ func oneProtocol(f *flagSet, names []string) (string, error) {
 	if len(names) > 1 {
 		return "", f.wrong("--protocol: one version at a time")
 	}
-	if _, err := transport.ParseVersions(names); err != nil {
+	if _, err := protocol.ParseVersions(names); err != nil {
 		return "", f.wrong("--protocol: %w", err)
 	}
 	return append(names, usual)[0], nil

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
-	"github.com/moqmesh/moqmesh/moq/transport"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-const benchCompareAbout = `Measures several relays side by side with the same loads, round by round: ours,
-which lies beside this program, and what a folder holds of moq-relay and
-moq-relay-0.14.12. Writes the report as JSON, Markdown and SVG, and prints the
-table. Needs taskset; bench/README.md tells how to read the figures.
+const benchCompareAbout = `Compares relays under the same loads, in several rounds: the moqmesh-relay beside this
+program, and moq-relay and moq-relay-0.14.12 if the folder of --peers has them. Writes
+the report as JSON, Markdown and SVG, and prints the table. Needs taskset.
+bench/README.md explains the figures.
 `
 
 // benchCompareMain is "moqmesh bench compare".
@@ -32,16 +32,16 @@ func benchCompare(ctx context.Context, args []string, std streams) error {
 	f.StringVar(&peers, "peers", peers, "`FOLDER` of the other relays and of moq-load (MOQ_PEERS)")
 	f.StringVar(&former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
 	f.StringVar(&out, "out", "bench/results", "`FOLDER` for the report")
-	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default all that are there)")
-	f.Var(texts{&cfg.Protocols, ","}, "protocols", "`VERSIONS` to speak with all of them, separated by commas (default moq-lite-05)")
+	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
+	f.Var(texts{&cfg.Protocols, ","}, "protocols", "protocol `VERSIONS`, separated by commas (default moq-lite-05)")
 	f.Var(texts{&loads, ","}, "loads", "`NAMES` of loads, separated by commas (default chat,audio,sd,hd)")
 	f.Var(texts{&cfg.Schemes, ","}, "schemes", "`SCHEMES` of URLs, which choose the transports (default moqt,https)")
-	f.IntVar(&cfg.Rounds, "rounds", 5, "`NUMBER` of times that everything is measured")
-	f.DurationVar(&cfg.Window, "duration", 12*time.Second, "`TIME` that each measurement takes; 4s with --quick")
-	f.DurationVar(&cfg.Warmup, "warmup", 500*time.Millisecond, "`TIME` that frames flow before that")
+	f.IntVar(&cfg.Rounds, "rounds", 5, "`NUMBER` of times to measure everything")
+	f.DurationVar(&cfg.Window, "duration", 12*time.Second, "`TIME` of each measurement; 4s with --quick")
+	f.DurationVar(&cfg.Warmup, "warmup", 500*time.Millisecond, "`TIME` that frames flow before the measurement")
 	f.StringVar(&cfg.RelayCPUs, "relay-cpus", "0", "`PROCESSORS` for the relays, as taskset takes them")
 	f.StringVar(&cfg.LoadCPUs, "load-cpus", "1", "`PROCESSORS` for the load")
-	f.BoolVar(&quick, "quick", false, "no saturation and no second generator, and one round unless --rounds is given")
+	f.BoolVar(&quick, "quick", false, "skip saturation and the second generator, and run one round unless --rounds is given")
 	if _, err := f.parse(args, 0); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func chooseRows(f *flagSet, cfg *bench.CompareConfig, loads []string) (err error
 	if len(cfg.Schemes) == 0 {
 		cfg.Schemes = []string{"moqt", "https"}
 	}
-	if _, err := transport.ParseVersions(cfg.Protocols); err != nil {
+	if _, err := protocol.ParseVersions(cfg.Protocols); err != nil {
 		return f.wrong("--protocols: %w", err)
 	}
 	if len(cfg.Protocols) == 0 {

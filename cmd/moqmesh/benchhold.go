@@ -8,9 +8,9 @@ import (
 	"github.com/moqmesh/moqmesh/bench"
 )
 
-const benchHoldAbout = `Opens many sessions and keeps them until it is interrupted: idle ones, or viewers
-of the broadcast of a "moqmesh bench fanout --broadcast" that comes later. Prints a
-line of JSON when all are open, and one of how they fared at the end.
+const benchHoldAbout = `Opens many sessions and keeps them until you interrupt it. They are idle, or watch the
+broadcast of a "moqmesh bench fanout --broadcast" that starts later. Prints a line of
+JSON when all are open, and one with the results at the end.
 ` + connectAbout
 
 // benchHoldMain is "moqmesh bench hold".
@@ -23,8 +23,8 @@ func benchHold(ctx context.Context, args []string, std streams) error {
 	f := newFlags("moqmesh bench hold", "[URL]", benchHoldAbout)
 	conn := addConnection(f)
 	f.IntVar(&cfg.Sessions, "sessions", 100, "`NUMBER` of sessions")
-	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "spread their connects over this `TIME`")
-	f.StringVar(&cfg.Watch, "watch", "", "read the broadcast of this `PATH` when it comes (default: stay idle)")
+	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "connect them over this `TIME`")
+	f.StringVar(&cfg.Watch, "watch", "", "watch the broadcast at this `PATH` when it starts (default: stay idle)")
 	rest, err := f.parse(args, 1)
 	if err != nil {
 		return err

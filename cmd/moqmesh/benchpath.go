@@ -15,10 +15,12 @@ import (
 )
 
 const benchPathAbout = `Plays a live stream to a viewer behind a bad network and measures how late the
-frames arrive. The relay is the one at URL, or several are started and compared:
-ours, which lies beside this program, and what a folder holds of moq-relay and
-moq-relay-0.14.12. The network is a UDP proxy on this machine that delays, queues
-and loses packets. Trusts every certificate. bench/README.md explains the figures.
+frames arrive. Without a URL it starts and compares several relays: the moqmesh-relay
+beside this program, and moq-relay and moq-relay-0.14.12 if the folder of --peers has
+them. The network is a UDP proxy on this machine that delays, queues and loses packets.
+Trusts every certificate. bench/README.md explains the figures.
+With --open it measures nothing, but keeps the first of the paths open to the relay at
+URL, for a browser or another viewer of your own, until you interrupt it.
 `
 
 // pathMemory is what loadMemory is for other loads. Here one viewer is not worth as much.
@@ -33,7 +35,7 @@ func benchPathMain(ctx context.Context, args []string, std streams) int {
 func benchPath(ctx context.Context, args []string, std streams) error {
 	cfg := bench.PathConfig{Progress: std.err, Rows: bench.PathRows, RTTs: []time.Duration{20 * time.Millisecond, 80 * time.Millisecond, 150 * time.Millisecond}}
 	var protocols, relays []string
-	peers, former, out, asJSON := os.Getenv("MOQ_PEERS"), "", "", false
+	peers, former, out, open, asJSON := os.Getenv("MOQ_PEERS"), "", "", false, false
 	f := newFlags("moqmesh bench path", "[URL]", benchPathAbout)
 	f.Var((*pathRows)(&cfg.Rows), "rows", "`MBITS/PERCENT` of each stream: its bitrate and the packets lost on the way to the viewer")
 	f.Var((*durations)(&cfg.RTTs), "rtts", "round-trip `TIMES` of the paths")
@@ -43,13 +45,14 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	f.Float64Var(&cfg.Then, "then", 0, "change that rate to `MBITS` a second halfway through, and measure how long the relay takes to find it")
 	f.IntVar(&cfg.Beside, "beside", 0, "`NUMBER` of greedy downloads (New Reno) that share the bottleneck")
 	f.DurationVar(&cfg.Window, "duration", 30*time.Second, "`TIME` to measure each path")
-	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before that")
+	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before the measurement")
 	f.IntVar(&cfg.AtOnce, "at-once", 1, "`NUMBER` of measurements to run at a time, fewer if the machine is too slow")
 	f.StringVar(&cfg.Scheme, "scheme", "moqt", "transport to relays that are started: `SCHEME` moqt (raw QUIC) or https (WebTransport)")
 	f.Var(texts{&protocols, ""}, "protocol", "`VERSION` to speak (default moq-lite-05)")
 	f.StringVar(&peers, "peers", peers, "`FOLDER` of the other relays (MOQ_PEERS)")
 	f.StringVar(&former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
-	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default all that are there)")
+	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
+	f.BoolVar(&open, "open", false, "keep the first path open for viewers of your own")
 	f.StringVar(&out, "out", "", "`FOLDER` to write the report to, as JSON and Markdown")
 	f.BoolVar(&asJSON, "json", false, "print everything as JSON")
 	rest, err := f.parse(args, 1)
@@ -61,11 +64,16 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	}
 	if len(rest) > 0 {
 		cfg.URL = rest[0]
+	} else if open {
+		return f.wrong("--open needs the URL of a relay")
 	} else if err := findPathRelays(f, &cfg, peers, former, relays, std); err != nil {
 		return err
 	}
 	if err := cfg.Check(); err != nil {
 		return f.wrong("%w", err)
+	}
+	if open {
+		return bench.OpenPath(ctx, cfg, func(addr string) { fmt.Fprintln(std.out, addr) })
 	}
 	return pathsAndWrite(ctx, cfg, out, asJSON, std)
 }

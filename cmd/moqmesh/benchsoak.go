@@ -12,10 +12,10 @@ import (
 )
 
 const benchSoakAbout = `Fills a relay with idle sessions and viewers, and stops some of the viewers now and
-then (SIGSTOP). Nobody else may notice: it ends with status 1 if a frame or an idle
-session is lost. Tells the latency of the other viewers while those are stopped and
-while they are not, and what memory a session costs. Uses the relay that lies beside
-this program, or a running one on this machine, and believes every certificate.
+then (SIGSTOP). The others must not notice: it exits with status 1 if they lose a frame,
+or an idle session ends. Reports their latency while the first are stopped and while
+they are not, and the memory that a session takes. Uses the moqmesh-relay beside this
+program, or a running one on this machine, and trusts every certificate.
 `
 
 // benchSoakMain is "moqmesh bench soak".
@@ -37,10 +37,10 @@ func benchSoak(ctx context.Context, args []string, std streams) error {
 	f.IntVar(&cfg.Idle, "idle", 5000, "`NUMBER` of sessions that do nothing")
 	f.Float64Var(&cfg.Load.Rate, "rate", 5, "`FRAMES` a second")
 	f.sizeVar(&cfg.Load.FrameBytes, "frame-size", 300, "`BYTES` of a frame's payload")
-	f.IntVar(&cfg.Load.GroupFrames, "group-size", 1, "`FRAMES` of a group")
+	f.IntVar(&cfg.Load.GroupFrames, "group-size", 1, "`FRAMES` in a group")
 	f.IntVar(&cfg.Stops, "stops", 4, "`NUMBER` of times that viewers are stopped")
-	f.DurationVar(&cfg.Phase, "phase", 4*time.Second, "`TIME` that they are stopped, then catch up, then run")
-	f.IntVar(&cfg.Pace, "pace", 100, "`SESSIONS` that connect in a second")
+	f.DurationVar(&cfg.Phase, "phase", 4*time.Second, "`TIME` for which they are stopped, then catch up, then run")
+	f.IntVar(&cfg.Pace, "pace", 100, "`SESSIONS` to connect per second")
 	f.StringVar(&out, "out", "", "`FOLDER` for the result (default: only print it)")
 	if _, err := f.parse(args, 0); err != nil {
 		return err

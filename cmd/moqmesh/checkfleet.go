@@ -22,7 +22,7 @@ func checkMain(ctx context.Context, args []string, std streams) int {
 	}
 	flags := newFlags("moqmesh check", "FILE.json", "Validates a fleet file as moqmesh-control would.\n")
 	asJSON := flags.Bool("json", false, "print one JSON object")
-	strict := flags.Bool("strict", false, "warnings count as problems")
+	strict := flags.Bool("strict", false, "treat warnings as problems")
 	rest, err := flags.parse(args, 1)
 	if err != nil {
 		return report(std, flags.Name(), err)

@@ -15,15 +15,16 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // connectAbout is what the help of every command that dials says of it.
 const connectAbout = `
-URL is the relay: https:// (WebTransport), moqt:// (raw QUIC), wss:// or ws://
-(WebSocket), http:// (trusts the certificate whose fingerprint it is told there),
-tls:// (TCP), or tcp:// and unix:///path/of/socket?path=room (plain text). Its
-path is where names begin. It may come from --connect or MOQ_CONNECT instead, and
-a token from MOQ_JWT, where other users of the machine cannot see it.
+URL is the address of the relay: https:// (WebTransport), moqt:// (raw QUIC), wss://
+or ws:// (WebSocket), http:// (like https://, and trusts the certificate that the relay
+names there), tls:// (TCP), or tcp:// and unix:///path/of/socket?path=room (plain text).
+Names of broadcasts are relative to its path. You can set it in MOQ_CONNECT instead, and
+a token in MOQ_JWT, where other users of the machine cannot see it.
 `
 
 // cacheBytes bounds what a command keeps in memory beyond the newest groups.
@@ -42,16 +43,16 @@ type connection struct {
 // addConnection adds the flags of a connection to a command's.
 func addConnection(f *flagSet) *connection {
 	c := &connection{flags: f}
-	f.StringVar(&c.url, "connect", "", "`URL` of the relay, instead of the argument (MOQ_CONNECT)")
+	f.StringVar(&c.url, "connect", "", "`URL` of the relay, in place of the argument (MOQ_CONNECT)")
 	f.StringVar(&c.jwt, "jwt", "", "`TOKEN` to present (MOQ_JWT)")
 	f.Var(texts{&c.protocols, ","}, "protocol", "offer only this `VERSION`, such as moq-lite-05 or moq-transport-18; repeat or separate by commas")
-	f.Var(texts{&c.tls.Roots, ""}, "tls-root", "PEM `FILE` of authorities to trust; repeat for several")
+	f.Var(texts{&c.tls.Roots, ""}, "tls-root", "PEM `FILE` of CAs to trust; repeat for several")
 	f.Var(texts{&c.tls.Fingerprints, ","}, "tls-fingerprint", "trust only the certificate of this SHA-256 in `HEX`; repeat for several")
 	f.BoolVar(&c.tls.Insecure, "tls-insecure", false, "trust every certificate")
 	f.StringVar(&c.tls.Cert, "tls-cert", "", "PEM `FILE` of the client certificate")
-	f.StringVar(&c.tls.Key, "tls-key", "", "PEM `FILE` of its key")
-	f.StringVar(&c.tls.HostName, "tls-host-name", "", "`NAME` to send and verify instead of the URL's host")
-	f.BoolVar(&c.verbose, "verbose", false, "say on standard error what happens")
+	f.StringVar(&c.tls.Key, "tls-key", "", "PEM `FILE` of the client certificate's key")
+	f.StringVar(&c.tls.HostName, "tls-host-name", "", "server `NAME` to send and verify in place of the URL's host")
+	f.BoolVar(&c.verbose, "verbose", false, "log to standard error")
 	return c
 }
 
@@ -88,7 +89,7 @@ func (c *connection) client(ctx context.Context, role lite.Role, con *console) (
 		Role:   role,
 		Log:    con.log(c.verbose),
 	}
-	if cfg.Versions, err = transport.ParseVersions(c.protocols); err != nil {
+	if cfg.Versions, err = protocol.ParseVersions(c.protocols); err != nil {
 		return "", cfg, c.flags.wrong("--protocol: %w", err)
 	}
 	cfg.Dial, err = c.dial(ctx)

@@ -28,7 +28,7 @@ func isTerminal(w io.Writer) bool {
 		return false
 	}
 	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0
+	return err == nil && info.Mode()&os.ModeCharDevice != 0 && takesEscapes(f)
 }
 
 // eraseLine goes to the beginning of the line and clears it.

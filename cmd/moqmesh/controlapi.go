@@ -47,7 +47,10 @@ func (c *fleetCall) open() (*controlAPI, error) {
 		return nil, err
 	}
 	for line := range strings.Lines(string(b)) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		if line = text.Trim(line); line != "" && line[0] != '#' {
+			if strings.HasPrefix(line, "ok_") { // a name and a role may follow
+				line = strings.Fields(line)[0]
+			}
 			return &controlAPI{base, line}, nil
 		}
 	}

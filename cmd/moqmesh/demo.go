@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,11 +19,12 @@ import (
 
 const demoAbout = `
 Runs a small fleet as processes on this machine: two regions with an origin and an
-edge relay each, an agent beside each relay, the control API, a publisher, and a page
-that shows the broadcast from the nearest edge. Configuration files and logs are in a
-folder that is removed at the end. Ctrl-C ends it.
+edge relay each, an agent beside each relay, the control API, a publisher of a short
+film, and a page that plays it from the nearest edge. There you can publish your
+camera, too, and kill the relay that you watch. Configuration files and logs are in a
+folder that is deleted when you stop the demo with Ctrl-C.
 
-Only this machine can open the page, unless --listen says otherwise.
+Only this machine can open the page, unless you set --listen.
 `
 
 // demoAgain is how long a part that was killed stays away.
@@ -36,6 +38,7 @@ type demoRun struct {
 	doors        []net.Listener // of the page: for this machine and, if they are let in, for others
 	relays       []*demoRelay
 	api, metrics string // addresses of the control API
+	camera       *demo.Camera
 	asJSON       bool
 	verbose      bool
 	std          streams
@@ -47,16 +50,19 @@ func demoMain(ctx context.Context, args []string, std streams) int {
 	d := demoRun{std: std, relays: demoRelays(), host: "127.0.0.1", notices: demo.OneByOne(std.err)}
 	f := newFlags("moqmesh demo", "", demoAbout)
 	f.BoolVar(&d.asJSON, "json", false, "print the URLs as one line of JSON")
-	f.StringVar(&d.bin, "bin", "", "`FOLDER` of the other programs; default: that of this one")
+	f.StringVar(&d.bin, "bin", "", "`FOLDER` of the other programs (default: the one of this program)")
 	f.BoolVar(&d.verbose, "verbose", false, "also print the configuration files, and all logs to standard error")
 	page := f.String("page", "127.0.0.1:0", "`ADDRESS` of the page on this machine")
-	listen := f.String("listen", "", "let phones and other machines watch, too, at this `ADDRESS` of this machine, such as 192.168.1.20 or 192.168.1.20:8443; 0.0.0.0 finds the one in the local network")
+	listen := f.String("listen", "", "let phones and other machines watch too, at this `ADDRESS` of this machine, such as 192.168.1.20 or 192.168.1.20:8443; 0.0.0.0 = its address in the local network")
 	_, err := f.parse(args, 0)
 	var network netip.AddrPort
 	if err == nil && f.given("listen") {
 		if network, err = demoNetwork(f, *listen); err == nil {
 			d.host = network.Addr().String()
 		}
+	}
+	if err == nil && runtime.GOOS == "windows" {
+		err = errors.New("the demo runs relays, which need Linux or macOS")
 	}
 	if err == nil {
 		err = d.prepare(*page, network)
@@ -145,6 +151,7 @@ func (d *demoRun) startFleet(ctx context.Context, start func(demo.Process)) erro
 		if relays[i], err = d.process(r.name, r.name, filepath.Join(d.bin, "moqmesh-relay"), d.file(r.name+".toml")); err != nil {
 			return err
 		}
+		relays[i].Kill = r.kill
 		relays[i].Env = []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", demoRelayMB)}
 		start(agents[i])
 	}

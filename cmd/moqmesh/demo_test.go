@@ -79,7 +79,7 @@ func TestDemoPageTakesTLS(t *testing.T) {
 func TestDemoEndsWithAddresses(t *testing.T) {
 	u := demoURLs{Page: "http://127.0.0.1:1/", Network: "https://192.168.1.20:2/", Directory: "/tmp/demo"}
 	lines := strings.Split(strings.TrimSpace(u.text("eu-edge")), "\n")
-	if last := strings.Join(lines[len(lines)-3:], "\n"); !strings.Contains(last, u.Page) || !strings.Contains(last, u.Network) {
+	if last := strings.Join(lines[len(lines)-4:], "\n"); !strings.Contains(last, u.Page) || !strings.Contains(last, u.Network) {
 		t.Errorf("it ends with\n%s", last)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -21,8 +22,8 @@ func (d *demoRun) secret(name string) (string, error) {
 	return strings.TrimSpace(string(b)), err
 }
 
-// openStream makes an account with a stream for everybody, and the publisher's file. It
-// returns the stream's id once all relays know the account.
+// openStream makes an account with streams for everybody, for the film and for a visitor's camera, and the publisher's file.
+// It returns the id of the first once all relays know the account.
 func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 	key, err := d.secret("operator.key")
 	if err != nil {
@@ -34,29 +35,43 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", fmt.Errorf("open an account: %w", err)
 	}
 	api.key = account.Key
-	var stream struct{ ID string }
-	if _, err := api.ask(ctx, "POST", "/v1/streams", `{"namespace":"demo","public":true}`, &stream); err != nil {
-		return "", fmt.Errorf("open a stream: %w", err)
-	}
-	if err := d.writePublisher(ctx, &api, stream.ID); err != nil {
+	film, err := openPublic(ctx, &api, "demo")
+	if err != nil {
 		return "", err
 	}
-	return stream.ID, d.awaitAccount(ctx, account.Scope)
+	if err := d.keep("publisher.jwt", film.Token); err != nil {
+		return "", err
+	}
+	if err := d.write("publisher.toml", demoPublisherConfig, film.URL, film.Broadcast, film.Certificate); err != nil {
+		return "", err
+	}
+	camera, err := openPublic(ctx, &api, "camera")
+	if err != nil {
+		return "", err
+	}
+	at := strings.TrimSuffix(camera.URL, "/") + "/" + camera.Broadcast
+	d.camera = &demo.Camera{Stream: camera.stream, URL: at, Token: camera.Token, Certificate: camera.Certificate, Share: d.address(true)}
+	return film.stream, d.awaitAccount(ctx, account.Scope)
 }
 
-// writePublisher asks where to publish, and with which token.
-func (d *demoRun) writePublisher(ctx context.Context, api *controlAPI, stream string) error {
-	var p struct {
-		URL, Broadcast, Token string
-		Certificate           string `json:"relay_cert_sha256"`
+// place is where a stream is published, and with which token.
+type place struct {
+	stream                string // id
+	URL, Broadcast, Token string
+	Certificate           string `json:"relay_cert_sha256"`
+}
+
+// openPublic makes a stream for everybody.
+func openPublic(ctx context.Context, api *controlAPI, namespace string) (p place, err error) {
+	var stream struct{ ID string }
+	if _, err := api.ask(ctx, "POST", "/v1/streams", fmt.Sprintf(`{"namespace":%q,"public":true}`, namespace), &stream); err != nil {
+		return p, fmt.Errorf("open a stream: %w", err)
 	}
-	if _, err := api.ask(ctx, "POST", "/v1/tokens/publisher", fmt.Sprintf(`{"stream":%q,"ttl_s":604800}`, stream), &p); err != nil {
-		return fmt.Errorf("get the publisher's token: %w", err)
+	p.stream = stream.ID
+	if _, err := api.ask(ctx, "POST", "/v1/tokens/publisher", fmt.Sprintf(`{"stream":%q,"ttl_s":604800}`, stream.ID), &p); err != nil {
+		return p, fmt.Errorf("get a publisher's token: %w", err)
 	}
-	if err := d.keep("publisher.jwt", p.Token); err != nil {
-		return err
-	}
-	return d.write("publisher.toml", demoPublisherConfig, p.URL, p.Broadcast, p.Certificate)
+	return p, nil
 }
 
 // awaitAccount waits until the agents have told all relays of an account.

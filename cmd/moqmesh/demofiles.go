@@ -22,17 +22,22 @@ type demoRelay struct {
 	from                    string // the relay that it dials; "" = none
 	cost                    int    // of pulling from there
 	public, internal, admin string // addresses
+	kill                    chan struct{}
 }
 
 // demoRelays are two regions, an origin and an edge in a row each. What crosses the
 // ocean is dear.
 func demoRelays() []*demoRelay {
-	return []*demoRelay{
+	all := []*demoRelay{
 		{name: "eu-origin", region: "eu"},
 		{name: "eu-edge", region: "eu", edge: true, from: "eu-origin", cost: 1},
 		{name: "us-origin", region: "us", from: "eu-origin", cost: 10},
 		{name: "us-edge", region: "us", edge: true, from: "us-origin", cost: 1},
 	}
+	for _, r := range all {
+		r.kill = make(chan struct{})
+	}
+	return all
 }
 
 // demoRelayMB is the memory that each relay may use, in MiB: the status page shows how much of it that is.

@@ -88,7 +88,7 @@ func (d *demoRun) servePage(ctx context.Context, stream string) error {
 func (d *demoRun) page(stream string) demo.Page {
 	api := "http://" + d.api
 	p := demo.Page{
-		API: "/", Stream: stream, WebSockets: make(map[string]string),
+		API: "/", Stream: stream, Camera: d.camera, Kill: d.kill, WebSockets: make(map[string]string),
 		Links: []demo.Link{{Text: "Status", URL: "/status"}},
 		Behind: map[string]string{
 			"/v1/": api + "/v1/", "/status": api + "/status", "/operator": api + "/operator", "/operator/": api + "/operator/",
@@ -98,12 +98,26 @@ func (d *demoRun) page(stream string) demo.Page {
 		at := "/relays/" + r.name
 		p.Behind[at+"/routes"] = "http://" + r.internal + "/routes"
 		p.Links = append(p.Links, demo.Link{Text: "Routes of " + r.name, URL: at + "/routes"})
-		if r.edge {
-			p.Behind[at+"/"] = "http://" + r.public + "/"
-			p.WebSockets["https://"+r.public] = at
-			p.Connect = append(p.Connect, "https://"+r.public)
-		}
+		p.Behind[at+"/"] = "http://" + r.public + "/" // viewers use the edges, a camera an origin
+		p.WebSockets["https://"+r.public] = at
+		p.Connect = append(p.Connect, "https://"+r.public)
 	}
 	p.Links = append(p.Links, demo.Link{Text: "Operator", URL: "/operator", Note: "asks for a password: cat " + d.file("operator.key")})
 	return p
+}
+
+// kill kills a relay that viewers use; it starts again by itself.
+func (d *demoRun) kill(relay string) error {
+	for _, r := range d.relays {
+		if r.name != relay || !r.edge {
+			continue
+		}
+		select {
+		case r.kill <- struct{}{}:
+			return nil
+		default:
+			return fmt.Errorf("%s is not running", relay)
+		}
+	}
+	return errors.New("there is no such relay")
 }

@@ -45,21 +45,18 @@ func publishDemo(ctx context.Context, file string) error {
 	}
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(cacheBytes))
 	b := moq.NewBroadcast(origin.Cache(), nil)
-	publisher, err := demo.NewPublisher(b)
-	if err != nil {
-		return err
-	}
-	origin.Publish(cfg.Broadcast, b)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	painted := make(chan struct{})
+	reel := demo.Film()
+	f := &film{ctx: ctx, b: b, announce: func() { origin.Publish(cfg.Broadcast, b) }, meter: new(meter)}
+	played := make(chan struct{})
 	go func() {
-		defer close(painted)
-		cancel(publisher.Run(ctx))
+		defer close(played)
+		cancel(f.reel(reel, reel))
 	}()
 	err = client.Run(ctx, target, client.Config{Dial: dial, Origin: origin, Role: lite.RolePublisher}, nil)
 	cancel(nil)
-	<-painted
+	<-played
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

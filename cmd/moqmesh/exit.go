@@ -22,7 +22,7 @@ const (
 )
 
 const statuses = `
-Exit status: 0 done, 1 failed, 2 wrong use, 3 refused or not authorised,
+Exit status: 0 done, 1 failed, 2 wrong usage, 3 refused or not authorised,
 4 no such broadcast, track or group.
 `
 
@@ -37,7 +37,7 @@ func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
 // helpError is a command line that asks for help.
-type helpError struct{ text string }
+type helpError struct{ flags *flagSet }
 
 func (e *helpError) Error() string { return flag.ErrHelp.Error() }
 
@@ -45,7 +45,11 @@ func (e *helpError) Error() string { return flag.ErrHelp.Error() }
 func report(std streams, command string, err error) int {
 	var help *helpError
 	if errors.As(err, &help) {
-		fmt.Fprint(std.out, help.text)
+		if o, ok := std.out.(*outline); ok {
+			o.flags = help.flags
+		} else {
+			fmt.Fprint(std.out, help.flags.help())
+		}
 		return exitOK
 	}
 	if err == nil {
@@ -71,7 +75,7 @@ func exitStatus(err error) int {
 		return exitNotFound
 	case errors.As(err, &answer) && (answer.Status == http.StatusUnauthorized || answer.Status == http.StatusForbidden):
 		return exitRefused
-	case errors.As(err, &bad), errors.As(err, &closed) && closed.Remote && closed.Code == session.CodeUnauthorized, client.Refused(err):
+	case errors.Is(err, errNotGranted), errors.As(err, &bad), errors.As(err, &closed) && closed.Remote && closed.Code == session.CodeUnauthorized, client.Refused(err):
 		return exitRefused
 	case errors.Is(err, moq.ErrNotFound), errors.Is(err, moq.ErrUnroutable):
 		return exitNotFound

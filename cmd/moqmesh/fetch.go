@@ -13,8 +13,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-const fetchAbout = `Prints the frames of one group, each with a line end behind it: the group that
---group names, or the newest, to its end.
+const fetchAbout = `Prints the frames of one group, one per line: the group that --group names, or the
+newest one. A group that is still open is printed until it ends.
 ` + connectAbout
 
 // fetch is the command line of "moqmesh fetch".
@@ -43,11 +43,11 @@ func newFetch() *fetch {
 	c := &fetch{flags: f, conn: addConnection(f)}
 	f.StringVar(&c.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&c.track, "track", synthetic.Track, "`NAME` of the track")
-	f.Uint64Var(&c.group, "group", 0, "number `N` of the group instead of the newest")
-	f.Uint64Var(&c.frame, "frame", 0, "begin at frame `N` of the group that --group names")
-	f.BoolVar(&c.raw, "raw", false, "print payloads with nothing between them")
-	f.BoolVar(&c.json, "json", false, "print an object for each frame instead of its payload")
-	f.DurationVar(&c.timeout, "timeout", 10*time.Second, "how long it may take in all; 0 = for ever")
+	f.Uint64Var(&c.group, "group", 0, "print group `N` and not the newest one")
+	f.Uint64Var(&c.frame, "frame", 0, "start at frame `N` of the group that --group names")
+	f.BoolVar(&c.raw, "raw", false, "print payloads without line ends")
+	f.BoolVar(&c.json, "json", false, "print a JSON object for each frame, without its payload")
+	f.DurationVar(&c.timeout, "timeout", 10*time.Second, "time limit for everything; 0 = none")
 	return c
 }
 
@@ -83,9 +83,8 @@ func (c *fetch) run(ctx context.Context, std streams) error {
 	if err != nil {
 		return err
 	}
+	cfg.Expect = []string{c.name}
 	l := newLink(target, cfg, true, con)
-	n := named{path: c.name}
-	l.connected = func(c *client.Client) { n.connected(c, cfg.Origin) }
 	p := &printer{w: std.out, raw: c.raw, json: c.json, meter: &meter{}, now: time.Now}
 	return l.during(ctx, func(ctx context.Context) error {
 		if c.timeout > 0 {
@@ -103,9 +102,7 @@ func (c *fetch) get(ctx context.Context, l *link, p *printer) error {
 	if err != nil {
 		return err
 	}
-	f := newFinder(l.cfg.Origin, c.name, c.timeout/2)
-	defer f.close()
-	b, suffix, err := f.broadcast(ctx)
+	b, suffix, err := find(ctx, l.cfg.Origin, c.name, c.timeout/2)
 	if err != nil {
 		return err
 	}
@@ -135,7 +132,6 @@ func (c *fetch) newest(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, 
 	if err != nil {
 		return err
 	}
-	p.timescale = info.Timescale
 	g, ok, err := sub.NextGroup(ctx)
 	if err != nil {
 		return err
@@ -143,7 +139,7 @@ func (c *fetch) newest(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, 
 	if !ok {
 		return fmt.Errorf("the track has no group: %w", moq.ErrNotFound)
 	}
-	return printGroup(ctx, &g, p)
+	return printGroup(ctx, &g, info.Timescale, p)
 }
 
 // numbered prints the group that the command line names.
@@ -157,17 +153,16 @@ func (c *fetch) numbered(ctx context.Context, b *moq.Broadcast, key moq.TrackKey
 	if err != nil {
 		return err
 	}
-	p.timescale = info.Timescale
 	g, err := track.Fetch(ctx, c.group, c.frame, 128)
 	if err != nil {
 		return err
 	}
 	defer g.Close()
-	return printGroup(ctx, &g.GroupReader, p)
+	return printGroup(ctx, &g.GroupReader, info.Timescale, p)
 }
 
 // printGroup prints a group to its end.
-func printGroup(ctx context.Context, g *moq.GroupReader, p *printer) error {
+func printGroup(ctx context.Context, g *moq.GroupReader, timescale uint64, p *printer) error {
 	for {
 		index := g.First() + g.Frames()
 		f, ok, err := g.ReadFrame(ctx)
@@ -179,7 +174,7 @@ func printGroup(ctx context.Context, g *moq.GroupReader, p *printer) error {
 		case !ok:
 			return nil
 		}
-		if err := p.frame(received{Frame: f, group: g.Sequence(), index: index}); err != nil {
+		if err := p.frame(client.Frame{Frame: f, Timescale: timescale, Group: g.Sequence(), Index: index}); err != nil {
 			return err
 		}
 	}

@@ -140,7 +140,7 @@ func (f *flagSet) parse(args []string, max int) (others []string, err error) {
 	for {
 		err := f.Parse(args)
 		if errors.Is(err, flag.ErrHelp) {
-			return nil, &helpError{f.help()}
+			return nil, &helpError{f}
 		}
 		if name, unknown := strings.CutPrefix(fmt.Sprint(err), "flag provided but not defined: -"); unknown {
 			return nil, f.wrong("unknown flag --%s%s", name, config.Meant("--"+name, f.names()))
@@ -185,14 +185,20 @@ func (f *flagSet) help() string {
 	fmt.Fprintf(&b, "Usage: %s\n\n%s\nFlags:\n", strings.Join(strings.Fields(f.Name()+" [flags] "+f.synopsis), " "), f.about)
 	w := tabwriter.NewWriter(&b, 0, 8, 2, ' ', 0)
 	f.VisitAll(func(fl *flag.Flag) {
-		value, about := flag.UnquoteUsage(fl)
-		if _, ok := fl.Value.(*duration); ok && value == "value" {
-			value = "duration"
-		}
+		value, about := described(fl)
 		fmt.Fprintf(w, "  --%s\t%s\n", strings.TrimSpace(fl.Name+" "+value), about+initial(fl))
 	})
 	w.Flush()
 	return b.String() + statuses
+}
+
+// described returns the word for the flag's value, "" if it takes none, and what it does.
+func described(fl *flag.Flag) (value, about string) {
+	value, about = flag.UnquoteUsage(fl)
+	if _, ok := fl.Value.(*duration); ok && value == "value" {
+		value = "duration"
+	}
+	return value, about
 }
 
 // initial is a default as the help shows it; nothing where it says nothing.
@@ -213,7 +219,7 @@ func usage(program string, list []command) string {
 		fmt.Fprintf(w, "  %s\t%s\n", c.name, c.summary)
 	}
 	w.Flush()
-	fmt.Fprintf(&b, "\nEach answers -h.\n")
+	fmt.Fprintf(&b, "\nRun \"%s COMMAND -h\" for details.\n", program)
 	return b.String()
 }
 

@@ -14,11 +14,13 @@ import (
 // fleetMain is "moqmesh fleet". Without a command it lists the relays.
 func fleetMain(ctx context.Context, args []string, std streams) int {
 	list := []command{
-		{"relays", "list the relays and how they are; what happens without a command", fleetRelaysMain},
-		{"tokens", "list who may watch or publish, and where they do", fleetTokensMain},
-		{"cordon", "keep new viewers off a relay; those there stay", fleetCordonMain},
-		{"uncordon", "let viewers come to a relay again", fleetUncordonMain},
-		{"kick", "end the session and the seat of a token", fleetKickMain},
+		{"relays", "list the relays and their state; the default command", fleetRelaysMain},
+		{"tokens", "list who may watch or publish, and on which relay they are", fleetTokensMain},
+		{"cordon", "keep new viewers off a relay; current ones stay", fleetCordonMain},
+		{"uncordon", "allow new viewers on a relay again", fleetUncordonMain},
+		{"kick", "end the sessions of a token and free its seat", fleetKickMain},
+		{"alert", "test the channels for alerts, and acknowledge what goes on", fleetAlertMain},
+		{"usage", "add up the sessions of accounts and streams, also as CSV", fleetUsageMain},
 	}
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
 		return fleetRelaysMain(ctx, args, std)
@@ -27,12 +29,12 @@ func fleetMain(ctx context.Context, args []string, std streams) int {
 }
 
 const fleetAbout = `
-It asks the control API with an operator's key: the first one in the file that
---key-file names, or else MOQMESH_API_OPERATOR_KEY_FILE.
+It calls the control API with an operator's key: the first one in the file that
+--key-file or MOQMESH_API_OPERATOR_KEY_FILE names.
 `
 
 func fleetRelaysMain(ctx context.Context, args []string, std streams) int {
-	c := newFleetCall("relays", "", "Lists the relays of the fleet and how they are, and what viewers are offered.\n")
+	c := newFleetCall("relays", "", "Lists the relays of the fleet, their state, and which of them viewers are offered.\n")
 	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
 		var v fleet.Overview
 		doc, err := api.ask(ctx, http.MethodGet, "/v1/fleet", "", &v)
@@ -44,9 +46,9 @@ func fleetRelaysMain(ctx context.Context, args []string, std streams) int {
 }
 
 func fleetTokensMain(ctx context.Context, args []string, std streams) int {
-	c := newFleetCall("tokens", "", "Lists the tokens that hold, at most 1,000: who may watch or publish, and where they do.\n")
+	c := newFleetCall("tokens", "", "Lists the valid tokens, at most 1,000: who may watch or publish, and on which relay\nthey are.\n")
 	q := make(url.Values)
-	for name, help := range map[string]string{"scope": "only those of the account `SCOPE`", "stream": "only those of the stream `ID`", "after": "begin behind the token `ID`"} {
+	for name, help := range map[string]string{"scope": "only tokens of the account `SCOPE`", "stream": "only tokens of the stream `ID`", "after": "continue the list after the token `ID`"} {
 		c.flags.Func(name, help, func(value string) error { q.Set(name, value); return nil })
 	}
 	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
@@ -60,11 +62,11 @@ func fleetTokensMain(ctx context.Context, args []string, std streams) int {
 }
 
 func fleetCordonMain(ctx context.Context, args []string, std streams) int {
-	return cordon(ctx, args, std, newFleetCall("cordon", "NODE", "Keeps new viewers off a relay until it is uncordoned. Those there stay.\n"), true)
+	return cordon(ctx, args, std, newFleetCall("cordon", "NODE", "Keeps new viewers off a relay until you uncordon it. Current viewers stay.\n"), true)
 }
 
 func fleetUncordonMain(ctx context.Context, args []string, std streams) int {
-	return cordon(ctx, args, std, newFleetCall("uncordon", "NODE", "Lets viewers come to a cordoned relay again.\n"), false)
+	return cordon(ctx, args, std, newFleetCall("uncordon", "NODE", "Allows new viewers on a cordoned relay again.\n"), false)
 }
 
 func cordon(ctx context.Context, args []string, std streams, c *fleetCall, on bool) int {
@@ -75,7 +77,7 @@ func cordon(ctx context.Context, args []string, std streams, c *fleetCall, on bo
 }
 
 func fleetKickMain(ctx context.Context, args []string, std streams) int {
-	c := newFleetCall("kick", "TOKEN_ID", "Closes a token: its session ends on every relay, it is refused from now on, and a\nviewer's seat goes to the next.\n")
+	c := newFleetCall("kick", "TOKEN_ID", "Closes a token: its sessions end on every relay, it is refused from now on, and a\nviewer's seat becomes free.\n")
 	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
 		_, err := api.ask(ctx, http.MethodDelete, "/v1/tokens/"+url.PathEscape(rest[0]), "", nil)
 		return err
@@ -90,12 +92,23 @@ type fleetCall struct {
 }
 
 func newFleetCall(name, synopsis, about string) *fleetCall {
-	c := &fleetCall{flags: newFlags("moqmesh fleet "+name, synopsis, about+fleetAbout)}
+	c := newCall("moqmesh fleet "+name, synopsis, about)
+	if synopsis == "" {
+		c.withJSON()
+	}
+	return c
+}
+
+// newCall is the command line of any command that asks the control API.
+func newCall(command, synopsis, about string) *fleetCall {
+	c := &fleetCall{flags: newFlags(command, synopsis, about+fleetAbout)}
 	c.flags.StringVar(&c.api, "api", "http://127.0.0.1:8080", "`URL` of the control API")
 	c.flags.StringVar(&c.key, "key-file", "", "`FILE` with an operator's key")
-	if synopsis == "" {
-		c.flags.BoolVar(&c.json, "json", false, "print what the API says, as JSON")
-	}
+	return c
+}
+
+func (c *fleetCall) withJSON() *fleetCall {
+	c.flags.BoolVar(&c.json, "json", false, "print the API's answer as JSON")
 	return c
 }
 

@@ -74,6 +74,13 @@ func TestFleet(t *testing.T) {
 		{"cordon", exitUsage, "", "want NODE"},
 		{"tokens", exitOK, "TOKEN", ""},
 		{"kick none", exitNotFound, "", "no such token"},
+		{"alert test", exitFailed, "", "no channel for alerts"},
+		{"alert ack east-edge1", exitOK, "", ""},
+		{"alert ack nobody", exitNotFound, "", "no alert of that name goes on"},
+		{"usage --by stream --from 2026-12-01", exitOK, "BROADCAST", ""},
+		{"usage --csv --scope tn_a", exitOK, "\ufeffscope,kind,sessions,duration_s", ""},
+		{"usage --from yesterday", exitUsage, "", "such as 2026-12-01"},
+		{"usage --by node", exitFailed, "", "validation failed"},
 		{"explode", exitUsage, "", "unknown command"},
 	} {
 		args := append([]string{"fleet"}, strings.Fields(tc.args)...)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
 )
 
 // drain reads frames until an error other than the end.
@@ -58,15 +59,14 @@ func newTrack(t *testing.T) (*moq.Broadcast, *moq.TrackWriter) {
 }
 
 // whole reads everything of a track that has ended, as group/index:payload.
-func whole(t *testing.T, b *moq.Broadcast) (frames []received) {
+func whole(t *testing.T, b *moq.Broadcast) (frames []client.Frame) {
 	t.Helper()
 	opts := moq.SubscribeOptions{MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartAt}}
-	err := read(t.Context(), b, moq.TrackKey{Name: "data"}, opts, func(*moq.Track) error { return nil }, func(f received) error {
+	for f, err := range client.Frames(t.Context(), b, moq.TrackKey{Name: "data"}, opts) {
+		if err != nil {
+			t.Fatal(err)
+		}
 		frames = append(frames, f)
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	return frames
 }
@@ -90,7 +90,7 @@ func TestGrouper(t *testing.T) {
 	track.Finish()
 	var groups []uint64
 	for _, f := range whole(t, b) {
-		groups = append(groups, f.group)
+		groups = append(groups, f.Group)
 	}
 	if want := []uint64{0, 0, 1, 1, 2, 3}; !slices.Equal(groups, want) || wrote != len(want) {
 		t.Errorf("frames in groups %v, %d told of, want %v: the last two do not fit together", groups, wrote, want)

@@ -14,6 +14,8 @@ import (
 	"syscall"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/manual"
+	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
 func main() {
@@ -40,15 +42,19 @@ type command struct {
 
 func commands() []command {
 	return []command{
-		{"publish", "publish lines, a file or made-up frames as a broadcast", publishMain},
-		{"subscribe", "print what a track carries", subscribeMain},
-		{"announced", "list the broadcasts that are there", announcedMain},
+		{"publish", "publish lines, a file or generated frames as a broadcast", publishMain},
+		{"subscribe", "print the frames of a track", subscribeMain},
+		{"announced", "list the broadcasts of a relay", announcedMain},
 		{"routes", "show where a relay pulls broadcasts from, and why", routesMain},
-		{"fleet", "show and steer the relays of a control API", fleetMain},
+		{"fleet", "list and manage the relays of a control API", fleetMain},
+		{"account", "manage the accounts of a control API", accountMain},
+		{"stream", "manage the streams of accounts, and get keys and tokens for them", streamMain},
+		{"apply", "make accounts and streams what a file says", applyMain},
+		{"audit", "show who changed what at a control API", auditMain},
 		{"fetch", "print one group of a track", fetchMain},
-		{"token", "make and check keys and tokens", tokenMain},
+		{"token", "create keys, sign and verify tokens", tokenMain},
 		{"bench", "measure relays under load", benchMain},
-		{"demo", "run a small fleet here, and a page that watches", demoMain},
+		{"demo", "run a small fleet on this machine, and a page to watch it", demoMain},
 		{"check", "validate a relay's configuration file, or a fleet file", checkMain},
 		{"version", "print version and commit", versionMain},
 	}
@@ -59,6 +65,10 @@ func run(ctx context.Context, args []string, std streams) int {
 	if len(args) == 0 {
 		fmt.Fprint(std.err, usage("moqmesh", commands()), statuses)
 		return exitUsage
+	}
+	if text, asked := manual.Answer(args, conf.Build, describe); asked {
+		io.WriteString(std.out, text)
+		return exitOK
 	}
 	if args = turned(args); helpWanted(args) {
 		fmt.Fprint(std.out, usage("moqmesh", commands()), statuses)
@@ -93,7 +103,11 @@ func dispatch(ctx context.Context, program string, list []command, args []string
 		return exitUsage
 	}
 	if args = turned(args); helpWanted(args) {
-		fmt.Fprint(std.out, usage(program, list))
+		if o, ok := std.out.(*outline); ok {
+			o.commands = list
+		} else {
+			fmt.Fprint(std.out, usage(program, list))
+		}
 		return exitOK
 	}
 	i := slices.IndexFunc(list, func(c command) bool { return c.name == args[0] })

@@ -14,7 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/relay"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/token"
@@ -115,7 +115,8 @@ func startRelay(args ...string) (addrs map[string]string, stop func(), err error
 // TestHelp compares every -h with its golden file.
 func TestHelp(t *testing.T) {
 	for _, words := range []string{
-		"", "publish", "subscribe", "announced", "routes", "fleet", "fleet relays", "fleet tokens", "fleet cordon", "fleet kick", "fetch", "token", "token generate", "token sign", "token verify", "version",
+		"", "publish", "subscribe", "announced", "routes", "fleet", "fleet relays", "fleet tokens", "fleet cordon", "fleet kick", "fleet usage", "fleet alert",
+		"fleet alert test", "fleet alert ack", "fetch", "token", "token generate", "token sign", "token verify", "version", "account", "account create", "account suspend", "stream", "stream change", "apply", "audit",
 	} {
 		var out, stderr strings.Builder
 		status := run(t.Context(), append(strings.Fields(words), "-h"), streams{strings.NewReader(""), &out, &stderr})

@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"io"
 	"time"
+
+	"github.com/moqmesh/moqmesh/moq/client"
 )
 
 // printer writes frames the way the command line asks for.
 type printer struct {
 	w         io.Writer
 	raw, json bool
-	timescale uint64 // of the track; 0 = unknown
 	meter     *meter
 	now       func() time.Time
 }
@@ -26,15 +27,15 @@ type frameLine struct {
 }
 
 // frame writes one frame.
-func (p *printer) frame(f received) error {
+func (p *printer) frame(f client.Frame) error {
 	latency, known := latencyOf(f.Payload, p.now())
-	p.meter.frame(f.group, len(f.Payload))
+	p.meter.frame(f.Group, len(f.Payload))
 	if known {
 		p.meter.late(latency)
 	}
 	switch {
 	case p.json:
-		line := frameLine{Group: f.group, Frame: f.index, Timestamp: f.Timestamp, Timescale: p.timescale, Size: len(f.Payload)}
+		line := frameLine{Group: f.Group, Frame: f.Index, Timestamp: f.Timestamp, Timescale: f.Timescale, Size: len(f.Payload)}
 		if known {
 			ms := milliseconds(latency)
 			line.LatencyMS = &ms

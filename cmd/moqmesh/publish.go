@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/synthetic"
+	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -17,11 +18,17 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-const publishAbout = `Publishes a broadcast of one track until its input ends or it is interrupted.
-The input is FILE or standard input, each line a frame; with --raw, which media and
-other binary input need, each --frame-size bytes. With --synthetic it is made up,
-and says in the first 8 bytes of each frame when it was sent. Nothing is read before
-the relay is reached, and with --on-demand before somebody subscribes.
+const publishAbout = `Publishes a broadcast with one track until the input ends or you interrupt it.
+The input is FILE or standard input, and each line becomes a frame. Media and other
+binary input need --raw, which makes a frame of every --frame-size bytes. --synthetic
+generates frames, which carry the time when they were sent in their first 8 bytes.
+Reading starts once the relay is connected, with --on-demand once somebody subscribes.
+
+--media publishes the pictures and the sound of an MP4 or MPEG-TS, from a file or as
+ffmpeg writes it. Browsers play them, and "moqmesh subscribe --media" records them:
+
+  ffmpeg -re -i in.mp4 -c copy -f mpegts - | moqmesh publish URL --name cam.hang --media
+
 ` + connectAbout
 
 // publish is the command line of "moqmesh publish".
@@ -33,6 +40,7 @@ type publish struct {
 	cost        uint64
 	synthetic   bool
 	raw         bool
+	media, loop bool
 	rate        float64
 	frameSize   int
 	groupSize   int
@@ -57,15 +65,17 @@ func newPublish() *publish {
 	p := &publish{flags: f, conn: addConnection(f)}
 	f.StringVar(&p.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&p.track, "track", synthetic.Track, "`NAME` of the track")
-	f.Uint64Var(&p.cost, "cost", 0, "be a standby: announce the broadcast at the price `N` while nobody subscribes, from moq-lite-06 on")
-	f.BoolVar(&p.synthetic, "synthetic", false, "make frames up")
-	f.BoolVar(&p.raw, "raw", false, "cut the input by size instead of lines")
-	f.Float64Var(&p.rate, "rate", 0, "`FRAMES` per second; 0 = 30 made up, otherwise as they come")
-	f.sizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame that is made up or cut by size")
-	f.IntVar(&p.groupSize, "group-size", 0, "`FRAMES` of a group; 0 = 30 made up, otherwise 1")
-	f.BoolVar(&p.onDemand, "on-demand", false, "begin when somebody subscribes")
-	f.BoolVar(&p.once, "once", false, "end with the session instead of reconnecting")
-	f.BoolVar(&p.json, "json", false, "print an object for each session, and one at the end")
+	f.Uint64Var(&p.cost, "cost", 0, "publish as a standby: announce the broadcast at the price `N` while nobody subscribes; needs moq-lite-06 or later")
+	f.BoolVar(&p.synthetic, "synthetic", false, "generate frames")
+	f.BoolVar(&p.raw, "raw", false, "split the input by size, not by lines")
+	f.BoolVar(&p.media, "media", false, "publish the pictures and the sound of an MP4 or MPEG-TS")
+	f.BoolVar(&p.loop, "loop", false, "repeat the FILE of --media until you interrupt it")
+	f.Float64Var(&p.rate, "rate", 0, "`FRAMES` per second; 0 = 30 with --synthetic, otherwise as fast as the input arrives")
+	f.sizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame, with --synthetic or --raw")
+	f.IntVar(&p.groupSize, "group-size", 0, "`FRAMES` in a group; 0 = 30 with --synthetic, otherwise 1")
+	f.BoolVar(&p.onDemand, "on-demand", false, "start when somebody subscribes")
+	f.BoolVar(&p.once, "once", false, "exit when the session ends; do not reconnect")
+	f.BoolVar(&p.json, "json", false, "print a JSON object for each session, and one at the end")
 	return p
 }
 
@@ -82,6 +92,10 @@ func (p *publish) parse(args []string) error {
 		return p.flags.wrong("unexpected argument %q", rest[1])
 	case p.synthetic && (p.raw || p.onDemand || len(rest) > 0):
 		return p.flags.wrong("--synthetic takes no input to wait for or cut")
+	case p.media && (p.synthetic || p.raw || p.onDemand || p.flags.given("track") || p.flags.given("rate")):
+		return p.flags.wrong("--media goes with neither --synthetic, --raw, --on-demand, --track nor --rate: the film says all that")
+	case p.loop && (!p.media || len(rest) == 0 || rest[0] == "-"):
+		return p.flags.wrong("--loop needs --media and a FILE")
 	case p.cost > moq.MaxCost:
 		return p.flags.wrong("--cost is at most %d", uint64(moq.MaxCost))
 	case p.name == "":
@@ -168,6 +182,11 @@ type (
 )
 
 func (p *publish) open(stdin io.Reader) (io.ReadCloser, error) {
+	if f, ok := stdin.(*os.File); ok && p.media && p.file == "" { // "< in.mp4" can seek, and has to be paced
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return f, nil
+		}
+	}
 	if p.file == "" || p.synthetic {
 		return io.NopCloser(stdin), nil
 	}
@@ -185,7 +204,7 @@ func (p *publish) open(stdin io.Reader) (io.ReadCloser, error) {
 // look refuses a file that has no lines before anybody hears of the broadcast. Pipes are
 // not read yet.
 func (p *publish) look(f *os.File) error {
-	if info, err := f.Stat(); err != nil || p.raw || !info.Mode().IsRegular() {
+	if info, err := f.Stat(); err != nil || p.raw || p.media || !info.Mode().IsRegular() {
 		return err
 	}
 	head := make([]byte, headSize)
@@ -205,8 +224,19 @@ func (p *publish) write(ctx context.Context, l *link, m *meter, in io.Reader) er
 	if c.Version() == 0 && len(p.name) > moqt.MaxFullName {
 		return fmt.Errorf("%s has no names of more than %d bytes", c.Protocol(), moqt.MaxFullName)
 	}
+	if err := p.checkGrant(ctx, l, c); err != nil {
+		return err
+	}
 	origin := l.cfg.Origin
 	b := moq.NewBroadcast(origin.Cache(), nil)
+	if p.media {
+		var announced *moq.Announcement
+		err := p.play(ctx, b, func() { announced = origin.PublishAt(p.name, b, p.cost) }, m, l.cfg.Log, in)
+		if announced != nil {
+			time.AfterFunc(media.WithdrawDelay, announced.Withdraw)
+		}
+		return err
+	}
 	origin.PublishAt(p.name, b, p.cost)
 	if p.synthetic {
 		return p.makeUp(ctx, b, m)
@@ -217,7 +247,7 @@ func (p *publish) write(ctx context.Context, l *link, m *meter, in io.Reader) er
 	}
 	defer track.Finish()
 	if p.onDemand {
-		if err := wanted(ctx, track); err != nil {
+		if err := track.Wanted(ctx); err != nil {
 			return err
 		}
 	}
@@ -230,21 +260,6 @@ func (p *publish) makeUp(ctx context.Context, b *moq.Broadcast, m *meter) error 
 		return err
 	}
 	return context.Cause(ctx)
-}
-
-// wanted waits until somebody subscribes to a track.
-func wanted(ctx context.Context, track *moq.TrackWriter) error {
-	for {
-		d, changed := track.Demand()
-		if d.Subscribers > 0 {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
 }
 
 // copy publishes the input. A read cannot be interrupted: when ctx ends first,

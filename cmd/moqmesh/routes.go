@@ -14,13 +14,13 @@ import (
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
-const routesAbout = `Prints the way of each broadcast to a relay: where it is pulled from, at which
-cost, and the rule that chose. With --why it prints every route of one broadcast,
-leg by leg: what the neighbour asks, the price of the link to it and whose price
-that is, and the sums that were compared; status 4 if the relay has no route to it.
+const routesAbout = `Prints where a relay pulls each broadcast from, at which cost, and the rule that
+decided. With --why it prints every route of one broadcast: the cost that the neighbour
+sent, the price of the link to it and who set that price, and the sums that were
+compared. Exits with status 4 if the relay has no route to the broadcast.
 
 URL is the relay's internal listener (internal.listen), by default
-http://127.0.0.1:4480. The same listener shows /routes to a browser as a page.
+http://127.0.0.1:4480. In a browser, /routes on the same listener is a page.
 `
 
 // internalURL is where the files in configs/ have the internal listener.
@@ -56,7 +56,7 @@ func newRoutes() *routes {
 	f.StringVar(&r.query.Why, "why", "", "explain the broadcast `NAME`")
 	f.StringVar(&r.query.Prefix, "prefix", "", "list the broadcasts at and below `PATH`")
 	f.IntVar(&r.query.Limit, "limit", topology.DefaultLimit, "list at most `N` broadcasts")
-	f.BoolVar(&r.json, "json", false, "print what the relay says, as JSON")
+	f.BoolVar(&r.json, "json", false, "print the relay's answer as JSON")
 	return r
 }
 

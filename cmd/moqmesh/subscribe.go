@@ -7,18 +7,26 @@ import (
 	"math"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-const subscribeAbout = `Prints the frames of a track in order, each with a line end behind it, until it
-ends. It begins at the newest group; over moq-lite-06 and later at the oldest one
-that is at most --max-age behind it. It waits for the broadcast to be there, and when
-the broadcast or the session goes away for it to come back. Latency is known of
-frames that begin with their send time, as those of "publish --synthetic" do.
+const subscribeAbout = `Prints the frames of a track in order, one per line, until the track ends. It starts
+at the newest group or, over moq-lite-06 and later, at the oldest one that is at most
+--max-age behind it. It waits for the broadcast to start, and for a lost broadcast or
+session to come back. --json shows the latency of frames that begin with the time when
+they were sent, as those of "publish --synthetic" do.
+
+--media writes the pictures and the sound of a broadcast as an MP4:
+
+  moqmesh subscribe URL --name cam.hang --media | ffplay -i -
+
 ` + connectAbout
 
 // subscribe is the command line of "moqmesh subscribe".
@@ -28,12 +36,15 @@ type subscribe struct {
 
 	name, track string
 	raw, json   bool
+	media       bool
 	start       uint64
 	count       uint64
 	maxAge      time.Duration
 	priority    uint
 	timeout     time.Duration
 	once        bool
+
+	recorder *media.Recorder // of --media; nil before the first catalog
 }
 
 // subscribeMain is "moqmesh subscribe".
@@ -51,14 +62,15 @@ func newSubscribe() *subscribe {
 	s := &subscribe{flags: f, conn: addConnection(f)}
 	f.StringVar(&s.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&s.track, "track", synthetic.Track, "`NAME` of the track")
-	f.BoolVar(&s.raw, "raw", false, "print payloads with nothing between them")
-	f.BoolVar(&s.json, "json", false, "print an object for each frame instead of its payload")
-	f.Uint64Var(&s.start, "start", 0, "begin at group `N`, as far as it is kept")
-	f.Uint64Var(&s.count, "count", 0, "end after `N` frames; 0 = never")
-	f.DurationVar(&s.maxAge, "max-age", 5*time.Second, "skip groups that are further behind the newest")
-	f.UintVar(&s.priority, "priority", 128, "`0-255`, higher is more urgent")
-	f.DurationVar(&s.timeout, "timeout", 0, "how long to wait for the relay, and for the broadcast; 0 = for ever")
-	f.BoolVar(&s.once, "once", false, "end with the session or the broadcast instead of waiting for them")
+	f.BoolVar(&s.raw, "raw", false, "print payloads without line ends")
+	f.BoolVar(&s.media, "media", false, "write all pictures and sound as an MP4")
+	f.BoolVar(&s.json, "json", false, "print a JSON object for each frame, without its payload")
+	f.Uint64Var(&s.start, "start", 0, "start at group `N`, or the oldest one after it that the relay still has")
+	f.Uint64Var(&s.count, "count", 0, "exit after `N` frames; 0 = never")
+	f.DurationVar(&s.maxAge, "max-age", 5*time.Second, "skip groups that are more than this behind the newest one")
+	f.UintVar(&s.priority, "priority", 128, "`0-255`; higher is more urgent")
+	f.DurationVar(&s.timeout, "timeout", 0, "how long to wait for the relay and the broadcast; 0 = for ever")
+	f.BoolVar(&s.once, "once", false, "exit when the session or the broadcast ends; do not reconnect")
 	return s
 }
 
@@ -77,6 +89,8 @@ func (s *subscribe) parse(args []string) error {
 		return s.flags.wrong("--name is missing")
 	case s.raw && s.json:
 		return s.flags.wrong("--raw and --json exclude each other")
+	case s.media && (s.raw || s.json || s.flags.given("track")):
+		return s.flags.wrong("--media goes with neither --raw, --json nor --track")
 	case s.priority > math.MaxUint8:
 		return s.flags.wrong("--priority is not 0 to 255")
 	case s.timeout < 0 || s.maxAge < 0:
@@ -102,9 +116,8 @@ func (s *subscribe) run(ctx context.Context, std streams) error {
 	if err != nil {
 		return err
 	}
+	cfg.Expect = []string{s.name}
 	l := newLink(target, cfg, s.once, con)
-	n := named{path: s.name}
-	l.connected = func(c *client.Client) { n.connected(c, cfg.Origin) }
 	m := &meter{}
 	p := &printer{w: std.out, raw: s.raw, json: s.json, meter: m, now: time.Now}
 	return m.watched(ctx, con, !isTerminal(std.out), func() error {
@@ -112,36 +125,41 @@ func (s *subscribe) run(ctx context.Context, std streams) error {
 	})
 }
 
-// errEnough ends a subscription that has what it wanted.
-var errEnough = errors.New("enough frames")
-
 // follow reads the track for as long and as often as there is one.
 func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 	if err := s.connected(ctx, l); err != nil {
 		return err
 	}
-	f := newFinder(l.cfg.Origin, s.name, s.timeout)
-	defer f.close()
-	wait, began := &retry{}, time.Now()
+	failures, began := 0, time.Now()
 	for {
-		b, suffix, err := f.broadcast(ctx)
+		b, suffix, err := find(ctx, l.cfg.Origin, s.name, s.timeout)
 		if err != nil {
 			return err
 		}
 		before := p.meter.total()
-		err = s.read(ctx, b, moq.TrackKey{Suffix: suffix, Name: s.track}, p)
+		if s.media {
+			err = s.record(ctx, b, suffix, p.w, p.meter)
+		} else {
+			err = s.read(ctx, b, moq.TrackKey{Suffix: suffix, Name: s.track}, p)
+		}
 		switch {
-		case err == nil, errors.Is(err, errEnough):
+		case err == nil:
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case s.once, errors.Is(err, moq.ErrNotFound), !comesBack(err):
+		case s.once, errors.Is(err, moq.ErrNotFound), !client.Temporary(err):
+			if s.media {
+				return fmt.Errorf("record %q: %w", s.name, err)
+			}
 			return fmt.Errorf("track %q of %q: %w", s.track, s.name, err)
-		case hidden(s.name) && s.timeout > 0 && time.Since(began) >= s.timeout && p.meter.total().Frames == 0:
-			return f.absent() // nobody could tell us before
+		case client.Hidden(s.name) && s.timeout > 0 && time.Since(began) >= s.timeout && p.meter.total().Frames == 0:
+			return notAnnounced(s.name) // nobody could tell us before
 		}
 		l.cfg.Log.Warn("track ended; will retry", "track", s.track, "err", err)
-		if err := wait.sleep(ctx, p.meter.total() != before); err != nil {
+		if failures++; p.meter.total() != before {
+			failures = 1
+		}
+		if err := timing.Sleep(ctx, backoff.Jitter(backoff.After(failures, 500*time.Millisecond, 5*time.Second))); err != nil {
 			return err
 		}
 	}
@@ -158,29 +176,18 @@ func (s *subscribe) connected(ctx context.Context, l *link) error {
 	return err
 }
 
-// comesBack says whether a track that ended this way may be there again later.
-func comesBack(err error) bool {
-	for _, e := range []error{moq.ErrUnroutable, moq.ErrCancelled, moq.ErrClosed, moq.ErrGoingAway, moq.ErrTimeout} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	return false
-}
-
 // read prints the track of one broadcast.
 func (s *subscribe) read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, p *printer) error {
-	return read(ctx, b, key, s.options(), func(track *moq.Track) error {
-		info, err := track.Info(ctx)
-		p.timescale = info.Timescale
-		return err
-	}, func(f received) error {
-		if err := p.frame(f); err != nil {
+	for f, err := range client.Frames(ctx, b, key, s.options()) {
+		if err == nil {
+			err = p.frame(f)
+		}
+		if err != nil {
 			return err
 		}
 		if s.count > 0 && p.meter.total().Frames >= s.count {
-			return errEnough
+			return nil
 		}
-		return nil
-	})
+	}
+	return nil
 }

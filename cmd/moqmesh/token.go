@@ -18,7 +18,7 @@ import (
 // tokenMain is "moqmesh token".
 func tokenMain(ctx context.Context, args []string, std streams) int {
 	list := []command{
-		{"generate", "make a signing key", tokenGenerateMain},
+		{"generate", "create a signing key", tokenGenerateMain},
 		{"sign", "sign a token", tokenSignMain},
 		{"verify", "verify a token and print its claims", tokenVerifyMain},
 	}
@@ -32,8 +32,8 @@ type scopeFlags struct {
 }
 
 const patternAbout = `
-A PATTERN names paths below the root: "cam" is that one, "cam/*" those one
-segment below, "cam/**" it and everything below.
+A PATTERN selects paths below the root: "cam" is that path alone, "cam/*" are the paths
+one segment below it, and "cam/**" is the path and everything below it.
 `
 
 func addScope(f *flagSet, whose string) *scopeFlags {
@@ -55,7 +55,7 @@ func (s *scopeFlags) scope() (scope token.Scope, err error) {
 	return scope, nil
 }
 
-const signAbout = `Prints a token that grants what the flags say.
+const signAbout = `Prints a token that grants the rights given by the flags.
 ` + patternAbout
 
 // tokenSignMain is "moqmesh token sign".
@@ -64,8 +64,8 @@ func tokenSignMain(_ context.Context, args []string, std streams) int {
 	keyFile := f.String("key", "", "`FILE` of the signing key; - = standard input")
 	grant := addScope(f, "the holder")
 	var expires, issued date
-	f.Var(&expires, "expires", "`TIME` of its end: seconds since 1970, or from now with a unit, such as 12h")
-	f.Var(&issued, "issued", "`TIME` of its making, in the same forms")
+	f.Var(&expires, "expires", "`TIME` at which the token expires: seconds since 1970, or from now with a unit, such as 12h")
+	f.Var(&issued, "issued", "`TIME` at which the token was issued, in the same forms")
 	cluster := f.Bool("cluster", false, "the holder is a relay of the cluster")
 	signed, err := func() (string, error) {
 		if _, err := f.parse(args, 0); err != nil {
@@ -99,13 +99,13 @@ func tokenSignMain(_ context.Context, args []string, std streams) int {
 }
 
 const verifyAbout = `Verifies a token and prints its claims as a JSON object.
-A token that does not hold ends it with status 3.
+Exits with status 3 if the token is not valid.
 `
 
 // tokenVerifyMain is "moqmesh token verify".
 func tokenVerifyMain(_ context.Context, args []string, std streams) int {
 	f := newFlags("moqmesh token verify", "", verifyAbout)
-	keyFile := f.String("key", "", "`FILE` of the key, or of a set of keys; - = standard input, with --in a file")
+	keyFile := f.String("key", "", "`FILE` of the key, or of a set of keys; - = standard input, if --in names a file")
 	in := f.String("in", "-", "`FILE` of the token; - = standard input")
 	err := func() error {
 		if _, err := f.parse(args, 0); err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-const generateAbout = `Makes a signing key and writes it as the base64url of a JWK, which is what the
-relay and the other commands read. A file that is there is not overwritten.
+const generateAbout = `Creates a signing key and writes it as a JWK in base64url, the format that the relay
+and the other commands read. Existing files are not overwritten.
 ` + patternAbout
 
 // generate is the command line of "moqmesh token generate".
@@ -28,8 +28,8 @@ func tokenGenerateMain(_ context.Context, args []string, std streams) int {
 	f := newFlags("moqmesh token generate", "", generateAbout)
 	g := &generate{flags: f}
 	f.StringVar(&g.algorithm, "algorithm", "HS256", "`NAME`: HS, RS or PS with 256, 384 or 512, ES256, ES384, EdDSA")
-	f.StringVar(&g.id, "id", "", "`ID` of the key; made up unless given")
-	f.StringVar(&g.out, "out", "", "write the key to `FILE`; - = standard output, where it also goes without --out-dir")
+	f.StringVar(&g.id, "id", "", "`ID` of the key (default: a random one)")
+	f.StringVar(&g.out, "out", "", "write the key to `FILE`; - = standard output, the default without --out-dir")
 	f.StringVar(&g.outDir, "out-dir", "", "write the key to ID.jwk in `DIR`")
 	f.StringVar(&g.public, "public", "", "write the public key to `FILE`; - = standard output")
 	f.StringVar(&g.publicDir, "public-dir", "", "write the public key to ID.jwk in `DIR`")

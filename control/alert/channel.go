@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,30 +19,29 @@ import (
 	"github.com/moqmesh/moqmesh/internal/backoff"
 )
 
-// MaxQueue bounds the alerts that wait. One more drops the one that weighs least.
+// MaxQueue limits the alerts waiting for delivery. Beyond it the least important one is dropped.
 const MaxQueue = 4000
 
-// Patience is how long an alert waits for this instance to lead. It is longer than another one
-// tries to deliver it.
+// Patience is how long an instance that does not lead keeps an alert. It is longer than the leader tries to deliver it.
 const Patience = 20 * time.Minute
 
-// How an alert is tried again when the webhook does not take it.
+// Retries of a delivery.
 const (
 	MaxTries   = 20 // about a quarter of an hour
 	firstWait  = time.Second
 	lastWait   = time.Minute
-	longestAsk = time.Hour // that Retry-After may ask for
+	longestAsk = time.Hour // longest wait that Retry-After may request
 	timeout    = 10 * time.Second
 )
 
-// An instance that does not reach the webhook for yieldAfter lets another one try, and not
-// again within yieldPeriod: the webhook may be down for all.
+// An instance that cannot reach the webhook for yieldAfter lets another one lead, but not again within yieldPeriod,
+// because the webhook may be down for all.
 const (
 	yieldAfter  = 15 * time.Second
 	yieldPeriod = 5 * time.Minute
 )
 
-// Format is how an alert is written.
+// Format is the form of a message.
 type Format string
 
 // The formats.
@@ -51,50 +51,53 @@ const (
 	Slack   Format = "slack"
 )
 
-// Config says where alerts go.
+// Config configures a Channel.
 type Config struct {
-	URL    string // of the webhook, http or https; also a private address
+	URL    string // URL of the webhook, http or https; private addresses are allowed
 	Format Format
-	Secret []byte       // signs JSON; empty = not signed
-	Log    *slog.Logger // nil = silent
-	// Leads says whether this instance of the API is the one that sends. The others keep
-	// their alerts for Patience, in case they are to go on. nil = it is alone.
+	Secret []byte       // signs JSON messages; empty = not signed
+	Log    *slog.Logger // nil = discard
+	// Leads reports whether this instance sends alerts. Others keep theirs for Patience in case they have to take over.
+	// nil = always.
 	Leads func() bool
-	// Yield lets another instance lead, if there is one; nil = there is none.
+	// Yield lets another instance lead; nil = there is none.
 	Yield func()
-	// Settled is told of each alert that was taken or given up, and not of those that still
-	// waited when Run ended. It must not block; nil = nobody wants to know.
+	// Settled is called with each alert that was delivered or given up, but not with those still waiting when Run ends.
+	// It must not block; nil = ignored.
 	Settled func(fleet.Alert)
 }
 
-// Channel sends alerts. Make it with [New]; nothing goes out before Run.
+// Channel delivers alerts to a webhook. Create it with [New]; Run sends.
 type Channel struct {
 	cfg    Config
 	target *url.URL
 	client *http.Client
 	counts counts
-	gave   time.Time // when it last let another instance lead; only for Run
+	gave   time.Time // when it last yielded; used only by Run
 
-	wake chan struct{} // there may be something to send
-	mu   sync.Mutex    // guards what follows
+	wake chan struct{} // signals new alerts
+	mu   sync.Mutex    // guards the following fields
 	out  outbox
-	sent []fleet.Alert // by the message under way
+	sent []fleet.Alert // being delivered now
+	now  message       // the same; zero = none
+	gone bool          // another instance has delivered it
 	fail failure       // of the last attempt
+	// reached is when an alert was last delivered; zero = never.
+	reached time.Time
 }
 
-// failure is why the webhook does not take alerts; zero = it does, as far as is known.
+// failure is why deliveries fail; zero = they do not.
 type failure struct {
 	err   error
 	since time.Time
 }
 
-// Counts is what became of alerts. Dropped ones found the queue full or were refused
-// to the end.
+// Counts are totals of alerts. Dropped ones found the queue full or were rejected.
 type Counts struct{ Sent, Retried, Dropped uint64 }
 
 type counts struct{ sent, retried, dropped atomic.Uint64 }
 
-// New checks cfg.
+// New validates cfg.
 func New(cfg Config) (*Channel, error) {
 	u, err := url.Parse(cfg.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
@@ -125,48 +128,79 @@ func New(cfg Config) (*Channel, error) {
 	}, nil
 }
 
-// Counts says what became of the alerts so far.
+// Counts returns the totals so far.
 func (c *Channel) Counts() Counts {
 	return Counts{Sent: c.counts.sent.Load(), Retried: c.counts.retried.Load(), Dropped: c.counts.dropped.Load()}
 }
 
-// Send is [Channel.SendAll] of one.
+// Send is [Channel.SendAll] for one alert.
 func (c *Channel) Send(a fleet.Alert) { c.SendAll([]fleet.Alert{a}) }
 
-// SendAll queues alerts that came together, so that the weightiest goes first. It never blocks.
+// SendAll queues alerts that belong together, so that the most important one goes first. It never blocks.
 func (c *Channel) SendAll(all []fleet.Alert) {
+	c.drop(c.queue(all), errTooMany)
+}
+
+// queue is SendAll, but returns the alerts that it dropped because there are too many.
+func (c *Channel) queue(all []fleet.Alert) (dropped []fleet.Alert) {
 	if len(all) == 0 {
-		return
+		return nil
 	}
 	now := time.Now()
-	var dropped []fleet.Alert
 	c.mu.Lock()
 	for _, a := range all {
 		dropped = append(dropped, c.out.add(now, a)...)
 	}
 	c.mu.Unlock()
-	c.drop(dropped, errTooMany)
 	select {
 	case c.wake <- struct{}{}:
 	default:
 	}
+	return dropped
 }
 
-// Told forgets the alerts that another instance of the API has sent.
-func (c *Channel) Told(all []fleet.Alert) {
+// holds reports whether an alert, or a reminder of it, is not delivered yet.
+func (c *Channel) holds(a fleet.Alert) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.out.told(all)
+	return slices.ContainsFunc(c.sent, a.Is) || slices.ContainsFunc(c.out.waiting, func(m message) bool { return slices.ContainsFunc(m.of, a.Is) })
 }
 
-// Waits says whether there are alerts that the operator is not known to have been told.
+// same reports whether the channel delivers as cfg says.
+func (c *Channel) same(cfg Config) bool {
+	return c.cfg.URL == cfg.URL && c.cfg.Format == cfg.Format && bytes.Equal(c.cfg.Secret, cfg.Secret)
+}
+
+// reachedSince reports whether an alert was delivered since then.
+func (c *Channel) reachedSince(at time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.reached.After(at)
+}
+
+// MarkDelivered removes alerts that another instance has delivered.
+func (c *Channel) MarkDelivered(all []fleet.Alert) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.out.withdraw(all)
+	c.gone = c.gone || len(c.sent) > 0 && deliveredBy(all)(c.now)
+}
+
+// withdrawn reports whether another instance has delivered the message that this one is about to repeat.
+func (c *Channel) withdrawn() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.gone
+}
+
+// Waits reports whether there are undelivered alerts.
 func (c *Channel) Waits() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.out.waiting) > 0
 }
 
-// Waiting are the alerts that were not delivered yet.
+// Waiting returns the undelivered alerts.
 func (c *Channel) Waiting() []fleet.Alert {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -177,7 +211,7 @@ func (c *Channel) Waiting() []fleet.Alert {
 	return all
 }
 
-// Reach says whether there is a way to the webhook. It tells that nothing.
+// Reach checks that the webhook's server is reachable, without sending anything.
 func (c *Channel) Reach(ctx context.Context) error {
 	transport, at := c.client.Transport.(*http.Transport), c.target
 	if via, err := transport.Proxy(&http.Request{URL: c.target}); err == nil && via != nil {
@@ -188,27 +222,27 @@ func (c *Channel) Reach(ctx context.Context) error {
 	switch {
 	case err == nil:
 		return conn.Close()
-	case errors.Is(err, syscall.ECONNREFUSED): // by somebody who is there
+	case errors.Is(err, syscall.ECONNREFUSED): // a refused connection proves it, too
 		return nil
 	}
 	return c.scrub(err)
 }
 
-// Failing says why the webhook does not take alerts, and since when; nil = it took the last one, there was none, or
-// another instance sends them.
+// Failing returns why deliveries fail, and since when; nil = the last one succeeded, there was none, or another
+// instance sends.
 func (c *Channel) Failing() (since time.Time, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.fail.since, c.fail.err
 }
 
-// attempted notes how an attempt went.
+// attempted records the result of an attempt.
 func (c *Channel) attempted(now time.Time, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
 	case err == nil:
-		c.fail = failure{}
+		c.fail, c.reached = failure{}, now
 	case c.fail.err == nil:
 		c.fail = failure{err, now}
 	default:
@@ -224,10 +258,10 @@ func (c *Channel) drop(all []fleet.Alert, err error) {
 	}
 }
 
-// lookAgain is how soon it is noticed that this instance is to send.
+// lookAgain is the interval at which a change of the leader is noticed.
 const lookAgain = time.Second
 
-// Run sends until ctx ends, and returns its cause. What waits then is left in Waiting.
+// Run delivers alerts until ctx ends, and returns its cause. The rest can be read with Waiting.
 func (c *Channel) Run(ctx context.Context) error {
 	defer c.client.CloseIdleConnections()
 	tick := time.NewTicker(lookAgain)
@@ -256,17 +290,18 @@ func (c *Channel) next() (message, bool) {
 		return message{}, false
 	}
 	m, ok := c.out.next(now)
-	c.sent = m.of
+	c.sent, c.now, c.gone = m.of, m, false
 	return m, ok
 }
 
-// settle is what follows a delivery.
+// settle handles the result of a delivery.
 func (c *Channel) settle(ctx context.Context, m message, err error) {
 	switch {
 	case err == nil:
 		for _, a := range m.of {
 			c.cfg.Settled(a)
 		}
+	case errors.Is(err, errDelivered):
 	case errors.Is(err, errNotOurs):
 		c.mu.Lock()
 		dropped := c.out.again(m)
@@ -274,7 +309,7 @@ func (c *Channel) settle(ctx context.Context, m message, err error) {
 		c.drop(dropped, errTooMany)
 	case ctx.Err() == nil:
 		c.drop(m.of, err)
-	default: // it waits for the next process
+	default: // the next process will send it
 		return
 	}
 	c.mu.Lock()
@@ -284,14 +319,19 @@ func (c *Channel) settle(ctx context.Context, m message, err error) {
 
 var (
 	errTooMany = errors.New("too many alerts wait")
-	// errNotOurs is an alert that another instance is to send by now.
+	// errNotOurs means that another instance has taken over.
 	errNotOurs = errors.New("another instance sends alerts")
+	// errDelivered means that another instance delivered the message while this one waited to try again.
+	errDelivered = errors.New("delivered by another instance")
 )
 
-// deliver tries until the alert is taken, or refused for good.
+// deliver retries until the message is accepted or finally rejected.
 func (c *Channel) deliver(ctx context.Context, m *message) error {
 	began := time.Now()
 	for {
+		if c.withdrawn() {
+			return errDelivered
+		}
 		if !c.cfg.Leads() {
 			return errNotOurs
 		}
@@ -327,7 +367,7 @@ func (c *Channel) deliver(ctx context.Context, m *message) error {
 	}
 }
 
-// yield lets another instance lead, unless it did so a moment ago.
+// yield lets another instance lead, at most once in yieldPeriod.
 func (c *Channel) yield(now time.Time) bool {
 	if c.cfg.Yield == nil || !c.gave.IsZero() && now.Sub(c.gave) < yieldPeriod {
 		return false

@@ -81,7 +81,7 @@ func down(node string) fleet.Alert {
 	}
 }
 
-// A42: two attempts fail, and what the third delivers still has a valid signature.
+// Two attempts fail, and what the third delivers still has a valid signature.
 func TestEveryAttemptIsSigned(t *testing.T) {
 	verifier, err := webhooks.NewWebhook("whsec_" + base64.StdEncoding.EncodeToString(secret))
 	if err != nil {
@@ -138,6 +138,26 @@ func TestOrder(t *testing.T) {
 	if fmt.Sprint(got) != "[n1 n2 n3]" {
 		t.Errorf("alerts came as %v", got)
 	}
+}
+
+// TestDeliveredMeanwhile: an alert that another instance delivers while this one waits to try again is not repeated, even
+// if this one leads by then.
+func TestDeliveredMeanwhile(t *testing.T) {
+	posts := 0
+	hook := func(w http.ResponseWriter, _ *http.Request) {
+		posts++
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}
+	receive(t, Config{Format: JSON}, hook, func(c *Channel) {
+		c.Send(down("edge1"))
+		synctest.Wait()
+		c.MarkDelivered([]fleet.Alert{down("edge1")})
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if posts != 1 || len(c.Waiting()) != 0 {
+			t.Errorf("%d attempts, %d alerts pending, want 1 and none", posts, len(c.Waiting()))
+		}
+	})
 }
 
 func TestWaits(t *testing.T) {

@@ -1,8 +1,7 @@
-// Package alert sends the alerts of a fleet to the operator's webhook: as a message for
-// Discord or Slack, or as JSON, signed as Standard Webhooks says.
+// Package alert sends the alerts of a fleet to the operator's webhook: as a message for Discord or Slack, or as JSON
+// signed according to Standard Webhooks.
 //
-// [Read] takes the webhook's URL and the secret from their files, [New] makes a
-// [Channel] of them, [Channel.Send] hands it an alert and never waits. Alerts go out one
-// after the other, so that none overtakes another. The URL is a secret: no log line and
-// no error shows any of it.
+// [Read] reads the webhook's URL and secret from files, [New] creates a [Channel], and [Channel.Send] queues an alert
+// without blocking. Alerts are sent one at a time, so they arrive in order. The URL is a secret and never appears in
+// logs or errors.
 package alert

@@ -11,9 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// Read fills in cfg.URL and cfg.Secret from the first lines of their files; secretFile
-// may be "". An empty URL file means no channel: cfg.URL stays empty then, and that is
-// among the warnings for the log. Errors never show what a file holds.
+// Read sets cfg.URL and cfg.Secret from the first lines of their files; secretFile may be "". If the URL file is empty,
+// cfg.URL stays empty and a warning says so. Errors do not contain the contents of the files.
 func Read(cfg Config, urlFile, secretFile string) (_ Config, warnings []string, err error) {
 	var open bool
 	if cfg.URL, open, err = firstLine(urlFile); err != nil {
@@ -41,8 +40,7 @@ func Read(cfg Config, urlFile, secretFile string) (_ Config, warnings []string, 
 	return cfg, warnings, nil
 }
 
-// firstLine also says whether everybody can read the file. Its group may: that is how
-// systemd hands credentials over.
+// firstLine also reports whether others can read the file. Its group may: systemd passes credentials that way.
 func firstLine(name string) (line string, open bool, err error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -57,11 +55,10 @@ func firstLine(name string) (line string, open bool, err error) {
 	if err != nil {
 		return "", false, err
 	}
-	line, _, _ = strings.Cut(string(text.Decode(doc)), "\n")
-	return text.Trim(line), info.Mode().Perm()&0o007 != 0, nil
+	return text.FirstLine(doc), info.Mode().Perm()&0o007 != 0, nil
 }
 
-// parseSecret reads a secret as Standard Webhooks writes it.
+// parseSecret reads a secret in the form of Standard Webhooks.
 func parseSecret(text string) ([]byte, error) {
 	secret, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(text, "whsec_"))
 	if err != nil || len(secret) < 24 || len(secret) > 64 {

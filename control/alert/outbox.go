@@ -12,51 +12,50 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
-// MaxApart is how many messages go out within a minute, each for one alert. After that there is one
-// every gather, which stands for all that came meanwhile.
+// MaxApart is how many messages with a single alert are sent within a minute. After that, one message each gather
+// interval sums up the rest.
 const MaxApart = 20
 
 const gather = 10 * time.Second
 
-// maxNames is how many subjects that message names of each type.
+// maxNames is the number of subjects that a summary names for each type.
 const maxNames = 3
 
-// message is what is sent at once.
+// message is sent as a whole.
 type message struct {
 	fleet.Alert
 	id    string
-	of    []fleet.Alert // that it stands for, the newest last
-	parts []message     // those that it sums up; nil = it does not
-	since time.Time     // when the first of them came
-	tries int           // to deliver it
+	of    []fleet.Alert // the alerts that it stands for, newest last
+	parts []message     // messages that it sums up; nil = none
+	since time.Time     // time of the first alert
+	tries int           // delivery attempts
 }
 
-// outbox holds what the operator does not know yet: the weightiest first, and of one weight
-// the oldest.
+// outbox is the queue of undelivered messages, ordered by importance and then by age.
 type outbox struct {
 	waiting []message
-	sent    []time.Time // when the last messages for one alert went out, at most MaxApart
-	rest    time.Time   // when the last one went out beyond those
+	sent    []time.Time // times of the last single messages, at most MaxApart
+	rest    time.Time   // time of the last summary
 }
 
-// weights order the types; the least comes first.
-var weights = map[fleet.AlertType]int{fleet.StoreDown: 1, fleet.RegionDown: 1, fleet.RelayDown: 3, fleet.PublisherGone: 4, fleet.RelaySaturated: 5}
+// weights order alert types; the lowest is sent first.
+var weights = map[fleet.AlertType]int{fleet.FleetDown: 1, fleet.StoreDown: 1, fleet.RegionDown: 1, fleet.RelayDown: 3, fleet.PublisherGone: 4, fleet.RelaySaturated: 5}
 
 func weight(a fleet.Alert) int {
-	if a.Type == fleet.RelayDown && a.Role == fleet.Origin { // its region goes with it
+	if a.Type == fleet.RelayDown && a.Role == fleet.Origin { // its region is down, too
 		return 2
 	}
 	return cmp.Or(weights[a.Type], 6)
 }
 
-// add puts an alert in its place, and returns what there is no room for.
+// add queues an alert and returns those dropped for it.
 func (o *outbox) add(now time.Time, a fleet.Alert) (dropped []fleet.Alert) {
 	o.join(message{Alert: a, id: a.ID(), of: []fleet.Alert{a}, since: now})
 	return o.trim()
 }
 
-// join takes in a message that came later than all others. It takes the place of an earlier one about the same
-// subject that it would overtake.
+// join queues a message that is newer than all others. It is combined with an earlier one about the same subject that
+// it would overtake.
 func (o *outbox) join(m message) {
 	i := slices.IndexFunc(o.waiting, func(w message) bool { return weight(w.Alert) > weight(m.Alert) && w.Subject() == m.Subject() })
 	if i >= 0 {
@@ -68,7 +67,7 @@ func (o *outbox) join(m message) {
 	o.put(m)
 }
 
-// trim drops the least where there are too many.
+// trim drops the least important messages beyond MaxQueue.
 func (o *outbox) trim() (dropped []fleet.Alert) {
 	for _, m := range o.waiting[min(len(o.waiting), MaxQueue):] {
 		dropped = append(dropped, m.of...)
@@ -77,7 +76,7 @@ func (o *outbox) trim() (dropped []fleet.Alert) {
 	return dropped
 }
 
-// again takes back a message that was taken out, or all that it sums up. The others came later.
+// again puts back a message taken with next, or all that it sums up. The others are newer.
 func (o *outbox) again(m message) (dropped []fleet.Alert) {
 	later := o.waiting
 	o.waiting = m.parts
@@ -93,7 +92,7 @@ func (o *outbox) again(m message) (dropped []fleet.Alert) {
 	return o.trim()
 }
 
-// put puts a message behind those that weigh as much.
+// put inserts a message behind those of the same weight.
 func (o *outbox) put(m message) {
 	i, _ := slices.BinarySearchFunc(o.waiting, m, func(w, m message) int {
 		return cmp.Or(cmp.Compare(weight(w.Alert), weight(m.Alert)), w.since.Compare(m.since), -1)
@@ -101,7 +100,7 @@ func (o *outbox) put(m message) {
 	o.waiting = slices.Insert(o.waiting, i, m)
 }
 
-// next takes out what is to be sent now; false = nothing.
+// next removes and returns the message to send now, if any.
 func (o *outbox) next(now time.Time) (m message, ok bool) {
 	if len(o.waiting) == 0 {
 		return m, false
@@ -123,23 +122,28 @@ func (o *outbox) next(now time.Time) (m message, ok bool) {
 	return m, true
 }
 
-// told forgets what another instance of the API has told.
-func (o *outbox) told(all []fleet.Alert) {
+// withdraw removes alerts delivered by another instance.
+func (o *outbox) withdraw(all []fleet.Alert) {
+	o.waiting = slices.DeleteFunc(o.waiting, deliveredBy(all))
+}
+
+// deliveredBy returns a function that reports whether a message is about one of these alerts.
+func deliveredBy(all []fleet.Alert) func(message) bool {
 	about := make(map[string][]fleet.Alert)
 	for _, a := range all {
 		about[a.Subject()] = append(about[a.Subject()], a)
 	}
-	o.waiting = slices.DeleteFunc(o.waiting, func(m message) bool {
-		return slices.ContainsFunc(about[m.Subject()], func(a fleet.Alert) bool { return m.Same(a) && m.Seq <= a.Seq }) // later ones are not told yet
-	})
+	return func(m message) bool {
+		return slices.ContainsFunc(about[m.Subject()], func(a fleet.Alert) bool { return m.Same(a) && m.Seq <= a.Seq }) // newer ones are not delivered yet
+	}
 }
 
-// forget drops what came before a time.
+// forget removes messages older than before.
 func (o *outbox) forget(before time.Time) {
 	o.waiting = slices.DeleteFunc(o.waiting, func(m message) bool { return m.since.Before(before) })
 }
 
-// sumUp makes one message of many, which are in the order of their weight.
+// sumUp combines messages, which are ordered by weight.
 func sumUp(now time.Time, all []message) message {
 	sum := message{Alert: fleet.Alert{Type: fleet.AlertsMore, At: now.UTC().Truncate(time.Second)}, parts: all}
 	var kinds []fleet.AlertType
@@ -163,7 +167,7 @@ func sumUp(now time.Time, all []message) message {
 	return sum
 }
 
-// brief names the first and says how many more there are.
+// brief lists the first names and the number of others.
 func brief(names []string) string {
 	if more := len(names) - maxNames; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), more)

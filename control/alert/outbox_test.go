@@ -90,7 +90,7 @@ func TestSummaryNotDelivered(t *testing.T) {
 	o.add(noon, down("later"))
 	o.again(m)
 	o.forget(noon.Add(-Patience))
-	o.told([]fleet.Alert{told})
+	o.withdraw([]fleet.Alert{told})
 	if got := o.texts(noon.Add(time.Minute)); !slices.Equal(got, []string{"relay.down node n 0 1", "relay.down node later 0 1", "relay.up node n 0 1"}) {
 		t.Errorf("there is %q", got)
 	}
@@ -164,7 +164,7 @@ func TestFollowers(t *testing.T) {
 			t.Errorf("without the lead %v is sent", got)
 		}
 		told.At = told.At.Add(2 * time.Second) // as the other noticed it
-		c.Told([]fleet.Alert{told})
+		c.MarkDelivered([]fleet.Alert{told})
 		leads.Store(true)
 		time.Sleep(time.Minute)
 		synctest.Wait()
@@ -242,7 +242,7 @@ func TestLargeFleet(t *testing.T) {
 	for n := range told {
 		told[n] = down(fmt.Sprint("told", n, id))
 	}
-	if n := testing.AllocsPerRun(1, func() { o.told(told) }); n > 20*relays {
+	if n := testing.AllocsPerRun(1, func() { o.withdraw(told) }); n > 20*relays {
 		t.Errorf("%v allocations to compare %d alerts with %d", n, relays, relays)
 	}
 	another := down("another" + id)

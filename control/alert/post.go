@@ -3,6 +3,9 @@ package alert
 import (
 	"bytes"
 	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -13,19 +16,18 @@ import (
 	"time"
 )
 
-// refusal is an answer other than success.
+// refusal is a response other than success.
 type refusal struct {
 	status int
-	final  bool          // the same alert would be refused again
-	after  time.Duration // when to try again; 0 = not said
+	final  bool          // retrying does not help
+	after  time.Duration // from Retry-After; 0 = absent
 }
 
 func (r *refusal) Error() string {
 	return fmt.Sprintf("the webhook answered %d %s", r.status, http.StatusText(r.status))
 }
 
-// post makes one attempt. It is signed with the time at which it is made: receivers
-// refuse signatures that are old.
+// post makes one attempt. The signature contains the current time, because receivers reject old ones.
 func (c *Channel) post(ctx context.Context, m message) error {
 	body, err := encode(c.cfg.Format, m.Alert)
 	if err != nil {
@@ -45,7 +47,7 @@ func (c *Channel) post(ctx context.Context, m message) error {
 		return c.scrub(err)
 	}
 	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // so that the connection serves again
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // so that the connection can be reused
 	switch code := resp.StatusCode; {
 	case code/100 == 2:
 		return nil
@@ -56,7 +58,7 @@ func (c *Channel) post(ctx context.Context, m message) error {
 	}
 }
 
-// retryAfter reads seconds, of which Discord sends fractions, or a date.
+// retryAfter reads seconds, possibly fractional as sent by Discord, or a date.
 func retryAfter(value string, now time.Time) time.Duration {
 	if s, err := strconv.ParseFloat(value, 64); err == nil {
 		return time.Duration(max(0, min(s, longestAsk.Seconds())) * float64(time.Second))
@@ -67,8 +69,7 @@ func retryAfter(value string, now time.Time) time.Duration {
 	return 0
 }
 
-// scrub cuts the webhook's URL out of an error, with every part that would tell where
-// it is.
+// scrub removes the webhook's URL and all its parts from an error.
 func (c *Channel) scrub(err error) error {
 	var outer *url.Error
 	if errors.As(err, &outer) {
@@ -81,4 +82,18 @@ func (c *Channel) scrub(err error) error {
 		}
 	}
 	return errors.New(text)
+}
+
+// sign sets the headers of Standard Webhooks: the message id, which is the same for all attempts, the time of this
+// attempt, and with a secret the signature of both and the body.
+func sign(h http.Header, secret []byte, id string, now time.Time, body []byte) {
+	stamp := strconv.FormatInt(now.Unix(), 10)
+	h.Set("Webhook-Id", id)
+	h.Set("Webhook-Timestamp", stamp)
+	if len(secret) == 0 {
+		return
+	}
+	mac := hmac.New(sha256.New, secret)
+	fmt.Fprintf(mac, "%s.%s.%s", id, stamp, body)
+	h.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
-// encode writes an alert as the format wants it.
+// encode returns the body of a message.
 func encode(format Format, a fleet.Alert) ([]byte, error) {
 	switch format {
 	case JSON:
 		return json.Marshal(a)
-	case Discord: // names must not call people
+	case Discord: // text from outside must not notify people
 		return json.Marshal(map[string]any{"content": sentence(a, "**"), "allowed_mentions": map[string]any{"parse": []string{}}})
 	case Slack:
 		return json.Marshal(map[string]string{"text": strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(sentence(a, "*"))})
@@ -24,10 +24,10 @@ func encode(format Format, a fleet.Alert) ([]byte, error) {
 var marks = map[fleet.AlertType]string{
 	fleet.RelayDown: "🔴", fleet.RegionDown: "🔴", fleet.RelayUp: "🟢", fleet.RegionUp: "🟢",
 	fleet.RelaySaturated: "🟠", fleet.RelayAdmitting: "🟢", fleet.PublisherGone: "⚪", fleet.PublisherBack: "🟢", fleet.AlertsMore: "🟠",
-	fleet.StoreDown: "🔴", fleet.StoreUp: "🟢",
+	fleet.StoreDown: "🔴", fleet.StoreUp: "🟢", fleet.FleetDown: "🔴", fleet.FleetUp: "🟢", fleet.AlertsTest: "🔔",
 }
 
-// sentence is an alert for people. bold is what the service sets around bold text.
+// sentence describes an alert for people. bold is the service's markup for bold text.
 func sentence(a fleet.Alert, bold string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s%s%s", marks[a.Type], bold, a.Type, bold)
@@ -38,6 +38,7 @@ func sentence(a fleet.Alert, bold string) string {
 		b.WriteString(" of the control API: nobody new is seated")
 	case a.Type == fleet.StoreUp:
 		b.WriteString(" of the control API: viewers are seated again")
+	case a.Type == fleet.FleetDown, a.Type == fleet.FleetUp, a.Type == fleet.AlertsTest: // the reason says it, if there is one
 	case a.Type == fleet.PublisherBack:
 		fmt.Fprintf(&b, " `%s`, now at %s", strings.ReplaceAll(a.Scope, "`", "'"), a.Node)
 	case a.Scope != "":
@@ -55,6 +56,9 @@ func sentence(a fleet.Alert, bold string) string {
 	}
 	if a.Count > 1 && a.Type != fleet.AlertsMore {
 		fmt.Fprintf(&b, " (%d changes)", a.Count)
+	}
+	if a.Reminder > 0 {
+		fmt.Fprintf(&b, " (it still is; reminder %d)", a.Reminder)
 	}
 	fmt.Fprintf(&b, " at %s", a.At.UTC().Format("15:04:05 UTC"))
 	why, _, _ := strings.Cut(a.Reason, ": ")

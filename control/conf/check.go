@@ -29,7 +29,12 @@ func (v *Control) problems() config.Problems {
 	var c checker
 	c.fail(v.Listen == "", "listen", "want host:port")
 	c.fail(len(v.TLSCert) != len(v.TLSKey), "tls_cert", "%d certificates and %d keys", len(v.TLSCert), len(v.TLSKey))
-	c.fail(len(v.TLSRoots) > 0 && len(v.TLSCert) == 0, "tls_roots", "needs tls_cert: client certificates come with TLS")
+	err := certs.CheckNames(v.TLSACME)
+	c.fail(err != nil, "tls_acme", "%v", err)
+	for key, err := range v.ACME.Check("acme.", v.TLSACME) {
+		c.fail(true, key, "%v", err)
+	}
+	c.fail(len(v.TLSRoots) > 0 && len(v.TLSCert)+len(v.TLSACME) == 0, "tls_roots", "needs tls_cert or tls_acme: client certificates come with TLS")
 	c.fail(v.FleetFile == "" && len(v.Relays) == 0, "fleet_file", "neither fleet_file nor relays is set: there is no relay to offer")
 	c.fail(v.FleetFile != "" && len(v.Relays) > 0, "relays", "is set beside fleet_file: want one of them")
 	c.fail(v.FleetFile != "" && v.MeterKeyFile == "", "meter_key_file", "is needed with a fleet_file: agents report the relays")

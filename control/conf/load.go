@@ -1,8 +1,9 @@
 package conf
 
 import (
+	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/internal/manual"
 )
 
 // Prefix begins the name of every variable.
@@ -10,7 +11,7 @@ const Prefix = "MOQMESH_API_"
 
 func schema() *config.Schema[Control] {
 	return config.New(Default(), config.Options{
-		Program: "moqmesh-control", Version: conf.Build, Prefix: Prefix,
+		Program: "moqmesh-control", Version: build.Read().Version, Prefix: Prefix,
 		Summary: "moqmesh-control is the control API of a fleet of relays.",
 		Unsupported: []config.Unsupported{
 			{Key: "operator_alert_url", Note: "a webhook's URL is a secret; write it into a file and name that in operator_alert_url_file"},
@@ -41,3 +42,6 @@ func Strays(environ []string) config.Problems { return schema().Strays(environ) 
 
 // Keys describes every setting, for documentation.
 func Keys() []config.Key { return schema().Keys() }
+
+// Manual describes the settings for the man page and for completions.
+func Manual() manual.Command { return schema().Manual() }

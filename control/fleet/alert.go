@@ -8,27 +8,35 @@ import (
 	"time"
 )
 
-// AlertType is what an alert is about.
+// AlertType is the kind of an alert.
 type AlertType string
 
-// The alerts. Those of relays name a node, those of regions a region, and
-// PublisherGone and PublisherBack a scope and the node where it was or is. Those of the store name nothing.
+// The types of alerts. Those about relays name a node, those about regions a region, PublisherGone and PublisherBack a
+// scope and its node. Those about the store and the whole fleet name nothing.
 const (
 	RelayDown      AlertType = "relay.down"
 	RelayUp        AlertType = "relay.up"
 	RelaySaturated AlertType = "relay.saturated"
-	RelayAdmitting AlertType = "relay.admitting" // takes viewers again after it was saturated
+	RelayAdmitting AlertType = "relay.admitting" // takes viewers again after being saturated
 	RegionDown     AlertType = "region.down"
 	RegionUp       AlertType = "region.up"
+	FleetDown      AlertType = "fleet.down" // no region takes viewers
+	FleetUp        AlertType = "fleet.up"
 	PublisherGone  AlertType = "publisher.gone" // the last publisher of a scope left
-	PublisherBack  AlertType = "publisher.back" // it publishes again, within BackWithin
+	PublisherBack  AlertType = "publisher.back" // publishes again within BackWithin
 	StoreDown      AlertType = "store.down"     // the control API's own store takes no changes
 	StoreUp        AlertType = "store.up"
-	AlertsMore     AlertType = "alerts.more" // stands for the rest where too many came at once
+	AlertsMore     AlertType = "alerts.more" // sums up the rest when there are too many at once
+	AlertsTest     AlertType = "alerts.test" // an operator asked for it
 )
 
-// Alert is something that the operator is told. Its JSON is what the alert channel
-// sends; fields that say nothing are left out.
+// AlertTypes are those of events.
+var AlertTypes = []AlertType{
+	RelayDown, RelayUp, RelaySaturated, RelayAdmitting, RegionDown, RegionUp, FleetDown, FleetUp, PublisherGone, PublisherBack, StoreDown, StoreUp,
+}
+
+// Alert is an event that the operator is notified of. Its JSON is the body sent to the webhook; empty fields are
+// omitted.
 type Alert struct {
 	Type   AlertType `json:"type"`
 	At     time.Time `json:"at"` // UTC, in whole seconds
@@ -38,43 +46,53 @@ type Alert struct {
 	URL    string    `json:"url,omitempty"`
 	Scope  string    `json:"scope,omitempty"`
 	Reason string    `json:"reason,omitempty"`
-	// LastHeartbeat is how many seconds ago a node was last heard from; nil = never, or
-	// not what this is about.
+	// LastHeartbeat is the age of a node's last heartbeat in seconds; nil = none, or not relevant.
 	LastHeartbeat *int `json:"last_heartbeat_s_ago,omitempty"`
-	// Count is how many changes this stands for; 0 = one. The type is that of the last.
+	// Count is the number of changes that this alert sums up; 0 = one. Type is that of the last change.
 	Count int `json:"count,omitempty"`
-	// Seq counts the alerts of one node, region or scope from 0. Deliveries may overtake
-	// each other; the greatest is the newest.
+	// Seq numbers the alerts of one node, region or scope from 0. Deliveries may arrive out of order; the highest
+	// number is the newest.
 	Seq uint64 `json:"seq,omitempty"`
-	// Since is when what the alert reports began, by the agent's clock if it told; zero = at At.
+	// Reminder counts the reminders of an alert whose state goes on; 0 = this is the alert itself.
+	Reminder int `json:"reminder,omitempty"`
+	// Since is when the reported state began, by the agent's clock if it reported one; zero = At.
 	Since time.Time `json:"-"`
 }
 
-// ID is the same for all alerts that report one event, whichever instance of the
-// API sends them, and however often. Instances notice it up to a minute apart, so they go by
-// the number, which all learn of (see [State.Told]). The hour is there for a number that
-// comes again when nobody remembers it: that in which the event began, which a beat told to all.
+// ID identifies the event: it is the same for every delivery and for every instance of the API that reports it.
+// Instances notice an event up to a minute apart, so the id is made of the sequence number, which they share (see
+// [State.MarkDelivered]). It also contains the hour in which the event began, in case a number is used again after all state was
+// lost.
 func (a Alert) ID() string {
 	began := a.Since
 	if began.IsZero() {
 		began = a.At
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s\n%d\n%d", a.Type, a.Subject(), a.Seq, began.Truncate(time.Hour).Unix()))
+	text := fmt.Appendf(nil, "%s\n%s\n%d\n%d", a.Type, a.Subject(), a.Seq, began.Truncate(time.Hour).Unix())
+	if a.Reminder > 0 {
+		text = fmt.Appendf(text, "\n%d", a.Reminder)
+	}
+	sum := sha256.Sum256(text)
 	return "msg_" + hex.EncodeToString(sum[:16])
 }
 
-// Same says that two instances of the API seem to report the same event: they notice it seconds
-// apart, and one does not often alert of the like about the same subject within Quiet.
+// Same reports whether two instances of the API probably mean the same event: they notice it seconds apart, and one
+// instance rarely sends two alerts of one type about one subject within Quiet.
 func (a Alert) Same(b Alert) bool {
 	return a.Type == b.Type && a.Subject() == b.Subject() && a.At.Sub(b.At).Abs() < Quiet/2
 }
 
-// compare orders alerts by when they came: those about one subject also within a second.
+// Is reports whether b is this alert, or a reminder of it.
+func (a Alert) Is(b Alert) bool {
+	return a.Seq == b.Seq && a.Type == b.Type && a.Scope == b.Scope && a.Node == b.Node && a.Region == b.Region && a.At.Equal(b.At)
+}
+
+// compare orders alerts by time, and those about one subject also within a second.
 func (a Alert) compare(b Alert) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq)) }
 
 func (a Alert) after(b Alert) bool { return a.compare(b) > 0 }
 
-// Subject is what the alert is about: a node, a region, a scope or the store.
+// Subject identifies what the alert is about: a node, a region, a scope, the store or the fleet.
 func (a Alert) Subject() string {
 	switch {
 	case a.Scope != "":
@@ -83,6 +101,8 @@ func (a Alert) Subject() string {
 		return "node " + a.Node
 	case a.ofStore():
 		return "store"
+	case a.Type == FleetDown, a.Type == FleetUp:
+		return "fleet"
 	}
 	return "region " + a.Region
 }

@@ -1,10 +1,9 @@
-// Package fleet knows the relays of a deployment and how they are.
+// Package fleet tracks the relays of a deployment.
 //
-// [Parse] reads the fleet file: regions, each an origin and its edges, and what
-// their links cost. [State] is the state machine over the file, the heartbeats of
-// the relays' agents and the time. It says which node is up, saturated, cordoned or
-// down, what to alert the operator of, who pulls from whom, and what the status and
-// fleet documents show.
+// [Parse] reads the fleet file: the regions, each with an origin and edges, and the costs of their links. [State] is a
+// state machine driven by that file, the heartbeats of the agents beside the relays, and the time. It decides which
+// nodes are up, saturated, cordoned or down, which alerts to send, which relay pulls from which, and what the status
+// and fleet documents contain.
 //
-// Nothing here does IO, reads a clock or starts a goroutine; the caller brings all.
+// The package does no IO, reads no clock and starts no goroutine.
 package fleet

@@ -7,10 +7,10 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// Health is how a region or the whole fleet is.
+// Health is the state of a region or of the whole fleet.
 type Health string
 
-// Bounds of what is kept and shown.
+// Limits of what is kept and shown.
 const (
 	MaxAlerts    = 200
 	MaxIncidents = 20
@@ -18,34 +18,34 @@ const (
 
 // The healths.
 const (
-	Well     Health = "up"       // every relay serves
-	Degraded Health = "degraded" // it serves, but not with every relay
+	Well     Health = "up"       // all relays serve
+	Degraded Health = "degraded" // it serves, but some relays do not
 	Failed   Health = "down"     // it cannot serve
 )
 
-// NodeStatus is how a node is.
+// NodeStatus is the state of a node.
 type NodeStatus string
 
-// The statuses. See [State] for when each holds.
+// The statuses. [State] defines them.
 const (
 	Unknown   NodeStatus = "unknown"
 	Up        NodeStatus = "up"
 	Saturated NodeStatus = "saturated"
 	Cordoned  NodeStatus = "cordoned"
 	Down      NodeStatus = "down"
-	// Partly is for regions and the fleet alone: they serve, but not with every relay.
+	// Partly applies to regions and the fleet only: they serve, but some relays do not.
 	Partly NodeStatus = "degraded"
 )
 
-// Status is the document for everybody, GET /v1/status: no URL, scope or account.
+// Status is the public document, GET /v1/status. It contains no URL, scope or account.
 type Status struct {
 	State     Health         `json:"state"`
-	Condition NodeStatus     `json:"condition"` // the state, and what a "down" there comes from: see RegionStatus
+	Condition NodeStatus     `json:"condition"` // the state with the reason for "down": see RegionStatus
 	Home      string         `json:"home"`
 	At        time.Time      `json:"at"`
 	Regions   []RegionStatus `json:"regions"`
-	CutOff    bool           `json:"cut_off,omitempty"` // the API hears from nobody: all this is how it was before
-	Store     *StoreTrouble  `json:"store,omitempty"`   // absent = the API's own store takes changes
+	CutOff    bool           `json:"cut_off,omitempty"` // the API is cut off; this is the state before that
+	Store     *StoreTrouble  `json:"store,omitempty"`   // absent = the control API's store works
 	Incidents []Incident     `json:"incidents"`         // newest first, at most MaxIncidents
 	Events    []Event        `json:"events"`            // newest first, at most MaxEvents
 }
@@ -55,16 +55,15 @@ type RegionStatus struct {
 	ID    string `json:"id"`
 	Name  string `json:"name"`
 	State Health `json:"state"`
-	// Condition is the state, but tells apart why a region takes no new viewers: its edges are
-	// saturated, an operator cordoned them, nothing is known of it yet, or it is down.
+	// Condition is the state with the reason why a region takes no new viewers: its edges are saturated or cordoned,
+	// nothing is known yet, or it is down.
 	Condition NodeStatus  `json:"condition"`
 	Edges     int         `json:"edges"`
 	EdgesUp   int         `json:"edges_up"`
-	Nodes     []NodeBrief `json:"nodes"` // the origin first
+	Nodes     []NodeBrief `json:"nodes"` // origin first
 }
 
-// NodeBrief is what everybody may know of a node. Its figures are those of its last
-// beat.
+// NodeBrief is what is public about a node. Figures are those of its last heartbeat.
 type NodeBrief struct {
 	ID       string     `json:"id"`
 	Role     Role       `json:"role"`
@@ -74,12 +73,12 @@ type NodeBrief struct {
 	Mem      *float64   `json:"mem"`
 	Sessions int        `json:"sessions"`
 	SendMbps float64    `json:"send_mbps"`
-	LastSeen *int       `json:"last_seen_s"`        // seconds since its last beat; null = never
-	Since    int        `json:"since_s"`            // seconds in this status
-	Cordoned bool       `json:"cordoned,omitempty"` // also of a node that is down
+	LastSeen *int       `json:"last_seen_s"`        // seconds since its last heartbeat; null = never
+	Since    int        `json:"since_s"`            // seconds since the status began
+	Cordoned bool       `json:"cordoned,omitempty"` // set also while the node is down
 }
 
-// Incident is an alert without what only the operator may know.
+// Incident is an alert without the details that only operators may see.
 type Incident struct {
 	Type   AlertType `json:"type"`
 	Node   string    `json:"node,omitempty"`
@@ -87,7 +86,7 @@ type Incident struct {
 	At     time.Time `json:"at"`
 }
 
-// Overview is the operator's document, GET /v1/fleet.
+// Overview is the operators' document, GET /v1/fleet.
 type Overview struct {
 	State     Health        `json:"state"`
 	Condition NodeStatus    `json:"condition"` // as in a Status
@@ -96,23 +95,25 @@ type Overview struct {
 	Regions   []RegionFull  `json:"regions"`
 	CutOff    bool          `json:"cut_off,omitempty"` // as in a Status
 	Store     *StoreTrouble `json:"store,omitempty"`   // as in a Status
-	// Refused is what is wrong with the newest fleet file, a line each. The last good one stays in use; none = it is that.
+	// Refused lists what is wrong with the newest fleet file, which is then not in use; empty = it is in use.
 	Refused []string `json:"refused,omitempty"`
-	Webhook *Webhook `json:"webhook,omitempty"` // absent = an older API
+	Webhook *Webhook `json:"webhook,omitempty"` // absent = an API older than this field
 	Links   []Link   `json:"links"`             // who pulls from whom
 	Alerts  []Alert  `json:"alerts"`            // newest first, at most MaxAlerts
-	Events  []Event  `json:"events"`            // newest first, at most MaxEvents
-	// ViewerRelays is the list that a descriptor would carry now, without the scope.
+	// Ongoing are the alerts whose state goes on, the latest first.
+	Ongoing []Trouble `json:"ongoing,omitempty"`
+	Events  []Event   `json:"events"` // newest first, at most MaxEvents
+	// ViewerRelays is the list that a viewer would get now, without the scope.
 	ViewerRelays []selection.Relay `json:"viewer_relays"`
-	Degraded     bool              `json:"degraded,omitempty"` // no edge is known to serve
+	Degraded     bool              `json:"degraded,omitempty"` // no edge is known to work
 }
 
-// Webhook says how alerts get from this instance of the API to the operator.
+// Webhook is the state of this API instance's alert webhook.
 type Webhook struct {
-	Set bool `json:"set"` // false = they are only in the log
-	// Reason is why the webhook does not take them; "" = it took the last one, or there was none.
+	Set bool `json:"set"` // false = alerts are only logged
+	// Reason is why deliveries fail; "" = the last one succeeded, or there was none.
 	Reason string     `json:"reason,omitempty"`
-	Since  *time.Time `json:"since,omitempty"` // absent = it takes them
+	Since  *time.Time `json:"since,omitempty"` // absent = deliveries work
 }
 
 // RegionFull is a region in an Overview.
@@ -126,23 +127,28 @@ type RegionFull struct {
 	Nodes     []NodeFull `json:"nodes"`
 }
 
-// NodeFull is all that is known of a node.
+// NodeFull is everything known about a node.
 type NodeFull struct {
 	NodeBrief
 	URL          string               `json:"url"`
-	Routes       string               `json:"routes,omitempty"`   // its page of links and routes, as operators' browsers reach it
-	Reason       string               `json:"reason,omitempty"`   // the same, and what there is to say about it
-	Warning      string               `json:"warning,omitempty"`  // what is wrong though it may be up
-	Cordoned     bool                 `json:"cordoned,omitempty"` // also of a node that is down
+	Routes       string               `json:"routes,omitempty"`   // URL of its page of links and routes, for operators' browsers
+	Reason       string               `json:"reason,omitempty"`   // reason with details
+	Warning      string               `json:"warning,omitempty"`  // a problem that does not take the node down
+	Cordoned     bool                 `json:"cordoned,omitempty"` // set also while the node is down
 	RelayID      string               `json:"relay_id,omitempty"`
 	AgentVersion string               `json:"agent_version,omitempty"`
-	Admission    *heartbeat.Admission `json:"admission"`  // null = the relay does not say
+	Admission    *heartbeat.Admission `json:"admission"`  // null = not reported by the relay
 	Publishers   map[string]int       `json:"publishers"` // by scope
 }
 
-// Link is one relay pulling from another, and the price it is told.
+// Link is one relay pulling from another, and the cost it is given.
 type Link struct {
 	From string `json:"from"` // the node that dials and pulls
 	To   string `json:"to"`
 	Cost uint64 `json:"cost"`
+	// Up is whether the link has a session, the others are how it is; absent = the agents do not tell.
+	Up    *bool    `json:"up,omitempty"`
+	RTTms float64  `json:"rtt_ms,omitempty"`
+	Mbps  *float64 `json:"mbps,omitempty"` // what the pulling relay receives
+	Loss  *float64 `json:"loss,omitempty"` // share of the packets towards it, 0 to 1
 }

@@ -6,20 +6,20 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// aheadMost is how far a relay's clock may be ahead of ours. Tokens end that much earlier there,
-// and are renewed when a fifth of their life is left.
+// aheadMost is how far a relay's clock may be ahead of ours. Tokens expire that much earlier there, and are renewed
+// when a fifth of their lifetime is left.
 const aheadMost = time.Minute
 
-// Drift estimates how far the clock beside a relay is off. A beat looks later than it is by the
-// time that it took to come, which is never less than nothing: the least of several tells most.
+// Drift estimates how far an agent's clock is off. The transit time makes every heartbeat look late, so the smallest
+// delay of several is the best estimate.
 type Drift struct {
-	began         time.Time     // when this span began; zero = no beat told its time
-	least, before time.Duration // how late the beats of this span came, and of the one before
-	known         bool          // that one was whole
-	said          time.Duration // what off said last
+	began         time.Time     // start of this span; zero = no heartbeat had a time
+	least, before time.Duration // smallest delays in this span and the one before
+	known         bool          // the span before was complete
+	said          time.Duration // last value reported by off
 }
 
-// Take notes when a beat came and what its agent's clock said, zero = nothing.
+// Take records when a heartbeat arrived and the time it was sent, zero = not stated.
 func (d *Drift) Take(now, said time.Time, span time.Duration) {
 	if said.IsZero() {
 		return
@@ -35,7 +35,7 @@ func (d *Drift) Take(now, said time.Time, span time.Duration) {
 	}
 }
 
-// Behind is how far the clock is behind ours, negative if it is ahead; 0 = not known yet. It takes two spans.
+// Behind returns how far the clock is behind ours, negative if it is ahead; 0 = not known yet. That takes two spans.
 func (d *Drift) Behind() time.Duration {
 	if !d.known {
 		return 0
@@ -43,8 +43,7 @@ func (d *Drift) Behind() time.Duration {
 	return min(d.least, d.before)
 }
 
-// off says by how much more the clock is off than tokens bear; "" = it is not. What it says does
-// not change with every beat.
+// off describes a clock error that breaks tokens; "" = none. The text does not change with every heartbeat.
 func (d *Drift) off() string {
 	by := d.Behind()
 	if by <= token.Leeway && by >= -aheadMost {
@@ -59,7 +58,7 @@ func (d *Drift) off() string {
 	return d.said.String() + " behind the API's"
 }
 
-// Behind is how far the clock beside a relay is behind ours, as of [Drift.Behind].
+// Behind returns how far a node's clock is behind ours, see [Drift.Behind].
 func (s *State) Behind(id string) time.Duration {
 	if n := s.nodes[id]; n != nil {
 		return n.clock.Behind()

@@ -17,12 +17,12 @@ type fields struct {
 	values map[string]member
 }
 
-// has reports whether there is a value; null is none, as exports of tables have it.
+// has reports whether there is a value. null counts as absent, because spreadsheet exports write it.
 func (f fields) has(key string) bool { return f.values[key].kind != "" && f.values[key].kind != isNull }
 
 func (f fields) is(key string, k kind) bool { return f.values[key].kind == k }
 
-// at is where a value stands, or where the object begins if it is absent.
+// at returns where a value is, or where the object begins if it is absent.
 func (f fields) at(key string) position {
 	if !f.has(key) {
 		return f.start
@@ -30,8 +30,7 @@ func (f fields) at(key string) position {
 	return f.values[key].value.at
 }
 
-// fields reads an object that has no keys but the known ones, each once. what names
-// it in problems.
+// fields reads an object, whose keys must be known and unique. what names it in problems.
 func (p *parser) fields(v value, what string, known ...string) (fields, bool) {
 	f := fields{start: v.at, values: make(map[string]member)}
 	for _, m := range p.object(v, what) {
@@ -47,7 +46,7 @@ func (p *parser) fields(v value, what string, known ...string) (fields, bool) {
 	return f, v.kind == isObject
 }
 
-// members reads an object with keys of the operator's choice; none if it is absent.
+// members reads an object whose keys the operator chooses; absent = empty.
 func (p *parser) members(f fields, key string) []member {
 	if !f.has(key) {
 		return nil
@@ -62,7 +61,7 @@ func (p *parser) object(v value, what string) []member {
 	return v.object
 }
 
-// list reads an array; one that is absent is empty.
+// list reads an array; absent = empty.
 func (p *parser) list(f fields, of, key string) ([]value, bool) {
 	v := f.values[key].value
 	if f.has(key) && v.kind != isArray {
@@ -84,8 +83,8 @@ func (p *parser) text(f fields, of, key, absent string) string {
 	return text.Trim(s)
 }
 
-// number is what a value says as one, also as text and with a point behind a whole one: exports of tables have
-// such.
+// number returns a value as a number. Quoted numbers and whole numbers with a decimal point are accepted, because
+// spreadsheet exports write them.
 func (v value) number() (json.Number, bool) {
 	n, ok := v.scalar.(json.Number)
 	if s, quoted := v.scalar.(string); quoted {
@@ -99,7 +98,7 @@ func (v value) number() (json.Number, bool) {
 	return n, ok
 }
 
-// integer reads a whole number; outside its bounds it is a problem.
+// integer reads a whole number within bounds.
 func (p *parser) integer(f fields, of, key string, absent, least, most uint64) uint64 {
 	if !f.has(key) {
 		return absent
@@ -122,7 +121,7 @@ func (p *parser) count(v value, what string, least, most uint64) (uint64, bool) 
 	return n, true
 }
 
-// seconds reads a time that is more than 0 and at most an hour.
+// seconds reads a duration above 0 and up to an hour.
 func (p *parser) seconds(f fields, key string, absent time.Duration) time.Duration {
 	if !f.has(key) {
 		return absent
@@ -167,7 +166,7 @@ func (p *parser) wrong(v value, what string, want kind) {
 	p.add(v.at, "%s is %s, not %s", what, v.kind, want)
 }
 
-// name is how problems call a field: by what it belongs to, if that has a name.
+// name returns how problems refer to a field.
 func name(of, key string) string {
 	if of == "" {
 		return key

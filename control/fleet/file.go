@@ -7,19 +7,20 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// File is a fleet file that has passed every check. It is not changed after Parse.
+// File is a valid fleet file. It is immutable.
 type File struct {
 	Home    string   // id of the region that publishers connect to
-	Regions []Region // in the file's order, at least one
-	// Heartbeat is the time between two beats of an agent; DownAfter, at least three
-	// times as long, the silence after which a node is down.
+	Regions []Region // at least one, in the order of the file
+	// Heartbeat is the interval between an agent's heartbeats. A node is down after DownAfter without one, which is at
+	// least three times as long.
 	Heartbeat time.Duration
 	DownAfter time.Duration
 	PerRegion int       // edges of one region in a viewer's list, at least 1
 	Selection Selection // which edges a viewer is offered
 	Metros    map[string]selection.Place
+	Channels  []Channel // of alerts
 	linkCosts map[[2]string]uint64
-	// Warnings are what its author may not have meant, in no order.
+	// Warnings list what is valid but probably not intended, in no order.
 	Warnings Problems
 }
 
@@ -35,20 +36,20 @@ type Region struct {
 type Node struct {
 	ID    string
 	URL   string // https, ends with a slash, without user info, query and fragment
-	Metro string // a key of File.Metros; "" = unknown
-	ASN   uint32 // the network it is in; 0 = unknown
-	Cost  uint64 // what pulling from it costs; 1 if the file does not say
-	// Routes is its page of links and routes as operators' browsers reach it; "" = they do not.
+	Metro string // key of File.Metros; "" = unknown
+	ASN   uint32 // autonomous system number; 0 = unknown
+	Cost  uint64 // cost of pulling from it; 1 if the file does not say
+	// Routes is the URL of its page of links and routes for operators' browsers; "" = none.
 	Routes string
 }
 
-// Selection is a rule by which edges are offered to viewers.
+// Selection is a rule for choosing the edges offered to viewers.
 type Selection string
 
 // The selections. The empty one is not valid.
 const (
-	Regions  Selection = "regions"  // the least loaded edges of each region
-	Measured Selection = "measured" // those that delivered fastest to viewers nearby
+	Regions  Selection = "regions"  // least loaded edges of each region
+	Measured Selection = "measured" // edges that delivered fastest to viewers nearby
 )
 
 // Role is what a node is in its region.
@@ -60,8 +61,8 @@ const (
 	Edge   Role = "edge"
 )
 
-// LinkCost is what a link between the two regions costs, the same in both
-// directions; 0 if the file does not say, or for a region and itself.
+// LinkCost returns the cost of a link between two regions, the same in both directions; 0 if the file does not say, or
+// for a region and itself.
 func (f *File) LinkCost(a, b string) uint64 {
 	return f.linkCosts[pair(a, b)]
 }

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Reason is why a relay cannot serve, in words for everybody. There are those below.
+// Reason is why a relay cannot serve. The text is public.
 type Reason string
 
-// The reasons: the relay is silent, or it is there and of no use to new viewers.
+// The reasons: the relay is silent, or it answers but cannot serve new viewers.
 const (
 	Silent       Reason = "no heartbeat"
 	NeverHeard   Reason = "never heard from"
@@ -29,33 +29,32 @@ const (
 	TurnsAway   Reason = "takes no new viewers"
 )
 
-// Reasons are all of them, the gravest first.
+// Reasons lists all of them, the worst first.
 var Reasons = []Reason{
 	Silent, NeverHeard, NotAnswering, KeyRefused, Misnamed, CutOff, ClockOff, BadCert, StaleScopes, Unreachable, TurnsAway, Busy,
 }
 
-// losses are the reasons for which nobody can be on a relay, as far as is known.
+// losses are the reasons that imply that nobody is connected to the relay, as far as is known.
 var losses = []Reason{Silent, NeverHeard, NotAnswering, KeyRefused}
 
-// loss says whether an alert that a relay is down reports one that is silent.
+// loss reports whether an alert about a relay that is down means that it is silent.
 func (a Alert) loss() bool {
 	why, _, _ := strings.Cut(a.Reason, ": ")
 	return why == "" || slices.Contains(losses, Reason(why))
 }
 
-// verdict is the one judgement of a relay. Lists, documents, pages, alerts and metrics follow it.
+// verdict is the judgement of a relay. Lists, documents, pages, alerts and metrics all use it.
 type verdict struct {
-	condition NodeStatus // how it is, cordoned or not
-	why       Reason     // "" = it can serve, or nothing is known of it yet
-	detail    string     // more for operators; "" = there is none
-	lost      bool       // nobody can be on it, as far as is known
-	// blameless says that the loss of another relay explains it, or did so until a moment ago:
-	// the operator was told of that one.
-	blameless bool
-	orphan    bool // that one is lost still
+	condition NodeStatus // regardless of a cordon
+	why       Reason     // "" = it can serve, or nothing is known yet
+	detail    string     // details for operators
+	lost      bool       // nobody is connected to it, as far as is known
+	// explained: this follows from the loss of another relay, which was reported, or did until a moment ago.
+	explained bool
+	orphan    bool // that relay is still lost
 }
 
-// reason is all that operators are told.
+// reason returns the text for operators.
 func (v *verdict) reason() string {
 	if v.detail == "" {
 		return string(v.why)
@@ -63,13 +62,13 @@ func (v *verdict) reason() string {
 	return string(v.why) + ": " + v.detail
 }
 
-// unfit says that the relay is there and cannot serve.
+// unfit reports whether the relay answers but cannot serve.
 func (v *verdict) unfit() bool { return v.condition == Down && !v.lost }
 
-// severed says that what is published cannot come to the node.
-func (v *verdict) severed() bool { return v.why == CutOff || v.why == Misnamed }
+// cutFromHome reports whether published streams cannot reach the node.
+func (v *verdict) cutFromHome() bool { return v.why == CutOff || v.why == Misnamed }
 
-// judge says how a node is. Who is silent is not judged by what it said.
+// judge returns the verdict. The last heartbeat of a silent node does not count.
 func (n *node) judge(now time.Time) verdict {
 	if v := n.presence(now); v.condition != Up {
 		return v
@@ -77,7 +76,7 @@ func (n *node) judge(now time.Time) verdict {
 	return n.fitness
 }
 
-// fit says whether a node that is there can serve, by the beat that has just come.
+// fit judges a node that is up by its latest heartbeat.
 func (s *State) fit(now time.Time, n *node) verdict {
 	down := func(why Reason, detail string) verdict { return verdict{condition: Down, why: why, detail: detail} }
 	if n.misnamed != "" {
@@ -95,7 +94,7 @@ func (s *State) fit(now time.Time, n *node) verdict {
 	if names := n.beat.RelayCertNames; !covers(names, n.URL) {
 		return down(BadCert, "it is for "+strings.Join(names[:min(len(names), 3)], ", ")+" and not for the relay's URL")
 	}
-	if n.upkeep.stale {
+	if n.scopeSync.stale {
 		return down(StaleScopes, n.beat.ScopeTrouble)
 	}
 	if s.file.Selection == Measured && n.role == Edge && !s.speeds.Answers(now, n.ID) && !s.speeds.Blind() {
@@ -104,7 +103,7 @@ func (s *State) fit(now time.Time, n *node) verdict {
 	return n.room()
 }
 
-// covers says whether clients take one of the certificates under a relay's URL, as far as their names are known.
+// covers reports whether one of the certificates is valid for a relay's URL, as far as the names are known.
 func covers(names []string, relay string) bool {
 	u, err := url.Parse(relay)
 	if err != nil || len(names) == 0 {
@@ -121,14 +120,14 @@ func covers(names []string, relay string) bool {
 	return cert.VerifyHostname(u.Hostname()) == nil
 }
 
-// NoSuchRelay is what a relay is told that asks for its peers under a URL which the file lacks.
+// NoSuchRelay is the response to a relay that asks for its peers with a URL that is not in the file.
 const NoSuchRelay = "the fleet has no relay with this URL"
 
-// askAgain is how long a relay may take to ask for its peers again.
+// askAgain is the longest interval at which relays ask for their peers.
 const askAgain = 2 * time.Minute
 
-// misnamed says what is wrong with the URL that a relay takes for its own; "" = nothing. It may have one that
-// is for relays alone, as long as it does not ask us for its peers.
+// misnamed returns what is wrong with the URL that a relay reports as its own; "" = nothing. The URL may be an internal
+// one unless the relay asks this API for its peers.
 func (s *State) misnamed(now time.Time, n *node) string {
 	own := n.beat.RelayURL
 	switch other := s.at(own); {
@@ -142,7 +141,7 @@ func (s *State) misnamed(now time.Time, n *node) string {
 	return ""
 }
 
-// presence says whether the relay is there: up, unknown or down.
+// presence returns whether the relay is up, down or unknown.
 func (n *node) presence(now time.Time) verdict {
 	switch {
 	case !now.Before(n.deadline) && n.heard.IsZero():
@@ -161,12 +160,12 @@ func (n *node) presence(now time.Time) verdict {
 	return verdict{condition: Up}
 }
 
-// LinkGrace is how long the link to another relay may take when a node is to pull from that one, or shows
-// it other credentials: relays look for both every 30 s, then dial, and tell it with their next beat.
+// LinkGrace is how long a relay may take to connect to a new upstream or with new credentials: it checks for both every
+// 30 s, then dials, and reports the link in its next heartbeat.
 const LinkGrace = 45 * time.Second
 
-// cutOff judges the link to the relay that a node pulls from. While that one is lost, and as long
-// as links may take to come back, the operator is not told of those who pull from it.
+// cutOff judges the link to the node's upstream. While that is lost, and for LinkGrace after it is back, no alerts are
+// sent about the nodes that pull from it.
 func (s *State) cutOff(now time.Time, n *node) (verdict, bool) {
 	up := s.upstream(n)
 	if n.source != "" && n.source != up.URL {
@@ -174,7 +173,7 @@ func (s *State) cutOff(now time.Time, n *node) (verdict, bool) {
 	}
 	n.source = up.URL
 	moving := !n.moved.IsZero() && now.Sub(n.moved) < LinkGrace
-	if moving && n.fitness.why != CutOff { // what was wrong before goes on
+	if moving && n.fitness.why != CutOff { // an earlier problem continues
 		return verdict{}, false
 	}
 	if n.troubled.IsZero() || n.beat.RelayLinks == nil || *n.beat.RelayLinks > 0 { // one of several relays may be missing
@@ -194,10 +193,10 @@ func (s *State) cutOff(now time.Time, n *node) (verdict, bool) {
 	if n.bereft.After(since) {
 		since = n.bereft
 	}
-	return verdict{condition: Down, why: CutOff, detail: n.trouble(), blameless: moving || now.Sub(since) < LinkGrace, orphan: orphan}, true
+	return verdict{condition: Down, why: CutOff, detail: n.trouble(), explained: moving || now.Sub(since) < LinkGrace, orphan: orphan}, true
 }
 
-// trouble is what a relay says of its links, if they are not as they should be.
+// trouble returns what the relay reports about its links; "" = they are up.
 func (n *node) trouble() string {
 	if n.beat.RelayTrouble == "" && n.beat.RelayLinks != nil && *n.beat.RelayLinks == 0 {
 		return "it is connected to no other relay; is cluster.connect_api set?"
@@ -205,7 +204,7 @@ func (n *node) trouble() string {
 	return n.beat.RelayTrouble
 }
 
-// room says whether a relay that could serve takes new viewers.
+// room reports whether a working relay takes new viewers.
 func (n *node) room() verdict {
 	own := n.beat.Admission
 	switch {

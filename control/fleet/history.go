@@ -6,31 +6,29 @@ import (
 	"time"
 )
 
-// The history of a node: how long it is kept, and in how much detail. A short one is kept in more:
-// samples are thinned out as it grows.
+// Limits of a node's history. A short history is kept in more detail; samples are thinned out as it grows.
 const (
-	SampleEvery = 10 * time.Second // once it is complete
+	SampleEvery = 10 * time.Second // once the history is full
 	MaxSamples  = 60
 
 	sampleFirst = SampleEvery / 4
 	maxHistory  = MaxSamples * SampleEvery
 )
 
-// Sample is what a node did at one time.
+// Sample is the load of a node at one time.
 type Sample struct {
 	Sessions int
 	SendMbps float64
 	At       time.Time
 }
 
-// samples are those of one node, the oldest first.
+// samples is the history of a node, oldest first.
 type samples struct {
 	all   []Sample
-	every time.Duration // between two; 0 = there are none yet
+	every time.Duration // interval between two samples; 0 = none yet
 }
 
-// take adds what a node does now, if it is time. One that is down does nothing; of one that was never
-// heard from there is nothing to say.
+// take adds a sample if one is due. A node that is down has no load; one that never sent a heartbeat gets no sample.
 func (h *samples) take(now time.Time, n *node) {
 	if n.heard.IsZero() {
 		return
@@ -57,7 +55,7 @@ func (h *samples) take(now time.Time, n *node) {
 	h.all = h.all[old:]
 }
 
-// thin keeps every second sample, and the newest.
+// thin drops every other sample, but keeps the newest.
 func (h *samples) thin() {
 	kept := make([]Sample, 0, MaxSamples)
 	for i := (len(h.all) + 1) % 2; i < len(h.all); i += 2 {
@@ -66,8 +64,8 @@ func (h *samples) thin() {
 	h.all = kept
 }
 
-// History is what each node did of late, by id, the oldest first, at most MaxSamples. A node that
-// was never heard from has none.
+// History returns the recent samples of each node by id, oldest first, at most MaxSamples. Nodes that never sent a
+// heartbeat have none.
 func (s *State) History() map[string][]Sample {
 	all := make(map[string][]Sample, len(s.nodes))
 	for id, n := range s.nodes {
@@ -76,24 +74,24 @@ func (s *State) History() map[string][]Sample {
 	return all
 }
 
-// MaxEvents bounds the events that are kept and shown.
+// MaxEvents limits the events kept and shown.
 const MaxEvents = 50
 
-// Event is a time in which a relay was down or full. Unlike alerts, which are gathered, events follow
-// what is shown of the relay at once.
+// Event is a period during which a relay was down or full. Events follow the displayed status immediately, unlike
+// alerts, which are combined.
 type Event struct {
 	Node   string     `json:"node"`
 	Region string     `json:"region"`
 	Status NodeStatus `json:"status"` // down or saturated
 	Reason Reason     `json:"reason,omitempty"`
 	At     time.Time  `json:"at"`              // when it began
-	Until  *time.Time `json:"until"`           // null = it goes on
-	Times  int        `json:"times,omitempty"` // how often it was so, with less than a minute between; 0 = once
-	// Earlier are other reasons that it had before, in their order.
+	Until  *time.Time `json:"until"`           // null = ongoing
+	Times  int        `json:"times,omitempty"` // number of such periods less than a minute apart; 0 = one
+	// Earlier lists the reasons before the current one, in order.
 	Earlier []Reason `json:"earlier,omitempty"`
 }
 
-// because gives the event its newest reason. Documents may hold the list that it had.
+// because sets the newest reason. The list is copied, since documents may share it.
 func (e *Event) because(why Reason) {
 	if why != e.Reason {
 		e.Earlier = slices.DeleteFunc(append(slices.Clone(e.Earlier), e.Reason), func(r Reason) bool { return r == why || r == "" })
@@ -104,10 +102,10 @@ func (e *Event) because(why Reason) {
 // past is the newest event of a node.
 type past struct {
 	*Event      // nil = there was none
-	unsure bool // it may go on: nothing is known of the node
+	unsure bool // it may be ongoing: the state of the node is unknown
 }
 
-// note keeps the events in step with what a node is shown as.
+// note updates the events to match the displayed status of a node.
 func (s *State) note(now time.Time, n *node, is NodeStatus, why Reason) {
 	e := n.past.Event
 	same, goesOn := e != nil && e.Status == is, e != nil && (e.Until == nil || n.past.unsure)
@@ -136,8 +134,8 @@ func (s *State) note(now time.Time, n *node, is NodeStatus, why Reason) {
 	n.past.unsure = false
 }
 
-// relive takes the events before a restart from an alert.
-func (s *State) relive(a Alert) {
+// restoreEvents restores the events before a restart from an alert.
+func (s *State) restoreEvents(a Alert) {
 	n := s.nodes[a.Node]
 	if n == nil || a.Scope != "" {
 		return
@@ -153,8 +151,8 @@ func (s *State) relive(a Alert) {
 	}
 }
 
-// story is what happened to the relays in the file, the newest first.
-func (s *State) story() []Event {
+// listEvents returns the events of the relays in the file, newest first.
+func (s *State) listEvents() []Event {
 	list := []Event{}
 	for _, e := range s.events {
 		if n := s.nodes[e.Node]; n != nil && (e.Until != nil || n.past.Event == e) {

@@ -6,54 +6,57 @@ import (
 	"time"
 )
 
-// Memory is what a later process needs to go on with alerts and events as if there had been no restart.
+// Memory is the state that a later process needs to continue alerts and events as if there had been no restart.
 type Memory struct {
-	Bells    map[string]Ring     `json:"bells,omitempty"`    // by what they are about
+	Bells    map[string]Ring     `json:"bells,omitempty"`    // by subject
 	Events   []Event             `json:"events,omitempty"`   // the newest first
 	Standing map[string]Standing `json:"standing,omitempty"` // by node
 }
 
-// Standing is how a node is shown, and since when.
+// Standing is the displayed status of a node, and since when.
 type Standing struct {
 	Status NodeStatus `json:"status"`
 	Since  time.Time  `json:"since"`
 }
 
-// Ring is what was told about one relay or region, and what is to be.
+// Ring is the saved alert state of a relay, a region or the fleet.
 type Ring struct {
-	Told NodeStatus `json:"told,omitempty"`
-	Sent NodeStatus `json:"sent,omitempty"`
-	Last time.Time  `json:"last,omitzero"`
-	Down time.Time  `json:"down,omitzero"`
-	Held *Kept      `json:"held,omitempty"`
-	More int        `json:"more,omitempty"`
-	Next uint64     `json:"next,omitempty"` // the number of the next alert
+	Reported NodeStatus `json:"told,omitempty"`
+	Sent     NodeStatus `json:"sent,omitempty"`
+	Last     time.Time  `json:"last,omitzero"`
+	Down     time.Time  `json:"down,omitzero"`
+	Held     *Kept      `json:"held,omitempty"`
+	More     int        `json:"more,omitempty"`
+	Next     uint64     `json:"next,omitempty"` // number of the next alert
 }
 
-// Kept is an alert with all that its id is made of.
+// Kept is an alert with all the fields that make up its id.
 type Kept struct {
 	Alert
 	Since time.Time `json:"since,omitzero"`
 }
 
-// Keep is the alert as it is kept.
+// Keep converts an alert for saving.
 func (a Alert) Keep() Kept { return Kept{a, a.Since} }
 
-// Back is the alert as it was.
+// Back converts it back.
 func (k Kept) Back() Alert {
 	k.Alert.Since = k.Since
 	return k.Alert
 }
 
-// bells yields those of relays and regions, by subject.
-func (s *State) bells() iter.Seq2[string, *bell] {
-	return func(yield func(string, *bell) bool) {
+// dampers yields those of the fleet, its regions and relays, by subject.
+func (s *State) dampers() iter.Seq2[string, *damper] {
+	return func(yield func(string, *damper) bool) {
+		if !yield(Alert{Type: FleetDown}.Subject(), &s.damper) {
+			return
+		}
 		for _, r := range s.regions {
-			if !yield(Alert{Region: r.ID}.Subject(), &r.bell) {
+			if !yield(Alert{Region: r.ID}.Subject(), &r.damper) {
 				return
 			}
 			for _, n := range r.nodes {
-				if !yield(Alert{Node: n.ID}.Subject(), &n.bell) {
+				if !yield(Alert{Node: n.ID}.Subject(), &n.damper) {
 					return
 				}
 			}
@@ -61,9 +64,9 @@ func (s *State) bells() iter.Seq2[string, *bell] {
 	}
 }
 
-// Memory is for [State.Remember].
+// Memory returns the state for [State.Remember].
 func (s *State) Memory() Memory {
-	m := Memory{Bells: make(map[string]Ring), Events: s.story(), Standing: make(map[string]Standing)}
+	m := Memory{Bells: make(map[string]Ring), Events: s.listEvents(), Standing: make(map[string]Standing)}
 	for id, n := range s.nodes {
 		if n.status != Unknown {
 			m.Standing[id] = Standing{n.status, clock(n.since)}
@@ -76,8 +79,8 @@ func (s *State) Memory() Memory {
 			m.Events[i].Until = nil
 		}
 	}
-	for subject, b := range s.bells() {
-		r := Ring{Told: b.told, Sent: b.sent, Last: b.last, Down: b.down, More: b.more}
+	for subject, b := range s.dampers() {
+		r := Ring{Reported: b.reported, Sent: b.sent, Last: b.last, Down: b.down, More: b.more}
 		if b.held != nil {
 			r.Held = new(b.held.Keep())
 		}
@@ -91,8 +94,7 @@ func (s *State) Memory() Memory {
 	return m
 }
 
-// Remember is [State.Recall] with the memory of the process before. Of the alerts only those count that it
-// does not know.
+// Remember is [State.Recall] with the memory of the previous process. Only alerts that are not in that memory count.
 func (s *State) Remember(m Memory, alerts []Alert) {
 	for _, e := range slices.Backward(m.Events) {
 		if n := s.nodes[e.Node]; n != nil {
@@ -105,9 +107,9 @@ func (s *State) Remember(m Memory, alerts []Alert) {
 			n.earlier = is
 		}
 	}
-	for subject, b := range s.bells() {
+	for subject, b := range s.dampers() {
 		if r, ok := m.Bells[subject]; ok {
-			*b = bell{told: r.Told, sent: r.Sent, last: r.Last, down: r.Down, more: r.More}
+			*b = damper{reported: r.Reported, sent: r.Sent, last: r.Last, down: r.Down, more: r.More}
 			if r.Held != nil {
 				b.held = new(r.Held.Back())
 			}

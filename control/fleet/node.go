@@ -6,56 +6,58 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// Where a relay does not judge its own saturation, these shares of CPU or memory do.
+// Limits of CPU and memory for relays that do not report saturation themselves.
 const (
 	pressOver  = 0.85
 	pressUnder = 0.70
 )
 
-// node is one relay and what is known of it.
+// node is the state of one relay.
 type node struct {
 	Node
 	region *region
 	role   Role
 
-	beat     heartbeat.Beat // the newest
-	before   string         // the agent's instance before the one of the beat
-	doubled  time.Time      // when an earlier instance was last back: two agents beat
-	begun    time.Time      // when this began to wait for it
-	heard    time.Time      // when its last beat came; zero = never
-	deadline time.Time      // when silence makes it down
-	excused  bool           // the deadline was put off
-	starting time.Time      // until when its relay need not answer
-	spent    bool           // that time was given, and the relay has not answered since
-	pressed  bool           // CPU or memory are over what they should be
-	seated   int            // viewers sent there since the beat
-	troubled time.Time      // since when its relay lacks a link; zero = it does not
-	bereft   time.Time      // when the relay that it pulls from was last lost; zero = never
-	source   string         // URL of the relay that it is to pull from, as of its last beat
-	moved    time.Time      // when that became another one, or the node came into the file; zero = never
-	misnamed string         // what is wrong with the URL that its relay takes for its own; "" = nothing
-	renamed  time.Time      // when the file gave it another URL than its relay has; zero = never
-	clock    Drift
-	upkeep   upkeep
-	// published are the sessions that publish by scope, as counted in State.scopes.
+	beat       heartbeat.Beat                 // newest heartbeat
+	links      map[linkKey]heartbeat.PeerLink // in it
+	before     string                         // the agent process before the current one
+	doubled    time.Time                      // last heartbeat from an earlier agent process: there are two agents
+	begun      time.Time                      // start of the wait for this one
+	heard      time.Time                      // last heartbeat; zero = never
+	deadline   time.Time                      // without a heartbeat the node is down from then on
+	graceGiven bool                           // the deadline was extended
+	starting   time.Time                      // until then its relay may still be starting
+	spent      bool                           // that time was granted, and the relay has not answered since
+	pressed    bool                           // CPU or memory is above its limit
+	seated     int                            // viewers sent there since the last heartbeat
+	troubled   time.Time                      // since when the relay lacks a link; zero = it has them
+	bereft     time.Time                      // when its upstream was last lost; zero = never
+	source     string                         // URL of its upstream at the last heartbeat
+	moved      time.Time                      // when that changed, or the node was added to the file; zero = never
+	misnamed   string                         // what is wrong with the URL that the relay reports as its own; "" = nothing
+	renamed    time.Time                      // since when the URL in the file differs from the relay's; zero = it does not
+	clock      Drift
+	scopeSync  scopeSync
+	// published counts the publishing sessions by scope, as included in State.scopes.
 	published map[string]int
 
-	fitness verdict // by its last beat, if it is there
+	fitness verdict // as of its last heartbeat, if it is up
 	verdict
-	turned   time.Time // when its verdict last changed, as cause tells it, or a cordon
+	turned   time.Time // last change of its verdict or cordon, by the agent's clock
 	cordoned bool
-	status   NodeStatus // what is shown
-	since    time.Time  // of the status
-	// earlier is how it was shown by the process before, until this one knows; zero = it does, or there was none.
+	status   NodeStatus // the displayed status
+	since    time.Time  // start of the status
+	// earlier is the status displayed before a restart, until this process has its own; zero = it has, or there was
+	// none.
 	earlier Standing
-	bell    bell
-	price   surcharge
+	damper  damper
+	price   silentSurcharge
 	history samples
 	past    past
 }
 
-// take notes a beat and says whether its figures count: those of a beat that was
-// overtaken do not, but it is a sign of life.
+// take records a heartbeat and reports whether its figures count. A heartbeat that arrives out of order is only a sign
+// of life.
 func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 	first := n.heard.IsZero() || n.beat.Instance != b.Instance
 	if first && !n.heard.IsZero() {
@@ -64,7 +66,7 @@ func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 		}
 		n.before = n.beat.Instance
 	}
-	n.heard, n.deadline, n.excused = now, deadline, false
+	n.heard, n.deadline, n.graceGiven = now, deadline, false
 	if !first && b.Instance != "" && b.Seq < n.beat.Seq {
 		return false
 	}
@@ -74,8 +76,8 @@ func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 	case first && !n.spent:
 		n.spent, n.starting = true, now.Add(StartGrace)
 	}
-	n.beat, n.seated = b, 0
-	n.pressed = n.press()
+	n.beat, n.links, n.seated = b, linksOf(b), 0
+	n.pressed = n.applyLoadRule()
 	if n.trouble() == "" {
 		n.troubled = time.Time{}
 	} else if n.troubled.IsZero() {
@@ -84,8 +86,8 @@ func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 	return true
 }
 
-// press is the rule of CPU and memory, which only counts where the relay has none.
-func (n *node) press() bool {
+// applyLoadRule applies the limits of CPU and memory if the relay does not report saturation itself.
+func (n *node) applyLoadRule() bool {
 	limit := pressOver
 	if n.pressed {
 		limit = pressUnder
@@ -98,10 +100,10 @@ func (n *node) press() bool {
 	return false
 }
 
-// known is how the node is as far as the operator is to be told. Of the loss of another relay he was
-// told; after a pause of ours nothing is known of a node until it is heard from.
+// known returns the state for alerts. A node whose loss follows from that of another relay is not reported, and after a
+// pause of this process nothing is known until the next heartbeat.
 func (n *node) known() NodeStatus {
-	if n.blameless || n.excused && n.condition != Down {
+	if n.explained || n.graceGiven && n.condition != Down {
 		return Unknown
 	}
 	if n.unfit() {
@@ -110,7 +112,7 @@ func (n *node) known() NodeStatus {
 	return n.condition
 }
 
-// warning is what is wrong with the node though it may be up.
+// warning returns a problem that does not take the node down.
 func (n *node) warning(now time.Time) string {
 	if !n.doubled.IsZero() && now.Sub(n.doubled) < time.Minute {
 		return "two agents beat as this node"
@@ -121,24 +123,24 @@ func (n *node) warning(now time.Time) string {
 	return ""
 }
 
-// Warning is what those who run a relay are to mend; "" = nothing.
+// Warning returns a problem for the people who run the relay; "" = none.
 func (s *State) Warning(now time.Time, id string) string {
 	n := s.nodes[id]
 	switch {
 	case n == nil:
 		return ""
-	case n.unfit() && !n.blameless:
+	case n.unfit() && !n.explained:
 		return n.reason()
 	}
 	return n.warning(now)
 }
 
-// silent says that the node is down for want of beats.
+// silent reports whether the node is down for lack of heartbeats.
 func (n *node) silent() bool {
 	return n.lost && n.why != NotAnswering && n.why != KeyRefused
 }
 
-// show sets what is shown.
+// show sets the displayed status.
 func (n *node) show(now time.Time) {
 	status := n.condition
 	if n.cordoned && (status == Up || status == Saturated) {
@@ -153,7 +155,7 @@ func (n *node) show(now time.Time) {
 	}
 }
 
-// cause is when what the node now is began, by the agent's clock if it tells.
+// cause returns when the current state began, by the agent's clock if it reported that.
 func (n *node) cause() time.Time {
 	switch {
 	case n.heard.IsZero():
@@ -164,7 +166,7 @@ func (n *node) cause() time.Time {
 	return n.beat.At
 }
 
-// load is the busiest of its figures.
+// load returns the highest of its load figures.
 func (n *node) load() (most float64) {
 	if n.beat.Admission != nil {
 		most = n.beat.Admission.Busy
@@ -176,3 +178,28 @@ func (n *node) load() (most float64) {
 	}
 	return most
 }
+
+// scopeSync watches whether a relay's scope file is updated. A relay with an old one refuses new accounts and, after a
+// key rotation, all new viewers.
+type scopeSync struct {
+	wanted uint64    // revision that the agent was sent; 0 = it is up to date
+	has    uint64    // revision it had then
+	since  time.Time // when it was sent
+	stale  bool      // not updated for too long
+}
+
+// take processes a heartbeat of an agent that was sent revision issued; 0 = none. With frequent changes an agent that
+// skips some revisions is still up to date.
+func (u *scopeSync) take(now time.Time, patience time.Duration, issued uint64, b heartbeat.Beat) {
+	switch {
+	case b.ScopeRev == issued, issued == 0, b.ScopeRev == 0 && b.ScopeTrouble == "": // it may have no scope file
+		*u = scopeSync{}
+	case u.wanted == 0 || b.ScopeRev != u.has:
+		*u = scopeSync{wanted: issued, has: b.ScopeRev, since: now}
+	case now.Sub(u.since) >= patience:
+		u.stale = true
+	}
+}
+
+// Issued sets the scope file revision sent to the agent whose heartbeat is next; 0 = none.
+func (s *State) Issued(scope uint64) { s.issued = scope }

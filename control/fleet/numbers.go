@@ -2,12 +2,12 @@ package fleet
 
 import "time"
 
-// numbers counts the alerts of each subject, of which it holds the newest. Accounts are among
-// these, whose number the store bounds.
+// numbers holds the newest alert of each subject, for sequence numbers. The store limits the number of accounts among
+// them.
 type numbers map[string]Alert
 
-// next gives a new alert its number. After a restore they go on from its time, in seconds: that is
-// beyond all numbers given before, of which the backup may not know.
+// next numbers a new alert. After a restore, numbers continue from its time in seconds, which is above all numbers in
+// use before it.
 func (n numbers) next(a *Alert, restored time.Time) {
 	if last, ok := n[a.Subject()]; ok {
 		a.Seq = last.Seq + 1
@@ -18,9 +18,9 @@ func (n numbers) next(a *Alert, restored time.Time) {
 	n[a.Subject()] = *a
 }
 
-// Told takes in what the operator was told by other instances of the API, in any order, so that
-// this one goes on from there: under the same numbers, and without telling it again.
-func (s *State) Told(now time.Time, alerts []Alert) {
+// MarkDelivered records alerts sent by other instances of the API, in any order. This instance continues their numbers and does
+// not repeat them.
+func (s *State) MarkDelivered(now time.Time, alerts []Alert) {
 	newest := make(numbers)
 	for _, a := range alerts {
 		if last, ok := newest[a.Subject()]; !ok || a.after(last) {
@@ -31,15 +31,15 @@ func (s *State) Told(now time.Time, alerts []Alert) {
 		last, known := s.numbers[subject]
 		switch {
 		case known && a.Same(last):
-			// An instance that saw more than others comes back to their numbers when it is quiet.
+			// An instance that saw more events than others returns to their numbers once it is quiet.
 			if a.Seq > last.Seq || now.Sub(last.At) > Quiet {
 				s.numbers[subject] = a
 			}
 		case known && !a.after(last):
-		case now.Sub(a.At) >= s.file.DownAfter: // before that it may be noticed here as well
+		case now.Sub(a.At) >= s.file.DownAfter: // until then this instance may notice the event as well
 			s.numbers[subject] = a
-			if b := s.bellOf(a); b != nil {
-				b.hush()
+			if b := s.damperOf(a); b != nil {
+				b.discard()
 				b.recall(a)
 			}
 		}

@@ -23,7 +23,7 @@ func TestTold(t *testing.T) {
 		got = nil
 	}
 	told := func(kind AlertType, node, region string, seq uint64) {
-		s.state.Told(s.now, []Alert{{Type: kind, Node: node, Region: region, At: clock(s.now), Seq: seq}})
+		s.state.MarkDelivered(s.now, []Alert{{Type: kind, Node: node, Region: region, At: clock(s.now), Seq: seq}})
 	}
 	pass := func(d time.Duration) {
 		s.sleep(d)
@@ -49,7 +49,7 @@ func TestTold(t *testing.T) {
 	s.agents["west-edge1"].on = false
 	pass(Quiet)
 	at := s.now.Add(-Quiet / 2)
-	s.state.Told(s.now, []Alert{{Type: RelayDown, Node: "west-edge1", At: at, Seq: 9}, {Type: RegionDown, Region: "west", At: at, Seq: 5}})
+	s.state.MarkDelivered(s.now, []Alert{{Type: RelayDown, Node: "west-edge1", At: at, Seq: 9}, {Type: RegionDown, Region: "west", At: at, Seq: 5}})
 	s.run(3 * Quiet)
 	want("told while it was frozen")
 	s.start("west-edge1")
@@ -59,7 +59,7 @@ func TestTold(t *testing.T) {
 	// Two within a second come in any order.
 	s.run(Quiet)
 	at = clock(s.now.Add(-s.file.DownAfter))
-	s.state.Told(s.now, []Alert{{Type: RelayUp, Node: "west-edge1", At: at, Seq: 12}, {Type: RelayDown, Node: "west-edge1", At: at, Seq: 11}})
+	s.state.MarkDelivered(s.now, []Alert{{Type: RelayUp, Node: "west-edge1", At: at, Seq: 12}, {Type: RelayDown, Node: "west-edge1", At: at, Seq: 11}})
 	s.run(2 * Quiet)
 	want("told that it was down and is up")
 }

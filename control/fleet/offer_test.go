@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// A35: of a thousand viewers who come between two beats, no edge of ten gets twice its share.
+// Of a thousand viewers who come between two beats, no edge of ten gets twice its share.
 func TestNobodyHerds(t *testing.T) {
 	for seed := range uint64(50) {
 		random := rand.New(rand.NewPCG(seed, 0))

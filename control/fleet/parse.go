@@ -10,11 +10,10 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// MaxFile is the longest fleet file, in bytes.
+// MaxFile is the maximum length of a fleet file, in bytes.
 const MaxFile = 1 << 20
 
-// Defaults of what a fleet file may leave out. DownAfter is three times the heartbeat
-// if that is more.
+// Defaults of a fleet file. DownAfter is three times the heartbeat if that is more.
 const (
 	DefaultHeartbeat = 2 * time.Second
 	DefaultDownAfter = 6 * time.Second
@@ -26,8 +25,7 @@ var idForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,62}$`)
 
 const idText = "want a-z, 0-9 and -, at most 63, not - first"
 
-// Parse reads a fleet file and checks it. The error is a [Problems] that lists
-// everything that is wrong, up to MaxProblems.
+// Parse reads and validates a fleet file. The error is a [Problems] that lists up to MaxProblems problems.
 func Parse(data []byte) (*File, error) {
 	p := parser{file: File{linkCosts: make(map[[2]string]uint64)}, seen: make(map[string]bool), dialled: make(map[peers.Key]string)}
 	if len(data) > MaxFile {
@@ -44,17 +42,17 @@ func Parse(data []byte) (*File, error) {
 	return &p.file, nil
 }
 
-// parser fills a file from a tree of values.
+// parser builds a File from a tree of JSON values.
 type parser struct {
 	problems
 	file File
 	seen map[string]bool // "node x" and "region x"
-	// dialled are the nodes by URL, the first of each.
+	// dialled maps URLs to the first node that has them.
 	dialled map[peers.Key]string
 }
 
 func (p *parser) whole(root value) {
-	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs")
+	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs", "alerts")
 	if !ok {
 		return
 	}
@@ -65,10 +63,11 @@ func (p *parser) whole(root value) {
 	p.regions(f)
 	p.home(f)
 	p.linkPrices(f)
+	p.channels(f)
 	p.idle(f)
 }
 
-// idle warns of what the file asks for and cannot have.
+// idle adds warnings about settings that have no effect.
 func (p *parser) idle(f fields) {
 	placed := false
 	for _, r := range p.file.Regions {

@@ -10,8 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// maxCost bounds every price in the file, so that sums of them stay far below what
-// the wire carries.
+// maxCost limits every cost in the file, so that sums stay far below what the wire can carry.
 const maxCost = 1 << 40
 
 func (p *parser) regions(f fields) {
@@ -85,7 +84,7 @@ func (p *parser) node(v value) (n Node) {
 	return n
 }
 
-// id reads the id of a "node" or "region"; "?" stands for one that cannot be shown.
+// id reads the id of a "node" or "region"; "?" = invalid.
 func (p *parser) id(f fields, of string) string {
 	id := p.text(f, "a "+of, "id", "")
 	switch {
@@ -104,8 +103,8 @@ func (p *parser) id(f fields, of string) string {
 	return "?"
 }
 
-// isPage says whether a browser can open an address, and that it holds no password. A path is one at the
-// server of the page that links there, which may be a proxy.
+// isPage reports whether a browser can open an address without a password in it. A path is relative to the server of
+// the page with the link, which may be a proxy.
 func isPage(s string) bool {
 	u, err := url.Parse(s)
 	if err != nil || u.User != nil {
@@ -117,7 +116,7 @@ func isPage(s string) bool {
 	return (u.Scheme == "http" || u.Scheme == "https") && u.Hostname() != ""
 }
 
-// parseURL never repeats what it was given: that may hold a secret.
+// parseURL returns errors that do not contain s, which may hold a secret.
 func parseURL(s string) (string, error) {
 	if s = text.Trim(s); s == "" {
 		return "", errors.New("no url")
@@ -142,6 +141,6 @@ func parseURL(s string) (string, error) {
 		return "", errors.New("fragment in url")
 	}
 	full := strings.TrimRight(u.String(), "/") + "/"
-	_, _, err = peers.Parse(full) // other relays are to dial it
+	_, _, err = peers.Parse(full) // it must be a valid peer URL
 	return full, err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/moqmesh/moqmesh/control/selection"
-	"github.com/moqmesh/moqmesh/internal/scripts"
+	"github.com/moqmesh/moqmesh/internal/test/scripts"
 )
 
 // TestParseRefuses: one document each, and the lines that the operator reads.

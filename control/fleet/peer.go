@@ -2,26 +2,26 @@ package fleet
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 )
 
-// Peer is a relay that another is to dial and pull from.
+// Peer is a relay that another one dials and pulls from.
 type Peer struct {
 	ID   string
 	URL  string // as in the fleet file
-	Cost uint64 // what pulling from it costs the one who asks
+	Cost uint64 // cost of pulling from it
 }
 
-// String is the peer as a relay's connect_api reads it: its URL with "?cost=".
+// String returns the form that a relay reads from its connect_api: the URL with "?cost=".
 func (p Peer) String() string { return p.URL + "?cost=" + strconv.FormatUint(p.Cost, 10) }
 
-// Peers lists whom the relay at this URL is to pull from: an edge from its region's
-// origin, an origin from the home region's, that from nobody. Cordoned origins are
-// passed over where another is left. A relay that the file lacks gives false.
+// Peers returns the upstreams of the relay at a URL: an edge pulls from its region's origin, an origin from that of the
+// home region, and that from nobody. Cordoned origins are skipped if there is another. ok is false for a relay that is
+// not in the file.
 //
-// Silence never takes a peer from the list, for its relay may work; it raises the
-// price, at most once a minute.
+// A silent node stays in the list, because its relay may still work. Its cost is raised, at most once a minute.
 func (s *State) Peers(url string) ([]Peer, bool) {
 	n := s.at(url)
 	if n == nil {
@@ -30,7 +30,7 @@ func (s *State) Peers(url string) ([]Peer, bool) {
 	return s.peers(n), true
 }
 
-// at is the node with a URL, however that is spelt; nil = there is none.
+// at returns the node with a URL, in any spelling; nil = none.
 func (s *State) at(url string) *node {
 	e, _, err := peers.Parse(url)
 	if err != nil {
@@ -39,14 +39,14 @@ func (s *State) at(url string) *node {
 	return s.dialled[e.Key]
 }
 
-// sameURL says whether two URLs lead to one relay.
+// sameURL reports whether two URLs lead to the same relay.
 func sameURL(a, b string) bool {
 	one, _, err1 := peers.Parse(a)
 	two, _, err2 := peers.Parse(b)
 	return err1 == nil && err2 == nil && one.Key == two.Key
 }
 
-// upstream is the node that another pulls from; itself = nobody.
+// upstream returns the node that another one pulls from; itself = none.
 func (s *State) upstream(n *node) *node {
 	if own := n.region.nodes[0]; n.role == Edge && (!own.cordoned || s.home.cordoned) {
 		return own
@@ -64,4 +64,31 @@ func (s *State) peers(n *node) []Peer {
 		cost += SilentCost
 	}
 	return []Peer{{ID: up.ID, URL: up.URL, Cost: cost}}
+}
+
+// SilentCost is added to the cost of a node that is down. The node stays in the list of peers, because its relay may
+// work while its agent does not.
+const SilentCost = 1000
+
+// silentSurcharge decides whether SilentCost is added. It changes at most once in repriceAfter, so that a flapping node
+// does not move its viewers each time.
+type silentSurcharge struct {
+	on      bool
+	changed time.Time // zero = never
+}
+
+const repriceAfter = time.Minute
+
+func (c *silentSurcharge) settle(now time.Time, wanted bool) {
+	if c.on != wanted && !now.Before(c.due(wanted)) {
+		c.on, c.changed = wanted, now
+	}
+}
+
+// due returns when the surcharge may change to wanted; zero = immediately, or it need not.
+func (c *silentSurcharge) due(wanted bool) time.Time {
+	if c.on == wanted || c.changed.IsZero() {
+		return time.Time{}
+	}
+	return c.changed.Add(repriceAfter)
 }

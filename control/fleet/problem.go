@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// Problem is one thing that is wrong with a fleet file, and where.
+// Problem is one error in a fleet file.
 type Problem struct {
 	Line   int    `json:"line"`   // from 1
 	Column int    `json:"column"` // from 1, in bytes
 	Text   string `json:"text"`
-	File   string `json:"file,omitempty"` // its name; "" = not told
+	File   string `json:"file,omitempty"` // file name; "" = not known
 }
 
-// String is the line that an operator reads. It begins with "fleet: " and ends with the place.
+// String returns the line for operators: "fleet: ", the text and the place.
 func (p Problem) String() string {
 	if p.File == "" {
 		return fmt.Sprintf("fleet: %s (line %d, column %d)", p.Text, p.Line, p.Column)
@@ -23,11 +23,10 @@ func (p Problem) String() string {
 	return fmt.Sprintf("fleet: %s (%s:%d:%d)", p.Text, p.File, p.Line, p.Column)
 }
 
-// Problems is everything that is wrong with a fleet file, in the file's order. It
-// is the error that Parse returns, one line for each.
+// Problems lists all errors in a fleet file, in order. It is the error returned by Parse, with one line for each.
 type Problems []Problem
 
-// In returns the problems as those of a file with the given name.
+// In returns the problems with a file name.
 func (p Problems) In(file string) Problems {
 	named := slices.Clone(p)
 	for i := range named {
@@ -47,10 +46,10 @@ func (p Problems) Error() string {
 // position is a place in the file.
 type position struct{ line, column int }
 
-// MaxProblems bounds the list; one more entry says how many there are beyond.
+// MaxProblems limits the list; one more entry gives the number of further problems.
 const MaxProblems = 100
 
-// problems collects what is wrong, and what may be.
+// problems collects errors and warnings.
 type problems struct{ all, warnings Problems }
 
 func (p *problems) sorted() Problems {
@@ -66,7 +65,7 @@ func (p *problems) add(at position, format string, args ...any) {
 	p.all = append(p.all, Problem{Line: at.line, Column: at.column, Text: fmt.Sprintf(format, args...)})
 }
 
-// warn notes what the file may say all the same.
+// warn adds a warning.
 func (p *problems) warn(at position, format string, args ...any) {
 	p.warnings = append(p.warnings, Problem{Line: at.line, Column: at.column, Text: fmt.Sprintf(format, args...)})
 }

@@ -127,8 +127,8 @@ func (w *witness) settle() {
 		}
 	}
 	for _, r := range w.sim.state.regions {
-		if r.bell.state() != Up || r.bell.held != nil {
-			w.t.Fatalf("the last of region %s was %s", r.ID, r.bell.state())
+		if r.damper.state() != Up || r.damper.held != nil {
+			w.t.Fatalf("the last of region %s was %s", r.ID, r.damper.state())
 		}
 	}
 }

@@ -5,18 +5,17 @@ import (
 	"time"
 )
 
-// judge says whether the operator is to be told that the region cannot take viewers,
-// and why. Nodes that are cordoned are as if they were not there: the operator
-// knows. With no other edge there is nothing to tell, also not that it can take them again.
+// judge returns the region's state for alerts, and the reason. Cordoned nodes are ignored, because the operator knows
+// about them. If all edges are cordoned there is nothing to report.
 func (r *region) judge() (is NodeStatus, reason string) {
 	origin := r.nodes[0]
 	switch {
 	case origin.cordoned:
 	case origin.lost:
 		return Down, "origin down"
-	case origin.severed() && origin.blameless:
+	case origin.cutFromHome() && origin.explained:
 		return Unknown, ""
-	case origin.severed():
+	case origin.cutFromHome():
 		return Down, "origin: " + string(origin.why)
 	}
 	if r.closed() {
@@ -37,7 +36,7 @@ func (r *region) judge() (is NodeStatus, reason string) {
 	return is, reason
 }
 
-// turned is when one of its nodes last did.
+// turned returns the last change of any of its nodes.
 func (r *region) turned() (last time.Time) {
 	for _, n := range r.nodes {
 		last = later(last, n.turned)
@@ -45,19 +44,19 @@ func (r *region) turned() (last time.Time) {
 	return last
 }
 
-// closed says that the operator keeps new viewers off every edge.
+// closed reports whether all edges are cordoned.
 func (r *region) closed() bool {
 	return !slices.ContainsFunc(r.nodes[1:], func(n *node) bool { return !n.cordoned })
 }
 
-// condition is the health in more words: see RegionStatus.
+// condition returns the health with its reason: see RegionStatus.
 func (r *region) condition() NodeStatus {
 	origin, edges := r.nodes[0], r.nodes[1:]
 	is := func(status NodeStatus) func(*node) bool { return func(n *node) bool { return n.status == status } }
 	switch h, _ := r.health(); {
 	case !slices.ContainsFunc(r.nodes, func(n *node) bool { return n.status != Unknown }):
 		return Unknown
-	case h != Failed, origin.lost, origin.severed():
+	case h != Failed, origin.lost, origin.cutFromHome():
 		return NodeStatus(h)
 	case r.closed():
 		return Cordoned
@@ -67,8 +66,8 @@ func (r *region) condition() NodeStatus {
 	return Saturated
 }
 
-// health is how the region is shown, and how many edges are up. Edges that were not
-// heard from yet may serve; those cordoned or saturated take nobody.
+// health returns the displayed health and the number of edges that are up. Edges without a heartbeat so far may serve;
+// cordoned and saturated ones do not.
 func (r *region) health() (h Health, up int) {
 	hope := false
 	for _, n := range r.nodes[1:] {
@@ -82,13 +81,13 @@ func (r *region) health() (h Health, up int) {
 	switch origin := r.nodes[0]; {
 	case origin.status == Up && up == len(r.nodes)-1:
 		return Well, up
-	case origin.lost || origin.severed() || up == 0 && !hope:
+	case origin.lost || origin.cutFromHome() || up == 0 && !hope:
 		return Failed, up
 	}
 	return Degraded, up
 }
 
-// health is how the fleet is shown: as its regions if they are all alike.
+// health returns the health of the fleet: that of its regions if they all have the same.
 func (s *State) health() Health {
 	all, _ := s.regions[0].health()
 	for _, r := range s.regions {
@@ -99,8 +98,8 @@ func (s *State) health() Health {
 	return all
 }
 
-// condition is the health in more words: that of the regions if they are all alike. Of several reasons
-// for which nobody is served, a failure counts more than a full region, and that more than a decision.
+// condition returns the health with its reason. If the regions have different reasons for taking no viewers, a failure
+// comes before saturation, and that before a cordon.
 func (s *State) condition() NodeStatus {
 	if s.home.lost { // nobody can publish
 		return Down

@@ -5,24 +5,22 @@ import (
 	"time"
 )
 
-// asleep is how late a call is by a caller that did not get to run, and so could not
-// take in beats either.
-const asleep = time.Second
+// stalled is how late a call to Advance must be for the caller to count as having been suspended, so that it could not
+// receive heartbeats either.
+const stalled = time.Second
 
-// Forgiven is how long agents may take to be heard from again when the API did not get to run:
-// they try less often the longer it does not answer.
+// Forgiven is how long agents may take to report again after the API was suspended: they retry less often the longer it
+// does not answer.
 const Forgiven = 15 * time.Second
 
-// Advance does what is due: call it at the time that Next gives. If it is called much
-// later, the caller was asleep, and the silence meanwhile is not held against the
-// nodes; see [State.Slept].
+// Advance handles everything that is due. Call it at the time returned by Next. If the call is much later, the caller
+// was suspended, and missing heartbeats are not held against the nodes; see [State.Slept].
 func (s *State) Advance(now time.Time) []Alert {
 	s.wake(now)
 	return s.settle(now)
 }
 
-// Next is when Advance has work; zero = not before something else happens. It changes
-// with every other call.
+// Next returns when Advance has work; zero = not until another event. It changes with every other call.
 func (s *State) Next() time.Time {
 	next := s.pending
 	sooner := func(t time.Time) {
@@ -30,8 +28,9 @@ func (s *State) Next() time.Time {
 			next = t
 		}
 	}
+	sooner(s.damper.due())
 	for _, r := range s.regions {
-		sooner(r.bell.due())
+		sooner(r.damper.due())
 		for _, n := range r.nodes {
 			if !n.silent() {
 				sooner(n.deadline)
@@ -39,7 +38,7 @@ func (s *State) Next() time.Time {
 			if n.condition == Unknown {
 				sooner(n.starting)
 			}
-			sooner(n.bell.due())
+			sooner(n.damper.due())
 			sooner(n.price.due(n.lost))
 		}
 	}
@@ -49,30 +48,29 @@ func (s *State) Next() time.Time {
 	return next
 }
 
-// wake notices that nobody called when something was due.
+// wake detects that the caller was suspended.
 func (s *State) wake(now time.Time) {
-	if due := s.Next(); !due.IsZero() && now.Sub(due) > asleep {
+	if due := s.Next(); !due.IsZero() && now.Sub(due) > stalled {
 		s.Slept(now)
 	}
 }
 
-// Slept tells that the caller did not get to run until now, and neither took in beats nor answered
-// them. What did not happen meanwhile is not held against the nodes: they get Forgiven, once until
-// they are heard from again.
+// Slept says that the caller was suspended until now and could neither receive nor answer heartbeats. Nodes get
+// Forgiven to report again, once until their next heartbeat.
 func (s *State) Slept(now time.Time) {
 	again := now.Add(max(s.file.DownAfter, Forgiven))
 	if !now.Before(s.grace) {
 		s.grace = again
 	}
 	for _, n := range s.nodes {
-		if n.silent() || n.excused {
+		if n.silent() || n.graceGiven {
 			continue
 		}
-		n.deadline, n.excused = later(n.deadline, again), true
+		n.deadline, n.graceGiven = later(n.deadline, again), true
 		if !n.starting.IsZero() {
 			n.starting = later(n.starting, again)
 		}
-		n.upkeep.since = now
+		n.scopeSync.since = now
 	}
 }
 
@@ -83,7 +81,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// settle judges everything anew and says what to alert of, in the file's order.
+// settle judges everything anew and returns the alerts, in the order of the file.
 func (s *State) settle(now time.Time) (alerts []Alert) {
 	s.pending = time.Time{}
 	for _, r := range s.regions {
@@ -97,17 +95,18 @@ func (s *State) settle(now time.Time) (alerts []Alert) {
 			s.note(now, n, n.status, n.shown().why)
 			n.history.take(now, n)
 			n.price.settle(now, n.lost)
-			if n.lost && len(n.published) > 0 && !s.vouched(n) {
+			if n.lost && len(n.published) > 0 && !s.hasPullers(n) {
 				s.lose(now, n)
 			}
 			if !n.cordoned {
-				alerts = append(alerts, n.ring(now)...)
+				alerts = append(alerts, n.dueAlerts(now)...)
 			}
 		}
 	}
 	for _, r := range s.regions {
-		alerts = append(alerts, r.ring(now)...)
+		alerts = append(alerts, r.dueAlerts(now)...)
 	}
+	alerts = append(alerts, s.dueAlerts(now)...)
 	alerts = append(alerts, s.gone(now)...)
 	for i := range alerts {
 		s.keep(&alerts[i])
@@ -115,19 +114,19 @@ func (s *State) settle(now time.Time) (alerts []Alert) {
 	return alerts
 }
 
-// ring returns the alerts that are due for the node.
-func (n *node) ring(now time.Time) (alerts []Alert) {
+// dueAlerts returns the alerts about the node that are due.
+func (n *node) dueAlerts(now time.Time) (alerts []Alert) {
 	for {
-		kind, told := n.bell.next(n.known(), true)
+		kind, reported := n.damper.next(n.known(), true)
 		if kind == "" {
 			break
 		}
-		n.bell.told = told
-		if a, ok := n.bell.ring(now, n.alert(now, kind)); ok {
+		n.damper.reported = reported
+		if a, ok := n.damper.add(now, n.alert(now, kind)); ok {
 			alerts = append(alerts, a)
 		}
 	}
-	if a, ok := n.bell.flush(now); ok {
+	if a, ok := n.damper.flush(now); ok {
 		alerts = append(alerts, a)
 	}
 	return alerts
@@ -144,28 +143,28 @@ func (n *node) alert(now time.Time, kind AlertType) Alert {
 	return a
 }
 
-func (r *region) ring(now time.Time) (alerts []Alert) {
+func (r *region) dueAlerts(now time.Time) (alerts []Alert) {
 	is, reason := r.judge()
-	if kind, told := r.bell.next(is, false); kind != "" {
-		r.bell.told = told
-		if a, ok := r.bell.ring(now, Alert{Type: kind, At: clock(now), Region: r.ID, Reason: reason, Since: r.turned()}); ok {
+	if kind, reported := r.damper.next(is, false); kind != "" {
+		r.damper.reported = reported
+		if a, ok := r.damper.add(now, Alert{Type: kind, At: clock(now), Region: r.ID, Reason: reason, Since: r.turned()}); ok {
 			alerts = append(alerts, a)
 		}
 	}
-	if a, ok := r.bell.flush(now); ok {
+	if a, ok := r.damper.flush(now); ok {
 		alerts = append(alerts, a)
 	}
 	return alerts
 }
 
-// keep numbers an alert and puts it before the others.
+// keep numbers an alert and adds it to the front of the list.
 func (s *State) keep(a *Alert) {
 	s.numbers.next(a, s.restored)
 	s.alerts = shorten(slices.Insert(s.alerts, 0, *a))
 }
 
-// shorten bounds a list of alerts, of which the newest is the first. Those about accounts go first: a
-// relay that is lost with many of them would push its own out.
+// shorten limits a list of alerts, newest first. Those about accounts are dropped first, or a relay lost with many
+// publishers would push out its own alert.
 func shorten(all []Alert) []Alert {
 	for i := len(all) - 1; i >= 0 && len(all) > MaxAlerts; i-- {
 		if all[i].Scope != "" {
@@ -175,10 +174,10 @@ func shorten(all []Alert) []Alert {
 	return all[:min(len(all), MaxAlerts)]
 }
 
-// clock is a time as documents show it.
+// clock returns a time as documents show it.
 func clock(t time.Time) time.Time { return t.UTC().Truncate(time.Second) }
 
-// age is how many whole seconds ago something was; nil = never.
+// age returns the age in whole seconds; nil = never.
 func age(now, then time.Time) *int {
 	if then.IsZero() {
 		return nil

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Status is the document for everybody.
+// Status returns the public document.
 func (s *State) Status(now time.Time) Status {
-	doc := Status{State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Incidents: s.incidents(), Events: s.story()}
+	doc := Status{State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Incidents: s.incidents(), Events: s.listEvents()}
 	for _, r := range s.regions {
 		h, up := r.health()
 		status := RegionStatus{ID: r.ID, Name: r.Name, State: h, Condition: r.condition(), Edges: len(r.Edges), EdgesUp: up}
@@ -21,7 +21,7 @@ func (s *State) Status(now time.Time) Status {
 	return doc
 }
 
-// incidents are the newest alerts of relays.
+// incidents returns the newest alerts about relays.
 func (s *State) incidents() []Incident {
 	list := []Incident{}
 	for _, a := range s.alerts {
@@ -32,7 +32,7 @@ func (s *State) incidents() []Incident {
 	return list
 }
 
-// shown is the verdict, but for what an operator has decided.
+// shown returns the verdict without the effect of a cordon.
 func (n *node) shown() *verdict {
 	if n.status == Cordoned {
 		return &verdict{condition: Cordoned}
@@ -56,11 +56,11 @@ func thousandths(share *float64) *float64 {
 	return &v
 }
 
-// Overview is the operator's document.
+// Overview returns the operators' document.
 func (s *State) Overview(now time.Time) Overview {
 	offer := s.Offer(now)
 	doc := Overview{
-		State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Links: []Link{}, Alerts: slices.Clone(s.alerts), Events: s.story(),
+		State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Links: []Link{}, Alerts: slices.Clone(s.alerts), Events: s.listEvents(),
 		ViewerRelays: offer.Relays, Degraded: offer.Degraded,
 	}
 	if doc.Alerts == nil {
@@ -72,7 +72,7 @@ func (s *State) Overview(now time.Time) Overview {
 		for _, n := range r.nodes {
 			full.Nodes = append(full.Nodes, s.full(now, n))
 			for _, p := range s.peers(n) {
-				doc.Links = append(doc.Links, Link{From: n.ID, To: p.ID, Cost: p.Cost})
+				doc.Links = append(doc.Links, s.link(n, p))
 			}
 		}
 		doc.Regions = append(doc.Regions, full)

@@ -123,8 +123,8 @@ func (s *sim) beat(a *agent) {
 // after something was due in which that cannot be told from a busy machine.
 func (s *sim) sleep(d time.Duration) {
 	s.now = s.now.Add(d)
-	if late := s.now.Sub(s.state.Next()); late >= 0 && late <= asleep {
-		s.now = s.now.Add(asleep + 1)
+	if late := s.now.Sub(s.state.Next()); late >= 0 && late <= stalled {
+		s.now = s.now.Add(stalled + 1)
 	}
 }
 

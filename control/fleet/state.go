@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// StartGrace is how long a node may take to be heard from, and a relay to answer the
-// agent that was started beside it, before it is called down.
+// StartGrace is how long a node may take to send its first heartbeat, and a relay to answer its newly started agent,
+// before it is down.
 const StartGrace = 30 * time.Second
 
 // State knows how the nodes of a fleet are. It is made with [NewState], told of every
@@ -34,46 +34,46 @@ type State struct {
 	dialled map[peers.Key]*node // by URL
 	home    *node               // the origin that publishers connect to
 	regions []*region           // in the file's order
-	scopes  map[string]int      // sessions that publish, on all nodes that are not down
-	absent  map[string]*absence // scopes that lost their publisher of late
+	scopes  map[string]int      // publishing sessions on all nodes that are not down
+	absent  map[string]*absence // scopes that recently lost their publisher
 	alerts  []Alert             // newest first, at most MaxAlerts
 	numbers numbers
 	speeds  *selection.Measurements
 	events  []*Event  // newest first, at most MaxEvents
-	issued  uint64    // revision of the scope file that agents are given
-	grace   time.Time // until when publishers may take to be heard of again after Slept
-	pending time.Time // since when something waits for Advance; zero = nothing
+	issued  uint64    // scope file revision that agents are sent
+	grace   time.Time // until then publishers may return after Slept
+	pending time.Time // since when Advance has work; zero = it has none
 
-	restored time.Time // when the store was filled from a backup; zero = never
+	damper   damper    // of alerts about the whole fleet
+	restored time.Time // when the store was restored from a backup; zero = never
 }
 
 // region is a region and its nodes, the origin first.
 type region struct {
 	Region
-	nodes []*node
-	bell  bell
+	nodes  []*node
+	damper damper
 }
 
-// NewState begins with a fleet that nothing is known of yet.
+// NewState returns the state of a fleet of which nothing is known yet.
 func NewState(now time.Time, f *File) *State {
 	s := &State{numbers: make(numbers), scopes: make(map[string]int), absent: make(map[string]*absence), speeds: selection.NewMeasurements(f.Metros)}
 	s.take(now, f)
 	return s
 }
 
-// Recall takes the alerts that were sent before a restart, in any order, so that an
-// outage that goes on is not alerted again and its end is. Call it before anything
-// else.
+// Recall restores the state from alerts sent before a restart, in any order: ongoing outages are not reported again,
+// and their end is. Call it first.
 func (s *State) Recall(alerts []Alert) { s.recall(alerts, func(Alert) bool { return false }) }
 
-// recall passes over what is known of an alert already, but for its number.
+// recall skips alerts whose effect is known already, except for their numbers.
 func (s *State) recall(alerts []Alert, known func(Alert) bool) {
 	s.alerts = slices.Clone(alerts)
 	slices.SortStableFunc(s.alerts, func(a, b Alert) int { return b.compare(a) })
 	lost := !s.restored.IsZero()
 	for _, a := range slices.Backward(s.alerts) {
 		if lost && a.At.After(s.restored) {
-			s.loseTrack()
+			s.dropOpenEvents()
 			lost = false
 		}
 		s.numbers[a.Subject()] = a
@@ -83,23 +83,23 @@ func (s *State) recall(alerts []Alert, known func(Alert) bool) {
 		if known(a) {
 			continue
 		}
-		if b := s.bellOf(a); b != nil && !lost {
+		if b := s.damperOf(a); b != nil && !lost {
 			b.recall(a)
 		}
-		s.relive(a)
+		s.restoreEvents(a)
 	}
 	if lost {
-		s.loseTrack()
+		s.dropOpenEvents()
 	}
 	s.alerts = shorten(s.alerts)
 }
 
-// Restored tells, before [State.Recall], when the store was filled from a backup. What the operator was
-// told between the two is unknown: what is down then is told again, under numbers that were not used before.
+// Restored sets, before [State.Recall], when the store was restored from a backup. Alerts sent between backup and
+// restore are unknown: ongoing outages are reported again, with new numbers.
 func (s *State) Restored(at time.Time) { s.restored = at }
 
-// loseTrack forgets the events that went on when the backup was made: nobody knows when they ended.
-func (s *State) loseTrack() {
+// dropOpenEvents drops the events that were ongoing at the backup, because their end is unknown.
+func (s *State) dropOpenEvents() {
 	for _, n := range s.nodes {
 		if n.past.Event != nil && n.past.Until == nil && !n.past.At.After(s.restored) {
 			n.past = past{}
@@ -107,21 +107,24 @@ func (s *State) loseTrack() {
 	}
 }
 
-func (s *State) bellOf(a Alert) *bell {
+func (s *State) damperOf(a Alert) *damper {
 	if a.Scope != "" {
 		return nil
 	}
 	if n := s.nodes[a.Node]; n != nil {
-		return &n.bell
+		return &n.damper
+	}
+	if a.Type == FleetDown || a.Type == FleetUp {
+		return &s.damper
 	}
 	i := slices.IndexFunc(s.regions, func(r *region) bool { return a.Node == "" && r.ID == a.Region })
 	if i < 0 {
 		return nil
 	}
-	return &s.regions[i].bell
+	return &s.regions[i].damper
 }
 
-// Replace goes on with another fleet file. Nodes that stay keep their state.
+// Replace switches to another fleet file. Nodes in both keep their state.
 func (s *State) Replace(now time.Time, f *File) []Alert {
 	s.wake(now)
 	s.take(now, f)
@@ -136,7 +139,7 @@ func (s *State) take(now time.Time, f *File) {
 	for _, spec := range f.Regions {
 		r := &region{Region: spec}
 		if i := slices.IndexFunc(regions, func(old *region) bool { return old.ID == r.ID }); i >= 0 {
-			r.bell = regions[i].bell
+			r.damper = regions[i].damper
 		}
 		for role, spec := range spec.nodes() {
 			n := nodes[spec.ID]
@@ -168,7 +171,7 @@ func (s *State) take(now time.Time, f *File) {
 	}
 }
 
-// Beat takes in a heartbeat. A node that the file lacks is an error that names it.
+// Beat processes a heartbeat. A node that is not in the file is an error that names it.
 func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 	n, err := s.node(b.Node)
 	if err != nil {
@@ -176,7 +179,7 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 	}
 	s.wake(now)
 	if n.take(now, now.Add(s.file.DownAfter), b) {
-		n.upkeep.take(now, s.file.DownAfter, s.issued, b)
+		n.scopeSync.take(now, s.file.DownAfter, s.issued, b)
 		n.clock.Take(now, b.At, s.file.DownAfter/2)
 		n.misnamed = s.misnamed(now, n)
 		n.fitness = s.fit(now, n)
@@ -198,22 +201,22 @@ func (s *State) node(id string) (*node, error) {
 	return n, nil
 }
 
-// Cordon keeps new viewers off a node, or lets them come again. A cordoned node
-// raises no alerts. A node that the file lacks is an error that names it.
+// Cordon closes a node to new viewers, or opens it. A cordoned node causes no alerts. A node that is not in the file is
+// an error that names it.
 func (s *State) Cordon(now time.Time, id string, on bool) error {
 	n, err := s.node(id)
 	if err != nil || n.cordoned == on {
 		return err
 	}
 	n.cordoned, n.turned = on, now
-	n.bell.hush()
+	n.damper.discard()
 	n.show(now)
 	s.pending = now
 	return nil
 }
 
-// Seated notes that a new viewer was given an offer. Its relays count as busier until their
-// next beats, and the one on trial has had another chance.
+// Seated records that a new viewer was given an offer. Its relays count as busier until their next heartbeat, and the
+// one on trial counts as tried.
 func (s *State) Seated(now time.Time, offer selection.Offer) {
 	for _, r := range offer.Relays {
 		if n := s.nodes[r.ID]; n != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/selection"
-	"github.com/moqmesh/moqmesh/internal/scripts"
+	"github.com/moqmesh/moqmesh/internal/test/scripts"
 )
 
 // TestState runs scripts. Each begins with the file of its first line and a fleet that

@@ -5,34 +5,35 @@ import (
 	"time"
 )
 
-// StoreTrouble says that the control API's own store takes no changes, or is not the one that the relays know: nobody
-// new is seated.
+// StoreTrouble means that the control API's store takes no changes, or is not the store that the relays know: no new
+// viewers get a seat.
 type StoreTrouble struct {
 	Reason string    `json:"reason"`
 	Advice string    `json:"advice,omitempty"` // what to do
 	Since  time.Time `json:"since"`
 }
 
-// headline is how that is told in a sentence.
+// headline returns that as a sentence.
 func (t StoreTrouble) headline() string { return "Nobody new is seated: " + t.Reason }
 
-// StoreGrace is how long the store has to take no changes, or to take them again, before the operator is told.
+// StoreGrace is how long the store must fail, or work again, before an alert.
 const StoreGrace = 10 * time.Second
 
-// StoreWatch turns what is seen of the API's store into alerts, at most one within [Quiet]. It is not safe for concurrent use.
+// StoreWatch turns the state of the API's store into alerts, at most one within [Quiet]. It is not safe for concurrent
+// use.
 type StoreWatch struct {
-	reason string    // why nobody is seated; "" = they are
-	since  time.Time // when that began; zero = nothing was seen yet
-	sent   time.Time // when the last alert came; zero = none did
-	last   Alert     // what the operator knows
+	reason string    // why no seats are given; "" = they are
+	since  time.Time // start of that state; zero = not known yet
+	sent   time.Time // last alert; zero = none
+	last   Alert     // newest alert that was delivered
 
 	restored time.Time // as in State
 }
 
-// Restored is [State.Restored]. A store that is not the one that relays know is like one that was restored just now.
+// Restored is [State.Restored]. A store that the relays do not know counts as restored just now.
 func (w *StoreWatch) Restored(at time.Time) { w.restored = later(w.restored, at) }
 
-// Look takes in why the store has nobody seated, "" for nothing, and returns an alert if one is due.
+// Look takes in why the store gives no seats, "" = it does, and returns an alert if one is due.
 func (w *StoreWatch) Look(now time.Time, reason string) (a Alert, due bool) {
 	if w.since.IsZero() || (reason == "") != (w.reason == "") {
 		w.since = now
@@ -60,11 +61,11 @@ func (w *StoreWatch) Look(now time.Time, reason string) (a Alert, due bool) {
 	return a, true
 }
 
-// Rest says that nothing can be seen now: what was seen before counts no more.
+// Rest says that the store cannot be observed now; earlier observations no longer count.
 func (w *StoreWatch) Rest(now time.Time) { w.since = now }
 
-// Told takes in what the operator was told by other instances, or before a restart.
-func (w *StoreWatch) Told(all []Alert) {
+// MarkDelivered records alerts sent by other instances, or before a restart.
+func (w *StoreWatch) MarkDelivered(all []Alert) {
 	for _, a := range all {
 		if a.ofStore() && a.after(w.last) {
 			w.last = a
@@ -72,7 +73,7 @@ func (w *StoreWatch) Told(all []Alert) {
 	}
 }
 
-// Trouble is what is wrong; nil = nothing.
+// Trouble returns the current problem; nil = none.
 func (w *StoreWatch) Trouble(advice string) *StoreTrouble {
 	if w.reason == "" {
 		return nil
@@ -82,5 +83,5 @@ func (w *StoreWatch) Trouble(advice string) *StoreTrouble {
 
 func (a Alert) ofStore() bool { return a.Type == StoreDown || a.Type == StoreUp }
 
-// Noted puts an alert beside those of the fleet that is not about a part of it.
+// Noted adds an alert that is not about a part of the fleet.
 func (s *State) Noted(a Alert) { s.alerts = shorten(slices.Insert(s.alerts, 0, a)) }

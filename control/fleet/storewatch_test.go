@@ -25,7 +25,7 @@ func TestStoreWatch(t *testing.T) {
 		if a.Reason != reason || int(a.Seq) != len(seen)-1 {
 			t.Errorf("after %d s: %+v", s, a)
 		}
-		other.Told([]Alert{{Type: RelayDown, At: a.At, Seq: 9}, a})
+		other.MarkDelivered([]Alert{{Type: RelayDown, At: a.At, Seq: 9}, a})
 	}
 	if len(seen) != 2 || seen[70] != StoreDown || seen[210] != StoreUp {
 		t.Errorf("alerts by second: %v", seen)

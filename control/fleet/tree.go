@@ -8,10 +8,10 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// value is a JSON value that knows where it stands.
+// value is a JSON value with its place in the file.
 type value struct {
 	at     position
-	scalar any // string, json.Number, bool or nil, if it is no object or array
+	scalar any // string, json.Number, bool or nil, unless it is an object or array
 	object []member
 	array  []value
 	kind   kind
@@ -34,11 +34,11 @@ const (
 	isNull   kind = "null"
 )
 
-// parseTree reads a document; what is not JSON is reported and gives false.
+// parseTree reads a document. Invalid JSON is reported, and ok is false.
 func parseTree(data []byte, report *problems) (value, bool) {
 	var whole json.RawMessage
 	data = text.Decode(data)
-	err := text.Check(data) // encoding/json would read on, and names come out wrong
+	err := text.Check(data) // encoding/json would replace these bytes, and names would be wrong
 	if err == nil {
 		err = text.JSON(data, &whole)
 	}
@@ -51,15 +51,15 @@ func parseTree(data []byte, report *problems) (value, bool) {
 	return t.value(), true
 }
 
-// tree reads values out of a document that is known to be JSON.
+// tree reads values from a document that is valid JSON.
 type tree struct {
 	data   []byte
 	tokens *json.Decoder
-	offset int // up to which here was counted
+	offset int // place up to which lines were counted
 	here   position
 }
 
-// next returns the next token and where it begins.
+// next returns the next token and its place.
 func (t *tree) next() (json.Token, position) {
 	start := int(t.tokens.InputOffset())
 	for start < len(t.data) && bytes.IndexByte([]byte(" \t\r\n,:"), t.data[start]) >= 0 {

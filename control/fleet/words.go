@@ -9,8 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
-// advices say what to do about a relay that cannot serve. They name nothing of a deployment: everybody
-// may read them.
+// advices say what to do about a relay that cannot serve. They are public and name nothing of the deployment.
 var advices = map[Reason]string{
 	Silent:       "Check the host, and the agent on it (moqmesh-meter). Its log says if the API refuses it. If only the agent has stopped, current viewers stay.",
 	NeverHeard:   "Start the agent beside the relay (moqmesh-meter), with the relay's id as its node.",
@@ -26,27 +25,26 @@ var advices = map[Reason]string{
 	Busy:         "Current viewers stay. If it lasts, add relays.",
 }
 
-// Advice is what to do about a reason, in a sentence or two; "" = there is none.
+// Advice returns what to do about a reason; "" = nothing to say.
 func (r Reason) Advice() string { return advices[r] }
 
-// Lost says that the relay is not there, as far as is known, so that the figures of its last beat are
-// history.
+// Lost reports whether the relay is gone as far as is known, so that its figures are outdated.
 func (n NodeBrief) Lost() bool {
 	return n.Status == Down && slices.Contains(losses, n.Reason)
 }
 
-// Starting says that the agent was heard from, and waits for its relay.
+// Starting reports whether the agent is up and waits for its relay.
 func (n NodeBrief) Starting() bool { return n.Status == Unknown && n.LastSeen != nil }
 
-// Brief is what everybody may know of the node. Its reason is there also where the JSON was read, which has
-// the operator's in its place.
+// Brief returns the public part of a node. The public reason is also derived where only the operators' reason was
+// decoded from JSON.
 func (n NodeFull) Brief() NodeBrief {
 	why, _, _ := strings.Cut(n.Reason, ": ")
 	n.NodeBrief.Reason, n.NodeBrief.Cordoned = Reason(why), n.Cordoned
 	return n.NodeBrief
 }
 
-// Relays are those of all regions.
+// Relays returns the relays of all regions.
 func (s Status) Relays() (all []NodeBrief) {
 	for _, r := range s.Regions {
 		all = append(all, r.Nodes...)
@@ -54,7 +52,7 @@ func (s Status) Relays() (all []NodeBrief) {
 	return all
 }
 
-// Relays are those of all regions, in brief.
+// Relays returns the public part of all relays.
 func (o Overview) Relays() (all []NodeBrief) {
 	for _, r := range o.Regions {
 		for _, n := range r.Nodes {
@@ -64,7 +62,7 @@ func (o Overview) Relays() (all []NodeBrief) {
 	return all
 }
 
-// Headline is how the fleet is, in a sentence.
+// Headline describes the state of the fleet in a sentence.
 func (s Status) Headline() string {
 	if s.CutOff {
 		return cutOff
@@ -74,13 +72,13 @@ func (s Status) Headline() string {
 	}
 	for _, r := range s.Regions {
 		if r.ID == s.Home && len(r.Nodes) > 0 && r.Nodes[0].Lost() {
-			return homeless(r.Nodes[0].ID)
+			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}
 	return headline(s.Condition, s.State, s.Relays())
 }
 
-// Headline is how the fleet is, in a sentence.
+// Headline describes the state of the fleet in a sentence.
 func (o Overview) Headline() string {
 	if o.CutOff {
 		return cutOff
@@ -90,13 +88,13 @@ func (o Overview) Headline() string {
 	}
 	for _, r := range o.Regions {
 		if r.ID == o.Home && len(r.Nodes) > 0 && r.Nodes[0].Brief().Lost() {
-			return homeless(r.Nodes[0].ID)
+			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}
 	return headline(o.Condition, o.State, o.Relays())
 }
 
-// Hopes says why viewers are offered relays though none of these can serve them now; "" = one can.
+// Hopes explains why viewers are offered relays although none is known to work; "" = one is.
 func (o Overview) Hopes() string {
 	if o.Degraded {
 		return "no edge is known to serve; viewers try these"
@@ -124,8 +122,10 @@ func (o Overview) Hopes() string {
 
 const cutOff = "Cut off: this control API hears from nobody"
 
-// homeless is the headline without the relay that publishers connect to.
-func homeless(origin string) string { return "Publishers connect to " + origin + ", which is down" }
+// originDownHeadline is the headline while publishers cannot connect.
+func originDownHeadline(origin string) string {
+	return "Publishers connect to " + origin + ", which is down"
+}
 
 func headline(is NodeStatus, state Health, nodes []NodeBrief) string {
 	if is == "" { // an older API
@@ -146,7 +146,7 @@ func headline(is NodeStatus, state Health, nodes []NodeBrief) string {
 	return "Working, but " + exceptions(nodes)
 }
 
-// exceptions says how many relays are not up, the gravest first.
+// exceptions counts the relays that are not up, by status, the worst first.
 func exceptions(nodes []NodeBrief) string {
 	const starting = "starting"
 	count := make(map[NodeStatus]int)

@@ -123,7 +123,7 @@ func TestLoadNamesEveryFile(t *testing.T) {
 	}
 }
 
-// A56: a database is cut off and overwritten in place while it is used.
+// A database is cut off and overwritten in place while it is used.
 func TestOverwrittenInPlace(t *testing.T) {
 	cfg := files(t)
 	l, err := New(cfg)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// check returns the first field that is out of its bounds.
+// check returns the first field that is out of range.
 func (b *Beat) check() error {
 	if b.Node == "" {
 		return missing("node")
@@ -31,6 +31,7 @@ func (b *Beat) check() error {
 		share("cpu", b.CPU),
 		share("mem", b.Mem),
 		b.Admission.check(),
+		checkLinks(b.Links),
 		checkPublishers(b.Publishers),
 		b.Live.check(),
 		ids("closed", b.Closed),
@@ -55,6 +56,18 @@ func (a *Admission) check() error {
 		return nil
 	}
 	return cmp.Or(share("admission.busy", &a.Busy), notNegative("admission.since_s", a.SinceS))
+}
+
+func checkLinks(all []PeerLink) error {
+	if len(all) > MaxLinks {
+		return fmt.Errorf("field %q holds more than %d links", "links", MaxLinks)
+	}
+	for _, l := range all {
+		if err := cmp.Or(length("links.url", l.URL, MaxURL), notNegative("links.rtt_ms", l.RTTms), share("links.mbps", l.Mbps), share("links.loss", l.Loss)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (l *Live) check() error {
@@ -122,7 +135,7 @@ func share(field string, v *float64) error {
 	return notNegative(field, *v)
 }
 
-// clamp brings shares that are over 1 down to it, and a rate to what can be reckoned with.
+// clamp limits shares to 1, and the rate to MaxMbps.
 func (b *Beat) clamp() {
 	b.SendMbps = min(b.SendMbps, MaxMbps)
 	for _, v := range []*float64{b.CPU, b.Mem} {

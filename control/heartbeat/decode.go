@@ -9,28 +9,29 @@ import (
 	"strings"
 )
 
-// Bounds of a beat and of a reply.
+// Limits of a heartbeat and a reply.
 const (
-	MaxBody  = 1 << 20 // bytes of a beat
-	MaxReply = 8 << 20 // bytes of a reply
-	MaxNode  = 63      // bytes of a node's id
-	MaxName  = 128     // bytes of every other name and version
-	MaxURL   = 2048    // bytes of a relay's URL
-	MaxText  = 500     // bytes of what is said to people
-	MaxID    = 128     // bytes of a token id
-	MaxScope = 128     // bytes of a scope
+	MaxBody  = 1 << 20 // length of a heartbeat
+	MaxReply = 8 << 20 // length of a reply
+	MaxNode  = 63      // length of a node id
+	MaxName  = 128     // length of other names and versions
+	MaxURL   = 2048    // length of a relay's URL
+	MaxText  = 500     // length of texts for people
+	MaxID    = 128     // length of a token id
+	MaxScope = 128     // length of a scope
 	MaxIDs   = 10_000  // token ids in one list
-	// MaxHost is that of bytes of a host's name, MaxCertNames of such names in one list.
+	// MaxHost is the maximum length of a host name, MaxCertNames of a list of these.
 	MaxHost      = 253
 	MaxCertNames = 100
 	MaxScopes    = 10_000 // scopes with publishers
-	MaxMbps      = 1e9    // that a relay sends
+	MaxLinks     = 256    // links with other relays
+	MaxMbps      = 1e9    // rate of a relay in Mbit/s
 )
 
-// ErrTooLarge is a body over its bound.
+// ErrTooLarge is returned for a body over its limit.
 var ErrTooLarge = errors.New("body too large")
 
-// required shadows the fields of a beat that must be there.
+// required contains the mandatory fields of a heartbeat.
 type required struct {
 	Beat
 	Node    *string `json:"node"`
@@ -38,10 +39,9 @@ type required struct {
 	RelayOK *bool   `json:"relay_ok"`
 }
 
-// Decode reads one beat. Fields that it does not know are skipped, those that are missing
-// are errors that name the field; a body over MaxBody is ErrTooLarge; errors of r are
-// passed on wrapped. CPU, Mem and Busy over 1 are read as 1, for shares are measured
-// over times that are never exact, and SendMbps over MaxMbps as that.
+// Decode reads a heartbeat. Unknown fields are ignored, missing mandatory fields are errors that name the field, and a
+// body over MaxBody is ErrTooLarge. Errors of r are wrapped. CPU, Mem and Busy over 1 are read as 1, because measured
+// shares are never exact, and SendMbps is limited to MaxMbps.
 func Decode(r io.Reader) (Beat, error) {
 	body, err := read(r, MaxBody)
 	if err != nil {
@@ -68,8 +68,7 @@ func Decode(r io.Reader) (Beat, error) {
 	return b, nil
 }
 
-// DecodeReply reads one reply. Fields it does not know are skipped; a body over
-// MaxReply is ErrTooLarge.
+// DecodeReply reads a reply. Unknown fields are ignored; a body over MaxReply is ErrTooLarge.
 func DecodeReply(r io.Reader) (Reply, error) {
 	body, err := read(r, MaxReply)
 	if err != nil {
@@ -93,7 +92,7 @@ func read(r io.Reader, limit int64) ([]byte, error) {
 	return body, nil
 }
 
-// unmarshal refuses anything after the document.
+// unmarshal rejects data behind the document.
 func unmarshal(body []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	if err := d.Decode(to); err != nil {
@@ -105,7 +104,7 @@ func unmarshal(body []byte, to any) error {
 	return nil
 }
 
-// plain words what encoding/json reports for somebody who does not know Go.
+// plain rewords errors of encoding/json for people who do not know Go.
 func plain(err error) error {
 	var wrong *json.UnmarshalTypeError
 	switch {
@@ -124,8 +123,8 @@ func plain(err error) error {
 
 func missing(field string) error { return fmt.Errorf("missing field %q", field) }
 
-// Unknown is the field over which an older API has refused a beat, by what it said; "" =
-// there was another reason.
+// Unknown returns the field for which an older API rejected a heartbeat, from its error text; "" = it had another
+// reason.
 func Unknown(refusal string) string {
 	name, ok := strings.CutPrefix(refusal, `unknown field "`)
 	if name, whole := strings.CutSuffix(name, `"`); ok && whole {

@@ -17,7 +17,8 @@ import (
 const full = `{"node":"east-edge1","relay_id":"r","relay_url":"https://r/","relay_trouble":"t","seq":7,"at":"2026-11-01T19:17:16.250Z","agent_version":"1.2","relay_ok":true,
 "sessions":41,"publishers":{"tn_a":2},"live":{"base":6,"added":["a"],"removed":["b"]},"closed":["c"],"send_mbps":12.5,
 "admission":{"enabled":true,"saturated":true,"busy":0.9,"since_s":3.5},"cpu":0.25,"mem":null,"scope_rev":4,"routes_rev":5,"scope_trouble":"full","instance":"x1",
-"relay_links":2,"relay_cert_sha256":"ab","relay_certificate":"old","relay_refuses":"no","relay_cert_names":["a.example"]}`
+"relay_links":2,"relay_cert_sha256":"ab","relay_certificate":"old","relay_refuses":"no","relay_cert_names":["a.example"],
+"links":[{"url":"https://o/","inbound":true,"up":true,"rtt_ms":1.5,"mbps":2.5,"loss":0.5}]}`
 
 func ptr(v float64) *float64 { return &v }
 
@@ -29,6 +30,7 @@ func TestDecode(t *testing.T) {
 		Live: &Live{Base: 6, Added: []string{"a"}, Removed: []string{"b"}}, Closed: []string{"c"}, SendMbps: 12.5,
 		Admission: &Admission{Enabled: true, Saturated: true, Busy: 0.9, SinceS: 3.5}, CPU: ptr(0.25), ScopeRev: 4, RoutesRev: 5, ScopeTrouble: "full",
 		RelayLinks: &links, RelayCertSHA256: "ab", RelayCertificate: "old", RelayRefuses: "no", RelayCertNames: []string{"a.example"},
+		Links: []PeerLink{{URL: "https://o/", Inbound: true, Up: true, RTTms: 1.5, Mbps: ptr(2.5), Loss: ptr(0.5)}},
 	}
 	got, err := Decode(strings.NewReader(full))
 	if err != nil {

@@ -1,7 +1,7 @@
-// Package live knows which tokens have a session on which relay, as the relays' agents
-// report it, and which of those sessions the agents are to close.
+// Package live tracks which tokens have a session on which relay, as reported by the relays' agents, and which sessions
+// the agents have to close.
 //
-// Nothing here does IO, reads a clock or starts a goroutine.
+// The package does no IO, reads no clock and starts no goroutine.
 package live
 
 import (
@@ -12,28 +12,27 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// MaxIDs bounds the token ids that are kept of one node; further ones are passed over.
+// MaxIDs limits the token ids kept for each node; others are ignored.
 const MaxIDs = 200_000
 
-// Sessions is who is where. The zero value is not usable: take New. It is not safe for
-// concurrent use.
+// Sessions maps tokens to nodes. Create it with New. It is not safe for concurrent use.
 type Sessions struct {
 	nodes  map[string]*node
 	places map[string][]string  // token id -> the nodes where it has a session
-	ended  map[string]time.Time // token id -> when the last of its sessions was seen to end
-	closed map[string]struct{}  // token ids that must have no session
-	due    map[string]time.Time // token id -> since when its first session is awaited
+	ended  map[string]time.Time // token id -> end of its last session
+	closed map[string]struct{}  // ids of tokens that must have no session
+	due    map[string]time.Time // token id -> since when its first session is expected
 }
 
 type node struct {
 	name     string
-	instance string // of the agent
-	ack      uint64 // the newest beat that ids holds; 0 = none
+	instance string // of the agent process
+	ack      uint64 // the newest heartbeat included in ids; 0 = none
 	ids      map[string]struct{}
-	closing  map[string]struct{} // to close there, not acknowledged yet
+	closing  map[string]struct{} // to be closed there, not acknowledged yet
 }
 
-// New knows of no session.
+// New returns Sessions without any.
 func New() *Sessions {
 	return &Sessions{
 		nodes: make(map[string]*node), places: make(map[string][]string),
@@ -41,9 +40,8 @@ func New() *Sessions {
 	}
 }
 
-// Beat takes in what an agent says and returns what the reply is to carry: the beat
-// whose list is known, whether the next one is to bring the whole list, and the token
-// ids to close.
+// Beat processes a heartbeat and returns what goes into the reply: the heartbeat whose list is known, whether the next
+// one must contain the complete list, and the token ids to close.
 func (s *Sessions) Beat(now time.Time, b heartbeat.Beat) (ack uint64, resync bool, closing []string) {
 	n := s.nodes[b.Node]
 	if n == nil {
@@ -59,13 +57,13 @@ func (s *Sessions) Beat(now time.Time, b heartbeat.Beat) (ack uint64, resync boo
 	if b.Live != nil && b.Seq > n.ack {
 		resync = !s.update(now, n, b)
 	}
-	if resync && n.ack == 0 { // its list comes next and says which of all there are
+	if resync && n.ack == 0 { // the complete list comes next and says which are there
 		return 0, true, nil
 	}
 	return n.ack, resync, n.due()
 }
 
-// update reports whether the list of b could be applied.
+// update applies the changes in b and reports whether that was possible.
 func (s *Sessions) update(now time.Time, n *node, b heartbeat.Beat) bool {
 	switch b.Live.Base {
 	case 0:
@@ -78,7 +76,7 @@ func (s *Sessions) update(now time.Time, n *node, b heartbeat.Beat) bool {
 				s.remove(now, n, id)
 			}
 		}
-		// What was told to be closed before this list is closed, or is in it.
+		// Earlier orders to close are done, or the sessions are in this list.
 		clear(n.closing)
 		for id := range n.ids {
 			s.again(n, id)
@@ -108,7 +106,7 @@ func (s *Sessions) add(n *node, id string) {
 	s.again(n, id)
 }
 
-// again has a closed token closed that has a session all the same.
+// again orders a closed token to be closed that has a session anyway.
 func (s *Sessions) again(n *node, id string) {
 	if _, closed := s.closed[id]; closed {
 		n.closing[id] = struct{}{}
@@ -128,14 +126,14 @@ func (s *Sessions) remove(now time.Time, n *node, id string) {
 	}
 }
 
-// due lists what to close, in order, as much as fits into a reply.
+// due returns the ids to close, in order, as many as fit into a reply.
 func (n *node) due() []string {
 	all := slices.Sorted(maps.Keys(n.closing))
 	return all[:min(len(all), heartbeat.MaxIDs)]
 }
 
-// Close sets which tokens must have no session, in place of those of the last call.
-// Agents are told to close those that are new, and any that have a session later.
+// Close replaces the set of tokens that must have no session. Agents are told to close new ones, and any that have a
+// session later.
 func (s *Sessions) Close(ids []string) {
 	closed := make(map[string]struct{}, len(ids))
 	var fresh []string
@@ -148,7 +146,7 @@ func (s *Sessions) Close(ids []string) {
 	s.closed = closed
 	for _, n := range s.nodes {
 		for _, id := range fresh {
-			if _, here := n.ids[id]; here || n.ack == 0 { // an agent that lists nothing is told all
+			if _, here := n.ids[id]; here || n.ack == 0 { // an agent that reports no sessions is told about all tokens
 				n.closing[id] = struct{}{}
 			}
 		}
@@ -159,10 +157,17 @@ func (s *Sessions) Close(ids []string) {
 // Live reports whether a token has a session anywhere.
 func (s *Sessions) Live(id string) bool { return len(s.places[id]) > 0 }
 
-// Places returns the nodes where a token has a session, in order.
+// Places returns the nodes on which a token has a session, in order.
 func (s *Sessions) Places(id string) []string { return slices.Sorted(slices.Values(s.places[id])) }
 
-// Ended returns, and forgets, the tokens whose last session ended at or before a time.
+// Each calls do with each token that has sessions, and the nodes where they are, in no order. It must not keep the list.
+func (s *Sessions) Each(do func(id string, nodes []string)) {
+	for id, nodes := range s.places {
+		do(id, nodes)
+	}
+}
+
+// Ended returns and drops the tokens whose last session ended at or before a time.
 func (s *Sessions) Ended(by time.Time) (ids []string) {
 	for id, at := range s.ended {
 		if !at.After(by) {
@@ -174,23 +179,22 @@ func (s *Sessions) Ended(by time.Time) (ids []string) {
 	return ids
 }
 
-// Recheck has a token appear in Ended again, unless it has a session meanwhile.
+// Recheck makes Ended return a token again, unless it has a session by then.
 func (s *Sessions) Recheck(id string, ended time.Time) {
 	if !s.Live(id) {
 		s.ended[id] = ended
 	}
 }
 
-// Await expects a session of a token that was just handed out. Of more than MaxIDs at a
-// time the rest is not expected.
+// Await expects a session for a new token. At most MaxIDs are expected at a time.
 func (s *Sessions) Await(id string, now time.Time) {
 	if len(s.due) < MaxIDs && !s.Live(id) {
 		s.due[id] = now
 	}
 }
 
-// Missing returns, and forgets, the tokens whose first session has been awaited since a
-// time or longer. It is worth something only while every relay's agent reports.
+// Missing returns and drops the tokens whose first session has been expected since a time or longer. The result is only
+// useful while all agents report.
 func (s *Sessions) Missing(since time.Time) (ids []string) {
 	for id, at := range s.due {
 		if !at.After(since) {
@@ -202,13 +206,13 @@ func (s *Sessions) Missing(since time.Time) (ids []string) {
 	return ids
 }
 
-// Lists reports whether a node's agent has told its list.
+// Lists reports whether a node's agent has reported its sessions.
 func (s *Sessions) Lists(name string) bool {
 	n := s.nodes[name]
 	return n != nil && n.ack > 0
 }
 
-// Forget drops what is known of nodes that keep does not want: they are no more.
+// Forget drops the nodes for which keep returns false.
 func (s *Sessions) Forget(now time.Time, keep func(node string) bool) {
 	for name, n := range s.nodes {
 		if keep(name) {

@@ -2,28 +2,25 @@ package selection
 
 import "time"
 
-// A viewer's report and the word of the relay's agent that there was such a session
-// are to come within Witness of each other.
+// A viewer's report counts only if the relay's agent reports the same session within Witness.
 const Witness = 10 * time.Minute
 
-// MaxDeliveries bounds the sessions that are remembered for that. Further ones do not
-// count until others are forgotten.
+// MaxDeliveries limits the sessions that are remembered for that. Beyond it, further ones do not count.
 const MaxDeliveries = 200_000
 
-// session is one viewer's session at one edge, by the id of its token.
+// session identifies a viewer's session at an edge by the id of its token.
 type session struct{ edge, token string }
 
-// delivery is what is known of a session. Nothing else is kept of its viewer, and this
-// for Witness.
+// delivery is what is known about a session. Nothing else about the viewer is kept, and this only for Witness.
 type delivery struct {
-	first    time.Time // when it was first heard of
+	first    time.Time // first report
 	seen     bool      // by the agent
 	reported bool      // by the viewer
 	viewer   Viewer
 	latency  time.Duration
 }
 
-// deliveries matches what viewers report with what agents saw.
+// deliveries matches the reports of viewers with those of agents.
 type deliveries struct {
 	all   map[session]*delivery
 	swept time.Time
@@ -48,9 +45,8 @@ func (d *deliveries) get(now time.Time, s session) *delivery {
 	return one
 }
 
-// Report takes in how long the first frame from an edge took a viewer, who is known by
-// the id of the token of that session. It counts once for each session, and only when
-// the edge's agent reports the session, too.
+// Report records how long a viewer waited for the first frame from an edge. token is the id of the session's token. A
+// report counts once for each session, and only if the edge's agent reports that session, too.
 func (m *Measurements) Report(now time.Time, v Viewer, edge, token string, firstFrame time.Duration) {
 	d := m.deliveries.get(now, session{edge, token})
 	if d.reported {
@@ -62,8 +58,7 @@ func (m *Measurements) Report(now time.Time, v Viewer, edge, token string, first
 	}
 }
 
-// Seen takes in the ids of tokens of which the edge's agent reports a session. Those
-// known already may be among them.
+// Seen records the token ids of sessions reported by the edge's agent. Some may be known already.
 func (m *Measurements) Seen(now time.Time, edge string, tokens []string) {
 	for _, token := range tokens {
 		d := m.deliveries.get(now, session{edge, token})

@@ -1,9 +1,8 @@
-// Package selection chooses the edges that a viewer is offered.
+// Package selection chooses the edges offered to a viewer.
 //
-// [Regions] is the rule for a fleet whose viewers measure for themselves: the least
-// loaded edges of each region. [Measurements] learns from viewers how fast each edge
-// delivers to those near them, and offers the fastest. [Health] says which edges
-// answer their checks.
+// [Regions] returns the least loaded edges of each region, for fleets whose viewers measure latency themselves.
+// [Measurements] learns from viewers how fast each edge delivers to others nearby, and offers the fastest. [Health]
+// tracks which edges pass their health checks.
 //
-// Nothing here does IO, reads a clock or starts a goroutine; the caller brings all.
+// The package does no IO, reads no clock and starts no goroutine.
 package selection

@@ -2,59 +2,56 @@ package selection
 
 import "slices"
 
-// Region is what a region can offer.
+// Region is the state of a region.
 type Region struct {
 	ID         string
-	OriginDown bool   // its edges have nothing to pull from
-	Edges      []Edge // in the fleet file's order
+	OriginDown bool   // its edges have no upstream
+	Edges      []Edge // in the order of the fleet file
 }
 
-// Edge is one relay for viewers, as it is now.
+// Edge is the current state of a relay for viewers.
 type Edge struct {
-	ID     string // never empty; no two are the same
-	URL    string // ends with a slash; the viewer's scope goes behind it
+	ID     string // unique and not empty
+	URL    string // with a slash at the end; the viewer's scope is appended
 	Status Status
-	Load   float64 // the busiest of its figures at its last beat, 0 to 1
-	Seated int     // viewers sent there since that beat
-	Metro  string  // where it is; "" = unknown
-	ASN    uint32  // the network it is in; 0 = unknown
+	Load   float64 // highest of its load figures at its last heartbeat, 0 to 1
+	Seated int     // viewers sent there since then
+	Metro  string  // metro; "" = unknown
+	ASN    uint32  // autonomous system number; 0 = unknown
 }
 
-// Status is whether an edge can take viewers, better ones first.
+// Status is whether an edge can take viewers, from best to worst.
 type Status uint8
 
 // The statuses.
 const (
 	Up Status = iota
 	Saturated
-	Unknown // not heard from yet
+	Unknown // no heartbeat yet
 	Down
-	Cordoned // the operator wants nobody sent there
+	Cordoned // closed to new viewers by an operator
 )
 
-// Relay is one entry of the list in a viewer's descriptor.
+// Relay is an entry of the list in a viewer's descriptor.
 type Relay struct {
 	URL    string `json:"url"`
 	Region string `json:"region,omitempty"`
 	ID     string `json:"id,omitempty"`
 }
 
-// Offer is what a viewer is offered, in the order in which to try if it measures
-// nothing. It is empty only if there are no edges.
+// Offer is the list of relays for a viewer, in the order in which to try them without measurements. It is empty only if
+// there are no edges.
 type Offer struct {
 	Relays []Relay
-	// Ahead is how many of them, from the first, the viewer is to connect to before it
-	// needs them; 0 = all.
+	// Ahead is the number of relays, from the first, to which the viewer connects in advance; 0 = all.
 	Ahead int
-	// Trial is the id of the relay among them that is to earn a figure; "" = none.
+	// Trial is the id of a relay in the list that needs measurements; "" = none.
 	Trial string
-	// Degraded says that no edge is known to serve and all are offered in the hope that
-	// one does.
+	// Degraded: no edge is known to work, and all are offered in case one does.
 	Degraded bool
 }
 
-// In returns the relays with a scope ("tn_x") behind their URLs, as a viewer of that
-// scope dials them.
+// In returns the relays with a scope ("tn_x") appended to their URLs.
 func (o Offer) In(scope string) []Relay {
 	scoped := slices.Clone(o.Relays)
 	for i := range scoped {

@@ -7,29 +7,28 @@ import (
 	"time"
 )
 
-// MaxMeasured is the longest list that Offer gives a viewer whose metro is known. The
-// viewer connects to the first Ahead at once, and to the last when these fail.
+// MaxMeasured is the maximum length of the list for a viewer whose metro is known. The viewer connects to the first
+// Ahead at once, and to the others if these fail.
 const (
 	MaxMeasured = 4
 	Ahead       = 3
 )
 
-// trial is the last position, from 0, of an edge that is to earn a figure: the last that is
-// connected to at once.
+// trial is the last position, from 0, for an edge without measurements: the last one that viewers connect to at once.
 const trial = Ahead - 1
 
-// candidate is an edge seen by one viewer.
+// candidate is an edge as seen by one viewer.
 type candidate struct {
 	*Edge
 	region   string
-	measured bool // for the viewer's network or metro
+	measured bool // by viewers of the same network or metro
 	figure   time.Duration
-	known    bool // measured by viewers elsewhere
+	known    bool // by viewers elsewhere
 	near     nearness
 	distance float64
 }
 
-// nearness is where an edge is, as a viewer sees it.
+// nearness is the location of an edge relative to a viewer.
 type nearness uint8
 
 const (
@@ -38,17 +37,16 @@ const (
 	elsewhere
 )
 
-// Offer is the list for a viewer: edges measured by viewers of the same network or
-// metro, the fastest first; then by location: those in the viewer's network, those in
-// the metro, those in the nearest metros, and in each of these groups first the ones that
-// viewers elsewhere measured. Among the first three is one of the metro that has no figure
-// yet, each in turn: Tried counts.
+// Offer returns the list for a viewer. Edges measured by viewers of the same network or metro come first, the fastest
+// first. Then come the edges in the viewer's network, in its metro and in the nearest metros; within each group, those
+// measured by viewers elsewhere are first. One of the first three is an unmeasured edge of the viewer's metro, each in
+// turn: see Tried. Edges not heard from yet fill a short list.
 //
-// A viewer whose metro is unknown gets the first of the list of [Regions], of as many regions
-// as there is room for, and everybody gets the whole list while no edge is up.
+// If the viewer's metro is unknown, the list holds the first entries of [Regions], from as many regions as possible.
+// While no edge is up, everybody gets the complete list.
 func (m *Measurements) Offer(now time.Time, v Viewer, regions []Region, perRegion int) Offer {
 	regions = m.Reachable(now, regions)
-	list := m.candidates(now, v, regions)
+	list := m.candidates(now, v, regions, Up)
 	if len(list) == 0 {
 		offer := few(Regions(regions, perRegion))
 		m.offered(regions, offer.Relays)
@@ -61,9 +59,14 @@ func (m *Measurements) Offer(now time.Time, v Viewer, regions []Region, perRegio
 		list = slices.Delete(list, i, i+1)
 		at := slot(list, i, c)
 		list = slices.Insert(list, at, c)
-		if at <= trial { // else nobody connects to it
+		if at <= trial { // otherwise nobody would connect to it
 			offer.Trial = c.ID
 		}
+	}
+	if len(list) < MaxMeasured { // as in Regions
+		unheard := m.candidates(now, v, regions, Unknown)
+		slices.SortFunc(unheard, better)
+		list = append(list, unheard...)
 	}
 	for _, c := range list[:min(MaxMeasured, len(list))] {
 		offer.Relays = append(offer.Relays, relay(c.region, c.Edge))
@@ -72,8 +75,8 @@ func (m *Measurements) Offer(now time.Time, v Viewer, regions []Region, perRegio
 	return ahead(offer)
 }
 
-// slot is where to put an edge on trial that was at i in a list. It goes forward if need be, and
-// past none of those without a figure that are nearer.
+// slot returns the position for an edge on trial that was at i. It moves forward if necessary, but not past nearer
+// edges without measurements.
 func slot(list []candidate, i int, c candidate) int {
 	at := min(trial, i)
 	for at < i && !list[at].measured && list[at].near < c.near {
@@ -82,8 +85,8 @@ func slot(list []candidate, i int, c candidate) int {
 	return at
 }
 
-// few shortens a list to what viewers under this rule are offered: the best of each region comes
-// before the second of any. Where no edge is known to serve it stays whole.
+// few shortens a list to MaxMeasured: the best edge of each region comes before the second of any. A degraded list
+// stays complete.
 func few(offer Offer) Offer {
 	if offer.Degraded || len(offer.Relays) <= MaxMeasured {
 		return ahead(offer)
@@ -98,7 +101,7 @@ func few(offer Offer) Offer {
 	return ahead(offer)
 }
 
-// ahead has viewers connect to the first ones alone at once.
+// ahead limits the relays to which viewers connect at once.
 func ahead(offer Offer) Offer {
 	if len(offer.Relays) > Ahead {
 		offer.Ahead = Ahead
@@ -106,7 +109,7 @@ func ahead(offer Offer) Offer {
 	return offer
 }
 
-// offered notes the metros of which edges were offered by the other rule.
+// offered records the metros of edges offered by Regions.
 func (m *Measurements) offered(regions []Region, relays []Relay) {
 	for _, r := range regions {
 		for _, e := range r.Edges {
@@ -117,7 +120,8 @@ func (m *Measurements) offered(regions []Region, relays []Relay) {
 	}
 }
 
-func (m *Measurements) candidates(now time.Time, v Viewer, regions []Region) (list []candidate) {
+// candidates returns the edges of one status, in regions that have an upstream.
+func (m *Measurements) candidates(now time.Time, v Viewer, regions []Region, status Status) (list []candidate) {
 	at, ok := m.metros[v.Metro]
 	if !ok {
 		return nil
@@ -126,7 +130,7 @@ func (m *Measurements) candidates(now time.Time, v Viewer, regions []Region) (li
 		r := &regions[i]
 		for j := range r.Edges {
 			e := &r.Edges[j]
-			if e.Status != Up || r.OriginDown {
+			if e.Status != status || r.OriginDown {
 				continue
 			}
 			c := candidate{Edge: e, region: r.ID, known: fresh(now, m.measured[e.ID]), near: elsewhere, distance: math.Inf(1)}
@@ -146,8 +150,7 @@ func (m *Measurements) candidates(now time.Time, v Viewer, regions []Region) (li
 	return list
 }
 
-// better orders candidates as Offer says. Ties are broken by load, where no figure tells more, and
-// by id.
+// better compares candidates in the order of Offer. Ties are broken by load, unless both are measured, and by id.
 func better(a, b candidate) int {
 	if a.measured || b.measured {
 		return cmp.Or(first(a.measured, b.measured), cmp.Compare(a.figure, b.figure), cmp.Compare(a.ID, b.ID))
@@ -159,7 +162,7 @@ func better(a, b candidate) int {
 	return cmp.Or(by, first(a.known, b.known), cmp.Compare(a.distance, b.distance), cmp.Compare(a.load(), b.load()), cmp.Compare(a.ID, b.ID))
 }
 
-// first puts what is true before what is not.
+// first orders true before false.
 func first(a, b bool) int {
 	switch {
 	case a == b:

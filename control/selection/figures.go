@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// MaxFigures bounds the figures that are kept over a restart, the newest.
+// MaxFigures limits the figures saved for a restart; the newest are kept.
 const MaxFigures = 10_000
 
-// Figure is how fast an edge is for a group of viewers: those of a metro or of a network.
+// Figure is how fast an edge delivers to a group of viewers, those of a metro or a network.
 type Figure struct {
 	Metro    string    `json:"metro,omitempty"`
 	ASN      uint32    `json:"asn,omitempty"`
 	Edge     string    `json:"edge"`
 	MedianUs uint32    `json:"median_us"`
-	Last     time.Time `json:"last"` // of the deliveries that it comes from
+	Last     time.Time `json:"last"` // time of the last delivery
 }
 
-// Figures are those that count now, in an order that is always the same.
+// Figures returns the current figures in a stable order.
 func (m *Measurements) Figures(now time.Time) []Figure {
 	var all []Figure
 	for group, edges := range m.groups {
@@ -34,8 +34,8 @@ func (m *Measurements) Figures(now time.Time) []Figure {
 	return all[:min(len(all), MaxFigures)]
 }
 
-// Restore takes figures from before a restart where there are none yet. Each counts as
-// MeasuredFrom deliveries, until its hour is over.
+// Restore restores figures from before a restart, unless there are newer ones. Each counts as MeasuredFrom deliveries
+// until it is an hour old.
 func (m *Measurements) Restore(now time.Time, all []Figure) {
 	for _, f := range all {
 		group := Viewer{Metro: f.Metro, ASN: f.ASN}

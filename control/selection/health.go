@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// The rule by which edges are checked from outside.
+// Health checks of edges.
 const (
 	CheckEvery   = time.Minute
 	CheckTimeout = 3 * time.Second
-	MaxFailures  = 2 // in a row, which take an edge out of the offers
+	MaxFailures  = 2 // consecutive failures after which an edge is not offered
 )
 
-// check is what the checks of one edge said.
+// check is the state of an edge's health checks.
 type check struct {
-	last     time.Time // when one last began
-	failures int       // in a row
+	last     time.Time // start of the last check
+	failures int       // consecutive failures
 }
 
-// Check is an edge whose health is to be asked now.
+// Check is an edge whose health check is due.
 type Check struct{ ID, URL string }
 
-// Checks returns the edges to check now, by id, and counts them as begun. Edges of
-// metros that nobody was offered are left alone.
+// Checks returns the due checks, ordered by id, and marks them as started. Edges in metros that were not offered to
+// anybody are not checked.
 func (m *Measurements) Checks(now time.Time, regions []Region) (due []Check) {
 	known := make(map[string]bool)
 	for _, r := range regions {
@@ -48,7 +48,7 @@ func (m *Measurements) Checks(now time.Time, regions []Region) (due []Check) {
 	return due
 }
 
-// prune forgets edges that are no longer in the fleet.
+// prune drops edges that have left the fleet.
 func (m *Measurements) prune(known map[string]bool) {
 	for edge := range m.health {
 		if !known[edge] {
@@ -62,7 +62,7 @@ func (m *Measurements) prune(known map[string]bool) {
 	}
 }
 
-// Checked takes in what a check said.
+// Checked records the result of a check.
 func (m *Measurements) Checked(edge string, ok bool) {
 	c := m.health[edge]
 	switch {
@@ -74,7 +74,7 @@ func (m *Measurements) Checked(edge string, ok bool) {
 	}
 }
 
-// Reachable is regions with the edges down that cannot be reached.
+// Reachable returns the regions with unreachable edges marked as down.
 func (m *Measurements) Reachable(now time.Time, regions []Region) []Region {
 	regions = slices.Clone(regions)
 	for i := range regions {
@@ -88,8 +88,7 @@ func (m *Measurements) Reachable(now time.Time, regions []Region) []Region {
 	return regions
 }
 
-// Blind says that no edge answers its checks, of several: who checks is cut off then, more likely
-// than all of them.
+// Blind reports whether all of several edges fail their checks. Then the checker is probably cut off.
 func (m *Measurements) Blind() bool {
 	for _, c := range m.health {
 		if c.failures < MaxFailures {
@@ -99,8 +98,7 @@ func (m *Measurements) Blind() bool {
 	return len(m.health) > 1
 }
 
-// Answers says whether viewers can reach an edge, as far as is known: its checks do not fail, or
-// viewers reach it all the same.
+// Answers reports whether viewers can probably reach an edge: its checks succeed, or viewers reach it anyway.
 func (m *Measurements) Answers(now time.Time, edge string) bool {
 	c := m.health[edge]
 	return c == nil || c.failures < MaxFailures || m.delivers(now, edge)

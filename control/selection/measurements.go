@@ -5,33 +5,33 @@ import (
 	"time"
 )
 
-// MaxRecords bounds the pairs of an edge and a group of viewers that are measured.
-// Further ones do not count until others are an hour without a delivery.
+// MaxRecords limits the measured pairs of an edge and a group of viewers. Beyond it, new pairs are ignored until others
+// have had no delivery for an hour.
 const MaxRecords = 100_000
 
-// Viewer is what is known of where a viewer is. The address that told it is not kept.
+// Viewer is the location of a viewer. The address that it was derived from is not kept.
 type Viewer struct {
 	Metro string // "" = unknown
-	ASN   uint32 // the viewer's network; 0 = unknown
+	ASN   uint32 // autonomous system number; 0 = unknown
 }
 
-// Measurements knows how fast edges deliver to viewers, as these report it, and offers
-// the fastest. Make it with [NewMeasurements]. It is not safe for concurrent use.
+// Measurements learns from viewers how fast edges deliver, and offers the fastest. Create it with [NewMeasurements]. It
+// is not safe for concurrent use.
 type Measurements struct {
 	metros     map[string]Place
-	groups     map[Viewer]map[string]*record // by a metro or a network alone, then by edge
+	groups     map[Viewer]map[string]*record // by metro or network alone, then by edge
 	records    int
 	swept      time.Time
-	delivered  map[string]time.Time // when each edge last delivered to anybody
-	measured   map[string]time.Time // likewise, to a group of viewers that measured it
+	delivered  map[string]time.Time // last delivery of each edge
+	measured   map[string]time.Time // likewise, to groups of viewers that have measured it
 	deliveries deliveries
 	tries      map[string]*try
 	turns      uint64
 	health     map[string]*check
-	active     map[string]bool // metros of which edges have been offered
+	active     map[string]bool // metros whose edges have been offered
 }
 
-// NewMeasurements begins without any figures.
+// NewMeasurements returns Measurements without data.
 func NewMeasurements(metros map[string]Place) *Measurements {
 	return &Measurements{
 		metros: metros, groups: make(map[Viewer]map[string]*record), delivered: make(map[string]time.Time), measured: make(map[string]time.Time),
@@ -40,10 +40,10 @@ func NewMeasurements(metros map[string]Place) *Measurements {
 	}
 }
 
-// Move goes on with the metros of another fleet file.
+// Move sets the metros of a new fleet file.
 func (m *Measurements) Move(metros map[string]Place) { m.metros = metros }
 
-// count adds a delivery that is proven to the figures of the viewer's groups.
+// count adds a confirmed delivery to the records of the viewer's groups.
 func (m *Measurements) count(now time.Time, edge string, d *delivery) {
 	m.delivered[edge] = now
 	if t := m.tries[edge]; t != nil {
@@ -80,7 +80,7 @@ func (m *Measurements) record(now time.Time, group Viewer, edge string) *record 
 	return r
 }
 
-// sweep forgets, once a minute, what an hour has made stale.
+// sweep drops stale data, once a minute.
 func (m *Measurements) sweep(now time.Time) {
 	if now.Sub(m.swept) < time.Minute {
 		return
@@ -102,8 +102,7 @@ func (m *Measurements) sweep(now time.Time) {
 	}
 }
 
-// figure is how fast an edge is for a viewer: by those of the same network if they
-// measured it, else by those of the same metro.
+// figure returns how fast an edge is for a viewer: as measured in the same network, otherwise in the same metro.
 func (m *Measurements) figure(now time.Time, v Viewer, edge string) (time.Duration, bool) {
 	if v.ASN != 0 {
 		if f, ok := m.groups[Viewer{ASN: v.ASN}][edge].figure(now); ok {
@@ -113,10 +112,10 @@ func (m *Measurements) figure(now time.Time, v Viewer, edge string) (time.Durati
 	return m.groups[Viewer{Metro: v.Metro}][edge].figure(now)
 }
 
-// delivers says that some viewer was served by the edge within the hour.
+// delivers reports whether the edge has served any viewer within the last hour.
 func (m *Measurements) delivers(now time.Time, edge string) bool {
 	return fresh(now, m.delivered[edge])
 }
 
-// fresh says that something was within the hour; the zero time never was.
+// fresh reports whether a time is within the last hour; the zero time is not.
 func fresh(now, last time.Time) bool { return !last.IsZero() && now.Sub(last) < Stale }

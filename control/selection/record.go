@@ -5,22 +5,22 @@ import (
 	"time"
 )
 
-// The rule by which an edge is measured for a group of viewers.
+// Rules for measuring an edge for a group of viewers.
 const (
-	MeasuredFrom = 20        // deliveries that make a figure
-	Newest       = 100       // deliveries that count
-	Stale        = time.Hour // without a delivery, after which counting starts again
+	MeasuredFrom = 20        // deliveries needed for a figure
+	Newest       = 100       // newest deliveries that count
+	Stale        = time.Hour // without a delivery for this long, counting restarts
 )
 
-// Bounds to which reported latencies are brought.
+// Range of accepted latencies; others are clamped.
 const (
 	LeastLatency = time.Millisecond
 	MostLatency  = 10 * time.Second
 )
 
-// record is how fast one edge delivered to one group of viewers.
+// record holds the latencies of an edge for a group of viewers.
 type record struct {
-	latencies []uint32 // µs, at most Newest; the oldest is at next once they are that many
+	latencies []uint32 // in µs, at most Newest; once full, next is the oldest
 	next      int
 	median    time.Duration
 	last      time.Time
@@ -41,14 +41,14 @@ func (r *record) add(now time.Time, latency time.Duration) {
 	r.median = middle(r.latencies)
 }
 
-// middle is the median: of an even number, the mean of the two in the middle.
+// middle returns the median.
 func middle(latencies []uint32) time.Duration {
 	sorted := slices.Sorted(slices.Values(latencies))
 	n := len(sorted)
 	return time.Duration(sorted[(n-1)/2]+sorted[n/2]) * time.Microsecond / 2
 }
 
-// figure is the median, if the edge is measured.
+// figure returns the median if there are enough deliveries.
 func (r *record) figure(now time.Time) (time.Duration, bool) {
 	if r == nil || len(r.latencies) < MeasuredFrom || now.Sub(r.last) >= Stale {
 		return 0, false

@@ -2,30 +2,36 @@ package selection
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
-// MaxHope bounds the list of an offer that is degraded, unless the regions alone
-// make it longer.
+// MaxHope is the maximum length of a degraded list, unless the regions alone make it longer.
 const MaxHope = 32
 
-// seat is what each viewer sent to an edge adds to its load until the next beat tells
-// the truth. It is more than most cost, so that a rush of viewers spreads over all
-// edges whatever their last figures were.
+// seat is the load that each new viewer adds to an edge until the next heartbeat. It is more than most viewers cause,
+// so that a rush of viewers spreads over all edges.
 const seat = 0.01
 
-// Regions offers the least loaded edges of each region, at most perRegion, in the
-// order of the regions. Ties are broken by id.
+// Regions returns the least loaded edges of each region, at most perRegion, in the order of the regions. Ties are
+// broken by id.
 //
-// It takes the first of these that finds anybody: edges that are up where the origin
-// is not down; edges that are up; saturated edges, likewise; every edge but those
-// cordoned; every edge.
+// It uses the first of these sets that is not empty: edges that are up with an origin that is not down; edges that are
+// up; the same for saturated edges; all edges that are not cordoned; all edges.
+//
+// Edges that are up are joined by those not heard from yet, behind the others of their region: when the API has just
+// started, its first viewers would otherwise all go to the first edges that it hears from, and know no other.
 func Regions(regions []Region, perRegion int) Offer {
 	for _, status := range []Status{Up, Saturated} {
 		for _, orphans := range []bool{false, true} {
 			offer := pick(regions, perRegion, func(r *Region, e *Edge) bool {
 				return e.Status == status && (orphans || !r.OriginDown)
 			})
+			if len(offer) > 0 && status == Up {
+				offer = pick(regions, perRegion, func(r *Region, e *Edge) bool {
+					return (e.Status == Up || e.Status == Unknown) && (orphans || !r.OriginDown)
+				})
+			}
 			if len(offer) > 0 {
 				return Offer{Relays: offer}
 			}
@@ -34,8 +40,7 @@ func Regions(regions []Region, perRegion int) Offer {
 	return Offer{Relays: hope(regions, perRegion), Degraded: true}
 }
 
-// hope offers more than perRegion, for nobody knows which are alive. Those come last that are
-// known not to be.
+// hope returns more than perRegion edges, because none is known to work. Those known to be down come last.
 func hope(regions []Region, perRegion int) []Relay {
 	wanted := func(_ *Region, e *Edge) bool { return e.Status != Cordoned }
 	if len(pick(regions, 1, wanted)) == 0 {
@@ -81,11 +86,36 @@ func pick(regions []Region, perRegion int, wanted func(*Region, *Edge) bool) []R
 	return offer
 }
 
-// lighter orders edges by status, load and id.
+// lighter compares edges by status, load and id.
 func lighter(a, b *Edge) int {
 	return cmp.Or(cmp.Compare(a.Status, b.Status), cmp.Compare(a.load(), b.load()), cmp.Compare(a.ID, b.ID))
 }
 
-// load is the figure of the last beat and what those sent there since will add.
-// Without that all viewers between two beats would go to the same edge.
+// load is the load at the last heartbeat plus that of the viewers sent there since. Otherwise all viewers between two
+// heartbeats would go to the same edge.
 func (e *Edge) load() float64 { return e.Load + seat*float64(e.Seated) }
+
+// Place is a location in degrees, north and east positive.
+type Place struct {
+	Lat, Lon float64
+}
+
+// Distance returns the great-circle distance in kilometres.
+func (p Place) Distance(q Place) float64 {
+	const earth, degree = 6371, math.Pi / 180
+	lat, lon := math.Sin((q.Lat-p.Lat)*degree/2), math.Sin((q.Lon-p.Lon)*degree/2)
+	h := lat*lat + math.Cos(p.Lat*degree)*math.Cos(q.Lat*degree)*lon*lon
+	return 2 * earth * math.Asin(math.Sqrt(min(1, h)))
+}
+
+// Nearest returns the id of the metro nearest to a place, "" if there are none.
+func Nearest(metros map[string]Place, p Place) (nearest string) {
+	least := math.Inf(1)
+	for id, at := range metros {
+		d := p.Distance(at)
+		if cmp.Or(cmp.Compare(d, least), cmp.Compare(id, nearest)) < 0 {
+			nearest, least = id, d
+		}
+	}
+	return nearest
+}

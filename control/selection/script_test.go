@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/scripts"
+	"github.com/moqmesh/moqmesh/internal/test/scripts"
 )
 
 // TestSelection runs scripts; the commands are those of script.run.

@@ -2,22 +2,20 @@ package selection
 
 import "time"
 
-// The rule of the position for edges without a figure: one that was offered there
-// MaxTries times without delivering is left out for TryAgain.
+// Rules for edges on trial: one that was offered MaxTries times without a delivery is left out for TryAgain.
 const (
 	MaxTries = 50
 	TryAgain = 24 * time.Hour
 )
 
-// try is how an edge fares in that position.
+// try is the state of an edge on trial.
 type try struct {
-	offers int    // since it last delivered
-	turn   uint64 // when it was last offered, as a count of offers
+	offers int    // offers since its last delivery
+	turn   uint64 // sequence number of its last offer
 	closed time.Time
 }
 
-// pickTrial chooses the edge of the viewer's metro that is to earn a figure, of those
-// whose turn it is the longest ago; -1 = none.
+// pickTrial returns the unmeasured edge of the viewer's metro that has waited longest for its turn; -1 = none.
 func (m *Measurements) pickTrial(now time.Time, v Viewer, list []candidate) int {
 	best := -1
 	for i, c := range list {
@@ -43,8 +41,8 @@ func (m *Measurements) turn(edge string) uint64 {
 	return 0
 }
 
-// Tried notes that a new viewer was offered an edge in that position. One who watches
-// already and is told of it has a relay, so that this says nothing.
+// Tried records that a new viewer was offered an edge on trial. Viewers who already watch have a relay, so offers to
+// them do not count.
 func (m *Measurements) Tried(now time.Time, edge string) {
 	if edge == "" {
 		return
@@ -54,7 +52,7 @@ func (m *Measurements) Tried(now time.Time, edge string) {
 		t = &try{}
 		m.tries[edge] = t
 	}
-	if !t.closed.IsZero() { // its time is over
+	if !t.closed.IsZero() { // TryAgain has passed
 		t.closed, t.offers = time.Time{}, 0
 	}
 	m.turns++

@@ -3,28 +3,72 @@ package store
 import (
 	"context"
 	"database/sql"
+	"fmt"
 	"time"
 )
 
-// MaxAccounts bounds the accounts: relays are told of all of them.
+// MaxAccounts limits the number of accounts, because relays are told about all of them.
 const MaxAccounts = 50_000
 
-// Account is a scope and whoever holds its secret.
+// Account is a scope with the hash of its first key.
 type Account struct {
 	Scope      string // "tn_…"
 	Name       string // for people; may be empty
-	SecretHash string // of the key "ak_…"
+	SecretHash string // of the key "ak_…" that it was created with; "" = withdrawn
 	Created    time.Time
+	Suspended  *time.Time // since when relays refuse its tokens; nil = they do not
+	Limits
 }
 
-// AddAccount keeps a new account. A scope that is taken is ErrExists.
+// Limits are what an account may use; nil = no limit.
+type Limits struct {
+	Streams    *int64
+	Viewers    *int64 // at once, of all its streams
+	MonthBytes *int64 // sent to viewers in a calendar month (UTC)
+}
+
+// StreamsLimit is the limit on the streams of an account in a [LimitError].
+const StreamsLimit = "streams"
+
+// LimitError refuses what would exceed the limits of an account.
+type LimitError struct {
+	What string // the limit, such as "streams"
+	Most int64
+}
+
+func (e *LimitError) Error() string {
+	return fmt.Sprintf("the account has reached its limit of %d %s", e.Most, e.What)
+}
+
+const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes`
+
+func (a Account) values() []any {
+	var suspended sql.Null[int64]
+	if a.Suspended != nil {
+		suspended = sql.Null[int64]{V: toMs(*a.Suspended), Valid: true}
+	}
+	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes)}
+}
+
+func scanAccount(scan func(...any) error) (a Account, err error) {
+	var created int64
+	var suspended, streams, viewers, bytes sql.Null[int64]
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes)
+	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes)}
+	if suspended.Valid {
+		at := fromMs(suspended.V)
+		a.Suspended = &at
+	}
+	return a, err
+}
+
+// AddAccount adds an account. ErrExists: the scope is taken.
 func (s *Store) AddAccount(ctx context.Context, a Account) error {
 	return s.change(ctx, "add account", func(tx *sql.Tx) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (scope, name, secret_hash, created_ms) VALUES ($1, $2, $3, $4)`,
-			a.Scope, a.Name, a.SecretHash, toMs(a.Created))
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -34,19 +78,47 @@ func (s *Store) AddAccount(ctx context.Context, a Account) error {
 
 // Account returns the account of a scope, or ErrNotFound.
 func (s *Store) Account(ctx context.Context, scope string) (Account, error) {
-	row := s.read.QueryRowContext(ctx, `SELECT scope, name, secret_hash, created_ms FROM accounts WHERE scope = $1`, scope)
-	a, err := scanAccount(row.Scan)
+	a, err := account(ctx, s.read, scope)
 	return a, explain("read account", err)
 }
 
-// Accounts returns up to limit accounts in the order of their scopes, those after a given one.
+func account(ctx context.Context, q querier, scope string) (Account, error) {
+	return scanAccount(q.QueryRowContext(ctx, `SELECT `+accountColumns+` FROM accounts WHERE scope = $1`, scope).Scan)
+}
+
+// Accounts returns up to limit accounts ordered by scope, starting behind after.
 func (s *Store) Accounts(ctx context.Context, after string, limit int) ([]Account, error) {
-	all, err := list(ctx, s.read, scanAccount,
-		`SELECT scope, name, secret_hash, created_ms FROM accounts WHERE scope > $1 ORDER BY scope LIMIT $2`, after, limit)
+	all, err := list(ctx, s.read, scanAccount, `SELECT `+accountColumns+` FROM accounts WHERE scope > $1 ORDER BY scope LIMIT $2`, after, limit)
 	return all, explain("list accounts", err)
 }
 
-// RemoveAccount deletes an account with its streams and seats, and closes its tokens.
+// UpdateAccount changes an account with edit and returns the result. Its name, suspension and limits are saved.
+func (s *Store) UpdateAccount(ctx context.Context, now time.Time, scope string, edit func(*Account)) (a Account, err error) {
+	err = s.change(ctx, "change account", func(tx *sql.Tx) error {
+		if err := lockAccount(ctx, tx, scope); err != nil {
+			return err
+		}
+		if a, err = account(ctx, tx, scope); err != nil {
+			return err
+		}
+		edit(&a)
+		v := a.values()
+		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5 WHERE scope = $6`,
+			v[1], v[4], v[5], v[6], v[7], scope)
+		if err != nil {
+			return err
+		}
+		return bump(ctx, tx, scopeRevision, now)
+	})
+	return a, err
+}
+
+// lockAccount locks an account until the end of the transaction.
+func lockAccount(ctx context.Context, tx *sql.Tx, scope string) error {
+	return changed(tx.ExecContext(ctx, `UPDATE accounts SET name = name WHERE scope = $1`, scope))
+}
+
+// RemoveAccount deletes an account with its streams and seats and closes its tokens.
 func (s *Store) RemoveAccount(ctx context.Context, now time.Time, scope string) error {
 	return s.change(ctx, "remove account", func(tx *sql.Tx) error {
 		if err := changed(tx.ExecContext(ctx, `DELETE FROM accounts WHERE scope = $1`, scope)); err != nil {
@@ -62,9 +134,29 @@ func (s *Store) RemoveAccount(ctx context.Context, now time.Time, scope string) 
 	})
 }
 
-func scanAccount(scan func(...any) error) (a Account, err error) {
-	var created int64
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created)
-	a.Created = fromMs(created)
-	return a, err
+// CountStreams returns how many streams an account has.
+func (s *Store) CountStreams(ctx context.Context, scope string) (n int64, err error) {
+	err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM streams WHERE scope = $1`, scope).Scan(&n)
+	return n, explain("count streams", err)
+}
+
+// Viewers returns how many seats the viewers of an account have.
+func (s *Store) Viewers(ctx context.Context, now time.Time, scope string) (n int64, err error) {
+	err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM streams JOIN seats ON seats.stream = streams.id WHERE streams.scope = $1 AND seats.expires_ms > $2`,
+		scope, toMs(now)).Scan(&n)
+	return n, explain("count viewers", err)
+}
+
+// Seated reports whether a viewer has a seat.
+func (s *Store) Seated(ctx context.Context, now time.Time, stream, subject string) (bool, error) {
+	n := 0
+	err := s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM seats WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3`, stream, subject, toMs(now)).Scan(&n)
+	return n > 0, explain("read seat", err)
+}
+
+// Sent returns the bytes sent to the viewers of an account in sessions that ended since a time.
+func (s *Store) Sent(ctx context.Context, scope string, since time.Time) (n int64, err error) {
+	err = s.read.QueryRowContext(ctx, `SELECT COALESCE(CAST(SUM(sent_bytes) AS BIGINT), 0) FROM usage_records WHERE scope = $1 AND ended_ms >= $2 AND kind = 'viewer'`,
+		scope, toMs(since)).Scan(&n)
+	return n, explain("add up usage", err)
 }

@@ -16,33 +16,41 @@ import (
 
 // tables are in an order in which they can be filled.
 var tables = []string{
-	"revisions", "signing_keys", "accounts", "streams", "seats", "waiting", "tokens", "closed", "cordons", "alerts", "usage_records",
+	"revisions", "signing_keys", "accounts", "account_keys", "streams", "stream_keys", "seats", "waiting", "tokens", "closed", "cordons", "alerts", "usage_records", "changes",
 }
 
-// derived are the columns that follow from other rows, or soon show again: a backup does without.
+// since names the schema that brought a table, for those that the first one lacks.
+var since = map[string]int64{"stream_keys": 7, "account_keys": 8, "changes": 9}
+
+// tablesOf returns the tables of a schema.
+func tablesOf(schema int64) []string {
+	return slices.DeleteFunc(slices.Clone(tables), func(table string) bool { return since[table] > schema })
+}
+
+// derived lists columns that are not in a backup, because they follow from other rows or are soon set again.
 var derived = map[string]string{"streams": "taken", "seats": "counted", "waiting": "slow"}
 
-// header begins a backup.
+// header is the first line of a backup.
 type header struct {
 	Moqmesh string    `json:"moqmesh"`
 	Schema  int64     `json:"schema"`
 	At      time.Time `json:"at"`
 }
 
-// line is one row of a backup, or its end.
+// line is a row in a backup, or its end.
 type line struct {
 	Table string         `json:"table,omitempty"`
 	Row   map[string]any `json:"row,omitempty"`
-	End   *int64         `json:"end,omitempty"` // how many rows there are
+	End   *int64         `json:"end,omitempty"` // number of rows
 }
 
 const backupName = "control store backup"
 
-// ErrNotEmpty is a store that something is in already.
+// ErrNotEmpty means that the store holds data.
 var ErrNotEmpty = errors.New("the store is not empty")
 
-// Backup writes everything as of one moment, as lines of JSON that either database can
-// take back. The store stays in use. It holds the signing keys.
+// Backup writes a consistent copy of everything as lines of JSON, which can be restored into either database. The store
+// stays in use. The backup contains the signing keys.
 func (s *Store) Backup(ctx context.Context, now time.Time, to io.Writer) error {
 	schema, err := s.Schema(ctx)
 	if err != nil {
@@ -56,7 +64,7 @@ func (s *Store) Backup(ctx context.Context, now time.Time, to io.Writer) error {
 		return explain("back up store", err)
 	}
 	defer tx.Rollback()
-	if err := s.unhurried(ctx, tx); err != nil {
+	if err := s.noIdleTimeout(ctx, tx); err != nil {
 		return explain("back up store", err)
 	}
 	w := bufio.NewWriter(to)
@@ -65,7 +73,7 @@ func (s *Store) Backup(ctx context.Context, now time.Time, to io.Writer) error {
 		return explain("write backup", err)
 	}
 	var rows int64
-	for _, table := range tables {
+	for _, table := range tablesOf(schema) {
 		n, err := dump(ctx, tx, table, out)
 		if err != nil {
 			return explain("back up "+table, err)
@@ -109,9 +117,8 @@ func dump(ctx context.Context, tx *sql.Tx, table string, out *json.Encoder) (n i
 	return n, rows.Err()
 }
 
-// Restore fills an empty store from a backup: all of it or nothing. The store gets the
-// schema that the backup was written with, then the rows, then what came later, as if it had
-// been there all the time. A backup of a newer program is refused.
+// Restore fills an empty store from a backup, completely or not at all. It creates the schema of the backup, inserts
+// the rows and then migrates, as if the data had been there all the time. A backup of a newer version is refused.
 func (s *Store) Restore(ctx context.Context, now time.Time, from io.Reader) error {
 	in := json.NewDecoder(bufio.NewReader(from))
 	in.UseNumber()
@@ -122,13 +129,13 @@ func (s *Store) Restore(ctx context.Context, now time.Time, from io.Reader) erro
 	if err := s.prepareRestore(ctx, h.Schema); err != nil {
 		return err
 	}
-	if err := s.refill(ctx, now, in); err != nil {
+	if err := s.refill(ctx, now, h.Schema, in); err != nil {
 		return err
 	}
 	return s.Migrate(ctx)
 }
 
-// prepareRestore gives an empty store an older schema.
+// prepareRestore creates an older schema in an empty store.
 func (s *Store) prepareRestore(ctx context.Context, schema int64) error {
 	p, err := s.provider()
 	if err != nil {
@@ -141,7 +148,7 @@ func (s *Store) prepareRestore(ctx context.Context, schema int64) error {
 	case schema > known:
 		return fmt.Errorf("restore store: the backup has schema %d and this program knows %d: use a newer program", schema, known)
 	case found > 0:
-		if err := empty(ctx, s.read); err != nil {
+		if err := empty(ctx, s.read, found); err != nil {
 			return explain("restore store", err)
 		}
 	}
@@ -156,9 +163,9 @@ func (s *Store) prepareRestore(ctx context.Context, schema int64) error {
 	return nil
 }
 
-// empty reports ErrNotEmpty where there is anything but revisions.
-func empty(ctx context.Context, q querier) error {
-	for _, table := range tables[1:] {
+// empty returns ErrNotEmpty if there is anything but revisions.
+func empty(ctx context.Context, q querier, schema int64) error {
+	for _, table := range tablesOf(schema)[1:] {
 		n := 0
 		if err := q.QueryRowContext(ctx, `SELECT COUNT(*) FROM `+table).Scan(&n); err != nil {
 			return err
@@ -170,12 +177,12 @@ func empty(ctx context.Context, q querier) error {
 	return nil
 }
 
-func (s *Store) refill(ctx context.Context, now time.Time, in *json.Decoder) error {
+func (s *Store) refill(ctx context.Context, now time.Time, schema int64, in *json.Decoder) error {
 	return s.change(ctx, "restore store", func(tx *sql.Tx) error {
-		if err := s.unhurried(ctx, tx); err != nil {
+		if err := s.noIdleTimeout(ctx, tx); err != nil {
 			return err
 		}
-		if err := empty(ctx, tx); err != nil {
+		if err := empty(ctx, tx, schema); err != nil {
 			return err
 		}
 		if _, err := tx.ExecContext(ctx, `DELETE FROM revisions`); err != nil {
@@ -214,7 +221,7 @@ func fill(ctx context.Context, tx *sql.Tx, in *json.Decoder) error {
 	}
 }
 
-// insert puts back one row. Names are looked up, never taken from the backup.
+// insert adds one row. Table and column names are looked up, never taken from the backup.
 func insert(ctx context.Context, tx *sql.Tx, l line) error {
 	for _, table := range tables {
 		if table != l.Table {

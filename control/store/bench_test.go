@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // benchBoth runs a benchmark on both databases, with a stream of so many seats, viewers

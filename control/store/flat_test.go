@@ -11,7 +11,7 @@ import (
 
 	"modernc.org/sqlite"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // fillStream makes a stream of so many seats, with viewers and people who wait.
@@ -61,7 +61,7 @@ func work(t *testing.T, s *Store) (n int) {
 		must(t, err)
 		must(t, conn.Raw(func(c any) error {
 			for _, op := range []sqlite.DBStatusOp{sqlite.DBStatusCacheHit, sqlite.DBStatusCacheMiss} {
-				count, _, err := c.(sqlite.DBStatus).Status(op, false)
+				count, _, err := c.(*cachingConn).Unwrap().(sqlite.DBStatus).Status(op, false)
 				if err != nil {
 					return err
 				}

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// HoldBatch is how many tokens to pass to [Store.Hold] at most: others who want a seat wait meanwhile.
+// HoldBatch is the most tokens to pass to [Store.Hold], because requests for seats wait meanwhile.
 const HoldBatch = 250
 
-// Hold keeps the seats of tokens that were renewed under the same id while the store took no changes. Of each it reads
-// ID and Expires. It returns how many of them it did not know to last for so long. Seats that are gone do not come back.
+// Hold extends the seats of tokens that were renewed under the same id while the store took no changes. It uses ID and
+// Expires, and returns how many seats were extended. Ended seats do not come back.
 func (s *Store) Hold(ctx context.Context, all ...Token) (held int, err error) {
-	err = s.hurry(ctx, "hold seats", func(tx *sql.Tx) error {
+	err = s.changeUnsynced(ctx, "hold seats", func(tx *sql.Tx) error {
 		held = 0
 		for _, t := range all {
 			was, err := tokenByID(ctx, tx, t.ID)
@@ -41,7 +41,7 @@ func (s *Store) Hold(ctx context.Context, all ...Token) (held int, err error) {
 	return held, err
 }
 
-// TurnEnds returns when a viewer has to leave a seat; nil = nothing ends the turn. A seat that is gone is ErrNotFound.
+// TurnEnds returns when a viewer has to give up a seat; nil = never. ErrNotFound: there is no such seat.
 func (s *Store) TurnEnds(ctx context.Context, stream, subject string) (*time.Time, error) {
 	var ends sql.Null[int64]
 	err := s.read.QueryRowContext(ctx, `SELECT turn_ends_ms FROM seats WHERE stream = $1 AND subject = $2`, stream, subject).Scan(&ends)
@@ -52,7 +52,7 @@ func (s *Store) TurnEnds(ctx context.Context, stream, subject string) (*time.Tim
 	return &at, nil
 }
 
-// Failed tells an error of the database from what the store has to say.
+// Failed reports whether err is a failure of the database, as opposed to an answer.
 func Failed(err error) bool {
 	for _, known := range []error{nil, ErrNotFound, ErrExists, ErrTooMany, ErrCrowded, ErrEnded, ErrLost, context.Canceled} {
 		if errors.Is(err, known) {

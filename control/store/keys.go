@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// SigningKey is a private key that tokens are signed with.
+// SigningKey is a private key for signing tokens.
 type SigningKey struct {
 	ID      string // kid
 	JWK     string // private
@@ -23,13 +23,12 @@ func signingKeys(ctx context.Context, q querier) ([]SigningKey, error) {
 	}, `SELECT kid, jwk, created_ms FROM signing_keys ORDER BY created_ms, kid`)
 }
 
-// AddSigningKey keeps k if no key is younger than minAge, those from the future left out,
-// and reports whether it did: of several instances that want to rotate at once, one does.
-// A key goes when another has followed it for longer than overlap, by when the last token
-// that it signed must have expired.
+// AddSigningKey adds k unless there is a key younger than minAge, and reports whether it did: of several instances that
+// rotate at once, one succeeds. Keys from the future do not count. A key is deleted when its successor is older than
+// overlap, by which time the tokens that it signed have expired.
 func (s *Store) AddSigningKey(ctx context.Context, k SigningKey, minAge, overlap time.Duration) (added bool, err error) {
 	err = s.change(ctx, "add signing key", func(tx *sql.Tx) error {
-		if err := bump(ctx, tx, scopeRevision, k.Created); err != nil { // first: it makes others wait
+		if err := bump(ctx, tx, scopeRevision, k.Created); err != nil { // first, because it locks the row
 			return err
 		}
 		r, err := tx.ExecContext(ctx, `INSERT INTO signing_keys (kid, jwk, created_ms) SELECT CAST($1 AS TEXT), CAST($2 AS TEXT), CAST($3 AS BIGINT)
@@ -43,7 +42,7 @@ func (s *Store) AddSigningKey(ctx context.Context, k SigningKey, minAge, overlap
 			return err
 		}
 		if n == 0 {
-			return errUnneeded // the revision stays as it was, too
+			return errUnneeded // the revision stays the same, too
 		}
 		_, err = tx.ExecContext(ctx, `DELETE FROM signing_keys WHERE created_ms <
 			(SELECT MAX(created_ms) FROM signing_keys WHERE created_ms <= $1)`, toMs(k.Created.Add(-overlap)))
@@ -55,5 +54,5 @@ func (s *Store) AddSigningKey(ctx context.Context, k SigningKey, minAge, overlap
 	return err == nil, err
 }
 
-// errUnneeded undoes a change that turned out to be none.
+// errUnneeded rolls back a change that turned out to be unnecessary.
 var errUnneeded = errors.New("nothing to change")

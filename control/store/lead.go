@@ -7,23 +7,22 @@ import (
 	"time"
 )
 
-// leadPeriod is how often an instance asks for the lead, or renews it.
+// leadPeriod is the interval at which an instance requests or renews the lead.
 const leadPeriod = 2 * time.Second
 
-// lease is how long the lead lasts. Who is frozen or cut off loses it then, however long the
-// database takes his connections for live ones.
+// lease is how long the lead lasts without renewal. An instance that is frozen or cut off loses it then, even if the
+// database still considers its connections alive.
 const lease = 10 * time.Second
 
-// Leads says whether this instance is the one to do what must be done once, such as to
-// send an alert. Alone on an SQLite file it always is. When the store has not been reached
-// for a while every instance is: better twice than never.
+// Leads reports whether this instance does what must be done once, such as sending an alert. With an SQLite file it
+// always does. If the store has been unreachable for a while, every instance leads: twice is better than never.
 func (s *Store) Leads() bool { return s.Term() != 0 }
 
-// Many says whether several instances may share the store.
+// Many reports whether several instances may share the store.
 func (s *Store) Many() bool { return s.postgres }
 
-// Term is 0 while this instance does not lead, and a new number whenever it begins to: another
-// one may have led until then.
+// Term is 0 while this instance does not lead, and a new number each time it starts to: another instance may have led
+// in between.
 func (s *Store) Term() uint64 {
 	if !s.postgres {
 		return 1
@@ -36,7 +35,7 @@ func (s *Store) Term() uint64 {
 	return s.lead.term
 }
 
-// Lead keeps asking for the lead until ctx ends, and gives it back then. Run it once.
+// Lead requests and renews the lead until ctx ends, then releases it. Run it once.
 func (s *Store) Lead(ctx context.Context) error {
 	if !s.postgres {
 		<-ctx.Done()
@@ -56,21 +55,21 @@ func (s *Store) Lead(ctx context.Context) error {
 	}
 }
 
-// Yield lets another instance lead, if there is one: this one cannot do its part.
+// Yield lets another instance lead, because this one cannot do its part.
 func (s *Store) Yield() {
 	s.lead.mu.Lock()
 	defer s.lead.mu.Unlock()
 	s.lead.yielded = time.Now()
 }
 
-// yields says whether this instance is not to ask for the lead.
+// yields reports whether this instance should not request the lead.
 func (s *Store) yields() bool {
 	s.lead.mu.Lock()
 	defer s.lead.mu.Unlock()
 	return within(time.Now(), s.lead.yielded)
 }
 
-// askLead asks once, and notes the answer.
+// askLead requests the lead once and records the result.
 func (s *Store) askLead(ctx context.Context, me string) {
 	if s.yields() {
 		s.leave(ctx, me)
@@ -92,26 +91,26 @@ func (s *Store) askLead(ctx context.Context, me string) {
 	s.lead.take(began, time.Now(), holds > 0, err)
 }
 
-// leave lets another instance lead at once.
+// leave releases the lead.
 func (s *Store) leave(ctx context.Context, me string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	_, _ = s.write.ExecContext(ctx, `DELETE FROM notes WHERE name = 'leader' AND value = $1`, me) // the lease ends by itself
+	_, _ = s.write.ExecContext(ctx, `DELETE FROM notes WHERE name = 'leader' AND value = $1`, me) // otherwise the lease expires
 }
 
-// lead is what an instance knows of who leads.
+// lead is what an instance knows about the leader.
 type lead struct {
-	mu sync.Mutex // guards what follows; only for Store
+	mu sync.Mutex // guards the following fields; only for Store
 
 	term     uint64
-	holds    bool      // what the store answered last
-	answered time.Time // when it was asked that; zero = never
-	failing  time.Time // since when it does not answer; zero = it does
-	failed   time.Time // when it did not answer last
-	yielded  time.Time // when the lead was last left to others
+	holds    bool      // latest response of the store
+	answered time.Time // time of that request; zero = none
+	failing  time.Time // since when the store does not respond; zero = it does
+	failed   time.Time // last failed request
+	yielded  time.Time // when Yield was last called
 }
 
-// take notes what the store answered.
+// take records a response of the store.
 func (l *lead) take(asked, now time.Time, holds bool, err error) {
 	before := l.leads(now)
 	switch {
@@ -127,7 +126,7 @@ func (l *lead) take(asked, now time.Time, holds bool, err error) {
 	}
 }
 
-// leads is false after a time in which nobody asked: another instance may lead by now.
+// leads is false if no request was made for a while: another instance may lead by now.
 func (l *lead) leads(now time.Time) bool {
 	if !l.failing.IsZero() && l.failed.Sub(l.failing) >= lease {
 		return within(now, l.failed)
@@ -135,8 +134,8 @@ func (l *lead) leads(now time.Time) bool {
 	return l.holds && within(now, l.answered) && !within(now, l.yielded)
 }
 
-// within says that less than a lease has passed, also by the clock on the wall: the other one
-// stands still while a machine sleeps.
+// within reports whether less than a lease has passed, by the monotonic and by the wall clock: the former stops while a
+// machine sleeps.
 func within(now, since time.Time) bool {
 	return now.Sub(since) < lease && now.Round(0).Sub(since.Round(0)) < lease
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // TestLease: the lead ends with the lease, and comes back only with an answer. While nobody

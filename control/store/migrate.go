@@ -17,16 +17,15 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// NewerError is a store that a newer program has migrated.
+// NewerError means that a newer version has migrated the store.
 type NewerError struct{ Found, Known int64 }
 
 func (e *NewerError) Error() string {
 	return fmt.Sprintf("store has schema %d and this program knows %d: use a newer program", e.Found, e.Known)
 }
 
-// Migrate brings the schema to the newest that this program knows. Several instances
-// may do so at once, and older ones may go on meanwhile. Each step happens whole or not at
-// all: one that was cut off is begun anew. A schema that is newer is a [*NewerError].
+// Migrate updates the schema. Several instances may call it at once, and older versions may keep running. Each step is
+// atomic, and an interrupted one is repeated. A newer schema is a [*NewerError].
 func (s *Store) Migrate(ctx context.Context) error {
 	p, err := s.provider()
 	if err != nil {
@@ -41,8 +40,8 @@ func (s *Store) Migrate(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		// PostgreSQL has them take turns. Of those that begin with an SQLite file at the same
-		// time one makes a step, and the others go on from there.
+		// PostgreSQL serializes them with a lock. With an SQLite file, one program makes a step and the others continue
+		// from there.
 		if s.postgres || found == before {
 			return explain("migrate store", err)
 		}
@@ -50,7 +49,7 @@ func (s *Store) Migrate(ctx context.Context) error {
 	}
 }
 
-// Schema returns the version of the store's schema; 0 = it is empty.
+// Schema returns the version of the schema; 0 = the store is empty.
 func (s *Store) Schema(ctx context.Context) (int64, error) {
 	p, err := s.provider()
 	if err != nil {
@@ -64,9 +63,9 @@ func (s *Store) check(ctx context.Context, p *goose.Provider) (int64, error) {
 	return found, err
 }
 
-// versions are the schema that the store has and the newest that this program knows.
+// versions returns the version of the store's schema and the newest known one.
 func (s *Store) versions(ctx context.Context, p *goose.Provider) (found, known int64, err error) {
-	if err := s.direct(ctx); err != nil {
+	if err := s.checkDirect(ctx); err != nil {
 		return 0, 0, explain("read schema of store", err)
 	}
 	err = whileLocked(ctx, func() (err error) { found, known, err = p.GetVersions(ctx); return err })
@@ -79,10 +78,10 @@ func (s *Store) versions(ctx context.Context, p *goose.Provider) (found, known i
 	return found, known, nil
 }
 
-// whileLocked repeats do while another program makes a new SQLite file ready. Who would switch
-// the file to WAL meanwhile is told at once that it is locked, whatever its busy timeout is.
+// whileLocked retries do while another program initializes an SQLite file. Switching a file to WAL fails at once if it
+// is locked, whatever the busy timeout is.
 func whileLocked(ctx context.Context, do func() error) error {
-	for end := time.Now().Add(busy); ; {
+	for end := time.Now().Add(lockWait); ; {
 		err := do()
 		var locked *sqlite.Error
 		if !errors.As(err, &locked) || locked.Code()&0xff != sqlite3.SQLITE_BUSY || time.Now().After(end) {
@@ -96,7 +95,7 @@ func whileLocked(ctx context.Context, do func() error) error {
 	}
 }
 
-// lockedPause is the time between two of these attempts.
+// lockedPause is the time between two attempts.
 const lockedPause = 10 * time.Millisecond
 
 func (s *Store) provider() (*goose.Provider, error) {

@@ -14,34 +14,30 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
-	_ "modernc.org/sqlite" // the driver "sqlite"
+	"modernc.org/sqlite"
 )
 
-// Store is an open store. All methods may be called at the same time. They end with an
-// error when their context does.
+// Store is an open store. It is safe for concurrent use. Methods return an error when their context ends.
 type Store struct {
-	write, read *sql.DB // the same on PostgreSQL
+	write, read *sql.DB // both are the same with PostgreSQL
 	postgres    bool
 	lead        lead
-	seen        sightings
-	turn        turn
-
-	toWrite, toRead parsed
+	seen        seenBatches
+	fifo        fifo
 }
 
-// Connections of one instance to PostgreSQL, and readers of an SQLite file.
+// Connections of an instance to PostgreSQL, and readers of an SQLite file: each has a page cache of its own, which
+// every change empties.
 const (
 	maxConns   = 16
-	maxReaders = 4
+	maxReaders = 2
 )
 
-// busy is how long a writer of an SQLite file waits for another process, such as a
-// backup.
-const busy = 10 * time.Second
+// lockWait is how long a writer waits for another process that locks an SQLite file, such as a backup.
+const lockWait = 10 * time.Second
 
-// Open prepares a store at a PostgreSQL URL (postgres://…) or in an SQLite file, which
-// it makes, readable by its owner alone, if there is none. It does not connect yet:
-// a PostgreSQL that is down shows in the first call. Errors do not repeat the URL.
+// Open opens a PostgreSQL URL (postgres://…) or an SQLite file, which is created, readable by its owner only, if it
+// does not exist. It does not connect yet: the first call fails if PostgreSQL is down. Errors do not contain the URL.
 func Open(at string) (*Store, error) {
 	if IsPostgres(at) {
 		return openPostgres(at)
@@ -55,8 +51,8 @@ func Open(at string) (*Store, error) {
 	return openFile(at)
 }
 
-// makeFile makes a file for the store unless there is one. What root makes belongs to
-// whom the folder belongs: a store restored by hand is there for the service.
+// makeFile creates the file of the store if it does not exist. If root creates it, it belongs to the owner of the
+// directory, so that the service can use a store restored by hand.
 func makeFile(at string) error {
 	f, err := os.OpenFile(at, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
@@ -70,7 +66,7 @@ func makeFile(at string) error {
 		return err
 	}
 	defer f.Close()
-	return giveToFolder(f)
+	return matchFolderOwner(f)
 }
 
 func openFile(at string) (*Store, error) {
@@ -83,10 +79,10 @@ func openFile(at string) (*Store, error) {
 		write.Close()
 		return nil, err
 	}
-	return &Store{write: write, read: read, turn: make(turn, 1)}, nil
+	return &Store{write: write, read: read, fifo: make(fifo, 1)}, nil
 }
 
-// IsPostgres tells the URL of a PostgreSQL database from the path of a file.
+// IsPostgres reports whether at is the URL of a PostgreSQL database and not the path of a file.
 func IsPostgres(at string) bool {
 	return strings.HasPrefix(at, "postgres://") || strings.HasPrefix(at, "postgresql://")
 }
@@ -101,10 +97,10 @@ func openPostgres(at string) (*Store, error) {
 		u.RawQuery = q.Encode()
 	}
 	cfg, err := pgx.ParseConfig(u.String())
-	if err != nil { // it may repeat the URL
+	if err != nil { // err may contain the URL
 		return nil, errors.New("open store: a PostgreSQL URL with a wrong host, port or option")
 	}
-	cfg.DialFunc = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: silence, Interval: silence / 5, Count: 5}}).DialContext
+	cfg.DialFunc = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveAfter, Interval: keepAliveAfter / 5, Count: 5}}).DialContext
 	db := stdlib.OpenDB(*cfg, stdlib.OptionAfterConnect(prepare))
 	db.SetMaxOpenConns(maxConns)
 	db.SetMaxIdleConns(maxConns)
@@ -112,31 +108,31 @@ func openPostgres(at string) (*Store, error) {
 	return &Store{write: db, read: db, postgres: true}, nil
 }
 
-// silence is how long the other end of a connection may be silent before it is asked for a
-// sign of life. It has as long for that.
-const silence = 5 * time.Second
+// keepAliveAfter is how long a connection may be idle before TCP keep-alive probes are sent, and how long these may go
+// unanswered.
+const keepAliveAfter = 5 * time.Second
 
-// maxIdle is how long a connection is kept that nobody needs.
+// maxIdle is how long an unused connection is kept.
 const maxIdle = time.Minute
 
-// prepare keeps a connection from reading whole tables where there is an index. That is
-// best while they are small, and the plan would stay when thousands come within a minute. Where there is none the
-// plan seems so dear that PostgreSQL would compile it first, which takes it longer than anything that we ask for.
+// prepare configures a connection. Sequential scans are off: they are the best plan for small tables, and the plan
+// would stay in use when thousands of rows come within a minute. Plans without an index then look so expensive that
+// PostgreSQL would compile them first, which takes longer than any of our queries, so JIT is off, too.
 //
-// It also has the database give up on us when we are dead or frozen: what a transaction has
-// changed is locked for all others until it ends, and so is the schema while we migrate it.
+// The timeouts end the connections of a client that is dead or frozen. Until then its transaction would block all
+// others, and a migration the whole schema.
 func prepare(ctx context.Context, conn *pgx.Conn) error {
 	_, err := conn.Exec(ctx, fmt.Sprintf(`SET enable_seqscan = off;
 		SET tcp_keepalives_idle = %d; SET tcp_keepalives_interval = %d; SET tcp_keepalives_count = 5;
 		SET idle_in_transaction_session_timeout = %d;
 		SELECT set_config(name, value, false) FROM (VALUES ('jit', 'off'), ('tcp_user_timeout', '%[3]d'), ('idle_session_timeout', '%[4]d')) AS v (name, value)
 		WHERE current_setting(name, true) IS NOT NULL -- from PostgreSQL 11, 12 and 14 on
-		`, silence/time.Second, silence/5/time.Second, 2*silence/time.Millisecond, 3*maxIdle/time.Millisecond))
+		`, keepAliveAfter/time.Second, keepAliveAfter/5/time.Second, 2*keepAliveAfter/time.Millisecond, 3*maxIdle/time.Millisecond))
 	return err
 }
 
-// unhurried lets a transaction wait for us, such as for a file that is read slowly.
-func (s *Store) unhurried(ctx context.Context, tx *sql.Tx) error {
+// noIdleTimeout lets a transaction wait for this process, such as while it reads a slow file.
+func (s *Store) noIdleTimeout(ctx context.Context, tx *sql.Tx) error {
 	if !s.postgres {
 		return nil
 	}
@@ -146,18 +142,19 @@ func (s *Store) unhurried(ctx context.Context, tx *sql.Tx) error {
 
 func openSQLite(at, more string, conns int) (*sql.DB, error) {
 	name := (&url.URL{Scheme: "file", Opaque: (&url.URL{Path: at}).EscapedPath()}).String()
-	// temp_store: a large change needs notes to undo it, and the store's folder may be the only one that can be written.
-	dsn := fmt.Sprintf("%s?_pragma=busy_timeout(%d)&_pragma=journal_mode(WAL)&_pragma=foreign_keys(1)&_pragma=temp_store(memory)%s", name, busy.Milliseconds(), more)
-	db, err := sql.Open("sqlite", dsn)
+	// temp_store: large changes need temporary storage, and the store's directory may be the only writable one.
+	dsn := fmt.Sprintf("%s?_pragma=busy_timeout(%d)&_pragma=journal_mode(WAL)&_pragma=foreign_keys(1)&_pragma=temp_store(memory)&_pragma=cache_size(-8192)%s", name, lockWait.Milliseconds(), more)
+	connector, err := sqlite.NewConnector(dsn)
 	if err != nil {
 		return nil, fmt.Errorf("open store: %w", err)
 	}
+	db := sql.OpenDB(parsed{connector})
 	db.SetMaxOpenConns(conns)
 	db.SetMaxIdleConns(conns)
 	return db, nil
 }
 
-// Close lets go of the store.
+// Close closes the store.
 func (s *Store) Close() error {
 	if s.read == s.write {
 		return s.write.Close()
@@ -165,7 +162,7 @@ func (s *Store) Close() error {
 	return errors.Join(s.read.Close(), s.write.Close())
 }
 
-// Ping says whether the store answers.
+// Ping reports whether the store responds.
 func (s *Store) Ping(ctx context.Context) error {
 	if err := s.read.PingContext(ctx); err != nil {
 		return fmt.Errorf("reach store: %w", err)
@@ -173,10 +170,10 @@ func (s *Store) Ping(ctx context.Context) error {
 	return nil
 }
 
-// Write says whether the store takes changes, by making one that means nothing. A store
-// that can be read may be on a full disk, or be a standby.
+// Write checks that the store takes changes, by making one without effect. A store that can be read may be on a full
+// disk, or a standby.
 func (s *Store) Write(ctx context.Context, now time.Time) error {
-	return s.hurry(ctx, "write to store", func(tx *sql.Tx) error {
+	return s.changeUnsynced(ctx, "write to store", func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, `INSERT INTO revisions (name, value) VALUES ('written', $1)
 			ON CONFLICT (name) DO UPDATE SET value = excluded.value`, toMs(now))
 		return err

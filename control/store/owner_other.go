@@ -4,4 +4,4 @@ package store
 
 import "os"
 
-func giveToFolder(*os.File) error { return nil }
+func matchFolderOwner(*os.File) error { return nil }

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// giveToFolder makes the owner of a file's folder its owner, if we are root.
-func giveToFolder(f *os.File) error {
+// matchFolderOwner gives f the owner of its directory, if we are root.
+func matchFolderOwner(f *os.File) error {
 	if os.Geteuid() != 0 {
 		return nil
 	}

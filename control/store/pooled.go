@@ -9,12 +9,12 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 )
 
-// ErrPooled is a pool that lends its connections for a transaction at a time. What is set,
-// prepared and locked on one would be missing or left over in the next.
+// ErrPooled means that a connection pooler in transaction mode is in between. Settings, prepared statements and locks
+// of one connection would be missing or left over on the next.
 var ErrPooled = errors.New("this is a connection pool in transaction mode, such as PgBouncer; name the database itself, or a pool in session mode")
 
-// direct reports ErrPooled.
-func (s *Store) direct(ctx context.Context) error {
+// checkDirect returns ErrPooled if there is such a pooler.
+func (s *Store) checkDirect(ctx context.Context) error {
 	if !s.postgres {
 		return nil
 	}
@@ -23,13 +23,13 @@ func (s *Store) direct(ctx context.Context) error {
 		return err
 	}
 	defer one.Close()
-	var told uint32
-	err = one.Raw(func(c any) error { told = c.(*stdlib.Conn).Conn().PgConn().PID(); return nil })
+	var announced uint32
+	err = one.Raw(func(c any) error { announced = c.(*stdlib.Conn).Conn().PgConn().PID(); return nil })
 	if err != nil {
 		return err
 	}
 	own, err := backend(ctx, one)
-	if err != nil || own == told { // the database's own word: nothing is in between
+	if err != nil || own == announced { // the process that the database itself names: nothing is in between
 		return err
 	}
 	other, err := s.write.Conn(ctx)
@@ -37,8 +37,8 @@ func (s *Store) direct(ctx context.Context) error {
 		return err
 	}
 	defer other.Close()
-	for range 3 { // others may use the pool as well
-		err := s.apart(ctx, one, other, own)
+	for range 3 { // others may use the pooler as well
+		err := s.checkDedicated(ctx, one, other, own)
 		if err != nil {
 			return err
 		}
@@ -46,10 +46,10 @@ func (s *Store) direct(ctx context.Context) error {
 	return nil
 }
 
-// apart reports ErrPooled when a connection is not served by its own process of the database.
-func (s *Store) apart(ctx context.Context, one, other *sql.Conn, own uint32) error {
+// checkDedicated returns ErrPooled if a connection has no database process of its own.
+func (s *Store) checkDedicated(ctx context.Context, one, other *sql.Conn, own uint32) error {
 	tx, err := other.BeginTx(ctx, nil)
-	if hasCode(err, "08P01") { // it lends them for single statements, even
+	if hasCode(err, "08P01") { // processes are assigned even for single statements
 		return ErrPooled
 	}
 	if err != nil {
@@ -70,8 +70,8 @@ func (s *Store) apart(ctx context.Context, one, other *sql.Conn, own uint32) err
 	return err
 }
 
-// backend is the process of the database that serves a connection. It prepares nothing, which
-// a pool might refuse.
+// backend returns the id of the database process that serves a connection. It uses no prepared statement, which a
+// pooler might reject.
 func backend(ctx context.Context, q querier) (pid uint32, err error) {
 	err = q.QueryRowContext(ctx, `SELECT pg_backend_pid()`, pgx.QueryExecModeSimpleProtocol).Scan(&pid)
 	return pid, err

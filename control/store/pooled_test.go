@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // testPools: a pool that lends connections for a transaction is refused by name, one that lends

@@ -43,7 +43,7 @@ func testEndsAtOnce(t *testing.T, s *Store) {
 	var id [seats]string
 	for n := range seats {
 		id[n] = fmt.Sprintf("%03d", n)
-		must(t, s.hurry(t.Context(), "seat", func(tx *sql.Tx) error {
+		must(t, s.changeUnsynced(t.Context(), "seat", func(tx *sql.Tx) error {
 			_, err := tx.Exec(`INSERT INTO seats (stream, subject, since_ms, turn_ends_ms, expires_ms) VALUES ('st_a', $1, 0, $2, $3)`, id[n], toMs(noon), toMs(noon.Add(time.Hour)))
 			return errors.Join(err, addToken(t.Context(), tx, viewer(id[n], id[n], noon)))
 		}))

@@ -7,75 +7,64 @@ import (
 	"time"
 )
 
-// Rules of seats and waiting rooms.
+// Rules for seats and waiting rooms.
 const (
 	// MaxWaiting bounds the waiting room of one stream.
 	MaxWaiting = 10_000
-	// Patience is how long a free seat is kept for somebody in the waiting room who does not
-	// ask again. Others may have it then.
+	// Patience is how long a free seat is reserved for a waiting viewer who does not ask again.
 	Patience = 30 * time.Second
-	// Doze is how long their place is: browsers wake pages that are hidden once a minute.
+	// Doze is how long their place is kept: browsers run the timers of hidden pages once a minute.
 	Doze = 3 * time.Minute
 	// Absence is how long a seat is kept after its session ended.
 	Absence = 30 * time.Second
 )
 
-// What a request for a seat may meet.
+// Errors of requests for seats.
 var (
 	ErrCrowded = errors.New("the waiting room is full")
 	ErrEnded   = errors.New("the seat has ended")
 	ErrLost    = errors.New("the store does not know this token")
 )
 
-// Place is where somebody who asked for a seat stands.
+// Place is the result of a request for a seat.
 type Place struct {
 	Seated   bool
-	Expires  time.Time // of the token: what was asked for, or the end of the turn if that is sooner
-	Position int       // in the waiting room, from 1, if not seated
+	Expires  time.Time // of the token: as requested, or the end of the turn if that is earlier
+	Position int       // in the waiting room, from 1; 0 = seated
 }
 
-// Seat gives the viewer t.Subject of stream t.Stream a seat, with t as its token, or a
-// place in the waiting room, which the ticket keeps until Doze after the last
-// call. Who has a seat keeps it. A stream that is gone is ErrNotFound, a full waiting
-// room ErrCrowded.
+// Seat gives the viewer t.Subject of stream t.Stream a seat with t as its token, or a place in the waiting room. The
+// ticket keeps that place until Doze after the last call. A viewer who has a seat keeps it. ErrNotFound: there is no
+// such stream. ErrCrowded: the waiting room is full.
 func (s *Store) Seat(ctx context.Context, t Token, ticket string) (p Place, err error) {
-	if p.Position, err = s.stillWaits(ctx, t, ticket); err != nil || p.Position > 0 {
+	if p.Position, err = s.stillQueued(ctx, t, ticket); err != nil || p.Position > 0 {
 		return p, explain("take seat", err)
 	}
-	ask, err := s.toWrite.on(ctx, s.write) // before: the transaction may take the only connection
-	if err != nil {
-		return p, explain("take seat", err)
-	}
-	err = s.hurry(ctx, "take seat", func(tx *sql.Tx) error {
+	err = s.changeUnsynced(ctx, "take seat", func(tx *sql.Tx) error {
 		p = Place{}
 		v, err := stream(ctx, tx, t.Stream)
 		if err != nil {
 			return err
 		}
 		if v.Seats != nil {
-			if p.Position, err = queue(ctx, tx, tx.StmtContext(ctx, ask), t, ticket); err != nil || p.Position > 0 {
+			if p.Position, err = queue(ctx, tx, t, ticket); err != nil || p.Position > 0 {
 				return err
 			}
 		}
 		p.Seated = true
-		p.Expires, err = sit(ctx, tx, t, v)
+		p.Expires, err = takeSeat(ctx, tx, t, v)
 		return err
 	})
 	return p, err
 }
 
-// seenPeriod is how often it is written down that somebody still waits.
+// seenPeriod is the interval at which the last request of a waiting viewer is saved.
 const seenPeriod = Patience / 3
 
-// stillWaits returns the position of somebody whose place is kept and for whom there is
-// still no seat; 0 = to be looked at properly. It locks nothing that others wait for, and
-// rarely writes: a full waiting room asks all the time.
-func (s *Store) stillWaits(ctx context.Context, t Token, ticket string) (position int, err error) {
-	ask, err := s.toRead.on(ctx, s.read)
-	if err != nil {
-		return 0, err
-	}
-	a, err := readAudience(ctx, ask, t, ticket)
+// stillQueued returns the position of a viewer whose place is kept and who cannot get a seat yet; 0 = needs a closer
+// look. It takes no locks and rarely writes, because a full waiting room asks all the time.
+func (s *Store) stillQueued(ctx context.Context, t Token, ticket string) (position int, err error) {
+	a, err := readAudience(ctx, s.read, t, ticket)
 	switch {
 	case errors.Is(err, sql.ErrNoRows):
 		return 0, nil
@@ -85,8 +74,8 @@ func (s *Store) stillWaits(ctx context.Context, t Token, ticket string) (positio
 		return 0, nil
 	}
 	if a.seen.V <= toMs(t.Issued.Add(-seenPeriod)) {
-		err = s.note(ctx, &waits{stream: t.Stream, ticket: ticket, seen: toMs(t.Issued)})
-		if errors.Is(err, ErrNotFound) { // it had its turn, or was taken for gone
+		err = s.markSeen(ctx, &seenWrite{stream: t.Stream, ticket: ticket, seen: toMs(t.Issued)})
+		if errors.Is(err, ErrNotFound) { // its turn had come, or it counted as gone
 			return 0, nil
 		}
 	}
@@ -94,20 +83,20 @@ func (s *Store) stillWaits(ctx context.Context, t Token, ticket string) (positio
 }
 
 // queue returns the position in the waiting room, 0 for a free seat.
-func queue(ctx context.Context, tx *sql.Tx, ask *sql.Stmt, t Token, ticket string) (int, error) {
+func queue(ctx context.Context, tx *sql.Tx, t Token, ticket string) (int, error) {
 	if err := lockStream(ctx, tx, t.Stream); err != nil {
 		return 0, err
 	}
-	a, err := readAudience(ctx, ask, t, ticket) // the limit, too: it may have changed before the lock
+	a, err := readAudience(ctx, tx, t, ticket) // and the limit, which may have changed before the lock
 	if err == nil && a.untidy {
 		if err = tidy(ctx, tx, t, ticket); err == nil {
-			a, err = readAudience(ctx, ask, t, ticket)
+			a, err = readAudience(ctx, tx, t, ticket)
 		}
 	}
 	woken := false
 	if err == nil && !a.seated && a.seats.Valid && !a.queued() {
 		if woken, err = wake(ctx, tx, t, ticket); woken {
-			a, err = readAudience(ctx, ask, t, ticket)
+			a, err = readAudience(ctx, tx, t, ticket)
 		}
 	}
 	switch {
@@ -123,7 +112,7 @@ func queue(ctx context.Context, tx *sql.Tx, ask *sql.Stmt, t Token, ticket strin
 	case woken:
 		return int(a.ahead) + 1, nil
 	}
-	// Who is slow and asks before the time is not any more.
+	// A slow viewer who asks early is not slow any more.
 	_, err = tx.ExecContext(ctx, `INSERT INTO waiting (stream, ticket, place, seen_ms)
 		VALUES ($1, $2, (SELECT COALESCE(MAX(place), 0) + 1 FROM (
 			SELECT MAX(place) AS place FROM waiting WHERE stream = $1 UNION ALL SELECT MAX(place) FROM dozing WHERE stream = $1) AS places), $3)
@@ -133,13 +122,13 @@ func queue(ctx context.Context, tx *sql.Tx, ask *sql.Stmt, t Token, ticket strin
 	return int(a.ahead) + 1, err
 }
 
-// sit makes or prolongs a seat, with t as its token.
-func sit(ctx context.Context, tx *sql.Tx, t Token, v Stream) (expires time.Time, err error) {
+// takeSeat creates or extends a seat with t as its token.
+func takeSeat(ctx context.Context, tx *sql.Tx, t Token, v Stream) (expires time.Time, err error) {
 	var turnEnds sql.Null[int64]
 	if v.Turn != nil {
 		turnEnds = sql.Null[int64]{V: toMs(t.Issued.Add(*v.Turn)), Valid: true}
 	}
-	// A seat that has run out but was not swept yet is a new one: its turn begins anew.
+	// An expired seat that was not deleted yet counts as new: its turn starts again.
 	err = tx.QueryRowContext(ctx, `INSERT INTO seats (stream, subject, since_ms, turn_ends_ms, expires_ms, counted) VALUES ($1, $2, $3, $4, $5, $6)
 		ON CONFLICT (stream, subject) DO UPDATE SET
 			turn_ends_ms = CASE WHEN seats.expires_ms > excluded.since_ms THEN seats.turn_ends_ms ELSE excluded.turn_ends_ms END,
@@ -152,7 +141,7 @@ func sit(ctx context.Context, tx *sql.Tx, t Token, v Stream) (expires time.Time,
 	return grant(ctx, tx, t, turnEnds)
 }
 
-// grant keeps the token of a seat. It ends with the turn.
+// grant saves the token of a seat. It expires with the turn at the latest.
 func grant(ctx context.Context, tx *sql.Tx, t Token, turnEnds sql.Null[int64]) (expires time.Time, err error) {
 	if turnEnds.Valid && turnEnds.V < toMs(t.Expires) {
 		t.Expires = fromMs(turnEnds.V)
@@ -163,12 +152,11 @@ func grant(ctx context.Context, tx *sql.Tx, t Token, turnEnds sql.Null[int64]) (
 	return t.Expires, addToken(ctx, tx, t)
 }
 
-// Renew gives the seat of an older token a new one, of which the caller sets ID, Issued
-// and Expires. It returns the stream and the whole token. A seat that is gone, or
-// whose turn is over, is ErrEnded. A token that was neither handed out nor closed as far as the
-// store remembers is ErrLost: it was set back since, as when it is restored from a backup.
+// Renew replaces the token of a seat. The caller sets ID, Issued and Expires of t. It returns the stream and the
+// complete token. ErrEnded: the seat is gone or its turn is over. ErrLost: the store has no record of the token, as
+// after it was restored from a backup.
 func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Token, err error) {
-	err = s.hurry(ctx, "renew token", func(tx *sql.Tx) error {
+	err = s.changeUnsynced(ctx, "renew token", func(tx *sql.Tx) error {
 		was, err := tokenByID(ctx, tx, old)
 		if errors.Is(err, sql.ErrNoRows) {
 			return lost(ctx, tx, old)
@@ -183,7 +171,7 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 			return err
 		}
 		t.Scope, t.Stream, t.Subject = was.Scope, was.Stream, was.Subject
-		// Whoever ends the seat meanwhile waits, or is waited for: a seat that is gone does not come back.
+		// Whoever ends the seat at the same time waits, or is waited for: an ended seat does not come back.
 		var turnEnds sql.Null[int64]
 		err = tx.QueryRowContext(ctx, `UPDATE seats SET expires_ms = CASE WHEN expires_ms > $4 THEN expires_ms ELSE $4 END
 			WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3 RETURNING turn_ends_ms`,
@@ -200,7 +188,7 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 	return v, t, err
 }
 
-// lost says what became of a token that is not there.
+// lost returns what became of a missing token.
 func lost(ctx context.Context, tx *sql.Tx, id string) error {
 	closed := 0
 	if err := tx.QueryRowContext(ctx, `SELECT COUNT(*) FROM closed WHERE id = $1`, id).Scan(&closed); err != nil {
@@ -212,15 +200,15 @@ func lost(ctx context.Context, tx *sql.Tx, id string) error {
 	return ErrLost
 }
 
-// endSeats takes seats, in the order of their streams, away and closes their tokens. What all transactions of this kind
-// change, the revision, it changes last: they would wait for each other in a circle.
+// endSeats ends seats, given in the order of their streams, and closes their tokens. Like all such transactions it
+// updates the revision last, to avoid deadlocks.
 func endSeats(ctx context.Context, tx *sql.Tx, now time.Time, all ...seat) error {
 	var closed int64
-	for i, v := range all { // whoever changes what is counted of a stream locks the stream first
+	for i, v := range all { // the counters of a stream are changed only with the stream locked
 		if i > 0 && v.stream == all[i-1].stream {
 			continue
 		}
-		if err := lockStream(ctx, tx, v.stream); err != nil && !errors.Is(err, ErrNotFound) { // without it the seats are gone, too
+		if err := lockStream(ctx, tx, v.stream); err != nil && !errors.Is(err, ErrNotFound) { // without the stream, its seats are gone, too
 			return err
 		}
 	}

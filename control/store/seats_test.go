@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// seat asks for a seat and says how that went: "seated" or the position.
+// ask asks for a seat and returns how that went: "seated" or the position.
 func ask(t *testing.T, s *Store, v Token, ticket string) string {
 	t.Helper()
 	p, err := s.Seat(t.Context(), v, ticket)

@@ -4,11 +4,12 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 	"time"
 )
 
-// Revisions count the changes of what the agents beside relays are told. They rise
-// also over a restore of an older backup, for they follow the clock.
+// Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
+// backup is restored.
 type Revisions struct {
 	Scope   uint64 // accounts, signing keys, closed token ids
 	Routes  uint64 // streams
@@ -23,12 +24,14 @@ const (
 	cordonsRevision revision = "cordons"
 )
 
-// Shared is what all instances tell alike, as of its revisions.
+// Shared is what all instances tell agents, as of its revisions.
 type Shared struct {
 	Revisions Revisions
-	Keys      []SigningKey // the oldest first
-	Scopes    []string     // of all accounts
-	Closed    []Closed     // token ids that are refused although they have not expired
+	Keys      []SigningKey      // oldest first
+	Scopes    []string          // of all accounts that are not suspended
+	Suspended []string          // scopes, in order
+	Limited   map[string]Limits // of accounts whose viewers are limited, by scope
+	Closed    []Closed          // ids of tokens that are refused before they expire
 	Routes    []Route
 	Cordons   []string // nodes
 }
@@ -39,14 +42,14 @@ type Closed struct {
 	Expires   time.Time
 }
 
-// Route is a namespace that relays may have to pull from their upstream.
+// Route is a broadcast that relays may have to pull from their upstream.
 type Route struct {
 	Scope, Namespace string
-	Stream           string // its id
-	Turns            bool   // viewers may not stay for long
+	Stream           string // the stream's id
+	Turns            bool   // the length of a viewer's turn is limited
 }
 
-// Revisions returns where the changes stand. It costs one small query.
+// Revisions returns the current revisions with one small query.
 func (s *Store) Revisions(ctx context.Context) (Revisions, error) {
 	r, err := revisions(ctx, s.read)
 	return r, explain("read revisions", err)
@@ -76,13 +79,13 @@ func revisions(ctx context.Context, q querier) (r Revisions, err error) {
 	return r, rows.Err()
 }
 
-// bump makes other instances read again what a change touches.
+// bump makes other instances read again what has changed.
 func bump(ctx context.Context, q querier, which revision, now time.Time) error {
 	return changed(q.ExecContext(ctx, `UPDATE revisions SET value = CASE WHEN value >= $1 THEN value + 1 ELSE $1 END WHERE name = $2`,
 		toMs(now), string(which)))
 }
 
-// Shared reads everything that agents are told, as of one moment.
+// Shared reads everything that agents are told, in one snapshot.
 func (s *Store) Shared(ctx context.Context) (v Shared, err error) {
 	tx, err := s.read.BeginTx(ctx, s.snapshot())
 	if err != nil {
@@ -92,10 +95,7 @@ func (s *Store) Shared(ctx context.Context) (v Shared, err error) {
 	for _, read := range []func() error{
 		func() error { v.Revisions, err = revisions(ctx, tx); return err },
 		func() error { v.Keys, err = signingKeys(ctx, tx); return err },
-		func() error {
-			v.Scopes, err = list(ctx, tx, text, `SELECT scope FROM accounts ORDER BY scope`)
-			return err
-		},
+		func() error { return v.readAccounts(ctx, tx) },
 		func() error {
 			v.Closed, err = list(ctx, tx, scanClosed, `SELECT id, scope, expires_ms FROM closed ORDER BY id`)
 			return err
@@ -116,7 +116,25 @@ func (s *Store) Shared(ctx context.Context) (v Shared, err error) {
 	return v, nil
 }
 
-// snapshot is a transaction that sees one moment, as those of SQLite always do.
+// readAccounts reads what is shared about accounts.
+func (v *Shared) readAccounts(ctx context.Context, q querier) error {
+	all, err := list(ctx, q, scanAccount, `SELECT `+accountColumns+` FROM accounts ORDER BY scope`)
+	v.Limited = make(map[string]Limits)
+	for _, a := range all {
+		if a.Suspended == nil {
+			v.Scopes = append(v.Scopes, a.Scope)
+		} else {
+			v.Suspended = append(v.Suspended, a.Scope)
+		}
+		if a.Viewers != nil || a.MonthBytes != nil {
+			v.Limited[a.Scope] = a.Limits
+		}
+	}
+	slices.Sort(v.Suspended) // PostgreSQL may order text by other rules
+	return err
+}
+
+// snapshot begins a transaction that sees one state of the data, as those of SQLite always do.
 func (s *Store) snapshot() *sql.TxOptions {
 	if !s.postgres {
 		return nil
@@ -136,7 +154,7 @@ func scanRoute(scan func(...any) error) (r Route, err error) {
 	return r, err
 }
 
-// Cordon keeps whether a node is to be offered to viewers no more.
+// Cordon sets whether a node is closed to new viewers.
 func (s *Store) Cordon(ctx context.Context, now time.Time, node string, on bool) error {
 	return s.change(ctx, fmt.Sprintf("cordon %s", node), func(tx *sql.Tx) error {
 		var err error

@@ -14,21 +14,21 @@ import (
 	sqlite3 "modernc.org/sqlite/lib"
 )
 
-// What calls may report, beside that the store cannot be reached.
+// Errors that calls return besides failures of the database.
 var (
 	ErrNotFound = errors.New("not found")
 	ErrExists   = errors.New("exists already")
 	ErrTooMany  = errors.New("there are as many of these as there may be")
 )
 
-// Why a store that answers takes no changes.
+// Why a reachable store takes no changes.
 var (
 	ErrFull     = errors.New("the disk of the store is full")
 	ErrDisk     = errors.New("the disk of the store fails, or is full")
 	ErrReadOnly = errors.New("the store can only be read")
 )
 
-// Cause is what to tell callers of an error that is not theirs.
+// Cause returns what to tell callers about a failure of the store.
 func Cause(err error) string {
 	for _, known := range []error{ErrFull, ErrDisk, ErrReadOnly} {
 		if errors.Is(err, known) {
@@ -38,12 +38,12 @@ func Cause(err error) string {
 	return "the store cannot be reached"
 }
 
-// Refuses tells a store that can be read and takes no changes.
+// Refuses reports whether err means that the store can be read but takes no changes.
 func Refuses(err error) bool {
 	return errors.Is(err, ErrFull) || errors.Is(err, ErrDisk) || errors.Is(err, ErrReadOnly)
 }
 
-// Advice is what to do about what [Cause] says.
+// Advice returns what to do about a [Cause].
 func Advice(err error) string {
 	switch {
 	case errors.Is(err, ErrFull), errors.Is(err, ErrDisk):
@@ -61,13 +61,13 @@ type querier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// change runs do in one transaction: all of it happens or nothing. Where that waits in a
-// circle with others PostgreSQL ends one of them, which begins anew: do is called again.
+// change runs do in one transaction. PostgreSQL resolves deadlocks by aborting one transaction, and do is then called
+// again.
 func (s *Store) change(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
-	if err := s.turn.take(ctx); err != nil {
+	if err := s.fifo.take(ctx); err != nil {
 		return explain(what, err)
 	}
-	defer s.turn.leave()
+	defer s.fifo.leave()
 	err := transact(ctx, s.write, what, do)
 	for hasCode(err, "40P01") && ctx.Err() == nil {
 		err = transact(ctx, s.write, what, do)
@@ -75,23 +75,23 @@ func (s *Store) change(ctx context.Context, what string, do func(tx *sql.Tx) err
 	return err
 }
 
-// turn has those who write to an SQLite file do so in the order in which they came: database/sql gives its only
-// connection to any who wait, and calls that are never lucky end with an error. nil = all at once.
-type turn chan struct{}
+// fifo serializes writers to an SQLite file in the order of their arrival. database/sql hands its only connection to
+// any waiting caller, so some would wait until they time out. nil = no limit.
+type fifo chan struct{}
 
-func (t turn) take(ctx context.Context) error {
+func (t fifo) take(ctx context.Context) error {
 	if t == nil {
 		return nil
 	}
 	select {
-	case t <- struct{}{}: // who waits here is served in order
+	case t <- struct{}{}: // channels serve waiting senders in order
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (t turn) leave() {
+func (t fifo) leave() {
 	if t != nil {
 		<-t
 	}
@@ -105,28 +105,35 @@ type beginner interface {
 func transact(ctx context.Context, at beginner, what string, do func(tx *sql.Tx) error) error {
 	tx, err := at.BeginTx(ctx, nil)
 	if err == nil {
+		saved := func() {}
 		if err = do(tx); err == nil {
+			saved, err = record(ctx, tx)
+		}
+		if err == nil {
 			err = tx.Commit()
 		} else {
 			tx.Rollback()
+		}
+		if err == nil {
+			saved()
 		}
 	}
 	return explain(what, err)
 }
 
-// hurry is change without waiting for the disk where that is an SQLite file: a power
-// cut may undo what was done in the last moments, the end of a process does not. It is
-// for seats, which many take at once and can take again. PostgreSQL, which writes for
-// all connections together, would lose them also when it is killed.
-func (s *Store) hurry(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
+// changeUnsynced is change without waiting for the disk, in an SQLite file: a power failure may undo the latest
+// changes, but the end of the process does not. It is for seats, which many viewers take at once and can take again.
+// PostgreSQL groups the writes of all connections, and would lose such changes even when it is killed, so it always
+// syncs.
+func (s *Store) changeUnsynced(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
 	if s.postgres {
 		return s.change(ctx, what, do)
 	}
-	if err := s.turn.take(ctx); err != nil {
+	if err := s.fifo.take(ctx); err != nil {
 		return explain(what, err)
 	}
-	defer s.turn.leave()
-	conn, err := s.write.Conn(ctx) // the only one
+	defer s.fifo.leave()
+	conn, err := s.write.Conn(ctx) // the only connection
 	if err != nil {
 		return explain(what, err)
 	}
@@ -138,12 +145,12 @@ func (s *Store) hurry(ctx context.Context, what string, do func(tx *sql.Tx) erro
 	return transact(ctx, conn, what, do)
 }
 
-// explain says what was being done, and gives errors of both databases one meaning.
+// explain adds what was being done to an error, and maps the errors of both databases to ours.
 func explain(what string, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, sql.ErrNoRows), hasCode(err, "23503", sqlite3.SQLITE_CONSTRAINT_FOREIGNKEY): // it belongs to what is gone
+	case errors.Is(err, sql.ErrNoRows), hasCode(err, "23503", sqlite3.SQLITE_CONSTRAINT_FOREIGNKEY): // the row that it refers to is gone
 		err = ErrNotFound
 	case hasCode(err, "23505", sqlite3.SQLITE_CONSTRAINT_UNIQUE, sqlite3.SQLITE_CONSTRAINT_PRIMARYKEY):
 		err = ErrExists
@@ -154,20 +161,20 @@ func explain(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-// refused is why the database could not write; nil = something else is wrong.
+// refused returns why the database could not write; nil = it is another error.
 func refused(err error) error {
 	var pg *pgconn.PgError
 	if errors.As(err, &pg) {
 		return map[string]error{"53100": ErrFull, "58030": ErrDisk, "25006": ErrReadOnly}[pg.Code]
 	}
 	var lite *sqlite.Error
-	if errors.As(err, &lite) { // the lowest byte is the kind of error
+	if errors.As(err, &lite) { // the low byte is the primary code
 		return map[int]error{sqlite3.SQLITE_FULL: ErrFull, sqlite3.SQLITE_IOERR: ErrDisk, sqlite3.SQLITE_READONLY: ErrReadOnly}[lite.Code()&0xff]
 	}
 	return nil
 }
 
-// hasCode tells an error of the database by its codes in PostgreSQL and in SQLite.
+// hasCode compares a database error with a code of PostgreSQL and codes of SQLite.
 func hasCode(err error, code string, lites ...int) bool {
 	var pg *pgconn.PgError
 	if errors.As(err, &pg) {
@@ -177,18 +184,18 @@ func hasCode(err error, code string, lites ...int) bool {
 	return errors.As(err, &lite) && slices.Contains(lites, lite.Code())
 }
 
-// Unreachable tells a database that is down, starting, stopping or a standby from one that
-// does not do what it is asked. A connection that breaks under a call is one to a database that is down.
+// Unreachable reports whether err means that the database is down, starting, stopping or a standby, as opposed to
+// refusing a request. A connection that breaks during a call counts as down.
 func Unreachable(err error) bool {
 	var pg *pgconn.PgError
-	if errors.As(err, &pg) { // a standby, its patience with a transaction, connection, operator's intervention, resources
+	if errors.As(err, &pg) { // standby, transaction timeouts, connection errors, operator intervention, lack of resources
 		return slices.Contains([]string{"25006", "25P03", "25P04"}, pg.Code) || slices.Contains([]string{"08", "57", "53"}, pg.Code[:min(2, len(pg.Code))])
 	}
 	var dial *pgconn.ConnectError
 	return errors.As(err, &dial) || pgconn.Timeout(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, driver.ErrBadConn)
 }
 
-// room reports ErrTooMany when a count has reached its bound.
+// room returns ErrTooMany if a count has reached its limit.
 func room(ctx context.Context, q querier, bound int, count string, args ...any) error {
 	n := 0
 	err := q.QueryRowContext(ctx, count, args...).Scan(&n)
@@ -222,7 +229,7 @@ func text(scan func(...any) error) (s string, err error) {
 	return s, err
 }
 
-// changed reports ErrNotFound when a statement touched no row.
+// changed returns ErrNotFound if a statement changed no row.
 func changed(r sql.Result, err error) error {
 	if err != nil {
 		return err
@@ -233,8 +240,8 @@ func changed(r sql.Result, err error) error {
 	return ErrNotFound
 }
 
-// maxAhead is how far the clocks of instances may be apart. What was written later than
-// that from now was written by a clock that has been set back since, and is old.
+// maxAhead is the largest expected difference between the clocks of instances. A time further ahead than that was
+// written by a clock that has been set back since.
 const maxAhead = 5 * time.Minute
 
 func toMs(t time.Time) int64 { return t.UnixMilli() }

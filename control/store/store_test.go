@@ -61,6 +61,36 @@ func testUsage(t *testing.T, s *Store) {
 	if err != nil || !cmp.Equal(got, want) {
 		t.Errorf("Totals = %v, %s", err, cmp.Diff(want, got))
 	}
+
+	cam, other := "st_"+strings.Repeat("a", 16), "st_"+strings.Repeat("b", 16)
+	records = []Usage{
+		{ID: "f", Scope: "tn_c", Ended: noon, Kind: "viewer", TokenID: TokenID(cam, "1"), SentBytes: 1},
+		{ID: "g", Scope: "tn_c", Ended: noon, Kind: "viewer", TokenID: TokenID(cam, "2"), SentBytes: 2},
+		{ID: "h", Scope: "tn_c", Ended: noon, Kind: "publisher", TokenID: TokenID(cam, "3")},
+		{ID: "i", Scope: "tn_c", Ended: noon, Kind: "viewer", TokenID: TokenID(other, "4")},
+		{ID: "j", Scope: "tn_c", Ended: noon, Kind: "viewer", TokenID: "abcdefghijklmnopqrstuvwxyz"}, // of an earlier release
+	}
+	_, err = s.AddUsage(t.Context(), records)
+	must(t, err)
+	q := UsageQuery{Scope: "tn_c", From: noon, To: noon.Add(time.Second), Streams: true}
+	parts, err := s.Breakdown(t.Context(), q, 10)
+	must(t, err)
+	wantParts := []Part{
+		{"tn_c", "", Total{Kind: "viewer", Sessions: 1}}, {"tn_c", cam, Total{Kind: "publisher", Sessions: 1}},
+		{"tn_c", cam, Total{Kind: "viewer", Sessions: 2, SentBytes: 3}}, {"tn_c", other, Total{Kind: "viewer", Sessions: 1}},
+	}
+	if diff := cmp.Diff(wantParts, parts); diff != "" {
+		t.Errorf("by stream (-want +got):\n%s", diff)
+	}
+	for _, r := range records[:3] {
+		if got := StreamOfToken(r.TokenID); got != cam {
+			t.Errorf("token %s is for stream %q, want %s", r.TokenID, got, cam)
+		}
+	}
+	parts, err = s.Breakdown(t.Context(), UsageQuery{All: true, From: noon, To: noon.Add(time.Second)}, 4)
+	if err != nil || len(parts) != 4 || parts[0].Scope != "tn_a" || parts[3].Scope != "tn_c" {
+		t.Errorf("by account = %+v, %v, want the first 4 of 5", parts, err)
+	}
 }
 
 func testBackup(t *testing.T, from, to *Store) {

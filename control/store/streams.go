@@ -3,29 +3,30 @@ package store
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"time"
 )
 
-// MaxStreams bounds the streams of one account.
+// MaxStreams limits the streams of an account.
 const MaxStreams = 10_000
 
-// Stream is a namespace that an account publishes, and how many may watch it.
+// Stream is a broadcast of an account, and how many may watch it.
 type Stream struct {
 	ID        string // "st_…"
 	Scope     string
 	Namespace string         // path below the scope, such as "demo/cam"
 	Seats     *int64         // nil = no limit
-	Turn      *time.Duration // how long one viewer may stay; nil = no limit
+	Turn      *time.Duration // how long a viewer may stay; nil = no limit
 	Public    bool           // viewers need no key
 	Created   time.Time
 }
 
 const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms`
 
-// AddStream keeps a new stream. A namespace that its account has already is ErrExists.
+// AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s *Store) AddStream(ctx context.Context, v Stream) error {
 	return s.change(ctx, "add stream", func(tx *sql.Tx) error {
-		if err := room(ctx, tx, MaxStreams, `SELECT COUNT(*) FROM streams WHERE scope = $1`, v.Scope); err != nil {
+		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
 		}
 		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7)`,
@@ -35,6 +36,26 @@ func (s *Store) AddStream(ctx context.Context, v Stream) error {
 		}
 		return bump(ctx, tx, routesRevision, v.Created)
 	})
+}
+
+// roomForStream returns an error if an account has all the streams that it may have.
+func roomForStream(ctx context.Context, tx *sql.Tx, scope string) error {
+	if err := lockAccount(ctx, tx, scope); err != nil { // otherwise two calls could take the last place
+		return err
+	}
+	a, err := account(ctx, tx, scope)
+	if err != nil {
+		return err
+	}
+	const count = `SELECT COUNT(*) FROM streams WHERE scope = $1`
+	if a.Streams != nil && *a.Streams < MaxStreams {
+		err = room(ctx, tx, int(*a.Streams), count, scope)
+		if errors.Is(err, ErrTooMany) {
+			err = &LimitError{StreamsLimit, *a.Streams}
+		}
+		return err
+	}
+	return room(ctx, tx, MaxStreams, count, scope)
 }
 
 // Stream returns a stream by its id, or ErrNotFound.
@@ -47,15 +68,18 @@ func stream(ctx context.Context, q querier, id string) (Stream, error) {
 	return scanStream(q.QueryRowContext(ctx, `SELECT `+streamColumns+` FROM streams WHERE id = $1`, id).Scan)
 }
 
-// Streams returns up to limit streams of a scope in the order of their ids, those after a given one.
+// Streams returns up to limit streams ordered by id, starting behind after. An empty scope means all.
 func (s *Store) Streams(ctx context.Context, scope, after string, limit int) ([]Stream, error) {
-	all, err := list(ctx, s.read, scanStream,
-		`SELECT `+streamColumns+` FROM streams WHERE scope = $1 AND id > $2 ORDER BY id LIMIT $3`, scope, after, limit)
+	where, args := ``, []any{after, limit}
+	if scope != "" {
+		where, args = ` AND scope = $3`, append(args, scope)
+	}
+	all, err := list(ctx, s.read, scanStream, `SELECT `+streamColumns+` FROM streams WHERE id > $1`+where+` ORDER BY id LIMIT $2`, args...)
 	return all, explain("list streams", err)
 }
 
-// UpdateStream lets edit change a stream of a scope and returns the outcome. Only
-// seats, turn and public are kept. Who has a seat stays, with the turn it was given.
+// UpdateStream changes a stream with edit and returns the result. Only seats, turn and public are saved. Seats in use
+// keep the turn that they were given.
 func (s *Store) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
 		if err := lockStream(ctx, tx, id); err != nil {
@@ -94,8 +118,8 @@ func (s *Store) RemoveStream(ctx context.Context, now time.Time, scope, id strin
 	})
 }
 
-// lockStream makes others that lock it wait for the end of this transaction. It sets no
-// column that seats refer to: SQLite would look at all of them.
+// lockStream locks a stream until the end of the transaction. It updates no column that seats refer to, because SQLite
+// would then check all of them.
 func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 	return changed(tx.ExecContext(ctx, `UPDATE streams SET taken = taken WHERE id = $1`, id))
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // noon is when the tests happen.
@@ -16,6 +16,10 @@ var noon = time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
 var suite = map[string]func(t *testing.T, s *Store){
 	"accounts":             testAccounts,
 	"streams":              testStreams,
+	"stream keys":          testStreamKeys,
+	"account keys":         testAccountKeys,
+	"account limits":       testAccountLimits,
+	"changes":              testChanges,
 	"signing keys":         testSigningKeys,
 	"revisions":            testRevisions,
 	"cordons":              testCordons,

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// sweepBatch bounds the seats that one call ends: others who want a seat there wait for it.
+// sweepBatch limits the seats ended by one call, because requests for seats wait meanwhile.
 const sweepBatch = 250
 
 type seat struct{ stream, subject string }
@@ -19,8 +19,8 @@ func scanSeat(scan func(...any) error) (v seat, err error) {
 	return v, err
 }
 
-// Earlier is now, or what PostgreSQL says if that is earlier: an instance whose clock is
-// ahead would end the seats that others give.
+// Earlier returns now or the time of PostgreSQL, whichever is earlier. An instance whose clock is ahead would otherwise
+// end seats given by others.
 func (s *Store) Earlier(ctx context.Context, now time.Time) (time.Time, error) {
 	if !s.postgres {
 		return now, nil
@@ -33,9 +33,8 @@ func (s *Store) Earlier(ctx context.Context, now time.Time) (time.Time, error) {
 	return now, explain("read clock of the database", err)
 }
 
-// EndTurns takes away the seats whose turn is over, and forgets those whose newest
-// token has expired. It returns how many went; more may be due. It writes nothing
-// when nothing is due.
+// EndTurns ends seats whose turn is over, and deletes those whose newest token has expired. It returns how many; there
+// may be more. It writes only if there are any.
 func (s *Store) EndTurns(ctx context.Context, now time.Time) (int, error) {
 	due := func(q querier) ([]seat, error) {
 		return list(ctx, q, scanSeat, `SELECT stream, subject FROM seats WHERE turn_ends_ms <= $1 OR expires_ms <= $1 ORDER BY stream, subject LIMIT $2`,
@@ -54,19 +53,10 @@ func (s *Store) EndTurns(ctx context.Context, now time.Time) (int, error) {
 	return len(all), err
 }
 
-// EndAbsent is [Store.EndAllAbsent] of one.
-//
-// Deprecated: many who leave together take it one transaction each.
-func (s *Store) EndAbsent(ctx context.Context, now time.Time, id string, live func(id string) bool) (again bool, err error) {
-	ids, err := s.EndAllAbsent(ctx, now, []string{id}, live)
-	return len(ids) > 0, err
-}
-
-// EndAllAbsent takes away the seats that tokens belong to, Absence after their sessions
-// ended, unless another token of the seat has a session or is younger than Absence.
-// It returns the tokens whose seats are still there and to be asked about again. Where seats
-// are not limited nobody waits for one, and they stay until their tokens expire. Others who want
-// a seat wait meanwhile: pass AbsentBatch at most.
+// EndAllAbsent ends the seats of tokens whose sessions ended at least Absence ago, unless another token of the seat has
+// a session or is younger than Absence. It returns the tokens whose seats remain and have to be checked again. Seats of
+// streams without a limit stay until their tokens expire, because nobody waits for them. Pass at most AbsentBatch ids,
+// because requests for seats wait meanwhile.
 func (s *Store) EndAllAbsent(ctx context.Context, now time.Time, ids []string, live func(id string) bool) (again []string, err error) {
 	var wanted []string
 	for _, id := range ids {
@@ -109,11 +99,11 @@ func (s *Store) EndAllAbsent(ctx context.Context, now time.Time, ids []string, l
 	return again, err
 }
 
-// AbsentBatch is how many seats are ended at once.
+// AbsentBatch is the most seats ended at once.
 const AbsentBatch = 50
 
-// lockSeats returns the tokens whose seats are still there, in the order of their seats. Nobody renews
-// them until this is over.
+// lockSeats returns the tokens whose seats still exist, ordered by seat. The seats cannot be renewed until the end of
+// the transaction.
 func lockSeats(ctx context.Context, tx *sql.Tx, ids []string) (tokens []Token, err error) {
 	for _, id := range ids {
 		t, err := tokenByID(ctx, tx, id)
@@ -146,7 +136,7 @@ func lockSeats(ctx context.Context, tx *sql.Tx, ids []string) (tokens []Token, e
 	return there, nil
 }
 
-// presence says whether a token of the same seat has a session, and when the newest was handed out.
+// presence reports whether a token of the same seat has a session, and when the newest was issued.
 func presence(ctx context.Context, tx *sql.Tx, t Token, live func(id string) bool) (newest time.Time, there bool, err error) {
 	var last int64
 	ids, err := list(ctx, tx, func(scan func(...any) error) (id string, err error) {
@@ -158,11 +148,13 @@ func presence(ctx context.Context, tx *sql.Tx, t Token, live func(id string) boo
 	return fromMs(last), slices.ContainsFunc(ids, live), err
 }
 
-// Prune forgets tokens and closed ids that have expired, and usage that ended before
-// a time.
+// Prune deletes expired tokens and closed ids, usage that ended before a time, and the end of the audit trail.
 func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 	return s.change(ctx, "prune store", func(tx *sql.Tx) error {
 		if err := forgetWaiting(ctx, tx, now); err != nil {
+			return err
+		}
+		if err := forgetChanges(ctx, tx, now); err != nil {
 			return err
 		}
 		for _, q := range []struct {
@@ -187,7 +179,7 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 	})
 }
 
-// forgetWaiting empties waiting rooms that nobody asks for any more.
+// forgetWaiting empties waiting rooms in which nobody asks any more.
 func forgetWaiting(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	before := toMs(now.Add(-Patience))
 	streams, err := list(ctx, tx, text, `SELECT DISTINCT stream FROM waiting WHERE seen_ms < $1 ORDER BY stream`, before)

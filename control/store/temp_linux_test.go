@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // asContainer makes the test binary remove a large stream where nothing but the folder of

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Token is what is kept of a token that was handed out: enough to close it.
+// Token is what is stored about an issued token: enough to close it.
 type Token struct {
 	ID        string // jti
 	Scope     string
 	Stream    string
-	Subject   string // the seat of a viewer
+	Subject   string // seat of a viewer
 	Publisher bool
 	Issued    time.Time
 	Expires   time.Time
@@ -20,11 +20,11 @@ type Token struct {
 
 const tokenColumns = `id, scope, stream, subject, publisher, issued_ms, expires_ms`
 
-// AddToken keeps a publisher's token; those of viewers come with their seat. A stream that
-// is gone is ErrNotFound.
+// AddToken stores a publisher's token; those of viewers are stored with their seats. ErrNotFound: there is no such
+// stream.
 func (s *Store) AddToken(ctx context.Context, t Token) error {
 	return s.change(ctx, "add token", func(tx *sql.Tx) error {
-		if err := lockStream(ctx, tx, t.Stream); err != nil { // or it might outlive the stream
+		if err := lockStream(ctx, tx, t.Stream); err != nil { // otherwise the token might outlive the stream
 			return err
 		}
 		return addToken(ctx, tx, t)
@@ -48,12 +48,11 @@ func scanToken(scan func(...any) error) (t Token, err error) {
 	return t, err
 }
 
-// Tokens returns up to limit tokens that have neither expired nor been closed, in the
-// order of their ids, those after a given one. An empty scope or stream means all.
+// Tokens returns up to limit valid tokens ordered by id, starting behind after. An empty scope or stream means all.
 func (s *Store) Tokens(ctx context.Context, now time.Time, scope, stream, after string, limit int) ([]Token, error) {
 	where, args := ``, []any{toMs(now), after, limit}
 	for _, only := range [][2]string{{"scope", scope}, {"stream", stream}} {
-		if only[1] != "" { // a condition that may say "all" is not looked up in an index
+		if only[1] != "" { // a condition that may match everything would not use an index
 			args = append(args, only[1])
 			where += fmt.Sprintf(` AND %s = $%d`, only[0], len(args))
 		}
@@ -62,8 +61,8 @@ func (s *Store) Tokens(ctx context.Context, now time.Time, scope, stream, after 
 	return all, explain("list tokens", err)
 }
 
-// Kick closes a token that has not expired: a viewer's with the seat it belongs to and
-// all other tokens of that seat. With a scope, tokens of others are ErrNotFound.
+// Kick closes a token. For a viewer it also ends the seat and closes all other tokens of that seat. ErrNotFound: it has
+// expired, or belongs to another scope than the given one.
 func (s *Store) Kick(ctx context.Context, now time.Time, scope, id string) error {
 	return s.change(ctx, "close token", func(tx *sql.Tx) error {
 		t, err := tokenByID(ctx, tx, id)
@@ -79,8 +78,7 @@ func (s *Store) Kick(ctx context.Context, now time.Time, scope, id string) error
 	})
 }
 
-// closeTokens has relays refuse the tokens that a condition names. Parameters of the
-// condition count from $2.
+// closeTokens makes relays refuse the tokens that match a condition, whose parameters start at $2.
 func closeTokens(ctx context.Context, tx *sql.Tx, now time.Time, where string, args ...any) error {
 	n, err := refuse(ctx, tx, now, where, args...)
 	if err != nil || n == 0 {
@@ -89,7 +87,7 @@ func closeTokens(ctx context.Context, tx *sql.Tx, now time.Time, where string, a
 	return bump(ctx, tx, scopeRevision, now)
 }
 
-// refuse is closeTokens without telling the relays. It returns how many there were.
+// refuse is closeTokens without a new revision for agents. It returns the number of tokens.
 func refuse(ctx context.Context, tx *sql.Tx, now time.Time, where string, args ...any) (int64, error) {
 	args = append([]any{toMs(now)}, args...)
 	r, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms)

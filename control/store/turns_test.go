@@ -18,7 +18,7 @@ func TestWritersTakeTurns(t *testing.T) {
 		for n := range 200 {
 			write := s.change
 			if n%2 == 1 {
-				write = s.hurry
+				write = s.changeUnsynced
 			}
 			go func() {
 				err := write(t.Context(), "write", func(*sql.Tx) error {

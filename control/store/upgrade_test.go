@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"database/sql"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -13,8 +15,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
-	"github.com/moqmesh/moqmesh/internal/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
 // The first schema, written by the program that had it: a store of each kind, and the
@@ -36,9 +38,13 @@ func firstBackup(t *testing.T, name string) []byte {
 	return b
 }
 
+// null is a column without a value, such as one that a later schema added.
+var null = regexp.MustCompile(`"[a-z_]+":null,?`)
+
 // rows are those of a backup, without the revisions, which rise when it is restored.
 func rows(backup []byte) (all []string) {
 	for l := range strings.Lines(string(backup)) {
+		l = strings.ReplaceAll(null.ReplaceAllString(l, ""), ",}", "}")
 		if strings.HasPrefix(l, `{"table":`) && !strings.HasPrefix(l, `{"table":"revisions"`) {
 			all = append(all, l)
 		}
@@ -170,50 +176,85 @@ func TestOlderProgramBeside(t *testing.T) {
 	}
 }
 
-// TestThirdSchema: a store, or its backup, that has all but the notes and those who doze loses nothing.
-func TestThirdSchema(t *testing.T) {
-	server := testpostgres.Start(t)
-	for name, at := range map[string]func() string{"sqlite": func() string { return filepath.Join(t.TempDir(), "db") }, "postgres": server.Database} {
-		t.Run(name, func(t *testing.T) {
-			first := at()
-			s, err := Open(first)
-			must(t, err)
-			p, err := s.provider()
-			must(t, err)
-			_, err = p.UpTo(t.Context(), 3)
-			must(t, err)
-			addStream(t, s, ptr(int64(1)), nil)
-			for _, row := range []string{
-				`INSERT INTO seats (stream, subject, since_ms, expires_ms, counted) VALUES ('st_a', 'a', 1, 2, 1)`,
-				`INSERT INTO waiting (stream, ticket, place, seen_ms) VALUES ('st_a', 'b', 1, 1)`,
-			} {
-				_, err := s.write.Exec(row)
-				must(t, err)
-			}
-			var before, after bytes.Buffer
-			must(t, s.Backup(t.Context(), noon, &before))
-			must(t, s.Close())
-			s, err = Open(first) // a newer program
-			must(t, err)
-			defer s.Close()
+// earlierRows fill a store, each from the schema on that has its table. One row of each kind is enough: what is kept of
+// one is kept of all.
+var earlierRows = []struct {
+	schema int64
+	row    string
+}{
+	{3, `INSERT INTO signing_keys (kid, jwk, created_ms) VALUES ('k', '{}', 1)`},
+	{3, `INSERT INTO accounts (scope, name, secret_hash, created_ms) VALUES ('tn_a', 'A', 'h', 1)`},
+	{3, `INSERT INTO streams (id, scope, namespace, seats, public, created_ms) VALUES ('st_a', 'tn_a', 'demo/cam', 1, 1, 1)`},
+	{3, `INSERT INTO seats (stream, subject, since_ms, expires_ms, counted) VALUES ('st_a', 'a', 1, 2, 1)`},
+	{3, `INSERT INTO waiting (stream, ticket, place, seen_ms) VALUES ('st_a', 'b', 1, 1)`},
+	{3, `INSERT INTO tokens (id, scope, stream, subject, publisher, issued_ms, expires_ms) VALUES ('j', 'tn_a', 'st_a', 'a', 0, 1, 2)`},
+	{3, `INSERT INTO closed (id, scope, expires_ms) VALUES ('c', 'tn_a', 2)`},
+	{3, `INSERT INTO cordons (node, since_ms) VALUES ('n', 1)`},
+	{3, `INSERT INTO alerts (id, at_ms, body) VALUES ('1', 1, '{}')`},
+	{8, `UPDATE accounts SET suspended_ms = 3, max_streams = 4, max_viewers = 5, max_month_bytes = 6`},
+	{8, `INSERT INTO account_keys (id, scope, name, secret_hash, created_ms) VALUES ('key_b', 'tn_a', 'site', 'i', 1)`},
+	{9, `INSERT INTO changes (id, at_ms, who, operator, call, target, origin, details) VALUES ('1', 1, 'anna', 1, 'cordon', 'fleet/n/cordon', '::1', '{}')`},
+	{7, `INSERT INTO stream_keys (id, stream, name, secret_hash, created_ms) VALUES ('key_a', 'st_a', 'camera', 'h', 1)`},
+}
 
-			other, err := Open(at())
+// TestEarlierSchemas: a store of any schema since the third, or its backup, loses nothing.
+func TestEarlierSchemas(t *testing.T) {
+	server := testpostgres.Start(t)
+	file := func() string { return filepath.Join(t.TempDir(), "db") }
+	newest := latest(t)
+	for schema := int64(3); schema <= newest; schema++ {
+		t.Run(fmt.Sprintf("sqlite %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, file) })
+		if schema == 3 || schema >= newest-1 { // a database takes a while
+			t.Run(fmt.Sprintf("postgres %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, server.Database) })
+		}
+	}
+}
+
+// latest is the schema of this program.
+func latest(t *testing.T) int64 {
+	t.Helper()
+	s := open(t, filepath.Join(t.TempDir(), "db"))
+	schema, err := s.Schema(t.Context())
+	must(t, err)
+	return schema
+}
+
+func testEarlierSchema(t *testing.T, schema int64, at func() string) {
+	first := at()
+	s, err := Open(first)
+	must(t, err)
+	p, err := s.provider()
+	must(t, err)
+	_, err = p.UpTo(t.Context(), schema)
+	must(t, err)
+	for _, r := range earlierRows {
+		if r.schema <= schema {
+			_, err := s.write.Exec(r.row)
 			must(t, err)
-			defer other.Close()
-			must(t, other.Restore(t.Context(), noon, bytes.NewReader(before.Bytes())))
-			for _, s := range []*Store{s, other} {
-				must(t, s.Migrate(t.Context()))
-				after.Reset()
-				must(t, s.Backup(t.Context(), noon, &after))
-				if diff := cmp.Diff(rows(before.Bytes()), rows(after.Bytes())); diff != "" {
-					t.Errorf("(-had +has):\n%s", diff)
-				}
-				must(t, s.SetNote(t.Context(), noon, "figures", "1"))
-				if got, err := s.Note(t.Context(), "figures"); err != nil || got != "1" {
-					t.Errorf("Note = %q, %v", got, err)
-				}
-				counted(t, s)
-			}
-		})
+		}
+	}
+	var before, after bytes.Buffer
+	must(t, s.Backup(t.Context(), noon, &before))
+	must(t, s.Close())
+	s, err = Open(first) // a newer program
+	must(t, err)
+	defer s.Close()
+
+	other, err := Open(at())
+	must(t, err)
+	defer other.Close()
+	must(t, other.Restore(t.Context(), noon, bytes.NewReader(before.Bytes())))
+	for _, s := range []*Store{s, other} {
+		must(t, s.Migrate(t.Context()))
+		after.Reset()
+		must(t, s.Backup(t.Context(), noon, &after))
+		if diff := cmp.Diff(rows(before.Bytes()), rows(after.Bytes())); diff != "" {
+			t.Errorf("(-had +has):\n%s", diff)
+		}
+		must(t, s.SetNote(t.Context(), noon, "figures", "1"))
+		if got, err := s.Note(t.Context(), "figures"); err != nil || got != "1" {
+			t.Errorf("Note = %q, %v", got, err)
+		}
+		counted(t, s)
 	}
 }

@@ -3,10 +3,12 @@ package store
 import (
 	"context"
 	"database/sql"
+	"fmt"
+	"strings"
 	"time"
 )
 
-// Usage is one session that ended.
+// Usage is a session that has ended.
 type Usage struct {
 	ID            string
 	Node          string
@@ -22,8 +24,7 @@ type Usage struct {
 	Reason        string
 }
 
-// AddUsage keeps records and returns how many were new: one that is there already, by
-// its id, changes nothing.
+// AddUsage stores records and returns how many were new. Records with a known id are ignored.
 func (s *Store) AddUsage(ctx context.Context, records []Usage) (added int, err error) {
 	err = s.change(ctx, "add usage", func(tx *sql.Tx) error {
 		insert, err := tx.PrepareContext(ctx, `INSERT INTO usage_records
@@ -51,7 +52,7 @@ func (s *Store) AddUsage(ctx context.Context, records []Usage) (added int, err e
 	return added, err
 }
 
-// Total is what the sessions of one kind add up to.
+// Total is the sum of all sessions of one kind.
 type Total struct {
 	Kind          string
 	Sessions      int64
@@ -60,14 +61,73 @@ type Total struct {
 	ReceivedBytes int64
 }
 
-// Totals adds up the sessions of a scope that ended within [from, to), by kind.
+// Totals returns the sums of a scope's sessions that ended within [from, to), by kind.
 func (s *Store) Totals(ctx context.Context, scope string, from, to time.Time) ([]Total, error) {
-	all, err := list(ctx, s.read, func(scan func(...any) error) (t Total, err error) {
+	parts, err := s.Breakdown(ctx, UsageQuery{Scope: scope, From: from, To: to}, -1)
+	all := make([]Total, len(parts))
+	for i, p := range parts {
+		all[i] = p.Total
+	}
+	return all, err
+}
+
+// UsageQuery selects the sessions to add up.
+type UsageQuery struct {
+	Scope    string
+	All      bool      // those of all scopes, whatever Scope is
+	From, To time.Time // they ended within [From, To)
+	Streams  bool      // one sum for each stream
+}
+
+// Part is the sum of all sessions of one kind, of one scope and maybe one stream.
+type Part struct {
+	Scope, Stream string // Stream is "" if it is unknown, or not asked for
+	Total
+}
+
+// tokenStream is the length of the stream's part in a token's id.
+const tokenStream = 16
+
+// TokenID returns the id of a token for a stream, made of both and a random text. The agents report sessions by the ids
+// of their tokens, at times when the store has long forgotten those: so the id itself tells the stream.
+func TokenID(stream, random string) string {
+	part := strings.TrimPrefix(stream, "st_")
+	if len(part) != tokenStream {
+		return random
+	}
+	return part + "." + random
+}
+
+// StreamOfToken returns the stream of a token by its id; "" = unknown.
+func StreamOfToken(id string) string {
+	if len(id) <= tokenStream || id[tokenStream] != '.' {
+		return ""
+	}
+	return "st_" + id[:tokenStream]
+}
+
+// Breakdown returns up to limit sums, ordered by scope, stream and kind. A negative limit means all.
+func (s *Store) Breakdown(ctx context.Context, q UsageQuery, limit int) ([]Part, error) {
+	stream, where := `CAST('' AS TEXT)`, ``
+	if q.Streams { // as StreamOfToken
+		stream = fmt.Sprintf(`CASE WHEN SUBSTR(token_id, %d, 1) = '.' THEN 'st_' || SUBSTR(token_id, 1, %d) ELSE '' END`, tokenStream+1, tokenStream)
+	}
+	args := []any{toMs(q.From), toMs(q.To)}
+	if !q.All {
+		where, args = ` AND scope = $3`, append(args, q.Scope)
+	}
+	if limit >= 0 {
+		args = append(args, limit)
+		where += fmt.Sprintf(` GROUP BY 1, 2, 3 ORDER BY 1, 2, 3 LIMIT $%d`, len(args))
+	} else {
+		where += ` GROUP BY 1, 2, 3 ORDER BY 1, 2, 3`
+	}
+	all, err := list(ctx, s.read, func(scan func(...any) error) (p Part, err error) {
 		var ms int64
-		err = scan(&t.Kind, &t.Sessions, &ms, &t.SentBytes, &t.ReceivedBytes)
-		t.Duration = time.Duration(ms) * time.Millisecond
-		return t, err
-	}, `SELECT kind, COUNT(*), CAST(SUM(duration_ms) AS BIGINT), CAST(SUM(sent_bytes) AS BIGINT), CAST(SUM(received_bytes) AS BIGINT)
-		FROM usage_records WHERE scope = $1 AND ended_ms >= $2 AND ended_ms < $3 GROUP BY kind ORDER BY kind`, scope, toMs(from), toMs(to))
+		err = scan(&p.Scope, &p.Stream, &p.Kind, &p.Sessions, &ms, &p.SentBytes, &p.ReceivedBytes)
+		p.Duration = time.Duration(ms) * time.Millisecond
+		return p, err
+	}, `SELECT scope, `+stream+`, kind, COUNT(*), CAST(SUM(duration_ms) AS BIGINT), CAST(SUM(sent_bytes) AS BIGINT), CAST(SUM(received_bytes) AS BIGINT)
+		FROM usage_records WHERE ended_ms >= $1 AND ended_ms < $2`+where, args...)
 	return all, explain("add up usage", err)
 }

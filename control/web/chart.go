@@ -14,12 +14,11 @@ const (
 	chartHeight = 28
 )
 
-// chart is how one figure of a relay went. It is as wide as the time that is known, and as high as the
-// greatest value, and says both.
+// chart is the history of one figure. Its width is the known period and its height the maximum; both are labelled.
 type chart struct {
-	Line    string // points of a polyline; "" = too little is known to draw
-	Scale   string // the greatest value, and the time
-	Summary string // the rest of the picture, for those who do not see it
+	Line    string // points of a polyline; "" = not enough data
+	Scale   string // the maximum and the period
+	Summary string // description for screen readers
 }
 
 // point is a value at a time.
@@ -28,7 +27,7 @@ type point struct {
 	value float64
 }
 
-// newChart draws the points, the oldest first, with write for their values.
+// newChart draws points, oldest first. write formats values.
 func newChart(points []point, write func(float64) string) chart {
 	if len(points) < 2 {
 		return chart{}
@@ -43,7 +42,7 @@ func newChart(points []point, write func(float64) string) chart {
 		most = max(most, p.value)
 	}
 	height := func(v float64) float64 { return chartHeight - 1 - v/max(most, 1)*(chartHeight-3) }
-	// The line begins and ends below the picture, so that what is under it can be filled.
+	// The line begins and ends below the visible area, so that the area under it can be filled.
 	line := fmt.Appendf(nil, "-2,%d -2,%.1f", chartHeight+2, height(first.value))
 	for _, p := range points {
 		line = append(line, ' ')
@@ -59,7 +58,7 @@ func newChart(points []point, write func(float64) string) chart {
 	}
 }
 
-// short is a number with as many decimals as tell something.
+// short formats a number with one decimal if it is small.
 func short(v float64) string {
 	if v < 9.95 {
 		return strconv.FormatFloat(v, 'f', 1, 64)
@@ -67,7 +66,7 @@ func short(v float64) string {
 	return strconv.FormatFloat(v, 'f', 0, 64)
 }
 
-// figures are what a relay does, and how that went of late.
+// figures are the load of a relay and its history.
 type figures struct {
 	CPU, Mem       string
 	Sessions, Rate string
@@ -75,7 +74,7 @@ type figures struct {
 	RateChart      chart
 }
 
-// newFigures writes those of a relay. Of one that is lost there are none: what it said last is no more so.
+// newFigures formats them. A relay that is lost has none, because its last figures are outdated.
 func newFigures(now time.Time, n fleet.NodeBrief, history []fleet.Sample) figures {
 	f := figures{CPU: unknown, Mem: unknown, Sessions: unknown, Rate: unknown}
 	is := fleet.Sample{At: now}

@@ -1,6 +1,6 @@
-// Package web is what the control API shows to people: the status page for everybody,
-// [StatusPage], and the operator's page, [Operator].
+// Package web contains the HTML pages of the control API: the public status page, [StatusPage], and the operators'
+// page, [Operator].
 //
-// Both are complete without JavaScript and follow what happens with it. Each page is
-// one document that loads nothing else, served with a policy that allows nothing else.
+// Both work without JavaScript, and update themselves with it. Each page is a single document with a content security
+// policy that allows nothing else.
 package web

@@ -9,12 +9,12 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// unknown stands for a figure that there is none of.
+// unknown is shown in place of a missing figure.
 const unknown = "–"
 
 var functions = template.FuncMap{
 	"span": span, "clock": clock, "stamp": stamp, "busy": busy, "ago": ago,
-	"state": state, "condition": condition, "briefNotices": briefNotices, "fullNotices": fullNotices, "happened": happened, "subject": subject, "report": report, "host": host, "action": action, "sentence": sentence,
+	"state": state, "condition": condition, "briefNotices": briefNotices, "fullNotices": fullNotices, "happened": happened, "report": report, "host": host, "action": action, "sentence": sentence,
 }
 
 func percent(share *float64) string {
@@ -34,7 +34,7 @@ func ago(seconds *int) string {
 	return span(*seconds) + " ago"
 }
 
-// span is a time in the one unit that fits.
+// span formats a duration in the most suitable unit.
 func span(seconds int) string {
 	switch {
 	case seconds < 120:
@@ -47,13 +47,12 @@ func span(seconds int) string {
 	return fmt.Sprintf("%d days", seconds/86400)
 }
 
-// stamp is a time for machines and clock the same for people; with JavaScript these
-// see their own time zone.
+// stamp formats a time for scripts, clock for people. With JavaScript these see their own time zone.
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 func clock(t time.Time) string { return t.UTC().Format("2 Jan 15:04:05 UTC") }
 
-// busy is the relay's own measure; "off" if it does not act on it.
+// busy formats the relay's own measure of its load; "off" if admission control is off.
 func busy(a *heartbeat.Admission) string {
 	switch {
 	case a == nil:

@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"errors"
 	"html/template"
 	"net/http"
 	"net/url"
@@ -16,64 +17,97 @@ var operatorPage = newPage("operator")
 // maxForm bounds the body of an action, in bytes.
 const maxForm = 4 << 10
 
-// Token is one that was handed out and still holds. ID is not its secret.
+// Token is a valid token. ID is not secret.
 type Token struct {
 	ID        string
-	Scope     string // the account
+	Scope     string // account
 	Stream    string
-	Namespace string // the broadcast, below the account's scope; "" = not known yet
-	Subject   string // the viewer's seat
+	Namespace string // path of the broadcast below the scope; "" = not known yet
+	Subject   string // seat of the viewer
 	Publisher bool
-	Nodes     []string // where it has a session
+	Nodes     []string // nodes with a session
 	Expires   time.Time
 }
 
-// Search says which tokens are listed: all, those of an account (tn_…) or of a stream.
+// Search selects tokens: all, or those of an account (tn_…) or a stream.
 type Search struct {
 	Of    string
-	After string // the id behind which to go on; "" = from the beginning
+	After string // continue behind this id; "" = from the start
 }
 
-// Desk is what the operator's page shows and does.
+// Desk provides the data and actions of the operators' page.
 type Desk interface {
-	// Admits says whether a key is an operator's, in a time that does not tell how wrong
-	// it is.
+	// Admits reports whether a key is an operator's, in constant time.
 	Admits(key string) bool
-	// Fleet is as StatusPage.Read.
+	// Fleet is like StatusPage.Read.
 	Fleet(now time.Time) (_ fleet.Overview, history map[string][]fleet.Sample, ok bool)
-	// Tokens lists a page of them; more says that there are others behind the last.
+	// Tokens returns a page of tokens; more reports whether others follow.
 	Tokens(ctx context.Context, s Search) (_ []Token, more bool, err error)
-	// Cordon keeps new viewers off a node, or lets them come again.
+	// Cordon closes a node to new viewers, or opens it.
 	Cordon(ctx context.Context, node string, on bool) error
-	// Kick ends the access of a token and of its seat.
+	// Kick closes a token and ends its seat.
 	Kick(ctx context.Context, token string) error
 }
 
-// Operator serves the operator's page and its actions at /operator and below. It asks
-// for the operator's key as the password of HTTP's Basic authentication, with any user
-// name, and takes actions only from its own page.
+// AlertDesk is implemented by a [Desk] that can also act on alerts.
+type AlertDesk interface {
+	// Acknowledge stops the reminders of an alert, by the name of its subject.
+	Acknowledge(ctx context.Context, name string) error
+	// TestAlerts sends a test alert to every channel; the error says which did not take it.
+	TestAlerts(ctx context.Context) error
+}
+
+// MapDesk is implemented by a [Desk] that also has the data for the map.
+type MapDesk interface {
+	// Streams returns the broadcasts with sessions, the most watched first, and the one with an id in any case. There may be
+	// more of them.
+	Streams(id string) []Stream
+	// Accounts returns the names of accounts by scope, as far as they are known.
+	Accounts(ctx context.Context) map[string]string
+}
+
+// Operator serves the operators' page and its actions at /operator and below. It expects the operator key as the
+// password of HTTP Basic authentication, with any user name, and accepts actions only from its own page.
 func Operator(name string, d Desk) http.Handler {
 	o := &operator{name: name, desk: d}
+	o.alerts, _ = d.(AlertDesk)
+	o.maps, _ = d.(MapDesk)
+	o.audit, _ = d.(AuditDesk)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /operator", o.show)
+	if o.maps != nil {
+		mux.HandleFunc("GET /operator/map", o.showMap)
+	}
+	if o.audit != nil {
+		mux.HandleFunc("GET /operator/audit", o.showAudit)
+	}
 	mux.HandleFunc("POST /operator/cordon", o.act(func(ctx context.Context, f url.Values) error {
 		return d.Cordon(ctx, f.Get("node"), f.Get("on") == "true")
 	}))
 	mux.HandleFunc("POST /operator/kick", o.act(func(ctx context.Context, f url.Values) error {
 		return d.Kick(ctx, f.Get("token"))
 	}))
+	if o.alerts != nil {
+		mux.HandleFunc("POST /operator/acknowledge", o.act(func(ctx context.Context, f url.Values) error {
+			return o.alerts.Acknowledge(ctx, f.Get("name"))
+		}))
+		mux.HandleFunc("POST /operator/test-alert", o.act(func(ctx context.Context, _ url.Values) error { return o.alerts.TestAlerts(ctx) }))
+	}
 	return o.guard(http.NewCrossOriginProtection().Handler(mux))
 }
 
 type operator struct {
-	name string
-	desk Desk
+	name   string
+	desk   Desk
+	alerts AlertDesk // nil = the desk has no such actions
+	maps   MapDesk   // nil = there is no map
+	audit  AuditDesk // nil = there is no audit trail
 }
 
 func (o *operator) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, key, _ := r.BasicAuth(); !o.desk.Admits(key) {
-			if r.Header.Get("X-Requested-With") == "" { // else an open page asks, and browsers would wait for a password and not tell it
+			if r.Header.Get("X-Requested-With") == "" { // for the page's script browsers would wait for a password without asking for it
 				w.Header().Set("WWW-Authenticate", `Basic realm="operator key as password", charset="UTF-8"`)
 			}
 			http.Error(w, "This page is for operators: give the operator key (ok_…) as the password.", http.StatusUnauthorized)
@@ -83,24 +117,31 @@ func (o *operator) guard(next http.Handler) http.Handler {
 	})
 }
 
-// operatorView is what the template reads.
+// operatorView is the data of the template.
 type operatorView struct {
 	frame
 	Name string
 	fleet.Overview
-	history     map[string][]fleet.Sample
-	Search      Search
-	Viewers     []Token
-	ViewersFail bool
-	Next        template.URL // of the next page of tokens; "" = none
+	accounts
+	Mapped, Alerting bool // there is a map, and there are actions on alerts
+	Audited          bool // there is an audit trail
+	history          map[string][]fleet.Sample
+	Search           Search
+	Viewers          []Token
+	ViewersFail      bool
+	Next             template.URL // URL of the next page of tokens; "" = none
 }
 
 func (v operatorView) Tone() fleet.NodeStatus            { return tone(v.Condition, v.Relays(), v.Store) }
 func (v operatorView) Figures(n fleet.NodeBrief) figures { return newFigures(v.At, n, v.history[n.ID]) }
-func (v operatorView) Told() []told                      { return newTold(v.Overview) }
+func (v operatorView) Subject(a fleet.Alert) string      { return subject(a, v.accounts) }
+func (v operatorView) Sent() []sentAlert                 { return newSentAlerts(v.Overview) }
 
 func (o *operator) show(w http.ResponseWriter, r *http.Request) {
-	v := operatorView{frame: operatorPage.frame(), Name: o.name}
+	v := operatorView{frame: operatorPage.frame(), Name: o.name, Mapped: o.maps != nil, Alerting: o.alerts != nil, Audited: o.audit != nil}
+	if o.maps != nil {
+		v.accounts = o.maps.Accounts(r.Context())
+	}
 	v.Search = Search{Of: strings.TrimSpace(r.FormValue("of")), After: r.FormValue("after")}
 	var ok bool
 	if v.Overview, v.history, ok = o.desk.Fleet(time.Now()); !ok {
@@ -115,7 +156,7 @@ func (o *operator) show(w http.ResponseWriter, r *http.Request) {
 	operatorPage.serve(w, v)
 }
 
-// act does what a form asks and returns to the page.
+// act runs the action of a form and redirects to the page.
 func (o *operator) act(do func(context.Context, url.Values) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
@@ -124,7 +165,12 @@ func (o *operator) act(do func(context.Context, url.Values) error) http.HandlerF
 			return
 		}
 		if err := do(r.Context(), r.PostForm); err != nil {
-			http.Error(w, "That did not work: "+err.Error(), http.StatusConflict)
+			status := http.StatusConflict
+			var refusal interface{ GetStatus() int }
+			if errors.As(err, &refusal) && refusal.GetStatus() == http.StatusForbidden {
+				status = http.StatusForbidden
+			}
+			http.Error(w, "That did not work: "+err.Error(), status)
 			return
 		}
 		w.Header().Set("Location", "../operator")

@@ -12,7 +12,7 @@ import (
 //go:embed *.html *.css *.js
 var files embed.FS
 
-// page is a template, and what it brings along.
+// page is a template with its style and script.
 type page struct {
 	template *template.Template
 	style    string
@@ -20,10 +20,14 @@ type page struct {
 	policy   string
 }
 
-func newPage(name string) *page {
+// newPage reads a page. styles are files of its own, beside the style of all pages.
+func newPage(name string, styles ...string) *page {
 	p := &page{
 		template: template.Must(template.New(name+".html").Funcs(functions).ParseFS(files, name+".html", "parts.html")),
 		style:    text("page.css"), script: text("live.js"),
+	}
+	for _, more := range styles {
+		p.style += text(more)
 	}
 	p.policy = "default-src 'none'; style-src " + hash(p.style) + "; script-src " + hash(p.script) +
 		"; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
@@ -38,13 +42,13 @@ func text(name string) string {
 	return string(data)
 }
 
-// hash lets a policy name what stands in the page itself.
+// hash returns the source expression that allows an inline style or script in a policy.
 func hash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// frame is what every template reads.
+// frame is the data common to all templates.
 type frame struct {
 	Style  template.CSS
 	Script template.JS
@@ -52,7 +56,7 @@ type frame struct {
 
 func (p *page) frame() frame { return frame{template.CSS(p.style), template.JS(p.script)} }
 
-// headers are those of every page.
+// headers sets the headers of a page.
 func (p *page) headers(h http.Header) {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", p.policy)
@@ -61,7 +65,7 @@ func (p *page) headers(h http.Header) {
 	h.Set("Referrer-Policy", "no-referrer")
 }
 
-// serve answers with the page of a view, whole or not at all.
+// serve renders a page completely before it sends anything.
 func (p *page) serve(w http.ResponseWriter, view any) {
 	text, err := p.write(view)
 	if err != nil {

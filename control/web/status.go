@@ -14,16 +14,14 @@ import (
 
 var statusPage = newPage("status")
 
-// StatusPage serves the status for everybody: GET /status. The script on it fetches the page anew
-// every 5 s.
+// StatusPage serves the public status page, GET /status. Its script reloads the content every 5 s.
 type StatusPage struct {
-	Name string // of the service, for the title; "" = moqmesh
-	// Read returns what to show. The history is by node and may be nil. ok is false
-	// where there is no fleet to show.
+	Name string // title; "" = moqmesh
+	// Read returns the data. history is by node and may be nil. ok is false if there is no fleet file.
 	Read func(now time.Time) (_ fleet.Status, history map[string][]fleet.Sample, ok bool)
 }
 
-// statusView is what the template reads.
+// statusView is the data of the template.
 type statusView struct {
 	frame
 	Name string
@@ -51,11 +49,11 @@ func (p StatusPage) view() (v statusView, ok bool) {
 	return v, ok
 }
 
-// Shared serves the page to any number of people: it is written at most once a second, and packed where the
-// browser takes that.
+// Shared returns a handler for any number of clients: the page is rendered at most once a second, and compressed if the
+// browser accepts that.
 func (p StatusPage) Shared() http.Handler {
 	var (
-		mu           sync.Mutex // guards what follows, and has those wait who come while it is written
+		mu           sync.Mutex // guards the following variables; held while rendering, so that others wait for the result
 		at           time.Time
 		text, packed []byte
 	)
@@ -97,7 +95,7 @@ func (p StatusPage) Shared() http.Handler {
 
 func pack(text []byte) []byte {
 	var b bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed) // which is a level
+	z, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed) // the level is valid
 	_, _ = z.Write(text)
 	_ = z.Close()
 	return b.Bytes()

@@ -155,12 +155,12 @@ func TestNothingIsOutOfDate(t *testing.T) {
 		},
 	}
 	v.Alerts = append(v.Alerts, fleet.Alert{Type: fleet.RelayUp, Node: "up", At: noon})
-	if all := newTold(v); all[0].At != noon || all[0].Past {
+	if all := newSentAlerts(v); all[0].At != noon || all[0].Past {
 		t.Errorf("the first alert is %+v", all[0])
 	}
 	v.Alerts = v.Alerts[:len(v.Alerts)-1]
 	for i, past := range []bool{true, false, false, true, true, false, false, true} {
-		if a := newTold(v)[i]; a.Past != past {
+		if a := newSentAlerts(v)[i]; a.Past != past {
 			t.Errorf("alert %d, %s %s%s: no longer so %v", i, a.Type, a.Region, a.Node, a.Past)
 		}
 	}
@@ -225,7 +225,8 @@ func (d *fakeDesk) Fleet(time.Time) (fleet.Overview, map[string][]fleet.Sample, 
 	s := status()
 	v := fleet.Overview{State: s.State, Home: s.Home, At: s.At, Condition: s.Condition, Events: s.Events, Links: []fleet.Link{{From: "east-edge1", To: "east-origin", Cost: 17}},
 		Alerts:       []fleet.Alert{{Type: fleet.PublisherGone, Scope: evil, At: noon}, {Type: fleet.RegionDown, Region: "east", Reason: "origin down", At: noon, Count: 3}},
-		ViewerRelays: []selection.Relay{{ID: "east-edge9"}}, Degraded: true}
+		ViewerRelays: []selection.Relay{{ID: "east-edge9"}}, Degraded: true, Webhook: &fleet.Webhook{Set: true},
+		Ongoing: []fleet.Trouble{{Alert: fleet.Alert{Type: fleet.FleetDown, At: noon}, Acknowledged: new(noon)}, {Alert: fleet.Alert{Type: fleet.RelayDown, Node: "east-edge1", At: noon}}}}
 	for _, r := range s.Regions {
 		full := fleet.RegionFull{ID: r.ID, Name: r.Name, State: r.State, Condition: r.Condition, Edges: r.Edges, EdgesUp: r.EdgesUp}
 		for _, n := range r.Nodes {
@@ -249,6 +250,27 @@ func (emptyDesk) Tokens(context.Context, Search) ([]Token, bool, error) { return
 func (d *fakeDesk) Cordon(_ context.Context, node string, on bool) error {
 	d.did = append(d.did, "cordon "+node+" "+strconv.FormatBool(on))
 	return d.err
+}
+
+func (d *fakeDesk) Acknowledge(_ context.Context, name string) error {
+	d.did = append(d.did, "acknowledge "+name)
+	return d.err
+}
+
+func (d *fakeDesk) TestAlerts(context.Context) error {
+	d.did = append(d.did, "test")
+	return d.err
+}
+
+func (d *fakeDesk) Streams(string) []Stream {
+	return []Stream{
+		{ID: "st_a", Scope: "tn_x", Namespace: evil, Sessions: map[string]int{"east-edge1": 3, "east-origin": 1}},
+		{ID: "st_b", Scope: "tn_y", Sessions: map[string]int{"west-edge1": 1}},
+	}
+}
+
+func (d *fakeDesk) Accounts(context.Context) map[string]string {
+	return map[string]string{"tn_x": "Studio " + evil}
 }
 
 func (d *fakeDesk) Kick(_ context.Context, token string) error {
@@ -275,6 +297,7 @@ func TestOperatorPage(t *testing.T) {
 	if d.search != (Search{Of: "tn_x", After: "t0"}) {
 		t.Errorf("searched %+v", d.search)
 	}
+	holds(t, w, "<b>The fleet</b> takes no new viewers in any region", "acknowledged at", `name="name" value="east-edge1"`, ">Send a test alert</button>", `value="east-origin"><input type="hidden" name="on" value="true">`)
 	// Who steers by voice says what the button shows.
 	buttons := regexp.MustCompile(`<button [^>]*aria-label="([^"]*)">([^<]*)<`).FindAllStringSubmatch(w.Body.String(), -1)
 	for _, b := range buttons {
@@ -297,6 +320,8 @@ func TestOperatorActions(t *testing.T) {
 		{"/operator/cordon", "node=east-edge1&on=true", "cordon east-edge1 true"},
 		{"/operator/cordon", "node=east-edge1&on=false", "cordon east-edge1 false"},
 		{"/operator/kick", "token=t1", "kick t1"},
+		{"/operator/acknowledge", "name=east-edge1", "acknowledge east-edge1"},
+		{"/operator/test-alert", "", "test"},
 	} {
 		w := get(t, h, request("POST", tc.path, tc.form))
 		back, err := (&url.URL{Path: tc.path}).Parse(w.Header().Get("Location"))

@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
-// state is how a relay is, in a word or two.
+// state describes a relay in a word or two.
 func state(n fleet.NodeBrief) string {
 	switch n.Status {
 	case fleet.Up:
@@ -31,22 +31,22 @@ func state(n fleet.NodeBrief) string {
 	return string(n.Status)
 }
 
-// conditions say how a region is.
+// conditions describe a region.
 var conditions = map[fleet.NodeStatus]string{
 	fleet.Up: "works", fleet.Partly: "works in part", fleet.Saturated: "full", fleet.Cordoned: "closed to new viewers by an operator", fleet.Unknown: "no reports yet",
 }
 
 func condition(is fleet.NodeStatus) string { return cmp.Or(conditions[is], string(is)) }
 
-// notice is something that people have to know about a relay, or about several of which the same is true.
+// notice is a message about one relay, or several with the same problem.
 type notice struct {
 	Nodes []string
 	State string
-	Text  string   // what they are
-	More  []string // details, and what to do: whole sentences
+	Text  string   // the problem
+	More  []string // details and advice, in full sentences
 }
 
-// briefNotices are those for everybody about the relays of a region.
+// briefNotices returns the public notices about the relays of a region.
 func briefNotices(nodes []fleet.NodeBrief) []notice {
 	var all []notice
 	for _, n := range nodes {
@@ -55,7 +55,7 @@ func briefNotices(nodes []fleet.NodeBrief) []notice {
 	return gather(all)
 }
 
-// fullNotices are those for operators.
+// fullNotices returns those for operators.
 func fullNotices(nodes []fleet.NodeFull) []notice {
 	var all []notice
 	for _, n := range nodes {
@@ -64,7 +64,7 @@ func fullNotices(nodes []fleet.NodeFull) []notice {
 	return gather(all)
 }
 
-// gather makes one notice of those that say the same.
+// gather combines notices with the same text.
 func gather(all []notice) (some []notice) {
 	for _, v := range all {
 		i := slices.IndexFunc(some, func(o notice) bool { return o.State == v.State && o.Text == v.Text && slices.Equal(o.More, v.More) })
@@ -77,7 +77,7 @@ func gather(all []notice) (some []notice) {
 	return some
 }
 
-// notices are those of a relay. reason and warning are what the reader may know of these.
+// notices returns the notices about a relay. reason and warning are limited to what the reader may see.
 func notices(n fleet.NodeBrief, reason, warning string) (all []notice) {
 	why, detail, _ := strings.Cut(reason, ": ")
 	v := notice{Nodes: []string{n.ID}, State: string(n.Status)}
@@ -108,7 +108,7 @@ func notices(n fleet.NodeBrief, reason, warning string) (all []notice) {
 	return all
 }
 
-// sentence makes one of a text. Names that come first, such as a setting or a URL, stay as they are.
+// sentence turns a text into a sentence. It keeps the case of names at the beginning, such as settings and URLs.
 func sentence(s string) string {
 	first, size := utf8.DecodeRuneInString(s)
 	word, _, _ := strings.Cut(s, " ")
@@ -118,7 +118,7 @@ func sentence(s string) string {
 	return strings.TrimSuffix(s, ".") + "."
 }
 
-// happened is an event as the rest of a sentence about its relay.
+// happened describes an event, to follow the relay's name.
 func happened(now time.Time, e fleet.Event) string {
 	word := "down"
 	if e.Status == fleet.Saturated {
@@ -148,10 +148,10 @@ func happened(now time.Time, e fleet.Event) string {
 	return text
 }
 
-// report is an alert as the rest of a sentence about its subject.
+// report describes an alert, to follow its subject.
 func report(a fleet.Alert) string {
 	text := alerts[a.Type]
-	if a.Reason != "" && a.Reason != "no edge takes viewers" { // which that says already
+	if a.Reason != "" && a.Reason != "no edge takes viewers" && a.Reason != "no region takes viewers" { // the text says that already
 		text += ": " + a.Reason
 	}
 	return text
@@ -162,27 +162,34 @@ var alerts = map[fleet.AlertType]string{
 	fleet.RelaySaturated: "is full", fleet.RelayAdmitting: "takes viewers again",
 	fleet.RegionDown: "takes no new viewers", fleet.RegionUp: "takes viewers again",
 	fleet.PublisherGone: "no longer has a publisher", fleet.PublisherBack: "has a publisher again", fleet.AlertsMore: "more alerts at once than were sent",
+	fleet.FleetDown: "takes no new viewers in any region", fleet.FleetUp: "takes viewers again",
 	fleet.StoreDown: "seats nobody new", fleet.StoreUp: "seats viewers again",
 }
 
-// subject is what an alert is about.
-func subject(a fleet.Alert) string {
+// subject names what an alert is about.
+func subject(a fleet.Alert, names accounts) string {
 	if a.Subject() == "store" {
 		return "The control API"
 	}
-	if who := cmp.Or(a.Scope, a.Node); who != "" || a.Region == "" {
+	if a.Subject() == "fleet" {
+		return "The fleet"
+	}
+	if a.Scope != "" {
+		return names.Account(a.Scope)
+	}
+	if who := a.Node; who != "" || a.Region == "" {
 		return who
 	}
 	return "Region " + a.Region
 }
 
-// host is a relay's URL without what all have. Where it is too long it breaks behind a dot.
+// host shortens a relay's URL to its host, with optional line breaks after dots.
 func host(url string) template.HTML {
 	name := template.HTMLEscapeString(strings.Trim(strings.TrimPrefix(url, "https://"), "/"))
 	return template.HTML(strings.ReplaceAll(name, ".", ".<wbr>"))
 }
 
-// action is what an operator can do here with a relay, as its button says; "" = nothing.
+// action is the label of the button for a relay; "" = none.
 func action(n fleet.NodeFull) string {
 	switch {
 	case n.Role == fleet.Edge && n.Cordoned:
@@ -192,10 +199,10 @@ func action(n fleet.NodeFull) string {
 	case n.Cordoned:
 		return "Open again"
 	}
-	return ""
+	return "Close"
 }
 
-// tone is the state that colours a headline. What an operator decided is no alarm.
+// tone returns the status that colours a headline. A cordon is not an alarm.
 func tone(is fleet.NodeStatus, relays []fleet.NodeBrief, store *fleet.StoreTrouble) fleet.NodeStatus {
 	if store != nil {
 		return fleet.Down
@@ -207,28 +214,32 @@ func tone(is fleet.NodeStatus, relays []fleet.NodeBrief, store *fleet.StoreTroub
 	return is
 }
 
-// told is an alert that was sent.
-type told struct {
+// sentAlert is an alert that was delivered.
+type sentAlert struct {
 	fleet.Alert
-	Past bool // it is no more so: alerts are gathered, and the next one may wait
+	Past bool // not true any more: alerts are combined, and the next one may be held back
 }
 
-// newTold marks those that contradict how the relays are now. Some were sent later than others that tell of
-// what came after: they stand in the order of the events.
-func newTold(v fleet.Overview) []told {
-	all, known := make([]told, len(v.Alerts)), make(map[string]bool)
+// newSentAlerts marks alerts that contradict the current state. Alerts may be sent out of order, so they are sorted by the
+// time of the event.
+func newSentAlerts(v fleet.Overview) []sentAlert {
+	all, known := make([]sentAlert, len(v.Alerts)), make(map[string]bool)
 	for i, a := range v.Alerts {
-		all[i] = told{a, !known[a.Subject()] && !current(v, a)}
+		all[i] = sentAlert{a, !known[a.Subject()] && !current(v, a)}
 		known[a.Subject()] = true
 	}
-	slices.SortStableFunc(all, func(a, b told) int { return b.At.Compare(a.At) })
+	slices.SortStableFunc(all, func(a, b sentAlert) int { return b.At.Compare(a.At) })
 	return all
 }
 
-// current says whether an alert agrees with how the relays are.
+// current reports whether an alert agrees with the current state.
 func current(v fleet.Overview, a fleet.Alert) bool {
 	if a.Subject() == "store" {
 		return (v.Store != nil) == (a.Type == fleet.StoreDown)
+	}
+	if a.Subject() == "fleet" {
+		serves := slices.ContainsFunc(v.Regions, func(r fleet.RegionFull) bool { return r.Condition == fleet.Up || r.Condition == fleet.Partly })
+		return serves == (a.Type == fleet.FleetUp)
 	}
 	if a.Scope != "" {
 		publishes := func(n fleet.NodeFull) bool { return n.Publishers[a.Scope] > 0 }

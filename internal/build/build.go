@@ -1,5 +1,5 @@
-// Package build tells which version of this project a program holds, by what the Go tool noted in it: also
-// when it was installed with "go install …@VERSION", or is another program that imports the project.
+// Package build returns the version of this project in a program, as recorded by the Go tool: also after "go install
+// …@VERSION", and in other programs that import the project.
 package build
 
 import (
@@ -10,10 +10,13 @@ import (
 
 const module = "github.com/moqmesh/moqmesh"
 
-// Info is a version, "devel" where none was noted, and its commit, "unknown" likewise.
+// version is set by release builds: -ldflags "-X github.com/moqmesh/moqmesh/internal/build.version=v1.2.3".
+var version string
+
+// Info is a version, or "devel", and its commit, or "unknown".
 type Info struct{ Version, Commit string }
 
-// Read is that of the running program.
+// Read returns those of the running program.
 func Read() Info {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -22,7 +25,7 @@ func Read() Info {
 	return of(info)
 }
 
-// pseudo is the end of a version that the Go tool makes up for a commit without a tag.
+// pseudo matches the end of a pseudo-version, which the Go tool creates for a commit without a tag.
 var pseudo = regexp.MustCompile(`[.-]\d{14}-([0-9a-f]{12})(\+dirty)?$`)
 
 func of(info *debug.BuildInfo) Info {
@@ -40,13 +43,13 @@ func of(info *debug.BuildInfo) Info {
 		}
 	}
 	if info.Main.Path == module {
-		v.Commit = cmp.Or(noted(info.Settings), v.Commit)
+		v.Commit = cmp.Or(Commit(info.Settings), v.Commit)
 	}
-	return Info{cmp.Or(v.Version, "devel"), cmp.Or(v.Commit, "unknown")}
+	return Info{cmp.Or(version, v.Version, "devel"), cmp.Or(v.Commit, "unknown")}
 }
 
-// noted is the commit of the working copy that was built; "" = it was none.
-func noted(settings []debug.BuildSetting) string {
+// Commit returns the commit of the working copy; "" = it was not built from one.
+func Commit(settings []debug.BuildSetting) string {
 	revision, modified := "", ""
 	for _, s := range settings {
 		switch {

@@ -26,3 +26,14 @@ func TestOf(t *testing.T) {
 		}
 	}
 }
+
+func TestCommit(t *testing.T) {
+	settings := []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}, {Key: "vcs.modified", Value: "false"}}
+	if got := Commit(settings); got != "abc" {
+		t.Errorf("commit = %q", got)
+	}
+	settings[1].Value = "true"
+	if got := Commit(settings); got != "abc-dirty" {
+		t.Errorf("commit = %q, want it marked", got)
+	}
+}

@@ -11,33 +11,34 @@ import (
 	"time"
 )
 
-// ClientConfig says whom a dial trusts and what it presents.
+// ClientConfig configures the TLS side of dialling.
 type ClientConfig struct {
-	// Roots are PEM files of authorities.
+	// Roots are PEM files with certificate authorities.
 	Roots []string
-	// SystemRoots adds the system's authorities. Nil means only when nothing else is trusted.
+	// SystemRoots adds the system's authorities. Nil means: only if nothing else is trusted.
 	SystemRoots *bool
-	// Fingerprints are the SHA-256 of the accepted leaf certificates in hex. They replace the check of chain and name.
+	// Fingerprints are the SHA-256 hashes of accepted certificates in hex. They replace the validation of chain and
+	// name.
 	Fingerprints []string
 	// Cert and Key are the PEM files of the client certificate: both or neither.
 	Cert, Key string
-	// Insecure accepts every certificate. Anybody on the way can then read and change everything.
+	// Insecure accepts any certificate, which allows a man in the middle.
 	Insecure bool
 	// HostName is sent and verified instead of the dialled host. Empty means the dialled host.
 	HostName string
-	// Period is the time between two checks of the files besides notifications. Zero means 30 s.
+	// Period is the interval at which files are checked in addition to notifications. Zero means 30 s.
 	Period time.Duration
-	// Log receives what an operator acts on. Nil discards it.
+	// Log receives events; nil means discard.
 	Log *slog.Logger
 }
 
-// Client is the TLS side of dialling. All methods may be called at the same time.
+// Client is the TLS configuration for dialling. It is safe for concurrent use.
 type Client struct {
 	log   *slog.Logger
 	trust *replaceable[*trust]
 }
 
-// ClientTLS is for programs that dial and end: it reads the files once.
+// ClientTLS reads the files once, for short-lived programs.
 func ClientTLS(ctx context.Context, cfg ClientConfig) (*tls.Config, error) {
 	c, err := NewClient(cfg)
 	if err != nil {
@@ -49,7 +50,7 @@ func ClientTLS(ctx context.Context, cfg ClientConfig) (*tls.Config, error) {
 	return c.TLS(), nil
 }
 
-// NewClient checks cfg, all of it, and returns a client that has read nothing yet.
+// NewClient validates cfg. It reads no files yet.
 func NewClient(cfg ClientConfig) (*Client, error) {
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	first, err := newTrust(cfg)
@@ -60,7 +61,7 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 	return &Client{log: cfg.Log, trust: newReplaceable(first)}, nil
 }
 
-// conflicts are settings that cannot all be meant.
+// conflicts returns an error for settings that exclude each other.
 func (cfg ClientConfig) conflicts() error {
 	var errs []error
 	refuse := func(bad bool, why string) {
@@ -79,11 +80,11 @@ func (cfg ClientConfig) conflicts() error {
 	return errors.Join(errs...)
 }
 
-// Load reads the files now. At a start its error is a reason to stop; later it means that what is in use stays.
+// Load reads the files now. After an error at the start the program cannot run; later the current files stay in use.
 func (c *Client) Load(ctx context.Context) error { return c.trust.get().load(ctx) }
 
-// Prepare reads what cfg names beside what is in use. commit puts it in force, for all later dials; without a call of
-// it nothing has changed.
+// Prepare reads the files of another configuration. commit puts it in force for all later dials; until then nothing
+// changes.
 func (c *Client) Prepare(ctx context.Context, cfg ClientConfig) (commit func(), err error) {
 	cfg.Log = c.log
 	next, err := newTrust(cfg)
@@ -99,20 +100,20 @@ func (c *Client) Prepare(ctx context.Context, cfg ClientConfig) (commit func(), 
 	}, nil
 }
 
-// Run follows the files until ctx ends and returns its cause. Run it once.
+// Run watches the files until ctx ends, and returns its cause. Run it once.
 func (c *Client) Run(ctx context.Context) error { return c.trust.run(ctx) }
 
-// TLS returns a configuration for one dial, with the roots of this moment: take a new one for every dial. protos are
-// the ALPN names in order of preference. The server name is empty unless HostName is set.
+// TLS returns a configuration with the current roots: get a new one for every dial. protos are the ALPN names in order
+// of preference. The server name is empty unless HostName is set.
 func (c *Client) TLS(protos ...string) *tls.Config { return c.trust.get().tls(protos) }
 
-// Fingerprint is that of the certificate that dials show now; "" = none.
+// Fingerprint returns the hash of the current client certificate; "" = none.
 func (c *Client) Fingerprint() string {
 	e, _ := c.Shown()
 	return e.SHA256
 }
 
-// Shown is the certificate that dials show now; false = none.
+// Shown returns the current client certificate; false = none.
 func (c *Client) Shown() (Entry, bool) {
 	t := c.trust.get()
 	if t.pair == nil || t.pair.Get() == nil {
@@ -121,8 +122,8 @@ func (c *Client) Shown() (Entry, bool) {
 	return entry(t.pair.Get(), true), true
 }
 
-// HTTPClient returns an HTTP client whose every new connection uses the certificates and roots of its moment. Behind a
-// proxy they are those of now.
+// HTTPClient returns an HTTP client that uses the current certificates and roots for every new connection. Behind a
+// proxy it keeps those of now.
 func (c *Client) HTTPClient() *http.Client {
 	t := &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,

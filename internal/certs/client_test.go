@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
 func TestClientConflicts(t *testing.T) {
@@ -103,7 +103,7 @@ func TestPinOfAGeneratedCertificate(t *testing.T) {
 		t.Errorf("log:\n%s", l.String())
 	}
 	other := loaded(t, Config{Generate: []string{"x"}})
-	if e := shake(t, c.TLS(), other.TLS()); e.clientErr == nil || !strings.Contains(e.clientErr.Error(), lasting) {
+	if e := shake(t, c.TLS(), other.TLS()); e.clientErr == nil || !strings.Contains(e.clientErr.Error(), useFileInstead) {
 		t.Errorf("with its successor: %v", e.clientErr)
 	}
 	ca := testcert.NewCA(t, "ca")

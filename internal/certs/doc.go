@@ -1,11 +1,10 @@
-// Package certs holds the TLS certificates of a relay and keeps them current while it runs.
+// Package certs manages the TLS certificates of a relay.
 //
-// [Store] is the listening side: certificate files and a generated self-signed certificate, chosen by server name, and
-// the authorities that client certificates are checked against. [Client] is the dialling side: whom to trust and what to
-// present. Both read files through internal/source, so a broken or half-written file leaves the last good set in use,
-// and both change only what later handshakes see: connections that are up stay up. Prepare reads another configuration
-// beside the one in force and replaces it as a whole, or not at all.
+// [Store] is the server side: certificate files and a generated self-signed certificate, chosen by server name, and the
+// authorities for client certificates. [Client] is the client side: trusted authorities or fingerprints, and the client
+// certificate. Both read files through package source, so an invalid file leaves the last valid content in use, and
+// changes affect later handshakes only. Prepare loads another configuration and replaces the current one completely or
+// not at all.
 //
-// The rules that depend on time (when a generated certificate is renewed, which are listed) take it as an argument;
-// Store.Run is the one place that reads the clock for them.
+// Rules that depend on the time take it as an argument; only Store.Run reads the clock for them.
 package certs

@@ -14,15 +14,15 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// Fingerprint returns the SHA-256 of a certificate's DER form in lower-case hex without separators: what browsers take
-// in serverCertificateHashes and what connect.tls.fingerprint lists.
+// Fingerprint returns the SHA-256 of a certificate's DER form in lower-case hex without separators, as used in
+// serverCertificateHashes of browsers and in connect.tls.fingerprint.
 func Fingerprint(der []byte) string {
 	sum := sha256.Sum256(der)
 	return hex.EncodeToString(sum[:])
 }
 
-// ParseFingerprint reads one, in either case and as openssl, browsers and others show it: with colons or spaces
-// between the digits, and the name of the hash in front.
+// ParseFingerprint parses a SHA-256 fingerprint in any case, in the formats of openssl, browsers and others: with
+// colons or spaces, and with the name of the hash in front.
 func ParseFingerprint(s string) (sum [sha256.Size]byte, err error) {
 	digits := strings.ToLower(s)
 	for _, name := range []string{"fingerprint=", "sha256:", "sha-256:"} {
@@ -43,7 +43,7 @@ func ParseFingerprint(s string) (sum [sha256.Size]byte, err error) {
 	return [sha256.Size]byte(b), nil
 }
 
-// pins are the only certificates that a dial accepts, whoever signed them.
+// pins are the only certificates accepted, whoever signed them.
 type pins map[[sha256.Size]byte]bool
 
 func parsePins(all []string) (pins, error) {
@@ -60,7 +60,7 @@ func parsePins(all []string) (pins, error) {
 	return p, errors.Join(errs...)
 }
 
-// verify takes the place of checking the chain. It runs on resumed sessions as well.
+// verify replaces the validation of the chain. It also runs for resumed sessions.
 func (p pins) verify(cs tls.ConnectionState) error {
 	if len(cs.PeerCertificates) == 0 {
 		return errors.New("peer sent no certificate")
@@ -69,16 +69,17 @@ func (p pins) verify(cs tls.ConnectionState) error {
 	switch {
 	case p[sha256.Sum256(leaf.Raw)]:
 		return nil
-	case madeUp(leaf):
-		return fmt.Errorf("certificate %s is not among the accepted fingerprints: the server makes up another one each week; %s", Fingerprint(leaf.Raw), lasting)
+	case shortLived(leaf):
+		return fmt.Errorf("certificate %s is not among the accepted fingerprints: the server makes up another one each week; %s", Fingerprint(leaf.Raw), useFileInstead)
 	}
 	return fmt.Errorf("certificate %s is not among the accepted fingerprints", Fingerprint(leaf.Raw))
 }
 
-// lasting is what to do where a server makes up its certificates.
-const lasting = "give it one from a file, or trust its authority instead"
+// useFileInstead is the advice for servers that generate their certificates.
+const useFileInstead = "give it one from a file, or trust its authority instead"
 
-// madeUp says that a certificate is like those that relays make up for browsers: signed by itself, for two weeks at most.
-func madeUp(leaf *x509.Certificate) bool {
+// shortLived reports whether a certificate looks like those that relays generate for browsers: self-signed and valid
+// for at most two weeks.
+func shortLived(leaf *x509.Certificate) bool {
 	return bytes.Equal(leaf.RawIssuer, leaf.RawSubject) && leaf.NotAfter.Sub(leaf.NotBefore) <= 14*24*time.Hour
 }

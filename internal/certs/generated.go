@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/pem"
 	"fmt"
 	"math/big"
 	"net"
@@ -14,23 +15,23 @@ import (
 	"time"
 )
 
-// Browsers accept a pinned certificate only when it is ECDSA and valid for two weeks at most (WebTransport,
-// serverCertificateHashes). A day goes to clocks that are slow.
+// Browsers accept a pinned certificate only if it is ECDSA and valid for at most two weeks (WebTransport,
+// serverCertificateHashes). One day is reserved for slow clocks.
 const (
 	backdated  = 24 * time.Hour
-	lifetime   = 13*24*time.Hour - time.Second // both ends count: a second less keeps the sum at two weeks
+	lifetime   = 13*24*time.Hour - time.Second // both ends are inclusive, so a second less makes two weeks
 	renewAfter = 7 * 24 * time.Hour
 )
 
-// generated are the self-signed certificates for a list of hosts, newest first. The newest answers handshakes; older
-// ones are only listed, until they end, for viewers that were given their fingerprint. The value never changes: advance
-// returns the next one.
+// generated holds the self-signed certificates for a list of hosts, newest first. The newest is used for handshakes.
+// Older ones are still listed until they expire, for viewers that know their fingerprint. The value is immutable.
 type generated struct {
 	hosts []string
 	certs []*tls.Certificate
 }
 
-// advance returns what holds at now: a new certificate when there is none or the newest is due, ended ones gone.
+// advance returns the value for a time: with a new certificate if there is none or the newest is due for renewal, and
+// without expired ones.
 func (g generated) advance(now time.Time) (next generated, renewed bool, err error) {
 	next = generated{hosts: g.hosts}
 	if renewed = len(g.certs) == 0 || !now.Before(g.renewal()); renewed {
@@ -48,12 +49,12 @@ func (g generated) advance(now time.Time) (next generated, renewed bool, err err
 	return next, renewed, nil
 }
 
-// renewal is when the newest certificate is due for a successor. There must be one.
+// renewal returns when the newest certificate has to be replaced. There must be one.
 func (g generated) renewal() time.Time {
 	return g.certs[0].Leaf.NotBefore.Add(backdated + renewAfter)
 }
 
-// next is when advance has something to do.
+// next returns when advance has to be called again.
 func (g generated) next() time.Time {
 	next := g.renewal()
 	for _, cert := range g.certs[1:] {
@@ -64,7 +65,7 @@ func (g generated) next() time.Time {
 	return next
 }
 
-// selfSigned makes a key and a certificate for it, for DNS names and IP addresses.
+// selfSigned creates a certificate for DNS names and IP addresses.
 func selfSigned(hosts []string, now time.Time) (*tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -107,4 +108,19 @@ func template(hosts []string, now time.Time) (*x509.Certificate, error) {
 		}
 	}
 	return t, nil
+}
+
+// SelfSigned creates a certificate for DNS names and IP addresses, and its key, in PEM. Browsers accept it by its
+// fingerprint. It is valid for less than 14 days from now.
+func SelfSigned(hosts []string, now time.Time) (cert, key []byte, err error) {
+	c, err := selfSigned(hosts, now)
+	if err != nil {
+		return nil, nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
+	if err != nil {
+		return nil, nil, err
+	}
+	cert = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})
+	return cert, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }

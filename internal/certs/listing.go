@@ -7,38 +7,37 @@ import (
 
 // Listing is the body of /certificates.json.
 type Listing struct {
-	// Certificates are in configuration order; of a generated one the newest comes first.
+	// Certificates are in the order of the configuration; generated ones are last, newest first.
 	Certificates []Entry `json:"certificates"`
 }
 
-// Entry describes one certificate to those who pin it.
+// Entry describes a certificate for clients that pin it.
 type Entry struct {
-	// SHA256 is the Fingerprint.
+	// SHA256 is the fingerprint.
 	SHA256 string `json:"sha256"`
-	// NotBefore and NotAfter bound its validity.
+	// NotBefore and NotAfter are its validity.
 	NotBefore time.Time `json:"notBefore"`
 	NotAfter  time.Time `json:"notAfter"`
-	// Current says that handshakes are answered with it. A generated certificate that has a successor is not current,
-	// but listed until it ends.
+	// Current: the certificate is used for handshakes. A replaced generated certificate is listed until it expires.
 	Current bool `json:"current"`
 }
 
-// Listing returns every certificate that a connection may have been made with.
+// Listing returns all certificates that open connections may use.
 func (s *Store) Listing() Listing {
 	all := Listing{Certificates: []Entry{}}
-	offer := s.offer.get()
-	for _, cert := range offer.serving() {
+	serverCerts := s.inUse.get()
+	for _, cert := range serverCerts.serving() {
 		all.Certificates = append(all.Certificates, entry(cert, true))
 	}
-	for _, cert := range offer.retired() {
+	for _, cert := range serverCerts.retired() {
 		all.Certificates = append(all.Certificates, entry(cert, false))
 	}
 	return all
 }
 
-// End is when the first of the certificates that answer handshakes ends. Without any it is the zero time.
+// End returns the earliest expiry of the certificates in use, or the zero time.
 func (s *Store) End() (first time.Time) {
-	for _, cert := range s.offer.get().serving() {
+	for _, cert := range s.inUse.get().serving() {
 		if end := cert.Leaf.NotAfter; first.IsZero() || end.Before(first) {
 			first = end
 		}
@@ -46,19 +45,20 @@ func (s *Store) End() (first time.Time) {
 	return first
 }
 
-// Shown is the certificate that answers clients under a name; false = there is none.
+// Shown returns the certificate for a server name; false = none. While the first one from an authority is awaited, it is
+// the zero Entry, whose Trouble says so.
 func (s *Store) Shown(name string) (Entry, bool) {
-	cert, _ := pick(s.offer.get().serving(), name)
+	cert, _ := pick(s.inUse.get().serving(), name)
 	if cert == nil {
-		return Entry{}, false
+		return Entry{}, s.inUse.get().managed != nil
 	}
 	return entry(cert, true), true
 }
 
-// Names are those that clients may come by; nil = by any, since some certificates are made up for those who pin them.
+// Names returns the names in the certificates; nil = any, because clients may pin a generated certificate.
 func (s *Store) Names() (names []string) {
-	for _, cert := range s.offer.get().serving() {
-		if madeUp(cert.Leaf) {
+	for _, cert := range s.inUse.get().serving() {
+		if shortLived(cert.Leaf) {
 			return nil
 		}
 		names = append(names, cert.Leaf.DNSNames...)
@@ -69,9 +69,11 @@ func (s *Store) Names() (names []string) {
 	return names
 }
 
-// Trouble is why clients refuse a certificate by its time; "" = that has come and is not over.
+// Trouble returns why the certificate is not valid at now; "" = it is.
 func (e Entry) Trouble(now time.Time) string {
 	switch {
+	case e.NotAfter.IsZero():
+		return "the ACME authority has issued none yet"
 	case now.After(e.NotAfter):
 		return "expired at " + e.NotAfter.UTC().Format(time.RFC3339)
 	case now.Before(e.NotBefore):
@@ -89,10 +91,9 @@ func entry(cert *tls.Certificate, current bool) Entry {
 	}
 }
 
-// SHA256 is the body of /certificate.sha256: the fingerprint of the first certificate that answers handshakes. It is
-// empty when none is loaded.
+// SHA256 is the body of /certificate.sha256: the fingerprint of the first certificate in use, or empty.
 func (s *Store) SHA256() string {
-	if serving := s.offer.get().serving(); len(serving) > 0 {
+	if serving := s.inUse.get().serving(); len(serving) > 0 {
 		return Fingerprint(serving[0].Leaf.Raw)
 	}
 	return ""

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// parsePair reads a certificate chain and its key, which must match. One that has expired is warned of by the name of its file.
+// parsePair parses a certificate chain and the matching key. An expired certificate is logged with its file name.
 func parsePair(cert, key []byte, file string, log *slog.Logger) (*tls.Certificate, error) {
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
@@ -20,8 +20,8 @@ func parsePair(cert, key []byte, file string, log *slog.Logger) (*tls.Certificat
 	return &pair, nil
 }
 
-// parsePairs reads certificates and keys that alternate, as pairLocations has put them. One bad pair refuses all: half
-// a reload would leave names without their certificate.
+// parsePairs parses alternating certificates and keys, as ordered by pairLocations. One invalid pair makes all invalid,
+// so that no name loses its certificate.
 func parsePairs(locations []string, docs [][]byte, log *slog.Logger) ([]*tls.Certificate, error) {
 	var pairs []*tls.Certificate
 	for i := 0; i < len(docs); i += 2 {
@@ -48,8 +48,7 @@ func pairLocations(certs, keys []string) (locations []string, err error) {
 	return locations, nil
 }
 
-// pick returns the first certificate that is good for name; without one, the first of all and false. It returns nil
-// when there are none.
+// pick returns the first certificate that is valid for name, or else the first of all and false; nil = there are none.
 func pick(all []*tls.Certificate, name string) (cert *tls.Certificate, matched bool) {
 	for _, cert := range all {
 		if name != "" && cert.Leaf.VerifyHostname(name) == nil {

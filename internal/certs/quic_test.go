@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/quic-go/quic-go"
 )
 

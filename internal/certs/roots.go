@@ -13,7 +13,7 @@ import (
 
 const unwatched = "failed to watch certificate files; polling instead"
 
-// newRoots reads authorities from PEM files, on top of the system's own where base asks for them.
+// newRoots opens PEM files with authorities, which are added to those of base.
 func newRoots(locations []string, base func() (*x509.CertPool, error), log *slog.Logger, period time.Duration) (*source.Source[*x509.CertPool], error) {
 	const failed = "failed to reload TLS root certificates; retaining previous roots"
 	return source.New(source.Config[*x509.CertPool]{
@@ -41,8 +41,8 @@ func parseRoots(base func() (*x509.CertPool, error), locations []string, docs []
 	return pool, nil
 }
 
-// addRoots is stricter than CertPool.AppendCertsFromPEM, which passes over what it cannot read: an authority missing
-// after half a write would refuse its clients without a word.
+// addRoots is stricter than CertPool.AppendCertsFromPEM, which ignores what it cannot parse: a partly written file
+// would silently reject clients.
 func addRoots(pool *x509.CertPool, doc []byte) error {
 	found := false
 	for block, rest := pem.Decode(doc); block != nil; block, rest = pem.Decode(rest) {
@@ -62,10 +62,10 @@ func addRoots(pool *x509.CertPool, doc []byte) error {
 	return nil
 }
 
-// noRoots is the base of a pool that trusts only what files name.
+// noRoots returns an empty pool.
 func noRoots() (*x509.CertPool, error) { return x509.NewCertPool(), nil }
 
-// current never returns nil: to crypto/tls a nil pool means the system's roots, who were not asked for.
+// current never returns nil, because crypto/tls would then use the system's roots.
 func current(roots *source.Source[*x509.CertPool]) *x509.CertPool {
 	if pool := roots.Get(); pool != nil {
 		return pool

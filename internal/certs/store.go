@@ -3,6 +3,8 @@ package certs
 import (
 	"cmp"
 	"context"
+	"crypto/hkdf"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -15,59 +17,62 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Config says which certificates a listener presents and which authorities it asks of clients.
+// Config configures the certificates of a listener.
 type Config struct {
-	// Certs and Keys are PEM files, paired by position. Each certificate file holds its chain, leaf first.
+	// Certs and Keys are PEM files, paired by position. Each certificate file contains its chain, leaf first.
 	Certs, Keys []string
-	// Generate lists DNS names and IP addresses for a self-signed certificate that comes after those from files. Empty
-	// means none.
+	// Generate lists DNS names and IP addresses for a self-signed certificate, which comes after those from files.
+	// Empty means none.
 	Generate []string
-	// Roots are PEM files of authorities for client certificates. A client may then present a certificate; one that does
-	// not verify fails its handshake. Empty means that clients are not asked.
+	// Managed are certificates that renew themselves. They come after those from files. Nil means none.
+	Managed Managed
+	// Roots are PEM files with authorities for client certificates. With them, clients may present a certificate, and
+	// an invalid one fails the handshake.
 	Roots []string
-	// Web picks the log lines of an HTTPS listener instead of those of a QUIC listener.
+	// Web selects the log messages of an HTTPS listener instead of a QUIC listener.
 	Web bool
-	// Period is the time between two checks of the files besides notifications. Zero means 30 s.
+	// Period is the interval at which files are checked in addition to notifications. Zero means 30 s.
 	Period time.Duration
-	// Log receives what an operator acts on. Nil discards it.
+	// Log receives events; nil means discard.
 	Log *slog.Logger
 }
 
-// Store holds the certificates of one listener. All methods may be called at the same time.
+// Store holds the certificates of a listener. It is safe for concurrent use.
 type Store struct {
 	log       *slog.Logger
-	offer     *replaceable[*offer]
-	renewing  sync.Mutex // held over changes of the generated certificates
+	web       bool
+	inUse     *replaceable[*serverCerts]
+	renewing  sync.Mutex // held while generated certificates change
 	unmatched atomic.Uint64
 }
 
-// New checks cfg and returns a store that has read and generated nothing yet.
+// New validates cfg. It reads and generates nothing yet.
 func New(cfg Config) (*Store, error) {
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
-	first, err := newOffer(cfg)
+	first, err := newServerCerts(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Store{log: cfg.Log, offer: newReplaceable(first)}, nil
+	return &Store{log: cfg.Log, web: cfg.Web, inUse: newReplaceable(first)}, nil
 }
 
-// Load reads all files now and generates the self-signed certificate if there is none yet. At a start its error is a
-// reason to stop; later it means that the set in use stays.
+// Load reads all files now, and generates the self-signed certificate if there is none yet. After an error at the start
+// the program cannot run; later the current certificates stay in use.
 func (s *Store) Load(ctx context.Context) error {
-	return errors.Join(s.offer.get().load(ctx), s.advance(time.Now()))
+	return errors.Join(s.inUse.get().load(ctx), s.advance(time.Now()))
 }
 
-// Prepare reads what cfg names beside what is in use. commit puts it in force, for all later handshakes; without a
-// call of it nothing has changed. A generated certificate is kept where the hosts are the same; for others a new one
-// answers, and the old one is listed until it ends. Prepare the next configuration after this one is settled.
+// Prepare reads the files of another configuration. commit puts it in force for all later handshakes; until then
+// nothing changes. A generated certificate is kept if the hosts are the same; otherwise the old one is listed until it
+// expires. Commit or drop one configuration before preparing the next.
 func (s *Store) Prepare(ctx context.Context, cfg Config) (commit func(), err error) {
 	cfg.Log = s.log
-	next, err := newOffer(cfg)
+	next, err := newServerCerts(cfg)
 	if err != nil {
 		return nil, err
 	}
 	var made *x509.Certificate
-	if !slices.Equal(next.hosts, s.offer.get().hosts) {
+	if !slices.Equal(next.hosts, s.inUse.get().hosts) {
 		made, err = next.advance(time.Now())
 	}
 	if err := errors.Join(next.load(ctx), err); err != nil {
@@ -76,26 +81,26 @@ func (s *Store) Prepare(ctx context.Context, cfg Config) (commit func(), err err
 	return func() {
 		s.renewing.Lock()
 		defer s.renewing.Unlock()
-		next.inherit(s.offer.get())
-		s.offer.put(next)
+		next.inherit(s.inUse.get())
+		s.inUse.put(next)
 		s.logGenerated(made)
 	}, nil
 }
 
-// Run follows the files and renews the generated certificate until ctx ends, and returns its cause. Run it once, after
+// Run watches the files and renews the generated certificate until ctx ends, and returns its cause. Run it once, after
 // Load.
 func (s *Store) Run(ctx context.Context) error {
 	var g errgroup.Group
-	g.Go(func() error { return s.offer.run(ctx) })
+	g.Go(func() error { return s.inUse.run(ctx) })
 	g.Go(func() error { return s.renew(ctx) })
 	return g.Wait()
 }
 
-// renew waits in steps of an hour at most: timers stand still while a machine sleeps, certificates do not.
+// renew waits for at most an hour at a time, because timers stop while a machine sleeps.
 func (s *Store) renew(ctx context.Context) error {
 	for {
 		wait := time.Hour
-		if own := s.offer.get().own.Load(); own != nil {
+		if own := s.inUse.get().own.Load(); own != nil {
 			wait = min(max(time.Until(own.next()), time.Second), time.Hour)
 		}
 		select {
@@ -109,11 +114,11 @@ func (s *Store) renew(ctx context.Context) error {
 	}
 }
 
-// advance brings the generated certificates to now.
+// advance updates the generated certificates.
 func (s *Store) advance(now time.Time) error {
 	s.renewing.Lock()
 	defer s.renewing.Unlock()
-	made, err := s.offer.get().advance(now)
+	made, err := s.inUse.get().advance(now)
 	s.logGenerated(made)
 	return err
 }
@@ -124,10 +129,16 @@ func (s *Store) logGenerated(leaf *x509.Certificate) {
 	}
 }
 
-// GetCertificate answers a handshake: the first certificate whose names match the server name that the client asks for,
-// the first of all otherwise. It is made for tls.Config.
+// GetCertificate implements tls.Config.GetCertificate: it returns the first certificate that is valid for the server
+// name, or else the first of all.
 func (s *Store) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	cert, matched := pick(s.offer.get().serving(), hello.ServerName)
+	if managed := s.inUse.get().managed; managed != nil && isCheck(hello) {
+		if cert := managed.Answer(hello.ServerName); cert != nil {
+			return cert, nil
+		}
+		return nil, errors.New("no authority was asked about this name")
+	}
+	cert, matched := pick(s.inUse.get().serving(), hello.ServerName)
 	if cert == nil {
 		return nil, errors.New("no certificate loaded")
 	}
@@ -138,26 +149,50 @@ func (s *Store) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, er
 	return cert, nil
 }
 
-// Unmatched counts the handshakes that got the first certificate because none had their name, or because they had no
-// name to match.
+// Unmatched returns the number of handshakes without a matching certificate or without a server name.
 func (s *Store) Unmatched() uint64 { return s.unmatched.Load() }
 
-// TLS returns a configuration for listeners, QUIC and HTTPS alike, that always uses the current certificates and roots.
-// protos are the ALPN names in order of preference. With roots, sessions are not resumed: a resumed one would outlive
-// the authority that vouched for it.
+// TLS returns a configuration for QUIC and HTTPS listeners that always uses the current certificates and roots. protos
+// are the ALPN names in order of preference; HTTPS listeners also answer authorities. With roots, session resumption is off, because a resumed session could
+// outlive its authority.
 func (s *Store) TLS(protos ...string) *tls.Config {
+	if s.web {
+		protos = append(slices.Clone(protos), checks)
+	}
 	plain := &tls.Config{GetCertificate: s.GetCertificate, NextProtos: protos, MinVersion: tls.VersionTLS12}
 	asking := plain.Clone()
 	asking.ClientAuth = tls.VerifyClientCertIfGiven
 	asking.SessionTicketsDisabled = true
 	plain.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		roots := s.offer.get().roots
+		roots := s.inUse.get().roots
 		if roots == nil {
-			return nil, nil // plain itself
+			return nil, nil // use plain
 		}
 		now := asking.Clone()
 		now.ClientCAs = current(roots)
 		return now, nil
 	}
 	return plain
+}
+
+// Secret derives 32 bytes from the first private key that was read from a file. They are the same for the same purpose
+// and key, also after a restart. It returns nil if there is no such key.
+func (s *Store) Secret(purpose string) []byte {
+	pairs := s.inUse.get().pairs
+	if pairs == nil {
+		return nil
+	}
+	list := pairs.Get()
+	if len(list) == 0 {
+		return nil
+	}
+	key, err := x509.MarshalPKCS8PrivateKey(list[0].PrivateKey)
+	if err != nil {
+		return nil
+	}
+	secret, err := hkdf.Key(sha256.New, key, nil, purpose, sha256.Size)
+	if err != nil {
+		return nil
+	}
+	return secret
 }

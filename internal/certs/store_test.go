@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -9,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
 func TestNewRefuses(t *testing.T) {
@@ -114,7 +115,7 @@ func TestRotationOfAPair(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, s)
-	until(t, "watch", func() bool { return s.offer.get().pairs.Status().Watching })
+	until(t, "watch", func() bool { return s.inUse.get().pairs.Status().Watching })
 	server, client := s.TLS(), &tls.Config{ServerName: "relay.test", RootCAs: ca.Pool()}
 	dial := func() ends {
 		t.Helper()
@@ -134,7 +135,7 @@ func TestRotationOfAPair(t *testing.T) {
 	old.echo(t)
 
 	write(t, cert, []byte("-----BEGIN"))
-	until(t, "refusal of a broken file", func() bool { return s.offer.get().pairs.Status().Err != nil })
+	until(t, "refusal of a broken file", func() bool { return s.inUse.get().pairs.Status().Err != nil })
 	if got := dial().leaf(); got != Fingerprint(second.TLS.Leaf.Raw) {
 		t.Errorf("leaf %.8s after a broken file, want the last good one", got)
 	}
@@ -174,7 +175,7 @@ func TestClientCertificates(t *testing.T) {
 		t.Error("a client certificate was taken before any root was read")
 	}
 	start(t, s)
-	until(t, "watch", func() bool { return s.offer.get().roots.Status().Watching })
+	until(t, "watch", func() bool { return s.inUse.get().roots.Status().Watching })
 	server := s.TLS()
 	for name, tc := range map[string]struct {
 		client *tls.Config
@@ -247,6 +248,42 @@ func TestRootsAreReadStrictly(t *testing.T) {
 		}
 		if err := s.Load(t.Context()); err == nil || !strings.Contains(err.Error(), path) {
 			t.Errorf("%s: Load = %v, want an error that names the file", name, err)
+		}
+	}
+}
+
+func TestSecret(t *testing.T) {
+	ca, dir := testcert.NewCA(t, "test CA"), t.TempDir()
+	open := func(cfg Config) *Store {
+		s, err := New(cfg)
+		if err == nil {
+			err = s.Load(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	named := func(name string) Config {
+		crt, key := ca.Server(t, "relay.example").Write(t, dir, name)
+		return Config{Certs: []string{crt}, Keys: []string{key}}
+	}
+	a, b := named("a"), named("b")
+	first := open(a).Secret("one")
+	if len(first) != 32 {
+		t.Fatalf("%d bytes, want 32", len(first))
+	}
+	for name, tt := range map[string]struct {
+		got  []byte
+		same bool
+	}{
+		"after a restart":   {open(a).Secret("one"), true},
+		"another purpose":   {open(a).Secret("two"), false},
+		"another key":       {open(b).Secret("one"), false},
+		"no key from files": {open(Config{Generate: []string{"localhost"}}).Secret("one"), false},
+	} {
+		if bytes.Equal(tt.got, first) != tt.same {
+			t.Errorf("%s: %x, the first %x; same should be %v", name, tt.got, first, tt.same)
 		}
 	}
 }

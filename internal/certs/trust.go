@@ -9,17 +9,17 @@ import (
 	"github.com/moqmesh/moqmesh/internal/source"
 )
 
-// trust is what one configuration of dials names.
+// trust is the content of one client configuration.
 type trust struct {
 	files
-	cfg   ClientConfig
-	pins  pins                             // empty = check the chain
-	brief sync.Map                         // fingerprints that were warned of; no more than pins
-	roots *source.Source[*x509.CertPool]   // nil = the system's
-	pair  *source.Source[*tls.Certificate] // nil = present none
+	cfg    ClientConfig
+	pins   pins                             // empty = validate the chain
+	warned sync.Map                         // fingerprints for which a warning was logged
+	roots  *source.Source[*x509.CertPool]   // nil = the system's
+	pair   *source.Source[*tls.Certificate] // nil = no client certificate
 }
 
-// newTrust checks cfg, all of it, and returns what it names, with nothing read.
+// newTrust validates cfg. It reads no files yet.
 func newTrust(cfg ClientConfig) (*trust, error) {
 	t := &trust{cfg: cfg}
 	var pinErr error
@@ -70,21 +70,21 @@ func (t *trust) openPair() (err error) {
 	return err
 }
 
-// warn says what is dangerous about it.
+// warn logs dangerous settings.
 func (t *trust) warn() {
 	if t.cfg.Insecure {
 		t.cfg.Log.Warn("TLS verification is off: dials are open to a man in the middle")
 	}
 }
 
-// tls is the configuration of one dial.
+// tls returns the configuration for a dial.
 func (t *trust) tls(protos []string) *tls.Config {
 	cfg := &tls.Config{ServerName: t.cfg.HostName, NextProtos: protos, MinVersion: tls.VersionTLS12}
 	switch {
 	case t.cfg.Insecure:
 		cfg.InsecureSkipVerify = true
 	case len(t.pins) > 0:
-		cfg.InsecureSkipVerify = true // the pins decide instead
+		cfg.InsecureSkipVerify = true // verifyPinned decides instead
 		cfg.VerifyConnection = t.verifyPinned
 	case t.roots != nil:
 		cfg.RootCAs = current(t.roots)
@@ -95,13 +95,13 @@ func (t *trust) tls(protos []string) *tls.Config {
 	return cfg
 }
 
-// verifyPinned warns of pins that hold for days only.
+// verifyPinned warns about pins of certificates that are soon replaced.
 func (t *trust) verifyPinned(cs tls.ConnectionState) error {
 	if err := t.pins.verify(cs); err != nil {
 		return err
 	}
 	leaf := cs.PeerCertificates[0]
-	if _, known := t.brief.LoadOrStore(Fingerprint(leaf.Raw), true); !known && madeUp(leaf) {
+	if _, known := t.warned.LoadOrStore(Fingerprint(leaf.Raw), true); !known && shortLived(leaf) {
 		t.cfg.Log.Warn("a pinned certificate is one that its server makes up and soon replaces", "key", "connect.tls.fingerprint",
 			"sha256", Fingerprint(leaf.Raw), "until", leaf.NotAfter, "cure", "set listen.tls.cert there, or connect.tls.root here in place of the fingerprint")
 	}

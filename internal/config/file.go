@@ -3,6 +3,8 @@ package config
 import (
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"reflect"
 	"regexp"
 	"sort"
@@ -14,8 +16,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// document is a parsed TOML file: plain values, and where each key stands.
-// Keys are looked up by their exact case, unlike in go-toml's struct decoder.
+// document is a parsed TOML file with the places of its keys. Keys are case-sensitive, unlike in go-toml's struct
+// decoder.
 type document struct {
 	name   string
 	tree   map[string]any
@@ -79,7 +81,7 @@ func (d *document) locateValue(p *unstable.Parser, table []string, n *unstable.N
 	}
 }
 
-// note records where every part of n's key stands, first mention wins.
+// note records the first place of every part of n's key.
 func (d *document) note(p *unstable.Parser, table []string, n *unstable.Node) []string {
 	path := append([]string(nil), table...)
 	for it := n.Key(); it.Next(); {
@@ -95,8 +97,7 @@ func (d *document) note(p *unstable.Parser, table []string, n *unstable.Node) []
 
 var bareKey = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
-// dotted quotes the parts that are no bare keys, so that a quoted "a.b" never
-// passes for the key b of the table a.
+// dotted quotes parts that are not bare keys, so that "a.b" in quotes differs from the key b of table a.
 func dotted(path []string) string {
 	parts := make([]string, len(path))
 	for i, s := range path {
@@ -112,7 +113,7 @@ func (d *document) origin(key string) Origin {
 	return Origin{Source: File, Name: d.name, Line: at.line, Column: at.column}
 }
 
-// names lists the keys of one table in the order of the file.
+// names returns the keys of a table in the order of the file.
 func (d *document) names(path []string, table map[string]any) []string {
 	names := make([]string, 0, len(table))
 	for name := range table {
@@ -128,7 +129,7 @@ func (d *document) names(path []string, table map[string]any) []string {
 	return names
 }
 
-// readFile takes the settings of one table and the tables below it.
+// readFile reads the settings in a table and its subtables.
 func (l *loader[T]) readFile(d *document, path []string, table map[string]any) {
 	for _, name := range d.names(path, table) {
 		l.readKey(d, append(path[:len(path):len(path)], name), table[name])
@@ -155,7 +156,7 @@ func (l *loader[T]) readKey(d *document, path []string, v any) {
 	}
 }
 
-// tableList gives [[name]] the type that describe knows.
+// tableList makes describe treat [[name]] as a list.
 func tableList(v any) any {
 	if reflect.TypeOf(v).Kind() == reflect.Slice {
 		return []any{}
@@ -163,7 +164,7 @@ func tableList(v any) any {
 	return v
 }
 
-// unsupported reports a key of other programs and says whether it was one.
+// unsupported reports a key that only other programs have, and returns whether it is one.
 func (l *loader[T]) unsupported(key string, at Origin) bool {
 	u, ok := l.schema.unsupported[key]
 	if !ok {
@@ -182,4 +183,25 @@ func (l *loader[T]) unsupported(key string, at Origin) bool {
 		l.fail(at, key, text)
 	}
 	return true
+}
+
+// MaxFile is the maximum size for [ReadFile], in bytes, far above that of any configuration, key or certificate.
+const MaxFile = 4 << 20
+
+// ReadFile is [os.ReadFile] for files named by people. A device or a recording named by mistake is an error and does
+// not fill the memory. Pipes are read to the end. Text is converted by [text.Decode].
+func ReadFile(name string) ([]byte, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, text.FileError(err)
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, MaxFile+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > MaxFile {
+		return nil, fmt.Errorf("%s is longer than %d MiB: is it the right file?", name, MaxFile>>20)
+	}
+	return text.Decode(data), nil
 }

@@ -2,15 +2,15 @@ package config
 
 import "strings"
 
-// arguments is what the command line says besides settings.
+// arguments are the parts of the command line that are not settings.
 type arguments struct {
-	file                 string // the positional argument
+	file                 string // positional argument
 	help, version, print bool
 }
 
-// readArgs takes the settings of the command line.
+// readArgs reads the settings on the command line.
 func (l *loader[T]) readArgs(args []string) (a arguments) {
-	flags, guessed := true, false // guessed: the word may belong to an unknown flag before it
+	flags, guessed := true, false // guessed: the word may be the value of the unknown flag before it
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
 		switch {
@@ -33,7 +33,7 @@ func (l *loader[T]) readArgs(args []string) (a arguments) {
 	return a
 }
 
-// readFlag reads one flag; used counts the words after it that belong to it.
+// readFlag reads a flag; used is the number of following words that belong to it.
 func (l *loader[T]) readFlag(a *arguments, arg string, next []string) (used int, known bool) {
 	name, value, inline := strings.Cut(arg, "=")
 	switch name {
@@ -81,7 +81,7 @@ func (l *loader[T]) unknownFlag(name string) {
 	l.failUsage(name, "unknown flag"+Meant(name, l.schema.flags()))
 }
 
-// takeFlag joins the occurrences of a list; anything else may be given once.
+// takeFlag combines repeated flags for lists; others may be given once.
 func (l *loader[T]) takeFlag(sp spelling, name, value string) {
 	for i := range l.entries {
 		e := &l.entries[i]
@@ -98,8 +98,7 @@ func (l *loader[T]) takeFlag(sp spelling, name, value string) {
 	l.take(entry{spelling: sp, origin: Origin{Source: Flag, Name: name}, value: texts{value}})
 }
 
-// Unwrap cuts what some readers of environment files leave around a value: its quotes, and the end of a line
-// of Windows.
+// Unwrap removes quotes and Windows line ends, which some readers of environment files leave in values.
 func Unwrap(value string) string {
 	value = strings.TrimRight(value, "\r\n")
 	if n := len(value); n >= 2 && (value[0] == '"' || value[0] == '\'') && strings.IndexByte(value[1:], value[0]) == n-2 {
@@ -108,7 +107,7 @@ func Unwrap(value string) string {
 	return value
 }
 
-// readEnv takes the settings of the environment.
+// readEnv reads the settings in the environment.
 func (l *loader[T]) readEnv(env func(string) (string, bool)) {
 	seen := map[string]bool{}
 	for _, sp := range l.schema.spellings {

@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// errMismatch is a value that is not in the form of its setting.
+// errMismatch is a value in the wrong form.
 type errMismatch struct{ found, want string }
 
 func (e errMismatch) Error() string { return "found " + e.found + ", want " + e.want }
@@ -21,7 +21,7 @@ func mismatch(t reflect.Type, v any) error {
 	return errMismatch{found: describe(v), want: form(t)}
 }
 
-// because adds what err knows of the cause.
+// because adds the reason in err.
 func because(m error, err error) error {
 	if e, ok := err.(errForm); ok && e.why != "" {
 		return errMismatch{found: m.(errMismatch).found, want: m.(errMismatch).want + ": " + e.why}
@@ -29,7 +29,7 @@ func because(m error, err error) error {
 	return m
 }
 
-// form says what a setting of type t accepts.
+// form describes the values that a setting of type t accepts.
 func form(t reflect.Type) string {
 	switch {
 	case isValue(t):
@@ -69,7 +69,7 @@ func formOfKind(t reflect.Type) string {
 	return "text"
 }
 
-// describe shows what was found, shortened.
+// describe shows a value that was found, shortened.
 func describe(v any) string {
 	switch v := v.(type) {
 	case string:
@@ -87,8 +87,8 @@ func describe(v any) string {
 	return "a date or time"
 }
 
-// choose finds the choice of t that s means, in any case and under its other names. Where t has no choices
-// s is as it was written, but for what was copied along with a URL.
+// choose returns the choice of t that s means, in any case and by any synonym. If t has no choices, it returns s,
+// trimmed only if it is a URL.
 func choose(t reflect.Type, s string) (choice string, ok bool) {
 	choices := choicesOf(t)
 	if len(choices) == 0 {
@@ -110,7 +110,7 @@ func choose(t reflect.Type, s string) (choice string, ok bool) {
 
 var aURL = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*://`)
 
-// ParseBool reads true and false, yes and no, on and off, 1 and 0, in any case.
+// ParseBool parses true and false, yes and no, on and off, 1 and 0, in any case.
 func ParseBool(s string) (on, ok bool) {
 	switch strings.ToLower(text.Trim(s)) {
 	case "true", "t", "yes", "y", "on", "1":

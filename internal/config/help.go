@@ -15,7 +15,7 @@ import (
 func (s *Schema[T]) Help() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\nUsage: %s [FLAGS] [FILE.toml]\n\n", s.options.Summary, s.options.Program)
-	b.WriteString("A flag wins over its environment variable, that over the file, that over the default.\n\n")
+	b.WriteString("Flags override environment variables, and these override the file.\n\n")
 	for _, line := range [][2]string{
 		{"-h, --help", "print this and exit"},
 		{"-V, --version", "print the version and exit"},
@@ -83,7 +83,7 @@ type Key struct {
 	Default string // as written in TOML, "" when the default is to be unset
 	Help    string
 	Live    bool     // a reload applies a change
-	Inert   string   // why it has no effect, "" when it has
+	Inert   string   // why it has no effect, "" = it has
 	Old     []string // released keys that mean the same
 
 	table string
@@ -107,8 +107,7 @@ func (s *Schema[T]) Keys() []Key {
 	return keys
 }
 
-// Print gives cfg as TOML, each line with where its value came from. Secrets
-// are left out; settings that are unset are not shown.
+// Print returns cfg as TOML, with the origin of each value. Secrets are hidden and unset settings omitted.
 func (s *Schema[T]) Print(cfg T, r *Report) string {
 	var b strings.Builder
 	root := reflect.ValueOf(&cfg).Elem()
@@ -170,11 +169,11 @@ func writeList(v reflect.Value, secret string) string {
 	return "[" + strings.Join(parts, ", ") + "]"
 }
 
-// RedactURL cuts user info and query, where credentials live, out of a URL for
-// people to read. What does not parse as a URL is hidden whole.
+// RedactURL removes user info and query from a URL, because they may contain credentials. A string that is not a URL is
+// hidden completely.
 func RedactURL(s string) string {
 	u, err := url.Parse(s)
-	if err != nil || !strings.Contains(s, "://") && strings.Contains(strings.ToLower(s), "password") { // words of libpq
+	if err != nil || !strings.Contains(s, "://") && strings.Contains(strings.ToLower(s), "password") { // a connection string of libpq
 		return "(hidden)"
 	}
 	u.User, u.RawQuery, u.Fragment = nil, "", ""

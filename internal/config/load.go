@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/manual"
 )
 
 // Sources are what a configuration is loaded from. The functions must be set;
@@ -14,16 +16,16 @@ type Sources struct {
 	ReadFile func(string) ([]byte, error)
 }
 
-// Report tells how a configuration came about.
+// Report describes how a configuration was assembled.
 type Report struct {
 	File     string            // the configuration file, "" for none
 	Origins  map[string]Origin // by canonical key; keys left at their default are absent
 	Warnings Problems          // deprecated spellings and keys without effect
 	Hidden   Problems          // settings of the file that a variable overrides with another value
-	Unread   bool              // the file could not be read or parsed, or it is not clear which: what the rest lacks may stand there
+	Unread   bool              // the file could not be read, or it is unclear which one: missing settings may be in it
 }
 
-// Locate gives ps, found in the merged configuration, the places of their keys.
+// Locate adds the places of their keys to problems found in the merged configuration.
 func (r *Report) Locate(ps Problems) Problems {
 	out := slices.Clone(ps)
 	for i := range out {
@@ -32,7 +34,7 @@ func (r *Report) Locate(ps Problems) Problems {
 	return out
 }
 
-// entry is one setting as one source has it.
+// entry is a setting in one source.
 type entry struct {
 	spelling
 	origin Origin
@@ -40,7 +42,7 @@ type entry struct {
 	parsed reflect.Value
 }
 
-// loader collects entries and problems over all sources.
+// loader collects the entries and problems of all sources.
 type loader[T any] struct {
 	schema   *Schema[T]
 	entries  []entry
@@ -50,14 +52,15 @@ type loader[T any] struct {
 	unread   bool // see [Report]
 }
 
-// Load merges the sources over the defaults and hands the outcome to check, which may
-// settle what depends on several settings and returns what is wrong with them together;
-// nil checks nothing.
+// Load merges the sources over the defaults and calls check, which may set values that depend on others and returns
+// problems; nil = no check.
 //
-// The error is a [*Stop] when the command line asks for an answer, otherwise [Problems]
-// holding every fault of every source, each with its place; the configuration is then as
-// complete as the faultless settings make it.
+// The error is a [*Stop] if the command line only asks for information. Otherwise it is [Problems] with all errors in
+// all sources and their places, and the configuration contains the valid settings.
 func (s *Schema[T]) Load(src Sources, check func(*T, *Report) Problems) (T, *Report, error) {
+	if text, asked := manual.Answer(src.Args, s.options.Version, s.Manual); asked {
+		return s.defaults, &Report{}, &Stop{Output: text}
+	}
 	l := &loader[T]{schema: s}
 	args := l.readArgs(src.Args)
 	switch {
@@ -101,11 +104,10 @@ func (l *loader[T]) openFile(name string, read func(string) ([]byte, error)) {
 	l.readFile(d, nil, d.tree)
 }
 
-// take records a setting; its value is read when all sources are known.
+// take records a setting. It is parsed once all sources have been read.
 func (l *loader[T]) take(e entry) { l.entries = append(l.entries, e) }
 
-// merge reads every entry, also those that a stronger source hides, and sets
-// the strongest of each field.
+// merge parses all entries, including overridden ones, and sets each field to the one with the highest precedence.
 func (l *loader[T]) merge() (T, map[string]Origin) {
 	type slot struct {
 		field  *field
@@ -140,7 +142,8 @@ func (l *loader[T]) merge() (T, map[string]Origin) {
 	return cfg, origins
 }
 
-// compare notes that a variable hides what the file says: it may have been set for something else. nil = not there.
+// compare records that a variable overrides a different value in the file, since it may have been set for another
+// program. nil = not set.
 func (l *loader[T]) compare(file, env *entry) {
 	if file == nil || env == nil || reflect.DeepEqual(file.parsed.Interface(), env.parsed.Interface()) {
 		return
@@ -161,7 +164,7 @@ func (l *loader[T]) parse(e *entry) bool {
 	return true
 }
 
-// failValue leaves out what was found where it may be a secret.
+// failValue omits the value if it may be secret.
 func (l *loader[T]) failValue(e *entry, err error) {
 	text := err.Error()
 	if m, ok := err.(errMismatch); ok && e.field.secret != "" {
@@ -171,7 +174,7 @@ func (l *loader[T]) failValue(e *entry, err error) {
 		Problem{Origin: e.origin, Key: e.key, Text: text, Usage: e.origin.Source == Flag})
 }
 
-// conflict reports two spellings of one field in one source that disagree.
+// conflict reports different values for two spellings of a field in one source.
 func (l *loader[T]) conflict(a, b *entry) {
 	if reflect.DeepEqual(a.parsed.Interface(), b.parsed.Interface()) {
 		return
@@ -183,7 +186,7 @@ func (l *loader[T]) conflict(a, b *entry) {
 	l.fail(b.origin, b.key, "conflicts with "+other+", another spelling of the same setting")
 }
 
-// remark warns about a released spelling and about tables without effect.
+// remark warns about deprecated spellings and about tables without effect.
 func (l *loader[T]) remark(e *entry) {
 	if e.alias != nil {
 		l.warn(e.origin, e.key, "released spelling, write "+e.modern())
@@ -199,7 +202,7 @@ func (l *loader[T]) remark(e *entry) {
 	l.warn(e.origin, e.key, e.field.inert)
 }
 
-// modern is the canonical name in the language of the entry's source.
+// modern returns the current name in the form of the entry's source.
 func (e *entry) modern() string {
 	switch e.origin.Source {
 	case Env:

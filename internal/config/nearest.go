@@ -2,9 +2,8 @@ package config
 
 import "strings"
 
-// nearest gives the name that was most likely meant, or "" when none is close.
-// Letters of the other case count as half an edit, so a key that is wrong
-// only in its case is found first.
+// nearest returns the known name that was probably meant, "" = none is similar. A letter in the wrong case counts as
+// half an edit.
 func nearest(name string, known []string) string {
 	best, bestCost := "", 2*max(2, len(name)/4)+1
 	for _, k := range known {
@@ -15,8 +14,7 @@ func nearest(name string, known []string) string {
 	return best
 }
 
-// sameLast gives the only known name that ends in the same last part: the
-// right key in the wrong table.
+// sameLast returns the only known name with the same last part: the right key in another table.
 func sameLast(name string, known []string) string {
 	last := name[strings.LastIndexByte(name, '.')+1:]
 	found := ""
@@ -31,7 +29,7 @@ func sameLast(name string, known []string) string {
 	return found
 }
 
-// edits is twice the edit distance.
+// edits returns twice the edit distance.
 func edits(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
@@ -59,7 +57,7 @@ func substitution(a, b byte) int {
 	return 2
 }
 
-// Meant is the hint behind an unknown name, "" where no known one is near.
+// Meant returns a hint for an unknown name, "" = none is similar.
 func Meant(name string, known []string) string {
 	guess := sameLast(name, known)
 	if guess == "" {
@@ -69,4 +67,27 @@ func Meant(name string, known []string) string {
 		return ""
 	}
 	return "; did you mean " + guess + "?"
+}
+
+// Strays returns the variables in environ (see [os.Environ]) that are not settings, but resemble one. Others may belong
+// to other programs.
+func (s *Schema[T]) Strays(environ []string) (found Problems) {
+	prefix, known := s.options.Prefix, []string{}
+	isKnown := map[string]bool{}
+	for _, sp := range s.spellings {
+		if name, ok := strings.CutPrefix(sp.env, prefix); ok {
+			known, isKnown[name] = append(known, name), true
+		}
+	}
+	for _, variable := range environ {
+		full, _, _ := strings.Cut(variable, "=")
+		name, ours := strings.CutPrefix(full, prefix)
+		if !ours || isKnown[name] || len(name) < 5 {
+			continue
+		}
+		if near := nearest(name, known); near != "" {
+			found = append(found, Problem{Origin: Origin{Source: Env, Name: full}, Text: "unknown variable; did you mean " + prefix + near + "?"})
+		}
+	}
+	return found
 }

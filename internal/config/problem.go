@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// Source is a kind of place that a value comes from, weakest first.
+// Source is where a value was set.
 type Source int
 
-// The sources in order of precedence: a later one wins.
+// The sources, lowest precedence first.
 const (
 	Default Source = iota
 	File
@@ -20,7 +20,7 @@ const (
 	Flag
 )
 
-// Origin says where a value was written. Its zero value means the default.
+// Origin is the place where a value was set. The zero value means the default.
 type Origin struct {
 	Source Source
 	Name   string // file name, environment variable, or flag with its dashes
@@ -39,16 +39,15 @@ func (o Origin) String() string {
 	return o.Name
 }
 
-// Problem is one thing wrong with, or worth saying about, a configuration. It
-// never holds the value of a secret.
+// Problem is an error or a warning about a configuration. It never contains secrets.
 type Problem struct {
 	Origin Origin
-	Key    string // dotted TOML key as it was spelled; empty when no key is meant
+	Key    string // key as written in TOML; empty if the problem is not about a key
 	Text   string // what is wrong and what is accepted
-	Usage  bool   // the command line itself is wrong
+	Usage  bool   // the command line is wrong
 }
 
-// Error gives the place, the key where the place does not name it, and the text.
+// Error returns the place, the key if the place does not contain it, and the text.
 func (p Problem) Error() string {
 	var parts []string
 	if p.Origin.Source != Default {
@@ -90,7 +89,7 @@ func (ps Problems) sort() {
 	})
 }
 
-// usage reports whether the command line is among the culprits.
+// usage reports whether the command line is wrong.
 func (ps Problems) usage() bool {
 	for _, p := range ps {
 		if p.Usage {
@@ -100,16 +99,14 @@ func (ps Problems) usage() bool {
 	return false
 }
 
-// Stop is the error of a command line that asked for an answer instead of a
-// run: --help, --version or --print-config.
+// Stop means that the command line asks for information instead of a run: --help, --version or --print-config.
 type Stop struct{ Output string }
 
-// Error names the situation; the answer itself is Output.
+// Error describes the situation; the information is in Output.
 func (s *Stop) Error() string { return "nothing to run: an answer was asked for" }
 
-// Exit prints err the way a command should end and returns the exit status: 0
-// after the answer of a [Stop] on stdout, 2 for a wrong command line, 1 for
-// everything else.
+// Exit prints err and returns the exit status: 0 and the output on stdout for a [Stop], 2 for a wrong command line, 1
+// for anything else.
 func Exit(err error, stdout, stderr io.Writer) int {
 	var stop *Stop
 	if errors.As(err, &stop) {

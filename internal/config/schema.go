@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Options say what a program's configuration has beyond its struct.
+// Options describe a program's configuration besides its struct.
 type Options struct {
 	Program string // name of the command, for the help
 	Summary string // one sentence, for the help
@@ -18,22 +18,22 @@ type Options struct {
 	Unsupported []Unsupported
 }
 
-// Alias is a released spelling that still works, with one warning.
+// Alias is a deprecated spelling, which works with a warning.
 type Alias struct {
-	Old string // dotted key; empty when there is only an old Flag
-	New string // key to write today
-	// Flag and Env are the old names where they do not follow from Old.
+	Old string // dotted key; empty if only the flag is deprecated
+	New string // current key
+	// Flag and Env are old names that do not follow from Old.
 	Flag, Env string
-	// Convert translates a value of the old meaning, decoded as the new key's type; nil = the same.
+	// Convert converts an old value, parsed with the type of the new key; nil = no change.
 	Convert func(any) any
 }
 
-// Unsupported is a key that other programs know and this one does not have.
+// Unsupported is a key of other programs that has no counterpart here.
 type Unsupported struct {
 	Key      string
 	Flag     string // where it does not follow from Key
 	Note     string // what to do instead; may be empty
-	Harmless bool   // warn and go on
+	Harmless bool   // only warn
 }
 
 // field is one setting: a leaf of the struct.
@@ -54,8 +54,7 @@ type spelling struct {
 	field          *field
 }
 
-// Schema is what [New] learnt about a configuration struct T. It is not
-// changed afterwards and may be shared.
+// Schema describes the configuration struct T. It is immutable.
 type Schema[T any] struct {
 	options     Options
 	defaults    T
@@ -66,8 +65,8 @@ type Schema[T any] struct {
 	unsupported map[string]Unsupported
 }
 
-// New reads the tags of T; defaults is the configuration when no source says
-// anything. It panics when a tag or two names do not fit together.
+// New creates a Schema from the tags of T. defaults is the configuration without any source. It panics on contradictory
+// tags or names.
 func New[T any](defaults T, o Options) *Schema[T] {
 	s := &Schema[T]{
 		options: o, defaults: defaults,
@@ -85,7 +84,7 @@ func New[T any](defaults T, o Options) *Schema[T] {
 	return s
 }
 
-// collect appends the leaves of t; above holds what its fields inherit.
+// collect appends the fields of t; above contains inherited properties.
 func (s *Schema[T]) collect(t reflect.Type, above field) {
 	for i := range t.NumField() {
 		sf := t.Field(i)
@@ -122,7 +121,7 @@ func (s *Schema[T]) describe(sf reflect.StructField, name string, above field) f
 	return f
 }
 
-// isTable reports whether fields of t are looked for inside it.
+// isTable reports whether the fields of t are settings themselves.
 func isTable(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && t != amountType && !isValue(t)
 }
@@ -224,4 +223,23 @@ func flagName(key string) string { return strings.NewReplacer(".", "-", "_", "-"
 
 func envName(key string) string {
 	return strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(key))
+}
+
+// Change is a setting with different values in two configurations.
+type Change struct {
+	Key  string
+	Live bool // takes effect on reload, without a restart
+}
+
+// Changes compares two configurations, in the order of the struct. Settings without effect are ignored.
+func (s *Schema[T]) Changes(before, after T) []Change {
+	a, b := reflect.ValueOf(&before).Elem(), reflect.ValueOf(&after).Elem()
+	var out []Change
+	for _, f := range s.fields {
+		x, y := a.FieldByIndex(f.index).Interface(), b.FieldByIndex(f.index).Interface()
+		if f.inert == "" && !reflect.DeepEqual(x, y) {
+			out = append(out, Change{Key: f.Key, Live: f.live})
+		}
+	}
+	return out
 }

@@ -12,9 +12,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// HostPort is a host:port pair to bind or dial. The host may be a name, an
-// address, or empty for any; the port is 0 to 65535. Empty means none, so
-// that a stronger source can take an address away.
+// HostPort is a host and port to bind or dial. The host may be a name, an address, or empty for all addresses. An empty
+// value means none, and can override one of a lower precedence.
 type HostPort string
 
 func parseHostPort(s string) (HostPort, error) {
@@ -48,10 +47,10 @@ func (b Bytes) String() string {
 // The zero value means not set.
 type Amount struct {
 	Bytes   Bytes
-	Percent float64 // above 0: the share counts and Bytes is zero
+	Percent float64 // if above 0, it applies and Bytes is zero
 }
 
-// Of gives the bytes that a stands for where total bytes exist.
+// Of returns the number of bytes for a total.
 func (a Amount) Of(total int64) int64 {
 	if a.Percent > 0 {
 		return int64(a.Percent / 100 * float64(total))
@@ -59,7 +58,7 @@ func (a Amount) Of(total int64) int64 {
 	return int64(a.Bytes)
 }
 
-// String gives the written form.
+// String returns the form used in configurations.
 func (a Amount) String() string {
 	if a.Percent > 0 {
 		return strconv.FormatFloat(a.Percent, 'f', -1, 64) + "%"
@@ -94,7 +93,7 @@ var (
 	rateUnits = []unit{{"Gbps", 1e9}, {"Mbps", 1e6}, {"kbps", 1e3}, {"bps", 1}}
 )
 
-// What units are called, in lower case. Sizes and durations have all the names of the Rust relay, except M for
+// Names of units in lower case. For sizes and durations they include all names known to the Rust relay, except M for
 // months.
 var (
 	byteNames = names(map[int64]string{
@@ -122,8 +121,8 @@ func names(of map[int64]string) map[string]int64 {
 	return sizes
 }
 
-// errForm says that a text has not the accepted form, and why where that is not plain; the form itself is
-// told by the caller, which knows the key.
+// errForm means that a value is not in the accepted form, with a reason if that is not obvious. The caller describes
+// the form.
 type errForm struct{ why string }
 
 func (e errForm) Error() string {
@@ -145,7 +144,7 @@ func parseAmount(s string) (Amount, error) {
 	return Amount{Bytes: n}, err
 }
 
-// ParseBytes reads what people write for a size: 4096, 512MB, 8GiB, 64k.
+// ParseBytes parses a size as people write it: 4096, 512MB, 8GiB, 64k.
 func ParseBytes(s string) (Bytes, error) {
 	s = text.Trim(s)
 	if n, err := strconv.ParseInt(s, 10, 64); err == nil && n >= 0 {
@@ -172,8 +171,8 @@ func parseRate(s string) (Rate, error) {
 	return Rate(n), err
 }
 
-// ParseDuration reads what people write for a time: 10s, 500ms, 1h30m, "1h 30m", 2 days, and all that
-// [time.ParseDuration] takes. Any number but 0 needs its unit.
+// ParseDuration parses a duration as people write it: 10s, 500ms, 1h30m, "1h 30m", 2 days, and everything that
+// [time.ParseDuration] accepts. Any number except 0 needs a unit.
 func ParseDuration(s string) (time.Duration, error) {
 	if d, err := time.ParseDuration(text.Trim(s)); err == nil {
 		return d, nil
@@ -181,7 +180,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	return parseDuration(s)
 }
 
-// parseDuration is ParseDuration for settings, which are never negative.
+// parseDuration is ParseDuration without negative values.
 func parseDuration(s string) (time.Duration, error) {
 	if s = text.Trim(s); s == "0" {
 		return 0, nil
@@ -203,7 +202,7 @@ func parseDuration(s string) (time.Duration, error) {
 	}
 }
 
-// quantity reads one number with its unit from the front of s.
+// quantity parses a number with its unit at the beginning of s.
 func quantity(s string, units map[string]int64) (n int64, rest string, err error) {
 	s = text.Trim(s)
 	digits := len(s) - len(strings.TrimLeft(s, "0123456789."))
@@ -223,7 +222,7 @@ func quantity(s string, units map[string]int64) (n int64, rest string, err error
 	return n, text.Trim(s[end:]), err
 }
 
-// scale multiplies exactly where the number is whole.
+// scale is exact for whole numbers.
 func scale(number string, size int64) (int64, error) {
 	if n, err := strconv.ParseInt(number, 10, 64); err == nil {
 		if n > math.MaxInt64/size {
@@ -238,7 +237,7 @@ func scale(number string, size int64) (int64, error) {
 	return int64(math.Round(f * float64(size))), nil
 }
 
-// formatDuration drops the zero parts that time.Duration.String keeps: 5m, not 5m0s.
+// formatDuration omits zero parts: 5m instead of 5m0s.
 func formatDuration(d time.Duration) string {
 	if d == 0 {
 		return "0s"

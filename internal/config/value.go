@@ -30,13 +30,13 @@ type Choice interface{ Choices() []string }
 // Synonyms is a [Choice] with other names for its values, in lower case.
 type Synonyms interface{ Synonyms() map[string]string }
 
-// switchValue marks a [Value] whose flag may stand without a value, for true.
+// switchValue is a [Value] whose flag may be given without a value, which means true.
 type switchValue interface{ IsBoolFlag() bool }
 
-// texts is what a flag or a variable gave, one element for each occurrence.
+// texts are the values of a flag or variable, one for each occurrence.
 type texts []string
 
-// Types with a written form of their own.
+// Types with a special syntax.
 var (
 	durationType = reflect.TypeFor[time.Duration]()
 	hostPortType = reflect.TypeFor[HostPort]()
@@ -50,7 +50,7 @@ var (
 
 func isValue(t reflect.Type) bool { return reflect.PointerTo(t).Implements(valueType) }
 
-// isSwitch reports whether the flag of t may stand alone.
+// isSwitch reports whether a flag of type t may be given without a value.
 func isSwitch(t reflect.Type) bool {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -59,10 +59,10 @@ func isSwitch(t reflect.Type) bool {
 	return t.Kind() == reflect.Bool || ok && s.IsBoolFlag()
 }
 
-// isList reports whether a flag of t may be repeated.
+// isList reports whether a flag of type t may be repeated.
 func isList(t reflect.Type) bool { return t.Kind() == reflect.Slice }
 
-// decode reads v, a TOML value or texts, as a t.
+// decode converts v, a TOML value or texts, to type t.
 func decode(t reflect.Type, v any) (reflect.Value, error) {
 	switch {
 	case isValue(t):
@@ -103,8 +103,7 @@ func decodePointer(t reflect.Type, v any) (reflect.Value, error) {
 	return p, nil
 }
 
-// decodeList reads a list; an empty text, and an empty element of one, count
-// for nothing, so that NAME= empties a list.
+// decodeList converts a list. Empty texts and elements are ignored, so NAME= sets an empty list.
 func decodeList(t reflect.Type, v any) (reflect.Value, error) {
 	var elems []any
 	switch v := v.(type) {
@@ -119,7 +118,7 @@ func decodeList(t reflect.Type, v any) (reflect.Value, error) {
 	case string:
 		elems = []any{v}
 		if parts := split(texts{v}); t.Elem().Kind() != reflect.String || t.Elem().Implements(choiceType) || manyURLs(parts) {
-			elems = anys(parts) // unlike the name of a file none of these holds a comma
+			elems = anys(parts) // unlike file names, none of these contains a comma
 		}
 	default:
 		elems = []any{v}
@@ -157,7 +156,7 @@ func decodeText(t reflect.Type, s string) (reflect.Value, error) {
 	return decodeString(t, s)
 }
 
-// decodeUint keeps the whole range, which int64 does not.
+// decodeUint supports values above the range of int64.
 func decodeUint(t reflect.Type, s string) (reflect.Value, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(text.Trim(s), "+"), 10, 64)
 	if err != nil || reflect.Zero(t).OverflowUint(n) {
@@ -191,8 +190,7 @@ func decodeTOML(t reflect.Type, v any) (reflect.Value, error) {
 	return reflect.Value{}, mismatch(t, v)
 }
 
-// decodeInt reads a bare number. A duration or a rate needs its unit: only 0
-// means the same in all of them.
+// decodeInt accepts a plain number. Durations and rates need a unit, except for 0.
 func decodeInt(t reflect.Type, n int64) (v reflect.Value, ok bool) {
 	v = reflect.New(t).Elem()
 	switch {
@@ -217,7 +215,7 @@ func decodeInt(t reflect.Type, n int64) (v reflect.Value, ok bool) {
 	return v, false
 }
 
-// decodeString reads what both TOML strings and texts may hold.
+// decodeString converts a string from TOML or a text.
 func decodeString(t reflect.Type, s string) (reflect.Value, error) {
 	var out any
 	var err error
@@ -251,8 +249,8 @@ func decodeString(t reflect.Type, s string) (reflect.Value, error) {
 	return reflect.ValueOf(out).Convert(t), nil
 }
 
-// split cuts comma lists and joins the occurrences. A comma too many adds nothing: an empty entry may mean
-// something, such as that everything is public.
+// split splits at commas and combines the occurrences. Surplus commas are ignored, since an empty entry may have a
+// meaning, such as that everything is public.
 func split(ts texts) []string {
 	var out []string
 	for _, s := range ts {
@@ -265,7 +263,7 @@ func split(ts texts) []string {
 	return out
 }
 
-// manyURLs reports whether a text with commas is several URLs and not one with commas in it.
+// manyURLs reports whether the parts are separate URLs and not one URL that contains commas.
 func manyURLs(parts []string) bool {
 	return len(parts) > 1 && !slices.ContainsFunc(parts, func(s string) bool { return !aURL.MatchString(s) })
 }

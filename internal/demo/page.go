@@ -16,28 +16,28 @@ import (
 	"github.com/moqmesh/moqmesh/web"
 )
 
-// Page is what the page has to know, which it reads as config.json: the API that seats
-// its viewer, or where there is none what the API would answer.
+// Page is what the page has to know, which it reads as config.json.
 type Page struct {
-	API    string `json:"api,omitempty"`    // URL of the control API, which may be relative to the page
-	Stream string `json:"stream,omitempty"` // id of the stream to watch there
-
-	Relays       []Relay `json:"relays,omitempty"`            // without an API
-	Broadcast    string  `json:"broadcast,omitempty"`         // likewise, relative to the relays' URLs
-	Fingerprints string  `json:"relay_cert_sha256,omitempty"` // likewise, of generated certificates, separated by commas
+	API    string  `json:"api"`              // URL of the control API, which may be relative to the page
+	Stream string  `json:"stream"`           // id of the stream to watch there
+	Camera *Camera `json:"camera,omitempty"` // of the page's visitor; nil = none
 
 	WebSockets map[string]string `json:"websockets,omitempty"` // paths of the page by which relays take WebSockets, by the origins of their URLs
 	Links      []Link            `json:"links,omitempty"`      // to other pages
 
-	Connect []string          `json:"-"` // URLs beside its own that the page may connect to
-	Behind  map[string]string `json:"-"` // URLs of other servers, by the path at which the page's has them; what is below a path that ends in a slash is, too
+	Connect []string `json:"-"` // URLs beside its own that the page may connect to
+	// Kill ends the relay of that id, at the push of a button; nil = there is none.
+	Kill   func(relay string) error `json:"-"`
+	Behind map[string]string        `json:"-"` // URLs of other servers, by the path at which the page's has them; what is below a path that ends in a slash is, too
 }
 
-// Relay is one that the page may watch from.
-type Relay struct {
-	URL    string `json:"url"`
-	Region string `json:"region"`
-	ID     string `json:"id"`
+// Camera is where the page may publish its visitor's camera. Who comes last is seen.
+type Camera struct {
+	Stream      string `json:"stream"` // id, to watch it
+	URL         string `json:"url"`    // of the relay, with the broadcast as its path
+	Token       string `json:"token"`
+	Certificate string `json:"certificate"` // SHA-256 of the relay's
+	Share       string `json:"share"`       // URL where others watch
 }
 
 // Link leads to another page.
@@ -66,7 +66,10 @@ func (p Page) Serve(ctx context.Context, ln net.Listener) error {
 
 // Handler serves the page, its config.json, the time, and what is behind it.
 func (p Page) Handler() (http.Handler, error) {
-	config, err := json.Marshal(p)
+	config, err := json.Marshal(struct {
+		Page
+		Kills bool `json:"kills,omitempty"`
+	}{p, p.Kill != nil})
 	if err != nil {
 		return nil, err
 	}
@@ -88,6 +91,9 @@ func (p Page) Handler() (http.Handler, error) {
 		w.Write(config)
 	})))
 	mux.Handle("GET /time", own(http.HandlerFunc(serveTime)))
+	if p.Kill != nil { // for no page but ours
+		mux.Handle("POST /kill/{relay}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.serveKill)))
+	}
 	mux.Handle("/", own(http.FileServerFS(web.Files)))
 	for path, raw := range p.Behind {
 		target, err := url.Parse(raw)
@@ -99,7 +105,15 @@ func (p Page) Handler() (http.Handler, error) {
 	return mux, nil
 }
 
-// serveTime tells the time of this machine, whose clock is in the pictures, in milliseconds since 1970.
+func (p Page) serveKill(w http.ResponseWriter, r *http.Request) {
+	if err := p.Kill(r.PathValue("relay")); err != nil {
+		http.Error(w, err.Error(), http.StatusNotFound)
+		return
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// serveTime tells the time of this machine, by whose clock the film was sent, in milliseconds since 1970.
 func serveTime(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	fmt.Fprintf(w, "%.3f", float64(time.Now().UnixMicro())/1000)
@@ -108,7 +122,7 @@ func serveTime(w http.ResponseWriter, _ *http.Request) {
 // policy lets the page load its own files and connect where it has to, nowhere else.
 func (p Page) policy() (string, error) {
 	var policy strings.Builder
-	policy.WriteString("default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
+	policy.WriteString("default-src 'self'; media-src 'self' blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
 	for _, raw := range p.Connect {
 		u, err := url.Parse(raw)
 		if err != nil {

@@ -3,18 +3,19 @@ package demo
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
 var testPage = Page{
-	Relays:    []Relay{{URL: "https://127.0.0.1:4443/", Region: "eu", ID: "eu-edge"}},
-	Broadcast: "demo",
-	Connect:   []string{"https://127.0.0.1:4443/", "ws://127.0.0.1:4443/", "http://127.0.0.1:8080/v1/"},
+	API: "/", Stream: "st_x",
+	Connect: []string{"https://127.0.0.1:4443/", "ws://127.0.0.1:4443/", "http://127.0.0.1:8080/v1/"},
 }
 
 func get(t *testing.T, h http.Handler, path string) *httptest.ResponseRecorder {
@@ -41,7 +42,7 @@ func TestPage(t *testing.T) {
 	if w := get(t, h, "/embed.go"); w.Code != http.StatusNotFound {
 		t.Errorf("/embed.go: status %d, want 404", w.Code)
 	}
-	const want = `{"relays":[{"url":"https://127.0.0.1:4443/","region":"eu","id":"eu-edge"}],"broadcast":"demo"}`
+	const want = `{"api":"/","stream":"st_x"}`
 	if got := get(t, h, "/config.json").Body.String(); got != want {
 		t.Errorf("config.json is %s, want %s", got, want)
 	}
@@ -77,6 +78,34 @@ func TestBehindPage(t *testing.T) {
 	other.Close()
 	if w := get(t, h, "/v1/x"); w.Code != http.StatusBadGateway {
 		t.Errorf("status %d without the API, want 502", w.Code)
+	}
+}
+
+// The button of the page kills a relay; another site's page cannot.
+func TestPageKills(t *testing.T) {
+	var killed []string
+	h, err := Page{Kill: func(relay string) error {
+		killed = append(killed, relay)
+		if relay != "eu-edge" {
+			return errors.New("there is no such relay")
+		}
+		return nil
+	}}.Handler()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		relay, site string
+		want        int
+	}{{"eu-edge", "same-origin", http.StatusNoContent}, {"eu-edge", "cross-site", http.StatusForbidden}, {"x", "same-origin", http.StatusNotFound}} {
+		req, w := httptest.NewRequest("POST", "/kill/"+tt.relay, nil), httptest.NewRecorder()
+		req.Header.Set("Sec-Fetch-Site", tt.site)
+		if h.ServeHTTP(w, req); w.Code != tt.want {
+			t.Errorf("%s asks to kill %s: status %d, want %d", tt.site, tt.relay, w.Code, tt.want)
+		}
+	}
+	if want := []string{"eu-edge", "x"}; !slices.Equal(killed, want) {
+		t.Errorf("killed %q, want %q", killed, want)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"runtime"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -26,6 +27,8 @@ type Process struct {
 	// Again is how long after its end it is started again; 0 = its end is an error. So is one
 	// within that time of its start, unless somebody has killed it.
 	Again time.Duration
+	// Kill kills the program with each value, as "kill -9" does.
+	Kill <-chan struct{}
 }
 
 // Run runs the program until ctx ends, then interrupts it, waits and returns nil. That it
@@ -72,6 +75,17 @@ func (p Process) once(ctx context.Context) (killed bool, err error) {
 	if err := cmd.Start(); err != nil {
 		return false, fmt.Errorf("start %s: %w", p.Name, err)
 	}
+	var killer sync.WaitGroup
+	ended := make(chan struct{})
+	killer.Go(func() {
+		select {
+		case <-p.Kill:
+			cmd.Process.Kill()
+		case <-ended:
+		}
+	})
+	defer killer.Wait()
+	defer close(ended)
 	if p.PIDFile != "" {
 		if err = os.WriteFile(p.PIDFile, []byte(strconv.Itoa(cmd.Process.Pid)+"\n"), 0o600); err != nil {
 			cmd.Cancel()

@@ -89,6 +89,28 @@ func TestProcessStartsAgain(t *testing.T) {
 	}
 }
 
+func TestProcessIsKilled(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	r, w := io.Pipe()
+	kill, done := make(chan struct{}), make(chan error, 1)
+	go func() {
+		done <- Process{
+			Name: "child", Program: "sleep", Args: []string{"60"}, Log: testLog(t, new(strings.Builder)), Notices: w, Again: time.Hour, Kill: kill,
+		}.Run(ctx)
+		w.Close()
+	}()
+	kill <- struct{}{}
+	lines := bufio.NewScanner(r)
+	if !lines.Scan() || lines.Text() != "child has ended (signal: killed); it starts again in 1h0m0s" {
+		t.Errorf("killed, it says %q", lines.Text())
+	}
+	cancel()
+	io.Copy(io.Discard, r)
+	if err := <-done; err != nil {
+		t.Error(err)
+	}
+}
+
 // A program that is killed soon after its start comes back, one that gives up does not.
 func TestProcessIsKilledEarly(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())

@@ -1,3 +1,5 @@
+// Package hostcheck compares the limits of the operating system with the needs of a relay's configuration, and names
+// the command that fixes a shortage. [Read] reads the limits, [Evaluate] compares them.
 package hostcheck
 
 import (
@@ -6,8 +8,7 @@ import (
 	"strings"
 )
 
-// Readings are the limits of this process and its kernel. A zero value means
-// that the reading is not known; it is then not judged.
+// Readings are the limits of this process and the kernel. Zero values are unknown and not compared.
 type Readings struct {
 	OpenFiles     uint64 // soft RLIMIT_NOFILE
 	ReceiveBuffer int64  // net.core.rmem_max, bytes
@@ -16,21 +17,21 @@ type Readings struct {
 	GSODisabled   bool   // QUIC_GO_DISABLE_GSO is set
 }
 
-// FilesForClients is how many of the open files clients may take up, so that the relay
-// itself goes on. Zero: not known.
+// FilesForClients returns the number of open files that clients may use, so that enough remain for the relay itself; 0
+// = unknown.
 func (r Readings) FilesForClients() uint64 { return r.OpenFiles - min(reservedFiles, r.OpenFiles/2) }
 
-// Demand is what the configuration may ask for.
+// Demand is what the configuration needs.
 type Demand struct {
 	Sessions uint64 // sessions at a time; 0 = no limit
 	GSO      bool   // segmentation offload is wanted
 }
 
-// Finding is one shortage.
+// Finding is a shortage.
 type Finding struct {
-	Check string `json:"check"` // name of the reading, such as "open files"
-	Text  string `json:"text"`  // what was found and what is wanted
-	Cure  string `json:"cure"`  // command to run or line to write
+	Check string `json:"check"` // name of the limit, such as "open files"
+	Text  string `json:"text"`  // the limit and the need
+	Cure  string `json:"cure"`  // command to run or line to add
 }
 
 // String gives text and cure on one line.
@@ -47,7 +48,7 @@ const (
 	gsoKernel = 5
 )
 
-// Evaluate lists the shortages, most harmful first.
+// Evaluate returns the shortages, the worst first.
 func Evaluate(r Readings, d Demand) []Finding {
 	var out []Finding
 	out = append(out, openFiles(r.OpenFiles, d.Sessions)...)
@@ -59,8 +60,8 @@ func Evaluate(r Readings, d Demand) []Finding {
 	return out
 }
 
-// openFiles counts one file for each session: QUIC shares a socket, WebSocket
-// and TCP do not, and a viewer chooses.
+// openFiles assumes one file for each session: QUIC sessions share a socket, but WebSocket and TCP sessions do not, and
+// clients choose.
 func openFiles(have, sessions uint64) []Finding {
 	want, why := uint64(unboundedFiles), "no limits.sessions is set"
 	if sessions > 0 {
@@ -102,7 +103,7 @@ func offload(r Readings) []Finding {
 	return nil
 }
 
-// gsoDisabled reads the variable as quic-go does: any true value turns it off.
+// gsoDisabled parses the variable like quic-go.
 func gsoDisabled(v string) bool {
 	off, err := strconv.ParseBool(v)
 	return err == nil && off

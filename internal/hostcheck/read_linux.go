@@ -8,8 +8,7 @@ import (
 	"syscall"
 )
 
-// Read takes the readings of this process. What cannot be read stays unknown;
-// the error says why, the other readings are valid.
+// Read reads the limits. If some cannot be read, the error says why, and the others are valid.
 func Read() (Readings, error) {
 	r := Readings{GSODisabled: gsoDisabled(os.Getenv("QUIC_GO_DISABLE_GSO"))}
 	var limit syscall.Rlimit
@@ -29,7 +28,7 @@ func Read() (Readings, error) {
 	return r, err
 }
 
-// number reads a file that holds one. In a container without it, it is unknown.
+// number reads a file with a number; 0 = it does not exist, as in some containers.
 func number(name string) (int64, error) {
 	b, err := os.ReadFile(name)
 	if os.IsNotExist(err) {

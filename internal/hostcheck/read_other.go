@@ -4,7 +4,7 @@ package hostcheck
 
 import "os"
 
-// Read knows only the environment here; the other readings stay unknown.
+// Read only reads the environment here.
 func Read() (Readings, error) {
 	return Readings{GSODisabled: gsoDisabled(os.Getenv("QUIC_GO_DISABLE_GSO"))}, nil
 }

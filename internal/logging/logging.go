@@ -1,28 +1,29 @@
-// Package logging makes the log of a program that runs for long, as its configuration asks.
+// Package logging creates the loggers of long-running programs.
 package logging
 
 import (
 	"bytes"
 	"io"
 	"log/slog"
+	"regexp"
 )
 
-// Config says what is written, and how.
+// Config is the configuration of a logger.
 type Config struct {
-	Level  Level  `key:"level" reload:"live" help:"least severe level that is written"`
-	Format Format `key:"format" help:"form of a line"`
+	Level  Level  `key:"level" reload:"live" help:"least severe messages to write"`
+	Format Format `key:"format" help:"format of log lines"`
 }
 
-// Default is what programs begin with.
+// Default is the default configuration.
 var Default = Config{Level: "info", Format: "text"}
 
-// Level is the least severe log level that is written.
+// Level is the lowest severity that is logged.
 type Level string
 
-// Choices lists the levels, most severe first. "trace" is as "debug".
+// Choices returns the levels, most severe first. "trace" is the same as "debug".
 func (Level) Choices() []string { return []string{"error", "warn", "info", "debug", "trace"} }
 
-// Synonyms are the numbers by which the Rust relay knows them too, and what others write.
+// Synonyms are the numbers used by the Rust relay, and common variants.
 func (Level) Synonyms() map[string]string {
 	return map[string]string{"1": "error", "2": "warn", "3": "info", "4": "debug", "5": "trace", "warning": "warn", "err": "error"}
 }
@@ -46,7 +47,7 @@ type Format string
 // Choices lists the forms.
 func (Format) Choices() []string { return []string{"text", "json"} }
 
-// New makes the logger that a configuration asks for. Its level can be moved. While w takes nothing lines are lost.
+// New creates a logger. Its level can be changed. Lines are dropped while w blocks.
 func New(w io.Writer, c Config) (*slog.Logger, *slog.LevelVar) {
 	level := new(slog.LevelVar)
 	level.Set(c.Level.Level())
@@ -62,4 +63,15 @@ func New(w io.Writer, c Config) (*slog.Logger, *slog.LevelVar) {
 		to(&line).Error("log was not read; lines are missing", "skipped", lost)
 		return line.Bytes()
 	}}), level
+}
+
+var (
+	localPort = regexp.MustCompile(`\S+:\d+->`)
+	timeOfDay = regexp.MustCompile(`current time \S+ is`)
+)
+
+// Steady removes the parts of an error's text that differ although the problem is the same: local ports, and the time
+// at which a certificate was checked. Use it for comparing errors, and for reports that should not change.
+func Steady(text string) string {
+	return timeOfDay.ReplaceAllString(localPort.ReplaceAllString(text, ""), "it is")
 }

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// lossy is a log that nobody has to wait for: when whoever reads it has stopped to (a pager, a container's log driver, a
-// journal that hangs), lines are lost, and sessions are not. Only one Write at a time.
+// lossy is a writer that never blocks for long. While nobody reads the log (a pager, a log driver or a journal that
+// hangs), lines are dropped instead of delaying sessions. Only one Write at a time.
 type lossy struct {
 	w    io.Writer
-	busy chan struct{}         // holds one token while w is written to
-	lost int                   // lines since the last one that was taken
-	note func(lost int) []byte // the line that says so
+	busy chan struct{}         // held while w is being written to
+	lost int                   // lines dropped since the last one that was written
+	note func(lost int) []byte // returns the line that reports them
 }
 
-// logPatience is how long a line may take before it is left to itself, and the next ones are lost.
-const logPatience = time.Second
+// writeTimeout is how long Write waits for a line to be written. The following lines are then dropped.
+const writeTimeout = time.Second
 
-// Write returns when the line is written, or logPatience is at its end.
+// Write returns when the line is written, or after writeTimeout.
 func (l *lossy) Write(line []byte) (int, error) {
 	select {
 	case l.busy <- struct{}{}:
@@ -32,12 +32,12 @@ func (l *lossy) Write(line []byte) (int, error) {
 		l.lost = 0
 	}
 	done := make(chan struct{})
-	go func() { // nobody can wait for it: that is the point
+	go func() { // not waited for, because it may block forever
 		defer close(done)
 		defer func() { <-l.busy }()
 		_, _ = l.w.Write(text)
 	}()
-	late := time.NewTimer(logPatience)
+	late := time.NewTimer(writeTimeout)
 	defer late.Stop()
 	select {
 	case <-done:

@@ -1,4 +1,4 @@
-// Package notify tells the service manager how a program is (sd_notify).
+// Package notify reports the state of a program to systemd (sd_notify).
 package notify
 
 import (
@@ -6,13 +6,13 @@ import (
 	"os"
 )
 
-// The states that programs tell.
+// The states.
 const (
 	Ready    = "READY=1"
 	Stopping = "STOPPING=1"
 )
 
-// Tell sends a state to the service manager, where there is one.
+// Tell sends a state to systemd, if the program runs under it.
 func Tell(state string) {
 	addr := os.Getenv("NOTIFY_SOCKET")
 	if addr == "" {
@@ -20,7 +20,7 @@ func Tell(state string) {
 	}
 	c, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: addr, Net: "unixgram"})
 	if err != nil {
-		return // it will notice by its own time-out
+		return // systemd has its own timeout
 	}
 	defer c.Close()
 	c.Write([]byte(state))

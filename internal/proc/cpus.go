@@ -11,28 +11,26 @@ import (
 	"time"
 )
 
-// CPUs reads again and again what this process may use of the machine's CPUs. Make it with [FindCPUs].
+// CPUs reports what this process may use of the machine's CPUs. Create it with [FindCPUs].
 type CPUs struct {
 	root   fs.FS
-	quotas []string // folders of our control groups with a CPU controller, and of those above
-	v2     []bool   // of quotas: which version's files they have
+	quotas []string // directories of our control groups with a CPU controller, and of their parents
+	v2     []bool   // whether quotas[i] is of version 2
 }
 
 // CPUTime is one reading of [CPUs].
 type CPUTime struct {
-	// Used is what this process has used since it began, in steps of 10 ms.
+	// Used is the CPU time of this process, in steps of 10 ms.
 	Used time.Duration
-	// Idle is the time since the machine began in which the CPUs that we may run on had nothing to do, summed over them,
-	// in steps of 10 ms.
+	// Idle is the idle time of the CPUs that we may run on, since boot, in steps of 10 ms.
 	Idle time.Duration
-	// Usable is how many CPUs we can use up at once: those that we may run on, or what the tightest quota of a control
-	// group grants.
+	// Usable is the number of CPUs that we can use: those that we may run on, or the lowest quota of a control group.
 	Usable float64
-	// Periods counts those of all quotas in which we ran, Throttled those in which a quota was used up.
+	// Periods counts the periods of all quotas in which we ran, Throttled those in which a quota was used up.
 	Periods, Throttled uint64
 }
 
-// FindCPUs looks for the quotas of this process. It cannot fail: a system without any has none.
+// FindCPUs finds the quotas of this process, if any.
 func FindCPUs() *CPUs { return findCPUs(os.DirFS("/")) }
 
 func findCPUs(root fs.FS) *CPUs {

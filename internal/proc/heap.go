@@ -2,17 +2,17 @@ package proc
 
 import "runtime/metrics"
 
-// Heap is what the Go runtime says of its memory, in bytes.
+// Heap is the memory use reported by the Go runtime, in bytes.
 type Heap struct {
-	// Live is what the last collection found in use.
+	// Live is the heap in use at the last garbage collection.
 	Live uint64
-	// Collection numbers it.
+	// Collection is the number of that collection.
 	Collection uint64
-	// Beside is what the runtime holds beside the heap: stacks and its own records.
+	// Beside is the memory of the runtime outside the heap, such as stacks.
 	Beside uint64
-	// Percent is GOGC: how much garbage may pile up before the next collection, as a share of Live.
+	// Percent is GOGC: how much the heap may grow until the next collection, relative to Live.
 	Percent uint64
-	// Limit is GOMEMLIMIT: close to it Go collects more often.
+	// Limit is GOMEMLIMIT.
 	Limit uint64
 }
 
@@ -32,10 +32,10 @@ func ReadHeap() Heap {
 	return h
 }
 
-// garbageShare is the part of a limited heap that is left to garbage: with less the collector would hardly rest.
+// garbageShare is the fraction of a limited heap reserved for garbage. With less, the collector would run all the time.
 const garbageShare = 8
 
-// Room returns how many bytes may be in use on the heap so that the process stays below total, garbage included.
+// Room returns how many bytes of live heap keep the process, including garbage, below total.
 func (h Heap) Room(total uint64) uint64 {
 	heap := total - min(h.Beside, total)
 	room := uint64(float64(heap) * 100 / (100 + float64(h.Percent)))

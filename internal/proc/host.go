@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// Host is one reading of the whole machine, whatever of it this process may use.
+// Host is the state of the whole machine.
 type Host struct {
-	// Busy and Idle are CPU time since the machine began, summed over its CPUs, in steps of 10 ms. Waiting for disks
-	// is idle; what a hypervisor took away is busy.
+	// Busy and Idle are the CPU times since boot, summed over all CPUs, in steps of 10 ms. Waiting for IO counts as
+	// idle, time stolen by a hypervisor as busy.
 	Busy, Idle time.Duration
-	// CPUs is the number of CPUs that are on line.
+	// CPUs is the number of online CPUs.
 	CPUs int
-	// Total and Available are the machine's memory and what of it can be taken before it swaps, in bytes.
+	// Total and Available are the machine's memory, and what can be used without swapping, in bytes.
 	Total, Available uint64
 }
 

@@ -1,3 +1,8 @@
+// Package proc reads figures about processes and memory from Linux: [Read] and [ReadProcess] for a process, [ReadHost]
+// for the machine, [ReadMemory] and [CPUs] for what this process may use, including the limits of control groups. On
+// systems without /proc they return an error that wraps fs.ErrNotExist.
+//
+// The readers work with any fs.FS, so that tests can provide the files.
 package proc
 
 import (
@@ -9,8 +14,7 @@ import (
 	"time"
 )
 
-// tick is the unit of CPU times in /proc. The kernel's interface to user space has it at 1/100 s whatever its own
-// timer does.
+// tick is the unit of CPU times in /proc, which does not depend on the kernel's timer.
 const tick = 10 * time.Millisecond
 
 // stat is what we use of /proc/PID/stat.
@@ -71,7 +75,7 @@ func parseCount(b []byte, name string) uint64 {
 	return n
 }
 
-// field returns what stands behind "name:" at the beginning of a line, empty when there is none.
+// field returns the text behind "name:" at the beginning of a line, or "".
 func field(b []byte, name string) string {
 	for line := range bytes.Lines(b) {
 		if v, ok := bytes.CutPrefix(line, []byte(name+":")); ok {

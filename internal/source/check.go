@@ -10,24 +10,24 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// reader brings the documents at the locations. One call at a time.
+// reader reads the documents of a source. It is used by one goroutine at a time.
 type reader interface {
-	// read returns one document for each location, each within the bound.
+	// read returns one document for each location, within the size limit, or none if the answer is cached.
 	read(ctx context.Context) (answer, error)
-	// refuse drops what was read last, so that no cache answers with it again.
+	// refuse drops cached documents, because the parser has rejected them.
 	refuse()
-	// shares says that a caller may take the outcome of a read that began before it asked.
+	// shares reports whether callers that waited for a read may use its result.
 	shares() bool
 }
 
-// answer is what a reader brought.
+// answer is the result of a read.
 type answer struct {
 	docs   [][]byte
-	cached bool          // still fresh by its own word: nobody was asked
-	every  time.Duration // time until the next request is due; zero = the period
+	cached bool          // still fresh, so there was no request; the last documents were valid
+	every  time.Duration // time until the next request; zero = the period
 }
 
-// refusal is content that was read and that the parser does not take.
+// refusal means that the parser has rejected the content.
 type refusal struct {
 	from string
 	err  error
@@ -36,18 +36,22 @@ type refusal struct {
 func (r *refusal) Error() string { return fmt.Sprintf("parse %s: %v", r.from, r.err) }
 func (r *refusal) Unwrap() error { return r.err }
 
-// check reads once and settles what becomes of the value. The caller holds the busy token.
+// check reads the locations once and updates the value. The caller must hold busy.
 func (s *Source[T]) check(ctx context.Context) error {
 	a, err := s.reader.read(ctx)
 	if err != nil && ctx.Err() != nil {
-		return context.Cause(ctx) // we stopped asking: that says nothing of the source
+		return context.Cause(ctx) // the caller gave up, which says nothing about the source
 	}
 	defer s.checks.Add(1)
 	if err != nil {
 		return s.fail(fmt.Errorf("read %s: %w", s.from, err))
 	}
+	if a.cached {
+		s.confirm(a)
+		return nil
+	}
 	for i, doc := range a.docs {
-		a.docs[i] = text.Decode(doc) // as editors save it; what is no text stays as it is
+		a.docs[i] = text.Decode(doc) // as saved by editors; binary data stays as it is
 	}
 	switch sum := digest(a.docs); {
 	case s.good.seen && s.good.sum == sum:
@@ -61,7 +65,7 @@ func (s *Source[T]) check(ctx context.Context) error {
 	}
 }
 
-// adopt parses content that differs from the value in use and from what was refused last.
+// adopt parses content that differs from the current value and from the content rejected last.
 func (s *Source[T]) adopt(a answer, sum [sha256.Size]byte) error {
 	first := !s.good.seen
 	if !first && s.cfg.Lines.Reloading != "" {
@@ -83,18 +87,18 @@ func (s *Source[T]) adopt(a answer, sum [sha256.Size]byte) error {
 	return nil
 }
 
-// confirm notes that the locations hold the value in use.
+// confirm records that the locations contain the current value.
 func (s *Source[T]) confirm(a answer) {
 	s.mu.Lock()
 	recovered := s.status.confirm(time.Now(), a, s.cfg.Period)
-	s.grumble = grumble{}
 	s.mu.Unlock()
+	s.failures.Clear("")
 	if recovered {
 		s.cfg.Log.Info("source readable again", "source", s.from)
 	}
 }
 
-// fail notes that the value in use could not be brought up to date, and returns why.
+// fail records why the value could not be updated, and returns that.
 func (s *Source[T]) fail(err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +106,7 @@ func (s *Source[T]) fail(err error) error {
 	return err
 }
 
-// announce wakes everybody who waits for a new value.
+// announce notifies callers that wait for a new value.
 func (s *Source[T]) announce() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,7 +115,8 @@ func (s *Source[T]) announce() {
 	s.changed.Open()
 }
 
-// digest tells contents apart; lengths keep a byte from wandering between two documents.
+// digest returns a hash of all documents. It includes their lengths, so that moving a byte from one to the next changes
+// it.
 func digest(docs [][]byte) (sum [sha256.Size]byte) {
 	h := sha256.New()
 	var length [8]byte

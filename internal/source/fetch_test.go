@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
 // server is an HTTP server whose next answers a test chooses. It counts requests and connections.
@@ -123,10 +123,10 @@ func TestNineFailuresKeepTheValue(t *testing.T) {
 
 			f := s.reader.(*fetcher)
 			if tc.want == "timed out" { // the other cases answer, however slow the machine is
-				f.cfg.timeout = 300 * time.Millisecond
+				f.timeout = 300 * time.Millisecond
 			}
 			if tc.url != "" {
-				f.cfg.url = tc.url + "/?jwt=s3cret"
+				f.at.url = tc.url + "/?jwt=s3cret"
 			} else {
 				srv.answer(tc.handler)
 			}
@@ -140,7 +140,7 @@ func TestNineFailuresKeepTheValue(t *testing.T) {
 				t.Errorf("value %d, status %+v; want 7 and three failures", s.Get(), st)
 			}
 
-			f.cfg.url = srv.URL
+			f.at.url = srv.URL
 			srv.answer(etagged("9", "no-cache"))
 			mustLoad(t, s)
 			if st := s.Status(); s.Get() != 9 || st.Err != nil {
@@ -259,7 +259,7 @@ func TestNoStoreKeepsNothing(t *testing.T) {
 	s := mustNew(t, Config[int]{Locations: []string{srv.URL}, Parse: One(number), Client: srv.Client()})
 	srv.answer(etagged("7", "no-store"))
 	mustLoad(t, s)
-	if s.reader.(*fetcher).stored != nil {
+	if s.reader.(*fetcher).at.stored != nil {
 		t.Error("an answer with no-store was stored")
 	}
 }
@@ -408,9 +408,9 @@ func TestClockIsSetBack(t *testing.T) {
 		tr := &tripper{body: "7", header: http.Header{"Cache-Control": {"max-age=60"}, "Date": {now}}}
 		s := mustNew(t, Config[int]{Locations: []string{"http://a.test"}, Parse: One(number), Client: &http.Client{Transport: tr}})
 		mustLoad(t, s)
-		f := s.reader.(*fetcher)
+		f := s.reader.(*fetcher).at
 		ahead := time.Now().UTC().AddDate(1, 0, 0).Format(http.TimeFormat)
-		f.stored = slot(strings.Replace(string(f.stored), now, ahead, 1))
+		f.stored = oneSlot(strings.Replace(string(f.stored), now, ahead, 1))
 		if !strings.Contains(string(f.stored), ahead) {
 			t.Fatalf("stored without a date: %s", f.stored)
 		}

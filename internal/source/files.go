@@ -9,11 +9,10 @@ import (
 	"os"
 )
 
-// files reads local files, all of them at every check: contents decide, since a size and a time stamp can stay the
-// same when a file does not.
+// files reads local files. It reads them at every check, because changed content can have the same size and time stamp.
 type files struct {
 	paths  []string
-	hidden []bool // whose names are not shown
+	hidden []bool // file names that may be secrets
 	max    int64
 }
 
@@ -22,7 +21,7 @@ func (f files) read(context.Context) (answer, error) {
 	for i, path := range f.paths {
 		doc, err := readFile(path, f.max)
 		if missing, ok := errors.AsType[*fs.PathError](err); ok && f.hidden[i] {
-			err = missing.Err // the location is told, without the name
+			err = missing.Err // the caller adds the location without the name
 		}
 		if err != nil {
 			return answer{}, err
@@ -35,7 +34,7 @@ func (f files) read(context.Context) (answer, error) {
 func (f files) refuse()      {}
 func (f files) shares() bool { return false }
 
-// readFile reads a regular file of at most limit bytes. Opening anything else might block for ever.
+// readFile reads a regular file of at most limit bytes. Opening anything else might block forever.
 func readFile(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -58,7 +57,7 @@ func readFile(path string, limit int64) ([]byte, error) {
 
 var errTooLong = errors.New("longer than allowed")
 
-// readBounded reads r to its end, which must come within limit bytes.
+// readBounded reads r to the end, which must come within limit bytes.
 func readBounded(r io.Reader, limit int64) ([]byte, error) {
 	doc, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err != nil {

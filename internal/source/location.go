@@ -10,16 +10,16 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// locations is where a source reads: files, or one address.
+// locations are the files or the address of a source.
 type locations struct {
 	files []string // absolute
-	// hidden says for each file that its name may be a secret.
+	// hidden marks file names that may be secrets.
 	hidden []bool
 	url    string
 	shown  string
 }
 
-// Redact returns location as it may be logged: without the query, fragment and credentials of a URL.
+// Redact returns location without query, fragment and credentials, for logs.
 func Redact(location string) string {
 	scheme, _, ok := strings.Cut(location, "://")
 	if !ok {
@@ -32,7 +32,7 @@ func Redact(location string) string {
 	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 }
 
-// Check says what is wrong with a location, without looking there.
+// Check validates a location without accessing it.
 func Check(location string) error {
 	_, err := parseLocations([]string{location})
 	return err
@@ -98,7 +98,7 @@ func (at *locations) addFileURL(location string) error {
 	return at.addFile(u.Path)
 }
 
-// addURL does not repeat the parser's error: it quotes the whole URL.
+// addURL hides the parser's error, because it contains the URL.
 func (at *locations) addURL(location string) error {
 	u, err := url.Parse(location)
 	if err != nil || u.Host == "" {

@@ -9,8 +9,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/logging"
 )
 
-// Run keeps the value up to date until ctx ends and returns its cause. It begins with a check, unless the source is an
-// address that Load has asked already. While there is no value at all it checks more often than each period. Run it once.
+// Run updates the value until ctx ends, and returns its cause. It starts with a check, unless the source is an address
+// that Load has already requested. Until there is a first value it checks more often. Run it once.
 func (s *Source[T]) Run(ctx context.Context) error {
 	defer s.watch.close()
 	tick := time.NewTicker(s.cfg.Period)
@@ -41,19 +41,19 @@ func (s *Source[T]) Run(ctx context.Context) error {
 			burst.clear()
 			s.refresh(ctx)
 		case _, ok := <-s.watch.events():
-			s.stir(ok, &burst, settle)
-		case _, ok := <-s.watch.errors(): // most often an overflow: events were lost
-			s.stir(ok, &burst, settle)
+			s.onWatchEvent(ok, &burst, settle)
+		case _, ok := <-s.watch.errors(): // usually an overflow, so events were lost
+			s.onWatchEvent(ok, &burst, settle)
 		}
 	}
 }
 
-// firstWait is the time until the second check where the first one brought no value. It doubles from there up to a
-// period: what we start together with is there in a moment, and nothing works before.
+// firstWait is the time until the second check if the first one brought no value. It doubles up to the period. Programs
+// that start together need each other within moments.
 const firstWait = time.Second
 
-// stir answers to the watcher: an event sets the time of the next check, a closed channel ends the watcher.
-func (s *Source[T]) stir(ok bool, burst *debounce, settle *time.Timer) {
+// onWatchEvent schedules a check after an event, and closes the watcher if its channel is closed.
+func (s *Source[T]) onWatchEvent(ok bool, burst *debounce, settle *time.Timer) {
 	if !ok {
 		s.watch.close()
 		s.noteWatch(errors.New("file watcher ended"))
@@ -62,32 +62,28 @@ func (s *Source[T]) stir(ok bool, burst *debounce, settle *time.Timer) {
 	settle.Reset(time.Until(burst.add(time.Now())))
 }
 
-// refresh watches where the files are now, then checks. In this order nothing slips between the two: what changes after
-// arm gives an event.
+// refresh updates the watched directories and then checks. In this order no change is missed.
 func (s *Source[T]) refresh(ctx context.Context) {
 	if len(s.watch.files) > 0 {
 		s.noteWatch(s.watch.arm())
 	}
 	if err := s.Load(ctx); err != nil && ctx.Err() == nil {
-		s.complain(err)
+		s.logFailure(err)
 	}
 }
 
-// complain logs why the old value stays. Load leaves that to its caller; here there is none.
-func (s *Source[T]) complain(err error) {
+// logFailure logs why the old value stays in use. Load returns the error instead.
+func (s *Source[T]) logFailure(err error) {
 	line := s.cfg.Lines.Unreadable
 	if _, ok := errors.AsType[*refusal](err); ok {
 		line = s.cfg.Lines.refused(err)
 	}
-	s.mu.Lock()
-	say, repeats := s.grumble.next(time.Now(), logging.Steady(err.Error()))
-	s.mu.Unlock()
-	if say {
+	if repeats, ok := s.failures.Allow(time.Now(), "", logging.Steady(err.Error())); ok {
 		s.cfg.Log.Warn(line, "source", s.from, "err", err, "repeats", repeats)
 	}
 }
 
-// noteWatch keeps whether notifications work and logs when they stop to.
+// noteWatch records whether notifications work, and logs when they stop.
 func (s *Source[T]) noteWatch(err error) {
 	s.mu.Lock()
 	known := s.unwatched

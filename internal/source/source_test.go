@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -219,29 +219,6 @@ func TestLines(t *testing.T) {
 	want := map[string]int{"reloading n": 4, "reloaded n": 2, "cannot read n": 1, "bad n": 1, "odd n": 1, "readable again": 1}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("log lines (-want +got):\n%s", diff)
-	}
-}
-
-func TestGrumble(t *testing.T) {
-	at := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
-	var g grumble
-	for i, step := range []struct {
-		after   time.Duration
-		what    string
-		say     bool
-		repeats int
-	}{
-		{0, "a", true, 0},
-		{time.Second, "a", false, 0},
-		{2 * time.Second, "a", false, 0},
-		{3 * time.Second, "b", true, 2},
-		{4 * time.Second, "b", false, 0},
-		{3*time.Second + grumbleEvery, "b", true, 1},
-	} {
-		say, repeats := g.next(at.Add(step.after), step.what)
-		if say != step.say || repeats != step.repeats {
-			t.Errorf("step %d: next(%q) = %v, %d, want %v, %d", i, step.what, say, repeats, step.say, step.repeats)
-		}
 	}
 }
 

@@ -2,28 +2,28 @@ package source
 
 import "time"
 
-// Status tells how a source is doing. It is a copy.
+// Status is a snapshot of the state of a source.
 type Status struct {
-	// From names the locations without query and credentials, several joined by ", ".
+	// From lists the locations without query and credentials, separated by ", ".
 	From string
-	// Loaded is when the value in use was parsed. Zero means there is none yet.
+	// Loaded is when the current value was parsed. Zero means none yet.
 	Loaded time.Time
-	// Confirmed is when the locations were last seen to hold the value in use. A fresh HTTP answer that was not asked
-	// again does not move it.
+	// Confirmed is when the locations were last seen to contain the current value. It does not change while a cached
+	// response is used.
 	Confirmed time.Time
-	// Err is why the newest check failed; nil when it did not.
+	// Err is why the last check failed; nil = it did not.
 	Err error
-	// FailingSince is when the first of the failures in a row happened. Zero means the newest check did not fail.
+	// FailingSince is the time of the first of consecutive failures. Zero means that the last check did not fail.
 	FailingSince time.Time
-	// Every is the time between two requests or file reads, as the last answer's freshness has it.
+	// Every is the interval between requests or reads, which depends on the lifetime of the last response.
 	Every time.Duration
-	// Watching says that file notifications work; without them changes are seen at the next check.
+	// Watching reports whether file notifications work. Otherwise changes are found by the next check.
 	Watching bool
-	// Changes, Failures and Cached count new values, failed checks and checks that cost no request.
+	// Changes, Failures and Cached count new values, failed checks, and checks without a request.
 	Changes, Failures, Cached uint64
 }
 
-// Age is how long ago the value in use was confirmed; zero when there is none yet.
+// Age returns the time since the current value was confirmed; zero = there is none yet.
 func (st Status) Age(now time.Time) time.Duration {
 	if st.Confirmed.IsZero() {
 		return 0
@@ -31,14 +31,15 @@ func (st Status) Age(now time.Time) time.Duration {
 	return max(now.Sub(st.Confirmed), 0)
 }
 
-// Status returns how the source is doing now.
+// Status returns the current status.
 func (s *Source[T]) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.status
 }
 
-// confirm notes a good check and reports whether it ends a row of failures that outlived a value.
+// confirm records a successful check, and reports whether it ends failures after which an older value had stayed in
+// use.
 func (st *Status) confirm(now time.Time, a answer, period time.Duration) (recovered bool) {
 	recovered = st.Err != nil && !st.Loaded.IsZero()
 	st.Err, st.FailingSince = nil, time.Time{}

@@ -12,7 +12,7 @@ import (
 	"github.com/fsnotify/fsnotify"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
 // Without notifications these tests would wait an hour for the next check.

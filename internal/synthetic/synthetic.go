@@ -1,10 +1,10 @@
-// Package synthetic publishes made-up content at a steady pace: what the demo
-// and tests watch. Every payload begins with the time it was sent, so that
-// whoever receives it can tell how long it took.
+// Package synthetic publishes generated frames at a steady rate, for the demo and for tests. Each payload begins with
+// the time at which it was sent, so that receivers can measure the latency.
 package synthetic
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
@@ -100,8 +100,7 @@ func Publish(ctx context.Context, b *moq.Broadcast, cfg Config) error {
 // timescale of the timestamps: microseconds since the first frame.
 const timescale = 1_000_000
 
-// catchUp is how late a frame may be; beyond, the pace starts anew instead of
-// sending what was missed in a burst.
+// catchUp is how late a frame may be. Beyond it, the missed frames are skipped instead of sent in a burst.
 const catchUp = time.Second
 
 // errDone ends a source whose context is over.
@@ -165,4 +164,28 @@ func (s *source) close() error {
 		return nil
 	}
 	return group.Close()
+}
+
+// StampSize is how many bytes of a payload a stamp takes.
+const StampSize = 8
+
+// Stamp writes t over the beginning of payload: nanoseconds since 1970, 8 bytes,
+// big-endian.
+func Stamp(payload []byte, t time.Time) {
+	binary.BigEndian.PutUint64(payload, uint64(t.UnixNano()))
+}
+
+// plausible is how far a stamp may be from now. It is narrow enough that other
+// payloads are practically never taken for stamped ones, and wide enough for
+// clocks that disagree.
+const plausible = time.Hour
+
+// Sent reads the stamp of a payload; ok is false for one that has none. The time
+// is by the sender's clock, and may be ahead of now.
+func Sent(payload []byte, now time.Time) (sent time.Time, ok bool) {
+	if len(payload) < StampSize {
+		return time.Time{}, false
+	}
+	sent = time.Unix(0, int64(binary.BigEndian.Uint64(payload)))
+	return sent, now.Sub(sent).Abs() <= plausible
 }

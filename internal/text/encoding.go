@@ -9,13 +9,13 @@ import (
 )
 
 var (
-	mark     = []byte("\xef\xbb\xbf") // U+FEFF, which editors put in front
-	markLow  = []byte("\xff\xfe")     // the same in UTF-16
+	mark     = []byte("\xef\xbb\xbf") // U+FEFF, which some editors write at the beginning
+	markLow  = []byte("\xff\xfe")     // in UTF-16
 	markHigh = []byte("\xfe\xff")
 )
 
-// Decode returns a document as UTF-8 without a byte order mark, and with line feeds where lines ended
-// with carriage returns alone. What is no text comes back as it is. It may share memory with doc.
+// Decode converts a document to UTF-8 without a byte order mark, and CR line ends to LF. Binary data is returned
+// unchanged. The result may share memory with doc.
 func Decode(doc []byte) []byte {
 	if rest, marked := bytes.CutPrefix(doc, mark); marked && utf8.Valid(rest) {
 		doc = rest
@@ -28,8 +28,8 @@ func Decode(doc []byte) []byte {
 	return doc
 }
 
-// orderOf tells how a document that looks like UTF-16 is written; nil = it does not. Without a mark a
-// zero beside the first letter shows it: no text in UTF-8 holds any.
+// orderOf returns the byte order of a document that looks like UTF-16; nil = it does not. Without a byte order mark, a
+// zero next to the first letter shows it: text in UTF-8 contains none.
 func orderOf(doc []byte) binary.ByteOrder {
 	switch {
 	case len(doc) < 2 || len(doc)%2 != 0:
@@ -42,7 +42,7 @@ func orderOf(doc []byte) binary.ByteOrder {
 	return nil
 }
 
-// fromUTF16 gives up at what text does not hold.
+// fromUTF16 returns doc unchanged if it contains anything that is not text.
 func fromUTF16(doc []byte, order binary.ByteOrder) []byte {
 	units := make([]uint16, len(doc)/2)
 	for i := range units {
@@ -61,8 +61,8 @@ func fromUTF16(doc []byte, order binary.ByteOrder) []byte {
 	return out
 }
 
-// Check says where a decoded document is not UTF-8: the code pages in which Windows calls text "ANSI"
-// do not tell which of them they are.
+// Check returns an error with the place of the first byte that is not UTF-8. Legacy encodings cannot be converted,
+// because they cannot be told apart.
 func Check(doc []byte) error {
 	for at := 0; at < len(doc); {
 		r, size := utf8.DecodeRune(doc[at:])
@@ -75,13 +75,13 @@ func Check(doc []byte) error {
 	return nil
 }
 
-// Place returns the line and the column of a byte, from 1. Columns count bytes.
+// Place returns the line and column of a byte, from 1. Columns count bytes.
 func Place(doc []byte, offset int) (line, column int) {
 	before := doc[:max(0, min(offset, len(doc)))]
 	return 1 + bytes.Count(before, []byte("\n")), len(before) - bytes.LastIndexByte(before, '\n')
 }
 
-// Offset is the byte at a place; the reverse of [Place].
+// Offset returns the byte offset of a place; the reverse of [Place].
 func Offset(doc []byte, line, column int) int {
 	start := 0
 	for ; line > 1; line-- {
@@ -90,7 +90,7 @@ func Offset(doc []byte, line, column int) int {
 	return min(start+column-1, len(doc))
 }
 
-// Error is what is wrong with a document, and where.
+// Error is an error at a place in a document.
 type Error struct {
 	Line, Column int // from 1; columns count bytes
 	Text         string

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// JSON is [json.Unmarshal] of a file that people edit. What is no JSON is an [*Error], which says where
-// and, for the usual slips, what to do.
+// JSON is [json.Unmarshal] for files that people edit. Syntax errors are an [*Error] with the place and, for common
+// mistakes, the remedy.
 func JSON(doc []byte, into any) error {
 	doc = bytes.TrimRight(Decode(doc), " \t\r\n")
 	err := json.Unmarshal(doc, into)
@@ -20,13 +20,13 @@ func JSON(doc []byte, into any) error {
 			at = len(doc)
 		}
 		line, column := Place(doc, at)
-		return &Error{line, column, slip(doc, at, syntax)}
+		return &Error{line, column, explainSyntax(doc, at, syntax)}
 	}
 	return err
 }
 
-// slip is what is wrong at a byte where JSON ends.
-func slip(doc []byte, at int, err error) string {
+// explainSyntax explains a syntax error.
+func explainSyntax(doc []byte, at int, err error) string {
 	if at >= len(doc) {
 		return "the file ends too early: a bracket or a quote is not closed"
 	}
@@ -46,8 +46,7 @@ func slip(doc []byte, at int, err error) string {
 	return err.Error()
 }
 
-// Odd says what to type for the character in front of doc, where an editor or a web page has put
-// another one there; "" = it is none of these.
+// Odd explains which character to type instead of the typographic one at the beginning of doc; "" = it is not one.
 func Odd(doc []byte) string {
 	r, _ := utf8.DecodeRune(doc)
 	switch {

@@ -1,5 +1,5 @@
-// Package address reads the URLs by which relays are dialled. Whatever takes such a URL
-// asks here, so that all take the same.
+// Package address parses the URLs by which relays are reached. All programs use it, so that they
+// accept the same URLs.
 package address
 
 import (
@@ -17,15 +17,14 @@ import (
 // other schemes have a host.
 const Unix = "unix"
 
-// schemes are those that can be dialled, with the port where the URL names none. http has
-// none of its own here: its port serves both the fingerprint and the session, which fall
-// back to different ones.
+// schemes are the supported schemes, with the port if the URL has none. http has none here, because
+// its port serves both the fingerprint and the session, whose defaults differ.
 var schemes = []struct{ name, port string }{
 	{"https", "443"}, {"moqt", "443"}, {"moql", "443"}, {"wss", "443"}, {"ws", "80"}, {"http", ""},
 	{"tls", ""}, {"tcp", ""}, {Unix, ""},
 }
 
-// Schemes are those that can be dialled.
+// Schemes returns the supported schemes.
 func Schemes() []string {
 	names := make([]string, len(schemes))
 	for i, s := range schemes {
@@ -34,7 +33,7 @@ func Schemes() []string {
 	return names
 }
 
-// Port is the port of URLs of a scheme that name none; "" = it has none.
+// Port returns the default port of a scheme; "" = none.
 func Port(scheme string) string {
 	for _, s := range schemes {
 		if s.name == scheme {
@@ -44,7 +43,8 @@ func Port(scheme string) string {
 	return ""
 }
 
-// Parse reads a URL, without white space around it. Its error does not repeat it, since it may hold a token.
+// Parse parses a URL and ignores white space around it. Errors do not contain the URL, since it can
+// include a token.
 func Parse(rawURL string) (*url.URL, error) {
 	u, err := url.Parse(text.Trim(rawURL))
 	switch {

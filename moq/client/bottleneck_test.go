@@ -7,23 +7,23 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// arrival is a group as a viewer had it.
+// arrival is a group as a viewer received it.
 type arrival struct {
 	sequence     uint64
 	whole        bool
-	frames       int           // that came
-	first, after time.Duration // from its writing to its first frame; to its end, or its loss
+	frames       int           // received frames
+	first, after time.Duration // from writing to its first frame; to its end or reset
 }
 
-// watch reads a subscription until the track ends, each group on its own. born says
-// when groups were written.
+// watch reads a subscription until the track ends, all groups concurrently. born has the times when
+// groups were written.
 func watch(t *testing.T, s *moq.Subscription, born func(sequence uint64) time.Time) <-chan []arrival {
 	t.Helper()
 	done := make(chan []arrival, 1)
@@ -69,9 +69,9 @@ func follow(t *testing.T, g *moq.GroupReader, born time.Time) arrival {
 	}
 }
 
-// TestNarrowLink is field report A27: over half the bitrate that a stream needs, the
-// session lives, groups are given up and counted, and the viewer stays at the live
-// edge: of each group it gets as much as the line carries while that is the newest.
+// TestNarrowLink: if a link has half the bitrate that a stream needs, the session continues, groups
+// are dropped and counted, and the viewer stays at the live edge: of each group it gets as much as
+// the link can carry while that is the newest.
 func TestNarrowLink(t *testing.T) {
 	for _, scheme := range []string{"moqt", "https"} {
 		for _, v := range []lite.Version{lite.V04, lite.V05, lite.V06} {
@@ -117,7 +117,7 @@ func narrowLink(t *testing.T, scheme string, v lite.Version) {
 	got := 0
 	for _, a := range list {
 		got += a.frames
-		// A group is as old as the next one: after a second of that it is stale.
+		// A group expires when the next one is a second old.
 		if a.frames > 0 && a.first > 2*age {
 			t.Errorf("group %d began after %v", a.sequence, a.first)
 		}
@@ -133,8 +133,8 @@ func narrowLink(t *testing.T, scheme string, v lite.Version) {
 	}
 }
 
-// TestNarrowLinkWholeFrames: where each group is one large frame, which is of no use in
-// part, half the bitrate brings nearly half of them whole, and none of them late.
+// TestNarrowLinkWholeFrames: if each group is one large frame, which is useless in part, half the
+// bitrate delivers nearly half of them completely, and none of them late.
 func TestNarrowLinkWholeFrames(t *testing.T) {
 	for _, scheme := range []string{"moqt", "https"} {
 		t.Run(scheme, func(t *testing.T) {
@@ -169,20 +169,20 @@ func wholeFrames(t *testing.T, scheme string) {
 			continue
 		}
 		whole++
-		if a.sequence < groups-20 { // behind the last ones nothing is newer
+		if a.sequence < groups-20 { // the last groups are not followed by newer ones
 			worst = max(worst, a.after)
 		}
 	}
 	if whole < groups*4/10 {
 		t.Errorf("%d of %d groups came whole over half of the bitrate", whole, groups)
 	}
-	if worst > age*3/2 { // stale after age, and then what is under way
+	if worst > age*3/2 { // expired after age, plus what is in flight
 		t.Errorf("the latest came after %v", worst)
 	}
 }
 
-// TestSoundBeforePicture is field report A30: over a bottleneck what has the higher
-// priority is complete first, though it was written later.
+// TestSoundBeforePicture: over a bottleneck the track with the higher priority is delivered first,
+// even if it was written later.
 func TestSoundBeforePicture(t *testing.T) {
 	for _, scheme := range []string{"moqt", "https"} {
 		for _, v := range []lite.Version{lite.V03, lite.V05, lite.V06} {
@@ -215,9 +215,9 @@ func TestSoundBeforePicture(t *testing.T) {
 					}
 					time.Sleep(time.Second)
 					start = time.Now()
-					put(t, tracks["video"], 0, make([]byte, 3*rate)) // three seconds of the line
+					put(t, tracks["video"], 0, make([]byte, 3*rate)) // three seconds on this link
 					time.Sleep(time.Second)
-					put(t, tracks["audio"], 0, make([]byte, rate)) // one
+					put(t, tracks["audio"], 0, make([]byte, rate)) // one second
 					time.Sleep(30 * time.Second)
 					tracks["video"].Finish()
 					tracks["audio"].Finish()
@@ -225,8 +225,8 @@ func TestSoundBeforePicture(t *testing.T) {
 					if len(picture) != 1 || len(sound) != 1 || !picture[0].whole || !sound[0].whole {
 						t.Fatalf("video %+v, audio %+v, want a whole group of each", picture, sound)
 					}
-					// One second before it was written, one of its own, and what was under way.
-					// Had the tracks shared the line it would have been three.
+					// One second before it was written, one of its own, and the data in flight. If
+					// the tracks had shared the link it would have been three.
 					if sound[0].after > 2500*time.Millisecond {
 						t.Errorf("the audio was complete %v after the video was written, want 2s", sound[0].after)
 					}
@@ -239,8 +239,7 @@ func TestSoundBeforePicture(t *testing.T) {
 	}
 }
 
-// TestStoppedViewer is field report A26: to the others a viewer that reads nothing
-// makes no difference, not of a nanosecond.
+// TestStoppedViewer: a viewer that reads nothing does not delay others by a nanosecond.
 func TestStoppedViewer(t *testing.T) {
 	for v := lite.V03; v <= lite.V07WIP; v++ {
 		t.Run(v.String(), func(t *testing.T) {
@@ -263,8 +262,8 @@ func TestStoppedViewer(t *testing.T) {
 	}
 }
 
-// latencies publishes 10 s of groups to healthy viewers beside some that read
-// nothing, and returns the longest that a group took to a healthy one.
+// latencies publishes 10 s of groups to healthy viewers and some that read nothing, and returns the
+// longest time that a group took to a healthy one.
 func latencies(t *testing.T, v lite.Version, stopped int) (worst time.Duration, lost uint64) {
 	const groups, size = 100, 8000
 	r := simulate(t, v, 1, session.Limits{QueueBytes: 64 << 10})

@@ -5,14 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// TestBurstArrivesWhole: a file that is published at once, in far more groups than may be under way at a time, gets to
-// who waits for it, however long the viewer's line takes.
+// TestBurstArrivesWhole: a file that is published at once, in far more groups than can be open at a
+// time, reaches a waiting viewer completely, however high its latency.
 func TestBurstArrivesWhole(t *testing.T) {
 	const groups, size = 3000, 1000
 	for name, rate := range map[string]int{"fast": 0, "12 s": 250_000} {

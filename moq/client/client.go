@@ -1,18 +1,23 @@
-// Package client dials relays: one session with [Dial], or one that is kept up
-// with [Run]. A session announces to the relay what its [moq.Origin] holds, and puts
-// there what the relay announces. A program that publishes and ends calls
-// [Client.Shutdown] before it does:
+// Package client publishes to relays and subscribes there. A program that publishes a broadcast calls [Publish], one
+// that reads a track ranges over [Subscribe]; both keep their session up:
 //
-//	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(64<<20))
-//	go client.Run(ctx, "https://relay.example/room", client.Config{Origin: origin}, nil)
+//	alice, err := client.Publish(ctx, "https://relay.example/room", "alice", nil)
+//	fmt.Fprint(alice.Track("chat"), "hello")
+//	err = alice.Close()
 //
-// To publish is to put broadcasts into the origin ([moq.Origin.Publish]), to view is to
-// wait for them ([moq.Origin.Watch]) and to subscribe to their tracks. The URL may carry
-// a token as ?jwt=, and begins with http:// where the relay has made up its certificate.
+//	for frame, err := range client.Subscribe(ctx, "https://relay.example/room", "alice", "chat", nil) { … }
+//
+// The URL can carry a token as ?jwt=. It begins with http:// if the relay generates its own certificate.
+//
+// Programs with many broadcasts or tracks share a session of their own: [Dial] opens one, and [Run] keeps one open. It
+// announces the broadcasts of its [moq.Origin] to the relay, and adds those of the relay to the origin. To publish, add
+// broadcasts to the origin ([moq.Origin.Publish]). To view, wait for them ([moq.Origin.Watch]) and subscribe to their
+// tracks. Programs that publish this way should call [Client.Shutdown] before they exit.
 package client
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -23,51 +28,60 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/moqlite"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-// Config is how a client connects and what it is there for.
+// Config configures a client.
 type Config struct {
-	// Dial says how to reach the server; its ALPNs are set from Versions.
+	// Dial configures the connection. Its ALPNs are set from Versions.
 	Dial transport.DialConfig
-	// Versions are offered in their order. None = all finished ones.
-	Versions transport.Versions
-	// Origin holds what we publish and takes what the server announces.
+	// Versions are offered in this order. None = all finished versions.
+	Versions protocol.Versions
+	// Origin has what we publish, and receives what the server announces.
 	Origin *moq.Origin
-	// Role narrows what the session does; zero = both.
+	// Role restricts the session to publishing or subscribing; zero = both.
 	Role lite.Role
-	// Cost declares what pulling from us costs the server; absent = 1.
+	// Expect lists broadcasts that we know of and that the server may be unable to announce: hidden ones, and all of a
+	// server that never announces.
+	Expect []string
+	// Cost is the price that we declare for pulling from us; absent = 1.
 	Cost lite.Optional
-	// LinkCost prices what we pull; absent = what the server declares, else 1.
+	// LinkCost is our price for pulling from the server. If it is absent, the server's own price
+	// applies, or 1.
 	LinkCost lite.Optional
-	// ServerID stands for the server where its wire carries no hop id; 0 = random.
+	// ServerID identifies the server if its protocol has no hop ids; 0 = random.
 	ServerID uint64
-	// Limits bound the server; zero = defaults, but a million Announcements: a relay has
-	// those of all its publishers. Without OpenGroups the session is Patient, too.
+	// Limits limit the server; zero = defaults, but a million Announcements, as a relay announces
+	// those of all its publishers. If OpenGroups is zero, Patient is set.
 	Limits session.Limits
-	// Counters may be shared; nil = none.
+	// Counters can be shared; nil = none.
 	Counters *session.Counters
-	// Log is for the session; nil discards.
+	// Log is for the session; nil discards everything.
 	Log *slog.Logger
-	// OnGoaway is told when the server asks us to leave.
+	// OnGoaway is called when the server asks us to leave.
 	OnGoaway func(uri string)
 
-	// Initial, Multiplier, Max and GiveUp shape Run's retries: the first wait, its
-	// growth, its ceiling, and after how long of failing Run returns. Zero: 1 s,
-	// 2, 5 s, never.
+	// Initial, Multiplier, Max and GiveUp control retries in Run: the first wait, its growth, the
+	// longest wait, and how long Run keeps trying. Zero: 1 s, 2, 5 s, forever.
 	Initial    time.Duration
 	Multiplier float64
 	Max        time.Duration
 	GiveUp     time.Duration
+
+	// failUntrusted ends Run if the first certificate is not trusted: waiting does not fix a wrong setting.
+	failUntrusted bool
 }
 
 func (c Config) withDefaults() Config {
 	if len(c.Versions.Lite)+len(c.Versions.Moqt) == 0 {
-		c.Versions = transport.Finished
+		c.Versions = protocol.Finished
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
@@ -89,27 +103,28 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Client is one session that we dialled. Run serves it, and Shutdown ends it once what was
-// published has arrived.
+// Client is a session with a server. Run serves it. Shutdown ends it once everything published has
+// arrived.
 type Client struct {
 	session.Engine
 	// Transport is "quic", "webtransport" or "websocket".
 	Transport string
 
 	access  session.Access
+	paths   []string // of Config.Expect
 	run     func(context.Context) error
 	leaving atomic.Bool // Shutdown was called
 }
 
-// Dial connects to url and says who we are. The caller runs the client.
+// Dial connects to url. The caller runs the client.
 func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	cfg = cfg.withDefaults()
 	d, err := transport.Dial(ctx, url, cfg.Dial)
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{Transport: d.Transport, run: d.Run}
-	c.Engine, err = transport.Handshake(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
+	c := &Client{Transport: d.Transport, paths: cfg.Expect, run: d.Run}
+	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup:      lite.Setup{Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway,
@@ -129,22 +144,22 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Version is the version of moq-lite that the session speaks; zero where it speaks MoQ
-// Transport.
+// Version is the version of moq-lite that the session uses; zero for MoQ Transport.
 func (c *Client) Version() lite.Version {
-	if s, ok := c.Engine.(*session.Session); ok {
+	if s, ok := c.Engine.(*moqlite.Session); ok {
 		return s.Version()
 	}
 	return 0
 }
 
-// Run serves the session until it ends or ctx does, and returns why.
+// Run serves the session until it ends or ctx does, and returns the reason.
 func (c *Client) Run(ctx context.Context) error {
 	var keeping sync.WaitGroup
 	defer keeping.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	keeping.Go(func() { session.Keep(ctx, c.access.Origin) }) // also for a viewer: routes that are held back need time to pass
+	keeping.Go(func() { session.Keep(ctx, c.access.Origin) }) // viewers need it too: some routes are delayed
+	defer c.expect(c.paths)()
 	err := c.Engine.Run(ctx, c.access)
 	if c.run != nil {
 		c.run(ctx)
@@ -152,17 +167,17 @@ func (c *Client) Run(ctx context.Context) error {
 	return err
 }
 
-// stable is how long a session must have lived for the next wait to be short again.
+// stable is how long a session must have lived to reset the wait between attempts.
 const stable = 10 * time.Second
 
-// Run keeps a session to url up until ctx ends, waiting between attempts with
-// jitter. up is told of each session that comes up; nil ignores it. It returns
-// ctx's cause, or the last error where a refusal makes retrying useless, or the
-// same violation ends each session, or GiveUp has passed; nil after a [Client.Shutdown].
+// Run keeps a session to url open until ctx ends, with a random wait between attempts. up is called
+// for each new session; it can be nil. Run returns the cause of ctx, or nil after
+// [Client.Shutdown]. It returns the last error if the server refuses us, if the same violation ends
+// every session, or after GiveUp.
 func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 	cfg = cfg.withDefaults()
 	wait, failing, first := cfg.Initial, time.Now(), cfg.Dial
-	var said verdict
+	var violated violations
 	var last *Client
 	for {
 		began := time.Now()
@@ -178,7 +193,7 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case Refused(err), said.final(err, time.Since(began)):
+		case Refused(err), violated.final(err, time.Since(began)), cfg.failUntrusted && last == nil && untrusted(err):
 			return err
 		case failing.IsZero():
 			failing = time.Now()
@@ -189,7 +204,7 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 			wait = cfg.Initial
 		}
 		cfg.Log.Warn("session ended; will retry", "err", err, "wait", wait)
-		if err := sleep(ctx, backoff.Jitter(wait)); err != nil {
+		if err := timing.Sleep(ctx, backoff.Jitter(wait)); err != nil {
 			return err
 		}
 		wait = min(time.Duration(float64(wait)*cfg.Multiplier), cfg.Max)
@@ -205,17 +220,16 @@ func once(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 	return c.Run(ctx)
 }
 
-// refusals are the session codes by which a server turns us away for what we are.
+// refusals are session codes that mean that the server does not accept us.
 var refusals = []session.SessionCode{
 	session.CodeUnauthorized, session.CodeVersion,
 	session.CodeKeyValue, 9, 20, // relays before 0.17: unauthorized, version, invalid role
 }
 
-// notYet is the reason of a moqmesh relay for a token that begins later, by its clock.
+// notYet is the reason of a moqmesh relay if a token is not valid yet.
 const notYet = "token-not-yet"
 
-// Refused says whether the server turned us away for what we are: trying again
-// does not help.
+// Refused reports whether the server does not accept us, so that trying again is useless.
 func Refused(err error) bool {
 	var (
 		closed       *session.CloseError
@@ -231,41 +245,35 @@ func Refused(err error) bool {
 	return errors.As(err, &webSocket) && unauthorized(webSocket.Status) && webSocket.Reason != notYet
 }
 
-// verdict is why a server has closed sessions for a violation.
-type verdict struct {
+// violations counts sessions that the server closed for the same violation.
+type violations struct {
 	reason string
 	times  int // in a row
 }
 
-// hopeless is how often a server may close a session at once for the same violation until we
-// take it that it always will: what we do there will not change.
-const hopeless = 3
+// maxViolations is how often a server can close a session immediately for the same violation until
+// we stop trying, as we will not behave differently.
+const maxViolations = 3
 
-// final says whether trying again does not help, after a session that ended with err.
-func (v *verdict) final(err error, lived time.Duration) bool {
+// final reports whether to stop trying after a session that ended with err.
+func (v *violations) final(err error, lived time.Duration) bool {
 	var closed *session.CloseError
 	if !errors.As(err, &closed) || !closed.Remote || closed.Code != session.CodeProtocolViolation || lived >= stable {
-		*v = verdict{}
+		*v = violations{}
 		return false
 	}
 	if closed.Reason != v.reason {
-		*v = verdict{reason: closed.Reason}
+		*v = violations{reason: closed.Reason}
 	}
 	v.times++
-	return v.times >= hopeless
+	return v.times >= maxViolations
+}
+
+func untrusted(err error) bool {
+	_, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	return ok
 }
 
 func unauthorized(status int) bool {
 	return status == http.StatusUnauthorized || status == http.StatusForbidden
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

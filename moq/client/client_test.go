@@ -7,15 +7,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testquic"
+	"github.com/moqmesh/moqmesh/internal/test/testquic"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-// listen serves an origin on loopback, to everybody.
+// listen serves an origin on loopback, open to everybody.
 func listen(t *testing.T, versions []lite.Version) (addr string) {
 	t.Helper()
 	return listenFor(t, moq.NewOrigin(session.RandomID(), moq.NewCache(0)), versions)
@@ -23,9 +24,9 @@ func listen(t *testing.T, versions []lite.Version) (addr string) {
 
 func listenFor(t *testing.T, origin *moq.Origin, versions []lite.Version) (addr string) {
 	t.Helper()
-	offered := transport.Versions{Lite: versions}
+	offered := protocol.Versions{Lite: versions}
 	return testquic.Serve(t, offered.ALPNs(), func(ctx context.Context, in *transport.Incoming) {
-		s, err := transport.Handshake(ctx, in.Conn, in.ALPN, offered, session.Config{Server: true, Setup: lite.Setup{Hop: origin.ID()}})
+		s, err := session.Open(ctx, in.Conn, in.ALPN, offered, session.Config{Server: true, Setup: lite.Setup{Hop: origin.ID()}})
 		if err != nil {
 			t.Log("handshake:", err)
 			return
@@ -39,7 +40,7 @@ func dial(t *testing.T, url string, v lite.Version, role lite.Role) (*client.Cli
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 	c, err := client.Dial(t.Context(), url, client.Config{
 		Dial:     transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1},
-		Versions: transport.Versions{Lite: []lite.Version{v}}, Origin: origin, Role: role,
+		Versions: protocol.Versions{Lite: []lite.Version{v}}, Origin: origin, Role: role,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -7,16 +7,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// TestStalledReader is scenario H14: what a viewer that stalled had waiting is let
-// go when it leaves, the others miss nothing, and it is served when it comes back.
+// TestStalledReader: data queued for a stalled viewer is freed when it leaves. Others miss nothing,
+// and the viewer is served when it returns.
 func TestStalledReader(t *testing.T) {
 	eachLine(t, lite.V03, func(t *testing.T, r *simRelay, line simlink.Line) {
 		w := r.join(t, "moqt", line, lite.RolePublisher).publish(t)
@@ -56,8 +56,8 @@ func TestStalledReader(t *testing.T) {
 	})
 }
 
-// TestPublisherCrashes is scenario H15: the name is withdrawn, announced again by
-// another publisher, and readers get only what that one sends.
+// TestPublisherCrashes: the name is withdrawn, another publisher announces it, and readers only get
+// its content.
 func TestPublisherCrashes(t *testing.T) {
 	eachLine(t, lite.V01, func(t *testing.T, r *simRelay, line simlink.Line) {
 		first := r.join(t, "moqt", line, lite.RolePublisher)
@@ -83,9 +83,9 @@ func TestPublisherCrashes(t *testing.T) {
 	})
 }
 
-// TestPublisherReturnsUnnoticed is field report A14: the publisher's packets are
-// lost and another takes the name while the first still counts as there. Who asks
-// from then on gets the new one, long before the old session times out.
+// TestPublisherReturnsUnnoticed: the publisher's packets are lost, and another takes the name
+// before the first has timed out. New requests get the new one, long before the old session times
+// out.
 func TestPublisherReturnsUnnoticed(t *testing.T) {
 	eachLine(t, lite.V03, func(t *testing.T, r *simRelay, line simlink.Line) {
 		first := r.join(t, "moqt", line, lite.RolePublisher)
@@ -107,15 +107,14 @@ func TestPublisherReturnsUnnoticed(t *testing.T) {
 	})
 }
 
-// TestNoPublisher is scenario H16, the control of the others: nothing is announced
-// and nothing delivered, and a request is refused.
+// TestNoPublisher: without a publisher nothing is announced or delivered, and a request is refused.
 func TestNoPublisher(t *testing.T) {
 	eachLine(t, lite.V01, func(t *testing.T, r *simRelay, line simlink.Line) {
 		viewer := r.join(t, "moqt", line, lite.RoleSubscriber)
 		watcher := viewer.Watch("", moq.Reader{Hidden: true})
 		defer watcher.Close()
 		peer := session.Conn(nil)
-		if r.v >= lite.V03 { // those before begin with a SETUP that joinWire does not say
+		if r.v >= lite.V03 { // earlier versions start with a SETUP that joinWire does not send
 			p := r.joinWire(t, line, func(*transport.DialConfig) {})
 			peer = p.Conn
 			answer := p.subscribe(t, 0)
@@ -139,8 +138,8 @@ func TestNoPublisher(t *testing.T) {
 	})
 }
 
-// TestShortLifeOverLossyLink is scenario H10 where packets are lost: a publisher
-// that finishes its track and then leaves is heard to its end.
+// TestShortLifeOverLossyLink: a publisher finishes its track and leaves while packets are lost.
+// Everything is delivered.
 func TestShortLifeOverLossyLink(t *testing.T) {
 	for v := lite.V01; v <= lite.V07WIP; v++ {
 		t.Run(v.String(), func(t *testing.T) {
@@ -180,8 +179,9 @@ func TestShortLifeOverLossyLink(t *testing.T) {
 	}
 }
 
-// A client that comes back finds what it watched, though the way there is dearer now: one that only watches at once,
-// another when that cannot be an echo.
+// A client that reconnects can watch the same broadcast as before, although the route there is more
+// expensive now: a pure viewer immediately, others as soon as it cannot be an outdated
+// announcement.
 func TestReturnAtAHigherPrice(t *testing.T) {
 	for role, most := range map[lite.Role]time.Duration{lite.RoleSubscriber: time.Second, lite.RoleBoth: 3 * time.Second} {
 		synctest.Test(t, func(t *testing.T) { returnAtAHigherPrice(t, role, most) })

@@ -3,7 +3,7 @@ package client_test
 import (
 	"context"
 	"fmt"
-	"sync"
+	"log"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -12,67 +12,56 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// A publisher and a viewer with a session each. What the publisher puts into its origin is
-// announced to the relay, and what the relay announces is in the viewer's. Before it ends,
-// the publisher calls Shutdown, so that all of it arrives.
-func Example() {
-	// "https://relay.example.com/room", say; http for a relay whose certificate nobody has signed.
-	url, stopRelay := startRelay()
-	defer stopRelay()
+// A publisher that greets its first viewer. Start either first.
+func ExamplePublish() {
+	ctx := context.Background()
+	alice, err := client.Publish(ctx, "http://localhost:4443/room", "alice", nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	chat := alice.Track("chat")
+	if err := chat.Wanted(ctx); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Fprint(chat, "hello")
+	if err := alice.Close(); err != nil { // delivers what was written
+		log.Fatal(err)
+	}
+}
 
-	ctx, stop := context.WithTimeout(context.Background(), time.Minute)
-	var sessions sync.WaitGroup
-	defer sessions.Wait()
-	defer stop()
-	join := func(role lite.Role) (*moq.Origin, *client.Client) {
-		origin := moq.NewOrigin(session.RandomID(), moq.NewCache(64<<20))
-		c, err := client.Dial(ctx, url, client.Config{Origin: origin, Role: role})
+// A viewer that prints a track until it ends.
+func ExampleSubscribe() {
+	for frame, err := range client.Subscribe(context.Background(), "http://localhost:4443/room", "alice", "chat", nil) {
 		if err != nil {
-			panic(err)
+			log.Fatal(err)
 		}
-		sessions.Go(func() { c.Run(ctx) })
-		return origin, c
+		fmt.Printf("alice says %s\n", frame.Payload)
 	}
+}
 
-	publisher, publishing := join(lite.RolePublisher)
-	b := moq.NewBroadcast(publisher.Cache(), nil)
-	chat, err := b.Create("chat", moq.TrackInfo{Timescale: 1000, MaxAge: 10 * time.Second})
+// Programs with many broadcasts or tracks share a session: what is in its origin is announced to the relay, and what the
+// relay announces appears there.
+func ExampleDial() {
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(64<<20))
+	c, err := client.Dial(ctx, "http://localhost:4443/room", client.Config{Origin: origin, Role: lite.RoleSubscriber})
 	if err != nil {
-		fmt.Println(err)
-		return
+		log.Fatal(err)
 	}
-	chat.WriteGroup(0, moq.Frame{Timestamp: 0, Payload: []byte("hello")})
-	publisher.Publish("alice", b)
+	go func() {
+		log.Print("session ended: ", c.Run(ctx))
+		stop()
+	}()
 
-	viewer, _ := join(lite.RoleSubscriber)
-	news := viewer.Watch("", moq.Reader{})
-	defer news.Close()
-	ev, err := news.Wait(ctx)
+	b, suffix, err := client.Find(ctx, origin, "alice")
 	if err != nil {
-		fmt.Println(err)
-		return
+		log.Fatal(err)
 	}
-	s, err := ev.Broadcast.Subscribe(moq.TrackKey{Name: "chat"}, moq.SubscribeOptions{MaxAge: 5 * time.Second}, nil)
-	if err != nil {
-		fmt.Println(err)
-		return
+	for frame, err := range client.Frames(ctx, b, moq.TrackKey{Suffix: suffix, Name: "chat"}, moq.SubscribeOptions{MaxAge: 5 * time.Second}) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Printf("alice says %s\n", frame.Payload)
 	}
-	defer s.Close()
-	if g, ok, _ := s.NextGroup(ctx); ok {
-		f, _, err := g.ReadFrame(ctx)
-		fmt.Printf("%s says %s, error %v\n", ev.Path, f.Payload, err)
-	}
-
-	chat.WriteGroup(1, moq.Frame{Timestamp: 1000, Payload: []byte("bye")})
-	chat.Finish()
-	if err := publishing.Shutdown(ctx); err != nil {
-		fmt.Println(err)
-	}
-	if g, ok, _ := s.NextGroup(ctx); ok {
-		f, _, err := g.ReadFrame(ctx)
-		fmt.Printf("%s says %s, error %v\n", ev.Path, f.Payload, err)
-	}
-	// Output:
-	// alice says hello, error <nil>
-	// alice says bye, error <nil>
 }

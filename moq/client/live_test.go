@@ -9,28 +9,33 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// livePath is a viewer's way and what it carries: pictures at 30 a second in groups of 15.
+// livePath is a viewer's connection and the bitrate of its video: 30 frames a second.
 type livePath struct {
-	mbit float64
-	loss float64
-	rtt  time.Duration
+	mbit     float64
+	loss     float64
+	rtt      time.Duration
+	perGroup int // frames
+	capacity int // bytes per second; 0 = no limit
 }
 
-// TestLiveOnLossyPaths: a radio link that loses packets does not make pictures late.
+// TestLiveOnLossyPaths: frames are not late over a radio link that loses packets.
 func TestLiveOnLossyPaths(t *testing.T) {
 	if !transport.DelayBased() {
 		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
 	}
 	for _, mbit := range []struct{ rate, loss float64 }{{1.4, 0.005}, {1.4, 0.02}, {3, 0.005}, {3, 0.02}, {6, 0.001}, {6, 0.01}, {6, 0.05}} {
 		for _, rtt := range []time.Duration{20, 80, 150} {
-			p := livePath{mbit.rate, mbit.loss, rtt * time.Millisecond}
+			if testing.Short() && (mbit.rate != 3 || rtt != 80) {
+				continue // each takes ten seconds with the race detector
+			}
+			p := livePath{mbit.rate, mbit.loss, rtt * time.Millisecond, 15, 0}
 			t.Run(fmt.Sprintf("%v-%v-%v", p.mbit, p.loss, p.rtt), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					late := p.play(t, "moqt", 20*time.Second)
@@ -46,8 +51,35 @@ func TestLiveOnLossyPaths(t *testing.T) {
 	}
 }
 
-// lostTwice is the share of frames that cannot come within 500 ms: on a long path those with a packet that is lost,
-// and lost again when it is repeated.
+// TestLiveOnNarrowPaths: where the path carries two thirds of a stream, the viewer misses frames and does not fall behind,
+// whether frames are larger or smaller than a packet.
+func TestLiveOnNarrowPaths(t *testing.T) {
+	if !transport.DelayBased() {
+		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+	}
+	for _, mbit := range []float64{0.3, 3} {
+		for _, perGroup := range []int{1, 15} {
+			if testing.Short() && mbit > 1 {
+				continue
+			}
+			p := livePath{mbit: mbit, rtt: 40 * time.Millisecond, perGroup: perGroup, capacity: int(mbit * 1e6 / 8 * 2 / 3)}
+			t.Run(fmt.Sprintf("%v-%v", mbit, perGroup), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					late := p.play(t, "moqt", time.Minute)
+					arrived, _ := slices.BinarySearch(late, time.Minute)
+					t.Logf("%d of %d frames arrived: median %v, 95th percentile %v", arrived, len(late), late[arrived/2], late[arrived*95/100])
+					most := 2*time.Second + 64<<10*time.Second/time.Duration(p.capacity) // the viewer's maximum age, and the link's queue
+					if arrived < len(late)/3 || late[arrived*95/100] > most {
+						t.Errorf("want a third of the frames, within %v", most)
+					}
+				})
+			})
+		}
+	}
+}
+
+// lostTwice is the share of frames that cannot arrive within 500 ms: over a long path those with a
+// packet that is lost, and lost again when it is retransmitted.
 func (p livePath) lostTwice() float64 {
 	if p.rtt < 100*time.Millisecond {
 		return 0
@@ -56,17 +88,18 @@ func (p livePath) lostTwice() float64 {
 	return 1 - math.Pow(1-p.loss*p.loss, packets)
 }
 
-// play returns how long each frame took, sorted; one that never came took a minute.
+// play returns how long each frame took, sorted; a missing one counts as a minute.
 func (p livePath) play(t *testing.T, scheme string, length time.Duration) []time.Duration {
-	const perGroup, rate = 15, 30
+	const rate = 30
+	perGroup := p.perGroup
 	r := simulate(t, lite.V06, 1, session.Limits{})
 	w := r.join(t, "moqt", clean, lite.RolePublisher).publish(t)
 	viewer := r.join(t, scheme, simlink.Line{Delay: p.rtt / 2}, lite.RoleSubscriber)
 	s := read(t, viewer.find(t), moq.SubscribeOptions{MaxAge: 2 * time.Second})
-	viewer.line.Set(simlink.Line{Delay: p.rtt / 2, Loss: p.loss})
+	viewer.line.Set(simlink.Line{Delay: p.rtt / 2, Loss: p.loss, Rate: p.capacity})
 	time.Sleep(time.Second)
 	start := time.Now()
-	groups := int(length.Seconds() * rate / perGroup)
+	groups := int(length.Seconds()) * rate / perGroup
 	late := make([]time.Duration, groups*perGroup)
 	for i := range late {
 		late[i] = time.Minute
@@ -95,7 +128,7 @@ func (p livePath) play(t *testing.T, scheme string, length time.Duration) []time
 			})
 		}
 	}()
-	size := int(p.mbit * 1e6 / 8 / rate * perGroup / (perGroup + 3)) // the first is four times as large
+	size := int(p.mbit*1e6/8/rate) * perGroup / (perGroup + 3) // the first is four times as large
 	for n := range groups {
 		g, err := w.Group(uint64(n))
 		if err != nil {

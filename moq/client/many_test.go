@@ -11,7 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// TestManyBroadcasts: a relay may have more broadcasts than one client may publish there. Who watches hears of them all.
+// TestManyBroadcasts: a relay can have more broadcasts than one client may publish there. Viewers
+// receive all announcements.
 func TestManyBroadcasts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := simulate(t, lite.V06, 1, session.Limits{})

@@ -12,8 +12,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 )
 
-// TestRefused: what a server will say again is not asked again, whether it speaks by
-// a session code of today, by one of relays before 0.17, or by an HTTP status.
+// TestRefused: a permanent refusal is not retried. It can be a session code of today, one of relays
+// before 0.17, or an HTTP status.
 func TestRefused(t *testing.T) {
 	closed := func(code session.SessionCode, remote bool) error {
 		return fmt.Errorf("handshake: %w", &session.CloseError{Code: code, Remote: remote})
@@ -29,7 +29,7 @@ func TestRefused(t *testing.T) {
 		{closed(session.CodeUnauthorized, false), false},
 		{closed(session.CodeVersion, true), true},
 		{&session.CloseError{Code: session.CodeUnauthorized, Remote: true, Reason: "token-expired"}, true},
-		{&session.CloseError{Code: session.CodeUnauthorized, Remote: true, Reason: "token-not-yet"}, false}, // time mends that
+		{&session.CloseError{Code: session.CodeUnauthorized, Remote: true, Reason: "token-not-yet"}, false}, // may succeed later
 		{closed(session.CodeKeyValue, true), true},                                                          // 0.14.12: unauthorized
 		{closed(9, true), true},                                                                             // 0.14.12: version
 		{closed(20, true), true},                                                                            // 0.14.12: invalid role

@@ -91,7 +91,7 @@ func eachVersion(t *testing.T, from lite.Version, run func(*testing.T, context.C
 	}
 }
 
-// TestAnnounceToServe is scenario H1: announced, withdrawn, announced again.
+// TestAnnounceToServe: a broadcast is announced, withdrawn, and announced again.
 func TestAnnounceToServe(t *testing.T) {
 	eachVersion(t, lite.V01, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)
@@ -116,8 +116,8 @@ func TestAnnounceToServe(t *testing.T) {
 	})
 }
 
-// TestFinishedBroadcast is scenario H3: all content and a clean end, though track
-// and broadcast end in one step.
+// TestFinishedBroadcast: all content and a normal end are delivered, even if track and broadcast
+// end at the same moment.
 func TestFinishedBroadcast(t *testing.T) {
 	eachVersion(t, lite.V01, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)
@@ -137,8 +137,7 @@ func TestFinishedBroadcast(t *testing.T) {
 	})
 }
 
-// TestAbortedTrack is scenario H4: the viewer sees the error, and a track of the
-// same name starts with new content.
+// TestAbortedTrack: the viewer gets the error, and a new track of the same name has new content.
 func TestAbortedTrack(t *testing.T) {
 	eachVersion(t, lite.V03, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)
@@ -162,7 +161,7 @@ func TestAbortedTrack(t *testing.T) {
 	})
 }
 
-// TestDatagrams is scenario H9: in order, intact, with the numbers they had.
+// TestDatagrams: datagrams arrive in order, intact, and with their sequence numbers.
 func TestDatagrams(t *testing.T) {
 	eachVersion(t, lite.V05, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)
@@ -202,8 +201,8 @@ func TestDatagrams(t *testing.T) {
 	})
 }
 
-// TestCancelledRequest is scenario H5: nobody waits for the track any more, so
-// the request ends at the publisher too.
+// TestCancelledRequest: if nobody waits for the track any more, the request is cancelled at the
+// publisher too.
 func TestCancelledRequest(t *testing.T) {
 	for _, v := range []lite.Version{lite.V05, lite.V06} {
 		t.Run(v.String(), func(t *testing.T) {
@@ -245,8 +244,7 @@ func (m *muteSource) Open(w *moq.TrackWriter) { m.opened <- w }
 
 func (m *muteSource) Fetch(moq.TrackKey, *moq.GroupWriter, uint64, uint8) func() { return nil }
 
-// TestGoaway is scenarios I4 and I6: new requests to a peer that leaves fail, what
-// runs goes on.
+// TestGoaway: new requests to a peer that is leaving fail, running ones continue.
 func TestGoaway(t *testing.T) {
 	eachVersion(t, lite.V04, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)
@@ -273,7 +271,7 @@ func TestGoaway(t *testing.T) {
 	})
 }
 
-// TestUpdateRaisesTheCap follows a group end through the relay.
+// TestUpdateRaisesTheCap: a changed end group is passed on through the relay.
 func TestUpdateRaisesTheCap(t *testing.T) {
 	eachVersion(t, lite.V03, func(t *testing.T, ctx context.Context, l *link, v lite.Version) {
 		w, err := l.b.Create("v", info)

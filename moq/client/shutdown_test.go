@@ -11,12 +11,12 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-// TestShortProgramDelivers: a program that publishes, ends its track and shuts its session down has
-// published all of it to the viewer that waits for it.
+// TestShortProgramDelivers: a program publishes, finishes its track and shuts its session down. A
+// waiting viewer gets everything.
 func TestShortProgramDelivers(t *testing.T) {
 	url, stop := startRelay()
 	t.Cleanup(stop)
@@ -33,7 +33,7 @@ func TestShortProgramDelivers(t *testing.T) {
 
 func shortProgram(t *testing.T, url, scheme, version string) {
 	const groups, size = 100, 100
-	versions, err := transport.ParseVersions([]string{version})
+	versions, err := protocol.ParseVersions([]string{version})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,10 +43,10 @@ func shortProgram(t *testing.T, url, scheme, version string) {
 
 	viewer := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 	go client.Run(ctx, url, client.Config{Origin: viewer, Role: lite.RoleSubscriber}, nil)
-	news := viewer.Watch(name, moq.Reader{})
-	defer news.Close()
+	watcher := viewer.Watch(name, moq.Reader{})
+	defer watcher.Close()
 	got := make(chan string, 1)
-	go func() { got <- readAll(ctx, news) }()
+	go func() { got <- readAll(ctx, watcher) }()
 
 	cfg := client.Config{Origin: moq.NewOrigin(session.RandomID(), moq.NewCache(0)), Role: lite.RolePublisher, Versions: versions}
 	if scheme == "ws" {
@@ -68,7 +68,7 @@ func shortProgram(t *testing.T, url, scheme, version string) {
 	}
 }
 
-// publish writes groups as soon as somebody subscribes, and ends the track.
+// publish writes groups as soon as somebody subscribes, and finishes the track.
 func publish(t *testing.T, ctx context.Context, origin *moq.Origin, name string, groups, size int) {
 	t.Helper()
 	b := moq.NewBroadcast(origin.Cache(), nil)
@@ -102,9 +102,9 @@ func wanted(t *testing.T, ctx context.Context, track *moq.TrackWriter) {
 	}
 }
 
-// readAll reads the first broadcast that news tells of, and says what there was.
-func readAll(ctx context.Context, news *moq.Watcher) string {
-	ev, err := news.Wait(ctx)
+// readAll reads the first announced broadcast and returns its content.
+func readAll(ctx context.Context, watcher *moq.Watcher) string {
+	ev, err := watcher.Wait(ctx)
 	if err != nil {
 		return err.Error()
 	}
@@ -128,7 +128,7 @@ func readAll(ctx context.Context, news *moq.Watcher) string {
 	}
 }
 
-// TestManyLargeGroups: more than a session has open at a time all get to the relay.
+// TestManyLargeGroups: more groups than a session can have open at a time all reach the relay.
 func TestManyLargeGroups(t *testing.T) {
 	for _, scheme := range []string{"moqt", "https"} {
 		t.Run(scheme, func(t *testing.T) {
@@ -139,10 +139,10 @@ func TestManyLargeGroups(t *testing.T) {
 			c, publisher := dial(t, scheme+"://"+addr+"/", lite.V06, lite.RolePublisher)
 			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 			defer cancel()
-			news := relay.Watch("cam", moq.Reader{})
-			defer news.Close()
+			watcher := relay.Watch("cam", moq.Reader{})
+			defer watcher.Close()
 			got := make(chan string, 1)
-			go func() { got <- readAll(ctx, news) }()
+			go func() { got <- readAll(ctx, watcher) }()
 			publish(t, ctx, publisher, "cam", groups, size)
 			if err := c.Shutdown(ctx); err != nil {
 				t.Error(err)
@@ -154,7 +154,8 @@ func TestManyLargeGroups(t *testing.T) {
 	}
 }
 
-// TestShutdownSaysWhatIsMissing: a track that nobody finishes is live, and keeps Shutdown until its context ends.
+// TestShutdownSaysWhatIsMissing: a track that is not finished is live, so Shutdown waits until its
+// context ends.
 func TestShutdownSaysWhatIsMissing(t *testing.T) {
 	relay := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 	c, publisher := dial(t, "moqt://"+listenFor(t, relay, []lite.Version{lite.V06})+"/", lite.V06, lite.RolePublisher)
@@ -164,9 +165,9 @@ func TestShutdownSaysWhatIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	publisher.Publish("cam", b)
-	news := relay.Watch("cam", moq.Reader{})
-	defer news.Close()
-	go readAll(t.Context(), news)
+	watcher := relay.Watch("cam", moq.Reader{})
+	defer watcher.Close()
+	go readAll(t.Context(), watcher)
 	wanted(t, t.Context(), track)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()

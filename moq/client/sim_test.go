@@ -15,25 +15,26 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// The lines of the scenarios that say "clean" and "lossy".
+// Links of the scenarios "clean" and "lossy".
 var (
 	clean = simlink.Line{Delay: 10 * time.Millisecond}
 	lossy = simlink.Line{Delay: 20 * time.Millisecond, Loss: 0.05}
 )
 
-// eachLine runs a scenario in bubbles of its own, over clean and over lossy lines,
-// on every version from the given one on.
+// eachLine runs a scenario over clean and lossy links on every version from the given one on, each
+// in its own bubble.
 func eachLine(t *testing.T, from lite.Version, f func(t *testing.T, r *simRelay, line simlink.Line)) {
 	t.Helper()
 	for _, l := range []struct {
@@ -52,7 +53,7 @@ func eachLine(t *testing.T, from lite.Version, f func(t *testing.T, r *simRelay,
 
 // simRelay serves one origin on a simulated network.
 type simRelay struct {
-	cost     lite.Optional // that it declares to whom comes next
+	cost     lite.Optional // that it declares to new clients
 	net      *simlink.Network
 	v        lite.Version
 	origin   *moq.Origin
@@ -60,11 +61,11 @@ type simRelay struct {
 	hosts    int
 }
 
-// simulate runs a relay until the test ends. Call it in a bubble, first of all.
-// seed decides which packets are lost.
+// simulate runs a relay until the test ends. Call it first in a bubble. seed determines which
+// packets are lost.
 func simulate(t *testing.T, v lite.Version, seed uint64, limits session.Limits) *simRelay {
 	t.Helper()
-	t.Cleanup(func() { time.Sleep(20 * time.Second) }) // closed connections take their time
+	t.Cleanup(func() { time.Sleep(20 * time.Second) }) // closed connections need time to end
 	r := &simRelay{net: simlink.New(t, seed), v: v, origin: moq.NewOrigin(7, moq.NewCache(0))}
 	l, err := transport.Listen(r.net.Host("10.0.0.1:443", simlink.Line{}), transport.ListenConfig{
 		ALPNs: []string{v.ALPN()},
@@ -84,7 +85,7 @@ func simulate(t *testing.T, v lite.Version, seed uint64, limits session.Limits) 
 }
 
 func (r *simRelay) serve(ctx context.Context, t *testing.T, in *transport.Incoming, limits session.Limits) {
-	s, err := transport.Handshake(ctx, in.Conn, in.ALPN, transport.Versions{Lite: []lite.Version{r.v}}, session.Config{
+	s, err := session.Open(ctx, in.Conn, in.ALPN, protocol.Versions{Lite: []lite.Version{r.v}}, session.Config{
 		Server: true, Setup: lite.Setup{Hop: 7, Cost: r.cost}, Limits: limits, Counters: &r.counters,
 	})
 	if err != nil {
@@ -94,12 +95,12 @@ func (r *simRelay) serve(ctx context.Context, t *testing.T, in *transport.Incomi
 	s.Run(ctx, session.Access{Origin: r.origin})
 }
 
-// lost is how many groups were given up for viewers.
+// lost returns how many groups were dropped for viewers.
 func (r *simRelay) lost() uint64 {
 	return r.counters.GroupsSkipped.Load() + r.counters.GroupsReset.Load()
 }
 
-// member is a client on a line of its own.
+// member is a client with its own link.
 type member struct {
 	*client.Client
 	*moq.Origin
@@ -107,7 +108,7 @@ type member struct {
 	gone chan struct{} // closed when the session has ended
 }
 
-// dialConfig is how to dial from a new host.
+// dialConfig returns a configuration for dialling from a new host.
 func (r *simRelay) dialConfig(line simlink.Line) (*simlink.Host, transport.DialConfig) {
 	r.hosts++
 	h := r.net.Host(fmt.Sprintf("10.0.1.%d:1", r.hosts), line)
@@ -117,17 +118,17 @@ func (r *simRelay) dialConfig(line simlink.Line) (*simlink.Host, transport.DialC
 	}
 }
 
-// join brings a client to the relay, over raw QUIC ("moqt") or WebTransport ("https").
+// join connects a client to the relay, over raw QUIC ("moqt") or WebTransport ("https").
 func (r *simRelay) join(t *testing.T, scheme string, line simlink.Line, role lite.Role) *member {
 	t.Helper()
 	return r.rejoin(t, scheme, line, role, moq.NewOrigin(session.RandomID(), moq.NewCache(0)))
 }
 
-// rejoin is join for a client that has been somewhere before.
+// rejoin is like join, for a client that was connected before.
 func (r *simRelay) rejoin(t *testing.T, scheme string, line simlink.Line, role lite.Role, o *moq.Origin) *member {
 	t.Helper()
 	m := &member{Origin: o, gone: make(chan struct{})}
-	cfg := client.Config{Versions: transport.Versions{Lite: []lite.Version{r.v}}, Origin: m.Origin, Role: role}
+	cfg := client.Config{Versions: protocol.Versions{Lite: []lite.Version{r.v}}, Origin: m.Origin, Role: role}
 	m.line, cfg.Dial = r.dialConfig(line)
 	var err error
 	if m.Client, err = client.Dial(t.Context(), scheme+"://10.0.0.1/", cfg); err != nil {
@@ -154,7 +155,7 @@ func (m *member) publish(t *testing.T) *moq.TrackWriter {
 	return w
 }
 
-// find waits until the broadcast is there.
+// find waits until the broadcast is announced.
 func (m *member) find(t *testing.T) *moq.Broadcast {
 	t.Helper()
 	w := m.Watch(name, moq.Reader{})
@@ -170,7 +171,7 @@ func (m *member) find(t *testing.T) *moq.Broadcast {
 	}
 }
 
-// lose waits until the broadcast is not there any more.
+// lose waits until the broadcast is not announced any more.
 func (m *member) lose(t *testing.T) {
 	t.Helper()
 	w := m.Watch(name, moq.Reader{})
@@ -185,7 +186,7 @@ func (m *member) lose(t *testing.T) {
 	}
 }
 
-// within bounds a wait; it costs no time in a bubble.
+// within limits a wait; that takes no real time in a bubble.
 func within(t *testing.T, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeoutCause(t.Context(), d, errors.New("test waited in vain"))
@@ -201,7 +202,7 @@ func put(t *testing.T, w *moq.TrackWriter, sequence uint64, payload []byte) {
 	}
 }
 
-// get waits for the next group and reads it whole.
+// get waits for the next group and reads it completely.
 func get(ctx context.Context, s *moq.Subscription) (sequence uint64, payload []byte, err error) {
 	g, ok, err := s.NextGroup(ctx)
 	if err != nil || !ok {
@@ -216,13 +217,13 @@ func get(ctx context.Context, s *moq.Subscription) (sequence uint64, payload []b
 	}
 }
 
-// wirePeer is a viewer that reads only what a test wants read.
+// wirePeer is a viewer that reads only what a test wants.
 type wirePeer struct {
 	session.Conn
 	v lite.Version
 }
 
-// joinWire connects without a session behind it. edit tunes the connection.
+// joinWire connects without a session. edit changes the QUIC configuration.
 func (r *simRelay) joinWire(t *testing.T, line simlink.Line, edit func(*transport.DialConfig)) wirePeer {
 	t.Helper()
 	_, cfg := r.dialConfig(line)
@@ -245,7 +246,7 @@ func (r *simRelay) joinWire(t *testing.T, line simlink.Line, edit func(*transpor
 	return p
 }
 
-// subscribe asks for the track and leaves the request open.
+// subscribe requests the track and leaves the request open.
 func (p wirePeer) subscribe(t *testing.T, id uint64) session.Stream {
 	t.Helper()
 	s, err := p.OpenStream(t.Context())
@@ -259,8 +260,8 @@ func (p wirePeer) subscribe(t *testing.T, id uint64) session.Stream {
 	return s
 }
 
-// group reads all streams side by side until one has been a whole group of the
-// subscription with at least that sequence.
+// group reads all streams concurrently until one was a complete group of the subscription with at
+// least this sequence.
 func (p wirePeer) group(ctx context.Context, id, atLeast uint64) (h lite.GroupHeader, size int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -297,7 +298,7 @@ func (p wirePeer) group(ctx context.Context, id, atLeast uint64) (h lite.GroupHe
 	}
 }
 
-// readGroupStream reads a stream to its end; ok: it was a whole group.
+// readGroupStream reads a stream to its end; ok: it was a complete group.
 func readGroupStream(s session.ReceiveStream, v lite.Version) (h lite.GroupHeader, size int, ok bool) {
 	r := bufio.NewReader(s)
 	kind, err := v.Encoding().ReadVarint(r)

@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
-// A server that closes each session at once for the same violation will go on doing so.
+// A client does not reconnect to a server that closes each session at once for the same violation.
 func TestSameViolationIsFinal(t *testing.T) {
 	violation := func(reason string) error {
 		return fmt.Errorf("run: %w", &session.CloseError{Code: session.CodeProtocolViolation, Reason: reason, Remote: true})
@@ -25,7 +25,7 @@ func TestSameViolationIsFinal(t *testing.T) {
 		"after a while":  {[]error{violation("a"), violation("a"), violation("a")}, stable, false},
 		"with a restart": {[]error{violation("a"), violation("a"), &session.LostError{}, violation("a")}, soon, false},
 	} {
-		var v verdict
+		var v violations
 		final := false
 		for _, err := range tt.errs {
 			final = v.final(err, tt.lived)

@@ -7,9 +7,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// Keep lets time pass for an origin: it does what falls due until ctx ends. An
-// origin that announces to others needs that. Where several keep one origin, one
-// does the work and the others stand by.
+// Keep does what becomes due in an origin over time, until ctx ends. An origin that announces to
+// others needs it. If several goroutines keep the same origin, one does the work and the others
+// stand by.
 func Keep(ctx context.Context, o *moq.Origin) {
 	release, ok := o.Claim(ctx)
 	if !ok {

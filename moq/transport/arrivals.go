@@ -9,16 +9,16 @@ import (
 	"github.com/quic-go/quic-go"
 )
 
-// usualHandshakes is how many may be under way at a time.
+// usualHandshakes is how many handshakes can be in progress at a time.
 const usualHandshakes = 4096
 
-// provenShare: when one in so many of them is under way, those that come have to prove
-// their address first. Who does not own the address it writes then costs nothing. Not
-// sooner: it takes a round trip, and costs the more the busier the machine is.
+// provenShare: if one in this many is in progress, new clients have to prove their address first,
+// so that spoofed addresses cost nothing. Not earlier, because it takes a round trip, and more on a
+// busy machine.
 const provenShare = 4
 
-// arrivals counts the handshakes that are under way: a client that begins one and says no
-// more holds memory until it is given up.
+// arrivals counts handshakes in progress. A client that starts one and sends nothing more uses
+// memory until it times out.
 type arrivals struct {
 	cfg *ListenConfig
 	n   atomic.Int64
@@ -33,12 +33,12 @@ type handshake struct {
 
 type handshakeKey struct{}
 
-// unproven says whether a client has to prove its address.
+// unproven reports whether a client has to prove its address.
 func (a *arrivals) unproven(remote net.Addr) bool {
 	return a.n.Load() >= int64(a.cfg.MaxHandshakes/provenShare) || a.cfg.Unproven != nil && a.cfg.Unproven(remote)
 }
 
-// begin takes a client in, or turns it away.
+// begin accepts a client or refuses it.
 func (a *arrivals) begin(ctx context.Context, info *quic.ClientInfo) (context.Context, error) {
 	if a.cfg.Refuse != nil && a.cfg.Refuse(info.RemoteAddr) {
 		return nil, errors.New("refused by limits")
@@ -55,7 +55,7 @@ func (a *arrivals) begin(ctx context.Context, info *quic.ClientInfo) (context.Co
 	return context.WithValue(ctx, handshakeKey{}, h), nil
 }
 
-// completed says that the handshake of a connection is over.
+// completed is called when a connection's handshake is complete.
 func completed(c *quic.Conn) {
 	h := c.Context().Value(handshakeKey{}).(*handshake)
 	h.stop()

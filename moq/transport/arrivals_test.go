@@ -9,13 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// TestUnfinishedHandshakes: clients that begin a handshake and say no more hold a bounded
-// number of places. Before these are used up, others have to prove their address; then they
-// are turned away, until the silent ones are given up.
+// TestUnfinishedHandshakes: clients that start a handshake and send nothing more occupy a limited
+// number of slots. When few are left, new clients have to prove their address; when none is left,
+// they are refused until the silent ones have timed out.
 func TestUnfinishedHandshakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const most, delay = 32, 50 * time.Millisecond
@@ -34,7 +34,7 @@ func TestUnfinishedHandshakes(t *testing.T) {
 			d, err := Dial(ctx, "moqt://10.0.0.1/", from(host()))
 			took = time.Since(begun)
 			if err == nil {
-				(<-s.conns).Conn.Close(session.CodeNoError, "")
+				(<-s.conns).Conn.Close(core.CodeNoError, "")
 				<-d.Conn.Context().Done()
 			}
 			return took, err
@@ -48,7 +48,7 @@ func TestUnfinishedHandshakes(t *testing.T) {
 					defer cancel()
 					Dial(ctx, "moqt://10.0.0.1/", from(h))
 				})
-				time.Sleep(3 * delay / 2) // the server has heard, and the client not yet
+				time.Sleep(3 * delay / 2) // the server has received the packet, but the client no answer
 				h.Cut()
 			}
 		}
@@ -60,7 +60,7 @@ func TestUnfinishedHandshakes(t *testing.T) {
 		if took, err := dial(); err != nil || took < alone+2*delay {
 			t.Errorf("beside some silent ones: %v, %v; want a round trip more than %v", took, err, alone)
 		}
-		begin(most) // they do not prove their address, and hold nothing
+		begin(most) // they do not prove their address, and occupy no slot
 		if took, err := dial(); err != nil || crowded.Load() != 0 {
 			t.Errorf("beside many that have not proven their address: %v, %v; %d turned away", took, err, crowded.Load())
 		}
@@ -72,7 +72,7 @@ func TestUnfinishedHandshakes(t *testing.T) {
 	})
 }
 
-// TestTooManyHandshakes: who comes when all places are taken is turned away and counted.
+// TestTooManyHandshakes: clients that come when all slots are occupied are refused and counted.
 func TestTooManyHandshakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const delay = 50 * time.Millisecond
@@ -87,7 +87,7 @@ func TestTooManyHandshakes(t *testing.T) {
 			_, err := Dial(ctx, "moqt://10.0.0.1/", from(silent))
 			done <- err
 		}()
-		time.Sleep(7 * delay / 2) // it has proven its address, and begun
+		time.Sleep(7 * delay / 2) // it has proven its address and started the handshake
 		silent.Cut()
 		if _, err := Dial(t.Context(), "moqt://10.0.0.1/", from(other)); err == nil || crowded.Load() == 0 {
 			t.Errorf("dial: %v, %d turned away; want an error, and a count", err, crowded.Load())
@@ -97,11 +97,11 @@ func TestTooManyHandshakes(t *testing.T) {
 	})
 }
 
-// TestStopAmongHandshakes: a client that has begun a handshake and says no more does not
-// hold up the end of Serve.
+// TestStopAmongHandshakes: a client that has started a handshake and sends nothing more does not
+// delay the end of Serve.
 func TestStopAmongHandshakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(func() { time.Sleep(5 * time.Second) }) // let what is closed go
+		t.Cleanup(func() { time.Sleep(5 * time.Second) }) // closed connections need time to end
 		const delay = 50 * time.Millisecond
 		n := simlink.New(t, 1)
 		l := listen(t, n.Host("10.0.0.1:443", simlink.Line{}), ListenConfig{Handshake: time.Hour})
@@ -112,7 +112,7 @@ func TestStopAmongHandshakes(t *testing.T) {
 			l.Serve(ctx, nil)
 		}()
 		silent := n.Host("10.0.1.1:1", simlink.Line{Delay: delay})
-		given, cancel := context.WithTimeout(t.Context(), 3*delay/2) // the server has heard, and the client not yet
+		given, cancel := context.WithTimeout(t.Context(), 3*delay/2) // the server has received the packet, but the client no answer
 		defer cancel()
 		context.AfterFunc(given, silent.Cut)
 		Dial(given, "moqt://10.0.0.1/", from(silent))

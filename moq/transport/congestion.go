@@ -8,40 +8,40 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport/internal/bbr"
 )
 
-// Congestion says what makes a sender slow down.
+// Congestion is what makes a sender slow down.
 type Congestion uint8
 
 const (
-	// CongestionDelay slows down for queues, which longer round trips show, and not for packets
-	// that a radio link loses (package bbr). Programs that are built with plain quic-go do as
-	// with CongestionLoss; see [DelayBased].
+	// CongestionDelay slows down when queues grow, which shows in longer round trips, and not for
+	// packets lost on a radio link (package bbr). Programs built with plain quic-go use
+	// CongestionLoss instead; see [DelayBased].
 	CongestionDelay Congestion = iota
 	// CongestionLoss slows down for each lost packet (New Reno).
 	CongestionLoss
 )
 
-// controllable are connections of a quic-go that build/quic has made.
+// controllable is implemented by the connections of the quic-go that build/quic makes.
 type controllable interface {
 	SetCongestionControl(newController func(now time.Duration, packet int, rtt time.Duration) any)
 	CongestionControl() any
 }
 
-// DelayBased says whether this program has CongestionDelay: it has if it was built with the copy of
-// quic-go that build/quic makes.
+// DelayBased reports whether this program has CongestionDelay, that is, whether it was built with
+// the copy of quic-go that build/quic makes.
 func DelayBased() bool {
 	_, ok := any((*quic.Conn)(nil)).(controllable)
 	return ok
 }
 
-// control has c slow down as with says.
+// control sets the congestion control of c.
 func control(c *quic.Conn, with Congestion) {
 	if c, ok := any(c).(controllable); ok && with == CongestionDelay {
 		c.SetCongestionControl(func(now time.Duration, packet int, rtt time.Duration) any { return bbr.New(now, packet, rtt) })
 	}
 }
 
-// sendRate is how many bits a second the path of c should carry, zero if that is unknown. Reno
-// knows nothing better than what its window lets through.
+// sendRate returns the estimated capacity of the path in bit/s; zero if unknown. For Reno that is
+// what its window allows.
 func sendRate(c *quic.Conn, window int, rtt time.Duration) uint64 {
 	if c, ok := any(c).(controllable); ok {
 		if s, ok := c.CongestionControl().(*bbr.Sender); ok {

@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/internal/bbr"
 )
 
-// TestMakeTakesOurControl: the copy of quic-go that the Makefile names is the one that is built with. CI has it wherever
-// it is not turned off, so that no test which needs it is skipped there.
+// TestMakeTakesOurControl: the build uses the copy of quic-go that the Makefile names. CI runs this
+// wherever the copy is not disabled, so that tests which need it are not skipped there.
 func TestMakeTakesOurControl(t *testing.T) {
 	work := os.Getenv("GOWORK")
 	ours := strings.HasSuffix(work, "/.quic/go.work") || os.Getenv("MOQMESH_STRICT") != "" && work != "off"
@@ -22,8 +22,8 @@ func TestMakeTakesOurControl(t *testing.T) {
 	}
 }
 
-// TestEachPathHasItsControl: what was learnt of one path says nothing of the next, and a client that moves keeps
-// our congestion control. Who asks for the other kind gets it.
+// TestEachPathHasItsControl: nothing learnt about one path is applied to the next, and a client
+// that moves keeps our congestion control. A different one can be selected.
 func TestEachPathHasItsControl(t *testing.T) {
 	if !DelayBased() {
 		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
@@ -56,7 +56,7 @@ func TestEachPathHasItsControl(t *testing.T) {
 			if after := control(); (before != nil) != ours || (after != nil) != ours || ours && after == before {
 				t.Errorf("congestion control %d: %p, and %p after the client has moved", with, before, after)
 			}
-			d.Conn.Close(session.CodeNoError, "")
+			d.Conn.Close(core.CodeNoError, "")
 			time.Sleep(5 * time.Second) // it closes in the background
 		})
 	}

@@ -8,43 +8,42 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// datagramQueue is how many datagrams wait for the connection before new ones
-// are dropped.
+// datagramQueue is how many datagrams can be queued; further ones are dropped.
 const datagramQueue = 64
 
-// datagramSender keeps callers from waiting: quic-go's SendDatagram blocks when
-// its queue is full. Its queue and goroutine come with the first datagram, which most
-// sessions never send, and end with the connection.
+// datagramSender sends datagrams without blocking the caller, as quic-go does when its queue is
+// full. Most sessions send none, so the queue and the goroutine are created with the first one.
+// They end with the connection.
 type datagramSender struct {
 	c     datagramConn
 	below *quic.Conn
 	start sync.Once
 	queue chan []byte
 
-	nudges int // so far
-	nudged time.Time
+	pings  int // so far
+	pinged time.Time
 }
 
-// datagramConn is a connection, or a session on it.
+// datagramConn is a connection or a session on it.
 type datagramConn interface {
 	SendDatagram([]byte) error
 	Context() context.Context
 }
 
-// newDatagramSender sends over c, which is below itself or runs on it.
+// newDatagramSender sends over c. below is c itself or the connection under it.
 func newDatagramSender(c datagramConn, below *quic.Conn) *datagramSender {
 	return &datagramSender{c: c, below: below}
 }
 
-// maxDatagram bounds what is queued; the path mostly takes less.
+// maxDatagram is the largest datagram that is queued; most paths take less.
 const maxDatagram = 1400
 
 func (d *datagramSender) send(p []byte) error {
 	if len(p) > maxDatagram {
-		return session.ErrDatagramDropped
+		return core.ErrDatagramDropped
 	}
 	d.start.Do(func() {
 		d.queue = make(chan []byte, datagramQueue)
@@ -54,7 +53,7 @@ func (d *datagramSender) send(p []byte) error {
 	case d.queue <- p:
 		return nil
 	default:
-		return session.ErrDatagramDropped
+		return core.ErrDatagramDropped
 	}
 }
 
@@ -62,9 +61,9 @@ func (d *datagramSender) run() {
 	for {
 		select {
 		case p := <-d.queue:
-			err := d.c.SendDatagram(p) // what the path does not take is lost, as datagrams are
+			err := d.c.SendDatagram(p) // datagrams that are too large for the path are lost
 			if large := (*quic.DatagramTooLargeError)(nil); errors.As(err, &large) {
-				d.nudge(time.Now())
+				d.ping(time.Now())
 			}
 		case <-d.c.Context().Done():
 			return
@@ -72,20 +71,20 @@ func (d *datagramSender) run() {
 	}
 }
 
-// Nudges go on for as long as the search for the largest packet may take.
+// Pings continue for as long as finding the largest packet can take.
 const (
-	nudgeEvery = 50 * time.Millisecond
-	maxNudges  = 100
+	pingEvery = 50 * time.Millisecond
+	maxPings  = 100
 )
 
-// nudge goes on with the search for larger packets: quic-go looks for them only when it has
-// something to send, and where all datagrams are too large it never has. A stream that is
-// reset at once means nothing to anybody.
-func (d *datagramSender) nudge(now time.Time) {
-	if d.nudges == maxNudges || now.Sub(d.nudged) < nudgeEvery {
+// ping continues the search for larger packets. quic-go only searches while it has something to
+// send, which never happens if all datagrams are too large. A stream that is reset immediately has
+// no effect on the peer.
+func (d *datagramSender) ping(now time.Time) {
+	if d.pings == maxPings || now.Sub(d.pinged) < pingEvery {
 		return
 	}
-	d.nudges++
-	d.nudged = now
-	knockOnce(d.below)
+	d.pings++
+	d.pinged = now
+	sendProbe(d.below)
 }

@@ -1,3 +1,5 @@
+// Package transport makes connections for sessions: [Listener] accepts raw QUIC and WebTransport on
+// one UDP port, and [Dial] connects to a URL. WebSocket is the fallback (package websocket).
 package transport
 
 import (
@@ -15,59 +17,59 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/address"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 )
 
-// DialConfig is how a client reaches a server. The zero value trusts the
-// system's roots and offers nothing: set ALPNs.
+// DialConfig configures Dial. The zero value trusts the system's certificate authorities. ALPNs
+// must be set.
 type DialConfig struct {
-	// ALPNs are the MoQ versions offered, best first.
+	// ALPNs are the offered MoQ versions, best first.
 	ALPNs []string
-	// TLS is the client's configuration; nil trusts the system's roots. Its
-	// NextProtos are set here.
+	// TLS is the client's configuration; nil trusts the system's certificate authorities. Its
+	// NextProtos are ignored.
 	TLS *tls.Config
-	// QUIC tunes the connection; nil takes DefaultQUIC.
+	// QUIC configures the connection; nil means DefaultQUIC.
 	QUIC *quic.Config
-	// Congestion says what makes the connection slow down.
+	// Congestion is what makes the connection slow down.
 	Congestion Congestion
-	// Timeout bounds the whole dial. Zero: 30 s.
+	// Timeout limits the time to connect. Zero: 30 s.
 	Timeout time.Duration
-	// Race is how long one address has before the next is tried beside it
-	// (Happy Eyeballs). Zero: 250 ms.
+	// Race is how long to try an address before trying the next one in parallel (Happy Eyeballs).
+	// Zero: 250 ms.
 	Race time.Duration
-	// ResolutionDelay is how long IPv4 addresses that are known wait for the answer
-	// about IPv6 (RFC 8305, section 3). Negative: not at all. Zero: 50 ms.
+	// ResolutionDelay is how long to wait for IPv6 addresses if IPv4 addresses are known (RFC 8305,
+	// section 3). Negative: not at all. Zero: 50 ms.
 	ResolutionDelay time.Duration
-	// WebSocketDelay is the head start of QUIC before the WebSocket fallback of
-	// https, moqt and moql URLs. Negative: no fallback. Zero: 200 ms.
+	// WebSocketDelay is how long QUIC is tried alone before WebSocket, for https, moqt and moql
+	// URLs. Negative: no WebSocket. Zero: 200 ms.
 	WebSocketDelay time.Duration
-	// Listen opens the UDP socket; nil opens one on any port. The connection
-	// closes it.
+	// Listen opens the UDP socket, which the connection closes; nil opens one on any port.
 	Listen func(network string) (net.PacketConn, error)
 }
 
-// Dialled is a connection that we made.
+// Dialled is an outgoing connection.
 type Dialled struct {
-	Conn session.Conn
+	Conn core.Conn
 	// Transport is "quic", "webtransport", "websocket", "tls", "tcp" or "unix".
 	Transport string
-	// ALPN names the MoQ version, as [Handshake] takes it.
+	// ALPN is the negotiated MoQ version, for session.Open.
 	ALPN string
-	// Path is what a SETUP must carry, query included, on transports without a URL.
+	// Path is the path and query for the SETUP, on transports without a URL.
 	Path string
-	// Run, if not nil, has to be called once: it waits for the connection's end, which
-	// comes with that of its context, and for the last bytes to go out. A program that exits
-	// before may leave the peer without word of its Close.
+	// Run, if not nil, must be called once. It waits until the connection has ended, which it does
+	// when the context ends, and the last data has been sent. If a program exits earlier, the peer
+	// may not learn of its Close.
 	Run func(context.Context) error
 }
 
-// Dial connects to a URL: https (WebTransport), moqt or moql (raw QUIC), ws or
-// wss, or http (fetches the certificate's fingerprint there, then dials https
-// trusting only that). QUIC falls back to WebSocket. tls is TCP with TLS; tcp and unix are
-// plain text, the latter as unix:///path/of/socket?path=room. Errors do not show the URL's query.
+// Dial connects to a URL: https (WebTransport), moqt or moql (raw QUIC), ws or wss (WebSocket), or
+// http, which fetches the fingerprint of the certificate and then uses https, trusting only that
+// certificate. QUIC falls back to WebSocket. tls is TCP with TLS; tcp and unix are plain text, the
+// latter as unix:///path/of/socket?path=room. Errors do not contain the URL's query.
 func Dial(ctx context.Context, rawURL string, cfg DialConfig) (*Dialled, error) {
 	u, err := ParseURL(rawURL)
 	if err != nil {
@@ -77,7 +79,7 @@ func Dial(ctx context.Context, rawURL string, cfg DialConfig) (*Dialled, error) 
 	ctx, cancel := context.WithTimeout(ctx, cfg.Timeout)
 	defer cancel()
 	d, err := dialURL(ctx, u, cfg)
-	if err != nil && u.Scheme != "ws" && u.Scheme != "wss" { // which say so themselves
+	if err != nil && u.Scheme != "ws" && u.Scheme != "wss" { // these errors already name the URL
 		err = fmt.Errorf("dial %s://%s: %w", u.Scheme, u.Host, err)
 	}
 	return d, err
@@ -108,9 +110,9 @@ func (c DialConfig) withDefaults() DialConfig {
 	return c
 }
 
-// Again is c for dialling a server anew that was last reached over transport. Where that was
-// QUIC, it gets longer before the WebSocket fallback: a server that is just starting loses the
-// first packet, and the next ones follow after 0.3 and 0.9 s.
+// Again returns the configuration to reconnect to a server that was last reached over transport. If
+// that was QUIC, it gets more time before the fallback to WebSocket: a server that is just starting
+// misses the first packet, and the next ones follow after 0.3 and 0.9 s.
 func (c DialConfig) Again(transport string) DialConfig {
 	if c.WebSocketDelay >= 0 && (transport == "quic" || transport == "webtransport") {
 		c.WebSocketDelay = max(c.WebSocketDelay, time.Second)
@@ -134,7 +136,7 @@ func dialURL(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, error) 
 	return dialBoth(ctx, u, "wss", cfg)
 }
 
-// dialBoth dials over QUIC, and with a delay over WebSocket, whose URL has another scheme.
+// dialBoth tries QUIC, and WebSocket after a delay. The URL for WebSocket has the scheme fallback.
 func dialBoth(ctx context.Context, u *url.URL, fallback string, cfg DialConfig) (*Dialled, error) {
 	if cfg.WebSocketDelay < 0 {
 		return dialQUIC(ctx, u, cfg)
@@ -146,7 +148,7 @@ func dialBoth(ctx context.Context, u *url.URL, fallback string, cfg DialConfig) 
 		func(ctx context.Context) (*Dialled, error) { return dialWebSocket(ctx, &ws, cfg) })
 }
 
-// dialSocket connects in plain text, and agrees on a version in band.
+// dialSocket connects without TLS and negotiates the version in band.
 func dialSocket(ctx context.Context, network, address, path string, cfg DialConfig) (*Dialled, error) {
 	c, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
@@ -155,7 +157,7 @@ func dialSocket(ctx context.Context, network, address, path string, cfg DialConf
 	return overSocket(ctx, c, cfg.ALPNs, &Dialled{Transport: network, Path: path})
 }
 
-// dialTLS connects over TCP. TLS agrees on the version.
+// dialTLS connects over TCP with TLS, which negotiates the version.
 func dialTLS(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, error) {
 	conf := cfg.TLS.Clone()
 	conf.NextProtos = socket.ALPNs(cfg.ALPNs)
@@ -166,8 +168,8 @@ func dialTLS(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, error) 
 	return overSocket(ctx, c, nil, &Dialled{Transport: "tls", Path: setupPath(u), ALPN: socket.Agreed(c.(*tls.Conn))})
 }
 
-// overSocket begins a connection over c, and waits for the peer's parameters. Where protocols
-// are given these settle the version.
+// overSocket starts a connection over c and waits for the peer's parameters. If protocols are
+// given, those select the version.
 func overSocket(ctx context.Context, c net.Conn, protocols []string, d *Dialled) (*Dialled, error) {
 	conn := socket.New(c, qmux.Config{Client: true, Protocols: protocols})
 	d.Conn, d.Run = conn, move(ctx, conn)
@@ -181,7 +183,7 @@ func overSocket(ctx context.Context, c net.Conn, protocols []string, d *Dialled)
 	return d, nil
 }
 
-// move begins to move the bytes of a connection, and returns its [Dialled.Run].
+// move starts to transfer data, and returns [Dialled.Run].
 func move(ctx context.Context, conn *qmux.Conn) func(context.Context) error {
 	moving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
@@ -193,8 +195,8 @@ func move(ctx context.Context, conn *qmux.Conn) func(context.Context) error {
 	}
 }
 
-// dialPinned learns the fingerprint over plain HTTP first. It protects against
-// nobody on the path: a helper for development.
+// dialPinned first fetches the fingerprint over plain HTTP. This does not protect against attackers
+// on the path and is for development.
 func dialPinned(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, error) {
 	fp, err := fetchFingerprint(ctx, u)
 	if err != nil {
@@ -232,7 +234,7 @@ func dialWebSocket(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, e
 	return &Dialled{Conn: conn, Transport: "websocket", ALPN: got.ALPN, Run: move(ctx, conn)}, nil
 }
 
-// dialQUIC resolves the host and races its addresses.
+// dialQUIC resolves the host and tries its addresses.
 func dialQUIC(ctx context.Context, u *url.URL, cfg DialConfig) (*Dialled, error) {
 	addrs, err := resolve(ctx, u, cfg.ResolutionDelay)
 	if err != nil {
@@ -272,7 +274,7 @@ func dialAddr(ctx context.Context, u *url.URL, addr *net.UDPAddr, cfg DialConfig
 		tr.Close()
 		pc.Close()
 		if app := (*quic.ApplicationError)(nil); u.Scheme != "https" && errors.As(err, &app) {
-			err = closeError(err) // a relay may refuse us before the handshake is over here
+			err = closeError(err) // a relay may refuse us before the handshake is complete
 		}
 		return nil, err
 	}
@@ -280,10 +282,39 @@ func dialAddr(ctx context.Context, u *url.URL, addr *net.UDPAddr, cfg DialConfig
 	context.AfterFunc(c.Context(), func() {
 		time.AfterFunc(100*time.Millisecond, func() { tr.Close(); pc.Close() })
 	})
-	go knock(c, cfg.QUIC.KeepAlivePeriod) // to the end of c
+	go detectRestart(c, cfg.QUIC.KeepAlivePeriod) // until c ends
 	if u.Scheme != "https" {
 		alpn := c.ConnectionState().TLS.NegotiatedProtocol
 		return &Dialled{Conn: newQUICConn(c), Transport: "quic", ALPN: alpn, Path: setupPath(u)}, nil
 	}
 	return connect(ctx, c, u, cfg.ALPNs)
+}
+
+// Schemes are the URL schemes that [Dial] accepts.
+var Schemes = address.Schemes()
+
+// ParseURL parses a URL for [Dial]. Errors do not contain the URL, since it can include a token.
+func ParseURL(rawURL string) (*url.URL, error) { return address.Parse(rawURL) }
+
+// redact removes the query of a URL, which can include a token.
+func redact(rawURL string) string {
+	head, _, _ := strings.Cut(rawURL, "?")
+	return head
+}
+
+// setupPath returns the path for a SETUP.
+func setupPath(u *url.URL) string {
+	if u.RawQuery == "" {
+		return u.EscapedPath()
+	}
+	return u.EscapedPath() + "?" + u.RawQuery
+}
+
+// unixPath returns the path for a SETUP; the URL's path is that of the socket.
+func unixPath(u *url.URL) string {
+	query := u.Query()
+	room := url.URL{Path: "/" + strings.TrimPrefix(query.Get("path"), "/")}
+	query.Del("path")
+	room.RawQuery = query.Encode()
+	return setupPath(&room)
 }

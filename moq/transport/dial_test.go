@@ -15,11 +15,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// TestInterleave: the families take turns, IPv6 first, each in the resolver's order.
+// TestInterleave: the address families alternate, IPv6 first, each in the resolver's order.
 func TestInterleave(t *testing.T) {
 	for _, tt := range []struct{ v6, v4, want string }{
 		{"", "", ""},
@@ -43,8 +43,8 @@ func TestInterleave(t *testing.T) {
 	}
 }
 
-// TestHappyEyeballs: an address that does not answer costs no more than the head
-// start it had over the next.
+// TestHappyEyeballs: an address that does not answer delays the dial only by its head start over
+// the next.
 func TestHappyEyeballs(t *testing.T) {
 	const delay = 10 * time.Millisecond
 	v6, v4 := &net.UDPAddr{IP: net.ParseIP("fd00::1"), Port: 443}, &net.UDPAddr{IP: net.IPv4(10, 0, 0, 1), Port: 443}
@@ -52,8 +52,8 @@ func TestHappyEyeballs(t *testing.T) {
 		name   string
 		alive  []string
 		order  []*net.UDPAddr
-		via    string        // who is dialled in the end
-		begins time.Duration // when that dial began
+		via    string        // the address that is used
+		begins time.Duration // when that dial starts
 	}{
 		{"both alive", []string{"[fd00::1]:443", "10.0.0.1:443"}, []*net.UDPAddr{v6, v4}, "fd00::1", 0},
 		{"IPv6 dead", []string{"10.0.0.1:443"}, []*net.UDPAddr{v6, v4}, "10.0.0.1", 250 * time.Millisecond},
@@ -81,7 +81,7 @@ func TestHappyEyeballs(t *testing.T) {
 						t.Fatal(err)
 					}
 					took := time.Since(start)
-					d.Conn.Close(session.CodeNoError, "")
+					d.Conn.Close(core.CodeNoError, "")
 					if via := d.Conn.RemoteAddr().(*net.UDPAddr).IP.String(); via != tt.via {
 						t.Errorf("connected to %s, want %s", via, tt.via)
 					}
@@ -94,7 +94,7 @@ func TestHappyEyeballs(t *testing.T) {
 	}
 }
 
-// TestNobodyAnswers: the dial ends with its timeout, and leaves no socket open.
+// TestNobodyAnswers: the dial ends with its timeout and leaves no socket open.
 func TestNobodyAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simlink.New(t, 1)
@@ -115,15 +115,14 @@ func TestNobodyAnswers(t *testing.T) {
 	})
 }
 
-// attempt is one of a race: it takes some time and then fails or not.
+// attempt is one of a race: it takes some time and then fails or succeeds.
 type attempt struct {
 	takes time.Duration
 	fails bool
 }
 
-// TestRace: attempts begin one after the other, each after the delay or as soon as
-// one has failed, and end when one has won.
-// TestAgain: after a restart of the server QUIC has the time to send its second packet.
+// TestAgain: after a restart of the server there is enough time for QUIC's second packet before the
+// fallback starts.
 func TestAgain(t *testing.T) {
 	for _, tt := range []struct {
 		transport   string
@@ -142,6 +141,8 @@ func TestAgain(t *testing.T) {
 	}
 }
 
+// TestRace: attempts start one after the other, each after the delay or as soon as one has failed,
+// and end when one has succeeded.
 func TestRace(t *testing.T) {
 	const delay = 250 * time.Millisecond
 	ms := func(n int) time.Duration { return time.Duration(n) * time.Millisecond }
@@ -206,19 +207,19 @@ func TestRace(t *testing.T) {
 
 // closing is a connection that can only be closed.
 type closing struct {
-	session.Conn
+	core.Conn
 	closed bool
 }
 
-func (c *closing) Close(session.SessionCode, string) { c.closed = true }
+func (c *closing) Close(core.SessionCode, string) { c.closed = true }
 
-// TestLosersAreClosed: who connects in the moment in which another has won is let go.
+// TestLosersAreClosed: an attempt that succeeds at the same moment as the winner is closed.
 func TestLosersAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conns := []*closing{{}, {}}
 		both := func(i int, takes time.Duration) func(context.Context) (*Dialled, error) {
 			return func(context.Context) (*Dialled, error) {
-				time.Sleep(takes) // deaf to the race's end
+				time.Sleep(takes) // it does not notice the end of the race
 				return &Dialled{Conn: conns[i]}, nil
 			}
 		}
@@ -232,7 +233,7 @@ func TestLosersAreClosed(t *testing.T) {
 	})
 }
 
-// An error names the URL once.
+// An error contains the URL once.
 func TestErrorsNameTheURL(t *testing.T) {
 	for _, url := range []string{"ws://127.0.0.1:1", "http://127.0.0.1:1", "tcp://127.0.0.1:1"} {
 		if _, err := Dial(t.Context(), url+"/?jwt=secret", DialConfig{}); err == nil || strings.Count(err.Error(), "dial "+url) != 1 {

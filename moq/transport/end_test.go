@@ -10,14 +10,15 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/moqlite"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// TestIdleTimeoutIsNamed: a connection whose peer falls silent says so, and so does
-// everything that was waiting on it.
+// TestIdleTimeoutIsNamed: if the peer falls silent, the connection and everything that waits for it
+// end with an error that says so.
 func TestIdleTimeoutIsNamed(t *testing.T) {
 	for _, scheme := range schemes {
 		t.Run(scheme, func(t *testing.T) {
@@ -34,14 +35,14 @@ func TestIdleTimeoutIsNamed(t *testing.T) {
 				}
 				p.line.Cut()
 				for name, end := range map[string]struct {
-					conn   session.Conn
+					conn   core.Conn
 					stream io.Reader
 				}{"client": {p.client, stream}, "server": {p.server, got}} {
 					_, read := io.ReadAll(end.stream)
 					_, accept := end.conn.AcceptUniStream(t.Context())
 					<-end.conn.Context().Done()
 					for what, err := range map[string]error{"read": read, "accept": accept, "connection": context.Cause(end.conn.Context())} {
-						var lost *session.LostError
+						var lost *core.LostError
 						if !errors.As(err, &lost) || !lost.Idle {
 							t.Errorf("%s, %s: %v, want an idle timeout", name, what, err)
 						}
@@ -52,10 +53,11 @@ func TestIdleTimeoutIsNamed(t *testing.T) {
 	}
 }
 
-// TestCloseIsHeard: a program may exit when Run has returned, and the peer knows why it left.
+// TestCloseIsHeard: a program can exit when Run has returned, and the peer still receives the
+// reason.
 func TestCloseIsHeard(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
-		t.Cleanup(func() { time.Sleep(5 * time.Second) }) // let what is closed go
+		t.Cleanup(func() { time.Sleep(5 * time.Second) }) // closed connections need time to end
 		n := simlink.New(t, 7)
 		s := serve(t, n, "10.0.0.1:443", ListenConfig{})
 		line := n.Host("10.0.0.2:1", simlink.Line{Delay: 20 * time.Millisecond})
@@ -64,37 +66,37 @@ func TestCloseIsHeard(t *testing.T) {
 			t.Fatal(err)
 		}
 		server := (<-s.conns).Conn
-		d.Conn.Close(session.CodeInternal, "")
+		d.Conn.Close(core.CodeInternal, "")
 		if d.Run != nil {
-			over, cancel := context.WithCancel(t.Context()) // as that of a command which has what it wanted
+			over, cancel := context.WithCancel(t.Context()) // as in a command that has finished its work
 			cancel()
 			d.Run(over)
 		}
 		line.Cut()
 		<-server.Context().Done()
-		var closed *session.CloseError
-		if err := context.Cause(server.Context()); !errors.As(err, &closed) || !closed.Remote || closed.Code != session.CodeInternal {
+		var closed *core.CloseError
+		if err := context.Cause(server.Context()); !errors.As(err, &closed) || !closed.Remote || closed.Code != core.CodeInternal {
 			t.Errorf("the server's connection ended with %v, want the client's code", err)
 		}
 	})
 }
 
-// TestSessionEndsAreNamed: Run returns what happened to a session, on both ends, and
-// counts it as that: no silence is a violation.
+// TestSessionEndsAreNamed: Run returns the reason why a session ended, on both ends, and counts it
+// as such. Silence is not a violation.
 func TestSessionEndsAreNamed(t *testing.T) {
 	for name, tt := range map[string]struct {
 		do             func(*pair)
-		client, server session.End
+		client, server core.End
 	}{
-		"silence":          {func(p *pair) { p.line.Cut() }, session.EndIdle, session.EndIdle},
-		"closed by client": {func(p *pair) { p.client.Close(session.CodeNoError, "") }, session.EndLocal, session.EndPeer},
-		"closed by server": {func(p *pair) { p.server.Close(session.CodeInternal, "x") }, session.EndPeer, session.EndLocal},
+		"silence":          {func(p *pair) { p.line.Cut() }, core.EndIdle, core.EndIdle},
+		"closed by client": {func(p *pair) { p.client.Close(core.CodeNoError, "") }, core.EndLocal, core.EndPeer},
+		"closed by server": {func(p *pair) { p.server.Close(core.CodeInternal, "x") }, core.EndPeer, core.EndLocal},
 	} {
 		for _, scheme := range schemes {
 			t.Run(name+"/"+scheme, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond}, nil)
-					var client, server session.Counters
+					var client, server core.Counters
 					ended := make(chan error, 2)
 					go func() { ended <- runSession(p.client, false, &client) }()
 					go func() { ended <- runSession(p.server, true, &server) }()
@@ -105,11 +107,11 @@ func TestSessionEndsAreNamed(t *testing.T) {
 					}
 					for _, end := range []struct {
 						name string
-						c    *session.Counters
-						want session.End
+						c    *core.Counters
+						want core.End
 					}{{"client", &client, tt.client}, {"server", &server, tt.server}} {
 						if end.c.Ended[end.want].Load() != 1 || end.c.Violations.Load() != 0 {
-							t.Errorf("%s: not counted as %q; %d violations", end.name, session.EndNames[end.want], end.c.Violations.Load())
+							t.Errorf("%s: not counted as %q; %d violations", end.name, core.EndNames[end.want], end.c.Violations.Load())
 						}
 					}
 				})
@@ -118,16 +120,16 @@ func TestSessionEndsAreNamed(t *testing.T) {
 	}
 }
 
-func runSession(c session.Conn, server bool, counters *session.Counters) error {
-	s, err := session.Handshake(context.Background(), c, session.Config{Server: server, Version: lite.V06, Counters: counters})
+func runSession(c core.Conn, server bool, counters *core.Counters) error {
+	s, err := moqlite.Handshake(context.Background(), c, core.Config{Server: server, Version: lite.V06, Counters: counters})
 	if err != nil {
 		return err
 	}
-	return s.Run(context.Background(), session.Access{Origin: moq.NewOrigin(1, moq.NewCache(0))})
+	return s.Run(context.Background(), core.Access{Origin: moq.NewOrigin(1, moq.NewCache(0))})
 }
 
-// TestRestartIsNoticed: who only listens learns soon that its server was killed and has
-// started again, long before the idle timeout.
+// TestRestartIsNoticed: a client that only receives notices soon that its server was killed and
+// restarted, long before the idle timeout.
 func TestRestartIsNoticed(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		key := quic.StatelessResetKey{1, 2, 3}
@@ -153,11 +155,11 @@ func TestRestartIsNoticed(t *testing.T) {
 		if took := time.Since(killed); took > 7*time.Second {
 			t.Errorf("noticed after %v", took)
 		}
-		var lost *session.LostError
+		var lost *core.LostError
 		if err := context.Cause(d.Conn.Context()); !errors.As(err, &lost) || lost.Idle {
 			t.Errorf("the session's end: %v, want a lost connection", err)
 		}
-		in.Conn.Close(session.CodeNoError, "")
+		in.Conn.Close(core.CodeNoError, "")
 		time.Sleep(time.Minute)
 	})
 }

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
 // eachScheme runs f in a bubble for raw QUIC and for WebTransport.
@@ -24,8 +24,8 @@ func eachScheme(t *testing.T, f func(t *testing.T, scheme string)) {
 	}
 }
 
-// TestStreamLimits: without stream credit OpenUniStream says so at once. A stream
-// gives its credit back once it was read to its end or stopped, and not before (A64).
+// TestStreamLimits: without credit for streams OpenUniStream fails at once. Credit is returned when
+// a stream was read to its end or stopped, not before.
 func TestStreamLimits(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		conf := DefaultQUIC()
@@ -34,7 +34,7 @@ func TestStreamLimits(t *testing.T) {
 		open := func() (n int) {
 			for ; n < 100; n++ {
 				s, err := p.client.OpenUniStream()
-				if errors.Is(err, session.ErrNoCredit) {
+				if errors.Is(err, core.ErrNoCredit) {
 					return n
 				}
 				if err != nil {
@@ -48,7 +48,7 @@ func TestStreamLimits(t *testing.T) {
 			return n
 		}
 		first := open()
-		if first < 6 || first > 10 { // HTTP/3 has streams of its own
+		if first < 6 || first > 10 { // HTTP/3 has its own streams
 			t.Fatalf("%d streams opened under a limit of 10", first)
 		}
 		time.Sleep(time.Second)
@@ -61,7 +61,7 @@ func TestStreamLimits(t *testing.T) {
 				t.Fatal(err)
 			}
 			if i%2 == 0 {
-				s.Stop(session.StreamCancelled)
+				s.Stop(core.StreamCancelled)
 			} else if b, err := io.ReadAll(s); err != nil || string(b) != "x" {
 				t.Errorf("read %q, %v", b, err)
 			}
@@ -73,15 +73,15 @@ func TestStreamLimits(t *testing.T) {
 	})
 }
 
-// TestSilentStreamsStay: "A stream ID that is used out of order results in all streams of that
-// type with lower-numbered stream IDs also being opened" (RFC 9000 §2.1). What such a stream is for
-// may be said much later: Chromium does so with those of QPACK, and ends the connection when
-// they are refused.
+// TestSilentStreamsStay: "A stream ID that is used out of order results in all streams of that type
+// with lower-numbered stream IDs also being opened" (RFC 9000 §2.1). The type of such a stream may
+// follow much later: Chromium does so for QPACK, and closes the connection if the streams are
+// refused.
 func TestSilentStreamsStay(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 10 * time.Millisecond}, nil)
-		for _, side := range []struct{ from, to session.Conn }{{p.client, p.server}, {p.server, p.client}} {
-			var streams [2]session.SendStream
+		for _, side := range []struct{ from, to core.Conn }{{p.client, p.server}, {p.server, p.client}} {
+			var streams [2]core.SendStream
 			for i := range streams {
 				s, err := side.from.OpenUniStream()
 				if err != nil {
@@ -89,7 +89,7 @@ func TestSilentStreamsStay(t *testing.T) {
 				}
 				streams[i] = s
 			}
-			for _, i := range []int{1, 0} { // the first is open as soon as the second is
+			for _, i := range []int{1, 0} { // the second one opens the first as well
 				if _, err := streams[i].Write([]byte{byte(i)}); err != nil {
 					t.Fatalf("write to stream %d: %v", i, err)
 				}
@@ -109,8 +109,8 @@ func TestSilentStreamsStay(t *testing.T) {
 	})
 }
 
-// TestCloseDelivers: all that was written before Close arrives though packets are
-// lost and though the cleanup behind it stops the other half (A65).
+// TestCloseDelivers: everything written before Close arrives, even if packets are lost and the
+// other half is stopped afterwards.
 func TestCloseDelivers(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond, Loss: 0.05}, nil)
@@ -130,17 +130,17 @@ func TestCloseDelivers(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, s := range []session.SendStream{uni, bidi} {
+			for _, s := range []core.SendStream{uni, bidi} {
 				go func() {
 					s.Write(payload)
 					s.Close()
-					if both, ok := s.(session.ReceiveStream); ok {
-						both.Stop(session.StreamCancelled)
+					if both, ok := s.(core.ReceiveStream); ok {
+						both.Stop(core.StreamCancelled)
 					}
 				}()
 			}
 		}
-		read := func(s session.ReceiveStream, err error) {
+		read := func(s core.ReceiveStream, err error) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -165,15 +165,15 @@ func TestCloseDelivers(t *testing.T) {
 	})
 }
 
-// TestResetKeepsTheHeader: a stream that is reset at once still says whose it was, so that the
-// session hears of it and of the code. On raw QUIC there is no header.
+// TestResetKeepsTheHeader: the header of a stream that is reset at once still arrives, so that the
+// session gets the reset and its code. Raw QUIC has no header.
 func TestResetKeepsTheHeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := join(t, "https", simlink.Line{Delay: 20 * time.Millisecond}, nil)
-		for _, side := range []struct{ from, to session.Conn }{{p.client, p.server}, {p.server, p.client}} {
-			for _, write := range []func(session.SendStream) error{
-				func(s session.SendStream) error { return s.TryWrite([]byte("x")) },
-				func(s session.SendStream) error { _, err := s.Write([]byte("x")); return err },
+		for _, side := range []struct{ from, to core.Conn }{{p.client, p.server}, {p.server, p.client}} {
+			for _, write := range []func(core.SendStream) error{
+				func(s core.SendStream) error { return s.TryWrite([]byte("x")) },
+				func(s core.SendStream) error { _, err := s.Write([]byte("x")); return err },
 			} {
 				s, err := side.from.OpenUniStream()
 				if err != nil {
@@ -182,24 +182,24 @@ func TestResetKeepsTheHeader(t *testing.T) {
 				if err := write(s); err != nil {
 					t.Fatal(err)
 				}
-				s.Reset(session.StreamExpired)
+				s.Reset(core.StreamExpired)
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 				r, err := side.to.AcceptUniStream(ctx)
 				cancel()
 				if err != nil {
 					t.Fatal("nobody hears of the stream:", err)
 				}
-				var reset *session.StreamError
-				if _, err := io.ReadAll(r); !errors.As(err, &reset) || reset.Code != session.StreamExpired {
-					t.Errorf("read ends with %v, want %v", err, session.StreamExpired)
+				var reset *core.StreamError
+				if _, err := io.ReadAll(r); !errors.As(err, &reset) || reset.Code != core.StreamExpired {
+					t.Errorf("read ends with %v, want %v", err, core.StreamExpired)
 				}
 			}
 		}
 	})
 }
 
-// TestDatagramsNeverBlock: whoever sends to a peer that does not answer is told
-// that the datagram is dropped, and does not wait (A66).
+// TestDatagramsNeverBlock: sending to a peer that does not answer fails when the datagram is
+// dropped, and does not block.
 func TestDatagramsNeverBlock(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 10 * time.Millisecond}, nil)
@@ -213,7 +213,7 @@ func TestDatagramsNeverBlock(t *testing.T) {
 		start, dropped := time.Now(), 0
 		for i := range 2000 {
 			switch err := p.server.SendDatagram(fmt.Append(nil, i)); {
-			case errors.Is(err, session.ErrDatagramDropped):
+			case errors.Is(err, core.ErrDatagramDropped):
 				dropped++
 			case err != nil:
 				t.Fatal(err)
@@ -225,20 +225,20 @@ func TestDatagramsNeverBlock(t *testing.T) {
 		if dropped < 1000 {
 			t.Errorf("%d of 2000 datagrams dropped for a peer that is gone", dropped)
 		}
-		if err := p.server.SendDatagram(make([]byte, maxDatagram+1)); !errors.Is(err, session.ErrDatagramDropped) {
+		if err := p.server.SendDatagram(make([]byte, maxDatagram+1)); !errors.Is(err, core.ErrDatagramDropped) {
 			t.Errorf("a datagram larger than any path: %v, want dropped", err)
 		}
 	})
 }
 
-// TestOpenStreamsAreBounded: a peer may use as many streams as it likes one after the
-// other, and loses the connection when it has more open than its bound: one that never
-// ends its streams, whatever we say to them, cannot fill the memory.
+// TestOpenStreamsAreBounded: a peer can use any number of streams one after the other, but is
+// disconnected if it has more open than allowed. Otherwise a peer that never ends its streams could
+// fill the memory.
 func TestOpenStreamsAreBounded(t *testing.T) {
 	const most = 20
-	kinds := map[string]func(*pair) (session.SendStream, error){
-		"bidi": func(p *pair) (session.SendStream, error) { return p.client.OpenStream(context.Background()) },
-		"uni":  func(p *pair) (session.SendStream, error) { return p.client.OpenUniStream() },
+	kinds := map[string]func(*pair) (core.SendStream, error){
+		"bidi": func(p *pair) (core.SendStream, error) { return p.client.OpenStream(context.Background()) },
+		"uni":  func(p *pair) (core.SendStream, error) { return p.client.OpenUniStream() },
 	}
 	for _, scheme := range schemes {
 		for kind, open := range kinds {
@@ -247,7 +247,7 @@ func TestOpenStreamsAreBounded(t *testing.T) {
 					p := join(t, scheme, simlink.Line{Delay: 10 * time.Millisecond}, nil)
 					p.server.(interface{ BoundStreams(bidi, uni int) }).BoundStreams(most, most)
 					go leaveAll(p.server)
-					begin := func(n int) (streams []session.SendStream) {
+					begin := func(n int) (streams []core.SendStream) {
 						for range n {
 							s, err := open(p)
 							if err != nil {
@@ -268,13 +268,13 @@ func TestOpenStreamsAreBounded(t *testing.T) {
 					if err := context.Cause(p.client.Context()); err != nil {
 						t.Fatalf("a peer that ends its streams: %v", err)
 					}
-					begin(2 * most) // for a moment, as a peer that is about to be refused
+					begin(2 * most) // briefly, like a peer that is about to be refused
 					if err := context.Cause(p.client.Context()); err != nil {
 						t.Fatalf("a peer that has too many open for a second: %v", err)
 					}
-					time.Sleep(hoarding)
-					var closed *session.CloseError
-					if err := context.Cause(p.server.Context()); !errors.As(err, &closed) || closed.Code != session.CodeProtocolViolation || closed.Remote {
+					time.Sleep(excessTime)
+					var closed *core.CloseError
+					if err := context.Cause(p.server.Context()); !errors.As(err, &closed) || closed.Code != core.CodeProtocolViolation || closed.Remote {
 						t.Errorf("the server's end: %v, want a violation", err)
 					}
 				})
@@ -283,8 +283,8 @@ func TestOpenStreamsAreBounded(t *testing.T) {
 	}
 }
 
-// leaveAll takes streams and leaves them alone.
-func leaveAll(c session.Conn) {
+// leaveAll accepts streams and ignores them.
+func leaveAll(c core.Conn) {
 	go func() {
 		for {
 			if _, err := c.AcceptStream(context.Background()); err != nil {

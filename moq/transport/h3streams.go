@@ -10,11 +10,11 @@ import (
 	"github.com/quic-go/quic-go/quicvarint"
 )
 
-// unsortedStays is how long a stream that has begun to say what it is may take to end that.
+// unsortedStays is how long a stream can take to complete its header once it has started.
 const unsortedStays = 10 * time.Second
 
-// h3Streams sorts what the peer opens on an HTTP/3 connection: streams of
-// WebTransport wait for its session, the others are HTTP/3's own.
+// h3Streams sorts the peer's streams on an HTTP/3 connection: those of WebTransport wait for the
+// session, the others belong to HTTP/3.
 type h3Streams struct {
 	*openStreams
 	bidis chan *quic.Stream
@@ -28,8 +28,8 @@ func newH3Streams(c *quic.Conn) *h3Streams {
 	}
 }
 
-// sort begins to sort, until the connection ends. bidi and uni take the streams that are
-// HTTP/3's own.
+// sort sorts streams in the background until the connection ends. bidi and uni receive those of
+// HTTP/3.
 func (s *h3Streams) sort(bidi func(*quic.Stream), uni func(*quic.ReceiveStream)) {
 	ctx := s.c.Context()
 	go sortLoop(ctx, s.acceptBidi, func(stream *quic.Stream) {
@@ -55,11 +55,11 @@ func (s *h3Streams) sort(bidi func(*quic.Stream), uni func(*quic.ReceiveStream))
 	})
 }
 
-// rejected answers a stream that does not say what it is.
+// rejected is the code for streams with an invalid header.
 const rejected = quic.StreamErrorCode(http3.ErrCodeGeneralProtocolError)
 
-// sortLoop gives each stream to sort, on a goroutine of its own: as many at a time as the
-// peer may have open.
+// sortLoop calls sort for each stream on its own goroutine. The peer's stream limit also limits
+// these.
 func sortLoop[T any](ctx context.Context, accept func(context.Context) (T, error), sort func(T)) {
 	for {
 		stream, err := accept(ctx)
@@ -70,17 +70,17 @@ func sortLoop[T any](ctx context.Context, accept func(context.Context) (T, error
 	}
 }
 
-// peeker is a stream that can be looked into.
+// peeker is a stream that can be read without consuming data.
 type peeker interface {
 	io.Reader
 	quicvarint.Peeker
 	SetReadDeadline(t time.Time) error
 }
 
-// readHeader says what kind of stream s is, and takes the header off one of the kind
-// want: the type, and the id of the session, of which there is one. It waits for the first
-// byte as long as the connection lasts: the use of a stream opens all those before it, and
-// browsers say what those of QPACK are only when they need them. [openStreams] bounds them.
+// readHeader returns the type of s. If it is want, it removes the header: the type, and the id of
+// the session, of which there is only one. It waits for the first byte until the connection ends,
+// because using a stream opens all earlier ones, and browsers write the header of their QPACK
+// streams only when they need them. [openStreams] limits their number.
 func readHeader(s peeker, want uint64) (kind uint64, err error) {
 	if _, err := s.Peek(make([]byte, 1)); err != nil {
 		return 0, err

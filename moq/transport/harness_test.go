@@ -10,15 +10,16 @@ import (
 	"github.com/quic-go/quic-go"
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/internal/testcert"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// schemes lead to the transports that run over UDP.
+// schemes selects the transports that run over UDP.
 var schemes = []string{"moqt", "https"}
 
 // served is a listener on a simulated host.
@@ -27,7 +28,7 @@ type served struct {
 	conns chan *Incoming
 }
 
-// serve takes connections at an address until the test ends. Call it in a bubble.
+// serve accepts connections at an address until the test ends. Call it in a bubble.
 func serve(t *testing.T, n *simlink.Network, addr string, conf ListenConfig) *served {
 	t.Helper()
 	s := &served{host: n.Host(addr, simlink.Line{}), conns: make(chan *Incoming)}
@@ -47,10 +48,10 @@ func serve(t *testing.T, n *simlink.Network, addr string, conf ListenConfig) *se
 	return s
 }
 
-// listen opens a listener on a host, with what conf says beside the versions and a certificate.
+// listen opens a listener on a host, with conf plus the versions and a certificate.
 func listen(t *testing.T, h *simlink.Host, conf ListenConfig) *Listener {
 	t.Helper()
-	conf.ALPNs = Versions{Lite: Finished.Lite}.ALPNs()
+	conf.ALPNs = protocol.Versions{Lite: protocol.Finished.Lite}.ALPNs()
 	conf.TLS = &tls.Config{Certificates: []tls.Certificate{testcert.NewCA(t, "ca").Server(t, "localhost").TLS}}
 	l, err := Listen(h, conf)
 	if err != nil {
@@ -59,7 +60,7 @@ func listen(t *testing.T, h *simlink.Host, conf ListenConfig) *Listener {
 	return l
 }
 
-// from dials from a host of the network, over its line.
+// from returns a configuration for dialling from a simulated host.
 func from(h *simlink.Host) DialConfig {
 	return DialConfig{
 		ALPNs: []string{lite.V06.ALPN()}, TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1,
@@ -67,17 +68,17 @@ func from(h *simlink.Host) DialConfig {
 	}
 }
 
-// pair is a connection from both of its ends, over a line of its own.
+// pair is both ends of a connection over its own link.
 type pair struct {
 	net            *simlink.Network
 	line           *simlink.Host
-	client, server session.Conn
+	client, server core.Conn
 }
 
 // join connects a client over line. conf is the server's; nil is DefaultQUIC.
 func join(t *testing.T, scheme string, line simlink.Line, conf *quic.Config) *pair {
 	t.Helper()
-	t.Cleanup(func() { time.Sleep(5 * time.Second) }) // let what is closed go
+	t.Cleanup(func() { time.Sleep(5 * time.Second) }) // closed connections need time to end
 	p := &pair{net: simlink.New(t, 7)}
 	s := serve(t, p.net, "10.0.0.1:443", ListenConfig{QUIC: conf})
 	p.line = p.net.Host("10.0.0.2:1", line)
@@ -87,8 +88,8 @@ func join(t *testing.T, scheme string, line simlink.Line, conf *quic.Config) *pa
 	}
 	p.client, p.server = d.Conn, (<-s.conns).Conn
 	t.Cleanup(func() {
-		p.client.Close(session.CodeNoError, "")
-		p.server.Close(session.CodeNoError, "")
+		p.client.Close(core.CodeNoError, "")
+		p.server.Close(core.CodeNoError, "")
 		time.Sleep(5 * time.Second) // the connections close in the background
 	})
 	return p

@@ -13,13 +13,13 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/webtransport-go"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// TestWebTransportGo: a client that is not ours opens a session, exchanges streams and
-// datagrams, and reads why the session ended.
+// TestWebTransportGo: another implementation's client opens a session, exchanges streams and
+// datagrams, and receives the reason for the end.
 func TestWebTransportGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simlink.New(t, 1)
@@ -62,11 +62,11 @@ func TestWebTransportGo(t *testing.T) {
 			t.Errorf("datagram %q, %v", b, err)
 		}
 
-		in.Conn.Close(session.CodeUnauthorized, "expired")
+		in.Conn.Close(core.CodeUnauthorized, "expired")
 		_, err = client.AcceptStream(t.Context())
 		var closed *webtransport.SessionError
-		if !errors.As(err, &closed) || closed.ErrorCode != webtransport.SessionErrorCode(session.CodeUnauthorized) || closed.Message != "expired" {
-			t.Errorf("the client reads %v, want code %d, expired", err, session.CodeUnauthorized)
+		if !errors.As(err, &closed) || closed.ErrorCode != webtransport.SessionErrorCode(core.CodeUnauthorized) || closed.Message != "expired" {
+			t.Errorf("the client reads %v, want code %d, expired", err, core.CodeUnauthorized)
 		}
 	})
 }

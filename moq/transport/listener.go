@@ -15,47 +15,47 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// ListenConfig is how a Listener takes connections.
+// ListenConfig configures a Listener.
 type ListenConfig struct {
-	// ALPNs are the MoQ versions served, best first: the server's order decides
-	// on raw QUIC, the client's on WebTransport.
+	// ALPNs are the accepted MoQ versions, best first. The server's order decides on raw QUIC, the
+	// client's on WebTransport.
 	ALPNs []string
-	// TLS supplies certificates; its NextProtos are set here.
+	// TLS provides certificates. Its NextProtos are ignored.
 	TLS *tls.Config
-	// QUIC tunes the connections; nil takes DefaultQUIC.
+	// QUIC configures the connections; nil means DefaultQUIC.
 	QUIC *quic.Config
-	// Congestion says what makes the connections slow down.
+	// Congestion is what makes the connections slow down.
 	Congestion Congestion
-	// Handshake bounds the TLS handshake and the CONNECT request. Zero: 10 s.
+	// Handshake limits the time for the TLS handshake and for the CONNECT request. Zero: 10 s.
 	Handshake time.Duration
-	// CheckOrigin may refuse a page's WebTransport; nil lets all in.
+	// CheckOrigin reports whether a page may connect with WebTransport; nil allows all.
 	CheckOrigin func(*http.Request) bool
-	// Refuse may turn an address away before TLS; nil takes all.
+	// Refuse reports whether to refuse an address before the TLS handshake; nil refuses none.
 	Refuse func(net.Addr) bool
-	// Unproven says whether an address has to be proven by a round trip before TLS (QUIC
-	// Retry); nil asks nobody to.
+	// Unproven reports whether an address has to be verified with a round trip first (QUIC Retry);
+	// nil means none.
 	Unproven func(net.Addr) bool
-	// MaxHandshakes is how many handshakes may be under way. Zero: 4096. From a
-	// quarter on clients have to prove their address.
+	// MaxHandshakes is how many handshakes can be in progress. Zero: 4096. From a quarter on
+	// clients have to prove their address.
 	MaxHandshakes int
-	// Crowded, if not nil, hears of each client that is turned away for that.
+	// Crowded, if not nil, is called for each client that is refused for that reason.
 	Crowded func()
-	// ResetKey makes peers of an earlier listener on this address, which had the same
-	// key and is gone without a word, notice when they next send a packet of some
-	// size (stateless resets, RFC 9000 §10.3). nil: they notice by its silence.
+	// ResetKey lets a restarted listener tell peers of the previous one that their connection is
+	// gone, as soon as they send a packet of some size (stateless resets, RFC 9000 §10.3). The key
+	// must stay the same. nil: peers notice after the idle timeout.
 	ResetKey *quic.StatelessResetKey
-	// Log hears of what goes wrong before there is a session; nil discards.
+	// Log receives errors that occur before there is a session; nil discards them.
 	Log *slog.Logger
 }
 
-// firstPackets is how large packets are before a path has proven to take larger ones, in
-// bytes: the least that QUIC demands of every path (RFC 9000 §14).
+// firstPackets is the size of packets in bytes until larger ones have been tested on the path: the
+// minimum for QUIC (RFC 9000 §14).
 const firstPackets = 1200
 
-// DefaultQUIC is a configuration that suits a relay.
+// DefaultQUIC returns a configuration suitable for a relay.
 func DefaultQUIC() *quic.Config {
 	return &quic.Config{
 		MaxIdleTimeout:                   10 * time.Second,
@@ -68,34 +68,34 @@ func DefaultQUIC() *quic.Config {
 	}
 }
 
-// Incoming is a connection that a peer has made.
+// Incoming is an incoming connection.
 type Incoming struct {
-	Conn session.Conn
+	Conn core.Conn
 	// Transport is "quic" or "webtransport".
 	Transport string
-	// ALPN names the MoQ version, as [Handshake] takes it.
+	// ALPN is the negotiated MoQ version, for session.Open.
 	ALPN string
-	// URL is the CONNECT request's, nil on raw QUIC.
+	// URL is that of the CONNECT request; nil on raw QUIC.
 	URL *url.URL
 	// TLS is the state after the handshake.
 	TLS tls.ConnectionState
 }
 
-// Listener takes raw QUIC and WebTransport on one UDP port.
+// Listener accepts raw QUIC and WebTransport on one UDP port.
 type Listener struct {
 	cfg  ListenConfig
 	pc   net.PacketConn
 	tr   *quic.Transport
 	ln   *quic.EarlyListener
 	out  chan *Incoming
-	errs chan error // of those who accept
+	errs chan error // from the acceptors
 	wg   sync.WaitGroup
 	stop context.CancelFunc
 	ctx  context.Context
 }
 
-// Listen begins to take connections on pc, which the listener then owns. They wait for
-// Serve, which has to be called.
+// Listen starts to accept connections on pc, which the listener then owns. They wait until Serve is
+// called, which is required.
 func Listen(pc net.PacketConn, cfg ListenConfig) (*Listener, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -127,8 +127,8 @@ func Listen(pc net.PacketConn, cfg ListenConfig) (*Listener, error) {
 	return l, nil
 }
 
-// accept returns when all acceptors are at work: clients of a relay that was restarted come
-// in the moment when its port is open.
+// accept returns when all acceptors are running, as the clients of a restarted relay connect as
+// soon as its port is open.
 func (l *Listener) accept() {
 	var began sync.WaitGroup
 	began.Add(acceptors)
@@ -141,8 +141,8 @@ func (l *Listener) accept() {
 	began.Wait()
 }
 
-// withProtocols sets what a configuration negotiates, and what those do that it
-// chooses for single clients.
+// withProtocols sets the protocols that a configuration negotiates, including those that it selects
+// for individual clients.
 func withProtocols(c *tls.Config, names []string) *tls.Config {
 	c = c.Clone()
 	c.NextProtos = names
@@ -162,15 +162,14 @@ func withProtocols(c *tls.Config, names []string) *tls.Config {
 	return c
 }
 
-// Addr is the UDP address.
+// Addr returns the UDP address.
 func (l *Listener) Addr() net.Addr { return l.pc.LocalAddr() }
 
-// Transport is the QUIC transport of the port, for dialling from it.
+// Transport returns the QUIC transport, for outgoing connections from the same port.
 func (l *Listener) Transport() *quic.Transport { return l.tr }
 
-// Serve takes connections until ctx ends, handing each to handle on a goroutine
-// of its own. It returns when all of them have returned and the port is free.
-// Connections that are open then are the handlers' to close.
+// Serve passes each connection to handle on its own goroutine, until ctx ends. It returns when all
+// of these have returned and the port is free. The handlers have to close their connections.
 func (l *Listener) Serve(ctx context.Context, handle func(context.Context, *Incoming)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -186,7 +185,7 @@ func (l *Listener) Serve(ctx context.Context, handle func(context.Context, *Inco
 	return err
 }
 
-// dispatch starts a handler for each connection that is ready.
+// dispatch starts a handler for each connection.
 func (l *Listener) dispatch(ctx context.Context, handle func(context.Context, *Incoming)) {
 	for {
 		select {
@@ -198,11 +197,11 @@ func (l *Listener) dispatch(ctx context.Context, handle func(context.Context, *I
 	}
 }
 
-// acceptors wait for new connections side by side: beyond those that are waited
-// for quic-go keeps 32, and refuses the rest of a burst. Each costs 3 kB.
+// acceptors is how many goroutines wait for new connections. quic-go queues only 32 more and
+// refuses the rest of a burst. Each goroutine takes 3 kB.
 const acceptors = 512
 
-// acceptLoop does nothing but hand over.
+// acceptLoop hands each connection to another goroutine.
 func (l *Listener) acceptLoop(ctx context.Context) error {
 	for {
 		c, err := l.ln.Accept(ctx)
@@ -213,13 +212,13 @@ func (l *Listener) acceptLoop(ctx context.Context) error {
 	}
 }
 
-// take waits for the handshake, then serves HTTP/3 or passes raw QUIC on.
+// take waits for the handshake, then serves HTTP/3 or passes the connection on.
 func (l *Listener) take(ctx context.Context, c *quic.Conn) {
 	select {
 	case <-c.HandshakeComplete():
 	case <-c.Context().Done():
 		return
-	case <-ctx.Done(): // nobody else knows of it, and the client may never say more
+	case <-ctx.Done(): // nobody else knows about it, and the client may never send more
 		c.CloseWithError(0, "")
 		return
 	}
@@ -239,7 +238,7 @@ func (l *Listener) pass(ctx context.Context, in *Incoming) bool {
 	case l.out <- in:
 		return true
 	case <-ctx.Done():
-		in.Conn.Close(session.CodeNoError, "")
+		in.Conn.Close(core.CodeNoError, "")
 		return false
 	}
 }

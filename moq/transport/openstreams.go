@@ -7,22 +7,22 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// usualStreams is how many streams of each direction a peer may have open before its
-// session says more.
+// usualStreams is how many streams of each kind a peer can have open before its session sets a
+// limit.
 const usualStreams = 4096
 
-// hoarding is how long a peer may have more streams open than its bound. One that asks for
-// more than it gets, all at once, needs as long to hear of it and to end them.
-const hoarding = 3 * time.Second
+// excessTime is how long a peer can exceed its limit. It may have opened many streams at once, and
+// needs time to learn that they were refused and to close them.
+const excessTime = 3 * time.Second
 
-// openStreams accepts the streams of a peer and counts those that it has not ended. One
-// that we refuse stays in quic-go until its peer says how long it was: a peer that never
-// does could fill the memory, up to the credit of its connection. Credit is the same for
-// all, since a connection has it before it says who it is; so one that stays beyond its
-// bound is closed.
+// openStreams accepts the peer's streams and counts those that it has not ended. A refused stream
+// stays in quic-go until the peer reports its final size, so a peer that never does could use up
+// memory, as far as the connection's credit allows. That credit is the same for all, since it is
+// granted before the peer has identified itself. So a connection that stays above its limit is
+// closed.
 type openStreams struct {
 	c         *quic.Conn
 	bidi, uni openCount
@@ -30,8 +30,8 @@ type openStreams struct {
 
 type openCount struct {
 	n, most atomic.Int64
-	watched atomic.Bool // it is beyond most, and will be looked at
-	ended   func(int64) // one for all streams
+	watched atomic.Bool // the limit is exceeded and will be checked again
+	ended   func(int64) // shared by all streams
 }
 
 func newOpenStreams(c *quic.Conn) *openStreams {
@@ -43,7 +43,7 @@ func newOpenStreams(c *quic.Conn) *openStreams {
 	return o
 }
 
-// BoundStreams sets how many streams the peer may have open.
+// BoundStreams sets how many streams the peer can have open.
 func (o *openStreams) BoundStreams(bidi, uni int) {
 	o.bidi.most.Store(int64(bidi))
 	o.uni.most.Store(int64(uni))
@@ -67,16 +67,16 @@ func (o *openStreams) acceptUni(ctx context.Context) (*quic.ReceiveStream, error
 
 func (o *openStreams) count(k *openCount, s interface{ SetReceiveFinalSizeCallback(func(int64)) }) {
 	if k.n.Add(1) > k.most.Load() && k.watched.CompareAndSwap(false, true) {
-		timer := time.AfterFunc(hoarding, func() { o.judge(k) })
+		timer := time.AfterFunc(excessTime, func() { o.closeIfOver(k) })
 		context.AfterFunc(o.c.Context(), func() { timer.Stop() })
 	}
 	s.SetReceiveFinalSizeCallback(k.ended)
 }
 
-// judge closes the connection of a peer that still has too many streams open.
-func (o *openStreams) judge(k *openCount) {
+// closeIfOver closes the connection if the peer still has too many streams open.
+func (o *openStreams) closeIfOver(k *openCount) {
 	k.watched.Store(false)
 	if k.n.Load() > k.most.Load() {
-		o.c.CloseWithError(quic.ApplicationErrorCode(session.CodeProtocolViolation), "too many open streams")
+		o.c.CloseWithError(quic.ApplicationErrorCode(core.CodeProtocolViolation), "too many open streams")
 	}
 }

@@ -14,20 +14,20 @@ import (
 	"github.com/quic-go/quic-go/http3"
 	"github.com/quic-go/quic-go/quicvarint"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 )
 
-// Settings of HTTP/3, by the names of their specifications.
+// Settings of HTTP/3, named as in their specifications.
 const (
 	settingConnectProtocol  = 0x8        // RFC 9220
 	settingDatagram         = 0x33       // RFC 9297
-	settingWTMaxSessions    = 0x14e9cd29 // what Safari 26.4 waits for
+	settingWTMaxSessions    = 0x14e9cd29 // Safari 26.4 waits for this
 	settingWTMaxData        = 0x2b61     // WebTransport's own flow control
 	settingWTMaxStreamsUni  = 0x2b64
 	settingWTMaxStreamsBidi = 0x2b65
 )
 
-// dialH3 connects to the server as a browser would, without a session yet.
+// dialH3 connects to the server like a browser, without a session yet.
 func dialH3(t *testing.T, n *simlink.Network, addr string) *quic.Conn {
 	t.Helper()
 	tr := &quic.Transport{Conn: n.Host(addr, simlink.Line{Delay: time.Millisecond})}
@@ -44,7 +44,7 @@ func dialH3(t *testing.T, n *simlink.Network, addr string) *quic.Conn {
 	return c
 }
 
-// settings reads what the server says first on its control stream.
+// settings reads the server's SETTINGS from its control stream.
 func settings(t *testing.T, c *quic.Conn) map[uint64]uint64 {
 	t.Helper()
 	s, err := c.AcceptUniStream(t.Context())
@@ -71,8 +71,8 @@ func settings(t *testing.T, c *quic.Conn) map[uint64]uint64 {
 	return said
 }
 
-// TestSettings: the server says what the browsers of today look for, and does not
-// turn on the flow control of WebTransport, which wtConn does not follow (A69).
+// TestSettings: the server sends the settings that today's browsers need, and does not enable
+// WebTransport's flow control, which wtConn does not support.
 func TestSettings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := simlink.New(t, 1)
@@ -97,8 +97,7 @@ func TestSettings(t *testing.T) {
 	})
 }
 
-// TestOtherOrigins: pages of any site may open sessions, unless CheckOrigin says
-// otherwise (A69).
+// TestOtherOrigins: pages of any site can open sessions, unless CheckOrigin refuses them.
 func TestOtherOrigins(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
@@ -123,7 +122,7 @@ func TestOtherOrigins(t *testing.T) {
 	}
 }
 
-// connectFrom asks for a session as a page of origin does.
+// connectFrom requests a session like a page of an origin.
 func connectFrom(t *testing.T, c *quic.Conn, origin string) (status int) {
 	t.Helper()
 	tr := &http3.Transport{EnableDatagrams: true, AdditionalSettings: map[uint64]uint64{settingWebTransport: 1}}

@@ -9,21 +9,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// tunnel is the largest payload on a path with a tunnel in it, which says nothing of what it
-// drops.
+// tunnel is the largest payload on a path with a tunnel, which drops larger packets silently.
 const tunnel = 1252
 
-// TestNarrowPath: a session comes up and carries whole streams both ways where only small
-// packets pass.
+// TestNarrowPath: a session can be established and transfers streams in both directions where only
+// small packets pass.
 func TestNarrowPath(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond, MTU: tunnel}, nil)
 		payload := bytes.Repeat([]byte("0123456789"), 20_000)
-		for _, side := range []struct{ from, to session.Conn }{{p.client, p.server}, {p.server, p.client}} {
+		for _, side := range []struct{ from, to core.Conn }{{p.client, p.server}, {p.server, p.client}} {
 			s, err := side.from.OpenUniStream()
 			if err != nil {
 				t.Fatal(err)
@@ -46,8 +45,8 @@ func TestNarrowPath(t *testing.T) {
 	})
 }
 
-// TestLargeDatagrams: datagrams of 1200 bytes pass soon, on a connection that has nothing
-// else to send as well, and where packets can hardly be larger.
+// TestLargeDatagrams: datagrams of 1200 bytes can soon be sent, even on an otherwise idle
+// connection, and where packets can hardly be larger.
 func TestLargeDatagrams(t *testing.T) {
 	for _, mtu := range []int{0, tunnel} {
 		t.Run(fmt.Sprint(mtu), func(t *testing.T) {
@@ -69,8 +68,8 @@ func TestLargeDatagrams(t *testing.T) {
 	}
 }
 
-// TestMovingClient: a session outlives every change of the client's address, and loses nothing
-// of its streams.
+// TestMovingClient: a session survives every change of the client's address and loses no stream
+// data.
 func TestMovingClient(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond}, nil)
@@ -85,7 +84,7 @@ func TestMovingClient(t *testing.T) {
 				s.Close()
 				time.Sleep(time.Second)
 			}
-			p.server.Close(session.CodeNoError, "over")
+			p.server.Close(core.CodeNoError, "over")
 		}()
 		go func() {
 			for i := range moves - 1 {
@@ -112,16 +111,16 @@ func TestMovingClient(t *testing.T) {
 	})
 }
 
-// TestLongReason: what a session is closed for arrives, cut to what fits between two
+// TestLongReason: the reason for closing a session arrives. A long one is cut between two
 // characters.
 func TestLongReason(t *testing.T) {
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 20 * time.Millisecond}, nil)
 		reason := "x" + strings.Repeat("é", 5000)
-		p.server.Close(session.CodeProtocolViolation, reason)
+		p.server.Close(core.CodeProtocolViolation, reason)
 		start := time.Now()
 		<-p.client.Context().Done()
-		want := &session.CloseError{Code: session.CodeProtocolViolation, Reason: reason[:maxCloseReason-1], Remote: true}
+		want := &core.CloseError{Code: core.CodeProtocolViolation, Reason: reason[:maxCloseReason-1], Remote: true}
 		if err := context.Cause(p.client.Context()); err.Error() != want.Error() || time.Since(start) > time.Second {
 			t.Errorf("closed after %v with %v", time.Since(start), err)
 		}

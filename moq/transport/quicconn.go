@@ -8,39 +8,39 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// quicConn is a raw QUIC connection as a session.Conn.
+// quicConn implements core.Conn for raw QUIC.
 type quicConn struct {
 	*openStreams
-	c     *quic.Conn
-	ctx   context.Context
-	grams *datagramSender
-	codes streamCodes
+	c         *quic.Conn
+	ctx       context.Context
+	datagrams *datagramSender
+	codes     streamCodes
 }
 
 func newQUICConn(c *quic.Conn) *quicConn {
 	return &quicConn{
-		openStreams: newOpenStreams(c), c: c, ctx: closeContext(c.Context()), grams: newDatagramSender(c, c),
+		openStreams: newOpenStreams(c), c: c, ctx: closeContext(c.Context()), datagrams: newDatagramSender(c, c),
 		codes: codesOf(c.ConnectionState().TLS.NegotiatedProtocol),
 	}
 }
 
-// closeContext follows ctx, saying its cause in MoQ terms.
+// closeContext returns a context that ends with ctx, with the cause translated for sessions.
 func closeContext(ctx context.Context) context.Context {
 	out, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	context.AfterFunc(ctx, func() { cancel(connEnd(context.Cause(ctx))) })
 	return out
 }
 
-// connEnd says why a connection has ended in MoQ terms.
+// connEnd translates the reason why a connection ended.
 func connEnd(cause error) error {
 	var (
 		err    = closeError(cause)
-		closed *session.CloseError
-		lost   *session.LostError
+		closed *core.CloseError
+		lost   *core.LostError
 	)
 	switch {
 	case errors.As(err, &closed):
@@ -48,31 +48,30 @@ func connEnd(cause error) error {
 	case errors.As(err, &lost):
 		return lost
 	}
-	return &session.LostError{Err: err}
+	return &core.LostError{Err: err}
 }
 
-// closeError says in MoQ terms what is the end of the connection, and leaves other
-// errors as they are.
+// closeError translates errors that mean the end of the connection, and returns others unchanged.
 func closeError(err error) error {
 	var (
-		app     *quic.ApplicationError
-		idle    *quic.IdleTimeoutError
-		broken  *quic.TransportError
-		reset   *quic.StatelessResetError
-		unheard *quic.HandshakeTimeoutError
+		app       *quic.ApplicationError
+		idle      *quic.IdleTimeoutError
+		broken    *quic.TransportError
+		reset     *quic.StatelessResetError
+		handshake *quic.HandshakeTimeoutError
 	)
 	switch {
 	case errors.As(err, &app):
-		return &session.CloseError{Code: session.SessionCode(app.ErrorCode), Reason: app.ErrorMessage, Remote: app.Remote}
+		return &core.CloseError{Code: core.SessionCode(app.ErrorCode), Reason: app.ErrorMessage, Remote: app.Remote}
 	case errors.As(err, &idle):
-		return &session.LostError{Idle: true, Err: err}
-	case errors.As(err, &broken), errors.As(err, &reset), errors.As(err, &unheard), errors.Is(err, quic.ErrTransportClosed):
-		return &session.LostError{Err: err}
+		return &core.LostError{Idle: true, Err: err}
+	case errors.As(err, &broken), errors.As(err, &reset), errors.As(err, &handshake), errors.Is(err, quic.ErrTransportClosed):
+		return &core.LostError{Err: err}
 	}
 	return err
 }
 
-func (c *quicConn) OpenStream(ctx context.Context) (session.Stream, error) {
+func (c *quicConn) OpenStream(ctx context.Context) (core.Stream, error) {
 	s, err := c.c.OpenStreamSync(ctx)
 	if err != nil {
 		return nil, closeError(err)
@@ -80,7 +79,7 @@ func (c *quicConn) OpenStream(ctx context.Context) (session.Stream, error) {
 	return bidiStream{s, c.codes}, nil
 }
 
-func (c *quicConn) OpenUniStream() (session.SendStream, error) {
+func (c *quicConn) OpenUniStream() (core.SendStream, error) {
 	s, err := openUni(c.c)
 	if err != nil {
 		return nil, err
@@ -92,12 +91,12 @@ func openUni(c *quic.Conn) (*quic.SendStream, error) {
 	s, err := c.OpenUniStream()
 	var limit *quic.StreamLimitReachedError
 	if errors.As(err, &limit) {
-		return nil, session.ErrNoCredit
+		return nil, core.ErrNoCredit
 	}
 	return s, closeError(err)
 }
 
-func (c *quicConn) AcceptStream(ctx context.Context) (session.Stream, error) {
+func (c *quicConn) AcceptStream(ctx context.Context) (core.Stream, error) {
 	s, err := c.acceptBidi(ctx)
 	if err != nil {
 		return nil, closeError(err)
@@ -105,7 +104,7 @@ func (c *quicConn) AcceptStream(ctx context.Context) (session.Stream, error) {
 	return bidiStream{s, c.codes}, nil
 }
 
-func (c *quicConn) AcceptUniStream(ctx context.Context) (session.ReceiveStream, error) {
+func (c *quicConn) AcceptUniStream(ctx context.Context) (core.ReceiveStream, error) {
 	s, err := c.acceptUni(ctx)
 	if err != nil {
 		return nil, closeError(err)
@@ -113,38 +112,38 @@ func (c *quicConn) AcceptUniStream(ctx context.Context) (session.ReceiveStream, 
 	return receiveStream{s, c.codes}, nil
 }
 
-func (c *quicConn) SendDatagram(p []byte) error { return c.grams.send(p) }
+func (c *quicConn) SendDatagram(p []byte) error { return c.datagrams.send(p) }
 
 func (c *quicConn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 	b, err := c.c.ReceiveDatagram(ctx)
 	return b, closeError(err)
 }
 
-// maxCloseReason is the longest reason of a close, in bytes. QUIC has it in one packet, and
-// sends nothing of a longer one; WebTransport allows no more.
+// maxCloseReason is the longest close reason in bytes. QUIC sends it in one packet and omits a
+// longer one; WebTransport allows no more.
 const maxCloseReason = 1024
 
-func (c *quicConn) Close(code session.SessionCode, reason string) {
+func (c *quicConn) Close(code core.SessionCode, reason string) {
 	c.c.CloseWithError(quic.ApplicationErrorCode(code), wire.CutText(reason, maxCloseReason))
 }
 
 func (c *quicConn) Context() context.Context { return c.ctx }
 func (c *quicConn) LocalAddr() net.Addr      { return c.c.LocalAddr() }
 func (c *quicConn) RemoteAddr() net.Addr     { return c.c.RemoteAddr() }
-func (c *quicConn) Stats() session.Stats     { return quicStats(c.c) }
+func (c *quicConn) Stats() core.Stats        { return quicStats(c.c) }
 
-func quicStats(c *quic.Conn) session.Stats {
+func quicStats(c *quic.Conn) core.Stats {
 	q := c.ConnectionStats()
-	return session.Stats{
+	return core.Stats{
 		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: sendRate(c, int(q.CongestionWindow), q.SmoothedRTT),
 		BytesSent: q.BytesSent, BytesReceived: q.BytesReceived,
 		PacketsSent: q.PacketsSent, PacketsLost: q.PacketsLost, PacketsReceived: q.PacketsReceived,
 	}
 }
 
-// flushTime is how long a closed connection stays to let its last words out.
+// flushTime is how long a closed connection remains to send the last data.
 const flushTime = time.Second
 
-// readTime is how long a browser may take to read why its session was closed. It ends the
-// connection itself then.
+// readTime is how long a browser can take to read why its session was closed. It closes the
+// connection itself after that.
 const readTime = 5 * time.Second

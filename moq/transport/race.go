@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// race starts the attempts one after the other, each after a delay or as soon as
-// the one before fails, and returns the first that succeeds; the others are undone.
+// race starts each attempt after a delay, or as soon as the one before has failed. It returns the
+// first that succeeds and undoes the others.
 func race(ctx context.Context, delay time.Duration, attempts ...func(context.Context) (*Dialled, error)) (*Dialled, error) {
 	if len(attempts) == 0 {
 		return nil, errors.New("no address to dial")
@@ -57,7 +57,7 @@ func race(ctx context.Context, delay time.Duration, attempts ...func(context.Con
 	return nil, errs
 }
 
-// failures are why each of several attempts failed, in one line.
+// failures are the errors of several attempts, in one line.
 type failures []error
 
 func (f failures) Error() string {
@@ -72,7 +72,7 @@ func (f failures) Unwrap() []error { return f }
 
 // discard closes a connection that lost a race.
 func (d *Dialled) discard() {
-	d.Conn.Close(session.CodeNoError, "")
+	d.Conn.Close(core.CodeNoError, "")
 	if d.Run != nil {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()

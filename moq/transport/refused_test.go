@@ -11,12 +11,12 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 )
 
-// TestRefusedConnectIsTyped: a dialler learns with which status the server turned
-// the WebTransport session down.
+// TestRefusedConnectIsTyped: a dialler gets the HTTP status with which the server refused the
+// WebTransport session.
 func TestRefusedConnectIsTyped(t *testing.T) {
 	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusTooManyRequests} {
 		t.Run(http.StatusText(status), func(t *testing.T) {
@@ -31,8 +31,8 @@ func TestRefusedConnectIsTyped(t *testing.T) {
 	}
 }
 
-// refusedBy dials an HTTP/3 server that has more settings, and answers with a status. request
-// is what it was asked for.
+// refusedBy dials an HTTP/3 server that has additional settings and answers with a status. request
+// is the request that it received.
 func refusedBy(t *testing.T, status int, settings map[uint64]uint64) (request string, err error) {
 	n := simlink.New(t, 7)
 	server := &http3.Server{
@@ -59,8 +59,8 @@ func refusedBy(t *testing.T, status int, settings map[uint64]uint64) (request st
 	return request, err
 }
 
-// TestRequestName: a session is asked for under the name that the server's settings stand for.
-// The Rust relay has the old settings, and takes the old name alone.
+// TestRequestName: the name in the request for a session depends on the server's settings. The Rust
+// relay has the old settings and accepts only the old name.
 func TestRequestName(t *testing.T) {
 	for want, settings := range map[string]map[uint64]uint64{
 		"webtransport":    {settingWebTransport: 1, settingMaxSessions: 1, settingMaxSessionsLater: 1},

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// lookup asks for the addresses of a host; network is "ip4" or "ip6".
+// lookup returns the addresses of a host; network is "ip4" or "ip6".
 type lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 
-// resolve lists the addresses of the URL's host in the order to try them.
+// resolve returns the addresses of the URL's host in the order in which to try them.
 func resolve(ctx context.Context, u *url.URL, delay time.Duration) ([]*net.UDPAddr, error) {
 	port := u.Port()
 	if port == "" {
@@ -29,8 +29,8 @@ func resolve(ctx context.Context, u *url.URL, delay time.Duration) ([]*net.UDPAd
 	return interleave(v6, v4, n), nil
 }
 
-// families asks for both families at once. IPv4 that is known first waits for
-// IPv6 no longer than delay; IPv6 waits for IPv4, which is its fallback.
+// families resolves both families in parallel. If IPv4 is known first, it waits for IPv6 for at
+// most delay. IPv6 waits for IPv4, its fallback.
 func families(ctx context.Context, host string, delay time.Duration, ask lookup) (v6, v4 []netip.Addr, err error) {
 	type answer struct {
 		addrs []netip.Addr
@@ -41,7 +41,7 @@ func families(ctx context.Context, host string, delay time.Duration, ask lookup)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	begin := func(network string) <-chan answer {
-		c := make(chan answer, 1) // it may come too late
+		c := make(chan answer, 1) // the result may come too late
 		asking.Go(func() {
 			addrs, err := ask(ctx, network, host)
 			c <- answer{addrs, err}
@@ -74,7 +74,7 @@ func families(ctx context.Context, host string, delay time.Duration, ask lookup)
 	return a6.addrs, a4.addrs, nil
 }
 
-// interleave takes the families in turn, IPv6 first (RFC 8305, section 4).
+// interleave alternates between the families, IPv6 first (RFC 8305, section 4).
 func interleave(v6, v4 []netip.Addr, port int) (out []*net.UDPAddr) {
 	for i := range max(len(v6), len(v4)) {
 		for _, family := range [][]netip.Addr{v6, v4} {

@@ -11,14 +11,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestFamilies: IPv4 alone begins only when IPv6 has had its time to answer.
+// TestFamilies: dialling over IPv4 starts before there is an answer for IPv6 only after a delay.
 func TestFamilies(t *testing.T) {
 	const delay, never = 50 * time.Millisecond, time.Hour
 	six, four := netip.MustParseAddr("2001:db8::1"), netip.MustParseAddr("192.0.2.1")
 	none := errors.New("no such host")
 	for _, tt := range []struct {
 		name   string
-		v6, v4 time.Duration // until the answer; negative: there is none after as long
+		v6, v4 time.Duration // until the answer; negative: there is none after that time
 		want   []netip.Addr
 		after  time.Duration
 	}{

@@ -8,19 +8,19 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// TestSharedData: what is not copied arrives whole and in order between other writes, over a path that loses
-// packets; and whoever wrote it is told when it has left, or was stopped.
+// TestSharedData: data that is not copied arrives complete and in order between other writes, over
+// a path that loses packets. The writer is notified when it has been sent, or was stopped.
 func TestSharedData(t *testing.T) {
 	if !DelayBased() {
 		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
 	}
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 10 * time.Millisecond, Loss: 0.05}, DefaultQUIC())
-		open := func() (*sendStream, session.ReceiveStream) {
+		open := func() (*sendStream, core.ReceiveStream) {
 			s, err := p.client.OpenUniStream()
 			if err != nil {
 				t.Fatal(err)
@@ -71,7 +71,7 @@ func TestSharedData(t *testing.T) {
 		if !s.TryWriteShared(make([]byte, 300_000), func() { stopped <- true }) {
 			t.Fatal("a stream with credit takes nothing")
 		}
-		r.Stop(session.StreamCancelled)
+		r.Stop(core.StreamCancelled)
 		<-stopped
 		synctest.Wait()
 		if s.TryWriteShared(data, nil) {

@@ -10,20 +10,20 @@ import (
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// streamCodes is how the codes of streams are written on raw QUIC.
+// streamCodes is how stream codes are encoded on raw QUIC.
 type streamCodes uint8
 
 const (
-	mappedCodes streamCodes = iota // into the range that WebTransport uses
-	plainCodes                     // as they are
+	mappedCodes streamCodes = iota // in the range of WebTransport
+	plainCodes                     // unchanged
 )
 
-// codesOf is how the protocol of an ALPN writes them.
+// codesOf returns the encoding for an ALPN.
 func codesOf(alpn string) streamCodes {
 	if strings.HasPrefix(alpn, "moqt-") || alpn == moqt.Draft14.ALPN() {
 		return plainCodes
@@ -31,22 +31,22 @@ func codesOf(alpn string) streamCodes {
 	return mappedCodes
 }
 
-func (c streamCodes) quic(code session.StreamCode) quic.StreamErrorCode {
+func (c streamCodes) quic(code core.StreamCode) quic.StreamErrorCode {
 	if c == plainCodes {
 		return quic.StreamErrorCode(code)
 	}
 	return quic.StreamErrorCode(wire.MapStreamCode(uint32(code)))
 }
 
-func (c streamCodes) moq(code quic.StreamErrorCode) (session.StreamCode, bool) {
+func (c streamCodes) moq(code quic.StreamErrorCode) (core.StreamCode, bool) {
 	if c == plainCodes {
-		return session.StreamCode(code), code <= math.MaxUint32
+		return core.StreamCode(code), code <= math.MaxUint32
 	}
 	n, ok := wire.UnmapStreamCode(uint64(code))
-	return session.StreamCode(n), ok
+	return core.StreamCode(n), ok
 }
 
-// error says a stream's end in MoQ terms.
+// error translates the end of a stream.
 func (c streamCodes) error(err error) error {
 	if err == nil || err == io.EOF {
 		return err
@@ -54,15 +54,14 @@ func (c streamCodes) error(err error) error {
 	var q *quic.StreamError
 	if errors.As(err, &q) {
 		code, ok := c.moq(q.ErrorCode)
-		return &session.StreamError{Code: code, Coded: ok, Remote: q.Remote}
+		return &core.StreamError{Code: code, Coded: ok, Remote: q.Remote}
 	}
 	return closeError(err)
 }
 
-// sendStream is the sending half of a QUIC stream. On WebTransport a
-// unidirectional stream of ours begins with a header, which waits in head to
-// share the packet of the first bytes. A reset does not take it back, where the peer
-// knows such resets: without it nobody knows whose stream was reset.
+// sendStream is the sending half of a QUIC stream. Our unidirectional streams on WebTransport begin
+// with a header, which stays in head to share a packet with the first data. If the peer supports
+// it, a reset still delivers the header, which tells whose stream was reset.
 type sendStream struct {
 	s     *quic.SendStream
 	head  []byte
@@ -74,14 +73,14 @@ func (s *sendStream) Write(p []byte) (int, error) {
 		if _, err := s.s.Write(s.head); err != nil {
 			return 0, s.codes.error(err)
 		}
-		s.headed()
+		s.headerSent()
 	}
 	n, err := s.s.Write(p)
 	return n, s.codes.error(err)
 }
 
-// headed takes note that the header is on its way.
-func (s *sendStream) headed() {
+// headerSent is called when the header is being sent.
+func (s *sendStream) headerSent() {
 	s.s.SetReliableBoundary()
 	s.head = nil
 }
@@ -91,19 +90,19 @@ func (s *sendStream) TryWrite(p []byte) error {
 		if err := s.s.TryWriteAll(s.head); err != nil {
 			return s.codes.tryError(err)
 		}
-		s.headed()
+		s.headerSent()
 	}
 	return s.codes.tryError(s.s.TryWriteAll(p))
 }
 
-// sharing are streams of a quic-go that build/quic has made.
+// sharing is implemented by the streams of the quic-go that build/quic makes.
 type sharing interface {
 	TryWriteShared(p []byte, sent func()) error
 }
 
-// TryWriteShared queues p, which nobody may change any more, without a copy, and calls sent when the last
-// byte is in a packet or the peer has stopped the stream. sent must not call methods of the stream. False: this
-// way is closed for now, or for ever.
+// TryWriteShared queues p without copying it; p must not change any more. sent is called when the
+// last byte is in a packet or the peer has stopped the stream, and must not use the stream. It
+// returns false if this is not possible now, or at all.
 func (s *sendStream) TryWriteShared(p []byte, sent func()) bool {
 	q, ok := any(s.s).(sharing)
 	return ok && len(s.head) == 0 && q.TryWriteShared(p, sent) == nil
@@ -111,7 +110,7 @@ func (s *sendStream) TryWriteShared(p []byte, sent func()) bool {
 
 func (c streamCodes) tryError(err error) error {
 	if errors.Is(err, quic.ErrWouldBlock) {
-		return session.ErrNoCredit
+		return core.ErrNoCredit
 	}
 	return c.error(err)
 }
@@ -125,10 +124,10 @@ func (s *sendStream) Close() error {
 	return s.s.Close()
 }
 
-func (s *sendStream) Reset(code session.StreamCode) { s.s.CancelWrite(s.codes.quic(code)) }
-func (s *sendStream) SetPriority(urgency int8)      { s.s.SetPriority(urgency, true) }
+func (s *sendStream) Reset(code core.StreamCode) { s.s.CancelWrite(s.codes.quic(code)) }
+func (s *sendStream) SetPriority(urgency int8)   { s.s.SetPriority(urgency, true) }
 
-// receiveStream is the receiving half of a raw QUIC stream.
+// receiveStream is the receiving half of a QUIC stream.
 type receiveStream struct {
 	s     *quic.ReceiveStream
 	codes streamCodes
@@ -139,10 +138,10 @@ func (s receiveStream) Read(p []byte) (int, error) {
 	return n, s.codes.error(err)
 }
 
-func (s receiveStream) Stop(code session.StreamCode)      { s.s.CancelRead(s.codes.quic(code)) }
+func (s receiveStream) Stop(code core.StreamCode)         { s.s.CancelRead(s.codes.quic(code)) }
 func (s receiveStream) SetReadDeadline(t time.Time) error { return s.s.SetReadDeadline(t) }
 
-// bidiStream is a raw QUIC stream.
+// bidiStream is a bidirectional QUIC stream.
 type bidiStream struct {
 	s     *quic.Stream
 	codes streamCodes
@@ -160,8 +159,8 @@ func (s bidiStream) Write(p []byte) (int, error) {
 
 func (s bidiStream) TryWrite(p []byte) error           { return s.codes.tryError(s.s.TryWriteAll(p)) }
 func (s bidiStream) Close() error                      { return s.s.Close() }
-func (s bidiStream) Reset(code session.StreamCode)     { s.s.CancelWrite(s.codes.quic(code)) }
-func (s bidiStream) Stop(code session.StreamCode)      { s.s.CancelRead(s.codes.quic(code)) }
+func (s bidiStream) Reset(code core.StreamCode)        { s.s.CancelWrite(s.codes.quic(code)) }
+func (s bidiStream) Stop(code core.StreamCode)         { s.s.CancelRead(s.codes.quic(code)) }
 func (s bidiStream) SetPriority(urgency int8)          { s.s.SetPriority(urgency, true) }
 func (s bidiStream) SetReadDeadline(t time.Time) error { return s.s.SetReadDeadline(t) }
 func (s bidiStream) Context() context.Context          { return s.s.Context() }

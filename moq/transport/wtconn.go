@@ -14,11 +14,11 @@ import (
 	"github.com/quic-go/quic-go/http3"
 	"github.com/quic-go/quic-go/quicvarint"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Numbers of WebTransport over HTTP/3.
+// Numbers from WebTransport over HTTP/3.
 const (
 	bidiStreamType = 0x41
 	uniStreamType  = 0x54
@@ -26,25 +26,24 @@ const (
 	maxCapsule     = 64 << 10
 )
 
-// wtConn is a WebTransport session, the only one of its connection, as a
-// session.Conn: that of a server and that of a client. It speaks to quic-go's HTTP/3
-// itself. webtransport-go offers neither priorities nor writes that do not wait, its
-// client insists on an extension that the Rust relay lacks, and its server keeps every
-// stream that a peer leaves half open. None of our sessions turns WebTransport's own
-// flow control on, so that a stream is one of the connection behind a short header.
+// wtConn implements core.Conn for a WebTransport session, on clients and servers. Each connection
+// has only one. It uses quic-go's HTTP/3 directly: webtransport-go has neither priorities nor
+// non-blocking writes, its client requires an extension that the Rust relay lacks, and its server
+// keeps all streams that a peer leaves half open. We do not enable WebTransport's own flow control,
+// so a stream is a QUIC stream with a short header.
 type wtConn struct {
 	*h3Streams
-	c       *quic.Conn
-	request connectStream
-	id      uint64        // of the session: the number of the request's stream
-	linger  time.Duration // how long the connection stays after our close
-	ctx     context.Context
-	end     context.CancelCauseFunc
-	grams   *datagramSender
-	once    sync.Once
+	c         *quic.Conn
+	request   connectStream
+	id        uint64        // session id: the stream id of the request
+	linger    time.Duration // how long the connection stays open after we close the session
+	ctx       context.Context
+	end       context.CancelCauseFunc
+	datagrams *datagramSender
+	once      sync.Once
 }
 
-// connectStream is the stream of a CONNECT request after the answer.
+// connectStream is the stream of an accepted CONNECT request.
 type connectStream interface {
 	io.ReadWriteCloser
 	SetWriteDeadline(t time.Time) error
@@ -52,21 +51,21 @@ type connectStream interface {
 	ReceiveDatagram(ctx context.Context) ([]byte, error)
 }
 
-// newWTConn begins a session on a request that was answered with yes.
+// newWTConn starts a session on an accepted request.
 func newWTConn(c *quic.Conn, streams *h3Streams, request connectStream, id quic.StreamID, linger time.Duration) *wtConn {
 	w := &wtConn{h3Streams: streams, c: c, request: request, id: uint64(id), linger: linger}
 	w.ctx, w.end = context.WithCancelCause(context.WithoutCancel(c.Context()))
 	context.AfterFunc(c.Context(), func() { w.end(connEnd(context.Cause(c.Context()))) })
-	w.grams = newDatagramSender(gramStream{w}, c)
+	w.datagrams = newDatagramSender(requestDatagrams{w}, c)
 	go w.readCapsules()
 	return w
 }
 
-// readCapsules waits for the peer to close the session, or for the connection's end.
+// readCapsules waits until the peer closes the session or the connection ends.
 func (w *wtConn) readCapsules() {
 	err := w.readClose()
 	if w.ctx.Err() != nil {
-		return // closed by us: Close has the rest
+		return // we closed it; Close does the rest
 	}
 	w.end(connEnd(err))
 	w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
@@ -77,7 +76,7 @@ func (w *wtConn) readClose() error {
 	for {
 		kind, err := quicvarint.Read(r)
 		if err == io.EOF {
-			return &session.CloseError{Remote: true} // as if it had said code 0
+			return &core.CloseError{Remote: true} // the same as code 0
 		}
 		if err != nil {
 			return fmt.Errorf("session stream: %w", mappedCodes.error(err))
@@ -92,12 +91,12 @@ func (w *wtConn) readClose() error {
 		}
 		if kind == closeSession && n >= 4 {
 			code := binary.BigEndian.Uint32(body)
-			return &session.CloseError{Code: session.SessionCode(code), Reason: string(body[4:]), Remote: true}
+			return &core.CloseError{Code: core.SessionCode(code), Reason: string(body[4:]), Remote: true}
 		}
 	}
 }
 
-func (w *wtConn) OpenStream(ctx context.Context) (session.Stream, error) {
+func (w *wtConn) OpenStream(ctx context.Context) (core.Stream, error) {
 	s, err := w.c.OpenStreamSync(ctx)
 	if err != nil {
 		return nil, closeError(err)
@@ -105,7 +104,7 @@ func (w *wtConn) OpenStream(ctx context.Context) (session.Stream, error) {
 	if _, err := s.Write(streamHead(bidiStreamType, w.id)); err != nil {
 		return nil, mappedCodes.error(err)
 	}
-	s.SetReliableBoundary() // a reset without the header belongs to no session
+	s.SetReliableBoundary() // a reset without the header cannot be assigned to a session
 	return w.bidi(s), nil
 }
 
@@ -113,7 +112,7 @@ func streamHead(kind, id uint64) []byte {
 	return quicvarint.Append(quicvarint.Append(nil, kind), id)
 }
 
-func (w *wtConn) OpenUniStream() (session.SendStream, error) {
+func (w *wtConn) OpenUniStream() (core.SendStream, error) {
 	s, err := openUni(w.c)
 	if err != nil {
 		return nil, err
@@ -121,7 +120,7 @@ func (w *wtConn) OpenUniStream() (session.SendStream, error) {
 	return &sendStream{s: s, head: streamHead(uniStreamType, w.id)}, nil
 }
 
-func (w *wtConn) AcceptStream(ctx context.Context) (session.Stream, error) {
+func (w *wtConn) AcceptStream(ctx context.Context) (core.Stream, error) {
 	s, err := take(ctx, w.ctx, w.bidis)
 	if err != nil {
 		return nil, err
@@ -129,7 +128,7 @@ func (w *wtConn) AcceptStream(ctx context.Context) (session.Stream, error) {
 	return w.bidi(s), nil
 }
 
-func (w *wtConn) AcceptUniStream(ctx context.Context) (session.ReceiveStream, error) {
+func (w *wtConn) AcceptUniStream(ctx context.Context) (core.ReceiveStream, error) {
 	s, err := take(ctx, w.ctx, w.unis)
 	if err != nil {
 		return nil, err
@@ -148,27 +147,27 @@ func take[T any](ctx, conn context.Context, from <-chan T) (v T, err error) {
 	}
 }
 
-func (w *wtConn) SendDatagram(p []byte) error { return w.grams.send(p) }
+func (w *wtConn) SendDatagram(p []byte) error { return w.datagrams.send(p) }
 
-// gramStream sends what the queue holds.
-type gramStream struct{ w *wtConn }
+// requestDatagrams sends datagrams of the session.
+type requestDatagrams struct{ w *wtConn }
 
-func (g gramStream) SendDatagram(p []byte) error { return g.w.request.SendDatagram(p) }
-func (g gramStream) Context() context.Context    { return g.w.ctx }
+func (g requestDatagrams) SendDatagram(p []byte) error { return g.w.request.SendDatagram(p) }
+func (g requestDatagrams) Context() context.Context    { return g.w.ctx }
 
 func (w *wtConn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 	b, err := w.request.ReceiveDatagram(ctx)
 	return b, closeError(err)
 }
 
-// Close says the code in a capsule, and takes the connection down when the capsule has
-// had the time to be read. Until then no stream is stopped, see wtBidi.
-func (w *wtConn) Close(code session.SessionCode, reason string) {
+// Close sends the code in a capsule, and closes the connection after the peer has had time to read
+// it. Until then no stream is stopped, see wtBidi.
+func (w *wtConn) Close(code core.SessionCode, reason string) {
 	w.once.Do(func() {
 		w.request.SetWriteDeadline(time.Now().Add(flushTime))
 		w.request.Write(closeCapsule(code, reason))
 		w.request.Close()
-		w.end(&session.CloseError{Code: code, Reason: reason})
+		w.end(&core.CloseError{Code: code, Reason: reason})
 		timer := time.AfterFunc(w.linger, func() {
 			w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
 		})
@@ -176,8 +175,8 @@ func (w *wtConn) Close(code session.SessionCode, reason string) {
 	})
 }
 
-// closeCapsule is CLOSE_WEBTRANSPORT_SESSION.
-func closeCapsule(code session.SessionCode, reason string) []byte {
+// closeCapsule encodes CLOSE_WEBTRANSPORT_SESSION.
+func closeCapsule(code core.SessionCode, reason string) []byte {
 	reason = wire.CutText(reason, maxCloseReason)
 	b := quicvarint.Append(nil, closeSession)
 	b = quicvarint.Append(b, uint64(4+len(reason)))
@@ -188,4 +187,44 @@ func closeCapsule(code session.SessionCode, reason string) []byte {
 func (w *wtConn) Context() context.Context { return w.ctx }
 func (w *wtConn) LocalAddr() net.Addr      { return w.c.LocalAddr() }
 func (w *wtConn) RemoteAddr() net.Addr     { return w.c.RemoteAddr() }
-func (w *wtConn) Stats() session.Stats     { return quicStats(w.c) }
+func (w *wtConn) Stats() core.Stats        { return quicStats(w.c) }
+
+// wtBidi is a stream of a WebTransport session. After the session has ended it sends nothing for
+// the stream and only wakes local users: if STOP_SENDING arrives together with the capsule that
+// closes the session, Chromium reports "Connection lost" instead of the code, or the page crashes.
+type wtBidi struct {
+	bidiStream
+	session context.Context
+}
+
+func (w *wtConn) bidi(s *quic.Stream) core.Stream { return wtBidi{bidiStream{s: s}, w.ctx} }
+
+func (s wtBidi) Reset(code core.StreamCode) {
+	if s.session.Err() == nil {
+		s.bidiStream.Reset(code)
+	} else {
+		s.s.SetWriteDeadline(time.Now())
+	}
+}
+
+func (s wtBidi) Stop(code core.StreamCode) {
+	if s.session.Err() == nil {
+		s.bidiStream.Stop(code)
+	} else {
+		s.s.SetReadDeadline(time.Now())
+	}
+}
+
+// wtReceive is the same for incoming unidirectional streams.
+type wtReceive struct {
+	receiveStream
+	session context.Context
+}
+
+func (s wtReceive) Stop(code core.StreamCode) {
+	if s.session.Err() == nil {
+		s.receiveStream.Stop(code)
+	} else {
+		s.s.SetReadDeadline(time.Now())
+	}
+}

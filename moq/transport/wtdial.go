@@ -11,15 +11,15 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// Settings of HTTP/3 that say "WebTransport" in the drafts that servers follow.
+// HTTP/3 settings that announce WebTransport in the drafts that servers use.
 const (
 	settingWebTransport        = 0x2b603742
 	settingMaxSessions         = 0xc671706a
 	settingMaxSessionsLater    = 0x2b603743
-	settingWTEnabled           = 0x2c7cf000 // draft-ietf-webtrans-http3-15, whose requests have another name
+	settingWTEnabled           = 0x2c7cf000 // draft-ietf-webtrans-http3-15, where requests have another name
 	requestCancelled           = quic.StreamErrorCode(http3.ErrCodeRequestCanceled)
 	protocolsHeader            = "WT-Available-Protocols"
 	protocolHeader             = "WT-Protocol"
@@ -27,16 +27,16 @@ const (
 	webTransportRequestLater   = "webtransport-h3"
 )
 
-// StatusError is a server's refusal of a WebTransport session.
+// StatusError means that the server refused a WebTransport session.
 type StatusError struct {
-	Status int // of the HTTP response
+	Status int // HTTP status
 }
 
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("server refused WebTransport: %d %s", e.Status, http.StatusText(e.Status))
 }
 
-// connect asks for a WebTransport session on a new HTTP/3 connection.
+// connect opens a WebTransport session on a new HTTP/3 connection.
 func connect(ctx context.Context, c *quic.Conn, u *url.URL, alpns []string) (*Dialled, error) {
 	tr := &http3.Transport{EnableDatagrams: true, AdditionalSettings: map[uint64]uint64{
 		settingWebTransport: 1, settingMaxSessions: 1, settingMaxSessionsLater: 1, settingWTEnabled: 1,
@@ -50,13 +50,13 @@ func connect(ctx context.Context, c *quic.Conn, u *url.URL, alpns []string) (*Di
 	}
 	conn := newWTConn(c, streams, req, req.StreamID(), flushTime/4)
 	return &Dialled{Conn: conn, Transport: "webtransport", ALPN: alpn, Run: func(ctx context.Context) error {
-		defer context.AfterFunc(ctx, func() { conn.Close(session.CodeNoError, "") })()
-		<-c.Context().Done() // some time after Close, which does not wait until the peer has read it
+		defer context.AfterFunc(ctx, func() { conn.Close(core.CodeNoError, "") })()
+		<-c.Context().Done() // some time after Close, which does not wait until the peer has read the code
 		return context.Cause(conn.Context())
 	}}, nil
 }
 
-// request sends CONNECT and returns its stream, and the version that the server chose.
+// request sends CONNECT, and returns its stream and the version chosen by the server.
 func request(ctx context.Context, h3 *http3.RawClientConn, u *url.URL, alpns []string) (req *http3.RequestStream, alpn string, err error) {
 	select {
 	case <-h3.ReceivedSettings():
@@ -106,7 +106,7 @@ func offer(alpns []string) (http.Header, error) {
 	return http.Header{protocolsHeader: {text}}, err
 }
 
-// chosen reads the server's choice; empty: SETUP decides.
+// chosen returns the server's choice; empty: the SETUP decides.
 func chosen(h http.Header) (string, error) {
 	values := h.Values(protocolHeader)
 	if len(values) == 0 {

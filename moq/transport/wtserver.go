@@ -15,21 +15,21 @@ import (
 	"github.com/quic-go/webtransport-go"
 )
 
-// h3Conn is an HTTP/3 connection of a peer, on which it may open one session.
+// h3Conn is an HTTP/3 connection on which the peer can open one session.
 type h3Conn struct {
 	l       *Listener
 	c       *quic.Conn
 	streams *h3Streams
-	idle    *time.Timer // closes a connection that brings no session
-	taken   atomic.Bool // there has been a request for one
+	idle    *time.Timer // closes a connection without a session
+	taken   atomic.Bool // a session was requested
 }
 
-// serveH3 serves one HTTP/3 connection to its end. When ctx ends its session has the
-// time to close with a code of its own.
+// serveH3 serves an HTTP/3 connection until it ends. When ctx ends, the session has time to close
+// with its own code.
 func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	h := &h3Conn{l: l, c: c, streams: newH3Streams(c)}
 	server := &http3.Server{Handler: h, MaxHeaderBytes: 32 << 10}
-	webtransport.ConfigureHTTP3Server(server) // which settings the browsers of today look for
+	webtransport.ConfigureHTTP3Server(server) // sets the settings that current browsers require
 	raw, err := server.NewRawServerConn(c)
 	if err != nil {
 		l.cfg.Log.Debug("HTTP/3 connection", "err", err)
@@ -46,8 +46,8 @@ func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	<-c.Context().Done()
 }
 
-// ServeHTTP answers a CONNECT request with 200, whatever the peer may be allowed: a
-// browser can read a refusal only from the session's close.
+// ServeHTTP answers CONNECT with 200, even if the peer will be refused: browsers only report the
+// reason if the session is closed.
 func (h *h3Conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err := h.check(w, r); err != nil {
 		h.l.cfg.Log.Debug("WebTransport refused", "err", err)
@@ -56,7 +56,7 @@ func (h *h3Conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	alpn := choose(r.Header.Values(protocolsHeader), h.l.cfg.ALPNs)
 	if alpn != "" {
-		chosen, _ := httpsfv.Marshal(httpsfv.NewItem(alpn)) // a name of ours
+		chosen, _ := httpsfv.Marshal(httpsfv.NewItem(alpn)) // it is one of our names
 		w.Header().Set(protocolHeader, chosen)
 	}
 	w.WriteHeader(http.StatusOK)
@@ -75,7 +75,7 @@ func (h *h3Conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// check says what keeps a request from being one for a session.
+// check returns why a request is not valid for a session.
 func (h *h3Conn) check(w http.ResponseWriter, r *http.Request) error {
 	switch {
 	case r.Method != http.MethodConnect:
@@ -88,7 +88,7 @@ func (h *h3Conn) check(w http.ResponseWriter, r *http.Request) error {
 	peer := w.(http3.Settingser)
 	select {
 	case <-peer.ReceivedSettings():
-	case <-r.Context().Done(): // at the latest when idle fires
+	case <-r.Context().Done(): // when idle expires at the latest
 		return context.Cause(r.Context())
 	}
 	if !peer.Settings().EnableDatagrams {
@@ -100,7 +100,7 @@ func (h *h3Conn) check(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// choose returns the first version offered that we have; empty: SETUP decides.
+// choose returns the first offered version that we have; empty: the SETUP decides.
 func choose(offered, ours []string) string {
 	list, err := httpsfv.UnmarshalList(offered)
 	if err != nil {

@@ -7,8 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Whatever a varint, string or path is parsed from, writing it again parses to
-// the same.
+// Whatever a varint, string or path is parsed from, writing it again parses to the same.
 func FuzzPrimitives(f *testing.F) {
 	f.Add(uint8(0), []byte{0x7b, 0xbd})
 	f.Add(uint8(1), []byte{0xfc, 0x12, 0x34, 0x56, 0x78, 0x9a, 0xbc})

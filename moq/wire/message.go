@@ -6,13 +6,26 @@ import (
 	"slices"
 )
 
-// readStep bounds how far ahead of the bytes that have arrived a body's buffer grows.
+// readStep is how far a body's buffer can grow ahead of the bytes that have arrived.
 const readStep = 64 << 10
 
-// ByteReader is what messages are read from; *bufio.Reader is one.
+// ByteReader is the source of messages, such as a *bufio.Reader.
 type ByteReader interface {
 	io.Reader
 	io.ByteReader
+}
+
+// Unbuffered returns a ByteReader that reads no more from r than it returns.
+func Unbuffered(r io.Reader) ByteReader { return &unbuffered{Reader: r} }
+
+type unbuffered struct {
+	io.Reader
+	b [1]byte
+}
+
+func (r *unbuffered) ReadByte() (byte, error) {
+	_, err := io.ReadFull(r.Reader, r.b[:])
+	return r.b[0], err
 }
 
 // ReadMessage reads one message, a length and that many bytes, and returns its

@@ -74,7 +74,7 @@ func TestReadMessageReusesBuffer(t *testing.T) {
 	}
 }
 
-// A length is a claim: memory follows what arrives.
+// Memory grows with the received data, not with the declared length.
 func TestReadMessageGrowsWithWhatArrives(t *testing.T) {
 	const arrives = 300 << 10
 	src := &widest{Reader: bytes.NewReader(append(wire.AppendVarint(nil, 1<<40), make([]byte, arrives)...))}
@@ -86,7 +86,7 @@ func TestReadMessageGrowsWithWhatArrives(t *testing.T) {
 	}
 }
 
-// widest remembers the most that was asked of it in one read.
+// widest records the largest read.
 type widest struct {
 	io.Reader
 	most int

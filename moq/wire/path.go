@@ -6,13 +6,13 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of a broadcast's path, from the root of a relay.
+// Limits for a broadcast's path, from the root of a relay.
 const (
 	MaxSegments = 32
 	MaxPath     = 8192 // bytes
 )
 
-// PathFits reports whether a clean path is within the bounds.
+// PathFits reports whether a clean path is within the limits.
 func PathFits(path string) bool {
 	return len(path) <= MaxPath && strings.Count(path, "/") < MaxSegments
 }
@@ -32,8 +32,8 @@ func CleanPath(s string) (string, error) {
 	return s, nil
 }
 
-// ParsePath cleans a path that did not come over the wire, such as that of a URL, and refuses
-// one that no wire carries: too long, or not UTF-8.
+// ParsePath cleans a path from elsewhere, such as a URL, and refuses one that no protocol can
+// carry: too long, or not UTF-8.
 func ParsePath(s string) (string, error) {
 	s, err := CleanPath(s)
 	switch {

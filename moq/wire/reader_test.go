@@ -105,7 +105,7 @@ func TestReaderSaturates(t *testing.T) {
 	}
 }
 
-// A group bound that is plain in one dialect must not overflow in the next.
+// A group limit that is valid in one version must not overflow in another.
 func TestAppendOptionalAtTheTop(t *testing.T) {
 	for _, v := range []uint64{wire.MaxVarint - 1, wire.MaxVarint} {
 		r := wire.NewReader(wire.QUIC, wire.QUIC.AppendOptional(nil, v, true))

@@ -15,7 +15,7 @@ import (
 
 var encodings = []wire.Encoding{wire.QUIC, wire.Leading, wire.Leading64, wire.LeadingNo7}
 
-// Numbers of every magnitude survive, and the shortest form that is allowed is the one sent.
+// Numbers of every size can be read back, and the shortest permitted form is written.
 func TestVarintRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		enc := rapid.SampledFrom(encodings).Draw(t, "encoding")
@@ -97,7 +97,7 @@ func TestParseForms(t *testing.T) {
 	}
 }
 
-// Peers do not read 7 bytes, so that length is left out.
+// Peers do not support 7 bytes, so that length is never written.
 func TestLeadingSkipsSevenBytes(t *testing.T) {
 	for v, want := range map[uint64]int{1<<42 - 1: 6, 1 << 42: 8, 1<<49 - 1: 8, 1<<56 - 1: 8, 1 << 56: 9} {
 		if got := len(wire.Leading.AppendVarint(nil, v)); got != want {

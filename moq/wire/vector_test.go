@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// vector is one row of testdata/primitives.json: bytes that another
-// implementation wrote for the fields.
+// vector is one row of testdata/primitives.json: bytes that another implementation wrote for the
+// fields.
 type vector struct {
 	Version string
 	Message string

@@ -13,23 +13,23 @@ import (
 	"strings"
 )
 
-// maxAnswer bounds what is read of an answer: the token ids of some 200,000 sessions.
+// maxAnswer bounds the size of an answer: it fits the token ids of 200,000 sessions.
 const maxAnswer = 8 << 20
 
-// ErrKey is the answer of a port that has another key than [Client.Key].
+// ErrKey means that the port has another key than [Client.Key].
 var ErrKey = errors.New("the key of the admin port is missing or wrong")
 
-// Client asks a relay's admin port. Its methods may be called concurrently.
+// Client is a client of the admin port. Its methods may be called concurrently.
 type Client struct {
-	// URL is where the port is, such as "http://127.0.0.1:4480".
+	// URL is the address of the port, such as "http://127.0.0.1:4480".
 	URL string
-	// Key returns the key of the port; it is asked for with each request.
+	// Key returns the key of the port. It is called for each request.
 	Key func() string
 	// HTTP makes the requests. Nil means http.DefaultClient; callers bound the time by the context.
 	HTTP *http.Client
 }
 
-// State returns how the relay is doing.
+// State returns the state of the relay.
 func (c *Client) State(ctx context.Context) (s State, err error) {
 	return s, c.do(ctx, http.MethodGet, "state", nil, &s)
 }
@@ -47,7 +47,7 @@ func (c *Client) CloseTokens(ctx context.Context, ids []string) (closed int, err
 	return closed, nil
 }
 
-// Cordon keeps new viewers away while it is on.
+// Cordon refuses new viewers while it is on.
 func (c *Client) Cordon(ctx context.Context, on bool) error {
 	return c.do(ctx, http.MethodPost, "cordon", cordon{On: &on}, new(cordon))
 }
@@ -92,7 +92,7 @@ func (c *Client) do(ctx context.Context, method, call string, in, out any) error
 	return nil
 }
 
-// reason is what a refusal says, if it is one of ours.
+// reason returns the error in an answer, if it has one.
 func reason(body []byte) string {
 	var p problem
 	if json.Unmarshal(body, &p) != nil || p.Error == "" || strings.ContainsAny(p.Error, "\r\n") {

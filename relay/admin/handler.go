@@ -1,7 +1,18 @@
+// Package admin is a relay's admin port. Over HTTP, with a key, the agent beside the relay reads its
+// [State], closes sessions and keeps new viewers away.
+//
+//	GET  /v1/state                   -> State
+//	POST /v1/close   {"ids":["…"]}   -> {"closed":1}
+//	POST /v1/cordon  {"on":true}     -> {"on":true}
+//
+// [Handler] serves a [Relay], [Client] asks it. Errors are {"error":"…"} with status 400,
+// 401, 404, 405 or 413.
 package admin
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,10 +21,9 @@ import (
 	"strings"
 )
 
-// Relay is what the admin port is for. Its methods are called concurrently and do not
-// wait for anything.
+// Relay is the relay behind the port. Its methods are called concurrently and do not block.
 type Relay interface {
-	// State returns how the relay is doing now.
+	// State returns the state of the relay.
 	State() State
 	// CloseTokens ends the sessions that were opened with the tokens of these ids, and
 	// returns how many.
@@ -22,7 +32,7 @@ type Relay interface {
 	Cordon(on bool)
 }
 
-// Handler serves r to whoever brings the key, which is asked for anew with each request.
+// Handler serves requests that bear the key. key is called for each request.
 func Handler(r Relay, key func() string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /v1/state", func(w http.ResponseWriter, _ *http.Request) { answer(w, http.StatusOK, r.State()) })
@@ -42,7 +52,7 @@ func Handler(r Relay, key func() string) http.Handler {
 		answer(w, http.StatusOK, in)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		if !bears(req, key()) {
+		if !hasKey(req, key()) {
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			fail(w, http.StatusUnauthorized, ErrKey.Error())
 			return
@@ -68,7 +78,7 @@ func (c *cordon) check() error {
 	return nil
 }
 
-// read takes the request's document, or answers why not.
+// read decodes the request's document, or answers with the error.
 func read(w http.ResponseWriter, req *http.Request, into any, check func() error) bool {
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, MaxBody))
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
@@ -110,4 +120,31 @@ func answer(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
 	json.NewEncoder(w).Encode(v)
+}
+
+// minKey is the length of the shortest valid key.
+const minKey = 16
+
+// ParseKey reads a key file: its first line, without spaces around it, at least 16
+// characters that can stand in a header. The error does not quote it.
+func ParseKey(doc []byte) (string, error) {
+	line, _, _ := bytes.Cut(doc, []byte("\n"))
+	key := strings.TrimSpace(string(line))
+	switch {
+	case key == "":
+		return "", errors.New("the first line is empty, want a key")
+	case len(key) < minKey:
+		return "", fmt.Errorf("the key has %d characters, want at least %d", len(key), minKey)
+	case strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return "", errors.New("the key holds a space or a character outside of ASCII")
+	}
+	return key, nil
+}
+
+// hasKey reports whether a request has the key. Hashes are compared, so that the time does not tell the
+// length.
+func hasKey(r *http.Request, key string) bool {
+	scheme, sent, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	a, b := sha256.Sum256([]byte(strings.TrimSpace(sent))), sha256.Sum256([]byte(key))
+	return subtle.ConstantTimeCompare(a[:], b[:]) == 1 && strings.EqualFold(scheme, "Bearer") && key != ""
 }

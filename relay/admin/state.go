@@ -2,42 +2,58 @@ package admin
 
 import "time"
 
-// State is how a relay is doing.
+// State is the state of a relay.
 type State struct {
 	RelayID string `json:"relay_id"` // its hop id, in decimals
-	Node    string `json:"node"`     // its own URL, as it tells others (cluster.node); "" = it knows none
+	Node    string `json:"node"`     // its own URL (cluster.node); "" = none
 	Trouble string `json:"trouble"`  // why it cannot pull from a relay that it should; "" = it can
-	// Links counts the relays that it can pull from; nil = it does not say, or links them only while it
-	// needs them.
+	// Links counts the relays that it can pull from; nil = unknown, or they are dialled on demand.
 	Links      *int   `json:"links,omitempty"`
-	CertSHA256 string `json:"cert_sha256,omitempty"` // hash of the certificate that clients are shown, in hex; "" = there is none
-	// Certificate is why clients refuse the one that they are shown, Refuses why no new viewer comes
-	// in though the relay is not too busy; "" = they do not, and they do.
+	CertSHA256 string `json:"cert_sha256,omitempty"` // hash of the certificate that clients get, in hex; "" = none
+	// Certificate is why clients refuse that certificate, "" = they accept it. Refuses is why new viewers
+	// are refused although the relay is not too busy, "" = they are not.
 	Certificate string `json:"certificate,omitempty"`
-	// CertNames are the names for which it has certificates; nil = any may do.
+	// CertNames are the names for which it has certificates; nil = any name may do.
 	CertNames []string  `json:"cert_names,omitempty"`
 	Refuses   string    `json:"refuses,omitempty"`
 	Version   string    `json:"version"`
 	Started   time.Time `json:"started"`
-	// Sessions counts all that are open, Viewers those that neither publish nor are relays.
+	// Sessions counts open sessions, Viewers those of neither publishers nor relays.
 	Sessions int `json:"sessions"`
 	Viewers  int `json:"viewers"`
-	// Publishers counts the sessions with something announced, by scope.
+	// Publishers counts the sessions that announce something, by account.
 	Publishers map[string]int `json:"publishers"`
 	// Live holds the token ids of open sessions, sorted, each once.
 	Live      []string  `json:"live"`
 	SentBytes uint64    `json:"sent_bytes"` // to all sessions since Started
 	Admission Admission `json:"admission"`
-	ScopeRev  uint64    `json:"scope_rev"` // of the scope file in force; 0 = none
+	Peers     []Link    `json:"peers,omitempty"` // its links with other relays, at most MaxLinks
+	ScopeRev  uint64    `json:"scope_rev"`       // of the scope file in force; 0 = none
 }
 
-// Admission is whether the relay takes new viewers.
+// MaxLinks limits the links in a State.
+const MaxLinks = 1000
+
+// Link is a link with another relay. Its counters belong to the session.
+type Link struct {
+	URL         string  `json:"url"` // without query; of an inbound link an address, if the peer does not announce itself
+	Inbound     bool    `json:"inbound,omitempty"`
+	Up          bool    `json:"up"`
+	Session     uint64  `json:"session,omitempty"` // 0 = none
+	RTTms       float64 `json:"rtt_ms,omitempty"`
+	Sent        uint64  `json:"sent_bytes,omitempty"`
+	Received    uint64  `json:"received_bytes,omitempty"`
+	PacketsSent uint64  `json:"sent_packets,omitempty"`
+	PacketsLost uint64  `json:"lost_packets,omitempty"`
+}
+
+// Admission is the state of admission control.
 type Admission struct {
-	Enabled   bool    `json:"enabled"` // false: the relay does not judge how busy it is
+	Enabled   bool    `json:"enabled"` // admission.enabled
 	Saturated bool    `json:"saturated"`
 	Busy      float64 `json:"busy"`     // 0 to 1, smoothed
 	SinceS    float64 `json:"since_s"`  // seconds since Saturated last changed
-	Cordoned  bool    `json:"cordoned"` // an operator keeps new viewers away
+	Cordoned  bool    `json:"cordoned"` // an operator has refused new viewers
 }
 
 // Bounds of a request.

@@ -14,9 +14,8 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// api is the auth API: one GET for each connection, or an answer that is still
-// fresh by its Cache-Control. Whatever is not a good answer refuses the
-// connection; nothing stale is used.
+// api is the auth API: one GET for each connection, unless Cache-Control allows an earlier answer.
+// Without a valid, fresh answer the connection is refused.
 type api struct {
 	address string
 	client  *http.Client
@@ -26,7 +25,7 @@ type api struct {
 	order []string // keys of cache, oldest first
 }
 
-// maxAnswers bounds the answers that are kept.
+// maxAnswers bounds the cached answers.
 const maxAnswers = 100
 
 type cachedAnswer struct {
@@ -47,7 +46,7 @@ type answer struct {
 	keys *token.KeySet // of Key; nil = none
 }
 
-// ruleList is a rule, in either spelling, or a list of them.
+// ruleList is one rule or a list, in either spelling.
 type ruleList token.Patterns
 
 func (l *ruleList) UnmarshalJSON(data []byte) error {
@@ -76,7 +75,7 @@ func newAPI(address string, client *http.Client) *api {
 	return &api{address: address, client: client, cache: make(map[string]cachedAnswer)}
 }
 
-// ask returns what the API says of a connection.
+// ask returns the answer for a connection.
 func (a *api) ask(ctx context.Context, now time.Time, r Request, path, kid string) (answer, error) {
 	address, err := a.question(r, path, kid)
 	if err != nil {
@@ -85,7 +84,7 @@ func (a *api) ask(ctx context.Context, now time.Time, r Request, path, kid strin
 	if known, ok := a.lookup(now, address); ok {
 		return known, nil
 	}
-	reply, err := fetch(ctx, a.client, address, nil)
+	reply, err := fetch(ctx, source.NewAddress(address, a.client, token.MaxKeyBytes))
 	if err != nil {
 		return answer{}, err
 	}
@@ -153,8 +152,8 @@ func (a *api) store(address string, c cachedAnswer) {
 	a.cache[address] = c
 }
 
-// decideByAPI is decide where an auth API is configured. Token roots are held
-// against the dialled path, whatever the alias.
+// decideByAPI is decide for relays with an auth API. Token roots are compared with the dialled
+// path, whatever alias the API returns.
 func (a *Authorizer) decideByAPI(ctx context.Context, now time.Time, r Request, path, tok string) (g Grant, err error) {
 	kid := ""
 	if tok != "" {
@@ -168,12 +167,12 @@ func (a *Authorizer) decideByAPI(ctx context.Context, now time.Time, r Request, 
 	}
 	switch {
 	case r.Certificate != nil:
-		g, err = a.certified(now, r.Certificate, path)
+		g, err = a.certificateGrant(now, r.Certificate, path)
 		g.Tier = a.cfg.MTLSTier
 	case tok != "" && ans.keys != nil:
-		g, err = a.tokened(ctx, now, tok, path, inlineKeys{ans.keys})
+		g, err = a.tokenGrant(ctx, now, tok, path, inlineKeys{ans.keys})
 	default:
-		g, err = a.open(newViews(ans.public()), "", tok) // these are relative to the session already
+		g, err = a.publicGrant(newViews(ans.public()), "", tok) // these are relative to the session already
 		g.Root = path
 	}
 	if ans.Alias != "" {

@@ -24,6 +24,7 @@ type Authorizer struct {
 	domains []string
 	keys    keySource // nil = none configured
 	api     *api      // nil = none configured
+	service *service  // nil = none configured
 }
 
 // New checks cfg as [Config.Check] does, logs its notes and reads local keys
@@ -31,6 +32,9 @@ type Authorizer struct {
 func New(cfg Config) (*Authorizer, error) {
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	cfg.Client = cmp.Or(cfg.Client, http.DefaultClient)
+	if cfg.Tally == nil {
+		cfg.Tally = NewTally()
+	}
 	parsed, notes, faults := cfg.parse()
 	if len(faults) > 0 {
 		var errs []error
@@ -47,6 +51,11 @@ func New(cfg Config) (*Authorizer, error) {
 		a.api = newAPI(cfg.API, cfg.Client)
 	}
 	var err error
+	if cfg.URL != "" {
+		if a.service, err = newService(cfg); err != nil {
+			return nil, err
+		}
+	}
 	if a.keys, err = openKeys(cfg); err != nil {
 		return nil, err
 	}
@@ -54,14 +63,14 @@ func New(cfg Config) (*Authorizer, error) {
 }
 
 // Authorize decides about one connection. It may wait for a key address or the
-// auth API, ten seconds at most. A refusal is an error of type *Refusal.
+// service that decides, ten seconds at most. A refusal is an error of type *Refusal. The caller ends the lease of the grant.
 func (a *Authorizer) Authorize(ctx context.Context, now time.Time, r Request) (Grant, error) {
 	g, err := a.decide(ctx, now, r)
 	if err == nil {
-		err = g.allows(r.Role)
-	}
-	if err == nil {
-		return g, nil
+		if err = g.allows(r.Role); err == nil {
+			return g, nil
+		}
+		g.Lease.End(ctx, CodeRole, 0, 0)
 	}
 	no := refusal(err)
 	if a.cfg.OnRefusal != nil {
@@ -80,6 +89,9 @@ func (a *Authorizer) decide(ctx context.Context, now time.Time, r Request) (Gran
 		g.Peer = true
 		return g, err
 	}
+	if a.service != nil {
+		return a.decideByService(ctx, now, r, path)
+	}
 	tok, err := r.presented()
 	if err != nil {
 		return Grant{}, err
@@ -89,13 +101,13 @@ func (a *Authorizer) decide(ctx context.Context, now time.Time, r Request) (Gran
 	}
 	switch {
 	case r.Certificate != nil:
-		g, err := a.certified(now, r.Certificate, path)
+		g, err := a.certificateGrant(now, r.Certificate, path)
 		g.Tier = a.cfg.MTLSTier
 		return g, err
 	case tok != "" && (a.keys != nil || a.cfg.ScopeFile != nil):
-		return a.tokened(ctx, now, tok, path, a.keys)
+		return a.tokenGrant(ctx, now, tok, path, a.keys)
 	default:
-		return a.open(a.public, path, tok)
+		return a.publicGrant(a.public, path, tok)
 	}
 }
 
@@ -104,8 +116,8 @@ func (a *Authorizer) internal(remote netip.AddrPort) bool {
 	return slices.ContainsFunc(a.cfg.InternalPeers, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
-// tokened grants what a token says at path.
-func (a *Authorizer) tokened(ctx context.Context, now time.Time, tok, path string, keys keySource) (Grant, error) {
+// tokenGrant returns the grant of a token at path.
+func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path string, keys keySource) (Grant, error) {
 	kid, err := token.KeyID(tok)
 	if err != nil {
 		return Grant{}, err
@@ -127,8 +139,8 @@ func (a *Authorizer) tokened(ctx context.Context, now time.Time, tok, path strin
 	return g, nil
 }
 
-// verify reads a token with the key that it names, of the scope file where that has it.
-// keys may be nil.
+// verify checks a token with the key that it names. Keys of the scope file come first; keys may be
+// nil.
 func (a *Authorizer) verify(ctx context.Context, now time.Time, tok, kid string, keys keySource) (c token.Claims, scope string, err error) {
 	if a.cfg.ScopeFile != nil {
 		if f := a.cfg.ScopeFile(); f != nil && f.Knows(kid) {
@@ -154,9 +166,9 @@ func (a *Authorizer) isClusterToken(tok string) bool {
 	return own != "" && subtle.ConstantTimeCompare([]byte(own), []byte(tok)) == 1
 }
 
-// open grants what v opens to everybody at path. A token was meant to say
-// something else, so with nothing to verify it the session is refused.
-func (a *Authorizer) open(v *views, path, tok string) (Grant, error) {
+// publicGrant returns the public grant at path. A session with a token is refused: the token was meant to
+// grant something else, and nothing can verify it.
+func (a *Authorizer) publicGrant(v *views, path, tok string) (Grant, error) {
 	switch s := v.of; {
 	case a.isClusterToken(tok):
 		return Grant{}, refuse(string(token.UnknownKey), "our cluster.token was presented, and there is no auth.key to verify it")
@@ -167,7 +179,7 @@ func (a *Authorizer) open(v *views, path, tok string) (Grant, error) {
 	case tok != "":
 		return Grant{}, refuse(CodeTokenUnasked, "a token was presented to public rules")
 	}
-	g, err := grantOf(v.see(path), v.of.Root, path, "public")
+	g, err := grantOf(v.relativeTo(path), v.of.Root, path, "public")
 	g.Public = err == nil
 	return g, err
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// certificateName is the name by which scopes and logs know a certificate.
+// certificateName returns the name of a certificate in scopes and logs.
 func certificateName(leaf *x509.Certificate) string {
 	switch {
 	case len(leaf.DNSNames) > 0:
@@ -19,6 +19,10 @@ func certificateName(leaf *x509.Certificate) string {
 	case leaf.Subject.CommonName != "":
 		return leaf.Subject.CommonName
 	}
+	return fingerprint(leaf)
+}
+
+func fingerprint(leaf *x509.Certificate) string {
 	sum := sha256.Sum256(leaf.Raw)
 	return hex.EncodeToString(sum[:])
 }
@@ -36,9 +40,8 @@ func (c Config) certificateScopes() (scopes map[string]token.Scope, faults []Fau
 	return scopes, faults
 }
 
-// certified grants what the certificate's scope allows at path: everything,
-// unless it is narrowed.
-func (a *Authorizer) certified(now time.Time, leaf *x509.Certificate, path string) (Grant, error) {
+// certificateGrant returns the grant of a certificate at path: everything, unless auth scopes narrow it.
+func (a *Authorizer) certificateGrant(now time.Time, leaf *x509.Certificate, path string) (Grant, error) {
 	name := certificateName(leaf)
 	if !now.Before(leaf.NotAfter) {
 		return Grant{}, refuse(CodeCertificate, "certificate %q expired at %s", name, leaf.NotAfter.UTC().Format(time.RFC3339))

@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// Config says how connections are judged. It is not changed after New.
+// Config has the rules of an Authorizer. It is not changed after New.
 type Config struct {
 	// Key is a file or an http(s) URL of one JWK or a JWKS that verifies tokens.
 	Key string
@@ -31,20 +31,28 @@ type Config struct {
 	// are patterns only and need a wildcard.
 	PublicPublish, PublicSubscribe []string
 
-	// ScopeFile returns the scope file in force. It alone judges tokens whose kid it
-	// names; Key, KeyDir and the public rules stand beside it. Nil = there is none.
+	// ScopeFile returns the scope file in force. It alone decides about tokens whose kid it names;
+	// Key, KeyDir and the public rules are for the rest. Nil = there is none.
 	ScopeFile func() *token.ScopeFile
 
 	// API is an http(s) URL that is asked about each connection. It excludes
 	// Key, KeyDir, ScopeFile and the public rules.
 	API string
 
+	// URL is that of a service that is asked about each session when it comes, while it lasts and when it ends. It
+	// excludes API and what API excludes.
+	URL string
+	// Node is what the service is told about who asks; "" = nothing.
+	Node string
+	// Tally counts the questions to the service. Nil counts for nobody.
+	Tally *Tally
+
 	// Domains are host names. The labels in front of one in the server name,
 	// reversed, are put before the dialled path.
 	Domains []string
 
-	// ClientRoots says that client certificates are asked for and verified. A
-	// verified one is a peer with full access below the path that it dials.
+	// ClientRoots means that client certificates are requested and verified. Their holders are peers
+	// with full access below the path that they dial.
 	ClientRoots bool
 	// Scopes narrows certificates by name (first DNS name, else common name,
 	// else SHA-256 of the certificate in hex) to absolute patterns for both
@@ -56,8 +64,8 @@ type Config struct {
 	// InternalPeers are addresses whose sessions are peers with full access
 	// and no credential.
 	InternalPeers []netip.Prefix
-	// ClusterToken is our own cluster token; who presents the same is a peer.
-	// Its rights are those that verification gives it. Nil or "" = none.
+	// ClusterToken returns the relay's own cluster token. A client that presents the same one is a
+	// peer, with the rights that the token grants. Nil or "" = none.
 	ClusterToken func() string
 
 	// Client makes the requests to API and to key URLs. Nil means a client
@@ -65,7 +73,7 @@ type Config struct {
 	Client *http.Client
 	// Log receives notes and failures of key sources. Nil discards them.
 	Log *slog.Logger
-	// OnRefusal is told the code of each refusal, one of Codes. Nil = nobody.
+	// OnRefusal, if not nil, is called with the code of each refusal, one of Codes.
 	OnRefusal func(code string)
 }
 
@@ -82,20 +90,19 @@ func (f Fault) Unwrap() error { return f.Err }
 
 func fault(key, format string, args ...any) Fault { return Fault{key, fmt.Errorf(format, args...)} }
 
-// Check returns every reason why the configuration cannot be used. It reads no file and
-// asks no server.
+// Check returns all faults of the configuration. It reads no file and contacts no server.
 func (c Config) Check() []Fault {
 	_, _, faults := c.parse()
 	return faults
 }
 
-// rules is what the text of a Config comes to.
+// rules is a parsed Config.
 type rules struct {
 	public token.Scope
 	scopes map[string]token.Scope
 }
 
-// parse returns also lines that the operator should read.
+// parse also returns notes for the operator.
 func (c Config) parse() (r rules, notes []string, faults []Fault) {
 	r.public, notes, faults = c.publicScope()
 	var more []Fault
@@ -114,15 +121,15 @@ func (c Config) parse() (r rules, notes []string, faults []Fault) {
 			notes = append(notes, fmt.Sprintf("cluster.internal_peers: %s is not a private address; whoever can send from there has full access", p))
 		}
 	}
-	if !c.judges() && c.ClientRoots {
+	if !c.authorises() && c.ClientRoots {
 		notes = append(notes, "no JWT/public auth configured; only mTLS peers will be accepted")
 	}
 	return r, notes, faults
 }
 
-// judges reports whether anybody without a certificate could be admitted.
-func (c Config) judges() bool {
-	return c.Key != "" || c.KeyDir != "" || c.ScopeFile != nil || c.API != "" || c.hasPublic() || len(c.InternalPeers) > 0
+// authorises reports whether any client without a certificate can be admitted.
+func (c Config) authorises() bool {
+	return c.Key != "" || c.KeyDir != "" || c.ScopeFile != nil || c.API != "" || c.URL != "" || c.hasPublic() || len(c.InternalPeers) > 0
 }
 
 func (c Config) hasPublic() bool {
@@ -136,11 +143,17 @@ func (c Config) conflicts() (faults []Fault) {
 		}
 	}
 	fail(c.Key != "" && c.KeyDir != "", "auth.key_dir", "excludes auth.key")
-	fail(c.API != "" && (c.Key != "" || c.KeyDir != "" || c.ScopeFile != nil || c.hasPublic()), "auth.auth_api",
-		"excludes auth.key, auth.key_dir, auth.scope_file and public rules")
+	other := c.Key != "" || c.KeyDir != "" || c.ScopeFile != nil || c.hasPublic()
+	fail(c.API != "" && other, "auth.auth_api", "excludes auth.key, auth.key_dir, auth.scope_file and public rules")
 	fail(c.API != "" && !isURL(c.API), "auth.auth_api", "not an http or https URL")
-	fail(!c.judges() && !c.ClientRoots, "auth",
-		"nobody could connect: set auth.key, auth.key_dir, auth.scope_file, auth.auth_api or public rules, or accept client certificates with listen.tls.root")
+	fail(c.URL != "" && (other || c.API != ""), "auth.url",
+		"excludes auth.key, auth.key_dir, auth.scope_file, auth.auth_api and public rules")
+	if c.URL != "" {
+		_, err := parseService(c.URL)
+		fail(err != nil, "auth.url", fmt.Sprint(err))
+	}
+	fail(!c.authorises() && !c.ClientRoots, "auth",
+		"nobody could connect: set auth.key, auth.key_dir, auth.scope_file, auth.url, auth.auth_api or public rules, or accept client certificates with listen.tls.root")
 	return faults
 }
 

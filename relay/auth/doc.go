@@ -12,6 +12,9 @@
 // With an auth API the keys and the public rules come from its answer, and no
 // connection of kinds 2 to 4 is admitted without one.
 //
+// With a service at auth.url, that decides about kinds 2 to 4, and the grant comes with a [Lease]: the service can
+// change it or take it back while the session lasts.
+//
 // An Authorizer starts no goroutine. It looks at key files and addresses when a
 // connection needs them, so that a new key works without a restart.
 package auth

@@ -6,7 +6,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// Grant is what an admitted session may do. Sessions share the patterns: they are not changed.
+// Grant is what a session may do. Sessions share the patterns, which are not changed.
 type Grant struct {
 	Root      string         // absolute clean path that the session's names are relative to
 	Publish   token.Patterns // relative to Root; nil = nothing
@@ -14,11 +14,12 @@ type Grant struct {
 	Expires   time.Time      // when the session must end; zero = never
 	Peer      bool           // the other side is a relay of this mesh
 	Tier      string         // metrics tier; "" = none
-	Subject   string         // who it is, for logs: how it was admitted, and the holder or else the name of key or certificate
+	Subject   string         // for logs: how it was authorised, and the holder or else the name of key or certificate
 	TokenID   string         // jti of the token, by which the session can be closed; "" = none
 	Holder    string         // sub of the token; "" = none
-	Public    bool           // by public rules alone
-	Scope     string         // the account that the scope file has the token in; "" = not judged by that
+	Public    bool           // granted by public rules alone
+	Scope     string         // the token's account in the scope file; "" = decided without that
+	Lease     *Lease         // by which the service at auth.url may change the grant; nil = it stays as it is
 }
 
 var everything = token.Scope{
@@ -26,12 +27,12 @@ var everything = token.Scope{
 	Subscribe: token.Patterns{token.Everything},
 }
 
-// grantAt makes the grant of a scope at the dialled path. subject says whose it is.
+// grantAt returns the grant of a scope at the dialled path. subject is for logs.
 func grantAt(s token.Scope, path, subject string) (Grant, error) {
 	return grantOf(s.At(path), s.Root, path, subject)
 }
 
-// grantOf makes the grant of what a scope with this root comes to at the dialled path.
+// grantOf does the same for a scope that is already relative to the path.
 func grantOf(at token.Scope, root, path, subject string) (Grant, error) {
 	if at.Empty() {
 		return Grant{}, refuse(CodePath, "%s with root %q: nothing is granted at %q", subject, root, path)
@@ -39,7 +40,7 @@ func grantOf(at token.Scope, root, path, subject string) (Grant, error) {
 	return Grant{Root: at.Root, Publish: at.Publish, Subscribe: at.Subscribe, Subject: subject}, nil
 }
 
-// allows refuses a role that the grant has no right for.
+// allows returns a refusal if the grant does not cover the role.
 func (g Grant) allows(role Role) error {
 	if role == Publisher && len(g.Publish) == 0 || role == Subscriber && len(g.Subscribe) == 0 {
 		return refuse(CodeRole, "the role %s is not granted at %q", role, g.Root)

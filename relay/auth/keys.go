@@ -7,10 +7,10 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// keySource brings the keys that may verify a token.
+// keySource provides the keys that verify tokens.
 type keySource interface {
-	// get returns a set in which to look for kid, "" for a token that names
-	// none. An error of type *token.Error blames the token, any other the source.
+	// get returns the set to search for kid, which is "" if the token names none. An error of type
+	// *token.Error means that the token is wrong, any other that the source has failed.
 	get(ctx context.Context, now time.Time, kid string) (*token.KeySet, error)
 }
 
@@ -28,7 +28,7 @@ func openKeys(cfg Config) (keySource, error) {
 	return nil, nil
 }
 
-// inlineKeys is a set that came with an answer of the auth API.
+// inlineKeys is a set from an answer of the auth API.
 type inlineKeys struct{ set *token.KeySet }
 
 func (k inlineKeys) get(context.Context, time.Time, string) (*token.KeySet, error) { return k.set, nil }
@@ -37,5 +37,5 @@ func unknownKey(kid, why string) error {
 	return refuse(string(token.UnknownKey), "key %q: %s", kid, why)
 }
 
-// notRead is the log line for keys that stay because newer ones could not be had.
+// notRead is logged when newer keys could not be read, and the old ones stay.
 const notRead = "keys not read"

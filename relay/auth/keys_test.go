@@ -200,8 +200,12 @@ func TestKeyURLFollowsCacheControl(t *testing.T) {
 				t.Errorf("%q after %v: %v, %d requests, want 1", tt.control, at, err, server.count())
 			}
 		}
-		if err := admits(t, a, noon.Add(tt.want), k); err != nil || server.count() != 2 || server.saved != 1 {
-			t.Errorf("%q after %v: %v, %d requests, %d saved, want 2 and 1", tt.control, tt.want, err, server.count(), server.saved)
+		saved := 1
+		if strings.Contains(tt.control, "no-store") { // nothing is kept that a request could refer to
+			saved = 0
+		}
+		if err := admits(t, a, noon.Add(tt.want), k); err != nil || server.count() != 2 || server.saved != saved {
+			t.Errorf("%q after %v: %v, %d requests, %d saved, want 2 and %d", tt.control, tt.want, err, server.count(), server.saved, saved)
 		}
 	}
 }

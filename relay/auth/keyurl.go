@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -13,7 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// How often a key address is asked. Cache-Control decides between the bounds.
+// How often keys are requested. Cache-Control decides between these bounds.
 const (
 	minAsk     = 10 * time.Second // also after a failure, and for a kid that we do not know
 	defaultAsk = time.Minute
@@ -21,20 +22,17 @@ const (
 	firstAsk   = time.Second // after the first failure, where there are no keys yet; it doubles up to minAsk
 )
 
-// keyURL is a key document behind a URL. It is asked only when a connection
-// needs it: when what we have is stale, or lacks the kid. One connection asks;
-// those that can do with the keys at hand do not wait for it. When the server
-// fails, the last good keys stay in use.
+// keyURL is a key document at a URL. It is requested only when a connection needs it: the cached keys
+// are stale, or lack the kid. One connection makes the request; others wait only if the cached
+// keys do not do. If the server fails, the last valid keys stay in use.
 type keyURL struct {
-	address string
-	client  *http.Client
-	log     *slog.Logger
-	asking  chan struct{} // holds one token while somebody asks
+	log    *slog.Logger
+	asking chan struct{}   // holds one token while somebody asks
+	from   *source.Address // for the holder of that token
 
 	mu     sync.Mutex // guards the rest
 	set    *token.KeySet
-	known  http.Header // that set came with
-	fresh  time.Time   // until then set need not be asked for again
+	fresh  time.Time // until then set need not be asked for again
 	asked  time.Time
 	err    error // of the last ask
 	gone   bool  // the last answer was 404 or 410
@@ -42,7 +40,7 @@ type keyURL struct {
 }
 
 func newKeyURL(address string, client *http.Client, log *slog.Logger) *keyURL {
-	return &keyURL{address: address, client: client, log: log, asking: make(chan struct{}, 1)}
+	return &keyURL{log: log, asking: make(chan struct{}, 1), from: source.NewAddress(address, client, token.MaxKeyBytes)}
 }
 
 func (u *keyURL) get(ctx context.Context, now time.Time, kid string) (*token.KeySet, error) {
@@ -64,7 +62,7 @@ func (u *keyURL) get(ctx context.Context, now time.Time, kid string) (*token.Key
 
 func has(set *token.KeySet, kid string) bool { return kid == "" || set.Has(kid) }
 
-// state returns the keys at hand and whether to ask for newer ones.
+// state returns the cached keys and whether to request newer ones.
 func (u *keyURL) state(now time.Time, kid string) (set *token.KeySet, due bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -72,8 +70,8 @@ func (u *keyURL) state(now time.Time, kid string) (set *token.KeySet, due bool) 
 	return u.set, !good && now.Sub(u.asked) >= u.pauseLocked()
 }
 
-// pauseLocked is the least time between two asks: less where nothing was ever answered, and
-// so nobody can come in.
+// pauseLocked returns the minimum time between two requests. It is shorter before the first answer,
+// because nobody can connect until then.
 func (u *keyURL) pauseLocked() time.Duration {
 	if u.set != nil || u.gone || u.failed == 0 {
 		return minAsk
@@ -81,7 +79,7 @@ func (u *keyURL) pauseLocked() time.Duration {
 	return backoff.After(u.failed, firstAsk, minAsk)
 }
 
-// enter takes the right to ask, and waits for it only if told to.
+// enter takes the right to make a request, and waits for it only if wait is set.
 func (u *keyURL) enter(ctx context.Context, wait bool) bool {
 	select {
 	case u.asking <- struct{}{}:
@@ -99,7 +97,7 @@ func (u *keyURL) enter(ctx context.Context, wait bool) bool {
 	}
 }
 
-// askIfDue asks unless somebody did while we waited, and gives up the right to.
+// askIfDue makes the request, unless another connection did meanwhile, and gives up the right to.
 func (u *keyURL) askIfDue(ctx context.Context, now time.Time, kid string) {
 	defer func() { <-u.asking }()
 	if _, due := u.state(now, kid); due {
@@ -107,27 +105,28 @@ func (u *keyURL) askIfDue(ctx context.Context, now time.Time, kid string) {
 	}
 }
 
-// ask outlives the connection that needs it: others wait for the outcome too,
-// and a client that hangs up must not be able to spoil it.
+// ask makes the request. It does not end with the connection that needs it, because others wait for
+// the answer, too.
 func (u *keyURL) ask(ctx context.Context, now time.Time) {
 	u.mu.Lock()
 	u.asked = now
-	known := u.known
 	u.mu.Unlock()
-	r, err := fetch(context.WithoutCancel(ctx), u.client, u.address, known)
+	r, err := fetch(context.WithoutCancel(ctx), u.from)
 	var set *token.KeySet
 	if err == nil && !r.Same {
 		if set, err = token.ParseKeySet(r.Body); err != nil {
-			err = fmt.Errorf("get %s: %w", source.Redact(u.address), err)
+			u.from.Forget()
+			err = fmt.Errorf("get %s: %w", u.from, err)
 		}
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.err = err
-	u.gone = r.Status == http.StatusNotFound || r.Status == http.StatusGone
+	status, answered := errors.AsType[*source.StatusError](err)
+	u.gone = answered && (status.Status == http.StatusNotFound || status.Status == http.StatusGone)
 	u.failed++
 	if err != nil {
-		u.log.Warn(notRead, "source", source.Redact(u.address), "err", err)
+		u.log.Warn(notRead, "source", u.from.String(), "err", err)
 		return
 	}
 	u.failed = 0
@@ -137,6 +136,20 @@ func (u *keyURL) ask(ctx context.Context, now time.Time) {
 	}
 	u.fresh = now.Add(min(max(life, minAsk), maxAsk))
 	if set != nil {
-		u.set, u.known = set, r.Header
+		u.set = set
 	}
+}
+
+// fetchTimeout bounds one request for keys or to the auth API.
+const fetchTimeout = 10 * time.Second
+
+// fetch requests the document at an address. Errors contain the address without the query, which may hold credentials.
+func fetch(ctx context.Context, from *source.Address) (source.Reply, error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	r, err := from.Get(ctx)
+	if err != nil {
+		err = fmt.Errorf("get %s: %w", from, err)
+	}
+	return r, err
 }

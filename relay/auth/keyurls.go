@@ -11,9 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// keyURLs is a directory of {kid}.jwk behind a URL. Kids come from tokens that
-// nobody has verified, so a kid that fails closes the door to other new kids
-// for minAsk. Those in use are not affected.
+// keyURLs is a directory of {kid}.jwk files at a URL. Kids come from tokens that are not verified yet, so
+// after an unknown kid no other new one is tried for minAsk. Known kids are not affected.
 type keyURLs struct {
 	base   string
 	client *http.Client
@@ -25,7 +24,7 @@ type keyURLs struct {
 	closed time.Time // until then no new kid is tried
 }
 
-// maxKeyURLs bounds the keys kept of one directory.
+// maxKeyURLs bounds the cached keys of a directory.
 const maxKeyURLs = 100
 
 func newKeyURLs(base string, client *http.Client, log *slog.Logger) *keyURLs {
@@ -59,7 +58,7 @@ func (d *keyURLs) find(kid string) *keyURL {
 	return d.known[kid]
 }
 
-// discover tries a kid that is not known yet, one at a time.
+// discover tries an unknown kid, one at a time.
 func (d *keyURLs) discover(ctx context.Context, now time.Time, kid string) (*token.KeySet, error) {
 	select {
 	case d.asking <- struct{}{}:
@@ -86,8 +85,8 @@ func (d *keyURLs) discover(ctx context.Context, now time.Time, kid string) (*tok
 	return set, err
 }
 
-// admit returns the key to try, unless new ones are not tried for now. Somebody
-// else may have found it while we waited.
+// admit returns the key to try, unless none may be tried now. Another connection may have found it
+// meanwhile.
 func (d *keyURLs) admit(now time.Time, kid string) (u *keyURL, open bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -98,7 +97,7 @@ func (d *keyURLs) admit(now time.Time, kid string) (u *keyURL, open bool) {
 	return newKeyURL(address, d.client, d.log), err == nil && !now.Before(d.closed)
 }
 
-// remember keeps u; when there are too many it makes room by forgetting any other.
+// remember caches u, in the place of an arbitrary other one if there are too many.
 func (d *keyURLs) remember(kid string, u *keyURL) {
 	for other := range d.known {
 		if len(d.known) < maxKeyURLs {
@@ -109,7 +108,7 @@ func (d *keyURLs) remember(kid string, u *keyURL) {
 	d.known[kid] = u
 }
 
-// isGone reports whether the server's last word was that there is no such key.
+// isGone reports whether the server last answered that there is no such key.
 func (u *keyURL) isGone() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()

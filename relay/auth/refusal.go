@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// The codes of refusals beyond those of package token.
+// The codes of refusals, beside those of package token.
 const (
 	CodeNoCredential = "no-credential"       // nothing presented, and no public rule
 	CodeTokenUnasked = "token-unasked"       // a token, and only public rules to judge it
@@ -16,32 +16,33 @@ const (
 	CodeCertificate  = "certificate-expired" // the client certificate is past notAfter
 	CodePath         = "path-not-covered"    // the credential grants nothing at the dialled path
 	CodeRole         = "role-not-granted"    // not what the session says it will do
-	CodeUpstream     = "upstream"            // the auth API gave no usable answer, or keys could not be read
+	CodeUpstream     = "upstream"            // a service that decides gave no usable answer, or keys could not be read
+	CodeRefused      = "refused"             // the service at auth.url said no
 )
 
-// Codes lists every code that a Refusal can carry, for metrics that start at zero.
+// Codes returns every code of a Refusal, for metrics that start at zero.
 func Codes() []string {
-	codes := []string{CodeNoCredential, CodeTokenUnasked, CodeTwoTokens, CodeCertificate, CodePath, CodeRole, CodeUpstream}
+	codes := []string{CodeNoCredential, CodeTokenUnasked, CodeTwoTokens, CodeCertificate, CodePath, CodeRole, CodeUpstream, CodeRefused}
 	for _, c := range token.Codes {
 		codes = append(codes, string(c))
 	}
 	return codes
 }
 
-// Refusal is the error of every connection that is not admitted.
+// Refusal is the error for a connection that is refused.
 type Refusal struct {
-	// Status is the HTTP status that says it: 401 refused, 403 the declared
-	// role is not granted, 502 the decision could not be had.
+	// Status is the HTTP status: 401 refused, 403 the declared role is not granted, 502 keys or the
+	// service that decides could not be reached.
 	Status int
-	// Code is one of Codes; it may be shown to the client.
+	// Code is one of Codes. Clients see it.
 	Code string
-	// Err is the whole reason, for the server's log. It holds no credential.
+	// Err is the full reason, for the log. It holds no credential.
 	Err error
 }
 
 func (r *Refusal) Error() string { return fmt.Sprintf("%s: %v", r.Code, r.Err) }
 
-// Unwrap returns the whole reason.
+// Unwrap returns the full reason.
 func (r *Refusal) Unwrap() error { return r.Err }
 
 func refuse(code, format string, args ...any) *Refusal {
@@ -55,7 +56,7 @@ func refuse(code, format string, args ...any) *Refusal {
 	return &Refusal{Status: status, Code: code, Err: fmt.Errorf(format, args...)}
 }
 
-// refusal gives an error of any of our sources its status and code.
+// refusal converts an error of any source.
 func refusal(err error) *Refusal {
 	var r *Refusal
 	if errors.As(err, &r) {

@@ -18,9 +18,8 @@ func rule(text string) (p token.Pattern, older bool, err error) {
 	return p, true, err
 }
 
-// strictRule reads one entry of auth.public_subscribe or auth.public_publish,
-// which have patterns only. One without a wildcard is most likely a path of the
-// older spelling that would match nothing but itself.
+// strictRule reads one entry of auth.public_subscribe or auth.public_publish, which take patterns only.
+// An entry without a wildcard is an error: most likely it is a path in the older spelling.
 func strictRule(text string) (token.Pattern, error) {
 	if !strings.Contains(text, "*") {
 		hint := token.Join(text, "**")
@@ -29,7 +28,7 @@ func strictRule(text string) (token.Pattern, error) {
 	return token.ParsePattern(text)
 }
 
-// publicScope reads all public rules. notes are lines for the operator.
+// publicScope reads all public rules, and returns notes for the operator.
 func (c Config) publicScope() (s token.Scope, notes []string, faults []Fault) {
 	for _, text := range c.Public {
 		p, older, err := rule(text)

@@ -6,12 +6,11 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// maxViewed bounds how many patterns are kept for sessions to come. When there are more, all are
-// forgotten, and made again where they are asked for.
+// maxViewed bounds the cached patterns. When there are more, the cache is emptied.
 const maxViewed = 100_000
 
-// views are a scope as it is seen from the paths that sessions dial. Sessions at one path share
-// theirs: there may be thousands of patterns, and of sessions.
+// views caches a scope relative to the paths that sessions dial, so that sessions at one path share
+// their patterns: there may be thousands of both.
 type views struct {
 	of token.Scope
 
@@ -22,8 +21,8 @@ type views struct {
 
 func newViews(of token.Scope) *views { return &views{of: of, at: make(map[string]token.Scope)} }
 
-// see returns what the scope comes to at a path. It is not to be changed.
-func (v *views) see(path string) token.Scope {
+// relativeTo returns the scope relative to a path. Callers do not change it.
+func (v *views) relativeTo(path string) token.Scope {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	path = token.Clean(path)

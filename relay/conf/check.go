@@ -17,15 +17,16 @@ import (
 const checkUsage = `Usage: moqmesh check [--host] [--json] [--strict] [FILE.toml]
        moqmesh check [--json] [--strict] FILE.json   a fleet file
 
-Validates a relay's configuration file as moqmesh-relay would at its start, and
-looks at the files that it names. The environment is not considered.
+Validates a relay's configuration file as moqmesh-relay does when it starts, and the
+files that it names. Environment variables are ignored. For the control API and the
+agent, use --print-config of moqmesh-control and moqmesh-meter.
 
-  --host    compare the limits of this machine with the configuration;
-            the file may be left out
+  --host    also compare the limits of this machine with the configuration;
+            the file is then optional
   --json    print one JSON object
-  --strict  warnings and findings about the machine count as problems
+  --strict  treat warnings and findings about the machine as problems
 
-Exit status: 0 valid, 1 problems, 2 wrong use.
+Exit status: 0 valid, 1 problems, 2 wrong usage.
 `
 
 // result is what a check found.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 )
 
 // checked runs "moqmesh check" in a folder of its own.

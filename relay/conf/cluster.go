@@ -13,21 +13,21 @@ import (
 type Cluster struct {
 	// ID nil means a random one at each start. From 2^53 on, old browser
 	// clients refuse it.
-	ID      *uint64 `key:"id" help:"this relay's hop id, 1 to 2^62-1; default: random at each start"`
-	MaxHops int     `key:"max_hops" help:"longest hop list accepted and passed on, 1 to 32"`
+	ID      *uint64 `key:"id" help:"id of this relay in routes, 1 to 2^62-1; default: a random one at each start"`
+	MaxHops int     `key:"max_hops" help:"most relays that a route may pass through, 1 to 32"`
 	// Linger covers a publisher that vanishes without taking its leave.
-	Linger time.Duration `key:"linger" help:"how long a broadcast stays announced after its last publisher was lost; 0 = not at all"`
+	Linger time.Duration `key:"linger" help:"how long a broadcast stays announced after the connection to its last publisher breaks; 0 = not at all"`
 
-	Connect    Peers  `key:"connect" reload:"live" help:"relays to dial: full URLs, \"?cost=N\" prices the link; in the file also {url, cost, egress, token, id}"`
-	ConnectAPI string `key:"connect_api" secret:"url" help:"URL or file of a JSON array of relays to dial, followed while running"`
+	Connect    Peers  `key:"connect" reload:"live" help:"URLs of relays to dial; \"?cost=N\" sets the price of the link; in the file also {url, cost, egress, token, id}"`
+	ConnectAPI string `key:"connect_api" secret:"url" help:"URL or file of a JSON array of relays to dial; changes are applied while running"`
 	// CoordinatorFile is shared with other programs on this host; see package coordfile.
-	CoordinatorFile string `key:"coordinator_file" help:"JSON file that says at which relay to look for names that nobody announces; that relay is linked while it is needed"`
+	CoordinatorFile string `key:"coordinator_file" help:"JSON file that names the relay to pull a broadcast from when nobody announces it; that relay is dialled when needed"`
 	// Node is announced and logged, so it must never hold a token.
-	Node          string         `key:"node" secret:"url" help:"this relay's own URL, as others reach it"`
-	Mesh          Mesh           `key:"mesh" help:"find and dial other relays through the ones connected; needs node"`
-	Token         string         `key:"token" help:"file of the JWT for dials whose URL has none; relays that present the same, and that auth.key verifies, are peers"`
-	Tier          string         `key:"tier" help:"metrics tier of traffic between relays"`
-	InternalPeers []AddressRange `key:"internal_peers" flag:"internal-peer" reload:"live" help:"addresses or CIDR ranges whose sessions are peers without any credential"`
+	Node          string         `key:"node" secret:"url" help:"URL at which other relays reach this one"`
+	Mesh          Mesh           `key:"mesh" help:"discover and dial further relays through connected ones; needs node"`
+	Token         string         `key:"token" help:"file of the JWT to present when a peer's URL has none; relays that present the same one are cluster peers if auth.key verifies it"`
+	Tier          string         `key:"tier" help:"tier label in metrics for traffic between relays"`
+	InternalPeers []AddressRange `key:"internal_peers" flag:"internal-peer" reload:"live" help:"addresses or CIDR ranges of cluster peers that need no credential"`
 }
 
 // Mesh turns gossip discovery on. The released form gives the node's URL

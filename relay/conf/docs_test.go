@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 func TestHelp(t *testing.T) {
@@ -39,7 +39,7 @@ func meaning(k config.Key) string {
 		text += " *(live)*"
 	}
 	if len(k.Old) > 0 {
-		text += "<br>released as " + code(strings.Join(k.Old, "`, `"))
+		text += "<br>formerly " + code(strings.Join(k.Old, "`, `"))
 	}
 	return text
 }

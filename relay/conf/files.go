@@ -29,6 +29,10 @@ func MissingFiles(r Relay) config.Problems {
 	c.roots("listen.tls.root", r.Listen.TLS.Root)
 	c.roots("web.https.root", r.Web.HTTPS.Root)
 	c.roots("connect.tls.root", r.Connect.TLS.Root)
+	if len(r.Listen.TLS.ACME) > 0 && r.ACME.Root != "" {
+		c.roots("acme.root", []string{r.ACME.Root})
+	}
+	c.exists("acme.eab_key_file", r.ACME.KeyFile, false)
 	c.exists("auth.key", local(r.Auth.Key), false)
 	c.exists("auth.key_dir", local(r.Auth.KeyDir), true)
 	c.exists("auth.scope_file", r.Auth.ScopeFile, false)

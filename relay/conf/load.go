@@ -64,7 +64,7 @@ func hosts(written []string) (each []string) {
 
 // settle applies the defaults that depend on other settings.
 func settle(r *Relay, rep *Report) {
-	r.Listen.TLS.Generate, r.Auth.Domains = hosts(r.Listen.TLS.Generate), hosts(r.Auth.Domains)
+	r.Listen.TLS.Generate, r.Listen.TLS.ACME, r.Auth.Domains = hosts(r.Listen.TLS.Generate), hosts(r.Listen.TLS.ACME), hosts(r.Auth.Domains)
 	_, chosen := rep.Origins["listen.bind"]
 	if !chosen && (r.Listen.TCP != ListenTCP{} || r.Listen.Unix.Bind != "") {
 		r.Listen.Bind = ""

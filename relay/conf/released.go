@@ -15,6 +15,7 @@ var released = slices.Concat(
 		{Old: "server.listen", New: "listen.bind", Flag: "listen", Env: "MOQ_LISTEN"},
 		{Old: "server.tls.cert", New: "listen.tls.cert", Flag: "tls-cert"},
 		{Old: "server.tls.key", New: "listen.tls.key", Flag: "tls-key"},
+		{Old: "server.tls.acme", New: "listen.tls.acme", Flag: "tls-acme"},
 		{Old: "server.tls.generate", New: "listen.tls.generate", Flag: "tls-generate"},
 	},
 
@@ -106,8 +107,7 @@ var unsupported = []config.Unsupported{
 	{Key: "server.quic.quic_lb_nonce", Flag: "server-quic-lb-nonce"},
 	{Key: "server.quic.preferred_v4", Flag: "server-preferred-v4"},
 	{Key: "server.quic.preferred_v6", Flag: "server-preferred-v6"},
-	{Key: "auth.url", Note: "use auth.key, auth.key_dir, auth.auth_api or public rules"},
-	{Key: "auth.public.api", Note: "use auth.auth_api"},
+	{Key: "auth.public.api", Note: "use auth.url or auth.auth_api"},
 	{Key: "server.backend", Note: "there is one QUIC stack", Harmless: true},
 	{Key: "client.backend", Note: "there is one QUIC stack", Harmless: true},
 }

@@ -3,12 +3,16 @@ package conf
 import (
 	"fmt"
 	"net"
+	"net/url"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // Validate reports everything that is wrong with r as one error, a
@@ -24,7 +28,8 @@ func (r Relay) problems() config.Problems {
 	c.quic(r.QUIC)
 	c.cluster(r.Cluster)
 	c.auth(r)
-	c.web(r.Web)
+	c.web(r)
+	c.acme(r)
 	c.admin(r.Admin)
 	c.sessionLog(r.SessionLog)
 	c.cache(r.Cache)
@@ -55,10 +60,10 @@ func (c *checker) pairs(table string, certs, keys []string) {
 
 func (c *checker) listen(l Listen) {
 	c.pairs("listen.tls", l.TLS.Cert, l.TLS.Key)
-	certified := len(l.TLS.Cert) > 0 || len(l.TLS.Generate) > 0
+	certified := len(l.TLS.Cert) > 0 || len(l.TLS.Generate) > 0 || len(l.TLS.ACME) > 0
 	c.fail(l.Bind != "" && !certified, "listen.bind",
-		"QUIC needs a certificate: set listen.tls.cert and listen.tls.key, or listen.tls.generate")
-	c.fail(l.TCP.TLS != "" && !certified, "listen.tcp.tls", "needs a certificate: set listen.tls.cert and listen.tls.key, or listen.tls.generate")
+		"QUIC needs a certificate: set listen.tls.cert and listen.tls.key, listen.tls.acme, or listen.tls.generate")
+	c.fail(l.TCP.TLS != "" && !certified, "listen.tcp.tls", "needs a certificate: set listen.tls.cert and listen.tls.key, listen.tls.acme, or listen.tls.generate")
 	c.fail(len(l.TLS.Scopes) > 0 && len(l.TLS.Root) == 0, "listen.tls.scopes", "needs listen.tls.root")
 	c.fail(l.Bind == "" && l.TCP == ListenTCP{} && l.Unix.Bind == "", "listen.bind",
 		"nothing to listen on: set it, listen.tcp.bind or listen.unix.bind")
@@ -122,9 +127,26 @@ func (c *checker) cluster(l Cluster) {
 	c.notNegative("cluster.linger", l.Linger)
 }
 
-func (c *checker) web(w Web) {
+// acme looks at the names and the authority of certificates that renew themselves.
+func (c *checker) acme(r Relay) {
+	names := r.Listen.TLS.ACME
+	err := certs.CheckNames(names)
+	c.fail(err != nil, "listen.tls.acme", "%v", err)
+	for key, err := range r.ACME.Check("acme.", names) {
+		c.fail(true, key, "%v", err)
+	}
+}
+
+func (c *checker) web(r Relay) {
+	w := r.Web
 	c.pairs("web.https", w.HTTPS.Cert, w.HTTPS.Key)
-	c.fail(w.HTTPS.Listen != "" && len(w.HTTPS.Cert) == 0, "web.https.listen", "needs web.https.cert and web.https.key")
+	c.fail(w.HTTPS.Listen != "" && len(w.HTTPS.Cert)+len(r.Listen.TLS.ACME) == 0, "web.https.listen",
+		"needs web.https.cert and web.https.key, or listen.tls.acme")
+	for _, at := range w.Ingest {
+		u, err := url.Parse(at)
+		ok := err == nil && u.Host != "" && slices.Contains([]string{"rtmp", "rtmps", "srt"}, u.Scheme)
+		c.fail(!ok, "web.ingest", "found %q, want an address such as rtmp://ingest.example.com/live or srt://ingest.example.com:8890", at)
+	}
 }
 
 func (c *checker) admin(a Admin) {
@@ -161,4 +183,30 @@ func (c *checker) admission(a Admission) {
 	c.fail(!(a.Clear > 0 && a.Clear < a.Busy), "admission.clear", "found %v, want a share above 0 and below admission.busy", a.Clear)
 	c.notNegative("admission.busy_for", a.BusyFor)
 	c.notNegative("admission.clear_for", a.ClearFor)
+}
+
+// Access says the settings of access in the words of package auth. What files say is for
+// the relay to add.
+func (r Relay) Access() auth.Config {
+	a := auth.Config{
+		Key: r.Auth.Key, KeyDir: r.Auth.KeyDir, RequireExp: r.Auth.RequireExp,
+		Public: r.Auth.Public, PublicPublish: r.Auth.PublicPublish, PublicSubscribe: r.Auth.PublicSubscribe,
+		API: r.Auth.API, URL: r.Auth.URL, Node: r.Cluster.NodeURL(), Domains: r.Auth.Domains, MTLSTier: r.Auth.MTLSTier,
+		ClientRoots: len(r.Listen.TLS.Root) > 0 || len(r.Web.HTTPS.Root) > 0,
+		Scopes:      r.Listen.TLS.Scopes,
+	}
+	for _, p := range r.Cluster.InternalPeers {
+		a.InternalPeers = append(a.InternalPeers, p.Prefix)
+	}
+	return a
+}
+
+func (c *checker) auth(r Relay) {
+	a := r.Access()
+	if r.Auth.ScopeFile != "" {
+		a.ScopeFile = func() *token.ScopeFile { return nil } // there will be one
+	}
+	for _, f := range a.Check() {
+		c.fail(true, f.Key, "%v", f.Err)
+	}
 }

@@ -9,6 +9,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // lockPause is the time between two attempts at a lock that somebody holds. Writers
@@ -18,8 +20,6 @@ const lockPause = 10 * time.Millisecond
 // lock takes flock(2) on f, shared or exclusive, as soon as it is free. A blocking call
 // could not be left when ctx ends.
 func lock(ctx context.Context, f *os.File, how int) error {
-	wait := time.NewTicker(lockPause)
-	defer wait.Stop()
 	for {
 		err := syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB)
 		if err == nil {
@@ -28,10 +28,8 @@ func lock(ctx context.Context, f *os.File, how int) error {
 		if !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) {
 			return fmt.Errorf("lock coordinator file: %w", err)
 		}
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-			return fmt.Errorf("lock coordinator file: held by another program: %w", context.Cause(ctx))
+		if err := timing.Sleep(ctx, lockPause); err != nil {
+			return fmt.Errorf("lock coordinator file: held by another program: %w", err)
 		}
 	}
 }

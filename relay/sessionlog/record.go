@@ -7,9 +7,9 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Record is one session that ended.
+// Record describes a session that has ended.
 type Record struct {
-	// ID is unique among all records of all relays: who is told of one twice counts it once.
+	// ID is unique among the records of all relays, so that readers can drop duplicates.
 	ID              string    `json:"id"`
 	At              time.Time `json:"at"` // its end
 	Started         time.Time `json:"started"`
@@ -23,7 +23,7 @@ type Record struct {
 	Address         string    `json:"addr,omitempty"` // without port; only when the operator asks for it
 	SentBytes       uint64    `json:"sent_bytes"`     // as the transport counts them
 	ReceivedBytes   uint64    `json:"received_bytes"`
-	Reason          string    `json:"reason"` // why it ended; "" = it just left
+	Reason          string    `json:"reason"` // why it ended; "" = the client left
 }
 
 // Kind is what a session was for.

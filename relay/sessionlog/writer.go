@@ -1,3 +1,5 @@
+// Package sessionlog writes one line of JSON for each session of a relay when it ends. The agent beside
+// the relay reads the file and reports usage from it.
 package sessionlog
 
 import (
@@ -6,9 +8,11 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// Config says where records go.
+// Config has the settings of a Writer.
 type Config struct {
 	// File is the log. Full files are kept beside it as File.1 (the newest), File.2, …
 	File string
@@ -20,8 +24,8 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// maxQueued bounds the records that wait to be written, some 250 bytes each. A relay
-// that ends writes as many at once as it has sessions.
+// maxQueued bounds the records in the queue, 250 bytes each. A relay that shuts down queues one for
+// every session at once.
 const maxQueued = 16 << 10
 
 // retry is the time between attempts while the disk is full.
@@ -45,8 +49,8 @@ func New(cfg Config) (*Writer, error) {
 	return &Writer{file: f, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), queue: make(chan *Record, maxQueued)}, nil
 }
 
-// Add hands a record over. It never waits: when too many wait already, which only a full
-// or dead disk brings about, the record is dropped and counted.
+// Add queues a record. It never blocks: if the queue is full, because the disk is full or dead, the
+// record is dropped and counted.
 func (w *Writer) Add(r Record) {
 	select {
 	case w.queue <- &r:
@@ -55,14 +59,14 @@ func (w *Writer) Add(r Record) {
 	}
 }
 
-// Written counts the records that are in the log.
+// Written returns the number of records in the log.
 func (w *Writer) Written() uint64 { return w.written.Load() }
 
-// Dropped counts those that were lost.
+// Dropped returns the number of lost records.
 func (w *Writer) Dropped() uint64 { return w.dropped.Load() }
 
-// Run writes what is added until ctx ends, and then what still waits. What cannot be
-// written then is dropped.
+// Run writes records until ctx ends, and then the rest of the queue. Records that cannot be written
+// then are dropped.
 func (w *Writer) Run(ctx context.Context) {
 	defer w.file.close()
 	for {
@@ -87,7 +91,7 @@ func (w *Writer) finish(ctx context.Context) {
 	}
 }
 
-// write stays with one record until it is in the file: the next would fail as well.
+// write retries one record until it is written, because the next would fail, too.
 func (w *Writer) write(ctx context.Context, r *Record) {
 	line := r.line()
 	for tries := 0; ; tries++ {
@@ -102,9 +106,7 @@ func (w *Writer) write(ctx context.Context, r *Record) {
 		if tries == 0 {
 			w.log.Error("session log not written; records wait", "err", err)
 		}
-		select {
-		case <-time.After(retry):
-		case <-ctx.Done():
+		if timing.Sleep(ctx, retry) != nil {
 			w.dropped.Add(1)
 			return
 		}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/testdisk"
+	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 )
 
 // start runs a writer until stop is called.

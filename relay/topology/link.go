@@ -7,30 +7,30 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
-// Link is one link with another relay, as JSON.
+// Link is a link with another relay.
 type Link struct {
-	// Peer is the URL of the relay without query; of an inbound link that fits no
-	// announcement, its address.
+	// Peer is the URL of the relay without its query, or the address of an inbound link that matches no
+	// announcement.
 	Peer      string   `json:"peer"`
 	Direction string   `json:"direction"`          // inbound or outbound
 	ID        uint64   `json:"id,omitempty"`       // of its session in logs and in /sessions; 0 = none now
-	Owners    []string `json:"owners,omitempty"`   // who wants it dialled, the one that decides first: connect, connect_api, gossip
+	Owners    []string `json:"owners,omitempty"`   // why it is dialled, the deciding one first: connect, connect_api, gossip
 	State     string   `json:"state"`              // connecting, connected, leaving, waiting or rejected
-	Since     int64    `json:"since"`              // when that began, in Unix seconds
-	Attempts  uint64   `json:"attempts,omitempty"` // dials since it is wanted
+	Since     int64    `json:"since"`              // Unix time at which that began
+	Attempts  uint64   `json:"attempts,omitempty"` // dials so far
 	Err       string   `json:"err,omitempty"`      // why the last one ended
 	Price     uint64   `json:"price"`              // of what we pull over it
 	PriceFrom string   `json:"price_from"`         // default, declared, own or measured
 	HopID     string   `json:"hop_id,omitempty"`   // of the peer, decimal; "" = unknown
 	Proto     string   `json:"proto,omitempty"`
 	RTTms     float64  `json:"rtt_ms,omitempty"`
-	Loss      *float64 `json:"loss,omitempty"`          // share of the sent packets, 0 to 1; nil = nothing was sent
-	SendRate  uint64   `json:"send_rate_bps,omitempty"` // what the path to the peer should carry; 0 = unknown
+	Loss      *float64 `json:"loss,omitempty"`          // lost share of the sent packets, 0 to 1; nil = none sent
+	SendRate  uint64   `json:"send_rate_bps,omitempty"` // estimated capacity of the path to the peer; 0 = unknown
 	Sent      uint64   `json:"bytes_sent,omitempty"`
 	Received  uint64   `json:"bytes_received,omitempty"`
 }
 
-// Up says that the link has a session.
+// Up reports whether the link has a session.
 func (l Link) Up() bool { return l.ID != 0 }
 
 func linksOf(list []cluster.LinkStatus) []Link {
@@ -55,7 +55,7 @@ func linkOf(s cluster.LinkStatus) Link {
 	return l
 }
 
-// Loss is the share of the sent packets that were lost, nil if none was sent.
+// Loss returns the lost share of the sent packets; nil = none sent.
 func Loss(s session.Stats) *float64 {
 	if s.PacketsSent == 0 {
 		return nil
@@ -64,8 +64,7 @@ func Loss(s session.Stats) *float64 {
 	return &share
 }
 
-// hopID is decimal text: readers in other languages lose digits of such numbers. ""
-// is unknown.
+// hopID returns an id as decimal text, because JavaScript would lose digits of the number; "" = unknown.
 func hopID(id uint64) string {
 	if id == 0 {
 		return ""

@@ -2,11 +2,10 @@ package topology
 
 import "github.com/moqmesh/moqmesh/cluster"
 
-// Nodes are the relays that a relay knows of, as JSON: what /nodes answers.
+// Nodes is the answer of /nodes: the relays that this one knows.
 type Nodes struct {
 	Nodes []Node `json:"nodes"` // by URL
-	// Unmatched are inbound links whose peer announces itself under no URL, or
-	// under more than one.
+	// Unmatched are inbound links whose peer announces no URL, or more than one.
 	Unmatched []Link `json:"unmatched,omitempty"`
 }
 
@@ -14,30 +13,27 @@ type Nodes struct {
 type Node struct {
 	Node     string  `json:"node"`      // its URL without query
 	OriginID *string `json:"origin_id"` // its hop id, decimal; nil = unknown
-	// Announced is how it announces itself; nil where it does not.
+	// Announced is its announcement of itself; nil = none.
 	Announced *Announced `json:"announced"`
-	// Connections are the sessions with it; Links are these and those that are
-	// down, in full.
+	// Connections are the open sessions with it. Links has the details, and links that are down.
 	Connections []Connection `json:"connections"`
 	Links       []Link       `json:"links,omitempty"`
 }
 
-// Announced is the way on which a relay's announcement of itself came.
+// Announced is how a relay's announcement of itself arrived.
 type Announced struct {
 	Hops     []string `json:"hops"` // decimal, the relay itself first
 	HopCount int      `json:"hop_count"`
 	Cost     uint64   `json:"cost"`
 }
 
-// Connection is a session with another relay. The id is that of logs, and not proof
-// of who it is.
+// Connection is a session with another relay. The id is the one in logs.
 type Connection struct {
 	ID        uint64 `json:"id"`
 	Direction string `json:"direction"` // inbound or outbound
 }
 
-// NodesOf describes the relays that a cluster knows of. links are all its links:
-// those that stand with no node are listed apart.
+// NodesOf describes the relays of a cluster. Links that match none of them are listed as Unmatched.
 func NodesOf(nodes []cluster.NodeStatus, links []cluster.LinkStatus) Nodes {
 	list := Nodes{Nodes: make([]Node, len(nodes))}
 	placed := make(map[string]bool)
@@ -70,7 +66,7 @@ func nodeOf(s cluster.NodeStatus) Node {
 	return n
 }
 
-// decimals are ids as text; an unknown one in the middle of a route is 0.
+// decimals returns ids as text; 0 = unknown.
 func decimals(ids []uint64) []string {
 	list := make([]string, len(ids))
 	for i, id := range ids {

@@ -21,8 +21,7 @@ var (
 	page = template.Must(template.New("page").Funcs(template.FuncMap{"size": size}).Parse(pageHTML))
 )
 
-// ContentSecurityPolicy lets the page use its own style and send its form back, and
-// nothing else.
+// ContentSecurityPolicy allows the page its own style and its form, nothing else.
 var ContentSecurityPolicy = "default-src 'none'; style-src '" + styleHash() + "'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
 func styleHash() string {
@@ -30,7 +29,7 @@ func styleHash() string {
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// view is what the page's template reads.
+// view is the data of the page's template.
 type view struct {
 	Routes
 	Query   Query
@@ -52,7 +51,7 @@ type downLink struct {
 	Advice string
 }
 
-// Lasted is how long a link has been in its state, or since when, where nobody said what time it is.
+// Lasted is how long a link has been in its state, or since when if the time is unknown.
 func (v view) Lasted(l Link) string {
 	if v.At.IsZero() {
 		return "since " + l.SinceText() + " UTC"
@@ -60,17 +59,17 @@ func (v view) Lasted(l Link) string {
 	return "for " + lasted(v.At, l.Since)
 }
 
-// pageRow is one broadcast and where it is explained.
+// pageRow is a broadcast with a link to its explanation.
 type pageRow struct {
 	Route
 	Explain string
 }
 
-// term is a word of the tables, explained.
+// term is an entry of the legend.
 type term struct{ Word, Text string }
 
-// WriteHTML writes the document as one page that needs nothing else; q is what was
-// asked. It is meant to be served with ContentSecurityPolicy.
+// WriteHTML writes the answer to q as one page without further files. Serve it with
+// ContentSecurityPolicy.
 func (d Routes) WriteHTML(w io.Writer, q Query) error {
 	v := view{Routes: d, Query: q, Style: template.CSS(pageCSS), Picture: d.picture(), Legend: d.legend(), Broadcasts: counted(d.Total, "broadcast"), At: d.at.UTC(), Status: d.status}
 	for _, l := range d.Links {
@@ -89,7 +88,7 @@ func (d Routes) WriteHTML(w io.Writer, q Query) error {
 	return page.Execute(w, v)
 }
 
-// legend explains the states and rules that the explained broadcast has, in order.
+// legend lists the states and rules that occur in the explained broadcast, in order.
 func (d Routes) legend() []term {
 	if d.Why == nil {
 		return nil
@@ -105,4 +104,41 @@ func (d Routes) legend() []term {
 		}
 	}
 	return list
+}
+
+// RuleTexts explain the rules that decide between two routes.
+var RuleTexts = map[string]string{
+	"only":       "there is no other route that could serve",
+	"present":    "the other's relay has left, or is about to",
+	"identified": "the other passes a relay that withholds its id",
+	"cheaper":    "it costs less: the warm cost decides, then the cold one",
+	"local":      "it is published at this relay",
+	"shorter":    "the costs are equal, and it has fewer hops",
+	"tie":        "all is equal, and the lower hash of name and hops wins, at every relay the same",
+	"newest":     "all is equal, and it was announced last",
+	"guarded":    "the cheaper one lives off the subscriptions of others, and following it could close a loop",
+	"dwelling":   "a better one waits until the last move has settled",
+	"held":       "readers are shown the former route for a moment more",
+	"instead":    "the serving one is not for this reader",
+	"unusable":   "it cannot serve: see its state",
+}
+
+// linkTexts are advice for links that are down, by their state.
+var linkTexts = map[string]string{
+	"connecting": "It is being dialled now.",
+	"waiting":    "It is dialled again and again. Check that the relay there runs, and that UDP and TCP get through to it.",
+	"rejected":   "It was turned away, so dialling again does not help by itself. Check the token or client certificate that this relay shows, and what that one accepts.",
+}
+
+// StateTexts explain the states of routes.
+var StateTexts = map[string]string{
+	"serving":     "the relay pulls from it when somebody reads",
+	"standby":     "it could serve, and another one does",
+	"quarantined": "a worse echo of a name that was just withdrawn",
+	"hidden":      "it runs through a relay that has just withdrawn the name",
+	"looped":      "its hops hold this relay, or one relay twice",
+	"too long":    "it has more hops than cluster.max_hops",
+	"silent":      "requests over it got no answer: it serves where there is no other, until it is tried again",
+	"leaving":     "its relay asked us to leave: it serves where there is no other",
+	"lingering":   "its connection is lost and may come back",
 }

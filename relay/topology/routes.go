@@ -1,29 +1,32 @@
+// Package topology describes a relay's place in the cluster for operators and their tools: the relays
+// that it knows ([NodesOf]), the route of each broadcast and why it was chosen ([Describe]), and a
+// page with both ([Routes.WriteHTML]). It only reads, and its documents hold no secrets.
 package topology
 
 import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster"
-	"github.com/moqmesh/moqmesh/cluster/route"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // maxCandidates bounds how many routes of one broadcast are shown.
 const maxCandidates = 256
 
-// Relay is where a description is taken from.
+// Relay is the relay to describe.
 type Relay struct {
-	Node   string // its own URL; "" = not said
+	Node   string // its own URL; "" = unknown
 	Origin *moq.Origin
 	Links  []cluster.LinkStatus
 	Nodes  []cluster.NodeStatus
-	// At is when all this was so; zero = not said. Status is the address of the control API's status page;
-	// "" = there is none to link to. Both are for the page alone.
+	// At is the time of the description; zero = unknown. Status is the address of the control API's status page;
+	// "" = none. Both are for the page alone.
 	At     time.Time
 	Status string
 }
 
-// Routes is the way of each broadcast to one relay, as JSON: what /routes answers.
+// Routes is the answer of /routes: the route of each broadcast to this relay.
 type Routes struct {
 	Node     string `json:"node,omitempty"` // URL of the relay that was asked
 	OriginID string `json:"origin_id"`      // its hop id, decimal
@@ -31,7 +34,7 @@ type Routes struct {
 
 	Prefix string `json:"prefix"`
 	Total  int    `json:"total"` // broadcasts at and below the prefix
-	// Truncated says that Routes holds fewer than Total.
+	// Truncated is true if Routes holds fewer than Total.
 	Truncated bool    `json:"truncated"`
 	Routes    []Route `json:"routes"` // by name
 
@@ -41,18 +44,18 @@ type Routes struct {
 	status string
 }
 
-// Route is the way of one broadcast.
+// Route is the route of one broadcast.
 type Route struct {
 	Name       string     `json:"name"`
 	Candidates int        `json:"candidates"` // routes known, those that cannot be used included
-	Serving    *Candidate `json:"serving"`    // nil: it has just gone
+	Serving    *Candidate `json:"serving"`    // nil = it has just ended
 }
 
-// Why is every route of one broadcast.
+// Why lists every route of one broadcast.
 type Why struct {
 	Name string `json:"name"`
-	// Candidates are the serving route, then those that could serve in the order of
-	// preference, then the others. Empty: the name is not known.
+	// Candidates has the serving route first, then the usable ones in order of preference, then the
+	// rest. Empty = the name is not known.
 	Candidates []Candidate `json:"candidates"`
 	Truncated  bool        `json:"truncated"` // there are more
 }
@@ -60,7 +63,7 @@ type Why struct {
 // The sources of a route.
 const (
 	FromHere   = "local"   // published by the relay itself
-	FromClient = "client"  // by a session that is no relay's
+	FromClient = "client"  // published by a client's session
 	FromPeer   = "cluster" // forwarded by another relay
 )
 
@@ -93,8 +96,8 @@ type Hop struct {
 	Node string `json:"node,omitempty"` // its URL, where it is known
 }
 
-// Describe answers q. It holds up the relay's other work for one broadcast at a
-// time, and once for the list of names.
+// Describe answers q. It locks the relay's origin for one broadcast at a time, and once for the list
+// of names.
 func Describe(r Relay, q Query) Routes {
 	d := Routes{Node: r.Node, OriginID: hopID(r.Origin.ID()), Links: linksOf(r.Links), Prefix: q.Prefix, Routes: []Route{}, at: r.At, status: r.Status}
 	named := hopNames(r)
@@ -115,15 +118,15 @@ func Describe(r Relay, q Query) Routes {
 	return d
 }
 
-// names are the URLs of relays by hop id.
+// names has the URLs of relays by hop id.
 type names map[uint64]string
 
-// hopNames gives a URL to each hop id that is one relay's.
+// hopNames returns the URL of each hop id that belongs to one relay only.
 func hopNames(r Relay) names {
 	list := names{}
 	for _, n := range r.Nodes {
 		if _, twice := list[n.HopID]; twice {
-			list[n.HopID] = "" // cannot be told apart
+			list[n.HopID] = "" // ambiguous
 			continue
 		}
 		list[n.HopID] = n.Node

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // Via says in words where a route comes from.

@@ -40,8 +40,13 @@ export function withToken(url, token) {
  * @param {WebTransport} transport that speaks moq-lite-05, before its first stream
  * @param {string} url of the relay @param {string} [token] */
 export function present(transport, url, token) {
-  if (!token) return;
-  const { pathname, search } = new URL(withToken(url, token));
+  if (token) setPath(transport, withToken(url, token));
+}
+
+/** Lets that SETUP carry the path and query of a URL, which relays prefer to those that were dialled.
+ * @param {Pick<WebTransport, "createUnidirectionalStream">} transport @param {string} url */
+export function setPath(transport, url) {
+  const { pathname, search } = new URL(url);
   const open = transport.createUnidirectionalStream;
   transport.createUnidirectionalStream = async function (...options) {
     transport.createUnidirectionalStream = open; // SETUP is the first

@@ -89,6 +89,7 @@ export class Outgoing {
   #sent = 0;
   #limit;
   #over = false;
+  #aborted;
 
   /** @param {import("./connection.js").Connection} connection @param {number} id
    * @param {number} limit bytes that the peer takes to begin with */
@@ -100,8 +101,9 @@ export class Outgoing {
       start: (controller) => { this.#controller = controller; },
       write: (data) => this.#write(data),
       close: () => this.#end(stream(this.id, this.#sent, new Uint8Array(0), true)),
-      abort: () => this.#end(resetStream(this.id, 0, this.#sent)),
+      abort: (reason) => this.#end(resetStream(this.id, reason?.streamErrorCode ?? 0, this.#sent)),
     });
+    this.#aborted = new Promise((gone) => { this.#controller.signal.addEventListener("abort", gone); });
   }
 
   /** @param {number} limit bytes that the peer takes */
@@ -128,7 +130,8 @@ export class Outgoing {
         this.#sent += size;
         data = data.subarray(size);
       } else {
-        await this.#connection.changed();
+        await Promise.race([this.#connection.changed(), this.#aborted]);
+        if (this.#controller.signal.aborted) return; // abort has been waiting for this
       }
     }
   }

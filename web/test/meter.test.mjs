@@ -11,22 +11,6 @@ test("the bitrate is the last second's", () => {
   assert.equal(m.bitrate(5000), 0);
 });
 
-test("the latency follows slowly and is never below 0", () => {
-  const m = new Meter();
-  assert.equal(m.latency, null);
-  m.shown(10);
-  assert.equal(m.latency, 10);
-  m.shown(20);
-  assert.equal(m.latency, 11);
-  m.shown(-1000);
-  assert.equal(m.latency, 0);
-  assert.equal(m.frames, 3);
-  m.pause();
-  assert.equal(m.latency, null);
-  m.shown(300);
-  assert.equal(m.latency, 300);
-});
-
 test("figures as they are shown", () => {
   assert.equal(showBitrate(999_499), "999 kbit/s");
   assert.equal(showBitrate(1_500_000), "1.50 Mbit/s");

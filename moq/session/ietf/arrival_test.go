@@ -8,8 +8,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// TestFinishAwaitsArrival: a close costs the peer what it has not read yet, so it follows the
-// end of the peer's half of the subscription.
+// TestFinishAwaitsArrival: closing the session discards what the peer has not read yet, so we wait
+// until it has closed its half of the subscription.
 func TestFinishAwaitsArrival(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v < moqt.Draft17 {

@@ -11,16 +11,16 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// speaker is a client that says whatever a test wants, message by message.
+// speaker is a client that sends whatever messages a test wants.
 type speaker struct {
 	*puppet
 	v      moqt.Version
 	d      moqt.Dialect
-	asked  int    // requests so far
+	asked  int    // number of requests so far
 	stream string // of the last one
 }
 
-// speak connects a speaker to a server of ours.
+// speak connects a speaker to one of our servers.
 func speak(t *testing.T, v moqt.Version, server *side, setup moqt.Setup) (*speaker, *running) {
 	t.Helper()
 	client, conn := pipe(t)
@@ -37,7 +37,7 @@ func speak(t *testing.T, v moqt.Version, server *side, setup moqt.Setup) (*speak
 	return s, r
 }
 
-// ask makes a request; id is its request id.
+// ask sends a request; id is its request id.
 func (s *speaker) ask(m func(id uint64) moqt.Message) (id uint64) {
 	s.t.Helper()
 	id = uint64(2 * s.asked)
@@ -50,15 +50,15 @@ func (s *speaker) ask(m func(id uint64) moqt.Message) (id uint64) {
 	return id
 }
 
-// tell says more about the last request.
+// tell sends another message for the last request.
 func (s *speaker) tell(m moqt.Message) { s.say(s.stream, hex.EncodeToString(m.Append(nil, s.d))) }
 
-// answers are what the server has said about the last request by now; up to 16 about any.
+// answers returns the server's messages for the last request so far; up to 16 for all requests.
 func (s *speaker) answers() (list []moqt.Message) {
 	s.t.Helper()
 	for _, m := range s.messages(s.stream[:len(s.stream)-1] + "<") {
 		switch m.(type) {
-		case moqt.Setup, moqt.PublishNamespace: // not about a request of ours
+		case moqt.Setup, moqt.PublishNamespace: // not about our requests
 		default:
 			list = append(list, m)
 		}
@@ -66,10 +66,10 @@ func (s *speaker) answers() (list []moqt.Message) {
 	return list
 }
 
-// messages are what the server has said on a stream by now.
+// messages returns the server's messages on a stream so far.
 func (s *speaker) messages(stream string) (list []moqt.Message) {
 	s.t.Helper()
-	synctest.Wait() // for those who listen
+	synctest.Wait() // until everything has been read
 	r := bytes.NewReader(s.heard[stream].said.Bytes())
 	for r.Len() > 0 {
 		t, body, err := moqt.ReadMessage(r, s.v, nil)
@@ -85,7 +85,7 @@ func (s *speaker) messages(stream string) (list []moqt.Message) {
 	return list
 }
 
-// answer is the last of them.
+// answer returns the last of them.
 func (s *speaker) answer() moqt.Message {
 	s.t.Helper()
 	list := s.answers()
@@ -95,7 +95,7 @@ func (s *speaker) answer() moqt.Message {
 	return list[len(list)-1]
 }
 
-// uni sends a whole unidirectional stream.
+// uni sends a complete unidirectional stream.
 func (s *speaker) uni(b []byte) {
 	s.t.Helper()
 	stream, err := s.conn.OpenUniStream()

@@ -22,8 +22,8 @@ func eachClusterDraft(t *testing.T, f func(t *testing.T, v moqt.Version)) {
 	})
 }
 
-// A route goes from one peer that asks for nothing to another, and so does a new price of it:
-// in an update, or as the first draft of the extension has it, in the advertisement again.
+// A route is passed on from one peer to another, and so is a change of its price: in an update or,
+// as in the first draft of the extension, by repeating the advertisement.
 func TestRoutesAreReadvertised(t *testing.T) {
 	ids := map[string]func(hop uint64) moqt.Setup{
 		"update": func(hop uint64) moqt.Setup { return moqt.Setup{HopID: moqt.Some(hop)} },
@@ -39,7 +39,7 @@ func TestRoutesAreReadvertised(t *testing.T) {
 			offer := moqt.PublishNamespace{Namespace: ns, Route: moqt.Route{HopPath: []uint64{7}, Cost: 5}}
 			from.ask(func(id uint64) moqt.Message { offer.RequestID = id; return offer })
 			time.Sleep(time.Second)
-			const stream = "S bidi#1 >" // the first asks for namespaces
+			const stream = "S bidi#1 >" // the first one requests namespaces
 			told := to.messages(stream)
 			first, ok := told[0].(moqt.PublishNamespace)
 			if want := (moqt.Route{HopPath: []uint64{7, 3}, Cost: 6}); !ok || !cmp.Equal(first.Route, want) {
@@ -71,9 +71,9 @@ func TestRoutesAreReadvertised(t *testing.T) {
 	})
 }
 
-// The extension's predecessor has an empty option where its first draft has the hop id, paths
-// without prices, ids of 64 bits, and in SUBSCRIBE_NAMESPACE another use for the number of the
-// price. A peer that speaks it takes ours for the same.
+// The extension's predecessor has an empty option instead of the hop id, paths without prices,
+// 64-bit ids, and uses the number of the price differently in SUBSCRIBE_NAMESPACE. Its peers
+// understand our messages as theirs.
 func TestPredecessorOfTheExtension(t *testing.T) {
 	eachClusterDraft(t, func(t *testing.T, v moqt.Version) {
 		server := newSide(t, 3)
@@ -100,7 +100,7 @@ func TestPredecessorOfTheExtension(t *testing.T) {
 	})
 }
 
-// Names with a dot in front are for peers that ask for them, and for those that do not know how.
+// Names that start with a dot are only for peers that request them, and for those that cannot.
 func TestHiddenNamespaces(t *testing.T) {
 	eachClusterDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, tt := range []struct{ knows, asks, told bool }{{true, false, false}, {true, true, true}, {false, false, true}} {

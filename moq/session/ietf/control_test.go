@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -23,11 +24,11 @@ func eachControl(t *testing.T, f func(t *testing.T, v moqt.Version)) {
 	})
 }
 
-// What we ask of a peer stays within the requests that it grants; the rest waits for more.
+// We send no more requests than the peer allows; the others wait.
 func TestRequestCredit(t *testing.T) {
 	eachControl(t, func(t *testing.T, v moqt.Version) {
 		server := newSide(t, 3)
-		c, _ := speak(t, v, server, moqt.Setup{MaxRequestID: 6}) // 1 asks for namespaces
+		c, _ := speak(t, v, server, moqt.Setup{MaxRequestID: 6}) // 1 requests namespaces
 		c.ask(func(id uint64) moqt.Message {
 			return moqt.PublishNamespace{RequestID: id, Namespace: cameraTrack.Namespace}
 		})
@@ -53,7 +54,7 @@ func TestRequestCredit(t *testing.T) {
 	})
 }
 
-// subscribed are the ids of the server's subscriptions.
+// subscribed returns the ids of the server's subscriptions.
 func (s *speaker) subscribed() (ids []uint64) {
 	for _, m := range s.answers() {
 		if m, ok := m.(moqt.Subscribe); ok {
@@ -63,8 +64,8 @@ func (s *speaker) subscribed() (ids []uint64) {
 	return ids
 }
 
-// 14 and 15 withdraw an advertisement by its namespace, whatever else has been said about
-// that, and however soon it comes again.
+// 14 and 15 withdraw an advertisement by its namespace, whatever other messages there were about
+// it, and however soon it is advertised again.
 func TestWithdrawnByName(t *testing.T) {
 	eachControl(t, func(t *testing.T, v moqt.Version) {
 		if v >= moqt.Draft16 {
@@ -85,7 +86,7 @@ func TestWithdrawnByName(t *testing.T) {
 	})
 }
 
-// A request that waits holds up no other, whatever the peer says about it.
+// A pending request does not block others, whatever the peer sends for it.
 func TestWaitingHoldsNothingUp(t *testing.T) {
 	eachControl(t, func(t *testing.T, v moqt.Version) {
 		server, _ := served(t)
@@ -106,14 +107,14 @@ func TestWaitingHoldsNothingUp(t *testing.T) {
 	})
 }
 
-// A peer that asks and never reads the answers is not heard either, and loses the session.
+// A peer that sends requests but does not read the answers is not read either, and is disconnected.
 func TestUnreadAnswers(t *testing.T) {
 	eachControl(t, func(t *testing.T, v moqt.Version) {
 		server, _ := served(t)
-		server.conf.Limits = session.Limits{Requests: 1, Subscriptions: 1}
+		server.conf.Limits = core.Limits{Requests: 1, Subscriptions: 1}
 		client, conn := pipe(t)
 		r := server.run(t, conn, v.ALPN(), true)
-		if err := session.Ready(t.Context(), client); err != nil {
+		if err := peering.Ready(t.Context(), client); err != nil {
 			t.Fatal(err)
 		}
 		stream, err := client.OpenStream(t.Context())
@@ -132,8 +133,8 @@ func TestUnreadAnswers(t *testing.T) {
 		time.Sleep(time.Minute)
 		select {
 		case err := <-r.ended:
-			var closed *session.CloseError
-			if !errors.As(err, &closed) || closed.Code != session.CodeControlTimeout || closed.Remote {
+			var closed *core.CloseError
+			if !errors.As(err, &closed) || closed.Code != core.CodeControlTimeout || closed.Remote {
 				t.Errorf("the session ended with %v", err)
 			}
 		default:

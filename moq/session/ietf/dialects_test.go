@@ -12,15 +12,15 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// dialect is a version of either protocol, and what its wire has room for.
+// dialect is a version of either protocol and what it can carry.
 type dialect struct {
-	name      string // as [side.run] takes it
+	name      string // as for [side.run]
 	ietf      bool
-	described bool // what a track is, and when its frames were made
+	described bool // it has track info and timestamps
 	datagrams bool
 }
 
-// dialects are all that we speak.
+// dialects returns all that we support.
 func dialects() (list []dialect) {
 	for v := lite.V01; v <= lite.V07WIP; v++ {
 		list = append(list, dialect{v.String(), false, v.HasTrackInfo(), v.HasDatagrams()})
@@ -31,8 +31,8 @@ func dialects() (list []dialect) {
 	return list
 }
 
-// One publisher, and at the same relay a viewer of each dialect: every one of them is told
-// what was published, as far as both wires have words for it, and nothing else.
+// One publisher, and a viewer of each dialect at the same relay: each viewer gets exactly what was
+// published, as far as both dialects can carry it.
 func TestEveryDialectToEvery(t *testing.T) {
 	for _, up := range dialects() {
 		t.Run(up.name, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestEveryDialectToEvery(t *testing.T) {
 	}
 }
 
-// long is a frame that no wire carries in one piece.
+// long is a frame that no protocol sends in one piece.
 var long = strings.Repeat("long", 20_000)
 
 func publishToAll(t *testing.T, up dialect) {
@@ -71,7 +71,7 @@ func publishToAll(t *testing.T, up dialect) {
 		}
 	})
 	fails.Abort(moq.ErrMalformed)
-	time.Sleep(30 * time.Second) // some versions wait for groups that never were
+	time.Sleep(30 * time.Second) // some versions wait for groups that do not exist
 	for _, v := range viewers {
 		if got, want := v.notes(t), expected(up, v.dialect); got != want {
 			t.Errorf("%s is told\n%s, want\n%s", v.name, got, want)
@@ -86,11 +86,11 @@ func publishToAll(t *testing.T, up dialect) {
 	}
 }
 
-// told is what the publisher says of its tracks.
+// told is the publisher's track info.
 var told = moq.TrackInfo{Priority: 9, MaxAge: 7 * time.Second, Timescale: 1000}
 
-// publish writes a track to its end: whole groups, one without a frame, one that breaks off,
-// and numbers that are left out. After each step it has everybody look.
+// publish writes a complete track: whole groups, one without a frame, one that breaks off, and gaps
+// in the numbers. After each step all viewers read.
 func publish(t *testing.T, w *moq.TrackWriter, look func()) {
 	w.WriteGroup(0, moq.Frame{Timestamp: 5, Payload: []byte("a")}, moq.Frame{Timestamp: 45}, moq.Frame{Timestamp: 85, Payload: []byte(long)})
 	look()
@@ -110,7 +110,7 @@ func publish(t *testing.T, w *moq.TrackWriter, look func()) {
 	look()
 }
 
-// expected is what a viewer is told of the track and its neighbours.
+// expected returns what a viewer gets of the track and others.
 func expected(up, down dialect) string {
 	info := moq.DefaultTrackInfo
 	when := func(int) string { return "on arrival" }
@@ -128,7 +128,7 @@ func expected(up, down dialect) string {
 	}
 	s += "end at 8\nfails: malformed track\nabsent: "
 	if down.ietf && !up.ietf && !up.described {
-		return s + "cancelled" // accepted before the publisher was asked, and the drafts have no such end
+		return s + "cancelled" // accepted before the publisher was asked, and the drafts have no such status
 	}
 	return s + "not found"
 }

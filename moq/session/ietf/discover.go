@@ -2,64 +2,74 @@ package ietf
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
+	"sync"
+	"time"
 
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// discover asks for everything that the peer may publish, and follows the answer
-// until it ends. A peer that refuses may still advertise by itself.
+// discover requests all namespaces and reads the answers until the request ends. If the peer
+// refuses, it can still advertise namespaces itself.
 func (s *Session) discover(ctx context.Context) error {
 	x, answer, err := s.request(ctx, func(id uint64) moqt.Message {
 		return moqt.SubscribeNamespace{
-			RequestID: id, Wants: moqt.WantNamespaces, Params: moqt.Params{Hidden: s.peer.Hidden},
+			RequestID: id, Wants: moqt.WantNamespaces, Params: moqt.Params{Hidden: s.peerSetup.Hidden},
 		}
 	})
 	switch {
-	case isViolation(err):
+	case peering.IsViolation(err):
 		return err
 	case err != nil:
-		s.log.Debug("peer lists no namespaces", "err", err)
+		s.peer.Log.Debug("peer lists no namespaces", "err", err)
 		return nil
 	}
 	if _, ok := answer.(moqt.RequestOK); !ok {
 		return unexpected(answer)
 	}
-	heard := make(map[string]moqt.TrackNamespace) // by their fields
+	listed := make(map[string]moqt.TrackNamespace) // by their fields
 	for {
 		m, err := x.receive(ctx)
-		if isViolation(err) {
+		if peering.IsViolation(err) {
 			return err
 		}
 		if err != nil {
 			x.done()
 			if s.lost(err) {
-				return nil // what breaks off with the session is not withdrawn
+				return nil // the session has ended, which is not a withdrawal
 			}
-			for _, ns := range heard {
+			for _, ns := range listed {
 				s.forget(ns)
 			}
 			return nil
 		}
-		if err := s.hear(heard, m); err != nil {
+		if err := s.takeListed(listed, m); err != nil {
 			return err
 		}
 	}
 }
 
-// hear follows one message about the namespaces of the peer.
-func (s *Session) hear(heard map[string]moqt.TrackNamespace, m moqt.Message) error {
+// takeListed handles a message about the peer's namespaces.
+func (s *Session) takeListed(listed map[string]moqt.TrackNamespace, m moqt.Message) error {
 	switch m := m.(type) {
 	case moqt.Namespace:
 		key := strings.Join(m.Suffix, "\x00")
-		_, again := heard[key]
-		if s.learn(m.Suffix, m.Route, again) == nil { // a refusal has no answer here
-			heard[key] = m.Suffix
+		_, again := listed[key]
+		if s.learn(m.Suffix, m.Route, again) == nil { // there is no way to refuse it
+			listed[key] = m.Suffix
 		}
 	case moqt.NamespaceDone:
 		key := strings.Join(m.Suffix, "\x00")
-		if _, known := heard[key]; known {
-			delete(heard, key)
+		if _, known := listed[key]; known {
+			delete(listed, key)
 			s.forget(m.Suffix)
 		}
 	case moqt.PublishSkipped:
@@ -69,13 +79,13 @@ func (s *Session) hear(heard map[string]moqt.TrackNamespace, m moqt.Message) err
 	return nil
 }
 
-// takeNamespace takes in a namespace that the peer advertises with a request of its
-// own, until it is withdrawn.
+// takeNamespace adds a namespace that the peer advertises with its own request, until it is
+// withdrawn.
 func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishNamespace) error {
-	if s.v >= moqt.Draft16 && s.peer.Solicit.OK {
-		return violated("an advertisement that was not asked for") // it knows that we ask
+	if s.v >= moqt.Draft16 && s.peerSetup.Solicit.OK {
+		return peering.Violated("an advertisement that was not asked for") // the peer knows that we request them
 	}
-	if s.access.NoPublish {
+	if s.peer.Access.NoPublish {
 		s.refuse(x, moqt.ForPublishNamespace, errUnauthorized)
 		return nil
 	}
@@ -85,18 +95,18 @@ func (s *Session) takeNamespace(ctx context.Context, x exchange, m moqt.PublishN
 	}
 	defer s.forget(m.Namespace)
 	if err := x.send(moqt.RequestOK{For: moqt.ForPublishNamespace, RequestID: x.id()}); err != nil {
-		x.giveUp()
+		x.cancel()
 		return nil
 	}
-	asked, leave := s.attend(ctx, x, func(said moqt.Message) error { return s.readvertised(x, m, said) })
+	asked, leave := s.followRequest(ctx, x, func(said moqt.Message) error { return s.readvertised(x, m, said) })
 	defer leave()
 	<-asked.Done()
 	x.finish()
 	return nil
 }
 
-// readvertised follows what the peer changes about a namespace: with an update, or
-// with the advertisement again.
+// readvertised handles changes of an advertised namespace. They come as an update or as another
+// advertisement.
 func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Message) error {
 	switch said := said.(type) {
 	case moqt.PublishNamespace:
@@ -113,4 +123,108 @@ func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Me
 		return nil
 	}
 	return unexpected(said)
+}
+
+// learnt are the namespaces that the peer advertises. Several requests can advertise the same one.
+// It is removed when all of them have withdrawn it.
+type learnt struct {
+	mu    sync.Mutex // guards what follows, and is held while the origin is updated
+	n     *moq.Neighbour
+	names map[string]*learntName // by path relative to the root
+	// assumed are paths to treat as advertised once the session runs, see Assume.
+	assumed []string
+}
+
+type learntName struct {
+	requests int
+	source   *upstream
+}
+
+// joinOrigin adds the session to the origin.
+func (s *Session) joinOrigin() {
+	cost := route.CostTwo
+	if s.d.Cluster && !s.d.HopsOnly {
+		cost = route.CostOne
+	}
+	s.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Counters.Ingress.AnnouncesLate)
+	k := &s.learnt
+	k.mu.Lock()
+	k.n, k.names = s.peer.Join(cost), make(map[string]*learntName)
+	k.mu.Unlock()
+	for _, path := range k.assumed {
+		s.learn(moqt.SplitPath(path), moqt.Route{}, false)
+	}
+}
+
+// learn adds an advertisement. again: the same request has advertised the namespace before, and
+// only the route is new.
+func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error {
+	path, err := ns.Path()
+	if err != nil || !s.peer.Access.Publish(path) {
+		return errUnauthorized
+	}
+	if s.pace.Await(s.peer.Conn.Context()) != nil {
+		return moq.ErrClosed
+	}
+	if abs := s.peer.Path(path); !wire.PathFits(abs) {
+		return s.surplus(core.LimitPaths, fmt.Errorf("path of %d bytes", len(abs)))
+	}
+	k := &s.learnt
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	name := k.names[path]
+	if name == nil {
+		if len(k.names) >= s.peer.Limits.Announcements {
+			return s.surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", len(k.names)))
+		}
+		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(path), s.peer.Limits.Request, s.peer.Silent)
+		name = &learntName{source: &upstream{s: s, path: path, watchdog: watchdog}}
+		k.names[path] = name
+		s.peer.Counters.Ingress.AnnouncesStarted.Add(1)
+	}
+	if !again {
+		name.requests++
+	}
+	k.n.Announce(time.Now(), s.peer.Path(path), name.source,
+		route.Route{Hops: slices.Clone(r.HopPath), Warm: r.Cost, Cold: r.Cost})
+	return nil
+}
+
+// surplus refuses an advertisement that exceeds a limit. If it is part of a list that we requested,
+// the peer cannot be told.
+func (s *Session) surplus(over core.Limit, why error) error {
+	s.peer.Surplus(over, why)
+	return errTooMuch
+}
+
+// source returns the source for an advertised path.
+func (k *learnt) source(path string) *upstream {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.names[path].source
+}
+
+// forget removes the advertisement of one request.
+func (s *Session) forget(ns moqt.TrackNamespace) {
+	path, err := ns.Path()
+	k := &s.learnt
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	name := k.names[path]
+	if err != nil || name == nil {
+		return
+	}
+	if name.requests--; name.requests > 0 {
+		return
+	}
+	delete(k.names, path)
+	s.peer.Counters.Ingress.AnnouncesEnded.Add(1)
+	k.n.Withdraw(time.Now(), s.peer.Path(path))
+}
+
+// leave removes everything when the session ends.
+func (k *learnt) leave() {
+	if k.n != nil {
+		k.n.Leave(time.Now())
+	}
 }

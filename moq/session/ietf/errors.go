@@ -2,51 +2,27 @@ package ietf
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// violation is an error for which the session must end with a close code.
-type violation struct {
-	code moqt.CloseCode
-	err  error
+// violation is an error that closes the session with a code.
+func violation(code moqt.CloseCode, format string, args ...any) error {
+	return &peering.Violation{Code: core.SessionCode(code), Err: fmt.Errorf(format, args...)}
 }
 
-func (v *violation) Error() string { return v.err.Error() }
-func (v *violation) Unwrap() error { return v.err }
+// undecodable is an error while decoding a message. It determines the close code.
+func undecodable(err error) error { return violation(moqt.CloseCodeFor(err), "%w", err) }
 
-// violated is an error that ends the session as a protocol violation.
-func violated(format string, args ...any) error {
-	return &violation{moqt.CloseProtocolViolation, fmt.Errorf(format, args...)}
-}
+// errPeerCancelled: the peer has ended a request.
+var errPeerCancelled = fmt.Errorf("given up by the peer: %w", moq.ErrCancelled)
 
-// undecodable is an error of the codec, which says itself how the session ends.
-func undecodable(err error) error { return &violation{moqt.CloseCodeFor(err), err} }
-
-// errGivenUp says that the peer has given a request up.
-var errGivenUp = fmt.Errorf("given up by the peer: %w", moq.ErrCancelled)
-
-// overWith says whether err is the end of the connection, whatever noticed it.
-func overWith(err error) bool {
-	var (
-		closed *session.CloseError
-		lost   *session.LostError
-	)
-	return errors.As(err, &closed) || errors.As(err, &lost)
-}
-
-// timedOut says whether err is that something did not come in time.
-func timedOut(err error) bool {
-	return errors.Is(err, moq.ErrTimeout) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
-}
-
-// refusal is the peer's REQUEST_ERROR to a request of ours.
+// refusal is a REQUEST_ERROR from the peer.
 type refusal struct{ moqt.RequestError }
 
 func (r refusal) Error() string {
@@ -56,16 +32,16 @@ func (r refusal) Error() string {
 	return fmt.Sprintf("refused by the peer: %s (%s)", r.Code, r.Reason)
 }
 
-// answers says whether a request that ended with err, which may be nil, was answered by the
-// peer. That another one has not answered it is no answer.
+// answers reports whether the peer answered a request that ended with err, which can be nil. A
+// timeout at another relay is not an answer.
 func answers(err error) bool {
 	var refused refusal
 	return err == nil || errors.As(err, &refused) && refused.Code != moqt.Timeout
 }
 
-// requestCodes pairs the model's reasons with the codes that refuse a request. The
-// first of a code is what it means when a peer says it, unless that is in the words of
-// another: a relay that has lost its way for now has no code of its own.
+// requestCodes has the codes to refuse requests with for the errors of package moq. In the other
+// direction a code means the first of its errors, unless the text is that of another: a relay that
+// has temporarily lost its route has no code of its own.
 var requestCodes = []struct {
 	err  error
 	code moqt.RequestCode
@@ -86,7 +62,7 @@ var requestCodes = []struct {
 	{errUnauthorized, moqt.Unauthorized},
 }
 
-// Reasons for refusing a request that the model has no word for.
+// Reasons for refusing a request that package moq does not have.
 var (
 	errTooMuch      = errors.New("over a limit")
 	errUnsupported  = errors.New("not supported")
@@ -98,7 +74,7 @@ var (
 	errUnpublished  = errors.New("not published in time")
 )
 
-// requestCode is how a request is refused for err, and in which words.
+// requestCode returns the code and text to refuse a request with.
 func requestCode(err error) (moqt.RequestCode, string) {
 	for _, c := range requestCodes {
 		if errors.Is(err, c.err) {
@@ -108,7 +84,7 @@ func requestCode(err error) (moqt.RequestCode, string) {
 	return moqt.InternalError, moqt.InternalError.String()
 }
 
-// streamCodes pairs the model's reasons with the codes of streams.
+// streamCodes has the stream codes for the errors of package moq.
 var streamCodes = []struct {
 	err  error
 	code moqt.StreamCode
@@ -122,18 +98,18 @@ var streamCodes = []struct {
 	{moq.ErrMalformed, moqt.StreamMalformedTrack},
 }
 
-// httpNotFound is what browsers and former Rust peers say where the drafts have DOES_NOT_EXIST.
+// httpNotFound is used by browsers and older Rust peers instead of DOES_NOT_EXIST.
 const httpNotFound = 404
 
-// modelError returns what the model calls the end of a request, a stream or the
-// connection; other errors are returned as they are.
+// modelError translates the end of a request, stream or connection into an error of package moq. It
+// returns other errors unchanged.
 func (s *Session) modelError(err error) error {
 	var (
 		refused refusal
-		reset   *session.StreamError
+		reset   *core.StreamError
 	)
 	switch {
-	case overWith(err):
+	case core.Ended(err):
 		return moq.ErrClosed
 	case errors.As(err, &refused) && refused.Code == moqt.OtherRequestCode && refused.Number == httpNotFound:
 		return moq.ErrNotFound
@@ -157,13 +133,7 @@ func (s *Session) modelError(err error) error {
 	return err
 }
 
-// streamCode is a stream code in the draft's numbers.
-func (s *Session) streamCode(c moqt.StreamCode) session.StreamCode {
-	return session.StreamCode(c.Number(s.v))
-}
-
-// isViolation says whether err ends the session as the peer's fault.
-func isViolation(err error) bool {
-	var v *violation
-	return errors.As(err, &v)
+// streamCode returns the number of a code in this draft.
+func (s *Session) streamCode(c moqt.StreamCode) core.StreamCode {
+	return core.StreamCode(c.Number(s.v))
 }

@@ -10,39 +10,39 @@ import (
 
 // serveFetch answers FETCH with the objects of a range.
 func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) error {
-	defer s.debts.Owe()()
-	asked, leave := s.attend(ctx, x, func(m moqt.Message) error {
+	defer s.peer.Pending.Add()()
+	asked, leave := s.followRequest(ctx, x, func(m moqt.Message) error {
 		update, ok := m.(moqt.RequestUpdate)
 		if !ok {
 			return unexpected(m)
 		}
-		x.send(moqt.RequestOK{RequestID: update.RequestID}) // there is one stream: nothing to rank
+		x.send(moqt.RequestOK{RequestID: update.RequestID}) // there is only one stream, so priorities have no effect
 		return nil
 	})
 	defer leave()
-	s.cfg.Counters.Egress.Fetches.Add(1)
-	p := &past{s: s, id: x.id(), backward: m.Params.GroupOrder == moqt.Descending}
+	s.peer.Counters.Egress.Fetches.Add(1)
+	p := &fetchReply{s: s, id: x.id(), backward: m.Params.GroupOrder == moqt.Descending}
 	drop, err := s.locate(asked, m, p)
 	if err == nil {
 		defer drop()
 		err = p.run(asked, func() error { return x.send(p.accepted(m)) })
 	}
 	switch {
-	case err == nil, p.stream != nil: // the stream has said it
+	case err == nil, p.stream != nil: // the stream already has the result
 		x.finish()
 	case asked.Err() != nil:
-		x.giveUp()
+		x.cancel()
 	default:
 		s.decline(x, moqt.ForFetch, err)
 	}
 	return nil
 }
 
-// errNoSubscription says that a fetch joins what is not there.
+// errNoSubscription: the subscription that a fetch refers to does not exist.
 var errNoSubscription = errors.New("no such subscription")
 
-// locate finds the track and the part of it that a fetch asks for.
-func (s *Session) locate(ctx context.Context, m moqt.Fetch, p *past) (drop func(), err error) {
+// locate finds the track and the requested range.
+func (s *Session) locate(ctx context.Context, m moqt.Fetch, p *fetchReply) (drop func(), err error) {
 	if len(m.Params.Ranges) > 0 {
 		return nil, errUnsupported
 	}
@@ -69,8 +69,8 @@ func (s *Session) locate(ctx context.Context, m moqt.Fetch, p *past) (drop func(
 	return p.t.Drop, nil
 }
 
-// joined finds the subscription that a fetch joins, and what comes before it.
-func (s *Session) joined(ctx context.Context, m moqt.Fetch, p *past) error {
+// joined finds the subscription that a fetch refers to, and the range before it.
+func (s *Session) joined(ctx context.Context, m moqt.Fetch, p *fetchReply) error {
 	u, ok := s.serving.find(ctx, m.Joining)
 	if !ok {
 		return errNoSubscription
@@ -86,8 +86,8 @@ func (s *Session) joined(ctx context.Context, m moqt.Fetch, p *past) error {
 	return nil
 }
 
-// spanOf is the range of a standalone fetch in a track that has come as far as at. One
-// group that is not here may be elsewhere.
+// spanOf returns the range of a standalone fetch in a track that has reached at. A single group
+// that is not here may be available elsewhere.
 func (s *Session) spanOf(f moqt.Filter, at place) (span, error) {
 	if f.Kind == moqt.FilterAbsolute && f.EndGroup.OK && (f.EndGroup.V == f.Start.Group || !at.OK) {
 		r := span{f.Start, moqt.End{Group: f.EndGroup.V, Object: f.EndObject}}
@@ -106,11 +106,11 @@ func (s *Session) spanOf(f moqt.Filter, at place) (span, error) {
 	return r, nil
 }
 
-// accepted is the answer to a fetch that can be met.
-func (p *past) accepted(m moqt.Fetch) moqt.FetchOK {
+// accepted returns the answer to an accepted fetch.
+func (p *fetchReply) accepted(m moqt.Fetch) moqt.FetchOK {
 	ok := moqt.FetchOK{RequestID: p.id, End: p.span.to}
 	if p.s.v <= moqt.Draft19 && !ok.End.Object.OK {
-		ok.End.Group++ // a whole group ends where the next begins: the Rust client takes any other way to say so for nothing
+		ok.End.Group++ // a range of whole groups ends at the start of the next group: the Rust client ignores any other form
 	}
 	if p.s.v == moqt.Draft14 {
 		ok.Params.GroupOrder = moqt.Ascending

@@ -8,33 +8,34 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// fetching is one FETCH of ours, for one group.
+// fetching is a FETCH for one group.
 type fetching struct {
 	g       *moq.GroupWriter
-	next    uint64      // object that comes next
+	next    uint64      // id of the next object
 	stamped bool        // see pull
-	begun   atomic.Bool // a stream answers it: later ones do not
-	came    chan error
+	begun   atomic.Bool // a stream has answered; later ones are ignored
+	result  chan error
 }
 
-// Fetch pulls one group.
+// Fetch requests a group.
 func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) (cancel func()) {
-	ctx, stop := context.WithCancel(u.s.conn.Context())
-	ok := u.s.work.Begin(func(context.Context) {
+	ctx, stop := context.WithCancel(u.s.peer.Conn.Context())
+	ok := u.s.peer.Work.Begin(func(context.Context) {
 		defer stop()
 		err := u.fetch(ctx, key, g, frame, priority)
 		switch {
 		case err == nil:
-		case isViolation(err):
-			u.s.fail(err)
+		case peering.IsViolation(err):
+			u.s.peer.Fail(err)
 			g.Abort(moq.ErrClosed)
 		case ctx.Err() != nil:
 			g.Abort(moq.ErrCancelled)
 		default:
-			u.s.countTimeout(err)
+			u.s.peer.CountTimeout(err)
 			g.Abort(u.s.modelError(err))
 		}
 	})
@@ -44,20 +45,20 @@ func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, pri
 	return stop
 }
 
-// fetch reads one group of the peer's into g, from a frame on.
+// fetch reads a group into g, starting at a frame.
 func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) error {
 	only := moqt.Filter{
 		Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: g.Sequence(), Object: frame}, EndGroup: moqt.Some(g.Sequence()),
 	}
 	_, stamped := u.stamped.Load(key)
-	f := &fetching{g: g, next: frame, stamped: stamped, came: make(chan error, 1)}
+	f := &fetching{g: g, next: frame, stamped: stamped, result: make(chan error, 1)}
 	if err := u.s.fetch(ctx, u.track(key), only, priority, f); err != nil {
 		return err
 	}
 	return g.Close()
 }
 
-// fetch asks for a range of one group, and has f read it.
+// fetch requests a range of a group, which f reads.
 func (s *Session) fetch(ctx context.Context, track moqt.Track, only moqt.Filter, priority uint8, f *fetching) error {
 	if s.quirks().unfinished {
 		return moq.ErrNotFound
@@ -74,26 +75,26 @@ func (s *Session) fetch(ctx context.Context, track moqt.Track, only moqt.Filter,
 	if _, ok := answer.(moqt.FetchOK); !ok {
 		return unexpected(answer)
 	}
-	s.cfg.Counters.Ingress.Fetches.Add(1)
+	s.peer.Counters.Ingress.Fetches.Add(1)
 	s.fetches.add(x.id(), f)
 	defer s.fetches.remove(x.id())
 	select {
-	case err := <-f.came:
+	case err := <-f.result:
 		x.done()
 		return err
 	case <-ctx.Done():
-		x.giveUp()
+		x.cancel()
 		return context.Cause(ctx)
 	}
 }
 
-// takeFetched reads the stream that answers a fetch of ours.
+// takeFetched reads the stream that answers a FETCH.
 func (s *Session) takeFetched(in *incoming) error {
-	id, err := in.fetchHeader(s.v)
-	if isViolation(err) {
+	h, err := header(in, moqt.ParseFetchHeader, s.v)
+	if peering.IsViolation(err) {
 		return err
 	}
-	f, ok := s.fetches.find(s.conn.Context(), id)
+	f, ok := s.fetches.find(s.peer.Conn.Context(), h.RequestID)
 	if err != nil || !ok || !f.begun.CompareAndSwap(false, true) {
 		in.drop(s)
 		return nil
@@ -102,27 +103,11 @@ func (s *Session) takeFetched(in *incoming) error {
 	if err = f.read(s, in); err != nil {
 		in.stream.Stop(s.streamCode(moqt.StreamCancelled))
 	}
-	f.came <- err
+	f.result <- err
 	return nil
 }
 
-func (in *incoming) fetchHeader(v moqt.Version) (id uint64, err error) {
-	for {
-		h, n, err := moqt.ParseFetchHeader(in.Have, v)
-		if err != nil {
-			return 0, undecodable(err)
-		}
-		if n > 0 {
-			in.Have = in.Have[n:]
-			return h.RequestID, nil
-		}
-		if err := in.More(); err != nil {
-			return 0, err
-		}
-	}
-}
-
-// read copies objects into the group until the stream ends.
+// read copies objects to the group until the stream ends.
 func (f *fetching) read(s *Session, in *incoming) error {
 	objects := moqt.FetchObjects{Version: s.v}
 	for left := uint64(0); ; {
@@ -150,7 +135,7 @@ func (f *fetching) read(s *Session, in *incoming) error {
 		f.g.Flush()
 		switch err := in.More(); {
 		case err == io.EOF && (left > 0 || len(in.Have) > 0):
-			return violated("a stream ended within an object")
+			return peering.Violated("a stream ended within an object")
 		case err == io.EOF:
 			return nil
 		case err != nil:
@@ -159,7 +144,7 @@ func (f *fetching) read(s *Session, in *incoming) error {
 	}
 }
 
-// begin begins a frame, which must follow the one before.
+// begin starts a frame, which must follow the previous one.
 func (f *fetching) begin(s *Session, o moqt.FetchObject) error {
 	if o.RangeEnd != 0 || o.Group != f.g.Sequence() || o.Object != f.next {
 		return fmt.Errorf("object %d of group %d instead of %d: %w", o.Object, o.Group, f.next, moq.ErrMalformed)
@@ -174,4 +159,32 @@ func (f *fetching) begin(s *Session, o moqt.FetchObject) error {
 		at = n
 	}
 	return f.g.BeginFrame(at, o.Size)
+}
+
+// headWait is how long the first group of a subscription waits for its missing start.
+const headWait = idlePull
+
+// fetchHead completes the first group of a subscription if that starts in the middle of it, so that
+// readers need not wait for the next group. Many publishers start at the beginning anyway. It
+// returns nil if the missing objects are not available.
+func (p *pull) fetchHead(group, before uint64) *moq.GroupWriter {
+	if p.joined.Swap(true) || len(p.w.Track().Sequences(group, group)) > 0 || before > moq.MaxFrames {
+		return nil
+	}
+	w, err := p.w.GroupAt(group, 0)
+	if err != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(p.s.peer.Conn.Context(), headWait, moq.ErrTimeout)
+	defer cancel()
+	f := &fetching{g: w, stamped: p.stamped, result: make(chan error, 1)}
+	head := moqt.Filter{
+		Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: group},
+		EndGroup: moqt.Some(group), EndObject: moqt.Some(before - 1),
+	}
+	if err = p.s.fetch(ctx, p.track, head, moq.DefaultTrackInfo.Priority, f); err == nil && f.next == before {
+		return w
+	}
+	w.Abort(moq.ErrNotFound)
+	return nil
 }

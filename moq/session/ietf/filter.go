@@ -5,8 +5,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// place is how far a track has come; absent while it has no object. Filters count
-// from it.
+// place is the largest object of a track; absent if it has none. Filters refer to it.
 type place = moqt.Optional[moqt.Location]
 
 func placeOf(t *moq.Track) place { return placeAt(t.Largest()) }
@@ -15,22 +14,22 @@ func placeAt(group uint64, frame int, ok bool) place {
 	return place{V: moqt.Location{Group: group, Object: uint64(frame)}, OK: ok}
 }
 
-// everything says whether a filter asks for no more than what comes from now on. 14 has
-// no word for that but a start at the first object; later drafts leave the filter out.
+// everything reports whether a filter requests everything from now on. On 14 that is a start at the
+// first object; later drafts omit the filter.
 func everything(f moqt.Filter, v moqt.Version) bool {
 	return f.Kind == moqt.FilterNone || v == moqt.Draft14 && f == moqt.Filter{Kind: moqt.FilterAbsolute}
 }
 
-// relative says whether a filter counts from the track's largest object.
+// relative reports whether a filter refers to the largest object.
 func relative(f moqt.Filter) bool {
 	return f.Kind == moqt.FilterNextObject || f.Kind == moqt.FilterRelative
 }
 
-// newest is where a subscription begins that asks for everything, or for a track that has no
-// object yet: at the head of the newest group, and where there is none with all that come.
+// newest is the start of a subscription that requests everything, or of a track without objects:
+// the newest group from its beginning, or the first one to come.
 var newest = moq.Start{NoEarlier: true}
 
-// startOf is where a subscription with a filter begins.
+// startOf returns the start of a subscription with a filter.
 func startOf(f moqt.Filter, at place, v moqt.Version) moq.Start {
 	switch {
 	case everything(f, v):
@@ -45,10 +44,10 @@ func startOf(f moqt.Filter, at place, v moqt.Version) moq.Start {
 	return moq.Start{Kind: moq.StartAt, Group: at.V.Group, Frame: at.V.Object + 1}
 }
 
-// back is the group that a relative filter names: 0 is the one after the largest.
+// back returns the group of a relative filter; 0 is the one after the largest.
 func back(largest, n uint64) uint64 { return largest + 1 - min(n, largest+1) }
 
-// endOf is where it ends.
+// endOf returns its end.
 func endOf(f moqt.Filter) (group, frame moq.Limit) {
 	if f.Kind != moqt.FilterAbsolute {
 		return group, frame
@@ -56,14 +55,14 @@ func endOf(f moqt.Filter) (group, frame moq.Limit) {
 	return moq.Limit{Set: f.EndGroup.OK, V: f.EndGroup.V}, moq.Limit{Set: f.EndObject.OK, V: f.EndObject.V}
 }
 
-// span is a part of a track that lies behind, both ends included.
+// span is a range of past objects, both ends included.
 type span struct {
 	from moqt.Location
 	to   moqt.End
 }
 
-// before is the part of a track that a filter names, up to the place that a
-// subscription joins at; false: there is none.
+// before returns the past range that a filter selects, up to the start of a subscription; false if
+// there is none.
 func before(f moqt.Filter, at place) (span, bool) {
 	s := span{to: moqt.End{Group: at.V.Group, Object: moqt.Some(at.V.Object)}}
 	switch f.Kind {
@@ -80,7 +79,7 @@ func before(f moqt.Filter, at place) (span, bool) {
 	return s, at.OK && !s.empty()
 }
 
-// empty says whether the end is before the start.
+// empty reports whether the end is before the start.
 func (s span) empty() bool {
 	return s.to.Group < s.from.Group || s.to.Group == s.from.Group && s.to.Object.OK && s.to.Object.V < s.from.Object
 }

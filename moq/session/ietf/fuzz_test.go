@@ -7,14 +7,14 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// FuzzPeer lets a client do anything to a server that has something to serve: nothing
-// panics, hangs or outlives the session, and what is held is bounded by what came.
+// FuzzPeer lets a client send anything to a server that has content: nothing panics, hangs or
+// outlives the session, and memory is limited by what was received.
 func FuzzPeer(f *testing.F) {
 	for _, seed := range fuzzSeeds(f) {
 		f.Add(seed)
@@ -34,7 +34,7 @@ func attack(t *testing.T, v moqt.Version, script []byte) {
 	client, conn := pipe(t)
 	r := server.run(t, conn, v.ALPN(), true)
 	p, answered := newPuppet(t, client), 0
-	peer := sessiontest.Peer{Conn: client, Answer: func() session.SendStream {
+	peer := sessiontest.Peer{Conn: client, Answer: func() core.SendStream {
 		s := p.streams[fmt.Sprintf("S bidi#%d <", answered)]
 		if s == nil {
 			return nil
@@ -42,10 +42,10 @@ func attack(t *testing.T, v moqt.Version, script []byte) {
 		answered++
 		return s
 	}}
-	peer.Attack(t, script, server.origin, w, r.ended)
+	peer.Play(t, script, server.origin, w, r.ended)
 }
 
-// fuzzSeeds are what the recorded clients do.
+// fuzzSeeds returns the scripts of the recorded clients.
 func fuzzSeeds(f *testing.F) (seeds [][]byte) {
 	all := golden.JSON[[]recording](f, "testdata/sessions.json")
 	for _, r := range all {
@@ -54,7 +54,7 @@ func fuzzSeeds(f *testing.F) (seeds [][]byte) {
 	return seeds
 }
 
-// script says what the client of a recording does as FuzzPeer reads it.
+// script encodes the actions of the client in a recording for FuzzPeer.
 func (r recording) script(f *testing.F) []byte {
 	b := []byte{byte(r.Version - moqt.Draft14)}
 	index := map[string]int{}
@@ -67,17 +67,17 @@ func (r recording) script(f *testing.F) []byte {
 			f.Fatal(err)
 		}
 		at, known := index[e.Stream]
-		deed := sessiontest.GoOn
+		action := sessiontest.Send
 		if !known {
-			deed, at = sessiontest.OpenBidi, len(index)
+			action, at = sessiontest.OpenBidi, len(index)
 			if strings.Contains(e.Stream, "uni") {
-				deed = sessiontest.OpenUni
+				action = sessiontest.OpenUni
 			} else if strings.HasPrefix(e.Stream, "S") {
-				deed = sessiontest.Answer
+				action = sessiontest.Answer
 			}
 			index[e.Stream] = at
 		}
-		b = sessiontest.AppendDeed(b, deed, at, said)
+		b = sessiontest.AppendAction(b, action, at, said)
 	}
 	return b
 }

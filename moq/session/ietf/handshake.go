@@ -3,65 +3,52 @@ package ietf
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
-	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// implementation is how we call ourselves in a setup.
+// implementation is our name in setups.
 const implementation = "moqmesh"
 
-// Handshake says who we are and learns who the peer is, in the draft that the
-// transport has negotiated. Of cfg, Version and Legacy say nothing here, and of
-// cfg.Setup the path, the hop id and the cost count. It waits for the peer as long
-// as ctx lets it; the caller bounds that. On an error it has closed conn.
-func Handshake(ctx context.Context, conn session.Conn, v moqt.Version, cfg session.Config) (*Session, error) {
-	s := newSession(conn, v, cfg)
-	if err := session.Establish(ctx, conn, s.handshake, s.fail); err != nil {
-		s.countTimeout(err)
+// Handshake exchanges setups in the draft that the transport negotiated. It ignores cfg.Version and
+// cfg.Legacy, and of cfg.Setup it uses the path, the hop id and the cost. The caller limits the
+// time with ctx. It closes conn if it fails.
+func Handshake(ctx context.Context, conn core.Conn, v moqt.Version, cfg core.Config) (*Session, error) {
+	s := &Session{v: v, d: moqt.Dialect{Version: v}}
+	s.peer.Init(conn, sendConn{conn, s}, cfg)
+	if err := s.peer.Establish(ctx, s.handshake); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-func newSession(conn session.Conn, v moqt.Version, cfg session.Config) *Session {
-	cfg = cfg.WithDefaults()
-	s := &Session{conn: conn, cfg: cfg, v: v, log: cfg.Log, d: moqt.Dialect{Version: v}}
-	s.link.Change(func(l *route.Link) { l.ID = cfg.AssignedID })
-	s.link.SetCost(cfg.LinkCost)
-	s.work = peering.NewWork(conn.Context(), overWith, s.fail)
-	s.sender = session.NewSender(sendConn{conn, s}, cfg.Limits, cfg.Counters)
-	return s
-}
-
-// setup is what we say of ourselves.
+// setup returns our SETUP.
 func (s *Session) setup() moqt.Setup {
 	m := moqt.Setup{
-		Server: s.cfg.Server, Implementation: implementation,
+		Server: s.peer.Config.Server, Implementation: implementation,
 		MaxRequestID: allRequests, Solicit: moqt.Some(true), Hidden: true,
-		HopID: moqt.Some(s.cfg.Setup.Hop), RelayHops: moqt.Some(s.cfg.Setup.Hop),
+		HopID: moqt.Some(s.peer.Config.Setup.Hop), RelayHops: moqt.Some(s.peer.Config.Setup.Hop),
 	}
 	if s.v == moqt.Draft14 {
 		m.Versions = []uint64{s.v.Code()}
 	}
-	m.NoneFirst = s.v == moqt.Draft18 // for mengelbart/moqtransport, which speaks no other
-	if s.cfg.Server {
+	m.NoneFirst = s.v == moqt.Draft18 // mengelbart/moqtransport accepts nothing else
+	if s.peer.Config.Server {
 		return m
 	}
-	m.Path = s.cfg.Setup.Path
-	if s.cfg.Setup.Cost.OK {
-		m.RelayCost = moqt.Some(s.cfg.Setup.Cost.V)
+	m.Path = s.peer.Config.Setup.Path
+	if s.peer.Config.Setup.Cost.OK {
+		m.RelayCost = moqt.Some(s.peer.Config.Setup.Cost.V)
 	}
 	return m
 }
 
-// handshake exchanges the setups, whichever way the draft has them travel.
+// handshake exchanges setups on the streams that the draft uses.
 func (s *Session) handshake(ctx context.Context) error {
 	if s.v.HasControlStream() {
 		return s.settleControl(ctx)
@@ -69,23 +56,23 @@ func (s *Session) handshake(ctx context.Context) error {
 	return s.settleStreams(ctx)
 }
 
-// settle takes note of what the peer says of itself.
+// settle applies the peer's SETUP.
 func (s *Session) settle(peer moqt.Setup) error {
 	switch {
-	case !s.cfg.Server && (peer.Path != "" || peer.Authority != ""):
-		return &violation{moqt.CloseInvalidPath, errors.New("setup of a server names a path")}
-	case s.cfg.Located && peer.Path != "":
-		return &violation{moqt.CloseInvalidPath, errors.New("setup names a path beside that of the URL")}
-	case s.cfg.Located && peer.Authority != "":
-		return &violation{moqt.CloseInvalidAuthority, errors.New("setup names a host beside that of the URL")}
+	case !s.peer.Config.Server && (peer.Path != "" || peer.Authority != ""):
+		return violation(moqt.CloseInvalidPath, "setup of a server names a path")
+	case s.peer.Config.Located && peer.Path != "":
+		return violation(moqt.CloseInvalidPath, "setup names a path beside that of the URL")
+	case s.peer.Config.Located && peer.Authority != "":
+		return violation(moqt.CloseInvalidAuthority, "setup names a host beside that of the URL")
 	case s.v == moqt.Draft14 && !slices.Contains(peer.Versions, s.v.Code()):
-		return &violation{moqt.CloseVersionNegotiation, fmt.Errorf("no common version among %#x", peer.Versions)}
+		return violation(moqt.CloseVersionNegotiation, "no common version among %#x", peer.Versions)
 	}
 	if err := checkSetupTokens(peer.Tokens); err != nil {
 		return err
 	}
-	s.peer, s.d = peer, moqt.Settle(s.v, s.setup(), peer)
-	s.link.Change(func(l *route.Link) {
+	s.peerSetup, s.d = peer, moqt.Settle(s.v, s.setup(), peer)
+	s.peer.Link.Change(func(l *route.Link) {
 		if hop := peer.Hop(); hop.V != 0 {
 			l.ID = hop.V
 		}
@@ -94,24 +81,20 @@ func (s *Session) settle(peer moqt.Setup) error {
 	return nil
 }
 
-// readSetup reads the message that begins a control stream or a setup stream.
+// readSetup reads the SETUP at the start of a stream.
 func (s *Session) readSetup(r *bufio.Reader) (moqt.Setup, error) {
 	t, body, err := moqt.ReadMessage(r, s.v, nil)
 	if err != nil {
 		return moqt.Setup{}, fmt.Errorf("read setup: %w", err)
 	}
-	s.cfg.Counters.Control.Received[session.ClassSession].Add(uint64(len(body) + 3))
+	s.peer.Counters.Control.Received[core.ClassSession].Add(uint64(len(body) + 3))
 	m, err := moqt.Decode(t, body, moqt.Dialect{Version: s.v})
 	if err != nil {
 		return moqt.Setup{}, undecodable(err)
 	}
 	setup, ok := m.(moqt.Setup)
-	if !ok || s.v.HasControlStream() && setup.Server == s.cfg.Server {
-		return setup, violated("the session begins with %s and not with a setup", t.Name(s.v))
+	if !ok || s.v.HasControlStream() && setup.Server == s.peer.Config.Server {
+		return setup, peering.Violated("the session begins with %s and not with a setup", t.Name(s.v))
 	}
 	return setup, nil
 }
-
-// SetLinkCost changes our own price of pulling from the peer while the session
-// runs; absent: its declaration, else 1.
-func (s *Session) SetLinkCost(cost lite.Optional) { s.link.SetCost(cost) }

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// joining is a server that has joined a track of a speaker's in the middle of a group, and
-// waits for what came before.
+// joining returns a server that has subscribed to a speaker's track in the middle of a group and
+// fetches the beginning.
 func joining(t *testing.T, v moqt.Version) (c *speaker, sub *moq.Subscription, tail *subgroup, fetch moqt.Fetch) {
 	t.Helper()
 	server := newSide(t, 3)
@@ -25,7 +25,7 @@ func joining(t *testing.T, v moqt.Version) (c *speaker, sub *moq.Subscription, t
 	tail = c.open(moqt.SubgroupHeader{Alias: 7, Properties: true, EndOfGroup: true})
 	tail.add(2, 'c')
 
-	asked := c.heard["S bidi#1 >"] // the first asks for namespaces
+	asked := c.heard["S bidi#1 >"] // the first one requests namespaces
 	if asked == nil {
 		t.Fatal("nothing is fetched")
 	}
@@ -52,8 +52,8 @@ func (s *speaker) bring(fetch moqt.Fetch) {
 	s.uni(b)
 }
 
-// The group that is under way when we join is fetched from its head, where the publisher
-// sends only what is new.
+// If a subscription starts in the middle of a group and the publisher sends only new objects, the
+// beginning is fetched.
 func TestHeadIsFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, sub, tail, fetch := joining(t, moqt.Draft18)
@@ -66,12 +66,12 @@ func TestHeadIsFetched(t *testing.T) {
 	})
 }
 
-// A group of which another stream has failed meanwhile ends, and is not waited for.
+// If another stream of the group fails meanwhile, the group ends without waiting for the fetch.
 func TestHeadOfAFailedGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, sub, tail, fetch := joining(t, moqt.Draft18)
 		other := c.open(moqt.SubgroupHeader{Alias: 7, SubgroupID: moqt.SubgroupExplicit, Subgroup: 1, Properties: true})
-		other.stream.Reset(session.StreamCancelled)
+		other.stream.Reset(core.StreamCancelled)
 		synctest.Wait()
 		c.bring(fetch)
 		tail.stream.Close()
@@ -84,13 +84,13 @@ func TestHeadOfAFailedGroup(t *testing.T) {
 	})
 }
 
-// A peer that answers a fetch more than once keeps nothing of ours busy: what is left when
-// the session is over fails the test.
+// A peer that answers a fetch twice keeps nothing running: the test fails if anything outlives the
+// session.
 func TestFetchIsAnsweredOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, _, fetch := joining(t, moqt.Draft18)
 		c.streams["S bidi#1 <"].Write(moqt.FetchOK{End: moqt.End{Object: moqt.Some[uint64](1)}}.Append(nil, c.d))
-		var answers []session.SendStream
+		var answers []core.SendStream
 		for range 3 {
 			s, err := c.conn.OpenUniStream()
 			if err != nil {

@@ -7,38 +7,37 @@ import (
 	"io"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/moq/session/internal/inflow"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// incoming is a unidirectional stream of the peer.
+// incoming is an incoming unidirectional stream.
 type incoming struct {
-	inflow.Reader
-	stream session.ReceiveStream
+	ingress.Reader
+	stream core.ReceiveStream
 	kind   moqt.UniStream
 	group  uint64 // of its objects
 }
 
-// maxEarly is how many streams may overtake the peer's setup and wait for it. Later
-// ones are turned away.
+// maxEarly is how many streams can arrive before the peer's SETUP and wait for it. Further ones are
+// refused.
 const maxEarly = 64
 
-// awaitSetup waits for the stream that begins with the peer's setup. Others that
-// come before it are kept.
+// awaitSetup waits for the stream with the peer's SETUP, and keeps others that arrive earlier.
 func (s *Session) awaitSetup(ctx context.Context) error {
 	for {
-		stream, err := s.conn.AcceptUniStream(ctx)
+		stream, err := s.peer.Conn.AcceptUniStream(ctx)
 		if err != nil {
 			return fmt.Errorf("await setup: %w", err)
 		}
-		in := &incoming{Reader: inflow.New(stream), stream: stream}
+		in := &incoming{Reader: ingress.NewReader(stream), stream: stream}
 		err = s.identify(in)
 		switch {
 		case err == nil && in.kind == moqt.UniSetup:
 			return s.takeSetup(in)
-		case isViolation(err):
+		case peering.IsViolation(err):
 			return err
 		case err != nil || len(s.early) == maxEarly:
 			in.drop(s)
@@ -48,18 +47,18 @@ func (s *Session) awaitSetup(ctx context.Context) error {
 	}
 }
 
-// takeSetup reads the peer's setup. What comes after it is for watchSetup.
+// takeSetup reads the peer's SETUP. The rest of the stream is for setupStream.
 func (s *Session) takeSetup(in *incoming) error {
 	r := bufio.NewReader(&in.Reader)
 	setup, err := s.readSetup(r)
 	if err != nil {
 		return err
 	}
-	s.farewell = &farewell{in, r}
+	s.setupStream = &setupStream{in, r}
 	return s.settle(setup)
 }
 
-// identify reads what a stream is for.
+// identify reads the type of a stream.
 func (s *Session) identify(in *incoming) (err error) {
 	for {
 		kind, ok, err := moqt.ParseUniStream(in.Have, s.v)
@@ -76,30 +75,40 @@ func (s *Session) identify(in *incoming) (err error) {
 	}
 }
 
-// drop turns a stream away.
+// header reads what a stream begins with after its type.
+func header[T any](in *incoming, parse func([]byte, moqt.Version) (T, int, error), v moqt.Version) (T, error) {
+	return ingress.Header(&in.Reader, func(b []byte, v moqt.Version) (T, int, error) {
+		h, n, err := parse(b, v)
+		if err != nil {
+			err = undecodable(err)
+		}
+		return h, n, err
+	}, v)
+}
+
+// drop refuses a stream.
 func (in *incoming) drop(s *Session) {
-	s.cfg.Counters.StreamsRefused.Add(1)
+	s.peer.Counters.StreamsRefused.Add(1)
 	in.stream.Stop(s.streamCode(moqt.StreamCancelled))
 	in.Release()
 }
 
-// farewell is the stream that the peer's setup came on, which stays open for its
-// GOAWAY.
-type farewell struct {
+// setupStream is the stream with the peer's SETUP. It stays open for a GOAWAY.
+type setupStream struct {
 	in *incoming
 	r  *bufio.Reader
 }
 
-// watch reads a GOAWAY, and ends the session with the stream.
-func (f *farewell) watch(s *Session) error {
+// watch reads a GOAWAY, and ends the session when the stream ends.
+func (f *setupStream) watch(s *Session) error {
 	defer f.in.Release()
 	for {
 		t, body, err := moqt.ReadMessage(f.r, s.v, nil)
 		if err != nil {
-			if overWith(err) || s.conn.Context().Err() != nil {
+			if core.Ended(err) || s.peer.Conn.Context().Err() != nil {
 				return nil
 			}
-			return violated("the setup stream ended: %w", err)
+			return peering.Violated("the setup stream ended: %w", err)
 		}
 		m, err := s.decode(t, body)
 		if err != nil {
@@ -115,43 +124,35 @@ func (f *farewell) watch(s *Session) error {
 	}
 }
 
-// acceptUni takes the peer's unidirectional streams.
+// acceptUni accepts unidirectional streams.
 func (s *Session) acceptUni(ctx context.Context) error {
 	for _, in := range s.early {
-		s.work.Run(func(context.Context) error { return s.takeUni(in) })
+		s.peer.Work.Run(func(context.Context) error { return s.takeUni(in) })
 	}
 	s.early = nil
-	if s.farewell != nil {
-		s.work.Run(func(context.Context) error { return s.farewell.watch(s) })
+	if s.setupStream != nil {
+		s.peer.Work.Run(func(context.Context) error { return s.setupStream.watch(s) })
 	}
-	for {
-		stream, err := s.conn.AcceptUniStream(ctx)
-		if err != nil {
-			return fmt.Errorf("accept stream: %w", err)
-		}
-		if !s.opening.Begin(ctx) {
-			s.cfg.Counters.Limited.Over(session.LimitOpening)
-			stream.Stop(s.streamCode(moqt.StreamExcessiveLoad))
-			continue
-		}
-		s.work.Run(func(context.Context) error {
+	refuse := func(stream core.ReceiveStream) { stream.Stop(s.streamCode(moqt.StreamExcessiveLoad)) }
+	return peering.Accept(ctx, &s.peer, s.peer.Conn.AcceptUniStream, refuse, func(stream core.ReceiveStream) {
+		s.peer.Work.Run(func(context.Context) error {
 			stream.SetReadDeadline(time.Now().Add(peering.HeaderTime))
-			in := &incoming{Reader: inflow.New(stream), stream: stream}
+			in := &incoming{Reader: ingress.NewReader(stream), stream: stream}
 			err := s.identify(in)
-			s.opening.End()
-			if isViolation(err) {
+			s.peer.HalfOpen.End()
+			if peering.IsViolation(err) {
 				return err
 			}
-			if err != nil { // that stream's loss alone
+			if err != nil { // this affects only the stream
 				in.drop(s)
 				return nil
 			}
 			return s.takeUni(in)
 		})
-	}
+	})
 }
 
-// takeUni reads a stream to its end. Only what ends the session is returned.
+// takeUni reads a stream to its end. It returns only errors that end the session.
 func (s *Session) takeUni(in *incoming) error {
 	defer in.Release()
 	switch in.kind {
@@ -163,7 +164,7 @@ func (s *Session) takeUni(in *incoming) error {
 		in.stream.SetReadDeadline(time.Time{})
 		io.Copy(io.Discard, &in.Reader)
 	case moqt.UniSetup:
-		return violated("second setup")
+		return peering.Violated("second setup")
 	default:
 		in.stream.Stop(s.streamCode(moqt.StreamCancelled))
 	}

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// A broadcast reaches a viewer whichever of the two protocols each side speaks: what
-// there is, what comes, and the end.
+// A broadcast reaches a viewer whichever of the two protocols each side uses: existing groups, new
+// ones, and the end.
 func TestLive(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, way := range [][2]string{{v.ALPN(), v.ALPN()}, {liteALPN, v.ALPN()}, {v.ALPN(), liteALPN}} {
@@ -40,8 +40,8 @@ func TestLive(t *testing.T) {
 	})
 }
 
-// G12: a publisher without a hop id is somebody else after it has come back, and relays
-// further on can tell.
+// A publisher without a hop id counts as another one after it has reconnected, and relays further
+// on can see that.
 func TestAnonymousPublisherReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, down := range []string{liteALPN, moqt.Draft18.ALPN(), moqt.Draft22.ALPN()} {
@@ -59,14 +59,15 @@ func TestAnonymousPublisherReturns(t *testing.T) {
 					t.Fatalf("%s: routes %+v after %v", down, routes, seen)
 				}
 				seen[routes[0].Hops[0]] = true
-				up.Close(session.CodeNoError, "")
+				up.Close(core.CodeNoError, "")
 				time.Sleep(time.Second)
 			}
 		}
 	})
 }
 
-// TestReturningViewer: nobody is shown what was live when the last viewer left.
+// TestReturningViewer: a returning viewer does not get groups that were live when the last viewer
+// left.
 func TestReturningViewer(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		m := newMesh(t, v.ALPN(), liteALPN)

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// TestLossWithinAGroup: a publisher that is gone in the middle of a frame ends its session
-// with a loss, and nothing of it goes on: what is left when the test ends fails it.
+// TestLossWithinAGroup: if a publisher's connection breaks in the middle of a frame, its session
+// ends with a LostError, and nothing keeps running, which would fail the test.
 func TestLossWithinAGroup(t *testing.T) {
 	alpns := []string{liteALPN}
 	for _, v := range drafts {
@@ -42,7 +42,7 @@ func TestLossWithinAGroup(t *testing.T) {
 					t.Fatal("no group")
 				}
 				cut()
-				var lost *session.LostError
+				var lost *core.LostError
 				if err := <-up.ended; !errors.As(err, &lost) {
 					t.Errorf("the session ended with %v, want a loss", err)
 				}

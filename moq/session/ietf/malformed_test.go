@@ -8,12 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// A request that the draft does not allow ends the session. It is a subscription with this
-// in place of its parameters.
+// A request that the draft does not allow ends the session. It is a subscription with these
+// parameters.
 func TestMalformedRequests(t *testing.T) {
 	all, counted, typed := [2]moqt.Version{moqt.Draft14, moqt.Draft22}, [2]moqt.Version{moqt.Draft14, moqt.Draft15}, [2]moqt.Version{moqt.Draft17, moqt.Draft22}
 	deltas := [2]moqt.Version{moqt.Draft16, moqt.Draft22}
@@ -46,7 +46,7 @@ func TestMalformedRequests(t *testing.T) {
 			server, _ := served(t)
 			c, r := speak(t, v, server, moqt.Setup{})
 			b := moqt.Subscribe{Track: cameraTrack}.Append(nil, c.d)
-			b = append(b[:len(b)-1], unhex(t, tt.params)...) // without the count of none
+			b = append(b[:len(b)-1], unhex(t, tt.params)...) // without the count of 0
 			binary.BigEndian.PutUint16(b[1:], uint16(len(b)-3))
 			c.stream = "C bidi#0 >"
 			c.say(c.stream, hex.EncodeToString(b))
@@ -64,15 +64,15 @@ func unhex(t *testing.T, s string) []byte {
 	return b
 }
 
-// expectClose demands that we have ended the session with a code.
+// expectClose checks that we have ended the session with a code.
 func expectClose(t *testing.T, r *running, name string, code moqt.CloseCode) {
 	t.Helper()
 	time.Sleep(5 * time.Second)
 	synctest.Wait()
-	var closed *session.CloseError
+	var closed *core.CloseError
 	select {
 	case err := <-r.ended:
-		if !errors.As(err, &closed) || closed.Code != session.SessionCode(code) || closed.Remote {
+		if !errors.As(err, &closed) || closed.Code != core.SessionCode(code) || closed.Remote {
 			t.Errorf("%s: the session ended with %v, want %v", name, err, code)
 		}
 	default:

@@ -5,18 +5,18 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// note is what an object has that a frame has not; the model keeps it for sessions of
-// MoQ Transport. Most objects need none.
+// note has what an object has but a frame does not. Package moq keeps it for other sessions of MoQ
+// Transport. Most objects need none.
 type note struct {
-	object     uint64          // its id, where that is not the index of the frame
-	gap        uint64          // ids passed over directly before it
-	properties moqt.Properties // but for the timestamp
+	object     uint64          // its id, if that is not the frame's index
+	gap        uint64          // ids skipped directly before it
+	properties moqt.Properties // except the timestamp
 }
 
-// keeping is the draft in whose encoding properties are kept.
+// keeping is the draft whose encoding is used for stored properties.
 const keeping = moqt.Draft15
 
-// noteOf is the note for an object that becomes the frame of an index; nil = none.
+// noteOf returns the note for an object that becomes the frame with that index; nil = none.
 func noteOf(object, index, gap uint64, properties []byte, v moqt.Version) ([]byte, error) {
 	n := note{object: object, gap: gap}
 	for r := moqt.ReadProperties(properties, v); ; {
@@ -38,7 +38,7 @@ func noteOf(object, index, gap uint64, properties []byte, v moqt.Version) ([]byt
 	return n.properties.Append(b, keeping), nil
 }
 
-// readNote is the inverse. index is that of the frame.
+// readNote decodes a note. index is that of the frame.
 func readNote(b []byte, index uint64) note {
 	if len(b) == 0 {
 		return note{object: index}
@@ -54,7 +54,7 @@ func readNote(b []byte, index uint64) note {
 	}
 }
 
-// append appends the properties of the object, in the encoding of a draft.
+// append appends the object's properties in the encoding of a draft.
 func (n note) append(b []byte, v moqt.Version, timestamp uint64) []byte {
 	if len(n.properties) == 0 {
 		return moqt.AppendTimestamp(b, v, timestamp)

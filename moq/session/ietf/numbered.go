@@ -9,25 +9,24 @@ import (
 	"github.com/moqmesh/moqmesh/internal/gate"
 )
 
-// numbered are those who wait for the peer's streams, by the number that the streams
-// bear: the alias of a track, or the id of a request. The peer gives the number, and a
-// stream may overtake that.
+// numbered maps the number on incoming streams to their readers: the alias of a track, or the id of
+// a request. The peer chooses the number, and a stream can arrive before we know it.
 type numbered[T any] struct {
 	mu      sync.Mutex // guards what follows
 	readers map[uint64]T
-	retired []uint64  // the last numbers that were in use, oldest first
-	added   gate.Gate // opens when there is another
+	retired []uint64  // numbers used most recently, oldest first
+	added   gate.Gate // opens when a number is added
 }
 
 const (
-	// numberWait is how long data waits for who is to read it. The answer that says so may
-	// have been lost at first: that takes a second or three.
+	// numberWait is how long data waits for its reader. The answer that has the number may have
+	// been lost and sent again, which takes one to three seconds.
 	numberWait = 5 * time.Second
-	// maxRetired is how many former numbers are known, whose late data waits for nothing.
+	// maxRetired is how many old numbers are remembered. Late data for these does not wait.
 	maxRetired = 64
 )
 
-// add makes r the reader of a number; false: it has one.
+// add sets the reader for a number. It returns false if there is one.
 func (n *numbered[T]) add(number uint64, r T) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -53,7 +52,7 @@ func (n *numbered[T]) remove(number uint64) {
 	n.retired = append(n.retired, number)
 }
 
-// get returns the reader of a number, if it has one now.
+// get returns the reader for a number.
 func (n *numbered[T]) get(number uint64) (r T, ok bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -61,23 +60,13 @@ func (n *numbered[T]) get(number uint64) (r T, ok bool) {
 	return r, ok
 }
 
-// find returns the reader of a number, and waits a moment for one that is not known yet.
+// find returns the reader for a number, and waits briefly for a number that is not known yet.
 func (n *numbered[T]) find(ctx context.Context, number uint64) (r T, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, numberWait)
 	defer cancel()
-	for {
-		n.mu.Lock()
+	n.added.Wait(ctx, &n.mu, func() bool {
 		r, ok = n.readers[number]
-		gone := slices.Contains(n.retired, number)
-		added := n.added.Next()
-		n.mu.Unlock()
-		if ok || gone {
-			return r, ok
-		}
-		select {
-		case <-added:
-		case <-ctx.Done():
-			return r, false
-		}
-	}
+		return ok || slices.Contains(n.retired, number)
+	})
+	return r, ok
 }

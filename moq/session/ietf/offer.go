@@ -10,23 +10,23 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// unasked says whether we advertise to the peer without being asked: it does not say
-// that it asks.
-func (s *Session) unasked() bool { return !s.peer.Solicit.V }
+// unsolicited reports whether to advertise without a request, because the peer does not say that it
+// will send one.
+func (s *Session) unsolicited() bool { return !s.peerSetup.Solicit.V }
 
-// advertise tells a peer of everything that may not ask.
+// advertise advertises everything to peers that may not request it.
 func (s *Session) advertise(ctx context.Context) error {
-	if !s.unasked() {
+	if !s.unsolicited() {
 		return nil
 	}
-	w := s.news("", s.watcher(false))
+	w := s.peer.Updates("", s.watcher(false))
 	defer w.Close()
 	s.offerAll(ctx, w)
 	return nil
 }
 
-// offerAll advertises each namespace with a request of its own.
-func (s *Session) offerAll(ctx context.Context, w peering.News) error {
+// offerAll advertises each namespace with its own request.
+func (s *Session) offerAll(ctx context.Context, w *peering.Updates) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -40,7 +40,7 @@ func (s *Session) offerAll(ctx context.Context, w peering.News) error {
 			}
 			continue
 		}
-		s.cfg.Counters.Egress.Announced(ev.Change)
+		s.peer.Counters.Egress.Announced(ev.Change)
 		old := offers[ev.Path]
 		if old != nil && ev.Change == moq.Updated {
 			old.change(s.route(ev))
@@ -62,18 +62,18 @@ func (s *Session) offerAll(ctx context.Context, w peering.News) error {
 	}
 }
 
-// offer is one PUBLISH_NAMESPACE of ours.
+// offer is a PUBLISH_NAMESPACE of ours.
 type offer struct {
 	s        *Session
 	ns       moqt.TrackNamespace
-	routes   chan moqt.Route // the newest, if it is not told yet
-	ctx      context.Context // ends with the offer
+	routes   chan moqt.Route // the newest one, if it was not sent yet
+	ctx      context.Context // ends when the namespace is withdrawn
 	withdraw func()
-	done     chan struct{} // closed when the peer knows that it is withdrawn
-	before   *offer        // of the same namespace, which must have been withdrawn first
+	done     chan struct{} // closed when the peer knows about that
+	before   *offer        // earlier offer of the same namespace, which must be withdrawn first
 }
 
-// change has the peer told of another route.
+// change replaces the route.
 func (o *offer) change(r moqt.Route) {
 	select {
 	case <-o.routes:
@@ -93,30 +93,30 @@ func (o *offer) run() {
 		return moqt.PublishNamespace{RequestID: id, Namespace: o.ns, Route: r}
 	})
 	if err != nil {
-		if isViolation(err) {
-			o.s.fail(err)
+		if peering.IsViolation(err) {
+			o.s.peer.Fail(err)
 		}
-		o.s.log.Debug("peer declines a namespace", "err", err)
+		o.s.peer.Log.Debug("peer declines a namespace", "err", err)
 		return
 	}
 	answers := make(chan struct{}, 1)
 	over := make(chan struct{})
-	o.s.work.Go(func() {
+	o.s.peer.Work.Go(func() {
 		defer close(over)
 		o.listen(x, answers)
 	})
 	o.follow(x, answers, over)
 }
 
-// follow tells the peer of other routes, one at a time, until the namespace is
-// withdrawn or the peer does not want it any more.
+// follow sends changes of the route, one at a time, until the namespace is withdrawn or the peer
+// ends the request.
 func (o *offer) follow(x exchange, answers, over <-chan struct{}) {
 	routes := o.routes
 	for {
 		select {
 		case r := <-routes:
 			if o.update(x, r) {
-				routes = nil // until that is answered
+				routes = nil // until the peer has answered
 			}
 		case <-answers:
 			routes = o.routes
@@ -124,32 +124,32 @@ func (o *offer) follow(x exchange, answers, over <-chan struct{}) {
 			x.done()
 			return
 		case <-o.ctx.Done():
-			x.giveUp()
+			x.cancel()
 			return
 		}
 	}
 }
 
-// update tells the peer of another route, in the way of the extension's draft that it
-// speaks; false: there is no answer to wait for.
+// update sends another route, in the form that the peer's version of the extension has. It returns
+// false if there is no answer to wait for.
 func (o *offer) update(x exchange, r moqt.Route) (asked bool) {
 	switch {
 	case !o.s.d.Cluster, o.s.d.HopsOnly:
 		return false
-	case !o.s.peer.HopID.OK:
+	case !o.s.peerSetup.HopID.OK:
 		x.send(moqt.PublishNamespace{RequestID: x.id(), Namespace: o.ns, Route: r})
 		return false
 	}
 	return x.update(moqt.Params{HopPath: r.HopPath, RouteCost: moqt.Some(r.Cost)}) == nil
 }
 
-// listen hears the peer until it ends the advertisement.
+// listen reads messages until the peer ends the request.
 func (o *offer) listen(x exchange, answers chan<- struct{}) {
 	for {
-		m, err := x.receive(o.s.conn.Context())
+		m, err := x.receive(o.s.peer.Conn.Context())
 		if err != nil {
-			if isViolation(err) {
-				o.s.fail(err)
+			if peering.IsViolation(err) {
+				o.s.peer.Fail(err)
 			}
 			return
 		}
@@ -162,14 +162,14 @@ func (o *offer) listen(x exchange, answers chan<- struct{}) {
 		case moqt.RequestError:
 			return
 		default:
-			o.s.fail(unexpected(m))
+			o.s.peer.Fail(unexpected(m))
 			return
 		}
 	}
 }
 
-// relative is an absolute path as the peer names it.
+// relative returns the peer's path for an absolute one.
 func (s *Session) relative(path string) string {
-	rel, _ := wire.TrimPathPrefix(path, s.access.Root)
+	rel, _ := wire.TrimPathPrefix(path, s.peer.Access.Root)
 	return rel
 }

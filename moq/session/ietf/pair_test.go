@@ -7,27 +7,28 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-// side is one end of a session: an origin and what it may do there.
+// side is one end of a session: an origin and what the peer may do there.
 type side struct {
 	origin   *moq.Origin
-	access   session.Access
-	conf     session.Config
-	counters *session.Counters
+	access   core.Access
+	conf     core.Config
+	counters *core.Counters
 }
 
 func newSide(t *testing.T, id uint64) *side {
-	s := &side{origin: moq.NewOrigin(id, moq.NewCache(0)), counters: new(session.Counters)}
+	s := &side{origin: moq.NewOrigin(id, moq.NewCache(0)), counters: new(core.Counters)}
 	s.access.Origin, s.conf.Setup.Hop = s.origin, id
 	ctx, stop := context.WithCancel(context.Background())
 	t.Cleanup(stop)
@@ -41,7 +42,7 @@ func pipe(t *testing.T) (client, server *qmux.Conn) {
 	return client, server
 }
 
-// cuttable is such a connection that can be lost without a word.
+// cuttable returns one that can break without notice.
 func cuttable(t *testing.T) (client, server *qmux.Conn, cut func() error) {
 	simlink.OneCPU(t)
 	a, b := net.Pipe()
@@ -49,31 +50,31 @@ func cuttable(t *testing.T) (client, server *qmux.Conn, cut func() error) {
 	for _, c := range []*qmux.Conn{client, server} {
 		done := make(chan struct{})
 		go func() { defer close(done); c.Run(context.Background()) }()
-		t.Cleanup(func() { c.Close(session.CodeNoError, ""); <-done })
+		t.Cleanup(func() { c.Close(core.CodeNoError, ""); <-done })
 	}
 	return client, server, a.Close
 }
 
-// running is a session under way.
+// running is a running session.
 type running struct {
 	session.Engine
 	ended chan error
 }
 
 // run starts one end, with the protocol of an ALPN.
-func (s *side) run(t *testing.T, c session.Conn, alpn string, server bool) *running {
+func (s *side) run(t *testing.T, c core.Conn, alpn string, server bool) *running {
 	r := &running{ended: make(chan error, 1)}
 	conf := s.conf
 	conf.Server, conf.Counters = server, s.counters
-	offered := transport.Versions{}
+	offered := protocol.Versions{}
 	if v, err := lite.ParseVersion(alpn); err == nil && v <= lite.V02 {
-		alpn, offered.Lite = "", []lite.Version{v} // settled by SETUP
+		alpn, offered.Lite = "", []lite.Version{v} // negotiated by SETUP
 	}
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
 		var err error
-		r.Engine, err = transport.Handshake(ctx, c, alpn, offered, conf)
+		r.Engine, err = session.Open(ctx, c, alpn, offered, conf)
 		if err == nil {
 			err = r.Run(context.Background(), s.access)
 		}
@@ -131,8 +132,8 @@ func (s *side) subscribe(t *testing.T, o moq.SubscribeOptions) *moq.Subscription
 
 var write, groups = sessiontest.Write, sessiontest.Groups
 
-// drafts are those that the engine speaks by now.
-var drafts = transport.Finished.Moqt
+// drafts has all supported drafts.
+var drafts = protocol.Finished.Moqt
 
 // eachDraft runs f in a bubble for every draft.
 func eachDraft(t *testing.T, f func(t *testing.T, v moqt.Version)) {

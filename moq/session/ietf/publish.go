@@ -5,27 +5,26 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// offered is a track that the peer has offered with PUBLISH. It takes the place of a
-// subscription of ours when the track is opened.
+// offered is a track that the peer offers with PUBLISH. It replaces a subscription when the track
+// is opened.
 type offered struct {
 	x     exchange
 	m     moqt.Publish
-	taken chan struct{} // closed when it is accepted
+	taken chan struct{} // closed when we accept it
 	over  chan struct{} // closed when it has ended
 }
 
-// takeWait is how long an offer waits for its track to be opened. That happens at once,
-// or not at all where another route serves the namespace.
+// takeWait is how long an offered track waits to be opened. That happens immediately, or not at all
+// if another route serves the namespace.
 const takeWait = time.Second
 
-// takePublish takes in a track that the peer publishes without being asked. It is held
-// from then on, so that what comes is there for later readers.
+// takePublish adds a track that the peer publishes without a request. The track is held from then
+// on, so that its data is available to later readers.
 func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) error {
-	if s.access.NoPublish {
+	if s.peer.Access.NoPublish {
 		s.refuse(x, moqt.ForPublish, errUnauthorized)
 		return nil
 	}
@@ -56,21 +55,21 @@ func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) e
 	return nil
 }
 
-// ownPath is the way to what the peer publishes by itself, where it says ways at all.
+// ownPath returns the hop list for what the peer itself publishes, if it uses hop lists.
 func (s *Session) ownPath() []uint64 {
 	if !s.d.Cluster {
 		return nil
 	}
-	return []uint64{s.peer.Hop().V}
+	return []uint64{s.peerSetup.Hop().V}
 }
 
-// openOffered has the track opened at the peer, if its route serves the namespace.
+// openOffered opens the track at the peer, if its route serves the namespace.
 func (s *Session) openOffered(o *offered) (drop func(), err error) {
 	path, _ := o.m.Track.Namespace.Path()
 	key := moq.TrackKey{Name: o.m.Track.Name}
 	u := s.learnt.source(path)
 	u.offered.Store(key, o)
-	b, suffix, err := s.access.Origin.Find(wire.JoinPath(s.access.Root, path), moq.Reader{})
+	b, suffix, err := s.peer.Access.Origin.Find(s.peer.Path(path), moq.Reader{})
 	if err != nil || suffix != "" {
 		u.offered.Delete(key)
 		return nil, errUninterested
@@ -83,8 +82,8 @@ func (s *Session) openOffered(o *offered) (drop func(), err error) {
 	return func() { u.offered.CompareAndDelete(key, o); t.Drop() }, nil
 }
 
-// accept takes the offer as the answer to a subscription that was never sent. updated: an
-// update of it is to be answered.
+// accept accepts the offer and returns it as the answer to a subscription. updated: an update was
+// sent that the peer will answer.
 func (o *offered) accept(v moqt.Version) (answer moqt.SubscribeOK, updated bool, err error) {
 	close(o.taken)
 	ok := moqt.RequestOK{For: moqt.ForPublish, RequestID: o.x.id()}
@@ -100,7 +99,7 @@ func (o *offered) accept(v moqt.Version) (answer moqt.SubscribeOK, updated bool,
 	return moqt.SubscribeOK{Alias: o.m.Alias, Params: o.m.Params, Properties: o.m.Properties}, updated, err
 }
 
-// publish offers the peer a track that it has not named, and serves it once that is accepted.
+// publish offers a track to the peer, and serves it if the peer accepts.
 func (u *subscription) publish(ctx context.Context) error {
 	s := u.s
 	b, suffix, err := s.find(ctx, u.m.Track.Namespace)
@@ -118,7 +117,7 @@ func (u *subscription) publish(ctx context.Context) error {
 		return err
 	}
 	defer s.pulling(ctx, u.m.Track.Namespace)(0)
-	defer s.debts.Owe()()
+	defer s.peer.Pending.Add()()
 	u.at = s.shown(placeOf(t))
 	x, answer, err := s.request(ctx, func(id uint64) moqt.Message { return u.offer(id, info) })
 	if err != nil {
@@ -128,13 +127,13 @@ func (u *subscription) publish(ctx context.Context) error {
 	if !accepted {
 		return unexpected(answer)
 	}
-	if s.v <= moqt.Draft19 { // later ones have said it with the offer
+	if s.v <= moqt.Draft19 { // in later drafts they are part of the offer
 		u.m.Params = ok.Params
 	}
 	u.x, u.out = x, s.served(x.id())
 	u.out.priority = 255 - info.Priority
-	peer := newHearing(x)
-	asked, leave := s.attend(ctx, peer, u.heard)
+	peer := watchEnd(x)
+	asked, leave := s.followRequest(ctx, peer, u.handle)
 	defer leave()
 	if err := u.deliver(b, key); err != nil {
 		u.out.err = err
@@ -152,7 +151,8 @@ func (u *subscription) publish(ctx context.Context) error {
 	return nil
 }
 
-// offer is the PUBLISH for a track. From 20 on it repeats what the peer wants of each.
+// offer returns the PUBLISH for a track. From 20 on it repeats the parameters that the peer
+// requested.
 func (u *subscription) offer(id uint64, info moq.TrackInfo) moqt.Publish {
 	m := moqt.Publish{RequestID: id, Track: u.m.Track, Alias: id, Properties: u.s.describe(info)}
 	if p := u.m.Params; u.s.v >= moqt.Draft20 {

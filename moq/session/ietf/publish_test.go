@@ -12,14 +12,14 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// object is a stream with one object, which is its group.
+// object returns a stream with a group of one object.
 func object(v moqt.Version, alias, group uint64, payload string) []byte {
 	b := moqt.SubgroupHeader{Alias: alias, Group: group, EndOfGroup: true, FirstObject: true}.Append(nil, v)
 	return append(moqt.Object{Size: uint64(len(payload))}.Append(b, v, false), payload...)
 }
 
-// A track that a client publishes without being asked is announced and kept for readers
-// who come later, until it ends.
+// A track that a client publishes with PUBLISH is announced and kept for later readers until it
+// ends.
 func TestPublish(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server := newSide(t, 3)
@@ -50,10 +50,9 @@ func TestPublish(t *testing.T) {
 	})
 }
 
-// Of the parameters of a subscription the answer to PUBLISH may have those that the draft
-// lists there: "The GROUP_ORDER parameter MAY appear in a SUBSCRIBE, SUBSCRIBE_TRACKS, or
-// FETCH" from 19 on, and from 20 on there is EXPIRES alone. What a publisher holds back is
-// then asked for with REQUEST_UPDATE.
+// The answer to PUBLISH has only those parameters of a subscription that the draft lists: "The
+// GROUP_ORDER parameter MAY appear in a SUBSCRIBE, SUBSCRIBE_TRACKS, or FETCH" from 19 on, and from
+// 20 on only EXPIRES. If the publisher does not forward yet, REQUEST_UPDATE asks it to.
 func TestAnswerToPublish(t *testing.T) {
 	forward, priority := moqt.Some(true), moqt.Some[uint8](moqt.DefaultPriority)
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
@@ -77,7 +76,7 @@ func TestAnswerToPublish(t *testing.T) {
 			}
 		}
 		ok, accepted := answers[0].(moqt.RequestOK)
-		ok.Params.Filter = want.Filter // 14 has it always
+		ok.Params.Filter = want.Filter // 14 always has it
 		if !accepted || !cmp.Equal(ok.Params, want) {
 			t.Errorf("answered with %+v, want %+v", answers[0], want)
 		}

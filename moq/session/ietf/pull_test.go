@@ -6,11 +6,11 @@ import (
 	"testing/synctest"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// A subscription that the peer breaks off leaves no half of its stream open.
+// If the peer breaks off a subscription, both halves of its stream are closed.
 func TestBrokenOffSubscription(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v.HasControlStream() {
@@ -22,7 +22,7 @@ func TestBrokenOffSubscription(t *testing.T) {
 			return moqt.PublishNamespace{RequestID: id, Namespace: cameraTrack.Namespace}
 		})
 		server.subscribe(t, moq.SubscribeOptions{})
-		said, answer := c.heard["S bidi#1 >"], c.streams["S bidi#1 <"] // the first asks for namespaces
+		said, answer := c.heard["S bidi#1 >"], c.streams["S bidi#1 <"] // the first one requests namespaces
 		if said == nil {
 			t.Fatal("nothing is subscribed to")
 		}
@@ -31,7 +31,7 @@ func TestBrokenOffSubscription(t *testing.T) {
 		if said.over.Load() {
 			t.Fatal("an accepted subscription has ended")
 		}
-		answer.Reset(session.StreamCancelled)
+		answer.Reset(core.StreamCancelled)
 		synctest.Wait()
 		if !said.over.Load() {
 			t.Error("our half goes on")
@@ -39,9 +39,9 @@ func TestBrokenOffSubscription(t *testing.T) {
 	})
 }
 
-// The publisher hears how urgent a track has become, once it has heard of the change
-// before. Where it cannot change a subscription, it is asked anew. Some are told nothing,
-// since they end a subscription that is changed.
+// Changes of a track's priority are sent to the publisher, one at a time. If a subscription cannot
+// be updated, it is replaced. Some peers get no change at all, since they would end the
+// subscription.
 func TestUrgencyIsTold(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v.HasControlStream() {
@@ -87,8 +87,8 @@ func TestUrgencyIsTold(t *testing.T) {
 	})
 }
 
-// Some peers refuse what is not there with a code of HTTP. Relays that have lost their way for now have the code of what
-// is not there, and say it in words.
+// Some peers refuse missing tracks with an HTTP code. Relays that have temporarily lost their route
+// use the code for missing tracks with another text.
 func TestNotFound(t *testing.T) {
 	for _, tt := range []struct {
 		no   moqt.RequestError

@@ -7,50 +7,50 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// quirks are what a peer does unlike the drafts.
+// quirks are a peer's deviations from the drafts.
 type quirks struct {
-	// finCancels: the end of its half ends a request on every draft.
+	// finCancels: on all drafts, a FIN from the peer ends its request.
 	finCancels bool
-	// wholeGroups: it drops what does not begin with a group's first object, never
-	// fetches what it lacks, and fails on some objects and parameters.
+	// wholeGroups: it discards groups without their first object, never fetches missing ones, and
+	// fails on some objects and parameters.
 	wholeGroups bool
-	// contiguous: it knows groups only whose objects are numbered from 0 without a gap.
+	// contiguous: it supports only groups whose objects are numbered from 0 without gaps.
 	contiguous bool
-	// settled: it ends a subscription that is changed, or pays no heed.
+	// settled: it ends or ignores subscriptions that are updated.
 	settled bool
-	// unfinished: it has and wants a length in front of a group's header, knows neither
-	// priorities nor properties there, reads no parameters, advertises nothing, answers no
-	// FETCH, never ends a stream and fails where one of ours ends.
+	// unfinished: it sends and expects a length before a group's header, supports no priorities or
+	// properties there, reads no parameters, advertises nothing, answers no FETCH, never ends a
+	// stream, and fails if we end one.
 	unfinished bool
 }
 
-// How peers call themselves.
+// Names of implementations in setups.
 const (
 	browser = "moq-lite-js"  // @moq/net
 	rust    = "moq-lite-rs"  // moq-net
-	shaka   = "ShakaPlayer/" // and its version
+	shaka   = "ShakaPlayer/" // followed by its version
 )
 
-// quirks are told by how the peer calls itself: nothing else shows them, but for one that
-// does not say. Of those that speak 17 and later mengelbart/moqtransport alone counts the
-// options of its setup.
+// quirks returns the quirks for the name in the peer's SETUP, which is the only way to recognise
+// them. One implementation has no name: of those that speak 17 and later, only
+// mengelbart/moqtransport counts the options of its SETUP.
 func (s *Session) quirks() quirks {
-	js := s.peer.Implementation == browser
-	// Before it knew hidden names, the Rust implementation never fetched the head of a
-	// group. It ends some subscriptions whose first group lacks it, and refuses to hear how
-	// far a track is on 17 and later.
-	former := s.peer.Implementation == rust && !s.peer.Hidden
-	// Shaka Player asks for the next object of a catalog, of which there may be one alone.
-	waits := strings.HasPrefix(s.peer.Implementation, shaka)
+	js := s.peerSetup.Implementation == browser
+	// Before it supported hidden names, the Rust implementation never fetched the start of a group.
+	// It ends some subscriptions whose first group lacks it, and on 17 and later it fails if it is
+	// told the largest object.
+	former := s.peerSetup.Implementation == rust && !s.peerSetup.Hidden
+	// Shaka Player requests the next object of a catalog, which may only have one.
+	waits := strings.HasPrefix(s.peerSetup.Implementation, shaka)
 	return quirks{
-		finCancels: js, wholeGroups: js || former || waits || s.peer.Counted, unfinished: s.peer.Counted,
-		contiguous: strings.HasPrefix(s.peer.Implementation, "moq-lite-"),
-		settled:    js || former || s.peer.Counted || s.peer.Implementation == rust && s.v <= moqt.Draft16,
+		finCancels: js, wholeGroups: js || former || waits || s.peerSetup.Counted, unfinished: s.peerSetup.Counted,
+		contiguous: strings.HasPrefix(s.peerSetup.Implementation, "moq-lite-"),
+		settled:    js || former || s.peerSetup.Counted || s.peerSetup.Implementation == rust && s.v <= moqt.Draft16,
 	}
 }
 
-// shown is how far a track has come in the eyes of the peer. One that needs whole groups
-// takes it for one without objects, and so begins at the newest group's head.
+// shown returns the largest object that the peer is told. One that needs whole groups is told that
+// there is none, so that it starts at the beginning of the newest group.
 func (s *Session) shown(at place) place {
 	if s.quirks().wholeGroups {
 		return place{}
@@ -58,9 +58,9 @@ func (s *Session) shown(at place) place {
 	return at
 }
 
-// outdate ends the group of every stream but that of the newest group, a moment after
-// another has begun: their publisher never does.
-func (p *pull) outdate(in *incoming) {
+// expireOlder ends all groups but the newest, shortly after another one has started, for a publisher
+// that never ends them.
+func (p *pull) expireOlder(in *incoming) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.newest == nil || in.group > p.newest.group {
@@ -71,8 +71,8 @@ func (p *pull) outdate(in *incoming) {
 	}
 }
 
-// Assume takes a path for advertised, for as long as the session lasts, where the peer has
-// no way to say what it publishes; false: it has.
+// Assume treats a path as advertised for the rest of the session, if the peer cannot advertise. It
+// returns false if it can.
 func (s *Session) Assume(path string) bool {
 	if !s.quirks().unfinished {
 		return false

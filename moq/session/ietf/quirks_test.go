@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/ietf"
 	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// Peers that drop what lacks a group's beginning, and never fetch it, get the newest group
-// whole where they ask for what comes next, and no group that only says that the track ends.
+// Peers that drop groups without a beginning, and never fetch it, get the complete newest group
+// when they request the next one, and no group that only marks the end of the track.
 func TestWholeGroups(t *testing.T) {
 	tests := []struct {
 		setup moqt.Setup
@@ -26,7 +26,7 @@ func TestWholeGroups(t *testing.T) {
 		{moqt.Setup{Implementation: "moq-lite-js"}, true},
 		{moqt.Setup{Implementation: "moq-lite-rs"}, true},
 		{moqt.Setup{Implementation: "ShakaPlayer/v5.2.12"}, true},
-		{moqt.Setup{Implementation: "moq-lite-rs", Hidden: true}, false}, // fetches it
+		{moqt.Setup{Implementation: "moq-lite-rs", Hidden: true}, false}, // it can fetch it
 		{moqt.Setup{Implementation: "another"}, false},
 	}
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
@@ -58,8 +58,8 @@ func TestWholeGroups(t *testing.T) {
 	})
 }
 
-// A peer that counts its setup options also expects a length in front of a group's header and
-// no end of its stream. It is told of no place, which it cannot read.
+// A peer that sends the number of its setup options also expects a length before a group's header
+// and no end of its stream. It gets no largest object, as it cannot read that.
 func TestUnfinishedPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server, w := served(t)
@@ -81,16 +81,16 @@ func TestUnfinishedPeer(t *testing.T) {
 	})
 }
 
-// The same peer publishes without saying so. It is taken at the word of whoever dials it, reads
-// no parameters, and of what it leaves open each group ends when another has begun. A request
-// that is given up stays open: the end of one makes it fail.
+// The same peer publishes without announcing it, so whoever dials it has to name the broadcast. It
+// reads no parameters. It leaves its streams open, so each group ends when another has begun. Its
+// requests are never cancelled, as that would make it fail.
 func TestUnfinishedPublisher(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		viewer := newSide(t, 1)
 		client, conn := pipe(t)
 		shaken := make(chan *ietf.Session)
 		go func() {
-			s, err := ietf.Handshake(context.Background(), conn, moqt.Draft18, session.Config{Server: true})
+			s, err := ietf.Handshake(context.Background(), conn, moqt.Draft18, core.Config{Server: true})
 			if err != nil {
 				t.Error(err)
 			}
@@ -112,7 +112,7 @@ func TestUnfinishedPublisher(t *testing.T) {
 		}
 
 		sub := viewer.subscribe(t, moq.SubscribeOptions{MaxAge: moq.Unlimited})
-		asked := c.messages("S bidi#1 >") // the first asks for namespaces
+		asked := c.messages("S bidi#1 >") // the first one requests namespaces
 		if m, ok := asked[0].(moqt.Subscribe); !ok || !reflect.DeepEqual(m.Params, moqt.Params{}) {
 			t.Fatalf("asked with %+v", asked)
 		}
@@ -134,7 +134,7 @@ func TestUnfinishedPublisher(t *testing.T) {
 		if c.heard["S bidi#1 >"].over.Load() {
 			t.Error("the request has ended")
 		}
-		s.Close(session.CodeNoError, "")
+		s.Close(core.CodeNoError, "")
 		<-ended
 	})
 }

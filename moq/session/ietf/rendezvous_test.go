@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// A subscription may wait for its track to be published. Of one that the peer may not read
-// it does not learn whether that is there.
+// A subscription can wait for its track to be published. The peer cannot find out whether a track
+// exists that it may not read.
 func TestRendezvous(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v < moqt.Draft17 {
@@ -35,7 +35,7 @@ func TestRendezvous(t *testing.T) {
 			c.ask(func(id uint64) moqt.Message {
 				return moqt.Subscribe{RequestID: id, Track: moqt.Track{Namespace: moqt.SplitPath(name), Name: "v"}, Params: patience}
 			})
-			refusals := &server.counters.Control.Sent[session.ClassOther]
+			refusals := &server.counters.Control.Sent[core.ClassOther]
 			before := refusals.Load()
 			time.Sleep(4 * time.Second)
 			if refusals.Load() > before {
@@ -60,7 +60,7 @@ func TestRendezvous(t *testing.T) {
 	})
 }
 
-// Nor from how long the refusal takes.
+// The time until the refusal does not tell either.
 func TestRendezvousWithoutReading(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v < moqt.Draft17 {
@@ -81,7 +81,7 @@ func TestRendezvousWithoutReading(t *testing.T) {
 	})
 }
 
-// TestEitherMayBeFirst: a viewer that is heard a moment before its publisher is served.
+// TestEitherMayBeFirst: a viewer that subscribes slightly before the track is published is served.
 func TestEitherMayBeFirst(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server := newSide(t, 1)

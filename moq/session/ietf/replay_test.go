@@ -13,18 +13,19 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// recording is what two ends of another implementation said to each other.
+// recording has what two ends of another implementation sent to each other.
 type recording struct {
 	Version  moqt.Version
 	Scenario string
 	Events   []struct {
-		Stream, Event, Hex string // a stream is named by its opener; "C bidi#0 >" is what that says on it
+		Stream, Event, Hex string // a stream is named by its opener; "C bidi#0 >" is what the opener sends on it
 	}
 }
 
@@ -38,24 +39,24 @@ func recorded(t *testing.T, v moqt.Version, scenario string) recording {
 	return all[i]
 }
 
-// puppet plays the client of a recording against a server of ours.
+// puppet plays the client of a recording against one of our servers.
 type puppet struct {
 	t       *testing.T
-	conn    session.Conn
-	streams map[string]session.SendStream
+	conn    core.Conn
+	streams map[string]core.SendStream
 	heard   map[string]*heard // by the name of the stream
 	unis    []*heard
 }
 
-// heard is what the server says on one stream.
+// heard is what the server sends on one stream.
 type heard struct {
 	said transcript
-	over atomic.Bool // it has ended, in whatever way
+	over atomic.Bool // it has ended, normally or not
 }
 
-// transcript may be read while more is said.
+// transcript can be read while it is written.
 type transcript struct {
-	mu  sync.Mutex // guards all
+	mu  sync.Mutex // guards everything
 	all bytes.Buffer
 }
 
@@ -77,7 +78,7 @@ func (t *transcript) ReadByte() (byte, error) {
 	return t.all.ReadByte()
 }
 
-// Bytes are those that nobody has read.
+// Bytes returns the unread bytes.
 func (t *transcript) Bytes() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -93,12 +94,12 @@ func listen(r io.Reader) *heard {
 	return h
 }
 
-func newPuppet(t *testing.T, conn session.Conn) *puppet {
+func newPuppet(t *testing.T, conn core.Conn) *puppet {
 	t.Helper()
-	if err := session.Ready(t.Context(), conn); err != nil {
+	if err := peering.Ready(t.Context(), conn); err != nil {
 		t.Fatal(err)
 	}
-	p := &puppet{t: t, conn: conn, streams: make(map[string]session.SendStream), heard: make(map[string]*heard)}
+	p := &puppet{t: t, conn: conn, streams: make(map[string]core.SendStream), heard: make(map[string]*heard)}
 	go func() {
 		for {
 			s, err := conn.AcceptUniStream(t.Context())
@@ -121,7 +122,7 @@ func newPuppet(t *testing.T, conn session.Conn) *puppet {
 	return p
 }
 
-// say sends what the recorded client sent on a stream, which it opens where it has to.
+// say sends what the recorded client sent on a stream, and opens it if necessary.
 func (p *puppet) say(stream, said string) {
 	p.t.Helper()
 	b, err := hex.DecodeString(said)
@@ -132,7 +133,7 @@ func (p *puppet) say(stream, said string) {
 		if strings.Contains(stream, "uni") {
 			p.streams[stream], err = p.conn.OpenUniStream()
 		} else {
-			var s session.Stream
+			var s core.Stream
 			s, err = p.conn.OpenStream(p.t.Context())
 			p.streams[stream], p.heard[strings.Replace(stream, ">", "<", 1)] = s, listen(s)
 		}
@@ -146,13 +147,13 @@ func (p *puppet) say(stream, said string) {
 	synctest.Wait()
 }
 
-// ours says whether the recorded client sends on a stream.
+// ours reports whether the recorded client sends on a stream.
 func ours(stream string) bool {
 	return strings.HasPrefix(stream, "C") != strings.HasSuffix(stream, "<")
 }
 
-// Our server says to a recorded client what the recorded server said, to the byte, but
-// for how it calls itself.
+// Our server sends a recorded client exactly what the recorded server sent, except for the
+// implementation's name.
 func TestServerSaysTheSame(t *testing.T) {
 	for _, scenario := range []string{"live", "join-existing"} {
 		t.Run(scenario, func(t *testing.T) {
@@ -163,7 +164,7 @@ func TestServerSaysTheSame(t *testing.T) {
 
 func sameServer(t *testing.T, v moqt.Version, r recording) {
 	server := newSide(t, 1)
-	server.access.NoPublish = true // the recorded client is not asked for anything
+	server.access.NoPublish = true // the recorded client receives no requests
 	b := moq.NewBroadcast(server.origin.Cache(), nil)
 	w, err := b.Create("video", moq.TrackInfo{Priority: 127, MaxAge: 5 * time.Second, Timescale: 1000})
 	if err != nil {
@@ -199,7 +200,7 @@ func sameServer(t *testing.T, v moqt.Version, r recording) {
 	p.compare(r, v)
 }
 
-// compare holds what the server said against the recording, stream by stream.
+// compare compares what the server sent with the recording, stream by stream.
 func (p *puppet) compare(r recording, v moqt.Version) {
 	p.t.Helper()
 	want := make(map[string]string)
@@ -228,7 +229,7 @@ func (p *puppet) compare(r recording, v moqt.Version) {
 	}
 }
 
-// afterSetup leaves out the setup with which a stream may begin.
+// afterSetup removes the SETUP with which a stream can begin.
 func afterSetup(t *testing.T, v moqt.Version, said string) string {
 	t.Helper()
 	for _, head := range []string{"af00", "21"} {
@@ -243,13 +244,13 @@ func afterSetup(t *testing.T, v moqt.Version, said string) string {
 	return said
 }
 
-// published is a recorded stream with the publisher's priority in fetched objects, where
-// the other implementation always says 0.
+// published returns a recorded stream with the publisher's priority in fetched objects, where the
+// other implementation always has 0.
 func published(said string) string {
 	return strings.NewReplacer("3c000000", "3c000080", "0000000002100a", "0000008002100a", "00000100021014", "00000180021014").Replace(said)
 }
 
-// Our server takes from a recorded client what that has published.
+// Our server accepts what a recorded client published.
 func TestServerTakesTheSame(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		r := recorded(t, v, "live-client-publishes")

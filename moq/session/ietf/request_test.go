@@ -14,7 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// served is a server with the track "v" of the camera: groups 0 to 3 of two frames each.
+// served returns a server with the track "v" of the camera: groups 0 to 3 of two frames each.
 func served(t *testing.T) (*side, *moq.TrackWriter) {
 	t.Helper()
 	server := newSide(t, 1)
@@ -40,9 +40,9 @@ func pair(t *testing.T, w *moq.TrackWriter, g uint64) {
 	synctest.Wait()
 }
 
-// content is what came on unidirectional streams, as "group:first object+objects".
+// content returns what was received on unidirectional streams, as "group:first object+objects".
 func (s *speaker) content() (list []string) {
-	synctest.Wait() // for those who listen
+	synctest.Wait() // until everything has been read
 	s.t.Helper()
 	for _, h := range s.unis {
 		b := h.said.Bytes()
@@ -102,7 +102,7 @@ func (s *speaker) subscribe(p moqt.Params) uint64 {
 	return s.ask(func(id uint64) moqt.Message { return moqt.Subscribe{RequestID: id, Track: cameraTrack, Params: p} })
 }
 
-// Filters begin and end a subscription where they say, counted from the largest object.
+// Filters select the start and end of a subscription, relative to the largest object.
 func TestFilters(t *testing.T) {
 	absolute := func(group, object uint64) moqt.Filter {
 		return moqt.Filter{Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: group, Object: object}}
@@ -111,7 +111,7 @@ func TestFilters(t *testing.T) {
 	tests := []struct {
 		name   string
 		filter moqt.Filter
-		want   []string // group 4 comes after the subscription
+		want   []string // group 4 is published after the subscription
 		ends   bool
 	}{
 		{"everything", moqt.Filter{}, []string{"3:ab", "4:ab"}, false},
@@ -133,7 +133,7 @@ func TestFilters(t *testing.T) {
 			pair(t, w, 4)
 			want := tt.want
 			if v == moqt.Draft14 && tt.filter == absolute(0, 0) {
-				want = tests[0].want // it has no other word for everything
+				want = tests[0].want // it cannot request anything else
 			}
 			if got := c.content(); !slices.Equal(got, want) {
 				t.Errorf("%s: got %q, want %q", tt.name, got, want)
@@ -145,8 +145,8 @@ func TestFilters(t *testing.T) {
 	})
 }
 
-// "If no content has been delivered yet, the filter Start Location is {0, 0}": whoever
-// waits for the first object of a track gets all of them, in whatever order they come.
+// "If no content has been delivered yet, the filter Start Location is {0, 0}": a viewer that
+// subscribes before the first object gets all of them, in whatever order they arrive.
 func TestEmptyTrackBeginsAtZero(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, kind := range []moqt.FilterKind{moqt.FilterNone, moqt.FilterNextObject, moqt.FilterRelative} {
@@ -168,7 +168,7 @@ func TestEmptyTrackBeginsAtZero(t *testing.T) {
 	})
 }
 
-// A subscription that does not forward sends nothing until it is told to.
+// A subscription that does not forward sends nothing until that is changed.
 func TestForward(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, w := served(t)
@@ -189,7 +189,7 @@ func TestForward(t *testing.T) {
 	})
 }
 
-// What is further behind the newest object than the delivery timeout is not sent.
+// Objects that are further behind the newest one than the delivery timeout are not sent.
 func TestDeliveryTimeout(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, w := served(t)
@@ -207,7 +207,7 @@ func TestDeliveryTimeout(t *testing.T) {
 	})
 }
 
-// A fetch brings past objects, by itself or joined to a subscription.
+// A fetch returns past objects, on its own or joined to a subscription.
 func TestFetch(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, _ := served(t)
@@ -241,7 +241,7 @@ func TestFetch(t *testing.T) {
 	})
 }
 
-// The status of a track is how far it has come.
+// The status of a track is its largest object.
 func TestTrackStatus(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, _ := served(t)
@@ -254,7 +254,7 @@ func TestTrackStatus(t *testing.T) {
 	})
 }
 
-// What we do not serve is refused as the draft says, and the session goes on.
+// Unsupported requests are refused as the draft specifies, and the session continues.
 func TestUnsupported(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, _ := served(t)
@@ -276,12 +276,12 @@ func TestUnsupported(t *testing.T) {
 	})
 }
 
-// An asker of 17 and later reads on the setup stream when the session will be closed.
+// From 17 on GOAWAY has the time after which the session will be closed.
 func TestGoawaySaysWhen(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, _ := served(t)
 		c, r := speak(t, v, server, moqt.Setup{})
-		for range 2 { // the second says nothing
+		for range 2 { // the second call has no effect
 			if err := r.Engine.(*ietf.Session).GoawayWithin(t.Context(), "https://b.example/", 5*time.Second); err != nil {
 				t.Fatal(err)
 			}
@@ -303,7 +303,7 @@ func TestGoawaySaysWhen(t *testing.T) {
 	})
 }
 
-// Nor does it send datagrams.
+// It sends no datagrams either.
 func TestForwardDatagrams(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, w := served(t)
@@ -336,7 +336,8 @@ func TestForwardDatagrams(t *testing.T) {
 	})
 }
 
-// A subscription whose end is changed ends there, also where it has passed that already.
+// A subscription can be given an earlier or later end, and ends at once if it has already passed
+// that.
 func TestEndIsChanged(t *testing.T) {
 	from3 := func(end uint64) moqt.Params {
 		f := moqt.Filter{Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: 3}, EndGroup: moqt.Some(end)}

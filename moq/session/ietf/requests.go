@@ -6,54 +6,54 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// exchange is all that is said about one request, in both directions. One goroutine
-// receives; any may send.
+// exchange is all messages about a request, in both directions. Only one goroutine may receive; any
+// can send.
 type exchange interface {
-	// id is the request's, for messages that name it.
+	// id returns the request's id.
 	id() uint64
-	// send writes messages in one piece, waiting for credit.
+	// send writes messages in one piece. It waits for credit.
 	send(ms ...moqt.Message) error
-	// update changes a request of ours; the answer is for receive.
+	// update changes a request of ours. receive returns the answer.
 	update(p moqt.Params) error
-	// receive returns the next message of the peer. io.EOF: it has no more to say, and
-	// the request goes on. errGivenUp: it has given the request up. When ctx ends there
-	// is nothing more to receive, with its cause.
+	// receive returns the next message. io.EOF: no more will follow, but the request continues.
+	// errPeerCancelled: the peer has ended the request. When ctx ends it returns the cause.
 	receive(ctx context.Context) (moqt.Message, error)
-	// left ends when the peer has given the request up, and with the session.
-	left() context.Context
-	// finish follows our last message about a request of the peer's.
+	// ended returns a context that ends when the peer ends the request, or with the session.
+	ended() context.Context
+	// finish is called after our last message about a request of the peer.
 	finish()
-	// done follows the peer's last message about a request of ours.
+	// done is called after the peer's last message about a request of ours.
 	done()
-	// giveUp ends a request of ours that we have no use for any more, or a request of
-	// the peer's that cannot be answered.
-	giveUp()
+	// cancel ends a request of ours that is no longer needed, or one of the peer that cannot be
+	// answered.
+	cancel()
 }
 
-// requests is how a draft's requests travel.
+// requests sends and receives requests in the way of a draft.
 type requests interface {
-	// open asks something of the peer. It waits for credit until ctx ends.
+	// open sends a request. It waits for credit until ctx ends.
 	open(ctx context.Context, ask func(id uint64) moqt.Message) (exchange, error)
-	// run takes the peer's requests until the session ends.
+	// run accepts the peer's requests until the session ends.
 	run(ctx context.Context) error
-	// goaway sends what is about the session and not about a request.
+	// goaway sends a GOAWAY.
 	goaway(ctx context.Context, m moqt.Goaway) error
 }
 
-// request asks something of the peer and waits neither for credit nor for the answer
-// longer than for a request. The answer is not a refusal.
+// request sends a request and returns the answer, or an error if the peer refuses. It waits no
+// longer than a request may take.
 func (s *Session) request(ctx context.Context, ask func(id uint64) moqt.Message) (x exchange, answer moqt.Message, err error) {
-	if s.goneAway.Load() {
+	if s.peer.GoneAway.Load() {
 		return nil, nil, moq.ErrGoingAway
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.Limits.Request, moq.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Limits.Request, moq.ErrTimeout)
 	defer cancel()
 	x, err = s.requests.open(ctx, ask)
-	if err != nil && ctx.Err() != nil { // whatever it broke off
+	if err != nil && ctx.Err() != nil { // the deadline is the underlying reason
 		return nil, nil, context.Cause(ctx)
 	}
 	if err != nil {
@@ -65,77 +65,73 @@ func (s *Session) request(ctx context.Context, ask func(id uint64) moqt.Message)
 		return nil, nil, refusal{refused}
 	}
 	if err != nil {
-		x.giveUp()
+		x.cancel()
 		return nil, nil, err
 	}
 	return x, answer, nil
 }
 
-// classOf sorts control messages for the counters.
-func classOf(m moqt.Message) session.Class {
+// classOf returns the class of a message for the counters.
+func classOf(m moqt.Message) core.Class {
 	switch m.(type) {
 	case moqt.Setup, moqt.MaxRequestID, moqt.RequestsBlocked:
-		return session.ClassSession
+		return core.ClassSession
 	case moqt.Namespace, moqt.NamespaceDone, moqt.PublishNamespace, moqt.PublishNamespaceDone,
 		moqt.PublishNamespaceCancel, moqt.SubscribeNamespace, moqt.UnsubscribeNamespace, moqt.SubscribeTracks:
-		return session.ClassAnnounce
+		return core.ClassAnnounce
 	case moqt.Subscribe, moqt.SubscribeOK, moqt.Unsubscribe, moqt.PublishDone, moqt.Publish, moqt.RequestUpdate, moqt.PublishStateNotify:
-		return session.ClassSubscribe
+		return core.ClassSubscribe
 	case moqt.Fetch, moqt.FetchOK, moqt.FetchCancel:
-		return session.ClassFetch
+		return core.ClassFetch
 	case moqt.TrackStatus:
-		return session.ClassTrackInfo
+		return core.ClassTrackInfo
 	case moqt.Goaway:
-		return session.ClassGoaway
+		return core.ClassGoaway
 	}
-	return session.ClassOther
+	return core.ClassOther
 }
 
-// encode writes messages one after the other, and counts them as sent.
+// encode encodes messages and counts them as sent.
 func (s *Session) encode(ms ...moqt.Message) (b []byte) {
-	s.mu.Lock() // Run may be about to change the counters, when a Goaway comes early
-	sent := &s.cfg.Counters.Control.Sent
-	s.mu.Unlock()
 	for _, m := range ms {
 		before := len(b)
 		b = m.Append(b, s.d)
-		sent[classOf(m)].Add(uint64(len(b) - before))
+		s.peer.CountSent(classOf(m), len(b)-before)
 	}
 	return b
 }
 
-// decode reads the body of a message, and counts it as received.
+// decode decodes a message and counts it as received.
 func (s *Session) decode(t moqt.Type, body []byte) (moqt.Message, error) {
 	m, err := moqt.Decode(t, body, s.d)
 	if err != nil {
 		return nil, undecodable(err)
 	}
-	s.cfg.Counters.Control.Received[classOf(m)].Add(uint64(len(body) + 3))
-	if err := s.checkPlaces(m); err != nil {
+	s.peer.Counters.Control.Received[classOf(m)].Add(uint64(len(body) + 3))
+	if err := s.checkParams(m); err != nil {
 		return nil, err
 	}
 	return m, checkTokens(tokensOf(m))
 }
 
-// take serves a request of the peer on a goroutine of its own; false: it has too many.
+// take serves a request on its own goroutine. It returns false if the peer has too many.
 func (s *Session) take(x exchange, m moqt.Message) bool {
-	slots, limit := &s.asked, session.LimitOther
-	if _, ok := m.(moqt.PublishNamespace); ok { // one for each broadcast, for as long as that is there
-		slots, limit = &s.advertised, session.LimitAnnouncements
+	slots, limit := &s.peer.Requests, core.LimitOther
+	if _, ok := m.(moqt.PublishNamespace); ok { // there is one for each broadcast, as long as that exists
+		slots, limit = &s.advertised, core.LimitAnnouncements
 	}
 	if !slots.Take() {
-		s.cfg.Counters.Limited.Over(limit)
+		s.peer.Counters.Limited.Over(limit)
 		return false
 	}
-	s.work.Run(func(ctx context.Context) error {
+	s.peer.Work.Run(func(ctx context.Context) error {
 		defer slots.Give()
 		return s.serve(ctx, x, m)
 	})
 	return true
 }
 
-// serve answers a request for as long as it lasts. Only what ends the session is
-// returned.
+// serve answers a request. It returns only errors that end the session.
 func (s *Session) serve(ctx context.Context, x exchange, m moqt.Message) error {
 	switch m := m.(type) {
 	case moqt.Subscribe:
@@ -157,7 +153,7 @@ func (s *Session) serve(ctx context.Context, x exchange, m moqt.Message) error {
 	return nil
 }
 
-// kindOf is the kind of a request, for its answers.
+// kindOf returns the kind of a request, which determines the answers.
 func kindOf(m moqt.Message) moqt.Request {
 	switch m.(type) {
 	case moqt.Subscribe:
@@ -176,53 +172,53 @@ func kindOf(m moqt.Message) moqt.Request {
 	return moqt.ForAny
 }
 
-// decline answers a request with why it cannot be met.
+// decline refuses a request.
 func (s *Session) decline(x exchange, kind moqt.Request, err error) {
-	s.countTimeout(err)
-	s.log.Debug("request refused", "err", err)
+	s.peer.CountTimeout(err)
+	s.peer.Log.Debug("request refused", "err", err)
 	m := moqt.RequestError{For: kind, RequestID: x.id()}
 	m.Code, m.Reason = requestCode(err)
 	if x.send(m) != nil {
-		x.giveUp()
+		x.cancel()
 		return
 	}
 	x.finish()
 }
 
-// refuse declines a request that nobody attends to, and hears the peer out.
+// refuse refuses a request that nothing else reads, and reads the peer's half to its end.
 func (s *Session) refuse(x exchange, kind moqt.Request, err error) {
 	s.decline(x, kind, err)
-	ctx, cancel := context.WithTimeout(s.conn.Context(), lastWords)
+	ctx, cancel := context.WithTimeout(s.peer.Conn.Context(), halfCloseTime)
 	defer cancel()
 	for err = nil; err == nil; {
 		_, err = x.receive(ctx)
 	}
 }
 
-// lastWords is how long the peer may take to end its half of a request after us.
-const lastWords = time.Second
+// halfCloseTime is how long we wait for the peer to end its half of a request.
+const halfCloseTime = time.Second
 
-// attend reads what the peer says about its request while we serve it, and returns a
-// context that ends when it gives the request up. heard is told of each message; its
-// error ends the session. leave follows our last message.
-func (s *Session) attend(ctx context.Context, x exchange, heard func(moqt.Message) error) (_ context.Context, leave func()) {
-	reading, deaf := context.WithCancel(ctx)
+// followRequest reads further messages about a request while we serve it. It returns a context that
+// ends when the peer ends the request. handle is called for each message; an error ends the
+// session. leave is called after our last message.
+func (s *Session) followRequest(ctx context.Context, x exchange, handle func(moqt.Message) error) (_ context.Context, leave func()) {
+	reading, stopReading := context.WithCancel(ctx)
 	ctx, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(x.left(), func() { cancel(errGivenUp) })
-	s.work.Run(func(context.Context) error {
-		defer deaf()
+	stop := context.AfterFunc(x.ended(), func() { cancel(errPeerCancelled) })
+	s.peer.Work.Run(func(context.Context) error {
+		defer stopReading()
 		for {
 			m, err := x.receive(reading)
 			if err == nil {
-				err = heard(m)
+				err = handle(m)
 			}
 			switch {
 			case err == nil:
 				continue
-			case isViolation(err):
+			case peering.IsViolation(err):
 				return err
 			case err != io.EOF:
-				cancel(errGivenUp)
+				cancel(errPeerCancelled)
 			}
 			return nil
 		}
@@ -230,9 +226,9 @@ func (s *Session) attend(ctx context.Context, x exchange, heard func(moqt.Messag
 	return ctx, func() {
 		stop()
 		cancel(nil)
-		time.AfterFunc(lastWords, deaf)
+		time.AfterFunc(halfCloseTime, stopReading)
 	}
 }
 
-// unexpected refuses what has no place in an exchange.
-func unexpected(m moqt.Message) error { return violated("unexpected %T", m) }
+// unexpected is an error for a message that is not allowed here.
+func unexpected(m moqt.Message) error { return peering.Violated("unexpected %T", m) }

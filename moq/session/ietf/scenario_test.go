@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// A broadcast that is withdrawn is not found any more, but what is read of it goes on. Under
-// the same name another one is then found, with its own content.
+// A withdrawn broadcast cannot be found any more, but existing subscriptions continue. A new one
+// under the same name has its own content.
 func TestAnnounceToServe(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		m := newMesh(t, v.ALPN(), v.ALPN())
@@ -39,8 +39,7 @@ func TestAnnounceToServe(t *testing.T) {
 	})
 }
 
-// A track that was aborted fails for its reader, and one that is made anew under its name has
-// nothing of the old one.
+// An aborted track fails for its reader, and a new one with its name has none of its content.
 func TestAbortedTrack(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		m := newMesh(t, v.ALPN(), v.ALPN())
@@ -62,7 +61,8 @@ func TestAbortedTrack(t *testing.T) {
 	})
 }
 
-// A reader that leaves before the publisher has answered takes its wish along, over the relay.
+// If a reader leaves before the publisher has answered, the request is cancelled there too, through
+// the relay.
 func TestCancelledRequest(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		m := newMesh(t, v.ALPN(), v.ALPN())
@@ -87,7 +87,7 @@ func TestCancelledRequest(t *testing.T) {
 	})
 }
 
-// mute is a source that never says anything of its tracks.
+// mute is a source that never answers.
 type mute chan *moq.TrackWriter
 
 func (m mute) Open(w *moq.TrackWriter) { m <- w }

@@ -1,18 +1,17 @@
 package ietf
 
 import (
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// sendConn is the connection as the sender of groups uses it, which speaks the
-// stream codes of moq-lite.
+// sendConn is the connection for the sender of groups, which uses the stream codes of moq-lite.
 type sendConn struct {
-	session.Conn
+	core.Conn
 	s *Session
 }
 
-func (c sendConn) OpenUniStream() (session.SendStream, error) {
+func (c sendConn) OpenUniStream() (core.SendStream, error) {
 	stream, err := c.Conn.OpenUniStream()
 	if err != nil {
 		return nil, err
@@ -24,37 +23,37 @@ func (c sendConn) OpenUniStream() (session.SendStream, error) {
 }
 
 type sendStream struct {
-	session.SendStream
+	core.SendStream
 	s *Session
 }
 
-// liteCodes are the draft's words for those codes of moq-lite that it names otherwise.
-var liteCodes = map[session.StreamCode]moqt.StreamCode{
-	session.StreamInternal:        moqt.StreamInternalError,
-	session.StreamCancelled:       moqt.StreamCancelled,
-	session.StreamDeliveryTimeout: moqt.StreamDeliveryTimeout,
-	session.StreamSessionClosed:   moqt.StreamSessionClosed,
-	session.StreamGoingAway:       moqt.StreamGoingAway,
-	session.StreamTooFarBehind:    moqt.StreamTooFarBehind,
-	session.StreamMalformed:       moqt.StreamMalformedTrack,
-	session.StreamExpired:         moqt.StreamDeliveryTimeout,
-	session.StreamEvicted:         moqt.StreamDeliveryTimeout,
+// liteCodes translates these codes.
+var liteCodes = map[core.StreamCode]moqt.StreamCode{
+	core.StreamInternal:        moqt.StreamInternalError,
+	core.StreamCancelled:       moqt.StreamCancelled,
+	core.StreamDeliveryTimeout: moqt.StreamDeliveryTimeout,
+	core.StreamSessionClosed:   moqt.StreamSessionClosed,
+	core.StreamGoingAway:       moqt.StreamGoingAway,
+	core.StreamTooFarBehind:    moqt.StreamTooFarBehind,
+	core.StreamMalformed:       moqt.StreamMalformedTrack,
+	core.StreamExpired:         moqt.StreamDeliveryTimeout,
+	core.StreamEvicted:         moqt.StreamDeliveryTimeout,
 }
 
-func (s sendStream) Reset(code session.StreamCode) {
+func (s sendStream) Reset(code core.StreamCode) {
 	s.SendStream.Reset(s.s.streamCode(liteCodes[code]))
 }
 
-// endless is a stream that is left open for a peer that fails where one ends. It takes as
-// many groups as it lets us open streams.
-type endless struct{ session.SendStream }
+// endless is a stream that is never closed, for a peer that fails if it is. The peer receives as
+// many groups as it allows streams.
+type endless struct{ core.SendStream }
 
-func (endless) Close() error             { return nil }
-func (endless) Reset(session.StreamCode) {}
+func (endless) Close() error          { return nil }
+func (endless) Reset(core.StreamCode) {}
 
-// endlessRequest is the same for a request. What the peer sends for one that we have given up
-// is turned away.
-type endlessRequest struct{ session.Stream }
+// endlessRequest is the same for a request. If we have given it up, further data from the peer is
+// refused.
+type endlessRequest struct{ core.Stream }
 
-func (endlessRequest) Close() error             { return nil }
-func (endlessRequest) Reset(session.StreamCode) {}
+func (endlessRequest) Close() error          { return nil }
+func (endlessRequest) Reset(core.StreamCode) {}

@@ -2,24 +2,25 @@ package ietf
 
 import (
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// served is one SUBSCRIBE of the peer that we answer: the [session.Subscriber] of its
-// delivery. What its delivery comes to is read when that is done.
+// served is a subscription of the peer, the [egress.Subscriber] of its delivery. The result can be
+// read when that is done.
 type served struct {
 	v        moqt.Version
 	alias    uint64
-	priority uint8 // the publisher's, as on the wire
-	renumber bool  // objects are numbered anew where some are missing
-	bare     bool  // for a peer that is unfinished: see quirks
+	priority uint8 // publisher's priority, as encoded
+	renumber bool  // number objects without gaps
+	bare     bool  // for an unfinished peer, see quirks
 
-	standing session.Standing
+	standing egress.Standing
 	err      error // why the track failed
 }
 
-// AppendHeader begins a stream of a group's only subgroup.
+// AppendHeader appends the header of a stream with a whole group as one subgroup.
 func (v *served) AppendHeader(b []byte, r *moq.GroupReader, until int) []byte {
 	h := moqt.SubgroupHeader{
 		Alias: v.alias, Group: r.Sequence(), Priority: moqt.Some(v.priority), Properties: true,
@@ -33,10 +34,10 @@ func (v *served) AppendHeader(b []byte, r *moq.GroupReader, until int) []byte {
 	return append(append(b, head[0], 0, byte(len(head)-1)), head[1:]...)
 }
 
-// Raw is never true: the model keeps frames as moq-lite has them.
+// Raw is always false: package moq stores frames in the encoding of moq-lite.
 func (v *served) Raw(*moq.GroupReader) bool { return false }
 
-// AppendFrame appends what precedes an object's payload.
+// AppendFrame appends an object's header.
 func (v *served) AppendFrame(b []byte, p moq.Part, first bool) []byte {
 	n := readNote(p.Note, uint64(p.Index))
 	if v.renumber {
@@ -54,7 +55,7 @@ func (v *served) AppendFrame(b []byte, p moq.Part, first bool) []byte {
 	return o.Append(b, v.v, true)
 }
 
-// AppendDatagram writes a group of one object.
+// AppendDatagram appends a group of one object.
 func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
 	return moqt.Datagram{
 		Alias: v.alias, Group: g.Sequence, EndOfGroup: true, Priority: moqt.Some(v.priority),
@@ -62,29 +63,29 @@ func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
 	}.Append(b, v.v)
 }
 
-// Begins is nothing to say: the answer went before.
+// Begins does nothing, since the subscription was already answered.
 func (v *served) Begins(uint64) {}
 
 // Settle ends the subscription after the last group.
-func (v *served) Settle(at session.Standing) (over, retry bool) {
+func (v *served) Settle(at egress.Standing) (over, retry bool) {
 	v.standing = at
 	return (at.Drained || at.Reached) && !at.Open, false
 }
 
-// ranged says whether the subscription ended with the range that was asked for.
+// ranged reports whether the subscription ended with the requested range.
 func (v *served) ranged() bool { return v.standing.Reached && !v.standing.Drained }
 
-// Failed keeps why.
+// Failed stores the reason.
 func (v *served) Failed(err error) { v.err = err }
 
-// Left has nothing to add.
+// Left does nothing.
 func (v *served) Left() {}
 
-// sayEnd says on a stream of its own that no group from end on will come.
-func (v *served) sayEnd(conn session.Conn) {
+// sendEnd reports the end of the track on its own stream.
+func (v *served) sendEnd(conn core.Conn) {
 	stream, err := conn.OpenUniStream()
 	if err != nil {
-		return // the end of the subscription says it too
+		return // the end of the subscription reports it too
 	}
 	h := moqt.SubgroupHeader{
 		Alias: v.alias, Group: v.standing.End, Priority: moqt.Some(v.priority), EndOfGroup: true, FirstObject: true,

@@ -7,10 +7,10 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// serveStatus answers TRACK_STATUS with how far a track has come.
+// serveStatus answers TRACK_STATUS with the largest object of a track.
 func (s *Session) serveStatus(ctx context.Context, x exchange, m moqt.TrackStatus) error {
-	defer s.debts.Owe()()
-	asked, leave := s.attend(ctx, x, unexpected)
+	defer s.peer.Pending.Add()()
+	asked, leave := s.followRequest(ctx, x, unexpected)
 	defer leave()
 	ok, err := s.status(asked, m)
 	if err != nil {
@@ -19,7 +19,7 @@ func (s *Session) serveStatus(ctx context.Context, x exchange, m moqt.TrackStatu
 	}
 	ok.RequestID = x.id()
 	if x.send(ok) != nil {
-		x.giveUp()
+		x.cancel()
 		return nil
 	}
 	x.finish()

@@ -10,33 +10,31 @@ import (
 	"sync/atomic"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// Urgencies of control messages, which go before all content.
-const controlUrgency int8 = 0
-
-// streams has a stream for each request, from 17 on.
+// streams uses a stream for each request, from 17 on.
 type streams struct {
 	s     *Session
-	next  atomic.Uint64      // id of our next request
-	setup session.SendStream // begins with our setup, and takes our GOAWAY
+	next  atomic.Uint64   // id of our next request
+	setup core.SendStream // has our SETUP, and later a GOAWAY
 }
 
-// settleStreams exchanges the setups of 17 and later. Ours goes first on our first
-// stream: one peer looks for it only there.
+// settleStreams exchanges the setups from 17 on. Ours is sent on our first stream, because one
+// implementation expects it there.
 func (s *Session) settleStreams(ctx context.Context) error {
-	setup, err := s.conn.OpenUniStream()
+	setup, err := s.peer.Conn.OpenUniStream()
 	if err != nil {
 		return fmt.Errorf("open setup stream: %w", err)
 	}
-	setup.SetPriority(controlUrgency)
+	setup.SetPriority(peering.ControlUrgency)
 	if _, err := setup.Write(s.encode(s.setup())); err != nil {
 		return fmt.Errorf("send setup: %w", err)
 	}
 	t := &streams{s: s, setup: setup}
-	if s.cfg.Server {
+	if s.peer.Config.Server {
 		t.next.Store(1)
 	}
 	s.requests = t
@@ -45,16 +43,16 @@ func (s *Session) settleStreams(ctx context.Context) error {
 
 // open implements requests.
 func (t *streams) open(ctx context.Context, ask func(id uint64) moqt.Message) (exchange, error) {
-	stream, err := t.s.conn.OpenStream(ctx)
+	stream, err := t.s.peer.Conn.OpenStream(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("open stream: %w", err)
 	}
 	x := t.s.exchangeOn(stream, t.newID())
 	_, x.offer = ask(0).(moqt.Publish)
-	stop := context.AfterFunc(ctx, x.giveUp)
+	stop := context.AfterFunc(ctx, x.cancel)
 	defer stop()
-	if err := x.send(ask(x.number)); err != nil { // in one piece: a half one may hold up all others
-		x.giveUp()
+	if err := x.send(ask(x.number)); err != nil { // in one piece, as an incomplete request could block others
+		x.cancel()
 		return nil, fmt.Errorf("send request: %w", err)
 	}
 	return x, nil
@@ -62,63 +60,57 @@ func (t *streams) open(ctx context.Context, ask func(id uint64) moqt.Message) (e
 
 func (t *streams) newID() uint64 { return t.next.Add(2) - 2 }
 
-// run takes the peer's streams.
+// run accepts the peer's requests.
 func (t *streams) run(ctx context.Context) error { return t.s.acceptRequests(ctx) }
 
 func (t *streams) goaway(ctx context.Context, m moqt.Goaway) error {
-	stop := context.AfterFunc(ctx, func() { t.s.conn.Close(session.CodeControlTimeout, "") })
+	stop := context.AfterFunc(ctx, func() { t.s.peer.Conn.Close(core.CodeControlTimeout, "") })
 	defer stop()
 	_, err := t.setup.Write(t.s.encode(m))
 	return err
 }
 
-// acceptRequests takes the requests that come on streams of their own.
+// acceptRequests accepts requests on their own streams.
 func (s *Session) acceptRequests(ctx context.Context) error {
-	for {
-		stream, err := s.conn.AcceptStream(ctx)
-		if err != nil {
-			return fmt.Errorf("accept stream: %w", err)
-		}
-		if !s.opening.Begin(ctx) {
-			s.cfg.Counters.Limited.Over(session.LimitOpening)
-			stream.Reset(s.streamCode(moqt.StreamExcessiveLoad))
-			stream.Stop(s.streamCode(moqt.StreamExcessiveLoad))
-			continue
-		}
-		s.work.Run(func(context.Context) error { return s.takeRequest(stream) })
+	refuse := func(stream core.Stream) {
+		stream.Reset(s.streamCode(moqt.StreamExcessiveLoad))
+		stream.Stop(s.streamCode(moqt.StreamExcessiveLoad))
 	}
+	return peering.Accept(ctx, &s.peer, s.peer.Conn.AcceptStream, refuse, func(stream core.Stream) {
+		s.peer.Work.Run(func(context.Context) error { return s.takeRequest(stream) })
+	})
 }
 
-// takeRequest reads what a stream of the peer asks.
-func (s *Session) takeRequest(stream session.Stream) error {
-	defer s.opening.End()
+// takeRequest reads a request.
+func (s *Session) takeRequest(stream core.Stream) error {
+	defer s.peer.HalfOpen.End()
 	x := s.exchangeOn(stream, 0)
-	ctx, cancel := context.WithTimeoutCause(s.conn.Context(), s.cfg.Limits.Request, moq.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(s.peer.Conn.Context(), s.peer.Limits.Request, moq.ErrTimeout)
 	defer cancel()
 	m, err := x.receive(ctx)
 	switch {
-	case isViolation(err):
+	case peering.IsViolation(err):
 		return err
-	case err != nil: // that stream's loss alone
-		s.cfg.Counters.StreamsRefused.Add(1)
-		x.giveUp()
+	case err != nil: // this affects only the stream
+		s.peer.Counters.StreamsRefused.Add(1)
+		x.cancel()
 		return nil
 	}
 	id, ok := requestID(m)
 	if !ok {
-		return violated("a stream begins with %T", m)
+		return peering.Violated("a stream begins with %T", m)
 	}
 	if err := s.checkID(id); err != nil {
 		return err
 	}
 	x.number = id
 	if !s.take(x, m) {
-		s.work.Run(func(context.Context) error { s.refuse(x, kindOf(m), errTooMuch); return nil })
+		s.peer.Work.Run(func(context.Context) error { s.refuse(x, kindOf(m), errTooMuch); return nil })
 	}
 	return nil
 }
 
-// requestID is the id of a request; ok is false for other messages.
+// requestID returns the id of a request; ok is false for other messages.
 func requestID(m moqt.Message) (id uint64, ok bool) {
 	switch m := m.(type) {
 	case moqt.Subscribe:
@@ -139,27 +131,27 @@ func requestID(m moqt.Message) (id uint64, ok bool) {
 	return 0, false
 }
 
-// checkID refuses an id that only we may use: those of clients are even.
+// checkID refuses ids that only we can use. Those of clients are even.
 func (s *Session) checkID(id uint64) error {
-	if id%2 == 0 != s.cfg.Server {
-		return &violation{moqt.CloseInvalidRequestID, fmt.Errorf("request id %d is not the peer's to use", id)}
+	if id%2 == 0 != s.peer.Config.Server {
+		return violation(moqt.CloseInvalidRequestID, "request id %d is not the peer's to use", id)
 	}
 	return nil
 }
 
-// streamExchange is a request with a stream of its own.
+// streamExchange is a request with its own stream.
 type streamExchange struct {
 	s      *Session
-	stream session.Stream
+	stream core.Stream
 	r      *bufio.Reader
 	number uint64
-	offer  bool          // of a track of ours: the end of the peer's half says that it has no wishes
-	newID  func() uint64 // for updates; nil up to 16, where no request with a stream has any
-	mu     sync.Mutex    // held while something is written, so that messages stay whole
+	offer  bool          // it offers a track of ours: a FIN from the peer only means that it has no further messages
+	newID  func() uint64 // for updates; nil up to 16, where such requests have none
+	mu     sync.Mutex    // held while writing, to keep messages in one piece
 }
 
-func (s *Session) exchangeOn(stream session.Stream, id uint64) *streamExchange {
-	stream.SetPriority(controlUrgency)
+func (s *Session) exchangeOn(stream core.Stream, id uint64) *streamExchange {
+	stream.SetPriority(peering.ControlUrgency)
 	if s.quirks().unfinished {
 		stream = endlessRequest{stream}
 	}
@@ -188,25 +180,25 @@ func (x *streamExchange) receive(ctx context.Context) (moqt.Message, error) {
 	stop := context.AfterFunc(ctx, func() { x.stream.Stop(x.s.streamCode(moqt.StreamCancelled)) })
 	defer stop()
 	t, body, err := moqt.ReadMessage(x.r, x.s.v, nil)
-	var reset *session.StreamError
+	var reset *core.StreamError
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err == io.EOF && x.s.finCancels() && !x.offer:
-		return nil, errGivenUp
+		return nil, errPeerCancelled
 	case errors.As(err, &reset):
-		return nil, fmt.Errorf("%w: %w", errGivenUp, err)
+		return nil, fmt.Errorf("%w: %w", errPeerCancelled, err)
 	case err != nil:
 		return nil, err
 	}
 	return x.s.decode(t, body)
 }
 
-// finCancels says whether the peer ends a request by ending its half: up to 18, and
-// one peer on every draft.
+// finCancels reports whether a FIN from the peer ends its request: up to 18, and with one
+// implementation on all drafts.
 func (s *Session) finCancels() bool { return s.v <= moqt.Draft18 || s.quirks().finCancels }
 
-func (x *streamExchange) left() context.Context { return x.stream.Context() }
+func (x *streamExchange) ended() context.Context { return x.stream.Context() }
 
 func (x *streamExchange) finish() { x.stream.Close() }
 
@@ -215,7 +207,7 @@ func (x *streamExchange) done() {
 	x.stream.Close()
 }
 
-func (x *streamExchange) giveUp() {
+func (x *streamExchange) cancel() {
 	x.stream.Stop(x.s.streamCode(moqt.StreamCancelled))
 	x.stream.Reset(x.s.streamCode(moqt.StreamCancelled))
 }

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// takeSubgroup reads a stream of objects to its end, whatever that is.
+// takeSubgroup reads a stream of objects to its end.
 func (s *Session) takeSubgroup(in *incoming) error {
 	h, err := in.subgroupHeader(s.v, s.quirks().unfinished)
-	if isViolation(err) {
+	if peering.IsViolation(err) {
 		return err
 	}
 	if err != nil {
@@ -23,31 +24,30 @@ func (s *Session) takeSubgroup(in *incoming) error {
 	}
 	in.stream.SetReadDeadline(time.Time{})
 	in.group = h.Group
-	p, ok := s.aliases.find(s.conn.Context(), h.Alias)
+	p, ok := s.aliases.find(s.peer.Conn.Context(), h.Alias)
 	if !ok || !p.in.Begin(h.Group, in) {
-		in.stream.Stop(s.streamCode(moqt.StreamCancelled)) // left meanwhile: normal
+		in.stream.Stop(s.streamCode(moqt.StreamCancelled)) // unsubscribed in the meantime
 		return nil
 	}
 	if s.quirks().unfinished {
-		p.outdate(in)
+		p.expireOlder(in)
 	}
 	o := &objects{p: p, in: in, h: h}
-	o.g = p.gatherOf(o)
+	o.g = p.reassemblyOf(o)
 	err = o.read()
-	cut := err != nil && !isViolation(err) && s.lost(err)
+	cut := err != nil && !peering.IsViolation(err) && s.lost(err)
 	o.g.end(o, err, cut)
 	p.in.End(in, cut)
 	if err != nil && !cut {
 		in.stream.Stop(s.streamCode(moqt.StreamCancelled))
 	}
-	if isViolation(err) {
+	if peering.IsViolation(err) {
 		return err
 	}
 	return nil
 }
 
-// subgroupHeader reads what a stream of objects begins with. framed: its length follows the
-// type.
+// subgroupHeader reads the header of a stream of objects. framed: its length follows the type.
 func (in *incoming) subgroupHeader(v moqt.Version, framed bool) (moqt.SubgroupHeader, error) {
 	for framed && len(in.Have) < 3 {
 		if err := in.More(); err != nil {
@@ -57,38 +57,26 @@ func (in *incoming) subgroupHeader(v moqt.Version, framed bool) (moqt.SubgroupHe
 	if framed {
 		in.Have = slices.Delete(in.Have, 1, 3)
 	}
-	for {
-		h, n, err := moqt.ParseSubgroupHeader(in.Have, v)
-		if err != nil {
-			return h, undecodable(err)
-		}
-		if n > 0 {
-			in.Have = in.Have[n:]
-			return h, nil
-		}
-		if err := in.More(); err != nil {
-			return h, err
-		}
-	}
+	return header(in, moqt.ParseSubgroupHeader, v)
 }
 
-// objects copies the objects of one stream into a group, as bytes come.
+// objects copies the objects of a stream to a group as data arrives.
 type objects struct {
 	p    *pull
 	in   *incoming
 	h    moqt.SubgroupHeader
-	g    *gather
-	next uint64 // id of the next object, if none is passed over
-	left uint64 // payload still to come
-	skip bool   // the object came too late to be a frame
-	last uint64 // timestamp
-	over bool   // a status has said that nothing follows
+	g    *reassembly
+	next uint64 // id of the next object without a gap
+	left uint64 // remaining payload
+	skip bool   // the object came too late and is skipped
+	last uint64 // previous timestamp
+	over bool   // a status has reported that nothing follows
 }
 
-// empty says whether the stream said no more than that its group has ended.
+// empty reports whether the stream only reports the end of its group.
 func (o *objects) empty() bool { return o.h.EndOfGroup && o.next == 0 && !o.over }
 
-// read copies until the stream ends. What came with each read is shown at once.
+// read copies objects until the stream ends. Readers see the data of each read at once.
 func (o *objects) read() error {
 	for {
 		used, err := o.parse(o.in.Have)
@@ -96,16 +84,16 @@ func (o *objects) read() error {
 		if err != nil {
 			return err
 		}
-		if used > 0 && !o.in.EOF { // else it is shown with the end
+		if used > 0 && !o.in.EOF { // otherwise it becomes visible with the end
 			o.g.flush()
 		}
-		o.p.patience.Hear()
+		o.p.watchdog.Heard()
 		switch err := o.in.More(); {
 		case err == io.EOF && (len(o.in.Have) > 0 || o.left > 0):
-			return violated("a stream ended within an object")
+			return peering.Violated("a stream ended within an object")
 		case err == io.EOF:
 			return nil
-		case timedOut(err) && len(o.in.Have) == 0 && o.left == 0: // outdated
+		case peering.TimedOut(err) && len(o.in.Have) == 0 && o.left == 0: // see outdate
 			o.in.stream.Stop(o.p.s.streamCode(moqt.StreamCancelled))
 			return nil
 		case err != nil:
@@ -114,7 +102,7 @@ func (o *objects) read() error {
 	}
 }
 
-// parse takes as much of b as makes sense and returns how much that is.
+// parse uses as much of b as it can, and returns how much that is.
 func (o *objects) parse(b []byte) (used int, err error) {
 	for used < len(b) {
 		if o.left == 0 {
@@ -136,21 +124,21 @@ func (o *objects) parse(b []byte) (used int, err error) {
 	return used, nil
 }
 
-// write takes payload.
+// write copies payload.
 func (o *objects) write(b []byte) error {
 	if !o.skip {
 		if _, err := o.g.w.Write(b); err != nil {
 			return err
 		}
 	}
-	o.p.s.cfg.Counters.Ingress.Bytes.Add(uint64(len(b)))
+	o.p.s.peer.Counters.Ingress.Bytes.Add(uint64(len(b)))
 	if o.left -= uint64(len(b)); o.left == 0 && !o.skip {
 		o.g.leave(o)
 	}
 	return nil
 }
 
-// begin takes the head of an object.
+// begin reads an object's header.
 func (o *objects) begin(b []byte) (n int, err error) {
 	head, n, err := moqt.ParseObject(b, o.p.s.v, o.h.Properties)
 	if err != nil {
@@ -162,7 +150,7 @@ func (o *objects) begin(b []byte) (n int, err error) {
 	id, ok := moqt.ObjectID(o.next, head.Delta)
 	switch {
 	case !ok || o.over:
-		return 0, violated("an object after the last one")
+		return 0, peering.Violated("an object after the last one")
 	case head.Status != moqt.StatusNormal:
 		o.over = true
 		return n, o.status(head.Status, id)
@@ -175,14 +163,14 @@ func (o *objects) begin(b []byte) (n int, err error) {
 		return 0, err
 	}
 	o.next, o.left = id+1, head.Size
-	o.p.s.cfg.Counters.Ingress.Frames.Add(1)
+	o.p.s.peer.Counters.Ingress.Frames.Add(1)
 	if head.Size == 0 && !o.skip {
 		o.g.leave(o)
 	}
 	return n, nil
 }
 
-// status notes what there is no object for.
+// status handles an object that only has a status.
 func (o *objects) status(status moqt.Status, id uint64) error {
 	if status != moqt.StatusEndOfTrack {
 		return nil
@@ -197,7 +185,7 @@ func (o *objects) status(status moqt.Status, id uint64) error {
 	return nil
 }
 
-// timestamp is that of an object. One without is as old as the one before it.
+// timestamp returns the object's timestamp, or the previous one if it has none.
 func (o *objects) timestamp(properties []byte) (uint64, error) {
 	if !o.p.stamped {
 		return uint64(time.Now().UnixMilli()), nil
@@ -212,12 +200,12 @@ func (o *objects) timestamp(properties []byte) (uint64, error) {
 	return o.last, nil
 }
 
-// receiveDatagrams hands the peer's datagrams to their tracks.
+// receiveDatagrams passes datagrams on to their tracks.
 func (s *Session) receiveDatagrams(ctx context.Context) error {
 	for {
-		b, err := s.conn.ReceiveDatagram(ctx)
+		b, err := s.peer.Conn.ReceiveDatagram(ctx)
 		if err != nil {
-			return nil // the connection is over, or takes none
+			return nil // the connection has ended, or has no datagrams
 		}
 		if moqt.IsPadding(b, s.v) {
 			continue
@@ -233,7 +221,7 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 }
 
 func (p *pull) datagram(m moqt.Datagram) {
-	ingress := &p.s.cfg.Counters.Ingress
+	ingress := &p.s.peer.Counters.Ingress
 	ingress.Datagrams.Add(1)
 	ingress.Bytes.Add(uint64(len(m.Payload)))
 	at := uint64(time.Now().UnixMilli())

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// askedSource keeps what was wanted of each track when it was opened.
+// askedSource records the demand for each track when it was opened.
 type askedSource struct{ asked []moq.Demand }
 
 func (s *askedSource) Open(w *moq.TrackWriter) {
@@ -26,9 +26,9 @@ func (s *askedSource) Open(w *moq.TrackWriter) {
 
 func (s *askedSource) Fetch(moq.TrackKey, *moq.GroupWriter, uint64, uint8) func() { return nil }
 
-// TestStartIsKnownAtOnce: a relay that comes from a broken route names the group that it
-// needs next. Our own subscription has to ask for the same, so whoever opens the track
-// must see it: it asks once, and at once.
+// TestStartIsKnownAtOnce: a relay whose route has broken requests the next group that it needs. Our
+// own subscription has to request the same group, so the track's source must see it in the first
+// demand.
 func TestStartIsKnownAtOnce(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, source := newSide(t, 1), new(askedSource)
@@ -44,8 +44,8 @@ func TestStartIsKnownAtOnce(t *testing.T) {
 	})
 }
 
-// TestResumeAcrossRelay: whoever comes from a broken route gets every group from the one
-// that it names, whichever protocols the relay speaks to both sides.
+// TestResumeAcrossRelay: a reader whose route has broken gets every group from the requested one
+// on, whichever protocols the relay uses on both sides.
 func TestResumeAcrossRelay(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, way := range [][2]string{{v.ALPN(), v.ALPN()}, {liteALPN, v.ALPN()}, {v.ALPN(), liteALPN}} {
@@ -64,14 +64,14 @@ func TestResumeAcrossRelay(t *testing.T) {
 	})
 }
 
-// TestLateSubscriptionEnds: a subscription that is found only when its session is over
-// leaves nobody reading.
+// TestLateSubscriptionEnds: a subscription whose track is found only after the end of the session
+// leaves no reader behind.
 func TestLateSubscriptionEnds(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, w := served(t)
 		var c *speaker
 		server.access.Reads = func() bool {
-			c.conn.Close(session.CodeNoError, "")
+			c.conn.Close(core.CodeNoError, "")
 			time.Sleep(time.Second)
 			return true
 		}
@@ -84,8 +84,8 @@ func TestLateSubscriptionEnds(t *testing.T) {
 	})
 }
 
-// TestJoinsAtTheNewestGroup: who comes late to a track that nobody has read begins at its
-// newest group, also where the relay has to ask the publisher for it by age.
+// TestJoinsAtTheNewestGroup: a late viewer of a track that nobody has read starts at its newest
+// group, even if the relay has to request that by age.
 func TestJoinsAtTheNewestGroup(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, up := range []string{lite.V04.ALPN(), lite.V05.ALPN(), lite.V06.ALPN(), lite.V07WIP.ALPN(), v.ALPN()} {
@@ -118,7 +118,7 @@ func joinsAtTheNewestGroup(t *testing.T, up, down string) {
 		second(n)
 	}
 	m.viewer.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second}).Close()
-	for n := range uint64(5) { // until the relay has given the track up again
+	for n := range uint64(5) { // until the relay has ended its subscription
 		second(13 + n)
 	}
 	sub := m.viewer.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second})
@@ -135,8 +135,8 @@ func joinsAtTheNewestGroup(t *testing.T, up, down string) {
 	}
 }
 
-// TestFirstViewerLosesNothing: a publisher that waits for readers and then writes everything
-// at once is read whole.
+// TestFirstViewerLosesNothing: if a publisher waits for readers and then writes everything at once,
+// they get all of it.
 func TestFirstViewerLosesNothing(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, up := range []string{lite.V06.ALPN(), v.ALPN()} {

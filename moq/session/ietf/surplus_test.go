@@ -8,16 +8,16 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// TestSurplusIsRefused: what a peer announces beyond its limit is refused and counted. The session lives, and so does
-// what it announced before; when some of that ends there is room for others.
+// TestSurplusIsRefused: announcements above the peer's limit are refused and counted. The session
+// and earlier announcements continue; when some of those end, there is room for others.
 func TestSurplusIsRefused(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		relay, publisher := newSide(t, 3), newSide(t, 1)
-		relay.conf.Limits = session.Limits{Announcements: 3}
+		relay.conf.Limits = core.Limits{Announcements: 3}
 		_, served := join(t, v.ALPN(), publisher, relay)
 		first := publisher.origin.Publish("0", moq.NewBroadcast(publisher.origin.Cache(), nil))
 		for n := range 4 {
@@ -29,7 +29,7 @@ func TestSurplusIsRefused(t *testing.T) {
 		if got := relay.origin.Paths("", moq.Reader{}); fmt.Sprint(got) != "[0 1 2]" {
 			t.Errorf("the relay knows %v, want the first three", got)
 		}
-		if n := relay.counters.Limited.Of(session.LimitAnnouncements); n != 2 {
+		if n := relay.counters.Limited.Of(core.LimitAnnouncements); n != 2 {
 			t.Errorf("%d refusals counted, want 2", n)
 		}
 		first.Withdraw()
@@ -48,8 +48,8 @@ func TestSurplusIsRefused(t *testing.T) {
 	})
 }
 
-// TestPathsBeyondTheWire: a path that is too long for a namespace is not told to those who speak MoQ Transport, and one
-// that is too long from the root of the relay is refused.
+// TestPathsBeyondTheWire: a path that is too long for a namespace is not announced to peers that
+// use MoQ Transport, and one that is too long including the relay's root is refused.
 func TestPathsBeyondTheWire(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		relay, publisher, viewer := newSide(t, 3), newSide(t, 1), newSide(t, 2)
@@ -68,18 +68,18 @@ func TestPathsBeyondTheWire(t *testing.T) {
 		if len(watched.ended) > 0 || len(served.ended) > 0 {
 			t.Error("a session has ended")
 		}
-		if n := relay.counters.Limited.Of(session.LimitPaths); n != 1 {
+		if n := relay.counters.Limited.Of(core.LimitPaths); n != 1 {
 			t.Errorf("%d refusals counted, want 1", n)
 		}
 	})
 }
 
-// TestAnnouncementsAreNoRequests: a peer that advertises each broadcast with a request of its own may have as many as one
-// that lists them.
+// TestAnnouncementsAreNoRequests: a peer that advertises each broadcast with its own request can
+// have as many as one that lists them.
 func TestAnnouncementsAreNoRequests(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		relay, publisher := newSide(t, 3), newSide(t, 1)
-		relay.conf.Limits = session.Limits{Announcements: 50, Requests: 2, Subscriptions: 2}
+		relay.conf.Limits = core.Limits{Announcements: 50, Requests: 2, Subscriptions: 2}
 		join(t, v.ALPN(), publisher, relay)
 		for n := range 50 {
 			publisher.origin.Publish(fmt.Sprint(n), moq.NewBroadcast(publisher.origin.Cache(), nil))

@@ -7,13 +7,14 @@ import (
 	"sync"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// serveTracks answers SUBSCRIBE_TRACKS: the peer is offered every track below a prefix with
-// a PUBLISH, for as long as it listens.
+// serveTracks answers SUBSCRIBE_TRACKS: it offers all tracks below a prefix with PUBLISH, until the
+// peer ends the request.
 func (s *Session) serveTracks(ctx context.Context, x exchange, m moqt.SubscribeTracks) error {
 	prefix, err := m.Prefix.Path()
 	switch {
@@ -23,12 +24,12 @@ func (s *Session) serveTracks(ctx context.Context, x exchange, m moqt.SubscribeT
 	case len(m.Params.Ranges) > 0:
 		s.refuse(x, moqt.ForSubscribeNamespace, errUnsupported)
 		return nil
-	case !s.watches.Take():
-		s.cfg.Counters.Limited.Over(session.LimitAnnounceRequests)
+	case !s.peer.Watches.Take():
+		s.peer.Counters.Limited.Over(core.LimitAnnounceRequests)
 		s.refuse(x, moqt.ForSubscribeNamespace, errTooMuch)
 		return nil
 	}
-	defer s.watches.Give()
+	defer s.peer.Watches.Give()
 	release, ok := s.prefixes.claim(prefix)
 	if !ok {
 		s.refuse(x, moqt.ForSubscribeNamespace, errOverlap)
@@ -36,7 +37,7 @@ func (s *Session) serveTracks(ctx context.Context, x exchange, m moqt.SubscribeT
 	}
 	defer release()
 	c := s.newTrackWatch(x, prefix, m.Params)
-	asked, leave := s.attend(ctx, x, c.changed)
+	asked, leave := s.followRequest(ctx, x, c.changed)
 	defer leave()
 	if x.send(moqt.RequestOK{For: moqt.ForSubscribeNamespace, RequestID: x.id()}) == nil {
 		c.run(asked)
@@ -45,7 +46,7 @@ func (s *Session) serveTracks(ctx context.Context, x exchange, m moqt.SubscribeT
 	return nil
 }
 
-// prefixes are those of the tracks that the peer has asked for. They must not overlap.
+// prefixes are those for which the peer requested tracks. They must not overlap.
 type prefixes struct {
 	mu  sync.Mutex // guards all
 	all []string
@@ -71,38 +72,37 @@ func (p *prefixes) claim(prefix string) (release func(), ok bool) {
 	}, true
 }
 
-// trackWatch has the peer offered the tracks below a prefix.
+// trackWatch offers the tracks below a prefix.
 type trackWatch struct {
 	s      *Session
 	x      exchange // of the peer's request
 	prefix string   // as the peer names it
 	reader moq.Reader
 
-	mu     sync.Mutex     // guards what follows
-	wishes moqt.Params    // for each track
-	found  []moq.TrackKey // and not offered yet, with the whole path as their suffix
-	more   chan struct{}  // has a token when there is something in found
+	mu              sync.Mutex     // guards what follows
+	subscribeParams moqt.Params    // for each track
+	found           []moq.TrackKey // not offered yet; the suffix is the whole path
+	more            chan struct{}  // has a token when found is not empty
 }
 
-func (s *Session) newTrackWatch(x exchange, prefix string, wishes moqt.Params) *trackWatch {
-	return &trackWatch{s: s, x: x, prefix: prefix, reader: s.watcher(wishes.Hidden), wishes: wishes, more: make(chan struct{}, 1)}
+func (s *Session) newTrackWatch(x exchange, prefix string, subscribeParams moqt.Params) *trackWatch {
+	return &trackWatch{s: s, x: x, prefix: prefix, reader: s.watcher(subscribeParams.Hidden), subscribeParams: subscribeParams, more: make(chan struct{}, 1)}
 }
 
-// changed follows what the peer changes about its request. Tracks that it was offered before
-// stay as they are.
+// changed handles an update of the request. It does not affect tracks that were already offered.
 func (c *trackWatch) changed(m moqt.Message) error {
 	update, ok := m.(moqt.RequestUpdate)
 	if !ok {
 		return unexpected(m)
 	}
 	c.mu.Lock()
-	merge(&c.wishes.Forward, update.Params.Forward)
+	merge(&c.subscribeParams.Forward, update.Params.Forward)
 	c.mu.Unlock()
 	return answerUpdate(c.x, update)
 }
 
-// answerUpdate answers what a peer changes about a request for namespaces or tracks. Another
-// prefix would be another request: that ends this one, as the drafts want it.
+// answerUpdate answers an update of a request for namespaces or tracks. The prefix cannot be
+// changed; the drafts require to end the request in that case.
 func answerUpdate(x exchange, m moqt.RequestUpdate) error {
 	if m.Params.Prefix.OK || len(m.Params.Ranges) > 0 {
 		x.send(moqt.RequestError{RequestID: m.RequestID, Code: moqt.NotSupported, Reason: errUnsupported.Error()})
@@ -112,7 +112,7 @@ func answerUpdate(x exchange, m moqt.RequestUpdate) error {
 	return nil
 }
 
-// run offers tracks until ctx ends. What the peer reads by then goes on.
+// run offers tracks until ctx ends. Existing subscriptions continue.
 func (c *trackWatch) run(ctx context.Context) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -124,18 +124,18 @@ func (c *trackWatch) run(ctx context.Context) {
 			return
 		}
 		c.mu.Lock()
-		found, wishes := c.found, c.wishes
+		found, subscribeParams := c.found, c.subscribeParams
 		c.found = nil
 		c.mu.Unlock()
 		for _, key := range found {
-			c.offer(key, wishes)
+			c.offer(key, subscribeParams)
 		}
 	}
 }
 
-// watch follows the broadcasts below the prefix, and the tracks of each.
+// watch follows the broadcasts below the prefix and their tracks.
 func (c *trackWatch) watch(ctx context.Context) {
-	w := c.s.news(c.prefix, c.reader)
+	w := c.s.peer.Updates(c.prefix, c.reader)
 	defer w.Close()
 	type followed struct {
 		b    *moq.Broadcast
@@ -170,17 +170,16 @@ func (c *trackWatch) watch(ctx context.Context) {
 	}
 }
 
-// find takes note of a track of the broadcast at a path. No more are remembered than the peer
-// may have requests.
+// find adds a track of the broadcast at a path. It keeps no more than the peer can have requests.
 func (c *trackWatch) find(at string, key moq.TrackKey) {
 	key.Suffix = wire.JoinPath(at, key.Suffix)
-	if !c.reader.Sees(key.Suffix, wire.JoinPath(c.s.access.Root, c.prefix)) {
+	if !c.reader.Sees(key.Suffix, c.s.peer.Path(c.prefix)) {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if l := c.s.cfg.Limits; len(c.found) >= l.Subscriptions+l.Requests {
-		c.s.cfg.Counters.Limited.Over(session.LimitSubscriptions)
+	if l := c.s.peer.Limits; len(c.found) >= l.Subscriptions+l.Requests {
+		c.s.peer.Counters.Limited.Over(core.LimitSubscriptions)
 		return
 	}
 	c.found = append(c.found, key)
@@ -190,9 +189,9 @@ func (c *trackWatch) find(at string, key moq.TrackKey) {
 	}
 }
 
-// offer publishes a track to the peer, unless that reads it already. Over the bound of what
-// it may read it is told that the track is left out, where the draft has a word for it.
-func (c *trackWatch) offer(key moq.TrackKey, wishes moqt.Params) {
+// offer publishes a track to the peer, unless the peer already reads it. If the peer has too many
+// subscriptions, it is told that the track was skipped, if the draft allows that.
+func (c *trackWatch) offer(key moq.TrackKey, subscribeParams moqt.Params) {
 	s, path := c.s, c.s.relative(key.Suffix)
 	leave, first := s.reading.claim(trackName{path, key.Name})
 	if !first {
@@ -207,17 +206,17 @@ func (c *trackWatch) offer(key moq.TrackKey, wishes moqt.Params) {
 		}
 		return
 	}
-	begun := s.work.Begin(func(ctx context.Context) {
+	begun := s.peer.Work.Begin(func(ctx context.Context) {
 		defer leave()
 		defer give()
 		u := &subscription{s: s, updates: make(chan moqt.RequestUpdate)}
-		u.m = moqt.Subscribe{Track: moqt.Track{Namespace: moqt.SplitPath(path), Name: key.Name}, Params: wishes}
+		u.m = moqt.Subscribe{Track: moqt.Track{Namespace: moqt.SplitPath(path), Name: key.Name}, Params: subscribeParams}
 		err := u.publish(ctx)
-		if isViolation(err) {
-			s.fail(err)
+		if peering.IsViolation(err) {
+			s.peer.Fail(err)
 		}
 		if err != nil {
-			s.log.Debug("track not published to the peer", "err", err)
+			s.peer.Log.Debug("track not published to the peer", "err", err)
 		}
 	})
 	if !begun {
@@ -226,23 +225,23 @@ func (c *trackWatch) offer(key moq.TrackKey, wishes moqt.Params) {
 	}
 }
 
-// trackName is a track as the peer knows it.
+// trackName identifies a track for the peer.
 type trackName struct{ path, name string }
 
-// reading are the tracks that the peer reads, or is about to.
+// reading are the tracks that the peer reads, or is about to read.
 type reading struct {
 	mu     sync.Mutex // guards tracks
 	tracks map[trackName]int
 }
 
-// join says that the peer wants a track, until leave.
+// join adds a track until leave is called.
 func (r *reading) join(t trackName) (leave func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.joinLocked(t)
 }
 
-// claim is join for a track that the peer does not want yet; false: it does.
+// claim is like join, but returns false if the peer already wants the track.
 func (r *reading) claim(t trackName) (leave func(), ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,17 +9,17 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
 // offeredTrack is a PUBLISH of the server.
 type offeredTrack struct {
 	moqt.Publish
-	stream string // to answer on
+	stream string // for the answer
 }
 
-// offers are the tracks that the server has published by now.
+// offers returns the tracks that the server has published so far.
 func (s *speaker) offers() (list []offeredTrack) {
 	s.t.Helper()
 	synctest.Wait()
@@ -45,7 +45,7 @@ func (s *speaker) reply(o offeredTrack, m moqt.Message) {
 	s.say(o.stream, hex.EncodeToString(m.Append(nil, s.d)))
 }
 
-// wantTracks asks for the tracks below a prefix in the words of the draft.
+// wantTracks requests the tracks below a prefix, with the message that the draft has for it.
 func (s *speaker) wantTracks(prefix string) uint64 {
 	s.t.Helper()
 	return s.ask(func(id uint64) moqt.Message {
@@ -64,7 +64,7 @@ func names(list []offeredTrack) (all []string) {
 }
 
 // "If the SUBSCRIBE_TRACKS is successful, the publisher will send PUBLISH messages for tracks
-// within matching namespaces"; before 18 SUBSCRIBE_NAMESPACE asks for them.
+// within matching namespaces"; before 18 SUBSCRIBE_NAMESPACE requests them.
 func TestTracksAreOffered(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server, w := served(t)
@@ -101,8 +101,8 @@ func TestTracksAreOffered(t *testing.T) {
 	})
 }
 
-// Tracks that come later are offered too. One that the peer waits for is not: the relay
-// "MUST proceed with the SUBSCRIBE and MUST NOT also forward the PUBLISH to that subscriber".
+// Later tracks are offered too, except one that the peer has already subscribed to: the relay "MUST
+// proceed with the SUBSCRIBE and MUST NOT also forward the PUBLISH to that subscriber".
 func TestLaterTracksAreOffered(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server := newSide(t, 1)
@@ -119,7 +119,7 @@ func TestLaterTracksAreOffered(t *testing.T) {
 		want := []string{"audio", "text"}
 		if v >= moqt.Draft17 {
 			c.subscribe(moqt.Params{RendezvousTimeout: moqt.Some(time.Minute)})
-		} else { // where nobody can wait
+		} else { // this draft has no rendezvous
 			want = []string{"audio", "text", "v"}
 		}
 		create("v")
@@ -135,8 +135,8 @@ func TestLaterTracksAreOffered(t *testing.T) {
 	})
 }
 
-// A peer that says that it is told what it asks for, or that speaks moq-lite as well, has not
-// asked for tracks when it asks for namespaces, which up to 15 is one request.
+// Up to 15 one request asks for namespaces and tracks. It means only namespaces for peers that say
+// so in their setup, and for those that also support moq-lite.
 func TestTracksAreNotForced(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		for _, setup := range []moqt.Setup{{Solicit: moqt.Some(true)}, {Implementation: "moq-lite-rs"}} {
@@ -153,15 +153,15 @@ func TestTracksAreNotForced(t *testing.T) {
 	})
 }
 
-// "it MUST respond with REQUEST_ERROR with error code PREFIX_OVERLAP", also for what is
-// below; and what the peer may not read at a time is left out, and counted.
+// "it MUST respond with REQUEST_ERROR with error code PREFIX_OVERLAP", also for longer prefixes.
+// Tracks above the peer's limit of subscriptions are left out and counted.
 func TestTracksAreBounded(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v < moqt.Draft18 {
 			return
 		}
 		server := newSide(t, 1)
-		server.access.NoPublish, server.access.Limits = true, &session.Limits{Subscriptions: 2}
+		server.access.NoPublish, server.access.Limits = true, &core.Limits{Subscriptions: 2}
 		b := moq.NewBroadcast(server.origin.Cache(), nil)
 		server.origin.Publish(camera, b)
 		for n := range 5 {
@@ -177,7 +177,7 @@ func TestTracksAreBounded(t *testing.T) {
 				skipped++
 			}
 		}
-		if n := len(c.offers()); n != 2 || server.counters.Limited.Of(session.LimitSubscriptions) != 3 {
+		if n := len(c.offers()); n != 2 || server.counters.Limited.Of(core.LimitSubscriptions) != 3 {
 			t.Errorf("offered %d tracks, want 2; %d refusals are counted, want 3", n, server.counters.Limited.Load())
 		}
 		if skipped == 0 {
@@ -190,8 +190,8 @@ func TestTracksAreBounded(t *testing.T) {
 	})
 }
 
-// A request for namespaces or tracks may be updated: a new token costs nothing, another
-// prefix ends the request and not the session.
+// A request for namespaces or tracks can be updated: a new token is accepted, another prefix ends
+// the request but not the session.
 func TestUpdateOfNamespaces(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v < moqt.Draft18 {

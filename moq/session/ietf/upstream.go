@@ -1,106 +1,83 @@
 package ietf
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// idlePull is how long a subscription goes on that nobody reads. Who asks what a
-// track is reads it next, and a publisher that is asked twice may send twice.
+// idlePull is how long a subscription without readers continues. After asking for a track's info,
+// readers usually subscribe, and a publisher that gets two requests may send everything twice.
 const idlePull = 2 * time.Second
 
-// upstream is a namespace of the peer: it pulls tracks when they are wanted. A
-// [moq.Source].
+// upstream is a namespace of the peer, a [moq.Source].
 type upstream struct {
 	s    *Session
 	path string // as the peer names it
 
-	patience *peering.Patience // nil: it is not announced
+	watchdog *ingress.Watchdog // nil: it is not announced
 
 	stamped sync.Map // keys of tracks whose objects have timestamps
-	offered sync.Map // tracks that the peer has offered, by key
+	offered sync.Map // tracks that the peer offers, by key
 }
 
-// Source pulls what the peer has under a path, announced or not.
+// Source pulls a path of the peer, whether it is announced or not.
 func (s *Session) Source(path string) moq.Source { return &upstream{s: s, path: path} }
 
-// Open pulls a track for as long as somebody wants it.
-func (u *upstream) Open(w *moq.TrackWriter) {
-	ok := u.s.work.Begin(func(ctx context.Context) {
-		if err := u.run(ctx, w); err != nil {
-			u.fail(w, err)
-		}
-	})
-	if !ok {
-		w.Lose(moq.ErrClosed)
-	}
-}
+// Open pulls a track while it is wanted.
+func (u *upstream) Open(w *moq.TrackWriter) { u.s.peer.Pull(w, u.run, u.s.breakOff) }
 
-// fail ends a track's supply: with the session the way is lost, else the peer has
-// spoken for the publisher.
-func (u *upstream) fail(w *moq.TrackWriter, err error) {
-	u.s.countTimeout(err)
-	switch {
-	case isViolation(err):
-		u.s.fail(err)
-		w.Lose(moq.ErrClosed)
-	case u.s.lost(err):
-		w.Lose(moq.ErrClosed)
-	default:
-		w.Abort(u.s.modelError(err))
+// breakOff ends a track or group early. cut: the session has ended, so another route can continue
+// it. Otherwise the error is the publisher's.
+func (s *Session) breakOff(w ingress.Breakable, err error) (cut bool) {
+	if peering.IsViolation(err) {
+		s.peer.Fail(err)
 	}
-}
-
-// breakOff ends a group early. cut: the session is over, and the group waits for another
-// route.
-func (s *Session) breakOff(g *moq.GroupWriter, err error) (cut bool) {
-	if isViolation(err) {
-		s.fail(err)
-	}
-	if cut = isViolation(err) || s.lost(err); cut {
-		g.Lose(moq.ErrClosed)
+	if cut = peering.IsViolation(err) || s.lost(err); cut {
+		w.Lose(moq.ErrClosed)
 	} else {
-		g.Abort(s.modelError(err))
+		w.Abort(s.modelError(err))
 	}
 	return cut
 }
 
-// lost says whether err is the end of the session, and nothing that the peer said of
-// the content.
+// lost reports whether err means that the session has ended, and not something about the content.
 func (s *Session) lost(err error) bool {
-	if s.conn.Context().Err() != nil || overWith(err) {
+	if s.peer.Conn.Context().Err() != nil || core.Ended(err) {
 		return true
 	}
-	return s.modelError(err) == moq.ErrClosed && peering.EndsSoon(s.conn.Context())
+	return s.modelError(err) == moq.ErrClosed && peering.EndsSoon(s.peer.Conn.Context())
 }
 
-// track is how the peer knows a track.
+// track returns the peer's name for a track.
 func (u *upstream) track(key moq.TrackKey) moqt.Track {
 	return moqt.Track{Namespace: moqt.SplitPath(wire.JoinPath(u.path, key.Suffix)), Name: key.Name}
 }
 
-// run is the life of one track.
+// run serves a track until it ends.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
 	defer u.stamped.Delete(w.Key())
 	wanted := func(d moq.Demand) bool { return d.Holders > 0 }
-	return peering.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) { return u.pull(ctx, w, d) })
+	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) { return u.pull(ctx, w, d) })
 }
 
-// pull subscribes to the track while it is wanted. over: the track has ended, and so
-// has w; else nobody wants it now.
+// pull subscribes to the track while it is wanted. over: the track and w have ended; otherwise
+// nobody wants it now.
 func (u *upstream) pull(ctx context.Context, w *moq.TrackWriter, want moq.Demand) (over bool, err error) {
-	u.s.streams.Subscribed(int(u.s.pulls.Add(1)))
+	u.s.peer.Streams.Subscribed(int(u.s.pulls.Add(1)))
 	defer u.s.pulls.Add(-1)
 	p := &pull{
-		s: u.s, u: u, w: w, patience: u.patience, track: u.track(w.Key()), urgency: urgencyOf(want),
-		answered: make(chan struct{}, 1), in: peering.NewIntake[*incoming](floorOf(want.Start)),
+		s: u.s, u: u, w: w, watchdog: u.watchdog, track: u.track(w.Key()), urgency: urgencyOf(want),
+		answered: make(chan struct{}, 1), in: ingress.NewIntake[*incoming](floorOf(want.Start)),
 	}
 	if o, ok := u.offered.LoadAndDelete(w.Key()); ok {
 		defer close(o.(*offered).over)
@@ -118,37 +95,39 @@ func (u *upstream) pull(ctx context.Context, w *moq.TrackWriter, want moq.Demand
 	if p.stamped {
 		u.stamped.Store(w.Key(), true)
 	}
-	defer func() { p.stop(err) }()
-	ingress := &u.s.cfg.Counters.Ingress
+	defer func() {
+		p.in.Stop(cmp.Or(err, context.Cause(ctx)), func(in *incoming) { in.stream.Stop(u.s.streamCode(moqt.StreamCancelled)) })
+	}()
+	ingress := &u.s.peer.Counters.Ingress
 	ingress.SubscriptionsOpened.Add(1)
 	defer ingress.SubscriptionsClosed.Add(1)
-	defer u.s.pulled.Join(wire.JoinPath(u.path, w.Key().Suffix), &ingress.Broadcasts, &ingress.BroadcastsClosed)()
+	defer u.s.peer.Pulled.Join(wire.JoinPath(u.path, w.Key().Suffix), &ingress.Broadcasts, &ingress.BroadcastsClosed)()
 	return p.follow(ctx)
 }
 
-// floorOf is the lowest group that a subscription asks for.
+// floorOf returns the lowest group that a subscription requests.
 func floorOf(asked moq.Start) uint64 {
 	if asked.Kind == moq.StartAt {
 		return asked.Group
 	}
-	return peering.LiveEdge
+	return ingress.LiveEdge
 }
 
-// errUnwanted says that nobody waits for a track any more.
+// errUnwanted: nobody is waiting for the track any more.
 var errUnwanted = moq.ErrCancelled
 
-// ask subscribes, for as long as somebody waits for it.
+// ask subscribes while somebody is waiting.
 func (p *pull) ask(ctx context.Context, want moq.Demand) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stop := peering.WhileWanted(ctx, p.w, func() { cancel(errUnwanted) })
+	stop := ingress.WhileWanted(ctx, p.w, func() { cancel(errUnwanted) })
 	defer stop()
-	defer p.patience.Ask()()
+	defer p.watchdog.Request()()
 	x, answer, err := p.s.request(ctx, func(id uint64) moqt.Message {
-		return moqt.Subscribe{RequestID: id, Track: p.track, Params: p.s.wishes(want)}
+		return moqt.Subscribe{RequestID: id, Track: p.track, Params: p.s.subscribeParams(want)}
 	})
 	if answers(err) {
-		p.patience.Hear()
+		p.watchdog.Heard()
 	}
 	if err != nil {
 		return err
@@ -160,36 +139,36 @@ func (p *pull) ask(ctx context.Context, want moq.Demand) error {
 	return p.join(x, ok)
 }
 
-// accept reads a track that the peer has offered.
+// accept accepts a track that the peer offers.
 func (p *pull) accept(o *offered) error {
 	ok, updated, err := o.accept(p.s.v)
 	if err != nil {
 		return err
 	}
-	p.urgency, p.telling = moqt.DefaultPriority, updated
+	p.urgency, p.updating = moqt.DefaultPriority, updated
 	return p.join(o.x, ok)
 }
 
-// join makes p the reader of what the peer sends of the track.
+// join makes p the reader for the track's data.
 func (p *pull) join(x exchange, ok moqt.SubscribeOK) error {
 	p.x, p.alias = x, ok.Alias
 	if err := p.take(ok); err != nil {
-		x.giveUp()
+		x.cancel()
 		return err
 	}
-	start := ok.Params.Largest.V.Group // without it the track is empty, and begins at its first group
-	if p.in.Floor != peering.LiveEdge {
+	start := ok.Params.Largest.V.Group // without it the track is empty and begins at its first group
+	if p.in.Floor != ingress.LiveEdge {
 		start = p.in.Floor
 	}
 	p.w.SetStart(start)
 	if !p.s.aliases.add(p.alias, p) {
-		return &violation{moqt.CloseDuplicateTrackAlias, fmt.Errorf("alias %d stands for two tracks", p.alias)}
+		return violation(moqt.CloseDuplicateTrackAlias, "alias %d stands for two tracks", p.alias)
 	}
 	return nil
 }
 
-// wishes says a demand in the parameters of a subscription.
-func (s *Session) wishes(d moq.Demand) moqt.Params {
+// subscribeParams encodes a demand.
+func (s *Session) subscribeParams(d moq.Demand) moqt.Params {
 	if s.quirks().unfinished {
 		return moqt.Params{}
 	}
@@ -202,8 +181,8 @@ func (s *Session) wishes(d moq.Demand) moqt.Params {
 	return p
 }
 
-// urgencyOf is the priority of a demand as the wire has it. Who only asks what a track is
-// has none: who then reads it says.
+// urgencyOf returns the encoded priority of a demand. Requests for a track's info have none; the
+// reader that follows sets it.
 func urgencyOf(d moq.Demand) uint8 {
 	if d.Subscribers == 0 {
 		return moqt.DefaultPriority
@@ -211,10 +190,10 @@ func urgencyOf(d moq.Demand) uint8 {
 	return 255 - d.Priority
 }
 
-// longestAge is as long as any cache keeps a group.
+// longestAge is longer than any cache keeps a group.
 const longestAge = 24 * time.Hour
 
-// take reads what the answer says of the track.
+// take reads the track's info from the answer.
 func (p *pull) take(ok moqt.SubscribeOK) error {
 	if id, found := ok.Properties.Mandatory(p.s.v); found {
 		return fmt.Errorf("the track needs property %#x: %w", id, errUnsupported)

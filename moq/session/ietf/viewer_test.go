@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
-// viewer reads everything that there is, and notes it.
+// viewer reads everything that is available and records it.
 type viewer struct {
 	dialect
 	*side
@@ -48,19 +48,19 @@ func newViewer(t *testing.T, relay *side, down dialect, priority uint8) *viewer 
 	return v
 }
 
-// expectPriority demands that the publisher hears how urgent the viewer's own track is.
+// expectPriority checks that the publisher receives the priority of the viewer's own track.
 func (v *viewer) expectPriority(t *testing.T, up dialect, own *moq.TrackWriter) {
 	t.Helper()
 	want := v.priority
 	if up.name == moqt.Draft14.ALPN() && !v.ietf && v.described {
-		want = 127 // it asks what the track is before it says that, and 14 cannot change that alone
+		want = 127 // the track's info is requested before, and 14 cannot change only the priority
 	}
 	if got, _ := own.Demand(); got.Priority != want {
 		t.Errorf("%s wants its track at priority %d, and the publisher hears %d", v.name, want, got.Priority)
 	}
 }
 
-// look notes what has come since the last time.
+// look records what has arrived since the last call.
 func (v *viewer) look() {
 	for r, ok := v.sub.Next(); ok; r, ok = v.sub.Next() {
 		v.groups = append(v.groups, &viewed{GroupReader: r, said: fmt.Sprintf("group %d:", r.Sequence())})
@@ -75,7 +75,7 @@ func (v *viewer) look() {
 	}
 }
 
-// look notes the next piece; false: there is none now.
+// look records the next piece; false: there is none now.
 func (g *viewed) look() (more bool) {
 	p, state, ok, err := g.Next()
 	if p.Start {
@@ -98,7 +98,7 @@ func stamp(at uint64) string {
 	return fmt.Sprint(at)
 }
 
-// notes are all that the viewer was told, in the words of expected.
+// notes returns everything that the viewer received, in the format of expected.
 func (v *viewer) notes(t *testing.T) string {
 	info, err := v.sub.Track().Info(t.Context())
 	if err != nil {
@@ -118,7 +118,7 @@ func (v *viewer) notes(t *testing.T) string {
 	return s + fmt.Sprintf("\nfails: %s\nabsent: %s", reason(failed), reason(absent))
 }
 
-// reason is what the model calls an error.
+// reason returns package moq's name for an error.
 func reason(err error) string {
 	parts := strings.Split(fmt.Sprint(err), ": ")
 	return parts[len(parts)-1]

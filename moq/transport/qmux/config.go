@@ -7,47 +7,45 @@ import (
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
-// Pipe is a reliable, ordered channel of messages. A Conn reads with one
-// goroutine and writes with another.
+// Pipe is a reliable, ordered channel of messages. A Conn uses one goroutine to read and one to
+// write.
 type Pipe interface {
-	// ReadMessage returns the next message, valid until the next call. Where the
-	// peer ended the channel with a MoQ code the error is a *session.CloseError.
+	// ReadMessage returns the next message, which is valid until the next call. If the peer closed
+	// the channel with a MoQ code, the error is a *core.CloseError.
 	ReadMessage() ([]byte, error)
 	// WriteMessage sends p and does not keep it.
 	WriteMessage(p []byte) error
-	// Close ends the channel, telling the peer why where it can, and unblocks
-	// the other methods. It returns within a second or two whatever the peer does.
+	// Close closes the channel, tells the peer why if possible, and unblocks the other methods. It
+	// returns within two seconds, whatever the peer does.
 	Close(cause error) error
 }
 
-// Config is one side of a connection. The zero value is a legacy server; zero
-// fields take the stated defaults.
+// Config configures one side of a connection. The zero value is a legacy server. Zero fields have
+// the stated defaults.
 type Config struct {
-	// Version is the framing both sides agreed on.
+	// Version is the negotiated framing.
 	Version wire.Version
-	// Client says that we dialled: it decides the ids of our streams.
+	// Client: we opened the connection. This determines our stream ids.
 	Client bool
 
-	// Protocols are the ALPNs of which one is agreed on in band, best first: the
-	// server's order decides. Nil means that the channel has negotiated already. For
-	// byte streams, from qmux-01 on.
+	// Protocols are the ALPNs to negotiate in band, best first; the server's order decides. Nil:
+	// the channel has already negotiated. For byte streams, from qmux-01 on.
 	Protocols []string
 
-	// MaxStreams and MaxUniStreams bound the streams of each kind that the peer
-	// may have open at once. Zero means 100; 1000 in the legacy framing, whose
-	// peers do not know of a limit.
+	// MaxStreams and MaxUniStreams limit how many streams of each kind the peer can have open. Zero
+	// means 100, or 1000 in the legacy framing, whose peers know no limit.
 	MaxStreams, MaxUniStreams int
-	// ConnWindow bounds the stream data of the connection that is received and
-	// not yet read, in bytes. Zero means 1 MiB; 4 MiB in the legacy framing.
+	// ConnWindow limits the stream data of the connection that was received but not read, in bytes.
+	// Zero means 1 MiB, or 4 MiB in the legacy framing.
 	ConnWindow int
-	// StreamWindow is the same for one stream. Zero means 256 KiB; the legacy
-	// framing has ConnWindow only.
+	// StreamWindow is the same for one stream. Zero means 256 KiB. The legacy framing has only
+	// ConnWindow.
 	StreamWindow int
-	// QueueBytes bounds the stream data that is queued and not yet sent. Zero means 1 MiB.
+	// QueueBytes limits the stream data that is queued but not sent. Zero means 1 MiB.
 	QueueBytes int
 
-	// IdleTimeout ends a connection on which nothing arrives; the smaller of
-	// both sides' holds. Zero means 30 s. From qmux-01 on.
+	// IdleTimeout closes a connection when nothing has arrived for this time; the smaller value of
+	// both sides applies. Zero means 30 s. From qmux-01 on.
 	IdleTimeout time.Duration
 	// HandshakeTimeout is how long the peer's transport parameters may take.
 	// Zero means 10 s. From qmux-00 on.
@@ -56,7 +54,7 @@ type Config struct {
 	// and keep the peer from timing out. Zero means 5 s. From qmux-01 on.
 	PingInterval time.Duration
 
-	// LocalAddr and RemoteAddr are reported as they are.
+	// LocalAddr and RemoteAddr are returned by the methods of that name.
 	LocalAddr, RemoteAddr net.Addr
 }
 

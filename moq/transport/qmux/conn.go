@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
-// Conn is one qmux connection, a [session.Conn]. Its methods may be called
+// Conn is one qmux connection, a [core.Conn]. Its methods may be called
 // from any goroutine.
 type Conn struct {
 	pipe  Pipe
@@ -23,8 +23,8 @@ type Conn struct {
 	end   context.CancelCauseFunc
 	ready chan struct{} // closed once the peer's parameters are in
 
-	work chan struct{} // the writer has something to do
-	tend chan struct{} // the timekeeper's deadlines changed
+	work  chan struct{} // the writer has something to do
+	rearm chan struct{} // the deadlines of keepTime have changed
 
 	acceptBidi chan *stream
 	acceptUni  chan *recvStream
@@ -32,17 +32,17 @@ type Conn struct {
 
 	bytesSent, bytesReceived, datagramsDropped atomic.Uint64
 
-	heard atomic.Uint64 // signs of life of the peer
+	heard atomic.Uint64 // messages and other signs of life from the peer
 
 	mu sync.Mutex // guards all below, and the streams
 
 	ended bool
 	last  *wire.Close // to be sent before the end
 
-	peer    *wire.Parameters // nil until they come
+	peer    *wire.Parameters // nil until received
 	agreed  string           // of Config.Protocols
 	live    liveness
-	pongDue bool // an answer to the ping pongSeq is to be sent
+	pongDue bool // the ping pongSeq has to be answered
 	pongSeq uint64
 	pingDue bool
 
@@ -51,7 +51,7 @@ type Conn struct {
 
 	opened    [2]uint64 // streams we opened
 	openLimit [2]uint64 // streams we may open
-	openWait  gate.Gate // opens when it may be worth trying again
+	openWait  gate.Gate // opens when trying again may succeed
 
 	peerOpened [2]uint64 // streams the peer opened
 	peerLimit  [2]uint64 // streams the peer may open
@@ -71,10 +71,9 @@ type Conn struct {
 	outbox    [][]byte // datagrams
 }
 
-var _ session.Conn = (*Conn)(nil)
+var _ core.Conn = (*Conn)(nil)
 
-// New returns a connection over pipe, which it owns from now on. Nothing moves
-// until Run.
+// New returns a connection over pipe, which it then owns. Run transfers the data.
 func New(pipe Pipe, cfg Config) *Conn {
 	cfg = cfg.withDefaults()
 	c := &Conn{
@@ -82,7 +81,7 @@ func New(pipe Pipe, cfg Config) *Conn {
 		cfg:        cfg,
 		ready:      make(chan struct{}),
 		work:       make(chan struct{}, 1),
-		tend:       make(chan struct{}, 1),
+		rearm:      make(chan struct{}, 1),
 		acceptBidi: make(chan *stream, cfg.MaxStreams),
 		acceptUni:  make(chan *recvStream, cfg.MaxUniStreams),
 		datagrams:  make(chan []byte, maxDatagrams),
@@ -114,18 +113,18 @@ var unlimited = wire.Parameters{
 
 const maxCredit = 1<<62 - 1
 
-// flushTime is how long Run tries to hand the last frame to a slow peer.
+// flushTime is how long Run tries to send the last frame.
 const flushTime = time.Second
 
-// runner is a pipe with work of its own, such as keep-alive.
+// runner is a pipe that has work of its own, such as keep-alives.
 type runner interface {
 	// Run works until ctx ends.
 	Run(ctx context.Context)
 }
 
-// Run drives the connection until it ends and returns why: the cause of
-// Context. Ending ctx closes it with CodeNoError. Call it once, always, even to
-// have an earlier Close sent: it also releases the pipe.
+// Run transfers data until the connection ends, and returns the cause of Context. It closes the
+// connection with CodeNoError when ctx ends. It must be called exactly once, even after Close,
+// whose frame it sends before it releases the pipe.
 func (c *Conn) Run(ctx context.Context) error {
 	c.start()
 	var wg sync.WaitGroup
@@ -141,7 +140,7 @@ func (c *Conn) Run(ctx context.Context) error {
 	}
 	select {
 	case <-ctx.Done():
-		c.Close(session.CodeNoError, "")
+		c.Close(core.CodeNoError, "")
 	case <-c.ctx.Done():
 	}
 	wait(flushed, flushTime)
@@ -173,8 +172,8 @@ func (c *Conn) start() {
 	}
 }
 
-// Ready waits until the peer has granted streams and data, which on a QUIC
-// connection the handshake does. Streams opened before wait or get ErrNoCredit.
+// Ready waits until the peer allows streams and data; on a QUIC connection the handshake does that.
+// Before that OpenStream blocks and OpenUniStream returns ErrNoCredit.
 func (c *Conn) Ready(ctx context.Context) error {
 	select {
 	case <-c.ready:
@@ -186,21 +185,21 @@ func (c *Conn) Ready(ctx context.Context) error {
 	}
 }
 
-// Protocol is the ALPN that was agreed on in band: empty before Ready has returned nil,
-// and without Config.Protocols.
+// Protocol is the ALPN negotiated in band. It is empty without Config.Protocols, and before Ready
+// has returned nil.
 func (c *Conn) Protocol() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.agreed
 }
 
-// Close implements [session.Conn]. Data still queued is dropped.
-func (c *Conn) Close(code session.SessionCode, reason string) {
-	c.finish(&session.CloseError{Code: code, Reason: reason},
+// Close implements [core.Conn]. Queued data is discarded.
+func (c *Conn) Close(code core.SessionCode, reason string) {
+	c.finish(&core.CloseError{Code: code, Reason: reason},
 		&wire.Close{Application: true, Code: uint64(code), Reason: reason})
 }
 
-// finish ends the connection for cause, unless it is over already, after a last frame.
+// finish ends the connection, if it has not ended, and sends a last frame.
 func (c *Conn) finish(cause error, last *wire.Close) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -220,36 +219,35 @@ func (c *Conn) finishLocked(cause error, last *wire.Close) {
 	c.wakeWriterLocked()
 }
 
-// connEnd says why a connection has ended in the session's terms.
+// connEnd translates the reason why a connection ended.
 func connEnd(cause error) error {
-	var closed *session.CloseError
+	var closed *core.CloseError
 	if errors.As(cause, &closed) {
 		return closed
 	}
-	return &session.LostError{Idle: errors.Is(cause, ErrIdle), Err: cause}
+	return &core.LostError{Idle: errors.Is(cause, ErrIdle), Err: cause}
 }
 
-// violateLocked ends the connection over what the peer did.
+// violateLocked ends the connection because of a violation by the peer.
 func (c *Conn) violateLocked(err *ViolationError) {
 	c.finishLocked(err, &wire.Close{Code: codeViolation, Reason: err.Detail})
 }
 
-// Context implements [session.Conn].
+// Context implements [core.Conn].
 func (c *Conn) Context() context.Context { return c.ctx }
 
-// LocalAddr implements [session.Conn].
+// LocalAddr implements [core.Conn].
 func (c *Conn) LocalAddr() net.Addr { return c.cfg.LocalAddr }
 
-// RemoteAddr implements [session.Conn].
+// RemoteAddr implements [core.Conn].
 func (c *Conn) RemoteAddr() net.Addr { return c.cfg.RemoteAddr }
 
-// Stats implements [session.Conn]. Bytes are those of the messages. The round
-// trip is known from qmux-01 on and includes what waits ahead of a ping in the
-// socket.
-func (c *Conn) Stats() session.Stats {
+// Stats implements [core.Conn]. Bytes are those of messages. The round-trip time is known from
+// qmux-01 on, and includes the time that a ping waits in the socket.
+func (c *Conn) Stats() core.Stats {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return session.Stats{
+	return core.Stats{
 		RTT:             c.live.rtt,
 		MinRTT:          c.live.minRTT,
 		BytesSent:       c.bytesSent.Load(),
@@ -260,10 +258,10 @@ func (c *Conn) Stats() session.Stats {
 	}
 }
 
-// Heard takes note of a sign of life that is no message, such as a pong of the pipe.
+// Heard records a sign of life other than a message, such as a pong of the pipe.
 func (c *Conn) Heard() { c.heard.Add(1) }
 
-// keepTime pings, and ends the connection when the peer is gone.
+// keepTime sends pings, and ends the connection when the peer is gone.
 func (c *Conn) keepTime() {
 	timer := time.NewTimer(time.Hour)
 	timer.Stop()
@@ -275,7 +273,7 @@ func (c *Conn) keepTime() {
 		select {
 		case <-c.ctx.Done():
 			return
-		case <-c.tend:
+		case <-c.rearm:
 		case <-timer.C:
 		}
 	}

@@ -9,13 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
 var versions = []wire.Version{wire.Legacy, wire.V00, wire.V01, wire.V02}
 
-// inBubbles runs f for each version, in a bubble of fake time.
+// inBubbles runs f for each version in a bubble.
 func inBubbles(t *testing.T, vs []wire.Version, f func(t *testing.T, cfg Config)) {
 	t.Helper()
 	for _, v := range vs {
@@ -47,7 +47,7 @@ func TestStreamsBothWays(t *testing.T) {
 
 func testUni(t *testing.T, from, to *Conn) {
 	t.Helper()
-	s := must[session.SendStream](t)(from.OpenUniStream())
+	s := must[core.SendStream](t)(from.OpenUniStream())
 	if err := s.TryWrite([]byte("hello ")); err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func testUni(t *testing.T, from, to *Conn) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	r := must[session.ReceiveStream](t)(to.AcceptUniStream(t.Context()))
+	r := must[core.ReceiveStream](t)(to.AcceptUniStream(t.Context()))
 	if got := string(must[[]byte](t)(io.ReadAll(r))); got != "hello world" {
 		t.Errorf("read %q", got)
 	}
@@ -65,9 +65,9 @@ func testUni(t *testing.T, from, to *Conn) {
 
 func testBidi(t *testing.T, from, to *Conn) {
 	t.Helper()
-	a := must[session.Stream](t)(from.OpenStream(t.Context()))
+	a := must[core.Stream](t)(from.OpenStream(t.Context()))
 	must[int](t)(a.Write([]byte("ping")))
-	b := must[session.Stream](t)(to.AcceptStream(t.Context()))
+	b := must[core.Stream](t)(to.AcceptStream(t.Context()))
 	buf := make([]byte, 10)
 	n := must[int](t)(b.Read(buf))
 	must[int](t)(b.Write(bytes.ToUpper(buf[:n])))
@@ -85,41 +85,41 @@ func TestCloseCode(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		client, server := newPair(t, cfg, cfg)
 		server.Close(567, "full; retry-ms=2000")
-		server.Close(session.CodeInternal, "too late")
+		server.Close(core.CodeInternal, "too late")
 		<-client.Context().Done()
 		for c, remote := range map[*Conn]bool{client: true, server: false} {
-			var ce *session.CloseError
+			var ce *core.CloseError
 			if !errors.As(context.Cause(c.Context()), &ce) || ce.Code != 567 || ce.Reason != "full; retry-ms=2000" || ce.Remote != remote {
 				t.Errorf("cause = %#v, want code 567, remote %t", context.Cause(c.Context()), remote)
 			}
 		}
-		if _, err := client.OpenUniStream(); !errors.As(err, new(*session.CloseError)) {
+		if _, err := client.OpenUniStream(); !errors.As(err, new(*core.CloseError)) {
 			t.Errorf("OpenUniStream after the end: %v", err)
 		}
-		if _, err := client.AcceptStream(t.Context()); !errors.As(err, new(*session.CloseError)) {
+		if _, err := client.AcceptStream(t.Context()); !errors.As(err, new(*core.CloseError)) {
 			t.Errorf("AcceptStream after the end: %v", err)
 		}
 	})
 }
 
-// What came before the close is still read: a publisher may finish and leave.
+// Data that arrived before the close can still be read, as a publisher may finish and leave.
 func TestReadAfterClose(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		client, server := newPair(t, cfg, cfg)
-		s := must[session.SendStream](t)(client.OpenUniStream())
+		s := must[core.SendStream](t)(client.OpenUniStream())
 		must[int](t)(s.Write([]byte("last words")))
 		_ = s.Close()
-		open := must[session.SendStream](t)(client.OpenUniStream())
+		open := must[core.SendStream](t)(client.OpenUniStream())
 		must[int](t)(open.Write([]byte("cut")))
 		synctest.Wait()
-		client.Close(session.CodeNoError, "")
+		client.Close(core.CodeNoError, "")
 		<-server.Context().Done()
-		r := must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+		r := must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
 		if got := string(must[[]byte](t)(io.ReadAll(r))); got != "last words" {
 			t.Errorf("read %q", got)
 		}
-		r = must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
-		if got, err := io.ReadAll(r); string(got) != "cut" || !errors.As(err, new(*session.CloseError)) {
+		r = must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+		if got, err := io.ReadAll(r); string(got) != "cut" || !errors.As(err, new(*core.CloseError)) {
 			t.Errorf("read %q, %v, want an error for a stream without FIN", got, err)
 		}
 	})
@@ -137,7 +137,7 @@ func TestRunEndsWithItsContext(t *testing.T) {
 		if got := peer.expect(wire.TypeApplicationClose).(wire.Close); got.Code != 0 {
 			t.Errorf("close frame = %+v", got)
 		}
-		if err := <-done; !errors.As(err, new(*session.CloseError)) {
+		if err := <-done; !errors.As(err, new(*core.CloseError)) {
 			t.Errorf("Run = %v", err)
 		}
 	})
@@ -148,14 +148,14 @@ func TestPipeFails(t *testing.T) {
 		c, peer := newRaw(t, cfg)
 		_ = peer.pipe.Close(nil)
 		<-c.Context().Done()
-		if err := context.Cause(c.Context()); errors.As(err, new(*session.CloseError)) {
+		if err := context.Cause(c.Context()); errors.As(err, new(*core.CloseError)) {
 			t.Errorf("cause = %v, want the pipe's error", err)
 		}
 	})
 }
 
-// TestLossIsNoCleanEnd: the end of the channel ends no stream as FIN does, for whoever
-// compares and for whoever looks into what is wrapped.
+// TestLossIsNoCleanEnd: the end of the connection does not end a stream like FIN, whether the error
+// is compared or unwrapped.
 func TestLossIsNoCleanEnd(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		c, peer := newRaw(t, cfg)
@@ -163,10 +163,10 @@ func TestLossIsNoCleanEnd(t *testing.T) {
 			peer.greet(generous)
 		}
 		peer.send(wire.Stream{ID: 2, Data: []byte("half")})
-		r := must[session.ReceiveStream](t)(c.AcceptUniStream(t.Context()))
+		r := must[core.ReceiveStream](t)(c.AcceptUniStream(t.Context()))
 		_ = peer.pipe.Close(nil)
 		<-c.Context().Done()
-		var lost *session.LostError
+		var lost *core.LostError
 		if n, err := r.Read(make([]byte, 10)); n != 4 || err != nil {
 			t.Errorf("Read = %d, %v, want what came before", n, err)
 		}
@@ -190,7 +190,7 @@ func TestHandshakeTimeout(t *testing.T) {
 	})
 }
 
-// The shorter idle timeout that is set holds for both ends, from the last thing received.
+// The shorter idle timeout applies to both ends, from the last data received.
 func TestIdleTimeout(t *testing.T) {
 	tests := []struct{ peer, want time.Duration }{{0, 30 * time.Second}, {12 * time.Second, 12 * time.Second}, {time.Minute, 30 * time.Second}}
 	for _, tt := range tests {
@@ -205,7 +205,7 @@ func TestIdleTimeout(t *testing.T) {
 				begin := time.Now()
 				go drain(peer.pipe)
 				<-c.Context().Done()
-				// One send after the last receipt restarts the time as well.
+				// The first data sent after that restarts the timeout as well.
 				ping := min(5*time.Second, tt.want/3)
 				if err, took := context.Cause(c.Context()), time.Since(begin); !errors.Is(err, ErrIdle) || took < tt.want || took > tt.want+ping {
 					t.Errorf("ended after %v with %v, want idle after %v", took, err, tt.want)
@@ -268,10 +268,10 @@ func TestDatagrams(t *testing.T) {
 		if got := must[[]byte](t)(server.ReceiveDatagram(t.Context())); string(got) != "quick" {
 			t.Errorf("datagram %q", got)
 		}
-		if err := client.SendDatagram(make([]byte, wire.MaxRecord)); !errors.Is(err, session.ErrDatagramDropped) {
+		if err := client.SendDatagram(make([]byte, wire.MaxRecord)); !errors.Is(err, core.ErrDatagramDropped) {
 			t.Errorf("datagram above the record: %v", err)
 		}
-		for i := range 2 * maxDatagrams { // nobody reads: the oldest make way
+		for i := range 2 * maxDatagrams { // nobody reads: the oldest are dropped
 			_ = client.SendDatagram([]byte{byte(i)})
 			synctest.Wait()
 		}
@@ -284,7 +284,7 @@ func TestDatagrams(t *testing.T) {
 	})
 	inBubbles(t, []wire.Version{wire.Legacy, wire.V00}, func(t *testing.T, cfg Config) {
 		client, _ := newPair(t, cfg, cfg)
-		if err := client.SendDatagram([]byte("quick")); !errors.Is(err, session.ErrDatagramDropped) {
+		if err := client.SendDatagram([]byte("quick")); !errors.Is(err, core.ErrDatagramDropped) {
 			t.Errorf("SendDatagram = %v", err)
 		}
 	})

@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
 // maxDatagrams bounds the datagrams queued in each direction.
 const maxDatagrams = 64
 
-// SendDatagram implements [session.Conn]. When the queue is full p is dropped.
+// SendDatagram implements [core.Conn]. When the queue is full p is dropped.
 func (c *Conn) SendDatagram(p []byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -22,7 +22,7 @@ func (c *Conn) SendDatagram(p []byte) error {
 	if c.peer == nil || size > min(c.peer.MaxDatagramFrame, wire.MaxRecord) || len(c.outbox) >= maxDatagrams ||
 		!c.cfg.Version.Records() {
 		c.datagramsDropped.Add(1)
-		return session.ErrDatagramDropped
+		return core.ErrDatagramDropped
 	}
 	c.outbox = append(c.outbox, bytes.Clone(p))
 	c.wakeWriterLocked()
@@ -40,7 +40,7 @@ func (c *Conn) appendDatagramLocked(b []byte) []byte {
 	return d.Append(b, c.cfg.Version)
 }
 
-// receiveDatagramLocked queues a datagram; when nobody reads the oldest makes way.
+// receiveDatagramLocked queues a datagram. If the queue is full, the oldest is dropped.
 func (c *Conn) receiveDatagramLocked(f wire.Datagram) error {
 	p := bytes.Clone(f.Data)
 	for {
@@ -57,11 +57,11 @@ func (c *Conn) receiveDatagramLocked(f wire.Datagram) error {
 	}
 }
 
-// ReceiveDatagram implements [session.Conn].
+// ReceiveDatagram implements [core.Conn].
 func (c *Conn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 	return accept(ctx, c.ctx, c.datagrams)
 }
 
-// DatagramsDropped returns how many datagrams were dropped so far for a full
-// queue or for their size, both directions.
+// DatagramsDropped returns how many datagrams were dropped, in both directions, because of a full
+// queue or their size.
 func (c *Conn) DatagramsDropped() uint64 { return c.datagramsDropped.Load() }

@@ -1,5 +1,5 @@
 // Package qmux multiplexes streams and datagrams over one reliable channel of
-// messages, such as a WebSocket: a [session.Conn] where QUIC cannot pass.
+// messages, such as a WebSocket: a [core.Conn] where QUIC cannot pass.
 //
 // A [Conn] comes from [New] and does nothing until its caller runs [Conn.Run],
 // which blocks for the life of the connection and owns its goroutines: one

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
 var (
@@ -59,21 +59,21 @@ func (e *RemoteError) Error() string {
 }
 
 // remoteStreamError is the peer's reset or stop.
-func remoteStreamError(code uint64) *session.StreamError {
+func remoteStreamError(code uint64) *core.StreamError {
 	if code > math.MaxUint32 {
-		return &session.StreamError{Code: session.StreamCancelled, Remote: true}
+		return &core.StreamError{Code: core.StreamCancelled, Remote: true}
 	}
-	return &session.StreamError{Code: session.StreamCode(code), Coded: true, Remote: true}
+	return &core.StreamError{Code: core.StreamCode(code), Coded: true, Remote: true}
 }
 
-func localStreamError(code session.StreamCode) *session.StreamError {
-	return &session.StreamError{Code: code, Coded: true}
+func localStreamError(code core.StreamCode) *core.StreamError {
+	return &core.StreamError{Code: code, Coded: true}
 }
 
 // remoteCloseError is the peer's APPLICATION_CLOSE.
-func remoteCloseError(code uint64, reason string) *session.CloseError {
-	return &session.CloseError{
-		Code:   session.SessionCode(min(code, math.MaxUint32)),
+func remoteCloseError(code uint64, reason string) *core.CloseError {
+	return &core.CloseError{
+		Code:   core.SessionCode(min(code, math.MaxUint32)),
 		Reason: reason,
 		Remote: true,
 	}

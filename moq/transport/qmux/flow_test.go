@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
@@ -19,34 +19,34 @@ func TestStreamWindowStalls(t *testing.T) {
 	inBubbles(t, withCredit, func(t *testing.T, cfg Config) {
 		cfg.StreamWindow = 1000
 		client, server := newPair(t, cfg, cfg)
-		s := must[session.SendStream](t)(client.OpenUniStream())
-		if err := s.TryWrite(make([]byte, 1001)); err != session.ErrNoCredit {
+		s := must[core.SendStream](t)(client.OpenUniStream())
+		if err := s.TryWrite(make([]byte, 1001)); err != core.ErrNoCredit {
 			t.Errorf("TryWrite above the window: %v", err)
 		}
 		if err := s.TryWrite(make([]byte, 1000)); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.TryWrite([]byte{1}); err != session.ErrNoCredit {
+		if err := s.TryWrite([]byte{1}); err != core.ErrNoCredit {
 			t.Errorf("TryWrite into a full window: %v", err)
 		}
-		r := must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+		r := must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
 		must[int](t)(io.ReadFull(r, make([]byte, 500)))
 		synctest.Wait()
 		if err := s.TryWrite(make([]byte, 500)); err != nil {
 			t.Errorf("TryWrite after 500 were read: %v", err)
 		}
-		if err := s.TryWrite([]byte{1}); err != session.ErrNoCredit {
+		if err := s.TryWrite([]byte{1}); err != core.ErrNoCredit {
 			t.Errorf("TryWrite into a full window: %v", err)
 		}
 	})
 }
 
-// Write carries any amount through small windows, intact.
+// Write transfers any amount through small windows, intact.
 func TestWriteThroughSmallWindows(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		cfg.StreamWindow, cfg.ConnWindow, cfg.QueueBytes = 5000, 9000, 4000
 		if cfg.Version == wire.Legacy {
-			cfg.ConnWindow = 0 // a peer without flow control takes what comes
+			cfg.ConnWindow = 0 // a peer without flow control accepts everything
 		}
 		client, server := newPair(t, cfg, cfg)
 		data := make([]byte, 300_000)
@@ -55,7 +55,7 @@ func TestWriteThroughSmallWindows(t *testing.T) {
 		}
 		var wg sync.WaitGroup
 		for range 3 {
-			s := must[session.SendStream](t)(client.OpenUniStream())
+			s := must[core.SendStream](t)(client.OpenUniStream())
 			wg.Go(func() {
 				if n, err := s.Write(data); n != len(data) || err != nil {
 					t.Errorf("Write = %d, %v", n, err)
@@ -63,7 +63,7 @@ func TestWriteThroughSmallWindows(t *testing.T) {
 				_ = s.Close()
 			})
 			wg.Go(func() {
-				r := must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+				r := must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
 				if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, data) {
 					t.Errorf("read %d bytes, %v, want %d equal ones", len(got), err, len(data))
 				}
@@ -77,20 +77,20 @@ func TestStreamLimits(t *testing.T) {
 	inBubbles(t, withCredit, func(t *testing.T, cfg Config) {
 		client, server := newPair(t, cfg, cfg)
 		for i := range 100 {
-			s := must[session.SendStream](t)(client.OpenUniStream())
+			s := must[core.SendStream](t)(client.OpenUniStream())
 			if err := s.TryWrite([]byte{byte(i)}); err != nil {
 				t.Fatal(err)
 			}
 			_ = s.Close()
 		}
-		if _, err := client.OpenUniStream(); err != session.ErrNoCredit {
+		if _, err := client.OpenUniStream(); err != core.ErrNoCredit {
 			t.Errorf("stream 101: %v", err)
 		}
-		r := must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+		r := must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
 		must[[]byte](t)(io.ReadAll(r))
 		synctest.Wait()
-		must[session.SendStream](t)(client.OpenUniStream())
-		if _, err := client.OpenUniStream(); err != session.ErrNoCredit {
+		must[core.SendStream](t)(client.OpenUniStream())
+		if _, err := client.OpenUniStream(); err != core.ErrNoCredit {
 			t.Errorf("stream 102 with one slot back: %v", err)
 		}
 	})
@@ -100,7 +100,7 @@ func TestOpenStreamWaits(t *testing.T) {
 	inBubbles(t, withCredit, func(t *testing.T, cfg Config) {
 		cfg.MaxStreams = 1
 		client, server := newPair(t, cfg, cfg)
-		first := must[session.Stream](t)(client.OpenStream(t.Context()))
+		first := must[core.Stream](t)(client.OpenStream(t.Context()))
 		must[int](t)(first.Write([]byte("x")))
 		_ = first.Close()
 		opened := make(chan error)
@@ -108,7 +108,7 @@ func TestOpenStreamWaits(t *testing.T) {
 			_, err := client.OpenStream(t.Context())
 			opened <- err
 		}()
-		peer := must[session.Stream](t)(server.AcceptStream(t.Context()))
+		peer := must[core.Stream](t)(server.AcceptStream(t.Context()))
 		must[[]byte](t)(io.ReadAll(peer))
 		synctest.Wait()
 		select {
@@ -123,25 +123,25 @@ func TestOpenStreamWaits(t *testing.T) {
 	})
 }
 
-// Credit for the bytes of stopped streams comes back: a publisher whose viewers
-// vanish mid-group must not hang.
+// Credit for the bytes of stopped streams is returned. Otherwise a publisher would hang after
+// viewers have left in the middle of groups.
 func TestStoppedStreamsLeakNoCredit(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		client, server := newPair(t, cfg, cfg)
 		chunk := make([]byte, 20_000)
 		for i := range 1000 {
-			s := must[session.SendStream](t)(client.OpenUniStream())
+			s := must[core.SendStream](t)(client.OpenUniStream())
 			must[int](t)(s.Write(chunk))
-			r := must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+			r := must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
 			switch i % 3 {
 			case 1:
 				must[int](t)(io.ReadFull(r, make([]byte, 5000)))
 			case 2:
 				synctest.Wait()
 			}
-			r.Stop(session.StreamCancelled)
+			r.Stop(core.StreamCancelled)
 			for { // until the stop arrives
-				if err := s.TryWrite(chunk[:100]); err != nil && err != session.ErrNoCredit {
+				if err := s.TryWrite(chunk[:100]); err != nil && err != core.ErrNoCredit {
 					break
 				}
 				synctest.Wait()
@@ -169,16 +169,17 @@ func TestStoppedStreamsLeakNoCredit(t *testing.T) {
 	})
 }
 
-// A reset stream counts with its final size: what never came uses up no credit for good.
+// A reset stream counts with its final size: data that never arrived does not use up credit for
+// good.
 func TestResetCreditsFinalSize(t *testing.T) {
 	for _, final := range []uint64{0, 300, 900} {
 		synctest.Test(t, func(t *testing.T) {
 			c, peer := newRaw(t, Config{Version: wire.V01, ConnWindow: 1000})
 			peer.greet(generous)
 			peer.send(wire.Stream{ID: 2, Data: make([]byte, 300)}, wire.ResetStream{ID: 2, Code: 5, FinalSize: final})
-			r := must[session.ReceiveStream](t)(c.AcceptUniStream(t.Context()))
-			var se *session.StreamError
-			if _, err := r.Read(make([]byte, 10)); !errors.As(err, &se) || se.Code != session.StreamTooFarBehind || !se.Remote || !se.Coded {
+			r := must[core.ReceiveStream](t)(c.AcceptUniStream(t.Context()))
+			var se *core.StreamError
+			if _, err := r.Read(make([]byte, 10)); !errors.As(err, &se) || se.Code != core.StreamTooFarBehind || !se.Remote || !se.Coded {
 				t.Errorf("Read = %v", err)
 			}
 			c.mu.Lock()
@@ -196,18 +197,18 @@ func TestResetReturnsQueuedCredit(t *testing.T) {
 		_ = pb
 		c := New(pa, Config{Version: wire.V01})
 		c.receive(generous.Append(nil, wire.V01))
-		s := must[session.SendStream](t)(c.OpenUniStream())
+		s := must[core.SendStream](t)(c.OpenUniStream())
 		if err := s.TryWrite(make([]byte, 1000)); err != nil {
 			t.Fatal(err)
 		}
-		s.Reset(session.StreamExpired)
+		s.Reset(core.StreamExpired)
 		if c.credit.used != 0 || c.queued != 0 {
 			t.Errorf("after the reset %d bytes of credit and %d of the queue are taken", c.credit.used, c.queued)
 		}
 		if got := c.Stats().BytesDropped; got != 1000 {
 			t.Errorf("%d bytes dropped, want 1000", got)
 		}
-		if err := s.TryWrite([]byte{1}); !errors.As(err, new(*session.StreamError)) {
+		if err := s.TryWrite([]byte{1}); !errors.As(err, new(*core.StreamError)) {
 			t.Errorf("TryWrite after Reset = %v", err)
 		}
 		m, _ := c.nextMessage(nil)
@@ -221,14 +222,14 @@ func TestResetReturnsQueuedCredit(t *testing.T) {
 func TestStopEndsWriter(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		client, server := newPair(t, cfg, cfg)
-		s := must[session.Stream](t)(client.OpenStream(t.Context()))
+		s := must[core.Stream](t)(client.OpenStream(t.Context()))
 		ctx := s.(*stream).Context()
 		must[int](t)(s.Write([]byte("x")))
-		peer := must[session.Stream](t)(server.AcceptStream(t.Context()))
-		peer.Stop(session.StreamNotFound)
+		peer := must[core.Stream](t)(server.AcceptStream(t.Context()))
+		peer.Stop(core.StreamNotFound)
 		<-ctx.Done()
-		var se *session.StreamError
-		if _, err := s.Write([]byte("y")); !errors.As(err, &se) || se.Code != session.StreamNotFound || !se.Remote {
+		var se *core.StreamError
+		if _, err := s.Write([]byte("y")); !errors.As(err, &se) || se.Code != core.StreamNotFound || !se.Remote {
 			t.Errorf("Write = %v", err)
 		}
 		if _, err := peer.Read(make([]byte, 1)); !errors.As(err, &se) || se.Remote {
@@ -242,9 +243,9 @@ func TestStopEndsWriter(t *testing.T) {
 func TestReadDeadline(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		client, server := newPair(t, cfg, cfg)
-		s := must[session.SendStream](t)(client.OpenUniStream())
+		s := must[core.SendStream](t)(client.OpenUniStream())
 		must[int](t)(s.Write([]byte("x")))
-		r := must[session.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
+		r := must[core.ReceiveStream](t)(server.AcceptUniStream(t.Context()))
 		must[int](t)(r.Read(make([]byte, 8)))
 		begin := time.Now()
 		_ = r.SetReadDeadline(begin.Add(time.Second))

@@ -10,7 +10,7 @@ func TestLivenessIdle(t *testing.T) {
 	at := func(s int) time.Time { return start.Add(time.Duration(s) * time.Second) }
 	l := liveness{idle: 30 * time.Second}
 	l.received(at(0))
-	l.sent(at(10)) // the first since the receipt: the peer may answer until 40
+	l.sent(at(10)) // the first since the receipt: the peer can answer until 40
 	l.sent(at(20))
 	if got := l.next(); got != at(40) {
 		t.Errorf("next = %v, want %v", got, at(40))

@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
@@ -18,8 +18,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var errPipeClosed = errors.New("pipe closed")
 
-// fakePipe is one end of a channel in memory. A few messages fit; then writers
-// wait, as on a socket whose other end does not read.
+// fakePipe is one end of a channel in memory. It holds a few messages; then writers block, as on a
+// socket whose other end does not read.
 type fakePipe struct {
 	in        <-chan []byte
 	out       chan<- []byte
@@ -79,7 +79,7 @@ func start(t testing.TB, c *Conn) {
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = c.Run(context.Background()) })
 	t.Cleanup(func() {
-		c.Close(session.CodeNoError, "test over")
+		c.Close(core.CodeNoError, "test over")
 		wg.Wait()
 	})
 }
@@ -100,7 +100,7 @@ func newPair(t testing.TB, client, server Config) (a, b *Conn) {
 	return a, b
 }
 
-// rawPeer is the other end of a Conn, played by the test frame by frame.
+// rawPeer is the other end of a Conn, controlled by the test frame by frame.
 type rawPeer struct {
 	t    testing.TB
 	v    wire.Version
@@ -154,7 +154,7 @@ func (p *rawPeer) sendBytes(b []byte) {
 	}
 }
 
-// expect reads frames until one of the type comes, and returns it.
+// expect reads frames until one of the type arrives, and returns it.
 func (p *rawPeer) expect(want wire.Type) any {
 	p.t.Helper()
 	for {

@@ -10,8 +10,8 @@ import (
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
-// readLoop is the one reader of the pipe. It reads on after the connection
-// ended, so that the peer can get rid of what it sends and close in peace.
+// readLoop reads the pipe. It continues after the connection has ended, so that the peer can send
+// the rest of its data and close normally.
 func (c *Conn) readLoop() {
 	for {
 		message, err := c.pipe.ReadMessage()
@@ -164,8 +164,8 @@ func (c *Conn) receiveCloseLocked(f wire.Close) error {
 	return nil
 }
 
-// receivePingLocked keeps one answer at most, the newest: pings cost a peer
-// more than they cost us. Only qmux-02 orders them.
+// receivePingLocked keeps only one answer, to the newest ping, so that pings cost the peer more
+// than us. Only qmux-02 requires their order.
 func (c *Conn) receivePingLocked(f wire.Ping) error {
 	strict := c.cfg.Version == wire.V02
 	if f.Response {
@@ -238,7 +238,7 @@ func (c *Conn) setPeerLocked(p wire.Parameters) {
 	c.writable.Broadcast()
 	c.openWait.Open()
 	select {
-	case c.tend <- struct{}{}:
+	case c.rearm <- struct{}{}:
 	default:
 	}
 }
@@ -251,8 +251,8 @@ func (c *Conn) setTimersLocked(peerIdle time.Duration) {
 	c.live.ping = min(c.cfg.PingInterval, c.live.idle/3)
 }
 
-// overrun is a peer's sending more than there is room for: a breach where it
-// knew the limit.
+// overrun is an error because the peer has sent more than there is room for. It is a violation if
+// the peer knew the limit.
 func (c *Conn) overrun(v Violation, format string, args ...any) error {
 	if c.cfg.Version == wire.Legacy {
 		v = Overrun

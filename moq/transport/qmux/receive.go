@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
@@ -31,7 +31,7 @@ type recvStream struct {
 	timer    *time.Timer // wakes the reader at deadline
 }
 
-// Read implements [session.ReceiveStream]. After the end of the connection it
+// Read implements [core.ReceiveStream]. After the end of the connection it
 // still returns what came before.
 func (s *recvStream) Read(p []byte) (int, error) {
 	s.c.mu.Lock()
@@ -135,8 +135,8 @@ func (s *recvStream) dropLocked(err error, missing uint64) {
 	s.readable.Broadcast()
 }
 
-// Stop implements [session.ReceiveStream].
-func (s *recvStream) Stop(code session.StreamCode) {
+// Stop implements [core.ReceiveStream].
+func (s *recvStream) Stop(code core.StreamCode) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 	if s.done {
@@ -164,7 +164,7 @@ func (s *recvStream) doneLocked() {
 	s.c.dropRecvLocked(s)
 }
 
-// SetReadDeadline implements [session.ReceiveStream]. Read then returns
+// SetReadDeadline implements [core.ReceiveStream]. Read then returns
 // os.ErrDeadlineExceeded; the zero time means never.
 func (s *recvStream) SetReadDeadline(t time.Time) error {
 	s.c.mu.Lock()

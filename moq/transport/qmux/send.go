@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
 // sendStream is the sending half of a stream. Conn.mu guards it.
@@ -34,7 +34,7 @@ var errWriteAfterClose = errors.New("write after close")
 // maxKeptBuffer is the largest drained buffer that a stream keeps, in bytes.
 const maxKeptBuffer = 64 << 10
 
-// Write implements [session.SendStream].
+// Write implements [core.SendStream].
 func (s *sendStream) Write(p []byte) (int, error) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -56,7 +56,7 @@ func (s *sendStream) Write(p []byte) (int, error) {
 	}
 }
 
-// TryWrite implements [session.SendStream]. More than Config.QueueBytes never fits.
+// TryWrite implements [core.SendStream]. More than Config.QueueBytes never fits.
 func (s *sendStream) TryWrite(p []byte) error {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -64,7 +64,7 @@ func (s *sendStream) TryWrite(p []byte) error {
 		return err
 	}
 	if len(p) > s.roomLocked(s.c.cfg.QueueBytes) {
-		return session.ErrNoCredit
+		return core.ErrNoCredit
 	}
 	s.queueLocked(p)
 	return nil
@@ -117,7 +117,7 @@ func (s *sendStream) consume(n int) {
 	}
 }
 
-// Close implements [session.SendStream].
+// Close implements [core.SendStream].
 func (s *sendStream) Close() error {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -131,8 +131,8 @@ func (s *sendStream) Close() error {
 	return nil
 }
 
-// Reset implements [session.SendStream].
-func (s *sendStream) Reset(code session.StreamCode) {
+// Reset implements [core.SendStream].
+func (s *sendStream) Reset(code core.StreamCode) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 	s.resetLocked(uint64(code), localStreamError(code))
@@ -158,14 +158,14 @@ func (s *sendStream) resetLocked(code uint64, err error) {
 	s.c.wakeWriterLocked()
 }
 
-// SetPriority implements [session.SendStream].
+// SetPriority implements [core.SendStream].
 func (s *sendStream) SetPriority(urgency int8) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
 	s.c.schedule.rank(s, urgency)
 }
 
-// Context implements [session.SendStream].
+// Context implements [core.SendStream].
 func (s *sendStream) Context() context.Context {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()

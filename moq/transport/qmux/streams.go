@@ -3,7 +3,7 @@ package qmux
 import (
 	"context"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
@@ -14,17 +14,17 @@ type stream struct {
 }
 
 var (
-	_ session.Stream        = (*stream)(nil)
-	_ session.SendStream    = (*sendStream)(nil)
-	_ session.ReceiveStream = (*recvStream)(nil)
+	_ core.Stream        = (*stream)(nil)
+	_ core.SendStream    = (*sendStream)(nil)
+	_ core.ReceiveStream = (*recvStream)(nil)
 )
 
 // maxSends bounds the streams whose last frame is not written yet. A peer that
 // grants streams without end and reads nothing gets no more of them.
 const maxSends = 1 << 14
 
-// OpenStream implements [session.Conn].
-func (c *Conn) OpenStream(ctx context.Context) (session.Stream, error) {
+// OpenStream implements [core.Conn].
+func (c *Conn) OpenStream(ctx context.Context) (core.Stream, error) {
 	for {
 		s, retry, err := c.openBidi()
 		if err != nil {
@@ -60,15 +60,15 @@ func (c *Conn) openBidi() (*stream, <-chan struct{}, error) {
 	return s, nil, nil
 }
 
-// OpenUniStream implements [session.Conn].
-func (c *Conn) OpenUniStream() (session.SendStream, error) {
+// OpenUniStream implements [core.Conn].
+func (c *Conn) OpenUniStream() (core.SendStream, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ended {
 		return nil, context.Cause(c.ctx)
 	}
 	if !c.mayOpenLocked(uni) {
-		return nil, session.ErrNoCredit
+		return nil, core.ErrNoCredit
 	}
 	s := new(sendStream)
 	c.addSendLocked(s, c.openIDLocked(uni))
@@ -85,8 +85,8 @@ func (c *Conn) openIDLocked(k kind) uint64 {
 	return id
 }
 
-// AcceptStream implements [session.Conn].
-func (c *Conn) AcceptStream(ctx context.Context) (session.Stream, error) {
+// AcceptStream implements [core.Conn].
+func (c *Conn) AcceptStream(ctx context.Context) (core.Stream, error) {
 	s, err := accept(ctx, c.ctx, c.acceptBidi)
 	if err != nil {
 		return nil, err
@@ -94,8 +94,8 @@ func (c *Conn) AcceptStream(ctx context.Context) (session.Stream, error) {
 	return s, nil
 }
 
-// AcceptUniStream implements [session.Conn].
-func (c *Conn) AcceptUniStream(ctx context.Context) (session.ReceiveStream, error) {
+// AcceptUniStream implements [core.Conn].
+func (c *Conn) AcceptUniStream(ctx context.Context) (core.ReceiveStream, error) {
 	s, err := accept(ctx, c.ctx, c.acceptUni)
 	if err != nil {
 		return nil, err

@@ -9,11 +9,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
-// idleConn is a connection nobody runs: what is queued stays, for nextMessage.
+// idleConn returns a connection that does not run: queued data stays, for nextMessage.
 func idleConn(t testing.TB, cfg Config) *Conn {
 	t.Helper()
 	pa, _ := newPipes()
@@ -52,9 +52,9 @@ func sent(t testing.TB, c *Conn) (messages [][]wire.Stream) {
 	}
 }
 
-func queueUni(t testing.TB, c *Conn, urgency int8, size int) session.SendStream {
+func queueUni(t testing.TB, c *Conn, urgency int8, size int) core.SendStream {
 	t.Helper()
-	s := must[session.SendStream](t)(c.OpenUniStream())
+	s := must[core.SendStream](t)(c.OpenUniStream())
 	s.SetPriority(urgency)
 	if err := s.TryWrite(make([]byte, size)); err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestUrgencyOrder(t *testing.T) {
 	for _, urgency := range []int8{7, 3, 0, 3, 99, -5} {
 		queueUni(t, c, urgency, 10)
 	}
-	late := queueUni(t, c, 7, 10) // ranked again while it waits
+	late := queueUni(t, c, 7, 10) // its priority changes while it waits
 	late.SetPriority(1)
 	var got []uint64
 	for _, m := range sent(t, c) {
@@ -95,7 +95,7 @@ func TestStreamsOfOneUrgencyTakeTurns(t *testing.T) {
 	}
 }
 
-// Small frames share a message where the version allows it.
+// Small frames share a message if the version allows it.
 func TestCoalescing(t *testing.T) {
 	for v, want := range map[wire.Version]int{wire.Legacy: 10, wire.V00: 10, wire.V01: 1, wire.V02: 1} {
 		c := idleConn(t, Config{Version: v, Client: true})
@@ -119,11 +119,11 @@ func TestCoalescing(t *testing.T) {
 	}
 }
 
-// Control is sent before data, whatever waits.
+// Control frames are sent before data, however much is queued.
 func TestControlGoesFirst(t *testing.T) {
 	c := idleConn(t, Config{Version: wire.V00, Client: true})
 	queueUni(t, c, 0, 10)
-	queueUni(t, c, 0, 10).Reset(session.StreamExpired)
+	queueUni(t, c, 0, 10).Reset(core.StreamExpired)
 	m, _ := c.nextMessage(nil)
 	r := wire.NewReader(wire.V00, m)
 	if typ, err := r.Next(); typ != wire.TypeResetStream || err != nil {
@@ -131,7 +131,7 @@ func TestControlGoesFirst(t *testing.T) {
 	}
 }
 
-// A peer that reads nothing holds up its own writers and nobody else.
+// A peer that reads nothing blocks only its own writers.
 func TestStuckPeer(t *testing.T) {
 	inBubbles(t, versions, func(t *testing.T, cfg Config) {
 		cfg.QueueBytes = 100_000
@@ -142,7 +142,7 @@ func TestStuckPeer(t *testing.T) {
 		if err := stuck.Ready(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		bulk := must[session.SendStream](t)(stuck.OpenUniStream())
+		bulk := must[core.SendStream](t)(stuck.OpenUniStream())
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			if _, err := bulk.Write(make([]byte, 1<<20)); err == nil {
@@ -150,13 +150,13 @@ func TestStuckPeer(t *testing.T) {
 			}
 		})
 		synctest.Wait() // writer and bulk are stuck
-		small := must[session.SendStream](t)(stuck.OpenUniStream())
+		small := must[core.SendStream](t)(stuck.OpenUniStream())
 		if err := small.TryWrite(make([]byte, 10_000)); err != nil {
 			t.Errorf("bulk data left no room: %v", err)
 		}
 		for range 20 {
 			if err := small.TryWrite(make([]byte, 10_000)); err != nil {
-				if !errors.Is(err, session.ErrNoCredit) {
+				if !errors.Is(err, core.ErrNoCredit) {
 					t.Errorf("TryWrite = %v", err)
 				}
 				break
@@ -167,9 +167,9 @@ func TestStuckPeer(t *testing.T) {
 			t.Errorf("%d bytes queued, bound %d", stuck.queued, cfg.QueueBytes)
 		}
 		stuck.mu.Unlock()
-		small.Reset(session.StreamTooFarBehind)
+		small.Reset(core.StreamTooFarBehind)
 		begin := time.Now()
-		stuck.Close(session.CodeNoError, "")
+		stuck.Close(core.CodeNoError, "")
 		wg.Wait()
 		if took := time.Since(begin); took != 0 {
 			t.Errorf("Write ended %v after Close", took)
@@ -177,7 +177,7 @@ func TestStuckPeer(t *testing.T) {
 	})
 }
 
-// A peer that grants streams for ever and reads nothing gets a bounded number.
+// A peer that grants streams endlessly but reads nothing gets a limited number.
 func TestOpenIsBounded(t *testing.T) {
 	endless := generous
 	endless.MaxStreamsUni = 1 << 50
@@ -185,14 +185,14 @@ func TestOpenIsBounded(t *testing.T) {
 	c := New(pa, Config{Version: wire.V01})
 	c.receive(endless.Append(nil, wire.V01))
 	for range maxSends {
-		s := must[session.SendStream](t)(c.OpenUniStream())
-		s.Reset(session.StreamCancelled)
+		s := must[core.SendStream](t)(c.OpenUniStream())
+		s.Reset(core.StreamCancelled)
 	}
-	if _, err := c.OpenUniStream(); err != session.ErrNoCredit {
+	if _, err := c.OpenUniStream(); err != core.ErrNoCredit {
 		t.Errorf("OpenUniStream = %v", err)
 	}
 	c.nextMessage(nil)
-	must[session.SendStream](t)(c.OpenUniStream())
+	must[core.SendStream](t)(c.OpenUniStream())
 }
 
 func TestWriteAfterEnd(t *testing.T) {
@@ -209,7 +209,7 @@ func TestWriteAfterEnd(t *testing.T) {
 		t.Errorf("second Close = %v", err)
 	}
 	sent(t, c)
-	s.Reset(session.StreamCancelled) // after the FIN: nothing to abandon
+	s.Reset(core.StreamCancelled) // after the FIN: nothing to abandon
 	if m, _ := c.nextMessage(nil); len(m) != 0 {
 		t.Errorf("sent %x after the FIN", m)
 	}
@@ -235,10 +235,10 @@ func BenchmarkTryWriteUni(b *testing.B) {
 			b.SetBytes(int64(len(p)))
 			for b.Loop() {
 				s, err := c.OpenUniStream()
-				for err != nil { // the writer is behind
+				for err != nil { // the writer has not caught up
 					s, err = c.OpenUniStream()
 				}
-				if s.TryWrite(p) == session.ErrNoCredit {
+				if s.TryWrite(p) == core.ErrNoCredit {
 					if _, err := s.Write(p); err != nil {
 						b.Fatal(err)
 					}

@@ -1,9 +1,8 @@
-// Package socket carries qmux over TCP and Unix sockets: in plain text, for peers
-// on one machine or on a network that protects what it carries, or in TLS.
+// Package socket carries qmux over TCP and Unix sockets, with TLS or in plain text for peers on the
+// same machine or in a protected network.
 //
-// The framing is qmux-01, each record with its size in front. Which version of MoQ
-// is spoken is agreed in band, by the transport parameters (see
-// [qmux.Config.Protocols]), or by TLS (see [ALPNs]).
+// The framing is qmux-01, with the size before each record. The MoQ version is negotiated in band,
+// by the transport parameters (see [qmux.Config.Protocols]), or by TLS (see [ALPNs]).
 package socket
 
 import (
@@ -22,10 +21,10 @@ import (
 	qwire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
-// closeTime is how long a peer may take to end its half after us.
+// closeTime is how long we wait for the peer to end its half.
 const closeTime = time.Second
 
-// ALPNs are what TLS agrees on, for versions of MoQ by theirs: each behind the framing.
+// ALPNs returns the ALPNs for TLS, which combine the framing with that of each MoQ version.
 func ALPNs(versions []string) (names []string) {
 	for _, v := range versions {
 		names = append(names, qwire.V01.String()+"."+v)
@@ -33,29 +32,29 @@ func ALPNs(versions []string) (names []string) {
 	return names
 }
 
-// Agreed is the version of MoQ that TLS has agreed on; "" = none.
+// Agreed returns the MoQ version that TLS negotiated; "" = none.
 func Agreed(c *tls.Conn) string {
 	_, version, _ := strings.Cut(c.ConnectionState().NegotiatedProtocol, ".")
 	return version
 }
 
-// New returns a qmux connection over c, which it owns from now on; the caller runs
-// its Run. Version and the addresses of cfg are set here.
+// New returns a qmux connection over c, which it then owns. The caller calls its Run. New sets
+// Version and the addresses of cfg.
 func New(c net.Conn, cfg qmux.Config) *qmux.Conn {
 	cfg.Version = qwire.V01
 	cfg.LocalAddr, cfg.RemoteAddr = c.LocalAddr(), c.RemoteAddr()
 	return qmux.New(&pipe{socket: c, in: bufio.NewReaderSize(c, qwire.MaxRecord), over: make(chan struct{})}, cfg)
 }
 
-// pipe is a [qmux.Pipe] over a socket.
+// pipe implements [qmux.Pipe] over a socket.
 type pipe struct {
 	socket net.Conn
 	in     *bufio.Reader
-	record []byte // the last one read
+	record []byte // the last record read
 	out    []byte // scratch of the writer
 
 	ended sync.Once
-	over  chan struct{} // closed when there is nothing more to read
+	over  chan struct{} // closed when there is nothing left to read
 }
 
 // ReadMessage returns the next record.
@@ -92,10 +91,10 @@ func (p *pipe) WriteMessage(b []byte) error {
 	return err
 }
 
-// Close ends our half and waits for the peer to end the other, within closeTime: to
-// close at once would discard what it has not read yet, the reason of the end with it.
+// Close ends our half and waits up to closeTime for the peer to end the other. Closing immediately
+// would discard what the peer has not read, including the reason.
 func (p *pipe) Close(error) error {
-	if secure, ok := p.socket.(*tls.Conn); ok { // it ends our half behind what is being written, and has patience
+	if secure, ok := p.socket.(*tls.Conn); ok { // it ends our half after the data being written
 		defer time.AfterFunc(closeTime, func() { secure.NetConn().Close() }).Stop()
 	}
 	if half, ok := p.socket.(interface{ CloseWrite() error }); ok && half.CloseWrite() == nil {

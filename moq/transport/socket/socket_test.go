@@ -13,8 +13,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/internal/testcert"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 )
 
@@ -62,8 +62,8 @@ func bounded(t *testing.T) context.Context {
 	return ctx
 }
 
-// The server's order decides, and a stream of many records arrives whole, with the
-// reason of the end behind it.
+// The server's order of versions decides, and a stream of many records arrives completely, followed
+// by the reason for the end.
 func TestStreamAndClose(t *testing.T) {
 	for _, network := range []string{"tcp", "unix"} {
 		t.Run(network, func(t *testing.T) {
@@ -97,7 +97,7 @@ func TestStreamAndClose(t *testing.T) {
 			}
 			s.Close(42, "enough")
 			<-c.Context().Done()
-			var closed *session.CloseError
+			var closed *core.CloseError
 			if err := context.Cause(c.Context()); !errors.As(err, &closed) || closed.Code != 42 || closed.Reason != "enough" {
 				t.Errorf("closed with %v, want 42, enough", err)
 			}
@@ -122,7 +122,7 @@ func TestNoProtocolInCommon(t *testing.T) {
 	}
 }
 
-// watched is a socket that says when something is being written.
+// watched is a socket that reports when something is being written.
 type watched struct {
 	net.Conn
 	writing chan struct{}
@@ -136,8 +136,7 @@ func (w watched) Write(b []byte) (int, error) {
 	return w.Conn.Write(b)
 }
 
-// A peer that takes nothing holds up no end of a connection: TLS, too, gives up what is being
-// written.
+// A peer that accepts no data does not delay the close of a connection: TLS, too, gives up writing.
 func TestCloseOfAStuckPeer(t *testing.T) {
 	near, far := net.Pipe()
 	defer far.Close()

@@ -1,3 +1,13 @@
+// Package websocket carries qmux over WebSocket, for peers that cannot use QUIC.
+//
+// [Accept] upgrades an HTTP request and [Dial] sends one. Both return a [qmux.Conn] once the
+// sub-protocol is negotiated. Its Run, which the caller must call even after Close, transfers the
+// data, keeps the WebSocket alive (a ping every 5 s; it ends after 30 s without a frame) and
+// releases the socket.
+//
+// The end of a session is sent as a qmux close frame and then in the WebSocket close frame: 1000
+// for code 0, 4000+code for other codes below 1000, 1011 for the rest, and 1002 if the peer
+// violated qmux.
 package websocket
 
 import (
@@ -13,27 +23,25 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 )
 
-// ErrNoSubprotocol says that the peers have no sub-protocol in common.
+// ErrNoSubprotocol: the peers have no sub-protocol in common.
 var ErrNoSubprotocol = errors.New("no supported subprotocol offered")
 
-// AcceptOptions is how a server takes WebSockets.
+// AcceptOptions configures Accept.
 type AcceptOptions struct {
-	// ALPNs are the MoQ versions served, by ALPN, best first: the server's order wins.
+	// ALPNs are the ALPNs of the accepted MoQ versions, best first. The server's order decides.
 	ALPNs []string
-	// Origins are the host patterns (path.Match) that pages may come from; the
-	// request's own host always may. Empty means any origin.
+	// Origins are host patterns (path.Match) for pages that may connect. The request's own host
+	// always may. Empty means any origin.
 	Origins []string
-	// Conn is the template of the connections. Version, Client and the addresses
-	// are set by Accept.
+	// Conn configures the connection. Accept sets Version, Client and the addresses.
 	Conn qmux.Config
-	// Logger hears of refused sub-protocols. Nil means nobody does.
+	// Logger logs refused sub-protocols; nil logs nothing.
 	Logger *slog.Logger
 }
 
-// Accept upgrades a request and returns the connection, whose Run the caller
-// runs. On an error the response has been written. A client that names only
-// sub-protocols we lack gets 400 and ErrNoSubprotocol; one that names none gets
-// the legacy framing. Authorise before.
+// Accept upgrades a request and returns the connection. The caller calls its Run. If Accept fails,
+// it has written the response. Clients that offer only unknown sub-protocols get 400 and
+// ErrNoSubprotocol; those that offer none get the legacy framing. Check the client's rights before.
 func Accept(w http.ResponseWriter, r *http.Request, opts AcceptOptions) (*qmux.Conn, Negotiated, error) {
 	chosen, err := choose(r, opts)
 	if err != nil {
@@ -61,7 +69,7 @@ func Accept(w http.ResponseWriter, r *http.Request, opts AcceptOptions) (*qmux.C
 	return p.open(ws, hijack.socket, true, cfg), agreed, nil
 }
 
-// choose picks the sub-protocol; empty if the client named none.
+// choose selects the sub-protocol; empty if the client offered none.
 func choose(r *http.Request, opts AcceptOptions) (string, error) {
 	offers := requested(r.Header)
 	if len(offers) == 0 {
@@ -77,7 +85,7 @@ func choose(r *http.Request, opts AcceptOptions) (string, error) {
 	return "", ErrNoSubprotocol
 }
 
-// hijacker remembers the socket that the upgrade takes over.
+// hijacker keeps the socket that the upgrade takes over.
 type hijacker struct {
 	http.ResponseWriter
 	socket net.Conn

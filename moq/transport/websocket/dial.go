@@ -19,23 +19,22 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 )
 
-// DialOptions is how a client makes WebSockets.
+// DialOptions configures Dial.
 type DialOptions struct {
-	// ALPNs are the MoQ versions offered, by ALPN, best first.
+	// ALPNs are the ALPNs of the offered MoQ versions, best first.
 	ALPNs []string
-	// TLS is for wss URLs. Nil means the system's roots.
+	// TLS is for wss URLs. Nil trusts the system's certificate authorities.
 	TLS *tls.Config
-	// DialContext makes the TCP connection. Nil means that of net.Dialer.
+	// DialContext opens the TCP connection. Nil uses net.Dialer.
 	DialContext func(ctx context.Context, network, address string) (net.Conn, error)
-	// Conn is the template of the connection. Version, Client and the addresses
-	// are set by Dial.
+	// Conn configures the connection. Dial sets Version, Client and the addresses.
 	Conn qmux.Config
 }
 
-// StatusError is a refusal of the upgrade by the server.
+// StatusError means that the server refused the upgrade.
 type StatusError struct {
-	Status int    // of the HTTP response
-	Reason string // a word such as "token-expired" that a relay says with it; "" = none
+	Status int    // HTTP status
+	Reason string // a word such as "token-expired" from a relay; "" = none
 }
 
 func (e *StatusError) Error() string {
@@ -45,10 +44,9 @@ func (e *StatusError) Error() string {
 	return fmt.Sprintf("server refused the upgrade: %d %s", e.Status, http.StatusText(e.Status))
 }
 
-// Dial opens a WebSocket to a ws or wss URL, sending header with the request,
-// and returns the connection, whose Run the caller runs. ctx bounds the
-// handshake alone. Redirects are not followed. A refusal is a *StatusError.
-// Errors do not show the URL's query.
+// Dial opens a WebSocket to a ws or wss URL and sends header with the request. The caller calls Run
+// of the connection. ctx only limits the handshake. Redirects are not followed. If the server
+// refuses, the error is a *StatusError. Errors do not contain the URL's query.
 func Dial(ctx context.Context, rawURL string, header http.Header, opts DialOptions) (*qmux.Conn, Negotiated, error) {
 	u, err := url.Parse(text.Trim(rawURL))
 	if err != nil {
@@ -66,7 +64,7 @@ func Dial(ctx context.Context, rawURL string, header http.Header, opts DialOptio
 
 var reasonForm = regexp.MustCompile(`^[a-z][a-z0-9-]{0,40}\n?$`)
 
-// reasonOf is what a refusal says, where that is one word: other servers send pages.
+// reasonOf returns the reason of a refusal, if that is a single word. Other servers send pages.
 func reasonOf(body io.Reader) string {
 	said, err := io.ReadAll(io.LimitReader(body, 64))
 	if err != nil || !reasonForm.Match(said) {
@@ -109,7 +107,7 @@ func dial(ctx context.Context, u *url.URL, header http.Header, opts DialOptions)
 
 func noRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
-// withoutURL takes the URL, which may hold a token, out of an error.
+// withoutURL removes the URL, which can include a token, from an error.
 func withoutURL(err error) error {
 	var ue *url.Error
 	if errors.As(err, &ue) {
@@ -118,7 +116,7 @@ func withoutURL(err error) error {
 	return err
 }
 
-// dialer makes the one TCP connection of a WebSocket and remembers it.
+// dialer opens the TCP connection of a WebSocket and keeps it.
 type dialer struct {
 	dial   func(ctx context.Context, network, address string) (net.Conn, error)
 	tls    *tls.Config

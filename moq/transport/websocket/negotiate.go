@@ -9,20 +9,20 @@ import (
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
-// Negotiated is what both sides agreed on.
+// Negotiated is the result of the negotiation.
 type Negotiated struct {
-	// ALPN is the MoQ version by its ALPN, such as "moq-lite-05". Empty means
-	// that none was named: the version is settled by SETUP, as for "moql".
+	// ALPN is the ALPN of the MoQ version, such as "moq-lite-05". Empty: the SETUP decides, as for
+	// "moql".
 	ALPN string
 	// Framing is the token of the framing: "qmux-02", "qmux-01", "qmux-00" or "webtransport".
 	Framing string
 }
 
-// bare are the framings that may go without an ALPN, best first.
+// bare are the framings that can be used without an ALPN, best first.
 var bare = []wire.Version{wire.V02, wire.V01, wire.V00, wire.Legacy}
 
-// acceptable lists the sub-protocols a server takes, best first: MoQ's version
-// outranks the framing, and qmux-02 is never taken with an ALPN.
+// acceptable returns the sub-protocols that a server accepts, best first. The MoQ version matters
+// more than the framing, and qmux-02 is never used with an ALPN.
 func acceptable(alpns []string) []string {
 	return subprotocols(alpns, func(alpn string) []wire.Version {
 		if onlyV01(alpn) {
@@ -32,7 +32,7 @@ func acceptable(alpns []string) []string {
 	})
 }
 
-// offered lists the sub-protocols a client asks for, best first.
+// offered returns the sub-protocols that a client offers, best first.
 func offered(alpns []string) []string {
 	return subprotocols(alpns, func(alpn string) []wire.Version {
 		if onlyV01(alpn) {
@@ -54,7 +54,7 @@ func subprotocols(alpns []string, framings func(alpn string) []wire.Version) (na
 	return names
 }
 
-// onlyV01 reports the versions that are pinned to qmux-01: moqt-18 and later.
+// onlyV01 reports whether a version requires qmux-01: moqt-18 and later.
 func onlyV01(alpn string) bool {
 	draft, ok := strings.CutPrefix(alpn, "moqt-")
 	if !ok {
@@ -74,7 +74,7 @@ func pick(want, offers []string) (name string, ok bool) {
 	return "", false
 }
 
-// parse takes a sub-protocol apart. Without one it is the legacy framing and SETUP.
+// parse splits a sub-protocol. Without one it is the legacy framing, and the SETUP decides.
 func parse(subprotocol string) (n Negotiated, v wire.Version, ok bool) {
 	if subprotocol == "" {
 		return Negotiated{Framing: wire.Legacy.String()}, wire.Legacy, true

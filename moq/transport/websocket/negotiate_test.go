@@ -10,7 +10,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 )
 
@@ -90,10 +90,10 @@ func TestStatus(t *testing.T) {
 		reason string
 		ok     bool
 	}{
-		{&session.CloseError{Code: 0, Reason: "bye"}, 1000, "bye", true},
-		{&session.CloseError{Code: 3, Reason: long}, 4003, long[:122], true},
-		{&session.CloseError{Code: 567}, 4567, "", true},
-		{&session.CloseError{Code: 1 << 20}, 1011, "", true},
+		{&core.CloseError{Code: 0, Reason: "bye"}, 1000, "bye", true},
+		{&core.CloseError{Code: 3, Reason: long}, 4003, long[:122], true},
+		{&core.CloseError{Code: 567}, 4567, "", true},
+		{&core.CloseError{Code: 1 << 20}, 1011, "", true},
 		{&qmux.ViolationError{Violation: qmux.FlowControl, Detail: "x"}, 1002, "flow_control", true},
 		{&qmux.RemoteError{Code: 1002}, 1002, "", true},
 		{ErrSilent, 0, "", false},
@@ -109,12 +109,12 @@ func TestStatus(t *testing.T) {
 func TestCloseErrorOf(t *testing.T) {
 	tests := []struct {
 		status websocket.StatusCode
-		code   session.SessionCode
+		code   core.SessionCode
 		ok     bool
 	}{{1000, 0, true}, {1001, 0, true}, {1005, 0, true}, {4567, 567, true}, {4000, 0, true}, {1002, 0, false}, {1011, 0, false}, {3000, 0, false}}
 	for _, tt := range tests {
 		err := closeErrorOf(websocket.CloseError{Code: tt.status, Reason: "r"})
-		var ce *session.CloseError
+		var ce *core.CloseError
 		if ok := errors.As(err, &ce); ok != tt.ok || ok && (ce.Code != tt.code || !ce.Remote || ce.Reason != "r") {
 			t.Errorf("closeErrorOf(%d) = %#v, want code %d, %t", tt.status, err, tt.code, tt.ok)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -34,30 +35,30 @@ const (
 	maxMessage = wire.MaxRecord + 1024
 )
 
-// ErrSilent says that the peer sent no frame for 30 s.
+// ErrSilent: the peer has sent no frame for 30 s.
 var ErrSilent = fmt.Errorf("no WebSocket frame for 30 s: %w", qmux.ErrIdle)
 
-// pipe is a qmux.Pipe over a WebSocket: a binary message each.
+// pipe implements qmux.Pipe. Each message is a binary WebSocket message.
 type pipe struct {
 	ws     *websocket.Conn
-	socket net.Conn   // below ws: its deadline is the silence, closing it unblocks all
+	socket net.Conn   // below ws; its deadline detects silence, and closing it unblocks everything
 	conn   *qmux.Conn // above
 	buf    []byte
-	// frames takes whole frames of ours beside those of ws: the socket, or nil where
-	// TLS lies between the two.
+	// frames writes whole frames in addition to those of ws. It is the socket, or nil if ws writes
+	// through TLS.
 	frames io.Writer
 	client bool // frames are masked
-	// writing is true while a message is on its way into the socket, perhaps
-	// for long. Then the reader must not try to write a pong: ws gives it 5 s,
-	// then gives up the connection. The pong follows the message.
+	// writing is true while a message is being written, which can take long. Then the reader must
+	// not try to write a pong: ws gives up the connection if that takes 5 s. The pong is sent after
+	// the message.
 	writing atomic.Bool
-	pinged  atomic.Pointer[[]byte] // what the last ping said that has no pong yet
+	pinged  atomic.Pointer[[]byte] // payload of the last unanswered ping
 }
 
 var _ qmux.Pipe = (*pipe)(nil)
 
-// open completes the pipe when the handshake is over, and returns the connection over it.
-// direct says that ws writes to the socket itself.
+// open completes the pipe after the handshake and returns the connection. direct: ws writes to the
+// socket itself.
 func (p *pipe) open(ws *websocket.Conn, socket net.Conn, direct bool, cfg qmux.Config) *qmux.Conn {
 	p.ws, p.socket, p.client = ws, socket, cfg.Client
 	if direct {
@@ -74,9 +75,8 @@ func (p *pipe) open(ws *websocket.Conn, socket net.Conn, direct bool, cfg qmux.C
 	return p.conn
 }
 
-// onPing and onPong are called by ws when the reader takes in such a frame.
-// onPing decides whether ws answers; else the writer does, to the last ping alone
-// (RFC 6455 §5.5.3).
+// onPing and onPong are called by ws for incoming frames. onPing decides whether ws answers;
+// otherwise the writer answers the last ping (RFC 6455 §5.5.3).
 func (p *pipe) onPing(_ context.Context, said []byte) bool {
 	p.conn.Heard()
 	p.heard()
@@ -85,7 +85,7 @@ func (p *pipe) onPing(_ context.Context, said []byte) bool {
 	}
 	said = bytes.Clone(said)
 	p.pinged.Store(&said)
-	// The writer may have finished, and looked, before that.
+	// The writer may have finished before that, and found no ping.
 	return !p.writing.Load() && p.pinged.CompareAndSwap(&said, nil)
 }
 
@@ -94,14 +94,14 @@ func (p *pipe) onPong(context.Context, []byte) {
 	p.heard()
 }
 
-// heard starts the silence anew. An error means that the socket is closed,
-// which the read reports.
+// heard restarts the timeout for silence. An error means that the socket is closed, which the read
+// reports.
 func (p *pipe) heard() { _ = p.socket.SetReadDeadline(time.Now().Add(silence)) }
 
 // ReadMessage returns the next binary message. Text messages are ignored.
 func (p *pipe) ReadMessage() ([]byte, error) {
 	for {
-		// Without a context: the socket's deadline and Close end the read.
+		// No context is needed: the socket's deadline and Close end the read.
 		typ, r, err := p.ws.Reader(context.Background())
 		if err != nil {
 			return nil, readError(err)
@@ -124,8 +124,8 @@ func readError(err error) error {
 	return closeErrorOf(err)
 }
 
-// readAll is io.ReadAll into a buffer that is used again. It allocates for what
-// arrived, not for what a frame header claims.
+// readAll is like io.ReadAll with a reused buffer. It allocates memory for what has arrived, not
+// for what a frame header claims.
 func readAll(r io.Reader, b []byte) ([]byte, error) {
 	for {
 		if len(b) == cap(b) {
@@ -153,8 +153,8 @@ func (p *pipe) WriteMessage(b []byte) error {
 	return err
 }
 
-// pong is a whole frame, which ws offers no way to send. It goes out between two messages and
-// in one piece, so that it may go beside the control frames of ws.
+// pong returns a whole frame, as ws cannot send one. It is written in one piece between two
+// messages, so it does not interfere with control frames of ws.
 func pong(said []byte, masked bool) []byte {
 	const final, opcode, mask = 0x80, 0xA, 0x80
 	frame := []byte{final | opcode, byte(len(said))} // control frames have at most 125 bytes
@@ -171,31 +171,23 @@ func pong(said []byte, masked bool) []byte {
 	return frame
 }
 
-// Run pings until ctx ends. Whether the peer lives is for the silence to say.
+// Run sends pings until ctx ends. The timeout for silence detects whether the peer is alive.
 func (p *pipe) Run(ctx context.Context) {
-	ticker := time.NewTicker(pingInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			if !p.writing.Load() {
-				p.ping(ctx)
-			}
+	for range timing.Ticks(ctx, pingInterval) {
+		if !p.writing.Load() {
+			p.ping(ctx)
 		}
 	}
 }
 
-// ping sends a ping and waits for the pong, which the reader takes in, or for
-// the next tick. An error means that neither came or that the socket is gone.
+// ping sends a ping and waits for the pong or the next tick.
 func (p *pipe) ping(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, pingInterval)
 	defer cancel()
 	_ = p.ws.Ping(ctx)
 }
 
-// Close says why in a close frame and waits for the peer's, within closeTime.
+// Close sends the reason in a close frame and waits up to closeTime for the peer's.
 func (p *pipe) Close(cause error) error {
 	timer := time.AfterFunc(closeTime, func() { _ = p.socket.Close() })
 	defer timer.Stop()

@@ -6,25 +6,25 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Close statuses 4000 to 4999 are for private use (RFC 6455 §7.4.2); a session
-// code below maxPrivate is told as privateStatus+code.
+// Close statuses 4000 to 4999 are for private use (RFC 6455 §7.4.2). A session code below
+// maxPrivate is sent as privateStatus+code.
 const (
 	privateStatus = 4000
 	maxPrivate    = 1000
 )
 
-// maxStatusReason is what a WebSocket close frame holds, in bytes.
+// maxStatusReason is the longest reason in a WebSocket close frame, in bytes.
 const maxStatusReason = 123
 
-// statusOf says in a WebSocket close frame why the connection ended. ok is
-// false where there is nothing to say: the channel failed.
+// statusOf returns the status for a WebSocket close frame. ok is false if the connection has failed
+// and none can be sent.
 func statusOf(cause error) (status websocket.StatusCode, reason string, ok bool) {
-	var closed *session.CloseError
+	var closed *core.CloseError
 	var broken *qmux.ViolationError
 	var remote *qmux.RemoteError
 	switch {
@@ -38,9 +38,9 @@ func statusOf(cause error) (status websocket.StatusCode, reason string, ok bool)
 	return 0, "", false
 }
 
-func statusOfCode(code session.SessionCode) websocket.StatusCode {
+func statusOfCode(code core.SessionCode) websocket.StatusCode {
 	switch {
-	case code == session.CodeNoError:
+	case code == core.CodeNoError:
 		return websocket.StatusNormalClosure
 	case code < maxPrivate:
 		return privateStatus + websocket.StatusCode(code)
@@ -48,17 +48,17 @@ func statusOfCode(code session.SessionCode) websocket.StatusCode {
 	return websocket.StatusInternalError
 }
 
-// closeErrorOf reads the WebSocket close frame of a peer that sent no qmux
-// close before it; any other error stays as it is.
+// closeErrorOf translates the WebSocket close frame of a peer that sent no qmux close before. It
+// returns other errors unchanged.
 func closeErrorOf(err error) error {
 	var ce websocket.CloseError
 	if !errors.As(err, &ce) {
 		return err
 	}
-	closed := &session.CloseError{Reason: ce.Reason, Remote: true}
+	closed := &core.CloseError{Reason: ce.Reason, Remote: true}
 	switch {
 	case ce.Code >= privateStatus && ce.Code < privateStatus+maxPrivate:
-		closed.Code = session.SessionCode(ce.Code - privateStatus)
+		closed.Code = core.SessionCode(ce.Code - privateStatus)
 	case ce.Code != websocket.StatusNormalClosure && ce.Code != websocket.StatusGoingAway && ce.Code != websocket.StatusNoStatusRcvd:
 		return fmt.Errorf("peer closed the WebSocket: %w", ce)
 	}

@@ -18,13 +18,13 @@ import (
 	"github.com/coder/websocket"
 	"go.uber.org/goleak"
 
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// acceptor is an HTTP handler that upgrades everything and runs it.
+// acceptor is an HTTP handler that upgrades all requests and runs the connections.
 type acceptor struct {
 	opts  AcceptOptions
 	conns chan *qmux.Conn
@@ -68,7 +68,7 @@ func run(t *testing.T, conn *qmux.Conn) {
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = conn.Run(context.Background()) })
 	t.Cleanup(func() {
-		conn.Close(session.CodeNoError, "")
+		conn.Close(core.CodeNoError, "")
 		wg.Wait()
 	})
 }
@@ -97,14 +97,14 @@ func TestLoopback(t *testing.T) {
 		exchange(t, server, client)
 		server.Close(567, "full")
 		<-client.Context().Done()
-		var ce *session.CloseError
+		var ce *core.CloseError
 		if cause := context.Cause(client.Context()); !errors.As(cause, &ce) || ce.Code != 567 || ce.Reason != "full" || !ce.Remote {
 			t.Errorf("client ended with %v", cause)
 		}
 	}
 }
 
-// exchange carries 2 MiB over a stream and a word over another.
+// exchange transfers 2 MiB over one stream and a word over another.
 func exchange(t *testing.T, from, to *qmux.Conn) {
 	t.Helper()
 	data := bytes.Repeat([]byte("0123456789abcdef"), 1<<17)
@@ -150,7 +150,7 @@ func TestUnknownSubprotocols(t *testing.T) {
 	}
 }
 
-// Without a sub-protocol the upgrade works, in the legacy framing.
+// Without a sub-protocol the upgrade works, with the legacy framing.
 func TestNoSubprotocol(t *testing.T) {
 	a := newAcceptor(AcceptOptions{ALPNs: alpns})
 	s := a.serve(t, false)
@@ -181,7 +181,7 @@ func TestNoSubprotocol(t *testing.T) {
 	}
 }
 
-// A peer that knows only the WebSocket's own close frame is understood.
+// A peer that only sends the WebSocket's own close frame is understood.
 func TestPlainClose(t *testing.T) {
 	a := newAcceptor(AcceptOptions{ALPNs: alpns})
 	s := a.serve(t, false)
@@ -192,7 +192,7 @@ func TestPlainClose(t *testing.T) {
 	server := <-a.conns
 	_ = ws.Close(websocket.StatusGoingAway, "tab closed")
 	<-server.Context().Done()
-	var ce *session.CloseError
+	var ce *core.CloseError
 	if cause := context.Cause(server.Context()); !errors.As(cause, &ce) || ce.Code != 0 || !ce.Remote {
 		t.Errorf("ended with %v", cause)
 	}
@@ -235,7 +235,7 @@ func TestDialRefused(t *testing.T) {
 	}
 }
 
-// pipeListener hands out connections in memory, for bubbles of fake time.
+// pipeListener returns connections in memory, for use in bubbles.
 type pipeListener struct {
 	conns chan net.Conn
 	done  chan struct{}
@@ -268,8 +268,8 @@ func (l *pipeListener) dial(context.Context, string, string) (net.Conn, error) {
 	return newBuffered(a), nil
 }
 
-// bufferedConn is an end of a net.Pipe that takes some writes before the other
-// end reads, like a socket.
+// bufferedConn is an end of a net.Pipe that accepts some writes before the other end reads, like a
+// socket.
 type bufferedConn struct {
 	net.Conn
 	out  chan []byte
@@ -308,7 +308,7 @@ func (b *bufferedConn) Close() error {
 	return b.Conn.Close()
 }
 
-// serveInBubble runs a over a listener in memory until the test ends.
+// serveInBubble runs a on a listener in memory until the test ends.
 func (a *acceptor) serveInBubble(t *testing.T) *pipeListener {
 	t.Helper()
 	l := newPipeListener()
@@ -323,7 +323,7 @@ func (a *acceptor) serveInBubble(t *testing.T) *pipeListener {
 	return l
 }
 
-// A peer that sends nothing at all for 30 s is gone.
+// A peer that sends nothing for 30 s is disconnected.
 func TestSilentPeer(t *testing.T) {
 	for _, subprotocol := range []string{"webtransport", "qmux-00"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -346,7 +346,7 @@ func TestSilentPeer(t *testing.T) {
 	}
 }
 
-// The pings keep a quiet session alive whatever its framing.
+// Pings keep a quiet session alive, whatever its framing.
 func TestQuietSessionLives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAcceptor(AcceptOptions{ALPNs: alpns})
@@ -375,7 +375,7 @@ func TestQuietSessionLives(t *testing.T) {
 }
 
 // "Upon receipt of a Ping frame, an endpoint MUST send a Pong frame in response" (RFC 6455 §5.5.2),
-// also when much is on its way to the peer.
+// even while much data is being sent to the peer.
 func TestPongBehindAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAcceptor(AcceptOptions{ALPNs: alpns})
@@ -409,7 +409,7 @@ func TestPongBehindAWrite(t *testing.T) {
 	})
 }
 
-// Whoever dials answers in frames that are masked, as servers demand.
+// A client answers in masked frames, as servers require.
 func TestPongIsMasked(t *testing.T) {
 	b := pong([]byte("hello"), true)
 	for i := range 5 {
@@ -423,7 +423,7 @@ func TestPongIsMasked(t *testing.T) {
 	}
 }
 
-// A peer that takes nothing any more does not hold up our end.
+// A peer that accepts no data does not delay our close.
 func TestCloseWithStuckPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAcceptor(AcceptOptions{ALPNs: alpns})
@@ -443,7 +443,7 @@ func TestCloseWithStuckPeer(t *testing.T) {
 		}
 		synctest.Wait() // the writer is stuck in the socket
 		begin := time.Now()
-		server.Close(session.CodeNoError, "")
+		server.Close(core.CodeNoError, "")
 		a.runs.Wait()
 		if took := time.Since(begin); took > 3*time.Second {
 			t.Errorf("Run took %v to end", took)

@@ -54,3 +54,112 @@ func skipMessage(r wire.ByteReader, v Version) error {
 	}
 	return err
 }
+
+// AnnounceStart says that a broadcast is reachable through the sender,
+// ANNOUNCE_START. It takes the next announce id of its stream, counted from 0
+// by both sides. 06-wip and later.
+type AnnounceStart struct {
+	Suffix string   // below the requested prefix, clean; at most MaxPath bytes
+	Hops   []uint64 // from the origin up to but without the sender; at most MaxHops
+	Cost   Cost
+}
+
+// Append appends the framed message. On 07 it refers to no earlier
+// announcement; an [AnnounceCompressor] writes it shorter.
+func (m AnnounceStart) Append(b []byte, v Version) []byte {
+	if v.HasCompression() {
+		return compressedStart{path: compressedPath{rest: m.Suffix}, hops: compressedHops{literal: m.Hops}, cost: m.Cost}.append(b, v)
+	}
+	enc := v.Encoding()
+	b = enc.AppendVarint(b, uint64(TypeAnnounceStart))
+	start := len(b)
+	b = enc.AppendString(b, m.Suffix)
+	b = appendHops(b, v, m.Hops)
+	b = m.Cost.append(b, v)
+	return enc.PrefixLength(b, start)
+}
+
+// DecodeAnnounceStart decodes a body. On 07 one that refers to an earlier
+// announcement is wire.ErrValue: that takes an [AnnounceExpander].
+func DecodeAnnounceStart(body []byte, v Version) (m AnnounceStart, err error) {
+	if v.HasCompression() {
+		return decodeLiteralStart(body, v)
+	}
+	r := v.reader(body)
+	m.Suffix = r.Path(MaxPath)
+	m.Hops = readHops(&r)
+	m.Cost = readCost(&r, v)
+	return m, finish(&r, "ANNOUNCE_START")
+}
+
+func decodeLiteralStart(body []byte, v Version) (AnnounceStart, error) {
+	c, err := decodeCompressedStart(body, v)
+	if err == nil && (c.path.base != 0 || c.hops.base != 0) {
+		err = fmt.Errorf("decode ANNOUNCE_START: base without its stream: %w", wire.ErrValue)
+	}
+	return AnnounceStart{Suffix: c.path.rest, Hops: c.hops.literal, Cost: c.cost}, err
+}
+
+// AnnounceUpdate replaces the hops and cost of a live announcement; its path
+// and id stay. ANNOUNCE_UPDATE. 06-wip and later.
+type AnnounceUpdate struct {
+	ID   uint64   // announce id
+	Hops []uint64 // as in AnnounceStart
+	Cost Cost
+}
+
+// Append appends the framed message; on 07 as [AnnounceStart.Append] does.
+func (m AnnounceUpdate) Append(b []byte, v Version) []byte {
+	if v.HasCompression() {
+		return compressedUpdate{id: m.ID, hops: compressedHops{literal: m.Hops}, cost: m.Cost}.append(b, v)
+	}
+	enc := v.Encoding()
+	b = enc.AppendVarint(b, uint64(TypeAnnounceUpdate))
+	start := len(b)
+	b = enc.AppendVarint(b, m.ID)
+	b = appendHops(b, v, m.Hops)
+	b = m.Cost.append(b, v)
+	return enc.PrefixLength(b, start)
+}
+
+// DecodeAnnounceUpdate decodes a body; on 07 as [DecodeAnnounceStart] does.
+func DecodeAnnounceUpdate(body []byte, v Version) (m AnnounceUpdate, err error) {
+	if v.HasCompression() {
+		return decodeLiteralUpdate(body, v)
+	}
+	r := v.reader(body)
+	m.ID = r.Varint()
+	m.Hops = readHops(&r)
+	m.Cost = readCost(&r, v)
+	return m, finish(&r, "ANNOUNCE_UPDATE")
+}
+
+func decodeLiteralUpdate(body []byte, v Version) (AnnounceUpdate, error) {
+	c, err := decodeCompressedUpdate(body, v)
+	if err == nil && c.hops.base != 0 {
+		err = fmt.Errorf("decode ANNOUNCE_UPDATE: base without its stream: %w", wire.ErrValue)
+	}
+	return AnnounceUpdate{ID: c.id, Hops: c.hops.literal, Cost: c.cost}, err
+}
+
+// AnnounceEnd withdraws an announcement and retires its id for good,
+// ANNOUNCE_END. 06-wip and later.
+type AnnounceEnd struct {
+	ID uint64 // announce id
+}
+
+// Append appends the framed message.
+func (m AnnounceEnd) Append(b []byte, v Version) []byte {
+	enc := v.Encoding()
+	b = enc.AppendVarint(b, uint64(TypeAnnounceEnd))
+	start := len(b)
+	b = enc.AppendVarint(b, m.ID)
+	return enc.PrefixLength(b, start)
+}
+
+// DecodeAnnounceEnd decodes a body.
+func DecodeAnnounceEnd(body []byte, v Version) (m AnnounceEnd, err error) {
+	r := v.reader(body)
+	m.ID = r.Varint()
+	return m, finish(&r, "ANNOUNCE_END")
+}

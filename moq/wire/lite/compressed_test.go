@@ -20,7 +20,7 @@ import (
 func (m compressedStart) Append(b []byte, v Version) []byte  { return m.append(b, v) }
 func (m compressedUpdate) Append(b []byte, v Version) []byte { return m.append(b, v) }
 
-// compressedMessages handles the rows of 07 that spell their bases out.
+// compressedMessages handles the rows of 07 that spell out their bases.
 var compressedMessages = map[string]message{
 	"ANNOUNCE_START": announcement(TypeAnnounceStart, func(f fields, v Version) compressedStart {
 		return compressedStart{
@@ -182,7 +182,7 @@ func TestExpanderRefuses(t *testing.T) {
 	}
 }
 
-// Version 07 can write costs that do not exist: they count as the highest.
+// Version 07 can encode costs above the maximum; they count as the maximum.
 func TestCostSaturatesOn07(t *testing.T) {
 	body := append([]byte{0, 0, 1, 'x', 0, 0, 0}, bytes.Repeat([]byte{0xff}, 18)...)
 	got, err := DecodeAnnounceStart(body, V07WIP)
@@ -213,8 +213,8 @@ func TestBasesNeedTheirStream(t *testing.T) {
 	}
 }
 
-// Whatever is announced on a stream arrives as it was, on every version with
-// ids, and 07 never takes more bytes than it would without references.
+// Announcements on a stream arrive unchanged in every version with ids, and 07 never takes more
+// bytes than it would without references.
 func TestCompressionRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := rapid.SampledFrom([]Version{V06WIP, V06, V07WIP}).Draw(t, "version")
@@ -267,7 +267,7 @@ func drawAnnouncement(t *rapid.T, live []uint64, next uint64) appender {
 	return AnnounceEnd{ID: id}
 }
 
-// A stream that ends all it announced leaves nothing behind.
+// When all announcements of a stream have ended, nothing is left in memory.
 func TestCompressorForgets(t *testing.T) {
 	c := NewAnnounceCompressor(V07WIP)
 	for i := range uint64(100) {
@@ -282,7 +282,7 @@ func TestCompressorForgets(t *testing.T) {
 	}
 }
 
-// What compresses to the same size is sent as it is.
+// If compression does not save any bytes, the path is sent as it is.
 func TestCompressorPrefersLiteral(t *testing.T) {
 	c := NewAnnounceCompressor(V07WIP)
 	c.AppendStart(nil, AnnounceStart{Hops: []uint64{7}})

@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// sent returns what a peer reads of preferences.
+// sent returns preferences as a peer reads them.
 func sent(t *testing.T, p Preferences, v Version) Preferences {
 	t.Helper()
 	r := v.reader(p.append(nil, v))
@@ -104,7 +104,7 @@ func TestSetupBounds(t *testing.T) {
 	}
 }
 
-// Credentials in a path stay out of errors.
+// Credentials in a path do not appear in errors.
 func TestSetupErrorHidesPath(t *testing.T) {
 	body := append([]byte{1, paramPath, 11}, "?jwt=secret"...)
 	body[len(body)-1] = 0xff

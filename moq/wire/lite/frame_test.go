@@ -1,9 +1,13 @@
 package lite
 
 import (
+	"bytes"
+	"encoding/hex"
 	"errors"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -57,7 +61,7 @@ func TestFrameTimes(t *testing.T) {
 			t.Fatalf("FrameTime(%d, %d) = %d, %t, want %d", prev, delta, got, ok, next)
 		}
 	})
-	// Deltas must not lead below zero, nor beyond what a varint holds.
+	// Deltas must not lead below zero or above the largest varint.
 	for _, tt := range []struct {
 		prev  uint64
 		delta int64
@@ -68,7 +72,7 @@ func TestFrameTimes(t *testing.T) {
 	}
 }
 
-// The hot path makes no garbage.
+// The hot path does not allocate.
 func TestHotPathAllocatesNothing(t *testing.T) {
 	buf := make([]byte, 0, 64)
 	for _, v := range []Version{V04, V06, V07WIP} {
@@ -117,6 +121,27 @@ func BenchmarkParseGroupHeader(b *testing.B) {
 	for b.Loop() {
 		if _, n, err := ParseGroupHeader(in, V06); n == 0 || err != nil {
 			b.Fatal(n, err)
+		}
+	}
+}
+
+func checkDatagram(t *testing.T, row vector) {
+	v, whole, f := row.version(t), row.bytes(t), fields{t, row.Fields}
+	payload, err := hex.DecodeString(f.string("payload_hex"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := Datagram{Subscribe: f.uint("subscribe"), Sequence: f.uint("sequence"), Timestamp: f.uint("timestamp"), Payload: payload}
+	if got := want.Append(nil, v); !bytes.Equal(got, whole) {
+		t.Errorf("%+v.Append = %x, want %x", want, got, whole)
+	}
+	got, err := DecodeDatagram(whole, v)
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" || err != nil {
+		t.Errorf("%v: -want +got\n%s", err, diff)
+	}
+	for i := range whole[:len(whole)-len(payload)] {
+		if _, err := DecodeDatagram(whole[:i], v); !errors.Is(err, wire.ErrShort) {
+			t.Errorf("DecodeDatagram(%x): %v, want %v", whole[:i], err, wire.ErrShort)
 		}
 	}
 }

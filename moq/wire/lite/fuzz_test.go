@@ -12,8 +12,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// fuzzMessages fuzzes the bodies of a family of messages: what decodes must,
-// written again, decode to the same.
+// fuzzMessages fuzzes the bodies of a family of messages: a decoded message that is encoded again
+// must decode to the same.
 func fuzzMessages(f *testing.F, names ...string) {
 	for _, row := range readVectors(f, "lite.json") {
 		which := slices.Index(names, row.Message)
@@ -72,8 +72,8 @@ func FuzzSubscribe(f *testing.F) {
 
 func FuzzRequest(f *testing.F) { fuzzMessages(f, "TRACK", "TRACK_INFO", "FETCH") }
 
-// FuzzAnnounceStream reads whole announce streams. What an expander makes of
-// one, a compressor writes so that it expands to the same.
+// FuzzAnnounceStream reads whole announce streams. The expanded messages, compressed again, must
+// expand to the same.
 func FuzzAnnounceStream(f *testing.F) {
 	for _, row := range readVectors(f, "lite.json") {
 		switch row.Message {
@@ -140,8 +140,8 @@ func fuzzFrames(t *testing.T, v Version, b []byte) {
 	}
 }
 
-// FuzzMoqlSetup reads the messages of the "moql" negotiation, and the list that
-// announcements on 01 and 02 start with.
+// FuzzMoqlSetup reads the messages of the "moql" negotiation, and the list at the start of
+// announcements on 01 and 02.
 func FuzzMoqlSetup(f *testing.F) {
 	for _, row := range readVectors(f, "lite.json") {
 		switch row.Message {

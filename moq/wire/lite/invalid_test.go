@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// TestInvalidVectors checks that odd input is judged as another implementation
-// judged it, row by row.
+// TestInvalidVectors checks that odd input is accepted or refused like in another implementation,
+// row by row.
 func TestInvalidVectors(t *testing.T) {
 	for _, row := range readVectors(t, "lite-invalid.json") {
 		t.Run(row.Version+"/"+row.Message+"/"+row.Case, func(t *testing.T) {
@@ -32,7 +32,7 @@ func TestInvalidVectors(t *testing.T) {
 	}
 }
 
-// judge decodes a row as a session would.
+// judge decodes a row like a session.
 func judge(t *testing.T, row vector) error {
 	v, whole := row.version(t), row.bytes(t)
 	r := bytes.NewReader(whole)
@@ -85,7 +85,7 @@ func judgeAnnounce(r wire.ByteReader, v Version) error {
 	}
 }
 
-// rejects reports whether err is one of ours for what the other decoder said.
+// rejects reports whether err corresponds to the other decoder's error.
 func rejects(err error, said string) bool {
 	ours := map[string][]error{
 		"Long":                     {wire.ErrTrailing},

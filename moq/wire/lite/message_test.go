@@ -13,12 +13,12 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// appender is what every message is.
+// appender is implemented by every message.
 type appender interface {
 	Append(b []byte, v Version) []byte
 }
 
-// message is how the tests handle one message of the protocol.
+// message says how the tests handle one message of the protocol.
 type message struct {
 	build  func(f fields, v Version) appender
 	decode func(body []byte, v Version) (appender, error)
@@ -57,10 +57,10 @@ func answer[M appender](want SubscribeAnswer, build func(fields, Version) M, dec
 	return m
 }
 
-// messages holds every message that has a length around it.
+// messages has every message with a length.
 var messages = map[string]message{
 	"SETUP": untyped(func(f fields, v Version) Setup {
-		f.take("order", new([]string)) // ours is the same
+		f.take("order", new([]string)) // always the same for us
 		return Setup{
 			Probe: ProbeLevel(f.uint("probe")), Path: f.string("path"), Role: Role(f.uint("role")),
 			Cost: f.optional("cost"), Hop: f.uint("hop"),
@@ -159,13 +159,13 @@ func buildPreferences(f fields, v Version) Preferences {
 		GroupStart: f.optional("group_start"), GroupEnd: f.optional("group_end"),
 		FrameStart: f.uint("frame_start"), FrameEnd: f.optional("frame_end"),
 	}
-	if v.HasFrameBounds() && p.GroupStart.V == 0 { // absent and 0 are one byte there
+	if v.HasFrameBounds() && p.GroupStart.V == 0 { // absent and 0 have the same encoding there
 		p.GroupStart.OK = p.FrameStart != 0
 	}
 	return p
 }
 
-// Zero says that nothing is known, so a path that sends nothing says 1.
+// 0 means unknown, so 1 is sent for a path without any traffic.
 func buildProbe(f fields, v Version) (m Probe) {
 	if bitrate := f.optional("bitrate"); bitrate.OK {
 		m.Bitrate = max(bitrate.V, 1)
@@ -176,8 +176,8 @@ func buildProbe(f fields, v Version) (m Probe) {
 	return m
 }
 
-// checkMessage checks one row of a framed message in both directions, that
-// nothing shorter passes for it, and nothing longer.
+// checkMessage checks one row of a framed message in both directions, and that longer and shorter
+// input is refused.
 func checkMessage(t *testing.T, row vector, m message) {
 	v, whole := row.version(t), row.bytes(t)
 	if _, ok := row.Fields["path_base"]; ok || row.Fields["hop_base"] != nil {
@@ -189,7 +189,7 @@ func checkMessage(t *testing.T, row vector, m message) {
 		t.Fatalf("fields left unchecked: %v", f.left)
 	}
 	_, emptyPath := want.(Setup)
-	emptyPath = emptyPath && row.Hex == "03010200" // a peer may send it; we leave the parameter out
+	emptyPath = emptyPath && row.Hex == "03010200" // a peer may send it; we omit the parameter
 	if got := want.Append([]byte("ahead"), v); !emptyPath && !bytes.Equal(got, append([]byte("ahead"), whole...)) {
 		t.Errorf("%+v.Append = %x, want %x", want, got[5:], whole)
 	}
@@ -229,7 +229,7 @@ func checkCuts(t *testing.T, m message, v Version, whole, body []byte) {
 	}
 }
 
-// A decode error says which message it was.
+// A decode error names the message.
 func TestDecodeErrorsNameTheMessage(t *testing.T) {
 	for name, m := range messages {
 		if name == "ANNOUNCE_RESTART" {

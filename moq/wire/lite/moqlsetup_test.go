@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// moqlCodes are the version names of the rows.
+// moqlCodes has the version names in the rows.
 var moqlCodes = map[string]uint64{"lite-01": V01.Code(), "lite-02": V02.Code(), "moq-transport-14": 0xff00000e}
 
 func checkClientSetup(t *testing.T, row vector) {

@@ -9,7 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Later versions pass over announcements of unknown kinds, which have no id; 06-wip refuses them.
+// Later versions skip announcements of unknown types, which have no id; 06-wip refuses them.
 func TestReadAnnounceUnknownType(t *testing.T) {
 	stream := AnnounceEnd{ID: 3}.Append([]byte{9, 3, 1, 2, 3, 4, 0}, V06)
 	kind, body, err := ReadAnnounce(bytes.NewReader(stream), V06, nil)
@@ -30,7 +30,7 @@ func TestReadAnnounceUnknownType(t *testing.T) {
 	}
 }
 
-// Requests come from strangers: none needs 64 MiB.
+// Requests come from unknown peers and are limited to far less than 64 MiB.
 func TestReadsBoundTheBody(t *testing.T) {
 	long := wire.AppendVarint(nil, MaxRequest+1)
 	if _, err := ReadBody(bytes.NewReader(long), V06, nil); !errors.Is(err, wire.ErrTooLarge) {
@@ -45,7 +45,7 @@ func TestReadsBoundTheBody(t *testing.T) {
 	}
 }
 
-// The longest message of bounded strings fits its bound.
+// The limit has room for the longest message.
 func TestMaxRequestHoldsEverything(t *testing.T) {
 	m := Subscribe{
 		ID: wire.MaxVarint, Broadcast: string(bytes.Repeat([]byte{'b'}, MaxPath)), Track: string(bytes.Repeat([]byte{'t'}, MaxTrackName)),

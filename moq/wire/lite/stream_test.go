@@ -60,7 +60,7 @@ func TestStreamSince(t *testing.T) {
 	}
 }
 
-// frame is a frame of a group stream row; before 05 its bytes alone.
+// frame is a frame in a row with a group stream; before 05 only its bytes.
 type frame struct {
 	Time number `json:"ts"`
 	Hex  string `json:"hex"`
@@ -101,7 +101,7 @@ func checkGroupStream(t *testing.T, row vector) {
 	}
 }
 
-// parseGroupStream reads a group stream as a session does, a byte more at a time.
+// parseGroupStream reads a group stream like a session, byte by byte.
 func parseGroupStream(t *testing.T, v Version, b []byte) (h GroupHeader, frames []frame) {
 	t.Helper()
 	kind, n, err := v.Encoding().Parse(b)
@@ -131,7 +131,8 @@ func parseGroupStream(t *testing.T, v Version, b []byte) (h GroupHeader, frames 
 	return h, frames
 }
 
-// grow offers ever longer starts of b to parse until it takes one, and returns how much it took.
+// grow passes ever longer prefixes of b to parse until it accepts one, and returns how much it
+// used.
 func grow(t *testing.T, b []byte, parse func(b []byte) (int, error)) int {
 	t.Helper()
 	for i := range len(b) + 1 {

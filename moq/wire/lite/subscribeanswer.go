@@ -66,3 +66,107 @@ func (a SubscribeAnswer) appendType(b []byte, v Version) []byte {
 	}
 	panic(fmt.Sprintf("lite: subscribe answer %d does not exist on %s", a, v))
 }
+
+// SubscribeOK accepts a subscription, SUBSCRIBE_OK. Up to 04, where it is
+// required and may repeat; 01 carries the priority alone, 02 nothing.
+type SubscribeOK struct {
+	Preferences // what the publisher serves; peers echo the priority and send the rest zero
+}
+
+// Append appends the framed message.
+func (m SubscribeOK) Append(b []byte, v Version) []byte {
+	b = AnswerOK.appendType(b, v)
+	start := len(b)
+	if v != V02 {
+		b = m.Preferences.append(b, v)
+	}
+	return v.Encoding().PrefixLength(b, start)
+}
+
+// DecodeSubscribeOK decodes a body.
+func DecodeSubscribeOK(body []byte, v Version) (m SubscribeOK, err error) {
+	r := v.reader(body)
+	if v != V02 {
+		m.Preferences = readPreferences(&r, v)
+	}
+	return m, finish(&r, "SUBSCRIBE_OK")
+}
+
+// SubscribeStart names the first group that will be served, SUBSCRIBE_START.
+// Groups below it are dropped. Sent once; never for an empty track. 05 and later.
+type SubscribeStart struct {
+	Group uint64 // sequence
+}
+
+// Append appends the framed message.
+func (m SubscribeStart) Append(b []byte, v Version) []byte {
+	b = AnswerStart.appendType(b, v)
+	start := len(b)
+	b = v.Encoding().AppendVarint(b, m.Group)
+	return v.Encoding().PrefixLength(b, start)
+}
+
+// DecodeSubscribeStart decodes a body.
+func DecodeSubscribeStart(body []byte, v Version) (m SubscribeStart, err error) {
+	r := v.reader(body)
+	m.Group = r.Varint()
+	return m, finish(&r, "SUBSCRIBE_START")
+}
+
+// SubscribeEnd says where the track ends, SUBSCRIBE_END. Sent once, as soon as
+// the final sequence is known. 05 and later.
+type SubscribeEnd struct {
+	Group   uint64 // sequence after the last; 0 = nothing was produced
+	Streams uint64 // group streams opened for the subscription; 07
+}
+
+// Append appends the framed message.
+func (m SubscribeEnd) Append(b []byte, v Version) []byte {
+	enc := v.Encoding()
+	b = AnswerEnd.appendType(b, v)
+	start := len(b)
+	b = enc.AppendVarint(b, m.Group)
+	if v.hasStreamCount() {
+		b = enc.AppendVarint(b, m.Streams)
+	}
+	return enc.PrefixLength(b, start)
+}
+
+// DecodeSubscribeEnd decodes a body.
+func DecodeSubscribeEnd(body []byte, v Version) (m SubscribeEnd, err error) {
+	r := v.reader(body)
+	m.Group = r.Varint()
+	if v.hasStreamCount() {
+		m.Streams = r.Varint()
+	}
+	return m, finish(&r, "SUBSCRIBE_END")
+}
+
+func (v Version) hasStreamCount() bool { return v >= V07WIP }
+
+// SubscribeDrop accounts for groups that will not be served, SUBSCRIBE_DROP. 03 to 06.
+type SubscribeDrop struct {
+	First uint64 // sequence
+	Last  uint64 // sequence, inclusive
+	Code  uint64 // stream error code that says why
+}
+
+// Append appends the framed message.
+func (m SubscribeDrop) Append(b []byte, v Version) []byte {
+	enc := v.Encoding()
+	b = AnswerDrop.appendType(b, v)
+	start := len(b)
+	b = enc.AppendVarint(b, m.First)
+	b = enc.AppendVarint(b, m.Last)
+	b = enc.AppendVarint(b, m.Code)
+	return enc.PrefixLength(b, start)
+}
+
+// DecodeSubscribeDrop decodes a body.
+func DecodeSubscribeDrop(body []byte, v Version) (m SubscribeDrop, err error) {
+	r := v.reader(body)
+	m.First = r.Varint()
+	m.Last = r.Varint()
+	m.Code = r.Varint()
+	return m, finish(&r, "SUBSCRIBE_DROP")
+}

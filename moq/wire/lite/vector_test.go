@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-// vector is one row of a golden file: bytes that another implementation wrote
-// for the fields, or the verdict of its decoder.
+// vector is one row of a golden file: bytes that another implementation wrote for the fields, or
+// the result of its decoder.
 type vector struct {
 	Version string
 	Message string
@@ -46,7 +46,7 @@ func (row vector) version(tb testing.TB) Version {
 	return v
 }
 
-// fields hands out the fields of a row and notices those nobody asked for.
+// fields returns the fields of a row and detects unused ones.
 type fields struct {
 	tb   testing.TB
 	left map[string]json.RawMessage

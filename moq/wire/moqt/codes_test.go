@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// What the number of each code is, where drafts moved it or have none.
+// The numbers of codes that drafts have changed or do not have.
 func TestRequestCodeNumbers(t *testing.T) {
 	tests := []struct {
 		code    RequestCode
@@ -46,8 +46,8 @@ func TestRequestCodeNumbers(t *testing.T) {
 	}
 }
 
-// No number stands for two codes, no code has two numbers, and none is kept
-// from being read by what reads the next.
+// No number stands for two codes, no code has two numbers, and each number is read as the right
+// code.
 func TestCodesAreUnambiguous(t *testing.T) {
 	for v := Draft14; v <= Draft22; v++ {
 		checkRegistry(t, v, "done", doneStatuses)
@@ -76,7 +76,7 @@ func checkRegistry[C ~uint8](t *testing.T, v Version, name string, as assignment
 	}
 }
 
-// Draft 18 has exchanged the numbers of these two.
+// Draft 18 has swapped the numbers of these two.
 func TestDoneStatusSwap(t *testing.T) {
 	for v := Draft14; v <= Draft22; v++ {
 		expired, behind := uint64(5), uint64(6)

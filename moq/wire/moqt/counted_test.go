@@ -6,7 +6,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// A peer that still counts its options reads none in ours, and we none in its empty list.
+// A peer that sends the number of its options reads none from our SETUP, and we read none from its
+// empty list.
 func TestSetupOfPeersThatCount(t *testing.T) {
 	d := Dialect{Version: Draft18}
 	if got, err := Decode(typeSetup, []byte{0}, d); err != nil || !cmp.Equal(got, Message(Setup{Counted: true})) {
@@ -16,7 +17,7 @@ func TestSetupOfPeersThatCount(t *testing.T) {
 		t.Errorf("Decode(01) = %+v, want an error", got)
 	}
 	framed := Setup{Implementation: "x", NoneFirst: true}.Append(nil, d)
-	body := framed[4:] // behind the type and the length
+	body := framed[4:] // after the type and the length
 	if body[0] != 0 {
 		t.Errorf("the options %x begin with a count of %d, want 0", body, body[0])
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// object is an object of a row, with its payload.
+// object is an object in a row, with its payload.
 type object struct {
 	ID      uint64
 	Time    Optional[uint64]
@@ -21,8 +21,8 @@ type object struct {
 	Payload string
 }
 
-// objects reads the rows' notations of objects: a payload, a payload with its
-// timestamp, or fields.
+// objects parses the notations of objects in rows: a payload, a payload with its timestamp, or
+// fields.
 func (f fields) objects() (os []object) {
 	f.tb.Helper()
 	var raws []json.RawMessage
@@ -104,7 +104,7 @@ func buildSubgroup(f fields, v Version) (h SubgroupHeader, os []object) {
 	if f.take(&flags, "flags") {
 		h.EndOfGroup = slices.Contains(flags, "end_of_group")
 		h.FirstObject = slices.Contains(flags, "first_object")
-	} else { // rows without flags are of streams that peers send
+	} else { // rows without flags are streams that peers sent
 		h.EndOfGroup, h.FirstObject = true, v >= Draft18
 	}
 	f.take(&h.EndOfGroup, "end_of_group")
@@ -132,7 +132,7 @@ func appendSubgroupStream(v Version, h SubgroupHeader, os []object) []byte {
 	return b
 }
 
-// parseSubgroupStream reads a stream as a session does, a byte more at a time.
+// parseSubgroupStream reads a stream like a session, byte by byte.
 func parseSubgroupStream(t *testing.T, v Version, b []byte) (h SubgroupHeader, os []object) {
 	t.Helper()
 	if kind, ok, err := ParseUniStream(b, v); kind != UniSubgroup || !ok || err != nil {
@@ -169,7 +169,8 @@ func timestamp(t *testing.T, properties []byte, v Version) Optional[uint64] {
 	return Optional[uint64]{ts, ok}
 }
 
-// grow offers ever longer starts of b to parse until it takes one, and returns how much it took.
+// grow passes ever longer prefixes of b to parse until it accepts one, and returns how much it
+// used.
 func grow(t *testing.T, b []byte, parse func(b []byte) (int, error)) int {
 	t.Helper()
 	for i := range len(b) + 1 {

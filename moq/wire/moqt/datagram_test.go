@@ -11,8 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Each draft up to 16 added types of datagrams: those with an end of the group, and those
-// of the default priority.
+// Each draft up to 16 added types of datagrams: with an end of the group, and with the default
+// priority.
 func TestDatagramTypes(t *testing.T) {
 	for v := Draft14; v <= Draft22; v++ {
 		valid := map[uint64]bool{0x20: true, 0x21: true}
@@ -50,7 +50,7 @@ func TestDatagramRoundTrip(t *testing.T) {
 func checkDatagramRoundTrip(t *testing.T, v Version, m Datagram) {
 	t.Helper()
 	b := m.Append(nil, v)
-	if v == Draft14 || v == Draft15 && m.Status != StatusNormal { // which cannot leave it out
+	if v == Draft14 || v == Draft15 && m.Status != StatusNormal { // these cannot omit it
 		m.Priority = Some(m.Priority.or(DefaultPriority))
 	}
 	got, err := DecodeDatagram(b, v)
@@ -67,12 +67,12 @@ func TestDatagramRefused(t *testing.T) {
 	}{
 		{Draft22, "", wire.ErrShort},
 		{Draft22, "06", wire.ErrShort},
-		{Draft22, "0700008000", wire.ErrValue},                  // properties of no length
-		{Draft22, "2400008003" + "00", wire.ErrTrailing},        // payload behind a status
+		{Draft22, "0700008000", wire.ErrValue},                  // properties of length 0
+		{Draft22, "2400008003" + "00", wire.ErrTrailing},        // payload after a status
 		{Draft22, "2400008002", wire.ErrValue},                  // status 2
 		{Draft22, "22", wire.ErrValue},                          // end of group with a status
-		{Draft22, "40", wire.ErrValue},                          // no such bit
-		{Draft18, "f0132b3e29", wire.ErrValue},                  // padding is no object
+		{Draft22, "40", wire.ErrValue},                          // unknown bit
+		{Draft18, "f0132b3e29", wire.ErrValue},                  // padding is not an object
 		{Draft22, "0400ff4000000000000000", wire.ErrTooLarge},   // group
 		{Draft22, "07000080" + "c10001" + "", wire.ErrTooLarge}, // properties
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// What each type is from 14 to 22; "" is no message.
+// The message of each type from 14 to 22; "" is none.
 func TestTypes(t *testing.T) {
 	same := func(name string) [9]string {
 		return [9]string{name, name, name, name, name, name, name, name, name}
@@ -68,7 +68,7 @@ func TestTypes(t *testing.T) {
 	}
 }
 
-// everything has a message of every struct, filled to the brim.
+// everything returns a message of every struct, with all fields set.
 func everything() []Message {
 	track := Track{TrackNamespace{"live", "cam"}, "video"}
 	properties := Properties{{ID: PropertyTimescale, Number: 1000}, {ID: PropertyImmutable, Bytes: []byte{0x10, 1}}, {ID: 0x7f9d + 0x7f, Number: 300}}
@@ -95,8 +95,7 @@ func everything() []Message {
 	}
 }
 
-// Every message survives in every draft that has it: what was written reads,
-// and reads the same when it is written again.
+// In every draft that has it, a message can be read back, and is encoded the same again.
 func TestEveryMessageInEveryDraft(t *testing.T) {
 	for v := Draft14; v <= Draft22; v++ {
 		for _, cluster := range []bool{false, true} {
@@ -110,8 +109,8 @@ func TestEveryMessageInEveryDraft(t *testing.T) {
 	}
 }
 
-// renumbered reports whether the type of a message is another message's in a
-// draft that lacks it.
+// renumbered reports whether the type of a message belongs to another message in a draft that lacks
+// it.
 func renumbered(m Message, v Version) bool {
 	switch m.(type) {
 	case Namespace, NamespaceDone, PublishSkipped:
@@ -141,7 +140,7 @@ func checkTwice(t *testing.T, d Dialect, m Message) {
 	}
 }
 
-// Fields that only some drafts have, or have in another form.
+// Fields that only some drafts have, or encode differently.
 func TestDraftLayouts(t *testing.T) {
 	none := Optional[time.Duration]{}
 	tests := []struct {
@@ -188,7 +187,7 @@ func TestDraftLayouts(t *testing.T) {
 	}
 }
 
-// On 14 the draft names the prefix here, and some peers a request id already.
+// On 14 the message has the prefix, but some peers already send a request id.
 func TestUnsubscribeNamespaceByPrefix(t *testing.T) {
 	tests := []struct {
 		v    Version
@@ -250,8 +249,8 @@ func TestMessagesRefused(t *testing.T) {
 	}
 }
 
-// The count that means "unknown" moved with the largest integer; what is above
-// it on 17 to 19 is no count either.
+// The number that means "unknown" changed with the largest integer; larger ones on 17 to 19 also
+// mean that.
 func TestUnknownStreams(t *testing.T) {
 	for v := Draft14; v <= Draft22; v++ {
 		enc := v.Encoding()

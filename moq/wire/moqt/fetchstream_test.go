@@ -10,7 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Streams of objects, each as it is written: by hand from the drafts.
+// Streams of objects with their encoding, written by hand from the drafts.
 func TestFetchObjects(t *testing.T) {
 	type step struct {
 		o    FetchObject
@@ -127,8 +127,8 @@ func TestFetchObjectsRefused(t *testing.T) {
 	}
 }
 
-// The end of a range is followed by objects that may refer to its location, but
-// not to its subgroup or priority, of which it has none.
+// Objects after the end of a range can refer to its location, but not to its subgroup or priority,
+// as it has none.
 func TestFetchRangeEnds(t *testing.T) {
 	tests := []struct {
 		v    Version

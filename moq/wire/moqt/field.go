@@ -61,3 +61,20 @@ func duration(millis uint64) time.Duration {
 // idAfter reads the distance of a number from another, which it may exceed as
 // id may.
 func (r *reader) idAfter(id uint64) uint64 { return min(id+r.id(), wire.MaxVarint) }
+
+// Optional is a value that may be absent. The zero value is absent.
+type Optional[T any] struct {
+	V  T    // the zero value when absent
+	OK bool // present
+}
+
+// Some returns v as a present Optional.
+func Some[T any](v T) Optional[T] { return Optional[T]{V: v, OK: true} }
+
+// or returns the value, or v where there is none.
+func (o Optional[T]) or(v T) T {
+	if o.OK {
+		return o.V
+	}
+	return v
+}

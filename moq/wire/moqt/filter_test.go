@@ -11,17 +11,17 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// A filter as the whole of parameter 0x21, by hand from the drafts.
+// A filter as the whole of parameter 0x21, written by hand from the drafts.
 func TestFilterLayouts(t *testing.T) {
 	start := Location{7, 3}
 	tests := []struct {
 		f        Filter
-		v14, v15 string // 14's is a field, without length
+		v14, v15 string // on 14 it is a field without a length
 		v17      string
 		v20, v22 string
-		reads    Filter // what is read again up to 19, where that differs
+		reads    Filter // what is read back up to 19, if that differs
 	}{
-		{f: Filter{}, v14: "030000", v20: "00", v22: "00", reads: Filter{Kind: FilterAbsolute}}, // left out in between
+		{f: Filter{}, v14: "030000", v20: "00", v22: "00", reads: Filter{Kind: FilterAbsolute}}, // omitted in between
 		{f: Filter{Kind: FilterNextObject}, v14: "02", v15: "0102", v17: "0102", v20: "020000", v22: "05"},
 		{f: Filter{Kind: FilterRelative}, v14: "01", v15: "0101", v17: "0101", v20: "0100", v22: "0100"},
 		{
@@ -65,7 +65,7 @@ func checkFilter(t *testing.T, v Version, f Filter, want string, reads Filter) {
 		}
 		return
 	default:
-		b = b[2:] // behind the count and 0x21
+		b = b[2:] // after the count and 0x21
 	}
 	if got := hex.EncodeToString(b); got != want {
 		t.Errorf("%s: %+v is written %s, want %s", v, f, got, want)
@@ -93,7 +93,7 @@ func TestFilterRefused(t *testing.T) {
 		{Draft17, "020407", wire.ErrShort},
 		{Draft16, "020200", wire.ErrTrailing},
 		{Draft20, "050703020401", wire.ErrTrailing},
-		{Draft20, "0107ff", wire.ErrTrailing}, // behind the filter
+		{Draft20, "0107ff", wire.ErrTrailing}, // after the filter
 		{Draft20, "0181", wire.ErrShort},
 		{Draft22, "06", wire.ErrValue},
 		{Draft22, "040703", wire.ErrShort},
@@ -110,7 +110,7 @@ func TestFilterRefused(t *testing.T) {
 	}
 }
 
-// Numbers that no dialect has read as the largest there is.
+// Numbers above the maximum are read as the maximum.
 func TestFilterSaturates(t *testing.T) {
 	want := Filter{
 		Kind: FilterAbsolute, Start: Location{Group: wire.MaxVarint},
@@ -150,7 +150,7 @@ func TestRangeFilter(t *testing.T) {
 	}
 }
 
-// A malformed range filter fails its request, so decoding the message takes it.
+// A malformed range filter only fails its request, so the message can be decoded.
 func TestRangeFilterRefused(t *testing.T) {
 	d := Dialect{Version: Draft20}
 	tests := []struct {

@@ -10,19 +10,19 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// version makes a draft of any number.
+// version returns a draft for any number.
 func version(n uint8) Version { return Draft14 + Version(n)%(Draft22-Draft14+1) }
 
-// dialect makes a dialect of any two numbers.
+// dialect returns a dialect for any two numbers.
 func dialect(draft, flags uint8) Dialect {
 	return Dialect{Version: version(draft), Cluster: flags&1 != 0, Prefixed: flags&2 != 0}
 }
 
-// readOnly are what a setup tells of a peer's ways, which are never written.
+// readOnly ignores what a SETUP says about a peer's behaviour, which is never written.
 var readOnly = cmpopts.IgnoreFields(Setup{}, "Counted", "HopsOnly")
 
-// fuzzMessages decodes a message and checks that, written again, it is the
-// same. Only messages of the named types are looked at.
+// fuzzMessages decodes a message and checks that it is the same when encoded again. It ignores
+// messages of other types.
 func fuzzMessages(f *testing.F, types ...Type) {
 	for _, row := range readVectors(f) {
 		if row.Kind != "control" && row.Kind != "setup" {
@@ -48,7 +48,7 @@ func fuzzMessages(f *testing.F, types ...Type) {
 			return
 		}
 		if u, ok := m.(UnsubscribeNamespace); ok && u.Prefix != nil {
-			return // which is never written
+			return // never written
 		}
 		again, body := readWhole(t, m.Append(nil, d), d.Version)
 		same, err := Decode(again, body, d)
@@ -86,11 +86,10 @@ func FuzzAnswer(f *testing.F) {
 	fuzzMessages(f, typeRequestOK, typeRequestError, typeSubscribeNsOK14, typeSubscribeNsErr14, typeMaxRequestID, typeRequestsBlocked)
 }
 
-// maxStream bounds the streams that are fuzzed, so that one is not most of the
-// time.
+// maxStream limits the length of streams, so that one does not take most of the time.
 const maxStream = 2048
 
-// addStreams seeds a target with the data streams of a kind.
+// addStreams adds the data streams of a kind to a target's seeds.
 func addStreams(f *testing.F, kind UniStream) {
 	for _, row := range readVectors(f) {
 		whole := row.bytes(f)
@@ -171,7 +170,7 @@ func FuzzDatagram(f *testing.F) {
 			t.Fatalf("%x is an object and padding", b)
 		}
 		same, err := DecodeDatagram(m.Append(nil, v), v)
-		if v == Draft15 && m.Status != StatusNormal { // which always has a priority
+		if v == Draft15 && m.Status != StatusNormal { // it always has a priority
 			m.Priority = Some(m.Priority.or(DefaultPriority))
 		}
 		if diff := cmp.Diff(m, same); diff != "" || err != nil {

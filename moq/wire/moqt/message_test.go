@@ -17,7 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// builders make the message that a row's fields describe.
+// builders build the messages that rows describe.
 var builders = map[string]func(f fields, v Version) Message{
 	"CLIENT_SETUP":                       buildSetup,
 	"SERVER_SETUP":                       buildSetup,
@@ -85,8 +85,8 @@ var builders = map[string]func(f fields, v Version) Message{
 	"PUBLISH_STATE_NOTIFY": func(f fields, v Version) Message { return PublishStateNotify{buildParams(f, v)} },
 }
 
-// codeNames are the request codes of the rows, which are the same wherever they
-// occur but for 4 and 5, which are of 14.
+// codeNames has the request codes in the rows. Their numbers are the same for all requests except 4
+// and 5, which are those of 14.
 var codeNames = map[uint64]RequestCode{
 	1: Unauthorized, 3: NotSupported, 5: InvalidRange, 0x10: DoesNotExist, 0x20: Uninterested, 0x34: Redirected, 404: OtherRequestCode,
 }
@@ -142,7 +142,7 @@ func buildSubscribe(f fields, v Version) Subscribe {
 	if id := f.optional("request_id"); id.OK {
 		m.RequestID = id.V
 	}
-	// Some rows leave out what they are not about.
+	// Some rows omit unrelated fields.
 	if p := &m.Params; v == Draft14 && m.Track.Name == "t" {
 		p.Priority, p.GroupOrder, p.Forward = Some[uint8](128), Descending, Some(true)
 		p.Filter = Some(Filter{Kind: FilterNextObject})
@@ -154,7 +154,7 @@ func buildSubscribe(f fields, v Version) Subscribe {
 
 func buildTrackStatus(f fields, v Version) Message {
 	m := buildSubscribe(f, v)
-	if v == Draft14 { // what the peer fills in
+	if v == Draft14 { // set by the peer
 		m.Params.Priority, m.Params.GroupOrder, m.Params.Forward = Some[uint8](0), Descending, Some(false)
 		m.Params.Filter = Some(Filter{Kind: FilterNextObject})
 	}
@@ -170,8 +170,7 @@ func buildSubscribeOK(f fields, v Version) Message {
 	return m
 }
 
-// buildProperties are the track properties of a row, under the names of either
-// peer.
+// buildProperties returns the track properties of a row, with the field names of either peer.
 func buildProperties(f fields) (ps Properties) {
 	in, ok := f.inner("track_properties")
 	if !ok {
@@ -206,7 +205,7 @@ func buildError(request Request) func(f fields, v Version) Message {
 		if m.Code == OtherRequestCode {
 			m.Number = code
 		}
-		// One more than the time to wait; 0 forbids another try.
+		// The time to wait plus one; 0 forbids another try.
 		if retry := f.uint("retry_interval", "retry"); retry > 0 {
 			m.Retry = Some(time.Duration(retry-1) * time.Millisecond)
 		}
@@ -249,7 +248,7 @@ func buildUpdate(f fields, v Version) Message {
 func buildPublish(f fields, v Version) Message {
 	f.uint("required_request_id_delta")
 	m := Publish{RequestID: f.uint("request_id"), Track: f.track(), Alias: f.uint("track_alias")}
-	if v >= Draft17 { // where the group order is a property
+	if v >= Draft17 { // there the group order is a property
 		m.Properties = buildProperties(f)
 	}
 	m.Params = buildParams(f, v)
@@ -259,7 +258,7 @@ func buildPublish(f fields, v Version) Message {
 func buildPublishNamespace(f fields, v Version) Message {
 	f.uint("required_request_id_delta")
 	id, ns, route := f.optional("request_id"), f.namespace("namespace"), buildRoute(f)
-	if !id.OK { // composed rows are about the path alone
+	if !id.OK { // composed rows only have the path
 		return PublishNamespace{RequestID: 1, Namespace: TrackNamespace{"a", "b"}, Route: route}
 	}
 	return PublishNamespace{RequestID: id.V, Namespace: ns, Route: route}
@@ -307,8 +306,8 @@ func buildFetchOK(f fields, v Version) Message {
 	return m
 }
 
-// buildParams are the parameters of a row, under the names of either peer or in
-// a field of their own.
+// buildParams returns the parameters of a row, with the field names of either peer or in a field of
+// their own.
 func buildParams(f fields, v Version) Params {
 	if in, ok := f.inner("params"); ok {
 		p := buildParams(in, v)
@@ -364,7 +363,7 @@ func buildRanges(f fields, v Version) RangeFilter {
 	return NewRangeFilter(RangeObject, v, m)
 }
 
-// buildFilter reads the rows' notation of filters.
+// buildFilter parses the notation of filters in rows.
 func buildFilter(tb testing.TB, s string, v Version) Optional[Filter] {
 	tb.Helper()
 	f := Filter{Kind: FilterAbsolute}
@@ -398,15 +397,15 @@ func buildFilter(tb testing.TB, s string, v Version) Optional[Filter] {
 	return Some(f)
 }
 
-// shuffled reports whether the row has parameters in another order than ours,
-// which is legal up to 15.
+// shuffled reports whether the row has parameters in another order than ours, which is allowed up
+// to 15.
 func (row vector) shuffled() bool {
 	return row.Version <= Draft15 && strings.Contains(row.Source, "@moq/net") &&
 		slices.Contains([]string{"CLIENT_SETUP", "SERVER_SETUP", "SUBSCRIBE"}, row.Message)
 }
 
-// checkMessage checks one row of a framed message in both directions, that
-// nothing shorter passes for it, and nothing longer.
+// checkMessage checks one row of a framed message in both directions, and that longer and shorter
+// input is refused.
 func checkMessage(t *testing.T, row vector) {
 	d, whole := row.dialect(), row.bytes(t)
 	kind, body := readWhole(t, whole, d.Version)
@@ -457,8 +456,8 @@ func readWhole(t *testing.T, whole []byte, v Version) (Type, []byte) {
 	return kind, body
 }
 
-// checkCuts checks that no truncation passes, but where a message ends with
-// what may be left out; then it must be exactly what we would write.
+// checkCuts checks that truncated messages are refused, unless the missing part is optional; then
+// the rest must be exactly what we would write.
 func checkCuts(t *testing.T, d Dialect, whole []byte, kind Type, body []byte) {
 	t.Helper()
 	for i := range whole {
@@ -479,14 +478,14 @@ func checkCuts(t *testing.T, d Dialect, whole []byte, kind Type, body []byte) {
 			}
 		}
 		if ok, is := m.(RequestOK); is && err == nil && d.Version <= Draft16 && reflect.ValueOf(ok.Params).IsZero() {
-			continue // some peers leave out that there are no parameters
+			continue // some peers omit an empty list of parameters
 		}
 		if !errors.Is(err, wire.ErrShort) {
 			t.Errorf("Decode(%x) = %+v, %v, want %v", body[:i], m, err, wire.ErrShort)
 		}
 	}
 	if kind == typeGoaway && d.Version == Draft18 {
-		return // one more byte is a request id
+		return // another byte is a request id
 	}
 	if m, err := Decode(kind, append(body[:len(body):len(body)], 0), d); err == nil {
 		t.Errorf("Decode(%x 00) = %+v, want it refused", body, m)

@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Slashes and backslashes that belong to a segment have a backslash before them.
+// Slashes and backslashes in a segment are escaped with a backslash.
 func TestPaths(t *testing.T) {
 	tests := []struct {
 		path string
@@ -52,7 +52,7 @@ func TestPathRefused(t *testing.T) {
 	}
 }
 
-// Every namespace that has a path is the one its path splits into.
+// The path of a namespace splits into the same namespace.
 func TestPathRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		ns := TrackNamespace(rapid.SliceOf(rapid.StringMatching(`[a/\\]{1,4}`)).Draw(t, "ns"))

@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Streams of subgroups have two blocks of types; 15 doubled them, and 18 did again.
+// Streams of subgroups have two ranges of types; 15 and 18 each doubled them.
 func TestUniStreamTypes(t *testing.T) {
 	for v := Draft14; v <= Draft22; v++ {
 		valid := map[uint64]UniStream{0x05: UniFetch}
@@ -75,7 +75,7 @@ func TestSubgroupHeaders(t *testing.T) {
 			t.Errorf("%s: %x: -want +got\n%s", tt.v, b, diff)
 		}
 	}
-	// What a draft cannot say is left out: 14 always has a priority.
+	// Fields that a draft does not have are omitted: 14 always has a priority.
 	h := SubgroupHeader{FirstObject: true}
 	if got, _, err := ParseSubgroupHeader(h.Append(nil, Draft14), Draft14); got != (SubgroupHeader{Priority: Some[uint8](128)}) || err != nil {
 		t.Errorf("%+v, %v", got, err)
@@ -141,7 +141,7 @@ func TestObjectID(t *testing.T) {
 	}
 }
 
-// The hot path leaves nothing for the collector.
+// Parsing does not allocate.
 func TestParsingDoesNotAllocate(t *testing.T) {
 	v := Draft22
 	header := SubgroupHeader{Alias: 300, Group: 1 << 20, SubgroupID: SubgroupExplicit, Subgroup: 3}.Append(nil, v)

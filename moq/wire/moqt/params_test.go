@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// allParams has every parameter of every draft.
+// allParams returns every parameter of every draft.
 func allParams() Params {
 	return Params{
 		DeliveryTimeout: Some(2 * time.Second), Tokens: []Token{
@@ -34,7 +34,7 @@ func allParams() Params {
 	}
 }
 
-// keep clears what a dialect does not carry, written out by hand from the drafts.
+// keep clears what a dialect does not have, written by hand from the drafts.
 func keep(p Params, d Dialect) Params {
 	v := d.Version
 	if v > Draft15 {
@@ -138,7 +138,7 @@ func TestParamsRefused(t *testing.T) {
 	}
 }
 
-// Ids that QUIC could not write are refused; the other rules are in the vectors.
+// Ids above the largest QUIC integer are refused; the vectors cover the other rules.
 func TestHopBounds(t *testing.T) {
 	d := Dialect{Version: Draft22, Cluster: true}
 	for in, want := range map[string]error{
@@ -156,7 +156,7 @@ func TestHopBounds(t *testing.T) {
 	}
 }
 
-// A cost above what a varint of other dialects holds is the largest there is.
+// A cost above the largest varint of other dialects counts as that.
 func TestRouteCostSaturates(t *testing.T) {
 	d := Dialect{Version: Draft22, Cluster: true}
 	r := d.reader(d.appendParams(nil, Params{RouteCost: Some[uint64](1 << 63)}))
@@ -165,7 +165,7 @@ func TestRouteCostSaturates(t *testing.T) {
 	}
 }
 
-// More milliseconds than a duration holds are the longest.
+// More milliseconds than fit into a duration count as the longest one.
 func TestDurationSaturates(t *testing.T) {
 	d := Dialect{Version: Draft22}
 	r := d.reader([]byte{1, 0x02, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})

@@ -19,8 +19,7 @@ func readAll(block []byte, v Version) (ps Properties, err error) {
 	return ps, r.Err()
 }
 
-// Objects that pass from 15 to 16 or back are written in the other form, those
-// out of order in order.
+// Properties of objects that pass from 15 to 16 or back are re-encoded, and sorted if necessary.
 func TestPropertiesAcrossDrafts(t *testing.T) {
 	ps := Properties{{ID: 0x10, Number: 96000}, {ID: 0x02, Number: 64}, {ID: 0x0b, Bytes: []byte("in")}, {ID: 0x0b}}
 	ordered := Properties{ps[1], ps[2], ps[3], ps[0]}
@@ -102,7 +101,7 @@ func TestTrackProperties(t *testing.T) {
 	}
 }
 
-// From 18 on a track may have properties that nobody may pass over.
+// From 18 on a track can have properties that must not be ignored.
 func TestMandatoryProperties(t *testing.T) {
 	tests := []struct {
 		id   uint64
@@ -130,8 +129,7 @@ func TestMandatoryProperties(t *testing.T) {
 	}
 }
 
-// Drafts before 16 have no track properties: they are dropped, and what a peer
-// appends is an error.
+// Drafts before 16 have no track properties: we omit them, and those of a peer are an error.
 func TestNoTrackProperties(t *testing.T) {
 	d := Dialect{Version: Draft15}
 	ok := SubscribeOK{Alias: 1, Properties: Properties{{ID: PropertyTimescale, Number: 1}}}

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// checkTranscript reads all that went one way on a stream of a session between
-// two peers, and writes it again byte by byte. Both declared a hop id. A row may
-// be what came later on a stream, as is the GOAWAY of some setup streams.
+// checkTranscript reads everything that was sent in one direction on a stream between two peers,
+// and writes it again byte by byte. Both have a hop id. A row can be a later part of a stream, such
+// as the GOAWAY on some setup streams.
 func checkTranscript(t *testing.T, row vector) {
 	f, v, whole := fields{t, row.Fields}, row.Version, row.bytes(t)
 	f.string("scenario")
@@ -58,8 +58,8 @@ func rewriteMessages(t *testing.T, d Dialect, whole []byte) (again []byte) {
 	}
 }
 
-// sameOptions returns the setup as the peer wrote it, if ours differs in the
-// order of options alone, which that peer shuffles up to 15.
+// sameOptions returns the setup as the peer wrote it if ours only differs in the order of options,
+// which that peer shuffles up to 15.
 func sameOptions(t *testing.T, d Dialect, m Setup, ours, theirs []byte) []byte {
 	t.Helper()
 	if len(ours) != len(theirs) || !bytes.Equal(sorted(ours), sorted(theirs)) {

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-// vector is one row of testdata/moqt.json: bytes that another implementation
-// wrote for the fields, or that were composed from a draft's text.
+// vector is one row of testdata/moqt.json: bytes that another implementation wrote for the fields,
+// or that were composed from a draft's text.
 type vector struct {
 	Version Version
 	Message string
@@ -20,7 +20,7 @@ type vector struct {
 	Hex     string
 	Source  string
 	Kind    string
-	Expect  string // "" and "accept", or how the input fails
+	Expect  string // "" and "accept", or the error
 	Note    string
 	Context string
 }
@@ -30,8 +30,8 @@ func readVectors(tb testing.TB) []vector {
 	return golden.JSON[[]vector](tb, "testdata/moqt.json")
 }
 
-// rejected reports whether the row is input that must fail. Ranges that end
-// before they start are such input too: a peer's slip that nobody sends.
+// rejected reports whether the input must be refused. That includes ranges that end before they
+// start.
 func (row vector) rejected() bool {
 	return row.Expect != "" && row.Expect != "accept" || strings.HasPrefix(row.Note, "End Group written as a delta")
 }
@@ -45,7 +45,7 @@ func (row vector) bytes(tb testing.TB) []byte {
 	return b
 }
 
-// dialect returns the dialect of the session the row is from.
+// dialect returns the dialect of the row's session.
 func (row vector) dialect() Dialect {
 	_, hops := row.Fields["hop_path"]
 	_, cost := row.Fields["route_cost"]
@@ -61,14 +61,14 @@ func (row vector) name() string {
 	return name[:min(len(name), 90)]
 }
 
-// fields hands out the fields of a row and notices those nobody asked for.
+// fields returns the fields of a row and detects unused ones.
 type fields struct {
 	tb   testing.TB
 	left map[string]json.RawMessage
 }
 
-// take decodes the first of the names that is there and not null into dst and
-// reports whether one is.
+// take decodes the first of the names that exists and is not null into dst, and reports whether
+// there is one.
 func (f fields) take(dst any, names ...string) (found bool) {
 	f.tb.Helper()
 	for _, name := range names {
@@ -85,7 +85,7 @@ func (f fields) take(dst any, names ...string) (found bool) {
 	return found
 }
 
-// number may be a JSON number or a string, decimal or hexadecimal.
+// number can be a JSON number or a string, decimal or hexadecimal.
 type number uint64
 
 func (n *number) UnmarshalJSON(b []byte) error {
@@ -123,7 +123,7 @@ func (f fields) string(names ...string) (s string) {
 	return s
 }
 
-// namespace is a path or a list of fields.
+// namespace returns one from a path or a list of fields.
 func (f fields) namespace(names ...string) (ns TrackNamespace) {
 	f.tb.Helper()
 	var raw json.RawMessage

@@ -35,7 +35,7 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// The features of each draft, a row each: "x" where a draft has it.
+// The features of each draft, a row each: "x" if a draft has it.
 func TestFeatures(t *testing.T) {
 	tests := map[string]struct {
 		has  func(Version) bool

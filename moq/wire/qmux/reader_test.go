@@ -16,7 +16,7 @@ import (
 
 var equalEmpty = cmpopts.EquateEmpty()
 
-// appender is what every frame is on the way out.
+// appender is implemented by every frame.
 type appender interface {
 	Append(b []byte, v Version) []byte
 }
@@ -127,8 +127,8 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// A parameter that comes twice, or makes no sense without UDP, ends the connection; unknown
-// ones do not.
+// A parameter that occurs twice, or makes no sense without UDP, ends the connection; unknown ones
+// do not.
 func TestBadParameters(t *testing.T) {
 	tests := []struct {
 		name string
@@ -193,7 +193,7 @@ func TestAppendAllocatesNothing(t *testing.T) {
 	}
 }
 
-// FuzzReader decodes a message, writes it again and reads that: the frames stay.
+// FuzzReader decodes a message and encodes it again: the frames remain the same.
 func FuzzReader(f *testing.F) {
 	for _, row := range loadVectors(f) {
 		for _, v := range row.versions(f) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // vector is a row of testdata/qmux.json: bytes of other implementations.
@@ -57,7 +57,7 @@ func (v vector) text(name string) string {
 	return s
 }
 
-// frames are the frames a row says it holds; ok is false for an unknown row.
+// frames returns the frames of a row; ok is false for an unknown row.
 func (v vector) frames(version Version) (want []any, ok bool) {
 	data, _ := hex.DecodeString(v.text("data_hex"))
 	fin, _ := v.Fields["fin"].(bool)
@@ -125,7 +125,7 @@ func (v vector) parameters() Parameters {
 	return p
 }
 
-// decodeOnly are the rows that show what older senders write and we never do.
+// decodeOnly reports rows that only older senders write.
 func (v vector) decodeOnly() bool {
 	return strings.Contains(v.Message, "older") || v.Message == "PADDING"
 }
@@ -166,7 +166,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// Every strict prefix of a message is refused or shorter: nothing is made up.
+// Every truncated message is refused or has fewer frames.
 func TestTruncated(t *testing.T) {
 	for _, row := range loadVectors(t) {
 		if row.Message == "record on a byte stream" {
@@ -188,8 +188,8 @@ func TestTruncated(t *testing.T) {
 	}
 }
 
-// endsOpen reports rows whose last field runs to the end of the message, so
-// that a cut inside it goes unnoticed.
+// endsOpen reports rows whose last field ends with the message, so that truncation cannot be
+// detected.
 func endsOpen(v Version, row vector, n int) bool {
 	switch row.Message {
 	case "STREAM", "CONNECTION_CLOSE", "APPLICATION_CLOSE":

@@ -5,24 +5,25 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/cluster/route"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// Link is the session's place in an origin: whom the peer's announcements come
-// through, and what pulling from it costs. The zero value knows nothing of the peer.
+// Link is the session's place in an origin: it identifies the peer's announcements and sets the
+// price of pulling from it. The zero value knows nothing about the peer.
 type Link struct {
-	mu   sync.Mutex // guards what follows, and is held while the origin is told
-	told route.Link
+	mu   sync.Mutex // guards what follows, and is held while the origin is updated
+	link route.Link
 	n    *moq.Neighbour // nil until the session asks for announcements
 }
 
-// Join takes the session's place in the origin.
+// Join adds the session to an origin.
 func (k *Link) Join(o *moq.Origin) *moq.Neighbour {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.n = o.Join(time.Now(), k.told)
+	k.n = o.Join(time.Now(), k.link)
 	return k.n
 }
 
@@ -37,45 +38,50 @@ func (k *Link) Offers() int {
 	return n.Offers()
 }
 
-// Relays is [moq.Neighbour.Relays].
-func (k *Link) Relays() bool {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.n != nil && k.n.Relays()
-}
-
-// Change changes what is known of the link; routes over it follow.
+// Change updates the link, and with it the price of its routes.
 func (k *Link) Change(f func(l *route.Link)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	f(&k.told)
+	f(&k.link)
 	if k.n != nil {
-		k.n.SetLink(time.Now(), k.told)
+		k.n.SetLink(time.Now(), k.link)
 	}
 }
 
-// SetCost sets our own price of pulling from the peer; absent: its declaration, else 1.
+// SetCost sets our price for pulling from the peer. If it is absent, the peer's own price applies,
+// or 1.
 func (k *Link) SetCost(cost lite.Optional) {
 	k.Change(func(l *route.Link) { l.Own = route.Price{Cost: cost.V, Set: cost.OK} })
 }
 
-// Pull says that the peer, another relay, pulls an absolute path through us; release
-// after some time, or at the end of ctx, takes that back.
+// Pull records that the peer pulls an absolute path through us, which matters if it is another
+// relay. release ends that after some time, or when ctx ends.
 func (k *Link) Pull(ctx context.Context, path string) (release func(after time.Duration)) {
 	k.mu.Lock()
-	n := k.n
+	n, trusted := k.n, k.link.Trusted
 	k.mu.Unlock()
-	if n == nil {
+	if n == nil || !trusted && !n.Relays() {
 		return func(time.Duration) {}
 	}
 	over := n.Pull(time.Now(), path)
 	return func(after time.Duration) {
-		timer := time.NewTimer(after)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-		}
+		timing.Sleep(ctx, after)
 		over(time.Now())
 	}
+}
+
+// rerouting is how long a request waits for our route to change away from the peer that sent it.
+// Changes reach us after a delay (300 ms) and the time they travel.
+const rerouting = 2 * time.Second
+
+// Find returns the broadcast that serves an absolute path for the peer. If nobody announces it, the
+// origin may look elsewhere.
+func (p *Peer) Find(ctx context.Context, path string, r moq.Reader) (*moq.Broadcast, string, error) {
+	waiting, cancel := context.WithTimeout(ctx, rerouting)
+	defer cancel()
+	b, suffix, err := p.Access.Origin.Await(waiting, path, r)
+	if err != nil && p.Access.Origin.Seek(ctx, path, r) {
+		return p.Access.Origin.Find(path, r)
+	}
+	return b, suffix, err
 }

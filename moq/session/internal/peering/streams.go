@@ -1,24 +1,31 @@
 package peering
 
-import "sync"
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
 
-// Streams tells a connection how many streams its peer may have open.
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// Streams limits how many streams the peer can have open.
 type Streams struct {
-	conn             streamBounder // nil: it does not bound them
+	conn             streamBounder // nil: it has no such limit
 	requests, groups int
 	spare            int
 
 	mu   sync.Mutex // guards most
-	most int        // subscriptions of ours that there were at a time
+	most int        // largest number of our subscriptions so far
 }
 
-// streamBounder is a connection that closes itself when its peer has more streams open
-// than it may.
+// streamBounder is a connection that closes itself if the peer exceeds the limit.
 type streamBounder interface{ BoundStreams(bidi, uni int) }
 
-// NewStreams gives the peer of conn what it needs: as many requests as we answer, and the
-// groups of each subscription that we have. Twice as many as may be opening come on top:
-// what we refuse is open until the peer has heard of it.
+// NewStreams allows the peer as many requests as we answer, and the groups of each of our
+// subscriptions. In addition it can have twice as many streams as may be half open: streams that we
+// refuse stay open until the peer has noticed.
 func NewStreams(conn any, requests, groups, opening int) *Streams {
 	s := &Streams{requests: requests, groups: groups, spare: 2 * opening}
 	if s.conn, _ = conn.(streamBounder); s.conn != nil {
@@ -27,13 +34,75 @@ func NewStreams(conn any, requests, groups, opening int) *Streams {
 	return s
 }
 
-// Subscribed says how many subscriptions we have now. Groups of former ones may be under
-// way, so the bound stays when there are fewer.
+// Subscribed sets the number of our subscriptions. The limit does not decrease, as groups of
+// earlier subscriptions may still arrive.
 func (s *Streams) Subscribed(now int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if now > s.most && s.conn != nil {
 		s.most = now
 		s.conn.BoundStreams(s.requests+s.spare, s.groups*now+s.spare)
+	}
+}
+
+// HalfOpen limits how many streams of the peer can have an incomplete header or request.
+type HalfOpen struct {
+	slots     chan struct{} // one token for each stream
+	exhausted atomic.Bool   // waiting for a slot has failed, and none has been free since
+}
+
+// NewHalfOpen allows up to most such streams.
+func NewHalfOpen(most int) *HalfOpen { return &HalfOpen{slots: make(chan struct{}, most)} }
+
+// HeaderTime is how long the header of a group stream can take. In a burst all streams open before
+// a slow link has delivered the first one.
+const HeaderTime = time.Minute
+
+// slotWait is how long a stream waits for a slot.
+const slotWait = 100 * time.Millisecond
+
+// Begin takes a slot until End is called. Bursts of complete requests, for example after a relay
+// has changed its route, can arrive faster than we read them, so Begin waits for a free slot. It
+// waits only once for a peer that leaves its streams half open.
+func (h *HalfOpen) Begin(ctx context.Context) bool {
+	select {
+	case h.slots <- struct{}{}:
+		h.exhausted.Store(false)
+		return true
+	default:
+	}
+	if h.exhausted.Load() {
+		return false
+	}
+	timer := time.NewTimer(slotWait)
+	defer timer.Stop()
+	select {
+	case h.slots <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	case <-timer.C:
+		h.exhausted.Store(true)
+		return false
+	}
+}
+
+// End returns the slot.
+func (h *HalfOpen) End() { <-h.slots }
+
+// Accept passes the peer's streams to take until the connection ends. Each is half open until take
+// or what it starts calls HalfOpen.End. If there are too many, refuse is called instead.
+func Accept[S any](ctx context.Context, p *Peer, accept func(context.Context) (S, error), refuse, take func(S)) error {
+	for {
+		stream, err := accept(ctx)
+		if err != nil {
+			return fmt.Errorf("accept stream: %w", err)
+		}
+		if p.HalfOpen.Begin(ctx) {
+			take(stream)
+			continue
+		}
+		p.Counters.Limited.Over(core.LimitOpening)
+		refuse(stream)
 	}
 }

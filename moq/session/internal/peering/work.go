@@ -3,40 +3,37 @@ package peering
 import (
 	"context"
 	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// Work is everything that runs for a session, on goroutines that end with its connection.
+// Work runs the goroutines of a session. They end with its connection.
 type Work struct {
 	conn context.Context
-	over func(error) bool
 	fail func(error)
 	wg   sync.WaitGroup
 
 	mu    sync.Mutex // guards ended
-	ended bool       // nothing new may begin: Wait is under way
+	ended bool       // Wait has been called
 }
 
-// NewWork is for a session whose connection has the context conn. over says whether an
-// error is the end of the connection, whatever noticed it; fail ends the session for one.
-func NewWork(conn context.Context, over func(error) bool, fail func(error)) *Work {
-	return &Work{conn: conn, over: over, fail: fail}
-}
-
-// Go runs f for something of the session that runs already.
+// Go runs f for work that is already part of the session.
 func (w *Work) Go(f func()) { w.wg.Go(f) }
 
-// Run is Go for what the session cannot do without: its error ends that.
+// Run is like Go for essential work: an error ends the session.
 func (w *Work) Run(f func(ctx context.Context) error) {
 	w.wg.Go(func() {
 		err := f(w.conn)
-		if err == nil || w.over(err) && EndsSoon(w.conn) {
-			return // nothing wrong, or what the connection says itself
+		if err == nil || core.Ended(err) && EndsSoon(w.conn) {
+			return // no error, or the end of the connection
 		}
 		w.fail(err)
 	})
 }
 
-// Begin runs f for somebody outside of the session; ok is false where that is over.
+// Begin runs f for a caller outside the session; ok is false if the session has ended.
 func (w *Work) Begin(f func(ctx context.Context)) (ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -46,10 +43,17 @@ func (w *Work) Begin(f func(ctx context.Context)) (ok bool) {
 	return !w.ended
 }
 
-// Wait lets nothing new begin, and waits for what runs.
+// Wait prevents new work and waits for the rest.
 func (w *Work) Wait() {
 	w.mu.Lock()
 	w.ended = true
 	w.mu.Unlock()
 	w.wg.Wait()
 }
+
+// behindResets is how long the close of a session can arrive after the resets of its streams.
+const behindResets = 500 * time.Millisecond
+
+// EndsSoon waits for a session to close after its streams were reset. On WebTransport the close can
+// arrive later, and has the reason. ctx is the connection's.
+func EndsSoon(ctx context.Context) bool { return timing.Sleep(ctx, behindResets) != nil }

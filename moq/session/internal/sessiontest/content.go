@@ -1,6 +1,6 @@
-// Package sessiontest is what the tests of sessions do alike in every dialect: they
-// publish and read ([Create], [Write], [Subscribe], [Groups]), and let a peer do anything
-// ([Peer]). All of it is for bubbles of testing/synctest.
+// Package sessiontest has what the tests of both protocols share: they publish and read ([Create],
+// [Write], [Subscribe], [Groups]), and let a peer send anything ([Peer]). It is for bubbles of
+// testing/synctest.
 package sessiontest
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// Camera is the broadcast that is published and read.
+// Camera is the path of the broadcast in tests.
 const Camera = "room/cam"
 
 // Create adds the track "v" to a broadcast.
@@ -34,7 +34,7 @@ func Write(t *testing.T, w *moq.TrackWriter, sequence uint64, payload string) {
 	synctest.Wait()
 }
 
-// Find is the camera's broadcast as an origin has it.
+// Find returns the broadcast from an origin.
 func Find(t *testing.T, o *moq.Origin) *moq.Broadcast {
 	t.Helper()
 	b, _, err := o.Find(Camera, moq.Reader{})
@@ -56,8 +56,8 @@ func Subscribe(t *testing.T, o *moq.Origin, opts moq.SubscribeOptions) *moq.Subs
 	return sub
 }
 
-// Groups reads what has come by now: the payloads of each group, and behind "!" why it
-// ended early.
+// Groups reads the available groups and returns their payloads. If one ended early, "!" and the
+// error follow.
 func Groups(t *testing.T, s *moq.Subscription) (list []string) {
 	t.Helper()
 	for r, ok := s.Next(); ok; r, ok = s.Next() {
@@ -66,7 +66,7 @@ func Groups(t *testing.T, s *moq.Subscription) (list []string) {
 	return list
 }
 
-// Text is one of them. A group that does not go on for a second is given up.
+// Text returns the payload of one group. It waits up to a second for more.
 func Text(r *moq.GroupReader) string {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
@@ -83,8 +83,8 @@ func Text(r *moq.GroupReader) string {
 	}
 }
 
-// Return has a viewer leave and come back some seconds later: it must begin with what
-// the publisher has by then, and a track that was written once is still there for it.
+// Return lets a viewer leave and return some seconds later. It must start at the publisher's newest
+// group at that time, and a track that was written only once is still available.
 func Return(t *testing.T, viewer *moq.Origin, w *moq.TrackWriter) {
 	t.Helper()
 	watch := func(want string) {

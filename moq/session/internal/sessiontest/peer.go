@@ -6,55 +6,55 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
-// Deed is something that a fuzzed peer does.
-type Deed byte
+// Action is something that a fuzzed peer does.
+type Action byte
 
-// What a fuzzed peer does, beside letting time pass. Answer speaks on a stream that the
-// other end has opened; the deeds after OpenBidi are on a stream that is known.
+// Actions of a fuzzed peer. Answer writes to a stream that the other end has opened. Send, Close
+// and Reset use a stream that an earlier action has used.
 const (
-	OpenUni Deed = iota
+	OpenUni Action = iota
 	OpenBidi
-	GoOn
-	Finish
-	Abandon
+	Send
+	Close
+	Reset
 	Answer
 	Datagram
-	Pass
-	deeds
+	Wait
+	actions
 )
 
-// MaxScript bounds the scripts, in bytes.
+// MaxScript is the maximum length of a script in bytes.
 const MaxScript = 16 << 10
 
-// AppendDeed adds a deed to a script: a byte for it, one for the stream that it concerns,
-// one for the number of bytes that follow and are said.
-func AppendDeed(script []byte, d Deed, stream int, said []byte) []byte {
-	return append(append(script, byte(d), byte(stream), byte(len(said))), said...)
+// AppendAction appends an action to a script: a byte each for the action, its stream, and the
+// length of the data, which follows.
+func AppendAction(script []byte, a Action, stream int, data []byte) []byte {
+	return append(append(script, byte(a), byte(stream), byte(len(data))), data...)
 }
 
-// Peer does what a script says.
+// Peer plays a script.
 type Peer struct {
-	Conn session.Conn
-	// Answer takes a stream that the other end has opened; nil: there is none.
-	Answer func() session.SendStream
+	Conn core.Conn
+	// Answer returns a stream that the other end has opened; nil: there is none.
+	Answer func() core.SendStream
 
-	streams []session.SendStream // that it can write to
+	streams []core.SendStream // that it can write to
 }
 
-// Attack plays a script against a session that serves o and the track w, and demands that
-// nothing outlives it and that what is held is bounded by what came.
-func (p *Peer) Attack(t *testing.T, script []byte, o *moq.Origin, w *moq.TrackWriter, ended <-chan error) {
+// Play plays a script against a session that serves o and the track w. It checks that the session
+// ends completely, and that memory is limited by what was received.
+func (p *Peer) Play(t *testing.T, script []byte, o *moq.Origin, w *moq.TrackWriter, ended <-chan error) {
 	t.Helper()
 	for len(script) >= 3 && p.Conn.Context().Err() == nil {
-		deed, which, n := Deed(script[0])%deeds, int(script[1]), min(int(script[2]), len(script)-3)
-		p.do(t, deed, which, script[3:3+n])
+		action, which, n := Action(script[0])%actions, int(script[1]), min(int(script[2]), len(script)-3)
+		p.do(t, action, which, script[3:3+n])
 		script = script[3+n:]
 		synctest.Wait()
 	}
-	// Whoever wants what the peer has announced makes it be asked.
+	// Subscribe to what the peer has announced, so that it gets requests.
 	for _, path := range o.Paths("", moq.Reader{Hidden: true}) {
 		if b, suffix, err := o.Find(path, moq.Reader{}); err == nil {
 			if s, err := b.Subscribe(moq.TrackKey{Suffix: suffix, Name: "v"}, moq.SubscribeOptions{MaxAge: time.Second}, nil); err == nil {
@@ -67,47 +67,47 @@ func (p *Peer) Attack(t *testing.T, script []byte, o *moq.Origin, w *moq.TrackWr
 	if used := o.Cache().Stats().Used; used > 1<<20 {
 		t.Errorf("%d bytes are held for a script of at most %d", used, MaxScript)
 	}
-	p.Conn.Close(session.CodeNoError, "")
+	p.Conn.Close(core.CodeNoError, "")
 	<-ended
 }
 
-func (p *Peer) do(t *testing.T, deed Deed, which int, said []byte) {
-	switch deed {
+func (p *Peer) do(t *testing.T, action Action, which int, data []byte) {
+	switch action {
 	case OpenUni:
 		if s, err := p.Conn.OpenUniStream(); err == nil {
-			p.begin(s, said)
+			p.begin(s, data)
 		}
 	case OpenBidi:
 		if s, err := p.Conn.OpenStream(t.Context()); err == nil {
-			p.begin(s, said)
+			p.begin(s, data)
 		}
 	case Answer:
 		if s := p.Answer(); s != nil {
-			p.begin(s, said)
+			p.begin(s, data)
 		}
 	case Datagram:
-		p.Conn.SendDatagram(said)
-	case Pass:
+		p.Conn.SendDatagram(data)
+	case Wait:
 		time.Sleep(time.Duration(which) * 100 * time.Millisecond)
 	default:
 		if len(p.streams) > 0 {
-			goOn(p.streams[which%len(p.streams)], deed, said)
+			act(p.streams[which%len(p.streams)], action, data)
 		}
 	}
 }
 
-func (p *Peer) begin(s session.SendStream, said []byte) {
-	s.TryWrite(said)
+func (p *Peer) begin(s core.SendStream, data []byte) {
+	s.TryWrite(data)
 	p.streams = append(p.streams, s)
 }
 
-func goOn(s session.SendStream, deed Deed, said []byte) {
-	if deed == Abandon {
-		s.Reset(session.StreamCancelled)
+func act(s core.SendStream, action Action, data []byte) {
+	if action == Reset {
+		s.Reset(core.StreamCancelled)
 		return
 	}
-	s.TryWrite(said)
-	if deed == Finish {
+	s.TryWrite(data)
+	if action == Close {
 		s.Close()
 	}
 }

@@ -17,110 +17,111 @@ package bbr
 
 import "time"
 
-// Phase is what a sender is about.
+// Phase is what a sender is currently doing.
 type Phase uint8
 
 const (
-	Startup Phase = iota // doubles its rate until the path delivers no more
-	Drain                // empties the queue that Startup has made
+	Startup Phase = iota // doubles the rate until the path delivers no more
+	Drain                // empties the queue from Startup
 	Cruise               // sends what the path delivers
-	Up                   // probes for more
+	Up                   // tries a higher rate
 	Down                 // empties a queue
 	Compete              // shares a queue that others keep full
 )
 
-// gains are the pacing rates of the phases, as shares of the bandwidth.
+// gains are the pacing rates of the phases relative to the bandwidth.
 var gains = [...]float64{Startup: 2.77, Drain: 0.5, Cruise: 1, Up: 1.25, Down: 0.75}
 
 const (
-	mediaGain = 2    // of bursts, while the path is not known to be narrow
-	margin    = 0.99 // of the rate, so that queues drain
-	fullGrow  = 1.25 // growth of a round that says that Startup goes on
-	renoBeta  = 0.7  // what is left of a window after a loss, in Compete
+	mediaGain = 2    // for bursts, unless the path is known to be slow
+	margin    = 0.99 // stay below the rate, so that queues drain
+	fullGrow  = 1.25 // minimum growth per round for Startup to continue
+	renoBeta  = 0.7  // share of the window that remains after a loss, in Compete
 
-	firstWindow = 32 // packets
-	leastWindow = 4
+	initialWindow = 32 // packets
+	minWindow     = 4
 
-	burstFor = 50 * time.Millisecond // so long a burst may keep a slow path busy
+	burstFor = 50 * time.Millisecond // how long a burst can occupy a slow path
 
-	// Loss beyond this share slows down whatever the round trip says: policers have no queue.
-	mostLoss   = 0.15
-	lossSample = 64 // packets that are judged at once
+	// A higher share of lost packets slows the sender down even without a queue, as policers have
+	// none.
+	maxLoss    = 0.15
+	lossSample = 64 // packets in a sample
 
-	cruiseFor  = time.Second // a path that has more to give is found as soon
-	gentleFor  = 10 * time.Second
-	rivalFor   = 5 * time.Second // two losses within it, while cruising, are the doing of others
-	mediaFor   = 5 * time.Second
-	calmFor    = 2 * time.Second // and so many rounds without a queue end Compete:
-	calmRounds = 10
-	competeFor = 10 * time.Second
+	cruiseFor         = time.Second // a path with more capacity is found after this time
+	slowBurstsFor     = 10 * time.Second
+	contendedFor      = 5 * time.Second // two losses within this time, while cruising, are caused by others
+	mediaFor          = 5 * time.Second
+	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
+	competeExitRounds = 10              // and for this many rounds
+	competeFor        = 10 * time.Second
 )
 
-// Sender controls what is sent over one path.
+// Sender is the congestion control of one path.
 type Sender struct {
 	pacer
 	flights
 	model
 	round
 	losses
-	rivals
+	crossTraffic
 	estimate
 
-	phase        Phase
-	phaseSince   time.Duration
-	phaseRound   int           // its first
-	gentle       time.Duration // until then bursts leave slowly
-	media        time.Duration // when the application last had nothing more to send
-	rival        time.Duration // when others last filled the queue
-	got          float64       // rate of the last round
-	lastShortest time.Duration // round trip of the last round
+	phase           Phase
+	phaseSince      time.Duration
+	phaseRound      int           // its first round
+	slowBurstsUntil time.Duration // until then bursts are sent slowly
+	appLimitedAt    time.Duration // when the application last ran out of data
+	contendedAt     time.Duration // when others last filled the queue
+	roundRate       float64       // rate of the last round
+	lastShortest    time.Duration // round-trip time of the last round
 
 	window      int
 	downFrom    before
 	credit      int // acknowledged bytes that have not grown the window yet, in Compete
-	cut         int // deliveries up to here are those of a window that was cut since
+	cut         int // deliveries up to here belong to a window that has been reduced since
 	inFlight    int
-	delivered   int           // bytes in all
-	deliveredAt time.Duration // when that last grew
-	firstSentAt time.Duration // when the packet left that grew it
+	delivered   int           // total bytes
+	deliveredAt time.Duration // when that last increased
+	firstSentAt time.Duration // when the packet was sent that increased it
 
-	ready     bool // a packet could leave at readyAt
+	ready     bool // a packet could have been sent at readyAt
 	readyAt   time.Duration
-	limitedTo int // deliveries up to here are as slow as the application
+	limitedTo int // deliveries up to here were limited by the application
 
-	crowded, calm int     // rounds in a row with a queue, and without
-	full          bool    // the path delivers no more
-	fullRate      float64 // what it delivered when it last grew
-	fullRounds    int     // since then
+	queuedRounds, drainedRounds int     // consecutive rounds with and without a queue
+	full                        bool    // the path delivers no more
+	fullRate                    float64 // the rate when it last grew
+	fullRounds                  int     // rounds since then
 }
 
-// before is how things stood when Down began.
+// before is the state when Down began.
 type before struct {
-	window    int // what was in use of it
+	window    int // how much of the window was in use
 	rtt       time.Duration
 	rate      float64
 	bandwidth [2]float64
 }
 
-// New returns a sender for packets of up to size bytes. rtt is what is known of the round
-// trip, zero for nothing.
+// New returns a sender for packets of up to size bytes. rtt is the round-trip time, or zero if it
+// is unknown.
 func New(now time.Duration, size int, rtt time.Duration) *Sender {
 	s := &Sender{
 		pacer:   pacer{packet: size, budget: float64(burst * size), last: now},
-		flights: newFlights(), model: model{minRTT: rtt, srtt: rtt, spell: [2]span{{rtt, rtt}}, spellAt: now, floorAt: now},
-		phaseSince: now, window: firstWindow * size, deliveredAt: now, firstSentAt: now,
+		flights: newFlights(), model: model{minRTT: rtt, srtt: rtt, rttWindow: [2]span{{rtt, rtt}}, rttWindowAt: now, floorAt: now},
+		phaseSince: now, window: initialWindow * size, deliveredAt: now, firstSentAt: now,
 	}
 	s.rate = gains[Startup] * float64(s.window) / max(rtt, time.Millisecond).Seconds()
 	return s
 }
 
-// SetPacketSize says how large full packets are.
+// SetPacketSize sets the size of full packets.
 func (s *Sender) SetPacketSize(size int) { s.packet = size }
 
-// Window is how many bytes may be in flight.
+// Window returns how many bytes can be in flight.
 func (s *Sender) Window() int { return s.window }
 
-// CanSend says whether the window has room.
+// CanSend reports whether the window has room.
 func (s *Sender) CanSend(inFlight int) bool {
 	s.inFlight = inFlight
 	if inFlight < s.Window() {
@@ -130,8 +131,8 @@ func (s *Sender) CanSend(inFlight int) bool {
 	return false
 }
 
-// Paced says whether it is time for the next packet. Who asks and then sends nothing has
-// nothing to send.
+// Paced reports whether the next packet can be sent. A caller that then sends nothing has run out
+// of data.
 func (s *Sender) Paced(now time.Duration) bool {
 	if s.tokens(now) < float64(s.packet) {
 		s.ready = false
@@ -143,10 +144,10 @@ func (s *Sender) Paced(now time.Duration) bool {
 	return true
 }
 
-// Next is when the next packet may leave; zero = now.
+// Next returns when the next packet can be sent; zero = now.
 func (s *Sender) Next() time.Duration { return s.next() }
 
-// Sent hears of a packet that counts as in flight.
+// Sent is called for each packet that counts as in flight.
 func (s *Sender) Sent(now time.Duration, number int64, size int) {
 	if s.inFlight <= 0 {
 		s.firstSentAt, s.deliveredAt = now, now
@@ -160,16 +161,16 @@ func (s *Sender) Sent(now time.Duration, number int64, size int) {
 	s.put(flight{number, size, now, s.firstSentAt, s.deliveredAt, s.delivered, s.limitedTo > 0})
 }
 
-// overflowing says whether a packet that is lost now was probably dropped by a full queue: round
-// trips are near the longest. Radio and bad cables lose packets whatever the queue is.
+// overflowing reports whether a packet lost now was probably dropped by a full queue, because round
+// trips are near the longest. Radio and bad cables lose packets independently of the queue.
 func (s *Sender) overflowing() bool {
 	if s.phase == Compete {
-		return s.crest >= 4
+		return s.recentHigh >= 4
 	}
 	return s.high >= 4
 }
 
-// Lost hears of a packet that is taken for lost.
+// Lost is called for each packet that is considered lost.
 func (s *Sender) Lost(number int64) {
 	p, ok := s.take(number)
 	if !ok {
@@ -185,11 +186,11 @@ func (s *Sender) Lost(number int64) {
 	}
 }
 
-// Marked hears of packets that a queue has marked instead of dropping them (RFC 3168).
+// Marked is called for packets that a queue has marked instead of dropping them (RFC 3168).
 func (s *Sender) Marked(packets int) { s.dropped += packets * s.packet }
 
-// Acked hears of a packet that has arrived. inFlight is what was under way before the
-// acknowledgement, rtt the round trip that it shows, zero if none.
+// Acked is called for each packet that has arrived. inFlight is the amount in flight before the
+// acknowledgement, rtt the measured round-trip time, or zero.
 func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt time.Duration) {
 	p, ok := s.take(number)
 	if !ok {
@@ -205,7 +206,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	}
 	if rtt > 0 {
 		s.model.observe(now, rtt)
-		s.rivals.observe(now, rtt)
+		s.crossTraffic.observe(now, rtt)
 		if s.shortest == 0 || rtt < s.shortest {
 			s.shortest = rtt
 		}
@@ -218,7 +219,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	s.grow(now, size, inFlight)
 }
 
-// sample takes what was delivered since p left for the bandwidth, if that says anything
+// sample updates the bandwidth with what was delivered since p was sent, if that is meaningful
 // (draft-ietf-ccwg-bbr, section 4.1).
 func (s *Sender) sample(now time.Duration, p flight) {
 	s.round.limited = s.round.limited || p.limited

@@ -5,30 +5,31 @@ import (
 	"time"
 )
 
-// knownFor is how long a queue says that a path carries no more.
+// knownFor is how long a queue proves that the path has no more capacity.
 const knownFor = 30 * time.Second
 
-// estimate is what the path should carry. Applications choose a quality by it.
+// estimate is the estimated capacity of the path. Applications choose a quality by it.
 type estimate struct {
-	bytes atomic.Uint64 // a second
-	most  float64       // what went through while packets had to wait
-	until time.Duration // that holds so long
+	bytes atomic.Uint64 // per second
+	most  float64       // rate at which packets had to wait
+	until time.Duration // how long that is valid
 }
 
-// Estimate is how many bytes a second the path should carry; zero: not known yet. Any goroutine
-// may ask.
+// Estimate returns the estimated capacity in bytes per second; zero: not known yet. Any goroutine
+// can call it.
 func (e *estimate) Estimate() uint64 { return e.bytes.Load() }
 
-// reckon follows a round. An application that sends less than the path carries shows just that: twice as
-// much should pass as well, unless its bursts arrived more slowly than they left.
-func (s *Sender) reckon(now time.Duration, r round, congested bool) {
+// updateEstimate updates the estimate after a round. If the application sends less than the path can carry,
+// only that is measured. Then twice as much should be possible, unless its bursts arrived more
+// slowly than they were sent.
+func (s *Sender) updateEstimate(now time.Duration, r round, congested bool) {
 	rate := s.bw()
 	if s.phase == Compete {
-		rate = s.got
+		rate = s.roundRate
 	}
 	switch {
-	case congested || s.crowded > 0 || r.held && r.fastest > 0.9*rate:
-		s.most, s.until = max(rate, s.got), now+knownFor
+	case congested || s.queuedRounds > 0 || r.held && r.fastest > 0.9*rate:
+		s.most, s.until = max(rate, s.roundRate), now+knownFor
 	case rate > 1.1*s.most:
 		s.until = 0
 	}

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// TestEstimate: a narrow path is known as such, also by a stream that fits, and a wide one carries more than that.
+// TestEstimate: the bitrate of a narrow path is recognised, even by a stream that fits, and that of
+// a wide one is higher.
 func TestEstimate(t *testing.T) {
-	for _, c := range []struct{ path, stream, loss, least, most float64 }{ // in Mbit/s; 0 = as much as goes
+	for _, c := range []struct{ path, stream, loss, least, most float64 }{ // in Mbit/s; 0 = as much as possible
 		{path: 20, least: 18, most: 21},
 		{path: 20, loss: 0.01, least: 18, most: 21},
 		{path: 5, least: 4.5, most: 5.5},

@@ -2,35 +2,35 @@ package bbr
 
 import "time"
 
-// flight is what is kept of a packet under way: how the delivery stood when it left.
+// flight is a packet in flight, with the state of delivery when it was sent.
 type flight struct {
 	number      int64
 	size        int           // 0: the slot is free
-	sentAt      time.Duration // when it left
-	firstSentAt time.Duration // when the packet left that was the newest to be acknowledged
+	sentAt      time.Duration // when it was sent
+	firstSentAt time.Duration // when the last acknowledged packet had been sent
 	deliveredAt time.Duration // when that was acknowledged
 	delivered   int           // bytes acknowledged by then
-	limited     bool          // the application had nothing more to send
+	limited     bool          // the application had run out of data
 }
 
-// flights are the packets under way, in a ring by number. A library may drop packets
-// without a word; their slots are used again in time.
+// flights are the packets in flight, in a ring by number. The library may forget packets without
+// reporting them; their slots are reused.
 type flights struct {
 	ring    []flight // its length is a power of two
-	largest int64    // number that was acknowledged
+	largest int64    // highest acknowledged number
 }
 
 const (
-	fewFlights  = 1 << 6
-	mostFlights = 1 << 15 // more than QUIC libraries track
+	minFlights = 1 << 6
+	maxFlights = 1 << 15 // more than QUIC libraries track
 )
 
-func newFlights() flights { return flights{ring: make([]flight, fewFlights), largest: -1} }
+func newFlights() flights { return flights{ring: make([]flight, minFlights), largest: -1} }
 
 func (f *flights) slot(number int64) *flight { return &f.ring[number&int64(len(f.ring)-1)] }
 
 func (f *flights) put(p flight) {
-	for old := f.slot(p.number); old.size > 0 && old.number > f.largest && len(f.ring) < mostFlights; old = f.slot(p.number) {
+	for old := f.slot(p.number); old.size > 0 && old.number > f.largest && len(f.ring) < maxFlights; old = f.slot(p.number) {
 		small := f.ring
 		f.ring = make([]flight, 2*len(small))
 		for _, p := range small {
@@ -42,7 +42,7 @@ func (f *flights) put(p flight) {
 	*f.slot(p.number) = p
 }
 
-// take forgets a packet and returns what was kept; ok is false if that is nothing.
+// take removes a packet; ok is false if it is unknown.
 func (f *flights) take(number int64) (p flight, ok bool) {
 	slot := f.slot(number)
 	if slot.size == 0 || slot.number != number {

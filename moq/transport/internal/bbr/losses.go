@@ -2,17 +2,17 @@ package bbr
 
 import "time"
 
-// losses tell a full queue from a bad link.
+// losses distinguish a full queue from a bad link.
 type losses struct {
 	all     tally // of some thousand packets
-	usual   tally // of rounds in which no queue was full
-	judging tally // of the next packets that are judged together
+	usual   tally // of rounds without a full queue
+	current tally // of the sample in progress
 }
 
-// tally counts the lost bytes among those that left.
+// tally counts sent and lost bytes.
 type tally struct{ lost, sent int }
 
-// add counts a round; what is older than the newest bytes weighs less and less.
+// add adds a round. Data older than the newest bytes counts less and less.
 func (t *tally) add(r round, newest int) {
 	t.lost += r.lost
 	if t.sent += r.lost + r.acked; t.sent > newest {
@@ -20,10 +20,10 @@ func (t *tally) add(r round, newest int) {
 	}
 }
 
-// share is that of the lost ones, among at least so many bytes.
+// share returns the share of lost bytes, assuming that at least this many were sent.
 func (t tally) share(least int) float64 { return float64(t.lost) / float64(max(t.sent, least)) }
 
-// overflowed says whether a full queue has dropped packets in a round: several times more than
+// overflowed reports whether a full queue has dropped packets in a round: several times more than
 // the path loses without one.
 func (s *Sender) overflowed(r round) bool {
 	s.all.add(r, 2000*s.packet)
@@ -34,23 +34,24 @@ func (s *Sender) overflowed(r round) bool {
 	return float64(r.dropped) > 3*s.usual.share(100*s.packet)*float64(r.acked)
 }
 
-// alone says whether nobody can be keeping the queue full: the application is what limits us, and
-// others are not short of their half; or the path loses so much that whoever slows down for each lost packet could not.
+// alone reports whether nobody else can be keeping the queue full: the application limits us and
+// others get their half, or the path loses so many packets that senders that slow down for each
+// loss could not fill it.
 func (s *Sender) alone(now time.Duration) bool {
-	return s.media > 0 && now-s.media < mediaFor && !s.crowding(now) || s.all.share(200*s.packet) > 0.015
+	return s.appLimitedAt > 0 && now-s.appLimitedAt < mediaFor && !s.overFairShare(now) || s.all.share(200*s.packet) > 0.015
 }
 
-// lossy says whether more is lost than any path may lose.
+// lossy reports whether more is lost than is acceptable on any path.
 func (s *Sender) lossy(r round) bool {
-	if r.lost >= r.acked && r.lost > leastWindow*s.packet {
+	if r.lost >= r.acked && r.lost > minWindow*s.packet {
 		return true
 	}
-	s.judging.lost += r.lost
-	s.judging.sent += r.lost + r.acked
-	if s.judging.sent < lossSample*s.packet {
+	s.current.lost += r.lost
+	s.current.sent += r.lost + r.acked
+	if s.current.sent < lossSample*s.packet {
 		return false
 	}
-	too := s.judging.share(1) > mostLoss
-	s.judging = tally{}
+	too := s.current.share(1) > maxLoss
+	s.current = tally{}
 	return too
 }

@@ -3,16 +3,16 @@ package bbr
 import "time"
 
 const (
-	burst     = 10                   // packets that may leave at once
-	sendEvery = 2 * time.Millisecond // what a timer of one millisecond and its delay can ask for
+	burst     = 10                   // packets that can be sent at once
+	sendEvery = 2 * time.Millisecond // the practical resolution of a timer of one millisecond
 )
 
-// pacer spreads packets in time: a bucket that fills at the pacing rate.
+// pacer spreads packets over time: a token bucket that fills at the pacing rate.
 type pacer struct {
-	packet int           // size of a full one in bytes
-	rate   float64       // bytes a second
-	budget float64       // bytes that were left at the last departure
-	last   time.Duration // that departure
+	packet int           // size of a full packet in bytes
+	rate   float64       // bytes per second
+	budget float64       // bytes left after the last packet
+	last   time.Duration // when that was sent
 }
 
 func (p *pacer) tokens(now time.Duration) float64 {
@@ -25,7 +25,7 @@ func (p *pacer) spend(now time.Duration, size int) {
 	p.last = now
 }
 
-// next is when a full packet may leave, zero if it may now.
+// next returns when a full packet can be sent; zero = now.
 func (p *pacer) next() time.Duration {
 	lacking := float64(p.packet) - p.budget
 	if lacking <= 0 {

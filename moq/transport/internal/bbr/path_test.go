@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// controller is what a simulated sender obeys: ours, or Reno for comparison.
+// controller controls a simulated sender: ours, or Reno for comparison.
 type controller interface {
 	Sent(now time.Duration, number int64, size int)
 	Acked(now time.Duration, number int64, size, inFlight int, rtt time.Duration)
@@ -20,19 +20,19 @@ type controller interface {
 
 // path is a bottleneck with a queue, which several flows share.
 type path struct {
-	rate   float64 // bytes a second; 0 = no bound
-	queue  int     // bytes that may wait
+	rate   float64 // bytes a second; 0 = no limit
+	queue  int     // bytes that can wait
 	oneWay time.Duration
-	loss   float64 // share of packets that vanish at random
+	loss   float64 // share of packets that are lost at random
 
-	jitter time.Duration // most that packets are late, in waves of 50 ms; they stay in order
+	jitter time.Duration // maximum delay of packets, in waves of 50 ms; they stay in order
 	late   time.Duration
 	latest time.Duration // arrival
 
 	now     time.Duration
 	events  events
 	rand    *rand.Rand
-	free    time.Duration // when the bottleneck has sent what it has
+	free    time.Duration // when the bottleneck has sent its queue
 	dropped int
 	filled  float64 // sum of the samples of the queue, in seconds of waiting
 	looked  int
@@ -73,7 +73,7 @@ func (p *path) after(d time.Duration, do func()) {
 	heap.Push(&p.events, event{p.now + max(0, d), p.events.seq, do})
 }
 
-// run plays until the given time.
+// run simulates until the given time.
 func (p *path) run(until time.Duration) {
 	for len(p.events.list) > 0 && p.events.list[0].at <= until {
 		e := heap.Pop(&p.events).(event)
@@ -83,10 +83,10 @@ func (p *path) run(until time.Duration) {
 	p.now = until
 }
 
-// waiting is how long a packet that comes now waits.
+// waiting returns how long a packet that arrives now waits.
 func (p *path) waiting() time.Duration { return max(0, p.free-p.now) }
 
-// carry brings a packet to the other side, or not.
+// carry delivers a packet or loses it.
 func (p *path) carry(size int, arrive func()) {
 	wait := time.Duration(0)
 	if p.rate > 0 {
@@ -109,7 +109,7 @@ func (p *path) carry(size int, arrive func()) {
 	p.after(wait+p.oneWay, arrive)
 }
 
-// wander changes how late packets are.
+// wander changes the delay of packets.
 func (p *path) wander() {
 	p.late = time.Duration(p.rand.Int64N(int64(p.jitter)))
 	p.after(50*time.Millisecond, p.wander)
@@ -122,7 +122,7 @@ func (p *path) watch() {
 	p.after(10*time.Millisecond, p.watch)
 }
 
-// meanQueue is how long packets waited since the last call.
+// meanQueue returns how long packets have waited on average since the last call.
 func (p *path) meanQueue() time.Duration {
 	mean := time.Duration(p.filled / float64(max(1, p.looked)) * 1e9)
 	p.filled, p.looked = 0, 0
@@ -135,7 +135,7 @@ const (
 	ackDelay = 25 * time.Millisecond
 )
 
-// frame is a picture on its way.
+// frame is a video frame in transit.
 type frame struct {
 	at      time.Duration
 	size    int
@@ -151,14 +151,14 @@ type sentPacket struct {
 	frame  *frame
 }
 
-// flow sends over a path as a QUIC sender does: loss is found by three later packets or
-// by 9/8 of a round trip, and a probe goes out when nothing is heard.
+// flow sends over a path like a QUIC sender: loss is detected by three later packets or after 9/8
+// of a round trip, and a probe is sent if there is no answer.
 type flow struct {
 	p        *path
 	c        controller
 	greedy   bool
 	frames   []*frame // all
-	queue    []*frame // with something left to send
+	queue    []*frame // not completely sent
 	again    []sentPacket
 	out      []sentPacket
 	next     int64
@@ -168,19 +168,19 @@ type flow struct {
 	minRTT   time.Duration
 	received int // by the peer
 	asleep   time.Duration
-	loss     time.Duration // when the timer of loss is due
-	probe    int           // number of the timer of probes
+	loss     time.Duration // when the timer for loss is due
+	probe    int           // number of the timer for probes
 	backoff  int
 
-	heard      []int64 // numbers that wait for an acknowledgement
+	heard      []int64 // packets that wait for an acknowledgement
 	heardAt    time.Duration
 	acksQueued int
 }
 
 func newFlow(p *path, c controller) *flow { return &flow{p: p, c: c, largest: -1} }
 
-// live writes pictures of a stream of the given rate: groups of 15, the first picture
-// four times as large as the others.
+// live sends a video stream of the given bitrate: groups of 15 frames, the first four times as
+// large as the others.
 func (f *flow) live(mbit float64, until time.Duration) {
 	unit := mbit * 1e6 / 8 / 30 * 15 / 18
 	n := 0
@@ -294,7 +294,7 @@ func (f *flow) acked(numbers []int64, delay time.Duration) {
 	for _, n := range numbers {
 		i := slices.IndexFunc(f.out, func(s sentPacket) bool { return s.number == n })
 		if i < 0 {
-			continue // taken for lost
+			continue // considered lost
 		}
 		s := f.out[i]
 		f.out = slices.Delete(f.out, i, i+1)
@@ -326,7 +326,7 @@ func (f *flow) acked(numbers []int64, delay time.Duration) {
 	f.send()
 }
 
-// detect finds lost packets.
+// detect detects lost packets.
 func (f *flow) detect() {
 	patience := max(time.Millisecond, f.srtt*9/8)
 	f.loss = 0
@@ -354,7 +354,7 @@ func (f *flow) detect() {
 	})
 }
 
-// arm sets the timer of the next probe.
+// arm sets the timer for the next probe.
 func (f *flow) arm() {
 	f.probe++
 	if len(f.out) == 0 {
@@ -369,14 +369,15 @@ func (f *flow) arm() {
 			return
 		}
 		f.backoff++
-		s := f.out[0] // the oldest goes again, as quic-go does, without a word to the controller
+		s := f.out[0] // the oldest is sent again, as in quic-go, without notifying the controller
 		f.out = f.out[1:]
 		f.inFlight -= s.size
 		f.put(s.frame, s.size)
 	})
 }
 
-// latencies are those of all frames but the first second's, lost ones as a minute.
+// latencies returns those of all frames except in the first second; a lost frame counts as a
+// minute.
 func (f *flow) latencies() []time.Duration {
 	var all []time.Duration
 	for _, fr := range f.frames {
@@ -392,7 +393,7 @@ func (f *flow) latencies() []time.Duration {
 	return all
 }
 
-// reno is quic-go's controller in short, to share a path with.
+// reno is a short version of quic-go's controller, to share a path with.
 type reno struct {
 	window, threshold int
 	credit            int

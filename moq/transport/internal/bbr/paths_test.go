@@ -9,7 +9,7 @@ import (
 
 const ms = time.Millisecond
 
-// greedy is a flow that always has more to send, from the given time on.
+// greedy returns a flow that always has more to send, from the given time on.
 func greedy(p *path, c controller, from time.Duration) *flow {
 	f := newFlow(p, c)
 	f.greedy = true
@@ -17,7 +17,7 @@ func greedy(p *path, c controller, from time.Duration) *flow {
 	return f
 }
 
-// over plays for d and returns what flows received meanwhile, in Mbit/s.
+// over simulates for d and returns what the flows have received, in Mbit/s.
 func over(p *path, d time.Duration, flows ...*flow) []float64 {
 	before := make([]int, len(flows))
 	for i, f := range flows {
@@ -31,14 +31,14 @@ func over(p *path, d time.Duration, flows ...*flow) []float64 {
 	return rates
 }
 
-// inTime is the share of frames that came within d.
+// inTime returns the share of frames that arrived within d.
 func inTime(late []time.Duration, d time.Duration) float64 {
 	n, _ := slices.BinarySearch(late, d+1)
 	return float64(n) / float64(len(late))
 }
 
-// TestLossDoesNotDelayMedia: pictures come in time over links that lose packets for other
-// reasons than queues, also where the way becomes longer, and where a radio link holds packets back.
+// TestLossDoesNotDelayMedia: frames arrive in time over links that lose packets for other reasons
+// than full queues, even if the path becomes longer or a radio link delays packets.
 func TestLossDoesNotDelayMedia(t *testing.T) {
 	for _, link := range []struct{ mbit, loss float64 }{
 		{1.4, 0.005}, {1.4, 0.02}, {3, 0.005}, {3, 0.02}, {6, 0.001}, {6, 0.01}, {6, 0.05},
@@ -46,7 +46,7 @@ func TestLossDoesNotDelayMedia(t *testing.T) {
 		for _, rtt := range []time.Duration{20 * ms, 80 * ms, 150 * ms} {
 			for _, jitter := range []time.Duration{0, 30 * ms} {
 				if jitter > 0 && (link.loss == 0.05 || rtt > 100*ms) {
-					continue // lost twice, a packet is late
+					continue // a packet that is lost twice is late
 				}
 				t.Run(fmt.Sprintf("%v Mbit/s, loss %v, %v, jitter %v", link.mbit, link.loss, rtt, jitter), func(t *testing.T) {
 					p := newPath(20*ms, 30, 200*ms, link.loss)
@@ -66,8 +66,8 @@ func TestLossDoesNotDelayMedia(t *testing.T) {
 	}
 }
 
-// TestSharesWithReno: beside a download each gets its part, whoever was first, and the queue is
-// no longer than between two downloads.
+// TestSharesWithReno: our sender and a download get fair shares, whichever started first, and the
+// queue is no longer than between two downloads.
 func TestSharesWithReno(t *testing.T) {
 	for _, rtt := range []time.Duration{20 * ms, 40 * ms, 80 * ms} {
 		play := func(first, second controller) (a, b float64, queue time.Duration) {
@@ -96,8 +96,8 @@ func TestSharesWithReno(t *testing.T) {
 	}
 }
 
-// TestPictureBesideDownload: a stream that wants less than its half keeps it, and the download
-// has the rest.
+// TestPictureBesideDownload: a stream that needs less than half of the path gets all it needs, and
+// a download gets the rest.
 func TestPictureBesideDownload(t *testing.T) {
 	p := newPath(40*ms, 10, 60*ms, 0)
 	f, g := newFlow(p, New(0, packet, 40*ms)), greedy(p, newReno(), 3*time.Second)
@@ -112,8 +112,8 @@ func TestPictureBesideDownload(t *testing.T) {
 	}
 }
 
-// TestLargePictureYields: a stream that wants more than half of a path leaves a download the other half, though
-// it does not fill the path all the time.
+// TestLargePictureYields: a stream that needs more than half of a path leaves the other half to a
+// download, although it does not fill the path all the time.
 func TestLargePictureYields(t *testing.T) {
 	for _, rtt := range []time.Duration{20 * ms, 40 * ms, 80 * ms} {
 		for _, mbit := range []float64{6, 8, 12} {
@@ -128,7 +128,7 @@ func TestLargePictureYields(t *testing.T) {
 	}
 }
 
-// TestTwoSenders: two senders of ours share, too.
+// TestTwoSenders: two of our senders share a path fairly.
 func TestTwoSenders(t *testing.T) {
 	p := newPath(40*ms, 10, 50*ms, 0)
 	f, g := greedy(p, New(0, packet, 40*ms), 0), greedy(p, New(0, packet, 40*ms), 3*time.Second)
@@ -138,8 +138,8 @@ func TestTwoSenders(t *testing.T) {
 	}
 }
 
-// TestChangedRate: two seconds after a path has become slower or faster its rate is used, and
-// the queue short.
+// TestChangedRate: two seconds after the rate of a path has changed the new one is used, and the
+// queue is short.
 func TestChangedRate(t *testing.T) {
 	for _, rtt := range []time.Duration{20 * ms, 40 * ms, 100 * ms} {
 		p := newPath(rtt, 20, 50*ms, 0)
@@ -158,7 +158,7 @@ func TestChangedRate(t *testing.T) {
 	}
 }
 
-// TestLongerPath: that round trips take longer for good is no queue.
+// TestLongerPath: a permanently longer round trip is not mistaken for a queue.
 func TestLongerPath(t *testing.T) {
 	p := newPath(20*ms, 20, 100*ms, 0)
 	f := greedy(p, New(0, packet, 20*ms), 0)

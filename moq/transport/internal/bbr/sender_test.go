@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// TestAnyEvents: whatever a library reports, in whatever order, a sender goes on and lets
-// packets go.
+// TestAnyEvents: whatever the QUIC library reports, in whatever order, a sender continues to send.
 func TestAnyEvents(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -34,12 +33,12 @@ func TestAnyEvents(t *testing.T) {
 				}
 			case 5:
 				if r.IntN(50) == 0 {
-					inFlight = 0 // dropped without a word
+					inFlight = 0 // dropped without a notification
 					s.Marked(r.IntN(3))
 					s.SetPacketSize(1200 + r.IntN(252))
 				}
 			}
-			if s.Window() < leastWindow*1200 {
+			if s.Window() < minWindow*1200 {
 				t.Fatalf("seed %d: a window of %d bytes in %d", seed, s.Window(), s.phase)
 			}
 		}
@@ -67,7 +66,7 @@ func TestFlights(t *testing.T) {
 	}
 	room := len(f.ring)
 	f.largest = 5000
-	for n := int64(1000); n < 5000; n++ { // nobody ever says what became of them
+	for n := int64(1000); n < 5000; n++ { // these are never acknowledged or reported lost
 		f.put(flight{number: n, size: 1})
 	}
 	if len(f.ring) != room {

@@ -1,0 +1,54 @@
+package simmesh
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/url"
+
+	"github.com/moqmesh/moqmesh/cluster"
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/transport"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// dialled is an outgoing session of a relay.
+type dialled struct {
+	session.Engine
+	access session.Access
+}
+
+// Run serves the session.
+func (d dialled) Run(ctx context.Context) error { return d.Engine.Run(ctx, d.access) }
+
+// Stats returns the statistics of the connection.
+func (d dialled) Stats() session.Stats { return d.Conn().Stats() }
+
+// dial opens a session with another relay and counts its announcements; a [cluster.Dial].
+func (r *Relay) dial(ctx context.Context, req cluster.Request) (cluster.Dialled, error) {
+	u, err := url.Parse(req.URL)
+	if err != nil {
+		return cluster.Dialled{}, err
+	}
+	l, err := r.linkTo(u.Host)
+	if err != nil {
+		return cluster.Dialled{}, err
+	}
+	d, err := transport.Dial(ctx, req.URL, transport.DialConfig{
+		ALPNs: r.m.speaks.ALPNs(), Listen: l.listen,
+		TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1,
+	})
+	if err != nil {
+		return cluster.Dialled{}, err
+	}
+	s, err := session.Open(ctx, l.count(d.Conn, 0), d.ALPN, r.m.speaks, session.Config{
+		AssignedID: req.PeerID, LinkCost: req.LinkCost, Limits: limits,
+		Setup:    lite.Setup{Path: d.Path, Cost: req.Declare, Hop: r.id, Probe: lite.ProbeReport},
+		Counters: &l.ends[0].Counters, OnGoaway: req.OnGoaway,
+	})
+	if err != nil {
+		d.Conn.Close(session.CodeInternal, "")
+		return cluster.Dialled{}, fmt.Errorf("handshake: %w", err)
+	}
+	return cluster.Dialled{Session: dialled{s, session.Access{Origin: r.origin, Peer: true}}}, nil
+}

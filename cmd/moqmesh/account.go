@@ -1,0 +1,162 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// accountMain is "moqmesh account". Without a command it lists the accounts.
+func accountMain(ctx context.Context, args []string, std streams) int {
+	list := []command{
+		{"list", "list the accounts; the default command", accountListMain},
+		{"show", "show the limits of an account, and what it uses", accountShowMain},
+		{"create", "create an account and print its key", accountCreateMain},
+		{"change", "change the name or the limits of an account", accountChangeMain},
+		{"suspend", "send its viewers and publishers away until it is resumed", accountSuspendMain},
+		{"resume", "let the viewers and publishers of an account return", accountResumeMain},
+		{"delete", "delete an account and close its tokens", accountDeleteMain},
+		{"keys", "list the keys of an account", accountKeysMain},
+		{"add-key", "create another key of an account and print it", accountAddKeyMain},
+		{"delete-key", "withdraw a key; the streams of the account stay", accountDeleteKeyMain},
+	}
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
+		return accountListMain(ctx, args, std)
+	}
+	return dispatch(ctx, "moqmesh account", list, args, std)
+}
+
+const accountArgument = "\nACCOUNT is its scope (tn_…) or its name.\n"
+
+func newAccountCall(name, synopsis, about string) *fleetCall {
+	if strings.Contains(synopsis, "ACCOUNT") {
+		about += accountArgument
+	}
+	return newCall("moqmesh account "+name, synopsis, about)
+}
+
+func accountListMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("list", "", "Lists the accounts with their limits.\n").withJSON()
+	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+		all, err := api.accounts(ctx)
+		if err != nil || c.json {
+			return c.print(std.out, map[string]any{"accounts": all}, err)
+		}
+		return printAccounts(std.out, all)
+	})
+}
+
+// accountCall is a command about one account, which does gets by its scope.
+func accountCall(ctx context.Context, c *fleetCall, args []string, std streams, arguments int, do func(api *controlAPI, path string, rest []string) error) int {
+	return c.run(args, std, arguments, func(api *controlAPI, rest []string) error {
+		scope, err := api.scopeOf(ctx, rest[0])
+		if err != nil {
+			return err
+		}
+		return do(api, "/v1/accounts/"+url.PathEscape(scope), rest[1:])
+	})
+}
+
+func accountShowMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("show", "ACCOUNT", "Shows the limits of an account, and what it uses of them.\n").withJSON()
+	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		var v usedAccount
+		doc, err := api.ask(ctx, http.MethodGet, path, "", &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		return v.print(std.out)
+	})
+}
+
+func accountCreateMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("create", "NAME", "Creates an account and prints its scope and its key, which cannot be shown again.\n").withJSON()
+	limits, out := addLimits(c.flags), addKeyOut(c.flags)
+	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+		body := limits.body()
+		body["name"] = rest[0]
+		return out.create(std.out, c.json, func() ([]byte, error) { return api.send(ctx, http.MethodPost, "/v1/accounts", body) })
+	})
+}
+
+func accountChangeMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("change", "ACCOUNT", `Changes what the flags name. Viewers and streams above a new limit stay; it refuses
+further ones.
+`)
+	limits := addLimits(c.flags)
+	name := c.flags.String("name", "", "another `NAME`")
+	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		body := limits.body()
+		if c.flags.given("name") {
+			body["name"] = *name
+		}
+		if len(body) == 0 {
+			return c.flags.wrong("nothing to change: name a limit or --name")
+		}
+		_, err := api.send(ctx, http.MethodPatch, path, body)
+		return err
+	})
+}
+
+func accountSuspendMain(ctx context.Context, args []string, std streams) int {
+	return suspend(ctx, newAccountCall("suspend", "ACCOUNT", `Suspends an account: within seconds, relays end the sessions of its viewers and
+publishers and refuse new ones. Its streams, keys and tokens stay, and players return by
+themselves once it is resumed.
+`), args, std, true)
+}
+
+func accountResumeMain(ctx context.Context, args []string, std streams) int {
+	return suspend(ctx, newAccountCall("resume", "ACCOUNT", "Lets the viewers and publishers of a suspended account return.\n"), args, std, false)
+}
+
+func suspend(ctx context.Context, c *fleetCall, args []string, std streams, on bool) int {
+	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		_, err := api.send(ctx, http.MethodPatch, path, map[string]any{"suspended": on})
+		return err
+	})
+}
+
+func accountDeleteMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("delete", "ACCOUNT", "Deletes an account. Its viewers and publishers are sent away.\n")
+	all := c.flags.Bool("with-streams", false, "delete its streams, too")
+	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		var v usedAccount
+		if _, err := api.ask(ctx, http.MethodGet, path, "", &v); err != nil {
+			return err
+		}
+		if v.Streams > 0 && !*all {
+			return fmt.Errorf("the account has streams (%d): --with-streams deletes them, too", v.Streams)
+		}
+		_, err := api.ask(ctx, http.MethodDelete, path, "", nil)
+		return err
+	})
+}
+
+func accountKeysMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("keys", "ACCOUNT", "Lists the keys of an account, without their secrets.\n").withJSON()
+	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		return c.printKeys(ctx, std.out, api, path)
+	})
+}
+
+func accountAddKeyMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("add-key", "ACCOUNT", `Creates another key of an account and prints it; it cannot be shown again. To replace a
+key, create the new one, use it everywhere, then delete the old one.
+`).withJSON()
+	name, out := c.flags.String("name", "", "`NAME` of the key, for people"), addKeyOut(c.flags)
+	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		return out.create(std.out, c.json, func() ([]byte, error) {
+			return api.send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
+		})
+	})
+}
+
+func accountDeleteKeyMain(ctx context.Context, args []string, std streams) int {
+	c := newAccountCall("delete-key", "ACCOUNT KEY_ID", "Withdraws a key of an account. Its streams, tokens and other keys stay.\n")
+	return accountCall(ctx, c, args, std, 2, func(api *controlAPI, path string, rest []string) error {
+		_, err := api.ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
+		return err
+	})
+}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+// body is a request to the API. null removes a limit.
+type body map[string]any
+
+// limitFlag is a number, or "none".
+type limitFlag struct {
+	into  body
+	field string
+	parse func(string) (int64, error)
+	want  string
+}
+
+func (f limitFlag) Set(written string) error {
+	if text.Trim(written) == "none" {
+		f.into[f.field] = nil
+		return nil
+	}
+	n, err := f.parse(written)
+	if err != nil || n < 0 {
+		return fmt.Errorf("want %s, or none", f.want)
+	}
+	f.into[f.field] = n
+	return nil
+}
+
+func (f limitFlag) String() string { return "" }
+
+func wholeNumber(s string) (int64, error) { return strconv.ParseInt(text.Trim(s), 10, 64) }
+
+func byteCount(s string) (int64, error) {
+	n, err := config.ParseBytes(s)
+	return int64(n), err
+}
+
+func seconds(s string) (int64, error) {
+	d, err := config.ParseDuration(s)
+	if err == nil && d.Seconds() < 1 {
+		err = errors.New("less than a second")
+	}
+	return int64(d.Seconds()), err
+}
+
+// bodyFlags are flags that end up in a request, if they are given.
+type bodyFlags struct{ sent body }
+
+func (f bodyFlags) body() body { return f.sent }
+
+func addLimits(flags *flagSet) bodyFlags {
+	f := bodyFlags{body{}}
+	flags.Var(limitFlag{f.sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
+	flags.Var(limitFlag{f.sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
+	flags.Var(limitFlag{f.sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
+	return f
+}
+
+func addStreamFlags(flags *flagSet) bodyFlags {
+	f := bodyFlags{body{}}
+	flags.Var(limitFlag{f.sent, "seats", wholeNumber, "a whole number"}, "seats", "`NUMBER` of viewers at once, or none for no limit")
+	flags.Var(limitFlag{f.sent, "turn_s", seconds, `a duration such as "30m"`}, "turn", "`DURATION` that one viewer may stay, such as 30m, or none for no limit")
+	flags.Var(publicFlag(f), "public", "anybody may watch")
+	return f
+}
+
+type publicFlag bodyFlags
+
+func (f publicFlag) Set(written string) error {
+	on, ok := config.ParseBool(written)
+	if !ok {
+		return errParse
+	}
+	f.sent["public"] = on
+	return nil
+}
+
+func (f publicFlag) Get() any         { return false }
+func (f publicFlag) String() string   { return "" }
+func (f publicFlag) IsBoolFlag() bool { return true }
+
+// keyOut is where a new key goes: to the terminal, or to a file.
+type keyOut struct{ file string }
+
+func addKeyOut(flags *flagSet) *keyOut {
+	k := new(keyOut)
+	flags.StringVar(&k.file, "out", "", "write the key to a new `FILE` that only you can read, and do not print it")
+	return k
+}
+
+// create runs a call that creates a key. The file is made first: a key that cannot be saved would be lost.
+func (k *keyOut) create(out io.Writer, asJSON bool, call func() ([]byte, error)) error {
+	var file *os.File
+	if k.file != "" {
+		var err error
+		if file, err = newKeyFile(k.file); err != nil {
+			return err
+		}
+		defer file.Close()
+	}
+	doc, err := call()
+	var v struct{ Scope, ID, Key string }
+	if err == nil {
+		err = json.Unmarshal(doc, &v)
+	}
+	if err != nil {
+		if file != nil {
+			os.Remove(k.file)
+		}
+		return err
+	}
+	if file != nil {
+		if _, err := fmt.Fprintln(file, v.Key); err != nil {
+			return fmt.Errorf("write key: %w", err)
+		}
+		v.Key = ""
+		if doc, err = withoutKey(doc); err != nil {
+			return err
+		}
+	}
+	if asJSON {
+		_, err = out.Write(doc)
+		return err
+	}
+	for _, line := range [][2]string{{"account", v.Scope}, {"key id", v.ID}, {"key", v.Key}} {
+		if line[1] != "" {
+			fmt.Fprintf(out, "%-9s%s\n", line[0], line[1])
+		}
+	}
+	return nil
+}
+
+func newKeyFile(name string) (*os.File, error) {
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("write key: %w", text.FileError(err))
+	}
+	return f, nil
+}
+
+// withoutKey removes the secret from an answer.
+func withoutKey(doc []byte) ([]byte, error) {
+	var v map[string]json.RawMessage
+	if err := json.Unmarshal(doc, &v); err != nil {
+		return nil, err
+	}
+	delete(v, "key")
+	doc, err := json.Marshal(v)
+	return append(doc, '\n'), err
+}

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+const applyAbout = `Creates and changes accounts and streams until they are what a TOML or JSON file says:
+
+  [[accounts]]
+  name = "Example TV"
+  max_viewers = 5000
+  [[accounts.streams]]
+  namespace = "demo/cam"
+  seats = 100
+  public = true
+  keys = ["camera 1"]
+
+Accounts are found by name and streams by namespace. What the file leaves out of one of
+them has no limit, and is neither public nor suspended. New keys are printed once.
+`
+
+// maxExtra is how many things are listed that the file lacks.
+const maxExtra = 20
+
+// applyMain is "moqmesh apply".
+func applyMain(ctx context.Context, args []string, std streams) int {
+	c := newCall("moqmesh apply", "FILE", applyAbout)
+	dry := c.flags.Bool("dry-run", false, "only show what would change")
+	prune := c.flags.Bool("prune", false, "delete accounts, streams and stream keys that the file does not list")
+	dir := c.flags.String("keys-dir", "", "write each new key to a file in `DIR` that only you can read, and do not print it")
+	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+		want, err := readWanted(rest[0], std.in)
+		if err != nil {
+			return err
+		}
+		have, err := api.existing(ctx, want)
+		if err != nil {
+			return err
+		}
+		steps, extra, err := plan(want, have, *prune)
+		if err != nil {
+			return err
+		}
+		a := application{api: api, out: std.out, dir: *dir, ids: ids(have)}
+		for i, s := range steps {
+			fmt.Fprintln(std.out, s)
+			if *dry {
+				continue
+			}
+			if err := a.do(ctx, s); err != nil {
+				return fmt.Errorf("%s: %w (%d of %d changes made; run the command again for the rest)", s.what, err, i, len(steps))
+			}
+		}
+		for _, what := range extra[:min(len(extra), maxExtra)] {
+			fmt.Fprintf(std.out, "  %s is not in the file; --prune deletes it\n", what)
+		}
+		if more := len(extra) - maxExtra; more > 0 {
+			fmt.Fprintf(std.out, "  and %d more\n", more)
+		}
+		changes := fmt.Sprintf("%d changes", len(steps))
+		if len(steps) == 1 {
+			changes = "1 change"
+		}
+		switch {
+		case len(steps) == 0:
+			fmt.Fprintln(std.out, "Nothing to change.")
+		case *dry:
+			fmt.Fprintf(std.out, "%s, none made.\n", changes)
+		default:
+			fmt.Fprintf(std.out, "%s made.\n", changes)
+		}
+		return nil
+	})
+}
+
+// existing reads what there is: all accounts, and the streams and keys of those in a file.
+func (a *controlAPI) existing(ctx context.Context, want *wanted) ([]existing, error) {
+	accounts, err := a.accounts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	streams, err := a.streams(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	named := make(map[string]map[string]bool) // streams whose keys matter, by account
+	for _, w := range want.Accounts {
+		named[w.Name] = make(map[string]bool)
+		for _, s := range w.Streams {
+			named[w.Name][s.Namespace] = s.Keys != nil
+		}
+	}
+	all, byScope := make([]existing, len(accounts)), make(map[string]*existing, len(accounts))
+	for i, v := range accounts {
+		all[i].shownAccount = v
+		byScope[v.Scope] = &all[i]
+	}
+	for _, v := range streams {
+		of := byScope[v.Scope]
+		if of == nil { // created since
+			continue
+		}
+		s := existingStream{shownStream: v}
+		if named[of.Name][v.Namespace] {
+			var list struct{ Keys []existingKey }
+			if _, err := a.ask(ctx, http.MethodGet, "/v1/streams/"+url.PathEscape(v.ID)+"/keys", "", &list); err != nil {
+				return nil, err
+			}
+			s.keys = list.Keys
+		}
+		of.streams = append(of.streams, s)
+	}
+	return all, nil
+}
+
+// ids are the scopes of accounts by name, and the ids of streams by account and namespace.
+func ids(have []existing) map[[2]string]string {
+	all := make(map[[2]string]string)
+	for _, a := range have {
+		all[[2]string{a.Name}] = a.Scope
+		for _, s := range a.streams {
+			all[[2]string{a.Name, s.Namespace}] = s.ID
+		}
+	}
+	return all
+}
+
+// application makes the calls of a plan.
+type application struct {
+	api *controlAPI
+	out io.Writer
+	dir string // for new keys; "" = they are printed
+	ids map[[2]string]string
+}
+
+func (a *application) do(ctx context.Context, s step) error {
+	path := strings.NewReplacer("{account}", url.PathEscape(a.ids[[2]string{s.account}]), "{stream}", url.PathEscape(a.ids[[2]string{s.account, s.stream}])).Replace(s.path)
+	var file *os.File
+	if s.secret != "" && a.dir != "" { // first, because a key that cannot be saved would be lost
+		err := os.MkdirAll(a.dir, 0o700)
+		if err != nil {
+			return err
+		}
+		if file, err = newKeyFile(filepath.Join(a.dir, s.secret)); err != nil {
+			return err
+		}
+		defer file.Close()
+	}
+	doc, err := a.send(ctx, s, path)
+	if err != nil {
+		if file != nil {
+			os.Remove(file.Name())
+		}
+		return err
+	}
+	if s.method != http.MethodPost {
+		return nil
+	}
+	var made struct{ Scope, ID, Key string }
+	if err := json.Unmarshal(doc, &made); err != nil {
+		return fmt.Errorf("read the answer: %w", err)
+	}
+	switch {
+	case s.secret == "":
+		a.ids[[2]string{s.account, s.stream}] = made.ID
+	case s.stream == "":
+		a.ids[[2]string{s.account}] = made.Scope
+	}
+	switch {
+	case file != nil:
+		_, err = fmt.Fprintln(file, made.Key)
+	case made.Key != "":
+		_, err = fmt.Fprintf(a.out, "    %s\n", made.Key)
+	}
+	return err
+}
+
+func (a *application) send(ctx context.Context, s step, path string) ([]byte, error) {
+	if s.body == nil {
+		return a.api.ask(ctx, s.method, path, "", nil)
+	}
+	return a.api.send(ctx, s.method, path, s.body)
+}

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const applied = `# ours
+[[accounts]]
+name = "Example TV"
+max_viewers = 50
+max_month_bytes = "5TB"
+
+[[accounts.streams]]
+namespace = "demo/cam"
+seats = 10
+public = true
+keys = ["camera 1", "../x"]
+
+[[accounts.streams]]
+namespace = "demo/other"
+
+[[accounts]]
+name = "Second"
+suspended = true
+`
+
+// TestApply: a file is applied once, whatever saved it; then there is nothing left to do. Deleting takes --prune.
+func TestApply(t *testing.T) {
+	api, key := startControl(t)
+	c, dir := controlTool{t, api, key}, t.TempDir()
+	file := filepath.Join(dir, "accounts.toml")
+	save := func(content string) {
+		t.Helper()
+		if err := os.WriteFile(file, []byte("\ufeff"+strings.ReplaceAll(content, "\n", "\r\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	apply := func(flags string, want ...string) string {
+		t.Helper()
+		out := c.do("apply|" + file + flags)
+		for _, w := range want {
+			if !strings.Contains(out, w) {
+				t.Errorf("apply %s lacks %q:\n%s", flags, w, out)
+			}
+		}
+		return out
+	}
+	save(applied)
+	apply("|--dry-run", `+ account "Example TV"`, `+ stream "demo/cam" of "Example TV": seats - -> 10, public false -> true`, "8 changes, none made")
+	if out := c.do("account"); strings.Contains(out, "tn_") {
+		t.Errorf("a dry run made\n%s", out)
+	}
+	keys := filepath.Join(dir, "keys")
+	if out := apply("|--keys-dir|"+keys, "8 changes made"); strings.Contains(out, "ak_") || strings.Contains(out, "sk_") {
+		t.Errorf("a key that goes to a file is printed:\n%s", out)
+	}
+	for name, prefix := range map[string]string{
+		"Example%20TV.key": "ak_", "Second.key": "ak_", "Example%20TV.demo%2Fcam.camera%201.key": "sk_", "Example%20TV.demo%2Fcam.%2E%2E%2Fx.key": "sk_",
+	} {
+		b, err := os.ReadFile(filepath.Join(keys, name))
+		if err != nil || !strings.HasPrefix(string(b), prefix) {
+			t.Errorf("%s: %d bytes, %v", name, len(b), err)
+		}
+	}
+	apply("", "Nothing to change.")
+
+	json := filepath.Join(dir, "accounts.json")
+	if err := os.WriteFile(json, []byte(`{"accounts":[{"name":"Example TV","max_viewers":60,"max_month_bytes":5000000000000,
+		"streams":[{"namespace":"demo/cam","seats":10,"public":true,"keys":["camera 2"]}]}]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file = json
+	out := apply("", `~ account "Example TV": max_viewers 50 -> 60`, `+ key "camera 2"`, "2 changes made", `stream "demo/other" of "Example TV" is not in the file`, `account "Second"`)
+	if strings.Count(out, "    sk_") != 1 {
+		t.Errorf("the new key is not printed once:\n%s", out)
+	}
+	apply("|--prune", `- stream "demo/other"`, `- key "camera 1"`, `- account "Second"`, "4 changes made")
+	if out := apply("|--prune", "Nothing to change."); strings.Contains(out, "--prune") {
+		t.Errorf("left over:\n%s", out)
+	}
+}
+
+// TestApplyAtTheLimit: a stream can take the place of another in an account that may have no more.
+func TestApplyAtTheLimit(t *testing.T) {
+	api, key := startControl(t)
+	c, file := controlTool{t, api, key}, filepath.Join(t.TempDir(), "accounts.json")
+	for _, name := range []string{"old", "new"} {
+		if err := os.WriteFile(file, []byte(`{"accounts":[{"name":"A","max_streams":1,"streams":[{"namespace":"`+name+`"}]}]}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c.do("apply|--prune|" + file)
+	}
+}
+
+// TestApplyRefusals: a mistake is named with its place, and nothing is changed.
+func TestApplyRefusals(t *testing.T) {
+	for _, tc := range []struct{ name, content, want string }{
+		{"a.toml", "[[accounts]]\nname = \"A\"\nmax_viewer = 1", `a.toml:3:1: unknown key "max_viewer"; did you mean max_viewers?`},
+		{"a.toml", "[[accounts]]\nname = A", "a.toml:2:"},
+		{"a.toml", "[[accounts]]\nname = \"A\"\nmax_viewers = \"many\"", "a.toml:3:"},
+		{"a.toml", "[[accounts]]\nname = \"A\"\nmax_month_bytes = \"much\"", "512MB"},
+		{"a.toml", "[[accounts]]\nname = \"A\"\n[[accounts]]\nname = \" A \"", `account "A": listed twice`},
+		{"a.toml", "[[accounts]]\nname = \"A\"\n[[accounts.streams]]\nnamespace = \"x/*\"", "not a path such as demo/cam"},
+		{"a.toml", "", "no accounts"},
+		{"a.json", "{\"accounts\":[{\"name\":\"A\",\n\"seats\":1}]}", `a.json:2:1: "seats" does not belong here`},
+		{"a.json", "{\"accounts\":[{\"name\":1}]}", "want text in quotes"},
+		{"a.json", "{\"accounts\":[],}", "nothing follows the comma"},
+	} {
+		at := filepath.Join(t.TempDir(), tc.name)
+		if err := os.WriteFile(at, []byte(tc.content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := readWanted(at, nil); err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: %v, want %q", tc.content, err, tc.want)
+		}
+	}
+}

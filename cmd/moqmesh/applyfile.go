@@ -1,0 +1,224 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// wanted is a file of accounts and streams. What a file leaves out has no limit, and is neither public nor suspended.
+type wanted struct {
+	Accounts []wantedAccount `toml:"accounts" json:"accounts"`
+}
+
+type wantedAccount struct {
+	Name          string         `toml:"name" json:"name"` // by which the account is found
+	Suspended     bool           `toml:"suspended" json:"suspended"`
+	MaxStreams    *int64         `toml:"max_streams" json:"max_streams"`
+	MaxViewers    *int64         `toml:"max_viewers" json:"max_viewers"`
+	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
+	Streams       []wantedStream `toml:"streams" json:"streams"`
+}
+
+type wantedStream struct {
+	Namespace string   `toml:"namespace" json:"namespace"`
+	Seats     *int64   `toml:"seats" json:"seats"`
+	TurnS     *int64   `toml:"turn_s" json:"turn_s"`
+	Public    bool     `toml:"public" json:"public"`
+	Keys      []string `toml:"keys" json:"keys"` // names of stream keys
+}
+
+// wantedFields are all names in such a file.
+var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "streams", "namespace", "seats", "turn_s", "public", "keys"}
+
+// sizeValue is a number of bytes, as a number or with a unit.
+type sizeValue int64
+
+func (v *sizeValue) UnmarshalText(written []byte) error {
+	n, err := byteCount(string(written))
+	if err != nil {
+		return errors.New(`want bytes such as 4096, "512MB" or "8GiB"`)
+	}
+	*v = sizeValue(n)
+	return nil
+}
+
+func (v *sizeValue) UnmarshalJSON(doc []byte) error {
+	written := string(doc)
+	if doc[0] == '"' {
+		if err := json.Unmarshal(doc, &written); err != nil {
+			return err
+		}
+	}
+	return v.UnmarshalText([]byte(written))
+}
+
+// readWanted reads a file: JSON if its content begins like that, else TOML.
+func readWanted(name string, stdin io.Reader) (*wanted, error) {
+	doc, err := readFile(name, stdin, config.MaxFile)
+	if err != nil {
+		return nil, err
+	}
+	if name == "-" {
+		name = "standard input"
+	}
+	v := new(wanted)
+	if bad, ok := errors.AsType[*text.Error](text.Check(doc)); ok {
+		return nil, fmt.Errorf("%s:%d:%d: %s", name, bad.Line, bad.Column, bad.Text)
+	}
+	parse := parseTOML
+	if strings.EqualFold(filepath.Ext(name), ".json") || bytes.HasPrefix(bytes.TrimSpace(doc), []byte("{")) {
+		parse = parseJSON
+	}
+	if err := parse(doc, v); err != nil {
+		return nil, fmt.Errorf("%s:%w", name, err)
+	}
+	if err := v.check(); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return v, nil
+}
+
+// parseTOML and parseJSON return errors that begin with line and column.
+func parseTOML(doc []byte, v *wanted) error {
+	err := toml.NewDecoder(bytes.NewReader(doc)).DisallowUnknownFields().Decode(v)
+	var unknown *toml.StrictMissingError
+	if errors.As(err, &unknown) {
+		first := unknown.Errors[0]
+		line, column := first.Position()
+		key := first.Key()
+		return at(line, column, unknownField(key[len(key)-1]))
+	}
+	var wrong *toml.DecodeError
+	if errors.As(err, &wrong) {
+		line, column := wrong.Position()
+		why := text.Odd(doc[text.Offset(doc, line, column):])
+		return at(line, column, cmp.Or(why, strings.TrimPrefix(wrong.Error(), "toml: ")))
+	}
+	return err
+}
+
+var unknownJSON = regexp.MustCompile(`unknown field ("(?:[^"\\]|\\.)*")`)
+
+func parseJSON(doc []byte, v *wanted) error {
+	var any any
+	err := text.JSON(doc, &any)
+	if wrong, ok := errors.AsType[*text.Error](err); ok {
+		return at(wrong.Line, wrong.Column, wrong.Text)
+	}
+	d := json.NewDecoder(bytes.NewReader(doc))
+	d.DisallowUnknownFields()
+	err = d.Decode(v)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		line, column := text.Place(doc, max(0, int(wrong.Offset)-1))
+		return at(line, column, fmt.Sprintf("%s: found a JSON %s, want %s", wrong.Field, wrong.Value, kindOf(wrong)))
+	}
+	if m := unknownJSON.FindStringSubmatch(fmt.Sprint(err)); m != nil {
+		line, column := 1, 1
+		if key := regexp.MustCompile(regexp.QuoteMeta(m[1]) + `\s*:`).FindIndex(doc); key != nil {
+			line, column = text.Place(doc, key[0])
+		}
+		name, _ := strconv.Unquote(m[1])
+		return at(line, column, unknownField(name))
+	}
+	if err != nil {
+		return at(1, 1, err.Error())
+	}
+	return nil
+}
+
+func kindOf(err *json.UnmarshalTypeError) string {
+	switch err.Type.Kind().String() {
+	case "int64":
+		return "a whole number"
+	case "bool":
+		return "true or false"
+	case "string":
+		return "text in quotes"
+	case "slice":
+		return "a list"
+	}
+	return "an object"
+}
+
+func at(line, column int, why string) error { return fmt.Errorf("%d:%d: %s", line, column, why) }
+
+func unknownField(name string) string {
+	if slices.Contains(wantedFields, name) {
+		return fmt.Sprintf("%q does not belong here", name)
+	}
+	return fmt.Sprintf("unknown key %q%s", name, config.Meant(name, wantedFields))
+}
+
+// check finds what the API would refuse, and what cannot be told apart, before anything is changed.
+func (v *wanted) check() error {
+	var found []error
+	wrong := func(format string, args ...any) { found = append(found, fmt.Errorf(format, args...)) }
+	if len(v.Accounts) == 0 {
+		wrong("no accounts: the file lists none under [[accounts]]")
+	}
+	var names []string
+	for i := range v.Accounts {
+		a := &v.Accounts[i]
+		a.Name = text.Trim(a.Name)
+		if a.Name == "" {
+			wrong("account %d has no name", i+1)
+			continue
+		}
+		if slices.Contains(names, a.Name) {
+			wrong("account %q: listed twice", a.Name)
+		}
+		names = append(names, a.Name)
+		for field, n := range map[string]*int64{"max_streams": a.MaxStreams, "max_viewers": a.MaxViewers, "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
+			if n != nil && *n < 0 {
+				wrong("account %q: %s is negative", a.Name, field)
+			}
+		}
+		var taken []string
+		for n := range a.Streams {
+			s := &a.Streams[n]
+			s.Namespace = text.Trim(s.Namespace)
+			if err := s.check(); err != nil {
+				wrong("account %q, stream %d: %w", a.Name, n+1, err)
+			}
+			if slices.Contains(taken, s.Namespace) {
+				wrong("account %q: stream %q is listed twice", a.Name, s.Namespace)
+			}
+			taken = append(taken, s.Namespace)
+		}
+	}
+	return errors.Join(found...)
+}
+
+func (w *wantedStream) check() error {
+	if _, err := token.Below(w.Namespace); w.Namespace == "" || err != nil || w.Namespace != token.Clean(w.Namespace) {
+		return fmt.Errorf("namespace %q is not a path such as demo/cam, without *", w.Namespace)
+	}
+	if w.Seats != nil && *w.Seats < 0 {
+		return errors.New("seats is negative")
+	}
+	if w.TurnS != nil && *w.TurnS < 1 {
+		return errors.New("turn_s is less than a second")
+	}
+	for i := range w.Keys {
+		w.Keys[i] = text.Trim(w.Keys[i])
+		if w.Keys[i] == "" || slices.Contains(w.Keys[:i], w.Keys[i]) {
+			return errors.New("keys has a name that is empty, or twice")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// existing is what the API has of one account.
+type existing struct {
+	shownAccount
+	streams []existingStream
+}
+
+type existingStream struct {
+	shownStream
+	keys []existingKey
+}
+
+type existingKey struct{ ID, Name string }
+
+// step is one call that brings the API closer to a file.
+type step struct {
+	sign string // +, ~ or -
+	what string // for people, such as `stream "demo/cam" of "Example"`
+	from []string
+
+	method  string
+	path    string // {account} and {stream} stand for ids that earlier steps returned
+	body    body
+	account string // name
+	stream  string // namespace
+	secret  string // name of the file for the key that the call returns; "" = it returns none
+}
+
+func (s step) String() string {
+	line := s.sign + " " + s.what
+	if len(s.from) > 0 {
+		line += ": " + strings.Join(s.from, ", ")
+	}
+	return line
+}
+
+// plan returns the steps from what there is to what a file wants. What only the API has is deleted with prune, and else
+// returned as extra.
+func plan(want *wanted, have []existing, prune bool) (steps []step, extra []string, err error) {
+	drop := func(s step) {
+		if s.sign = "-"; prune {
+			s.method = http.MethodDelete
+			steps = append(steps, s)
+		} else {
+			extra = append(extra, s.what)
+		}
+	}
+	for _, a := range want.Accounts {
+		var had *existing
+		for i := range have {
+			if have[i].Name != a.Name {
+				continue
+			}
+			if had != nil {
+				return nil, nil, fmt.Errorf("several accounts are called %q: rename all but one with \"moqmesh account change\"", a.Name)
+			}
+			had = &have[i]
+		}
+		steps = append(steps, a.steps(had)...)
+		if had == nil {
+			had = new(existing)
+		}
+		for _, s := range had.streams { // first, to make room within the account's limits
+			i := slices.IndexFunc(a.Streams, func(w wantedStream) bool { return w.Namespace == s.Namespace })
+			if i < 0 {
+				drop(step{what: streamOf(s.Namespace, a.Name), path: "/v1/streams/" + url.PathEscape(s.ID)})
+				continue
+			}
+			for _, k := range s.keys {
+				if a.Streams[i].Keys != nil && !slices.Contains(a.Streams[i].Keys, k.Name) {
+					drop(step{what: fmt.Sprintf("key %q of %s", k.Name, streamOf(s.Namespace, a.Name)), path: "/v1/streams/" + url.PathEscape(s.ID) + "/keys/" + url.PathEscape(k.ID)})
+				}
+			}
+		}
+		for _, s := range a.Streams {
+			steps = append(steps, s.steps(a.Name, had)...)
+		}
+	}
+	for _, a := range have {
+		if !slices.ContainsFunc(want.Accounts, func(w wantedAccount) bool { return w.Name == a.Name }) {
+			drop(step{what: fmt.Sprintf("account %q (%s)", a.Name, a.Scope), path: "/v1/accounts/" + url.PathEscape(a.Scope)})
+		}
+	}
+	return steps, extra, nil
+}
+
+func streamOf(namespace, account string) string {
+	return fmt.Sprintf("stream %q of %q", namespace, account)
+}
+
+// difference collects the fields in which something differs.
+type difference struct {
+	body body
+	from []string
+}
+
+func (d *difference) limit(field string, had, want *int64) {
+	if number(had) != number(want) {
+		d.body[field] = nil
+		if want != nil {
+			d.body[field] = *want
+		}
+		d.from = append(d.from, fmt.Sprintf("%s %s -> %s", field, number(had), number(want)))
+	}
+}
+
+func (d *difference) flag(field string, had, want bool) {
+	if had != want {
+		d.body[field] = want
+		d.from = append(d.from, fmt.Sprintf("%s %v -> %v", field, had, want))
+	}
+}
+
+func (a wantedAccount) steps(had *existing) (steps []step) {
+	s := step{what: fmt.Sprintf("account %q", a.Name), account: a.Name}
+	if had == nil {
+		s.sign, s.method, s.path, s.secret = "+", http.MethodPost, "/v1/accounts", keyFileName(a.Name)
+		s.body = body{"name": a.Name}
+		steps = append(steps, s)
+		had = new(existing)
+		s.secret = ""
+	}
+	d := difference{body: body{}}
+	d.limit("max_streams", had.MaxStreams, a.MaxStreams)
+	d.limit("max_viewers", had.MaxViewers, a.MaxViewers)
+	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
+	d.flag("suspended", had.Suspended != nil, a.Suspended)
+	if len(d.from) > 0 {
+		s.sign, s.method, s.path, s.body, s.from = "~", http.MethodPatch, "/v1/accounts/{account}", d.body, d.from
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+func (w wantedStream) steps(account string, of *existing) (steps []step) {
+	s := step{what: streamOf(w.Namespace, account), account: account, stream: w.Namespace}
+	var had *existingStream
+	if i := slices.IndexFunc(of.streams, func(v existingStream) bool { return v.Namespace == w.Namespace }); i >= 0 {
+		had = &of.streams[i]
+	}
+	d := difference{body: body{}}
+	if had == nil {
+		had = new(existingStream)
+		d.body["namespace"] = w.Namespace
+		s.sign, s.method, s.path = "+", http.MethodPost, "/v1/streams?scope={account}"
+	} else {
+		s.sign, s.method, s.path = "~", http.MethodPatch, "/v1/streams/{stream}"
+	}
+	d.limit("seats", had.Seats, w.Seats)
+	d.limit("turn_s", had.TurnS, w.TurnS)
+	d.flag("public", had.Public, w.Public)
+	if len(d.body) > 0 {
+		s.body, s.from = d.body, d.from
+		steps = append(steps, s)
+	}
+	for _, name := range w.Keys {
+		if !slices.ContainsFunc(had.keys, func(k existingKey) bool { return k.Name == name }) {
+			steps = append(steps, step{
+				sign: "+", what: fmt.Sprintf("key %q of %s", name, s.what), method: http.MethodPost, path: "/v1/streams/{stream}/keys", body: body{"name": name},
+				account: account, stream: w.Namespace, secret: keyFileName(account, w.Namespace, name),
+			})
+		}
+	}
+	return steps
+}
+
+// keyFileName is a different file name for each key, whatever characters its name has.
+func keyFileName(parts ...string) string {
+	for i, part := range parts {
+		parts[i] = strings.ReplaceAll(url.PathEscape(part), ".", "%2E")
+	}
+	return strings.Join(parts, ".") + ".key"
+}

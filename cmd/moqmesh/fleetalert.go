@@ -1,0 +1,49 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/moqmesh/moqmesh/relay/topology"
+)
+
+// fleetAlertMain is "moqmesh fleet alert".
+func fleetAlertMain(ctx context.Context, args []string, std streams) int {
+	return dispatch(ctx, "moqmesh fleet alert", []command{
+		{"test", "send a test alert to every channel", fleetAlertTestMain},
+		{"ack", "stop the reminders about a relay, a region, the store or the fleet", fleetAlertAckMain},
+	}, args, std)
+}
+
+func fleetAlertTestMain(ctx context.Context, args []string, std streams) int {
+	c := newFleetCall("alert test", "", "Sends a test alert to every channel, whatever it takes otherwise, and says which\nchannels took it.\n")
+	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+		var v struct {
+			Channels []struct{ Name, Error string }
+		}
+		doc, err := api.ask(ctx, http.MethodPost, "/v1/fleet/alerts/test", "", &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		for _, r := range v.Channels {
+			if r.Error == "" {
+				fmt.Fprintf(std.out, "%s: arrived\n", topology.Printable(r.Name))
+				continue
+			}
+			fmt.Fprintf(std.out, "%s: %s\n", topology.Printable(r.Name), topology.Printable(r.Error))
+			err = errors.New("not every channel took it")
+		}
+		return err
+	})
+}
+
+func fleetAlertAckMain(ctx context.Context, args []string, std streams) int {
+	c := newFleetCall("alert ack", "NAME", "Acknowledges what goes on with a relay or region, by its id, or with the \"store\" or the\nwhole \"fleet\": there are no more reminders about it.\n")
+	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+		_, err := api.ask(ctx, http.MethodPost, "/v1/fleet/alerts/"+url.PathEscape(rest[0])+"/acknowledge", "", nil)
+		return err
+	})
+}

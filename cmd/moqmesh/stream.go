@@ -1,0 +1,204 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// streamMain is "moqmesh stream". Without a command it lists the streams.
+func streamMain(ctx context.Context, args []string, std streams) int {
+	list := []command{
+		{"list", "list streams; the default command", streamListMain},
+		{"show", "show a stream", streamShowMain},
+		{"create", "create a stream", streamCreateMain},
+		{"change", "change seats, turn or access of a stream", streamChangeMain},
+		{"delete", "delete a stream and close its tokens", streamDeleteMain},
+		{"token", "print an address and a token for publishing a stream", streamTokenMain},
+		{"keys", "list the keys with which encoders publish a stream", streamKeysMain},
+		{"add-key", "create a key for an encoder and print it", streamAddKeyMain},
+		{"delete-key", "withdraw a key and end what is published with it", streamDeleteKeyMain},
+	}
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
+		return streamListMain(ctx, args, std)
+	}
+	return dispatch(ctx, "moqmesh stream", list, args, std)
+}
+
+// streamCommand is the command line of one of these commands.
+type streamCommand struct {
+	*fleetCall
+	account string
+}
+
+func newStreamCall(name, synopsis, about string) *streamCommand {
+	if strings.Contains(synopsis, "STREAM") {
+		about += "\nSTREAM is its id (st_…) or its namespace, such as demo/cam.\n"
+	}
+	c := &streamCommand{fleetCall: newCall("moqmesh stream "+name, synopsis, about)}
+	c.flags.StringVar(&c.account, "account", "", "`ACCOUNT` of the stream: its scope (tn_…) or its name")
+	return c
+}
+
+// one runs a command about one stream, which do gets as a path of the API.
+func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(api *controlAPI, path string, rest []string) error) int {
+	return c.run(args, std, arguments, func(api *controlAPI, rest []string) error {
+		id := rest[0]
+		if !strings.HasPrefix(id, "st_") {
+			v, err := c.find(ctx, api, id)
+			if err != nil {
+				return err
+			}
+			id = v.ID
+		}
+		return do(api, "/v1/streams/"+url.PathEscape(id), rest[1:])
+	})
+}
+
+// find returns the stream with a namespace.
+func (c *streamCommand) find(ctx context.Context, api *controlAPI, namespace string) (v shownStream, err error) {
+	all, err := c.list(ctx, api)
+	if err != nil {
+		return v, err
+	}
+	found := 0
+	for _, s := range all {
+		if s.Namespace == namespace {
+			v, found = s, found+1
+		}
+	}
+	switch found {
+	case 0:
+		return v, problem{http.StatusNotFound, fmt.Sprintf("no stream has the namespace %q", namespace)}
+	case 1:
+		return v, nil
+	}
+	return v, c.flags.wrong("%d accounts have a stream %q: add --account", found, namespace)
+}
+
+// list returns the streams of the account, or of all.
+func (c *streamCommand) list(ctx context.Context, api *controlAPI) ([]shownStream, error) {
+	if c.account == "" {
+		return api.streams(ctx, "")
+	}
+	scope, err := api.scopeOf(ctx, c.account)
+	if err != nil {
+		return nil, err
+	}
+	return api.streams(ctx, scope)
+}
+
+func streamListMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("list", "", "Lists the streams of an account, or of all accounts.\n")
+	c.withJSON()
+	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+		all, err := c.list(ctx, api)
+		if err != nil || c.json {
+			return c.print(std.out, map[string]any{"streams": all}, err)
+		}
+		return printStreams(std.out, all)
+	})
+}
+
+func streamShowMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("show", "STREAM", "Shows a stream.\n")
+	c.withJSON()
+	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		var v shownStream
+		doc, err := api.ask(ctx, http.MethodGet, path, "", &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		return printStreams(std.out, []shownStream{v})
+	})
+}
+
+func streamCreateMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("create", "NAMESPACE", "Creates a stream and prints it. NAMESPACE is the name of the broadcast below the\naccount's scope, such as demo/cam.\n")
+	c.withJSON()
+	settings := addStreamFlags(c.flags)
+	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+		q := url.Values{}
+		if c.account != "" {
+			scope, err := api.scopeOf(ctx, c.account)
+			if err != nil {
+				return err
+			}
+			q.Set("scope", scope)
+		} else if !strings.HasPrefix(api.key, "ak_") {
+			return c.flags.wrong("--account is missing")
+		}
+		body := settings.body()
+		body["namespace"] = rest[0]
+		var v shownStream
+		doc, err := api.change(ctx, http.MethodPost, "/v1/streams?"+q.Encode(), body, &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		return printStreams(std.out, []shownStream{v})
+	})
+}
+
+func streamChangeMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("change", "STREAM", "Changes what the flags name. Viewers who have a seat keep it.\n")
+	settings := addStreamFlags(c.flags)
+	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		body := settings.body()
+		if len(body) == 0 {
+			return c.flags.wrong("nothing to change: name --seats, --turn or --public")
+		}
+		_, err := api.send(ctx, http.MethodPatch, path, body)
+		return err
+	})
+}
+
+func streamDeleteMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away.\n")
+	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		_, err := api.ask(ctx, http.MethodDelete, path, "", nil)
+		return err
+	})
+}
+
+func streamTokenMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
+	c.withJSON()
+	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		var v struct{ URL, Broadcast, Token string }
+		doc, err := api.change(ctx, http.MethodPost, "/v1/tokens/publisher", map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}, &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		_, err = fmt.Fprintf(std.out, "relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, v.Broadcast, v.Token)
+		return err
+	})
+}
+
+func streamKeysMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("keys", "STREAM", "Lists the keys of a stream, without their secrets.\n")
+	c.withJSON()
+	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		return c.printKeys(ctx, std.out, api, path)
+	})
+}
+
+func streamAddKeyMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("add-key", "STREAM", "Creates a stream key for an encoder and prints it; it cannot be shown again.\n")
+	c.withJSON()
+	name, out := c.flags.String("name", "", "`NAME` of the key, such as the encoder's"), addKeyOut(c.flags)
+	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+		return out.create(std.out, c.json, func() ([]byte, error) {
+			return api.send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
+		})
+	})
+}
+
+func streamDeleteKeyMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("delete-key", "STREAM KEY_ID", "Withdraws a stream key: what is published with it ends, and its encoder is refused.\n")
+	return c.one(ctx, args, std, 2, func(api *controlAPI, path string, rest []string) error {
+		_, err := api.ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
+		return err
+	})
+}

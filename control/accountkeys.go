@@ -1,0 +1,66 @@
+package control
+
+import (
+	"context"
+
+	"github.com/moqmesh/moqmesh/control/store"
+)
+
+// AccountKey is a key of an account without its secret.
+type AccountKey StreamKey
+
+type newAccountKeyRequest struct {
+	Scope string    `path:"scope" maxLength:"200"`
+	Body  *struct { // the whole body is optional
+		Name string `json:"name,omitempty" maxLength:"200" doc:"a name for people, such as the program's that uses it"`
+	}
+}
+
+type madeAccountKey struct {
+	Body struct {
+		AccountKey
+		Key string `json:"key" doc:"ak_…; it is not stored and cannot be shown again"`
+	}
+}
+
+func (s *Server) addAccountKey(ctx context.Context, in *newAccountKeyRequest) (*madeAccountKey, error) {
+	out := new(madeAccountKey)
+	out.Body.AccountKey = AccountKey{ID: newName("key_", shortName), Created: now()}
+	if in.Body != nil {
+		out.Body.Name = in.Body.Name
+	}
+	out.Body.Key = newAccountKey(in.Scope)
+	about(ctx, "accounts", in.Scope, "keys", out.Body.ID)
+	err := s.store.AddAccountKey(ctx, store.AccountKey{
+		ID: out.Body.ID, Scope: in.Scope, Name: out.Body.Name, SecretHash: hash(out.Body.Key), Created: out.Body.Created,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+type accountKeyList struct {
+	Body struct {
+		Keys []AccountKey `json:"keys" nullable:"false"`
+	}
+}
+
+func (s *Server) listAccountKeys(ctx context.Context, in *accountPath) (*accountKeyList, error) {
+	all, err := s.store.AccountKeys(ctx, in.Scope)
+	out := new(accountKeyList)
+	out.Body.Keys = make([]AccountKey, len(all))
+	for i, k := range all {
+		out.Body.Keys[i] = AccountKey{ID: k.ID, Name: k.Name, Created: k.Created}
+	}
+	return out, err
+}
+
+type accountKeyPath struct {
+	Scope string `path:"scope" maxLength:"200"`
+	Key   string `path:"key" maxLength:"200" doc:"key_…, or first for the key that the account was created with"`
+}
+
+func (s *Server) removeAccountKey(ctx context.Context, in *accountKeyPath) (*struct{}, error) {
+	return nil, s.store.RemoveAccountKey(ctx, in.Scope, in.Key)
+}

@@ -1,0 +1,150 @@
+package control
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/control/web"
+)
+
+// maxDetails bounds what of a request is kept in the audit trail, in bytes. What the calls accept is shorter.
+const maxDetails = 8 << 10
+
+// request is what the audit trail tells of a request.
+type request struct {
+	from   string // address
+	target string
+	body   bytes.Buffer // its beginning
+}
+
+// keepRequest prepares a request for the audit trail.
+func (s *Server) keepRequest(r *http.Request) *request {
+	kept := &request{from: s.guard.client(r).String(), target: strings.TrimPrefix(r.URL.Path, "/v1/")}
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.TeeReader(r.Body, kept), r.Body}
+	return kept
+}
+
+// Write keeps what fits.
+func (r *request) Write(p []byte) (int, error) {
+	r.body.Write(p[:min(len(p), maxDetails+1-r.body.Len())])
+	return len(p), nil
+}
+
+// about names what a call has created, for the audit trail.
+func about(ctx context.Context, target ...string) {
+	if r := callerOf(ctx).request; r != nil {
+		r.target = strings.Join(target, "/")
+	}
+}
+
+// recorded runs a call and records its change in the audit trail and the log. The entry is saved with the change.
+func (s *Server) recorded(ctx context.Context, call string, run func(context.Context) error) error {
+	c := callerOf(ctx)
+	if c.request == nil {
+		return run(ctx)
+	}
+	var entry store.Change
+	r := &store.Recording{Change: func() store.Change {
+		entry = store.Change{
+			At: now(), Who: cmp.Or(c.operator.name, c.scope), Operator: c.operator.name != "", Call: call,
+			Target: withoutSecrets(c.request.target), From: c.request.from, Details: details(c.request.body.Bytes()),
+		}
+		return entry
+	}}
+	ctx = store.WithRecording(ctx, r)
+	if err := run(ctx); err != nil {
+		return err
+	}
+	if !r.Saved { // the call changes nothing in the store
+		if err := s.store.Record(ctx); err != nil {
+			s.log.Warn("a change is not in the audit trail", "err", err)
+		}
+	}
+	if entry.At.IsZero() {
+		r.Change()
+	}
+	s.log.Info("change", "who", entry.Who, "call", call, "target", entry.Target, "peer", entry.From)
+	return nil
+}
+
+// secret is a key or a token, wherever people put one by mistake. Within a word it has to be whole, or names such as
+// event_christmas would be taken for one.
+var secret = regexp.MustCompile(`(\b(ok|ak|sk|nt)|whsec)_[\w+/=-]{8,}|(ok|ak_[a-z2-7]+|sk|nt)_[a-z0-9]{26,}|eyJ[\w.-]{16,}`)
+
+func withoutSecrets(s string) string { return secret.ReplaceAllString(s, "(secret)") }
+
+// details returns a request's body as one line of JSON; "" = there is none, or too much.
+func details(body []byte) string {
+	var v any
+	if len(body) > maxDetails || unmarshal(body, &v) != nil {
+		return ""
+	}
+	line, err := json.Marshal(v)
+	if err != nil {
+		return ""
+	}
+	return withoutSecrets(string(line))
+}
+
+type changesRequest struct {
+	After string    `query:"after" maxLength:"64" doc:"continue behind this id"`
+	Since time.Time `query:"since" doc:"begin at this time; default: the newest entries"`
+}
+
+// Change is a line of the audit trail.
+type Change struct {
+	ID       string          `json:"id" doc:"rises with time"`
+	At       time.Time       `json:"at"`
+	Who      string          `json:"who" doc:"name of an operator, or scope of an account"`
+	Operator bool            `json:"operator" doc:"false: an account"`
+	Call     string          `json:"call" doc:"operationId of the call"`
+	Target   string          `json:"target" doc:"what was changed, such as accounts/tn_…"`
+	From     string          `json:"from" doc:"address of the caller"`
+	Details  json.RawMessage `json:"details,omitempty" doc:"what was sent"`
+}
+
+type lines struct {
+	ContentType string `header:"Content-Type"`
+	Body        []byte
+}
+
+// linesType is the media type of JSON lines.
+const linesType = "application/x-ndjson"
+
+func (s *Server) changes(ctx context.Context, in *changesRequest) (*lines, error) {
+	all, err := s.store.Changes(ctx, in.After, in.Since, pageSize)
+	if err != nil {
+		return nil, err
+	}
+	var b bytes.Buffer
+	out := json.NewEncoder(&b)
+	for _, c := range all {
+		if err := out.Encode(Change{c.ID, c.At, c.Who, c.Operator, c.Call, c.Target, c.From, json.RawMessage(c.Details)}); err != nil {
+			return nil, err
+		}
+	}
+	return &lines{linesType, b.Bytes()}, nil
+}
+
+// Changes implements [web.AuditDesk].
+func (d desk) Changes(ctx context.Context, limit int) (newest []web.Change, err error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	all, err := d.s.store.Changes(ctx, "", time.Time{}, limit)
+	for _, c := range slices.Backward(all) {
+		newest = append(newest, web.Change(c))
+	}
+	return newest, err
+}

@@ -1,0 +1,132 @@
+package control
+
+import (
+	"context"
+	"crypto/subtle"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/source"
+)
+
+// Role says what an operator may do. Each includes the ones before it.
+type Role string
+
+// The roles.
+const (
+	Read       Role = "read"       // see everything
+	Operate    Role = "operate"    // manage streams, viewers, relays and alerts
+	Administer Role = "administer" // manage accounts and their keys
+)
+
+var roles = []Role{Read, Operate, Administer}
+
+// includes reports whether who has role r may do what needs another one.
+func (r Role) includes(needed Role) bool {
+	return slices.Index(roles, r) >= slices.Index(roles, needed)
+}
+
+// keyHolder is a line in the file of operators' keys.
+type keyHolder struct {
+	name string
+	role Role
+	hash string // of the key
+}
+
+// operators are those of a file, which is watched. There are none without a file.
+type operators struct{ file *source.Source[[]keyHolder] }
+
+func openOperators(ctx context.Context, name string, log *slog.Logger) (*operators, error) {
+	if name == "" {
+		return &operators{}, nil
+	}
+	file, err := source.New(source.Config[[]keyHolder]{Locations: []string{name}, Parse: source.One(parseOperators), Log: log})
+	if err == nil {
+		err = file.Load(ctx)
+	}
+	return &operators{file}, err
+}
+
+// parseOperators reads a key on each line, which a name and a role may follow. Who has only a key administers, as
+// everybody did in the first release.
+func parseOperators(doc []byte) ([]keyHolder, error) {
+	var all []keyHolder
+	err := eachKey(doc, func(n int, line string) error {
+		o := keyHolder{role: Administer}
+		key := line
+		if strings.HasPrefix(line, "ok_") {
+			fields := strings.Fields(line)
+			if i := slices.IndexFunc(fields, func(f string) bool { return f[0] == '#' }); i > 0 {
+				fields = fields[:i]
+			}
+			if key = fields[0]; len(fields) > 1 {
+				if len(fields) != 3 || !slices.Contains(roles, Role(strings.ToLower(fields[2]))) {
+					return fmt.Errorf("line %d: after the key, want a name and a role, such as: anna operate; roles are read, operate and administer", n)
+				}
+				o.name, o.role = fields[1], Role(strings.ToLower(fields[2]))
+			}
+		}
+		if err := longEnough(n, key); err != nil {
+			return err
+		}
+		if o.hash = hash(key); o.name == "" {
+			o.name = "key " + o.hash[:8]
+		}
+		if slices.ContainsFunc(all, func(other keyHolder) bool { return other.hash == o.hash && other != o }) {
+			return fmt.Errorf("line %d: an earlier line gives this key another name or role", n)
+		}
+		all = append(all, o)
+		return nil
+	})
+	return all, err
+}
+
+func (o *operators) run(ctx context.Context) error {
+	if o.file == nil {
+		<-ctx.Done()
+		return context.Cause(ctx)
+	}
+	return o.file.Run(ctx)
+}
+
+// reload reads the file now.
+func (o *operators) reload(ctx context.Context) error {
+	if o.file == nil {
+		return nil
+	}
+	return o.file.Load(ctx)
+}
+
+// find returns the operator with a key, in constant time.
+func (o *operators) find(key string) (found keyHolder, ok bool) {
+	if o.file == nil {
+		return found, false
+	}
+	given := []byte(hash(key))
+	for _, known := range o.file.Get() {
+		if subtle.ConstantTimeCompare(given, []byte(known.hash)) == 1 {
+			found, ok = known, true
+		}
+	}
+	return found, ok
+}
+
+// errRole refuses an operator whose role does not suffice.
+func errRole(o keyHolder, needed Role) error {
+	return problem(http.StatusForbidden, fmt.Sprintf("this takes the role %s; %s has the role %s", needed, o.name, o.role))
+}
+
+// operator checks an operator's key and role.
+func (s *Server) operator(key string, needed Role) (c caller, err error) {
+	var ok bool
+	if c.operator, ok = s.operators.find(key); !ok {
+		return c, errNoAccess
+	}
+	if !c.operator.role.includes(needed) {
+		return c, errRole(c.operator, needed)
+	}
+	return c, nil
+}

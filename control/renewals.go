@@ -1,0 +1,132 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// maxOffline is how long tokens are renewed without reading the store. Other instances may have closed them since.
+const maxOffline = 24 * time.Hour
+
+// outageGrace is the time after an outage of the store during which seats are not ended for lack of renewal: every
+// instance first saves its renewals.
+const outageGrace = 10 * time.Second
+
+// renewals are the tokens renewed while the store took no changes, with their new expiry. Nobody gets a new seat during
+// that time, so their number is bounded by that of the seats.
+type renewals struct {
+	mu    sync.Mutex
+	until map[string]time.Time
+}
+
+func (r *renewals) add(id string, until time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.until == nil {
+		r.until = make(map[string]time.Time)
+	}
+	r.until[id] = until
+}
+
+// batch returns up to n renewals to save, and drops those that have expired.
+func (r *renewals) batch(now time.Time, n int) (all []store.Token) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.until, func(_ string, until time.Time) bool { return !now.Before(until) })
+	for id, until := range r.until {
+		if len(all) == n {
+			break
+		}
+		all = append(all, store.Token{ID: id, Expires: until})
+	}
+	slices.SortFunc(all, func(a, b store.Token) int { return a.Expires.Compare(b.Expires) })
+	return all
+}
+
+// remove drops saved renewals, unless they were renewed again meanwhile.
+func (r *renewals) remove(all []store.Token) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, t := range all {
+		if r.until[t.ID].Equal(t.Expires) {
+			delete(r.until, t.ID)
+		}
+	}
+}
+
+// saveRenewals saves all renewals once the store takes changes.
+func (s *Server) saveRenewals(ctx context.Context) error {
+	for {
+		all := s.renewals.batch(time.Now(), store.HoldBatch)
+		if len(all) == 0 {
+			return nil
+		}
+		if _, err := s.store.Hold(ctx, all...); err != nil {
+			return err
+		}
+		s.renewals.remove(all)
+	}
+}
+
+// renew gives the calling viewer a new token for the same seat.
+func (s *Server) renew(ctx context.Context, t store.Token) (store.Stream, store.Token, error) {
+	c := callerOf(ctx)
+	v, fresh, err := s.store.Renew(ctx, c.tokenID, t)
+	if errors.Is(err, store.ErrEnded) { // or it was renewed during an outage and the store does not know
+		n, failure := s.store.Hold(ctx, store.Token{ID: c.tokenID, Expires: c.claims.Expires})
+		if failure != nil { // the outage goes on
+			err = failure
+		} else if n > 0 {
+			v, fresh, err = s.store.Renew(ctx, c.tokenID, t)
+		}
+	}
+	if store.Failed(err) {
+		return s.renewOffline(ctx, t, err)
+	}
+	return v, fresh, err
+}
+
+// renewOffline renews a token without changing the store, which has failed. The token itself proves the seat. It keeps
+// its id, by which other instances can close it.
+func (s *Server) renewOffline(ctx context.Context, t store.Token, failure error) (v store.Stream, _ store.Token, err error) {
+	c := callerOf(ctx)
+	r, ok := s.storeCache.get().stream(c.scope, c.claims.Subscribe)
+	if !ok || t.Issued.Sub(s.storeCache.lastRead()) > maxOffline {
+		return v, t, failure
+	}
+	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace}
+	t.ID, t.Scope, t.Stream, t.Subject = c.tokenID, r.Scope, r.Stream, c.claims.Subject
+	ends, err := s.store.TurnEnds(ctx, t.Stream, t.Subject)
+	switch {
+	case errors.Is(err, store.ErrNotFound), err == nil && ends != nil && !t.Issued.Before(*ends):
+		return v, t, store.ErrEnded
+	case err != nil && r.Turns:
+		return v, t, failure
+	case err == nil && ends != nil && ends.Before(t.Expires):
+		t.Expires = *ends
+	}
+	s.renewals.add(t.ID, t.Expires)
+	return v, t, nil
+}
+
+// stream finds the stream that a viewer's token is for.
+func (t *snapshot) stream(scope string, watches token.Patterns) (store.Route, bool) {
+	i := slices.IndexFunc(t.streams, func(r store.Route) bool {
+		if r.Scope != scope {
+			return false
+		}
+		below, err := token.Below(r.Namespace)
+		return err == nil && slices.Equal(watches, token.Patterns{below})
+	})
+	if i < 0 {
+		return store.Route{}, false
+	}
+	return t.streams[i], true
+}

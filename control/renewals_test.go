@@ -1,0 +1,95 @@
+package control
+
+import (
+	"database/sql"
+	"os"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/test/testdisk"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+)
+
+// TestViewersOutliveTheStore: viewers keep watching and keep their seats while the store is read-only or down, for
+// longer than the lifetime of a token.
+func TestViewersOutliveTheStore(t *testing.T) {
+	for name, begin := range map[string]func(t *testing.T, cfg *conf.Control) (fail func() (end func())){
+		"full disk": func(t *testing.T, cfg *conf.Control) func() func() {
+			return func() func() {
+				log, err := os.Stat(cfg.Store + "-wal")
+				if err != nil {
+					t.Fatal(err)
+				}
+				return testdisk.Limit(t, uint64(log.Size()))
+			}
+		},
+		"standby": func(t *testing.T, cfg *conf.Control) func() func() {
+			cfg.Store = testpostgres.Start(t).Database()
+			return func() func() { return standby(t, cfg.Store) }
+		},
+		"database down": func(t *testing.T, cfg *conf.Control) func() func() {
+			server := testpostgres.Start(t)
+			cfg.Store = server.Database()
+			return func() func() { server.Kill(); return server.Run }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := fleetSettings(t)
+			fail := begin(t, &cfg)
+			cfg.TokenTTL = 4 * time.Second
+			i := start(t, cfg)
+			_, key := i.account()
+			stream := i.stream(key, `{"namespace":"demo/cam","public":true,"seats":1}`)
+			now := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200))
+			end := sync.OnceFunc(fail())
+			defer end()
+			renew := func() {
+				t.Helper()
+				next := read[Descriptor](i.call("POST", "/v1/tokens/refresh", now.Token, "").want(200))
+				if next.Stream != stream || next.Broadcast != "demo/cam" || len(next.Relays) == 0 || next.ExpiresAt < now.ExpiresAt {
+					t.Fatalf("a renewal is answered with %+v after %+v", next, now)
+				}
+				now = next
+			}
+			renewing := func(what string, so func() bool) {
+				t.Helper()
+				eventually(t, what, func() bool { renew(); return so() })
+			}
+			for range 2 { // at the second renewal the seat has expired according to the store
+				old := now
+				renewing("a token has expired", func() bool { return i.call("POST", "/v1/tokens/refresh", old.Token, "").status == 401 })
+			}
+			renewing("the API knows that something is wrong", func() bool { return i.storeUp() == "0" })
+			i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(503)
+
+			end()
+			renewing("the store works again", func() bool { return i.storeUp() == "1" })
+			back := time.Now()
+			renewing("seats are ended again", func() bool { return time.Since(back) > outageGrace+sweepPeriod })
+			i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(202)
+			i.call("DELETE", "/v1/tokens/"+now.TokenID, key, "").want(204)
+			i.call("POST", "/v1/tokens/refresh", now.Token, "").want(410)
+		})
+	}
+}
+
+// standby makes a database read-only until end is called.
+func standby(t *testing.T, at string) (end func()) {
+	t.Helper()
+	db, err := sql.Open("pgx", at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { db.Close() })
+	set := func(what string) {
+		for _, q := range []string{`SET default_transaction_read_only = off`, `ALTER SYSTEM ` + what, `SELECT pg_reload_conf()`} {
+			if _, err := db.Exec(q); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	set(`SET default_transaction_read_only = on`)
+	return func() { set(`RESET default_transaction_read_only`) }
+}

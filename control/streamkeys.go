@@ -1,0 +1,86 @@
+package control
+
+import (
+	"context"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/store"
+)
+
+// StreamKey is a key of a stream without its secret.
+type StreamKey struct {
+	ID      string    `json:"id" doc:"key_…"`
+	Name    string    `json:"name,omitempty"`
+	Created time.Time `json:"created"`
+}
+
+type newStreamKey struct {
+	ID   string    `path:"id" maxLength:"200"`
+	Body *struct { // the whole body is optional
+		Name string `json:"name,omitempty" maxLength:"200" doc:"a name for people, such as the encoder's"`
+	}
+}
+
+type madeStreamKey struct {
+	Body struct {
+		StreamKey
+		Key string `json:"key" doc:"sk_…; it is not stored and cannot be shown again"`
+	}
+}
+
+func (s *Server) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStreamKey, error) {
+	v, err := s.ownStream(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	out := new(madeStreamKey)
+	out.Body.StreamKey = StreamKey{ID: newName("key_", shortName), Created: now()}
+	if in.Body != nil {
+		out.Body.Name = in.Body.Name
+	}
+	out.Body.Key = newName("sk_", typedName)
+	about(ctx, "streams", v.ID, "keys", out.Body.ID)
+	err = s.store.AddStreamKey(ctx, v.Scope, store.StreamKey{
+		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name, SecretHash: hash(out.Body.Key), Created: out.Body.Created,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+type streamKeyList struct {
+	Body struct {
+		Keys []StreamKey `json:"keys" nullable:"false"`
+	}
+}
+
+func (s *Server) listStreamKeys(ctx context.Context, in *streamPath) (*streamKeyList, error) {
+	if _, err := s.ownStream(ctx, in.ID); err != nil {
+		return nil, err
+	}
+	all, err := s.store.StreamKeys(ctx, in.ID)
+	out := new(streamKeyList)
+	out.Body.Keys = make([]StreamKey, len(all))
+	for i, k := range all {
+		out.Body.Keys[i] = StreamKey{ID: k.ID, Name: k.Name, Created: k.Created}
+	}
+	return out, err
+}
+
+type streamKeyPath struct {
+	ID  string `path:"id" maxLength:"200"`
+	Key string `path:"key" maxLength:"200" doc:"key_…"`
+}
+
+func (s *Server) removeStreamKey(ctx context.Context, in *streamKeyPath) (*struct{}, error) {
+	v, err := s.ownStream(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.store.RemoveStreamKey(ctx, now(), v.Scope, v.ID, in.Key); err != nil {
+		return nil, err
+	}
+	s.storeCache.refreshNow(ctx)
+	return nil, nil
+}

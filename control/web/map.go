@@ -1,0 +1,190 @@
+package web
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+)
+
+var mapPage = newPage("map", "map.css")
+
+// Stream is a broadcast that is being watched or published.
+type Stream struct {
+	ID        string
+	Scope     string         // account
+	Namespace string         // path of the broadcast below the scope
+	Sessions  map[string]int // by node
+}
+
+// mapView is the data of the map's template.
+type mapView struct {
+	frame
+	Name string
+	fleet.Overview
+	accounts
+	Audited bool // there is an audit trail
+	Roots   []branch
+	Streams []Stream // the most watched first
+	Shown   *Stream  // whose way is shown; nil = none
+	Asked   string   // id of a stream that has no sessions; "" = none
+}
+
+func (v mapView) Tone() fleet.NodeStatus { return tone(v.Condition, v.Relays(), v.Store) }
+
+// Title names a stream for people.
+func (v mapView) Title(s Stream) string { return cmp.Or(s.Namespace, s.ID) + ", " + v.Account(s.Scope) }
+
+// branch is a relay on the map, with those that pull from it.
+type branch struct {
+	fleet.NodeFull
+	Region string
+	Home   bool
+	Page   template.URL // address of its own page; "" = none
+	Link   *fleet.Link  // over which it pulls; nil = it pulls from nobody
+	Below  []branch
+
+	// Carries is true if the broadcast that is shown passes the relay. Here is the number of its sessions there, and
+	// Source is true if it is published there.
+	Carries, Source bool
+	Here            int
+}
+
+// showMap serves the map.
+func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
+	v := mapView{frame: mapPage.frame(), Name: o.name, Audited: o.audit != nil, accounts: o.maps.Accounts(r.Context())}
+	var ok bool
+	if v.Overview, _, ok = o.desk.Fleet(time.Now()); !ok {
+		http.Error(w, "There is no fleet to show: this control API has no fleet file (fleet_file).", http.StatusNotFound)
+		return
+	}
+	asked := strings.TrimSpace(r.FormValue("stream"))
+	v.Streams = o.maps.Streams(asked)
+	for i, s := range v.Streams {
+		if s.ID == asked {
+			v.Shown = &v.Streams[i]
+		}
+	}
+	if v.Shown == nil {
+		v.Asked = asked
+	}
+	v.Roots = grow(v.Overview, v.Shown)
+	mapPage.serve(w, v)
+}
+
+// grow makes the tree of who pulls from whom. It keeps the order of the fleet file.
+func grow(v fleet.Overview, shown *Stream) []branch {
+	links, below := make(map[string]*fleet.Link), make(map[string][]branch)
+	for i, l := range v.Links {
+		links[l.From] = &v.Links[i]
+	}
+	for _, r := range v.Regions {
+		for _, n := range r.Nodes {
+			b := branch{NodeFull: n, Region: r.Name, Home: r.ID == v.Home && n.Role == fleet.Origin, Link: links[n.ID], Page: pageOf(n, shown)}
+			if shown != nil {
+				b.Here = shown.Sessions[n.ID]
+				b.Source = b.Here > 0 && n.Publishers[shown.Scope] > 0
+			}
+			up := ""
+			if b.Link != nil {
+				up = b.Link.To
+			}
+			below[up] = append(below[up], b)
+		}
+	}
+	return attach(below, "")
+}
+
+// attach takes the relays that pull from one out of below, so that a circle cannot go on for ever.
+func attach(below map[string][]branch, to string) []branch {
+	all := below[to]
+	delete(below, to)
+	for i := range all {
+		b := &all[i]
+		b.Below = attach(below, b.ID)
+		b.Carries = b.Here > 0
+		for _, c := range b.Below {
+			b.Carries = b.Carries || c.Carries
+		}
+	}
+	return all
+}
+
+// Flow and Terms describe the link to the relay that it pulls from, as far as it is known.
+func (b branch) Flow() string {
+	if b.Weight() == 0 {
+		return "no link"
+	}
+	var all []string
+	if b.Link.Mbps != nil {
+		all = append(all, rate(*b.Link.Mbps))
+	}
+	if b.Link.RTTms > 0 {
+		all = append(all, short(b.Link.RTTms)+" ms")
+	}
+	return strings.Join(all, ", ")
+}
+
+func (b branch) Terms() string {
+	price := "price " + strconv.FormatUint(b.Link.Cost, 10)
+	if b.Link.Loss == nil || b.Weight() == 0 {
+		return price
+	}
+	return short(*b.Link.Loss*100) + " % lost, " + price
+}
+
+// Weight is the width of the link's line: 0 = it is down, 1 = idle or unknown, and one more for each power of ten of
+// Mbit/s from 1 on, up to 5.
+func (b branch) Weight() int {
+	if b.Link.Up != nil && !*b.Link.Up {
+		return 0
+	}
+	weight := 1
+	if b.Link.Mbps != nil {
+		for limit := 1.0; weight < 5 && *b.Link.Mbps >= limit; limit *= 10 {
+			weight++
+		}
+	}
+	return weight
+}
+
+// Figures are what the relay does now.
+func (b branch) Figures() string {
+	if b.LastSeen == nil || b.NodeBrief.Lost() {
+		return ""
+	}
+	return fmt.Sprintf("%s, %s, CPU %s", counted(b.Sessions, "session"), rate(b.SendMbps), percent(b.CPU))
+}
+
+// pageOf returns the address of a relay's own page of links and routes. It explains the broadcast that is shown, if there
+// is one.
+func pageOf(n fleet.NodeFull, shown *Stream) template.URL {
+	if n.Routes == "" || shown == nil || shown.Namespace == "" {
+		return template.URL(n.Routes) // the fleet file allows http, https and paths alone
+	}
+	separator := "?"
+	if strings.Contains(n.Routes, "?") {
+		separator = "&"
+	}
+	return template.URL(n.Routes + separator + url.Values{"why": {shown.Scope + "/" + shown.Namespace}}.Encode())
+}
+
+// counted is a number of things that take an s.
+func counted(n int, thing string) string {
+	if n != 1 {
+		thing += "s"
+	}
+	return strconv.Itoa(n) + " " + thing
+}
+
+// accounts are the names of accounts by scope. Those without a name are missing.
+type accounts map[string]string
+
+// Account names an account for people.
+func (a accounts) Account(scope string) string { return cmp.Or(a[scope], scope, "the root") }

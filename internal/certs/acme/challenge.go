@@ -1,0 +1,126 @@
+package acme
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/mholt/acmez/v3"
+	"github.com/mholt/acmez/v3/acme"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+)
+
+// Answer returns the certificate for an authority that checks who holds a name over TLS; nil = it has not been asked to.
+// Any program that shares the folder can answer.
+func (m *Manager) Answer(name string) *tls.Certificate {
+	name = strings.ToLower(strings.TrimSuffix(name, "."))
+	if !certs.ValidName(name) {
+		return nil
+	}
+	said := m.folder.challenge(name)
+	if said == "" {
+		return nil
+	}
+	cert, err := acmez.TLSALPN01ChallengeCert(acme.Challenge{Identifier: acme.Identifier{Type: "dns", Value: name}, KeyAuthorization: said})
+	if err != nil {
+		return nil
+	}
+	return cert
+}
+
+const wellKnown = "/.well-known/acme-challenge/"
+
+// Handler answers an authority that checks who holds a name over HTTP, and leaves all other requests to next.
+func (m *Manager) Handler(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		token, asked := strings.CutPrefix(r.URL.Path, wellKnown)
+		if !asked {
+			next.ServeHTTP(w, r)
+			return
+		}
+		name := r.Host
+		if host, _, err := net.SplitHostPort(name); err == nil {
+			name = host
+		}
+		name = strings.ToLower(name)
+		if certs.ValidName(name) {
+			if said := m.folder.challenge(name); token != "" && strings.HasPrefix(said, token+".") {
+				w.Header().Set("Content-Type", "application/octet-stream")
+				fmt.Fprint(w, said)
+				return
+			}
+		}
+		http.NotFound(w, r)
+	})
+}
+
+// solver lets the authority check a name. Without an address, a listener of the program answers.
+type solver struct {
+	m    *Manager
+	addr string // to listen on meanwhile
+	tls  bool
+
+	mu  sync.Mutex // guards srv
+	srv *http.Server
+}
+
+// Present implements acmez.Solver.
+func (s *solver) Present(_ context.Context, c acme.Challenge) error {
+	if err := s.m.folder.write(c.Identifier.Value+".challenge", []byte(c.KeyAuthorization)); err != nil {
+		return err
+	}
+	if s.addr == "" {
+		return nil
+	}
+	ln, err := net.Listen("tcp", s.addr)
+	if errors.Is(err, syscall.EADDRINUSE) { // by another program that shares the folder, if all goes well
+		return nil
+	}
+	if s.m.cfg.Forwarded && errors.Is(err, os.ErrPermission) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.srv = &http.Server{
+		Handler: s.m.Handler(http.NotFoundHandler()), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second,
+		MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(s.m.cfg.Log.Handler(), slog.LevelDebug),
+	}
+	if s.tls {
+		ln = tls.NewListener(ln, &tls.Config{
+			MinVersion: tls.VersionTLS12, NextProtos: []string{acmez.ACMETLS1Protocol},
+			GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+				if cert := s.m.Answer(hello.ServerName); cert != nil {
+					return cert, nil
+				}
+				return nil, errors.New("only for the authority")
+			},
+		})
+	}
+	srv := s.srv
+	s.m.serving.Go(func() { srv.Serve(ln) })
+	return nil
+}
+
+// CleanUp implements acmez.Solver.
+func (s *solver) CleanUp(_ context.Context, c acme.Challenge) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.srv != nil {
+		s.srv.Close()
+		s.srv = nil
+	}
+	return os.Remove(s.m.folder.path(c.Identifier.Value + ".challenge"))
+}

@@ -1,0 +1,239 @@
+// Package acme obtains certificates from an ACME authority (RFC 8555), keeps them in a folder and renews them.
+//
+// A [Manager] is the [certs.Managed] of one or more stores. It asks for one certificate a name, so that a name that the
+// authority refuses costs the others nothing, and proves by TLS-ALPN-01 or HTTP-01 that the host answers to it. Programs
+// that share the folder take turns, answer for each other and use the same certificates.
+//
+// The protocol is that of the library acmez, on which Caddy's certmagic builds. Certmagic itself makes a relay 11 % larger
+// (acmez 1 %), most of it for DNS providers and a second log. Autocert, of the same size as acmez, does not ask the authority
+// when to renew (RFC 9773), hides why it refuses, and asks again and again when the disk is full.
+package acme
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+)
+
+// Config configures a Manager.
+type Config struct {
+	certs.Authority
+	// Names are the host names to get certificates for.
+	Names []string
+	// ListenTLS and ListenHTTP are opened while the authority checks a name, for its connections to ports 443 and 80.
+	// Empty means that a listener of the program gets them, and uses Answer or Handler.
+	ListenTLS, ListenHTTP string
+	// Forwarded says that the program also has a listener that uses Answer, to which port 443 may be forwarded. The
+	// authority is then asked even if the program may not open the two ports.
+	Forwarded bool
+	// Period is the interval at which the folder is read. Zero means a minute.
+	Period time.Duration
+	// Log receives events; nil means discard.
+	Log *slog.Logger
+}
+
+// Manager has the certificates of some names. Its methods may be called concurrently, but for Load and Run.
+type Manager struct {
+	cfg     Config
+	folder  folder
+	names   atomic.Pointer[[]string]
+	renamed chan struct{} // signals Run that there are other names
+	certs   atomic.Pointer[[]*tls.Certificate]
+	serving sync.WaitGroup   // listeners for the authority
+	held    map[string]*held // of Load, and then of Run
+}
+
+// New prepares a Manager. It reads no files yet.
+func New(cfg Config) *Manager {
+	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
+	cfg.Period = cmp.Or(cfg.Period, time.Minute)
+	m := &Manager{cfg: cfg, folder: folder(cfg.Folder), renamed: make(chan struct{}, 1), held: make(map[string]*held)}
+	m.certs.Store(new([]*tls.Certificate))
+	m.setNames(cfg.Names)
+	return m
+}
+
+// Certificates returns those that there are now, in the order of the names.
+func (m *Manager) Certificates() []*tls.Certificate { return *m.certs.Load() }
+
+// Load reads the certificates that are kept. It asks nobody, and fails only if there can be no folder.
+func (m *Manager) Load() error {
+	if len(*m.names.Load()) == 0 {
+		return nil
+	}
+	if err := m.folder.open(); err != nil {
+		return fmt.Errorf("folder for certificates: %w", err)
+	}
+	m.readAll()
+	return nil
+}
+
+// Use replaces the names.
+func (m *Manager) Use(names []string) {
+	m.setNames(names)
+	select {
+	case m.renamed <- struct{}{}:
+	default:
+	}
+}
+
+func (m *Manager) setNames(names []string) {
+	lower := make([]string, len(names))
+	for i, name := range names {
+		lower[i] = strings.ToLower(name)
+	}
+	m.names.Store(&lower)
+}
+
+// Run obtains and renews certificates until ctx ends, and returns its cause. Run it once, after Load.
+func (m *Manager) Run(ctx context.Context) error {
+	defer m.serving.Wait()
+	for {
+		wait := m.round(ctx)
+		select {
+		case <-m.renamed:
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// round does what is due and returns how long to wait for the next one.
+func (m *Manager) round(ctx context.Context) time.Duration {
+	wait := m.cfg.Period
+	if len(*m.names.Load()) == 0 {
+		m.readAll()
+		return 24 * time.Hour // until there are names
+	}
+	if err := m.folder.open(); err != nil {
+		m.cfg.Log.Error("no folder for certificates", "err", err)
+		return wait
+	}
+	for _, h := range m.readAll() {
+		now := time.Now()
+		if h.cert != nil && !now.Before(h.advise) {
+			m.ask(ctx, h, now)
+		}
+		if h.due(now) {
+			m.obtain(ctx, h)
+		}
+		if left := time.Until(h.wait); left > 0 && (h.cert == nil || h.failed > 0) {
+			wait = min(wait, left)
+		}
+		if left := time.Until(h.renew); h.cert != nil && left > 0 {
+			wait = min(wait, left)
+		}
+		m.show()
+	}
+	return max(wait, 10*time.Millisecond)
+}
+
+// readAll takes over certificates that are new in the folder, and returns all names.
+func (m *Manager) readAll() (all []*held) {
+	known := make(map[string]*held)
+	for _, name := range *m.names.Load() {
+		h := m.held[name]
+		if h == nil {
+			h = &held{name: name}
+			h.refusedBefore(m.folder.refused(name))
+		}
+		known[name], all = h, append(all, h)
+		m.read(h)
+	}
+	m.held = known
+	m.show()
+	return all
+}
+
+// read takes over a certificate that is new in the folder.
+func (m *Manager) read(h *held) {
+	cert, kept, err := m.folder.read(h.name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		if h.cert == nil && h.failed == 0 {
+			m.cfg.Log.Warn("a kept certificate cannot be used", "name", h.name, "err", err)
+		}
+	case h.cert == nil:
+		wait := h.wait
+		h.has(cert, kept)
+		// Only the first time: programs with different authorities would replace each other's certificate for ever.
+		if from := m.folder.issuer(h.name); from != "" && from != m.cfg.Directory {
+			h.renew, h.wait, h.advise = time.Time{}, wait, cert.Leaf.NotAfter
+		}
+	case !kept.Equal(h.kept):
+		h.has(cert, kept)
+	}
+}
+
+// show puts the certificates in force.
+func (m *Manager) show() {
+	var all []*tls.Certificate
+	for _, name := range *m.names.Load() {
+		if h := m.held[name]; h != nil && h.cert != nil {
+			all = append(all, h.cert)
+		}
+	}
+	m.certs.Store(&all)
+}
+
+// turn is how soon to look again while another program asks the authority.
+const turn = 2 * time.Second
+
+// obtain asks for a certificate, if it is our turn and no other program has got one.
+func (m *Manager) obtain(ctx context.Context, h *held) {
+	unlock, ours, err := m.folder.lock()
+	if err == nil && !ours {
+		h.wait = time.Now().Add(turn)
+		return
+	}
+	if err == nil {
+		defer unlock()
+		if m.read(h); !h.due(time.Now()) {
+			return
+		}
+		err = m.order(ctx, h.name, h.replaces())
+	}
+	if err == nil {
+		if m.read(h); h.cert != nil {
+			m.obtained(h)
+			return
+		}
+		err = errUnusable
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	now := time.Now()
+	no := refused(err)
+	if no {
+		_ = m.folder.refuse(h.name, now) // it counts for restarts alone
+	}
+	wait := h.fail(now, no)
+	if h.cert != nil && now.Before(h.cert.Leaf.NotAfter) {
+		m.cfg.Log.Warn("certificate not renewed; will retry", "name", h.name, "source", m.cfg.Directory, "err", err, "wait", wait, "until", h.cert.Leaf.NotAfter)
+		return
+	}
+	m.cfg.Log.Error("no certificate; will retry", "name", h.name, "source", m.cfg.Directory, "err", err, "wait", wait)
+}
+
+// obtained logs a new certificate, and if it is not valid now by our clock.
+func (m *Manager) obtained(h *held) {
+	leaf := h.cert.Leaf
+	m.cfg.Log.Info("certificate obtained", "name", h.name, "sha256", certs.Fingerprint(leaf.Raw), "until", leaf.NotAfter)
+	entry := certs.Entry{NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter}
+	if trouble := entry.Trouble(time.Now()); trouble != "" {
+		m.cfg.Log.Error("a new certificate is not valid: is the clock off?", "name", h.name, "err", trouble)
+	}
+}

@@ -1,0 +1,95 @@
+package acme
+
+import (
+	"crypto/tls"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/backoff"
+)
+
+// held is what is known about the certificate of one name. Its rules are told the time.
+type held struct {
+	name string
+	cert *tls.Certificate // nil = none yet
+	kept time.Time        // when its file was written
+
+	renew  time.Time // when to replace it
+	window time.Time // begin of the authority's suggestion for that; zero = none
+	advise time.Time // when to ask the authority for its suggestion
+	wait   time.Time // not to ask for a certificate before
+	failed int       // attempts in a row, for the same reason
+	no     bool      // the last one because the authority said no
+}
+
+// Limits of Let's Encrypt, the tightest of the large authorities: 5 failed checks of a name in an hour, each attempt being
+// up to two, and 5 certificates for the same names in a week.
+const (
+	firstRetry   = time.Second // while the authority cannot be reached
+	lastRetry    = 10 * time.Minute
+	firstRefused = 30 * time.Minute // after it has said no
+	lastRefused  = 12 * time.Hour
+	mostRefused  = 2 // in an hour, over restarts
+	betweenTwo   = 48 * time.Hour
+	betweenAsks  = 6 * time.Hour // about renewals
+)
+
+// has takes over a certificate whose file was written at kept.
+func (h *held) has(cert *tls.Certificate, kept time.Time) {
+	life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
+	h.cert, h.kept, h.failed = cert, kept, 0
+	h.renew = cert.Leaf.NotBefore.Add(life / 3 * 2)
+	h.window, h.advise = time.Time{}, time.Time{}
+	if next := kept.Add(min(life/4, betweenTwo)); next.After(h.wait) { // a clock that is off would ask for more and more
+		h.wait = next
+	}
+}
+
+// suggested takes over when the authority would like the certificate to be replaced: any time in a window, at chosen.
+// The last tenth of its life is ours.
+func (h *held) suggested(begin, chosen, again time.Time) {
+	if !begin.Equal(h.window) {
+		end, life := h.cert.Leaf.NotAfter, h.cert.Leaf.NotAfter.Sub(h.cert.Leaf.NotBefore)
+		h.window, h.renew = begin, chosen
+		if latest := end.Add(-life / 10); chosen.After(latest) {
+			h.renew = latest
+		}
+	}
+	h.advise = again
+}
+
+// replaces returns the certificate to name in an order, or nil. Authorities refuse orders that name one of another
+// authority or account.
+func (h *held) replaces() *tls.Certificate {
+	if h.window.IsZero() || h.failed > 0 && h.no {
+		return nil
+	}
+	return h.cert
+}
+
+// due reports whether to ask for a certificate now.
+func (h *held) due(now time.Time) bool {
+	return !now.Before(h.wait) && (h.cert == nil || !now.Before(h.renew))
+}
+
+// fail returns how long to wait after an attempt. refused means that the authority was there and said no.
+func (h *held) fail(now time.Time, refused bool) time.Duration {
+	if refused != h.no {
+		h.failed, h.no = 0, refused
+	}
+	h.failed++
+	wait := backoff.After(h.failed, firstRetry, lastRetry)
+	if refused {
+		wait = backoff.After(h.failed, firstRefused, lastRefused)
+	}
+	h.wait = now.Add(wait)
+	return wait
+}
+
+// refusedBefore takes over when the authority said no in earlier runs, the latest last.
+func (h *held) refusedBefore(times []time.Time) {
+	if len(times) >= mostRefused {
+		if free := times[len(times)-mostRefused].Add(time.Hour); free.After(h.wait) {
+			h.wait = free
+		}
+	}
+}

@@ -1,0 +1,5 @@
+//go:build !race
+
+package simlink
+
+const detector = false // built without the race detector

@@ -1,0 +1,5 @@
+//go:build race
+
+package simlink
+
+const detector = true // built with the race detector

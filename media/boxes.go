@@ -1,0 +1,151 @@
+package media
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"iter"
+	"math"
+	"slices"
+)
+
+// boxes yields the type and content of the MP4 boxes in b. It stops at the first that is truncated.
+func boxes(b []byte) iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		for len(b) >= 8 {
+			size := uint64(binary.BigEndian.Uint32(b))
+			if size < 8 || size > uint64(len(b)) || !yield(string(b[4:8]), b[8:size]) {
+				return
+			}
+			b = b[size:]
+		}
+	}
+}
+
+// child returns the content of the first box at a path, or nil.
+func child(b []byte, path ...string) []byte {
+	if len(path) == 0 {
+		return b
+	}
+	for name, content := range boxes(b) {
+		if name == path[0] {
+			return child(content, path[1:]...)
+		}
+	}
+	return nil
+}
+
+// box encodes a box.
+func box(name string, content ...[]byte) []byte {
+	b := slices.Concat(make([]byte, 4), []byte(name), slices.Concat(content...))
+	binary.BigEndian.PutUint32(b, uint32(len(b)))
+	return b
+}
+
+// fields reads big-endian numbers. Past the end they are 0, and short is set.
+type fields struct {
+	b     []byte
+	short bool
+}
+
+func (f *fields) take(n int) []byte {
+	if n > len(f.b) {
+		f.b, f.short = nil, true
+		return nil
+	}
+	b := f.b[:n]
+	f.b = f.b[n:]
+	return b
+}
+
+func (f *fields) uint(size int) (v uint64) {
+	for _, c := range f.take(size) {
+		v = v<<8 | uint64(c)
+	}
+	return v
+}
+
+func (f *fields) uint32() uint32 { return uint32(f.uint(4)) }
+
+// optional reads a field that is there if flag is not 0.
+func (f *fields) optional(flag, otherwise uint32) uint32 {
+	if flag == 0 {
+		return otherwise
+	}
+	return f.uint32()
+}
+
+// fullBox starts to read a box with a version and flags. The version decides the size of its times, in bytes.
+func fullBox(b []byte) (f fields, timeSize int, flags uint32) {
+	f.b = b
+	if flags = f.uint32(); flags>>24 == 1 {
+		return f, 8, flags
+	}
+	return f, 4, flags
+}
+
+// toEnd is the size of a box that takes the rest of the input.
+const toEnd = math.MaxInt64
+
+// boxReader reads top-level boxes from a stream.
+type boxReader struct {
+	r      io.Reader
+	file   io.ReadSeeker // the same as r; nil = it cannot seek
+	offset int64         // of the next byte
+}
+
+// header reads the type of the next box and the size of its content.
+func (r *boxReader) header() (name string, size int64, err error) {
+	var b [16]byte
+	if _, err := io.ReadFull(r.r, b[:8]); err != nil {
+		return "", 0, err
+	}
+	name, size = string(b[4:8]), int64(binary.BigEndian.Uint32(b[:]))
+	length := int64(8)
+	if size == 1 {
+		if _, err := io.ReadFull(r.r, b[8:]); err != nil {
+			return "", 0, unexpected(err)
+		}
+		size, length = int64(binary.BigEndian.Uint64(b[8:])), 16
+	}
+	r.offset += length
+	switch {
+	case size == 0:
+		return name, toEnd, nil
+	case size < length:
+		return "", 0, fmt.Errorf("box %q of %d bytes", name, size)
+	}
+	return name, size - length, nil
+}
+
+// content reads size bytes. Memory grows with what arrives, not with what a header claims.
+func (r *boxReader) content(size, limit int64) ([]byte, error) {
+	if size > limit {
+		return nil, fmt.Errorf("%d bytes, limit %d", size, limit)
+	}
+	b := bytes.NewBuffer(make([]byte, 0, min(size, 64<<10)+bytes.MinRead))
+	n, err := io.CopyN(b, r.r, size)
+	r.offset += n
+	return b.Bytes(), unexpected(err)
+}
+
+// seek continues at an offset. A pipe only goes forward.
+func (r *boxReader) seek(offset int64) (err error) {
+	switch {
+	case offset == r.offset:
+	case r.file != nil:
+		_, err = r.file.Seek(offset, io.SeekStart)
+	default:
+		_, err = io.CopyN(io.Discard, r.r, offset-r.offset)
+	}
+	r.offset = offset
+	return unexpected(err)
+}
+
+func unexpected(err error) error {
+	if err == io.EOF {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}

@@ -1,0 +1,184 @@
+package media
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// outgoing is a track that we publish. Its times are the broadcast's.
+type outgoing struct {
+	*Track
+	name   string
+	w      *moq.TrackWriter
+	time   trackTime
+	group  *moq.GroupWriter
+	number uint64        // of group; 0 = none yet
+	began  time.Duration // of group
+	dts    int64         // of the last sample
+	jitter time.Duration // in the catalog
+
+	// Video:
+	continuous bool   // there has been a key frame since the last restart
+	duration   uint32 // of the last frame, as the source says
+	step       uint32 // between the last two frames
+	maxPTS     int64
+	bitrate    int   // in the catalog; 0 = unknown
+	bytes      int64 // since the key frame at measured
+	measured   int64
+
+	// Audio:
+	held         []Sample        // the first half of a fragment
+	boundaries   []time.Duration // of video groups that it has not reached yet
+	lastBoundary time.Duration
+}
+
+// retime makes decode times rise, and starts no group before the end of the last. A frame gets the distance to the one before as
+// its duration, so that nothing waits for the next.
+func (o *outgoing) retime(s Sample) Sample {
+	if o.number > 0 && s.DTS <= o.dts { // ffmpeg repeats a time where audio and video interleave
+		late := o.dts + int64(max(o.duration, 1)) - s.DTS
+		s.DTS, s.PTS = s.DTS+late, s.PTS+late
+	}
+	if o.number > 0 && s.Key {
+		s.PTS = max(s.PTS, o.maxPTS+1)
+	}
+	switch {
+	case o.continuous && o.Time(s.DTS-o.dts) < forward:
+		o.step = uint32(s.DTS - o.dts)
+	case o.step == 0 && o.FrameRate >= 1 && o.FrameRate <= 240:
+		o.step = uint32(float64(o.Timescale) / o.FrameRate)
+	case o.step == 0:
+		o.step = cmp.Or(s.Duration, o.Timescale/30)
+	}
+	o.continuous, o.dts, o.duration = true, s.DTS, s.Duration
+	o.maxPTS = max(o.maxPTS, min(s.PTS, s.DTS+o.Units(backward))) // one wrong timestamp must not move all later key frames
+	s.Duration = max(o.step, 1)
+	return s
+}
+
+// measureJitter reports whether a player has to buffer noticeably more than the catalog says: for a source that sends in bursts,
+// for reordered frames, and for the two audio packets of a fragment.
+func (o *outgoing) measureJitter(s Sample) bool {
+	jitter := s.Delay
+	if !o.Video {
+		jitter += 2 * o.Time(int64(s.Duration))
+	} else if o.continuous && !s.Key {
+		jitter += o.Time(max(o.maxPTS-s.PTS, 0))
+	}
+	if jitter = min(jitter, forward); jitter <= o.jitter+o.jitter/8 {
+		return false
+	}
+	o.jitter = jitter
+	return true
+}
+
+func (o *outgoing) jitterMillis() int { return int((o.jitter + time.Millisecond - 1).Milliseconds()) }
+
+// measureBitrate reports whether the last groups, of a second at least, took noticeably more than the catalog says.
+func (o *outgoing) measureBitrate(s Sample) (grown bool) {
+	if span := o.Time(s.DTS - o.measured); !o.continuous || s.Key && span >= time.Second {
+		if o.continuous && o.measured > 0 {
+			bitrate := int(8000 * o.bytes / span.Milliseconds())
+			if grown = bitrate > o.bitrate+o.bitrate/4; grown {
+				o.bitrate = bitrate
+			}
+		}
+		o.bytes, o.measured = 0, s.DTS
+	}
+	o.bytes += int64(len(s.Payload))
+	return grown
+}
+
+// maxBoundaries bounds by how many groups audio can lag behind video and still be aligned with it.
+const maxBoundaries = 16
+
+// follow has an audio track start a group when it reaches pts.
+func (o *outgoing) follow(pts time.Duration) {
+	if !o.Video && (pts-o.lastBoundary).Abs() >= minAudioGroup {
+		o.boundaries, o.lastBoundary = append(o.boundaries[len(o.boundaries)/maxBoundaries:], pts), pts
+	}
+}
+
+// pair collects two audio packets for each fragment, whose header is as large as one of them.
+func (o *outgoing) pair(s Sample) error {
+	if len(o.held) > 0 && s.DTS != o.dts+int64(o.held[0].Duration) { // a fragment has no gaps
+		if err := o.flush(); err != nil {
+			return err
+		}
+	}
+	if o.held, o.dts = append(o.held, s), s.DTS; len(o.held) < 2 {
+		return nil
+	}
+	return o.flush()
+}
+
+// flush writes the audio that is held.
+func (o *outgoing) flush() error {
+	held := o.held
+	o.held = nil
+	return o.write(held...)
+}
+
+// begin ends the current group and starts the next.
+func (o *outgoing) begin(at boundary) error {
+	if err := o.flush(); err != nil {
+		return err
+	}
+	if o.group != nil {
+		o.group.Close() // what went wrong with it was reported by its writes
+	}
+	var err error
+	if o.group, err = o.w.Group(at.number); err != nil {
+		return fmt.Errorf("track %s: %w", o.name, err)
+	}
+	o.number, o.began = at.number, at.pts
+	return nil
+}
+
+// write publishes samples as one fragment.
+func (o *outgoing) write(samples ...Sample) error {
+	if o.group == nil || len(samples) == 0 {
+		return nil
+	}
+	b, err := marshalFragment(uint32(o.number), 1, samples)
+	if err == nil {
+		err = o.group.WriteFrame(moq.Frame{Timestamp: uint64(max(samples[0].PTS, 0)), Payload: b})
+	}
+	if errors.Is(err, moq.ErrGroupTooLarge) || errors.Is(err, moq.ErrFrameTooLarge) { // continues at the next key frame
+		o.group.Abort(err)
+		o.group = nil
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("track %s: %w", o.name, err)
+	}
+	return nil
+}
+
+func (o *outgoing) end() {
+	_ = o.flush() // the track is over, whatever is missing of it
+	if o.group != nil {
+		o.group.Close()
+	}
+	o.w.Finish()
+}
+
+// marshalFragment encodes consecutive samples as a moof and an mdat.
+func marshalFragment(sequence uint32, id int, samples []Sample) ([]byte, error) {
+	track := &fmp4.PartTrack{ID: id, BaseTime: uint64(samples[0].DTS)}
+	for _, s := range samples {
+		track.Samples = append(track.Samples, &fmp4.Sample{Duration: s.Duration, PTSOffset: int32(s.PTS - s.DTS), IsNonSyncSample: !s.Key, Payload: s.Payload})
+	}
+	var buf seekablebuffer.Buffer
+	if err := (fmp4.Part{SequenceNumber: sequence, Tracks: []*fmp4.PartTrack{track}}).Marshal(&buf); err != nil {
+		return nil, fmt.Errorf("write fragment: %w", err)
+	}
+	return buf.Bytes(), nil
+}

@@ -1,0 +1,225 @@
+package media
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/av1"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+)
+
+const (
+	// MaxTracks bounds the tracks of a broadcast. Some readers refuse a catalog with more.
+	MaxTracks = 64
+	// MaxFrame bounds a video frame, in bytes.
+	MaxFrame = 16 << 20
+)
+
+var errTracks = fmt.Errorf("more than %d tracks", MaxTracks)
+
+// Track describes one stream of pictures or sound. A source that changes its format describes it anew.
+type Track struct {
+	Video     bool
+	Codec     string // as browsers name it, such as "avc1.64001e"
+	Timescale uint32 // units of time in a second
+
+	Width, Height        int     // of pictures
+	FrameRate            float64 // 0 = unknown
+	SampleRate, Channels int     // of sound
+
+	// Description is what a decoder needs beside the samples: avcC, hvcC or AudioSpecificConfig; nil for some codecs.
+	Description []byte
+	// Init is the head (ftyp and moov) of an MP4 with this track alone.
+	Init []byte
+}
+
+// Sample is one picture, or one packet of sound. Pictures come in the order in which they are decoded.
+type Sample struct {
+	DTS, PTS int64 // when it is decoded and shown, in units of the track's timescale
+	Duration uint32
+	Key      bool   // decoding can begin here
+	Payload  []byte // as in an MP4: H.264 and H.265 with length prefixes
+
+	// Delay is how long the source held it back, to send it together with later samples.
+	Delay time.Duration
+}
+
+// Sink takes what a source brings. Its errors end the source.
+type Sink interface {
+	// Tracks lists all tracks, before the first sample and when one of them changes.
+	Tracks(all []*Track) error
+	// Sample is called with one of the tracks that were listed last.
+	Sample(t *Track, s Sample) error
+}
+
+// Skipper is a [Sink] that wants to know which video and audio a source leaves out, because browsers do not play it.
+type Skipper interface {
+	Skip(reason error)
+}
+
+func skip(to Sink, reasons []error) {
+	if s, ok := to.(Skipper); ok {
+		for _, reason := range reasons {
+			s.Skip(reason)
+		}
+	}
+}
+
+// Time converts units of the track's timescale.
+func (t *Track) Time(units int64) time.Duration {
+	return time.Duration(rescale(units, int64(t.Timescale), int64(time.Second)))
+}
+
+// Units converts to the track's timescale, rounding to the nearest unit.
+func (t *Track) Units(d time.Duration) int64 {
+	halves := rescale(int64(d), int64(time.Second), 2*int64(t.Timescale))
+	return halves - halves/2
+}
+
+// rescale converts between timescales.
+func rescale(n, from, to int64) int64 { return n/from*to + n%from*to/from }
+
+// newTrack describes a track for which mediacommon knows the codec.
+func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
+	if timescale == 0 {
+		return nil, errors.New("describe track: no time scale")
+	}
+	init, err := marshalInit(fmp4.InitTrack{ID: 1, TimeScale: timescale, Codec: codec})
+	if err != nil {
+		return nil, fmt.Errorf("describe track: %w", err)
+	}
+	t := &Track{Video: codec.IsVideo(), Timescale: timescale, Init: init}
+	switch c := codec.(type) {
+	case *codecs.H264:
+		var sps h264.SPS
+		if err := sps.Unmarshal(c.SPS); err != nil {
+			return nil, fmt.Errorf("H.264 parameters: %w", err)
+		}
+		t.Codec = "avc1." + hex.EncodeToString(c.SPS[1:4])
+		t.Width, t.Height, t.FrameRate = sps.Width(), sps.Height(), sps.FPS()
+		t.Description = inner(t.Init, "avcC")
+	case *codecs.H265:
+		var sps h265.SPS
+		if err := sps.Unmarshal(c.SPS); err != nil {
+			return nil, fmt.Errorf("H.265 parameters: %w", err)
+		}
+		t.Codec = hevcName(c.SPS)
+		t.Width, t.Height, t.FrameRate = sps.Width(), sps.Height(), sps.FPS()
+		t.Description = inner(t.Init, "hvcC")
+	case *codecs.AV1:
+		var head av1.SequenceHeader
+		if err := head.Unmarshal(plainSequenceHeader(c.SequenceHeader)); err != nil {
+			return nil, fmt.Errorf("AV1 parameters: %w", err)
+		}
+		tier := "M"
+		if head.SeqTier[0] {
+			tier = "H"
+		}
+		t.Codec = fmt.Sprintf("av01.%d.%02d%s.%02d", head.SeqProfile, head.SeqLevelIdx[0], tier, head.ColorConfig.BitDepth)
+		t.Width, t.Height = head.Width(), head.Height()
+		t.Description = inner(t.Init, "av1C")
+	case *codecs.VP9:
+		t.Codec = fmt.Sprintf("vp09.%02d.%d.%02d", c.Profile, vp9Level(c.Width*c.Height), c.BitDepth)
+		t.Width, t.Height = c.Width, c.Height
+	case *codecs.MPEG4Audio:
+		if c.Config.SampleRate <= 0 {
+			return nil, errors.New("AAC parameters: no sample rate")
+		}
+		t.Codec = fmt.Sprintf("mp4a.40.%d", c.Config.Type)
+		t.SampleRate, t.Channels = c.Config.SampleRate, channels(c.Config.ChannelConfig)
+		description, err := c.Config.Marshal()
+		if err != nil {
+			return nil, fmt.Errorf("AAC parameters: %w", err)
+		}
+		t.Description = description
+	case *codecs.Opus:
+		t.Codec, t.SampleRate, t.Channels = "opus", 48000, c.ChannelCount
+	case *codecs.MPEG1Audio:
+		t.Codec, t.SampleRate, t.Channels = "mp3", c.SampleRate, c.ChannelCount
+	case *codecs.FLAC:
+		t.Codec, t.SampleRate, t.Channels = "flac", int(c.StreamInfo.SampleRate), int(c.StreamInfo.ChannelCount)
+	default:
+		return nil, fmt.Errorf("no browser plays %s", strings.TrimPrefix(fmt.Sprintf("%T", codec), "*codecs."))
+	}
+	return t, nil
+}
+
+// marshalInit encodes the ftyp and moov of a fragmented MP4.
+func marshalInit(tracks ...fmp4.InitTrack) ([]byte, error) {
+	var init fmp4.Init
+	var headers [][]byte
+	for _, t := range tracks {
+		if c, ok := t.Codec.(*codecs.AV1); ok {
+			headers, t.Codec = append(headers, c.SequenceHeader), &codecs.AV1{SequenceHeader: plainSequenceHeader(c.SequenceHeader)}
+		}
+		init.Tracks = append(init.Tracks, &t)
+	}
+	var buf seekablebuffer.Buffer
+	if err := init.Marshal(&buf); err != nil {
+		return nil, err
+	}
+	return restoreSequenceHeaders(buf.Bytes(), &headers), nil
+}
+
+// channels of an AAC channel configuration; 7 stands for eight, and where the stream itself says it, it is stereo for most.
+func channels(configuration uint8) int {
+	switch configuration {
+	case 0:
+		return 2
+	case 7:
+		return 8
+	}
+	return int(configuration)
+}
+
+// vp9Level is the lowest level, times ten, that has pictures of so many samples at 30 a second (VP9 levels, annex A).
+func vp9Level(samples int) int {
+	for _, l := range []struct{ level, most int }{{10, 36_864}, {11, 73_728}, {20, 122_880}, {21, 245_760}, {30, 552_960}, {31, 983_040}, {40, 2_228_224}, {50, 8_912_896}} {
+		if samples <= l.most {
+			return l.level
+		}
+	}
+	return 60
+}
+
+// hevcName spells the profile of an H.265 sequence as ISO 14496-15, annex E.3, wants it.
+func hevcName(sps []byte) string {
+	b := h264.EmulationPreventionRemove(sps)
+	if len(b) < 15 { // the library has read more of it
+		return "hvc1"
+	}
+	space := []string{"", "A", "B", "C"}[b[3]>>6]
+	tier := []string{"L", "H"}[b[3]>>5&1]
+	constraints := slices.Clone(b[8:14])
+	for len(constraints) > 0 && constraints[len(constraints)-1] == 0 {
+		constraints = constraints[:len(constraints)-1]
+	}
+	name := fmt.Sprintf("hvc1.%s%d.%X.%s%d", space, b[3]&31, bits.Reverse32(binary.BigEndian.Uint32(b[4:])), tier, b[14])
+	for _, c := range constraints {
+		name += fmt.Sprintf(".%X", c)
+	}
+	return name
+}
+
+// inner is the content of a box that describes a codec, deep in an init that we have written: there the name occurs once.
+func inner(init []byte, name string) []byte {
+	i := bytes.Index(init, []byte(name))
+	if i < 4 {
+		return nil
+	}
+	for _, content := range boxes(init[i-4:]) {
+		return content
+	}
+	return nil
+}

@@ -1,0 +1,257 @@
+package media
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/av1"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/vp9"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+)
+
+// VideoCodec is the codec of a [Stream].
+type VideoCodec int
+
+// The codecs that a [Stream] takes.
+const (
+	H264 VideoCodec = iota + 1
+	H265
+	AV1
+	VP9
+)
+
+const (
+	// maxUnits bounds the NAL units or OBUs of a frame. Some encoders make a slice for each network packet.
+	maxUnits = 8192
+	// maxParameters bounds the parameter sets of a track, in bytes. They are part of every catalog.
+	maxParameters = 16 << 10
+)
+
+var errParameters = fmt.Errorf("parameter sets of more than %d bytes", maxParameters)
+
+// Split cuts a frame as MP4 and RTMP have it into the units that [Stream.WriteVideo] takes. They may alias frame.
+func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) {
+	switch {
+	case len(frame) == 0:
+		return nil, nil
+	case c == VP9:
+		return [][]byte{frame}, nil
+	case c == AV1:
+		return splitOBUs(frame)
+	}
+	for f := (fields{b: frame}); len(f.b) > 0; {
+		unit := f.take(int(min(f.uint32(), MaxFrame+1)))
+		switch {
+		case f.short:
+			return nil, errors.New("a NAL unit is longer than its frame")
+		case len(units) == maxUnits:
+			return nil, fmt.Errorf("a frame of more than %d NAL units", maxUnits)
+		case len(unit) > 0:
+			units = append(units, unit)
+		}
+	}
+	return units, nil
+}
+
+// splitOBUs returns OBUs without their size fields.
+func splitOBUs(b []byte) (units [][]byte, err error) {
+	const hasExtension, hasSize = 4, 2
+	for len(b) > 0 {
+		size, n := binary.Uvarint(b[1:])
+		if b[0]&(hasExtension|hasSize) != hasSize || n <= 0 || size > uint64(len(b)-1-n) || len(units) == maxUnits {
+			return nil, errors.New("invalid or layered AV1 frame")
+		}
+		units = append(units, append([]byte{b[0] &^ hasSize}, b[1+n:][:size]...))
+		b = b[1+n:][size:]
+	}
+	return units, nil
+}
+
+func (c VideoCodec) format() format {
+	switch c {
+	case H264:
+		return &nalUnits{params: make([][]byte, 2)}
+	case H265:
+		return &nalUnits{params: make([][]byte, 3), hevc: true}
+	case AV1:
+		return new(obus)
+	case VP9:
+		return new(vp9Frames)
+	}
+	return nil
+}
+
+// isKey looks into a sample of an MP4 where it can: files are often wrong about it.
+func isKey(codec codecs.Codec, payload []byte, marked bool) bool {
+	switch codec.(type) {
+	case *codecs.H264:
+		units, _ := H264.Split(payload)
+		return h264.IsRandomAccess(units)
+	case *codecs.H265:
+		units, _ := H265.Split(payload)
+		return h265.IsRandomAccess(units)
+	}
+	return marked || !codec.IsVideo()
+}
+
+// format turns the frames that encoders send into samples of an MP4.
+type format interface {
+	// take returns a sample, nil if units are parameters alone, and whether decoding can begin there. codec is nil unless it
+	// has changed.
+	take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error)
+}
+
+// nalUnits is H.264 or H.265.
+type nalUnits struct {
+	params [][]byte // VPS, SPS and PPS, or SPS and PPS
+	extra  [][]byte // further parameter sets, which go before each key frame
+	hevc   bool
+}
+
+func (f *nalUnits) take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error) {
+	var params, frame [][]byte
+	for _, u := range units {
+		if len(u) == 0 || f.delimits(u) {
+			continue
+		}
+		if _, ok := f.parameter(u); ok {
+			params = append(params, u)
+		} else {
+			frame = append(frame, u)
+		}
+	}
+	hasSlice := slices.ContainsFunc(frame, f.isSlice)
+	key = f.hevc && h265.IsRandomAccess(frame) || !f.hevc && h264.IsRandomAccess(frame)
+	if key || !hasSlice || f.codec() == nil { // within a group they stay in band: another track could not start there
+		if codec, err = f.configure(params); err != nil || !hasSlice {
+			return nil, false, codec, err
+		}
+		params = f.extra
+	}
+	payload, err = h264.AVCC(slices.Concat(params, frame)).Marshal() // H.265 has the same length prefixes
+	return payload, key, codec, err
+}
+
+// configure keeps parameter sets, and returns the codec if they change it.
+func (f *nalUnits) configure(params [][]byte) (codec codecs.Codec, err error) {
+	if len(params) > 0 {
+		f.extra = nil
+	}
+	var seen [3]bool
+	size := 0
+	for _, u := range params {
+		if size += len(u); size > maxParameters {
+			return nil, errParameters
+		}
+		i, _ := f.parameter(u)
+		switch {
+		case bytes.Equal(f.params[i], u):
+		case seen[i]:
+			f.extra = append(f.extra, bytes.Clone(u))
+		default:
+			f.params[i] = bytes.Clone(u)
+			codec = f.codec()
+		}
+		seen[i] = true
+	}
+	return codec, nil
+}
+
+func (f *nalUnits) isSlice(unit []byte) bool {
+	if f.hevc {
+		return h265.NALUType(unit[0]>>1&0x3F) < h265.NALUType_VPS_NUT
+	}
+	return h264.NALUType(unit[0]&0x1F) <= h264.NALUTypeIDR
+}
+
+// parameter says whether a unit is a parameter set, and which.
+func (f *nalUnits) parameter(unit []byte) (int, bool) {
+	if f.hevc {
+		i := int(h265.NALUType(unit[0]>>1&0x3F)) - int(h265.NALUType_VPS_NUT)
+		return i, i >= 0 && i < 3
+	}
+	i := int(h264.NALUType(unit[0]&0x1F)) - int(h264.NALUTypeSPS)
+	return i, i == 0 || i == 1
+}
+
+func (f *nalUnits) delimits(unit []byte) bool {
+	if f.hevc {
+		return h265.NALUType(unit[0]>>1&0x3F) == h265.NALUType_AUD_NUT
+	}
+	return h264.NALUType(unit[0]&0x1F) == h264.NALUTypeAccessUnitDelimiter
+}
+
+// codec is nil until all parameter sets are there.
+func (f *nalUnits) codec() codecs.Codec {
+	for _, p := range f.params {
+		if p == nil {
+			return nil
+		}
+	}
+	if f.hevc {
+		return &codecs.H265{VPS: f.params[0], SPS: f.params[1], PPS: f.params[2]}
+	}
+	return &codecs.H264{SPS: f.params[0], PPS: f.params[1]}
+}
+
+// obus is AV1.
+type obus struct{ sequence []byte }
+
+func (f *obus) take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error) {
+	var picture av1.Bitstream
+	frames := false
+	for _, u := range units {
+		if len(u) == 0 {
+			continue
+		}
+		switch kind := av1.OBUType(u[0] >> 3 & 0xF); kind {
+		case av1.OBUTypeTemporalDelimiter: // an MP4 has none (AV1 in ISOBMFF, section 2.4)
+			continue
+		case av1.OBUTypeSequenceHeader:
+			if len(u) > maxParameters {
+				return nil, false, nil, errParameters
+			}
+			key = true // which stands before each key frame
+			if !bytes.Equal(f.sequence, u) {
+				f.sequence = bytes.Clone(u)
+				codec = &codecs.AV1{SequenceHeader: f.sequence}
+			}
+		default:
+			frames = true
+		}
+		picture = append(picture, u)
+	}
+	if !frames {
+		return nil, false, codec, nil
+	}
+	payload, err = picture.Marshal()
+	return payload, key, codec, err
+}
+
+// vp9Frames is VP9.
+type vp9Frames struct{ known codecs.VP9 }
+
+func (f *vp9Frames) take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error) {
+	if len(units) != 1 || len(units[0]) == 0 {
+		return nil, false, nil, nil
+	}
+	var head vp9.Header
+	if err := head.Unmarshal(units[0]); err != nil {
+		return nil, false, nil, err
+	}
+	if key = !head.NonKeyFrame && !head.ShowExistingFrame; key {
+		now := codecs.VP9{Width: head.Width(), Height: head.Height(), Profile: head.Profile, ChromaSubsampling: head.ChromaSubsampling()}
+		if head.ColorConfig != nil {
+			now.BitDepth, now.ColorRange = head.ColorConfig.BitDepth, head.ColorConfig.ColorRange
+		}
+		if now != f.known {
+			f.known, codec = now, &now
+		}
+	}
+	return units[0], key, codec, nil
+}

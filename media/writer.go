@@ -1,0 +1,284 @@
+package media
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// Priorities of tracks: without a catalog nobody plays, and gaps in sound are noticed before those in pictures.
+const (
+	catalogPriority = 100
+	audioPriority   = 80
+	videoPriority   = 60
+)
+
+const (
+	// maxAge is how long relays keep groups, for viewers who are late.
+	maxAge = 30 * time.Second
+	// keySkew is how far apart the key frames of renditions may be and still start groups of the same number.
+	keySkew = 200 * time.Millisecond
+	// Audio follows the groups of video within these bounds. Players lose audio in very short groups.
+	minAudioGroup, maxAudioGroup = 400 * time.Millisecond, 30 * time.Second
+	// msfInterval is how often the MSF catalog is repeated. Shaka Player can miss the first object of a track.
+	msfInterval = time.Second
+	// maxNames is after how many changes of format the names of tracks are used again, so that they do not pile up.
+	maxNames = 1000
+)
+
+// Writer publishes samples as tracks of a broadcast, with their catalogs. Each key frame starts a group. Renditions whose key
+// frames coincide have the same group numbers, and audio starts its groups at the same times, so that players can join and change
+// quality there. Audio alone has a group a second. One goroutine uses a Writer.
+type Writer struct {
+	b         *moq.Broadcast
+	hang, msf catalogTrack
+	tracks    []*outgoing
+	retired   []*outgoing // replaced by others that have not started yet
+	names     map[string]int
+	line      timeline
+	clock     wallClock
+	newest    boundary // the video group with the highest number; zero = none yet
+}
+
+// boundary is the start of a video group.
+type boundary struct {
+	number uint64
+	pts    time.Duration
+}
+
+// catalogTrack has a group for each version of a catalog.
+type catalogTrack struct {
+	*moq.TrackWriter
+	next    uint64
+	written time.Time
+}
+
+func (c *catalogTrack) write(now time.Time, catalog []byte) error {
+	if err := c.WriteGroup(c.next, moq.Frame{Payload: catalog}); err != nil {
+		return fmt.Errorf("write catalog: %w", err)
+	}
+	c.next, c.written = c.next+1, now
+	return nil
+}
+
+// NewWriter publishes into b, which is announced by the caller.
+func NewWriter(b *moq.Broadcast) (*Writer, error) {
+	w := &Writer{b: b, names: make(map[string]int)}
+	info := moq.TrackInfo{Priority: catalogPriority, Timescale: 1_000_000}
+	var err error
+	if w.hang.TrackWriter, err = b.Create(HangCatalog, info); err != nil {
+		return nil, fmt.Errorf("create catalog: %w", err)
+	}
+	if w.msf.TrackWriter, err = b.Create(MSFCatalog, info); err != nil {
+		return nil, fmt.Errorf("create catalog: %w", err)
+	}
+	return w, nil
+}
+
+// Tracks says what follows. A track that stays as it is keeps its name; one that changes gets another, so that no player
+// feeds a decoder with what it was not made for.
+func (w *Writer) Tracks(now time.Time, all []*Track) error {
+	if len(all) > MaxTracks {
+		return errTracks
+	}
+	w.retire()
+	var next []*outgoing
+	for _, t := range all {
+		if i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.same(t) && !slices.Contains(next, o) }); i >= 0 {
+			w.tracks[i].Track = t
+			next = append(next, w.tracks[i])
+			continue
+		}
+		o := &outgoing{Track: t, name: w.name(t)}
+		priority := uint8(audioPriority)
+		if t.Video {
+			priority = videoPriority
+		}
+		var err error
+		if o.w, err = w.b.Create(o.name, moq.TrackInfo{Priority: priority, MaxAge: maxAge, Timescale: uint64(t.Timescale)}); err != nil {
+			return fmt.Errorf("create track %s: %w", o.name, err)
+		}
+		next = append(next, o)
+	}
+	for _, o := range w.tracks {
+		if !slices.Contains(next, o) {
+			w.retired = append(w.retired, o)
+		}
+	}
+	w.tracks = next
+	return w.publish(now)
+}
+
+// same says whether a track goes on in this one.
+func (o *outgoing) same(t *Track) bool {
+	return o.Track == t || bytes.Equal(o.Init, t.Init)
+}
+
+func (w *Writer) name(t *Track) string {
+	kind := "audio"
+	if t.Video {
+		kind = "video"
+	}
+	for {
+		name := kind
+		if w.names[kind] = w.names[kind]%maxNames + 1; w.names[kind] > 1 {
+			name += strconv.Itoa(w.names[kind])
+		}
+		if !slices.ContainsFunc(w.tracks, func(o *outgoing) bool { return o.name == name }) {
+			return name
+		}
+	}
+}
+
+// publish writes both catalogs.
+func (w *Writer) publish(now time.Time) error {
+	if err := w.hang.write(now, hangCatalog(w.tracks, w.clock.hang())); err != nil {
+		return err
+	}
+	return w.msf.write(now, msfCatalog(w.tracks, false))
+}
+
+// Restart says that the source starts anew, as an encoder does that reconnects. The broadcast's time continues after the real gap.
+// Without this call, only a jump of more than a second back or ten ahead counts as a restart.
+func (w *Writer) Restart() {
+	w.line.broken = true
+	for _, o := range w.tracks {
+		o.time.begun = false
+	}
+}
+
+// Sample publishes a sample of a track that was listed last. It may keep the payload until the next one.
+func (w *Writer) Sample(now time.Time, t *Track, s Sample) error {
+	i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.Track == t })
+	if i < 0 {
+		return errors.New("media: sample of a track that was not listed")
+	}
+	o := w.tracks[i]
+	breaks := o.time.breaks
+	offset := t.Units(w.line.place(now, t.Time(s.DTS), &o.time))
+	changed := w.clock.observe(now, t.Time(s.PTS), t.Time(s.PTS+offset))
+	s.DTS += offset
+	s.PTS += offset
+	if o.time.breaks != breaks {
+		o.continuous = false
+	}
+	changed = o.measureJitter(s) || changed
+	// Players need bitrates only to choose a rendition, and some restart their audio with each catalog.
+	changed = t.Video && w.renditions() > 1 && o.measureBitrate(s) || changed
+	var err error
+	if changed {
+		err = w.publish(now)
+	} else if now.Sub(w.msf.written) >= msfInterval {
+		err = w.msf.write(now, msfCatalog(w.tracks, false))
+	}
+	switch {
+	case err != nil, s.DTS < 0: // long before the track that started the broadcast
+		return err
+	case t.Video:
+		return w.video(o, s)
+	}
+	return w.audio(o, s)
+}
+
+// renditions counts the video tracks.
+func (w *Writer) renditions() (n int) {
+	for _, o := range w.tracks {
+		if o.Video {
+			n++
+		}
+	}
+	return n
+}
+
+func (w *Writer) video(o *outgoing, s Sample) error {
+	if !s.Key && !o.continuous {
+		return nil // nobody could decode it
+	}
+	s = o.retime(s)
+	if s.Key {
+		next := boundary{o.number + 1, o.Time(s.PTS)}
+		if (next.pts - w.newest.pts).Abs() <= keySkew {
+			next.number = max(next.number, w.newest.number)
+		} else if o.number == 0 {
+			next.number = w.newest.number + 1
+		}
+		if next.number > w.newest.number {
+			w.newest = next
+			for _, o := range w.tracks {
+				o.follow(next.pts)
+			}
+		}
+		if err := w.begin(o, next); err != nil {
+			return err
+		}
+	}
+	return o.write(s)
+}
+
+func (w *Writer) audio(o *outgoing, s Sample) error {
+	if o.number > 0 && s.DTS <= o.dts {
+		return nil // it overlaps what was published; moving it would delay all audio after it
+	}
+	at, end := o.Time(s.DTS), o.Time(s.DTS+int64(s.Duration))
+	due := false
+	for len(o.boundaries) > 0 && o.boundaries[0] < end {
+		due, o.boundaries = true, o.boundaries[1:]
+	}
+	longest := time.Second
+	if w.newest.number > 0 && w.renditions() > 0 {
+		longest = maxAudioGroup
+	}
+	var err error
+	switch {
+	case o.number == 0 && w.newest.number == 0 && w.renditions() > 0 && at < firstTime+probeTime:
+		return nil // the video is about to start
+	case o.number == 0: // it joins the first video group that it has seen
+		number := w.newest.number - uint64(len(o.boundaries))
+		if number == 0 && len(o.boundaries) > 0 {
+			o.boundaries = o.boundaries[1:]
+		}
+		err = w.begin(o, boundary{max(number, 1), at})
+	case due, at-o.began >= longest:
+		err = w.begin(o, boundary{o.number + 1, at})
+	}
+	if err != nil {
+		return err
+	}
+	return o.pair(s)
+}
+
+// begin starts a group. The first of a track ends those that it replaces.
+func (w *Writer) begin(o *outgoing, at boundary) error {
+	err := o.begin(at)
+	w.retire()
+	return err
+}
+
+// retire ends tracks that others have replaced.
+func (w *Writer) retire() {
+	for _, o := range w.retired {
+		o.end()
+	}
+	w.retired = nil
+}
+
+// WithdrawDelay is how long after [Writer.Close] a broadcast should be withdrawn. Players show the rest meanwhile. Without a
+// withdrawal they keep subscribing to the ended tracks, and a session that waits for them does not end.
+const WithdrawDelay = 500 * time.Millisecond
+
+// Close ends all tracks. The caller withdraws the broadcast.
+func (w *Writer) Close() error {
+	for _, o := range w.tracks {
+		o.end()
+	}
+	w.retire()
+	err := w.msf.write(time.Time{}, msfCatalog(nil, true))
+	w.hang.Finish()
+	w.msf.Finish()
+	return err
+}

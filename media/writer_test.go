@@ -1,0 +1,136 @@
+package media
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// catalog is the newest hang catalog.
+func catalog(t testing.TB, b *moq.Broadcast) []byte {
+	t.Helper()
+	all := groups(t, b, HangCatalog)
+	return all[slices.Max(slices.Collect(maps.Keys(all)))][0]
+}
+
+// bench feeds a Writer with tracks whose times are milliseconds: video every 40, audio every 20.
+type bench struct {
+	*testing.T
+	b                 *moq.Broadcast
+	w                 *Writer
+	now               time.Time
+	video, low, audio *Track
+}
+
+func newBench(t *testing.T) *bench {
+	b := &bench{T: t, b: moq.NewBroadcast(moq.NewCache(0), nil), now: time.Unix(1_800_000_000, 0)}
+	b.video = &Track{Video: true, Timescale: 1000, Init: []byte("high")}
+	b.low = &Track{Video: true, Timescale: 1000, Init: []byte("low")}
+	b.audio = &Track{Timescale: 1000, SampleRate: 48_000, Init: []byte("audio")}
+	var err error
+	b.w, err = NewWriter(b.b)
+	b.check(err)
+	b.check(b.w.Tracks(b.now, []*Track{b.video, b.low, b.audio}))
+	return b
+}
+
+func (b *bench) check(err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+// play sends a key frame each second, the low rendition first, and the audio late by lag.
+func (b *bench) play(length, lag int64) {
+	for at := int64(0); at < length+lag; at += 20 {
+		if at%40 == 0 && at < length {
+			b.check(b.w.Sample(b.now, b.low, Sample{DTS: at, PTS: at, Key: at%1000 == 0, Payload: make([]byte, 1000)}))
+			b.check(b.w.Sample(b.now, b.video, Sample{DTS: at, PTS: at, Key: at%1000 == 0, Payload: make([]byte, 5000)}))
+		}
+		if at >= lag {
+			b.check(b.w.Sample(b.now, b.audio, Sample{DTS: at - lag, PTS: at - lag, Duration: 20, Key: true, Payload: []byte{1}}))
+		}
+		b.now = b.now.Add(20 * time.Millisecond)
+	}
+}
+
+// expect demands that the groups of all tracks start at these times, and that every sample has its usual duration.
+func (b *bench) expect(want map[uint64]uint64) {
+	b.Helper()
+	b.check(b.w.Close())
+	for name, duration := range map[string]uint32{"video": 40, "video2": 40, "audio": 20} {
+		starts := make(map[uint64]uint64)
+		for number, frames := range groups(b, b.b, name) {
+			var parts fmp4.Parts
+			b.check(parts.Unmarshal(slices.Concat(frames...)))
+			starts[number] = parts[0].Tracks[0].BaseTime
+			for _, p := range parts {
+				if d := p.Tracks[0].Samples[0].Duration; d > duration || d < duration*3/4 {
+					b.Errorf("%s: the sample at %d lasts %d ms, want about %d", name, p.Tracks[0].BaseTime, d, duration)
+					break
+				}
+			}
+		}
+		if !maps.Equal(starts, want) {
+			b.Errorf("%s: groups start at %v, want %v", name, starts, want)
+		}
+	}
+}
+
+// TestWriterAlignsGroups: equal numbers cover the same time, whichever track arrives first.
+func TestWriterAlignsGroups(t *testing.T) {
+	b := newBench(t)
+	b.play(3000, 300)
+	b.expect(map[uint64]uint64{1: 1000, 2: 2000, 3: 3000})
+	var root struct {
+		Video struct {
+			Renditions map[string]struct{ Bitrate int }
+		}
+	}
+	b.check(json.Unmarshal(catalog(t, b.b), &root))
+	if r := root.Video.Renditions; r["video"].Bitrate != 1_000_000 || r["video2"].Bitrate != 200_000 {
+		t.Errorf("bitrates %v, want 1000 and 200 kbit/s", r)
+	}
+}
+
+// TestWriterContinuesAfterRestart: an encoder that is back after 5 s, from time 0, continues 5 s later.
+func TestWriterContinuesAfterRestart(t *testing.T) {
+	b := newBench(t)
+	b.play(1980, 0)
+	b.now = b.now.Add(5 * time.Second)
+	b.play(2000, 0)
+	b.expect(map[uint64]uint64{1: 1000, 2: 2000, 3: 7980, 4: 8980})
+}
+
+// TestWriterRestart: so does one that had run too briefly for its times to show it.
+func TestWriterRestart(t *testing.T) {
+	b := newBench(t)
+	b.play(500, 0)
+	b.now = b.now.Add(5 * time.Second)
+	b.w.Restart()
+	b.play(1000, 0)
+	b.expect(map[uint64]uint64{1: 1000, 2: 6500})
+}
+
+// TestWriterBoundsTracks: a source that changes its format all the time leaves a bounded number of tracks behind.
+func TestWriterBoundsTracks(t *testing.T) {
+	b := newBench(t)
+	names := make(map[string]bool)
+	for i := range 2 * maxNames {
+		b.check(b.w.Tracks(b.now, []*Track{b.video, {Video: true, Timescale: 1000, Init: []byte{byte(i)}}}))
+		names[b.w.tracks[1].name] = true
+	}
+	if len(names) >= maxNames || len(b.w.retired) > 1 {
+		t.Errorf("%d names, %d tracks not ended", len(names), len(b.w.retired))
+	}
+	if err := b.w.Tracks(b.now, slices.Repeat([]*Track{b.video}, MaxTracks+1)); err == nil {
+		t.Error("too many tracks are accepted")
+	}
+}

@@ -1,0 +1,72 @@
+package moq
+
+import "time"
+
+// expireLocked drops groups that are too far behind the live edge for the track.
+func (t *Track) expireLocked() {
+	if t.info == nil {
+		return
+	}
+	budget := t.info.units(t.info.MaxAge)
+	for len(t.groups) > 0 && t.staleLocked(t.groups[0], budget) {
+		t.removeLocked(t.groups[0], ErrExpired)
+	}
+}
+
+// staleLocked reports whether g is at least budget timestamp units behind the live edge, measured
+// from the start of the next group. A next group without a frame is skipped: it may never get one,
+// and later ones start no earlier.
+func (t *Track) staleLocked(g *Group, budget uint64) bool {
+	edge := t.edgeLocked()
+	if edge == nil || edge.Sequence <= g.Sequence {
+		return false
+	}
+	next := t.framed[indexOf(t.framed, g.Sequence+1)]
+	at, reach := edge.frames[len(edge.frames)-1].timestamp, next.frames[0].timestamp
+	return at >= reach && at-reach >= budget
+}
+
+// staleLocked reports whether g has expired for this reader.
+func (s *Subscription) staleLocked(g *Group) bool { return s.behindLocked(g, s.opts.MaxAge) }
+
+// behindLocked reports whether g is further behind the live edge than age.
+func (s *Subscription) behindLocked(g *Group, age time.Duration) bool {
+	if s.t.info == nil || age == Unlimited {
+		return false
+	}
+	if s.earlyLocked(g) {
+		age = max(age, overlap)
+	}
+	return s.t.staleLocked(g, s.t.info.units(min(age, s.t.info.MaxAge)))
+}
+
+// earlyLocked reports whether g is one of the first groups to arrive from a source since the reader
+// subscribed. Their order has no meaning yet, so none has expired because later ones came first.
+func (s *Subscription) earlyLocked(g *Group) bool {
+	if start := s.t.start.named; !s.t.b.sourced || g.arrival < s.joined || start.Set && g.Sequence < start.V {
+		return false
+	}
+	if s.since.IsZero() {
+		s.since = g.arrivedAt
+	}
+	return g.arrivedAt.IsZero() || g.arrivedAt.Sub(s.since) < overlap
+}
+
+// Stale reports whether the group of r has expired.
+func (s *Subscription) Stale(r *GroupReader) bool {
+	s.t.mu.Lock()
+	defer s.t.mu.Unlock()
+	return r.g.err == nil && s.staleLocked(r.g)
+}
+
+// finishGrace is how far behind the live edge a group is still completed once it has been started, whatever the
+// reader's MaxAge.
+const finishGrace = 500 * time.Millisecond
+
+// Overdue is Stale for a group that the reader has started to receive. Without the grace, readers of the live edge alone
+// would lose whatever is in flight each time the next group starts.
+func (s *Subscription) Overdue(r *GroupReader) bool {
+	s.t.mu.Lock()
+	defer s.t.mu.Unlock()
+	return r.g.err == nil && s.behindLocked(r.g, max(s.opts.MaxAge, finishGrace))
+}

@@ -1,0 +1,73 @@
+package moq
+
+import (
+	"errors"
+	"slices"
+)
+
+// A name can have several publishers. The newest one serves, as it may be one that was restarted,
+// but it may announce the broadcast before all its tracks exist. Tracks that it lacks are requested
+// from the others. When nobody reads them any more, the next reader tries the newest publisher
+// again.
+
+// lacks reports whether err means that a publisher does not have a track. Some refuse without a
+// reason.
+func lacks(err error) bool {
+	return errors.Is(err, ErrNotFound) || errors.Is(err, ErrUnroutable) || errors.Is(err, ErrCancelled)
+}
+
+// others returns the sources of other publishers of a path, the best first.
+func (o *Origin) others(path string) (list []Source) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n := o.names[path]
+	if n == nil {
+		return nil
+	}
+	for _, c := range o.table.Others(path) {
+		if s, here := n.supply(c.Peer); here && s.source != nil {
+			list = append(list, s.source)
+		}
+	}
+	return list
+}
+
+// tryOthers requests a track from the next publisher because that of w does not have it. It returns
+// false if there is none, nobody is waiting, or the track is there after all.
+func (b *Broadcast) tryOthers(w *TrackWriter) bool {
+	if b.others == nil {
+		return false
+	}
+	others := b.others()
+	source, next := b.moveToOther(w, others)
+	if next == nil {
+		return false
+	}
+	source.Open(next)
+	return true
+}
+
+func (b *Broadcast) moveToOther(w *TrackWriter, others []Source) (Source, *TrackWriter) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	t := w.t
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if b.err != nil || t.err != nil || t.complete || t.arrived > 0 || t.holders == 0 || len(t.feeds) != 1 || t.feeds[0] != w.feed {
+		return nil, nil
+	}
+	t.lacking = append(t.lacking, w.feed.source)
+	for _, source := range others {
+		if slices.Contains(t.lacking, source) {
+			continue
+		}
+		t.dropFeedLocked(w.feed)
+		f := newFeed(source)
+		t.feeds, t.info, t.start = append(t.feeds, f), nil, origins{}
+		return source, &TrackWriter{t, f}
+	}
+	return nil, nil
+}
+
+// fromOtherLocked reports whether the track comes from another publisher than its broadcast.
+func (t *Track) fromOtherLocked() bool { return len(t.lacking) > 0 }

@@ -1,0 +1,83 @@
+package route
+
+// Route is an announcement as received from a peer.
+type Route struct {
+	// Hops are the relays on the way, starting at the publisher, including the neighbour's own id
+	// if the protocol carries or implies it (0 if it is withheld). Empty for broadcasts of this
+	// process. The table copies it.
+	Hops []uint64
+	// Warm is the price of one more subscription, Cold the price if nothing is cached anywhere.
+	// Neither includes our own link price. Values above MaxCost count as MaxCost.
+	Warm, Cold uint64
+}
+
+// Reader is a peer that is told routes, or served.
+type Reader struct {
+	// ID is its hop id or the one assigned to its connection. It cannot use routes through itself.
+	// 0 = it is on no route.
+	ID uint64
+	// MaxHops is the longest list that it is told, our own hop included; 0 = Config.MaxHops, which
+	// is always the upper limit.
+	MaxHops int
+}
+
+// Choice is a chosen route.
+type Choice struct {
+	Peer Peer
+	// Hops is the announced list, with the link's stamp for a missing publisher and without our own
+	// hop. It is shared and must not be changed.
+	Hops []uint64
+	// Warm and Cold include our link price. Warm is 0 if the serving route is offered while the
+	// name is carried.
+	Warm, Cold uint64
+	// Lingering: the connection is lost and may return. Nothing can be pulled for now.
+	Lingering bool
+	// Reason is the rule that decided.
+	Reason Reason
+}
+
+// Publisher identifies the content: a subscription can move between routes with the same publisher
+// other than 0. 0 = published in this process.
+func (c Choice) Publisher() uint64 {
+	if len(c.Hops) == 0 {
+		return 0
+	}
+	return c.Hops[0]
+}
+
+// Change is a name for which an answer may have changed.
+type Change struct {
+	Name string
+	// Serving: Table.Serving now returns another peer or hop list, or none, or the first. Offers
+	// may have changed in any case.
+	Serving bool
+}
+
+// Reason is the rule that decided between two routes.
+type Reason uint8
+
+// Rules in the order in which they apply, then those that delay a better route.
+const (
+	Only       Reason = iota // there is no other route
+	Present                  // the other peer has gone or is leaving
+	Identified               // the other hop list contains an unknown hop
+	Cheaper                  // lower warm cost, or equal and lower cold cost
+	Here                     // published in this process
+	Shorter                  // fewer hops
+	Tie                      // lower hash of name and hop list
+	Newest                   // announced last
+	Guarded                  // the better route depends on others' subscriptions, and using it could create a loop
+	Dwelling                 // the better route has to wait until the last change has settled
+	Held                     // readers are told the previous route for a moment
+	Instead                  // the serving route cannot be used by this reader
+	Unusable                 // it cannot serve, see its state
+)
+
+var reasons = [...]string{
+	Only: "only", Present: "present", Identified: "identified", Cheaper: "cheaper", Here: "local",
+	Shorter: "shorter", Tie: "tie", Newest: "newest", Guarded: "guarded", Dwelling: "dwelling", Held: "held",
+	Instead: "instead", Unusable: "unusable",
+}
+
+// String is the word shown to operators.
+func (r Reason) String() string { return reasons[r] }

@@ -1,0 +1,81 @@
+package route
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+// sparse returns a mesh of relays with few links each, with latencies from 1 to 103 ms.
+func sparse(seed uint64, size int, public bool) *mesh {
+	rng := rand.New(rand.NewPCG(seed, 3))
+	m := newMesh(rng)
+	m.public = public
+	for range size {
+		id := rng.Uint64()>>11 + 1
+		m.add(id, func() decider { return New(Config{Self: id}) })
+	}
+	link := func(a, b int) {
+		if a == b || slices.ContainsFunc(m.links, func(l *simLink) bool { return l.a == a && l.b == b || l.a == b && l.b == a }) {
+			return
+		}
+		l := &simLink{a: a, b: b, price: [2]Price{PriceOf(1), PriceOf(1)}, delay: time.Duration(1+rng.IntN(103)) * time.Millisecond}
+		m.links = append(m.links, l)
+		m.connect(l)
+	}
+	for a := 1; a < size; a++ {
+		link(a, max(0, a-1-rng.IntN(4)))
+	}
+	for range size / 2 {
+		link(rng.IntN(size), rng.IntN(size))
+	}
+	return m
+}
+
+// TestEndIsHeardOnce: while a broadcast ends, relays fall back to each other's routes, which are
+// about to end as well. Their clients only receive the end, whether relays know those who dialled
+// them as peers or treat them as clients.
+func TestEndIsHeardOnce(t *testing.T) {
+	for name, public := range map[string]bool{"peers": false, "public": true} {
+		t.Run(name, func(t *testing.T) {
+			var slowest time.Duration
+			for seed := range uint64(*seeds / 40) {
+				m := sparse(seed, 34, public)
+				stop := m.nodes[m.rng.IntN(34)].publish("cam", 9, 0)
+				m.run(20 * time.Second)
+				slowest = max(slowest, m.ends(t, seed, stop))
+			}
+			t.Logf("gone everywhere after %v at most", slowest)
+		})
+	}
+}
+
+// ends stops the publisher, and returns when the last client has received the end.
+func (m *mesh) ends(t *testing.T, seed uint64, stop func()) (took time.Duration) {
+	t.Helper()
+	told := make([]Choice, len(m.nodes))
+	for i, n := range m.nodes {
+		told[i], _ = n.d.Offer("cam", Reader{})
+	}
+	gone := make([]bool, len(m.nodes))
+	begun := m.now
+	stop()
+	for m.now.Sub(begun) < 5*time.Second {
+		m.run(10 * time.Millisecond)
+		for i, n := range m.nodes {
+			c, ok := n.d.Offer("cam", Reader{})
+			switch {
+			case !ok && !gone[i]:
+				gone[i], took = true, m.now.Sub(begun)
+			case ok && (gone[i] || !slices.Equal(c.Hops, told[i].Hops)):
+				t.Errorf("seed %d: a client of node %d is told of %v after %v, gone before: %v", seed, i, c.Hops, m.now.Sub(begun), gone[i])
+				gone[i], told[i] = false, c
+			}
+		}
+	}
+	if slices.Contains(gone, false) {
+		t.Errorf("seed %d: not gone everywhere", seed)
+	}
+	return took
+}

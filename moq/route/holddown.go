@@ -1,0 +1,104 @@
+package route
+
+import (
+	"slices"
+	"time"
+)
+
+// holdDownTime is how long relays may still announce a route that has been withdrawn: the time for
+// the withdrawal to reach all of them.
+const holdDownTime = 2 * time.Second
+
+// holdDown remembers the route that has ended. Until the time is over, a worse route to the same
+// publisher is considered a leftover of it.
+type holdDown struct {
+	publisher uint64
+	cold      uint64
+	hops      int
+	until     instant // 0 = no hold-down
+}
+
+// startHoldDown remembers the last source, or the better one that it replaced a moment ago, because
+// the last one may itself have been a leftover. It compares cold costs: a discount on the old route
+// would make every valid successor look worse.
+func (e *entry) startHoldDown(now instant) {
+	publisher := e.serving.chain.publisher()
+	e.holdDown = holdDown{}
+	if publisher == 0 {
+		return
+	}
+	e.holdDown = holdDown{publisher: publisher, cold: e.serving.cold, hops: len(e.serving.chain.hops), until: now.add(holdDownTime)}
+	e.holdDown.lower(&e.shown)
+	if e.former != nil {
+		e.holdDown.lower(&e.former.view)
+	}
+}
+
+// lower uses s instead if it leads to the same publisher and is better.
+func (g *holdDown) lower(s *view) {
+	if s.chain == nil || s.chain.publisher() != g.publisher {
+		return
+	}
+	if n := len(s.chain.hops); s.cold < g.cold || s.cold == g.cold && n < g.hops {
+		g.cold, g.hops = s.cold, n
+	}
+}
+
+// matches reports whether r is held down. Routes that no relay has forwarded never are, since they
+// come from the publisher.
+func (g *holdDown) matches(r *received) bool {
+	if g.until == 0 || r.link.Watched || !r.forwarded() || r.chain.publisher() != g.publisher {
+		return false
+	}
+	_, cold := r.cost()
+	return cold > g.cold || cold == g.cold && len(r.chain.hops) > g.hops
+}
+
+func (g *holdDown) expire(now instant) bool {
+	if !g.until.past(now) {
+		return false
+	}
+	*g = holdDown{}
+	return true
+}
+
+// maxWithdrawals is how many relays are remembered that have withdrawn a name. Beyond that the
+// oldest is forgotten, and routes through it may be used.
+const maxWithdrawals = 64
+
+// withdrawal is a relay that has withdrawn the name. Other routes through it are about to end, too.
+type withdrawal struct {
+	relay uint64
+	until instant
+}
+
+// noteWithdrawal hides routes through a relay.
+func (e *entry) noteWithdrawal(relay uint64, now instant) {
+	e.dropWithdrawal(relay)
+	if len(e.withdrawals) == maxWithdrawals {
+		e.withdrawals = slices.Delete(e.withdrawals, 0, 1)
+	}
+	e.withdrawals = append(e.withdrawals, withdrawal{relay, now.add(holdDownTime)})
+}
+
+// dropWithdrawal is called when the relay announces the name again.
+func (e *entry) dropWithdrawal(relay uint64) {
+	e.withdrawals = slices.DeleteFunc(e.withdrawals, func(d withdrawal) bool { return d.relay == relay })
+}
+
+// announcedBy reports whether a relay announces the name on any connection.
+func (e *entry) announcedBy(relay uint64) bool {
+	return slices.ContainsFunc(e.routes, func(r received) bool { return r.link.ID == relay && !r.link.gone })
+}
+
+// throughWithdrawn reports whether r leads through a relay that has withdrawn the name.
+func (e *entry) throughWithdrawn(r *received) bool {
+	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return r.through(d.relay) })
+}
+
+// expireWithdrawals removes those that are too old.
+func (e *entry) expireWithdrawals(now instant) bool {
+	before := len(e.withdrawals)
+	e.withdrawals = slices.DeleteFunc(e.withdrawals, func(d withdrawal) bool { return d.until.past(now) })
+	return len(e.withdrawals) != before
+}

@@ -1,0 +1,111 @@
+package route
+
+import "slices"
+
+// Serving returns the route that we pull a name from.
+func (t *Table) Serving(name string) (Choice, bool) { return t.Source(name, Reader{}) }
+
+// Source returns the route that serves a request of a reader: the serving route, or the best other
+// one if that leads through the reader. If there is none, the name is unroutable.
+func (t *Table) Source(name string, r Reader) (Choice, bool) {
+	e := t.names[name]
+	if e == nil {
+		return Choice{}, false
+	}
+	if c := e.current(); c != nil && !c.through(r.ID) {
+		return c.choice(e.why), true
+	}
+	return choice(e.best(func(c *received) bool { return !c.through(r.ID) }))
+}
+
+// Usable reports whether a reader can be served from the serving route.
+func (t *Table) Usable(name string, r Reader) bool {
+	e := t.names[name]
+	if e == nil {
+		return false
+	}
+	c := e.current()
+	return c != nil && !c.through(r.ID)
+}
+
+// fits reports whether there is room for our own hop.
+func (t *Table) fits(r Reader, hops []uint64) bool {
+	limit := t.cfg.MaxHops
+	if r.MaxHops > 0 {
+		limit = min(limit, r.MaxHops)
+	}
+	return len(hops) < limit
+}
+
+// Offer returns what a reader is told: the serving route, or the best other one if that leads
+// through the reader or is too long for it. The list does not include our own hop, but has room for
+// it. Changes are delayed, but not for readers on the old, the new or an intermediate route: some
+// are about to create a loop, the others were told something else before.
+func (t *Table) Offer(name string, r Reader) (Choice, bool) {
+	e := t.names[name]
+	if e == nil {
+		return Choice{}, false
+	}
+	current := e.current()
+	switch {
+	case current == nil:
+		return Choice{}, false
+	case current.through(r.ID):
+		return t.standby(e, r)
+	case t.delayed(e, r):
+		return e.former.choice(Held), true
+	case !e.shown.through(r.ID) && !e.skippedThrough(r.ID) && t.fits(r, e.shown.chain.hops):
+		return e.shown.choice(e.shownWhy()), true
+	case t.fits(r, current.chain.hops):
+		actual := e.present()
+		return actual.choice(e.why), true
+	}
+	return t.standby(e, r)
+}
+
+// standby returns the best other route for a reader, at its real price.
+func (t *Table) standby(e *entry, r Reader) (Choice, bool) {
+	return choice(e.best(func(c *received) bool { return !c.through(r.ID) && t.fits(r, c.chain.hops) }))
+}
+
+func choice(standby *received) (Choice, bool) {
+	if standby == nil {
+		return Choice{}, false
+	}
+	return standby.choice(Instead), true
+}
+
+// shownWhy returns the reason for what readers are told.
+func (e *entry) shownWhy() Reason {
+	if e.announceAt != 0 {
+		return Held
+	}
+	return e.why
+}
+
+// Others returns the usable routes to other publishers than the serving one, best first. A name can
+// have several publishers, and one may lack tracks that another has. Routes through peers that pull
+// the name from us are left out, since those would ask us in turn.
+func (t *Table) Others(name string) (list []Choice) {
+	e := t.names[name]
+	if e == nil {
+		return nil
+	}
+	current := e.current()
+	if current == nil {
+		return nil
+	}
+	var others []*received
+	for i := range e.routes {
+		r := &e.routes[i]
+		circles := slices.ContainsFunc(e.downstream, func(k *link) bool { return r.link == k || r.through(k.ID) })
+		if e.usable(r) && !r.link.gone && !circles && r.choice(Only).Publisher() != current.choice(Only).Publisher() {
+			others = append(others, r)
+		}
+	}
+	slices.SortFunc(others, func(a, b *received) int { c, _ := e.compare(a, b); return c })
+	for _, r := range others {
+		list = append(list, r.choice(Instead))
+	}
+	return list
+}

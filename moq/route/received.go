@@ -1,0 +1,70 @@
+package route
+
+import "slices"
+
+// received is a stored route.
+type received struct {
+	link       *link
+	chain      *chain
+	warm, cold uint64 // as received
+	arrival    uint64 // counter over the whole table: higher is newer
+	at         int32  // index in link.entries
+	refused    State  // Looped or TooLong; else Standby
+}
+
+// offered returns the price up to the neighbour, as far as the protocol tells.
+func (r *received) offered() (warm, cold uint64) {
+	switch r.link.WireCost {
+	case CostOne:
+		return r.warm, r.warm
+	case CostNone:
+		n := uint64(max(r.relays(), 0))
+		return n, n
+	}
+	return r.warm, r.cold
+}
+
+// cost returns the price including the last link.
+func (r *received) cost() (warm, cold uint64) {
+	if r.link.Leaving {
+		return MaxCost, MaxCost
+	}
+	warm, cold = r.offered()
+	price := r.link.price()
+	return add(warm, price), add(cold, price)
+}
+
+// add saturates. Both values are at most MaxCost, so the sum cannot overflow.
+func add(a, b uint64) uint64 { return min(a+b, MaxCost) }
+
+// relays returns the number of relays between the publisher and us; -1 for broadcasts of this
+// process.
+func (r *received) relays() int { return len(r.chain.hops) - r.head() }
+
+// head returns how many hops identify the publisher: its id, or a stamp and 0.
+func (r *received) head() int {
+	if hops := r.chain.hops; len(hops) > 1 && hops[1] == 0 {
+		return 2
+	}
+	return 1
+}
+
+// forwarded reports whether a relay forwarded the route, as far as we know. This includes all
+// routes of cluster peers, and those of clients with more than one hop: a relay can be a client if
+// everybody may do everything, or if a link has its own token.
+func (r *received) forwarded() bool {
+	return r.link.Trusted || r.relays() > 0
+}
+
+// through reports whether the route leads through a relay, or comes from it.
+func (r *received) through(id uint64) bool { return through(r.link.ID, r.chain.hops, id) }
+
+func through(via uint64, hops []uint64, id uint64) bool {
+	return id != 0 && (via == id || slices.Contains(hops, id))
+}
+
+// choice describes the route for callers.
+func (r *received) choice(why Reason) Choice {
+	warm, cold := r.cost()
+	return Choice{Peer: r.link.peer, Hops: r.chain.hops, Warm: warm, Cold: cold, Lingering: r.link.gone, Reason: why}
+}

@@ -1,0 +1,89 @@
+package route
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	avoidShortest = 30 * time.Second
+	avoidLongest  = time.Hour
+	// maxSilences is how many neighbours are remembered for a name; the oldest is dropped.
+	maxSilences = 16
+)
+
+// silence is a neighbour that did not answer requests for the name. For a while its route is used
+// only if there is no other. Then it is tried again, and avoided for twice as long if it still does
+// not answer.
+type silence struct {
+	source neighbour
+	span   time.Duration
+	until  instant
+	over   bool // its route is used again; until is when the silence is forgotten
+}
+
+// Unanswered reports that a peer does not answer requests for a name that it announces. This does
+// not extend the time of one that is already avoided.
+func (t *Table) Unanswered(now time.Time, p Peer, name string) []Change {
+	at := t.epoch.at(now)
+	e := t.names[name]
+	if e == nil {
+		return nil
+	}
+	r := e.from(p)
+	if r == nil || r.link.gone || p.IsLocal() || e.silent(r) {
+		return nil
+	}
+	e.avoid(r.neighbour(), at)
+	return t.review(nil, e, at, true)
+}
+
+// Answered undoes Unanswered.
+func (t *Table) Answered(now time.Time, p Peer, name string) []Change {
+	at := t.epoch.at(now)
+	e := t.names[name]
+	if e == nil || len(e.silences) == 0 {
+		return nil
+	}
+	r := e.from(p)
+	if r == nil {
+		return nil
+	}
+	silent := e.silent(r)
+	e.silences = slices.DeleteFunc(e.silences, func(d silence) bool { return d.source == r.neighbour() })
+	return t.review(nil, e, at, silent)
+}
+
+// avoid starts or renews a silence.
+func (e *entry) avoid(n neighbour, now instant) {
+	span := avoidShortest
+	if i := slices.IndexFunc(e.silences, func(d silence) bool { return d.source == n }); i >= 0 {
+		span = min(2*e.silences[i].span, avoidLongest)
+		e.silences = slices.Delete(e.silences, i, i+1)
+	}
+	if len(e.silences) == maxSilences {
+		e.silences = slices.Delete(e.silences, 0, 1)
+	}
+	e.silences = append(e.silences, silence{source: n, span: span, until: now.add(span)})
+}
+
+// silent reports whether a route's neighbour is avoided.
+func (e *entry) silent(r *received) bool {
+	return len(e.silences) > 0 && slices.ContainsFunc(e.silences, func(d silence) bool { return !d.over && d.source == r.neighbour() })
+}
+
+// retrySilent allows routes whose time is over, and returns whether there were any. Silences are
+// remembered for the same time again.
+func (e *entry) retrySilent(now instant) (any bool) {
+	for i := len(e.silences) - 1; i >= 0; i-- {
+		d := &e.silences[i]
+		switch {
+		case !d.until.past(now):
+		case d.over:
+			e.silences = slices.Delete(e.silences, i, i+1)
+		default:
+			d.over, d.until, any = true, now.add(d.span), true
+		}
+	}
+	return any
+}

@@ -1,0 +1,99 @@
+package route
+
+import (
+	"slices"
+	"time"
+)
+
+// How long changes are delayed, since others often follow. When a broadcast ends, relays fall back
+// to each other's routes, which are about to end as well and get more expensive each time. The
+// shorter each of them is delayed, the sooner that is over.
+const (
+	announceDelay      = 300 * time.Millisecond // a higher price, or another route that is not more expensive
+	announceDelayWorse = 20 * time.Millisecond  // another route that is more expensive
+)
+
+// view is the serving route as readers see it. The route itself may have ended.
+type view struct {
+	peer       Peer
+	via        uint64 // the neighbour's id
+	chain      *chain // nil: there is no route
+	warm, cold uint64
+	gone       bool // the connection is lost
+}
+
+// through reports whether the route leads through a relay.
+func (s *view) through(id uint64) bool { return through(s.via, s.chain.hops, id) }
+
+// equal reports whether readers see a difference.
+func (s view) equal(o view) bool {
+	return s.warm == o.warm && s.cold == o.cold && same(s.chain, o.chain)
+}
+
+// choice describes the route for callers.
+func (s *view) choice(why Reason) Choice {
+	return Choice{Peer: s.peer, Hops: s.chain.hops, Warm: s.warm, Cold: s.cold, Lingering: s.gone, Reason: why}
+}
+
+// present returns the serving route as it is now.
+func (e *entry) present() view {
+	r := e.current()
+	if r == nil {
+		return view{}
+	}
+	warm, cold := r.cost()
+	if e.carry.on() && !e.flaps.damped() {
+		warm = 0
+	}
+	return view{r.link.peer, r.link.ID, r.chain, warm, cold, r.link.gone}
+}
+
+// show updates what readers see. New names, ends and lower prices are shown immediately, everything
+// else after a delay.
+func (e *entry) show(now instant) {
+	actual := e.present()
+	seen := actual
+	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) {
+		seen = e.shown
+		if same(seen.chain, actual.chain) {
+			seen = actual
+			seen.warm, seen.cold = min(actual.warm, e.shown.warm), min(actual.cold, e.shown.cold)
+		}
+	}
+	if seen.chain != nil && e.shown.chain != nil && !same(seen.chain, e.shown.chain) {
+		e.flaps.change(now)
+		actual = e.present() // the discount may have ended
+	}
+	before := e.shown
+	e.shown = seen
+	e.delayClients(before, now)
+	switch {
+	case seen.equal(actual):
+		e.announceAt, e.skipped = 0, nil
+	case e.announceAt == 0:
+		e.announceAt = now.add(announceDelay)
+		if actual.cold > seen.cold && !same(actual.chain, seen.chain) {
+			e.announceAt = now.add(announceDelayWorse)
+		}
+	}
+}
+
+// maxSkipped is how many intermediate sources are remembered; the first are dropped.
+const maxSkipped = 8
+
+// skip remembers a source that was replaced before readers were told.
+func (e *entry) skip(s source) {
+	if e.announceAt == 0 || s.chain == nil || same(s.chain, e.shown.chain) {
+		return
+	}
+	if len(e.skipped) == maxSkipped {
+		e.skipped = slices.Delete(e.skipped, 0, 1)
+	}
+	e.skipped = append(e.skipped, s)
+}
+
+// skippedThrough reports whether one of them led through a relay, which was told something else at
+// that time.
+func (e *entry) skippedThrough(id uint64) bool {
+	return slices.ContainsFunc(e.skipped, func(s source) bool { return through(s.neighbour.id, s.chain.hops, id) })
+}

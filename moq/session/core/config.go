@@ -1,0 +1,59 @@
+package core
+
+import (
+	"log/slog"
+	"math/rand/v2"
+
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// Config configures our side of a session. It must not change after it has been passed on.
+type Config struct {
+	// Server: the peer connected to us.
+	Server bool
+	// Located: the transport already told the server the requested path, as WebTransport does. A
+	// SETUP of MoQ Transport must not repeat it.
+	Located bool
+	// Version is what the transport negotiated. Zero: it was "moql", and the SETUP selects one of
+	// Legacy.
+	Version lite.Version
+	// Legacy are the versions for that, best first; nil means 02, 01.
+	Legacy []lite.Version
+	// Setup is what we send in our SETUP.
+	Setup lite.Setup
+	// AssignedID identifies the peer if its protocol has no hop ids. It must be unique in this
+	// process; 0 chooses one at random.
+	AssignedID uint64
+	// LinkCost is our price for pulling from the peer. If it is absent, the peer's own price
+	// applies, or 1.
+	LinkCost lite.Optional
+	// Limits limit the resources that the peer can use.
+	Limits Limits
+	// Log is for this session; nil discards everything.
+	Log *slog.Logger
+	// Counters can be shared by sessions; nil counts nothing.
+	Counters *Counters
+	// OnGoaway is called when the peer sends GOAWAY; it can be nil and must not block.
+	OnGoaway func(uri string)
+}
+
+// WithDefaults replaces zero fields by their defaults.
+func (c Config) WithDefaults() Config {
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Counters == nil {
+		c.Counters = new(Counters)
+	}
+	if c.AssignedID == 0 {
+		c.AssignedID = RandomID()
+	}
+	if c.Legacy == nil {
+		c.Legacy = []lite.Version{lite.V02, lite.V01}
+	}
+	c.Limits = c.Limits.WithDefaults()
+	return c
+}
+
+// RandomID returns a hop id below 2^53, which all peers can read.
+func RandomID() uint64 { return 1 + rand.Uint64N(1<<53-1) }

@@ -1,0 +1,96 @@
+package ietf
+
+import (
+	"context"
+	"errors"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+)
+
+// follow serves an accepted subscription until it ends, and reports the reason.
+func (u *subscription) follow(asked context.Context) {
+	for running := true; running; {
+		select {
+		case m := <-u.updates:
+			running = u.update(m)
+		case <-u.v.Done():
+			running = false
+		case <-asked.Done():
+			running = false
+		}
+	}
+	u.v.Leave()
+	<-u.v.Done()
+	u.filling.Wait()
+	if u.x.send(u.done(asked.Err() != nil)) != nil {
+		u.x.cancel()
+		return
+	}
+	u.x.finish()
+}
+
+// done returns the final message of the subscription.
+func (u *subscription) done(left bool) moqt.PublishDone {
+	m := moqt.PublishDone{RequestID: u.x.id(), Status: moqt.DoneTrackEnded, Reason: "track ended"}
+	switch {
+	case u.out.err != nil:
+		m.Status, m.Reason = doneStatus(u.out.err), u.out.err.Error()
+	case u.out.ranged():
+		m.Reason = "range ended"
+		if u.s.v <= moqt.Draft19 {
+			m.Status = moqt.DoneSubscriptionEnded
+		}
+	case !left && !u.s.quirks().wholeGroups:
+		u.out.sendEnd(u.s.peer.Conn)
+	}
+	m.Streams = moqt.Some(u.out.standing.Streams + u.filled.Load())
+	return m
+}
+
+// update applies a REQUEST_UPDATE. It returns false if that is not possible, and the subscription
+// ends.
+func (u *subscription) update(m moqt.RequestUpdate) bool {
+	p := &u.m.Params
+	if len(m.Params.Ranges) > 0 || m.Params.Fill != nil {
+		u.x.send(moqt.RequestError{RequestID: m.RequestID, Code: moqt.NotSupported, Reason: errUnsupported.Error()})
+		u.out.err = errUpdate
+		return false
+	}
+	merge(&p.Priority, m.Params.Priority)
+	merge(&p.DeliveryTimeout, m.Params.DeliveryTimeout)
+	merge(&p.SubgroupDeliveryTimeout, m.Params.SubgroupDeliveryTimeout)
+	merge(&p.Forward, m.Params.Forward)
+	merge(&p.Filter, m.Params.Filter)
+	u.v.Update(u.options())
+	if forwards(*p) {
+		u.v.Resume()
+	} else {
+		u.v.Pause()
+	}
+	u.x.send(moqt.RequestOK{RequestID: m.RequestID})
+	return true
+}
+
+// merge applies a value of an update, if present.
+func merge[T any](old *moqt.Optional[T], said moqt.Optional[T]) {
+	if said.OK {
+		*old = said
+	}
+}
+
+// errUpdate: a subscription ends because an update is not possible.
+var errUpdate = errors.New("update failed")
+
+// doneStatus returns the final status for err.
+func doneStatus(err error) moqt.DoneStatus {
+	switch {
+	case errors.Is(err, errUpdate):
+		return moqt.DoneUpdateFailed
+	case errors.Is(err, moq.ErrGoingAway):
+		return moqt.DoneGoingAway
+	case errors.Is(err, moq.ErrMalformed):
+		return moqt.DoneMalformedTrack
+	}
+	return moqt.DoneInternalError
+}

@@ -1,0 +1,228 @@
+package egress
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// Dialect encodes the content of one subscription. The sender's goroutine calls it, so it must not
+// block.
+type Dialect interface {
+	// AppendHeader appends the header of a stream that carries the group of r, from the current
+	// position up to the frame until; moq.MaxFrames means up to the end.
+	AppendHeader(b []byte, r *moq.GroupReader, until int) []byte
+	// Raw reports whether the bytes of [moq.GroupReader.Raw] can be sent as they are.
+	Raw(r *moq.GroupReader) bool
+	// AppendFrame appends the header of a frame. first: it is the first one on its stream.
+	AppendFrame(b []byte, p moq.Part, first bool) []byte
+	// AppendDatagram appends a datagram, or returns nil if the protocol has none.
+	AppendDatagram(b []byte, g moq.Datagram) []byte
+}
+
+// Subscriber is the peer's end of a [Delivery]. The sender's goroutine calls it, so it must not
+// block.
+type Subscriber interface {
+	Dialect
+	// Begins is called once with the lowest group that is or will be sent. That group may be sent
+	// later than others.
+	Begins(sequence uint64)
+	// Settle is called after each round. over: the subscription has ended. retry: a control message
+	// waits for credit and has to be sent again soon.
+	Settle(at Standing) (over, retry bool)
+	// Failed is called if the subscription ends early because of an error, Left if the peer has
+	// ended it.
+	Failed(err error)
+	Left()
+}
+
+// Standing is the progress of a subscription.
+type Standing struct {
+	End     uint64 // one past the last group, if Known
+	Known   bool   // the publisher has announced the end
+	Drained bool   // all groups have been started
+	Reached bool   // the last group that the peer wants has been started, or a later one
+	Open    bool   // group streams are still open
+	Streams uint64 // opened so far
+}
+
+// Delivery is a subscription of the peer. Once it has been marked, the sender's goroutine owns all
+// fields without another note.
+type Delivery struct {
+	sender *Sender
+	peer   Subscriber
+	sub    *moq.Subscription
+
+	queued bool                                 // guarded by Sender.mu
+	update atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
+	paused atomic.Bool                          // no new groups, and datagrams are skipped
+	left   atomic.Bool                          // the peer has ended the subscription
+	donec  chan struct{}                        // closed when the sender is done with it
+
+	opts     moq.SubscribeOptions // as applied to sub
+	admitted bool
+	over     bool
+	priority uint8
+	urgency  int8
+	open     []*groupSender   // oldest first
+	lead     *groupSender     // the one with the highest priority
+	waiting  *moq.GroupReader // a group that could not be started yet
+	late     bool             // a group had to wait, and none was started since
+	skipped  moq.Amount       // as of the last count; valid if late
+	started  bool             // a group has been started
+	named    bool             // the peer knows the first group
+	newest   uint64           // highest group started; valid if started
+	streams  uint64           // group streams opened
+	since    time.Time        // start of the subscription
+}
+
+// Deliver starts a subscription of peer, which Run serves. Errors are those of
+// [moq.Broadcast.Subscribe]. paused: nothing is sent before Resume is called.
+func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused bool) (*Delivery, error) {
+	v := &Delivery{
+		sender: d, peer: peer, opts: opts, priority: opts.Priority, urgency: groupUrgency,
+		donec: make(chan struct{}), since: time.Now(),
+	}
+	v.paused.Store(paused)
+	// The track may call this before Subscribe returns.
+	var known atomic.Bool
+	sub, err := b.Subscribe(key, opts, func() {
+		if known.Load() {
+			d.mark(v)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	v.sub = sub
+	known.Store(true)
+	if !d.mark(v) {
+		sub.Close()
+		return nil, moq.ErrClosed
+	}
+	return v, nil
+}
+
+// Update changes the options.
+func (v *Delivery) Update(opts moq.SubscribeOptions) {
+	v.update.Store(&opts)
+	v.sender.mark(v)
+}
+
+// Pause stops sending new groups and datagrams until Resume is called. Groups already started
+// continue.
+func (v *Delivery) Pause() { v.paused.Store(true) }
+
+// Resume continues with groups that have not expired.
+func (v *Delivery) Resume() {
+	v.paused.Store(false)
+	v.sender.mark(v)
+}
+
+// Leave ends the subscription on behalf of the peer.
+func (v *Delivery) Leave() {
+	v.left.Store(true)
+	v.sender.mark(v)
+}
+
+// Track returns the track that is read.
+func (v *Delivery) Track() *moq.Track { return v.sub.Track() }
+
+// Joined is [moq.Subscription.Joined].
+func (v *Delivery) Joined(ctx context.Context) (sequence uint64, frame int, ok bool) {
+	return v.sub.Joined(ctx)
+}
+
+// Done is closed when nothing more will be sent, at the latest when the session ends.
+func (v *Delivery) Done() <-chan struct{} { return v.donec }
+
+// serve sends what can be sent now, and reports whether the subscription has ended.
+func (v *Delivery) serve() (over bool) {
+	if v.left.Load() {
+		v.drop(core.StreamCancelled)
+		v.peer.Left()
+		return true
+	}
+	if n := len(v.open); n > 0 {
+		if v.open = v.feed(); len(v.open) < n {
+			v.order()
+		}
+	}
+	for v.beginNext() {
+	}
+	v.sendDatagrams()
+	return v.conclude()
+}
+
+func (v *Delivery) sendDatagrams() {
+	for {
+		g, ok := v.sub.NextDatagram()
+		if !ok {
+			return
+		}
+		if v.paused.Load() {
+			continue
+		}
+		b := v.peer.AppendDatagram(nil, g)
+		if b == nil {
+			continue
+		}
+		if v.sender.conn.SendDatagram(b) != nil {
+			v.sender.counters.DatagramsLost.Add(1)
+			continue
+		}
+		v.sender.counters.Egress.Datagrams.Add(1)
+		v.sender.counters.Egress.Bytes.Add(uint64(len(g.Payload)))
+	}
+}
+
+// conclude reports the end of the track, and ends the subscription after the last group.
+func (v *Delivery) conclude() (over bool) {
+	end, known, complete, err := v.sub.End()
+	if err != nil {
+		v.drop(StreamCode(err))
+		v.peer.Failed(err)
+		return true
+	}
+	if v.started && !v.named {
+		var first uint64
+		if first, _, v.named = v.sub.First(); v.named {
+			v.peer.Begins(first)
+		}
+	}
+	at := Standing{
+		End: end, Known: known, Streams: v.streams,
+		Drained: complete && v.waiting == nil, Open: len(v.open) > 0,
+		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V,
+	}
+	over, retry := v.peer.Settle(at)
+	v.sender.retry = v.sender.retry || retry
+	return over
+}
+
+// lastFrame is the last frame of a group that the peer wants.
+func (v *Delivery) lastFrame(sequence uint64) int {
+	if v.opts.EndFrame.Set && v.opts.End.Set && sequence == v.opts.End.V {
+		return int(min(v.opts.EndFrame.V, moq.MaxFrames))
+	}
+	return moq.MaxFrames
+}
+
+// drop resets the open groups.
+func (v *Delivery) drop(code core.StreamCode) {
+	for _, g := range v.open {
+		g.stream.Reset(code)
+	}
+	v.open, v.lead, v.waiting = nil, nil, nil
+}
+
+func (v *Delivery) setUrgency(urgency int8) {
+	if v.urgency == urgency {
+		return
+	}
+	v.urgency = urgency
+	v.order()
+}

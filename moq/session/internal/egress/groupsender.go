@@ -1,0 +1,266 @@
+package egress
+
+import (
+	"bytes"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// inlineMax is the largest chunk that is copied into the transport. quic-go keeps up to a packet
+// per stream in a pooled buffer; it would copy more than that into a new buffer, and from there
+// into each packet.
+const inlineMax = 1400
+
+// stall is how long the peer must have accepted nothing for a group to be stuck.
+const stall = time.Second
+
+// groupSender copies a group to its stream. It belongs to the sender's goroutine, except while
+// busy: then another goroutine waits for the peer's credit, or the transport is still sending a
+// chunk from the cache.
+type groupSender struct {
+	v       *Delivery
+	stream  core.SendStream
+	r       moq.GroupReader
+	rest    []byte // read from r but not written yet
+	last    bool   // rest ends the group
+	mixed   bool   // frames are re-encoded for this peer
+	until   int    // last frame wanted; only if mixed
+	piece   []byte // a re-encoded chunk
+	frames  int    // counted so far
+	urgency int8
+
+	begun    bool // some of the group has been read
+	framed   bool // a frame of it has been started, if mixed
+	borrowed bool // rest is in the sender's scratch buffer
+	busy     atomic.Bool
+	wanted   atomic.Bool  // call push again when busy ends
+	moved    atomic.Int64 // when the peer last accepted data, since v.since
+	closed   bool         // FIN was sent or the stream is gone; set before busy ends
+}
+
+func newGroupSender(v *Delivery, stream core.SendStream, r moq.GroupReader) *groupSender {
+	g := &groupSender{v: v, stream: stream, r: r, urgency: groupUrgency, frames: r.Frames()}
+	g.until = v.lastFrame(r.Sequence())
+	g.mixed = g.until < moq.MaxFrames || !v.peer.Raw(&r)
+	g.rest = v.peer.AppendHeader(nil, &r, g.until)
+	g.moves()
+	return g
+}
+
+func (g *groupSender) moves() { g.moved.Store(int64(time.Since(g.v.since))) }
+
+// stuck reports whether the peer has accepted nothing for a while.
+func (g *groupSender) stuck() bool {
+	return time.Since(g.v.since)-time.Duration(g.moved.Load()) >= stall
+}
+
+func (g *groupSender) setUrgency(urgency int8) {
+	if g.urgency != urgency {
+		g.urgency = urgency
+		g.stream.SetPriority(urgency)
+	}
+}
+
+// push sends what can be sent at once, and reports whether the stream is complete.
+func (g *groupSender) push() (done bool) {
+	for {
+		if g.taken() {
+			return false
+		}
+		if g.closed {
+			break
+		}
+		more, err := g.fill(&g.v.sender.scratch)
+		if err != nil {
+			g.stream.Reset(StreamCode(err))
+			return true
+		}
+		if !g.begun || len(g.rest) > 0 && !g.queue() {
+			return false
+		}
+		if g.last {
+			g.finish()
+		} else if !more {
+			return false
+		}
+	}
+	// The transport may still have the end of the group queued. Since that is all that is missing,
+	// newer groups do not overtake it.
+	g.setUrgency(g.v.urgency)
+	return true
+}
+
+// finish sends FIN.
+func (g *groupSender) finish() {
+	if !g.closed {
+		g.closed = true
+		g.stream.Close()
+	}
+}
+
+// fill appends the next chunk of the group to rest, and reports whether there may be another. The
+// stream header stays in rest until the first chunk, so that they share a packet. scratch is the
+// sender's buffer; nil on other goroutines.
+func (g *groupSender) fill(scratch *[]byte) (more bool, err error) {
+	if g.last {
+		return false, nil
+	}
+	run, last, err := g.next()
+	if err != nil {
+		return false, err
+	}
+	g.last = last
+	g.begun = g.begun || last || len(run) > 0
+	g.count(len(run))
+	g.extend(run, scratch)
+	return len(run) > 0 && !last, nil
+}
+
+// extend appends run to rest. It does not copy if rest is empty.
+func (g *groupSender) extend(run []byte, scratch *[]byte) {
+	switch {
+	case len(run) == 0:
+	case len(g.rest) == 0:
+		g.rest, g.borrowed = run, false
+	case scratch != nil && !g.borrowed:
+		*scratch = append(append((*scratch)[:0], g.rest...), run...)
+		g.rest, g.borrowed = *scratch, true
+	default:
+		g.rest = append(g.rest[:len(g.rest):len(g.rest)], run...)
+	}
+}
+
+// next returns the next chunk, encoded for this peer.
+func (g *groupSender) next() (run []byte, last bool, err error) {
+	if !g.mixed {
+		run, state, err := g.r.Raw()
+		return run, state == moq.Done, err
+	}
+	p, state, ok, err := g.r.Next()
+	if err != nil || !ok || p.Index > g.until {
+		return nil, state == moq.Done || p.Index > g.until, err
+	}
+	last = state == moq.Done
+	if !p.Start {
+		return p.Payload, last, nil
+	}
+	g.piece = append(g.v.peer.AppendFrame(g.piece[:0], p, !g.framed), p.Payload...)
+	g.framed = true
+	return g.piece, last, nil
+}
+
+func (g *groupSender) count(bytes int) {
+	egress := &g.v.sender.counters.Egress
+	egress.Bytes.Add(uint64(bytes))
+	if n := g.r.Frames(); n != g.frames {
+		egress.Frames.Add(uint64(n - g.frames))
+		g.frames = n
+	}
+}
+
+// queue passes rest to the transport. If that has to wait, it starts a goroutine for it and returns
+// false.
+func (g *groupSender) queue() bool {
+	d := g.v.sender
+	d.backlog.add(len(g.rest))
+	d.rate.add(len(g.rest))
+	if len(g.rest) <= inlineMax {
+		// What the transport has copied counts as sent. Behind a standing queue the group has to stay open instead, so
+		// that newer ones overtake it and it can expire.
+		if d.backlog.standing() && g.share(bytes.Clone(g.rest)) {
+			return true
+		}
+		err := g.stream.TryWrite(g.rest)
+		if !errors.Is(err, core.ErrNoCredit) {
+			if err != nil {
+				d.backlog.add(-len(g.rest))
+			}
+			g.rest, g.closed = nil, err != nil
+			return true
+		}
+	}
+	// Large chunks are sent directly from the cache, if they are there. The end of a group is left to a goroutine, so that
+	// FIN is sent with it.
+	if len(g.rest) > inlineMax && !g.borrowed && !g.mixed && !g.last && g.share(g.rest) {
+		return true
+	}
+	if g.borrowed {
+		g.rest, g.borrowed = append([]byte(nil), g.rest...), false
+	}
+	g.busy.Store(true)
+	d.draining.Go(g.drain)
+	return false
+}
+
+// sharing is implemented by the streams of some transports.
+type sharing interface {
+	// TryWriteShared queues p without copying it; p must not change any more. sent is called when
+	// the last byte has been sent or the peer has stopped the stream. It must not block or use the
+	// stream.
+	TryWriteShared(p []byte, sent func()) bool
+}
+
+// share queues chunk in place of rest, without a copy. The group is busy until it has been sent.
+func (g *groupSender) share(chunk []byte) bool {
+	s, ok := g.stream.(sharing)
+	if !ok {
+		return false
+	}
+	g.busy.Store(true)
+	if !s.TryWriteShared(chunk, g.shared) {
+		g.busy.Store(false)
+		return false
+	}
+	g.rest = nil
+	return true
+}
+
+// shared is called when the shared data has been sent.
+func (g *groupSender) shared() {
+	g.moves()
+	g.busy.Store(false)
+	if g.wanted.Swap(false) {
+		g.v.sender.mark(g.v)
+	}
+}
+
+// taken reports whether a goroutine or the transport still uses a chunk of the group. If so, push
+// is called again later.
+func (g *groupSender) taken() bool {
+	if !g.busy.Load() {
+		return false
+	}
+	g.wanted.Store(true)
+	return g.busy.Load()
+}
+
+// drain writes, and waits for credit, until there is nothing left to write. Data discarded by a
+// reset is removed from the backlog.
+func (g *groupSender) drain() {
+	d := g.v.sender
+	for counted := true; len(g.rest) > 0 && !g.closed; counted = false { // queue has counted the first chunk
+		if !counted {
+			d.backlog.add(len(g.rest))
+			d.rate.add(len(g.rest))
+		}
+		if n, err := g.stream.Write(g.rest); err != nil {
+			d.backlog.add(n - len(g.rest))
+			g.closed = true
+			break
+		}
+		g.rest = nil
+		g.moves()
+		if _, err := g.fill(nil); err != nil {
+			break // push gets the same error and resets the stream
+		}
+	}
+	if g.last && len(g.rest) == 0 {
+		g.finish()
+	}
+	g.busy.Store(false)
+	d.mark(g.v)
+}

@@ -1,0 +1,142 @@
+package egress
+
+import (
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// feed continues the open groups and returns those that remain open.
+func (v *Delivery) feed() []*groupSender {
+	kept := v.open[:0]
+	for _, g := range v.open {
+		switch {
+		case g.push(): // what can be sent at once is sent, even if the group has expired
+		case g.busy.Load() && v.sub.Overdue(&g.r): // otherwise only its end is missing, which may come late
+			reset(v.sender.counters, g.r.Rest())
+			g.stream.Reset(core.StreamExpired)
+		case g.r.Err() != nil: // it was removed while its stream was blocked
+			reset(v.sender.counters, g.r.Rest())
+			g.stream.Reset(StreamCode(g.r.Err()))
+		default:
+			kept = append(kept, g)
+		}
+	}
+	clear(v.open[len(kept):])
+	return kept
+}
+
+// order sets the priorities of the open groups: the newest first, each older one a step lower. But
+// a group of one frame that was first stays first until it is sent: half a frame is useless, and
+// over a slow link each new group would overtake it.
+func (v *Delivery) order() {
+	if len(v.open) == 0 {
+		v.lead = nil
+		return
+	}
+	if !slices.Contains(v.open, v.lead) || !v.lead.r.Indivisible() {
+		v.lead = v.open[len(v.open)-1]
+	}
+	urgency := v.urgency
+	v.lead.setUrgency(urgency)
+	for _, g := range slices.Backward(v.open) {
+		if g != v.lead {
+			urgency = min(urgency+1, lowestUrgency)
+			g.setUrgency(urgency)
+		}
+	}
+}
+
+// beginNext starts the next group. It returns false if there is none, or no room for it.
+func (v *Delivery) beginNext() bool {
+	if v.paused.Load() {
+		return false
+	}
+	r, ok := v.nextGroup()
+	if !ok {
+		return false
+	}
+	if !v.room() || v.sender.backlog.full() || v.sender.rate.limit > 0 && v.sender.rate.exceeded(time.Now()) {
+		return v.postpone(r)
+	}
+	stream, err := v.sender.conn.OpenUniStream()
+	if err != nil {
+		return v.postpone(r)
+	}
+	v.begin(stream, r)
+	return true
+}
+
+// nextGroup returns the group that had to wait, unless it has expired, or the next one. Only a
+// group that has to wait is allocated on the heap.
+func (v *Delivery) nextGroup() (r moq.GroupReader, ok bool) {
+	if waiting := v.waiting; waiting != nil {
+		v.waiting = nil
+		if !v.sub.Stale(waiting) && waiting.Err() == nil {
+			return *waiting, true
+		}
+		skip(v.sender.counters, waiting.Rest())
+	}
+	if v.late || slices.ContainsFunc(v.open, func(g *groupSender) bool { return g.busy.Load() }) {
+		r, ok = v.sub.Next()
+	} else {
+		r, ok = v.sub.NextInTime()
+	}
+	v.countSkipped()
+	return r, ok
+}
+
+func (v *Delivery) postpone(r moq.GroupReader) bool {
+	if !v.late {
+		v.late, v.skipped = true, v.sub.Skipped()
+	}
+	v.waiting = &r
+	v.sender.retry = true
+	return false
+}
+
+// countSkipped counts the groups that were skipped while one had to wait.
+func (v *Delivery) countSkipped() {
+	if v.late {
+		n := v.sub.Skipped()
+		skip(v.sender.counters, n.Less(v.skipped))
+		v.skipped = n
+	}
+}
+
+// room makes room for another group. If too many are open it resets the oldest, but only if that
+// has not moved for a while. In a burst many groups are in flight at a time, and the next one waits
+// briefly.
+func (v *Delivery) room() bool {
+	for len(v.open) >= v.sender.openGroups {
+		oldest := v.open[0]
+		if v.sender.patient || !oldest.stuck() {
+			return false
+		}
+		reset(v.sender.counters, oldest.r.Rest())
+		oldest.stream.Reset(core.StreamTooFarBehind)
+		v.open = v.open[1:]
+	}
+	return true
+}
+
+// begin opens a group stream.
+func (v *Delivery) begin(stream core.SendStream, r moq.GroupReader) {
+	v.late = false
+	v.started = true
+	v.newest = max(v.newest, r.Sequence())
+	v.streams++
+	v.sender.counters.Egress.Groups.Add(1)
+	g := newGroupSender(v, stream, r)
+	v.open = append(v.open, g)
+	v.order()
+	if g.push() {
+		v.open = slices.Delete(v.open, len(v.open)-1, len(v.open))
+		v.order()
+	}
+	if v.sender.timeNext() {
+		v.timeGroup(r.Arrived())
+	}
+}

@@ -1,0 +1,197 @@
+// Package egress sends groups to a peer. Each session has a single goroutine for this ([Sender]).
+// It reads the shared groups and never waits for the peer, so a slow peer affects nobody else.
+package egress
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+// retryFirst is how soon the sender checks again for credit, which transports do not announce.
+// While no group can be started the interval doubles up to retryLast, as a relay may have thousands
+// of blocked viewers.
+const (
+	retryFirst = 20 * time.Millisecond
+	retryLast  = 160 * time.Millisecond
+)
+
+// Priorities for SendStream.SetPriority. Control streams are first. Groups start in the middle, the
+// default of transports, and are lowered from there.
+const (
+	groupUrgency  int8 = 3
+	lowestUrgency int8 = 7
+)
+
+// Sender sends the groups of all subscriptions of a session on one goroutine, which owns its data
+// without a lock. It never waits for the peer: what cannot be queued at once is left to a goroutine
+// for that stream, or tried again later.
+type Sender struct {
+	conn       core.Conn
+	openGroups int
+	patient    bool // groups are not reset to make room
+	counters   *core.Counters
+	wakec      chan struct{}  // has a token if dirty is not empty
+	draining   sync.WaitGroup // goroutines that wait for credit
+
+	mu    sync.Mutex // guards what follows, and the queued flags
+	dirty []*Delivery
+	over  bool // Run has ended
+
+	// Owned by Run:
+	all     []*Delivery // active subscriptions by descending priority
+	retry   bool        // something waits for credit
+	backlog backlog
+	rate    rateLimit
+	scratch []byte
+	begun   uint64 // groups started
+}
+
+// NewSender returns a sender for conn. The caller runs it.
+func NewSender(conn core.Conn, limits core.Limits, counters *core.Counters) *Sender {
+	d := &Sender{conn: conn, wakec: make(chan struct{}, 1)}
+	limits = limits.WithDefaults()
+	d.backlog.conn, d.backlog.limit = conn, int64(limits.QueueBytes)
+	d.Restrict(limits, counters)
+	return d
+}
+
+// Restrict changes the limits except QueueBytes, and the counters. Call it before Run.
+func (d *Sender) Restrict(limits core.Limits, counters *core.Counters) {
+	limits = limits.WithDefaults()
+	d.openGroups, d.patient, d.rate.limit, d.counters = limits.OpenGroups, limits.Patient, limits.Bandwidth/8, counters
+}
+
+// mark records that v may have something to send. It does not block. It returns false if the
+// session has ended.
+func (d *Sender) mark(v *Delivery) bool {
+	d.mu.Lock()
+	if v.queued || d.over {
+		defer d.mu.Unlock()
+		return !d.over
+	}
+	v.queued = true
+	d.dirty = append(d.dirty, v)
+	d.mu.Unlock()
+	select {
+	case d.wakec <- struct{}{}:
+	default:
+	}
+	return true
+}
+
+// take moves the dirty list into list.
+func (d *Sender) take(list []*Delivery) []*Delivery {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	list = append(list[:0], d.dirty...)
+	clear(d.dirty)
+	d.dirty = d.dirty[:0]
+	for _, v := range list {
+		v.queued = false
+	}
+	return list
+}
+
+// Run sends until ctx ends.
+func (d *Sender) Run(ctx context.Context) error {
+	timer := time.NewTimer(time.Hour)
+	timer.Stop()
+	defer timer.Stop()
+	defer d.draining.Wait()
+	defer d.stop()
+	var list []*Delivery
+	for wait := retryFirst; ; {
+		select {
+		case <-d.wakec:
+			list = d.take(list)
+		case <-timer.C:
+			list = append(list[:0], d.all...)
+			wait = min(2*wait, retryLast)
+		case <-ctx.Done():
+			return nil
+		}
+		begun := d.begun
+		d.retry = false
+		for _, v := range list {
+			d.pump(v)
+		}
+		if d.begun > begun {
+			wait = retryFirst
+		}
+		if d.retry {
+			timer.Reset(wait)
+		}
+	}
+}
+
+// stop ends all subscriptions with the session.
+func (d *Sender) stop() {
+	d.mu.Lock()
+	d.over = true
+	d.mu.Unlock()
+	for _, v := range d.take(nil) {
+		d.admit(v)
+	}
+	for _, v := range d.all {
+		v.drop(core.StreamSessionClosed)
+		v.sub.Close()
+		close(v.donec)
+	}
+	d.all = nil
+}
+
+// pump sends what v has, and removes it when it has ended.
+func (d *Sender) pump(v *Delivery) {
+	if v.over {
+		return
+	}
+	d.admit(v)
+	if opts := v.update.Swap(nil); opts != nil {
+		v.opts, v.priority = *opts, opts.Priority
+		v.sub.Update(v.opts)
+		d.rank()
+	}
+	if v.serve() {
+		d.remove(v)
+	}
+}
+
+// admit adds a new subscription.
+func (d *Sender) admit(v *Delivery) {
+	if v.admitted {
+		return
+	}
+	v.admitted = true
+	d.all = append(d.all, v)
+	d.rank()
+}
+
+func (d *Sender) remove(v *Delivery) {
+	v.over = true
+	v.sub.Close()
+	d.all = slices.DeleteFunc(d.all, func(o *Delivery) bool { return o == v })
+	d.rank()
+	close(v.donec)
+}
+
+// rank maps the priorities of the subscriptions to the few that transports have: the highest gets
+// groupUrgency, each lower one a step less.
+func (d *Sender) rank() {
+	slices.SortStableFunc(d.all, func(a, b *Delivery) int { return int(b.priority) - int(a.priority) })
+	urgency := groupUrgency
+	for i, v := range d.all {
+		if i > 0 && v.priority != d.all[i-1].priority && urgency < lowestUrgency-1 {
+			urgency++
+		}
+		v.setUrgency(urgency)
+	}
+}
+
+// Queued estimates how many bytes are waiting in the transport.
+func (d *Sender) Queued() int64 {
+	return max(0, min(d.backlog.bytes.Load(), d.backlog.limit))
+}

@@ -1,0 +1,65 @@
+package ingress
+
+import (
+	"math"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// mostEarlier is how many groups before the start of a subscription are fetched at most.
+	mostEarlier = 512
+	// mostAbsent is how many of them in a row the peer can lack before we stop: it will not have
+	// older ones either.
+	mostAbsent = 4
+)
+
+// FetchEarlier fetches the groups from the one that a reader named up to the first one that
+// arrived, once. Such a reader comes from another relay and needs the group after its last one, or
+// the rest of it. Our subscription may have started slightly too late for that, or for others who
+// read the track here, and peers do not send older groups when a subscription is updated.
+//
+// run starts a goroutine. breakOff ends a group that could not be fetched, and returns whether the
+// session has ended.
+func (k *Intake[S]) FetchEarlier(w *moq.TrackWriter, named moq.Limit, run func(func()), fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
+	from, first, missing := k.missing(named)
+	if missing {
+		run(func() { fetchEarlier(w, from, first, fetch, breakOff) })
+	}
+}
+
+// missing returns the range from the named group up to, but not including, the first one that
+// arrived. ok is true only once.
+func (k *Intake[S]) missing(named moq.Limit) (from, first uint64, ok bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.earlier || k.lowest == math.MaxUint64 || !named.Set || named.V >= min(k.lowest, k.Floor) {
+		return 0, 0, false
+	}
+	k.earlier = true
+	return max(named.V, k.lowest-min(k.lowest, mostEarlier)), k.lowest, true
+}
+
+// fetchEarlier starts with the group that the reader needs next, and continues with the newest
+// ones. Groups are requested one by one, so that a relay that lacks one can request it from the
+// next.
+func fetchEarlier(w *moq.TrackWriter, from, first uint64, fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
+	for sequence, absent := from, 0; absent < mostAbsent; {
+		if now, _ := w.Demand(); now.Subscribers == 0 {
+			return
+		}
+		if g, err := w.Group(sequence); err != nil {
+			// it has arrived in the meantime
+		} else if err = fetch(g); err == nil {
+			absent = 0
+		} else if absent++; breakOff(g, err) {
+			return
+		}
+		if sequence == from {
+			sequence = first
+		}
+		if sequence--; sequence == from {
+			return
+		}
+	}
+}

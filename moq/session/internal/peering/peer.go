@@ -1,0 +1,234 @@
+// Package peering has what sessions of both protocols need to deal with a peer: its rights, limits
+// and state ([Peer]), its routes ([Link]), and limits on the rate of announcements ([Updates],
+// [Pace]).
+package peering
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/wire"
+)
+
+// ControlUrgency is the priority of control streams, above all content.
+const ControlUrgency int8 = 0
+
+// Peer is the other end of a session, for either protocol.
+type Peer struct {
+	Conn     core.Conn
+	Config   core.Config
+	Access   core.Access // set by Serve
+	Limits   core.Limits
+	Counters *core.Counters
+	Log      *slog.Logger
+
+	Link     Link
+	Work     Work
+	Sender   *egress.Sender
+	HalfOpen *HalfOpen
+	Streams  *Streams
+	Requests core.Slots // of the peer
+	Watches  core.Slots // announce requests among them
+
+	Viewed  Broadcasts // that the peer reads
+	Pulled  Broadcasts // of the peer's that we read
+	Pending Pending    // answers that the peer is waiting for
+
+	GoneAway atomic.Bool // the peer sent GOAWAY
+	Leaving  atomic.Bool // we sent GOAWAY
+	failed   atomic.Bool // Fail has closed the connection
+
+	mu sync.Mutex // guards Counters until Serve has begun
+
+	warnSilent, warnSurplus sync.Once
+}
+
+// Init sets up a peer that has connected. Groups are sent over sending, which is conn or a wrapper
+// of it.
+func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
+	cfg = cfg.WithDefaults()
+	p.Conn, p.Config, p.Limits, p.Counters, p.Log = conn, cfg, cfg.Limits, cfg.Counters, cfg.Log
+	p.Link.Change(func(l *route.Link) { l.ID = cfg.AssignedID })
+	p.Link.SetCost(cfg.LinkCost)
+	p.Work.conn, p.Work.fail = conn.Context(), p.Fail
+	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
+}
+
+// Serve runs a session until its connection ends, and returns the reason. All goroutines of the
+// session have ended by then. start starts what the protocol needs besides sending groups.
+func (p *Peer) Serve(ctx context.Context, access core.Access, start func()) error {
+	p.admit(access)
+	stop := context.AfterFunc(ctx, func() { p.Fail(context.Cause(ctx)) })
+	defer stop()
+	start()
+	p.Sender.Run(p.Conn.Context()) // returns when the connection ends
+	p.Work.Wait()                  // finished tracks are complete after this
+	cause := context.Cause(p.Conn.Context())
+	p.Counters.Ended[core.EndOf(cause)].Add(1)
+	return cause
+}
+
+// admit applies the peer's rights and limits.
+func (p *Peer) admit(access core.Access) {
+	p.Access = access.WithDefaults()
+	if access.Counters != nil {
+		p.mu.Lock() // a GOAWAY may be sent at the same time
+		p.Counters = access.Counters
+		p.mu.Unlock()
+	}
+	if access.Limits != nil {
+		p.Limits = access.Limits.WithDefaults()
+	}
+	l := p.Limits
+	p.Sender.Restrict(l, p.Counters)
+	p.Requests.SetMost(int64(l.Requests + l.Subscriptions))
+	p.Watches.SetMost(int64(l.AnnounceRequests))
+	p.HalfOpen = NewHalfOpen(l.Opening)
+	p.Streams = NewStreams(p.Conn, l.Requests+l.Subscriptions, l.OpenGroups, l.Opening)
+}
+
+// Fail closes the connection with the code for err.
+func (p *Peer) Fail(err error) {
+	var (
+		v      *Violation
+		closed *core.CloseError
+		lost   *core.LostError
+	)
+	switch {
+	case p.Conn.Context().Err() != nil || !p.failed.CompareAndSwap(false, true):
+		// Only the first reason counts; others follow from it.
+	case errors.As(err, &closed):
+		p.Conn.Close(closed.Code, closed.Reason)
+	case errors.As(err, &lost):
+		p.Conn.Close(core.CodeInternal, "")
+	case errors.As(err, &v):
+		p.Counters.Violations.Add(1)
+		p.Log.Debug("closing session", "err", v.Err)
+		p.Conn.Close(v.Code, v.Err.Error())
+	case TimedOut(err):
+		p.Conn.Close(core.CodeControlTimeout, "")
+	case errors.Is(err, context.Canceled):
+		p.Conn.Close(core.CodeNoError, "")
+	default:
+		p.Conn.Close(core.CodeInternal, "")
+	}
+}
+
+// Finish waits until all data of finished tracks has been sent, or until ctx ends, and then closes
+// the session without an error.
+func (p *Peer) Finish(ctx context.Context) {
+	p.Pending.Await(ctx, p.Conn.Context())
+	core.Flush(ctx, p.Conn)
+	p.Conn.Close(core.CodeNoError, "")
+}
+
+// Pull runs a subscription for a track, and ends the track if that fails.
+func (p *Peer) Pull(w *moq.TrackWriter, run func(context.Context, *moq.TrackWriter) error, breakOff func(ingress.Breakable, error) bool) {
+	ok := p.Work.Begin(func(ctx context.Context) {
+		if err := run(ctx, w); err != nil {
+			p.CountTimeout(err)
+			breakOff(w, err)
+		}
+	})
+	if !ok {
+		w.Lose(moq.ErrClosed)
+	}
+}
+
+// GoesAway handles a GOAWAY. wait is when the peer will close the session; 0 if it does not say. It
+// returns false if this is not the first one.
+func (p *Peer) GoesAway(uri string, wait time.Duration) (first bool) {
+	if !p.GoneAway.CompareAndSwap(false, true) {
+		return false
+	}
+	p.Log.Debug("peer is going away", "wait", wait)
+	p.Link.Change(func(l *route.Link) { l.Leaving = true })
+	if p.Config.OnGoaway != nil {
+		p.Config.OnGoaway(uri)
+	}
+	return true
+}
+
+// Join adds the session to the origin. cost says which costs announcements carry.
+func (p *Peer) Join(cost route.CostKind) *moq.Neighbour {
+	p.Link.Change(func(l *route.Link) {
+		l.WireCost, l.Trusted, l.Watched, l.Stamp = cost, p.Access.Peer, p.Access.Watched, core.RandomID()
+	})
+	return p.Link.Join(p.Access.Origin)
+}
+
+// Path returns the absolute path for one that the peer uses.
+func (p *Peer) Path(relative string) string { return wire.JoinPath(p.Access.Root, relative) }
+
+// Reader identifies the peer when it looks up routes. id is its hop id, or 0. allow reports which
+// absolute paths it may see.
+func (p *Peer) Reader(id uint64, allow func(path string) bool) moq.Reader {
+	return moq.Reader{ID: cmp.Or(id, p.Config.AssignedID), MaxHops: p.Limits.MaxHops, Hidden: p.Access.Peer, Allow: allow}
+}
+
+// CountSent counts bytes of control messages.
+func (p *Peer) CountSent(class core.Class, bytes int) {
+	p.mu.Lock()
+	sent := &p.Counters.Control.Sent[class]
+	p.mu.Unlock()
+	sent.Add(uint64(bytes))
+}
+
+// CountTimeout counts err if it is a timeout.
+func (p *Peer) CountTimeout(err error) {
+	if TimedOut(err) {
+		p.Counters.TimedOut.Add(1)
+	}
+}
+
+// Silent counts a route on which the peer does not answer, and logs the first.
+func (p *Peer) Silent(path string) {
+	p.Counters.SilentRoutes.Add(1)
+	p.warnSilent.Do(func() { p.Log.Warn("peer leaves requests unanswered", "broadcast", path) })
+}
+
+// Surplus counts a refused announcement, and logs the first. Most protocols have no way to tell the
+// peer.
+func (p *Peer) Surplus(over core.Limit, why error) {
+	p.Counters.Limited.Over(over)
+	p.warnSurplus.Do(func() { p.Log.Warn("announcements refused", "limit", over.String(), "err", why) })
+}
+
+// Violation is an error for which the session is closed with a code.
+type Violation struct {
+	Code core.SessionCode
+	Err  error
+}
+
+func (v *Violation) Error() string { return v.Err.Error() }
+
+// Unwrap returns the reason.
+func (v *Violation) Unwrap() error { return v.Err }
+
+// Violated returns a protocol violation.
+func Violated(format string, args ...any) error {
+	return &Violation{core.CodeProtocolViolation, fmt.Errorf(format, args...)}
+}
+
+// IsViolation reports whether err is one.
+func IsViolation(err error) bool {
+	var v *Violation
+	return errors.As(err, &v)
+}
+
+// TimedOut reports whether err is a timeout.
+func TimedOut(err error) bool {
+	return errors.Is(err, moq.ErrTimeout) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+}

@@ -1,0 +1,92 @@
+package moqlite
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// readAnswers reads the subscribe stream until the peer ends it. nil: FIN.
+func (c *pull) readAnswers() error {
+	r := bufio.NewReaderSize(countReads{c.stream, c.s, core.ClassSubscribe}, 128)
+	ended := c.s.v < lite.V05
+	var buf []byte
+	for {
+		kind, body, err := lite.ReadSubscribeAnswer(r, c.s.v, buf)
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			return fmt.Errorf("await acceptance: %w", moq.ErrTimeout)
+		}
+		c.accepted()
+		if answers(err) {
+			c.watchdog.Heard()
+		}
+		c.waited()
+		if err == io.EOF {
+			if !ended {
+				return fmt.Errorf("subscription ended without an end: %w", moq.ErrMalformed)
+			}
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		buf = body
+		ended = ended || kind == lite.AnswerEnd
+		if err := c.answered(kind, body); err != nil {
+			return err
+		}
+	}
+}
+
+// answered handles an answer.
+func (c *pull) answered(kind lite.SubscribeAnswer, body []byte) error {
+	switch kind {
+	case lite.AnswerStart:
+		m, err := lite.DecodeSubscribeStart(body, c.s.v)
+		if err != nil {
+			return err
+		}
+		c.mu.Lock()
+		if !c.started {
+			close(c.known)
+		}
+		c.started, c.from = true, m.Group
+		c.mu.Unlock()
+		c.w.SetStart(m.Group)
+	case lite.AnswerEnd:
+		m, err := lite.DecodeSubscribeEnd(body, c.s.v)
+		if err != nil {
+			return err
+		}
+		c.mu.Lock()
+		c.end, c.counted = m.Group, m.Streams
+		c.mu.Unlock()
+		if err := c.w.SetEnd(m.Group); err != nil && c.s.v >= lite.V06 {
+			return fmt.Errorf("end at group %d, below one already seen: %w", m.Group, err)
+		}
+	case lite.AnswerDrop:
+		m, err := lite.DecodeSubscribeDrop(body, c.s.v)
+		if err != nil {
+			return err
+		}
+		if m.Last >= m.First {
+			c.in.Count(m.Last - m.First + 1)
+		}
+	}
+	return nil
+}
+
+// stopAnswers makes readAnswers fail, and with it the track.
+func (c *pull) stopAnswers() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.request != nil {
+		c.request.Stop(core.StreamMalformed)
+	}
+}

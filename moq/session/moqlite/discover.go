@@ -1,0 +1,174 @@
+package moqlite
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// learnt is a path that the peer announces.
+type learnt struct {
+	id     uint64 // 06-wip and later
+	suffix string
+	path   string    // in our origin
+	source *upstream // nil: the peer may not publish it
+}
+
+// discovery reads the peer's announcements and updates our origin. It belongs to one goroutine.
+type discovery struct {
+	s   *Session
+	n   *moq.Neighbour
+	hop uint64 // the peer's hop id, from ANNOUNCE_OK
+
+	bySuffix map[string]*learnt
+	byID     map[uint64]*learnt
+	taken    int    // how many of them are in our origin
+	refused  uint64 // active ids that are not in byID, as they were refused
+	next     uint64 // id of the next START
+	expander *lite.AnnounceExpander
+	pace     peering.Pace
+}
+
+// discover requests all announcements and reads them until the stream ends.
+func (s *Session) discover(ctx context.Context) error {
+	d := &discovery{s: s, bySuffix: make(map[string]*learnt), byID: make(map[uint64]*learnt), expander: lite.NewAnnounceExpander(s.v)}
+	d.expander.Most = 2 * s.peer.Limits.Announcements
+	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Counters.Ingress.AnnouncesLate)
+	d.n = s.peer.Join(s.wireCost())
+	defer func() { d.n.Leave(time.Now()) }()
+	stream, err := s.peer.Conn.OpenStream(ctx)
+	if err != nil {
+		return fmt.Errorf("open announce stream: %w", err)
+	}
+	defer context.AfterFunc(ctx, func() { stream.Stop(core.StreamCancelled) })()
+	stream.SetPriority(peering.ControlUrgency)
+	ask := lite.AnnounceRequest{ExcludeHop: s.peer.Access.Origin.ID(), Hidden: true}
+	b := ask.Append(lite.StreamAnnounce.Append(nil, s.v), s.v)
+	if err := s.send(stream, core.ClassAnnounce, b); err != nil {
+		return fmt.Errorf("request announcements: %w", err)
+	}
+	if s.v.HasSetup() {
+		if _, err := s.PeerSetup(ctx); err != nil { // it has the peer's hop id and price
+			return err
+		}
+		s.learnSetup(s.peerSetup)
+	}
+	err = d.read(bufio.NewReaderSize(countReads{stream, s, core.ClassAnnounce}, 1024))
+	stream.Reset(core.StreamCancelled)
+	if err == io.EOF { // the peer has nothing more to announce
+		for _, l := range d.bySuffix {
+			d.end(l)
+		}
+	}
+	if err == io.EOF || ctx.Err() != nil {
+		return nil
+	}
+	var reset *core.StreamError
+	if errors.As(err, &reset) && s.peer.Config.Server {
+		return nil // a client that refuses announces nothing
+	}
+	if reset != nil && peering.EndsSoon(ctx) {
+		return nil
+	}
+	if peering.IsViolation(err) {
+		return err // it has its own code
+	}
+	return peering.Violated("announcements: %w", err)
+}
+
+// countReads counts the bytes read from a control stream.
+type countReads struct {
+	io.Reader
+	s     *Session
+	class core.Class
+}
+
+func (c countReads) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	c.s.peer.Counters.Control.Received[c.class].Add(uint64(n))
+	return n, err
+}
+
+// start adds a path, or returns nil if it is refused. Paths that the peer may not publish are kept
+// too, so that later messages about them make sense, but do not count towards the limit.
+func (d *discovery) start(suffix string, hops []uint64, cost lite.Cost) (*learnt, error) {
+	if d.bySuffix[suffix] != nil {
+		return nil, fmt.Errorf("path %q is already announced", suffix)
+	}
+	l := &learnt{path: d.s.peer.Path(suffix), suffix: suffix}
+	most := d.s.peer.Limits.Announcements
+	switch granted := d.s.peer.Access.Publish(suffix); {
+	case !granted && len(d.bySuffix)-d.taken >= most:
+		return nil, nil
+	case !granted: // no version can tell the peer
+		d.s.noteDenied.Do(func() { d.s.peer.Log.Info("peer may not publish this", "path", suffix) })
+	case !wire.PathFits(l.path):
+		d.s.peer.Surplus(core.LimitPaths, fmt.Errorf("path of %d bytes", len(l.path)))
+		return nil, nil
+	case d.taken >= most:
+		d.s.peer.Surplus(core.LimitAnnouncements, fmt.Errorf("more than %d announcements", most))
+		return nil, nil
+	default:
+		l.source = &upstream{d.s, suffix, ingress.NewWatchdog(d.n, l.path, d.s.peer.Limits.Request, d.s.peer.Silent)}
+		d.taken++
+	}
+	d.bySuffix[suffix] = l
+	d.s.peer.Counters.Ingress.AnnouncesStarted.Add(1)
+	d.use(l, hops, cost)
+	return l, nil
+}
+
+func (d *discovery) end(l *learnt) {
+	d.s.peer.Counters.Ingress.AnnouncesEnded.Add(1)
+	if l.source != nil {
+		d.taken--
+		d.n.Withdraw(time.Now(), l.path)
+	}
+	delete(d.bySuffix, l.suffix)
+	delete(d.byID, l.id)
+}
+
+// use updates the route in our origin.
+func (d *discovery) use(l *learnt, hops []uint64, cost lite.Cost) {
+	if l.source == nil {
+		return
+	}
+	if d.pace.Await(d.s.peer.Conn.Context()) != nil {
+		return // the session has ended
+	}
+	if d.s.v >= lite.V05 { // the sender leaves itself out
+		hops = append(slices.Clone(hops), d.hop)
+	}
+	d.n.Announce(time.Now(), l.path, l.source, route.Route{Hops: hops, Warm: cost.Warm, Cold: cost.Cold})
+}
+
+// wireCost returns which costs announcements of this version carry.
+func (s *Session) wireCost() route.CostKind {
+	switch {
+	case s.v >= lite.V06:
+		return route.CostTwo
+	case s.v.HasCost():
+		return route.CostOne
+	}
+	return route.CostNone
+}
+
+// learnSetup applies what the peer's SETUP says about the link.
+func (s *Session) learnSetup(setup lite.Setup) {
+	s.peer.Link.Change(func(l *route.Link) {
+		l.ID, l.Declared = cmp.Or(setup.Hop, l.ID), route.Price{Cost: setup.Cost.V, Set: setup.Cost.OK}
+	})
+}

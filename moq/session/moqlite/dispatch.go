@@ -1,0 +1,209 @@
+package moqlite
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// acceptBidi answers the peer's requests, each on its own goroutine.
+func (s *Session) acceptBidi(ctx context.Context) error {
+	refuse := func(stream core.Stream) {
+		stream.Reset(core.StreamNoCapacity)
+		stream.Stop(core.StreamNoCapacity)
+	}
+	return peering.Accept(ctx, &s.peer, s.peer.Conn.AcceptStream, refuse, func(stream core.Stream) {
+		if !s.peer.Requests.Take() {
+			s.peer.HalfOpen.End()
+			s.limit(stream, core.LimitOther)
+			return
+		}
+		s.peer.Work.Run(func(ctx context.Context) error {
+			defer s.peer.Requests.Give()
+			return s.serveStream(ctx, stream)
+		})
+	})
+}
+
+// request is a stream that the peer opened, with its request.
+type request struct {
+	core.Stream
+	r     *bufio.Reader
+	body  []byte // of the first message
+	class core.Class
+}
+
+var requestClasses = map[lite.BidiStream]core.Class{
+	lite.StreamAnnounce:  core.ClassAnnounce,
+	lite.StreamSubscribe: core.ClassSubscribe,
+	lite.StreamFetch:     core.ClassFetch,
+	lite.StreamProbe:     core.ClassProbe,
+	lite.StreamGoaway:    core.ClassGoaway,
+	lite.StreamTrack:     core.ClassTrackInfo,
+}
+
+// serveStream reads a request and answers it. It returns only violations that end the session.
+func (s *Session) serveStream(ctx context.Context, stream core.Stream) error {
+	stream.SetPriority(peering.ControlUrgency)
+	q := &request{Stream: stream, r: bufio.NewReaderSize(stream, 256)}
+	kind, err := s.readRequest(q)
+	s.peer.HalfOpen.End()
+	if err != nil {
+		s.refuse(q, err)
+		return nil
+	}
+	if q.r.Buffered() > 0 && !continues(kind, s.v) {
+		s.refuse(q, errTrailing)
+		return nil
+	}
+	stream.SetReadDeadline(time.Time{})
+	s.peer.Counters.Control.Received[q.class].Add(uint64(len(q.body) + 2))
+	return s.serveRequest(ctx, kind, q)
+}
+
+// readRequest reads the stream type and the first message.
+func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
+	q.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
+	t, err := s.v.Encoding().ReadVarint(q.r)
+	kind := lite.BidiStream(t)
+	if err != nil || !kind.In(s.v) {
+		return kind, fmt.Errorf("stream type %d: %w", t, wire.ErrValue)
+	}
+	q.class = requestClasses[kind]
+	if kind == lite.StreamProbe {
+		return kind, nil
+	}
+	if q.body, err = lite.ReadBody(q.r, s.v, nil); err != nil {
+		return kind, fmt.Errorf("read request: %w", err)
+	}
+	return kind, nil
+}
+
+// continues reports whether more messages may follow the request: updates of a subscription,
+// targets of a probe.
+func continues(kind lite.BidiStream, v lite.Version) bool {
+	return kind == lite.StreamProbe || kind == lite.StreamSubscribe && v.HasSubscribeUpdate()
+}
+
+// errTrailing: data follows a request that must be alone on its stream.
+var errTrailing = fmt.Errorf("%w: bytes after the request", moq.ErrCancelled)
+
+func (s *Session) serveRequest(ctx context.Context, kind lite.BidiStream, q *request) error {
+	switch kind {
+	case lite.StreamAnnounce:
+		return s.serveAnnounce(ctx, q)
+	case lite.StreamSubscribe:
+		s.serveSubscribe(ctx, q)
+	case lite.StreamFetch:
+		s.serveFetch(ctx, q)
+	case lite.StreamProbe:
+		s.serveProbe(ctx, q)
+	case lite.StreamTrack:
+		s.serveTrack(ctx, q)
+	case lite.StreamGoaway:
+		return s.takeGoaway(q)
+	}
+	return nil
+}
+
+// refuse rejects a request that is invalid. The session continues.
+func (s *Session) refuse(q *request, err error) {
+	s.peer.Counters.StreamsRefused.Add(1)
+	s.peer.Log.Debug("request refused", "err", err)
+	q.Reset(core.StreamCancelled)
+	q.Stop(core.StreamCancelled)
+}
+
+// limit refuses a request that exceeds a limit.
+func (s *Session) limit(stream core.Stream, l core.Limit) {
+	s.peer.Counters.Limited.Over(l)
+	code := core.StreamNoCapacity
+	if l == core.LimitAll {
+		code = core.StreamOverloaded
+	}
+	stream.Reset(code)
+	stream.Stop(code)
+}
+
+// reject refuses a request with the code for err.
+func (q *request) reject(err error) {
+	q.Reset(egress.StreamCode(err))
+	q.Stop(core.StreamCancelled)
+}
+
+// send writes a control message.
+func (s *Session) send(stream core.SendStream, class core.Class, b []byte) error {
+	s.peer.CountSent(class, len(b))
+	_, err := stream.Write(b)
+	return err
+}
+
+// untilClosed returns a context that ends when the peer closes its half of q, by FIN or reset, or
+// sends what it must not. Then the answer is aborted, even if it is waiting for credit. leave is
+// called after the answer: it gives the peer the time of a request to close its half.
+func (s *Session) untilClosed(ctx context.Context, q *request) (_ context.Context, leave func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	s.peer.Work.Go(func() { cancel(s.awaitClose(q)) })
+	stop := context.AfterFunc(ctx, func() { q.Reset(core.StreamCancelled) })
+	return ctx, func() {
+		stop()
+		cancel(nil)
+		q.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
+	}
+}
+
+// awaitClose waits until the peer closes its half, and returns what ended it.
+func (s *Session) awaitClose(q *request) error {
+	if q.class == core.ClassProbe {
+		io.Copy(io.Discard, q.r) // targets, which we ignore
+	}
+	switch _, err := q.r.ReadByte(); err {
+	case nil:
+		s.peer.Counters.StreamsRefused.Add(1)
+		s.peer.Log.Debug("request refused", "err", errTrailing)
+		q.Stop(core.StreamCancelled)
+		return errTrailing
+	case io.EOF:
+	default:
+		q.Stop(core.StreamCancelled) // too late, or already reset
+	}
+	return context.Canceled
+}
+
+// acceptUni accepts group streams and the peer's SETUP.
+func (s *Session) acceptUni(ctx context.Context) error {
+	refuse := func(stream core.ReceiveStream) { stream.Stop(core.StreamNoCapacity) }
+	return peering.Accept(ctx, &s.peer, s.peer.Conn.AcceptUniStream, refuse, func(stream core.ReceiveStream) {
+		s.peer.Work.Run(func(context.Context) error { return s.takeUni(stream) })
+	})
+}
+
+// takeUni reads a unidirectional stream.
+func (s *Session) takeUni(stream core.ReceiveStream) error {
+	in := s.newIngest(stream)
+	defer in.Release()
+	stream.SetReadDeadline(time.Now().Add(peering.HeaderTime))
+	t, err := in.Varint(s.v.Encoding())
+	switch kind := lite.UniStream(t); {
+	case err == nil && kind.In(s.v) && kind == lite.StreamGroup:
+		in.group()
+		return nil
+	case err == nil && kind.In(s.v) && kind == lite.StreamSetup:
+		defer s.peer.HalfOpen.End()
+		stream.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
+		return s.takeSetup(bufio.NewReader(in))
+	}
+	s.peer.HalfOpen.End()
+	s.peer.Counters.StreamsRefused.Add(1)
+	stream.Stop(core.StreamCancelled)
+	return nil
+}

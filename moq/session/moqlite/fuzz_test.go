@@ -1,0 +1,103 @@
+package moqlite_test
+
+import (
+	"encoding/hex"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/sessiontest"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// FuzzPeer lets a peer do anything to a server that has something to serve: nothing
+// panics, hangs or outlives the session, and what is held is bounded by what came.
+func FuzzPeer(f *testing.F) {
+	for _, seed := range fuzzSeeds(f) {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, script []byte) {
+		if len(script) < 1 || len(script) > sessiontest.MaxScript {
+			return
+		}
+		v := lite.V01 + lite.Version(script[0])%(lite.V07WIP-lite.V01+1)
+		synctest.Test(t, func(t *testing.T) { attack(t, v, script[1:]) })
+	})
+}
+
+func attack(t *testing.T, v lite.Version, script []byte) {
+	server := newSide(3)
+	w := server.local(t, "v")
+	write(t, w, 0, "x")
+	peer, conn := newFakeConns()
+	r := server.run(t, conn, v, true)
+	if v < lite.V03 {
+		ask(t, peer, lite.ClientSetup{Versions: []uint64{v.Code()}}.Append(nil))
+	} else if v.HasSetup() {
+		say(t, peer, lite.Setup{Hop: 8}.Append(lite.StreamSetup.Append(nil, v), v))
+	}
+	synctest.Wait()
+	p := sessiontest.Peer{Conn: peer, Answer: func() core.SendStream {
+		peer.mu.Lock()
+		waiting := len(peer.bidi) > 0
+		peer.mu.Unlock()
+		if !waiting {
+			return nil
+		}
+		s, err := peer.AcceptStream(t.Context())
+		if err != nil {
+			return nil
+		}
+		return s
+	}}
+	p.Play(t, script, server.origin, w, r.ended)
+}
+
+// fuzzSeeds returns the scripts of the recorded clients.
+func fuzzSeeds(f *testing.F) (seeds [][]byte) {
+	all := golden.JSON[[]recording](f, "testdata/lite-sessions.json")
+	for _, r := range all {
+		for v := lite.V01; v <= lite.V07WIP; v++ {
+			if strings.HasSuffix(r.Version, v.String()) {
+				seeds = append(seeds, r.script(f, v))
+			}
+		}
+	}
+	return seeds
+}
+
+// script encodes the actions of the clients in a recording for FuzzPeer.
+func (r recording) script(f *testing.F, v lite.Version) []byte {
+	b := []byte{byte(v - lite.V01)}
+	index := map[string]int{}
+	for _, e := range r.Events {
+		if e.By != "client" || e.Stream == "" || len(e.Hex) > 2*255 {
+			continue
+		}
+		said, err := hex.DecodeString(e.Hex)
+		if err != nil {
+			f.Fatal(err)
+		}
+		at, known := index[e.Session+e.Stream]
+		action := sessiontest.Send
+		switch {
+		case !known && strings.HasPrefix(e.Stream, "client-uni"):
+			action = sessiontest.OpenUni
+		case !known && strings.HasPrefix(e.Stream, "client-bidi"):
+			action = sessiontest.OpenBidi
+		case !known:
+			action = sessiontest.Answer
+		case e.Fin:
+			action = sessiontest.Close
+		case e.Reset != "":
+			action = sessiontest.Reset
+		}
+		if !known {
+			index[e.Session+e.Stream] = len(index)
+		}
+		b = sessiontest.AppendAction(b, action, at, said)
+	}
+	return b
+}

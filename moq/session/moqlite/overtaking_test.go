@@ -1,0 +1,89 @@
+package moqlite_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// TestOvertakenGroupsArrive: a track that ended normally has every group that the publisher sent,
+// even if streams overtake each other and the end overtakes them. START has the first group that
+// was sent, which need not be the lowest.
+func TestOvertakenGroupsArrive(t *testing.T) {
+	for _, tt := range []struct {
+		name          string
+		before, after []uint64 // groups that arrive before and after the end
+	}{
+		{"the lowest counts for no other", []uint64{1, 0}, []uint64{2}},
+		{"the lowest comes last", []uint64{1, 2}, []uint64{0}},
+		{"all come after", nil, []uint64{1, 2, 0}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+				relay := newSide(3)
+				peer := relay.announcer(t, v)
+				s := relay.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second, Start: moq.Start{Kind: moq.StartAt}})
+				info, _ := accept(t, peer)
+				info.Write(lite.TrackInfo{Timescale: 1000, MaxAge: 5 * time.Second}.Append(nil, v))
+				info.Close()
+				answers, _ := accept(t, peer)
+				answers.Write(lite.SubscribeStart{Group: 1}.Append(nil, v))
+				send(t, peer, v, tt.before)
+				answers.Write(lite.SubscribeEnd{Group: 3, Streams: 3}.Append(nil, v))
+				answers.Close()
+				synctest.Wait()
+				time.Sleep(20 * time.Millisecond) // possible delay between streams
+				send(t, peer, v, tt.after)
+				if diff := cmp.Diff([]string{"0", "1", "2"}, sorted(groups(t, s))); diff != "" {
+					t.Errorf("groups (-want +got):\n%s", diff)
+				}
+				time.Sleep(2 * time.Second)
+				if end, _, complete, err := s.End(); end != 3 || !complete || err != nil {
+					t.Errorf("End() = %d, complete %v, %v, want 3, clean", end, complete, err)
+				}
+			})
+		})
+	}
+}
+
+// TestDatagramsAreNoStreams: if the end has the number of group streams, a datagram does not count
+// as one of them.
+func TestDatagramsAreNoStreams(t *testing.T) {
+	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+		relay := newSide(3)
+		peer := relay.announcer(t, v)
+		s := relay.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second, Start: moq.Start{Kind: moq.StartAt}})
+		info, _ := accept(t, peer)
+		info.Write(lite.TrackInfo{Timescale: 1000, MaxAge: 5 * time.Second}.Append(nil, v))
+		info.Close()
+		answers, _ := accept(t, peer)
+		answers.Write(lite.SubscribeStart{}.Append(nil, v))
+		send(t, peer, v, []uint64{0})
+		peer.SendDatagram(lite.Datagram{Sequence: 1}.Append(nil, v))
+		answers.Write(lite.SubscribeEnd{Group: 3, Streams: 2}.Append(nil, v))
+		answers.Close()
+		synctest.Wait()
+		send(t, peer, v, []uint64{2})
+		if diff := cmp.Diff([]string{"0", "2"}, sorted(groups(t, s))); diff != "" {
+			t.Errorf("groups (-want +got):\n%s", diff)
+		}
+	})
+}
+
+// send sends groups of one frame, whose payload is the sequence number.
+func send(t *testing.T, peer *fakeConn, v lite.Version, sequences []uint64) {
+	t.Helper()
+	for _, n := range sequences {
+		b := lite.AppendGroupStream(nil, v, lite.GroupHeader{Sequence: n})
+		payload := fmt.Append(nil, n)
+		b = lite.AppendFrameHeader(b, v, int64(n), uint64(len(payload)))
+		say(t, peer, append(b, payload...))
+		synctest.Wait()
+	}
+}

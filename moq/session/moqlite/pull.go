@@ -1,0 +1,272 @@
+package moqlite
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// pull is one of our subscriptions, which feeds a track.
+type pull struct {
+	s      *Session
+	w      *moq.TrackWriter
+	id     uint64
+	stream core.Stream
+	in     *ingress.Intake[*ingest] // what arrives
+
+	watchdog *ingress.Watchdog // of the broadcast; nil: none
+	waited   func()            // ends the wait for an answer; can be called again
+
+	mu      sync.Mutex  // guards what follows
+	request core.Stream // same as stream; nil until the request was sent, as a group can arrive before
+	taken   bool        // the peer has accepted, with an answer or a group
+	started bool
+	from    uint64        // first group according to the peer, which may be the first sent, not the lowest; valid if started
+	known   chan struct{} // closed when started
+	end     uint64        // one past the last group, according to the peer; 0 until then
+	counted uint64        // number of group streams, according to the peer; 07
+}
+
+// subscribe subscribes to the track while it is wanted. over: the track and w have ended; otherwise
+// nobody wants it now.
+func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.Demand) (over bool, err error) {
+	c := &pull{
+		s: u.s, w: w, known: make(chan struct{}),
+		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()),
+	}
+	said := c.preferences(want)
+	c.in = ingress.NewIntake[*ingest](u.s.floor(said, want.Start))
+	defer c.waited()
+	w.AwaitStart(u.s.v >= lite.V05)
+	c.id = u.s.register(c)
+	defer u.s.unregister(c)
+	c.stream, err = u.s.request(ctx, lite.StreamSubscribe, core.ClassSubscribe, func(b []byte) []byte {
+		m := lite.Subscribe{ID: c.id, Broadcast: u.broadcast(w.Key()), Track: w.Key().Name, Preferences: said}
+		return m.Append(b, u.s.v)
+	})
+	if err != nil {
+		return false, err
+	}
+	c.asked()
+	defer func() { c.in.Stop(err, func(in *ingest) { in.stream.Stop(core.StreamCancelled) }) }()
+	u.s.peer.Counters.Ingress.SubscriptionsOpened.Add(1)
+	defer u.s.peer.Counters.Ingress.SubscriptionsClosed.Add(1)
+	defer u.s.peer.Pulled.Join(u.broadcast(w.Key()), &u.s.peer.Counters.Ingress.Broadcasts, &u.s.peer.Counters.Ingress.BroadcastsClosed)()
+
+	answers := make(chan error, 1)
+	u.s.peer.Work.Go(func() { answers <- c.readAnswers() })
+	defer c.stream.Stop(core.StreamCancelled)
+	begun, known := c.in.Begun(), c.known
+	var settled <-chan time.Time
+	for {
+		next, changed := w.Demand()
+		if next.Subscribers == 0 {
+			c.stream.Close()
+			return false, nil
+		}
+		if said, err = c.sendUpdate(said, next); err != nil {
+			return false, err
+		}
+		if u.s.v.HasFetch() {
+			fetch := func(g *moq.GroupWriter) error { return u.fetch(ctx, w.Key(), g, 0, next.Priority) }
+			c.in.FetchEarlier(w, next.Named, u.s.peer.Work.Go, fetch, u.s.breakOff)
+		}
+		select {
+		case <-changed:
+		case <-begun:
+			begun = nil
+			if u.s.v < lite.V05 { // it does not say where it starts
+				settled = time.After(ingress.Grace / 2)
+			}
+		case <-known:
+			known = nil
+		case <-settled:
+			w.SkipStart()
+		case err := <-answers: // also when the session ends
+			return true, c.finish(ctx, err)
+		}
+	}
+}
+
+// sendUpdate sends changed preferences, and returns those that the peer knows.
+func (c *pull) sendUpdate(said lite.Preferences, next moq.Demand) (lite.Preferences, error) {
+	p := c.preferences(next)
+	if c.s.v < lite.V06 {
+		p.GroupStart = said.GroupStart // changing it would stop earlier groups, read or not
+	}
+	if p == said || !c.s.v.HasSubscribeUpdate() {
+		return said, nil
+	}
+	return p, c.s.send(c.stream, core.ClassSubscribe, lite.SubscribeUpdate{Preferences: p}.Append(nil, c.s.v))
+}
+
+// preferences encodes a demand. From 06 on there is no value for the newest group: the peer starts
+// there if no other group is recent enough.
+func (c *pull) preferences(d moq.Demand) lite.Preferences {
+	p := c.s.preferences(d)
+	if c.s.v < lite.V06 || !d.Start.NoEarlier {
+		return p
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.started {
+		p.GroupStart = lite.Some(c.from)
+	} else {
+		p.MaxAge = 0
+	}
+	return p
+}
+
+// preferences encodes the part of a demand that does not depend on a subscription.
+func (s *Session) preferences(d moq.Demand) lite.Preferences {
+	p := lite.Preferences{Priority: d.Priority, MaxAge: d.MaxAge, GroupEnd: lite.Optional{V: d.End.V, OK: d.End.Set}}
+	if d.Start.Kind == moq.StartAt {
+		p.GroupStart = lite.Some(d.Start.Group)
+	}
+	return p
+}
+
+// asked is called when the request was sent. Up to 04 the peer has to accept it; for later versions
+// it has already answered a request for the track's info.
+func (c *pull) asked() {
+	if c.s.v >= lite.V05 {
+		c.waited()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.request = c.stream
+	if c.s.v < lite.V05 && !c.taken {
+		c.request.SetReadDeadline(time.Now().Add(c.s.peer.Limits.Request))
+	}
+}
+
+// accepted is called when the peer serves the subscription, even if it sends nothing yet.
+func (c *pull) accepted() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.taken && c.request != nil {
+		c.request.SetReadDeadline(time.Time{})
+	}
+	c.taken = true
+}
+
+// register assigns the next subscribe id.
+func (s *Session) register(c *pull) uint64 {
+	if s.v.HasDatagrams() {
+		s.datagrams.Do(func() { s.peer.Work.Run(s.receiveDatagrams) })
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id := s.nextID
+	s.nextID++
+	s.subscribed[id] = c
+	s.peer.Streams.Subscribed(len(s.subscribed))
+	return id
+}
+
+func (s *Session) unregister(c *pull) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.subscribed, c.id)
+}
+
+// subscription returns our subscription for a group or datagram.
+func (s *Session) subscription(id uint64) *pull {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.subscribed[id]
+}
+
+// group starts a group that has arrived.
+func (c *pull) group(h lite.GroupHeader) (*moq.GroupWriter, error) {
+	c.accepted()
+	c.watchdog.Heard()
+	c.waited()
+	w, err := c.w.GroupAt(h.Sequence, int(min(h.FrameStart, moq.MaxFrames)))
+	if err != nil {
+		if errors.Is(err, moq.ErrMalformed) && c.s.v >= lite.V06 {
+			c.stopAnswers()
+		}
+		return nil, err
+	}
+	w.Arrives(time.Now())
+	return w, nil
+}
+
+// receiveDatagrams passes datagrams on to their tracks and drops invalid ones.
+func (s *Session) receiveDatagrams(ctx context.Context) error {
+	for {
+		b, err := s.peer.Conn.ReceiveDatagram(ctx)
+		if err != nil {
+			return nil // the connection has ended, or has no datagrams
+		}
+		m, err := lite.DecodeDatagram(b, s.v)
+		if err != nil {
+			continue
+		}
+		if c := s.subscription(m.Subscribe); c != nil {
+			s.peer.Counters.Ingress.Datagrams.Add(1)
+			s.peer.Counters.Ingress.Bytes.Add(uint64(len(m.Payload)))
+			c.in.Arrived(m.Sequence)
+			if s.v < lite.V07WIP { // which counts only streams
+				c.in.Count(1)
+			}
+			c.w.WriteDatagram(moq.Datagram{Sequence: m.Sequence, Timestamp: m.Timestamp, Payload: m.Payload})
+		}
+	}
+}
+
+// finish ends the track after the peer has ended it.
+func (c *pull) finish(ctx context.Context, err error) error {
+	if err != nil {
+		return err
+	}
+	defer c.stream.Close() // tells the peer that everything has arrived
+	info, err := c.w.Track().Info(ctx)
+	if err == nil {
+		err = c.in.Settle(ctx, info.MaxAge, c.rest)
+	}
+	if err != nil {
+		return err
+	}
+	c.w.Finish()
+	return nil
+}
+
+// rest reports whether a group is missing, and how long nothing must have arrived to conclude that
+// no other one follows. Groups can arrive after the peer's FIN. Up to 04 that can be any group,
+// from 05 to 06 those below the start, because some peers report the first group sent, not the
+// lowest. From 07 on the peer counts all streams. Without a start nothing was sent.
+func (c *pull) rest(count, lowest uint64) (missing bool, quiet time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.s.v < lite.V05:
+		return false, ingress.Grace
+	case c.s.v >= lite.V07WIP:
+		return count < c.counted, 0
+	case !c.started:
+		return false, 0
+	case min(c.from, lowest) > c.in.Floor:
+		quiet = ingress.GraceFor(c.s.peer.Conn.Stats().RTT)
+	}
+	return count < c.end-min(c.from, lowest, c.end), quiet
+}
+
+// floor is the lowest group that we request. Up to 06-wip groups before the newest one have to be
+// named.
+func (s *Session) floor(p lite.Preferences, from moq.Start) uint64 {
+	switch {
+	case p.GroupStart.OK:
+		return p.GroupStart.V
+	case s.v >= lite.V06 && !from.NoEarlier:
+		return 0
+	}
+	return ingress.LiveEdge
+}

@@ -1,0 +1,89 @@
+package moqlite
+
+import (
+	"errors"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// served is a subscription of the peer, the [egress.Subscriber] of its delivery. It belongs to the
+// sender's goroutine.
+type served struct {
+	s      *Session
+	id     uint64
+	stream core.SendStream // the subscribe stream, for answers
+
+	answers []byte // control messages that were not written yet
+	began   bool   // SUBSCRIBE_START was sent
+	ended   bool   // SUBSCRIBE_END was sent
+}
+
+// AppendHeader appends the header of a group stream.
+func (v *served) AppendHeader(b []byte, r *moq.GroupReader, _ int) []byte {
+	h := lite.GroupHeader{Subscribe: v.id, Sequence: r.Sequence(), FrameStart: uint64(r.First() + r.Frames())}
+	return lite.AppendGroupStream(b, v.s.v, h)
+}
+
+// Raw is true on 05 and 06 for whole groups.
+func (v *served) Raw(r *moq.GroupReader) bool {
+	return v.s.v.HasTimestamps() && v.s.v < lite.V07WIP && r.Frames() == 0
+}
+
+// AppendFrame appends a frame's header.
+func (v *served) AppendFrame(b []byte, p moq.Part, _ bool) []byte {
+	return lite.AppendFrameHeader(b, v.s.v, int64(p.Timestamp)-int64(p.Previous), p.Size)
+}
+
+// AppendDatagram appends a datagram, if the version has them.
+func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
+	if !v.s.v.HasDatagrams() {
+		return nil
+	}
+	return lite.Datagram{Subscribe: v.id, Sequence: g.Sequence, Timestamp: g.Timestamp, Payload: g.Payload}.Append(b, v.s.v)
+}
+
+// Begins answers that the subscription has started.
+func (v *served) Begins(sequence uint64) {
+	v.began = true
+	if v.s.v >= lite.V05 {
+		v.answers = lite.SubscribeStart{Group: sequence}.Append(v.answers, v.s.v)
+	}
+}
+
+// Settle sends the end of the track, and ends the subscription after the last group.
+func (v *served) Settle(at egress.Standing) (over, retry bool) {
+	if at.Known && !v.ended && v.s.v >= lite.V05 && (at.Drained || v.began && v.s.v < lite.V07WIP) {
+		v.ended = true
+		v.answers = lite.SubscribeEnd{Group: at.End, Streams: at.Streams}.Append(v.answers, v.s.v)
+	}
+	if !v.sendAnswers() {
+		return false, true
+	}
+	if !at.Drained || at.Open {
+		return false, false
+	}
+	v.stream.Close()
+	return true, false
+}
+
+// sendAnswers writes pending control messages. It returns false if there is no credit.
+func (v *served) sendAnswers() bool {
+	if len(v.answers) == 0 {
+		return true
+	}
+	if err := v.stream.TryWrite(v.answers); errors.Is(err, core.ErrNoCredit) {
+		return false
+	}
+	v.s.peer.Counters.Control.Sent[core.ClassSubscribe].Add(uint64(len(v.answers)))
+	v.answers = nil
+	return true
+}
+
+// Failed resets the subscription.
+func (v *served) Failed(err error) { v.stream.Reset(egress.StreamCode(err)) }
+
+// Left ends the stream.
+func (v *served) Left() { v.stream.Close() }

@@ -1,0 +1,140 @@
+package moqlite
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// serveSubscribe answers SUBSCRIBE until the subscription ends.
+func (s *Session) serveSubscribe(ctx context.Context, q *request) {
+	m, err := lite.DecodeSubscribe(q.body, s.v)
+	if err != nil {
+		s.refuse(q, err)
+		return
+	}
+	if !s.claim(m.ID) {
+		s.limit(q, core.LimitSubscriptions)
+		return
+	}
+	defer s.unclaim(m.ID)
+	if !s.peer.Access.Subscriptions.Take() {
+		s.limit(q, core.LimitAll)
+		return
+	}
+	defer s.peer.Access.Subscriptions.Give()
+	defer s.pulling(ctx, m.Broadcast)(0)
+	defer s.peer.Pending.Add()() // before the publisher sees the demand, writes and finishes
+	v, err := s.subscribe(ctx, q, m)
+	if err != nil {
+		q.reject(err)
+		return
+	}
+	s.peer.Counters.Egress.SubscriptionsOpened.Add(1)
+	defer s.peer.Counters.Egress.SubscriptionsClosed.Add(1)
+	defer s.peer.Viewed.Join(m.Broadcast, &s.peer.Counters.Egress.Broadcasts, &s.peer.Counters.Egress.BroadcastsClosed)()
+	answered := make(chan struct{})
+	s.peer.Work.Go(func() {
+		defer close(answered)
+		s.readUpdates(q, v)
+	})
+	<-v.Done()
+	// Peers close their half when the last group has arrived. Until then the session should stay
+	// open (see Finish).
+	timer := time.NewTimer(halfCloseTime)
+	defer timer.Stop()
+	select {
+	case <-answered:
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	q.Stop(core.StreamCancelled) // ends readUpdates, unless the peer has sent FIN
+}
+
+// halfCloseTime is how long we wait for the peer to close its half after the end of a subscription.
+const halfCloseTime = 5 * time.Second
+
+// claim registers a subscribe id of the peer. It returns false if the id is in use or there are too
+// many.
+func (s *Session) claim(id uint64) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, ok := s.served[id]; ok || len(s.served) >= s.peer.Limits.Subscriptions {
+		return false
+	}
+	s.served[id] = struct{}{}
+	return true
+}
+
+func (s *Session) unclaim(id uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.served, id)
+}
+
+func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (*egress.Delivery, error) {
+	b, suffix, err := s.find(ctx, m.Broadcast)
+	if before := s.lookups.get(m.Broadcast); errors.Is(err, moq.ErrUnroutable) && before.b != nil {
+		b, suffix, err = before.b, before.suffix, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := &served{s: s, id: m.ID, stream: q.Stream}
+	if s.v < lite.V05 {
+		v.answers = lite.SubscribeOK{Preferences: lite.Preferences{Priority: m.Priority}}.Append(nil, s.v)
+	}
+	key := moq.TrackKey{Suffix: suffix, Name: m.Track}
+	return s.peer.Sender.Deliver(b, key, s.options(m.Preferences), v, false)
+}
+
+// options decodes preferences.
+func (s *Session) options(p lite.Preferences) moq.SubscribeOptions {
+	o := moq.SubscribeOptions{
+		Priority: p.Priority,
+		MaxAge:   p.MaxAge,
+		End:      moq.Limit{Set: p.GroupEnd.OK, V: p.GroupEnd.V},
+		EndFrame: moq.Limit{Set: p.FrameEnd.OK, V: p.FrameEnd.V},
+	}
+	switch {
+	case p.GroupStart.OK:
+		o.Start = moq.Start{Kind: moq.StartAt, Group: p.GroupStart.V, Frame: p.FrameStart}
+	case s.v >= lite.V06:
+		o.Start.Kind = moq.StartFresh
+	default:
+		o.Start.NoEarlier = true
+	}
+	if s.v < lite.V03 {
+		o.MaxAge = moq.Unlimited
+	}
+	return o
+}
+
+// readUpdates applies SUBSCRIBE_UPDATE until the peer ends the subscription.
+func (s *Session) readUpdates(q *request, v *egress.Delivery) {
+	defer v.Leave()
+	var buf []byte
+	for s.v.HasSubscribeUpdate() {
+		body, err := lite.ReadBody(q.r, s.v, buf)
+		if err != nil {
+			return
+		}
+		buf = body
+		s.peer.Counters.Control.Received[core.ClassSubscribe].Add(uint64(len(body) + 1))
+		m, err := lite.DecodeSubscribeUpdate(body, s.v)
+		if err != nil {
+			s.peer.Counters.StreamsRefused.Add(1)
+			q.Reset(core.StreamMalformed)
+			return
+		}
+		v.Update(s.options(m.Preferences))
+	}
+	if s.awaitClose(q) == errTrailing {
+		q.Reset(core.StreamCancelled)
+	}
+}

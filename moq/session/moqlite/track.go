@@ -1,0 +1,69 @@
+package moqlite
+
+import (
+	"context"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// serveTrack answers TRACK with the track's info.
+func (s *Session) serveTrack(ctx context.Context, q *request) {
+	m, err := lite.DecodeTrack(q.body, s.v)
+	if err != nil {
+		s.refuse(q, err)
+		return
+	}
+	defer s.pulling(ctx, m.Broadcast)(subscribing)
+	defer s.peer.Pending.Add()()
+	ctx, leave := s.untilClosed(ctx, q)
+	defer leave()
+	info, err := s.trackInfo(ctx, m)
+	if err != nil {
+		q.reject(err)
+		return
+	}
+	answer := lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}
+	if s.send(q, q.class, answer.Append(nil, s.v)) != nil {
+		return
+	}
+	q.Close()
+}
+
+// subscribing is how long a relay that asked for track info counts as pulling the track, since it
+// will subscribe next.
+const subscribing = time.Second
+
+// trackInfo waits for the publisher's answer. If another publisher replaces one that did not
+// answer, it asks that one.
+func (s *Session) trackInfo(ctx context.Context, m lite.Track) (moq.TrackInfo, error) {
+	var asked *moq.Broadcast
+	var refused error
+	for {
+		b, suffix, err := s.find(ctx, m.Broadcast)
+		if err != nil {
+			return moq.TrackInfo{}, err
+		}
+		if b == asked { // closed but still announced
+			return moq.TrackInfo{}, refused
+		}
+		info, err := infoOf(ctx, b, moq.TrackKey{Suffix: suffix, Name: m.Name})
+		if err == nil {
+			s.lookups.put(m.Broadcast, lookup{b, suffix}, s.peer.Limits.Requests)
+		}
+		if err == nil || ctx.Err() != nil || b.Err() == nil {
+			return info, err
+		}
+		asked, refused = b, err
+	}
+}
+
+func infoOf(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) (moq.TrackInfo, error) {
+	t, err := b.Hold(key)
+	if err != nil {
+		return moq.TrackInfo{}, err
+	}
+	defer t.Drop()
+	return t.Info(ctx)
+}

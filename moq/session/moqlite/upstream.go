@@ -1,0 +1,190 @@
+package moqlite
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// upstream is a broadcast of the peer, a [moq.Source].
+type upstream struct {
+	s        *Session
+	path     string            // as the peer names it
+	watchdog *ingress.Watchdog // nil: it is not announced
+}
+
+// Source pulls a path of the peer, whether it is announced or not.
+func (s *Session) Source(path string) moq.Source { return &upstream{s: s, path: path} }
+
+// Open pulls a track while it is wanted.
+func (u *upstream) Open(w *moq.TrackWriter) { u.s.peer.Pull(w, u.run, u.s.breakOff) }
+
+// breakOff ends a track or group early. cut: the session has ended, so another route can continue
+// it. Otherwise the error is the publisher's.
+func (s *Session) breakOff(w ingress.Breakable, err error) (cut bool) {
+	if cut = s.lost(err); cut {
+		w.Lose(egress.ModelError(err))
+	} else {
+		w.Abort(egress.ModelError(err))
+	}
+	return cut
+}
+
+// lost reports whether err means that the session has ended, and not something about the content. A
+// reset can arrive before the close that it belongs to. If no close follows, this wait lets a
+// withdrawal of the route arrive first.
+func (s *Session) lost(err error) bool {
+	var reset *core.StreamError
+	if errors.As(err, &reset) {
+		return reset.Code == core.StreamSessionClosed && peering.EndsSoon(s.peer.Conn.Context())
+	}
+	return s.peer.Conn.Context().Err() != nil || core.Ended(err) || errors.Is(err, moq.ErrClosed)
+}
+
+// Fetch requests a group.
+func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) (cancel func()) {
+	if !u.s.v.HasFetch() {
+		return nil
+	}
+	ctx, stop := context.WithCancel(u.s.peer.Conn.Context())
+	ok := u.s.peer.Work.Begin(func(context.Context) {
+		defer stop()
+		if err := u.fetch(ctx, key, g, frame, priority); err != nil {
+			u.s.peer.CountTimeout(err)
+			g.Abort(egress.ModelError(err))
+		}
+	})
+	if !ok {
+		g.Abort(moq.ErrClosed)
+	}
+	return stop
+}
+
+// request opens a stream and sends a request. It waits for credit as long as for an answer.
+func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.Class, body func(b []byte) []byte) (core.Stream, error) {
+	if s.peer.GoneAway.Load() {
+		return nil, moq.ErrGoingAway
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Limits.Request, moq.ErrTimeout)
+	defer cancel()
+	stream, err := s.peer.Conn.OpenStream(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("open stream: %w", cmp.Or(context.Cause(ctx), err))
+	}
+	stream.SetPriority(peering.ControlUrgency)
+	stop := context.AfterFunc(ctx, func() { stream.Reset(core.StreamCancelled) })
+	defer stop()
+	if err := s.send(stream, class, body(kind.Append(nil, s.v))); err != nil {
+		stream.Reset(core.StreamCancelled)
+		stream.Stop(core.StreamCancelled)
+		return nil, fmt.Errorf("send request: %w", cmp.Or(context.Cause(ctx), err))
+	}
+	return stream, nil
+}
+
+// run serves a track until it ends.
+func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
+	info, err := u.info(ctx, w)
+	if err != nil {
+		return err
+	}
+	if err := w.SetInfo(info); err != nil {
+		return err
+	}
+	wanted := func(d moq.Demand) bool { return d.Subscribers > 0 }
+	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) { return u.subscribe(ctx, w, d) })
+}
+
+// info requests the track's info while somebody is waiting for it.
+func (u *upstream) info(ctx context.Context, w *moq.TrackWriter) (moq.TrackInfo, error) {
+	if !u.s.v.HasTrackInfo() {
+		return moq.DefaultTrackInfo, nil
+	}
+	defer u.watchdog.Request()()
+	ctx, cancel := context.WithTimeoutCause(ctx, u.s.peer.Limits.Request, moq.ErrTimeout)
+	defer cancel()
+	stop := ingress.WhileWanted(ctx, w, cancel)
+	defer stop()
+	stream, err := u.s.request(ctx, lite.StreamTrack, core.ClassTrackInfo, func(b []byte) []byte {
+		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: w.Key().Name}.Append(b, u.s.v)
+	})
+	if err != nil {
+		return moq.TrackInfo{}, err
+	}
+	defer context.AfterFunc(ctx, func() {
+		stream.Reset(core.StreamCancelled)
+		stream.Stop(core.StreamCancelled)
+	})()
+	body, err := lite.ReadBody(bufio.NewReaderSize(countReads{stream, u.s, core.ClassTrackInfo}, 64), u.s.v, nil)
+	if answers(err) {
+		u.watchdog.Heard()
+	}
+	if err != nil {
+		stream.Reset(core.StreamCancelled)
+		if ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+		return moq.TrackInfo{}, fmt.Errorf("track info: %w", err)
+	}
+	stream.Close()
+	m, err := lite.DecodeTrackInfo(body, u.s.v)
+	return moq.TrackInfo{Priority: m.Priority, MaxAge: m.MaxAge, Timescale: m.Timescale}, err
+}
+
+// broadcast returns the peer's path for a track's broadcast.
+func (u *upstream) broadcast(key moq.TrackKey) string {
+	return wire.JoinPath(u.path, key.Suffix)
+}
+
+// fetch reads a group into g.
+func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) error {
+	stream, err := u.s.request(ctx, lite.StreamFetch, core.ClassFetch, func(b []byte) []byte {
+		m := lite.Fetch{Broadcast: u.broadcast(key), Track: key.Name, Priority: priority, Group: g.Sequence(), FrameStart: frame}
+		return m.Append(b, u.s.v)
+	})
+	if err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() {
+		stream.Reset(core.StreamCancelled)
+		stream.Stop(core.StreamCancelled)
+	})()
+	u.s.peer.Counters.Ingress.Fetches.Add(1)
+	in := u.s.newIngest(stream)
+	in.watchdog = u.watchdog
+	defer in.Release()
+	if err = in.first(); err == nil {
+		err = in.frames(g, u.s.v)
+	}
+	if err == nil {
+		stream.Close()
+		return nil
+	}
+	stream.Reset(core.StreamCancelled)
+	stream.Stop(core.StreamCancelled)
+	if ctx.Err() != nil {
+		err = moq.ErrCancelled
+	}
+	return err
+}
+
+// answers reports whether the peer answered a request that ended with err, which can be nil. A
+// timeout at another relay is not an answer.
+func answers(err error) bool {
+	var reset *core.StreamError
+	if err == nil || err == io.EOF {
+		return true
+	}
+	return errors.As(err, &reset) && reset.Remote && reset.Code != core.StreamControlTimeout && reset.Code != core.StreamSessionClosed
+}

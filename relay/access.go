@@ -1,0 +1,74 @@
+package relay
+
+import (
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// access turns a grant into what a session may do, and its limits.
+func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
+	a := session.Access{
+		Origin: r.origin, Root: g.Root,
+		Publish: g.Publish.Match, Subscribe: g.Subscribe.Match,
+		NoPublish:   len(g.Publish) == 0 || setup.Role == lite.RoleSubscriber,
+		NoSubscribe: len(g.Subscribe) == 0 || setup.Role == lite.RolePublisher,
+		Peer:        g.Peer,
+		Counters:    &r.sessions.Tiers.Get(g.Tier).Counters, Subscriptions: &r.sessions.Subscriptions,
+	}
+	if g.Lease.Renews() { // the rights may grow, also in a direction in which there are none yet
+		a.Publish, a.Subscribe, a.Widened = g.Lease.MayPublish, g.Lease.MaySubscribe, g.Lease.Widened
+		a.NoPublish, a.NoSubscribe = setup.Role == lite.RoleSubscriber, setup.Role == lite.RolePublisher
+	}
+	if g.Peer {
+		a.Limits, a.Subscriptions = new(peerLimits(r.cfg.Load())), nil
+	} else if isRelay(g, setup) {
+		a.Limits = new(clientLimits(r.cfg.Load()))
+		a.Limits.Announcements = peerAnnouncements
+	}
+	return a
+}
+
+// clientLimits returns the configured limits of a client. Zero is "none" in the configuration and
+// "default" in session.Limits, so "none" becomes a number out of reach.
+func clientLimits(c *conf.Relay) session.Limits {
+	orHuge := func(n uint64) int {
+		if n == 0 {
+			return 1 << 30
+		}
+		return int(min(n, 1<<30))
+	}
+	return session.Limits{
+		Subscriptions: orHuge(c.Limits.SubscriptionsPerSession),
+		Announcements: orHuge(c.Limits.AnnouncementsPerSession),
+		OpenGroups:    orHuge(c.Limits.OpenGroupsPerSubscription),
+		QueueBytes:    int(c.Limits.QueuePerSession),
+		Bandwidth:     int64(c.Limits.BandwidthPerSession),
+		MaxHops:       c.Cluster.MaxHops,
+	}
+}
+
+// Limits of a peer. It pulls for all of its clients, so the limits of one client do not fit; these
+// only keep a faulty relay from taking others down.
+const (
+	peerSubscriptions = 100_000
+	peerAnnouncements = 1_000_000
+	peerOpening       = 10_000 // requests being opened: after a failover all come at once
+)
+
+// isRelay guesses whether a client is a relay that came with an ordinary token: it has a hop id, and may do
+// everything below the root that it dialled.
+func isRelay(g auth.Grant, setup lite.Setup) bool {
+	all := token.Patterns{token.Everything}
+	return !g.Peer && !g.Public && setup.Hop != 0 && g.Publish.Covers(all) && g.Subscribe.Covers(all)
+}
+
+func peerLimits(c *conf.Relay) session.Limits {
+	l := clientLimits(c)
+	l.Subscriptions, l.Requests = peerSubscriptions, peerSubscriptions
+	l.Announcements, l.Bandwidth = peerAnnouncements, 0
+	l.Opening = peerOpening
+	return l
+}

@@ -1,0 +1,108 @@
+package auth
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// keyDir is a directory with a file {kid}.jwk for each key. Removing a file revokes its key.
+type keyDir struct {
+	dir string
+	log *slog.Logger
+
+	mu    sync.Mutex // guards files
+	files map[string]keyFile
+}
+
+// maxKeyFiles bounds the cached files of a directory. Only files that exist count.
+const maxKeyFiles = 1024
+
+func openKeyDir(dir string, log *slog.Logger) (*keyDir, error) {
+	if info, err := os.Stat(dir); err != nil {
+		return nil, fmt.Errorf("open key directory: %w", err)
+	} else if !info.IsDir() {
+		return nil, fmt.Errorf("open key directory: %s is not a directory", dir)
+	}
+	return &keyDir{dir: dir, log: log, files: make(map[string]keyFile)}, nil
+}
+
+func (d *keyDir) get(ctx context.Context, _ time.Time, kid string) (*token.KeySet, error) {
+	if !token.ValidKeyID(kid) { // it becomes a file name
+		return nil, unknownKey("", "a token for a key directory must name its key")
+	}
+	f, err := d.file(kid)
+	if err != nil {
+		return nil, err
+	}
+	set, err := f.Current(ctx)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		d.forget(kid)
+		return nil, unknownKey(kid, "no such file")
+	case set == nil:
+		d.forget(kid)
+		return nil, err
+	}
+	return set, nil
+}
+
+func (d *keyDir) file(kid string) (f keyFile, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if f, ok := d.files[kid]; ok {
+		return f, nil
+	}
+	if f, err = newKeyFile(filepath.Join(d.dir, kid+".jwk"), d.log); err != nil {
+		return f, err
+	}
+	if len(d.files) >= maxKeyFiles {
+		clear(d.files)
+	}
+	d.files[kid] = f
+	return f, nil
+}
+
+func (d *keyDir) forget(kid string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.files, kid)
+}
+
+// keyFile is a local key file, checked for each connection. If it becomes unreadable, the last valid keys stay in use.
+type keyFile struct {
+	*source.Source[*token.KeySet]
+}
+
+func newKeyFile(path string, log *slog.Logger) (keyFile, error) {
+	s, err := source.New(source.Config[*token.KeySet]{
+		Locations: []string{path}, MaxBytes: token.MaxKeyBytes, Parse: source.One(token.ParseKeySet),
+		Log: log, Lines: source.Lines{Reloaded: "keys changed", Unreadable: notRead, Refused: notRead},
+	})
+	return keyFile{s}, err
+}
+
+func openKeyFile(path string, log *slog.Logger) (keyFile, error) {
+	f, err := newKeyFile(path, log)
+	if err == nil {
+		err = f.Load(context.Background()) // only a file is read
+	}
+	return f, err
+}
+
+func (f keyFile) get(ctx context.Context, _ time.Time, _ string) (*token.KeySet, error) {
+	set, err := f.Current(ctx)
+	if set != nil {
+		return set, nil
+	}
+	return nil, err
+}

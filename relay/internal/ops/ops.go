@@ -1,0 +1,72 @@
+// Package ops is what the operator of a relay sees: metrics, sessions, links and routes on the
+// internal listener, the state that the agent reads at the admin port, and warnings about
+// certificates that expire.
+package ops
+
+import (
+	"encoding/json"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/pprof"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/moqmesh/moqmesh/cluster"
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/listener"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// Relay gives access to the parts of a relay that are shown. It is an [admin.Relay].
+type Relay struct {
+	Config     func() *conf.Relay // in force
+	Log        *slog.Logger
+	Started    time.Time
+	Draining   func() bool
+	Sessions   *sessions.Table
+	SessionLog *sessionlog.Writer // nil = none
+	Origin     *moq.Origin
+	Cluster    *cluster.Cluster
+	Links      *cluster.Counters
+	ScopeFile  func() *token.ScopeFile    // returns nil without one
+	Addrs      func() map[string]net.Addr // of the listeners, by name
+	Listeners  func() []*listener.Listener
+
+	Certs, WebCerts, AdminCerts *certs.Store // of the listeners for QUIC, HTTPS and the admin port; nil = none
+	Dials                       *certs.Client
+	Tally                       *auth.Tally // of the service at auth.url
+}
+
+// Handle registers the pages of the internal listener.
+func (r *Relay) Handle(mux *http.ServeMux) {
+	reg := prometheus.NewRegistry()
+	reg.MustRegister(collector{r}, linkCollector{r, newLinkTotals()}, collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{}))
+	mux.HandleFunc("GET /nodes", r.serveNodes)
+	mux.HandleFunc("GET /routes", r.serveRoutes)
+	mux.HandleFunc("GET /sessions", r.serveSessions)
+	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
+	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
+	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
+	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
+	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+}
+
+// writeWait is how long a client may take to read an answer.
+const writeWait = 30 * time.Second
+
+func writeJSON(w http.ResponseWriter, v any) {
+	http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeWait))
+	w.Header().Set("Content-Type", "application/json")
+	json.NewEncoder(w).Encode(v)
+}

@@ -1,0 +1,66 @@
+package sessions
+
+import (
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+// Pending bounds sessions or requests that wait: each holds 20 to 60 kB of memory.
+type Pending struct {
+	mu     sync.Mutex // guards what follows
+	most   int        // in all
+	each   int        // from one address
+	all    int
+	byAddr map[netip.Addr]int
+}
+
+func newPending() *Pending {
+	return &Pending{most: 4096, each: 1024, byAddr: make(map[netip.Addr]int)}
+}
+
+// SetEach sets the bound for one address.
+func (p *Pending) SetEach(n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.each = n
+}
+
+// Taken returns how many are waiting.
+func (p *Pending) Taken() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.all
+}
+
+// Begin counts one from an address until leave is called. ok is false if there are too many.
+func (p *Pending) Begin(from netip.Addr) (leave func(), ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.all >= p.most || p.byAddr[from] >= p.each {
+		return nil, false
+	}
+	p.all++
+	p.byAddr[from]++
+	return sync.OnceFunc(func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.all--
+		decrease(p.byAddr, from)
+	}), true
+}
+
+// AdmitFetch admits an HTTP request that reads a group, or returns why not. A full relay serves
+// only viewers that have a place. Call found when the group is there.
+func (t *Table) AdmitFetch(g auth.Grant, from netip.Addr) (found func(), reason string) {
+	if !g.Peer && !t.gate.admits(time.Now(), viewerOf(g, from)) {
+		return nil, refusedFull
+	}
+	found, ok := t.Fetches.Begin(from)
+	if !ok {
+		return nil, refusedFetches
+	}
+	return found, ""
+}

@@ -1,0 +1,99 @@
+package sessions
+
+import (
+	"errors"
+	"log/slog"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/admission"
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
+)
+
+// Session is a connection that was admitted. Its exported fields do not change.
+type Session struct {
+	ID      uint64
+	Conn    session.Conn
+	Request auth.Request // as known before SETUP
+	Started time.Time
+	Log     *slog.Logger
+
+	table  *Table
+	ready  func()           // ends its count among Table.Setups
+	viewer admission.Viewer // who asks for a place; set by Seat
+
+	status atomic.Pointer[Status]
+}
+
+// Status is what is known of a session by now. It is not changed.
+type Status struct {
+	Kind   sessionlog.Kind // what it counts as; "" until it is authorised
+	Engine session.Engine  // nil until it has a place, as all that follows
+	Grant  auth.Grant
+	Role   lite.Role // as the client declared it
+}
+
+// Status returns what is known now.
+func (s *Session) Status() *Status { return s.status.Load() }
+
+// is sets what the session counts as.
+func (s *Session) is(kind sessionlog.Kind) {
+	next := *s.Status()
+	next.Kind = kind
+	s.status.Store(&next)
+}
+
+// From returns the remote address, or the transport of a Unix socket.
+func (s *Session) From() string {
+	if !s.Request.Remote.IsValid() { // over a Unix socket
+		return s.Request.Transport
+	}
+	return s.Request.Remote.String()
+}
+
+// End removes the session and gives back its place.
+func (s *Session) End() {
+	s.table.gate.leave(time.Now(), s.viewer, s.ID)
+	s.ready()
+	s.table.remove(s)
+}
+
+// Record returns the log record of a session that has just ended.
+func (s *Session) Record(cause error) sessionlog.Record {
+	st, now, stats := s.Status(), time.Now(), s.Conn.Stats()
+	rec := sessionlog.Record{
+		ID: s.table.run + "-" + strconv.FormatUint(s.ID, 10), At: now.UTC(), Started: s.Started.UTC(),
+		DurationSeconds: now.Sub(s.Started).Seconds(), // the monotonic clock's: At less Started may be off
+		Scope:           ScopeOf(st.Grant), TokenID: st.Grant.TokenID, Subject: st.Grant.Holder, Kind: st.Kind,
+		Transport: s.Request.Transport, Proto: st.Engine.Protocol(),
+		SentBytes: stats.BytesSent, ReceivedBytes: stats.BytesReceived, Reason: ReasonOf(cause),
+	}
+	if remote := s.Request.Remote; s.table.cfg().SessionLog.Addresses && remote.IsValid() {
+		rec.Address = remote.Addr().String()
+	}
+	return rec
+}
+
+// ScopeOf returns the account of a grant: that of the scope file, or else the first segment
+// of the path.
+func ScopeOf(g auth.Grant) string {
+	if g.Scope != "" {
+		return g.Scope
+	}
+	first, _, _ := strings.Cut(g.Root, "/")
+	return first
+}
+
+// ReasonOf names the cause of an end. A reason that the peer wrote is left out: it is free text.
+func ReasonOf(cause error) string {
+	var closed *session.CloseError
+	if errors.As(cause, &closed) && !closed.Remote && closed.Reason != "" {
+		return closed.Reason
+	}
+	return session.EndNames[session.EndOf(cause)]
+}

@@ -1,0 +1,155 @@
+package relay
+
+import (
+	"context"
+	"log/slog"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/transport"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/relay/internal/sessions"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// serveIncoming serves a raw QUIC or WebTransport connection.
+func (r *Relay) serveIncoming(ctx context.Context, in *transport.Incoming) {
+	a := sessions.Arrival{Conn: in.Conn, Listener: "quic", ALPN: in.ALPN, Request: sessions.RequestOf(in.Transport, in.Conn.RemoteAddr(), in.TLS)}
+	if in.URL != nil {
+		a.Request.Path, a.Request.Query = in.URL.Path, in.URL.RawQuery
+	}
+	r.serveSession(ctx, a)
+}
+
+// serveSession takes a connection through all steps of a session: limits, SETUP, authorisation, a
+// place, and serving until it ends.
+func (r *Relay) serveSession(ctx context.Context, a sessions.Arrival) {
+	s, ok := r.sessions.Admit(a)
+	if !ok {
+		return
+	}
+	var (
+		lease *auth.Lease
+		cause error
+	)
+	defer func() { endLease(ctx, s, lease, cause) }() // last: it may wait for the service
+	defer s.End()
+	e, err := r.handshake(ctx, a, s.Log)
+	if err != nil {
+		r.sessions.Refusals.Add(sessions.RefusedSetup)
+		s.Log.Debug("handshake", "err", err)
+		return
+	}
+	grant, setup, err := r.sessionGrant(ctx, a, e)
+	if err != nil {
+		s.Deny(e, err)
+		return
+	}
+	lease = grant.Lease
+	if s.Seat(ctx, e, grant, setup.Role) {
+		cause = r.runSession(ctx, s, e, grant, setup)
+	}
+}
+
+func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Logger) (session.Engine, error) {
+	if d := r.cfg.Load().Listen.Timeout; d > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, d)
+		defer cancel()
+	}
+	setup := lite.Setup{Hop: r.origin.ID()}
+	if a.Request.Transport != "websocket" {
+		setup.Probe = lite.ProbeReport
+	}
+	return session.Open(ctx, a.Conn, a.ALPN, r.versions, session.Config{
+		Server: true, Located: a.Request.Transport == "webtransport", Setup: setup,
+		Limits: clientLimits(r.cfg.Load()), Log: log, Counters: &r.sessions.Tiers.Get("").Counters,
+	})
+}
+
+// sessionGrant gets the grant of a session. A WebSocket keeps that from before its upgrade, unless its
+// SETUP brings a path, a role or a token.
+func (r *Relay) sessionGrant(ctx context.Context, a sessions.Arrival, e session.Engine) (g auth.Grant, setup lite.Setup, err error) {
+	setup, err = e.PeerSetup(ctx)
+	if err != nil {
+		return g, setup, err
+	}
+	if a.Grant != nil && setup.Path == "" && setup.Role == lite.RoleBoth && e.Token() == "" {
+		return *a.Grant, setup, nil
+	}
+	if a.Grant != nil {
+		a.Grant.Lease.End(ctx, "dropped", 0, 0)
+	}
+	if setup.Path != "" { // it wins over the URL
+		path, query, _ := strings.Cut(setup.Path, "?")
+		if p, err := url.PathUnescape(path); err == nil {
+			path = p
+		}
+		a.Request.Path = path
+		if query != "" {
+			a.Request.Query = query
+		}
+	}
+	if query := withToken(a.Request.Query, e.Token()); query != a.Request.Query {
+		a.Request.Query, a.Request.Token = query, e.Token()
+	}
+	a.Request.ALPN, a.Request.Local = a.ALPN, sessions.AddrPort(a.Conn.LocalAddr())
+	switch setup.Role {
+	case lite.RolePublisher:
+		a.Request.Role = auth.Publisher
+	case lite.RoleSubscriber:
+		a.Request.Role = auth.Subscriber
+	}
+	g, err = r.authorize(ctx, a.Request)
+	return g, setup, err
+}
+
+// withToken adds a token to a query without one.
+func withToken(query, token string) string {
+	if q, err := url.ParseQuery(query); token != "" && err == nil && !q.Has("jwt") {
+		q.Set("jwt", token)
+		return q.Encode()
+	}
+	return query
+}
+
+// runSession serves a session until it ends or its grant does, and returns why it ended.
+func (r *Relay) runSession(ctx context.Context, s *sessions.Session, e session.Engine, g auth.Grant, setup lite.Setup) error {
+	if r.draining.Load() {
+		r.goaway(ctx, e)
+	}
+	if g.Lease != nil {
+		defer keepLease(ctx, s, e, g.Lease)()
+	} else if !g.Expires.IsZero() {
+		timer := time.AfterFunc(time.Until(g.Expires), func() {
+			s.Log.Info("credential expired, closing session")
+			e.Close(session.CodeUnauthorized, "expired")
+		})
+		defer timer.Stop()
+	}
+	s.Log.Info("session accepted", "transport", s.Request.Transport, "proto", e.Protocol(),
+		"tier", g.Tier, "root", g.Root, "subject", g.Subject)
+	if r.scopes.closed(g.Scope, g.TokenID) { // since it was authorised
+		e.Close(session.CodeUnauthorized, string(token.Closed))
+	}
+	leave, err := r.joinCluster(s, e, g, setup)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	access := r.access(g, setup)
+	if s.Status().Kind == sessionlog.Publisher && g.Public && !access.NoSubscribe {
+		defer s.EndIdle(e)()
+		access.Reads = s.Reads(e)
+	}
+	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, setup.Hop))
+	if r.sessionLog != nil {
+		r.sessionLog.Add(s.Record(err))
+	}
+	s.Log.Info("connection closed", "err", err, "dur", time.Since(s.Started).Round(time.Millisecond))
+	return err
+}

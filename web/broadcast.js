@@ -1,0 +1,210 @@
+// What a page publishes. A session passes on what its relay asks for:
+//
+//   const broadcast = new Broadcast("room/alice");
+//   const track = broadcast.track("data", { timescale: 1000 });
+//   const session = await connect("https://relay.example/", { publish: broadcast });
+//   const group = track.group();
+//   group.write(1000, new Uint8Array([1, 2, 3]));
+//   group.close();
+//
+// One broadcast can be served by several sessions: relays see that it is the same, and viewers go on.
+
+import { Reader, Writer } from "./bytes.js";
+import { refuse, Served } from "./publish/served.js";
+
+/** How many groups a track keeps for a relay that comes later, or comes back. */
+const KEPT = 2;
+
+/** How long the end waits until relays have everything, in milliseconds. */
+const FAREWELL = 1000;
+
+// Requests of moq-lite (section 4), and the code for what is not there (section 13).
+const ANNOUNCE = 1, SUBSCRIBE = 2, FETCH = 3, TRACK = 6, NOT_FOUND = 0x33;
+
+/** Tells those who wait that something has changed. */
+export class Bell {
+  #ring = () => {};
+  /** Resolves at the next change. */
+  next = /** @type {Promise<void>} */ (Promise.resolve());
+
+  constructor() {
+    this.ring();
+  }
+
+  ring() {
+    const ring = this.#ring;
+    this.next = new Promise((resolve) => { this.#ring = resolve; });
+    ring();
+  }
+}
+
+export class Broadcast {
+  /** By which relays know the publisher, whichever way it comes. */
+  hop = 1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1));
+  #tracks = /** @type {Map<string, TrackWriter>} */ (new Map());
+  #over = new AbortController();
+  #work = /** @type {Set<Promise<void>>} */ (new Set());
+  #asked = /** @type {WeakMap<object, () => void>} */ (new WeakMap()); // by transport
+
+  /** @param {string} name relative to the path of the session's URL */
+  constructor(name) {
+    this.name = name.split("/").filter((part) => part).join("/");
+  }
+
+  /** Adds a track. @param {string} name
+   * @param {{ timescale: number, priority?: number, maxAge?: number }} info timescale: units of timestamps in a second;
+   *   priority: 0 to 255, higher is more urgent; maxAge: for how long relays keep a group, in milliseconds */
+  track(name, { timescale, priority = 128, maxAge = 30_000 }) {
+    const track = new TrackWriter({ timescale, priority, maxAge });
+    this.#tracks.set(name, track);
+    return track;
+  }
+
+  /** Ends all tracks and withdraws the broadcast. Resolves when its relays know, or do not listen. */
+  async close() {
+    for (const track of this.#tracks.values()) track.close();
+    const late = new Promise((wake) => { setTimeout(wake, FAREWELL); });
+    const served = [...this.#work];
+    this.#over.abort();
+    await Promise.race([Promise.all(served), late]);
+  }
+
+  /** Resolves at the next request over a transport. A relay sends its first when it has accepted the session.
+   * @param {object} transport @returns {Promise<void>} */
+  asked(transport) {
+    return new Promise((resolve) => { this.#asked.set(transport, resolve); });
+  }
+
+  /** For a session: answers what its relay asks. @param {number} type of the stream @param {Reader} reader
+   * @param {WritableStream<Uint8Array>} writable @param {Pick<WebTransport, "createUnidirectionalStream">} transport */
+  async serve(type, reader, writable, transport) {
+    this.#asked.get(transport)?.();
+    const work = this.#answer(type, reader, writable, transport).catch(() => refuse(writable));
+    this.#work.add(work);
+    await work;
+    this.#work.delete(work);
+  }
+
+  async #answer(type, reader, writable, transport) {
+    if (type === ANNOUNCE) return this.#announce(reader, writable);
+    if (![SUBSCRIBE, FETCH, TRACK].includes(type)) return refuse(writable);
+    const request = await reader.message(), id = type === SUBSCRIBE ? request.varint() : 0;
+    const track = request.string() === this.name && this.#tracks.get(request.string());
+    if (!track) return refuse(writable, NOT_FOUND);
+    if (type === SUBSCRIBE) return new Served(track, id, transport).run(request, reader, writable);
+    if (type === TRACK) {
+      const { timescale, priority, maxAge } = track.info, writer = writable.getWriter();
+      await writer.write(new Writer().message((m) => m.u8(priority).u8(0).varint(maxAge).varint(timescale)).done());
+      return writer.close();
+    }
+    request.u8(); // priority
+    const sequence = request.varint(), group = track.groups.find((g) => g.sequence === sequence);
+    if (!group) return refuse(writable, NOT_FOUND);
+    const writer = writable.getWriter();
+    await group.copy(writer);
+    return writer.close();
+  }
+
+  /** Announces the broadcast until it ends, or the relay asks no more. */
+  async #announce(reader, writable) {
+    const prefix = (await reader.message()).string(), writer = writable.getWriter(), { signal } = this.#over;
+    const inside = prefix === "" || this.name === prefix || this.name.startsWith(`${prefix}/`);
+    const suffix = this.name.slice(prefix.length).replace(/^\//, ""), live = inside && !signal.aborted;
+    await writer.write(new Writer().message((m) => m.varint(this.hop).varint(live ? 1 : 0)).done());
+    const say = (/** @type {number} */ status) => writer.write(new Writer().message((m) => m.u8(status).string(suffix).varint(0)).done());
+    if (live) await say(1);
+    const ended = new Promise((end) => { signal.addEventListener("abort", () => end(true)); });
+    if (await Promise.race([ended, reader.more().catch(() => false)]) && live) await say(0);
+    await writer.close();
+  }
+}
+
+/** A track that is published. Groups are written in order. */
+export class TrackWriter {
+  /** The newest, which relays can still ask for. */
+  groups = /** @type {GroupWriter[]} */ ([]);
+  over = false;
+  /** Rings with each group, frame and end. */
+  bell = new Bell();
+  #next = 0;
+
+  /** @param {{ timescale: number, priority: number, maxAge: number }} info */
+  constructor(info) {
+    this.info = info;
+  }
+
+  /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
+  group(sequence = this.#next) {
+    if (sequence < this.#next) throw new Error(`group ${sequence} comes after ${this.#next - 1}`);
+    const before = this.groups.at(-1), group = new GroupWriter(sequence, this.bell);
+    if (before) {
+      before.close();
+      before.after = group;
+    }
+    this.#next = sequence + 1;
+    this.groups = [...this.groups, group].slice(-KEPT);
+    this.bell.ring();
+    return group;
+  }
+
+  /** The sequence of the next group. */
+  get next() {
+    return this.#next;
+  }
+
+  /** No group follows. */
+  close() {
+    this.groups.at(-1)?.close();
+    this.over = true;
+    this.bell.ring();
+  }
+}
+
+/** A run of frames. */
+export class GroupWriter {
+  frames = /** @type {import("./moq.js").Frame[]} */ ([]);
+  over = false;
+  /** The group that came next. */
+  after = /** @type {GroupWriter | null} */ (null);
+  #bell;
+
+  /** @param {number} sequence @param {Bell} bell of its track */
+  constructor(sequence, bell) {
+    this.sequence = sequence;
+    this.#bell = bell;
+  }
+
+  /** @param {number} timestamp in units of the track's timescale @param {Uint8Array} payload that nobody changes any more */
+  write(timestamp, payload) {
+    if (this.over) throw new Error(`group ${this.sequence} is closed`);
+    this.frames.push({ timestamp, payload });
+    this.#bell.ring();
+  }
+
+  /** No frame follows. */
+  close() {
+    if (this.over) return;
+    this.over = true;
+    this.#bell.ring();
+  }
+
+  /** Writes all frames as they come. @param {WritableStreamDefaultWriter<Uint8Array>} writer
+   * @param {AbortSignal} [signal] ends it early */
+  async copy(writer, signal) {
+    let last = 0;
+    for (let i = 0; !signal?.aborted; ) {
+      const frame = this.frames[i], { next } = this.#bell;
+      if (frame) {
+        const delta = frame.timestamp - last;
+        await writer.write(new Writer().varint(delta < 0 ? -2 * delta - 1 : 2 * delta).varint(frame.payload.length).done());
+        await writer.write(frame.payload);
+        last = frame.timestamp;
+        i++;
+      } else if (this.over) {
+        return;
+      } else {
+        await next;
+      }
+    }
+  }
+}

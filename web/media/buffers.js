@@ -1,0 +1,168 @@
+// Plays by Media Source Extensions, where there is no WebCodecs: older browsers, and pages that came over plain HTTP.
+
+/** Seconds behind the newest frame: where it plays, from where on it hurries, and from where on it jumps. */
+const BEHIND = 0.4, HURRY = 0.8, JUMP = 1.5;
+
+/** Seconds of what was played that are kept. */
+const KEPT = 10;
+
+/** Fragments that wait for the browser to take them: ten seconds of 60 pictures. */
+const MOST = 600;
+
+/** @typedef {{ buffer: SourceBuffer, queue: BufferSource[], codec: string, init?: BufferSource, stale?: boolean, waits?: boolean }} Track
+ *   waits: for a key frame */
+
+const Source = globalThis.ManagedMediaSource ?? globalThis.MediaSource;
+
+/** Whether the browser has what it takes. */
+export const works = Source !== undefined;
+
+export class Buffers {
+  #video;
+  #source = new Source();
+  #open;
+  #tracks = /** @type {Map<string, Track>} */ (new Map()); // by kind
+  #timer;
+  #shown;
+  #failed;
+  #over = false;
+
+  /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void }} screen */
+  constructor({ video, shown, failed }) {
+    this.#video = video;
+    this.#shown = shown;
+    this.#failed = failed;
+    video.disableRemotePlayback = true; // ManagedMediaSource wants that
+    video.src = URL.createObjectURL(this.#source);
+    this.#open = new Promise((open) => { this.#source.addEventListener("sourceopen", open, { once: true }); });
+    this.#timer = setInterval(() => this.#steer(), 100);
+    this.#watch();
+  }
+
+  get position() {
+    return this.#video.currentTime * 1000;
+  }
+
+  get behind() {
+    const { buffered, currentTime } = this.#video;
+    return buffered.length > 0 ? Math.max(0, buffered.end(buffered.length - 1) - currentTime) * 1000 : 0;
+  }
+
+  get audible() {
+    return !this.#video.muted;
+  }
+
+  /** @param {number} volume */
+  set volume(volume) {
+    this.#video.volume = volume;
+    this.#video.muted = volume === 0;
+  }
+
+  /** @param {import("./catalog.js").Rendition} rendition */
+  async begin({ kind, codec, container, init }) {
+    await this.#open;
+    const type = `${kind}/mp4; codecs="${codec}"`;
+    if (container !== "cmaf" || !Source.isTypeSupported(type)) throw new Error(`this browser does not play ${codec} from here`);
+    let track = this.#tracks.get(kind);
+    if (!track) {
+      track = { buffer: this.#source.addSourceBuffer(type), queue: [], codec };
+      this.#tracks.set(kind, track);
+      track.buffer.addEventListener("updateend", () => this.#feed(track));
+      track.buffer.addEventListener("error", () => this.#failed(new Error(`${codec} cannot be played`)));
+    } else if (track.codec !== codec) {
+      track.buffer.changeType(type);
+      track.codec = codec;
+    }
+    track.queue.push(track.init = init);
+    this.#feed(track);
+  }
+
+  open(_rendition, payload, first) {
+    return { payload, first };
+  }
+
+  /** Another rendition writes over the one before. */
+  needs() {
+    return false;
+  }
+
+  /** The distance to the newest frame is fixed here. */
+  forget() {}
+
+  /** What comes late is no harm here: it leaves a gap that is jumped over. */
+  due() {
+    return true;
+  }
+
+  /** @param {import("./catalog.js").Rendition} rendition
+   * @param {{ payload: Uint8Array, first: boolean }} fragment first: of its group, where decoding can begin */
+  put(rendition, { payload, first }) {
+    const track = this.#tracks.get(rendition.kind);
+    if (track.queue.length >= MOST) {
+      track.queue = track.queue.filter((waiting) => waiting === track.init);
+      track.waits = true;
+    }
+    if (track.waits && !first) return;
+    track.waits = false;
+    track.queue.push(payload);
+    this.#feed(track);
+  }
+
+  #feed(track) {
+    const { buffer, queue } = track;
+    if (buffer.updating || this.#source.readyState !== "open") return;
+    if (track.stale) {
+      track.stale = false;
+      return buffer.remove(0, Infinity);
+    }
+    if (queue.length === 0) return;
+    try {
+      buffer.appendBuffer(queue[0]);
+      queue.shift();
+    } catch (err) {
+      if (err.name !== "QuotaExceededError") return this.#failed(err);
+      buffer.remove(0, Math.max(0.1, this.#video.currentTime - 1));
+    }
+  }
+
+  /** Tells of each picture; where the browser does not say, of the time that is on. */
+  #watch() {
+    this.#video.requestVideoFrameCallback?.((_, { mediaTime }) => {
+      if (this.#over) return;
+      this.#shown(mediaTime * 1000);
+      this.#watch();
+    });
+  }
+
+  #steer() {
+    const video = this.#video, { buffered } = video;
+    if (buffered.length === 0) return;
+    const end = buffered.end(buffered.length - 1), start = buffered.start(buffered.length - 1);
+    const behind = end - video.currentTime;
+    if (behind > JUMP || behind < 0 || video.currentTime < start) video.currentTime = Math.max(start, end - BEHIND);
+    video.playbackRate = behind > HURRY ? 1.1 : 1;
+    if (video.paused) video.play().catch(() => { video.muted = true; }); // browsers want a click before sound
+    if (!video.requestVideoFrameCallback) this.#shown(video.currentTime * 1000);
+    for (const { buffer } of this.#tracks.values()) {
+      if (!buffer.updating && buffer.buffered.length > 0 && buffer.buffered.start(0) < video.currentTime - 2 * KEPT) {
+        buffer.remove(0, video.currentTime - KEPT);
+      }
+    }
+  }
+
+  /** Another publisher, whose times begin anew. */
+  restart() {
+    for (const track of this.#tracks.values()) {
+      track.queue = [];
+      track.stale = true;
+      this.#feed(track);
+    }
+  }
+
+  close() {
+    this.#over = true;
+    clearInterval(this.#timer);
+    this.#video.removeAttribute("src");
+    this.#video.load();
+  }
+}

@@ -1,0 +1,104 @@
+// Catalogs in the format of hang: which pictures and sounds a broadcast has.
+
+/** One quality of the pictures or the sound.
+ * @typedef {object} Rendition
+ * @property {string} name of its track
+ * @property {"video" | "audio"} kind
+ * @property {string} codec
+ * @property {Uint8Array} [description] for the decoder
+ * @property {"cmaf" | "legacy"} container
+ * @property {Uint8Array} [init] head of the MP4, with cmaf
+ * @property {number} timescale units of its times in a second
+ * @property {number} height of a picture; 0 = unknown
+ * @property {number} width
+ * @property {number} sampleRate
+ * @property {number} channels
+ * @property {number} hold milliseconds that a player has to buffer at least
+ * @property {string} label */
+
+/** Renditions of a kind that are read, as many as other players take, and the longest hold, in milliseconds. */
+const MOST = 64, LONGEST = 10_000;
+
+/** What can be played of a catalog, the best pictures first.
+ * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null }} wall: the time of
+ *   timestamp 0, in milliseconds since 1970 */
+export function read(catalog) {
+  const video = list("video", catalog.video), audio = list("audio", catalog.audio);
+  video.sort((a, b) => b.height - a.height);
+  const { wall, timescale } = catalog.clock ?? {}, zero = Date.UTC(2020, 0, 1) + (wall / timescale) * 1000;
+  return { video, audio, wall: Number.isFinite(zero) ? zero : null };
+}
+
+/** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
+export function alike(a, b) {
+  return a.name === b.name && a.codec === b.codec && a.container === b.container && same(a.description, b.description) && same(a.init, b.init);
+}
+
+/** @param {Uint8Array} [a] @param {Uint8Array} [b] */
+function same(a = new Uint8Array(), b = new Uint8Array()) {
+  return a.length === b.length && a.every((byte, i) => byte === b[i]);
+}
+
+/** @param {"video" | "audio"} kind @param {any} section @returns {Rendition[]} */
+function list(kind, section) {
+  return Object.entries(section?.renditions ?? {}).slice(0, MOST).flatMap(([name, r]) => {
+    try {
+      return [rendition(kind, name, r)];
+    } catch (err) {
+      console.warn(`track "${name}" is left out:`, err.message);
+      return [];
+    }
+  });
+}
+
+/** @param {"video" | "audio"} kind @param {string} name @param {any} r @returns {Rendition} */
+function rendition(kind, name, r) {
+  const { kind: container = "legacy", init } = r.container ?? {};
+  if (typeof r.codec !== "string") throw new Error("no codec");
+  if (container !== "cmaf" && container !== "legacy") throw new Error(`unknown container ${container}`);
+  const head = container === "cmaf" ? Uint8Array.from(atob(init), (c) => c.charCodeAt(0)) : undefined;
+  const timescale = head ? timescaleOf(head) : 1e6;
+  if (timescale === 0) throw new Error("no time scale");
+  return {
+    name, kind, codec: r.codec, description: r.description ? bytesOf(r.description) : undefined, container, init: head, timescale,
+    width: number(r.codedWidth), height: number(r.codedHeight), sampleRate: number(r.sampleRate), channels: number(r.numberOfChannels),
+    hold: Math.min(number(r.jitter) + number(r.delay), LONGEST), label: String(r.label ?? ""),
+  };
+}
+
+/** @param {any} value 0 = unknown */
+function number(value) {
+  return Number.isFinite(value) && value > 0 ? value : 0;
+}
+
+/** @param {string} hex */
+function bytesOf(hex) {
+  return Uint8Array.from(hex.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+}
+
+/** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
+export function* boxes(bytes) {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  for (let at = 0; at + 8 <= bytes.length;) {
+    const size = view.getUint32(at);
+    if (size < 8 || at + size > bytes.length) return;
+    yield [String.fromCharCode(...bytes.subarray(at + 4, at + 8)), bytes.subarray(at + 8, at + size)];
+    at += size;
+  }
+}
+
+/** What is in the box at the end of a path; throws where there is none. @param {Uint8Array} bytes @param {string[]} path */
+export function inside(bytes, ...path) {
+  for (const name of path) {
+    const found = [...boxes(bytes)].find(([n]) => n === name);
+    if (!found) throw new Error(`MP4 without ${name}`);
+    bytes = found[1];
+  }
+  return bytes;
+}
+
+/** @param {Uint8Array} init */
+function timescaleOf(init) {
+  const mdhd = inside(init, "moov", "trak", "mdia", "mdhd"), view = new DataView(mdhd.buffer, mdhd.byteOffset);
+  return view.getUint32(mdhd[0] === 1 ? 20 : 12); // its version decides how long the times before are
+}

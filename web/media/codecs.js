@@ -1,0 +1,97 @@
+// Plays by WebCodecs: pictures on a canvas, sound in a worklet, both by one clock.
+
+import { Pace } from "./pace.js";
+import { Picture } from "./picture.js";
+import { samplesOf } from "./samples.js";
+import { Sound } from "./sound.js";
+
+/** Whether the browser has what it takes. Over plain HTTP it has not. */
+export const works = "VideoDecoder" in globalThis && "AudioDecoder" in globalThis && "AudioWorkletNode" in globalThis;
+
+export class Codecs {
+  #pace = new Pace();
+  #picture;
+  #sound;
+  #timer;
+  /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void }} screen */
+  constructor({ canvas, shown, sounds, failed }) {
+    const decoded = (/** @type {string} */ kind) => (/** @type {number} */ pts) => this.#pace.decoded(performance.now(), pts, kind);
+    this.#sound = new Sound(sounds, decoded("sound"));
+    this.#picture = new Picture(canvas, () => this.position, shown, failed, decoded("picture"));
+    this.#timer = setInterval(() => {
+      const live = this.#pace.position(performance.now());
+      if (live !== null) this.#sound.follow(live);
+    }, 100);
+  }
+
+  /** The timestamp that is on, in milliseconds; null: nothing is. Pictures keep to the sound, which cannot jump unheard. */
+  get position() {
+    const live = this.#pace.position(performance.now()), heard = this.#sound.position;
+    return live !== null && heard !== null && Math.abs(heard - live) < 500 ? heard : live;
+  }
+
+  /** How far behind the newest frame we play, in milliseconds. */
+  get behind() {
+    return this.#pace.target(performance.now());
+  }
+
+  /** Whether the page may sound. */
+  get audible() {
+    return this.#sound.allowed;
+  }
+
+  /** @param {number} volume 0 to 1 */
+  set volume(volume) {
+    this.#sound.volume = volume;
+  }
+
+  /** @param {import("./catalog.js").Rendition} rendition */
+  async begin(rendition) {
+    this.#pace.hold = Math.max(this.#pace.hold, rendition.hold);
+    await (rendition.kind === "video" ? this.#picture : this.#sound).begin(rendition);
+  }
+
+  /** Takes a frame as it comes, to learn of the way. @param {import("./catalog.js").Rendition} rendition @param {Uint8Array} payload
+   * @param {boolean} first @param {unknown} way the subscription that brought it */
+  open(rendition, payload, first, way) {
+    const samples = samplesOf(rendition, payload, first);
+    if (samples.length > 0) this.#pace.came(performance.now(), samples[0].pts / 1000, way);
+    return samples;
+  }
+
+  /** Whether samples have to be shown by now. @param {import("./samples.js").Sample[]} samples */
+  due([sample]) {
+    const { position } = this;
+    return sample !== undefined && position !== null && sample.pts / 1000 <= position;
+  }
+
+  /** Takes frames in order. @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample[]} samples */
+  put(rendition, samples) {
+    for (const sample of samples) {
+      if (rendition.kind === "video") this.#picture.put(rendition, sample);
+      else this.#sound.put(sample);
+    }
+  }
+
+  /** Whether a rendition that is to be replaced is still shown. @param {import("./catalog.js").Rendition} rendition */
+  needs(rendition) {
+    return this.#picture.plays(rendition);
+  }
+
+  /** Stops waiting for what a subscription brought. @param {unknown} way */
+  forget(way) {
+    this.#pace.drop(way);
+  }
+
+  /** Another publisher. */
+  restart() {
+    this.#pace.restart();
+    this.#sound.clear();
+  }
+
+  close() {
+    clearInterval(this.#timer);
+    this.#picture.close();
+    this.#sound.close();
+  }
+}

@@ -1,0 +1,228 @@
+// Plays a broadcast of pictures and sound over the sessions that a chooser hands out.
+
+import { join } from "../moq.js";
+import { alike, read } from "./catalog.js";
+import { Lag, Quality } from "./quality.js";
+import { Sequence } from "./sequence.js";
+
+/** Milliseconds: how far behind the newest a group may be, how long a track that is not there is left alone, and how often
+ * the player looks for what is late. */
+const MAX_AGE = 2000, PAUSE = 500, TICK = 100;
+
+/** What shows a broadcast: WebCodecs or Media Source Extensions.
+ * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
+
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void }} Playing */
+
+export class Film extends EventTarget {
+  #engine;
+  #link = /** @type {import("../chooser/link.js").Link | null} */ (null); // the newest
+  #session = /** @type {import("../moq.js").Session | null} */ (null);
+  #broadcast = "";
+  #catalog = /** @type {ReturnType<typeof read>} */ ({ video: [], audio: [], wall: null });
+  #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
+  #hidden = document.hidden;
+  #came = -Infinity; // when the last frame did
+  #timer;
+  quality = new Quality();
+
+  /** @param {Engine} engine */
+  constructor(engine) {
+    super();
+    this.#engine = engine;
+    this.#timer = setInterval(() => this.#look(), TICK);
+  }
+
+  /** The qualities of the picture, the best first, and the index of the one that plays. */
+  get qualities() {
+    const { video } = this.#catalog;
+    return { list: video, now: video.findIndex((r) => r.name === this.#playing.find((p) => p.rendition.kind === "video")?.rendition.name) };
+  }
+
+  /** Whether anything comes. */
+  get flows() {
+    return this.#playing.length > 0 && performance.now() - this.#came < 2000;
+  }
+
+  /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
+   * @param {number} pts in milliseconds */
+  taken(pts) {
+    return this.#catalog.wall === null ? null : this.#catalog.wall + pts;
+  }
+
+  /** Nobody looks: pictures stop, the sound goes on. @param {boolean} hidden */
+  set hidden(hidden) {
+    this.#hidden = hidden;
+    this.#choose();
+    if (this.#playing.length === 0) this.#link?.idle(); // that no frame comes is no fault of the relay
+  }
+
+  #say(type, detail) {
+    this.dispatchEvent(new CustomEvent(type, { detail }));
+  }
+
+  /** Plays for as long as the link lasts. @param {import("../chooser/link.js").Link} link @param {string} broadcast */
+  async play(link, broadcast) {
+    const session = await join(link.transport);
+    session.goingAway.then(() => link.leave());
+    this.#link = link;
+    this.#session = session;
+    this.#broadcast = broadcast;
+    for (const playing of this.#playing) this.#subscribe(playing); // again, over the new session
+    let stop = () => {};
+    link.signal.addEventListener("abort", () => stop());
+    for await (const { name, live } of session.announced(broadcast)) {
+      if (name !== "") continue;
+      stop(); // another publisher, perhaps
+      stop = live ? this.#read(link, session, broadcast) : () => {};
+      if (live) continue;
+      link.idle();
+      this.#renew(); // whoever comes next counts and times anew
+      this.#say("end");
+    }
+    throw new Error("the relay announces no more");
+  }
+
+  /** Forgets the publisher. */
+  #renew() {
+    this.#leave(() => false);
+    this.#catalog = { video: [], audio: [], wall: null };
+    this.#engine.restart();
+  }
+
+  /** Follows the catalog until the function that it returns is called. */
+  #read(link, session, broadcast) {
+    const quit = new AbortController();
+    (async () => {
+      while (!quit.signal.aborted) {
+        await this.#catalogs(session, broadcast, quit.signal).catch(() => {}); // not there yet, or no more
+        if (quit.signal.aborted) return;
+        link.idle();
+        await new Promise((wake) => { setTimeout(wake, PAUSE); });
+      }
+    })();
+    return () => quit.abort();
+  }
+
+  async #catalogs(session, broadcast, signal) {
+    const track = await session.subscribe(broadcast, "catalog.json", { priority: 255 });
+    if (signal.aborted) return track.close();
+    signal.addEventListener("abort", () => track.close());
+    for await (const group of track) {
+      for await (const { payload } of group) {
+        this.#catalog = read(JSON.parse(new TextDecoder().decode(payload)));
+        this.#choose();
+        break; // more of a group would be changes to it, which nobody publishes
+      }
+    }
+  }
+
+  /** Plays what is best now of each kind. */
+  #choose() {
+    const { video, audio } = this.#catalog;
+    this.#take("audio", audio[0]);
+    this.#take("video", this.#hidden ? undefined : video[this.quality.choose(performance.now(), Math.max(1, video.length))]);
+  }
+
+  /** @param {"video" | "audio"} kind @param {import("./catalog.js").Rendition} [rendition] none: nothing of the kind */
+  #take(kind, rendition) {
+    const engine = this.#engine, now = this.#playing.findLast((p) => p.rendition.kind === kind);
+    if (now && rendition && alike(now.rendition, rendition)) return;
+    this.#leave((p) => p.rendition.kind !== kind || (rendition && engine.needs(p.rendition)));
+    if (!rendition) return;
+    const playing = { rendition, sequence: new Sequence((frame) => engine.put(rendition, frame)), lag: new Lag(), close() {} };
+    this.#playing.push(playing);
+    engine.begin(rendition).then(() => this.#subscribe(playing), (err) => this.#say("failed", err));
+  }
+
+  /** Ends all subscriptions but some. @param {(playing: Playing) => boolean} stays */
+  #leave(stays) {
+    const all = this.#playing;
+    this.#playing = all.filter(stays);
+    for (const playing of all) if (!this.#playing.includes(playing)) playing.close();
+  }
+
+  /** Subscribes over the newest session. @param {Playing} playing */
+  async #subscribe(playing) {
+    const session = this.#session, link = this.#link;
+    if (!this.#playing.includes(playing) || !session) return;
+    const { kind } = playing.rendition;
+    const before = playing.close;
+    let over = false, track = /** @type {import("../moq.js").Track | null} */ (null);
+    playing.close = () => { over = true; before(); track?.close(); };
+    while (!over && !link.signal.aborted && session === this.#session) {
+      try {
+        track = await session.subscribe(this.#broadcast, playing.rendition.name, { maxAge: MAX_AGE, priority: kind === "audio" ? 200 : 128 });
+        if (over) return track.close();
+        playing.lag = new Lag(); // another relay may be further away
+        before(); // the session before is not needed any more
+        for await (const group of track) this.#group(playing, link, group, track);
+      } catch {
+        // not there yet, or no more
+      }
+      await new Promise((wake) => { setTimeout(wake, PAUSE); });
+    }
+  }
+
+  /** @param {Playing} playing @param {import("../chooser/link.js").Link} link @param {import("../moq.js").Group} group
+   * @param {import("../moq.js").Track} track */
+  async #group(playing, link, group, track) {
+    const { rendition, sequence } = playing;
+    if (this.#playing.includes(playing) && sequence.foreign(performance.now(), group.sequence)) {
+      group.close();
+      const { video, audio, wall } = this.#catalog;
+      this.#renew();
+      this.#catalog = { video, audio, wall };
+      return this.#choose();
+    }
+    const put = sequence.begin(group.sequence, () => group.close());
+    if (!put) return group.close();
+    let first = true;
+    try {
+      for await (const { payload, timestamp } of group) {
+        link.frame();
+        this.#came = performance.now();
+        put(this.#engine.open(rendition, payload, first, track));
+        first = false;
+        if (rendition.kind === "video" && playing.lag.arrived(this.#came, (timestamp / track.timescale) * 1000)) this.#congested(playing, track);
+      }
+      put(null);
+    } catch {
+      // Given up: the next group goes on.
+    }
+  }
+
+  /** Takes a lower quality if there is one. The higher one ends at once: it would keep the link full, and the sound waiting.
+   * @param {Playing} playing @param {import("../moq.js").Track} track */
+  #congested(playing, track) {
+    if (playing !== this.#newest) return;
+    this.quality.congested(performance.now());
+    this.#choose();
+    if (playing === this.#newest) return;
+    this.#leave((p) => p !== playing);
+    playing.sequence.close();
+    this.#engine.forget(track);
+  }
+
+  /** The quality of the picture that was chosen last. */
+  get #newest() {
+    return this.#playing.findLast((p) => p.rendition.kind === "video");
+  }
+
+  /** Passes over what is late, and changes the quality where that happens often. */
+  #look() {
+    for (const { rendition, sequence } of this.#playing) {
+      const passed = sequence.advance((frame) => this.#engine.due(frame));
+      if (passed > 0 && rendition.kind === "video") this.quality.missed(performance.now(), passed);
+    }
+    const newest = this.#newest;
+    this.#leave((p) => p === newest || p.rendition.kind !== "video" || this.#engine.needs(p.rendition));
+    if (this.#catalog.video.length > 1) this.#choose();
+  }
+
+  close() {
+    clearInterval(this.#timer);
+    this.#leave(() => false);
+    this.#engine.close();
+  }
+}

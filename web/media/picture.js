@@ -1,0 +1,143 @@
+// Decodes pictures and shows each on a canvas when its time has come.
+
+import { Backlog } from "./backlog.js";
+import { Stopwatch } from "./pace.js";
+
+/** Milliseconds by which pictures are ready before they are shown: a decoder stops when more than a few are kept. */
+const EARLY = 150;
+
+/** Errors of a decoder, one after the other, until it is given up. */
+const PATIENCE = 3;
+
+/** One quality of the picture, or what replaces it.
+ * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog }} Stream */
+
+export class Picture {
+  #canvas;
+  #context;
+  #position;
+  #shown;
+  #failed;
+  #decoded;
+  #stopwatch = new Stopwatch();
+  #decoder = /** @type {VideoDecoder | null} */ (null);
+  #config = /** @type {VideoDecoderConfig | null} */ (null); // of the decoder
+  #now = /** @type {Stream | null} */ (null);
+  #next = /** @type {Stream | null} */ (null); // takes over when it has reached what is shown
+  #ready = /** @type {VideoFrame[]} */ ([]);
+  #errors = 0;
+  #timer = 0;
+
+  /** @param {HTMLCanvasElement} canvas @param {() => number | null} position the timestamp that is on, in milliseconds
+   * @param {(pts: number) => void} shown is told of each picture on the canvas
+   * @param {(err: Error) => void} failed is told when no decoder takes the pictures
+   * @param {(pts: number) => void} decoded is told now and then of one that is ready and was not late before */
+  constructor(canvas, position, shown, failed, decoded) {
+    this.#canvas = canvas;
+    this.#context = canvas.getContext("2d");
+    this.#position = position;
+    this.#shown = shown;
+    this.#failed = failed;
+    this.#decoded = decoded;
+    this.#timer = requestAnimationFrame(() => this.#tick());
+  }
+
+  /** Prepares for a rendition. What is on goes on until that has caught up. @param {import("./catalog.js").Rendition} rendition */
+  async begin(rendition) {
+    const { codec, description, width, height } = rendition;
+    const config = { codec, description, codedWidth: width || undefined, codedHeight: height || undefined, optimizeForLatency: true };
+    const { supported } = await VideoDecoder.isConfigSupported(config);
+    if (!supported) throw new Error(`this browser does not decode ${codec}`);
+    this.#next = { rendition, config, backlog: new Backlog() };
+  }
+
+  /** Whether a rendition is what is shown. @param {import("./catalog.js").Rendition} rendition */
+  plays(rendition) {
+    return this.#now?.rendition === rendition;
+  }
+
+  /** @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample} sample */
+  put(rendition, sample) {
+    const stream = [this.#next, this.#now].find((s) => s?.rendition === rendition);
+    if (!stream) return; // of one that was replaced
+    stream.backlog.push({ ...sample, config: stream.config });
+    if (stream === this.#next) this.#change(sample.pts);
+    this.#decode();
+  }
+
+  /** Goes over to the next stream once that has a picture for now. @param {number} newest timestamp of it */
+  #change(newest) {
+    const position = this.#position(), { backlog } = this.#next;
+    if (backlog.length === 0 || (this.#now && position !== null && newest / 1000 < position)) return;
+    if (position !== null) backlog.catchUp(position);
+    backlog.follow(this.#now?.backlog);
+    this.#now = this.#next;
+    this.#next = null;
+  }
+
+  #decode() {
+    const position = this.#position(), { backlog } = this.#now ?? {};
+    if (!backlog) return;
+    if (position !== null) backlog.catchUp(position);
+    const due = position === null ? Infinity : position + this.#stopwatch.takes + EARLY;
+    while (backlog.next && (backlog.next.pts / 1000 < due || this.#ready.length === 0)) {
+      if (this.#decoder?.decodeQueueSize >= 10) return;
+      const { pts, key, data, config } = backlog.shift();
+      this.#configure(config);
+      if (position !== null && pts / 1000 > position) this.#stopwatch.start(performance.now(), pts);
+      this.#decoder.decode(new EncodedVideoChunk({ type: key ? "key" : "delta", timestamp: pts, data }));
+    }
+  }
+
+  /** Has the decoder take what follows. @param {VideoDecoderConfig} config */
+  #configure(config) {
+    if (this.#decoder?.state === "configured" && this.#config === config) return;
+    if (this.#decoder?.state === "configured") this.#decoder.flush().catch(() => {}); // what it still has is shown
+    else this.#decoder = this.#make();
+    this.#decoder.configure(config);
+    this.#config = config;
+    this.#stopwatch.reset();
+  }
+
+  #make() {
+    return new VideoDecoder({
+      output: (frame) => {
+        this.#errors = 0;
+        this.#ready.push(frame);
+        if (this.#stopwatch.stop(performance.now(), frame.timestamp)) this.#decoded(frame.timestamp / 1000);
+        this.#tidy();
+      },
+      error: (err) => { // it is closed
+        console.warn("picture:", err);
+        if (++this.#errors >= PATIENCE) this.#failed(err);
+        else this.#now.backlog.restart();
+      },
+    });
+  }
+
+  /** Lets go of pictures that are over: a decoder stops when too many are kept, and a page that is not drawn takes none.
+   * Returns whether the first of the others is to be shown by now. */
+  #tidy() {
+    const position = this.#position();
+    const due = position === null ? this.#ready.length - 1 : this.#ready.findLastIndex((frame) => frame.timestamp / 1000 <= position);
+    for (const old of this.#ready.splice(0, Math.max(due, 0))) old.close();
+    return due >= 0;
+  }
+
+  #tick() {
+    this.#timer = requestAnimationFrame(() => this.#tick());
+    this.#decode();
+    if (this.#position() === null || !this.#tidy()) return;
+    const frame = this.#ready.shift(), { displayWidth: width, displayHeight: height, timestamp } = frame;
+    if (this.#canvas.width !== width || this.#canvas.height !== height) Object.assign(this.#canvas, { width, height });
+    this.#context.drawImage(frame, 0, 0, width, height);
+    frame.close();
+    this.#shown(timestamp / 1000);
+  }
+
+  close() {
+    cancelAnimationFrame(this.#timer);
+    for (const frame of this.#ready.splice(0)) frame.close();
+    if (this.#decoder && this.#decoder.state !== "closed") this.#decoder.close();
+  }
+}

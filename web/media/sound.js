@@ -1,0 +1,148 @@
+// Decodes sound and plays it. Until the page may sound (browsers want a click first) it says so, and pictures go on alone.
+
+import { Stopwatch } from "./pace.js";
+
+const GESTURES = ["click", "keydown"]; // what browsers count, on touch screens too
+
+/** Packets that wait, and those that the decoder has at a time; of 20 ms and more. */
+const MOST = 100, AHEAD = 4;
+
+/** Microseconds by which the time of a packet may differ from the end of the one before; more is a gap. */
+const SEAM = 10_000;
+
+/** Milliseconds that a packet may be late: the player may be about to wait a little for it. */
+const CLOSE = 100;
+
+export class Sound {
+  #context = new AudioContext({ latencyHint: "interactive" });
+  #gain = this.#context.createGain();
+  #speaker = /** @type {AudioWorkletNode | null} */ (null);
+  #decoder = /** @type {AudioDecoder | null} */ (null);
+  #heard = /** @type {{ position: number, at: number } | null} */ (null);
+  #over = new AbortController();
+  #ready;
+  #config = /** @type {AudioDecoderConfig | null} */ (null);
+  #coded = /** @type {import("./samples.js").Sample[]} */ ([]);
+  #stopwatch = new Stopwatch();
+  #lasts = /** @type {number | null} */ (null); // a packet, in microseconds
+  #due = /** @type {number | null} */ (null); // the timestamp that the decoder will give to the next
+  #live = /** @type {{ position: number, at: number } | null} */ (null); // which timestamp belongs to when
+
+  /** @param {(allowed: boolean) => void} changed is told when the page may sound, and when it may not any more
+   * @param {(pts: number) => void} ready is told of sound that is decoded, in milliseconds: a decoder keeps some back */
+  constructor(changed, ready) {
+    this.#ready = ready;
+    this.#gain.connect(this.#context.destination);
+    const { signal } = this.#over;
+    this.#context.addEventListener("statechange", () => changed(this.allowed), { signal });
+    for (const name of GESTURES) addEventListener(name, () => { if (!this.allowed) this.#context.resume(); }, { signal, capture: true });
+  }
+
+  /** Whether the page may sound. */
+  get allowed() {
+    return this.#context.state === "running";
+  }
+
+  /** @param {number} volume 0 to 1 */
+  set volume(volume) {
+    this.#gain.gain.value = volume;
+  }
+
+  /** @param {import("./catalog.js").Rendition} rendition */
+  async begin({ codec, description, sampleRate, channels }) {
+    if (!this.#speaker) {
+      await this.#context.audioWorklet.addModule(new URL("./speaker.js", import.meta.url));
+      this.#speaker = new AudioWorkletNode(this.#context, "moqmesh-speaker", { outputChannelCount: [2] });
+      this.#speaker.port.onmessage = ({ data }) => { this.#heard = data; };
+      this.#speaker.connect(this.#gain);
+    }
+    this.#speaker.port.postMessage({ clear: true });
+    const config = { codec, description, sampleRate, numberOfChannels: channels };
+    const { supported } = await AudioDecoder.isConfigSupported(config);
+    if (!supported) throw new Error(`this browser does not decode ${codec}`);
+    if (this.#decoder && this.#decoder.state !== "closed") this.#decoder.close();
+    this.#config = config;
+    this.#restart();
+  }
+
+  #restart() {
+    this.#decoder = new AudioDecoder({
+      output: (data) => {
+        this.#stopwatch.stop(performance.now(), data.timestamp);
+        this.#play(data);
+        this.#decode();
+      },
+      error: (err) => {
+        console.warn("sound:", err);
+        setTimeout(() => { if (!this.#over.signal.aborted) this.#restart(); }, 100);
+      },
+    });
+    this.#decoder.configure(this.#config);
+    this.#lasts = this.#due = null;
+    this.#stopwatch.reset();
+  }
+
+  /** Another publisher: what waits belongs to the one before. */
+  clear() {
+    this.#coded = [];
+    this.#live = null;
+    this.#speaker?.port.postMessage({ clear: true });
+  }
+
+  /** @param {import("./samples.js").Sample} sample */
+  put(sample) {
+    if (this.#coded.push(sample) > MOST) this.#coded.shift();
+    this.#decode();
+  }
+
+  /** Gives the decoder what is not over yet: where a page is slow, a gap is less bad than to fall behind. */
+  #decode() {
+    const live = this.#live && this.#live.position + performance.now() - this.#live.at;
+    while (this.#coded.length > 0 && this.#decoder?.state === "configured" && this.#decoder.decodeQueueSize < AHEAD) {
+      const { pts, data } = this.#coded.shift();
+      if (live !== null && pts / 1000 < live + this.#stopwatch.takes - CLOSE) {
+        this.#ready(pts / 1000 - this.#stopwatch.takes); // so late would it be
+        continue;
+      }
+      if (this.#due !== null && Math.abs(pts - this.#due) > SEAM) { // Chromium counts on from the first packet, whatever the others say
+        this.#decoder.flush().catch(() => {});
+        this.#due = null;
+      }
+      this.#stopwatch.start(performance.now(), pts);
+      this.#decoder.decode(new EncodedAudioChunk({ type: "key", timestamp: pts, data }));
+      this.#due = this.#lasts && (this.#due ?? pts) + this.#lasts;
+    }
+  }
+
+  /** @param {AudioData} data */
+  #play(data) {
+    const channels = Array.from({ length: data.numberOfChannels }, (_, planeIndex) => {
+      const plane = new Float32Array(data.numberOfFrames);
+      data.copyTo(plane, { planeIndex, format: "f32-planar" });
+      return plane;
+    });
+    this.#speaker?.port.postMessage({ pts: data.timestamp, rate: data.sampleRate, channels }, channels.map((c) => c.buffer));
+    this.#ready(data.timestamp / 1000);
+    this.#lasts = data.duration;
+    data.close();
+  }
+
+  /** Tells which timestamp belongs to now. @param {number} position in milliseconds */
+  follow(position) {
+    this.#live = { position, at: performance.now() };
+    this.#speaker?.port.postMessage({ aim: position * 1000 });
+  }
+
+  /** The timestamp that is heard now, in milliseconds; null: none is. */
+  get position() {
+    if (!this.allowed || !this.#heard) return null;
+    const { position, at } = this.#heard;
+    return position / 1000 + (this.#context.currentTime - at - (this.#context.outputLatency || 0)) * 1000;
+  }
+
+  close() {
+    this.#over.abort();
+    if (this.#decoder && this.#decoder.state !== "closed") this.#decoder.close();
+    this.#context.close();
+  }
+}

@@ -1,0 +1,61 @@
+// Plays sound in an AudioWorklet: what belongs to the timestamp that it has reached. It follows the position that it is told,
+// a little faster or slower than the source, and jumps where that would take too long.
+
+/** Microseconds: a difference that is left alone, and one that is jumped over. */
+const CLOSE = 20_000, FAR = 300_000;
+
+/** By how much faster or slower it plays. */
+const BEND = 0.03;
+
+/** Blocks that wait, of 20 ms and more. */
+const MOST = 500;
+
+class Speaker extends AudioWorkletProcessor {
+  #blocks = []; // { pts, rate, channels }
+  #head = null; // timestamp reached
+  #aim = { position: 0, at: 0 };
+  #reported = 0;
+
+  constructor() {
+    super();
+    this.port.onmessage = ({ data }) => {
+      if (data.aim !== undefined) this.#aim = { position: data.aim, at: currentTime };
+      else if (data.clear) this.#blocks = [];
+      else if (this.#blocks.push(data) > MOST) this.#blocks.shift(); // nothing sounds before the viewer's first click
+    };
+  }
+
+  process(_, [out]) {
+    const wanted = this.#aim.position + (currentTime - this.#aim.at) * 1e6;
+    if (this.#aim.at === 0) return true;
+    const behind = this.#head === null ? Infinity : wanted - this.#head;
+    if (Math.abs(behind) > FAR) this.#head = wanted;
+    const speed = Math.abs(behind) < CLOSE || Math.abs(behind) > FAR ? 1 : 1 + Math.sign(behind) * BEND;
+    const step = (1e6 / sampleRate) * speed;
+    for (let i = 0; i < out[0].length; i++, this.#head += step) this.#play(out, i);
+    if (currentTime - this.#reported > 0.05) {
+      this.#reported = currentTime;
+      this.port.postMessage({ position: this.#head, at: currentTime });
+    }
+    return true;
+  }
+
+  /** Writes one moment of sound; silence where there is none. */
+  #play(out, i) {
+    while (this.#blocks.length > 0 && this.#place(this.#blocks[0]) >= this.#blocks[0].channels[0].length) this.#blocks.shift();
+    const [block] = this.#blocks;
+    if (!block) return;
+    const place = this.#place(block), at = Math.floor(place), rest = place - at;
+    if (at < 0) return;
+    for (let c = 0; c < out.length; c++) {
+      const samples = block.channels[Math.min(c, block.channels.length - 1)];
+      out[c][i] = samples[at] * (1 - rest) + (samples[at + 1] ?? samples[at]) * rest;
+    }
+  }
+
+  #place({ pts, rate }) {
+    return ((this.#head - pts) * rate) / 1e6;
+  }
+}
+
+registerProcessor("moqmesh-speaker", Speaker);

@@ -1,0 +1,131 @@
+// The publisher's side of a subscription of moq-lite-05.
+
+import { Writer } from "../bytes.js";
+
+/** The stream type of groups, answers to SUBSCRIBE, and codes of streams that are given up (sections 4, 8 and 13). */
+const GROUP = 0, START = 0, END = 1, CANCELLED = 1, EXPIRED = 0x34;
+
+/** Gives a request up. @param {WritableStream} writable */
+export function refuse(writable, code = CANCELLED) {
+  if (!writable.locked) writable.abort(failure(code)).catch(() => {});
+}
+
+/** Gives a stream up. @param {WritableStreamDefaultWriter} writer @param {number} code */
+export function drop(writer, code) {
+  writer.abort(failure(code)).catch(() => {});
+}
+
+/** An error that carries the code to the relay, as WebTransport has it; a WebSocket's streams read the same field.
+ * @param {number} code */
+function failure(code) {
+  const init = { message: `code ${code}`, streamErrorCode: code };
+  if (typeof WebTransportError === "undefined") return Object.assign(new Error(init.message), init);
+  try {
+    return new WebTransportError(init.message, init); // as W3C has it
+  } catch {
+    // @ts-ignore: Chromium takes it as one argument
+    return new WebTransportError(init);
+  }
+}
+
+/** Sends the groups of a track to one relay. */
+export class Served {
+  #track;
+  #id;
+  #transport;
+  #wanted = { maxAge: 0, start: -1, end: Infinity };
+  #next = 0; // group
+  #sending = /** @type {Map<import("../broadcast.js").GroupWriter, { over: AbortController, done: Promise<void> }>} */ (new Map());
+  #left = false; // the relay wants no more
+
+  /** @param {import("../broadcast.js").TrackWriter} track @param {number} id @param {Pick<WebTransport, "createUnidirectionalStream">} transport */
+  constructor(track, id, transport) {
+    this.#track = track;
+    this.#id = id;
+    this.#transport = transport;
+  }
+
+  /** Serves until the track ends or the relay leaves. @param {import("../bytes.js").Cursor} request behind the name of the track
+   * @param {import("../bytes.js").Reader} reader @param {WritableStream<Uint8Array>} writable */
+  async run(request, reader, writable) {
+    const track = this.#track;
+    this.#want(request);
+    const writer = writable.getWriter();
+    this.#next = this.#wanted.start < 0 ? track.groups.at(-1)?.sequence ?? track.next : this.#wanted.start;
+    this.#listen(reader);
+    let first = -1;
+    for (;;) {
+      const { next } = track.bell;
+      for (const group of track.groups) {
+        if (group.sequence < this.#next || group.sequence > this.#wanted.end) continue;
+        if (first < 0) writer.write(answer(START, first = group.sequence)).catch(() => {}); // #listen notices as well
+        this.#next = group.sequence + 1;
+        this.#send(group);
+      }
+      for (const [group, { over }] of this.#sending) {
+        if (over.signal.aborted || !(this.#left || this.#stale(group))) continue;
+        over.abort();
+        track.bell.ring(); // it may wait for a frame
+      }
+      if (this.#left || (track.over && this.#next >= track.next)) break;
+      await next;
+    }
+    if (!this.#left) await writer.write(answer(END, track.next));
+    await Promise.all([...this.#sending.values()].map(({ done }) => done));
+    await writer.close();
+  }
+
+  /** Reads what the relay wants: a range of groups, and how old they may be. @param {import("../bytes.js").Cursor} m */
+  #want(m) {
+    m.take(2); // priority, ordered
+    const maxAge = m.varint(), start = m.varint() - 1, end = m.varint() - 1;
+    this.#wanted = { maxAge: Math.min(maxAge, this.#track.info.maxAge), start, end: end < 0 ? Infinity : end };
+  }
+
+  /** Takes changes of that until the relay leaves. @param {import("../bytes.js").Reader} reader */
+  async #listen(reader) {
+    try {
+      while (await reader.more()) {
+        this.#want(await reader.message());
+        this.#next = Math.max(this.#next, this.#wanted.start);
+        this.#track.bell.ring();
+      }
+    } catch {
+      // It has gone without a word.
+    }
+    this.#left = true;
+    this.#track.bell.ring();
+  }
+
+  /** Whether newer groups have gone on for so long that nobody wants this one any more (section 14.2).
+   * @param {import("../broadcast.js").GroupWriter} group */
+  #stale({ after }) {
+    const edge = this.#track.groups.findLast((g) => g.frames.length > 0)?.frames.at(-1);
+    if (!after?.frames.length || !edge) return false;
+    return ((edge.timestamp - after.frames[0].timestamp) * 1000) / this.#track.info.timescale >= this.#wanted.maxAge;
+  }
+
+  /** @param {import("../broadcast.js").GroupWriter} group */
+  #send(group) {
+    const over = new AbortController();
+    const done = this.#copy(group, over.signal).catch(() => {}).then(() => { this.#sending.delete(group); });
+    this.#sending.set(group, { over, done });
+  }
+
+  /** @param {import("../broadcast.js").GroupWriter} group @param {AbortSignal} signal ends it */
+  async #copy(group, signal) {
+    const { priority } = this.#track.info;
+    // What is newest goes first, of what is most urgent.
+    const stream = await this.#transport.createUnidirectionalStream({ sendOrder: priority * 2 ** 32 + group.sequence });
+    const writer = stream.getWriter();
+    signal.addEventListener("abort", () => drop(writer, this.#left ? CANCELLED : EXPIRED));
+    await writer.write(new Writer().varint(GROUP).message((m) => m.varint(this.#id).varint(group.sequence)).done());
+    await group.copy(writer, signal);
+    if (!signal.aborted) await writer.close();
+  }
+}
+
+/** @param {number} type @param {number} group */
+function answer(type, group) {
+  return new Writer().varint(type).message((m) => m.varint(group)).done();
+}

@@ -1,0 +1,51 @@
+// Asks for the camera, the screen and the microphone, and says in plain words why there is none.
+
+import { works } from "./encoders.js";
+
+/** @typedef {"camera" | "screen"} Kind */
+
+const SCREEN = { width: { max: 1920 }, height: { max: 1080 }, frameRate: { max: 30 } };
+
+/** What this page lacks to publish; "" = nothing. */
+export function missing() {
+  if (!isSecureContext) return "Browsers give the camera only to pages over HTTPS. Open this page over HTTPS to publish.";
+  if (!navigator.mediaDevices) return "This browser gives pages no camera.";
+  if (!works) return "This browser cannot encode pictures and sound (WebCodecs). Use a recent Chrome, Edge or Safari.";
+  return "";
+}
+
+/** What to publish: pictures, and sound where there is some. Throws an error for people to read.
+ * @param {Kind} kind @param {number} height of the camera's picture, which may have another @returns {Promise<MediaStream>} */
+export async function open(kind, height) {
+  const lack = missing();
+  if (lack) throw new Error(lack);
+  const devices = navigator.mediaDevices;
+  const video = { width: { ideal: Math.round((height * 16) / 9) }, height: { ideal: height }, frameRate: { ideal: 30 } };
+  try {
+    if (kind === "camera") {
+      return await devices.getUserMedia({ video, audio: true }).catch((err) => {
+        if (err.name !== "NotFoundError") throw err;
+        return devices.getUserMedia({ video }); // without a microphone
+      });
+    }
+    const screen = await devices.getDisplayMedia({ video: SCREEN, audio: true });
+    const voice = await devices.getUserMedia({ audio: true }).catch(() => new MediaStream());
+    for (const track of voice.getTracks()) screen.addTrack(track);
+    return screen;
+  } catch (err) {
+    throw new Error(wordsFor(err.name, kind) ?? `The ${kind} does not work: ${err.message}`, { cause: err });
+  }
+}
+
+/** @param {string} name of the browser's error @param {Kind} kind */
+function wordsFor(name, kind) {
+  switch (name) {
+    case "NotAllowedError":
+      return kind === "screen" ? "No screen was chosen, or the browser does not allow it."
+        : "The browser does not let this page use the camera and the microphone. Allow it beside the address of the page, then try again.";
+    case "NotFoundError":
+      return `This device has no ${kind}.`;
+    case "NotReadableError":
+      return `Another program uses the ${kind}. Close it, then try again.`;
+  }
+}

@@ -1,0 +1,176 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { Broadcast } from "../broadcast.js";
+import { Reader, Writer } from "../bytes.js";
+import { Session } from "../moq.js";
+import { calm } from "./clock.mjs";
+
+/** A relay that asks a page for what it publishes. */
+class Relay {
+  /** Streams that the page opened: a Reader, and how it ended. */
+  streams = [];
+  #asks;
+
+  constructor() {
+    this.closed = new Promise(() => {});
+    this.incomingUnidirectionalStreams = new ReadableStream();
+    this.incomingBidirectionalStreams = new ReadableStream({ start: (c) => { this.#asks = c; } });
+  }
+
+  async createUnidirectionalStream() {
+    const bytes = [], stream = { bytes, ended: false, code: 0 };
+    this.streams.push(stream);
+    return new WritableStream({
+      write: (chunk) => { bytes.push(...chunk); },
+      close: () => { stream.ended = true; },
+      abort: (reason) => { stream.code = reason.streamErrorCode; },
+    });
+  }
+
+  /** Asks, and returns the answer as it comes. @param {Writer} request */
+  ask(request) {
+    const answer = new TransformStream(undefined, { highWaterMark: 100 });
+    let controller;
+    const readable = new ReadableStream({ start: (c) => (controller = c).enqueue(request.done()) });
+    this.#asks.enqueue({ readable, writable: answer.writable });
+    return { reader: new Reader(answer.readable), more: (w) => controller.enqueue(w.done()), leave: () => controller.close() };
+  }
+
+  /** @param {{ id?: number, maxAge?: number, start?: number }} options */
+  subscribe(broadcast, track, { id = 7, maxAge = 1000, start = 0 } = {}) {
+    return this.ask(new Writer().varint(2).message((m) => m.varint(id).string(broadcast).string(track).u8(1).u8(0).varint(maxAge).varint(start).varint(0)));
+  }
+}
+
+/** @param {number[]} bytes of a group stream @returns the subscription, the sequence and the frames */
+async function groupOf({ bytes }) {
+  const r = new Reader(new Blob([new Uint8Array(bytes)]).stream());
+  assert.equal(await r.varint(), 0);
+  const head = await r.message(), frames = [];
+  let at = 0;
+  while (await r.more()) frames.push([at += await r.signed(), Buffer.from(await r.take(await r.varint())).toString()]);
+  return [head.varint(), head.varint(), frames];
+}
+
+function published() {
+  const broadcast = new Broadcast("/room//alice/"), track = broadcast.track("data", { timescale: 1000, priority: 9 });
+  const relay = new Relay(), session = new Session(relay, { publish: broadcast });
+  return { broadcast, track, relay, session, write: (at, text, group = track.groups.at(-1)) => group.write(at, Buffer.from(text)) };
+}
+
+test("a session that publishes says so, and who it is", async () => {
+  const { broadcast, relay, session } = published();
+  await session.setup();
+  const r = new Reader(new Blob([new Uint8Array(relay.streams[0].bytes)]).stream());
+  assert.equal(await r.varint(), 1);
+  const m = await r.message();
+  assert.deepEqual([m.varint(), m.varint(), [...m.bytes()], m.varint()], [2, 3, [1], 5]);
+  m.bytes();
+  m.end();
+  assert.ok(broadcast.hop > 0);
+});
+
+test("it is announced below the prefix that the relay asks for, until it ends", async () => {
+  const { broadcast, relay } = published();
+  const ask = (prefix) => relay.ask(new Writer().varint(1).message((m) => m.string(prefix).varint(0))).reader;
+  const other = await ask("roo").message();
+  assert.deepEqual([other.varint(), other.varint()], [broadcast.hop, 0]);
+  const reader = ask("room"), ok = await reader.message();
+  assert.deepEqual([ok.varint(), ok.varint()], [broadcast.hop, 1]);
+  const said = await reader.message();
+  assert.deepEqual([said.u8(), said.string(), said.varint()], [1, "alice", 0]);
+  broadcast.close();
+  const last = await reader.message();
+  assert.deepEqual([last.u8(), last.string()], [0, "alice"]);
+  assert.equal(await reader.more(), false);
+});
+
+test("a subscriber gets the newest group, and those that follow", async () => {
+  const { track, relay, write, broadcast } = published();
+  track.group().write(0, Buffer.from("old"));
+  track.group();
+  write(1000, "a");
+  const info = await relay.ask(new Writer().varint(6).message((m) => m.string("room/alice").string("data"))).reader.message();
+  assert.deepEqual([info.u8(), info.u8(), info.varint(), info.varint()], [9, 0, 30_000, 1000]);
+  const { reader } = relay.subscribe("room/alice", "data");
+  assert.equal(await reader.varint(), 0); // START
+  assert.equal((await reader.message()).varint(), 1);
+  write(990, "b");
+  track.group();
+  write(2000, "c");
+  broadcast.close();
+  assert.equal(await reader.varint(), 1); // END
+  assert.equal((await reader.message()).varint(), 3);
+  assert.equal(await reader.more(), false);
+  assert.deepEqual(await Promise.all(relay.streams.map(groupOf)), [[7, 1, [[1000, "a"], [990, "b"]]], [7, 2, [[2000, "c"]]]]);
+  assert.deepEqual(relay.streams.map((s) => s.ended), [true, true]);
+});
+
+test("who comes back gets the group before, if it asks for that", async () => {
+  const { track, relay, write } = published();
+  for (let i = 0; i < 4; i++) {
+    track.group();
+    write(i, String(i));
+  }
+  relay.subscribe("room/alice", "data", { start: 1 + 2 });
+  await calm();
+  assert.deepEqual((await Promise.all(relay.streams.map(groupOf))).map(([, sequence]) => sequence), [2, 3]);
+});
+
+test("a group that does not get through is given up when it is too old", async () => {
+  const { track, relay, write } = published(), open = relay.createUnidirectionalStream;
+  let code = 0;
+  relay.createUnidirectionalStream = async () => {
+    relay.createUnidirectionalStream = open;
+    return new WritableStream({ start: (c) => c.signal.addEventListener("abort", () => { code = c.signal.reason.streamErrorCode; }), write: () => new Promise(() => {}) });
+  };
+  track.group();
+  write(0, "stuck");
+  relay.subscribe("room/alice", "data", { maxAge: 500 });
+  await calm();
+  track.group();
+  write(1000, "a");
+  write(1499, "b");
+  await calm();
+  assert.equal(code, 0);
+  write(1500, "c");
+  await calm();
+  assert.equal(code, 0x34);
+});
+
+test("a relay that leaves gets no more", async () => {
+  const { track, relay, write } = published();
+  track.group();
+  write(0, "a");
+  const { reader, leave } = relay.subscribe("room/alice", "data");
+  await calm();
+  leave();
+  await calm();
+  write(1, "b");
+  await calm();
+  assert.equal(relay.streams[0].code, 1);
+  await reader.varint();
+  await reader.message();
+  assert.equal(await reader.more(), false);
+});
+
+test("what is not there is refused", async () => {
+  const { relay } = published();
+  for (const [broadcast, track] of [["room/alice", "other"], ["room/bob", "data"], ["room", "alice"]]) {
+    await assert.rejects(relay.subscribe(broadcast, track).reader.more());
+  }
+  await assert.rejects(relay.ask(new Writer().varint(3).message((m) => m.string("room/alice").string("data").u8(0).varint(5))).reader.more());
+  await assert.rejects(relay.ask(new Writer().varint(4)).reader.more());
+  await assert.rejects(relay.ask(new Writer().varint(2).message((m) => m.varint(1))).reader.more()); // cut short
+});
+
+test("a group can be fetched", async () => {
+  const { track, relay, write } = published();
+  track.group();
+  write(5, "a");
+  track.group();
+  const { reader } = relay.ask(new Writer().varint(3).message((m) => m.string("room/alice").string("data").u8(0).varint(0)));
+  assert.deepEqual([await reader.signed(), await reader.varint(), (await reader.take(1))[0]], [5, 1, 97]);
+  assert.equal(await reader.more(), false);
+});
