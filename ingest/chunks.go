@@ -1,0 +1,160 @@
+package ingest
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/bluenviron/gortmplib/pkg/message"
+)
+
+const (
+	// rtmpHandshake is the size of a client's side of the handshake, and rtmpPlain its first byte.
+	rtmpHandshake, rtmpPlain = 1 + 2*1536, 3
+	// maxCommand bounds messages other than frames. It has room for the longest token twice.
+	maxCommand = 40 << 10
+	// maxPrelude bounds all that an encoder sends before it may publish.
+	maxPrelude = 256 << 10
+	// maxIncomplete bounds the messages that are incomplete at one time, together.
+	maxIncomplete = 32 << 20
+	// minChunk bounds the overhead of keeping chunks. The specification recommends 128 at least.
+	minChunk = 64
+	// extendedTimestamp in a header says that the real one follows it.
+	extendedTimestamp = 0xFFFFFF
+)
+
+// chunkLimiter passes an RTMP connection on to the library, chunk by chunk, within limits. By itself the library allocates what
+// a header claims, holds 10 MB for each of 62 chunk streams, and parses commands of that size recursively, which overflows the stack.
+type chunkLimiter struct {
+	r          *bufio.Reader
+	publishing bool // the encoder has been accepted
+
+	chunk      bytes.Buffer // checked, and not read yet
+	total      int64
+	chunkSize  int
+	incomplete int
+	streams    [64]chunkStream
+}
+
+// chunkStream is what later chunks inherit from earlier ones (RTMP, section 5.3.1).
+type chunkStream struct {
+	kind       message.Type
+	size, left int // of the message
+	extended   bool
+}
+
+func newChunkLimiter(r io.Reader) *chunkLimiter {
+	return &chunkLimiter{r: bufio.NewReader(r), chunkSize: 128}
+}
+
+func (l *chunkLimiter) Read(p []byte) (n int, err error) {
+	if l.total < rtmpHandshake {
+		n, err = l.r.Read(p[:min(len(p), int(rtmpHandshake-l.total))])
+		if l.total == 0 && n > 0 && p[0] != rtmpPlain {
+			return 0, errors.New("not plain RTMP")
+		}
+		l.total += int64(n)
+		return n, err
+	}
+	if l.chunk.Len() == 0 {
+		if err := l.next(); err != nil {
+			l.chunk.Reset()
+			return 0, err
+		}
+	}
+	return l.chunk.Read(p)
+}
+
+// fill adds n bytes to the chunk as they arrive, and returns them.
+func (l *chunkLimiter) fill(n int) ([]byte, error) {
+	if l.total += int64(n); !l.publishing && l.total > maxPrelude {
+		return nil, fmt.Errorf("more than %d bytes before the publish command", maxPrelude)
+	}
+	start := l.chunk.Len()
+	_, err := io.CopyN(&l.chunk, l.r, int64(n))
+	return l.chunk.Bytes()[start:], err
+}
+
+// next reads a chunk.
+func (l *chunkLimiter) next() error {
+	s, err := l.header()
+	if err != nil {
+		return err
+	}
+	first := s.left == 0
+	if first {
+		s.left = s.size
+		if l.incomplete += s.size; l.incomplete > maxIncomplete {
+			return fmt.Errorf("more than %d bytes of incomplete messages", maxIncomplete)
+		}
+	}
+	body, err := l.fill(min(s.left, l.chunkSize))
+	if err != nil {
+		return err
+	}
+	if s.left -= len(body); s.left == 0 {
+		l.incomplete -= s.size
+	}
+	switch {
+	case first && s.size > maxCommand && !isFrame(s.kind, body):
+		return fmt.Errorf("a message of type %d with %d bytes, limit %d", s.kind, s.size, maxCommand)
+	case s.kind == message.TypeSetChunkSize && s.size == 4:
+		if l.chunkSize = int(int32(binary.BigEndian.Uint32(body))); l.chunkSize < minChunk {
+			return fmt.Errorf("a chunk size of %d, want %d or more", l.chunkSize, minChunk)
+		}
+	case s.kind == message.TypeAbortMessage && s.size == 4:
+		if id := binary.BigEndian.Uint32(body); id < uint32(len(l.streams)) && l.streams[id].left > 0 {
+			l.incomplete -= l.streams[id].size
+			l.streams[id].size, l.streams[id].left = 0, 0
+		}
+	}
+	return nil
+}
+
+// header reads the header of a chunk, exactly as the library does.
+func (l *chunkLimiter) header() (*chunkStream, error) {
+	b, err := l.fill(1)
+	if err != nil {
+		return nil, err
+	}
+	format, id := b[0]>>6, b[0]&0x3F
+	s := &l.streams[id]
+	if id < 2 || format < 3 && s.left > 0 {
+		return nil, fmt.Errorf("unexpected chunk of format %d in stream %d", format, id)
+	}
+	if b, err = l.fill([]int{11, 7, 3, 0}[format]); err != nil {
+		return nil, err
+	}
+	if format < 2 {
+		s.size, s.kind = uint24(b[3:]), message.Type(b[6])
+	}
+	if format < 3 {
+		s.extended = uint24(b) == extendedTimestamp
+	}
+	if s.extended {
+		if b, err = l.fill(4); err == nil && format < 3 {
+			s.extended = binary.BigEndian.Uint32(b) >= extendedTimestamp
+		}
+	}
+	return s, err
+}
+
+func uint24(b []byte) int { return int(b[0])<<16 | int(b[1])<<8 | int(b[2]) }
+
+// isFrame says by its first two bytes whether a message is a video frame, and not parameters or metadata.
+func isFrame(kind message.Type, body []byte) bool {
+	if kind != message.TypeVideo {
+		return false
+	}
+	if enhanced := body[0]&0x80 != 0; !enhanced {
+		return message.VideoType(body[1]) == message.VideoTypeAU
+	}
+	packet := message.VideoExType(body[0] & 0xF)
+	if packet == message.VideoExTypeMultitrack {
+		packet = message.VideoExType(body[1] & 0xF)
+	}
+	return packet == message.VideoExTypeCodedFrames || packet == message.VideoExTypeFramesX
+}

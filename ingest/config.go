@@ -1,0 +1,70 @@
+package ingest
+
+import (
+	"fmt"
+	"net/url"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/moq/transport"
+)
+
+// Config configures an ingest. The zero value of a field means "none".
+type Config struct {
+	Connect string `key:"connect" secret:"url" help:"URL of the relay, such as https://relay.example/; its path is where names begin"`
+	API     string `key:"api" secret:"url" help:"URL of a control API, such as https://api.example/, for encoders with a stream key (sk_…)"`
+	RTMP    string `key:"rtmp" help:"address to take RTMP on, such as :1935"`
+	SRT     string `key:"srt" help:"UDP address to take SRT on, such as :8890"`
+
+	WHIP       string   `key:"whip" help:"TCP address to take WebRTC on by WHIP, such as :8889; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
+	WHIPUDP    string   `key:"whip_udp" help:"UDP address for the pictures and sound of WebRTC; default: the one of whip"`
+	WHIPPublic []string `key:"whip_public" help:"IP addresses or host names, with or without a port, at which encoders reach whip_udp if this machine is behind a NAT"`
+
+	SRTPassphrase string `key:"srt_passphrase" secret:"yes" help:"10 to 80 characters that encrypt SRT; senders without it are refused"`
+
+	TLS     TLS             `key:"tls"`
+	ACME    certs.Authority `key:"acme"`
+	Logging logging.Config  `key:"logging"`
+}
+
+// TLS says which relay to trust, and what to show encoders.
+type TLS struct {
+	Root        []string `key:"root" help:"PEM file of authorities to trust instead of the system's"`
+	Fingerprint []string `key:"fingerprint" help:"SHA-256 of the certificate to trust, in hex"`
+	Insecure    bool     `key:"insecure" help:"trust every certificate"`
+
+	Cert []string `key:"cert" help:"PEM files of certificate chains, in the same order as key, to take WHIP over HTTPS; reloaded when they change"`
+	Key  []string `key:"key" help:"PEM files of private keys"`
+	ACME []string `key:"acme" help:"host names to get certificates for from the authority of [acme], which connects to port 443 or 80, to take WHIP over HTTPS"`
+}
+
+// Default is the configuration when no source says anything.
+func Default() Config { return Config{ACME: certs.DefaultAuthority, Logging: logging.Default} }
+
+// Validate reports everything that is wrong with c.
+func (c Config) Validate() (found config.Problems) {
+	fail := func(holds bool, key, text string) {
+		if holds {
+			found = append(found, config.Problem{Key: key, Text: text})
+		}
+	}
+	_, err := transport.ParseURL(c.Connect)
+	fail(c.Connect == "" && c.API == "", "connect", "missing: want the URL of the relay, or api")
+	fail(c.Connect != "" && err != nil, "connect", "want a URL such as https://relay.example/")
+	api, err := url.Parse(c.API)
+	fail(c.API != "" && (err != nil || api.Host == "" || api.Scheme != "https" && api.Scheme != "http"), "api", "want a URL such as https://api.example/")
+	fail(c.RTMP == "" && c.SRT == "" && c.WHIP == "", "rtmp", "missing: without rtmp, srt and whip there is nothing to do")
+	fail(c.WHIP == "" && (c.WHIPUDP != "" || len(c.WHIPPublic) > 0), "whip", "missing: whip_udp and whip_public belong to it")
+	fail(len(c.TLS.Cert) != len(c.TLS.Key), "tls.cert", fmt.Sprintf("%d certificates and %d keys", len(c.TLS.Cert), len(c.TLS.Key)))
+	fail(c.WHIP == "" && len(c.TLS.Cert)+len(c.TLS.ACME) > 0, "tls.cert", "needs whip: no other listener shows a certificate")
+	if err := certs.CheckNames(c.TLS.ACME); err != nil {
+		fail(true, "tls.acme", err.Error())
+	}
+	for key, err := range c.ACME.Check("acme.", c.TLS.ACME) {
+		fail(true, key, err.Error())
+	}
+	n := len(c.SRTPassphrase)
+	fail(n > 0 && (n < 10 || n > 80), "srt_passphrase", "want 10 to 80 characters")
+	return found
+}

@@ -1,0 +1,31 @@
+package ingest
+
+import (
+	"slices"
+	"testing"
+)
+
+// TestValidate: each setting that is wrong or missing is named.
+func TestValidate(t *testing.T) {
+	for name, tc := range map[string]struct {
+		c    Config
+		want []string
+	}{
+		"a relay":        {Config{Connect: "https://relay.example/", RTMP: ":1935"}, nil},
+		"an API":         {Config{API: "https://api.example/", WHIP: ":8889"}, nil},
+		"nothing":        {Config{}, []string{"connect", "rtmp"}},
+		"no URLs":        {Config{Connect: "relay", API: "api", RTMP: ":1935"}, []string{"connect", "api"}},
+		"a wrong relay":  {Config{Connect: "relay", API: "https://api.example/", RTMP: ":1935"}, []string{"connect"}},
+		"WHIP in part":   {Config{Connect: "https://relay.example/", RTMP: ":1935", WHIPUDP: ":8889"}, []string{"whip"}},
+		"half a secret":  {Config{Connect: "https://relay.example/", WHIP: ":8889", TLS: TLS{Cert: []string{"a"}}}, []string{"tls.cert"}},
+		"a short secret": {Config{Connect: "https://relay.example/", SRT: ":8890", SRTPassphrase: "short"}, []string{"srt_passphrase"}},
+	} {
+		var got []string
+		for _, p := range tc.c.Validate() {
+			got = append(got, p.Key)
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: problems with %q, want %q", name, got, tc.want)
+		}
+	}
+}

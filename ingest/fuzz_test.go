@@ -1,0 +1,96 @@
+package ingest
+
+import (
+	"bytes"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluenviron/gortmplib/pkg/message"
+	"github.com/pion/rtp"
+	"github.com/pion/sdp/v3"
+	"github.com/pion/webrtc/v4"
+
+	"github.com/moqmesh/moqmesh/media"
+)
+
+func FuzzRTMP(f *testing.F) {
+	f.Add(multitrack(200))
+	f.Add(slices.Concat(prelude("cam?token=a"), header(4, message.TypeVideo, 0, 200), make([]byte, 128),
+		chunks(message.TypeAbortMessage, 0, word(4)), chunks(message.TypeSetChunkSize, 0, word(10<<20)), video(0, videoConfig)))
+	f.Fuzz(func(t *testing.T, sent []byte) {
+		if n := allocated(func() { _, _ = replay(t, sent) }); n > 4<<20+uint64(len(sent))<<11 {
+			t.Errorf("%d bytes allocated for an input of %d", n, len(sent))
+		}
+	})
+}
+
+// FuzzRTMPMedia keeps the chunks intact, to get further into the messages.
+func FuzzRTMPMedia(f *testing.F) {
+	f.Add(true, videoConfig, videoFrame+idr(3))
+	f.Add(true, secondConfig, secondFrame+idr(3))
+	f.Add(true, "\x90av01\x81\x00\x0c\x00\x0a\x0a\x00\x00\x00\x02\xaf\xff\x9b\x5f\x20\x08", "\x91av01\x32\x01\x10")
+	f.Add(false, aac48, aacFrame)
+	f.Add(false, "\x90OpusOpusHead\x01\x02\x00\x00\x80\xbb\x00\x00\x00\x00\x00", "\x91Opus\xfc\xff")
+	f.Fuzz(func(t *testing.T, isVideo bool, config, frame string) {
+		send := audio
+		if isVideo {
+			send = video
+		}
+		_, _ = replay(t, slices.Concat(prelude("cam"), send(0, config), send(0, frame), send(40, frame)))
+	})
+}
+
+func FuzzStreamID(f *testing.F) {
+	for _, id := range []string{"cam?token=a", "publish:cam:user:a", "#!::r=cam,m=publish,s=a", "%23!%3A%3Ar=cam"} {
+		f.Add(id)
+	}
+	f.Fuzz(func(t *testing.T, id string) {
+		if name, _, _ := streamID(id); strings.Contains(name, "?") {
+			t.Errorf("the name %q, which is logged, has a query", name)
+		}
+	})
+}
+
+// FuzzRTP takes packets that are separated by "|": sequence number, timestamp and marker in three bytes, and the payload.
+func FuzzRTP(f *testing.F) {
+	f.Add([]byte("\x00\x01\x00\x78\x00\x07" + testSPS + "\x00\x04" + testPPS + "|\x00\x03\x01\x5c\x45b|\x00\x02\x00\x5c\x85a|\x00\x09\x03\x41c"))
+	f.Fuzz(func(_ *testing.T, packets []byte) {
+		s := media.NewLive(new(pictureList)).Add()
+		s.SetVideo(media.H264)
+		q, frames, now := &reorderBuffer{maxWait: 2 * time.Second}, newDepacketizer(), time.Unix(0, 0)
+		for b := range bytes.SplitSeq(packets, []byte("|")) {
+			if now = now.Add(time.Second); len(b) < 3 {
+				continue
+			}
+			p := &rtp.Packet{Header: rtp.Header{SequenceNumber: uint16(b[0])<<8 | uint16(b[1]), Timestamp: uint32(b[2] >> 1), Marker: b[2]&1 != 0}, Payload: b[3:]}
+			if q.put(now, p, func(p *rtp.Packet, lost bool) error {
+				return frames.add(p, lost, func(at uint32, units [][]byte) error { return s.WriteVideo(int64(at), int64(at), units) })
+			}) != nil {
+				return
+			}
+		}
+	})
+}
+
+// FuzzWHIP covers what we read ourselves of a request. It starts no session, which would use the addresses in an offer.
+func FuzzWHIP(f *testing.F) {
+	f.Add("/whip/cam/A", offer(f, webrtc.MimeTypeH264, webrtc.MimeTypeOpus))
+	f.Fuzz(func(t *testing.T, path, body string) {
+		before, _ := cutLast(path)
+		if name, _ := endpoint(before); !strings.Contains(path, name) {
+			t.Errorf("the name in %q is %q", path, name)
+		}
+		c := new(call)
+		if desc := new(sdp.SessionDescription); desc.UnmarshalString(body) == nil {
+			_, _ = codecsOf(desc)
+			c.ufrag = attribute(desc, "ice-ufrag")
+		}
+		r := httptest.NewRequest("PATCH", "/", strings.NewReader(body))
+		r.Header.Set("Content-Type", "application/trickle-ice-sdpfrag")
+		r.Header.Set("If-Match", c.tag())
+		c.patch(r)
+	})
+}

@@ -1,0 +1,406 @@
+package ingest
+
+import (
+	"context"
+	"crypto/subtle"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq/wire"
+)
+
+// ReconnectWindow is how long a broadcast waits for its encoder to come back.
+const ReconnectWindow = 10 * time.Second
+
+const (
+	// handshakeTimeout bounds what an encoder takes to say who it is, and the relay to take it.
+	handshakeTimeout = 10 * time.Second
+	// idleTimeout is how long an encoder may send nothing.
+	idleTimeout = 30 * time.Second
+	// maxBroadcasts bounds what one ingest takes.
+	maxBroadcasts = 1000
+	// maxConns bounds the encoders that are connected or connecting: each broadcast may get another one.
+	maxConns = 2 * maxBroadcasts
+)
+
+// Server takes broadcasts from encoders.
+type Server struct {
+	cfg Config
+	log *slog.Logger
+	tls *tls.Config
+	api *http.Client // that exchanges stream keys
+
+	conns   chan struct{}  // holds one for each connection
+	refused throttle.Lines // by host
+
+	mu   sync.Mutex            // guards live
+	live map[string]*broadcast // by relay and name
+}
+
+// New prepares a server.
+func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
+	trust, err := certs.ClientTLS(ctx, certs.ClientConfig{Roots: cfg.TLS.Root, Fingerprints: cfg.TLS.Fingerprint, Insecure: cfg.TLS.Insecure})
+	if err != nil {
+		return nil, fmt.Errorf("TLS: %w", err)
+	}
+	apiTrust, err := certs.ClientTLS(ctx, certs.ClientConfig{Roots: cfg.TLS.Root})
+	if err != nil {
+		return nil, fmt.Errorf("TLS: %w", err)
+	}
+	return &Server{cfg: cfg, log: log, tls: trust, api: newAPI(apiTrust), live: make(map[string]*broadcast), conns: make(chan struct{}, maxConns), refused: throttle.Lines{Every: time.Minute}}, nil
+}
+
+// Run serves until ctx ends.
+func (s *Server) Run(ctx context.Context) error {
+	defer s.endAll()
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return s.listen(ctx, g) })
+	return g.Wait()
+}
+
+// listen opens the listeners, and serves them in g.
+func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
+	if s.cfg.RTMP != "" {
+		l, err := net.Listen("tcp", s.cfg.RTMP)
+		if err != nil {
+			return fmt.Errorf("RTMP: %w", err)
+		}
+		s.log.Info("listening", "kind", "rtmp", "addr", l.Addr().String())
+		g.Go(func() error { return s.serveRTMP(ctx, l) })
+	}
+	if s.cfg.SRT != "" {
+		l, err := listenSRT(s.cfg.SRT)
+		if err != nil {
+			return fmt.Errorf("SRT: %w", err)
+		}
+		s.log.Info("listening", "kind", "srt", "addr", l.Addr().String())
+		g.Go(func() error { return s.serveSRT(ctx, l) })
+	}
+	if s.cfg.WHIP != "" {
+		if err := s.listenWHIP(ctx, g); err != nil {
+			return fmt.Errorf("WHIP: %w", err)
+		}
+	}
+	return nil
+}
+
+// serve takes an encoder's connection in the background. It returns false if there are too many.
+func (s *Server) serve(conns *sync.WaitGroup, kind string, from net.Addr, take func() error) bool {
+	select {
+	case s.conns <- struct{}{}:
+	default:
+		s.report(kind, from, errConnLimit)
+		return false
+	}
+	conns.Go(func() {
+		defer func() { <-s.conns }()
+		s.report(kind, from, contain(take))
+	})
+	return true
+}
+
+// contain turns a panic into an error. Several libraries parse what encoders send, and a bug there must end one session only.
+func contain(f func() error) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("panic: %v\n%s", v, debug.Stack())
+		}
+	}()
+	return f()
+}
+
+// report logs how a connection ended. Encoders that are refused try again all the time.
+func (s *Server) report(kind string, from net.Addr, err error) {
+	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, errReplaced) || errors.Is(err, context.Canceled) || errors.Is(err, net.ErrClosed) {
+		s.log.Info("encoder left", "kind", kind, "peer", from.String())
+		return
+	}
+	host, _, _ := net.SplitHostPort(from.String())
+	if repeats, ok := s.refused.Allow(time.Now(), host, logging.Steady(err.Error())); ok {
+		s.log.Warn("encoder refused or lost", "kind", kind, "peer", from.String(), "err", err, "repeats", repeats)
+	}
+}
+
+// broadcast is one that we publish. Its encoder may change.
+type broadcast struct {
+	at         string // relay and name, by which it is found
+	name       string
+	credential string        // token or stream key: who has the same may take over
+	host       string        // of an encoder with neither: only that may take over
+	ready      chan struct{} // closed when the relay has taken it, or not
+	err        error         // why not; this and what follows is read after ready
+	up         *uplink
+
+	mu      sync.Mutex    // guards what follows, and what w does
+	w       *media.Writer // set before ready
+	encoder *encoder      // that publishes now
+	wait    *time.Timer   // for the next one
+	over    bool
+}
+
+// encoder is one connection. It is the [media.Sink] of what that sends.
+type encoder struct {
+	b     *broadcast
+	close func()
+}
+
+// errReplaced ends an encoder that has come back over another connection.
+var errReplaced = errors.New("the encoder has connected again")
+
+// open finds or makes the broadcast for an encoder. Who has the same token or stream key replaces the encoder that is there: it
+// has lost its connection, and does not know yet.
+func (s *Server) open(ctx context.Context, name, token string, from net.Addr, disconnect func()) (*encoder, error) {
+	p := place{relay: s.cfg.Connect, name: strings.Trim(name, "/"), token: token, trust: s.tls}
+	credential := token
+	for _, key := range []string{token, p.name} { // a key says which broadcast it is for
+		if isKey(key) {
+			if e := s.resume(key, disconnect); e != nil { // without the control API, which may be down
+				return e, nil
+			}
+			var err error
+			if p, err = s.exchange(ctx, key); err != nil {
+				return nil, err
+			}
+			credential = key
+			break
+		}
+	}
+	if p.relay == "" {
+		return nil, errKeys
+	}
+	path, err := wire.ParsePath(p.name)
+	if err != nil || path == "" || slices.ContainsFunc(strings.Split(path, "/"), func(s string) bool { return s == "." || s == ".." }) {
+		return nil, errNoName
+	}
+	p.name = path
+	var host string
+	if credential == "" {
+		host, _, _ = net.SplitHostPort(from.String())
+	}
+	for {
+		b, err := s.find(ctx, p, credential, host)
+		if err != nil {
+			return nil, err
+		}
+		if e := b.take(disconnect); e != nil {
+			return e, nil
+		}
+		s.forget(b) // it has just ended
+	}
+}
+
+// resume finds what the holder of a stream key publishes already.
+func (s *Server) resume(key string, disconnect func()) *encoder {
+	s.mu.Lock()
+	all := slices.Collect(maps.Values(s.live))
+	s.mu.Unlock()
+	for _, b := range all {
+		if subtle.ConstantTimeCompare([]byte(b.credential), []byte(key)) == 0 {
+			continue
+		}
+		select {
+		case <-b.ready:
+			if b.err == nil {
+				return b.take(disconnect)
+			}
+		default:
+		}
+	}
+	return nil
+}
+
+// find returns the broadcast at a place once the relay has it. An attempt that the relay refuses keeps nobody else out.
+func (s *Server) find(ctx context.Context, p place, credential, host string) (*broadcast, error) {
+	mine := &broadcast{at: p.relay + "/" + p.name, name: p.name, credential: credential, host: host, ready: make(chan struct{})}
+	for {
+		b := s.claim(mine)
+		switch b {
+		case nil:
+			return nil, errFull
+		case mine:
+			if b.err = s.publish(ctx, b, p); b.err != nil {
+				s.forget(b)
+			}
+			close(b.ready)
+			return b, b.err
+		}
+		select {
+		case <-b.ready:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		switch {
+		case subtle.ConstantTimeCompare([]byte(b.credential), []byte(credential)) == 1 && b.host == host, errors.Is(b.err, errRelay):
+			return b, b.err
+		case b.err == nil && b.up.b.Err() == nil:
+			return nil, errTaken
+		}
+		s.forget(b) // its token was refused, or has expired
+	}
+}
+
+// claim returns the broadcast that has the place of b, which is b if that was free; nil: there is no room.
+func (s *Server) claim(b *broadcast) *broadcast {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.live[b.at] == nil && len(s.live) < maxBroadcasts {
+		s.live[b.at] = b
+	}
+	return s.live[b.at]
+}
+
+// take gives the broadcast to an encoder; nil: it has ended.
+func (b *broadcast) take(disconnect func()) *encoder {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.over || b.up.b.Err() != nil { // the relay takes it no more
+		return nil
+	}
+	if b.encoder != nil {
+		b.encoder.close()
+	}
+	if b.wait != nil {
+		b.wait.Stop()
+	}
+	b.w.Restart()
+	b.encoder = &encoder{b, disconnect}
+	return b.encoder
+}
+
+// publish announces a broadcast at the relay, which judges the token.
+func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
+	first, cancel := context.WithTimeoutCause(ctx, handshakeTimeout, errRelay)
+	defer cancel()
+	b.up = newUplink(s.log.With("broadcast", b.name))
+	var err error
+	if b.w, err = media.NewWriter(b.up.b); err == nil {
+		b.up.announcement = b.up.origin.Publish("", b.up.b)
+		err = b.up.connect(first, p)
+	}
+	if err != nil {
+		b.up.abort(err)
+		return err
+	}
+	if isKey(b.credential) {
+		b.up.work.Go(func() { s.renew(b, p) })
+	}
+	return nil
+}
+
+// leave says that an encoder is gone. Its broadcast waits for it.
+func (s *Server) leave(e *encoder) {
+	b := e.b
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.encoder != e {
+		return
+	}
+	b.encoder = nil
+	b.wait = time.AfterFunc(ReconnectWindow, func() { s.end(b) })
+}
+
+// finish says that an encoder has finished. Its broadcast is over.
+func (s *Server) finish(e *encoder) {
+	b := e.b
+	b.mu.Lock()
+	mine := b.encoder == e
+	if mine {
+		b.encoder = nil
+	}
+	b.mu.Unlock()
+	if mine {
+		s.end(b)
+	}
+}
+
+// end withdraws a broadcast, unless its encoder has come back.
+func (s *Server) end(b *broadcast) {
+	b.mu.Lock()
+	if b.encoder != nil || b.over {
+		b.mu.Unlock()
+		return
+	}
+	b.over = true
+	b.mu.Unlock()
+	s.forget(b)
+	_ = b.w.Close() // the broadcast is over, whatever became of its last catalog
+	if err := b.up.close(); err != nil {
+		s.log.Warn("broadcast ended before all was delivered", "broadcast", b.name, "err", err)
+		return
+	}
+	s.log.Info("broadcast ended", "broadcast", b.name)
+}
+
+// endAll withdraws all broadcasts, whose encoders have been disconnected.
+func (s *Server) endAll() {
+	s.mu.Lock()
+	all := slices.Collect(maps.Values(s.live))
+	s.mu.Unlock()
+	var ending sync.WaitGroup
+	for _, b := range all {
+		ending.Go(func() {
+			<-b.ready
+			if b.err == nil {
+				s.end(b)
+			}
+		})
+	}
+	ending.Wait()
+}
+
+func (s *Server) forget(b *broadcast) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.live[b.at] == b {
+		delete(s.live, b.at)
+	}
+}
+
+// with calls f with the writer, as long as e is the encoder.
+func (e *encoder) with(f func(w *media.Writer) error) error {
+	b := e.b
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.encoder != e {
+		return errReplaced
+	}
+	return f(b.w)
+}
+
+// why returns the reason of a connection that ended with err: it may be the relay's, or the control API's.
+func (e *encoder) why(err error) error {
+	if cause := e.b.up.b.Err(); cause != nil {
+		return cause
+	}
+	return err
+}
+
+// Tracks implements [media.Sink].
+func (e *encoder) Tracks(all []*media.Track) error {
+	return e.with(func(w *media.Writer) error { return w.Tracks(time.Now(), all) })
+}
+
+// Sample implements [media.Sink].
+func (e *encoder) Sample(t *media.Track, s media.Sample) error {
+	return e.with(func(w *media.Writer) error { return w.Sample(time.Now(), t, s) })
+}
+
+// Skip implements [media.Skipper].
+func (e *encoder) Skip(reason error) { e.b.up.log.Warn("track skipped", "err", reason) }

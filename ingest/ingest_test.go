@@ -1,0 +1,128 @@
+package ingest
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	srt "github.com/datarhei/gosrt"
+
+	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/relay"
+	"github.com/moqmesh/moqmesh/relay/conf"
+)
+
+// newServer is an ingest without listeners, at a relay where everybody may publish.
+func newServer(t *testing.T) *Server {
+	t.Helper()
+	args := strings.Fields("--listen 127.0.0.1:0 --listen-tls-generate 127.0.0.1 --auth-public ** --admission=false")
+	cfg, _, err := conf.Load(args, func(string) (string, bool) { return "", false }, os.ReadFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := relay.New(cfg, relay.Options{})
+	if err == nil {
+		err = r.Listen(t.Context())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	running.Go(func() { _ = r.Run(t.Context(), t.Context()) })
+	t.Cleanup(running.Wait)
+	s, err := New(t.Context(), Config{Connect: "moqt://" + r.Addrs()["quic"].String(), TLS: TLS{Insecure: true}}, new(testlog.Log).Logger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func host(last byte) net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, last), Port: 1} }
+
+// TestTakeover: an encoder replaces itself. A stranger does not, even where no token is needed.
+func TestTakeover(t *testing.T) {
+	s := newServer(t)
+	replaced := false
+	first, err := s.open(t.Context(), "cam", "", host(1), func() { replaced = true })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for token, from := range map[string]net.Addr{"": host(2), "another": host(1)} {
+		if _, err := s.open(t.Context(), "cam", token, from, func() {}); !errors.Is(err, errTaken) || replaced {
+			t.Errorf("token %q from %v: %v, want %v", token, from, err, errTaken)
+		}
+	}
+	second, err := s.open(t.Context(), "cam", "", host(1), func() {})
+	if err != nil || !replaced || second.b != first.b {
+		t.Fatalf("reconnect: %v, replaced: %v, want the same broadcast", err, replaced)
+	}
+	s.finish(second)
+}
+
+// TestRefusedAttemptHoldsNoName: an encoder that keeps trying a wrong token does not lock out the owner.
+func TestRefusedAttemptHoldsNoName(t *testing.T) {
+	s := newServer(t)
+	stranger := s.claim(&broadcast{at: s.cfg.Connect + "/cam", credential: "wrong", ready: make(chan struct{}), err: errKey})
+	go close(stranger.ready)
+	e, err := s.open(t.Context(), "cam", "", host(1), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.finish(e)
+}
+
+// TestFaultEndsOneSession: a false size and a panic end their sessions, and another encoder's frames still arrive.
+func TestFaultEndsOneSession(t *testing.T) {
+	s := newServer(t)
+	defer s.endAll()
+	ctx, cancel := context.WithCancel(t.Context())
+	var good, bad sync.WaitGroup
+	defer good.Wait()
+	defer cancel()
+	connect := func(conns *sync.WaitGroup, name string) net.Conn {
+		ours, theirs := net.Pipe()
+		s.serve(conns, "rtmp", host(1), func() error { return s.takeRTMP(ctx, theirs) })
+		conns.Go(func() { io.Copy(io.Discard, ours) })
+		ours.Write(slices.Concat(handshake, prelude(name), video(0, videoConfig), video(0, videoFrame+idr(1))))
+		return ours
+	}
+	encoder := connect(&good, "good")
+	connect(&bad, "bad").Write(video(40, videoFrame+word(-1)))
+	s.serve(&bad, "srt", host(2), func() error { panic("a bug in a parser") })
+	bad.Wait()
+	if _, err := encoder.Write(video(1000, videoFrame+idr(1))); err != nil {
+		t.Fatal(err)
+	}
+	b := s.claim(&broadcast{at: s.cfg.Connect + "/good"}).up.b
+	for f, err := range client.Frames(ctx, b, moq.TrackKey{Name: "video"}, moq.SubscribeOptions{}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f.Group == 2 {
+			return
+		}
+	}
+	t.Error("the broadcast has ended")
+}
+
+// fakeSRT is a connection whose receive buffer only grows.
+type fakeSRT struct{ srt.Conn }
+
+func (fakeSRT) Stats(s *srt.Statistics) { s.Instantaneous.PktRecvBuf += 1000 }
+
+func TestSRTBufferLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if err := watchSRT(t.Context(), fakeSRT{}); !errors.Is(err, errSRTBuffer) {
+			t.Errorf("%v, want %v", err, errSRTBuffer)
+		}
+	})
+}

@@ -1,0 +1,62 @@
+package ingest
+
+import (
+	"errors"
+	"net/http"
+
+	srt "github.com/datarhei/gosrt"
+
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/session"
+)
+
+// Why an encoder is refused, beside what the relay says.
+var (
+	errNoName    = errors.New("the stream key names no broadcast")
+	errTaken     = errors.New("another encoder publishes this broadcast")
+	errFull      = errors.New("there are as many broadcasts as this ingest takes")
+	errConnLimit = errors.New("there are as many connections as this ingest takes")
+	errRelay     = errors.New("the relay does not answer")
+	errKeys      = errors.New("this ingest takes stream keys (sk_…) alone")
+)
+
+// refusals are those with a reason of their own, by HTTP status. SRT has the same numbers.
+var refusals = []struct {
+	error
+	status int
+}{
+	{errOffer, http.StatusBadRequest}, {errCodecs, http.StatusUnprocessableEntity}, {errTrackLimit, http.StatusUnprocessableEntity},
+	{errNoName, http.StatusNotFound}, {errTaken, http.StatusConflict}, {errKey, http.StatusUnauthorized}, {errNoAPI, http.StatusUnauthorized},
+	{errKeys, http.StatusUnauthorized}, {errFull, http.StatusServiceUnavailable}, {errConnLimit, http.StatusServiceUnavailable},
+	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway},
+}
+
+// refusal is the answer for an encoder.
+func refusal(err error) (status int, text string) {
+	for _, known := range refusals {
+		if errors.Is(err, known.error) {
+			return known.status, known.Error()
+		}
+	}
+	if closed, ok := errors.AsType[*session.CloseError](err); ok && (closed.Reason == "role-not-granted" || closed.Reason == "path-not-covered") {
+		return http.StatusForbidden, "the token does not allow publishing this broadcast"
+	}
+	if client.Refused(err) { // over HTTP a relay gives no reason
+		return http.StatusUnauthorized, "the relay refuses the token, or does not allow it this broadcast"
+	}
+	return http.StatusBadGateway, "the relay cannot be reached"
+}
+
+// srtReason is a refusal as SRT has it.
+func srtReason(err error) srt.RejectionReason {
+	switch status, _ := refusal(err); status {
+	case http.StatusConflict:
+		return srt.REJX_CONFLICT
+	case http.StatusServiceUnavailable:
+		return srt.REJX_OVERLOAD
+	case http.StatusBadGateway, http.StatusGatewayTimeout:
+		return srt.REJX_GW
+	default:
+		return srt.REJX_BAD_REQUEST + srt.RejectionReason(status-http.StatusBadRequest)
+	}
+}

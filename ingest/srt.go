@@ -1,0 +1,172 @@
+package ingest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	srt "github.com/datarhei/gosrt"
+
+	"github.com/moqmesh/moqmesh/media"
+)
+
+func listenSRT(addr string) (srt.Listener, error) {
+	cfg := srt.DefaultConfig()
+	cfg.PeerIdleTimeout = handshakeTimeout
+	return srt.Listen("srt", addr, cfg)
+}
+
+func (s *Server) serveSRT(ctx context.Context, l srt.Listener) error {
+	var conns sync.WaitGroup
+	defer conns.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(ctx, l.Close)()
+	for {
+		req, err := l.Accept2()
+		if err != nil {
+			if ctx.Err() != nil {
+				return nil
+			}
+			return fmt.Errorf("SRT: %w", err)
+		}
+		if !s.serve(&conns, "srt", req.RemoteAddr(), func() error { return s.takeSRT(ctx, req) }) {
+			req.Reject(srt.REJX_OVERLOAD)
+		}
+	}
+}
+
+// takeSRT serves one encoder, which sends an MPEG transport stream.
+func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
+	if pass := s.cfg.SRTPassphrase; pass != "" {
+		if !req.IsEncrypted() {
+			req.Reject(srt.REJ_UNSECURE)
+			return errors.New("it does not encrypt what it sends")
+		}
+		if err := req.SetPassphrase(pass); err != nil {
+			req.Reject(srt.REJ_BADSECRET)
+			return errors.New("wrong passphrase")
+		}
+	} else if req.IsEncrypted() {
+		req.Reject(srt.REJ_BADSECRET)
+		return errors.New("it encrypts, and srt_passphrase is not set")
+	}
+	name, token, publish := streamID(req.StreamId())
+	if !publish {
+		req.Reject(srt.REJX_UNACCEPTABLE)
+		return errors.New("players get nothing here, only at the relay")
+	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	e, err := s.open(ctx, name, token, req.RemoteAddr(), func() { cancel(errReplaced) })
+	if err != nil {
+		req.Reject(srtReason(err))
+		return err
+	}
+	defer s.leave(e)
+	conn, err := req.Accept()
+	if err != nil {
+		return fmt.Errorf("handshake: %w", err)
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	s.log.Info("encoder publishes", "kind", "srt", "peer", conn.RemoteAddr().String(), "broadcast", e.b.name)
+	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
+	in := &srtReader{Conn: conn, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
+	defer in.idle.Stop()
+	err = media.ReadTS(in, e)
+	if ctx.Err() != nil {
+		return e.why(context.Cause(ctx))
+	}
+	if err == nil && time.Since(in.last) < handshakeTimeout/2 { // the library reports both a shutdown and a timeout as EOF
+		s.finish(e)
+		return nil
+	}
+	return e.why(err)
+}
+
+// maxSRTBuffer bounds the packets that wait for their time: 4 s of latency at 100 Mbit/s.
+const maxSRTBuffer = 40_000
+
+var (
+	errIdle      = errors.New("the encoder sends no media")
+	errSRTBuffer = errors.New("the receive buffer is full: lower the encoder's SRT latency")
+)
+
+// watchSRT returns when ctx ends or too much is buffered. The library holds packets as long as their sender says, without a limit.
+func watchSRT(ctx context.Context, conn srt.Conn) error {
+	tick := time.NewTicker(250 * time.Millisecond)
+	defer tick.Stop()
+	for stats := new(srt.Statistics); stats.Instantaneous.PktRecvBuf <= maxSRTBuffer; conn.Stats(stats) {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+	return errSRTBuffer
+}
+
+// srtReader notes when data arrives. The library has no deadlines, and keep-alives alone hold a connection open.
+type srtReader struct {
+	srt.Conn
+	last time.Time
+	idle *time.Timer
+}
+
+func (r *srtReader) Read(p []byte) (int, error) {
+	n, err := r.Conn.Read(p)
+	if n > 0 {
+		r.last = time.Now()
+		r.idle.Reset(idleTimeout)
+	}
+	return n, err
+}
+
+// streamID reads what encoders say of themselves: "publish:NAME:USER:TOKEN", "#!::r=NAME,m=publish,s=TOKEN" as SRT's own
+// guidelines have it, or NAME. In each, the name may end in ?token=TOKEN.
+func streamID(id string) (name, token string, publish bool) {
+	if plain, err := url.PathUnescape(id); err == nil && !strings.ContainsAny(id, ":?") { // older ffmpeg sends it as its URL has it
+		id = plain
+	}
+	name, token, publish = splitStreamID(id)
+	name, query, _ := strings.Cut(name, "?")
+	q, _ := url.ParseQuery(query) // what is malformed holds no token
+	return name, cmp.Or(token, queryToken(q)), publish
+}
+
+func splitStreamID(id string) (name, token string, publish bool) {
+	if list, ok := strings.CutPrefix(id, "#!::"); ok {
+		publish = true
+		for field := range strings.SplitSeq(list, ",") {
+			key, value, _ := strings.Cut(field, "=")
+			switch key {
+			case "r":
+				name = value
+			case "s", "token":
+				token = value
+			case "m":
+				publish = value == "publish"
+			}
+		}
+		return name, token, publish
+	}
+	if rest, ok := strings.CutPrefix(id, "publish:"); ok {
+		name, rest, _ = strings.Cut(rest, ":")
+		if _, last, ok := strings.Cut(rest, ":"); ok { // behind a user, who does not matter
+			rest = last
+		}
+		return name, rest, true
+	}
+	if strings.HasPrefix(id, "read:") || strings.HasPrefix(id, "request:") {
+		return "", "", false
+	}
+	return id, "", true
+}

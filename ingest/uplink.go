@@ -1,0 +1,171 @@
+package ingest
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// place is where a broadcast is published, and by what right.
+type place struct {
+	relay   string // URL where its name begins
+	name    string
+	token   string // "" = none
+	trust   *tls.Config
+	expires time.Time // when the relay ends a session with this token; zero = unknown
+}
+
+// address is the place for a relay that judges the token. No protocol has a way to refuse an announcement; so the session's own
+// path is that of the broadcast: where nothing may be published there, the relay refuses the session.
+func (p place) address() (string, error) {
+	u, err := url.Parse(p.relay)
+	if err != nil {
+		return "", errors.New("the URL of the relay cannot be read") // it may hold a token
+	}
+	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "/")+"/"+p.name, ""
+	if p.token != "" {
+		q := u.Query()
+		q.Set("jwt", p.token)
+		u.RawQuery = q.Encode()
+	}
+	return u.String(), nil
+}
+
+const (
+	// cacheSize bounds what a broadcast keeps for viewers who are late, in bytes.
+	cacheSize = 64 << 20
+	// drainTimeout is how long a broadcast that ends waits for what is still on its way.
+	drainTimeout = time.Minute
+)
+
+// uplink keeps a broadcast at a relay. A new token needs another session, which begins before the old one ends: viewers stay.
+type uplink struct {
+	log    *slog.Logger
+	origin *moq.Origin
+	b      *moq.Broadcast
+	ctx    context.Context // of all sessions
+	stop   context.CancelCauseFunc
+	work   sync.WaitGroup
+
+	announcement *moq.Announcement
+
+	mu  sync.Mutex // guards now
+	now *link
+}
+
+// link is a session that is kept up with one token.
+type link struct {
+	stop     context.CancelFunc
+	counters session.Counters
+
+	mu     sync.Mutex // guards newest
+	newest *client.Client
+}
+
+func newUplink(log *slog.Logger) *uplink {
+	u := &uplink{log: log, origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheSize))}
+	u.b = moq.NewBroadcast(u.origin.Cache(), nil)
+	u.ctx, u.stop = context.WithCancelCause(context.Background())
+	u.work.Go(func() { // the cache drops what nobody reads any more
+		tick := time.NewTicker(time.Second)
+		defer tick.Stop()
+		for {
+			select {
+			case now := <-tick.C:
+				u.origin.Cache().Advance(now)
+			case <-u.ctx.Done():
+				return
+			}
+		}
+	})
+	return u
+}
+
+// connect opens a session at p, and returns when the relay has accepted it: only then it asks what there is. The session before
+// ends.
+func (u *uplink) connect(ctx context.Context, p place) error {
+	address, err := p.address()
+	if err != nil {
+		return err
+	}
+	live, stop := context.WithCancel(u.ctx)
+	l := &link{stop: stop}
+	cfg := client.Config{Origin: u.origin, Role: lite.RolePublisher, Log: u.log, Counters: &l.counters}
+	cfg.Dial.TLS = p.trust
+	over := make(chan error, 1)
+	u.work.Go(func() {
+		err := client.Run(live, address, cfg, func(c *client.Client) {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.newest = c
+		})
+		over <- err
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		if u.now == l { // the relay takes it no more, and whoever writes is told
+			u.b.Close(err)
+		}
+	})
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for l.counters.Egress.AnnouncesStarted.Load() == 0 {
+		select {
+		case <-tick.C:
+		case err := <-over:
+			stop()
+			return err
+		case <-ctx.Done():
+			stop()
+			return context.Cause(ctx)
+		}
+	}
+	u.mu.Lock()
+	before := u.now
+	u.now = l
+	u.mu.Unlock()
+	select {
+	case err := <-over: // in the meantime
+		u.b.Close(err)
+	default:
+	}
+	if before != nil {
+		before.stop()
+	}
+	return nil
+}
+
+// close ends the broadcast, once viewers have what they asked for.
+func (u *uplink) close() error {
+	defer u.work.Wait()
+	defer u.stop(errFinished)
+	u.mu.Lock()
+	l := u.now
+	u.mu.Unlock()
+	if l == nil {
+		return nil
+	}
+	l.mu.Lock()
+	c := l.newest
+	l.mu.Unlock()
+	ctx, cancel := context.WithTimeout(u.ctx, drainTimeout)
+	defer cancel()
+	defer time.AfterFunc(media.WithdrawDelay, u.announcement.Withdraw).Stop()
+	return c.Shutdown(ctx)
+}
+
+// abort ends a broadcast that nobody has seen.
+func (u *uplink) abort(err error) {
+	u.stop(err)
+	u.work.Wait()
+}

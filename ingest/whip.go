@@ -1,0 +1,313 @@
+package ingest
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"mime"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/net/netutil"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/certs/acme"
+)
+
+const (
+	// maxSDP bounds an offer. Those of browsers with all codecs have 10 kB.
+	maxSDP = 128 << 10
+	// answerTimeout is how long an encoder waits for its answer. OBS gives up after 8 s.
+	answerTimeout = 7 * time.Second
+)
+
+// errFinished ends the broadcast of an encoder that says that it has finished.
+var errFinished = errors.New("the encoder has finished")
+
+// Where an ACME authority connects to check a name.
+var challengeTLS, challengeHTTP = ":443", ":80"
+
+// whip is the HTTP side of WebRTC (RFC 9725). An encoder posts its offer to /whip/NAME or /NAME/whip, and gets the address of its
+// session: that path with a secret behind it.
+type whip struct {
+	s     *Server
+	ctx   context.Context // ends with the listener, not with a request
+	calls *calls
+	conns *sync.WaitGroup
+
+	mu   sync.Mutex // guards open
+	open map[string]*call
+}
+
+// listenWHIP opens what WebRTC needs, and serves it in the background.
+func (s *Server) listenWHIP(ctx context.Context, g *errgroup.Group) error {
+	var store *certs.Store
+	if len(s.cfg.TLS.Cert)+len(s.cfg.TLS.ACME) > 0 {
+		c := certs.Config{Certs: s.cfg.TLS.Cert, Keys: s.cfg.TLS.Key, Web: true, Log: s.log}
+		if names := s.cfg.TLS.ACME; len(names) > 0 {
+			own := acme.New(acme.Config{Authority: s.cfg.ACME, Names: names, ListenTLS: challengeTLS, ListenHTTP: challengeHTTP, Forwarded: true, Log: s.log})
+			if err := own.Load(); err != nil {
+				return err
+			}
+			c.Managed = own
+			g.Go(func() error {
+				_ = own.Run(ctx) // until ctx ends
+				return nil
+			})
+		}
+		var err error
+		if store, err = certs.New(c); err != nil {
+			return err
+		}
+		if err := store.Load(ctx); err != nil {
+			return err
+		}
+		g.Go(func() error {
+			_ = store.Run(ctx) // until ctx ends
+			return nil
+		})
+	}
+	l, err := net.Listen("tcp", s.cfg.WHIP)
+	if err != nil {
+		return err
+	}
+	udp, err := net.ListenPacket("udp", cmp.Or(s.cfg.WHIPUDP, l.Addr().String()))
+	if err != nil {
+		l.Close()
+		return err
+	}
+	if c, ok := udp.(*net.UDPConn); ok {
+		_ = c.SetReadBuffer(4 << 20) // the system may allow less
+	}
+	s.log.Info("listening", "kind", "whip", "addr", l.Addr().String())
+	g.Go(func() error { return s.serveWHIP(ctx, l, udp, store) })
+	return nil
+}
+
+// serveWHIP serves HTTP on l, or HTTPS if there are certificates.
+func (s *Server) serveWHIP(ctx context.Context, l net.Listener, udp net.PacketConn, store *certs.Store) error {
+	h := &whip{s: s, calls: newCalls(udp, s.cfg.WHIPPublic), conns: new(sync.WaitGroup), open: make(map[string]*call)}
+	defer h.calls.close()
+	defer h.conns.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	h.ctx = ctx
+	server := &http.Server{
+		Handler:     h,
+		ReadTimeout: 2 * handshakeTimeout, WriteTimeout: 2 * handshakeTimeout, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
+		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+	}
+	defer context.AfterFunc(ctx, func() { server.Close() })()
+	l = netutil.LimitListener(l, maxConns)
+	if store != nil {
+		l = tls.NewListener(l, store.TLS("h2", "http/1.1"))
+	}
+	if err := server.Serve(l); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+func (h *whip) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	header := w.Header()
+	header.Set("Access-Control-Allow-Origin", "*")
+	header.Set("Access-Control-Expose-Headers", "Location, ETag, Accept-Post, Retry-After")
+	header.Set("Cache-Control", "no-store")
+	path, secret := cutLast(r.URL.Path)
+	if c := h.find(secret); c != nil {
+		h.session(w, r, c)
+		return
+	}
+	name, ok := endpoint(r.URL.Path)
+	_, past := endpoint(path)
+	switch {
+	case r.Method == http.MethodOptions:
+		header.Set("Access-Control-Allow-Methods", "POST, PATCH, DELETE")
+		header.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, If-Match")
+		header.Set("Access-Control-Max-Age", "86400")
+		header.Set("Accept-Post", "application/sdp")
+	case past && (r.Method == http.MethodDelete || r.Method == http.MethodPatch):
+		http.Error(w, "this session is over", http.StatusNotFound)
+	case !ok:
+		http.Error(w, "post an offer to /whip/NAME", http.StatusNotFound)
+	case r.Method == http.MethodPost:
+		h.post(w, r, name)
+	case r.Method == http.MethodGet || r.Method == http.MethodHead:
+		w.WriteHeader(http.StatusNoContent) // as RFC 9725 wants it, section 4.1
+	default:
+		header.Set("Allow", "GET, HEAD, OPTIONS, POST")
+		http.Error(w, "post an offer", http.StatusMethodNotAllowed)
+	}
+}
+
+func cutLast(path string) (before, last string) {
+	i := strings.LastIndexByte(path, '/')
+	return path[:max(i, 0)], path[i+1:]
+}
+
+// endpoint reads the name in /whip/NAME or /NAME/whip.
+func endpoint(path string) (name string, ok bool) {
+	path = strings.Trim(path, "/")
+	if path == "whip" {
+		return "", true
+	}
+	if name, ok = strings.CutPrefix(path, "whip/"); ok {
+		return name, true
+	}
+	return strings.CutSuffix(path, "/whip")
+}
+
+func (h *whip) find(secret string) *call {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.open[secret]
+}
+
+// isType says whether a request has a body of a type.
+func isType(r *http.Request, want string) bool {
+	got, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	return err == nil && got == want
+}
+
+// post answers an offer.
+func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
+	if !isType(r, "application/sdp") {
+		http.Error(w, "want an offer as application/sdp", http.StatusUnsupportedMediaType)
+		return
+	}
+	offer, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxSDP))
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		http.Error(w, "the offer is too large", http.StatusRequestEntityTooLarge)
+		return
+	}
+	if err != nil {
+		http.Error(w, "the offer ends early", http.StatusBadRequest)
+		return
+	}
+	token := queryToken(r.URL.Query())
+	if scheme, given, ok := strings.Cut(r.Header.Get("Authorization"), " "); ok && strings.EqualFold(scheme, "Bearer") {
+		token = strings.TrimSpace(given)
+	}
+	from, _ := net.ResolveTCPAddr("tcp", r.RemoteAddr)
+	secret := rand.Text()
+	refused, answered := make(chan error, 1), make(chan *call, 1)
+	if !h.s.serve(h.conns, "whip", from, func() error {
+		err := h.take(string(offer), name, token, from, secret, answered)
+		refused <- err
+		return err
+	}) {
+		refused <- errConnLimit
+	}
+	select {
+	case c := <-answered:
+		w.Header().Set("Content-Type", "application/sdp")
+		w.Header().Set("Location", strings.TrimSuffix(r.URL.EscapedPath(), "/")+"/"+secret)
+		w.Header().Set("ETag", c.tag())
+		w.WriteHeader(http.StatusCreated)
+		io.WriteString(w, c.answer)
+	case err := <-refused:
+		status, text := refusal(err)
+		if status == http.StatusServiceUnavailable {
+			w.Header().Set("Retry-After", "10")
+		}
+		http.Error(w, text, status)
+	}
+}
+
+// take serves one encoder, from its offer to its end.
+func (h *whip) take(offer, name, token string, from net.Addr, secret string, answered chan<- *call) error {
+	ctx, disconnect := context.WithCancelCause(h.ctx)
+	defer disconnect(nil)
+	quick, cancel := context.WithTimeoutCause(ctx, answerTimeout, errRelay)
+	defer cancel()
+	c, err := h.calls.take(quick, offer)
+	if err != nil {
+		return err
+	}
+	e, err := h.s.open(quick, name, token, from, func() { disconnect(errReplaced) })
+	if err != nil {
+		c.pc.Close()
+		return err
+	}
+	h.mu.Lock()
+	h.open[secret] = c
+	h.mu.Unlock()
+	err = c.run(ctx, e, func() {
+		h.s.log.Info("encoder publishes", "kind", "whip", "peer", from.String(), "broadcast", e.b.name)
+		answered <- c
+	})
+	h.mu.Lock()
+	delete(h.open, secret)
+	h.mu.Unlock()
+	if errors.Is(err, errFinished) {
+		h.s.finish(e)
+		return nil
+	}
+	h.s.leave(e)
+	if h.ctx.Err() != nil {
+		return nil
+	}
+	return e.why(err)
+}
+
+// session answers requests about a session that is open.
+func (h *whip) session(w http.ResponseWriter, r *http.Request, c *call) {
+	switch r.Method {
+	case http.MethodOptions:
+		w.Header().Set("Access-Control-Allow-Methods", "PATCH, DELETE")
+		w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type, If-Match")
+	case http.MethodDelete:
+		c.disconnect(errFinished)
+		io.WriteString(w, "the session has ended\n") // ffmpeg reports an empty body as an error
+	case http.MethodGet, http.MethodHead:
+		w.WriteHeader(http.StatusNoContent)
+	case http.MethodPatch:
+		status, text := c.patch(r)
+		if status != http.StatusNoContent {
+			http.Error(w, text, status)
+			return
+		}
+		w.WriteHeader(status)
+	default:
+		w.Header().Set("Allow", "DELETE, GET, HEAD, OPTIONS, PATCH")
+		http.Error(w, "a session takes DELETE and PATCH", http.StatusMethodNotAllowed)
+	}
+}
+
+// tag names the ICE session, of which there is one only.
+func (c *call) tag() string { return `"` + c.ufrag + `"` }
+
+// patch takes more addresses of the encoder, as RFC 9725 has it, section 4.3.1. We need none: a lite agent waits to be reached.
+// To begin ICE anew is not supported.
+func (c *call) patch(r *http.Request) (status int, text string) {
+	if !isType(r, "application/trickle-ice-sdpfrag") {
+		return http.StatusUnsupportedMediaType, "want application/trickle-ice-sdpfrag"
+	}
+	switch match := r.Header.Get("If-Match"); match {
+	case "":
+		return http.StatusPreconditionRequired, "If-Match is missing"
+	case "*", `"*"`:
+		return http.StatusUnprocessableEntity, "ICE cannot begin anew here: post another offer"
+	case c.tag():
+	default:
+		return http.StatusPreconditionFailed, "this is another ICE session"
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxSDP))
+	if err != nil {
+		return http.StatusBadRequest, "the fragment is too large, or ends early"
+	}
+	for line := range strings.Lines(string(body)) {
+		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "a=ice-ufrag:"); ok && name != c.ufrag {
+			return http.StatusUnprocessableEntity, "ICE cannot begin anew here: post another offer"
+		}
+	}
+	return http.StatusNoContent, ""
+}
