@@ -1,4 +1,4 @@
-# A relay's host, or with "up -d control" that of the control API, with the files of configs/fleet
+# A relay's host, or with "up -d control" that of the control API, or of the "ingest", with the files of configs/fleet
 # in /etc/moqmesh. See docs/fleet.md, which also says what the host has to allow.
 #
 #   docker build -f deploy/Dockerfile -t moqmesh .
@@ -50,6 +50,14 @@ services:
       - { source: meter.key, target: /run/credentials/moqmesh-control.service/meter.key }
       - { source: operator.key, target: /run/credentials/moqmesh-control.service/operator.key }
       - { source: alert-webhook.url, target: /run/credentials/moqmesh-control.service/alert-webhook.url }
+
+  ingest:
+    <<: *service
+    profiles: [ingest]
+    command: [moqmesh-ingest, /etc/moqmesh/ingest.toml]
+    volumes:
+      - /etc/moqmesh:/etc/moqmesh:ro
+      - state:/var/lib/moqmesh # certificates from an ACME authority, shared with a relay on this host
 
 volumes: # named, whatever the project is called
   state: { name: moqmesh-state }

@@ -9,9 +9,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 func glob(t *testing.T, pattern string) []string {
@@ -111,15 +112,36 @@ func TestFilesAreWritable(t *testing.T) {
 	}
 }
 
-// A51: Compose maps TCP only unless told otherwise, and QUIC never arrives. In the host's network
+// Each program that can get certificates from an ACME authority may keep them in the default folder.
+func TestCertificatesCanBeKept(t *testing.T) {
+	for _, name := range []string{"relay", "control", "ingest"} {
+		if !strings.Contains(golden.Read(t, "systemd/moqmesh-"+name+".service"), "\nStateDirectory=moqmesh\n") {
+			t.Errorf("the service moqmesh-%s may not write to /var/lib/moqmesh", name)
+		}
+		_, service, _ := strings.Cut(golden.Read(t, "compose.yaml"), "\n  "+name+":\n")
+		service, _, _ = strings.Cut(service, "\n\n")
+		if !strings.Contains(service, ":/var/lib/moqmesh") && !strings.Contains(service, "volumes: *files") {
+			t.Errorf("the container %s may not write to /var/lib/moqmesh", name)
+		}
+	}
+}
+
+// Without netlink the ingest starts, and refuses every offer of WHIP.
+func TestIngestMayListAddresses(t *testing.T) {
+	if !regexp.MustCompile(`(?m)^RestrictAddressFamilies=.*AF_NETLINK`).MatchString(golden.Read(t, "systemd/moqmesh-ingest.service")) {
+		t.Error("moqmesh-ingest may not use netlink")
+	}
+}
+
+// Compose maps TCP only unless told otherwise, and QUIC never arrives. In the host's network
 // nothing is mapped, and none of the services loses its network when another one restarts.
 func TestComposeMapsNoPorts(t *testing.T) {
 	compose := golden.Read(t, "compose.yaml")
 	_, services, _ := strings.Cut(compose, "\nservices:\n")
 	services, _, _ = strings.Cut(services, "\nvolumes:")
 	programs := strings.Count(services, "    command: [")
-	if programs != 3 || strings.Count(services, "    <<: *service\n") != programs || strings.Contains(services, "ports:") {
-		t.Errorf("want three services, each with all of x-service and no ports:\n%s", services)
+	if programs != 4 || strings.Count(services, "    <<: *service\n") != programs || strings.Contains(services, "ports:") {
+		t.Errorf("want four services, each with all of x-service and no ports:\n%s", services)
 	}
 	if !strings.Contains(compose, "x-service: &service\n") || !strings.Contains(compose, "\n  network_mode: host\n") {
 		t.Error("x-service is not in the host's network")
@@ -144,5 +166,31 @@ func TestUnitsVerify(t *testing.T) {
 	cmd.Env = append(os.Environ(), "SYSTEMD_UNIT_PATH="+dir+":")
 	if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), "moqmesh") {
 		t.Errorf("systemd-analyze verify: %v\n%s", err, out)
+	}
+}
+
+// Compose accepts its file. That takes no daemon.
+func TestComposeFile(t *testing.T) {
+	compose := testtool.Find(t, "docker-compose", "apt-get install docker-compose")
+	cmd := exec.CommandContext(t.Context(), compose, "-f", "compose.yaml", "--profile", "control", "--profile", "ingest", "config", "--quiet")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// The Dockerfile parses, and its last stage builds. A folder takes the place of the first, which needs a registry.
+func TestDockerfile(t *testing.T) {
+	if os.Getuid() != 0 {
+		testtool.Missing(t, "root", "run this test as root")
+	}
+	buildah, dir := testtool.Find(t, "buildah", "apt-get install buildah"), t.TempDir()
+	built := fstest.MapFS{"etc/ssl/certs/ca-certificates.crt": {}, "src/bin/moqmesh-relay": {}, "state/lib/moqmesh/.keep": {}}
+	if err := os.CopyFS(dir+"/built", built); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), buildah, "--root", dir+"/root", "--runroot", dir+"/run", "--storage-driver", "vfs",
+		"build", "--pull-never", "--build-context", "build="+dir+"/built", ".")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }

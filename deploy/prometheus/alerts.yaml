@@ -37,10 +37,15 @@ groups:
         expr: moqmesh_relay_accept_stalled_seconds > 5
         annotations: { summary: "{{ $labels.instance }} accepts no connections on {{ $labels.listener }}: out of descriptors?" }
       - alert: RelayCertificateEnds
-        expr: min by (instance) (moqmesh_relay_certificate_end_timestamp_seconds) - time() < 3 * 86400
+        # Renewal begins with a third of the life left, and authorities issue certificates for 90 days as for 6.
+        expr: >
+          min by (instance) (moqmesh_relay_certificate_end_timestamp_seconds - time()
+          < clamp_max((moqmesh_relay_certificate_end_timestamp_seconds - moqmesh_relay_certificate_start_timestamp_seconds) / 4, 3 * 86400))
         annotations: { summary: "a certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}: is it renewed?" }
       - alert: RelayPeerCertificateEnds
-        expr: moqmesh_relay_peer_certificate_end_timestamp_seconds - time() < 3 * 86400 and moqmesh_relay_peer_certificate_end_timestamp_seconds > 0
+        expr: >
+          (moqmesh_relay_peer_certificate_end_timestamp_seconds > 0) - time()
+          < clamp_max((moqmesh_relay_peer_certificate_end_timestamp_seconds - moqmesh_relay_peer_certificate_start_timestamp_seconds) / 4, 3 * 86400)
         annotations: { summary: "a relay that is linked with {{ $labels.instance }} shows a certificate that ends in {{ $value | humanizeDuration }}: its log names it" }
       - alert: UsageLost
         expr: increase(moqmesh_relay_session_records_dropped_total[10m]) > 0

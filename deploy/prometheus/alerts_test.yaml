@@ -14,7 +14,12 @@ tests:
       - { series: 'moqmesh_relay_cluster_rejections_total{instance="r"}', values: "3x40" }
       - { series: 'moqmesh_relay_groups_total{instance="r", role="publisher"}', values: "0+300x40" }
       - { series: 'moqmesh_relay_stale_groups_total{instance="r"}', values: "0+3x40" }
+      - { series: 'moqmesh_relay_certificate_start_timestamp_seconds{instance="r", listener="quic"}', values: "-7000000x40" }
       - { series: 'moqmesh_relay_certificate_end_timestamp_seconds{instance="r", listener="quic"}', values: "600000x40" }
+      # One for six days, shortly before it is renewed with a third of them left.
+      - { series: 'moqmesh_relay_certificate_start_timestamp_seconds{instance="r", listener="https"}', values: "-340000x40" }
+      - { series: 'moqmesh_relay_certificate_end_timestamp_seconds{instance="r", listener="https"}', values: "178000x40" }
+      - { series: 'moqmesh_relay_peer_certificate_start_timestamp_seconds{instance="r"}', values: "0x40" }
       - { series: 'moqmesh_relay_peer_certificate_end_timestamp_seconds{instance="r"}', values: "0x40" }
       - { series: 'moqmesh_control_store_up{instance="c"}', values: "1x40" }
       - { series: 'moqmesh_control_relays{instance="c", status="down"}', values: "0x40" }
@@ -44,8 +49,11 @@ tests:
       - { series: 'moqmesh_relay_stale_groups_total{instance="r"}', values: "0+10x40" }
       - { series: 'moqmesh_relay_accept_stalled_seconds{instance="r", listener="web"}', values: "0x20 9x20" }
       - { series: 'moqmesh_relay_session_records_dropped_total{instance="r"}', values: "0x20 7x20" }
+      - { series: 'moqmesh_relay_certificate_start_timestamp_seconds{instance="r", listener="quic"}', values: "-7000000x40" }
       - { series: 'moqmesh_relay_certificate_end_timestamp_seconds{instance="r", listener="quic"}', values: "900000x40" }
+      - { series: 'moqmesh_relay_certificate_start_timestamp_seconds{instance="r", listener="https"}', values: "-430000x40" }
       - { series: 'moqmesh_relay_certificate_end_timestamp_seconds{instance="r", listener="https"}', values: "87300x40" }
+      - { series: 'moqmesh_relay_peer_certificate_start_timestamp_seconds{instance="r"}', values: "-7000000x40" }
       - { series: 'moqmesh_relay_peer_certificate_end_timestamp_seconds{instance="r"}', values: "87300x40" }
     alert_rule_test:
       - { eval_time: 10m, alertname: RelayDown }
