@@ -1,43 +1,28 @@
 package docs_test
 
 import (
-	"os"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const alertRules = "../deploy/prometheus/alerts.yaml"
 
 // Alerts on a series that is not there are silent for ever.
 func TestAlertsNameSeriesThatExist(t *testing.T) {
-	labels := make(map[string]string) // by series
-	for _, row := range rows(golden.Read(t, "metrics.md")) {
-		if name := strings.Trim(row[0], "`"); strings.HasPrefix(name, "moqmesh_") && len(row) == 4 {
-			labels[name] = row[2]
+	rules, known, seen := golden.Read(t, alertRules), documented(t), 0
+	for _, m := range regexp.MustCompile(`(?m)^ +expr: (?:>\n((?: {10}.*\n)+)|(.*))`).FindAllStringSubmatch(rules, -1) {
+		seen++
+		for _, name := range unknownNames(known, m[1]+m[2]) {
+			t.Errorf("%s is not in metrics.md: %s", name, m[1]+m[2])
 		}
 	}
-	rules, err := os.ReadFile(alertRules)
-	if err != nil {
-		t.Fatal(err)
-	}
-	uses := regexp.MustCompile(`(moqmesh_\w+)(?:\{(\w+)=)?`).FindAllStringSubmatch(string(rules), -1)
-	for _, use := range uses {
-		known, ok := labels[use[1]]
-		if !ok {
-			t.Errorf("%s is not in metrics.md", use[1])
-		}
-		if use[2] != "" && !slices.Contains(strings.Split(known, ", "), "`"+use[2]+"`") {
-			t.Errorf("%s has the labels %s, not %s", use[1], known, use[2])
-		}
-	}
-	if len(uses) < 10 {
-		t.Errorf("%d series found", len(uses))
+	if want := strings.Count(rules, "- alert: "); seen != want || want < 10 {
+		t.Errorf("%d expressions found, want %d", seen, want)
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // The keys of the tables are those that the parser accepts, in its order.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // logCalls are the methods of a logger, with the number of arguments before its attributes.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control"
 	controlconf "github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/relay"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // TestPromisedSeriesAndKeys: what dashboards, alerts and searches in logs rely on. Other tests hold both
