@@ -269,6 +269,9 @@ func compare(t *testing.T, name string, large *audience) {
 			case waitsOn: // the first call in ten seconds is also written down
 				calls[name](a, batch)
 				times = 4
+				if long {
+					times = 20
+				}
 			}
 			before := a.used()
 			for range times {

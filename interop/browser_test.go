@@ -52,7 +52,8 @@ func servePages(t *testing.T) string {
 	if err != nil || len(entries) == 0 {
 		t.Fatalf("no pages in %s: %v", jsDir, err)
 	}
-	args := append([]string{"--bundle", "--format=esm", "--log-level=warning", "--outdir=" + dir}, entries...)
+	args := append([]string{"--bundle", "--format=esm", "--log-level=warning", "--outdir=" + dir, "--outbase=" + filepath.Join(jsDir, "pages"),
+		"speaker=../web/media/speaker.js"}, entries...) // which the player loads by itself
 	run(t, "esbuild", time.Minute, exec.Command(filepath.Join(jsDir, "node_modules", ".bin", "esbuild"), args...))
 
 	mux := http.NewServeMux()

@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // TestOurClient publishes and subscribes with our library through each relay, over
@@ -45,7 +46,7 @@ func ourClientCells(t *testing.T, k kind) {
 }
 
 func ourClientCell(t *testing.T, r *relay, scheme, version string) {
-	v, err := transport.ParseVersions([]string{version})
+	v, err := protocol.ParseVersions([]string{version})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +94,7 @@ func ourClientCell(t *testing.T, r *relay, scheme, version string) {
 }
 
 // connectOurs keeps a session of our library up for the test.
-func connectOurs(t *testing.T, ctx context.Context, r *relay, url string, v transport.Versions, role lite.Role) *model.Origin {
+func connectOurs(t *testing.T, ctx context.Context, r *relay, url string, v protocol.Versions, role lite.Role) *model.Origin {
 	t.Helper()
 	tlsConf, err := certs.ClientTLS(ctx, certs.ClientConfig{Fingerprints: []string{r.fingerprint}})
 	if err != nil {

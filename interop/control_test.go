@@ -69,6 +69,9 @@ func (d *deskFleet) pass(t *testing.T, length time.Duration) {
 				b.RelayLinks = new(int)
 				b.RelayTrouble = "no link to https://origin.east.example.com/: " + strings.Repeat("no-recent-network-activity", 5)
 			}
+			if id == "west-origin" {
+				b.Links = []heartbeat.PeerLink{{URL: "https://origin.east.example.com/", Up: true, RTTms: 81.2, Mbps: &b.SendMbps, Loss: new(float64)}}
+			}
 			if strings.HasSuffix(id, "origin") {
 				b.Publishers = map[string]int{"tn_4f1c22": 2, "tn_90ab31": 1}
 			}
@@ -112,6 +115,15 @@ func (d *deskFleet) Cordon(_ context.Context, node string, on bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.state.Cordon(d.now, node, on)
+}
+
+// Streams and Accounts are for the map.
+func (d *deskFleet) Streams(string) []web.Stream {
+	return []web.Stream{{ID: "st_keynote", Scope: "tn_4f1c22", Namespace: "keynote", Sessions: map[string]int{"east-origin": 1, "west-edge1": 1}}}
+}
+
+func (d *deskFleet) Accounts(context.Context) map[string]string {
+	return map[string]string{"tn_4f1c22": "Studio Nord"}
 }
 
 func (d *deskFleet) Kick(context.Context, string) error {

@@ -20,7 +20,7 @@ import (
 )
 
 // TestDemo runs the README's first command and watches its page: the picture moves, and the
-// figures are figures. Without WebTransport it moves, too. When the relay in use is killed it
+// figures are figures. A camera published there is seen. Without WebTransport it moves, too. When the relay in use is killed it
 // comes from the other region, and when the publisher hangs the page says so.
 func TestDemo(t *testing.T) {
 	b := startBrowser(t)
@@ -30,7 +30,7 @@ func TestDemo(t *testing.T) {
 	p.become(t, `Number(document.getElementById("frames").textContent) > 25`, 20*time.Second)
 	p.become(t, `/^[\d.]+ ms$/.test(document.getElementById("latency").textContent)`, 5*time.Second)
 	p.become(t, `/^[\d.]+ [kM]bit\/s$/.test(document.getElementById("bitrate").textContent)`, 5*time.Second)
-	const sample = `(() => { const c = document.getElementById("picture");
+	const sample = `(() => { const c = document.querySelector("#film moq-player").shadowRoot.querySelector("canvas");
 		return [...c.getContext("2d").getImageData(0, 0, c.width, c.height).data].filter((_, i) => i % 97 === 0).join() })()`
 	var first string
 	p.evaluate(t, sample, &first)
@@ -61,6 +61,10 @@ func TestDemo(t *testing.T) {
 			t.Errorf("the page's link to %s: %v, %v", link, res, err)
 		}
 	}
+	p.evaluate(t, `(() => { `+publisher+`.setAttribute("height", "180"); `+publisher+`.publish("camera"); })()`, nil)
+	p.become(t, `!document.getElementById("camera").hidden`, 40*time.Second) // somebody watches it
+	p.screenshot(t, "demo-camera")
+	p.evaluate(t, publisher+`.stop()`, nil)
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
 	p.says(t, "Waiting for pictures", 20*time.Second)
@@ -159,8 +163,7 @@ const askAPI = `(async () => {
 	return renewed.relays.length;
 })()`
 
-// killWatched kills the control API and the relay that a page watches, and waits until it watches
-// the other.
+// killWatched kills the control API, and by the page's button the relay that it watches, and waits until it watches the other.
 func killWatched(t *testing.T, p page, dir string) {
 	t.Helper()
 	var said, moved string
@@ -174,9 +177,8 @@ func killWatched(t *testing.T, p page, dir string) {
 		on, other = other, on
 	}
 	killed := partPID(t, dir, on)
-	for _, part := range []string{"control", on} { // the page knows where else to go
-		signalPart(t, dir, part, syscall.SIGKILL)
-	}
+	signalPart(t, dir, "control", syscall.SIGKILL) // the page knows where else to go
+	p.evaluate(t, `document.getElementById("kill").click()`, nil)
 	p.says(t, "Live from "+other, 20*time.Second)
 	shown := func(text string) string {
 		return `[...document.querySelectorAll("#relays li")].some((li) => li.textContent.startsWith("` + on + `") && li.textContent.includes("` + text + `"))`

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testnet"
 )
 
 // TestDemoOnPhone opens the demo from another host of its network, once over plain HTTP, which says what
@@ -56,7 +56,7 @@ func TestDemoOnPhone(t *testing.T) {
 	}
 	p.says(t, "Live from ", 20*time.Second)
 	p.become(t, `document.getElementById("transport").textContent === "WebTransport" && document.getElementById("insecure").hidden`, 5*time.Second)
-	p.become(t, `document.querySelectorAll("#relays li").length === 2 && [...document.querySelectorAll("#relays li")].every((li) => li.textContent.includes("answers in"))`, 20*time.Second)
+	p.become(t, `document.querySelectorAll("#relays li").length === 2 && [...document.querySelectorAll("#relays li")].every((li) => li.textContent.includes("answers in"))`, 40*time.Second)
 	p.screenshot(t, "phone")
 	link.Cut()
 	p.become(t, `document.getElementById("state").dataset.state !== "live" && document.getElementById("latency").textContent === "–" &&

@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // TestEarlierGroups has two readers behind one session, as behind a relay of ours: the first begins at the live edge, the
@@ -42,7 +43,7 @@ func (r *relay) join(t *testing.T, ctx context.Context, name string) *model.Broa
 	t.Helper()
 	o := model.NewOrigin(77, model.NewCache(0))
 	c, err := client.Dial(ctx, r.url("moqt"), client.Config{
-		Versions: transport.Versions{Lite: []lite.Version{lite.V05}}, Origin: o, Role: lite.RoleSubscriber,
+		Versions: protocol.Versions{Lite: []lite.Version{lite.V05}}, Origin: o, Role: lite.RoleSubscriber,
 		Dial: transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1},
 	})
 	if err != nil {

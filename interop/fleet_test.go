@@ -16,8 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/demo"
-	"github.com/moqmesh/moqmesh/internal/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -44,9 +43,12 @@ type fleetSite struct {
 	scope   string
 	relays  map[string]*process // by host
 	meters  map[string]*process // likewise
+	control *process
+	source  string // the tree whose configs/fleet it is
+	bin     string // folder of the programs that are started from now on
 }
 
-// TestFleet starts everything in configs/fleet as docs/fleet.md says, loses the home region's
+// TestFleet starts everything in configs/fleet, loses the home region's
 // origin, and moves home.
 func TestFleet(t *testing.T) {
 	f := newFleet(t)
@@ -75,7 +77,13 @@ func TestFleet(t *testing.T) {
 
 func newFleet(t *testing.T) *fleetSite {
 	t.Helper()
-	f := &fleetSite{dir: t.TempDir(), addr: map[string]string{}, ca: testcert.NewCA(t, "everybody's"), relays: map[string]*process{}, meters: map[string]*process{}}
+	return newFleetOf(t, "..", ourProgram(t, ""))
+}
+
+// newFleetOf prepares a fleet with the files of a source tree and the programs in bin.
+func newFleetOf(t *testing.T, source, bin string) *fleetSite {
+	t.Helper()
+	f := &fleetSite{source: source, bin: bin, dir: t.TempDir(), addr: map[string]string{}, ca: testcert.NewCA(t, "everybody's"), relays: map[string]*process{}, meters: map[string]*process{}}
 	for _, host := range fleetHosts {
 		f.addr[host] = freeAddr(t)
 	}
@@ -109,7 +117,7 @@ func (f *fleetSite) install(t *testing.T, host string) {
 		}
 	}
 	for _, name := range []string{"fleet.json", "control.toml", "meter.toml", "relay.toml"} {
-		text, err := os.ReadFile("../configs/fleet/" + name)
+		text, err := os.ReadFile(filepath.Join(f.source, "configs/fleet", name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -157,7 +165,7 @@ func (f *fleetSite) port(t *testing.T, at string) string {
 // run starts a program on a host, which trusts the authority as everybody trusts public ones.
 func (f *fleetSite) run(t *testing.T, host, program string, args ...string) *process {
 	t.Helper()
-	cmd := exec.Command(ourProgram(t, program), args...)
+	cmd := exec.Command(filepath.Join(f.bin, program), args...)
 	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+f.path(host, "etc/moqmesh/tls/relays-ca.pem"))
 	return start(t, program+"-"+host, cmd)
 }
@@ -165,7 +173,7 @@ func (f *fleetSite) run(t *testing.T, host, program string, args ...string) *pro
 func (f *fleetSite) startControl(t *testing.T) {
 	t.Helper()
 	host := fleetHosts[0]
-	f.run(t, host, "moqmesh-control", "serve", f.path(host, "etc/moqmesh/control.toml"))
+	f.control = f.run(t, host, "moqmesh-control", "serve", f.path(host, "etc/moqmesh/control.toml"))
 	eventually(t, 20*time.Second, "control API", func() error { return f.ask("GET", "/v1/status", "", nil, nil) })
 }
 
@@ -322,7 +330,7 @@ func (f *fleetSite) publishAt(t *testing.T, stream, host string) {
 		}
 		return nil
 	})
-	cmd := exec.Command(ourProgram(t, "moqmesh"), "publish", to.URL, "--name", to.Broadcast, "--synthetic", "--rate", "20", "--tls-root", f.path(host, "etc/moqmesh/tls/relays-ca.pem"))
+	cmd := exec.Command(filepath.Join(f.bin, "moqmesh"), "publish", to.URL, "--name", to.Broadcast, "--synthetic", "--rate", "20", "--tls-root", f.path(host, "etc/moqmesh/tls/relays-ca.pem"))
 	cmd.Env = append(os.Environ(), "MOQ_JWT="+to.Token)
 	start(t, "publisher", cmd)
 }
@@ -353,7 +361,7 @@ func (f *fleetSite) watchAt(t *testing.T, stream string, nodes ...string) {
 	t.Helper()
 	var seat struct {
 		Broadcast, Token string
-		Relays           []demo.Relay
+		Relays           []seatRelay
 	}
 	eventually(t, 60*time.Second, fmt.Sprintf("viewers sent to %v", nodes), func() error {
 		if err := f.ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
@@ -369,7 +377,7 @@ func (f *fleetSite) watchAt(t *testing.T, stream string, nodes ...string) {
 		return nil
 	})
 	for _, r := range seat.Relays {
-		cmd := exec.Command(ourProgram(t, "moqmesh"), "subscribe", r.URL, "--name", seat.Broadcast, "--json", "--count", "20",
+		cmd := exec.Command(filepath.Join(f.bin, "moqmesh"), "subscribe", r.URL, "--name", seat.Broadcast, "--json", "--count", "20",
 			"--tls-root", f.path(fleetHosts[0], "etc/moqmesh/tls/relays-ca.pem"))
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
 		start(t, "viewer-"+r.ID, cmd).succeed(t, 90*time.Second)

@@ -82,7 +82,7 @@ type plainViewer struct {
 // descriptor is what the API answers to whom it seats.
 type descriptor struct {
 	Broadcast, Token string
-	Relays           []demo.Relay
+	Relays           []seatRelay
 	Expires          int64  `json:"expires_at"`
 	Certificates     string `json:"relay_cert_sha256"`
 }
@@ -107,7 +107,7 @@ func (v *plainViewer) try(t *testing.T) (err error) {
 		}
 	}
 	for _, r := range v.seat.Relays {
-		cmd := exec.Command(ourProgram(t, "moqmesh"), "subscribe", r.URL, "--name", v.seat.Broadcast, "--track", demo.Track, "--once", "--count", "5",
+		cmd := exec.Command(ourProgram(t, "moqmesh"), "subscribe", r.URL, "--name", v.seat.Broadcast, "--track", "video", "--once", "--count", "5",
 			"--timeout", "5s", "--tls-fingerprint", v.seat.Certificates)
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+v.seat.Token)
 		out, one := cmd.CombinedOutput()

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestLongFullDisk: a page goes on showing pictures while the disk of the API's store is full, for longer than its

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testnet"
 )
 
 // startHosts starts a mesh with each relay, its publishers and its viewers on a host of their own.

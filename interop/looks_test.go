@@ -78,6 +78,20 @@ func TestPagesInEveryState(t *testing.T) {
 	}
 }
 
+// TestMapPage: people reach every relay of the map by the keyboard, and it follows an outage.
+func TestMapPage(t *testing.T) {
+	b, d := startBrowser(t), newDeskFleet(t)
+	d.severed = "west-edge1"
+	p := b.openURL(t, "map", strings.Replace(d.serve(t), "http://", "http://operator:ok_test@", 1)+"/operator/map?stream=st_keynote")
+	p.become(t, `[...document.querySelectorAll(".mesh a b")].map((e) => e.innerText).join() === "east-origin,east-edge1,west-origin,west-edge1"`, 5*time.Second)
+	p.become(t, `[...document.querySelectorAll("[data-way] > .relay b")].map((e) => e.innerText).join() === "east-origin,west-origin,west-edge1"`, time.Second)
+	p.become(t, textOf+`.includes("81 ms")`, time.Second)
+	looks(t, b, p, "map")
+	d.pass(t, 20*time.Second)
+	p.become(t, `document.getElementById("relay-west-edge1").innerText.includes("down")`, 20*time.Second)
+	looks(t, b, p, "map-outage")
+}
+
 // TestRoutesPage: the page of links and routes, with links in every state and long names.
 func TestRoutesPage(t *testing.T) {
 	b, now := startBrowser(t), time.Now()

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	model "github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -31,7 +31,7 @@ const (
 // A relay whose cache may take three quarters of its control group stays within it, and its viewers get everything,
 // for ten minutes; in the short form, in a smaller group, for long enough to fill the group three times.
 func TestLongMemoryLimit(t *testing.T) {
-	limit, last := 128<<20, 20*time.Second
+	limit, last := int(200e6), 30*time.Second // in less, the cache has room for hardly more than the groups in flight
 	if long {
 		limit, last = 400e6, 10*time.Minute
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestMeshRestart kills a Rust relay under a viewer of ours and starts it again, with and

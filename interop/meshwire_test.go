@@ -10,13 +10,14 @@ import (
 	"time"
 )
 
-// wire is the link of one relay to another, or of viewers to a relay, through a UDP proxy that delays
-// and counts packets. It needs no rights, unlike the hosts of startHosts.
+// wire is the link of one relay to another, or of viewers to a relay, through a UDP proxy that delays,
+// counts and may narrow what goes through. It needs no rights, unlike the hosts of startHosts.
 type wire struct {
 	front  *net.UDPConn // the dialler's other end
 	target *net.UDPAddr // the relay that is dialled
 
 	delay   atomic.Int64 // nanoseconds, each way
+	rate    atomic.Int64 // bytes a second, each way; 0 = no limit
 	carried atomic.Int64 // bytes of packets that went through, both ways together
 
 	mu      sync.Mutex // guards the rest
@@ -145,13 +146,19 @@ func (w *wire) startPipe(deliver func([]byte)) pipe {
 				time.Sleep(wait)
 			}
 			deliver(pkt.body)
+			if rate := w.rate.Load(); rate > 0 {
+				time.Sleep(time.Duration(len(pkt.body)) * time.Second / time.Duration(rate))
+			}
 		}
 	})
 	return p
 }
 
-// pass sends a packet on its way. One that finds the pipe full is lost.
+// pass sends a packet on its way. One that finds the pipe full is lost; a narrow one holds some 64 KiB.
 func (w *wire) pass(p pipe, body []byte) {
+	if w.rate.Load() > 0 && len(p) > 50 {
+		return
+	}
 	select {
 	case p <- packet{time.Now().Add(time.Duration(w.delay.Load())), append([]byte(nil), body...)}:
 		w.carried.Add(int64(len(body)))

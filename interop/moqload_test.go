@@ -46,7 +46,8 @@ func loadCell(t *testing.T, r *relay, scheme, version string) {
 	g.watch(t, name, loadViewers).expectAll(t, loadViewers, loadGroups)
 }
 
-// generator is moq-load, as it speaks with a relay.
+// generator is moq-load, as it speaks with a relay. Its viewers subscribe again when a subscription
+// ends, and do not count what they missed meanwhile.
 type generator struct {
 	relay   *relay
 	scheme  string

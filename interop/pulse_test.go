@@ -65,7 +65,7 @@ func takePulse(t *testing.T, admin string) *pulse {
 	return p
 }
 
-// check says that an API would never have taken the relay for dead (A39): each heartbeat
+// check says that an API would never have taken the relay for dead: each heartbeat
 // had an answer of the relay, and none was as late as that takes.
 func (p *pulse) check(t *testing.T) {
 	t.Helper()

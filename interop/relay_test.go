@@ -311,8 +311,11 @@ func freeAddr(t *testing.T) string {
 	return ""
 }
 
-// buildAll builds our own programs into one folder, once in a run.
+// buildAll builds our own programs into one folder, once in a run. MOQMESH_PROGRAMS names one that has them already.
 var buildAll = sync.OnceValues(func() (string, error) {
+	if dir := os.Getenv("MOQMESH_PROGRAMS"); dir != "" {
+		return dir, nil
+	}
 	dir, err := os.MkdirTemp("", "moqmesh-interop-")
 	if err != nil {
 		return "", err

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	model "github.com/moqmesh/moqmesh/moq"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // shakaCells have Shaka Player show a broadcast with an MSF catalog, in the draft of MoQ Transport
@@ -93,7 +93,7 @@ func newMSF(t *testing.T) (m msf) {
 func publishMSF(t *testing.T, r *relay, name string, m msf) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
-	origin := connectOurs(t, ctx, r, r.url("moqt"), transport.Versions{Lite: []lite.Version{lite.V05}}, lite.RolePublisher)
+	origin := connectOurs(t, ctx, r, r.url("moqt"), protocol.Versions{Lite: []lite.Version{lite.V05}}, lite.RolePublisher)
 	b := model.NewBroadcast(origin.Cache(), nil)
 	create := func(track string) *model.TrackWriter {
 		w, err := b.Create(track, model.TrackInfo{MaxAge: 10 * time.Second, Timescale: 1000})

@@ -1,6 +1,7 @@
 package interop
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -115,7 +116,7 @@ func (s *stage) open(t *testing.T) {
 	var connect []string
 	for _, e := range s.edges {
 		at := "https://" + e.wire.front.LocalAddr().String()
-		s.api.relays = append(s.api.relays, demo.Relay{URL: at + "/" + scope, Region: e.region, ID: e.id})
+		s.api.relays = append(s.api.relays, seatRelay{URL: at + "/" + scope, Region: e.region, ID: e.id})
 		hashes, connect = append(hashes, e.fingerprint), append(connect, at)
 	}
 	s.api.hashes = strings.Join(hashes, ",")
@@ -131,13 +132,21 @@ func (s *stage) open(t *testing.T) {
 	s.page = page.URL
 }
 
+// seatRelay is a relay as the control API lists it to players.
+type seatRelay struct {
+	URL    string `json:"url"`
+	Region string `json:"region"`
+	ID     string `json:"id"`
+}
+
 // seating answers players as the control API does.
 type seating struct {
 	key    *token.Key
 	life   time.Duration
-	relays []demo.Relay
+	relays []seatRelay
 	hashes string
 	url    string
+	plays  string // the broadcast; "" = demo
 
 	mu        sync.Mutex // guards the rest
 	subject   string     // of the seat that the next viewer gets
@@ -174,7 +183,7 @@ func (a *seating) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 // seat answers with a descriptor.
 func (a *seating) seat(w http.ResponseWriter) {
 	json.NewEncoder(w).Encode(map[string]any{
-		"broadcast": "demo", "token": a.token(), "expires_at": time.Now().Add(a.life).Unix(),
+		"broadcast": cmp.Or(a.plays, "demo"), "token": a.token(), "expires_at": time.Now().Add(a.life).Unix(),
 		"relays": a.relays, "relay_cert_sha256": a.hashes,
 	})
 }

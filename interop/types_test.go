@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/golden"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // TestWebTypes holds the types of web/ to its comments. The example in its README and pages that were
@@ -20,7 +20,7 @@ func TestWebTypes(t *testing.T) {
 	needModules(t)
 	dir := t.TempDir()
 	typescript(t, ".", "--allowJs", "--declaration", "--emitDeclarationOnly", "--outDir", dir,
-		"../web/moq.js", "../web/chooser.js", "../web/api.js")
+		"../web/moq.js", "../web/chooser.js", "../web/api.js", "../web/moq-player.js", "../web/broadcast.js", "../web/moq-publisher.js")
 	made := os.DirFS(dir)
 	err := fs.WalkDir(made, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

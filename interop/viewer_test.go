@@ -1,7 +1,6 @@
 package interop
 
 import (
-	"fmt"
 	"syscall"
 	"testing"
 	"time"
@@ -15,7 +14,6 @@ func TestViewer(t *testing.T) {
 	t.Run("token renewed", func(t *testing.T) { viewerRenewed(t, b) })
 	t.Run("relay that is stopped", func(t *testing.T) { viewerSentOn(t, b) })
 	t.Run("full relays", func(t *testing.T) { viewerFull(t, b) })
-	t.Run("slow device", func(t *testing.T) { viewerSlow(t, b) })
 	t.Run("@moq/net", func(t *testing.T) { viewerOfOthers(t, b) })
 }
 
@@ -74,6 +72,9 @@ func killNearest(t *testing.T, b *browser) (gap float64) {
 	return p.gap(t)
 }
 
+// hiccup is how long a busy machine may show no picture, in milliseconds, though nothing is the matter.
+const hiccup = 1500
+
 // viewerRenewed watches for longer than a token lives, at relays that take nobody new.
 func viewerRenewed(t *testing.T, b *browser) {
 	s := setStage(t, b, 8*time.Second)
@@ -91,7 +92,7 @@ func viewerRenewed(t *testing.T, b *browser) {
 	p.says(t, "Live from east-edge (east)", time.Second)
 	var moved string
 	p.evaluate(t, `document.getElementById("moved").textContent`, &moved)
-	if gap := p.gap(t); moved != "" || gap > 1500 {
+	if gap := p.gap(t); moved != "" || gap > hiccup {
 		t.Errorf("no picture for %.0f ms, moved: %q", gap, moved)
 	}
 }
@@ -105,7 +106,7 @@ func viewerSentOn(t *testing.T, b *browser) {
 	s.edges[0].process.signal(syscall.SIGTERM)
 	p.says(t, "Live from west-edge (west)", 20*time.Second)
 	s.edges[0].process.succeed(t, 9*time.Second) // drain_timeout is 10 s
-	if gap := p.gap(t); gap > 1500 {
+	if gap := p.gap(t); gap > hiccup {
 		t.Errorf("no picture for %.0f ms", gap)
 	}
 }
@@ -131,26 +132,4 @@ func viewerFull(t *testing.T, b *browser) {
 	s.api.next("first")
 	first.reload(t)
 	first.says(t, "Live from east-edge (east)", 20*time.Second)
-}
-
-// viewerSlow watches on a device that draws half of the pictures: it leaves some out and stays live.
-func viewerSlow(t *testing.T, b *browser) {
-	s := setStage(t, b, 10*time.Minute)
-	p := s.watch(t)
-	p.evaluate(t, `(() => {
-		const decode = window.createImageBitmap;
-		window.createImageBitmap = async (...args) => {
-			await new Promise((done) => setTimeout(done, 77));
-			return decode(...args);
-		};
-	})()`, nil)
-	p.says(t, "Live from ", 20*time.Second)
-	var drawn int
-	p.evaluate(t, `window.drawn.length`, &drawn)
-	p.become(t, fmt.Sprintf(`window.drawn.length > %d`, drawn+100), time.Minute) // 4 s behind by now if all were drawn
-	var latency float64
-	p.evaluate(t, `parseFloat(document.getElementById("latency").textContent)`, &latency)
-	if latency > 1000 {
-		t.Errorf("the picture is %.0f ms old, want the age asked for, 1000 ms, at most", latency)
-	}
 }

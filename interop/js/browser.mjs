@@ -2,6 +2,7 @@
 // line: {id, op, page, ...} is answered by {id, value} or {id, error}. The operations are
 // below. It ends, with Chromium, when stdin does.
 
+import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
 
@@ -10,6 +11,7 @@ const browser = await chromium.launch({
 	args: [
 		"--no-sandbox",
 		"--enable-quic",
+		"--disable-gpu", // without one Chromium emulates it, which takes more CPU time than everything under test
 		"--autoplay-policy=no-user-gesture-required",
 		"--use-fake-device-for-media-stream",
 		"--use-fake-ui-for-media-stream",
@@ -17,6 +19,7 @@ const browser = await chromium.launch({
 		"--disable-background-timer-throttling",
 		"--disable-backgrounding-occluded-windows",
 		"--disable-renderer-backgrounding",
+		...process.argv.slice(3),
 	],
 });
 
@@ -48,8 +51,30 @@ const operations = {
 	// look changes how the page is seen: colour scheme, and width in pixels.
 	async look({ page, expression, limit }) {
 		const p = pages.get(page);
+		await p.bringToFront(); // a page that nobody sees asks nothing
 		await p.emulateMedia({ colorScheme: expression });
 		await p.setViewportSize({ width: limit, height: 800 });
+	},
+	async click({ page, expression }) {
+		await pages.get(page).click(expression); // a selector
+	},
+	// hide minimizes the window, show brings it back. Playwright has every page believe that it is looked at, and has no
+	// other way to end that.
+	async hide({ page }) {
+		const p = pages.get(page);
+		await p._connection.toImpl(p).delegate._mainFrameSession._client.send("Emulation.setFocusEmulationEnabled", { enabled: false });
+		await window(p, "minimized");
+	},
+	async show({ page }) {
+		await window(pages.get(page), "normal");
+	},
+	// memory is what all processes of the browser take, in bytes.
+	async memory() {
+		const session = await browser.newBrowserCDPSession();
+		const { processInfo } = await session.send("SystemInfo.getProcessInfo");
+		await session.detach();
+		const taken = processInfo.map(({ id }) => readFile(`/proc/${id}/smaps_rollup`, "utf8").catch(() => "")); // it has ended
+		return (await Promise.all(taken)).reduce((sum, text) => sum + Number(/^Pss: *(\d+)/m.exec(text)?.[1] ?? 0) * 1024, 0);
 	},
 	async screenshot({ page, path }) {
 		await pages.get(page).screenshot({ path, fullPage: true });
@@ -59,6 +84,13 @@ const operations = {
 		pages.delete(page);
 	},
 };
+
+async function window(p, windowState) {
+	const session = await p.context().newCDPSession(p);
+	const { windowId } = await session.send("Browser.getWindowForTarget");
+	await session.send("Browser.setWindowBounds", { windowId, bounds: { windowState } });
+	await session.detach();
+}
 
 async function answer(line) {
 	const request = JSON.parse(line);

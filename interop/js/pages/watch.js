@@ -11,7 +11,7 @@ only(query.transport);
 const watch = document.createElement("moq-watch");
 const canvas = document.createElement("canvas");
 watch.append(canvas);
-for (const name of ["url", "name"]) watch.setAttribute(name, query[name]);
+for (const name of ["url", "name", "catalog-format"]) if (name in query) watch.setAttribute(name, query[name]);
 watch.setAttribute("muted", "");
 watch.setAttribute("visible", "always");
 document.body.append(watch);

@@ -1,0 +1,133 @@
+package interop
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// film is a source with pictures and sound that ffmpeg plays in real time: 30 pictures a second, with B-frames.
+func film(t *testing.T, format ...string) *exec.Cmd {
+	t.Helper()
+	args := []string{"-loglevel", "error", "-re", "-f", "lavfi", "-i", "testsrc2=size=640x360:rate=30", "-f", "lavfi", "-i", "sine=frequency=440:sample_rate=48000",
+		"-c:v", "libx264", "-preset", "veryfast", "-g", "60", "-bf", "2", "-pix_fmt", "yuv420p", "-c:a", "aac", "-ac", "2"}
+	return exec.Command(tool(t, "ffmpeg"), append(append(args, format...), "-")...)
+}
+
+// publishFilm pipes what a command writes into "moqmesh publish --media".
+func publishFilm(t *testing.T, r *relay, name string, source *exec.Cmd) *process {
+	t.Helper()
+	out, in, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	source.Stdout = in
+	publish := r.ours(t, "publish", "--name", name, "--media")
+	publish.Stdin = out
+	p := start(t, "publisher", publish)
+	start(t, "ffmpeg", source)
+	in.Close()
+	out.Close()
+	return p
+}
+
+// shown is what the page film.js says.
+type shown struct {
+	Latency, Behind                   float64
+	Frames, Pictures, Sounding, Quiet int
+	Playing, Sound                    bool
+	Relay, State                      string
+}
+
+func (s shown) since(before shown) shown {
+	s.Frames -= before.Frames
+	s.Pictures -= before.Pictures
+	s.Sounding -= before.Sounding
+	s.Quiet -= before.Quiet
+	return s
+}
+
+// TestFilm publishes pictures and sound as ffmpeg writes them, plays them in a page and records them.
+func TestFilm(t *testing.T) {
+	b := startBrowser(t)
+	r := startRelay(t, relayConfig{})
+	for _, tc := range []struct {
+		name, without string
+		format        []string
+	}{
+		{"MP4", "", []string{"-f", "mp4", "-movflags", "empty_moov+default_base_moof", "-frag_duration", "1"}},
+		{"MPEG-TS", "", []string{"-f", "mpegts"}},
+		{"a browser without WebCodecs", "VideoDecoder,AudioDecoder", []string{"-f", "mpegts"}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			name := unique("film") + ".hang"
+			publishFilm(t, r, name, film(t, tc.format...))
+			r.awaitAnnounced(t, name)
+			p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "without": tc.without})
+			p.wait(t, "window.film && window.film().frames > 10", 30*time.Second, nil)
+			var before, after shown
+			p.evaluate(t, "window.film()", &before)
+			measured := time.After(5 * time.Second)
+			record(t, r, name)
+			<-measured
+			p.evaluate(t, "window.film()", &after)
+			got := after.since(before)
+			t.Logf("%+v", got)
+			if got.Frames < 30 || got.Pictures < 20 || !got.Playing {
+				t.Errorf("the picture stands still: %+v", got)
+			}
+			if got.Sounding < 20 && tc.without == "" {
+				t.Errorf("the sound is missing: %+v", got)
+			}
+		})
+	}
+}
+
+// record writes a film to a file and lets ffmpeg judge it.
+func record(t *testing.T, r *relay, name string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "film.mp4")
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	subscribe := r.ours(t, "subscribe", "--name", name, "--media", "--count", "300")
+	subscribe.Stdout = file
+	p := start(t, "recorder", subscribe)
+	select {
+	case <-p.exited:
+	case <-time.After(30 * time.Second):
+		t.Fatal("300 fragments did not come within 30 s")
+	}
+	if out, err := exec.CommandContext(t.Context(), tool(t, "ffmpeg"), "-v", "error", "-i", path, "-f", "null", "-").CombinedOutput(); err != nil || len(out) > 0 {
+		t.Errorf("ffmpeg finds faults in what was recorded: %v\n%s", err, out)
+	}
+	var probed struct {
+		Packets []struct {
+			Type  string `json:"codec_type"`
+			Flags string
+			DTS   int64
+		}
+	}
+	if err := json.Unmarshal(run(t, "ffprobe", time.Minute, exec.Command(tool(t, "ffprobe"), "-v", "error", "-show_packets", "-of", "json", path)), &probed); err != nil {
+		t.Fatal(err)
+	}
+	kinds, last := make(map[string]int), make(map[string]int64)
+	for _, p := range probed.Packets {
+		if before, ok := last[p.Type]; ok && p.DTS <= before {
+			t.Errorf("%s: DTS %d follows %d", p.Type, p.DTS, before)
+		}
+		last[p.Type] = p.DTS
+		if kinds[p.Type]++; p.Type == "video" && kinds[p.Type] == 1 && !strings.HasPrefix(p.Flags, "K") {
+			t.Error("the recording does not begin with a key frame")
+		}
+	}
+	if kinds["video"] < 50 || kinds["audio"] < 50 {
+		t.Errorf("recorded packets: %v", kinds)
+	}
+}

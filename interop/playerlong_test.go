@@ -1,0 +1,106 @@
+package interop
+
+import (
+	"math"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/proc"
+)
+
+// careful makes a browser want a click before it lets a page sound, as it does by itself.
+func careful(cmd *exec.Cmd) {
+	cmd.Args = append(cmd.Args, "--autoplay-policy=document-user-activation-required")
+}
+
+// playTime is how long TestLongPlay watches: a minute, ten with "make long", and two hours with "make play".
+func playTime(t *testing.T) time.Duration {
+	t.Helper()
+	if text := os.Getenv("MOQMESH_PLAY"); text != "" {
+		d, err := time.ParseDuration(text)
+		if err != nil {
+			t.Fatalf("MOQMESH_PLAY: %v", err)
+		}
+		return d
+	}
+	if long {
+		return 10 * time.Minute
+	}
+	return time.Minute
+}
+
+// TestLongPlay: a page that plays for hours takes no more memory than after the first minutes, is no later, and its sound stays
+// with the picture.
+func TestLongPlay(t *testing.T) {
+	const parts = 20
+	whole := playTime(t)
+	each, most := whole/parts, 80.0
+	if whole < 10*time.Minute { // where much runs beside it
+		most = 300
+	}
+	b := startBrowser(t, careful)
+	r := startRelay(t, relayConfig{})
+	name := unique("clock") + ".hang"
+	publisher := publishFilm(t, r, name, clockFilm(t))
+	r.awaitAnnounced(t, name)
+	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "clock": "1"})
+	p.wait(t, "window.film && window.film().frames > 30", time.Minute, nil)
+	if err := b.do(request{Op: "click", Page: p.id, Expression: "moq-player #sound"}, nil); err != nil {
+		t.Fatal(err)
+	}
+	var late, wrong, apart []float64
+	memory := map[string][]float64{} // in MB
+	for range parts {
+		var c clockReading
+		for end := time.Now().Add(each); time.Now().Before(end); {
+			time.Sleep(min(each, 10*time.Second))
+			next := p.clock(t) // the page would keep it all
+			c.Seen, c.Heard, c.Unread = append(c.Seen, next.Seen...), append(c.Heard, next.Heard...), c.Unread+next.Unread
+		}
+		var taken float64
+		if err := b.do(request{Op: "memory"}, &taken); err != nil {
+			t.Fatal(err)
+		}
+		used := map[string]float64{"browser": taken / 1e6, "relay": residentMB(t, r.process), "publisher": residentMB(t, publisher)}
+		for name, mb := range used {
+			memory[name] = append(memory[name], mb)
+		}
+		if len(c.Seen) == 0 {
+			t.Errorf("no picture for %v", each)
+		}
+		late, wrong = append(late, c.late()), append(wrong, math.Abs(c.says()-c.late()))
+		if len(c.Heard) > 0 {
+			apart = append(apart, c.apart())
+		}
+		t.Logf("%s: %v; browser %.0f MB, relay %.0f, publisher %.0f", time.Now().Format(time.TimeOnly), c, used["browser"], used["relay"], used["publisher"])
+	}
+	if len(apart) < parts/4 || math.Abs(median(apart)) > most {
+		t.Errorf("in %d of %d parts there was sound, %+.0f ms from the picture; want %.0f at most", len(apart), parts, median(apart), most)
+	}
+	t.Logf("medians: late by %.0f ms, the player's figure off by %.0f, sound %+.0f from the picture", median(late), median(wrong), median(apart))
+	if median(late) > within(300) || median(wrong) > within(50) {
+		t.Errorf("want pictures late by %.0f ms and the player's figure off by %.0f at most", within(300), within(50))
+	}
+	if whole < 10*time.Minute { // decoders and caches still fill
+		return
+	}
+	for name, mb := range memory {
+		if first, last := median(mb[1:parts/4]), median(mb[parts-parts/4:]); last > first*1.15+20 {
+			t.Errorf("the %s took %.0f MB at first and %.0f at last", name, first, last)
+		}
+	}
+	if first, last := median(late[1:parts/4]), median(late[parts-parts/4:]); last > first+within(50) {
+		t.Errorf("pictures were %.0f ms late at first and %.0f at last", first, last)
+	}
+}
+
+func residentMB(t *testing.T, p *process) float64 {
+	t.Helper()
+	state, err := proc.ReadProcess(p.cmd.Process.Pid)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return float64(state.RSS) / 1e6
+}
