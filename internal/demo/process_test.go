@@ -36,12 +36,13 @@ func TestProcessIsInterrupted(t *testing.T) {
 	if !lines.Scan() || lines.Text() != "bye" {
 		t.Errorf("interrupted, the child said %q", lines.Text())
 	}
-	if id, err := os.ReadFile(pid); err != nil || len(id) < 2 {
-		t.Errorf("process id %q, %v", id, err)
-	}
 	io.Copy(io.Discard, r)
 	if err := <-done; err != nil {
 		t.Error(err)
+	}
+	// The child's output may come before the file is written; Run's return does not.
+	if id, err := os.ReadFile(pid); err != nil || len(id) < 2 {
+		t.Errorf("process id %q, %v", id, err)
 	}
 }
 
