@@ -69,6 +69,11 @@ func TestFilm(t *testing.T) {
 			r.awaitAnnounced(t, name)
 			p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "without": tc.without})
 			p.wait(t, "window.film && window.film().frames > 10", 30*time.Second, nil)
+			var started float64
+			p.evaluate(t, "performance.now()", &started)
+			if started > within(3000) {
+				t.Errorf("it plays %.0f ms after the page began to load, want %.0f at most", started, within(3000))
+			}
 			var before, after shown
 			p.evaluate(t, "window.film()", &before)
 			measured := time.After(5 * time.Second)
@@ -76,7 +81,7 @@ func TestFilm(t *testing.T) {
 			<-measured
 			p.evaluate(t, "window.film()", &after)
 			got := after.since(before)
-			t.Logf("%+v", got)
+			t.Logf("plays after %.0f ms: %+v", started, got)
 			if got.Frames < 30 || got.Pictures < 20 || !got.Playing {
 				t.Errorf("the picture stands still: %+v", got)
 			}

@@ -11,6 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
+var rpmFile = "moqmesh-*." + map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH] + ".rpm"
+
 // released finds a file that "make release" has made for this machine.
 func released(t *testing.T, pattern string) string {
 	t.Helper()
@@ -40,8 +42,7 @@ func needRoot(t *testing.T) {
 func TestPackages(t *testing.T) {
 	needRoot(t)
 	testtool.Find(t, "rpm", "apt-get install rpm")
-	arch := map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH]
-	for kind, pattern := range map[string]string{"deb": "moqmesh_*_" + runtime.GOARCH + ".deb", "rpm": "moqmesh-*." + arch + ".rpm"} {
+	for kind, pattern := range map[string]string{"deb": "moqmesh_*_" + runtime.GOARCH + ".deb", "rpm": rpmFile} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), "unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
@@ -52,6 +53,15 @@ func TestPackages(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The rpm needs no other package to run a relay. An empty root has no shell for its scripts, which TestPackages runs.
+func TestRPMInAnEmptyRoot(t *testing.T) {
+	needRoot(t)
+	testtool.Find(t, "rpm", "apt-get install rpm")
+	root := t.TempDir()
+	shell(t, root, `rpm --root "$PWD" --install --noscripts "$1"`, released(t, rpmFile))
+	relayFrom(t, root, "/usr/bin")
 }
 
 // The archive has the programs and what belongs to them, and every file is as its checksum says.
