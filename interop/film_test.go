@@ -2,6 +2,8 @@ package interop
 
 import (
 	"encoding/json"
+	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -89,6 +91,19 @@ func TestFilm(t *testing.T) {
 				t.Errorf("the sound is missing: %+v", got)
 			}
 		})
+	}
+}
+
+// TestSoundAfterAGap: sound keeps its place beside the picture where some of it is missing, also before the decoder's first output.
+func TestSoundAfterAGap(t *testing.T) {
+	p := startBrowser(t).open(t, "gap", nil)
+	p.wait(t, "!!window.gap", 30*time.Second, nil)
+	for _, before := range []int{1, 2, 4, 20} {
+		var early float64
+		p.evaluate(t, fmt.Sprintf("window.gap(%d)", before), &early)
+		if math.Abs(early) > 10 {
+			t.Errorf("with a gap after %d packets, the sound plays %.0f ms too early", before, early)
+		}
 	}
 }
 

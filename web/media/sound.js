@@ -25,7 +25,7 @@ export class Sound {
   #coded = /** @type {import("./samples.js").Sample[]} */ ([]);
   #stopwatch = new Stopwatch();
   #lasts = /** @type {number | null} */ (null); // a packet, in microseconds
-  #due = /** @type {number | null} */ (null); // the timestamp that the decoder will give to the next
+  #run = /** @type {{ from: number, packets: number } | null} */ (null); // the decoder puts the next so many packets after a timestamp
   #live = /** @type {{ position: number, at: number } | null} */ (null); // which timestamp belongs to when
 
   /** @param {(allowed: boolean) => void} changed is told when the page may sound, and when it may not any more
@@ -78,7 +78,7 @@ export class Sound {
       },
     });
     this.#decoder.configure(this.#config);
-    this.#lasts = this.#due = null;
+    this.#lasts = this.#run = null;
     this.#stopwatch.reset();
   }
 
@@ -104,14 +104,23 @@ export class Sound {
         this.#ready(pts / 1000 - this.#stopwatch.takes); // so late would it be
         continue;
       }
-      if (this.#due !== null && Math.abs(pts - this.#due) > SEAM) { // Chromium counts on from the first packet, whatever the others say
-        this.#decoder.flush().catch(() => {});
-        this.#due = null;
-      }
+      this.#join(pts);
       this.#stopwatch.start(performance.now(), pts);
       this.#decoder.decode(new EncodedAudioChunk({ type: "key", timestamp: pts, data }));
-      this.#due = this.#lasts && (this.#due ?? pts) + this.#lasts;
     }
+  }
+
+  /** Has the decoder begin anew where a packet does not follow the one before: Chromium counts on from the first packet after a
+   * flush, whatever the others say. A gap before the first output is found with the first packet after that.
+   * @param {number} pts in microseconds */
+  #join(pts) {
+    if (this.#run && this.#lasts !== null) {
+      const due = this.#run.from + this.#run.packets * this.#lasts;
+      this.#run = Math.abs(pts - due) > SEAM ? null : { from: due, packets: 0 };
+      if (!this.#run) this.#decoder.flush().catch(() => {});
+    }
+    this.#run ??= { from: pts, packets: 0 };
+    this.#run.packets++;
   }
 
   /** @param {AudioData} data */
@@ -123,7 +132,7 @@ export class Sound {
     });
     this.#speaker?.port.postMessage({ pts: data.timestamp, rate: data.sampleRate, channels }, channels.map((c) => c.buffer));
     this.#ready(data.timestamp / 1000);
-    this.#lasts = data.duration;
+    this.#lasts = (data.numberOfFrames * 1e6) / data.sampleRate; // its duration is rounded
     data.close();
   }
 

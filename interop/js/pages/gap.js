@@ -1,0 +1,35 @@
+// Decodes sound of which a part is missing, with the browser's own decoder. window.gap(before) gives the player so many
+// packets, leaves out a second and gives it the rest. It returns how many milliseconds too early the last one is placed.
+
+import { Sound } from "../../../web/media/sound.js";
+
+const RATE = 48_000, PACKET = 20_000, MISSING = 50; // microseconds, packets
+
+async function encode() {
+	const packets = [];
+	const encoder = new AudioEncoder({
+		output(chunk) {
+			const data = new Uint8Array(chunk.byteLength);
+			chunk.copyTo(data);
+			packets.push({ pts: packets.length * PACKET, key: true, data });
+		},
+		error: reportError,
+	});
+	encoder.configure({ codec: "opus", sampleRate: RATE, numberOfChannels: 1, opus: { frameDuration: PACKET } });
+	const data = Float32Array.from({ length: 2 * RATE }, (_, i) => Math.sin(i / 10) / 2);
+	encoder.encode(new AudioData({ format: "f32", sampleRate: RATE, numberOfChannels: 1, numberOfFrames: data.length, timestamp: 0, data }));
+	await encoder.flush();
+	return packets;
+}
+
+window.gap = async (before) => {
+	const packets = await encode(), { promise: all, resolve } = Promise.withResolvers();
+	packets.splice(before, MISSING);
+	let decoded = 0;
+	const sound = new Sound(() => {}, (pts) => { if (++decoded === packets.length) resolve(pts); });
+	await sound.begin({ codec: "opus", sampleRate: RATE, channels: 1 });
+	for (const packet of packets) sound.put(packet);
+	const last = await all;
+	sound.close();
+	return packets.at(-1).pts / 1000 - last;
+};
