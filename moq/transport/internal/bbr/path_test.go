@@ -12,6 +12,7 @@ type controller interface {
 	Sent(now time.Duration, number int64, size int)
 	Acked(now time.Duration, number int64, size, inFlight int, rtt time.Duration)
 	Lost(number int64)
+	Marked(packets int)
 	CanSend(inFlight int) bool
 	Paced(now time.Duration) bool
 	Next() time.Duration
@@ -23,7 +24,8 @@ type path struct {
 	rate   float64 // bytes a second; 0 = no limit
 	queue  int     // bytes that can wait
 	oneWay time.Duration
-	loss   float64 // share of packets that are lost at random
+	loss   float64       // share of packets that are lost at random
+	mark   time.Duration // packets that wait longer are marked (ECN); 0 = none is
 
 	jitter time.Duration // maximum delay of packets, in waves of 50 ms; they stay in order
 	late   time.Duration
@@ -149,6 +151,7 @@ type sentPacket struct {
 	size   int
 	at     time.Duration
 	frame  *frame
+	marked bool
 }
 
 // flow sends over a path like a QUIC sender: loss is detected by three later packets or after 9/8
@@ -246,7 +249,7 @@ func (f *flow) send() {
 }
 
 func (f *flow) put(fr *frame, size int) {
-	s := sentPacket{f.next, size, f.p.now, fr}
+	s := sentPacket{f.next, size, f.p.now, fr, f.p.mark > 0 && f.p.waiting() > f.p.mark}
 	f.next++
 	f.inFlight += size
 	f.out = append(f.out, s)
@@ -317,6 +320,11 @@ func (f *flow) acked(numbers []int64, delay time.Duration) {
 		f.srtt += (latest - f.srtt) / 8
 	}
 	f.backoff = 0
+	for _, s := range fresh {
+		if s.marked {
+			f.c.Marked(1)
+		}
+	}
 	f.detect()
 	for _, s := range fresh {
 		f.c.Acked(f.p.now, s.number, s.size, prior, latest)
@@ -465,6 +473,9 @@ func (r *reno) Lost(number int64) {
 		r.threshold, r.cut, r.credit = r.window, r.largest, 0
 	}
 }
+
+// Marked counts as the loss of a packet that was sent a round trip ago.
+func (r *reno) Marked(int) { r.Lost(r.largest - int64(r.window/packet)) }
 
 func (r *reno) CanSend(inFlight int) bool    { return inFlight < r.window }
 func (r *reno) Paced(now time.Duration) bool { return r.tokens(now) >= packet }

@@ -96,6 +96,22 @@ func TestSharesWithReno(t *testing.T) {
 	}
 }
 
+// TestMarksCountAsDrops: where a deep queue marks packets instead of dropping them, our sender and a
+// download share the path without filling it.
+func TestMarksCountAsDrops(t *testing.T) {
+	for _, rtt := range []time.Duration{20 * ms, 40 * ms, 80 * ms} {
+		p := newPath(rtt, 10, time.Second, 0)
+		p.mark = 50 * ms
+		f, g := greedy(p, New(0, packet, rtt), 0), greedy(p, newReno(), 3*time.Second)
+		p.run(10 * time.Second)
+		p.watch()
+		r := over(p, time.Minute, f, g)
+		if queue := p.meanQueue(); r[0]/r[1] < 0.7 || r[0]/r[1] > 1.5 || queue > p.mark || p.dropped > 0 {
+			t.Errorf("%v: %.1f beside %.1f Mbit/s, with a queue of %v and %d packets dropped", rtt, r[0], r[1], queue, p.dropped)
+		}
+	}
+}
+
 // TestPictureBesideDownload: a stream that needs less than half of the path gets all it needs, and
 // a download gets the rest.
 func TestPictureBesideDownload(t *testing.T) {
