@@ -55,7 +55,7 @@ func TestLongPlay(t *testing.T) {
 	for range parts {
 		var c clockReading
 		for end := time.Now().Add(each); time.Now().Before(end); {
-			time.Sleep(min(each, 10*time.Second))
+			time.Sleep(min(time.Until(end), 10*time.Second))
 			next := p.clock(t) // the page would keep it all
 			c.Seen, c.Heard, c.Unread = append(c.Seen, next.Seen...), append(c.Heard, next.Heard...), c.Unread+next.Unread
 		}
