@@ -7,7 +7,7 @@ import (
 
 // Flooded reports, and counts, that a full relay has no time for another TLS handshake.
 func (t *Table) Flooded() bool {
-	if !t.gate.flooded(time.Now()) {
+	if !t.admitter.flooded(time.Now()) {
 		return false
 	}
 	t.Refusals.Add(RefusedFlood)
@@ -32,11 +32,11 @@ func (t *Table) RefuseEarly(client net.Addr) bool {
 }
 
 // Unproven reports whether a client has to prove its address before its handshake.
-func (t *Table) Unproven(net.Addr) bool { return t.gate.unproven(time.Now()) }
+func (t *Table) Unproven(net.Addr) bool { return t.admitter.unproven(time.Now()) }
 
 // unproven is true once half of the handshakes of this second are used up. The other half is for
 // clients with a proven address, so that forged addresses cannot take them all.
-func (g *gate) unproven(now time.Time) bool {
+func (g *admitter) unproven(now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !g.verdict.Saturated() || g.handshakes == nil || g.handshakes.TokensAt(now) > float64(g.handshakes.Burst())/2 {
@@ -46,7 +46,7 @@ func (g *gate) unproven(now time.Time) bool {
 	return true
 }
 
-func (g *gate) flooded(now time.Time) bool {
+func (g *admitter) flooded(now time.Time) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.verdict.Saturated() && g.handshakes != nil && !g.handshakes.AllowN(now, 1)

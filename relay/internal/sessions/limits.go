@@ -86,9 +86,8 @@ func (t *Table) remove(s *Session) {
 	if st.Engine != nil {
 		t.Tiers.Get(st.Grant.Tier).closed.Add(1)
 	}
-	if len(t.all) == 0 && t.gone != nil {
-		close(t.gone)
-		t.gone = nil
+	if len(t.all) == 0 {
+		t.empty.Open()
 	}
 }
 

@@ -22,7 +22,7 @@ func (t *Table) WatchLoad(ctx context.Context) error {
 	for range timing.Ticks(ctx, busyInterval) {
 		c := &t.cfg().Admission
 		if !c.Enabled {
-			t.gate.reset()
+			t.admitter.reset()
 			load = admission.Load{}
 			continue
 		}
@@ -34,17 +34,17 @@ func (t *Table) WatchLoad(ctx context.Context) error {
 
 // ObserveLoad takes a reading of busy, and logs when that saturates the relay or ends it.
 func (t *Table) ObserveLoad(now time.Time, busy float64, cause admission.Cause, c *conf.Admission) {
-	before := t.gate.state(now)
+	before := t.admitter.state(now)
 	rule := admission.Rule{Busy: c.Busy, BusyFor: c.BusyFor, Clear: c.Clear, ClearFor: c.ClearFor}
-	if !t.gate.observe(now, busy, rule) {
+	if !t.admitter.observe(now, busy, rule) {
 		return
 	}
 	if before.Saturated {
-		t.log.Info("relay takes new viewers again", "busy", t.gate.state(now).Busy, "refused", before.refused,
+		t.log.Info("relay takes new viewers again", "busy", t.admitter.state(now).Busy, "refused", before.refused,
 			"dur", time.Duration(before.SinceS*float64(time.Second)).Round(time.Second))
 		return
 	}
-	t.log.Warn("relay is too busy: new viewers are refused, those that it has stay", "busy", t.gate.state(now).Busy, "reason", cause)
+	t.log.Warn("relay is too busy: new viewers are refused, those that it has stay", "busy", t.admitter.state(now).Busy, "reason", cause)
 }
 
 // usage reads what the relay has used so far.

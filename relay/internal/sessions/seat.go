@@ -68,7 +68,7 @@ func (s *Session) Seat(ctx context.Context, e session.Engine, g auth.Grant, role
 // seatViewer finds a place for a viewer, or returns why there is none. over is the limit that
 // is reached, if any: then the session comes in only if it can take over another one's place.
 func (s *Session) seatViewer(e session.Engine, over string) (reason string) {
-	reason, guest := s.table.gate.enter(time.Now(), s.viewer, s.ID, over)
+	reason, guest := s.table.admitter.enter(time.Now(), s.viewer, s.ID, over)
 	if guest && over != "" {
 		s.table.count(s, sessionlog.Viewer, true)
 	}
@@ -83,7 +83,7 @@ func (s *Session) seatViewer(e session.Engine, over string) (reason string) {
 func (s *Session) share(e session.Engine) {
 	t := s.table
 	heard := make(map[*Session]uint64)
-	for _, other := range t.find(t.gate.seated(s.viewer)...) {
+	for _, other := range t.find(t.admitter.seated(s.viewer)...) {
 		heard[other] = other.Conn.Stats().PacketsReceived
 	}
 	time.AfterFunc(t.Overlap, func() {
@@ -93,7 +93,7 @@ func (s *Session) share(e session.Engine) {
 				silent = append(silent, other.ID)
 			}
 		}
-		switch goes := t.gate.settle(s.viewer, s.ID, t.overrun(s), silent); goes {
+		switch goes := t.admitter.settle(s.viewer, s.ID, t.overrun(s), silent); goes {
 		case 0:
 		case s.ID:
 			s.refuse(e, refusedFull)
@@ -121,7 +121,7 @@ func (s *Session) Reads(e session.Engine) func() bool {
 // EndIdle gives a session that comes to a full relay some time to publish or subscribe, and closes
 // it if it does neither: it is a probe of the path. stop cancels that.
 func (s *Session) EndIdle(e session.Engine) (stop func() bool) {
-	if !s.table.gate.full() {
+	if !s.table.admitter.full() {
 		return func() bool { return true }
 	}
 	return time.AfterFunc(s.table.setupTimeout(), func() {

@@ -37,7 +37,7 @@ func TestKindOf(t *testing.T) {
 func TestHandshakeLimit(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct{ limit, before uint64 }{{0, 1000}, {10, 5}, {1, 1}} {
-		var g gate
+		var g admitter
 		g.configure(conf.Admission{Handshakes: c.limit})
 		g.observe(now, 1, admission.Rule{Busy: 0.85})
 		free := uint64(0)

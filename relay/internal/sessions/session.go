@@ -58,7 +58,7 @@ func (s *Session) From() string {
 
 // End removes the session and gives back its place.
 func (s *Session) End() {
-	s.table.gate.leave(time.Now(), s.viewer, s.ID)
+	s.table.admitter.leave(time.Now(), s.viewer, s.ID)
 	s.ready()
 	s.table.remove(s)
 }

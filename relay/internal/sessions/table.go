@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/admission"
+	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/token"
@@ -39,16 +40,16 @@ type Table struct {
 	// Overlap is how long two sessions may share a place. Set it before the first session.
 	Overlap time.Duration
 
-	cfg    func() *conf.Relay
-	log    *slog.Logger
-	gate   gate
-	run    string // random prefix of the ids of this run's session records
-	lastID atomic.Uint64
+	cfg      func() *conf.Relay
+	log      *slog.Logger
+	admitter admitter
+	run      string // random prefix of the ids of this run's session records
+	lastID   atomic.Uint64
 
 	mu     sync.Mutex // guards what follows
 	all    map[uint64]*Session
 	byAddr map[netip.Addr]int // of all but peers
-	gone   chan struct{}      // closed when the last session leaves; nil while nobody waits
+	empty  gate.Gate          // opens when the last session leaves
 
 	peers, clients int // authorised sessions; the limits are for clients
 	clientsByAddr  map[netip.Addr]int
@@ -70,7 +71,7 @@ func New(cfg func() *conf.Relay, log *slog.Logger) *Table {
 // Configure applies the limits that all clients share. Call it after each reload.
 func (t *Table) Configure() {
 	c := t.cfg()
-	t.gate.configure(c.Admission)
+	t.admitter.configure(c.Admission)
 	t.Subscriptions.SetMost(int64(min(cmp.Or(c.Limits.Subscriptions, math.MaxInt64), math.MaxInt64)))
 }
 
@@ -103,15 +104,11 @@ func (t *Table) Admit(a Arrival) (s *Session, ok bool) {
 func (t *Table) Empty() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := make(chan struct{})
+	c := t.empty.Next()
 	if len(t.all) == 0 {
-		close(c)
-		return c
+		t.empty.Open()
 	}
-	if t.gone == nil {
-		t.gone = c
-	}
-	return t.gone
+	return c
 }
 
 // List returns the open sessions by id.

@@ -12,9 +12,9 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// gate keeps new viewers out while the relay is too busy or cordoned. It is the lock around the
+// admitter keeps new viewers out while the relay is too busy or cordoned. It is the lock around the
 // rules of package admission. The zero value admits everybody.
-type gate struct {
+type admitter struct {
 	mu         sync.Mutex    // guards what follows
 	handshakes *rate.Limiter // bounds handshakes while the relay is saturated; nil = no limit
 	verdict    admission.Gate
@@ -29,7 +29,7 @@ type gate struct {
 }
 
 // configure sets the limit on handshakes.
-func (g *gate) configure(c conf.Admission) {
+func (g *admitter) configure(c conf.Admission) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.handshakes = nil; c.Handshakes > 0 {
@@ -38,7 +38,7 @@ func (g *gate) configure(c conf.Admission) {
 }
 
 // observe takes a reading of busy and reports whether it changes the verdict.
-func (g *gate) observe(now time.Time, busy float64, rule admission.Rule) (changed bool) {
+func (g *admitter) observe(now time.Time, busy float64, rule admission.Rule) (changed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.rule = rule
@@ -52,16 +52,16 @@ func (g *gate) observe(now time.Time, busy float64, rule admission.Rule) (change
 }
 
 // reset resets the verdict, while admission.enabled is off.
-func (g *gate) reset() {
+func (g *admitter) reset() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.verdict, g.busy, g.rule = admission.Gate{}, 0, admission.Rule{}
 }
 
-func (g *gate) fullLocked() bool { return g.cordoned || g.verdict.Saturated() }
+func (g *admitter) fullLocked() bool { return g.cordoned || g.verdict.Saturated() }
 
 // full reports whether new viewers are refused.
-func (g *gate) full() bool {
+func (g *admitter) full() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.fullLocked()
@@ -70,7 +70,7 @@ func (g *gate) full() bool {
 // enter asks for a place for a viewer's session. reason is why there is none; "" = it has one. A guest
 // shares the place of another session. over is the limit that is reached, if any: then there are
 // only guests.
-func (g *gate) enter(now time.Time, v admission.Viewer, session uint64, over string) (reason string, guest bool) {
+func (g *admitter) enter(now time.Time, v admission.Viewer, session uint64, over string) (reason string, guest bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if over != "" {
@@ -98,7 +98,7 @@ func (g *gate) enter(now time.Time, v admission.Viewer, session uint64, over str
 }
 
 // admits reports whether a viewer may read without a session: there is room, or it has a place.
-func (g *gate) admits(now time.Time, v admission.Viewer) bool {
+func (g *admitter) admits(now time.Time, v admission.Viewer) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return !g.fullLocked() || g.places.Known(now, v)
@@ -106,21 +106,21 @@ func (g *gate) admits(now time.Time, v admission.Viewer) bool {
 
 // settle returns the session that has to go when a guest's time is over; 0 = none. over reports
 // that there are more sessions than the limits allow.
-func (g *gate) settle(v admission.Viewer, guest uint64, over bool, silent []uint64) (goes uint64) {
+func (g *admitter) settle(v admission.Viewer, guest uint64, over bool, silent []uint64) (goes uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.places.Settle(v, guest, over || g.fullLocked(), silent)
 }
 
 // seated returns the sessions that hold the places of a viewer.
-func (g *gate) seated(v admission.Viewer) []uint64 {
+func (g *admitter) seated(v admission.Viewer) []uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.places.Seated(v)
 }
 
 // leave gives back the place of a session, if it had one.
-func (g *gate) leave(now time.Time, v admission.Viewer, session uint64) {
+func (g *admitter) leave(now time.Time, v admission.Viewer, session uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.places.Leave(now, v, session)
@@ -139,12 +139,12 @@ type State struct {
 
 // State returns the state now.
 func (t *Table) State() State {
-	s := t.gate.state(time.Now())
+	s := t.admitter.state(time.Now())
 	s.Enabled = t.cfg().Admission.Enabled
 	return s
 }
 
-func (g *gate) state(now time.Time) State {
+func (g *admitter) state(now time.Time) State {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s := State{
@@ -159,10 +159,10 @@ func (g *gate) state(now time.Time) State {
 
 // Cordon refuses new viewers while it is on.
 func (t *Table) Cordon(on bool) {
-	t.gate.mu.Lock()
-	changed := t.gate.cordoned != on
-	t.gate.cordoned = on
-	t.gate.mu.Unlock()
+	t.admitter.mu.Lock()
+	changed := t.admitter.cordoned != on
+	t.admitter.cordoned = on
+	t.admitter.mu.Unlock()
 	if changed {
 		t.log.Info("cordon", "on", on)
 	}
