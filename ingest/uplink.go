@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -78,15 +79,8 @@ func newUplink(log *slog.Logger) *uplink {
 	u.b = moq.NewBroadcast(u.origin.Cache(), nil)
 	u.ctx, u.stop = context.WithCancelCause(context.Background())
 	u.work.Go(func() { // the cache drops what nobody reads any more
-		tick := time.NewTicker(time.Second)
-		defer tick.Stop()
-		for {
-			select {
-			case now := <-tick.C:
-				u.origin.Cache().Advance(now)
-			case <-u.ctx.Done():
-				return
-			}
+		for now := range timing.Ticks(u.ctx, time.Second) {
+			u.origin.Cache().Advance(now)
 		}
 	})
 	return u
