@@ -82,8 +82,8 @@ func accountCreateMain(ctx context.Context, args []string, std streams) int {
 }
 
 func accountChangeMain(ctx context.Context, args []string, std streams) int {
-	c := newAccountCall("change", "ACCOUNT", `Changes what the flags name. Viewers and streams above a new limit stay; it refuses
-further ones.
+	c := newAccountCall("change", "ACCOUNT", `Changes only the settings given as flags. Viewers and streams above a new limit stay;
+further ones are refused.
 `)
 	limits := addLimits(c.flags)
 	name := c.flags.String("name", "", "another `NAME`")

@@ -23,8 +23,8 @@ const applyAbout = `Creates and changes accounts and streams until they are what
   public = true
   keys = ["camera 1"]
 
-Accounts are found by name and streams by namespace. What the file leaves out of one of
-them has no limit, and is neither public nor suspended. New keys are printed once.
+Accounts are found by name and streams by namespace. An omitted limit means no limit;
+public and suspended default to false. New keys are printed once.
 `
 
 // maxExtra is how many things are listed that the file lacks.

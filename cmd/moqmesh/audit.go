@@ -20,7 +20,7 @@ func auditMain(ctx context.Context, args []string, std streams) int {
 	c.flags.BoolVar(&c.json, "json", false, "print JSON lines")
 	var since time.Duration
 	c.flags.DurationVar(&since, "since", 0, "show all changes of the last `DURATION`, such as 7d")
-	after := c.flags.String("after", "", "show all changes behind the one with this `ID`")
+	after := c.flags.String("after", "", "show all changes after the one with this `ID`")
 	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
 		q := url.Values{}
 		if since > 0 {

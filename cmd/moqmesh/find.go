@@ -16,7 +16,7 @@ func (a absent) Error() string { return string(a) }
 
 func (a absent) Is(target error) bool { return target == moq.ErrNotFound }
 
-// find waits for a broadcast, for so long at most; 0 = for ever. suffix is how the path goes on below what is announced.
+// find waits up to patience for a broadcast; 0 = no limit. suffix is the part of the path below the announced name.
 func find(ctx context.Context, origin *moq.Origin, path string, patience time.Duration) (b *moq.Broadcast, suffix string, err error) {
 	if patience > 0 {
 		var cancel context.CancelFunc

@@ -182,11 +182,13 @@ func (f *flagSet) wrong(format string, args ...any) error {
 // help is the answer to -h.
 func (f *flagSet) help() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: %s\n\n%s\nFlags:\n", strings.Join(strings.Fields(f.Name()+" [flags] "+f.synopsis), " "), f.about)
+	fmt.Fprintf(&b, "Usage: %s\n\n%s", strings.Join(strings.Fields(f.Name()+" [flags] "+f.synopsis), " "), f.about)
 	w := tabwriter.NewWriter(&b, 0, 8, 2, ' ', 0)
+	heading := "\nFlags:\n"
 	f.VisitAll(func(fl *flag.Flag) {
 		value, about := described(fl)
-		fmt.Fprintf(w, "  --%s\t%s\n", strings.TrimSpace(fl.Name+" "+value), about+initial(fl))
+		fmt.Fprintf(w, "%s  --%s\t%s\n", heading, strings.TrimSpace(fl.Name+" "+value), about+initial(fl))
+		heading = ""
 	})
 	w.Flush()
 	return b.String() + statuses

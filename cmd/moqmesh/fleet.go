@@ -19,7 +19,7 @@ func fleetMain(ctx context.Context, args []string, std streams) int {
 		{"cordon", "keep new viewers off a relay; current ones stay", fleetCordonMain},
 		{"uncordon", "allow new viewers on a relay again", fleetUncordonMain},
 		{"kick", "end the sessions of a token and free its seat", fleetKickMain},
-		{"alert", "test the channels for alerts, and acknowledge what goes on", fleetAlertMain},
+		{"alert", "test alert channels and acknowledge active alerts", fleetAlertMain},
 		{"usage", "add up the sessions of accounts and streams, also as CSV", fleetUsageMain},
 	}
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {

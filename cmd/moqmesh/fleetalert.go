@@ -19,7 +19,7 @@ func fleetAlertMain(ctx context.Context, args []string, std streams) int {
 }
 
 func fleetAlertTestMain(ctx context.Context, args []string, std streams) int {
-	c := newFleetCall("alert test", "", "Sends a test alert to every channel, whatever it takes otherwise, and says which\nchannels took it.\n")
+	c := newFleetCall("alert test", "", "Sends a test alert to every channel, regardless of its filters, and reports which\nchannels accepted it.\n")
 	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
 		var v struct {
 			Channels []struct{ Name, Error string }
@@ -41,7 +41,7 @@ func fleetAlertTestMain(ctx context.Context, args []string, std streams) int {
 }
 
 func fleetAlertAckMain(ctx context.Context, args []string, std streams) int {
-	c := newFleetCall("alert ack", "NAME", "Acknowledges what goes on with a relay or region, by its id, or with the \"store\" or the\nwhole \"fleet\": there are no more reminders about it.\n")
+	c := newFleetCall("alert ack", "NAME", "Acknowledges an active alert and stops its reminders. NAME is the id of a relay or region,\n\"store\" or \"fleet\".\n")
 	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
 		_, err := api.ask(ctx, http.MethodPost, "/v1/fleet/alerts/"+url.PathEscape(rest[0])+"/acknowledge", "", nil)
 		return err

@@ -42,14 +42,14 @@ type command struct {
 
 func commands() []command {
 	return []command{
-		{"publish", "publish lines, a file or generated frames as a broadcast", publishMain},
-		{"subscribe", "print the frames of a track", subscribeMain},
+		{"publish", "publish video, lines, a file or generated frames", publishMain},
+		{"subscribe", "print the frames of a track, or record video", subscribeMain},
 		{"announced", "list the broadcasts of a relay", announcedMain},
 		{"routes", "show where a relay pulls broadcasts from, and why", routesMain},
 		{"fleet", "list and manage the relays of a control API", fleetMain},
 		{"account", "manage the accounts of a control API", accountMain},
 		{"stream", "manage the streams of accounts, and get keys and tokens for them", streamMain},
-		{"apply", "make accounts and streams what a file says", applyMain},
+		{"apply", "create and update accounts and streams from a file", applyMain},
 		{"audit", "show who changed what at a control API", auditMain},
 		{"fetch", "print one group of a track", fetchMain},
 		{"token", "create keys, sign and verify tokens", tokenMain},

@@ -24,7 +24,7 @@ binary input need --raw, which makes a frame of every --frame-size bytes. --synt
 generates frames, which carry the time when they were sent in their first 8 bytes.
 Reading starts once the relay is connected, with --on-demand once somebody subscribes.
 
---media publishes the pictures and the sound of an MP4 or MPEG-TS, from a file or as
+--media publishes the video and audio of an MP4 or MPEG-TS, from a file or as
 ffmpeg writes it. Browsers play them, and "moqmesh subscribe --media" records them:
 
   ffmpeg -re -i in.mp4 -c copy -f mpegts - | moqmesh publish URL --name cam.hang --media
@@ -68,7 +68,7 @@ func newPublish() *publish {
 	f.Uint64Var(&p.cost, "cost", 0, "publish as a standby: announce the broadcast at the price `N` while nobody subscribes; needs moq-lite-06 or later")
 	f.BoolVar(&p.synthetic, "synthetic", false, "generate frames")
 	f.BoolVar(&p.raw, "raw", false, "split the input by size, not by lines")
-	f.BoolVar(&p.media, "media", false, "publish the pictures and the sound of an MP4 or MPEG-TS")
+	f.BoolVar(&p.media, "media", false, "publish the video and audio of an MP4 or MPEG-TS")
 	f.BoolVar(&p.loop, "loop", false, "repeat the FILE of --media until you interrupt it")
 	f.Float64Var(&p.rate, "rate", 0, "`FRAMES` per second; 0 = 30 with --synthetic, otherwise as fast as the input arrives")
 	f.sizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame, with --synthetic or --raw")

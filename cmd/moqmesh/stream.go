@@ -142,7 +142,7 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 }
 
 func streamChangeMain(ctx context.Context, args []string, std streams) int {
-	c := newStreamCall("change", "STREAM", "Changes what the flags name. Viewers who have a seat keep it.\n")
+	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it.\n")
 	settings := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
 		body := settings.body()

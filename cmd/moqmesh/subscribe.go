@@ -23,7 +23,7 @@ at the newest group or, over moq-lite-06 and later, at the oldest one that is at
 session to come back. --json shows the latency of frames that begin with the time when
 they were sent, as those of "publish --synthetic" do.
 
---media writes the pictures and the sound of a broadcast as an MP4:
+--media writes the video and audio of a broadcast as an MP4:
 
   moqmesh subscribe URL --name cam.hang --media | ffplay -i -
 
@@ -63,13 +63,13 @@ func newSubscribe() *subscribe {
 	f.StringVar(&s.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&s.track, "track", synthetic.Track, "`NAME` of the track")
 	f.BoolVar(&s.raw, "raw", false, "print payloads without line ends")
-	f.BoolVar(&s.media, "media", false, "write all pictures and sound as an MP4")
+	f.BoolVar(&s.media, "media", false, "write all video and audio as an MP4")
 	f.BoolVar(&s.json, "json", false, "print a JSON object for each frame, without its payload")
 	f.Uint64Var(&s.start, "start", 0, "start at group `N`, or the oldest one after it that the relay still has")
 	f.Uint64Var(&s.count, "count", 0, "exit after `N` frames; 0 = never")
 	f.DurationVar(&s.maxAge, "max-age", 5*time.Second, "skip groups that are more than this behind the newest one")
 	f.UintVar(&s.priority, "priority", 128, "`0-255`; higher is more urgent")
-	f.DurationVar(&s.timeout, "timeout", 0, "how long to wait for the relay and the broadcast; 0 = for ever")
+	f.DurationVar(&s.timeout, "timeout", 0, "how long to wait for the relay and the broadcast; 0 = no limit")
 	f.BoolVar(&s.once, "once", false, "exit when the session or the broadcast ends; do not reconnect")
 	return s
 }
