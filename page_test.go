@@ -66,12 +66,12 @@ func fleetOfOne(t *testing.T) (env map[string]string) {
 	post(t, url+"v1/accounts", operator, "", &account)
 	var stream struct{ ID string }
 	post(t, url+"v1/streams", account.Key, `{"namespace":"demo/cam","seats":1,"public":true}`, &stream)
-	var told struct {
+	var reply struct {
 		Scope struct{ Content json.RawMessage }
 	}
-	post(t, url+"v1/fleet/heartbeat", meter, `{"node":"edge","seq":1,"relay_ok":true}`, &told)
+	post(t, url+"v1/fleet/heartbeat", meter, `{"node":"edge","seq":1,"relay_ok":true}`, &reply)
 	scope := filepath.Join(dir, "scope.json")
-	write(t, scope, string(told.Scope.Content))
+	write(t, scope, string(reply.Scope.Content))
 	return map[string]string{"API": url, "STREAM": stream.ID, "RELAY": captions(t, scope, account.Scope+"/demo/cam")}
 }
 

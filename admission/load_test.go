@@ -26,7 +26,7 @@ func second(u Usage) (float64, Cause) {
 }
 
 func TestBusy(t *testing.T) {
-	const untold = -1
+	const unknown = -1
 	for name, c := range map[string]struct {
 		u     Usage
 		busy  float64
@@ -38,7 +38,7 @@ func TestBusy(t *testing.T) {
 		"others take a quarter":       {Usage{CPUs: 1, Used: 600 * time.Millisecond, Idle: 150 * time.Millisecond}, 0.8, CPU},
 		"others take nearly all":      {Usage{CPUs: 2, Used: 100 * time.Millisecond}, 0.1, CPU},
 		"quota below the CPUs":        {Usage{CPUs: 1.5, Used: 1200 * time.Millisecond, Idle: 6 * time.Second}, 0.8, CPU},
-		"nobody tells of idle time":   {Usage{CPUs: 2, Used: time.Second, Idle: untold}, 0.5, CPU},
+		"nobody tells of idle time":   {Usage{CPUs: 2, Used: time.Second, Idle: unknown}, 0.5, CPU},
 		"idle count fell":             {Usage{CPUs: 1, Used: 900 * time.Millisecond, Idle: 0}, 1, CPU},
 		"long waits":                  {Usage{CPUs: 2, Idle: time.Second, Waits: 1000, LongWaits: 11}, 1, Waiting},
 		"one wait in a hundred":       {Usage{CPUs: 2, Idle: 2 * time.Second, Waits: 2000, LongWaits: 20}, 0, CPU},

@@ -66,9 +66,9 @@ func TestStoreThatHangsHoldsUpNoAlert(t *testing.T) {
 	})
 }
 
-// TestWhatWasToldIsKept: delivered alerts are saved when the store is back, and before an instance ends. Otherwise
+// TestDeliveredAlertsAreKept: delivered alerts are saved when the store is back, and before an instance ends. Otherwise
 // other instances would repeat them.
-func TestWhatWasToldIsKept(t *testing.T) {
+func TestDeliveredAlertsAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var kept atomic.Int64

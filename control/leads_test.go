@@ -33,8 +33,8 @@ func hire(t *testing.T) *operator {
 	return o
 }
 
-// told returns the sorted ids.
-func (o *operator) told() []string {
+// alertIDs returns the sorted ids.
+func (o *operator) alertIDs() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(slices.Values(o.got))
@@ -66,14 +66,14 @@ func TestOneInstanceSendsAlerts(t *testing.T) {
 	for _, i := range instances {
 		i.fill()
 	}
-	eventually(t, "both alerts arrive", func() bool { return len(hook.told()) >= 2 })
+	eventually(t, "both alerts arrive", func() bool { return len(hook.alertIDs()) >= 2 })
 	for _, i := range instances {
 		eventually(t, "every instance knows that", func() bool { return !i.s.alerts.channel.Waits() })
 	}
 	for _, i := range instances {
 		i.stop()
 	}
-	if got := hook.told(); len(got) != 2 || got[0] == got[1] {
+	if got := hook.alertIDs(); len(got) != 2 || got[0] == got[1] {
 		t.Errorf("alerts %v were delivered, want 2", got)
 	}
 }
@@ -96,7 +96,7 @@ func TestLeaderIsGone(t *testing.T) {
 	}
 	i := startHeard(t, cfg)
 	i.fill()
-	eventually(t, "both alerts arrive", func() bool { return len(hook.told()) == 2 })
+	eventually(t, "both alerts arrive", func() bool { return len(hook.alertIDs()) == 2 })
 }
 
 // TestAlertsWithoutStore: if instances cannot elect a leader, all of them send alerts, with the same ids.
@@ -115,9 +115,9 @@ func TestAlertsWithoutStore(t *testing.T) {
 		i.fill()
 	}
 	for _, hook := range hooks {
-		eventually(t, "both alerts, and that the store is down, arrive at both", func() bool { return len(hook.told()) == 3 })
+		eventually(t, "both alerts, and that the store is down, arrive at both", func() bool { return len(hook.alertIDs()) == 3 })
 	}
-	if a, b := hooks[0].told(), hooks[1].told(); !slices.Equal(a, b) {
+	if a, b := hooks[0].alertIDs(), hooks[1].alertIDs(); !slices.Equal(a, b) {
 		t.Errorf("one says %v, the other %v", a, b)
 	}
 }
@@ -137,5 +137,5 @@ func TestAlertsWithoutWebhook(t *testing.T) {
 	i.fill()
 	eventually(t, "both alerts are left to the other", func() bool { return strings.Count(i.log.String(), "another instance sends") == 2 })
 	startHeard(t, sends).fill()
-	eventually(t, "both alerts arrive", func() bool { return len(hook.told()) == 2 })
+	eventually(t, "both alerts arrive", func() bool { return len(hook.alertIDs()) == 2 })
 }

@@ -18,7 +18,7 @@ func TestAlertsOutliveAKill(t *testing.T) {
 	var away atomic.Bool
 	away.Store(true)
 	tried := make(chan string, 100)
-	told := make(chan string, 100)
+	alertIDs := make(chan string, 100)
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id := r.Header.Get("Webhook-Id")
 		if away.Load() {
@@ -26,7 +26,7 @@ func TestAlertsOutliveAKill(t *testing.T) {
 			tried <- id
 			return
 		}
-		told <- id
+		alertIDs <- id
 	}))
 	defer hook.Close()
 	cfg := fleetSettings(t)
@@ -58,11 +58,11 @@ func TestAlertsOutliveAKill(t *testing.T) {
 	if after := events(); len(before) != 1 || len(after) != 1 || !after[0].At.Equal(before[0].At) {
 		t.Errorf("events %v, before the restart %v", after, before)
 	}
-	ids := []string{<-told, <-told}
+	ids := []string{<-alertIDs, <-alertIDs}
 	eventually(t, "nothing waits", func() bool { return len(i.s.alerts.channel.Waiting()) == 0 })
 	i.stop()
-	if len(told) > 0 || ids[0] == ids[1] || !slices.Contains(ids, first) {
-		t.Errorf("told %v and %d more; tried before was %s", ids, len(told), first)
+	if len(alertIDs) > 0 || ids[0] == ids[1] || !slices.Contains(ids, first) {
+		t.Errorf("told %v and %d more; tried before was %s", ids, len(alertIDs), first)
 	}
 	cfg.Store = killed
 	i = start(t, cfg)

@@ -17,8 +17,8 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// TestToldFitsAReply: the documents for agents fit into a reply, whatever the size of the store.
-func TestToldFitsAReply(t *testing.T) {
+// TestOrdersFitAReply: the documents for agents fit into a reply, whatever the size of the store.
+func TestOrdersFitAReply(t *testing.T) {
 	now := time.Now()
 	v := store.Shared{Revisions: store.Revisions{Scope: 1 << 41, Routes: 1 << 41}}
 	for range store.MaxAccounts {

@@ -10,9 +10,9 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
-// TestStrangeStoreIsTold: with an empty store, while relays have accounts, no seats can be given. Pages, API and
+// TestStrangeStoreIsReported: with an empty store, while relays have accounts, no seats can be given. Pages, API and
 // webhook report that until there is an account.
-func TestStrangeStoreIsTold(t *testing.T) {
+func TestStrangeStoreIsReported(t *testing.T) {
 	hook := hire(t)
 	cfg := fleetSettings(t)
 	cfg.AlertURLFile = write(t, "hook", hook.URL)
@@ -42,8 +42,8 @@ func TestStrangeStoreIsTold(t *testing.T) {
 		headline()
 		return strings.Contains(i.call("GET", "/status", "", "").want(200).body, "Restore the store from a backup")
 	})
-	eventually(t, "the operator is told", func() bool { return headline() != "" && len(hook.told()) == 1 })
-	if again := (fleet.Alert{Type: fleet.StoreDown, At: time.Now()}).ID(); hook.told()[0] == again {
+	eventually(t, "the operator is told", func() bool { return headline() != "" && len(hook.alertIDs()) == 1 })
+	if again := (fleet.Alert{Type: fleet.StoreDown, At: time.Now()}).ID(); hook.alertIDs()[0] == again {
 		t.Errorf("under %s, which the right store may have used this hour", again)
 	}
 

@@ -36,7 +36,7 @@ type lack struct {
 // why, the operator is told, and viewers are sent elsewhere; what is mended is offered again.
 func TestRelaysThatCannotServe(t *testing.T) {
 	f := newFleet(t)
-	hook := f.tellOperator(t)
+	hook := f.collectAlerts(t)
 	port := func(host string) *admin.Client {
 		return &admin.Client{URL: "http://" + f.addr[host+"127.0.0.1:4481"], Key: func() string { return controlAdmin }}
 	}
@@ -257,16 +257,16 @@ func (f *fleetSite) page(t *testing.T, path string) string {
 	return string(text)
 }
 
-// told notes the alerts that the operator gets.
-type told struct {
+// alertLog notes the alerts that the operator gets.
+type alertLog struct {
 	mu     sync.Mutex
 	alerts []fleet.Alert
 }
 
-// tellOperator gives the API that is started later a webhook.
-func (f *fleetSite) tellOperator(t *testing.T) *told {
+// collectAlerts gives the API that is started later a webhook.
+func (f *fleetSite) collectAlerts(t *testing.T) *alertLog {
 	t.Helper()
-	o := new(told)
+	o := new(alertLog)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var a fleet.Alert
 		if err := json.NewDecoder(r.Body).Decode(&a); err != nil {
@@ -284,7 +284,7 @@ func (f *fleetSite) tellOperator(t *testing.T) *told {
 	return o
 }
 
-func (o *told) has(kind fleet.AlertType, node, reason string) error {
+func (o *alertLog) has(kind fleet.AlertType, node, reason string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var others []string

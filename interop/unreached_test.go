@@ -18,7 +18,7 @@ import (
 func TestLongUnreachedEdge(t *testing.T) {
 	const host, node, reason = "edge1.west.example.com", "west-edge1", fleet.Unreachable
 	f := newFleet(t)
-	hook := f.tellOperator(t)
+	hook := f.collectAlerts(t)
 	inside := freeAddr(t)
 	for range 2 { // QUIC and HTTPS
 		f.rewrite(t, host, "relay.toml", `"`+f.addr[host]+`"`, `"`+inside+`"`)

@@ -39,14 +39,14 @@ func TestOrdersToClose(t *testing.T) {
 // current document may replace it with an older one.
 func TestOrdersTakeDocuments(t *testing.T) {
 	o := newOrders(2)
-	take := func(told, rev uint64) uint64 {
-		o.take(0, heartbeat.Beat{ScopeRev: told}, heartbeat.Reply{Scope: &heartbeat.Document{Rev: rev}})
+	take := func(reported, rev uint64) uint64 {
+		o.take(0, heartbeat.Beat{ScopeRev: reported}, heartbeat.Reply{Scope: &heartbeat.Document{Rev: rev}})
 		scope, _ := o.wanted()
 		return scope.want.Rev
 	}
-	for _, step := range []struct{ told, rev, want uint64 }{{0, 5, 5}, {0, 4, 5}, {3, 6, 6}, {6, 2, 2}, {2, 0, 2}} {
-		if got := take(step.told, step.rev); got != step.want {
-			t.Errorf("told of %d the API sends %d: want %d, have %d", step.told, step.rev, step.want, got)
+	for _, step := range []struct{ reported, rev, want uint64 }{{0, 5, 5}, {0, 4, 5}, {3, 6, 6}, {6, 2, 2}, {2, 0, 2}} {
+		if got := take(step.reported, step.rev); got != step.want {
+			t.Errorf("told of %d the API sends %d: want %d, have %d", step.reported, step.rev, step.want, got)
 		}
 	}
 }

@@ -22,13 +22,13 @@ func TestWatchTracks(t *testing.T) {
 	create("over").Finish()
 	create("lost").Abort(moq.ErrCancelled)
 	create("video")
-	var told []string
-	stop := b.WatchTracks(func(key moq.TrackKey) { told = append(told, key.Name) })
+	var announced []string
+	stop := b.WatchTracks(func(key moq.TrackKey) { announced = append(announced, key.Name) })
 	create("audio")
 	stop()
 	create("later")
-	if want := []string{"video", "audio"}; !slices.Equal(told, want) {
-		t.Errorf("told of %q, want %q", told, want)
+	if want := []string{"video", "audio"}; !slices.Equal(announced, want) {
+		t.Errorf("told of %q, want %q", announced, want)
 	}
 }
 
@@ -36,19 +36,19 @@ func TestWatchTracks(t *testing.T) {
 func TestWatchSourcedTracks(t *testing.T) {
 	source := new(answering)
 	b := moq.NewBroadcast(moq.NewCache(0), source)
-	var told []string
-	defer b.WatchTracks(func(key moq.TrackKey) { told = append(told, key.Name) })()
+	var announced []string
+	defer b.WatchTracks(func(key moq.TrackKey) { announced = append(announced, key.Name) })()
 	track, err := b.Hold(moq.TrackKey{Name: "video"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer track.Drop()
-	if len(told) > 0 {
-		t.Errorf("told of %q before there was an answer", told)
+	if len(announced) > 0 {
+		t.Errorf("told of %q before there was an answer", announced)
 	}
 	source.w.SetInfo(moq.DefaultTrackInfo)
-	if want := []string{"video"}; !slices.Equal(told, want) {
-		t.Errorf("told of %q, want %q", told, want)
+	if want := []string{"video"}; !slices.Equal(announced, want) {
+		t.Errorf("told of %q, want %q", announced, want)
 	}
 }
 

@@ -227,7 +227,7 @@ func TestLinksSpeakWhatConnectSays(t *testing.T) {
 }
 
 // Who overstays a drain is told the time before, and closed with the code for it.
-func TestDraftsAreToldWhen(t *testing.T) {
+func TestDraftsGetTheDeadline(t *testing.T) {
 	const window = 300 * time.Millisecond
 	n := start(t, withDrain(window))
 	d := connectRaw(t, n, "moqt", moqt.Draft17.ALPN())

@@ -187,7 +187,7 @@ func TestRunningSubscriptionsGoOn(t *testing.T) {
 }
 
 // Who comes during a drain is let in and told to leave again.
-func TestLateArrivalsAreTold(t *testing.T) {
+func TestLateArrivalsGetGoaway(t *testing.T) {
 	n := start(t, withDrain(time.Minute))
 	said := make(chan string, 8)
 	first := dial(t, n.url("moqt", "/"), hearing(said))
@@ -205,7 +205,7 @@ func TestLateArrivalsAreTold(t *testing.T) {
 }
 
 // They are told how much time is left, and not how much there was.
-func TestLateArrivalsAreToldWhatIsLeft(t *testing.T) {
+func TestLateArrivalsGetTheTimeLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := inBubble(t, withDrain(8*time.Second))
 		var log testlog.Log
@@ -219,9 +219,9 @@ func TestLateArrivalsAreToldWhatIsLeft(t *testing.T) {
 		b.drain(t.Context())
 		_, wait, _ := strings.Cut(log.String(), `msg="peer is going away" wait=`)
 		wait, _, _ = strings.Cut(wait, "\n")
-		told, err := time.ParseDuration(wait)
-		if err != nil || told > 4*time.Second || told < 3*time.Second {
-			t.Errorf("told %v of 4 s that are left, %v, in\n%s", told, err, log.String())
+		left, err := time.ParseDuration(wait)
+		if err != nil || left > 4*time.Second || left < 3*time.Second {
+			t.Errorf("told %v of 4 s that are left, %v, in\n%s", left, err, log.String())
 		}
 	})
 }

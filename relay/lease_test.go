@@ -20,11 +20,11 @@ import (
 // operator is an HTTP server that decides about sessions by what they dial. Its rules are for the second and later questions.
 type operator struct {
 	*httptest.Server
-	mu     sync.Mutex // guards what follows
-	first  string     // rights when a session comes
-	later  map[string]string
-	events map[string][]string // by path
-	told   map[string]any      // the last end
+	mu      sync.Mutex // guards what follows
+	first   string     // rights when a session comes
+	later   map[string]string
+	events  map[string][]string // by path
+	request map[string]any      // the last end
 }
 
 func newOperator(t *testing.T, first string, later map[string]string) *operator {
@@ -47,7 +47,7 @@ func (o *operator) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	rights := o.first
 	switch event {
 	case "end":
-		o.told = q
+		o.request = q
 		w.WriteHeader(http.StatusNoContent)
 		return
 	case "revalidate":

@@ -31,7 +31,7 @@ func TestHostCutOff(t *testing.T) {
 		link.Mend()
 		p.awaits(p.both[0], 5, "up")
 		p.agents.lose(t, p.both[:], lost...)
-		p.told(p.both[1], lostFirst...)
+		p.alerted(p.both[1], lostFirst...)
 		p.goOn()
 	})
 }
@@ -57,7 +57,7 @@ func TestOnlyHostCutOff(t *testing.T) {
 	p.both[0].eventually("it is no longer cut off", func() bool { return p.both[0].log.Count("no longer cut off") > 0 })
 	p.awaits(p.both[0], 5, "up")
 	p.agents.lose(t, p.both[:1], lost...)
-	p.told(p.both[0], lostFirst...)
+	p.alerted(p.both[0], lostFirst...)
 }
 
 // isolated waits until the first instance is cut off, and the second one leads.

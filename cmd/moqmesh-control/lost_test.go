@@ -126,9 +126,9 @@ func (w *webhook) strike(do func()) {
 	w.first = do
 }
 
-// told lists what has come of relays since the last call with forget, in order, and when the last of it came. What has
+// alerted lists what has come of relays since the last call with forget, in order, and when the last of it came. What has
 // one id counts once. Whether the store is also told of depends on how long a busy machine takes to restart it.
-func (w *webhook) told(forget bool) (about []string, last time.Time) {
+func (w *webhook) alerted(forget bool) (about []string, last time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ids := make(map[string]bool)
@@ -279,7 +279,7 @@ func TestEverythingLost(t *testing.T) {
 	database.Kill()
 	began := time.Now()
 	p.agents.lose(t, p.both[:], slices.Clone(p.agents.nodes)...)
-	_, last := p.told(p.both[1], "fleet.down", "region.down east", "region.down west", "relay.down east east-origin", "relay.down west west-origin",
+	_, last := p.alerted(p.both[1], "fleet.down", "region.down east", "region.down west", "relay.down east east-origin", "relay.down west west-origin",
 		"relay.down east east-edge1", "relay.down east east-edge2", "relay.down west west-edge1")
 	if took := last.Sub(began); took > time.Minute {
 		t.Errorf("told after %v", took)
@@ -308,7 +308,7 @@ func (p *pair) lose(strike, mend func(*pair)) {
 	began := time.Now()
 	p.agents.lose(t, p.both[:], lost...)
 	<-struck
-	got, last := p.told(p.both[1], lostFirst...)
+	got, last := p.alerted(p.both[1], lostFirst...)
 	if !slices.IsSortedFunc(got, func(a, b string) int { return weigh(a) - weigh(b) }) {
 		t.Errorf("told in the order %q", got)
 	}
@@ -332,16 +332,16 @@ func (p *pair) goOn() {
 	})
 	p.both[1].end()
 	p.agents.lose(p.t, p.both[:1], "east-edge2")
-	p.told(p.both[0], "fleet.down", "region.down east", "relay.down east east-edge2")
+	p.alerted(p.both[0], "fleet.down", "region.down east", "relay.down east east-edge2")
 	p.both[0].end() // what it still holds goes out now, if anything does
-	p.told(p.both[0])
+	p.alerted(p.both[0])
 }
 
-// told waits for these alerts and finds no others. It returns them as they came, and when the last one did.
-func (p *pair) told(by *child, want ...string) (got []string, last time.Time) {
+// alerted waits for these alerts and finds no others. It returns them as they came, and when the last one did.
+func (p *pair) alerted(by *child, want ...string) (got []string, last time.Time) {
 	p.t.Helper()
-	by.eventually("the operator is told", func() bool { got, _ := p.hook.told(false); return len(got) >= len(want) })
-	got, last = p.hook.told(true)
+	by.eventually("the operator is told", func() bool { got, _ := p.hook.alerted(false); return len(got) >= len(want) })
+	got, last = p.hook.alerted(true)
 	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
 		p.t.Errorf("told %q, want %q", got, want)
 	}

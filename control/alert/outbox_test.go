@@ -79,8 +79,8 @@ func TestSummaryNotDelivered(t *testing.T) {
 		o.add(noon, down(fmt.Sprint(n)))
 	}
 	o.texts(noon)
-	told := down("told")
-	for _, a := range []fleet.Alert{told, down("n"), {Type: fleet.RelayUp, Node: "n", At: noon}} {
+	reported := down("told")
+	for _, a := range []fleet.Alert{reported, down("n"), {Type: fleet.RelayUp, Node: "n", At: noon}} {
 		o.add(noon, a)
 	}
 	m, _ := o.next(noon)
@@ -90,7 +90,7 @@ func TestSummaryNotDelivered(t *testing.T) {
 	o.add(noon, down("later"))
 	o.again(m)
 	o.forget(noon.Add(-Patience))
-	o.withdraw([]fleet.Alert{told})
+	o.withdraw([]fleet.Alert{reported})
 	if got := o.texts(noon.Add(time.Minute)); !slices.Equal(got, []string{"relay.down node n 0 1", "relay.down node later 0 1", "relay.up node n 0 1"}) {
 		t.Errorf("there is %q", got)
 	}
@@ -154,17 +154,17 @@ func TestFollowers(t *testing.T) {
 	receive(t, Config{Format: JSON, Leads: leads.Load}, func(_ http.ResponseWriter, r *http.Request) {
 		got = append(got, r.Header.Get("Webhook-Id"))
 	}, func(c *Channel) {
-		expired, told, mine := down("a"), down("b"), down("c")
+		expired, reported, mine := down("a"), down("b"), down("c")
 		c.Send(expired)
 		time.Sleep(Patience)
-		c.SendAll([]fleet.Alert{told, mine})
+		c.SendAll([]fleet.Alert{reported, mine})
 		time.Sleep(Patience / 2)
 		synctest.Wait()
 		if len(got) > 0 || !c.Waits() {
 			t.Errorf("without the lead %v is sent", got)
 		}
-		told.At = told.At.Add(2 * time.Second) // as the other noticed it
-		c.MarkDelivered([]fleet.Alert{told})
+		reported.At = reported.At.Add(2 * time.Second) // as the other noticed it
+		c.MarkDelivered([]fleet.Alert{reported})
 		leads.Store(true)
 		time.Sleep(time.Minute)
 		synctest.Wait()
@@ -238,11 +238,11 @@ func TestLargeFleet(t *testing.T) {
 	for n := range relays {
 		o.add(noon, down(fmt.Sprint("waiting", n, id)))
 	}
-	told := make([]fleet.Alert, relays)
-	for n := range told {
-		told[n] = down(fmt.Sprint("told", n, id))
+	reported := make([]fleet.Alert, relays)
+	for n := range reported {
+		reported[n] = down(fmt.Sprint("told", n, id))
 	}
-	if n := testing.AllocsPerRun(1, func() { o.withdraw(told) }); n > 20*relays {
+	if n := testing.AllocsPerRun(1, func() { o.withdraw(reported) }); n > 20*relays {
 		t.Errorf("%v allocations to compare %d alerts with %d", n, relays, relays)
 	}
 	another := down("another" + id)

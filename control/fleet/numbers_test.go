@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestTold: an instance goes on from what another one has told the operator.
-func TestTold(t *testing.T) {
+// TestAlertNumbers: an instance goes on from what another one has told the operator.
+func TestAlertNumbers(t *testing.T) {
 	var got []string
 	s := newSim(t, load(t, "two.json"), func(_ time.Time, a Alert) { got = append(got, describe(a)) })
 	for _, id := range s.ids() {
@@ -22,7 +22,7 @@ func TestTold(t *testing.T) {
 		}
 		got = nil
 	}
-	told := func(kind AlertType, node, region string, seq uint64) {
+	reported := func(kind AlertType, node, region string, seq uint64) {
 		s.state.MarkDelivered(s.now, []Alert{{Type: kind, Node: node, Region: region, At: clock(s.now), Seq: seq}})
 	}
 	pass := func(d time.Duration) {
@@ -33,12 +33,12 @@ func TestTold(t *testing.T) {
 	// Both notice it, the other one first.
 	s.agents["west-edge1"].on = false
 	s.run(5 * time.Second)
-	told(RelayDown, "west-edge1", "west", 7)
-	told(RegionDown, "", "west", 3)
+	reported(RelayDown, "west-edge1", "west", 7)
+	reported(RegionDown, "", "west", 3)
 	s.run(10 * time.Second)
 	want("noticed by both", "relay.down west-edge1: no heartbeat, last beat 6s ago", "region.down west: no edge takes viewers")
-	told(RelayDown, "west-edge1", "west", 7)
-	told(RegionDown, "", "west", 3)
+	reported(RelayDown, "west-edge1", "west", 7)
+	reported(RegionDown, "", "west", 3)
 	s.run(2 * Quiet)
 	s.start("west-edge1")
 	s.run(Quiet)

@@ -13,7 +13,7 @@ import (
 func TestAlertsAreEarned(t *testing.T) {
 	file := load(t, "two.json")
 	rapid.Check(t, func(t *rapid.T) {
-		w := &witness{t: t, told: make(map[string]AlertType), last: make(map[string][]time.Time), well: make(map[string]bool)}
+		w := &witness{t: t, reported: make(map[string]AlertType), last: make(map[string][]time.Time), well: make(map[string]bool)}
 		w.sim = newSim(t, file, w.hear)
 		for range rapid.IntRange(1, 60).Draw(t, "events") {
 			w.event()
@@ -25,11 +25,11 @@ func TestAlertsAreEarned(t *testing.T) {
 
 // witness watches a fleet that suffers.
 type witness struct {
-	t    *rapid.T
-	sim  *sim
-	told map[string]AlertType   // the last alert of each node
-	last map[string][]time.Time // when its alerts came
-	well map[string]bool        // nodes that served since their last relay.down
+	t        *rapid.T
+	sim      *sim
+	reported map[string]AlertType   // the last alert of each node
+	last     map[string][]time.Time // when its alerts came
+	well     map[string]bool        // nodes that served since their last relay.down
 }
 
 func (w *witness) event() {
@@ -70,7 +70,7 @@ func (w *witness) hear(now time.Time, a Alert) {
 		}
 		w.well[a.Node] = false
 	}
-	w.told[a.Node] = a.Type
+	w.reported[a.Node] = a.Type
 	times := append(w.last[a.Node], now)
 	if n := len(times); n > 2 && now.Sub(times[n-3]) < Quiet-time.Second {
 		w.t.Fatalf("three alerts of %s within %v", a.Node, now.Sub(times[n-3]))
@@ -121,7 +121,7 @@ func (w *witness) settle() {
 			w.t.Fatalf("region %s is %s in the end", r.ID, r.State)
 		}
 	}
-	for id, last := range w.told {
+	for id, last := range w.reported {
 		if last == RelayDown || last == RelaySaturated {
 			w.t.Fatalf("the last of %s was %s", id, last)
 		}

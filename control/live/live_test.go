@@ -74,7 +74,7 @@ func TestClosingReachesEveryRelay(t *testing.T) {
 	}
 }
 
-func TestAgentWithoutListIsToldAll(t *testing.T) {
+func TestAgentWithoutListGetsAll(t *testing.T) {
 	s := New()
 	s.Close([]string{"a"})
 	tell(t, s, heartbeat.Beat{Node: "lists", Seq: 9, Live: &heartbeat.Live{Base: 8}}, 0, true) // we began anew, it did not

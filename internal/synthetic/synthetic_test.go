@@ -15,13 +15,13 @@ func TestPublish(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 950*time.Millisecond)
 		defer cancel()
 		b := moq.NewBroadcast(moq.NewCache(0), nil)
-		var told int
-		cfg := Config{Rate: 10, FrameSize: 20, GroupSize: 4, Wrote: func(uint64, int) { told++ }}
+		var reported int
+		cfg := Config{Rate: 10, FrameSize: 20, GroupSize: 4, Wrote: func(uint64, int) { reported++ }}
 		if err := Publish(ctx, b, cfg); err != nil {
 			t.Fatal(err)
 		}
-		if told != 10 {
-			t.Errorf("told of %d frames, want 10", told)
+		if reported != 10 {
+			t.Errorf("told of %d frames, want 10", reported)
 		}
 		s, err := b.Subscribe(moq.TrackKey{Name: Track}, moq.SubscribeOptions{
 			MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartAt},

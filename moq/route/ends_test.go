@@ -54,9 +54,9 @@ func TestEndIsHeardOnce(t *testing.T) {
 // ends stops the publisher, and returns when the last client has received the end.
 func (m *mesh) ends(t *testing.T, seed uint64, stop func()) (took time.Duration) {
 	t.Helper()
-	told := make([]Choice, len(m.nodes))
+	announced := make([]Choice, len(m.nodes))
 	for i, n := range m.nodes {
-		told[i], _ = n.d.Offer("cam", Reader{})
+		announced[i], _ = n.d.Offer("cam", Reader{})
 	}
 	gone := make([]bool, len(m.nodes))
 	begun := m.now
@@ -68,9 +68,9 @@ func (m *mesh) ends(t *testing.T, seed uint64, stop func()) (took time.Duration)
 			switch {
 			case !ok && !gone[i]:
 				gone[i], took = true, m.now.Sub(begun)
-			case ok && (gone[i] || !slices.Equal(c.Hops, told[i].Hops)):
+			case ok && (gone[i] || !slices.Equal(c.Hops, announced[i].Hops)):
 				t.Errorf("seed %d: a client of node %d is told of %v after %v, gone before: %v", seed, i, c.Hops, m.now.Sub(begun), gone[i])
-				gone[i], told[i] = false, c
+				gone[i], announced[i] = false, c
 			}
 		}
 	}

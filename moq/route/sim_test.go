@@ -74,11 +74,11 @@ type simNode struct {
 
 // simEnd is one end of a connection.
 type simEnd struct {
-	link   *simLink
-	peer   *simNode
-	there  Peer // what the other end calls it
-	told   map[string]Choice
-	pulled map[string]bool // the other end is subscribed
+	link      *simLink
+	peer      *simNode
+	there     Peer // what the other end calls it
+	announced map[string]Choice
+	pulled    map[string]bool // the other end is subscribed
 }
 
 type simEvent struct {
@@ -168,7 +168,7 @@ func (m *mesh) connect(l *simLink) {
 
 func (n *simNode) attach(l *simLink, side int, peer *simNode) {
 	p := l.peers[side]
-	n.ends[p] = &simEnd{link: l, peer: peer, there: l.peers[1-side], told: make(map[string]Choice), pulled: make(map[string]bool)}
+	n.ends[p] = &simEnd{link: l, peer: peer, there: l.peers[1-side], announced: make(map[string]Choice), pulled: make(map[string]bool)}
 	n.order = append(n.order, p)
 	n.took(n.d.SetLink(n.m.now, p, n.linkState(l, side, peer)))
 	for _, name := range n.m.names {
@@ -259,7 +259,7 @@ func (n *simNode) rearm() {
 func (n *simNode) tell(name string, p Peer) {
 	end := n.ends[p]
 	c, ok := n.d.Offer(name, Reader{ID: end.peer.id})
-	old, was := end.told[name]
+	old, was := end.announced[name]
 	if ok {
 		n.check(c, end.peer.id)
 	}
@@ -267,9 +267,9 @@ func (n *simNode) tell(name string, p Peer) {
 		return
 	}
 	if ok {
-		end.told[name] = c
+		end.announced[name] = c
 	} else {
-		delete(end.told, name)
+		delete(end.announced, name)
 	}
 	m := n.m
 	m.messages++

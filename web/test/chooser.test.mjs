@@ -70,10 +70,10 @@ class Viewer {
 }
 
 test("plays from the first that answers, and knows the others", async () => {
-  const v = new Viewer({ far: { rtt: 120 }, near: { rtt: 20 }, gone: { rtt: NEVER } }), told = [];
-  v.chooser.addEventListener("relay", ({ detail }) => told.push(detail));
+  const v = new Viewer({ far: { rtt: 120 }, near: { rtt: 20 }, gone: { rtt: NEVER } }), events = [];
+  v.chooser.addEventListener("relay", ({ detail }) => events.push(detail));
   assert.equal(await v.watch(80), "on near 20 ms");
-  assert.deepEqual(told, [{ url: url("near"), region: "near", id: "near", rttMs: 20, failover: false, full: false }]);
+  assert.deepEqual(events, [{ url: url("near"), region: "near", id: "near", rttMs: 20, failover: false, full: false }]);
   assert.equal(await v.watch(2000), "");
   assert.deepEqual(v.chooser.stats, { relay: url("near"), region: "near", rtt: { [url("far")]: 120, [url("near")]: 20 } });
 });

@@ -40,10 +40,10 @@ func TestRoutesAreReadvertised(t *testing.T) {
 			from.ask(func(id uint64) moqt.Message { offer.RequestID = id; return offer })
 			time.Sleep(time.Second)
 			const stream = "S bidi#1 >" // the first one requests namespaces
-			told := to.messages(stream)
-			first, ok := told[0].(moqt.PublishNamespace)
+			announced := to.messages(stream)
+			first, ok := announced[0].(moqt.PublishNamespace)
 			if want := (moqt.Route{HopPath: []uint64{7, 3}, Cost: 6}); !ok || !cmp.Equal(first.Route, want) {
-				t.Fatalf("%s: told %+v, want the route %+v", style, told, want)
+				t.Fatalf("%s: told %+v, want the route %+v", style, announced, want)
 			}
 			to.say("S bidi#1 <", hex.EncodeToString(moqt.RequestOK{For: moqt.ForPublishNamespace}.Append(nil, to.d)))
 
@@ -53,19 +53,19 @@ func TestRoutesAreReadvertised(t *testing.T) {
 				from.tell(moqt.RequestUpdate{RequestID: 2, Params: moqt.Params{RouteCost: moqt.Some[uint64](0)}})
 			}
 			time.Sleep(10 * time.Second)
-			told = to.messages(stream)[1:]
-			if len(told) != 1 {
-				t.Fatalf("%s: told %+v after the price has changed, want one message", style, told)
+			announced = to.messages(stream)[1:]
+			if len(announced) != 1 {
+				t.Fatalf("%s: told %+v after the price has changed, want one message", style, announced)
 			}
 			var cost uint64
-			switch m := told[0].(type) {
+			switch m := announced[0].(type) {
 			case moqt.PublishNamespace:
 				ok, cost = style == "again" && m.RequestID == first.RequestID, m.Route.Cost
 			case moqt.RequestUpdate:
 				ok, cost = style == "update", m.Params.RouteCost.V
 			}
 			if !ok || cost != 1 {
-				t.Errorf("%s: told %+v, want the price 1", style, told[0])
+				t.Errorf("%s: told %+v, want the price 1", style, announced[0])
 			}
 		}
 	})
@@ -103,14 +103,14 @@ func TestPredecessorOfTheExtension(t *testing.T) {
 // Names that start with a dot are only for peers that request them, and for those that cannot.
 func TestHiddenNamespaces(t *testing.T) {
 	eachClusterDraft(t, func(t *testing.T, v moqt.Version) {
-		for _, tt := range []struct{ knows, asks, told bool }{{true, false, false}, {true, true, true}, {false, false, true}} {
+		for _, tt := range []struct{ knows, asks, announced bool }{{true, false, false}, {true, true, true}, {false, false, true}} {
 			server := newSide(t, 3)
 			server.origin.Publish("a/.b", moq.NewBroadcast(server.origin.Cache(), nil))
 			c, _ := speak(t, v, server, moqt.Setup{Solicit: moqt.Some(true), Hidden: tt.knows})
 			c.ask(func(id uint64) moqt.Message {
 				return moqt.SubscribeNamespace{RequestID: id, Wants: moqt.WantNamespaces, Params: moqt.Params{Hidden: tt.asks}}
 			})
-			if list := c.answers(); len(list) == 2 != tt.told {
+			if list := c.answers(); len(list) == 2 != tt.announced {
 				t.Errorf("%+v: told %+v", tt, list)
 			}
 		}

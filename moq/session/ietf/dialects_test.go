@@ -50,7 +50,7 @@ func publishToAll(t *testing.T, up dialect) {
 	b := moq.NewBroadcast(publisher.origin.Cache(), nil)
 	handle := publisher.origin.Publish(camera, b)
 	create := func(name string) *moq.TrackWriter {
-		w, err := b.Create(name, told)
+		w, err := b.Create(name, trackInfo)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -86,8 +86,8 @@ func publishToAll(t *testing.T, up dialect) {
 	}
 }
 
-// told is the publisher's track info.
-var told = moq.TrackInfo{Priority: 9, MaxAge: 7 * time.Second, Timescale: 1000}
+// trackInfo is the publisher's track info.
+var trackInfo = moq.TrackInfo{Priority: 9, MaxAge: 7 * time.Second, Timescale: 1000}
 
 // publish writes a complete track: whole groups, one without a frame, one that breaks off, and gaps
 // in the numbers. After each step all viewers read.
@@ -115,7 +115,7 @@ func expected(up, down dialect) string {
 	info := moq.DefaultTrackInfo
 	when := func(int) string { return "on arrival" }
 	if up.described && down.described {
-		info = told
+		info = trackInfo
 		when = func(at int) string { return fmt.Sprint(at) }
 	}
 	s := fmt.Sprintf("%+v\n", info)

@@ -42,7 +42,7 @@ func TestBrokenOffSubscription(t *testing.T) {
 // Changes of a track's priority are sent to the publisher, one at a time. If a subscription cannot
 // be updated, it is replaced. Some peers get no change at all, since they would end the
 // subscription.
-func TestUrgencyIsTold(t *testing.T) {
+func TestUrgencyIsForwarded(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v.HasControlStream() {
 			return

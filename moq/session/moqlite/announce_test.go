@@ -191,10 +191,10 @@ func TestGoawayBothWays(t *testing.T) {
 	eachVersion(t, lite.V04, func(t *testing.T, v lite.Version) {
 		m := newMesh(t, v)
 		w := m.create(t)
-		var told []string
+		var goaways []string
 		viewer := newSide(4)
-		viewer.conf.OnGoaway = func(uri string) { told = append(told, "viewer "+uri) }
-		m.relay.conf.OnGoaway = func(uri string) { told = append(told, "relay "+uri) }
+		viewer.conf.OnGoaway = func(uri string) { goaways = append(goaways, "viewer "+uri) }
+		m.relay.conf.OnGoaway = func(uri string) { goaways = append(goaways, "relay "+uri) }
 		c, s := join(t, v, viewer, m.relay)
 		sub := viewer.subscribe(t, moq.SubscribeOptions{MaxAge: time.Second})
 		for _, r := range []*running{s, c, s} { // the second call has no effect
@@ -203,7 +203,7 @@ func TestGoawayBothWays(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		if diff := cmp.Diff([]string{"viewer https://else.example/", "relay https://else.example/"}, told); diff != "" {
+		if diff := cmp.Diff([]string{"viewer https://else.example/", "relay https://else.example/"}, goaways); diff != "" {
 			t.Errorf("told (-want +got):\n%s", diff)
 		}
 		write(t, w, 0, "runs on")
