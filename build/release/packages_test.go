@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,6 +43,7 @@ func needRoot(t *testing.T) {
 func TestPackages(t *testing.T) {
 	needRoot(t)
 	testtool.Find(t, "rpm", "apt-get install rpm")
+	testtool.Find(t, "ffmpeg", "apt-get install ffmpeg")
 	for kind, pattern := range map[string]string{"deb": "moqmesh_*_" + runtime.GOARCH + ".deb", "rpm": rpmFile} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -75,6 +77,26 @@ func TestArchive(t *testing.T) {
 		grep -q quic-go licenses.txt
 		ls README.md docs/fleet.md completions/zsh/_moqmesh deploy/systemd/moqmesh-relay.service deploy/compose.yaml`, archive)
 	relayFrom(t, dir, "/")
+}
+
+// The SBOM names the libraries that the programs contain, with their versions.
+func TestSBOM(t *testing.T) {
+	var sbom struct {
+		BOMFormat  string
+		Components []struct{ Name, Version string }
+	}
+	if err := json.Unmarshal([]byte(shell(t, ".", `cat "$1"`, released(t, "moqmesh_*_sbom.cdx.json"))), &sbom); err != nil || sbom.BOMFormat != "CycloneDX" {
+		t.Fatalf("format %q, %v", sbom.BOMFormat, err)
+	}
+	versions := make(map[string]string)
+	for _, c := range sbom.Components {
+		versions[c.Name] = c.Version
+	}
+	for _, name := range []string{"github.com/quic-go/quic-go", "modernc.org/sqlite", "github.com/datarhei/gosrt"} {
+		if !strings.HasPrefix(versions[name], "v") {
+			t.Errorf("%s has the version %q", name, versions[name])
+		}
+	}
 }
 
 // The image starts a relay with what is in it.

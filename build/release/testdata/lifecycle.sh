@@ -48,10 +48,29 @@ chroot --userspec=moqmesh:moqmesh "$dir/root" moqmesh-relay /usr/share/moqmesh/e
 relay=$!
 printf 'one\ntwo\n' | as moqmesh publish http://localhost:4443/ --name words --on-demand &
 [ "$(as moqmesh subscribe http://localhost:4443/ --name words)" = $'one\ntwo' ] || fail 'nothing came through the relay'
-kill $relay && wait $relay
-as moqmesh-control operator-key | grep ^ok_
-as moqmesh-meter --version
-as moqmesh-ingest --version
+await() { for _ in {1..600}; do "$@" && return; sleep 0.1; done; fail "$*"; }
+serve() { chroot --userspec=moqmesh:moqmesh "$dir/root" "$@" & services+=($!); }
+services=($relay)
+
+serve moqmesh-ingest --connect http://localhost:4443/ --rtmp 127.0.0.1:1935
+listening() { ss -Hltn "sport = $1" | grep -q .; }
+await listening 1935
+ffmpeg -v quiet -re -f lavfi -i testsrc2=size=64x64 -t 60 -c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 10 -f flv rtmp://127.0.0.1/live/cam.hang &
+encoder=$!
+as moqmesh subscribe http://localhost:4443/ --name cam.hang --media --count 10 --timeout 60s >recorded.mp4
+grep -q mdat recorded.mp4 || fail 'nothing came through the ingest'
+kill $encoder
+
+on install -d -o moqmesh /run/api
+as sh -c 'cd /run/api; moqmesh-control operator-key >operator.key; openssl rand -hex 32 >meter.key; openssl rand -hex 32 >admin.key'
+serve moqmesh-control --relays https://localhost:4443/ --store /run/api/db --operator-key-file /run/api/operator.key --meter-key-file /run/api/meter.key
+await listening 8080
+as moqmesh account create Example --key-file /run/api/operator.key >account
+serve moqmesh-meter --node relay --api http://localhost:8080/ --key-file /run/api/meter.key --scope-file /run/api/scope.json \
+	--admin-url http://127.0.0.1:4481 --admin-key-file /run/api/admin.key
+await grep -qs "$(grep -o 'tn_[a-z0-9]*' account)" run/api/scope.json
+kill "${services[@]}"
+for service in "${services[@]}"; do wait "$service"; done
 
 # An upgrade restarts what runs. It leaves an operator's files alone, and tells of units that hide the new ones.
 echo mine | tee etc/moqmesh/relay.toml etc/moqmesh/secrets/admin.key etc/systemd/system/moqmesh-relay.service
