@@ -88,7 +88,7 @@ func (s *Server) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, er
 	going := s.board.ongoing()
 	known := slices.DeleteFunc(slices.Clone(going), func(a fleet.Alert) bool { return a.Name() != in.Name })
 	if len(known) == 0 {
-		return nil, problem(http.StatusNotFound, "no alert of that name goes on")
+		return nil, problem(http.StatusNotFound, "no alert of that name is active")
 	}
 	at := now()
 	text, err := s.store.ChangeNote(ctx, at, acksNote, func(text string) (string, error) {

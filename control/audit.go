@@ -75,7 +75,7 @@ func (s *Server) recorded(ctx context.Context, call string, run func(context.Con
 	if entry.At.IsZero() {
 		r.Change()
 	}
-	s.log.Info("change", "who", entry.Who, "call", call, "target", entry.Target, "peer", entry.From)
+	s.log.Info("change", "who", entry.Who, "call", call, "target", entry.Target, "details", entry.Details, "peer", entry.From)
 	return nil
 }
 

@@ -36,6 +36,7 @@ type board struct {
 	changed     <-chan struct{}             // closed when the file has changed; used only by run
 	alert       func([]fleet.Alert)
 	webhook     func() *fleet.Webhook
+	keysRefused func() string
 	logWarnings func(*fleet.File) // called with each fleet file that is put in use
 	standalone  selection.Offer   // what is offered without a fleet file
 
@@ -61,6 +62,7 @@ var errUnknownNode = errors.New("unknown node")
 // openFleet reads the fleet file, if one is configured.
 func (s *Server) openFleet(ctx context.Context) error {
 	b := &board{live: live.New(), urls: make(map[string]string), clocks: make(map[string]*fleet.Drift), alert: func(all []fleet.Alert) { s.alerts.take(all) }, webhook: func() *fleet.Webhook { return s.alerts.webhook() }}
+	b.keysRefused = func() string { return s.operators.refused() }
 	s.board = b
 	for _, relay := range s.cfg.Relays {
 		if r := (selection.Relay{URL: strings.TrimRight(relay, "/") + "/"}); !slices.Contains(b.standalone.Relays, r) {

@@ -36,6 +36,9 @@ func (s *Server) useChannels(wanted []fleet.Channel) error {
 	var all error
 	read := func(m alert.Member, urlFile, secretFile string) {
 		cfg, warnings, err := alert.Read(m.Config, urlFile, secretFile)
+		if err == nil && cfg.URL == "" && urlFile != s.cfg.AlertURLFile { // that of the settings may be left empty
+			err = fmt.Errorf("%s is empty: want the URL of channel %q", urlFile, m.Name)
+		}
 		if err != nil {
 			all = errors.Join(all, fmt.Errorf("alerts: %w", err))
 			return

@@ -73,6 +73,10 @@ func TestChannelsOfTheFleetFile(t *testing.T) {
 		t.Errorf("the pager got %v", in.got)
 	}
 
+	use(`{"name":"pager","url_file":"` + write(t, "empty", "\n") + `"}`)
+	if err := i.s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "is empty") {
+		t.Errorf("Reload = %v, want the file that is empty", err)
+	}
 	use(`{"name":"pager","url_file":"/nowhere"}`)
 	if err := i.s.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "/nowhere") {
 		t.Errorf("Reload = %v, want the file that is missing", err)

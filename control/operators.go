@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // Role says what an operator may do. Each includes the ones before it.
@@ -56,18 +57,12 @@ func parseOperators(doc []byte) ([]keyHolder, error) {
 	var all []keyHolder
 	err := eachKey(doc, func(n int, line string) error {
 		o := keyHolder{role: Administer}
-		key := line
-		if strings.HasPrefix(line, "ok_") {
-			fields := strings.Fields(line)
-			if i := slices.IndexFunc(fields, func(f string) bool { return f[0] == '#' }); i > 0 {
-				fields = fields[:i]
+		key, words := text.KeyWords(line)
+		if len(words) > 0 {
+			if len(words) != 2 || !slices.Contains(roles, Role(strings.ToLower(words[1]))) {
+				return fmt.Errorf("line %d: after the key, want a name and a role, such as: anna operate; roles are read, operate and administer", n)
 			}
-			if key = fields[0]; len(fields) > 1 {
-				if len(fields) != 3 || !slices.Contains(roles, Role(strings.ToLower(fields[2]))) {
-					return fmt.Errorf("line %d: after the key, want a name and a role, such as: anna operate; roles are read, operate and administer", n)
-				}
-				o.name, o.role = fields[1], Role(strings.ToLower(fields[2]))
-			}
+			o.name, o.role = words[0], Role(strings.ToLower(words[1]))
 		}
 		if err := longEnough(n, key); err != nil {
 			return err
@@ -98,6 +93,16 @@ func (o *operators) reload(ctx context.Context) error {
 		return nil
 	}
 	return o.file.Load(ctx)
+}
+
+// refused says why the newest file is not in use; "" = it is.
+func (o *operators) refused() string {
+	if o.file != nil {
+		if err := o.file.Status().Err; err != nil {
+			return err.Error()
+		}
+	}
+	return ""
 }
 
 // find returns the operator with a key, in constant time.

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"io"
 	"net/http/httptest"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
 // Keys of operators with each role.
@@ -33,6 +36,9 @@ func TestParseOperators(t *testing.T) {
 		{key, "key " + hash(key)[:8] + " administer"},
 		{"an old key with spaces", "key " + hash("an old key with spaces")[:8] + " administer"},
 		{key + " anna read", "anna read"},
+		{"0123456789abcdef dora read # not made by us", "dora read"},
+		{"0123456789abcdef dora reed", "want a name and a role"},
+		{"three-words with spaces", "key " + hash("three-words with spaces")[:8] + " administer"},
 		{key + " # anna", "key " + hash(key)[:8] + " administer"},
 		{key + " anna", "want a name and a role"},
 		{key + " anna admin", "want a name and a role"},
@@ -50,6 +56,25 @@ func TestParseOperators(t *testing.T) {
 		if !strings.Contains(got, tc.want) || strings.Contains(got, "0123456789") {
 			t.Errorf("%s: %s, want %s", tc.doc, got, tc.want)
 		}
+	}
+}
+
+// TestRefusedOperatorsFile: whoever withdraws a key learns that the file was not taken, and the key still works.
+func TestRefusedOperatorsFile(t *testing.T) {
+	cfg := withOperators(t, fleetSettings(t))
+	i := start(t, cfg)
+	shown := func(doc string) string {
+		if err := os.WriteFile(cfg.OperatorKeyFile, []byte(doc), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		i.s.operators.reload(t.Context())
+		return read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).KeysRefused
+	}
+	if got := shown(testOperator + "\n" + annasKey + " anna reed"); !strings.Contains(got, "line 2") || strings.Contains(got, annasKey) {
+		t.Errorf("of a faulty file operators read %q, want its line and no key", got)
+	}
+	if got := shown(testOperator); got != "" {
+		t.Errorf("of a good one %q", got)
 	}
 }
 
@@ -171,7 +196,7 @@ func TestAuditTrail(t *testing.T) {
 		if trail = append(trail, c); c.From != "127.0.0.1" || c.At.IsZero() || c.Target == "" {
 			t.Errorf("incomplete: %s", line)
 		}
-		if !strings.Contains(log, "target="+c.Target) {
+		if !strings.Contains(log, "target="+c.Target) || c.Call == "cordon" && !strings.Contains(log, "details="+strconv.Quote(string(c.Details))) {
 			t.Errorf("the log does not tell of %s", line)
 		}
 		found[c.Call] = true

@@ -7,6 +7,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -146,11 +147,16 @@ func (u *UsageDocumentBody) csv(streams bool) []byte {
 	return b.Bytes()
 }
 
+var figures = regexp.MustCompile(`^ *\.?\d[\d ./:,eE%-]*$`)
+
 // plainCell returns a text that stays text in a spreadsheet: an apostrophe stands before anything that could begin a
 // formula. Cells may also begin behind a semicolon, where the comma is the decimal separator, and Japanese spreadsheets
-// accept wide characters.
+// accept wide characters. One also stands before what could be read as a number, a date or a time, such as 007.
 func plainCell(text string) string {
 	var b strings.Builder
+	if figures.MatchString(text) {
+		b.WriteByte('\'')
+	}
 	begins := true // a cell, as somebody may read it
 	for _, c := range text {
 		if begins && strings.ContainsRune("=+-@＝＋－＠\t\r\n", c) {

@@ -66,7 +66,7 @@ func (b *board) overview(now time.Time) (v fleet.Overview, ok bool) {
 	}
 	v = b.fleet.Overview(now)
 	v.CutOff, v.Store = b.isolated, b.trouble
-	v.Refused, v.Webhook = b.refused(), b.webhook()
+	v.Refused, v.KeysRefused, v.Webhook = b.refused(), b.keysRefused(), b.webhook()
 	return v, true
 }
 

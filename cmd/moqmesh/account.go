@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 )
 
@@ -77,6 +78,13 @@ func accountCreateMain(ctx context.Context, args []string, std streams) int {
 	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
 		body := limits.body()
 		body["name"] = rest[0]
+		all, err := api.accounts(ctx)
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(all, func(v shownAccount) bool { return v.Name == rest[0] }); i >= 0 && rest[0] != "" {
+			return fmt.Errorf("account %s is called %q already", all[i].Scope, rest[0])
+		}
 		return out.create(std.out, c.json, func() ([]byte, error) { return api.send(ctx, http.MethodPost, "/v1/accounts", body) })
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/control/conf"
 )
 
 // controlTool runs moqmesh against one control API.
@@ -66,6 +68,8 @@ func TestAccounts(t *testing.T) {
 		{"account|show|" + scope[1] + "|--json", exitOK, `"streams":1`},
 		{"account|change|Example TV|--max-viewers|none|--max-streams|1", exitOK, ""},
 		{"stream|create|demo/other|--account|" + scope[1], exitFailed, "limit of 1 streams"},
+		{"account|create|Example TV", exitFailed, "already"},
+		{"fleet|usage|--scope|Example TV", exitOK, "ACCOUNT"},
 		{"account|change|Example TV", exitUsage, "nothing to change"},
 		{"account|change|Example TV|--max-viewers|many", exitUsage, "want a whole number, or none"},
 		{"account|suspend|Example TV", exitOK, ""},
@@ -102,4 +106,39 @@ func TestAccounts(t *testing.T) {
 	c.do("stream|delete-key|demo/cam|" + id)
 	c.do("stream|delete|demo/cam")
 	c.do("account|delete|Example TV")
+}
+
+// TestCommandsNeedTheirRole: each command that changes something is refused with the role below the one that it takes.
+func TestCommandsNeedTheirRole(t *testing.T) {
+	dir := t.TempDir()
+	save := func(name, content string) string {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return filepath.Join(dir, name)
+	}
+	const administer, operate, read = "ok_0123456789abcdef\n", "ok_bert456789abcdef bert operate\n", "00112233445566778899aabb dora read\n"
+	api, key := startControl(t, func(cfg *conf.Control) { cfg.OperatorKeyFile = save("all", administer+operate+read) })
+	c := controlTool{t, api, key}
+	c.do("account|create|A")
+	c.do("stream|create|cam|--account|A")
+	for line, commands := range map[string][]string{
+		operate: {
+			"account|create|B", "account|change|A|--max-streams|1", "account|suspend|A", "account|resume|A", "account|delete|A|--with-streams",
+			"account|add-key|A", "account|delete-key|A|first", "apply|" + save("accounts.json", `{"accounts":[{"name":"B"}]}`),
+		},
+		read: {
+			"stream|create|other|--account|A", "stream|change|cam|--seats|1", "stream|delete|cam", "stream|token|cam", "stream|add-key|cam",
+			"stream|delete-key|cam|key_x", "fleet|cordon|east-edge1", "fleet|uncordon|east-edge1", "fleet|kick|x", "fleet|alert|test", "fleet|alert|ack|store",
+		},
+	} {
+		c.key = save("own", line)
+		c.do("stream|list")
+		for _, args := range commands {
+			if status, _, stderr := c.run(args); status != exitRefused || !strings.Contains(stderr, "takes the role") {
+				t.Errorf("moqmesh %s as %s = %d: %s", args, strings.Fields(line)[2], status, stderr)
+			}
+		}
+	}
 }

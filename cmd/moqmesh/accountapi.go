@@ -115,6 +115,17 @@ func (a *controlAPI) scopeOf(ctx context.Context, account string) (string, error
 	return "", fmt.Errorf("several accounts are called %q: use the scope of one, such as %s", account, scopes[0])
 }
 
+// resolveScope replaces the name of an account in a query by its scope.
+func (a *controlAPI) resolveScope(ctx context.Context, q url.Values) error {
+	account := q.Get("scope")
+	if account == "" || account == "*" {
+		return nil
+	}
+	scope, err := a.scopeOf(ctx, account)
+	q.Set("scope", scope)
+	return err
+}
+
 // print writes v as JSON.
 func (c *fleetCall) print(out io.Writer, v any, err error) error {
 	if err != nil {

@@ -23,8 +23,9 @@ const applyAbout = `Creates and changes accounts and streams until they are what
   public = true
   keys = ["camera 1"]
 
-Accounts are found by name and streams by namespace. An omitted limit means no limit;
-public and suspended default to false. New keys are printed once.
+Accounts are found by name and streams by namespace. An omitted limit means no limit,
+and public defaults to false. An account stays suspended, or active, unless the file sets
+suspended. New keys are printed once.
 `
 
 // maxExtra is how many things are listed that the file lacks.

@@ -65,7 +65,9 @@ func TestApply(t *testing.T) {
 			t.Errorf("%s: %d bytes, %v", name, len(b), err)
 		}
 	}
+	c.do("account|suspend|Example TV") // of which the file says nothing
 	apply("", "Nothing to change.")
+	c.do("account|resume|Example TV")
 
 	json := filepath.Join(dir, "accounts.json")
 	if err := os.WriteFile(json, []byte(`{"accounts":[{"name":"Example TV","max_viewers":60,"max_month_bytes":5000000000000,
@@ -104,6 +106,8 @@ func TestApplyRefusals(t *testing.T) {
 		{"a.toml", "[[accounts]]\nname = \"A\"\nmax_month_bytes = \"much\"", "512MB"},
 		{"a.toml", "[[accounts]]\nname = \"A\"\n[[accounts]]\nname = \" A \"", `account "A": listed twice`},
 		{"a.toml", "[[accounts]]\nname = \"A\"\n[[accounts.streams]]\nnamespace = \"x/*\"", "not a path such as demo/cam"},
+		{"a.toml", "[[accounts]]\nname = \"A\"\nmax_streams = 0\n[[accounts.streams]]\nnamespace = \"x\"", "more than its max_streams"},
+		{"a.toml", "[[accounts]]\nname = \"A\"\n[[accounts.streams]]\nnamespace = \"x\"\nseats = 2000000000", "seats is not 0 to"},
 		{"a.toml", "", "no accounts"},
 		{"a.json", "{\"accounts\":[{\"name\":\"A\",\n\"seats\":1}]}", `a.json:2:1: "seats" does not belong here`},
 		{"a.json", "{\"accounts\":[{\"name\":1}]}", "want text in quotes"},

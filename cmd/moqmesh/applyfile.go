@@ -20,14 +20,14 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// wanted is a file of accounts and streams. What a file leaves out has no limit, and is neither public nor suspended.
+// wanted is a file of accounts and streams. What a file leaves out has no limit and is not public.
 type wanted struct {
 	Accounts []wantedAccount `toml:"accounts" json:"accounts"`
 }
 
 type wantedAccount struct {
-	Name          string         `toml:"name" json:"name"` // by which the account is found
-	Suspended     bool           `toml:"suspended" json:"suspended"`
+	Name          string         `toml:"name" json:"name"`           // by which the account is found
+	Suspended     *bool          `toml:"suspended" json:"suspended"` // nil = as it is
 	MaxStreams    *int64         `toml:"max_streams" json:"max_streams"`
 	MaxViewers    *int64         `toml:"max_viewers" json:"max_viewers"`
 	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
@@ -164,6 +164,9 @@ func unknownField(name string) string {
 	return fmt.Sprintf("unknown key %q%s", name, config.Meant(name, wantedFields))
 }
 
+// The API's bounds on seats, viewers and streams, and on a turn in seconds.
+const maxCount, maxTurn = 1_000_000_000, 30 * 24 * 3600
+
 // check finds what the API would refuse, and what cannot be told apart, before anything is changed.
 func (v *wanted) check() error {
 	var found []error
@@ -188,6 +191,14 @@ func (v *wanted) check() error {
 				wrong("account %q: %s is negative", a.Name, field)
 			}
 		}
+		for field, n := range map[string]*int64{"max_streams": a.MaxStreams, "max_viewers": a.MaxViewers} {
+			if n != nil && *n > maxCount {
+				wrong("account %q: %s is more than %d; leave it out for no limit", a.Name, field, maxCount)
+			}
+		}
+		if a.MaxStreams != nil && int64(len(a.Streams)) > max(*a.MaxStreams, 0) {
+			wrong("account %q: %d streams are more than its max_streams", a.Name, len(a.Streams))
+		}
 		var taken []string
 		for n := range a.Streams {
 			s := &a.Streams[n]
@@ -208,11 +219,11 @@ func (w *wantedStream) check() error {
 	if _, err := token.Below(w.Namespace); w.Namespace == "" || err != nil || w.Namespace != token.Clean(w.Namespace) {
 		return fmt.Errorf("namespace %q is not a path such as demo/cam, without *", w.Namespace)
 	}
-	if w.Seats != nil && *w.Seats < 0 {
-		return errors.New("seats is negative")
+	if w.Seats != nil && (*w.Seats < 0 || *w.Seats > maxCount) {
+		return fmt.Errorf("seats is not 0 to %d", maxCount)
 	}
-	if w.TurnS != nil && *w.TurnS < 1 {
-		return errors.New("turn_s is less than a second")
+	if w.TurnS != nil && (*w.TurnS < 1 || *w.TurnS > maxTurn) {
+		return fmt.Errorf("turn_s is not 1 to %d", maxTurn)
 	}
 	for i := range w.Keys {
 		w.Keys[i] = text.Trim(w.Keys[i])

@@ -133,7 +133,9 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_streams", had.MaxStreams, a.MaxStreams)
 	d.limit("max_viewers", had.MaxViewers, a.MaxViewers)
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
-	d.flag("suspended", had.Suspended != nil, a.Suspended)
+	if a.Suspended != nil {
+		d.flag("suspended", had.Suspended != nil, *a.Suspended)
+	}
 	if len(d.from) > 0 {
 		s.sign, s.method, s.path, s.body, s.from = "~", http.MethodPatch, "/v1/accounts/{account}", d.body, d.from
 		steps = append(steps, s)

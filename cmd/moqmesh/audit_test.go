@@ -11,13 +11,14 @@ import (
 // TestAudit: the trail tells who did what, as a table and as JSON lines.
 func TestAudit(t *testing.T) {
 	api, key := startControl(t)
+	c := controlTool{t, api, key}
+	c.do("account|create|Example")
 	if err := os.WriteFile(key, []byte("ok_0123456789abcdef anna administer\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := controlTool{t, api, key}
-	for deadline := time.Now().Add(time.Minute); ; { // the API reads the file again
-		c.do("account|create|Example TV")
-		if out := c.do("audit"); strings.Contains(strings.Join(strings.Fields(out), " "), "anna add-account accounts/tn_") {
+	for name, deadline := "Example", time.Now().Add(time.Minute); ; name = "Example TV" { // the API reads the file again
+		c.do("account|change|" + name + "|--name|Example TV")
+		if out := c.do("audit"); strings.Contains(strings.Join(strings.Fields(out), " "), "anna change-account accounts/tn_") {
 			break
 		} else if time.Now().After(deadline) {
 			t.Fatalf("the trail does not name anna:\n%s", out)

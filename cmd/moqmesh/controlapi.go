@@ -48,10 +48,8 @@ func (c *fleetCall) open() (*controlAPI, error) {
 	}
 	for line := range strings.Lines(string(b)) {
 		if line = text.Trim(line); line != "" && line[0] != '#' {
-			if strings.HasPrefix(line, "ok_") { // a name and a role may follow
-				line = strings.Fields(line)[0]
-			}
-			return &controlAPI{base, line}, nil
+			key, _ := text.KeyWords(line) // a name and a role may follow
+			return &controlAPI{base, key}, nil
 		}
 	}
 	return nil, fmt.Errorf("%s holds no key", file)
@@ -102,10 +100,14 @@ type problem struct {
 func (p problem) Error() string { return topology.Printable(p.Detail) }
 
 func decodeProblem(status int, doc []byte) error {
-	p := problem{Status: status}
-	if json.Unmarshal(doc, &p); p.Detail == "" {
-		p.Detail = http.StatusText(status)
+	var v struct {
+		Detail string
+		Errors []string
 	}
-	p.Status = status
+	json.Unmarshal(doc, &v) // a proxy may answer anything
+	p := problem{status, cmp.Or(v.Detail, http.StatusText(status))}
+	if len(v.Errors) > 0 {
+		p.Detail += ": " + strings.Join(v.Errors, "; ")
+	}
 	return p
 }

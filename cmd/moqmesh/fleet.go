@@ -48,10 +48,13 @@ func fleetRelaysMain(ctx context.Context, args []string, std streams) int {
 func fleetTokensMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("tokens", "", "Lists the valid tokens, at most 1,000: who may watch or publish, and on which relay\nthey are.\n")
 	q := make(url.Values)
-	for name, help := range map[string]string{"scope": "only tokens of the account `SCOPE`", "stream": "only tokens of the stream `ID`", "after": "continue the list after the token `ID`"} {
+	for name, help := range map[string]string{"scope": "only tokens of this `ACCOUNT`: its scope (tn_…) or its name", "stream": "only tokens of the stream `ID`", "after": "continue the list after the token `ID`"} {
 		c.flags.Func(name, help, func(value string) error { q.Set(name, value); return nil })
 	}
 	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+		if err := api.resolveScope(ctx, q); err != nil {
+			return err
+		}
 		var v struct{ Tokens []heldToken }
 		doc, err := api.ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
 		if err != nil || c.json {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,7 +16,7 @@ import (
 
 // startControl runs a control API with a fleet of one region, and returns its URL and
 // the file with the operator's key.
-func startControl(t *testing.T) (url, key string) {
+func startControl(t *testing.T, change ...func(*conf.Control)) (url, key string) {
 	t.Helper()
 	dir := t.TempDir()
 	for name, content := range map[string]string{
@@ -30,6 +31,9 @@ func startControl(t *testing.T) (url, key string) {
 	cfg.Listen, cfg.InternalListen = "127.0.0.1:0", ""
 	cfg.FleetFile, cfg.MeterKeyFile, cfg.OperatorKeyFile = filepath.Join(dir, "fleet.json"), filepath.Join(dir, "meter"), filepath.Join(dir, "operator")
 	cfg.Store = filepath.Join(dir, "db")
+	for _, c := range change {
+		c(&cfg)
+	}
 	s, err := control.New(t.Context(), cfg, slog.New(slog.DiscardHandler))
 	if err == nil {
 		err = s.Listen()
@@ -42,6 +46,22 @@ func startControl(t *testing.T) (url, key string) {
 	go func() { ended <- s.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
 	return "http://" + s.Addrs()["public"], cfg.OperatorKeyFile
+}
+
+// TestFailedTestAlert: a channel that refuses the test fails the command, however it prints.
+func TestFailedTestAlert(t *testing.T) {
+	hook := httptest.NewServer(http.NotFoundHandler())
+	defer hook.Close()
+	file := filepath.Join(t.TempDir(), "hook")
+	if err := os.WriteFile(file, []byte(hook.URL), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	api, key := startControl(t, func(cfg *conf.Control) { cfg.AlertURLFile = file })
+	for _, args := range []string{"fleet|alert|test", "fleet|alert|test|--json"} {
+		if status, out, _ := (controlTool{t, api, key}).run(args); status != exitFailed || !strings.Contains(out, "404") {
+			t.Errorf("moqmesh %s = %d\n%s", args, status, out)
+		}
+	}
 }
 
 func TestFleet(t *testing.T) {
@@ -76,11 +96,14 @@ func TestFleet(t *testing.T) {
 		{"kick none", exitNotFound, "", "no such token"},
 		{"alert test", exitFailed, "", "no channel for alerts"},
 		{"alert ack east-edge1", exitOK, "", ""},
-		{"alert ack nobody", exitNotFound, "", "no alert of that name goes on"},
+		{"", exitOK, "Z, acknowledged\n", ""},
+		{"alert ack nobody", exitNotFound, "", "no alert of that name is active"},
+		{"usage --scope Nobody", exitNotFound, "", "no account is called"},
+		{"tokens --scope Nobody", exitNotFound, "", "no account is called"},
 		{"usage --by stream --from 2026-12-01", exitOK, "BROADCAST", ""},
 		{"usage --csv --scope tn_a", exitOK, "\ufeffscope,kind,sessions,duration_s", ""},
 		{"usage --from yesterday", exitUsage, "", "such as 2026-12-01"},
-		{"usage --by node", exitFailed, "", "validation failed"},
+		{"usage --by node", exitFailed, "", "query.by"},
 		{"explode", exitUsage, "", "unknown command"},
 	} {
 		args := append([]string{"fleet"}, strings.Fields(tc.args)...)

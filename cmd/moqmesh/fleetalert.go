@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,16 +26,19 @@ func fleetAlertTestMain(ctx context.Context, args []string, std streams) int {
 			Channels []struct{ Name, Error string }
 		}
 		doc, err := api.ask(ctx, http.MethodPost, "/v1/fleet/alerts/test", "", &v)
-		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+		if c.json {
+			err = c.dump(std.out, doc, err)
+		}
+		if err != nil {
+			return err
 		}
 		for _, r := range v.Channels {
-			if r.Error == "" {
-				fmt.Fprintf(std.out, "%s: arrived\n", topology.Printable(r.Name))
-				continue
+			if r.Error != "" {
+				err = errors.New("not every channel accepted it")
 			}
-			fmt.Fprintf(std.out, "%s: %s\n", topology.Printable(r.Name), topology.Printable(r.Error))
-			err = errors.New("not every channel took it")
+			if !c.json {
+				fmt.Fprintf(std.out, "%s: %s\n", topology.Printable(r.Name), topology.Printable(cmp.Or(r.Error, "arrived")))
+			}
 		}
 		return err
 	})

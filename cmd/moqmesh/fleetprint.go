@@ -61,6 +61,19 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 	for _, line := range v.Refused {
 		fmt.Fprintln(out, topology.Printable(line))
 	}
+	if v.KeysRefused != "" {
+		fmt.Fprintf(out, "\nThe newest file of operators' keys cannot be used; the keys of the last good one still work:\n%s\n", topology.Printable(v.KeysRefused))
+	}
+	if len(v.Ongoing) > 0 {
+		fmt.Fprintln(out, "\nActive alerts:")
+	}
+	for _, a := range v.Ongoing {
+		acknowledged := ""
+		if a.Acknowledged != nil {
+			acknowledged = ", acknowledged"
+		}
+		fmt.Fprintf(out, "%s: %s since %s%s\n", topology.Printable(a.Name()), topology.Printable(string(a.Type)), a.At.UTC().Format(time.RFC3339), acknowledged)
+	}
 	if v.Webhook != nil && v.Webhook.Reason != "" {
 		fmt.Fprintf(out, "\nAlerts do not arrive: %s\n", topology.Printable(v.Webhook.Reason))
 	}

@@ -16,7 +16,7 @@ import (
 func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("usage", "", "Adds up the sessions that have ended, by account or stream: how many, how long, and\nthe bytes that relays sent.\n")
 	q := url.Values{"scope": {"*"}, "by": {"account"}}
-	c.flags.Func("scope", "only the account `SCOPE`", func(value string) error { q.Set("scope", value); return nil })
+	c.flags.Func("scope", "only this `ACCOUNT`: its scope (tn_…) or its name", func(value string) error { q.Set("scope", value); return nil })
 	c.flags.Func("by", "one line for each `KIND`: account or stream (default account)", func(value string) error { q.Set("by", value); return nil })
 	for name, help := range map[string]string{"from": "sessions that ended at this `TIME` or later, such as 2026-12-01; default: 30 days ago", "to": "sessions that ended before this `TIME`; default: now"} {
 		c.flags.Func(name, help, func(value string) error {
@@ -27,6 +27,9 @@ func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 	}
 	table := c.flags.Bool("csv", false, "print CSV for a spreadsheet")
 	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+		if err := api.resolveScope(ctx, q); err != nil {
+			return err
+		}
 		if *table {
 			q.Set("format", "csv")
 			doc, err := api.ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", nil)

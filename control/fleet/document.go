@@ -97,9 +97,11 @@ type Overview struct {
 	Store     *StoreTrouble `json:"store,omitempty"`   // as in a Status
 	// Refused lists what is wrong with the newest fleet file, which is then not in use; empty = it is in use.
 	Refused []string `json:"refused,omitempty"`
-	Webhook *Webhook `json:"webhook,omitempty"` // absent = an API older than this field
-	Links   []Link   `json:"links"`             // who pulls from whom
-	Alerts  []Alert  `json:"alerts"`            // newest first, at most MaxAlerts
+	// KeysRefused is the same for the file of operators' keys.
+	KeysRefused string   `json:"keys_refused,omitempty"`
+	Webhook     *Webhook `json:"webhook,omitempty"` // absent = an API older than this field
+	Links       []Link   `json:"links"`             // who pulls from whom
+	Alerts      []Alert  `json:"alerts"`            // newest first, at most MaxAlerts
 	// Ongoing are the alerts whose state goes on, the latest first.
 	Ongoing []Trouble `json:"ongoing,omitempty"`
 	Events  []Event   `json:"events"` // newest first, at most MaxEvents

@@ -6,6 +6,7 @@
 //	[JSON]       a JSON document, with the place and cause of errors
 //	[Trim]       a value without white space copied along with it
 //	[FirstLine]  the value in a file that contains one, such as a key
+//	[KeyWords]   an operator's key, and the words after it
 //	[WebURL]     an http:// or https:// URL
 //
 // Package address parses the URLs of relays; package config parses settings, durations, sizes and booleans.
@@ -17,6 +18,7 @@ import (
 	"io/fs"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -73,4 +75,19 @@ func FileError(err error) error {
 		return &fs.PathError{Op: e.Op, Path: hiddenName, Err: e.Err}
 	}
 	return err
+}
+
+// KeyWords splits the line of an operator's key into the key and the words after it, without a comment. Keys that
+// "moqmesh-control operator-key" did not make may hold spaces: such a line is all key, unless it has three words and the
+// first is as long as a key has to be.
+func KeyWords(line string) (key string, words []string) {
+	const shortestKey = 16
+	all := strings.Fields(line)
+	if i := slices.IndexFunc(all, func(word string) bool { return word[0] == '#' }); i > 0 {
+		all = all[:i]
+	}
+	if strings.HasPrefix(line, "ok_") || len(all) == 3 && len(all[0]) >= shortestKey {
+		return all[0], all[1:]
+	}
+	return line, nil
 }
