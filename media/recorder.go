@@ -1,12 +1,15 @@
 package media
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -26,6 +29,8 @@ type Recorder struct {
 	changed  bool          // this is not the first moov
 	offset   time.Duration // of the recording's time to the broadcast's
 	end      time.Duration // of what was written
+	inits    map[string][]byte
+	slots    []slot // by ID, from 1
 }
 
 // recorded is a track as it is written.
@@ -34,9 +39,22 @@ type recorded struct {
 	name    string
 	queue   []fragment
 	over    bool
-	written bool
-	last    int64 // DTS of the last sample that was written
+	written bool // it has begun with a key frame
+
+	recent  []uint32 // checksums of the last frames, the newest last
+	repeats bool     // since Change it has brought nothing new
+	intact  bool     // what it brought before Change was written
 }
+
+// slot is a track of the MP4. It keeps its timescale whichever track of the broadcast fills it, as ffmpeg goes by the first.
+type slot struct {
+	video     bool
+	timescale uint32
+	next      int64 // least DTS
+}
+
+// maxRecent is how many frames of a track are recognised when they come again: about a minute.
+const maxRecent = 2048
 
 type fragment struct {
 	arrived time.Time
@@ -97,8 +115,9 @@ func NewRecorder(w io.Writer, inits map[string][]byte) (*Recorder, error) {
 	return r, nil
 }
 
-// Change writes what is waiting and continues with other tracks, under another moov. The recording's time continues. ffmpeg
-// ignores a second moov, so key frames of H.264 and H.265 carry their parameter sets from here on.
+// Change writes what is waiting and continues with new subscriptions, under another moov if the tracks differ. The
+// recording's time continues, and frames that come a second time are left out. ffmpeg ignores a second moov, so key frames of
+// H.264 and H.265 carry their parameter sets after one.
 func (r *Recorder) Change(inits map[string][]byte) error {
 	if len(inits) > MaxTracks {
 		return errTracks
@@ -106,16 +125,30 @@ func (r *Recorder) Change(inits map[string][]byte) error {
 	if err := r.Flush(); err != nil {
 		return err
 	}
-	r.changed, r.started, r.tracks = r.tracks != nil, false, nil
+	before, same := r.tracks, r.tracks != nil && maps.EqualFunc(inits, r.inits, bytes.Equal)
+	r.changed, r.started, r.tracks = r.changed || before != nil && !same, false, nil
 	var all []fmp4.InitTrack
 	for i, name := range slices.Sorted(maps.Keys(inits)) {
 		tracks, _, err := parseMovie(child(inits[name], "moov"))
 		if err != nil {
 			return fmt.Errorf("init segment of track %q: %w", name, err)
 		}
-		t := tracks[0]
-		all = append(all, fmp4.InitTrack{ID: i + 1, TimeScale: t.Timescale, Codec: t.codec})
-		r.tracks = append(r.tracks, &recorded{mp4Track: t, name: name})
+		t := &recorded{mp4Track: tracks[0], name: name}
+		if at := slices.IndexFunc(before, func(t *recorded) bool { return t.name == name }); at >= 0 && bytes.Equal(inits[name], r.inits[name]) {
+			old := before[at]
+			t.recent, t.repeats, t.intact = old.recent, true, old.written || old.repeats && old.intact
+		}
+		if i == len(r.slots) {
+			r.slots = append(r.slots, slot{})
+		}
+		if s := &r.slots[i]; s.timescale == 0 || s.video != t.Video {
+			*s = slot{video: t.Video, timescale: t.Timescale}
+		}
+		all = append(all, fmp4.InitTrack{ID: i + 1, TimeScale: r.slots[i].timescale, Codec: t.codec})
+		r.tracks = append(r.tracks, t)
+	}
+	if r.inits = maps.Clone(inits); same {
+		return nil
 	}
 	init, err := marshalInit(all...)
 	if err != nil {
@@ -132,6 +165,9 @@ func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
 		return fmt.Errorf("media: track %q was not in the catalog", name)
 	}
 	t, data, offset := r.tracks[i], &mediaData{b: frame}, int64(0)
+	if r.repeated(t, frame) {
+		return r.Advance(now)
+	}
 	f := fragment{arrived: now, size: len(frame)}
 	for kind, content := range boxes(frame) {
 		if kind == "moof" && len(f.samples) < maxFragmentSamples {
@@ -152,6 +188,19 @@ func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
 		r.queued += f.size
 	}
 	return r.Advance(now)
+}
+
+// repeated reports whether a frame came before the last Change. A new subscription begins with groups of the past, whose
+// times cannot be told from those of a publisher that has begun anew.
+func (r *Recorder) repeated(t *recorded, frame []byte) bool {
+	sum := crc32.ChecksumIEEE(frame)
+	if t.repeats = t.repeats && slices.Contains(t.recent, sum); t.repeats {
+		r.started = r.started || t.intact // the same publisher: the offset holds
+		t.written = t.intact && sum == t.recent[len(t.recent)-1]
+		return true
+	}
+	t.recent = append(t.recent[max(0, len(t.recent)-maxRecent+1):], sum)
+	return false
 }
 
 // End says that a track brings no more.
@@ -205,26 +254,32 @@ func (r *Recorder) write(t *recorded, f fragment) error {
 		}
 		r.started, r.offset = true, r.end-f.at
 	}
-	offset := t.Units(r.offset)
-	if dts := f.samples[0].DTS + offset; dts < 0 || t.written && dts <= t.last {
+	id := slices.Index(r.tracks, t)
+	to, offset := &r.slots[id], t.Units(r.offset)
+	if to.units(t, f.samples[0].DTS+offset) < to.next {
 		return nil
 	}
 	for i := range f.samples {
 		s := &f.samples[i]
-		s.DTS += offset
-		s.PTS += offset
+		r.end = max(r.end, t.Time(max(s.DTS, s.PTS)+offset+int64(s.Duration)))
+		s.DTS, s.PTS, s.Duration = to.units(t, s.DTS+offset), to.units(t, s.PTS+offset), uint32(to.units(t, int64(s.Duration)))
 		if s.Key && r.changed {
 			s.Payload = append(parameterSets(t.codec), s.Payload...)
 		}
-		t.written, t.last = true, s.DTS
-		r.end = max(r.end, t.Time(max(s.DTS, s.PTS)+int64(s.Duration)))
+		t.written, to.next = true, s.DTS+1
 	}
 	r.sequence++
-	b, err := marshalFragment(r.sequence, slices.Index(r.tracks, t)+1, f.samples)
+	b, err := marshalFragment(r.sequence, id+1, f.samples)
 	if err == nil {
 		_, err = r.w.Write(b)
 	}
 	return err
+}
+
+// units converts a time of a track.
+func (s *slot) units(of *recorded, n int64) int64 {
+	from, to := int64(of.Timescale), int64(s.timescale)
+	return n/from*to + int64(math.Round(float64(n%from)*float64(to)/float64(from)))
 }
 
 // parameterSets returns those of H.264 or H.265 with length prefixes.

@@ -155,7 +155,11 @@ func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 		case client.Hidden(s.name) && s.timeout > 0 && time.Since(began) >= s.timeout && p.meter.total().Frames == 0:
 			return notAnnounced(s.name) // nobody could tell us before
 		}
-		l.cfg.Log.Warn("track ended; will retry", "track", s.track, "err", err)
+		if s.media {
+			l.cfg.Log.Warn("recording interrupted; will retry", "broadcast", s.name, "err", err)
+		} else {
+			l.cfg.Log.Warn("track ended; will retry", "track", s.track, "err", err)
+		}
 		if failures++; p.meter.total() != before {
 			failures = 1
 		}
