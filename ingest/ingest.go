@@ -189,6 +189,9 @@ func (s *Server) open(ctx context.Context, name, token string, from net.Addr, di
 	if err != nil || path == "" || slices.ContainsFunc(strings.Split(path, "/"), func(s string) bool { return s == "." || s == ".." }) {
 		return nil, errNoName
 	}
+	if holdsSecret.MatchString(path) { // names are public, and logged
+		return nil, errSecretName
+	}
 	p.name = path
 	var host string
 	if credential == "" {

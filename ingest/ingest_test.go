@@ -80,6 +80,17 @@ func TestRefusedAttemptHoldsNoName(t *testing.T) {
 	s.finish(e)
 }
 
+// TestSecretIsNoName: what was pasted in place of the name is not published, which would show it to viewers and in logs.
+func TestSecretIsNoName(t *testing.T) {
+	s := newServer(t)
+	const jwt = "eyJhbGciOiJIUzI1NiJ9.eyJyb290IjoiIn0.c2lnbmF0dXJlLW9mLXRoaXMtdG9rZW4"
+	for _, name := range []string{jwt, "cam/" + jwt, "cam.hang&token=" + jwt, "live/sk_abcdefghijklmnopqrstuvwxyz"} {
+		if _, err := s.open(t.Context(), name, "", host(1), func() {}); !errors.Is(err, errSecretName) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 // TestFaultEndsOneSession: a false size and a panic end their sessions, and another encoder's frames still arrive.
 func TestFaultEndsOneSession(t *testing.T) {
 	s := newServer(t)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -24,6 +25,9 @@ var (
 
 // isKey says whether a secret is a stream key of the control API, and no token.
 func isKey(secret string) bool { return strings.HasPrefix(secret, "sk_") }
+
+// holdsSecret finds a token or a stream key in the name of a broadcast. The header of a JWT begins with {" in base64.
+var holdsSecret = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w-]{16,}|sk_[a-z0-9]{26,}`)
 
 // newAPI is a client for the control API. It follows no redirects: they would get the key.
 func newAPI(trust *tls.Config) *http.Client {

@@ -12,12 +12,13 @@ import (
 
 // Why an encoder is refused, beside what the relay says.
 var (
-	errNoName    = errors.New("the stream key names no broadcast")
-	errTaken     = errors.New("another encoder publishes this broadcast")
-	errFull      = errors.New("there are as many broadcasts as this ingest takes")
-	errConnLimit = errors.New("there are as many connections as this ingest takes")
-	errRelay     = errors.New("the relay does not answer")
-	errKeys      = errors.New("this ingest takes stream keys (sk_…) alone")
+	errNoName     = errors.New("the stream key names no broadcast")
+	errSecretName = errors.New("the name of the broadcast holds a token or key: want NAME?token=TOKEN, or a stream key (sk_…) alone")
+	errTaken      = errors.New("another encoder publishes this broadcast")
+	errFull       = errors.New("there are as many broadcasts as this ingest takes")
+	errConnLimit  = errors.New("there are as many connections as this ingest takes")
+	errRelay      = errors.New("the relay does not answer")
+	errKeys       = errors.New("this ingest takes stream keys (sk_…) alone")
 )
 
 // refusals are those with a reason of their own, by HTTP status. SRT has the same numbers.
@@ -26,7 +27,8 @@ var refusals = []struct {
 	status int
 }{
 	{errOffer, http.StatusBadRequest}, {errCodecs, http.StatusUnprocessableEntity}, {errTrackLimit, http.StatusUnprocessableEntity},
-	{errNoName, http.StatusNotFound}, {errTaken, http.StatusConflict}, {errKey, http.StatusUnauthorized}, {errNoAPI, http.StatusUnauthorized},
+	{errNoName, http.StatusNotFound}, {errSecretName, http.StatusBadRequest},
+	{errTaken, http.StatusConflict}, {errKey, http.StatusUnauthorized}, {errNoAPI, http.StatusUnauthorized},
 	{errKeys, http.StatusUnauthorized}, {errFull, http.StatusServiceUnavailable}, {errConnLimit, http.StatusServiceUnavailable},
 	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway},
 }

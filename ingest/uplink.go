@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
