@@ -12,6 +12,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -105,6 +106,16 @@ func TestRelaysThatCannotServe(t *testing.T) {
 				f.ask("POST", "/v1/accounts", controlOperator, map[string]any{}, nil)
 			}, mend: func(host string) { os.RemoveAll(f.path(host, "var/lib/moqmesh/scope.json")) },
 		},
+		{
+			reason: "scope file out of date", take: func(host string) { // the relay reads another one
+				if out, err := exec.Command("cp", f.path(host, "var/lib/moqmesh/scope.json"), f.path(host, "var/lib/moqmesh/copy.json")).CombinedOutput(); err != nil {
+					t.Fatalf("%v: %s", err, out)
+				}
+				f.rewrite(t, host, "relay.toml", "/scope.json", "/copy.json")
+				restart(host)
+				f.ask("POST", "/v1/accounts", controlOperator, map[string]any{}, nil)
+			}, mend: func(host string) { f.rewrite(t, host, "relay.toml", "/copy.json", "/scope.json"); restart(host) },
+		},
 		{reason: "takes no new viewers", take: cordon(true), mend: cordon(false), saturated: true},
 		{
 			reason: "too busy for new viewers", take: limit("mem_limit_mb = 5\nnode = ", "node = "), mend: limit("node = ", "mem_limit_mb = 5\nnode = "), saturated: true,
@@ -167,6 +178,12 @@ func TestRelaysThatCannotServe(t *testing.T) {
 			t.Errorf("%s is mended, and viewers are sent to %v", node, offered)
 		}
 	}
+	eventually(t, soon, "the page says that all is mended", func() error {
+		if !strings.Contains(f.page(t, "/status"), "All relays work") {
+			return errNotYet
+		}
+		return nil
+	})
 }
 
 // soon is how long it may take until everybody can read what a relay lacks.

@@ -1,6 +1,7 @@
 package meter
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -18,6 +19,9 @@ type beatBuilder struct {
 	base  uint64   // the acknowledged heartbeat whose list the API has; 0 = none
 	known []string // that list, sorted
 	sent  []string // the list as of heartbeat seq
+
+	inForce uint64    // revision of the relay's scope file
+	behind  time.Time // since when that is not the one that was written; zero = it is
 }
 
 // done is the progress of the orders.
@@ -42,6 +46,9 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		Closed: fit(d.closed, maxListBytes), ScopeRev: d.scopeRev, RoutesRev: d.routesRev,
 		ScopeTrouble: cut(d.scopeTrouble, heartbeat.MaxText),
 	}
+	if t.ignored(now, o, d) {
+		b.ScopeRev, b.ScopeTrouble = o.relay.ScopeRev, cmp.Or(b.ScopeTrouble, notRead)
+	}
 	t.sent = t.known
 	if o.ok {
 		b.RelayID, b.Sessions = cut(o.relay.RelayID, heartbeat.MaxName), max(o.relay.Sessions, 0)
@@ -64,6 +71,25 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		b.Live = t.live(o.relay.Live)
 	}
 	return b
+}
+
+// reloadTime is how long a relay may take to read a new scope file, and the agent to see that.
+const reloadTime = time.Second
+
+const notRead = "the relay has not read the file that its agent wrote: is auth.scope_file the same file, and readable?"
+
+// ignored reports whether the relay stays with another scope file than the one that was written. Heartbeats then name the
+// revision in force, and the API waits down_after_s more before it takes the relay for unfit.
+func (t *beatBuilder) ignored(now time.Time, o observation, d done) bool {
+	switch has := o.relay.ScopeRev; {
+	case !o.ok, has == 0, d.scopeRev == 0, has == d.scopeRev:
+		t.behind = time.Time{}
+	case t.behind.IsZero(), has != t.inForce:
+		t.behind, t.inForce = now, has
+	default:
+		return now.Sub(t.behind) >= reloadTime
+	}
+	return false
 }
 
 func tooLong(name string) bool { return len(name) > heartbeat.MaxHost }

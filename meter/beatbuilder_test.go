@@ -141,3 +141,27 @@ func TestBeatFits(t *testing.T) {
 		builder.acknowledged(heartbeat.Reply{Ack: b.Seq})
 	}
 }
+
+// TestScopeFileInForce: a scope file that was written counts only if the relay goes on to read it.
+func TestScopeFileInForce(t *testing.T) {
+	builder := beatBuilder{node: "n"}
+	for i, step := range []struct {
+		written, inForce, want uint64
+		trouble                bool
+	}{
+		{5, 5, 5, false},
+		{6, 5, 6, false}, // it was written a moment ago
+		{7, 6, 7, false}, // and again
+		{7, 6, 6, true},
+		{8, 6, 6, true},
+		{8, 8, 8, false},
+		{9, 0, 9, false}, // a relay that uses none
+		{9, 0, 9, false},
+	} {
+		o := observation{ok: true, relay: admin.State{ScopeRev: step.inForce}}
+		b := builder.beat(noon.Add(time.Duration(i)*2*time.Second), o, done{scopeRev: step.written})
+		if b.ScopeRev != step.want || (b.ScopeTrouble != "") != step.trouble {
+			t.Errorf("%+v: revision %d, trouble %q", step, b.ScopeRev, b.ScopeTrouble)
+		}
+	}
+}

@@ -162,6 +162,9 @@ func TestConditions(t *testing.T) {
 		"edge down":   {func(s *sim) { s.agents["west-edge1"].on = false }, Down, Partly, Failed, "Working, but 1 of 4 relays is down", "region.down west"},
 		"origin down": {func(s *sim) { s.agents["west-origin"].on = false }, Down, Partly, Failed, "Working, but 1 of 4 relays is down", "region.down west"},
 		"home down":   {func(s *sim) { s.agents["east-origin"].on = false }, Up, Down, Well, "Publishers connect to east-origin, which is down", "region.down east"},
+		"home unfit": {
+			func(s *sim) { s.agents["east-origin"].beat.RelayCertificate = "it has expired" }, Up, Partly, Well, "Publishers connect to east-origin, which is down", "relay.down east",
+		},
 		"all cordoned": {func(s *sim) {
 			_ = s.state.Cordon(s.now, "west-edge1", true)
 			_ = s.state.Cordon(s.now, "east-edge1", true)

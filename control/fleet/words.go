@@ -19,7 +19,7 @@ var advices = map[Reason]string{
 	CutOff:       "If the relay to pull from works, mend the cause that the page /operator names, such as a certificate that has expired.",
 	ClockOff:     "Let NTP set the clock of the host.",
 	BadCert:      "Give the relay a valid certificate for the name in its URL.",
-	StaleScopes:  "The agent cannot write the scope file, so new accounts and keys are refused there: make room on the disk.",
+	StaleScopes:  "New accounts and keys are refused there: make room on the disk, and check that the relay reads the file that its agent writes.",
 	Unreachable:  "Open the relay's port to the outside, for UDP and TCP.",
 	TurnsAway:    "Nothing is to be done while it shuts down. Otherwise raise limits.sessions, or lift the cordon at its admin port.",
 	Busy:         "Current viewers stay. If it lasts, add relays.",
@@ -71,7 +71,7 @@ func (s Status) Headline() string {
 		return s.Store.headline()
 	}
 	for _, r := range s.Regions {
-		if r.ID == s.Home && len(r.Nodes) > 0 && r.Nodes[0].Lost() {
+		if r.ID == s.Home && len(r.Nodes) > 0 && r.Nodes[0].unusable() {
 			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}
@@ -87,7 +87,7 @@ func (o Overview) Headline() string {
 		return o.Store.headline()
 	}
 	for _, r := range o.Regions {
-		if r.ID == o.Home && len(r.Nodes) > 0 && r.Nodes[0].Brief().Lost() {
+		if r.ID == o.Home && len(r.Nodes) > 0 && r.Nodes[0].Brief().unusable() {
 			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}
@@ -121,6 +121,9 @@ func (o Overview) Hopes() string {
 }
 
 const cutOff = "Cut off: this control API hears from nobody"
+
+// unusable reports whether new sessions fail at the relay.
+func (n NodeBrief) unusable() bool { return n.Lost() || n.Status == Down }
 
 // originDownHeadline is the headline while publishers cannot connect.
 func originDownHeadline(origin string) string {

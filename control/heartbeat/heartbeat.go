@@ -48,10 +48,11 @@ type Beat struct {
 	// CPU and Mem are the relay's use of what is available to it, 0 to 1; nil = unknown.
 	CPU *float64 `json:"cpu"`
 	Mem *float64 `json:"mem"`
-	// ScopeRev and RoutesRev are the revisions of the files that the agent has written; 0 = none.
+	// ScopeRev and RoutesRev are the revisions of the files that the agent has written; 0 = none. If the relay
+	// does not read the scope file, ScopeRev is the one in force.
 	ScopeRev  uint64 `json:"scope_rev"`
 	RoutesRev uint64 `json:"routes_rev"`
-	// ScopeTrouble is why the agent cannot write the scope file; at most MaxText bytes, "" = no problem.
+	// ScopeTrouble is why the scope file is not written or not read; at most MaxText bytes, "" = no problem.
 	ScopeTrouble string `json:"scope_trouble,omitempty"`
 }
 
