@@ -1,6 +1,7 @@
 package interop
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"syscall"
@@ -83,11 +84,11 @@ func TestLongPlayer(t *testing.T) {
 	}
 	back := time.Now()
 	p.hide(t, false)
-	p.wait(t, "window.clock().seen.length > 0", 20*time.Second, nil)
+	p.wait(t, fmt.Sprintf("window.clock().seen.some((picture) => picture.late < %.0f)", within(1000)), 20*time.Second, nil)
 	took := float64(time.Since(back).Milliseconds())
 	t.Logf("%.0f kB/s while hidden, back after %.0f ms", rate/1000, took)
 	if took > within(1000) {
-		t.Errorf("the first picture came %.0f ms after the page", took)
+		t.Errorf("the first live picture came %.0f ms after the page", took)
 	}
 
 	p.wait(t, "window.film().quality === 360", time.Minute, nil)
@@ -105,6 +106,7 @@ func TestLongPlayer(t *testing.T) {
 
 	old := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "without": "VideoDecoder,AudioDecoder,WebTransport"})
 	old.wait(t, "window.film && window.film().pictures > 30", time.Minute, nil)
+	old.wait(t, `window.film().transport === "WebSocket" && document.querySelector("moq-player").shadowRoot.querySelector("video").webkitAudioDecodedByteCount > 0`, 20*time.Second, nil)
 	for _, format := range []string{"hang", "msf"} {
 		expectPictures(t, b.open(t, "watch", map[string]string{"url": r.url("http"), "name": name, "transport": "webtransport", "catalog-format": format}))
 	}
@@ -123,6 +125,37 @@ func TestLongPlayer(t *testing.T) {
 	if names, err := r.get("/announced"); err != nil || strings.Contains(names, name) {
 		t.Errorf("announced after the end: %q, %v", names, err)
 	}
+}
+
+// TestPlayerByKeyboard: the player is reached and used without a mouse, and a screen reader is told what it shows.
+func TestPlayerByKeyboard(t *testing.T) {
+	b, r, name := startBrowser(t), startRelay(t, relayConfig{}), unique("keys")+".hang"
+	publishFilm(t, r, name, encodedFilm(t)("-f", "mpegts", "-"))
+	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint})
+	for _, step := range []struct{ key, spoken string }{
+		{"", `img "The live broadcast"`},
+		{"", "status: Live"},
+		{"Tab", `button "Sound off"`},
+		{"m", `button "Sound on"`},
+		{"i", `button "Details" [pressed]`},
+	} {
+		if step.key != "" {
+			if err := b.do(request{Op: "press", Page: p.id, Expression: step.key}, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		eventually(t, 30*time.Second, "a screen reader says "+step.spoken, func() error {
+			var spoken string
+			if err := b.do(request{Op: "speak", Page: p.id}, &spoken); err != nil || strings.Contains(spoken, step.spoken) {
+				return err
+			}
+			return fmt.Errorf("%w:\n%s", errNotYet, spoken)
+		})
+	}
+	if err := b.do(request{Op: "press", Page: p.id, Expression: "f"}, nil); err != nil {
+		t.Fatal(err)
+	}
+	p.wait(t, `document.fullscreenElement?.localName === "moq-player"`, 30*time.Second, nil)
 }
 
 // listen waits until the page has heard so many tones.

@@ -83,16 +83,19 @@ func TestLongPlay(t *testing.T) {
 	if median(late) > within(300) || median(wrong) > within(50) {
 		t.Errorf("want pictures late by %.0f ms and the player's figure off by %.0f at most", within(300), within(50))
 	}
+	if first, last := median(late[1:parts/4]), median(late[parts-parts/4:]); last > first+within(50) {
+		t.Errorf("pictures were %.0f ms late at first and %.0f at last", first, last)
+	}
 	if whole < 10*time.Minute { // decoders and caches still fill
 		return
+	}
+	if len(apart) < parts || math.Abs(median(apart[parts-parts/4:])) > most {
+		t.Errorf("want sound in every part, and at last within %.0f ms of the picture: %.0f", most, apart)
 	}
 	for name, mb := range memory {
 		if first, last := median(mb[1:parts/4]), median(mb[parts-parts/4:]); last > first*1.15+20 {
 			t.Errorf("the %s took %.0f MB at first and %.0f at last", name, first, last)
 		}
-	}
-	if first, last := median(late[1:parts/4]), median(late[parts-parts/4:]); last > first+within(50) {
-		t.Errorf("pictures were %.0f ms late at first and %.0f at last", first, last)
 	}
 }
 

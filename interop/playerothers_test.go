@@ -92,6 +92,9 @@ func TestLongPlayerMoves(t *testing.T) {
 	s.edges[0].process.signal(syscall.SIGTERM)
 	p.wait(t, fmt.Sprintf("window.film().relay === %q", to), 20*time.Second, nil)
 	s.edges[0].process.succeed(t, 9*time.Second)
+	var moved shown
+	p.evaluate(t, "window.film()", &moved)
+	p.wait(t, fmt.Sprintf("window.film().frames > %d", moved.Frames+10), 20*time.Second, nil) // else a gap would have no end
 	frozen := p.clock(t).frozen()
 	t.Logf("frozen for %.0f ms", frozen)
 	if frozen > within(1000) {

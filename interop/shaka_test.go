@@ -20,10 +20,33 @@ import (
 func shakaCells(t *testing.T, r *relay, b *browser) {
 	name := unique("shaka")
 	publishMSF(t, r, name, newMSF(t))
+	playInShaka(t, r, b, name)
+}
+
+// TestLongShaka: Shaka Player plays what "moqmesh publish --media" publishes, twenty times running.
+func TestLongShaka(t *testing.T) {
+	if !long {
+		t.Skip("takes minutes: make long")
+	}
+	b, r, name := startBrowser(t), startRelay(t, relayConfig{}), unique("shaka")+".hang"
+	publishFilm(t, r, name, encodedFilm(t)("-f", "mpegts", "-"))
+	for range 20 {
+		playInShaka(t, r, b, name)
+	}
+}
+
+func playInShaka(t *testing.T, r *relay, b *browser, name string) {
 	r.awaitAnnounced(t, name)
 	for _, version := range []string{"auto", "draft-14"} {
 		t.Run(version, func(t *testing.T) {
 			p := b.open(t, "shaka", map[string]string{"url": r.url("https"), "http": r.url("http"), "name": name, "version": version})
+			defer func() {
+				if t.Failed() {
+					var state any
+					p.evaluate(t, "window.state()", &state)
+					t.Log(state)
+				}
+			}()
 			p.wait(t, "window.failure || window.frames() >= 50", 30*time.Second, nil)
 			var state struct {
 				Failure string `json:"failure"`

@@ -58,6 +58,13 @@ const operations = {
 	async click({ page, expression }) {
 		await pages.get(page).click(expression); // a selector
 	},
+	async press({ page, expression }) {
+		await pages.get(page).keyboard.press(expression); // a key
+	},
+	// speak is what a screen reader is given of the page.
+	async speak({ page }) {
+		return pages.get(page).locator("body").ariaSnapshot();
+	},
 	// hide minimizes the window, show brings it back. Playwright has every page believe that it is looked at, and has no
 	// other way to end that.
 	async hide({ page }) {
