@@ -21,8 +21,14 @@ func invoke(t *testing.T, in string, args ...string) (status int, out, err strin
 func TestCommands(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
-	if err := os.WriteFile(at("key"), []byte(testMeterKey), 0o600); err != nil {
+	first, err := os.ReadFile("../../control/store/testdata/schema-1/backup.jsonl")
+	if err != nil {
 		t.Fatal(err)
+	}
+	for name, content := range map[string]string{"key": testMeterKey, "marked": "\ufeff" + string(first), "utf16": "\xff\xfe{\x00"} {
+		if err := os.WriteFile(at(name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	for _, tc := range []struct {
 		args   string
@@ -55,6 +61,8 @@ func TestCommands(t *testing.T) {
 		{"restore " + at("copy") + " --store " + at("b"), 0, "", ""},
 		{"restore " + at("copy") + " --store " + at("b"), 1, "", "not empty"},
 		{"restore " + at("key") + " --store " + at("c"), 1, "", "not a backup"},
+		{"restore " + at("utf16") + " --store " + at("c"), 1, "", "saved as UTF-16"},
+		{"restore " + at("marked") + " --store " + at("c"), 0, "", ""},
 		{"restore " + at("none") + " --store " + at("c"), 1, "", "none"},
 	} {
 		status, out, err := invoke(t, "", strings.Fields(tc.args)...)

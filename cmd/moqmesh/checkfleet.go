@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -17,7 +18,7 @@ import (
 
 // checkMain is "moqmesh check": of a fleet file where the name ends in .json, else of a relay's.
 func checkMain(ctx context.Context, args []string, std streams) int {
-	if len(args) == 0 || !strings.EqualFold(filepath.Ext(args[len(args)-1]), ".json") {
+	if !slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(filepath.Ext(arg), ".json") }) {
 		return conf.CheckMain(ctx, args, std.out, std.err)
 	}
 	flags := newFlags("moqmesh check", "FILE.json", "Validates a fleet file as moqmesh-control would.\n")

@@ -100,9 +100,9 @@ func (p *parser) channel(f fields) Channel {
 	}
 	c.Severity = Severity(p.choice(f, what, "severity", string(Info), string(Warning), string(Critical)))
 	for _, t := range p.texts(f, what, "types", func(t string) bool {
-		return slices.ContainsFunc(AlertTypes, func(known AlertType) bool { return AlertType(t).covers(known) })
+		return slices.ContainsFunc(AlertTypes, func(known AlertType) bool { return AlertType(keyword(t)).covers(known) })
 	}) {
-		c.Types = append(c.Types, AlertType(t))
+		c.Types = append(c.Types, AlertType(keyword(t)))
 	}
 	c.Regions = p.texts(f, what, "regions", func(id string) bool { return p.seen["region "+id] })
 	c.Accounts = p.texts(f, what, "accounts", func(scope string) bool { return strings.HasPrefix(scope, "tn_") })
@@ -110,9 +110,12 @@ func (p *parser) channel(f fields) Channel {
 	return c
 }
 
+// keyword is one of our own words, however it was typed.
+func keyword(s string) string { return strings.ToLower(strings.TrimSpace(s)) }
+
 // choice reads one of several texts; the first is the default.
 func (p *parser) choice(f fields, of, key string, known ...string) string {
-	s := p.text(f, of, key, known[0])
+	s := keyword(p.text(f, of, key, known[0]))
 	if f.is(key, isString) && !slices.Contains(known, s) {
 		p.add(f.at(key), "%.80s: %s is %.64q, not one of %s", of, key, s, strings.Join(known, ", "))
 	}

@@ -16,7 +16,7 @@ func withAlerts(list string) string {
 
 func TestParseChannels(t *testing.T) {
 	f, err := Parse([]byte(withAlerts(`[{"name":"all","url_file":"a"},
-{"name":"pager","url_file":"b","format":"slack","severity":"critical","types":["relay.*","store.down"],"regions":["west"],"accounts":["tn_a"],"remind_s":3600}]`)))
+{"name":"pager","url_file":"b","format":"Slack","severity":"CRITICAL ","types":["Relay.*","store.down"],"regions":["west"],"accounts":["tn_a"],"remind_s":3600}]`)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -90,7 +90,7 @@ func (p *parser) timing(f fields) {
 }
 
 func (p *parser) selection(f fields) {
-	p.file.Selection = Selection(p.text(f, "", "selection", string(Regions)))
+	p.file.Selection = Selection(keyword(p.text(f, "", "selection", string(Regions))))
 	if s := p.file.Selection; s != Regions && s != Measured {
 		p.add(f.at("selection"), "selection %q is neither %q nor %q", s, Regions, Measured)
 	}

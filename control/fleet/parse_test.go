@@ -74,7 +74,7 @@ func TestParseWarns(t *testing.T) {
 {"id":"f","url":"https://E.example:443"}]}]}`
 	for settings, want := range map[string][]string{
 		`{"home":"a",`: {`fleet: node f: url is that of node e, and nobody who dials it can tell which one answers (fleet.json:3:17)`},
-		`{"home":"a","selection":"measured",`: {
+		`{"home":"a","selection":"Measured",`: {
 			`fleet: node f: url is that of node e, and nobody who dials it can tell which one answers (fleet.json:3:17)`,
 			`fleet: selection "measured": relays are chosen by region, for no edge has a metro (fleet.json:1:25)`,
 		},

@@ -120,7 +120,14 @@ func dump(ctx context.Context, tx *sql.Tx, table string, out *json.Encoder) (n i
 // Restore fills an empty store from a backup, completely or not at all. It creates the schema of the backup, inserts
 // the rows and then migrates, as if the data had been there all the time. A backup of a newer version is refused.
 func (s *Store) Restore(ctx context.Context, now time.Time, from io.Reader) error {
-	in := json.NewDecoder(bufio.NewReader(from))
+	buffered := bufio.NewReader(from)
+	switch mark, _ := buffered.Peek(3); { // an editor's; reading reports the error again
+	case string(mark) == "\ufeff":
+		buffered.Discard(len(mark))
+	case strings.HasPrefix(string(mark), "\xff\xfe"), strings.HasPrefix(string(mark), "\xfe\xff"):
+		return errors.New("restore store: the backup was saved as UTF-16, want UTF-8: convert it with iconv -f UTF-16 -t UTF-8")
+	}
+	in := json.NewDecoder(buffered)
 	in.UseNumber()
 	var h header
 	if err := in.Decode(&h); err != nil || h.Moqmesh != backupName || h.Schema < 1 {

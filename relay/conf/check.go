@@ -62,9 +62,18 @@ func lines(ps config.Problems) []line {
 func CheckMain(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	fs := flag.NewFlagSet("check", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	host := fs.Bool("host", false, "")
-	asJSON := fs.Bool("json", false, "")
-	strict := fs.Bool("strict", false, "")
+	toggle := func(name string) *bool {
+		on := new(bool)
+		fs.BoolFunc(name, "", func(written string) error {
+			var ok bool
+			if *on, ok = config.ParseBool(written); !ok {
+				return errors.New("want true or false")
+			}
+			return nil
+		})
+		return on
+	}
+	host, asJSON, strict := toggle("host"), toggle("json"), toggle("strict")
 	switch err := fs.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		io.WriteString(stdout, checkUsage)

@@ -218,9 +218,15 @@ func TestExternalAccount(t *testing.T) {
 	a := testacme.New(t)
 	a.Keys = map[string]string{"kid-1": "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W"}
 	h := newHost(t, a, t.TempDir(), "relay.example")
-	h.cfg.KeyID, h.cfg.KeyFile = "kid-1", filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(h.cfg.KeyFile, []byte(a.Keys["kid-1"]+"\n"), 0o600); err != nil {
+	root, err := os.ReadFile(a.Root)
+	if err != nil {
 		t.Fatal(err)
+	}
+	h.cfg.KeyID, h.cfg.KeyFile, h.cfg.Root = "kid-1", filepath.Join(t.TempDir(), "key"), filepath.Join(t.TempDir(), "root")
+	for name, content := range map[string]string{h.cfg.KeyFile: a.Keys["kid-1"], h.cfg.Root: string(root)} {
+		if err := os.WriteFile(name, []byte("\ufeff"+content+"\r\n"), 0o600); err != nil { // as Notepad saves it
+			t.Fatal(err)
+		}
 	}
 	h.start(t, a)
 	h.run(t)

@@ -8,11 +8,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/mholt/acmez/v3"
 	"github.com/mholt/acmez/v3/acme"
+
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 const (
@@ -24,12 +25,12 @@ const (
 func (m *Manager) client() (*acmez.Client, func(), error) {
 	over := http.DefaultTransport.(*http.Transport).Clone()
 	if m.cfg.Root != "" {
-		text, err := os.ReadFile(m.cfg.Root)
+		doc, err := os.ReadFile(m.cfg.Root)
 		if err != nil {
 			return nil, nil, err
 		}
 		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(text) {
+		if !pool.AppendCertsFromPEM(text.Decode(doc)) {
 			return nil, nil, fmt.Errorf("%s holds no certificate in PEM form", m.cfg.Root)
 		}
 		over.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
@@ -58,12 +59,11 @@ func (m *Manager) account(ctx context.Context, c *acmez.Client) (a acme.Account,
 		a.Contact = []string{"mailto:" + m.cfg.Email}
 	}
 	if m.cfg.KeyID != "" {
-		text, err := os.ReadFile(m.cfg.KeyFile)
+		doc, err := os.ReadFile(m.cfg.KeyFile)
 		if err != nil {
 			return a, err
 		}
-		mac, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
-		if err := a.SetExternalAccountBinding(ctx, c.Client, acme.EAB{KeyID: m.cfg.KeyID, MACKey: strings.TrimSpace(mac)}); err != nil {
+		if err := a.SetExternalAccountBinding(ctx, c.Client, acme.EAB{KeyID: m.cfg.KeyID, MACKey: text.FirstLine(doc)}); err != nil {
 			return a, fmt.Errorf("external account binding: %w", err)
 		}
 	}
