@@ -81,6 +81,26 @@ func TestCloseIsHeard(t *testing.T) {
 	})
 }
 
+// TestRefusalLetsAPageSettle: over a short path a server's close does not meet a page's first streams, and still brings its code.
+func TestRefusalLetsAPageSettle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(2 * readTime) }) // closed connections need time to end
+		n := simlink.New(t, 7)
+		s := serve(t, n, "10.0.0.1:443", ListenConfig{})
+		d, err := Dial(t.Context(), "https://10.0.0.1/", from(n.Host("10.0.0.2:1", simlink.Line{Delay: time.Millisecond})))
+		if err != nil {
+			t.Fatal(err)
+		}
+		opened := time.Now()
+		(<-s.conns).Conn.Close(core.CodeInternal, "full")
+		<-d.Conn.Context().Done()
+		closed, ok := errors.AsType[*core.CloseError](context.Cause(d.Conn.Context()))
+		if !ok || closed.Reason != "full" || time.Since(opened) != settleTime {
+			t.Errorf("the session ended after %v with %v, want the reason after %v", time.Since(opened), closed, settleTime)
+		}
+	})
+}
+
 // TestSessionEndsAreNamed: Run returns the reason why a session ended, on both ends, and counts it
 // as such. Silence is not a violation.
 func TestSessionEndsAreNamed(t *testing.T) {

@@ -37,6 +37,7 @@ type wtConn struct {
 	request   connectStream
 	id        uint64        // session id: the stream id of the request
 	linger    time.Duration // how long the connection stays open after we close the session
+	settled   time.Time     // the peer learns of a close no sooner, see settleTime
 	ctx       context.Context
 	end       context.CancelCauseFunc
 	datagrams *datagramSender
@@ -164,15 +165,28 @@ func (w *wtConn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 // it. Until then no stream is stopped, see wtBidi.
 func (w *wtConn) Close(code core.SessionCode, reason string) {
 	w.once.Do(func() {
-		w.request.SetWriteDeadline(time.Now().Add(flushTime))
-		w.request.Write(closeCapsule(code, reason))
-		w.request.Close()
+		if wait := time.Until(w.settled); wait > 0 {
+			time.AfterFunc(wait, func() { w.sendClose(code, reason) })
+		} else {
+			w.sendClose(code, reason)
+		}
 		w.end(&core.CloseError{Code: code, Reason: reason})
-		timer := time.AfterFunc(w.linger, func() {
-			w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
-		})
-		context.AfterFunc(w.c.Context(), func() { timer.Stop() })
 	})
+}
+
+// settleTime is how old a session is at least when a server's close is sent. A page opens its first
+// streams as soon as it has the session, and over a short path a refusal would arrive just then.
+// About one time in 200 that crashes the page of Chromium 156, or its network service.
+const settleTime = 50 * time.Millisecond
+
+func (w *wtConn) sendClose(code core.SessionCode, reason string) {
+	w.request.SetWriteDeadline(time.Now().Add(flushTime))
+	w.request.Write(closeCapsule(code, reason))
+	w.request.Close()
+	timer := time.AfterFunc(w.linger, func() {
+		w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
+	})
+	context.AfterFunc(w.c.Context(), func() { timer.Stop() })
 }
 
 // closeCapsule encodes CLOSE_WEBTRANSPORT_SESSION.

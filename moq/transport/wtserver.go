@@ -66,8 +66,10 @@ func (h *h3Conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	request := w.(http3.HTTPStreamer).HTTPStream()
 	h.idle.Stop()
+	conn := newWTConn(h.c, h.streams, request, request.StreamID(), readTime)
+	conn.settled = time.Now().Add(settleTime)
 	h.l.pass(h.l.ctx, &Incoming{
-		Conn:      newWTConn(h.c, h.streams, request, request.StreamID(), readTime),
+		Conn:      conn,
 		Transport: "webtransport",
 		ALPN:      alpn,
 		URL:       r.URL,
