@@ -109,7 +109,8 @@ func (c libraryClient) check(t *testing.T, r *relay) {
 	whole := root + "/" + name
 	viewer := c.command(t, r, root, name)
 	if c.role == "watch" {
-		start(t, "our publisher", r.ours(t, "publish", placedFile(t),
+		// On demand: a viewer that takes seconds to start would else begin with groups that expire on their way.
+		start(t, "our publisher", r.ours(t, "publish", placedFile(t), "--on-demand",
 			"--name", whole, "--group-size", strconv.Itoa(placedGroup), "--rate", "50"))
 		r.awaitAnnounced(t, whole)
 	} else {
