@@ -208,7 +208,9 @@ export class Session {
       m.varint(ROLE).message((v) => v.varint(this.#published ? PUBLISHER : SUBSCRIBER));
       m.varint(HOP).message((v) => v.varint(this.#published?.hop ?? this.#hop));
     }).done());
-    await writer.close();
+    // Not awaited: that ends with the relay's acknowledgement, which a refusal travels with, and Chromium can crash if a page
+    // opens a stream just as its session is closed.
+    writer.close().catch(() => {});
   }
 
   /** Follows what is announced below prefix: each name, without the prefix, with whether it

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -35,9 +36,10 @@ type wtConn struct {
 	*h3Streams
 	c         *quic.Conn
 	request   connectStream
-	id        uint64        // session id: the stream id of the request
-	linger    time.Duration // how long the connection stays open after we close the session
-	settled   time.Time     // the peer learns of a close no sooner, see settleTime
+	id        uint64                    // session id: the stream id of the request
+	linger    time.Duration             // how long the connection stays open after we close the session
+	settle    time.Duration             // see settleTime; 0 on clients
+	settled   atomic.Pointer[time.Time] // when that is over; nil before the peer's first stream
 	ctx       context.Context
 	end       context.CancelCauseFunc
 	datagrams *datagramSender
@@ -126,6 +128,7 @@ func (w *wtConn) AcceptStream(ctx context.Context) (core.Stream, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.settledAt()
 	return w.bidi(s), nil
 }
 
@@ -134,6 +137,7 @@ func (w *wtConn) AcceptUniStream(ctx context.Context) (core.ReceiveStream, error
 	if err != nil {
 		return nil, err
 	}
+	w.settledAt()
 	return wtReceive{receiveStream{s: s}, w.ctx}, nil
 }
 
@@ -165,7 +169,7 @@ func (w *wtConn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 // it. Until then no stream is stopped, see wtBidi.
 func (w *wtConn) Close(code core.SessionCode, reason string) {
 	w.once.Do(func() {
-		if wait := time.Until(w.settled); wait > 0 {
+		if wait := time.Until(w.settledAt()); wait > 0 {
 			time.AfterFunc(wait, func() { w.sendClose(code, reason) })
 		} else {
 			w.sendClose(code, reason)
@@ -174,15 +178,31 @@ func (w *wtConn) Close(code core.SessionCode, reason string) {
 	})
 }
 
-// settleTime is how old a session is at least when a server's close is sent. A page opens its first
-// streams as soon as it has the session, and over a short path a refusal would arrive just then.
-// About one time in 200 that crashes the page of Chromium 156, or its network service.
+// settleTime is the least time from a peer's first stream to a server's close. A page opens its
+// first streams one after the other, and over a short path a refusal would arrive just then. Now and
+// then that crashes the page of Chromium 156, or its network service.
 const settleTime = 50 * time.Millisecond
+
+// finDelay is the time from a server's capsule to its FIN, which the draft wants at once. Peers act on the capsule.
+const finDelay = 250 * time.Millisecond
+
+// settledAt returns when a close can be sent. The time runs from the first call.
+func (w *wtConn) settledAt() time.Time {
+	if w.settled.Load() == nil {
+		w.settled.CompareAndSwap(nil, new(time.Now().Add(w.settle)))
+	}
+	return *w.settled.Load()
+}
 
 func (w *wtConn) sendClose(code core.SessionCode, reason string) {
 	w.request.SetWriteDeadline(time.Now().Add(flushTime))
 	w.request.Write(closeCapsule(code, reason))
-	w.request.Close()
+	if w.settle > 0 {
+		// With the FIN Chromium drops the page's streams, and the page crashes if it hears of that before the close.
+		time.AfterFunc(finDelay, func() { w.request.Close() })
+	} else {
+		w.request.Close()
+	}
 	timer := time.AfterFunc(w.linger, func() {
 		w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
 	})

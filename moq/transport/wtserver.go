@@ -67,7 +67,7 @@ func (h *h3Conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	request := w.(http3.HTTPStreamer).HTTPStream()
 	h.idle.Stop()
 	conn := newWTConn(h.c, h.streams, request, request.StreamID(), readTime)
-	conn.settled = time.Now().Add(settleTime)
+	conn.settle = settleTime
 	h.l.pass(h.l.ctx, &Incoming{
 		Conn:      conn,
 		Transport: "webtransport",
