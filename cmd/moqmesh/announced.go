@@ -27,16 +27,6 @@ type announced struct {
 	settle             time.Duration
 }
 
-// announcedMain is "moqmesh announced".
-func announcedMain(ctx context.Context, args []string, std streams) int {
-	a := newAnnounced()
-	err := a.parse(args)
-	if err == nil {
-		err = a.run(ctx, std)
-	}
-	return report(std, a.flags.Name(), err)
-}
-
 func newAnnounced() *announced {
 	f := newFlags("moqmesh announced", "URL [PREFIX]", announcedAbout)
 	a := &announced{flags: f, conn: addConnection(f)}

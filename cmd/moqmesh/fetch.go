@@ -28,16 +28,6 @@ type fetch struct {
 	timeout      time.Duration
 }
 
-// fetchMain is "moqmesh fetch".
-func fetchMain(ctx context.Context, args []string, std streams) int {
-	f := newFetch()
-	err := f.parse(args)
-	if err == nil {
-		err = f.run(ctx, std)
-	}
-	return report(std, f.flags.Name(), err)
-}
-
 func newFetch() *fetch {
 	f := newFlags("moqmesh fetch", "URL", fetchAbout)
 	c := &fetch{flags: f, conn: addConnection(f)}

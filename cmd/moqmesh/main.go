@@ -40,18 +40,36 @@ type command struct {
 	main          func(ctx context.Context, args []string, std streams) int
 }
 
+// commandLine is a command that keeps its flags and arguments in a struct.
+type commandLine interface {
+	parse(args []string) error
+	run(ctx context.Context, std streams) error
+}
+
+// newCommand is "moqmesh NAME", which parses a new command line and runs it.
+func newCommand[L commandLine](name, summary string, newLine func() L) command {
+	return command{name, summary, func(ctx context.Context, args []string, std streams) int {
+		line := newLine()
+		err := line.parse(args)
+		if err == nil {
+			err = line.run(ctx, std)
+		}
+		return report(std, "moqmesh "+name, err)
+	}}
+}
+
 func commands() []command {
 	return []command{
-		{"publish", "publish video, lines, a file or generated frames", publishMain},
-		{"subscribe", "print the frames of a track, or record video", subscribeMain},
-		{"announced", "list the broadcasts of a relay", announcedMain},
-		{"routes", "show where a relay pulls broadcasts from, and why", routesMain},
+		newCommand("publish", "publish video, lines, a file or generated frames", newPublish),
+		newCommand("subscribe", "print the frames of a track, or record video", newSubscribe),
+		newCommand("announced", "list the broadcasts of a relay", newAnnounced),
+		newCommand("routes", "show where a relay pulls broadcasts from, and why", newRoutes),
 		{"fleet", "list and manage the relays of a control API", fleetMain},
 		{"account", "manage the accounts of a control API", accountMain},
 		{"stream", "manage the streams of accounts, and get keys and tokens for them", streamMain},
 		{"apply", "create and update accounts and streams from a file", applyMain},
 		{"audit", "show who changed what at a control API", auditMain},
-		{"fetch", "print one group of a track", fetchMain},
+		newCommand("fetch", "print one group of a track", newFetch),
 		{"token", "create keys, sign and verify tokens", tokenMain},
 		{"bench", "measure relays under load", benchMain},
 		{"demo", "run a small fleet on this machine, and a page to watch it", demoMain},

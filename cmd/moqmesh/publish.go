@@ -50,16 +50,6 @@ type publish struct {
 	file string // "" = standard input
 }
 
-// publishMain is "moqmesh publish".
-func publishMain(ctx context.Context, args []string, std streams) int {
-	p := newPublish()
-	err := p.parse(args)
-	if err == nil {
-		err = p.run(ctx, std)
-	}
-	return report(std, p.flags.Name(), err)
-}
-
 func newPublish() *publish {
 	f := newFlags("moqmesh publish", "URL [FILE]", publishAbout)
 	p := &publish{flags: f, conn: addConnection(f)}

@@ -40,16 +40,6 @@ type routes struct {
 	json  bool
 }
 
-// routesMain is "moqmesh routes".
-func routesMain(ctx context.Context, args []string, std streams) int {
-	r := newRoutes()
-	err := r.parse(args)
-	if err == nil {
-		err = r.run(ctx, std)
-	}
-	return report(std, r.flags.Name(), err)
-}
-
 func newRoutes() *routes {
 	f := newFlags("moqmesh routes", "[URL]", routesAbout)
 	r := &routes{flags: f}

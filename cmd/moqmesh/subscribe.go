@@ -47,16 +47,6 @@ type subscribe struct {
 	recorder *media.Recorder // of --media; nil before the first catalog
 }
 
-// subscribeMain is "moqmesh subscribe".
-func subscribeMain(ctx context.Context, args []string, std streams) int {
-	s := newSubscribe()
-	err := s.parse(args)
-	if err == nil {
-		err = s.run(ctx, std)
-	}
-	return report(std, s.flags.Name(), err)
-}
-
 func newSubscribe() *subscribe {
 	f := newFlags("moqmesh subscribe", "URL", subscribeAbout)
 	s := &subscribe{flags: f, conn: addConnection(f)}
