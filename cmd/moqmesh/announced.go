@@ -38,15 +38,9 @@ func newAnnounced() *announced {
 }
 
 func (a *announced) parse(args []string) error {
-	rest, err := a.flags.parse(args, 2)
+	rest, err := a.conn.parse(args, 1)
 	if err != nil {
 		return err
-	}
-	if rest, err = a.conn.take(rest); err != nil {
-		return err
-	}
-	if len(rest) > 1 {
-		return a.flags.wrong("unexpected argument %q", rest[1])
 	}
 	if len(rest) > 0 {
 		if a.prefix, err = wire.CleanPath(rest[0]); err != nil {
@@ -57,17 +51,15 @@ func (a *announced) parse(args []string) error {
 }
 
 func (a *announced) run(ctx context.Context, std streams) error {
-	con := newConsole(std.err)
-	target, cfg, err := a.conn.client(ctx, lite.RoleSubscriber, con)
+	l, err := a.conn.link(ctx, lite.RoleSubscriber, a.once, std.err)
 	if err != nil {
 		return err
 	}
-	l := newLink(target, cfg, a.once, con)
 	return l.during(ctx, func(ctx context.Context) error {
 		if _, err := l.session(ctx); err != nil {
 			return err
 		}
-		w := cfg.Origin.Watch(a.prefix, moq.Reader{Hidden: a.hidden})
+		w := l.cfg.Origin.Watch(a.prefix, moq.Reader{Hidden: a.hidden})
 		defer w.Close()
 		if a.once {
 			return a.list(ctx, w, std.out)

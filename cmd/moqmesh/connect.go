@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
@@ -56,6 +57,20 @@ func addConnection(f *flagSet) *connection {
 	return c
 }
 
+// parse reads a command line that begins with the URL, and returns the arguments behind it, at most max.
+func (c *connection) parse(args []string, max int) (rest []string, err error) {
+	if rest, err = c.flags.parse(args, 1+max); err != nil {
+		return nil, err
+	}
+	if rest, err = c.take(rest); err != nil {
+		return nil, err
+	}
+	if len(rest) > max {
+		return nil, c.flags.wrong("unexpected argument %q", rest[max])
+	}
+	return rest, nil
+}
+
 // take removes the URL from the front of a command's arguments, if it is there.
 func (c *connection) take(args []string) (rest []string, err error) {
 	switch {
@@ -78,11 +93,12 @@ func (c *connection) take(args []string) (rest []string, err error) {
 	return args, nil
 }
 
-// client returns the URL to dial, token included, and the rest of what a dial needs.
-func (c *connection) client(ctx context.Context, role lite.Role, con *console) (string, client.Config, error) {
+// link returns the link to the relay, which is not dialled yet. once: it does not reconnect.
+func (c *connection) link(ctx context.Context, role lite.Role, once bool, stderr io.Writer) (*link, error) {
+	con := newConsole(stderr)
 	target, err := c.target()
 	if err != nil {
-		return "", client.Config{}, err
+		return nil, err
 	}
 	cfg := client.Config{
 		Origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheBytes)),
@@ -90,10 +106,12 @@ func (c *connection) client(ctx context.Context, role lite.Role, con *console) (
 		Log:    con.log(c.verbose),
 	}
 	if cfg.Versions, err = protocol.ParseVersions(c.protocols); err != nil {
-		return "", cfg, c.flags.wrong("--protocol: %w", err)
+		return nil, c.flags.wrong("--protocol: %w", err)
 	}
-	cfg.Dial, err = c.dial(ctx)
-	return target, cfg, err
+	if cfg.Dial, err = c.dial(ctx); err != nil {
+		return nil, err
+	}
+	return &link{url: target, cfg: cfg, once: once, con: con, upc: make(chan struct{})}, nil
 }
 
 // dial says whom to trust.

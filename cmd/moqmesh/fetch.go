@@ -42,16 +42,11 @@ func newFetch() *fetch {
 }
 
 func (c *fetch) parse(args []string) error {
-	rest, err := c.flags.parse(args, 1)
+	_, err := c.conn.parse(args, 0)
 	if err != nil {
 		return err
 	}
-	if rest, err = c.conn.take(rest); err != nil {
-		return err
-	}
 	switch {
-	case len(rest) > 0:
-		return c.flags.wrong("unexpected argument %q", rest[0])
 	case c.name == "":
 		return c.flags.wrong("--name is missing")
 	case c.raw && c.json:
@@ -68,13 +63,11 @@ func (c *fetch) parse(args []string) error {
 }
 
 func (c *fetch) run(ctx context.Context, std streams) error {
-	con := newConsole(std.err)
-	target, cfg, err := c.conn.client(ctx, lite.RoleSubscriber, con)
+	l, err := c.conn.link(ctx, lite.RoleSubscriber, true, std.err)
 	if err != nil {
 		return err
 	}
-	cfg.Expect = []string{c.name}
-	l := newLink(target, cfg, true, con)
+	l.cfg.Expect = []string{c.name}
 	p := &printer{w: std.out, raw: c.raw, json: c.json, meter: &meter{}, now: time.Now}
 	return l.during(ctx, func(ctx context.Context) error {
 		if c.timeout > 0 {

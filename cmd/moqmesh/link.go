@@ -34,10 +34,6 @@ type link struct {
 	now *client.Client // the newest session
 }
 
-func newLink(url string, cfg client.Config, once bool, con *console) *link {
-	return &link{url: url, cfg: cfg, once: once, con: con, upc: make(chan struct{})}
-}
-
 // during runs work beside the session and returns when both have ended. The
 // context of work ends with ctx, and with the session for good. Then, and when
 // work is done, the session is ended, once the peer has what is owed to it. What

@@ -70,16 +70,11 @@ func newPublish() *publish {
 }
 
 func (p *publish) parse(args []string) error {
-	rest, err := p.flags.parse(args, 2)
+	rest, err := p.conn.parse(args, 1)
 	if err != nil {
 		return err
 	}
-	if rest, err = p.conn.take(rest); err != nil {
-		return err
-	}
 	switch {
-	case len(rest) > 1:
-		return p.flags.wrong("unexpected argument %q", rest[1])
 	case p.synthetic && (p.raw || p.onDemand || len(rest) > 0):
 		return p.flags.wrong("--synthetic takes no input to wait for or cut")
 	case p.media && (p.synthetic || p.raw || p.onDemand || p.flags.given("track") || p.flags.given("rate")):
@@ -133,8 +128,7 @@ func (p *publish) made(m *meter) synthetic.Config {
 }
 
 func (p *publish) run(ctx context.Context, std streams) error {
-	con := newConsole(std.err)
-	target, cfg, err := p.conn.client(ctx, lite.RolePublisher, con)
+	l, err := p.conn.link(ctx, lite.RolePublisher, p.once, std.err)
 	if err != nil {
 		return err
 	}
@@ -143,13 +137,12 @@ func (p *publish) run(ctx context.Context, std streams) error {
 		return err
 	}
 	defer in.Close()
-	l := newLink(target, cfg, p.once, con)
 	out := json.NewEncoder(std.out)
 	if p.json {
 		l.connected = func(c *client.Client) { _ = out.Encode(sessionEvent{"connected", c.Transport, c.Protocol()}) }
 	}
 	m := &meter{}
-	err = m.watched(ctx, con, true, func() error {
+	err = m.watched(ctx, l.con, true, func() error {
 		return l.during(ctx, func(ctx context.Context) error { return p.write(ctx, l, m, in) })
 	})
 	if p.json {

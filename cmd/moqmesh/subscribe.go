@@ -65,16 +65,11 @@ func newSubscribe() *subscribe {
 }
 
 func (s *subscribe) parse(args []string) error {
-	rest, err := s.flags.parse(args, 1)
+	_, err := s.conn.parse(args, 0)
 	if err != nil {
 		return err
 	}
-	if rest, err = s.conn.take(rest); err != nil {
-		return err
-	}
 	switch {
-	case len(rest) > 0:
-		return s.flags.wrong("unexpected argument %q", rest[0])
 	case s.name == "":
 		return s.flags.wrong("--name is missing")
 	case s.raw && s.json:
@@ -101,16 +96,14 @@ func (s *subscribe) options() moq.SubscribeOptions {
 }
 
 func (s *subscribe) run(ctx context.Context, std streams) error {
-	con := newConsole(std.err)
-	target, cfg, err := s.conn.client(ctx, lite.RoleSubscriber, con)
+	l, err := s.conn.link(ctx, lite.RoleSubscriber, s.once, std.err)
 	if err != nil {
 		return err
 	}
-	cfg.Expect = []string{s.name}
-	l := newLink(target, cfg, s.once, con)
+	l.cfg.Expect = []string{s.name}
 	m := &meter{}
 	p := &printer{w: std.out, raw: s.raw, json: s.json, meter: m, now: time.Now}
-	return m.watched(ctx, con, !isTerminal(std.out), func() error {
+	return m.watched(ctx, l.con, !isTerminal(std.out), func() error {
 		return l.during(ctx, func(ctx context.Context) error { return s.follow(ctx, l, p) })
 	})
 }
