@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"runtime/debug"
 	"time"
 
@@ -66,11 +67,7 @@ func benchFanout(ctx context.Context, args []string, std streams) error {
 	f.DurationVar(&cfg.Grace, "grace", time.Second, "`TIME` to wait for late frames")
 	f.StringVar(&cfg.Path, "broadcast", "", "`PATH` to publish under (default: a new one)")
 	f.BoolVar(&asJSON, "json", false, "print everything as JSON")
-	rest, err := f.parse(args, 1)
-	if err != nil {
-		return err
-	}
-	t, err := takeTarget(ctx, f, conn, rest)
+	t, err := parseTarget(ctx, f, conn, args)
 	if err != nil {
 		return err
 	}
@@ -95,10 +92,13 @@ type benchTarget struct {
 	protocol string
 }
 
-// takeTarget reads a target from the arguments and flags of a command.
-func takeTarget(ctx context.Context, f *flagSet, conn *connection, args []string) (t benchTarget, err error) {
-	rest, err := conn.take(args)
+// parseTarget reads a target from the arguments and flags of a command.
+func parseTarget(ctx context.Context, f *flagSet, conn *connection, args []string) (t benchTarget, err error) {
+	rest, err := f.parse(args, 1)
 	if err != nil {
+		return t, err
+	}
+	if rest, err = conn.take(rest); err != nil {
 		return t, err
 	}
 	if len(rest) > 0 {
@@ -127,4 +127,13 @@ func oneProtocol(f *flagSet, names []string) (string, error) {
 		return "", f.wrong("--protocol: %w", err)
 	}
 	return append(names, usual)[0], nil
+}
+
+// writeReport has a report written to a folder, and says on standard error where it is.
+func writeReport(write func(dir string) (file string, err error), dir string, std streams) error {
+	file, err := write(dir)
+	if err == nil {
+		fmt.Fprintln(std.err, "wrote", file)
+	}
+	return err
 }

@@ -86,10 +86,7 @@ func compareAndWrite(ctx context.Context, cfg bench.CompareConfig, out string, s
 	if result == nil || len(result.Measurements) == 0 {
 		return err
 	}
-	file, writeErr := result.Write(out)
-	if writeErr == nil {
-		fmt.Fprintln(std.err, "wrote", file)
-	}
+	writeErr := writeReport(result.Write, out, std)
 	fmt.Fprint(std.out, result.Table())
 	return errors.Join(err, writeErr)
 }
@@ -103,7 +100,7 @@ func findPrograms(f *flagSet, cfg *bench.CompareConfig, peers, former string, na
 		return err
 	}
 	cfg.Fanout = []string{self, "bench", "fanout"}
-	if cfg.Relays, err = findRelays(f, self, peers, former, names, std); err != nil {
+	if cfg.Relays, err = findRelays(f, peers, former, names, std); err != nil {
 		return err
 	}
 	if !quick {
@@ -112,8 +109,12 @@ func findPrograms(f *flagSet, cfg *bench.CompareConfig, peers, former string, na
 	return nil
 }
 
-// findRelays are the relay beside this program, self, and what is there of the others.
-func findRelays(f *flagSet, self, peers, former string, names []string, std streams) ([]bench.Relay, error) {
+// findRelays are the relay beside this program, and what is there of the others.
+func findRelays(f *flagSet, peers, former string, names []string, std streams) ([]bench.Relay, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
 	relays := []bench.Relay{
 		ourRelay(self),
 		{Name: "moq-relay", Program: filepath.Join(peers, "moq-relay"), Config: bench.NewerConfig},
@@ -122,8 +123,7 @@ func findRelays(f *flagSet, self, peers, former string, names []string, std stre
 	if former != "" {
 		relays = append(relays, bench.Relay{Name: "moqmesh-relay-former", Program: former, Config: bench.OurConfig})
 	}
-	relays, err := relaysNamed(relays, names)
-	if err != nil {
+	if relays, err = relaysNamed(relays, names); err != nil {
 		return nil, f.wrong("--relays: %w", err)
 	}
 	relays = slices.DeleteFunc(relays, func(r bench.Relay) bool { return !present(r.Program, std) })

@@ -25,11 +25,7 @@ func benchHold(ctx context.Context, args []string, std streams) error {
 	f.IntVar(&cfg.Sessions, "sessions", 100, "`NUMBER` of sessions")
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "connect them over this `TIME`")
 	f.StringVar(&cfg.Watch, "watch", "", "watch the broadcast at this `PATH` when it starts (default: stay idle)")
-	rest, err := f.parse(args, 1)
-	if err != nil {
-		return err
-	}
-	t, err := takeTarget(ctx, f, conn, rest)
+	t, err := parseTarget(ctx, f, conn, args)
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 		cfg.URL = rest[0]
 	} else if open {
 		return f.wrong("--open needs the URL of a relay")
-	} else if err := findPathRelays(f, &cfg, peers, former, relays, std); err != nil {
+	} else if cfg.Relays, err = findRelays(f, peers, former, relays, std); err != nil {
 		return err
 	}
 	if err := cfg.Check(); err != nil {
@@ -76,16 +76,6 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 		return bench.OpenPath(ctx, cfg, func(addr string) { fmt.Fprintln(std.out, addr) })
 	}
 	return pathsAndWrite(ctx, cfg, out, asJSON, std)
-}
-
-// findPathRelays fills in the relays that are started.
-func findPathRelays(f *flagSet, cfg *bench.PathConfig, peers, former string, names []string, std streams) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	cfg.Relays, err = findRelays(f, self, peers, former, names, std)
-	return err
 }
 
 // pathsAndWrite keeps what was measured also when the rest fails.
@@ -100,11 +90,7 @@ func pathsAndWrite(ctx context.Context, cfg bench.PathConfig, out string, asJSON
 		fmt.Fprint(std.out, result.Table())
 	}
 	if out != "" {
-		file, writeErr := result.Write(out)
-		if writeErr == nil {
-			fmt.Fprintln(std.err, "wrote", file)
-		}
-		err = errors.Join(err, writeErr)
+		err = errors.Join(err, writeReport(result.Write, out, std))
 	}
 	return err
 }

@@ -76,11 +76,7 @@ func soakAndWrite(ctx context.Context, cfg bench.SoakConfig, out string, std str
 	}
 	fmt.Fprint(std.out, result.Table())
 	if out != "" {
-		file, err := result.Write(out)
-		if err != nil {
-			return errors.Join(result.Err(), err)
-		}
-		fmt.Fprintln(std.err, "wrote", file)
+		return errors.Join(result.Err(), writeReport(result.Write, out, std))
 	}
 	return result.Err()
 }
