@@ -23,10 +23,7 @@ func accountMain(ctx context.Context, args []string, std streams) int {
 		{"add-key", "create another key of an account and print it", accountAddKeyMain},
 		{"delete-key", "withdraw a key; the streams of the account stay", accountDeleteKeyMain},
 	}
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
-		return accountListMain(ctx, args, std)
-	}
-	return dispatch(ctx, "moqmesh account", list, args, std)
+	return dispatchOrFirst(ctx, "moqmesh account", list, args, std)
 }
 
 const accountArgument = "\nACCOUNT is its scope (tn_…) or its name.\n"
@@ -74,9 +71,8 @@ func accountShowMain(ctx context.Context, args []string, std streams) int {
 
 func accountCreateMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("create", "NAME", "Creates an account and prints its scope and its key, which cannot be shown again.\n").withJSON()
-	limits, out := addLimits(c.flags), addKeyOut(c.flags)
+	body, out := addLimits(c.flags), addKeyOut(c.flags)
 	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
-		body := limits.body()
 		body["name"] = rest[0]
 		all, err := api.accounts(ctx)
 		if err != nil {
@@ -93,10 +89,9 @@ func accountChangeMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("change", "ACCOUNT", `Changes only the settings given as flags. Viewers and streams above a new limit stay;
 further ones are refused.
 `)
-	limits := addLimits(c.flags)
+	body := addLimits(c.flags)
 	name := c.flags.String("name", "", "another `NAME`")
 	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		body := limits.body()
 		if c.flags.given("name") {
 			body["name"] = *name
 		}

@@ -145,8 +145,7 @@ func (c *fleetCall) printKeys(ctx context.Context, out io.Writer, api *controlAP
 	if err != nil || c.json {
 		return c.dump(out, doc, err)
 	}
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "KEY\tNAME\tCREATED")
+	w := newTable(out, "KEY\tNAME\tCREATED")
 	for _, k := range v.Keys {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", k.ID, cmp.Or(topology.Printable(k.Name), "-"), k.Created.Format(time.RFC3339))
 	}
@@ -154,8 +153,7 @@ func (c *fleetCall) printKeys(ctx context.Context, out io.Writer, api *controlAP
 }
 
 func printAccounts(out io.Writer, all []shownAccount) error {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "ACCOUNT\tNAME\tSTATE\tMAX STREAMS\tMAX VIEWERS\tMAX PER MONTH\tCREATED")
+	w := newTable(out, "ACCOUNT\tNAME\tSTATE\tMAX STREAMS\tMAX VIEWERS\tMAX PER MONTH\tCREATED")
 	for _, a := range all {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", a.Scope, cmp.Or(topology.Printable(a.Name), "-"), a.state(),
 			number(a.MaxStreams), number(a.MaxViewers), traffic(a.MaxMonthBytes), a.Created.Format(time.RFC3339))
@@ -191,8 +189,7 @@ func of(used, most string) string {
 }
 
 func printStreams(out io.Writer, all []shownStream) error {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "STREAM\tACCOUNT\tNAMESPACE\tSEATS\tTURN\tACCESS\tCREATED")
+	w := newTable(out, "STREAM\tACCOUNT\tNAMESPACE\tSEATS\tTURN\tACCESS\tCREATED")
 	for _, v := range all {
 		turn, access := "-", "with a token"
 		if v.TurnS != nil {

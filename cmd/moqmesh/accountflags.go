@@ -53,35 +53,31 @@ func seconds(s string) (int64, error) {
 	return int64(d.Seconds()), err
 }
 
-// bodyFlags are flags that end up in a request, if they are given.
-type bodyFlags struct{ sent body }
-
-func (f bodyFlags) body() body { return f.sent }
-
-func addLimits(flags *flagSet) bodyFlags {
-	f := bodyFlags{body{}}
-	flags.Var(limitFlag{f.sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
-	flags.Var(limitFlag{f.sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
-	flags.Var(limitFlag{f.sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
-	return f
+// addLimits and addStreamFlags add flags, and return the request in which those that are given end up.
+func addLimits(flags *flagSet) body {
+	sent := body{}
+	flags.Var(limitFlag{sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
+	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
+	flags.Var(limitFlag{sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
+	return sent
 }
 
-func addStreamFlags(flags *flagSet) bodyFlags {
-	f := bodyFlags{body{}}
-	flags.Var(limitFlag{f.sent, "seats", wholeNumber, "a whole number"}, "seats", "`NUMBER` of viewers at once, or none for no limit")
-	flags.Var(limitFlag{f.sent, "turn_s", seconds, `a duration such as "30m"`}, "turn", "`DURATION` that one viewer may stay, such as 30m, or none for no limit")
-	flags.Var(publicFlag(f), "public", "anybody may watch")
-	return f
+func addStreamFlags(flags *flagSet) body {
+	sent := body{}
+	flags.Var(limitFlag{sent, "seats", wholeNumber, "a whole number"}, "seats", "`NUMBER` of viewers at once, or none for no limit")
+	flags.Var(limitFlag{sent, "turn_s", seconds, `a duration such as "30m"`}, "turn", "`DURATION` that one viewer may stay, such as 30m, or none for no limit")
+	flags.Var(publicFlag(sent), "public", "anybody may watch")
+	return sent
 }
 
-type publicFlag bodyFlags
+type publicFlag body
 
 func (f publicFlag) Set(written string) error {
 	on, ok := config.ParseBool(written)
 	if !ok {
 		return errParse
 	}
-	f.sent["public"] = on
+	f["public"] = on
 	return nil
 }
 

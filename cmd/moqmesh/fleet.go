@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
@@ -22,10 +21,7 @@ func fleetMain(ctx context.Context, args []string, std streams) int {
 		{"alert", "test alert channels and acknowledge active alerts", fleetAlertMain},
 		{"usage", "add up the sessions of accounts and streams, also as CSV", fleetUsageMain},
 	}
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
-		return fleetRelaysMain(ctx, args, std)
-	}
-	return dispatch(ctx, "moqmesh fleet", list, args, std)
+	return dispatchOrFirst(ctx, "moqmesh fleet", list, args, std)
 }
 
 const fleetAbout = `

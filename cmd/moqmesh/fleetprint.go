@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -14,8 +13,7 @@ import (
 
 // printFleet prints one line for each relay.
 func printFleet(out io.Writer, v fleet.Overview) error {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "REGION\tRELAY\tROLE\tSTATUS\tCPU\tMEMORY\tSESSIONS\tMBIT/S\tLAST BEAT")
+	w := newTable(out, "REGION\tRELAY\tROLE\tSTATUS\tCPU\tMEMORY\tSESSIONS\tMBIT/S\tLAST BEAT")
 	for _, r := range v.Regions {
 		for _, n := range r.Nodes {
 			status := string(n.Status)
@@ -109,17 +107,13 @@ type heldToken struct {
 }
 
 func printTokens(out io.Writer, all []heldToken) error {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "TOKEN\tACCOUNT\tSTREAM\tBROADCAST\tWHO\tON\tEXPIRES")
+	w := newTable(out, "TOKEN\tACCOUNT\tSTREAM\tBROADCAST\tWHO\tON\tEXPIRES")
 	for _, t := range all {
 		who := topology.Printable(t.Subject)
 		if t.Publisher {
 			who = "publisher"
 		}
-		on := strings.Join(t.Nodes, ", ")
-		if on == "" {
-			on = "-"
-		}
+		on := cmp.Or(strings.Join(t.Nodes, ", "), "-")
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", t.ID, t.Scope, t.Stream, cmp.Or(topology.Printable(t.Namespace), "-"), who, on, t.Expires.Format(time.RFC3339))
 	}
 	return w.Flush()

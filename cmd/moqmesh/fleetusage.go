@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"text/tabwriter"
 	"time"
 
 	"github.com/moqmesh/moqmesh/relay/topology"
@@ -66,8 +65,7 @@ type usedPart struct {
 }
 
 func printUsage(out io.Writer, all []usedPart) error {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "ACCOUNT\tSTREAM\tBROADCAST\tKIND\tSESSIONS\tHOURS\tSENT GB\tRECEIVED GB")
+	w := newTable(out, "ACCOUNT\tSTREAM\tBROADCAST\tKIND\tSESSIONS\tHOURS\tSENT GB\tRECEIVED GB")
 	for _, p := range all {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%.1f\t%.3f\t%.3f\n", cmp.Or(topology.Printable(p.Scope), "-"), cmp.Or(p.Stream, "-"), cmp.Or(topology.Printable(p.Namespace), "-"),
 			topology.Printable(p.Kind), p.Sessions, p.Seconds/3600, p.Sent/1e9, p.Received/1e9)

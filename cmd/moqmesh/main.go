@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -137,4 +138,12 @@ func dispatch(ctx context.Context, program string, list []command, args []string
 		return report(std, program, &usageError{program, fmt.Errorf("unknown command %q%s", args[0], config.Meant(args[0], names))})
 	}
 	return list[i].main(ctx, args[1:], std)
+}
+
+// dispatchOrFirst is dispatch for a list whose first command is the default.
+func dispatchOrFirst(ctx context.Context, program string, list []command, args []string, std streams) int {
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
+		return list[0].main(ctx, args, std)
+	}
+	return dispatch(ctx, program, list, args, std)
 }

@@ -6,15 +6,13 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"text/tabwriter"
 
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
 // printRoutes prints one line for each broadcast.
 func printRoutes(out io.Writer, d topology.Routes) error {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "BROADCAST\tPULLED\tCOST (WARM / COLD)\tRULE\tROUTES")
+	w := newTable(out, "BROADCAST\tPULLED\tCOST (WARM / COLD)\tRULE\tROUTES")
 	for _, r := range d.Routes {
 		via, costs, rule := "not any more", "", ""
 		if s := r.Serving; s != nil {
@@ -40,8 +38,7 @@ func printWhy(out io.Writer, y topology.Why) error {
 	if len(y.Candidates) == 0 {
 		return nil
 	}
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, "ROUTE\tSTATE\tRULE\tRECEIVED (WARM / COLD)\tLINK\tSUM\tHOPS, THE OLDEST FIRST")
+	w := newTable(out, "ROUTE\tSTATE\tRULE\tRECEIVED (WARM / COLD)\tLINK\tSUM\tHOPS, THE OLDEST FIRST")
 	words := make(map[string]string)
 	for _, c := range y.Candidates {
 		words[c.State], words[c.Rule] = topology.StateTexts[c.State], topology.RuleTexts[c.Rule]

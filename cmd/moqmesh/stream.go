@@ -21,10 +21,7 @@ func streamMain(ctx context.Context, args []string, std streams) int {
 		{"add-key", "create a key for an encoder and print it", streamAddKeyMain},
 		{"delete-key", "withdraw a key and end what is published with it", streamDeleteKeyMain},
 	}
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !helpWanted(args) {
-		return streamListMain(ctx, args, std)
-	}
-	return dispatch(ctx, "moqmesh stream", list, args, std)
+	return dispatchOrFirst(ctx, "moqmesh stream", list, args, std)
 }
 
 // streamCommand is the command line of one of these commands.
@@ -118,7 +115,7 @@ func streamShowMain(ctx context.Context, args []string, std streams) int {
 func streamCreateMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("create", "NAMESPACE", "Creates a stream and prints it. NAMESPACE is the name of the broadcast below the\naccount's scope, such as demo/cam.\n")
 	c.withJSON()
-	settings := addStreamFlags(c.flags)
+	body := addStreamFlags(c.flags)
 	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
 		q := url.Values{}
 		if c.account != "" {
@@ -130,7 +127,6 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 		} else if !strings.HasPrefix(api.key, "ak_") {
 			return c.flags.wrong("--account is missing")
 		}
-		body := settings.body()
 		body["namespace"] = rest[0]
 		var v shownStream
 		doc, err := api.change(ctx, http.MethodPost, "/v1/streams?"+q.Encode(), body, &v)
@@ -143,9 +139,8 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 
 func streamChangeMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it.\n")
-	settings := addStreamFlags(c.flags)
+	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		body := settings.body()
 		if len(body) == 0 {
 			return c.flags.wrong("nothing to change: name --seats, --turn or --public")
 		}
