@@ -41,6 +41,13 @@ type helpError struct{ flags *flagSet }
 
 func (e *helpError) Error() string { return flag.ErrHelp.Error() }
 
+// absent says in words what is not there, for exit status 4.
+type absent string
+
+func (a absent) Error() string { return string(a) }
+
+func (a absent) Is(target error) bool { return target == moq.ErrNotFound }
+
 // report tells how a command ended and returns the exit status.
 func report(std streams, command string, err error) int {
 	var help *helpError

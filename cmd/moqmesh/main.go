@@ -10,10 +10,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
 
+	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/manual"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -146,4 +148,14 @@ func dispatchOrFirst(ctx context.Context, program string, list []command, args [
 		return list[0].main(ctx, args, std)
 	}
 	return dispatch(ctx, program, list, args, std)
+}
+
+// versionMain is "moqmesh version".
+func versionMain(_ context.Context, args []string, std streams) int {
+	f := newFlags("moqmesh version", "", "Prints the version, the commit it was built from and the Go release.\n")
+	if _, err := f.parse(args, 0); err != nil {
+		return report(std, f.Name(), err)
+	}
+	fmt.Fprintf(std.out, "moqmesh %s, commit %s, %s\n", conf.Build, build.Read().Commit, runtime.Version())
+	return exitOK
 }
