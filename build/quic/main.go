@@ -118,8 +118,7 @@ func goCommand(args ...string) ([]byte, error) {
 	cmd.Env = append(os.Environ(), "GOWORK=off")
 	out, err := cmd.Output()
 	if err != nil {
-		var exit *exec.ExitError
-		if errors.As(err, &exit) {
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 			out = append(out, exit.Stderr...)
 		}
 		return nil, fmt.Errorf("go %s: %w\n%s", strings.Join(args, " "), err, out)

@@ -96,15 +96,13 @@ func readWanted(name string, stdin io.Reader) (*wanted, error) {
 // parseTOML and parseJSON return errors that begin with line and column.
 func parseTOML(doc []byte, v *wanted) error {
 	err := toml.NewDecoder(bytes.NewReader(doc)).DisallowUnknownFields().Decode(v)
-	var unknown *toml.StrictMissingError
-	if errors.As(err, &unknown) {
+	if unknown, ok := errors.AsType[*toml.StrictMissingError](err); ok {
 		first := unknown.Errors[0]
 		line, column := first.Position()
 		key := first.Key()
 		return at(line, column, unknownField(key[len(key)-1]))
 	}
-	var wrong *toml.DecodeError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, column := wrong.Position()
 		why := text.Odd(doc[text.Offset(doc, line, column):])
 		return at(line, column, cmp.Or(why, strings.TrimPrefix(wrong.Error(), "toml: ")))

@@ -67,8 +67,7 @@ func (a *controlAPI) ask(ctx context.Context, method, path, body string, v any) 
 	r.Header.Set("Content-Type", "application/json")
 	res, err := http.DefaultClient.Do(r)
 	if err != nil {
-		var about *url.Error
-		if errors.As(err, &about) { // without the URL, which may hold user info
+		if about, ok := errors.AsType[*url.Error](err); ok { // without the URL, which may hold user info
 			err = about.Err
 		}
 		return nil, fmt.Errorf("ask %s: %w", a.base.Host, err)

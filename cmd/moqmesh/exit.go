@@ -50,8 +50,7 @@ func (a absent) Is(target error) bool { return target == moq.ErrNotFound }
 
 // report tells how a command ended and returns the exit status.
 func report(std streams, command string, err error) int {
-	var help *helpError
-	if errors.As(err, &help) {
+	if help, ok := errors.AsType[*helpError](err); ok {
 		if o, ok := std.out.(*outline); ok {
 			o.flags = help.flags
 		} else {
@@ -63,8 +62,7 @@ func report(std streams, command string, err error) int {
 		return exitOK
 	}
 	fmt.Fprintf(std.err, "%s: %v\n", command, err)
-	var wrong *usageError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*usageError](err); ok {
 		fmt.Fprintf(std.err, "Run %q for help.\n", wrong.command+" -h")
 	}
 	return exitStatus(err)

@@ -42,8 +42,7 @@ func parseDocument(name string, data []byte) (*document, error) {
 // syntaxProblem rewords go-toml's errors, which begin with "toml: ".
 func syntaxProblem(name string, data []byte, err error) Problem {
 	p := Problem{Origin: Origin{Source: File, Name: name}, Text: strings.TrimPrefix(err.Error(), "toml: ")}
-	var de *toml.DecodeError
-	if errors.As(err, &de) {
+	if de, ok := errors.AsType[*toml.DecodeError](err); ok {
 		p.Origin.Line, p.Origin.Column = de.Position()
 		if odd := text.Odd(data[text.Offset(data, p.Origin.Line, p.Origin.Column):]); odd != "" {
 			p.Text = odd

@@ -108,14 +108,12 @@ func (s *Stop) Error() string { return "nothing to run: an answer was asked for"
 // Exit prints err and returns the exit status: 0 and the output on stdout for a [Stop], 2 for a wrong command line, 1
 // for anything else.
 func Exit(err error, stdout, stderr io.Writer) int {
-	var stop *Stop
-	if errors.As(err, &stop) {
+	if stop, ok := errors.AsType[*Stop](err); ok {
 		io.WriteString(stdout, stop.Output)
 		return 0
 	}
 	fmt.Fprintln(stderr, err)
-	var ps Problems
-	if errors.As(err, &ps) && ps.usage() {
+	if ps, ok := errors.AsType[Problems](err); ok && ps.usage() {
 		return 2
 	}
 	return 1
