@@ -1,13 +1,15 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"reflect"
 	"regexp"
-	"sort"
+	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
@@ -114,18 +116,10 @@ func (d *document) origin(key string) Origin {
 
 // names returns the keys of a table in the order of the file.
 func (d *document) names(path []string, table map[string]any) []string {
-	names := make([]string, 0, len(table))
-	for name := range table {
-		names = append(names, name)
-	}
-	sort.Slice(names, func(i, j int) bool {
-		a, b := d.places[dotted(append(path, names[i]))], d.places[dotted(append(path, names[j]))]
-		if a.line != b.line {
-			return a.line < b.line
-		}
-		return a.column < b.column
+	return slices.SortedFunc(maps.Keys(table), func(x, y string) int {
+		a, b := d.places[dotted(append(path, x))], d.places[dotted(append(path, y))]
+		return cmp.Or(cmp.Compare(a.line, b.line), cmp.Compare(a.column, b.column))
 	})
-	return names
 }
 
 // readFile reads the settings in a table and its subtables.

@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // arguments are the parts of the command line that are not settings.
 type arguments struct {
@@ -69,11 +72,7 @@ func (l *loader[T]) readFlag(a *arguments, arg string, next []string) (used int,
 func (l *loader[T]) unknownFlag(name string) {
 	at := Origin{Source: Flag, Name: name}
 	for key, u := range l.schema.unsupported {
-		flag := u.Flag
-		if flag == "" {
-			flag = flagName(key)
-		}
-		if name == "--"+flag {
+		if name == "--"+cmp.Or(u.Flag, flagName(key)) {
 			l.unsupported(key, at)
 			return
 		}
@@ -121,10 +120,7 @@ func (l *loader[T]) readEnv(env func(string) (string, bool)) {
 		}
 	}
 	for _, u := range l.schema.options.Unsupported {
-		name := l.schema.options.Prefix + envName(u.Key)
-		if u.Flag != "" {
-			name = l.schema.options.Prefix + envName(u.Flag)
-		}
+		name := l.schema.options.Prefix + envName(cmp.Or(u.Flag, u.Key))
 		if _, ok := env(name); ok && !seen[name] {
 			l.unsupported(u.Key, Origin{Source: Env, Name: name})
 		}

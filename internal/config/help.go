@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"reflect"
@@ -117,10 +118,7 @@ func (s *Schema[T]) Print(cfg T, r *Report) string {
 		if text == "" && !set {
 			continue
 		}
-		if text == "" {
-			text = `""`
-		}
-		fmt.Fprintf(&b, "%-44s # %s\n", f.Key+" = "+text, r.Origins[f.Key])
+		fmt.Fprintf(&b, "%-44s # %s\n", f.Key+" = "+cmp.Or(text, `""`), r.Origins[f.Key])
 	}
 	return b.String()
 }

@@ -191,15 +191,10 @@ func (l *loader[T]) remark(e *entry) {
 	if e.alias != nil {
 		l.warn(e.origin, e.key, "released spelling, write "+e.modern())
 	}
-	if e.field.inert == "" {
-		return
+	inert := e.field.inert
+	if inert != "" && !slices.ContainsFunc(l.warnings, func(w Problem) bool { return w.Text == inert }) {
+		l.warn(e.origin, e.key, inert)
 	}
-	for _, w := range l.warnings {
-		if w.Text == e.field.inert {
-			return
-		}
-	}
-	l.warn(e.origin, e.key, e.field.inert)
 }
 
 // modern returns the current name in the form of the entry's source.

@@ -1,6 +1,10 @@
 package config
 
-import "strings"
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
 
 // nearest returns the known name that was probably meant, "" = none is similar. A letter in the wrong case counts as
 // half an edit.
@@ -59,10 +63,7 @@ func substitution(a, b byte) int {
 
 // Meant returns a hint for an unknown name, "" = none is similar.
 func Meant(name string, known []string) string {
-	guess := sameLast(name, known)
-	if guess == "" {
-		guess = nearest(name, known)
-	}
+	guess := cmp.Or(sameLast(name, known), nearest(name, known))
 	if guess == "" {
 		return ""
 	}
@@ -73,16 +74,15 @@ func Meant(name string, known []string) string {
 // to other programs.
 func (s *Schema[T]) Strays(environ []string) (found Problems) {
 	prefix, known := s.options.Prefix, []string{}
-	isKnown := map[string]bool{}
 	for _, sp := range s.spellings {
 		if name, ok := strings.CutPrefix(sp.env, prefix); ok {
-			known, isKnown[name] = append(known, name), true
+			known = append(known, name)
 		}
 	}
 	for _, variable := range environ {
 		full, _, _ := strings.Cut(variable, "=")
 		name, ours := strings.CutPrefix(full, prefix)
-		if !ours || isKnown[name] || len(name) < 5 {
+		if !ours || slices.Contains(known, name) || len(name) < 5 {
 			continue
 		}
 		if near := nearest(name, known); near != "" {

@@ -91,12 +91,7 @@ func (ps Problems) sort() {
 
 // usage reports whether the command line is wrong.
 func (ps Problems) usage() bool {
-	for _, p := range ps {
-		if p.Usage {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ps, func(p Problem) bool { return p.Usage })
 }
 
 // Stop means that the command line asks for information instead of a run: --help, --version or --print-config.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -155,10 +156,7 @@ func (s *Schema[T]) addAliases() {
 }
 
 func (s *Schema[T]) aliasOf(a *Alias, f *field) spelling {
-	sp := spelling{key: a.Old, flag: a.Flag, env: a.Env, alias: a, field: f}
-	if sp.flag == "" {
-		sp.flag = flagName(a.Old)
-	}
+	sp := spelling{key: a.Old, flag: cmp.Or(a.Flag, flagName(a.Old)), env: a.Env, alias: a, field: f}
 	if sp.env == "" && a.Old != "" {
 		sp.env = s.options.Prefix + envName(a.Old)
 	}
