@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -123,11 +124,7 @@ func (r *Report) values(relay string, at cell, figure func(Measurement) float64)
 
 // spread is that figure over all rounds.
 func (r *Report) spread(relay string, at cell, figure func(Measurement) float64) Spread {
-	var all []float64
-	for _, v := range r.values(relay, at, figure) {
-		all = append(all, v)
-	}
-	return spreadOf(all)
+	return spreadOf(slices.Collect(maps.Values(r.values(relay, at, figure))))
 }
 
 // ratio is the first relay's figure over another's, round by round.

@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -45,10 +46,7 @@ func (c *Command) writeCommands(b *strings.Builder) {
 
 func writeFlags(b *strings.Builder, flags []Flag) {
 	for _, f := range flags {
-		name := f.Name
-		if name == "" {
-			name = "(in the file only)"
-		}
+		name := cmp.Or(f.Name, "(in the file only)")
 		fmt.Fprintf(b, ".TP\n.B %s", roff(name))
 		if f.Value != "" {
 			fmt.Fprintf(b, " \\fI%s\\fR", roff(f.Value))
@@ -85,8 +83,7 @@ var special = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", "\\`",
 // roff writes text so that it is printed as it is.
 func roff(text string) string {
 	if strings.HasPrefix(text, ".") {
-		text = `\&` + special.Replace(text)
-		return text
+		return `\&` + special.Replace(text)
 	}
 	return special.Replace(text)
 }

@@ -3,6 +3,7 @@
 package synthetic
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -33,18 +34,10 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	if c.Track == "" {
-		c.Track = Track
-	}
-	if c.Rate == 0 {
-		c.Rate = 30
-	}
-	if c.FrameSize == 0 {
-		c.FrameSize = 1000
-	}
-	if c.GroupSize == 0 {
-		c.GroupSize = 30
-	}
+	c.Track = cmp.Or(c.Track, Track)
+	c.Rate = cmp.Or(c.Rate, 30)
+	c.FrameSize = cmp.Or(c.FrameSize, 1000)
+	c.GroupSize = cmp.Or(c.GroupSize, 30)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
