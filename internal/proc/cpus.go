@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -83,12 +84,7 @@ func parseCPUList(list string) (holds func(cpu int) bool, err error) {
 		spans = append(spans, span{first, last})
 	}
 	return func(cpu int) bool {
-		for _, s := range spans {
-			if s.first <= cpu && cpu <= s.last {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(spans, func(s span) bool { return s.first <= cpu && cpu <= s.last })
 	}, nil
 }
 

@@ -34,12 +34,9 @@ func readHost(root fs.FS) (Host, error) {
 	if err != nil {
 		return Host{}, fmt.Errorf("stat: %w", err)
 	}
-	if b, err = fs.ReadFile(root, "proc/meminfo"); err != nil {
-		return Host{}, err
-	}
-	m, err := parseMeminfo(b)
+	m, err := readMeminfo(root)
 	if err != nil {
-		return Host{}, fmt.Errorf("meminfo: %w", err)
+		return Host{}, err
 	}
 	h.Total, h.Available = m.Total, m.Available
 	return h, nil

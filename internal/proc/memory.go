@@ -1,6 +1,7 @@
 package proc
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -25,13 +26,9 @@ type Memory struct {
 func ReadMemory() (Memory, error) { return readMemory(os.DirFS("/")) }
 
 func readMemory(root fs.FS) (Memory, error) {
-	b, err := fs.ReadFile(root, "proc/meminfo")
+	m, err := readMeminfo(root)
 	if err != nil {
 		return Memory{}, err
-	}
-	m, err := parseMeminfo(b)
-	if err != nil {
-		return Memory{}, fmt.Errorf("meminfo: %w", err)
 	}
 	for _, g := range readGroups(root) {
 		m = m.within(g)
@@ -39,12 +36,18 @@ func readMemory(root fs.FS) (Memory, error) {
 	return m, nil
 }
 
-func parseMeminfo(b []byte) (m Memory, err error) {
-	if m.Total, err = parseKiB(b, "MemTotal"); err != nil {
+// readMeminfo returns the memory of the machine.
+func readMeminfo(root fs.FS) (Memory, error) {
+	b, err := fs.ReadFile(root, "proc/meminfo")
+	if err != nil {
 		return Memory{}, err
 	}
-	m.Available, err = parseKiB(b, "MemAvailable")
-	return m, err
+	total, err1 := parseKiB(b, "MemTotal")
+	available, err2 := parseKiB(b, "MemAvailable")
+	if err := cmp.Or(err1, err2); err != nil {
+		return Memory{}, fmt.Errorf("meminfo: %w", err)
+	}
+	return Memory{Total: total, Available: available}, nil
 }
 
 // usage is the state of one control group, in bytes.

@@ -76,9 +76,12 @@ func parseCount(b []byte, name string) uint64 {
 }
 
 // field returns the text behind "name:" at the beginning of a line, or "".
-func field(b []byte, name string) string {
+func field(b []byte, name string) string { return behind(b, name+":") }
+
+// behind returns the rest of the first line that begins with prefix, or "".
+func behind(b []byte, prefix string) string {
 	for line := range bytes.Lines(b) {
-		if v, ok := bytes.CutPrefix(line, []byte(name+":")); ok {
+		if v, ok := bytes.CutPrefix(line, []byte(prefix)); ok {
 			return string(bytes.TrimSpace(v))
 		}
 	}
@@ -87,11 +90,6 @@ func field(b []byte, name string) string {
 
 // parseWord reads a line such as "inactive_file 1234" of a control group's memory.stat.
 func parseWord(b []byte, name string) uint64 {
-	for line := range bytes.Lines(b) {
-		if v, ok := bytes.CutPrefix(line, []byte(name+" ")); ok {
-			n, _ := strconv.ParseUint(string(bytes.TrimSpace(v)), 10, 64)
-			return n
-		}
-	}
-	return 0
+	n, _ := strconv.ParseUint(behind(b, name+" "), 10, 64)
+	return n
 }
