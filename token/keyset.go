@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // MaxKeys is how many keys of a set are used.
@@ -105,12 +106,7 @@ func kidOf(object []byte) string {
 // Has reports whether the set holds the key that a token with this kid means:
 // one of that name, or a lone key without a name.
 func (s *KeySet) Has(id string) bool {
-	for _, k := range s.keys {
-		if k.id == id || s.single && k.id == "" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.keys, func(k *Key) bool { return k.id == id || s.single && k.id == "" })
 }
 
 // key chooses the key for a token: by kid, or the only one there is.

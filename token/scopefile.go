@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -120,12 +121,7 @@ func (f *ScopeFile) Encode() ([]byte, error) {
 
 // Knows reports whether the file holds the key with this kid.
 func (f *ScopeFile) Knows(kid string) bool {
-	for _, k := range f.Keys {
-		if k.id == kid {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.Keys, func(k *Key) bool { return k.id == kid })
 }
 
 // Verify is [KeySet.Verify] with the file's keys. The token must also be rooted in one

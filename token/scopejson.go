@@ -22,16 +22,16 @@ func (r *scopeReader) take(m member) (taken bool, err error) {
 		r.scope.Root = Clean(root)
 	case "put":
 		r.suffix = true
-		r.scope.Publish, err = suffixes(m)
+		r.scope.Publish, err = patterns(m, member.textOrList, ParseSuffixes)
 	case "get":
 		r.suffix = true
-		r.scope.Subscribe, err = suffixes(m)
+		r.scope.Subscribe, err = patterns(m, member.textOrList, ParseSuffixes)
 	case "publish":
 		r.later = true
-		r.scope.Publish, err = patterns(m)
+		r.scope.Publish, err = patterns(m, member.list, ParsePatterns)
 	case "subscribe":
 		r.later = true
-		r.scope.Subscribe, err = patterns(m)
+		r.scope.Subscribe, err = patterns(m, member.list, ParsePatterns)
 	default:
 		return false, nil
 	}
@@ -41,24 +41,13 @@ func (r *scopeReader) take(m member) (taken bool, err error) {
 	return true, err
 }
 
-func suffixes(m member) (Patterns, error) {
-	list, err := m.textOrList()
+// patterns reads the list in m, and parses it as its dialect asks.
+func patterns(m member, read func(member) ([]string, error), parse func([]string) (Patterns, error)) (Patterns, error) {
+	list, err := read(m)
 	if err != nil {
 		return nil, err
 	}
-	ps, err := ParseSuffixes(list)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", m.name, err)
-	}
-	return ps, nil
-}
-
-func patterns(m member) (Patterns, error) {
-	list, err := m.list()
-	if err != nil {
-		return nil, err
-	}
-	ps, err := ParsePatterns(list)
+	ps, err := parse(list)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.name, err)
 	}
