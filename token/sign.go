@@ -9,8 +9,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/golang-jwt/jwt/v5"
@@ -54,7 +52,7 @@ func generate(alg string) (any, error) {
 		_, private, err := ed25519.GenerateKey(rand.Reader)
 		return private, err
 	}
-	return nil, fmt.Errorf("%w: want one of %s", errUnsupported, strings.Join(slices.Sorted(maps.Keys(algorithms)), ", "))
+	return nil, fmt.Errorf("%w: want one of %s", errUnsupported, strings.Join(Algorithms(), ", "))
 }
 
 // secretBytes is the size of the hash, which RFC 7518 section 3.2 asks for.
