@@ -19,19 +19,46 @@ import (
 // minKey is the minimum length of a key, in bytes.
 const minKey = 16
 
-// keyring holds the keys of a file, which is watched. It is empty without a file.
-type keyring struct{ file *source.Source[[]string] }
+// keyFile holds what a file of keys says, and watches it. It is empty without a file.
+type keyFile[T any] struct{ file *source.Source[[]T] }
 
-func openKeyring(ctx context.Context, name string, log *slog.Logger) (*keyring, error) {
+// open reads the file for the first time; "" = there is none.
+func (k *keyFile[T]) open(ctx context.Context, name string, parse func([]byte) ([]T, error), log *slog.Logger) (err error) {
 	if name == "" {
-		return &keyring{}, nil
+		return nil
 	}
-	file, err := source.New(source.Config[[]string]{Locations: []string{name}, Parse: source.One(ParseKeys), Log: log})
-	if err == nil {
-		err = file.Load(ctx)
+	k.file, err = source.New(source.Config[[]T]{Locations: []string{name}, Parse: source.One(parse), Log: log})
+	if err != nil {
+		return err
 	}
-	return &keyring{file}, err
+	return k.file.Load(ctx)
 }
+
+func (k *keyFile[T]) run(ctx context.Context) error {
+	if k.file == nil {
+		<-ctx.Done()
+		return context.Cause(ctx)
+	}
+	return k.file.Run(ctx)
+}
+
+// reload reads the file now.
+func (k *keyFile[T]) reload(ctx context.Context) error {
+	if k.file == nil {
+		return nil
+	}
+	return k.file.Load(ctx)
+}
+
+func (k *keyFile[T]) keys() []T {
+	if k.file == nil {
+		return nil
+	}
+	return k.file.Get()
+}
+
+// keyring holds the agents' keys.
+type keyring struct{ keyFile[string] }
 
 // ParseKeys reads a file of keys, one on each line, with # for comments. Errors do not contain keys.
 func ParseKeys(doc []byte) ([]string, error) {
@@ -73,21 +100,6 @@ func longEnough(n int, key string) error {
 	return nil
 }
 
-func (k *keyring) run(ctx context.Context) error {
-	if k.file == nil {
-		<-ctx.Done()
-		return context.Cause(ctx)
-	}
-	return k.file.Run(ctx)
-}
-
-func (k *keyring) keys() []string {
-	if k.file == nil {
-		return nil
-	}
-	return k.file.Get()
-}
-
 // has compares in constant time.
 func (k *keyring) has(key string) bool {
 	found := 0
@@ -118,14 +130,6 @@ func NodeToken(meterKey, nodeURL string) string {
 func hash(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
-}
-
-// reload reads the file now.
-func (k *keyring) reload(ctx context.Context) error {
-	if k.file == nil {
-		return nil
-	}
-	return k.file.Load(ctx)
 }
 
 // newName returns prefix and n random letters and digits, of five bits each.

@@ -1,15 +1,12 @@
 package control
 
 import (
-	"context"
 	"crypto/subtle"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -38,18 +35,7 @@ type keyHolder struct {
 }
 
 // operators are those of a file, which is watched. There are none without a file.
-type operators struct{ file *source.Source[[]keyHolder] }
-
-func openOperators(ctx context.Context, name string, log *slog.Logger) (*operators, error) {
-	if name == "" {
-		return &operators{}, nil
-	}
-	file, err := source.New(source.Config[[]keyHolder]{Locations: []string{name}, Parse: source.One(parseOperators), Log: log})
-	if err == nil {
-		err = file.Load(ctx)
-	}
-	return &operators{file}, err
-}
+type operators struct{ keyFile[keyHolder] }
 
 // parseOperators reads a key on each line, which a name and a role may follow. Who has only a key administers, as
 // everybody did in the first release.
@@ -79,22 +65,6 @@ func parseOperators(doc []byte) ([]keyHolder, error) {
 	return all, err
 }
 
-func (o *operators) run(ctx context.Context) error {
-	if o.file == nil {
-		<-ctx.Done()
-		return context.Cause(ctx)
-	}
-	return o.file.Run(ctx)
-}
-
-// reload reads the file now.
-func (o *operators) reload(ctx context.Context) error {
-	if o.file == nil {
-		return nil
-	}
-	return o.file.Load(ctx)
-}
-
 // refused says why the newest file is not in use; "" = it is.
 func (o *operators) refused() string {
 	if o.file != nil {
@@ -107,11 +77,8 @@ func (o *operators) refused() string {
 
 // find returns the operator with a key, in constant time.
 func (o *operators) find(key string) (found keyHolder, ok bool) {
-	if o.file == nil {
-		return found, false
-	}
 	given := []byte(hash(key))
-	for _, known := range o.file.Get() {
+	for _, known := range o.keys() {
 		if subtle.ConstantTimeCompare(given, []byte(known.hash)) == 1 {
 			found, ok = known, true
 		}

@@ -29,8 +29,8 @@ type Server struct {
 	log   *slog.Logger
 	store *store.Store
 
-	operators    *operators
-	meters       *keyring
+	operators    operators
+	meters       keyring
 	board        *board
 	storeCache   *storeCache
 	alerts       *alerts
@@ -86,11 +86,11 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	return s, nil
 }
 
-func (s *Server) openKeys(ctx context.Context) (err error) {
-	if s.operators, err = openOperators(ctx, s.cfg.OperatorKeyFile, s.log); err != nil {
+func (s *Server) openKeys(ctx context.Context) error {
+	if err := s.operators.open(ctx, s.cfg.OperatorKeyFile, parseOperators, s.log); err != nil {
 		return fmt.Errorf("operator keys: %w", err)
 	}
-	if s.meters, err = openKeyring(ctx, s.cfg.MeterKeyFile, s.log); err != nil {
+	if err := s.meters.open(ctx, s.cfg.MeterKeyFile, ParseKeys, s.log); err != nil {
 		return fmt.Errorf("meter keys: %w", err)
 	}
 	return nil
