@@ -168,16 +168,7 @@ func (s *Sessions) Each(do func(id string, nodes []string)) {
 }
 
 // Ended returns and drops the tokens whose last session ended at or before a time.
-func (s *Sessions) Ended(by time.Time) (ids []string) {
-	for id, at := range s.ended {
-		if !at.After(by) {
-			ids = append(ids, id)
-			delete(s.ended, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
+func (s *Sessions) Ended(by time.Time) (ids []string) { return takeUntil(s.ended, by) }
 
 // Recheck makes Ended return a token again, unless it has a session by then.
 func (s *Sessions) Recheck(id string, ended time.Time) {
@@ -195,11 +186,14 @@ func (s *Sessions) Await(id string, now time.Time) {
 
 // Missing returns and drops the tokens whose first session has been expected since a time or longer. The result is only
 // useful while all agents report.
-func (s *Sessions) Missing(since time.Time) (ids []string) {
-	for id, at := range s.due {
-		if !at.After(since) {
+func (s *Sessions) Missing(since time.Time) (ids []string) { return takeUntil(s.due, since) }
+
+// takeUntil removes the ids whose time is at or before last, and returns them in order.
+func takeUntil(times map[string]time.Time, last time.Time) (ids []string) {
+	for id, at := range times {
+		if !at.After(last) {
 			ids = append(ids, id)
-			delete(s.due, id)
+			delete(times, id)
 		}
 	}
 	slices.Sort(ids)
