@@ -53,11 +53,7 @@ func tidy(ctx context.Context, tx *sql.Tx, t Token, ticket string) error {
 		t.Stream, ticket, toMs(t.Issued.Add(maxAhead))); err != nil {
 		return err
 	}
-	r, err := tx.ExecContext(ctx, `UPDATE seats SET counted = 1 WHERE stream = $1 AND counted = 0`, t.Stream)
-	if err != nil {
-		return err
-	}
-	n, err := r.RowsAffected()
+	n, err := affected(tx.ExecContext(ctx, `UPDATE seats SET counted = 1 WHERE stream = $1 AND counted = 0`, t.Stream))
 	if err != nil || n == 0 {
 		return err
 	}

@@ -31,13 +31,9 @@ func (s *Store) AddSigningKey(ctx context.Context, k SigningKey, minAge, overlap
 		if err := bump(ctx, tx, scopeRevision, k.Created); err != nil { // first, because it locks the row
 			return err
 		}
-		r, err := tx.ExecContext(ctx, `INSERT INTO signing_keys (kid, jwk, created_ms) SELECT CAST($1 AS TEXT), CAST($2 AS TEXT), CAST($3 AS BIGINT)
+		n, err := affected(tx.ExecContext(ctx, `INSERT INTO signing_keys (kid, jwk, created_ms) SELECT CAST($1 AS TEXT), CAST($2 AS TEXT), CAST($3 AS BIGINT)
 			WHERE NOT EXISTS (SELECT 1 FROM signing_keys WHERE created_ms > $4 AND created_ms <= $5)`,
-			k.ID, k.JWK, toMs(k.Created), toMs(k.Created.Add(-minAge)), toMs(k.Created.Add(maxAhead)))
-		if err != nil {
-			return err
-		}
-		n, err := r.RowsAffected()
+			k.ID, k.JWK, toMs(k.Created), toMs(k.Created.Add(-minAge)), toMs(k.Created.Add(maxAhead))))
 		if err != nil {
 			return err
 		}

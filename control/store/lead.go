@@ -78,14 +78,10 @@ func (s *Store) askLead(ctx context.Context, me string) {
 	ctx, cancel := context.WithTimeout(ctx, leadPeriod)
 	defer cancel()
 	began := time.Now()
-	r, err := s.write.ExecContext(ctx, `INSERT INTO notes AS n (name, value, at_ms)
+	holds, err := affected(s.write.ExecContext(ctx, `INSERT INTO notes AS n (name, value, at_ms)
 		VALUES ('leader', $1, CAST(EXTRACT(EPOCH FROM clock_timestamp()) * 1000 AS BIGINT))
 		ON CONFLICT (name) DO UPDATE SET value = excluded.value, at_ms = excluded.at_ms
-		WHERE n.value = excluded.value OR ABS(excluded.at_ms - n.at_ms) >= $2`, me, lease.Milliseconds())
-	var holds int64
-	if err == nil {
-		holds, err = r.RowsAffected()
-	}
+		WHERE n.value = excluded.value OR ABS(excluded.at_ms - n.at_ms) >= $2`, me, lease.Milliseconds()))
 	s.lead.mu.Lock()
 	defer s.lead.mu.Unlock()
 	s.lead.take(began, time.Now(), holds > 0, err)

@@ -72,11 +72,7 @@ func (s *Store) writeBatch(ctx context.Context, b *seenBatch) {
 		}
 		defer update.Close()
 		for _, w := range s.seen.seal(b) {
-			r, err := update.ExecContext(ctx, w.seen, w.stream, w.ticket, slowMs)
-			if err != nil {
-				return err
-			}
-			n, err := r.RowsAffected()
+			n, err := affected(update.ExecContext(ctx, w.seen, w.stream, w.ticket, slowMs))
 			if err != nil {
 				return err
 			}

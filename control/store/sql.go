@@ -229,12 +229,17 @@ func text(scan func(...any) error) (s string, err error) {
 	return s, err
 }
 
+// affected returns the number of rows that a statement changed.
+func affected(r sql.Result, err error) (int64, error) {
+	if err != nil {
+		return 0, err
+	}
+	return r.RowsAffected()
+}
+
 // changed returns ErrNotFound if a statement changed no row.
 func changed(r sql.Result, err error) error {
-	if err != nil {
-		return err
-	}
-	if n, err := r.RowsAffected(); err != nil || n > 0 {
+	if n, err := affected(r, err); err != nil || n > 0 {
 		return err
 	}
 	return ErrNotFound

@@ -168,11 +168,8 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 				return err
 			}
 		}
-		r, err := tx.ExecContext(ctx, `DELETE FROM closed WHERE expires_ms <= $1`, toMs(now))
-		if err != nil {
-			return err
-		}
-		if n, err := r.RowsAffected(); err != nil || n == 0 {
+		n, err := affected(tx.ExecContext(ctx, `DELETE FROM closed WHERE expires_ms <= $1`, toMs(now)))
+		if err != nil || n == 0 {
 			return err
 		}
 		return bump(ctx, tx, scopeRevision, now)

@@ -36,12 +36,8 @@ func (s *Store) AddUsage(ctx context.Context, records []Usage) (added int, err e
 		defer insert.Close()
 		added = 0
 		for _, u := range records {
-			r, err := insert.ExecContext(ctx, u.ID, u.Node, u.Scope, toMs(u.Ended), u.Duration.Milliseconds(), u.TokenID, u.Subject,
-				u.Kind, u.Transport, u.SentBytes, u.ReceivedBytes, u.Reason)
-			if err != nil {
-				return err
-			}
-			n, err := r.RowsAffected()
+			n, err := affected(insert.ExecContext(ctx, u.ID, u.Node, u.Scope, toMs(u.Ended), u.Duration.Milliseconds(), u.TokenID, u.Subject,
+				u.Kind, u.Transport, u.SentBytes, u.ReceivedBytes, u.Reason))
 			if err != nil {
 				return err
 			}
