@@ -3,6 +3,8 @@ package control
 import (
 	"context"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // reachTime bounds an attempt to connect to the webhook.
@@ -12,15 +14,8 @@ const reachTime = 3 * time.Second
 // and reaches neither PostgreSQL nor the operator's webhook is cut off: it stops judging relays, or it would raise
 // alerts for all of them.
 func (s *Server) noticeIsolation(ctx context.Context) error {
-	tick := time.NewTicker(boardPeriod)
-	defer tick.Stop()
 	reported, reached := false, false // reached: since the last sign of an agent or the store
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
+	for range timing.Ticks(ctx, boardPeriod) {
 		read := s.storeCache.lastRead()
 		if !s.store.Many() { // a local file is readable without a network
 			read = time.Time{}
@@ -40,6 +35,7 @@ func (s *Server) noticeIsolation(ctx context.Context) error {
 			}
 		}
 	}
+	return context.Cause(ctx)
 }
 
 func (s *Server) reachesWebhook(ctx context.Context) bool {

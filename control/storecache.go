@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // refreshPeriod is the interval at which changes by other instances are noticed.
@@ -77,14 +78,7 @@ func (s *storeCache) load(ctx context.Context) error {
 
 // run polls for changes made by other instances.
 func (s *storeCache) run(ctx context.Context) error {
-	tick := time.NewTicker(refreshPeriod)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
+	for range timing.Ticks(ctx, refreshPeriod) {
 		err := s.poll(ctx)
 		if ctx.Err() != nil {
 			continue
@@ -104,6 +98,7 @@ func (s *storeCache) run(ctx context.Context) error {
 			s.log.Info("the store works again")
 		}
 	}
+	return context.Cause(ctx)
 }
 
 func (s *storeCache) poll(ctx context.Context) error {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // Intervals at which seats are checked and expired rows are deleted.
@@ -19,44 +20,38 @@ const noShow = time.Minute
 
 // sweep ends seats and deletes expired rows until ctx ends.
 func (s *Server) sweep(ctx context.Context) error {
-	tick := time.NewTicker(sweepPeriod)
-	defer tick.Stop()
 	var clock clockJumps
 	began := time.Now()
 	var pruned time.Time
 	troubled := began // after an outage, waiting viewers keep their places as long as after a response
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case now := <-tick.C:
-			passed := now.Sub(began)
-			if by := clock.observe(now.Round(0).Sub(began.Round(0)), passed); by != 0 { // Round(0) strips the monotonic reading
-				s.log.Warn("the clock of this machine was set", "dur", by.Round(time.Second))
-			}
-			if !s.storeCache.ready.Load() || !clock.settled(passed) {
-				continue
-			}
-			if s.board.wasFrozen(now) {
-				troubled = now
-				continue
-			}
-			if !s.storeCache.stable(now) {
-				troubled = now
-			}
-			if err := s.endSeats(ctx, now); err != nil {
-				troubled = now
-				s.log.Debug("seats not checked", "err", err)
-			}
-			if now.Sub(pruned) < prunePeriod || now.Sub(troubled) < store.Doze {
-				continue
-			}
-			pruned = now
-			if err := s.prune(ctx, now); err != nil {
-				s.log.Debug("store not pruned", "err", err)
-			}
+	for now := range timing.Ticks(ctx, sweepPeriod) {
+		passed := now.Sub(began)
+		if by := clock.observe(now.Round(0).Sub(began.Round(0)), passed); by != 0 { // Round(0) strips the monotonic reading
+			s.log.Warn("the clock of this machine was set", "dur", by.Round(time.Second))
+		}
+		if !s.storeCache.ready.Load() || !clock.settled(passed) {
+			continue
+		}
+		if s.board.wasFrozen(now) {
+			troubled = now
+			continue
+		}
+		if !s.storeCache.stable(now) {
+			troubled = now
+		}
+		if err := s.endSeats(ctx, now); err != nil {
+			troubled = now
+			s.log.Debug("seats not checked", "err", err)
+		}
+		if now.Sub(pruned) < prunePeriod || now.Sub(troubled) < store.Doze {
+			continue
+		}
+		pruned = now
+		if err := s.prune(ctx, now); err != nil {
+			s.log.Debug("store not pruned", "err", err)
 		}
 	}
+	return context.Cause(ctx)
 }
 
 func (s *Server) endSeats(ctx context.Context, now time.Time) error {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // beater sends the heartbeats for one API, with a goroutine and a connection of its own.
@@ -42,8 +43,8 @@ func (b *beater) run(ctx context.Context) error {
 		} else {
 			failures = 0
 		}
-		if !pause(ctx.Done(), wait) {
-			return context.Cause(ctx)
+		if err := timing.Sleep(ctx, wait); err != nil {
+			return err
 		}
 	}
 }

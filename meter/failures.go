@@ -41,15 +41,3 @@ const longestWait = 10 * time.Second
 func retryAfter(failures int) time.Duration {
 	return backoff.Jitter(backoff.After(failures, period/2, longestWait))
 }
-
-// pause waits for d; false = done was closed first.
-func pause(done <-chan struct{}, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-done:
-		return false
-	}
-}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -119,7 +120,7 @@ const sampling = 500 * time.Millisecond
 // observe makes an observation from two readings.
 func (m *Meter) observe(ctx context.Context) {
 	m.watch.look(ctx)
-	pause(ctx.Done(), sampling)
+	timing.Sleep(ctx, sampling)
 	o := m.watch.look(ctx)
 	m.watch.newest.Store(&o)
 	close(m.watch.seen)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -47,7 +48,7 @@ func (r *reporter) run(ctx context.Context) error {
 		} else {
 			r.failed = 0
 		}
-		if !more && !pause(ctx.Done(), wait) {
+		if !more && timing.Sleep(ctx, wait) != nil {
 			return context.Cause(ctx)
 		}
 	}

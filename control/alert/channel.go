@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // MaxQueue limits the alerts waiting for delivery. Beyond it the least important one is dropped.
@@ -359,10 +360,8 @@ func (c *Channel) deliver(ctx context.Context, m *message) error {
 		if refused == nil && time.Since(began) >= yieldAfter && c.yield(time.Now()) {
 			continue
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := timing.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -119,10 +120,8 @@ func (p *fetchReply) begin(ctx context.Context, ready func() error) (err error) 
 		if p.stream, err = p.s.peer.Conn.OpenUniStream(); !errors.Is(err, core.ErrNoCredit) {
 			break
 		}
-		select {
-		case <-time.After(creditWait):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := timing.Sleep(ctx, creditWait); err != nil {
+			return err
 		}
 	}
 	if err != nil {
