@@ -23,29 +23,18 @@ var bare = []wire.Version{wire.V02, wire.V01, wire.V00, wire.Legacy}
 
 // acceptable returns the sub-protocols that a server accepts, best first. The MoQ version matters
 // more than the framing, and qmux-02 is never used with an ALPN.
-func acceptable(alpns []string) []string {
-	return subprotocols(alpns, func(alpn string) []wire.Version {
-		if onlyV01(alpn) {
-			return []wire.Version{wire.V01}
-		}
-		return []wire.Version{wire.V01, wire.V00}
-	})
-}
+func acceptable(alpns []string) []string { return subprotocols(alpns, wire.V01, wire.V00) }
 
 // offered returns the sub-protocols that a client offers, best first.
-func offered(alpns []string) []string {
-	return subprotocols(alpns, func(alpn string) []wire.Version {
-		if onlyV01(alpn) {
-			return []wire.Version{wire.V01}
-		}
-		return []wire.Version{wire.V02, wire.V01, wire.V00}
-	})
-}
+func offered(alpns []string) []string { return subprotocols(alpns, wire.V02, wire.V01, wire.V00) }
 
-func subprotocols(alpns []string, framings func(alpn string) []wire.Version) (names []string) {
+// subprotocols pairs each ALPN with those of the framings that it allows. The bare ones follow.
+func subprotocols(alpns []string, framings ...wire.Version) (names []string) {
 	for _, alpn := range alpns {
-		for _, v := range framings(alpn) {
-			names = append(names, v.String()+"."+alpn)
+		for _, v := range framings {
+			if v == wire.V01 || !onlyV01(alpn) {
+				names = append(names, v.String()+"."+alpn)
+			}
 		}
 	}
 	for _, v := range bare {
