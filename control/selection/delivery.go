@@ -1,6 +1,9 @@
 package selection
 
-import "time"
+import (
+	"maps"
+	"time"
+)
 
 // A viewer's report counts only if the relay's agent reports the same session within Witness.
 const Witness = 10 * time.Minute
@@ -29,11 +32,7 @@ type deliveries struct {
 func (d *deliveries) get(now time.Time, s session) *delivery {
 	if now.Sub(d.swept) >= time.Minute {
 		d.swept = now
-		for s, one := range d.all {
-			if now.Sub(one.first) >= Witness {
-				delete(d.all, s)
-			}
-		}
+		maps.DeleteFunc(d.all, func(_ session, one *delivery) bool { return now.Sub(one.first) >= Witness })
 	}
 	one := d.all[s]
 	if one == nil {

@@ -2,6 +2,7 @@ package selection
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 )
@@ -50,16 +51,8 @@ func (m *Measurements) Checks(now time.Time, regions []Region) (due []Check) {
 
 // prune drops edges that have left the fleet.
 func (m *Measurements) prune(known map[string]bool) {
-	for edge := range m.health {
-		if !known[edge] {
-			delete(m.health, edge)
-		}
-	}
-	for edge := range m.tries {
-		if !known[edge] {
-			delete(m.tries, edge)
-		}
-	}
+	maps.DeleteFunc(m.health, func(edge string, _ *check) bool { return !known[edge] })
+	maps.DeleteFunc(m.tries, func(edge string, _ *try) bool { return !known[edge] })
 }
 
 // Checked records the result of a check.
