@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -184,10 +185,7 @@ func (l *link) take(ctx context.Context, ev event) {
 }
 
 func (l *link) cameUp(a *attempt, up cameUp) {
-	a.session, a.setup, a.id = up.session, up.setup, up.setup.Hop
-	if a.id == 0 {
-		a.id = a.entry.ID
-	}
+	a.session, a.setup, a.id = up.session, up.setup, cmp.Or(up.setup.Hop, a.entry.ID)
 	if a.refused = l.c.checkHopID(string(a.entry.Key), a.id); a.refused != nil {
 		a.cancel(&session.CloseError{Code: session.CodeInternal, Reason: a.refused.Error()})
 		return

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -117,11 +118,9 @@ func (s *Server) register(api huma.API) {
 // add registers a handler. Each call may use the store for storeTime.
 func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context, *I) (*O, error)) {
 	op := huma.Operation{
-		Method: c.method, Path: c.path, OperationID: c.name, Summary: c.summary, DefaultStatus: c.status, MaxBodyBytes: c.body,
-		Middlewares: huma.Middlewares{s.metrics.measure, s.admit(c)},
-	}
-	if op.MaxBodyBytes == 0 {
-		op.MaxBodyBytes = smallBody
+		Method: c.method, Path: c.path, OperationID: c.name, Summary: c.summary, DefaultStatus: c.status,
+		MaxBodyBytes: cmp.Or(c.body, smallBody),
+		Middlewares:  huma.Middlewares{s.metrics.measure, s.admit(c)},
 	}
 	switch c.who {
 	case everybody, probes:

@@ -1,6 +1,7 @@
 package meter
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -42,9 +43,7 @@ func Default() Config { return Config{Logging: logging.Default} }
 
 // WithDefaults sets defaults that depend on other settings.
 func (c Config) WithDefaults() Config {
-	if c.RelayID == "" {
-		c.RelayID = c.Node
-	}
+	c.RelayID = cmp.Or(c.RelayID, c.Node)
 	if c.OffsetFile == "" && c.Log != "" {
 		c.OffsetFile = c.Log + ".offset"
 	}

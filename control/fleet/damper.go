@@ -1,6 +1,9 @@
 package fleet
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Quiet is the time after an alert during which further changes of the same node, region or scope are combined into one
 // alert. A first loss within that time is reported immediately.
@@ -40,12 +43,7 @@ func (b *damper) next(is NodeStatus, relay bool) (AlertType, NodeStatus) {
 	return RelayAdmitting, Up
 }
 
-func (b *damper) state() NodeStatus {
-	if b.reported == "" {
-		return Up
-	}
-	return b.reported
-}
+func (b *damper) state() NodeStatus { return cmp.Or(b.reported, Up) }
 
 // add takes an alert and reports whether it is sent now.
 func (b *damper) add(now time.Time, a Alert) (Alert, bool) {

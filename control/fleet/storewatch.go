@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -43,10 +44,7 @@ func (w *StoreWatch) Look(now time.Time, reason string) (a Alert, due bool) {
 	if reason != "" {
 		is = StoreDown
 	}
-	known := w.last.Type
-	if known == "" {
-		known = StoreUp
-	}
+	known := cmp.Or(w.last.Type, StoreUp)
 	if is == known || now.Sub(w.since) < StoreGrace || !w.sent.IsZero() && !passed(now, w.sent) {
 		return a, false
 	}

@@ -16,6 +16,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -86,19 +87,11 @@ func (c Config) withDefaults() Config {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	if c.Limits.Announcements == 0 {
-		c.Limits.Announcements = 1_000_000
-	}
+	c.Limits.Announcements = cmp.Or(c.Limits.Announcements, 1_000_000)
 	c.Limits.Patient = c.Limits.Patient || c.Limits.OpenGroups == 0
-	if c.Initial == 0 {
-		c.Initial = time.Second
-	}
-	if c.Multiplier == 0 {
-		c.Multiplier = 2
-	}
-	if c.Max == 0 {
-		c.Max = 5 * time.Second
-	}
+	c.Initial = cmp.Or(c.Initial, time.Second)
+	c.Multiplier = cmp.Or(c.Multiplier, 2)
+	c.Max = cmp.Or(c.Max, 5*time.Second)
 	c.Dial.ALPNs = c.Versions.ALPNs()
 	return c
 }

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"errors"
 	"iter"
 	"slices"
@@ -51,9 +52,7 @@ type Table struct {
 
 // New returns an empty table.
 func New(cfg Config) *Table {
-	if cfg.MaxHops == 0 {
-		cfg.MaxHops = maxHops
-	}
+	cfg.MaxHops = cmp.Or(cfg.MaxHops, maxHops)
 	return &Table{cfg: cfg, links: make(map[Peer]*link), names: make(map[string]*entry), chains: make(chains), relays: make(relayIDs)}
 }
 

@@ -3,6 +3,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -92,18 +93,10 @@ func (c DialConfig) withDefaults() DialConfig {
 	if c.QUIC == nil {
 		c.QUIC = DefaultQUIC()
 	}
-	if c.Timeout == 0 {
-		c.Timeout = 30 * time.Second
-	}
-	if c.Race == 0 {
-		c.Race = 250 * time.Millisecond
-	}
-	if c.ResolutionDelay == 0 {
-		c.ResolutionDelay = 50 * time.Millisecond
-	}
-	if c.WebSocketDelay == 0 {
-		c.WebSocketDelay = 200 * time.Millisecond
-	}
+	c.Timeout = cmp.Or(c.Timeout, 30*time.Second)
+	c.Race = cmp.Or(c.Race, 250*time.Millisecond)
+	c.ResolutionDelay = cmp.Or(c.ResolutionDelay, 50*time.Millisecond)
+	c.WebSocketDelay = cmp.Or(c.WebSocketDelay, 200*time.Millisecond)
 	if c.Listen == nil {
 		c.Listen = func(network string) (net.PacketConn, error) { return net.ListenPacket(network, ":0") }
 	}
@@ -261,9 +254,7 @@ func dialAddr(ctx context.Context, u *url.URL, addr *net.UDPAddr, cfg DialConfig
 		return nil, err
 	}
 	tlsConf := cfg.TLS.Clone()
-	if tlsConf.ServerName == "" {
-		tlsConf.ServerName = u.Hostname()
-	}
+	tlsConf.ServerName = cmp.Or(tlsConf.ServerName, u.Hostname())
 	tlsConf.NextProtos = cfg.ALPNs
 	if u.Scheme == "https" {
 		tlsConf.NextProtos = []string{http3.NextProtoH3}

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -103,12 +104,8 @@ func Listen(pc net.PacketConn, cfg ListenConfig) (*Listener, error) {
 	if cfg.QUIC == nil {
 		cfg.QUIC = DefaultQUIC()
 	}
-	if cfg.Handshake == 0 {
-		cfg.Handshake = 10 * time.Second
-	}
-	if cfg.MaxHandshakes == 0 {
-		cfg.MaxHandshakes = usualHandshakes
-	}
+	cfg.Handshake = cmp.Or(cfg.Handshake, 10*time.Second)
+	cfg.MaxHandshakes = cmp.Or(cfg.MaxHandshakes, usualHandshakes)
 	arrivals := &arrivals{cfg: &cfg}
 	l := &Listener{cfg: cfg, pc: pc, out: make(chan *Incoming), errs: make(chan error, acceptors), tr: &quic.Transport{
 		Conn: pc, StatelessResetKey: cfg.ResetKey, VerifySourceAddress: arrivals.unproven, ConnContext: arrivals.begin,

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -14,10 +15,7 @@ type lookup func(ctx context.Context, network, host string) ([]netip.Addr, error
 
 // resolve returns the addresses of the URL's host in the order in which to try them.
 func resolve(ctx context.Context, u *url.URL, delay time.Duration) ([]*net.UDPAddr, error) {
-	port := u.Port()
-	if port == "" {
-		port = "443"
-	}
+	port := cmp.Or(u.Port(), "443")
 	n, err := net.DefaultResolver.LookupPort(ctx, "udp", port)
 	if err != nil {
 		return nil, err

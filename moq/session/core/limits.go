@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -55,19 +56,15 @@ var DefaultLimits = Limits{
 // WithDefaults replaces zero fields by those of DefaultLimits.
 func (l Limits) WithDefaults() Limits {
 	d := DefaultLimits
-	for _, f := range []struct{ v, def *int }{
-		{&l.Subscriptions, &d.Subscriptions}, {&l.Requests, &d.Requests},
-		{&l.Opening, &d.Opening}, {&l.AnnounceRequests, &d.AnnounceRequests},
-		{&l.Announcements, &d.Announcements}, {&l.OpenGroups, &d.OpenGroups},
-		{&l.QueueBytes, &d.QueueBytes}, {&l.MaxHops, &d.MaxHops},
-	} {
-		if *f.v == 0 {
-			*f.v = *f.def
-		}
-	}
-	if l.Request == 0 {
-		l.Request = d.Request
-	}
+	l.Subscriptions = cmp.Or(l.Subscriptions, d.Subscriptions)
+	l.Requests = cmp.Or(l.Requests, d.Requests)
+	l.Opening = cmp.Or(l.Opening, d.Opening)
+	l.AnnounceRequests = cmp.Or(l.AnnounceRequests, d.AnnounceRequests)
+	l.Announcements = cmp.Or(l.Announcements, d.Announcements)
+	l.OpenGroups = cmp.Or(l.OpenGroups, d.OpenGroups)
+	l.QueueBytes = cmp.Or(l.QueueBytes, d.QueueBytes)
+	l.MaxHops = cmp.Or(l.MaxHops, d.MaxHops)
+	l.Request = cmp.Or(l.Request, d.Request)
 	return l
 }
 
