@@ -188,8 +188,7 @@ func (s *Server) viewer(key string) (c caller, err error) {
 		return c, errNotReady
 	}
 	claims, scope, err := t.file.Verify(time.Now(), key)
-	var refused *token.Error
-	if errors.As(err, &refused) && refused.Code == token.Closed {
+	if refused, ok := errors.AsType[*token.Error](err); ok && refused.Code == token.Closed {
 		return c, store.ErrEnded
 	}
 	if err != nil || claims.ID == "" || len(claims.Publish) > 0 { // it is a publisher's token

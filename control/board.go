@@ -83,8 +83,7 @@ func (s *Server) openFleet(ctx context.Context) error {
 		return fmt.Errorf("fleet: %w", err)
 	}
 	if err := file.Load(ctx); err != nil {
-		var problems fleet.Problems
-		if errors.As(err, &problems) {
+		if problems, ok := errors.AsType[fleet.Problems](err); ok {
 			return problems.In(s.cfg.FleetFile)
 		}
 		return fmt.Errorf("fleet: %w", err)

@@ -71,8 +71,7 @@ func retryAfter(value string, now time.Time) time.Duration {
 
 // scrub removes the webhook's URL and all its parts from an error.
 func (c *Channel) scrub(err error) error {
-	var outer *url.Error
-	if errors.As(err, &outer) {
+	if outer, ok := errors.AsType[*url.Error](err); ok {
 		err = outer.Err
 	}
 	text := err.Error()

@@ -163,12 +163,10 @@ func explain(what string, err error) error {
 
 // refused returns why the database could not write; nil = it is another error.
 func refused(err error) error {
-	var pg *pgconn.PgError
-	if errors.As(err, &pg) {
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return map[string]error{"53100": ErrFull, "58030": ErrDisk, "25006": ErrReadOnly}[pg.Code]
 	}
-	var lite *sqlite.Error
-	if errors.As(err, &lite) { // the low byte is the primary code
+	if lite, ok := errors.AsType[*sqlite.Error](err); ok { // the low byte is the primary code
 		return map[int]error{sqlite3.SQLITE_FULL: ErrFull, sqlite3.SQLITE_IOERR: ErrDisk, sqlite3.SQLITE_READONLY: ErrReadOnly}[lite.Code()&0xff]
 	}
 	return nil
@@ -176,8 +174,7 @@ func refused(err error) error {
 
 // hasCode compares a database error with a code of PostgreSQL and codes of SQLite.
 func hasCode(err error, code string, lites ...int) bool {
-	var pg *pgconn.PgError
-	if errors.As(err, &pg) {
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return pg.Code == code
 	}
 	var lite *sqlite.Error
@@ -187,8 +184,7 @@ func hasCode(err error, code string, lites ...int) bool {
 // Unreachable reports whether err means that the database is down, starting, stopping or a standby, as opposed to
 // refusing a request. A connection that breaks during a call counts as down.
 func Unreachable(err error) bool {
-	var pg *pgconn.PgError
-	if errors.As(err, &pg) { // standby, transaction timeouts, connection errors, operator intervention, lack of resources
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok { // standby, transaction timeouts, connection errors, operator intervention, lack of resources
 		return slices.Contains([]string{"25006", "25P03", "25P04"}, pg.Code) || slices.Contains([]string{"08", "57", "53"}, pg.Code[:min(2, len(pg.Code))])
 	}
 	var dial *pgconn.ConnectError

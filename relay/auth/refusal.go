@@ -58,12 +58,10 @@ func refuse(code, format string, args ...any) *Refusal {
 
 // refusal converts an error of any source.
 func refusal(err error) *Refusal {
-	var r *Refusal
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*Refusal](err); ok {
 		return r
 	}
-	var te *token.Error
-	if errors.As(err, &te) {
+	if te, ok := errors.AsType[*token.Error](err); ok {
 		return &Refusal{Status: http.StatusUnauthorized, Code: string(te.Code), Err: te.Err}
 	}
 	return refuse(CodeUpstream, "%w", err)

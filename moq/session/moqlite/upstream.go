@@ -45,8 +45,7 @@ func (s *Session) breakOff(w ingress.Breakable, err error) (cut bool) {
 // reset can arrive before the close that it belongs to. If no close follows, this wait lets a
 // withdrawal of the route arrive first.
 func (s *Session) lost(err error) bool {
-	var reset *core.StreamError
-	if errors.As(err, &reset) {
+	if reset, ok := errors.AsType[*core.StreamError](err); ok {
 		return reset.Code == core.StreamSessionClosed && peering.EndsSoon(s.peer.Conn.Context())
 	}
 	return s.peer.Conn.Context().Err() != nil || core.Ended(err) || errors.Is(err, moq.ErrClosed)

@@ -221,8 +221,7 @@ func (c *Conn) finishLocked(cause error, last *wire.Close) {
 
 // connEnd translates the reason why a connection ended.
 func connEnd(cause error) error {
-	var closed *core.CloseError
-	if errors.As(cause, &closed) {
+	if closed, ok := errors.AsType[*core.CloseError](cause); ok {
 		return closed
 	}
 	return &core.LostError{Idle: errors.Is(cause, ErrIdle), Err: cause}

@@ -91,8 +91,7 @@ func ScopeOf(g auth.Grant) string {
 
 // ReasonOf names the cause of an end. A reason that the peer wrote is left out: it is free text.
 func ReasonOf(cause error) string {
-	var closed *session.CloseError
-	if errors.As(cause, &closed) && !closed.Remote && closed.Reason != "" {
+	if closed, ok := errors.AsType[*session.CloseError](cause); ok && !closed.Remote && closed.Reason != "" {
 		return closed.Reason
 	}
 	return session.EndNames[session.EndOf(cause)]

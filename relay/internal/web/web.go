@@ -150,8 +150,7 @@ func (r *Relay) authorise(w http.ResponseWriter, req *http.Request, path, transp
 		return g, true
 	}
 	status, code := http.StatusInternalServerError, "error"
-	var refusal *auth.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*auth.Refusal](err); ok {
 		status, code = refusal.Status, refusal.Code
 		r.Sessions.Refusals.Log(r.Log, "request refused", refusal)
 	}
