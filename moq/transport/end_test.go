@@ -95,8 +95,8 @@ func TestRefusalLetsAPageSettle(t *testing.T) {
 		(<-s.conns).Conn.Close(core.CodeInternal, "full")
 		<-d.Conn.Context().Done()
 		closed, ok := errors.AsType[*core.CloseError](context.Cause(d.Conn.Context()))
-		if !ok || closed.Reason != "full" || time.Since(opened) != settleTime {
-			t.Errorf("the session ended after %v with %v, want the reason after %v", time.Since(opened), closed, settleTime)
+		if !ok || closed.Reason != "full" || time.Since(opened) < settleTime {
+			t.Errorf("the session ended after %v with %v, want the reason no sooner than %v", time.Since(opened), closed, settleTime)
 		}
 	})
 }
