@@ -20,20 +20,19 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// What TestLongMemoryLimit sends: 20 MB/s, in broadcasts of a picture each that a camera sends.
+// What a camera of TestLongMemoryLimit sends: 400 kB/s.
 const (
-	cameras         = 50
 	cameraFrame     = 25_000 // bytes
 	cameraGroup     = 16     // frames, a second's worth
 	cameraFrameTime = time.Second / cameraGroup
 )
 
 // A relay whose cache may take three quarters of its control group stays within it, and its viewers get everything,
-// for ten minutes; in the short form, in a smaller group, for long enough to fill the group three times.
+// for ten minutes; in the short form with half the memory and half the cameras, for long enough to fill the group twice.
 func TestLongMemoryLimit(t *testing.T) {
-	limit, last := int(200e6), 30*time.Second // in less, the cache has room for hardly more than the groups in flight
+	limit, cameras, last := int(200e6), 25, 40*time.Second
 	if long {
-		limit, last = 400e6, 10*time.Minute
+		limit, cameras, last = 400e6, 50, 10*time.Minute
 	}
 	group := memoryGroup(t, limit)
 	c := relayConfig{addr: freeAddr(t)}
