@@ -4,6 +4,8 @@ GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 BUILD    := -trimpath -buildvcs=auto -ldflags '-s -w -X github.com/moqmesh/moqmesh/internal/build.version=$(VERSION)'
 UNITS     = $(shell $(GO) list ./... | grep -v /interop)
+# The packages that are left out here start no goroutines, and their tests compute for long.
+RACING    = $(filter-out %/bbr %/moq/route %/token,$(UNITS))
 FUZZTIME ?= 20s
 PLAYTIME ?= 2h
 # QUIET= widens the bounds of "make play", for a machine that does other work too.
@@ -40,14 +42,14 @@ demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0
 test: $(QUIC) ## everything; what this machine lacks is skipped with a line
 	$(GO) vet ./...
 	$(GO) test -timeout 20m $(UNITS)
-	$(GO) test -timeout 30m -parallel 4 ./interop
+	$(GO) test -timeout 30m -parallel 4 $(if $(SKIP),-skip '^$(SKIP)$$') ./interop
 
 plain: ## tests of connections with quic-go as it is, which others build with
 	GOWORK=off $(GO) vet ./...
 	GOWORK=off $(GO) test ./moq/transport/... ./moq/client
 
 race: $(QUIC) ## with the race detector: all but the longest tests and those with other implementations
-	$(GO) test -race -short -timeout 20m $(UNITS)
+	$(GO) test -race -short -timeout 20m $(RACING)
 
 fuzz: $(QUIC) ## each fuzz target for FUZZTIME
 	.ci/fuzz $(FUZZTIME)
