@@ -48,7 +48,7 @@ plain: ## tests of connections with quic-go as it is, which others build with
 	GOWORK=off $(GO) vet ./...
 	GOWORK=off $(GO) test ./moq/transport/... ./moq/client
 
-race: $(QUIC) ## with the race detector: all but the longest tests and those with other implementations
+race: $(QUIC) ## with the race detector: all but the longest tests, pure computation and interop
 	$(GO) test -race -short -timeout 20m $(RACING)
 
 fuzz: $(QUIC) ## each fuzz target for FUZZTIME
@@ -64,8 +64,8 @@ cover: $(QUIC) ## statements covered by tests, by package; details in cover.out
 interop: $(QUIC) ## with other implementations, browsers and files; MOQ_PEERS names their folder
 	$(GO) test -count=1 -timeout 30m -parallel 4 ./interop
 
-long: $(QUIC) ## the proofs that take minutes, whole and with their exact bounds
-	MOQMESH_LONG=1 $(GO) test -count=1 -v -timeout 60m -run '^TestLong|^TestIngest$$|^TestFilmInOtherPlayers$$' ./interop
+long: $(QUIC) ## the proofs that take minutes, whole: TestLong… of interop
+	MOQMESH_LONG=1 $(GO) test -count=1 -v -timeout 60m -run '^TestLong' ./interop
 
 play: $(QUIC) ## a page that plays a live film for PLAYTIME: memory, latency, sound with the picture
 	MOQMESH_LONG=$(QUIET) MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -run '^TestLongPlay$$' ./interop
