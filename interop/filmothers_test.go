@@ -39,14 +39,9 @@ for (const [kind, { prototype }] of [["video", VideoDecoder], ["audio", AudioDec
 true`
 
 // expectComplete demands that each page decodes 95 % of the video and the audio of 10 s of encodedFilm, without an error in its
-// console. The first second, in which players catch up, does not count. Players skip what a busy machine makes late, so
-// 80 % do unless it is "make long".
+// console. The first second, in which players catch up, does not count.
 func expectComplete(t *testing.T, pages map[string]page) {
 	t.Helper()
-	least := 0.8
-	if long {
-		least = 0.95
-	}
 	for _, p := range pages {
 		p.evaluate(t, tapDecoders, nil)
 	}
@@ -57,7 +52,7 @@ func expectComplete(t *testing.T, pages map[string]page) {
 			var n float64
 			p.evaluate(t, fmt.Sprintf("new Set(%s.filter((at) => Math.abs(at - %[1]s[0] - 6) < 5)).size", times), &n)
 			t.Logf("%s: %.0f %% of the %s", name, 10*n/rate, kind)
-			if n < least*10*rate {
+			if n < 0.95*10*rate {
 				t.Errorf("%s: too little %s", name, kind)
 			}
 		}
