@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestWHIPGetsACertificate: an ACME authority checks the name at the port of WHIP or at one that is opened for it, and
@@ -23,7 +24,7 @@ func TestWHIPGetsACertificate(t *testing.T) {
 	// A port that is taken on 127.0.0.2 is not given to outgoing connections, and can still be opened on 127.0.0.1.
 	reserved, err := net.Listen("tcp", "127.0.0.2:0")
 	if err != nil {
-		t.Skip("needs the loopback address 127.0.0.2:", err)
+		testtool.Missing(t, "the loopback address 127.0.0.2", "add it to the loopback interface: "+err.Error())
 	}
 	defer reserved.Close()
 	port := reserved.Addr().(*net.TCPAddr).Port
