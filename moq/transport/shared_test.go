@@ -66,6 +66,7 @@ func TestSharedData(t *testing.T) {
 			t.Errorf("%d pieces were shared, %d of them reported as sent", shared, sent)
 		}
 
+		p.line.Set(simlink.Line{Delay: 10 * time.Millisecond}) // a STOP_SENDING that is lost may come after the last byte has left
 		s, r = open()
 		stopped := make(chan bool, 1)
 		if !s.TryWriteShared(make([]byte, 300_000), func() { stopped <- true }) {
