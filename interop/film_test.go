@@ -107,6 +107,19 @@ func TestSoundAfterAGap(t *testing.T) {
 	}
 }
 
+// TestSoundAfterAStall: a page that stood still for a moment does not take its decoder for too slow ever after.
+func TestSoundAfterAStall(t *testing.T) {
+	p := startBrowser(t).open(t, "gap", nil)
+	p.wait(t, "!!window.stall", 30*time.Second, nil)
+	for _, ms := range []int{0, 500, 3000} {
+		var played float64
+		p.evaluate(t, fmt.Sprintf("window.stall(%d)", ms), &played)
+		if played != 1 {
+			t.Errorf("after a stall of %d ms, %.0f %% of the sound is played", ms, 100*played)
+		}
+	}
+}
+
 // record writes a film to a file and lets ffmpeg judge it.
 func record(t *testing.T, r *relay, name string) {
 	t.Helper()

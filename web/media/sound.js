@@ -95,13 +95,15 @@ export class Sound {
     this.#decode();
   }
 
-  /** Gives the decoder what is not over yet: where a page is slow, a gap is less bad than to fall behind. */
+  /** Gives the decoder what is not over yet: where a page is slow, a gap is less bad than to fall behind. An idle
+   * decoder is not judged by how long it took before: that may have been a stall, and only another packet can show it. */
   #decode() {
     const live = this.#live && this.#live.position + performance.now() - this.#live.at;
     while (this.#coded.length > 0 && this.#decoder?.state === "configured" && this.#decoder.decodeQueueSize < AHEAD) {
       const { pts, data } = this.#coded.shift();
-      if (live !== null && pts / 1000 < live + this.#stopwatch.takes - CLOSE) {
-        this.#ready(pts / 1000 - this.#stopwatch.takes); // so late would it be
+      const takes = this.#decoder.decodeQueueSize > 0 ? this.#stopwatch.takes : 0;
+      if (live !== null && pts / 1000 < live + takes - CLOSE) {
+        this.#ready(pts / 1000 - takes); // so late would it be
         continue;
       }
       this.#join(pts);
@@ -117,7 +119,10 @@ export class Sound {
     if (this.#run && this.#lasts !== null) {
       const due = this.#run.from + this.#run.packets * this.#lasts;
       this.#run = Math.abs(pts - due) > SEAM ? null : { from: due, packets: 0 };
-      if (!this.#run) this.#decoder.flush().catch(() => {});
+      if (!this.#run) {
+        this.#decoder.flush().catch(() => {});
+        this.#stopwatch.reset(); // a packet that the decoder has kept back would measure the gap
+      }
     }
     this.#run ??= { from: pts, packets: 0 };
     this.#run.packets++;

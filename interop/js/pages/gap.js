@@ -1,5 +1,7 @@
 // Decodes sound of which a part is missing, with the browser's own decoder. window.gap(before) gives the player so many
 // packets, leaves out a second and gives it the rest. It returns how many milliseconds too early the last one is placed.
+// window.stall(ms) has the page stand still while a packet is in the decoder, then gives it the others, each in good time. It
+// returns the share of them that is played.
 
 import { Sound } from "../../../web/media/sound.js";
 
@@ -32,4 +34,23 @@ window.gap = async (before) => {
 	const last = await all;
 	sound.close();
 	return packets.at(-1).pts / 1000 - last;
+};
+
+window.stall = async (ms) => {
+	const [first, ...rest] = await encode(), EARLY = 200;
+	let now = 0, ready = (_) => {}, played = 0;
+	performance.now = () => now;
+	const sound = new Sound(() => {}, (pts) => ready(pts));
+	const put = (packet) => new Promise((resolve) => { ready = resolve; sound.put(packet); });
+	await sound.begin({ codec: "opus", sampleRate: RATE, channels: 1 });
+	const decoded = put(first);
+	now += ms;
+	await decoded;
+	for (const packet of rest) {
+		now += PACKET / 1000;
+		sound.follow(packet.pts / 1000 - EARLY);
+		if (Math.abs((await put(packet)) - packet.pts / 1000) < 10) played++;
+	}
+	sound.close();
+	return played / rest.length;
 };
