@@ -22,7 +22,7 @@ const (
 
 // controllable is implemented by the connections of the quic-go that build/quic makes.
 type controllable interface {
-	SetCongestionControl(newController func(now time.Duration, packet int, rtt time.Duration) any)
+	SetCongestionControl(newController func(packet int, rtt time.Duration) any)
 	CongestionControl() any
 }
 
@@ -36,7 +36,7 @@ func DelayBased() bool {
 // control sets the congestion control of c.
 func control(c *quic.Conn, with Congestion) {
 	if c, ok := any(c).(controllable); ok && with == CongestionDelay {
-		c.SetCongestionControl(func(now time.Duration, packet int, rtt time.Duration) any { return bbr.New(now, packet, rtt) })
+		c.SetCongestionControl(func(packet int, rtt time.Duration) any { return bbr.New(0, packet, rtt) })
 	}
 }
 

@@ -24,7 +24,12 @@ import (
 // controller lets everything pass at once and counts.
 type controller struct{ made, sent, acked, asked atomic.Int64 }
 
-func (c *controller) Sent(time.Duration, int64, int)                      { c.sent.Add(1) }
+func (c *controller) Sent(now time.Duration, _ int64, _ int) {
+	if now >= 0 && now < time.Minute { // since it was made
+		c.sent.Add(1)
+	}
+}
+
 func (c *controller) Acked(time.Duration, int64, int, int, time.Duration) { c.acked.Add(1) }
 func (c *controller) Lost(int64)                                          {}
 func (c *controller) Marked(int)                                          {}
@@ -53,8 +58,8 @@ func main() {
 	udp := must(net.ListenPacket("udp", "127.0.0.1:0"))
 	conn := must(quic.Dial(ctx, udp, ln.Addr(), &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"test"}}, nil))
 	var c controller
-	conn.SetCongestionControl(func(now time.Duration, packet int, rtt time.Duration) any {
-		if now > 0 && packet >= 1200 && rtt > 0 {
+	conn.SetCongestionControl(func(packet int, rtt time.Duration) any {
+		if packet >= 1200 && rtt > 0 {
 			c.made.Add(1)
 		}
 		return &c

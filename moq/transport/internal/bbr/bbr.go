@@ -11,8 +11,8 @@
 //   - A queue that stays although it holds back is kept full by others, such as downloads with
 //     Reno or CUBIC. It then grows and yields as they do ([Compete]), until the queue is gone.
 //
-// The package knows no QUIC library. Times are since any fixed moment. A Sender serves one
-// path and one goroutine.
+// The package knows no QUIC library. Times are since any moment up to [New]. A Sender serves
+// one path and one goroutine.
 package bbr
 
 import "time"
