@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
@@ -43,6 +44,8 @@ type attempt struct {
 	leaving  bool      // the peer sent a GOAWAY
 	refused  error     // why we reject the peer
 	auto     peers.AutoPrice
+	probed   bool          // the peer has been asked for capacity
+	capacity atomic.Uint64 // of the path towards us in bit/s, as the peer reports it; 0 = unknown
 }
 
 // uptime returns how long the session has been up.

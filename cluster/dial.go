@@ -37,6 +37,8 @@ type Dialled struct {
 	Transport string // as named by [client.Client]; "" = unknown
 	Proto     string // protocol version
 	Remote    string // address of the peer; "" = unknown
+	// Prober asks the peer for the capacity of the link, for a measured cost; nil = it cannot be asked.
+	Prober session.Prober
 }
 
 // Session is the part of a session that links use. Its methods are safe for concurrent use.
@@ -66,7 +68,9 @@ func DialClient(base client.Config) Dial {
 		if err != nil {
 			return Dialled{}, err
 		}
-		return Dialled{Session: clientSession{c}, Transport: c.Transport, Proto: c.Protocol(), Remote: c.Conn().RemoteAddr().String()}, nil
+		d := Dialled{Session: clientSession{c}, Transport: c.Transport, Proto: c.Protocol(), Remote: c.Conn().RemoteAddr().String()}
+		d.Prober, _ = c.Engine.(session.Prober)
+		return d, nil
 	}
 }
 

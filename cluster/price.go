@@ -58,12 +58,31 @@ func (l *link) takeSample() {
 		return
 	}
 	l.measure.Reset(peers.AutoEvery)
+	l.probe(l.live)
 	s := l.live.session.Stats()
-	price, changed := l.live.auto.Take(time.Now(), peers.Sample{RTT: s.RTT, Sent: s.PacketsSent, Lost: s.PacketsLost})
+	price, changed := l.live.auto.Take(time.Now(), peers.Sample{
+		RTT: s.RTT, Sent: s.PacketsSent, Lost: s.PacketsLost,
+		Capacity: l.live.capacity.Load(), BytesReceived: s.BytesReceived, BytesSent: s.BytesSent,
+	})
 	if !changed {
 		return
 	}
 	l.measured = price
 	l.c.cfg.Log.Info("cluster link measured; cost changed", "peer", string(l.key), "cost", price)
 	l.setPrice()
+}
+
+// probe follows the peer's estimate of the capacity for the rest of the session. Ours is of no use: the cost is for
+// pulling, and only a sender learns what its direction carries.
+func (l *link) probe(a *attempt) {
+	prober := a.session.Prober
+	if a.probed || prober == nil {
+		return
+	}
+	a.probed = true
+	l.sessions.Go(func() {
+		err := prober.Probe(func(m lite.Probe) { a.capacity.Store(m.Bitrate) })
+		a.capacity.Store(0)
+		l.c.cfg.Log.Debug("cluster peer reports no capacity", "peer", string(l.key), "err", redact(err.Error(), a.entry.Token, a.token))
+	})
 }

@@ -54,6 +54,20 @@ func TestLinksAreBound(t *testing.T) {
 	}
 }
 
+// A link with a measured cost asks its peer for the capacity; one with a fixed cost does not.
+func TestMeasuredLinksProbe(t *testing.T) {
+	const probes = `moqmesh_relay_control_rx_bytes_total{class="probe",tier=""}`
+	fixed := start(t, dialling(hub(t)))
+	fixed.linked(t, 1)
+	h := hub(t)
+	measured := start(t, dialling(), func(c *conf.Relay) { c.Cluster.Connect = conf.Peers{{URL: h.url("moqt", "/?cost=auto")}} })
+	measured.linked(t, 1)
+	eventually(t, "a report of the peer", func() bool { return measured.metric(t, probes) != "0" })
+	if got := fixed.metric(t, probes); got != "0" {
+		t.Errorf("%s bytes of reports over a link with a fixed cost", got)
+	}
+}
+
 // linked waits until so many relays are connected.
 func (n *node) linked(t *testing.T, count int) {
 	t.Helper()

@@ -114,3 +114,44 @@ func TestAutoPriceOfARestlessLink(t *testing.T) {
 		t.Errorf("%d changes in ten hours, want at most 30", changes)
 	}
 }
+
+func TestAutoPriceOfAFullLink(t *testing.T) {
+	const mbit = 1_000_000
+	for _, tc := range []struct {
+		name                     string
+		capacity, received, sent uint64 // bit/s
+		want                     uint64
+	}{
+		{"no limit found", 20 * mbit, 10 * mbit, 0, 4},
+		{"room left", 10 * mbit, 8 * mbit, 0, 4},
+		{"full", 10 * mbit, 9 * mbit, 0, 54},
+		{"full both ways", 10 * mbit, 10 * mbit, 10 * mbit, 54},
+		{"the peer does not say", 0, 10 * mbit, 0, 4},
+		{"acknowledgements of what we send", mbit / 2, mbit, 50 * mbit, 4},
+		{"an estimate beyond all measure", math.MaxUint64, 10 * mbit, 0, 4},
+	} {
+		var a AutoPrice
+		price, _ := feed(&a, 0, 5*time.Minute, func(at time.Duration) Sample {
+			s := uint64(at / time.Second)
+			return Sample{RTT: ms(20), Capacity: tc.capacity, BytesReceived: s * tc.received / 8, BytesSent: s * tc.sent / 8}
+		})
+		if price != tc.want {
+			t.Errorf("%s: %d, want %d", tc.name, price, tc.want)
+		}
+	}
+}
+
+// Viewers who join get the current group at once, which fills any link for a moment.
+func TestAutoPriceIgnoresBursts(t *testing.T) {
+	var a AutoPrice
+	var received uint64
+	price, changed := feed(&a, 0, 10*time.Minute, func(at time.Duration) Sample {
+		if at%time.Minute == 20*time.Second {
+			received += 5_000_000
+		}
+		return Sample{RTT: ms(20), Capacity: 8_000_000, BytesReceived: received}
+	})
+	if price != 4 || changed != 0 {
+		t.Errorf("%d, changed at %v, want 4 all along", price, changed)
+	}
+}

@@ -57,6 +57,13 @@ type Engine interface {
 	SetLinkCost(cost lite.Optional)
 }
 
+// Prober is an [Engine] whose protocol lets it ask the peer about the path, as moq-lite does.
+type Prober interface {
+	// Probe passes on what the peer measures of the path towards us, until it stops reporting or
+	// the session ends, and returns why.
+	Probe(report func(lite.Probe)) error
+}
+
 // Open starts a session in the protocol that the ALPN names. If that is "moql" or empty, the SETUP
 // selects one of the offered versions. Open sets cfg.Version and cfg.Legacy. It closes conn if it
 // fails.

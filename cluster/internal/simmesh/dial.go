@@ -50,5 +50,6 @@ func (r *Relay) dial(ctx context.Context, req cluster.Request) (cluster.Dialled,
 		d.Conn.Close(session.CodeInternal, "")
 		return cluster.Dialled{}, fmt.Errorf("handshake: %w", err)
 	}
-	return cluster.Dialled{Session: dialled{s, session.Access{Origin: r.origin, Peer: true}}}, nil
+	prober, _ := s.(session.Prober)
+	return cluster.Dialled{Session: dialled{s, session.Access{Origin: r.origin, Peer: true}}, Prober: prober}, nil
 }

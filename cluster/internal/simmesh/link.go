@@ -101,6 +101,9 @@ func (l *Link) Price(cost uint64) {
 // Delay sets the latency of the link, until Mesh.Heal.
 func (l *Link) Delay(d time.Duration) { l.set(simlink.Line{Delay: d}) }
 
+// Narrow limits the link to a rate in bit/s, until Mesh.Heal.
+func (l *Link) Narrow(rate int) { l.set(simlink.Line{Delay: l.m.latency, Rate: rate / 8}) }
+
 // Renew replaces the session by a new one, as after a change of the peer's settings.
 func (l *Link) Renew() {
 	l.m.t.Helper()

@@ -41,6 +41,7 @@ type Publishing struct {
 	Anonymous bool   // it has no hop id
 	Cost      uint64 // price as a standby
 	Mute      bool   // it announces, but answers no requests
+	Rate      int    // bit/s, by padding its frames; 0 = a few bytes each
 }
 
 // silentSource never answers.
@@ -81,7 +82,7 @@ func (m *Mesh) PublishAs(at, path string, as Publishing) *Publisher {
 	p.announcement = p.origin.PublishAt(path, b, as.Cost)
 	ctx, cancel := context.WithCancel(context.Background())
 	var writing sync.WaitGroup
-	writing.Go(func() { p.write(ctx, w) })
+	writing.Go(func() { p.write(ctx, w, make([]byte, as.Rate/8/int(frames*time.Second/Every))) })
 	p.stop = func() { cancel(); writing.Wait() }
 	m.t.Cleanup(p.stop)
 	return p
@@ -99,7 +100,7 @@ func (p *Publisher) Reconnect(at string) {
 func (p *Publisher) ID() uint64 { return p.id }
 
 // write publishes until ctx ends, and then completes the current group.
-func (p *Publisher) write(ctx context.Context, w *moq.TrackWriter) {
+func (p *Publisher) write(ctx context.Context, w *moq.TrackWriter, padding []byte) {
 	for n := uint64(0); ctx.Err() == nil; n++ {
 		g, err := w.Group(n)
 		if err != nil {
@@ -110,7 +111,7 @@ func (p *Publisher) write(ctx context.Context, w *moq.TrackWriter) {
 		p.mu.Unlock()
 		for i := range frames {
 			at := uint64((time.Duration(n)*Every + time.Duration(i)*Every/frames).Milliseconds())
-			g.WriteFrame(moq.Frame{Timestamp: at, Payload: payload(p.id, n, i)})
+			g.WriteFrame(moq.Frame{Timestamp: at, Payload: append(payload(p.id, n, i), padding...)})
 			time.Sleep(Every / frames)
 		}
 		g.Close()

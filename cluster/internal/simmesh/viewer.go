@@ -126,7 +126,7 @@ func (v *Viewer) take(ctx context.Context, r moq.GroupReader) {
 		}
 		publisher, _, _ := bytes.Cut(f.Payload, []byte("/"))
 		id = groupID{number(publisher), r.Sequence()}
-		if !bytes.Equal(f.Payload, payload(id.publisher, id.sequence, n)) {
+		if !bytes.Equal(bytes.TrimRight(f.Payload, "\x00"), payload(id.publisher, id.sequence, n)) {
 			return
 		}
 		v.begin(id)

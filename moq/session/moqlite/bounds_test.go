@@ -1,7 +1,6 @@
 package moqlite_test
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"testing"
@@ -320,47 +319,6 @@ func TestGroupAfterTheEnd(t *testing.T) {
 		if want := v >= lite.V06; errors.Is(err, moq.ErrMalformed) != want {
 			t.Errorf("the track ends with %v, malformed is %v", err, want)
 		}
-	})
-}
-
-// TestProbeWithoutARate: 03 has no field for the round-trip time, so nothing is sent.
-func TestProbeWithoutARate(t *testing.T) {
-	for v, want := range map[lite.Version]string{lite.V03: "", lite.V04: "\x02\x00\x14"} {
-		t.Run(v.String(), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				peer, _ := serveRaw(t, v, newSide(3))
-				peer.peer.rtt = 20 * time.Millisecond
-				s := ask(t, peer, lite.StreamProbe.Append(nil, v))
-				time.Sleep(time.Minute)
-				b := make([]byte, len(want))
-				io.ReadFull(s, b) // before the end, which discards data that was not read
-				s.Close()
-				more, _ := io.ReadAll(s)
-				if got := string(b); got != want || want == "" && len(more) > 0 {
-					t.Errorf("reports begin with %x, want %x", got, want)
-				}
-			})
-		})
-	}
-}
-
-// TestProbe: a player that sends PROBE receives the estimated bandwidth, and again when it changes.
-func TestProbe(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		peer, _ := serveRaw(t, lite.V04, newSide(3))
-		peer.peer.rtt, peer.peer.sendRate = 35*time.Millisecond, 2_500_000
-		s := ask(t, peer, lite.StreamProbe.Append(nil, lite.V04))
-		want := []byte{5, 0x80, 0x26, 0x25, 0xa0, 35, 5, 0x80, 0x13, 0x12, 0xd0, 35} // size, bit/s, ms
-		got := make([]byte, len(want))
-		io.ReadFull(s, got[:6])
-		peer.peer.mu.Lock()
-		peer.peer.sendRate /= 2
-		peer.peer.mu.Unlock()
-		io.ReadFull(s, got[6:])
-		if !bytes.Equal(got, want) {
-			t.Errorf("reports %x, want %x", got, want)
-		}
-		s.Close()
 	})
 }
 

@@ -1,10 +1,14 @@
 package moqlite
 
 import (
+	"bufio"
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -12,6 +16,36 @@ const (
 	probeEvery   = 100 * time.Millisecond
 	probeRefresh = 10 * time.Second
 )
+
+// Probe asks the peer what it measures of the path towards us, and passes on each report until the
+// peer stops reporting or the session ends. It returns why: [errors.ErrUnsupported] before 03.
+func (s *Session) Probe(report func(lite.Probe)) error {
+	if !s.v.HasProbe() {
+		return errors.ErrUnsupported
+	}
+	stream, err := s.peer.Conn.OpenStream(s.peer.Conn.Context())
+	if err != nil {
+		return fmt.Errorf("open probe stream: %w", err)
+	}
+	defer stream.Stop(core.StreamCancelled)
+	defer stream.Reset(core.StreamCancelled)
+	stream.SetPriority(peering.ControlUrgency)
+	if err := s.send(stream, core.ClassProbe, lite.StreamProbe.Append(nil, s.v)); err != nil {
+		return fmt.Errorf("request probe: %w", err)
+	}
+	r := bufio.NewReaderSize(countReads{stream, s, core.ClassProbe}, 64)
+	for {
+		body, err := lite.ReadBody(r, s.v, nil)
+		if err != nil {
+			return fmt.Errorf("read probe: %w", err)
+		}
+		m, err := lite.DecodeProbe(body, s.v)
+		if err != nil {
+			return err
+		}
+		report(m)
+	}
+}
 
 // serveProbe reports the round-trip time and rate of the path until the peer closes the stream. It
 // sends nothing if both are unknown.

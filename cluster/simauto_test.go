@@ -1,0 +1,36 @@
+package cluster_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+)
+
+// TestMeasuredCostLeavesAFullLink: d pulls 1 Mbit/s from b at a measured cost. It goes the dearer way over c only if
+// the link cannot carry that, although the link loses nothing in the direction that d can count.
+func TestMeasuredCostLeavesAFullLink(t *testing.T) {
+	for _, tc := range []struct {
+		name string
+		rate int
+		want string
+	}{
+		{"wide", 20_000_000, "b"},
+		{"two thirds in use", 1_600_000, "b"},
+		{"a little too narrow", 950_000, "c"},
+		{"far too narrow", 300_000, "c"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				m := simmesh.New(t, latency, "b-a", "d-b:auto", "c-a", "d-c:30")
+				m.PublishAs("a", cam, simmesh.Publishing{Rate: 1_000_000})
+				got := m.Subscribe("d", cam)
+				time.Sleep(10 * time.Second)
+				via(t, got, "b")
+				m.Link("d-b").Narrow(tc.rate)
+				time.Sleep(70 * time.Second)
+				via(t, got, tc.want)
+			})
+		})
+	}
+}
