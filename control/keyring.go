@@ -16,9 +16,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// minKey is the minimum length of a key, in bytes.
-const minKey = 16
-
 // keyFile holds what a file of keys says, and watches it. It is empty without a file.
 type keyFile[T any] struct{ file *source.Source[[]T] }
 
@@ -94,8 +91,8 @@ func eachKey(doc []byte, do func(n int, line string) error) error {
 }
 
 func longEnough(n int, key string) error {
-	if len(key) < minKey {
-		return fmt.Errorf("line %d: a key of %d bytes, want at least %d", n, len(key), minKey)
+	if len(key) < text.MinKey {
+		return fmt.Errorf("line %d: a key of %d bytes, want at least %d", n, len(key), text.MinKey)
 	}
 	return nil
 }

@@ -60,8 +60,7 @@ const hiddenName = "(not shown: it reads like a secret and not like the name of 
 
 // FileName returns a file name as it may be shown.
 func FileName(s string) string {
-	const shortestKey = 16
-	random := len(s) >= shortestKey && !strings.ContainsAny(s, `./\`) && strings.ContainsAny(s, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ")
+	random := len(s) >= MinKey && !strings.ContainsAny(s, `./\`) && strings.ContainsAny(s, "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ")
 	if IsSecret(s) || strings.Contains(s, "://") || random {
 		return hiddenName
 	}
@@ -77,16 +76,18 @@ func FileError(err error) error {
 	return err
 }
 
+// MinKey is the minimum length of an operator's key, in bytes.
+const MinKey = 16
+
 // KeyWords splits the line of an operator's key into the key and the words after it, without a comment. Keys that
 // "moqmesh-control operator-key" did not make may hold spaces: such a line is all key, unless it has three words and the
 // first is as long as a key has to be.
 func KeyWords(line string) (key string, words []string) {
-	const shortestKey = 16
 	all := strings.Fields(line)
 	if i := slices.IndexFunc(all, func(word string) bool { return word[0] == '#' }); i > 0 {
 		all = all[:i]
 	}
-	if strings.HasPrefix(line, "ok_") || len(all) == 3 && len(all[0]) >= shortestKey {
+	if strings.HasPrefix(line, "ok_") || len(all) == 3 && len(all[0]) >= MinKey {
 		return all[0], all[1:]
 	}
 	return line, nil
