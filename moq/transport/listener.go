@@ -17,6 +17,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/transport/internal/udp"
 )
 
 // ListenConfig configures a Listener.
@@ -108,7 +109,7 @@ func Listen(pc net.PacketConn, cfg ListenConfig) (*Listener, error) {
 	cfg.MaxHandshakes = cmp.Or(cfg.MaxHandshakes, usualHandshakes)
 	arrivals := &arrivals{cfg: &cfg}
 	l := &Listener{cfg: cfg, pc: pc, out: make(chan *Incoming), errs: make(chan error, acceptors), tr: &quic.Transport{
-		Conn: pc, StatelessResetKey: cfg.ResetKey, VerifySourceAddress: arrivals.unproven, ConnContext: arrivals.begin,
+		Conn: udp.Direct(pc), StatelessResetKey: cfg.ResetKey, VerifySourceAddress: arrivals.unproven, ConnContext: arrivals.begin,
 	}}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	tlsConf := withProtocols(cfg.TLS, append(slices.Clone(cfg.ALPNs), http3.NextProtoH3))

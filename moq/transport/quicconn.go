@@ -53,6 +53,9 @@ func connEnd(cause error) error {
 
 // closeError translates errors that mean the end of the connection, and returns others unchanged.
 func closeError(err error) error {
+	if err == nil { // before the variables are allocated
+		return nil
+	}
 	var (
 		app       *quic.ApplicationError
 		idle      *quic.IdleTimeoutError
@@ -89,8 +92,7 @@ func (c *quicConn) OpenUniStream() (core.SendStream, error) {
 
 func openUni(c *quic.Conn) (*quic.SendStream, error) {
 	s, err := c.OpenUniStream()
-	var limit *quic.StreamLimitReachedError
-	if errors.As(err, &limit) {
+	if _, full := errors.AsType[*quic.StreamLimitReachedError](err); full {
 		return nil, core.ErrNoCredit
 	}
 	return s, closeError(err)

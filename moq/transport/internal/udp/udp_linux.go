@@ -1,0 +1,183 @@
+package udp
+
+import (
+	"encoding/binary"
+	"net"
+	"os"
+	"strconv"
+	"sync"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/net/ipv4"
+	"golang.org/x/sys/unix"
+)
+
+// Direct returns pc with the two methods replaced that quic-go uses for packets: WriteMsgUDP, which
+// then ignores deadlines unless it has to wait, and ReadBatch, for one goroutine at a time. Anything
+// but a *net.UDPConn is returned as it is.
+func Direct(pc net.PacketConn) net.PacketConn {
+	socket, ok := pc.(*net.UDPConn)
+	if !ok {
+		return pc
+	}
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return pc
+	}
+	c := &conn{UDPConn: socket, raw: raw, zones: make(map[uint32]string)}
+	c.in.receive = c.in.call
+	if raw.Control(func(fd uintptr) { c.family, err = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DOMAIN) }) != nil || err != nil {
+		return pc
+	}
+	return c
+}
+
+type conn struct {
+	*net.UDPConn
+	raw    syscall.RawConn
+	family int
+
+	in    incoming
+	zones map[uint32]string // names of the interfaces that link-local packets came by
+}
+
+// message holds what a struct msghdr points to.
+type message struct {
+	data unix.Iovec
+	name unix.RawSockaddrInet6 // or an Inet4, which is shorter
+}
+
+// header describes m with its buffers to the kernel.
+func (m *message) header(data, oob []byte) unix.Msghdr {
+	m.data.Base = unsafe.SliceData(data)
+	m.data.SetLen(len(data))
+	h := unix.Msghdr{Name: (*byte)(unsafe.Pointer(&m.name)), Namelen: unix.SizeofSockaddrInet6, Iov: &m.data, Iovlen: 1, Control: unsafe.SliceData(oob)}
+	h.SetControllen(len(oob))
+	return h
+}
+
+func (m *message) inet4() *unix.RawSockaddrInet4 {
+	return (*unix.RawSockaddrInet4)(unsafe.Pointer(&m.name))
+}
+
+// port is in network order, at the same place in both families.
+func (m *message) port() []byte { return (*[2]byte)(unsafe.Pointer(&m.name.Port))[:] }
+
+// outgoing is a call of sendmsg(2).
+type outgoing struct {
+	message
+	hdr   unix.Msghdr
+	errno syscall.Errno
+	send  func(fd uintptr) // call, bound once
+}
+
+func (o *outgoing) call(fd uintptr) {
+	_, _, o.errno = unix.RawSyscall(unix.SYS_SENDMSG, fd, uintptr(unsafe.Pointer(&o.hdr)), unix.MSG_DONTWAIT)
+}
+
+var outgoings = sync.Pool{New: func() any {
+	o := new(outgoing)
+	o.send = o.call
+	return o
+}}
+
+// WriteMsgUDP leaves all that is unusual to package net: zones, waiting for room, and the errors,
+// by which quic-go learns what the path and the driver cannot do.
+func (c *conn) WriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (n, oobn int, err error) {
+	if c.send(b, oob, addr) {
+		return len(b), len(oob), nil
+	}
+	return c.UDPConn.WriteMsgUDP(b, oob, addr)
+}
+
+func (c *conn) send(b, oob []byte, addr *net.UDPAddr) (sent bool) {
+	to := addr.AddrPort()
+	ip := to.Addr().Unmap()
+	if !ip.IsValid() || addr.Zone != "" || c.family == unix.AF_INET && !ip.Is4() {
+		return false
+	}
+	o := outgoings.Get().(*outgoing)
+	defer outgoings.Put(o)
+	o.hdr = o.header(b, oob)
+	if c.family == unix.AF_INET {
+		*o.inet4() = unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: ip.As4()}
+		o.hdr.Namelen = unix.SizeofSockaddrInet4
+	} else {
+		o.name = unix.RawSockaddrInet6{Family: unix.AF_INET6, Addr: ip.As16()}
+	}
+	binary.BigEndian.PutUint16(o.port(), to.Port())
+	return c.raw.Control(o.send) == nil && o.errno == 0
+}
+
+// batch is the most packets that are read in one call; quic-go asks for as many.
+const batch = 8
+
+// incoming is a call of recvmmsg(2).
+type incoming struct {
+	messages [batch]message
+	headers  [batch]struct { // struct mmsghdr
+		unix.Msghdr
+		size uint32
+	}
+	want, got uintptr
+	errno     syscall.Errno
+	receive   func(fd uintptr) bool // call, bound once
+}
+
+func (in *incoming) call(fd uintptr) (done bool) {
+	in.got, _, in.errno = unix.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&in.headers)), in.want, unix.MSG_DONTWAIT, 0, 0)
+	return in.errno != unix.EAGAIN
+}
+
+// ReadBatch waits for packets and reads each into the first buffer of a message.
+func (c *conn) ReadBatch(ms []ipv4.Message, _ int) (int, error) {
+	in := &c.in
+	ms = ms[:min(len(ms), batch)]
+	in.want = uintptr(len(ms))
+	for i := range ms {
+		in.headers[i].Msghdr = in.messages[i].header(ms[i].Buffers[0], ms[i].OOB)
+	}
+	if err := c.raw.Read(in.receive); err != nil {
+		return 0, err
+	}
+	if in.errno != 0 {
+		return 0, &net.OpError{Op: "read", Net: "udp", Source: c.LocalAddr(), Err: os.NewSyscallError("recvmmsg", in.errno)}
+	}
+	for i := range ms[:in.got] {
+		h := &in.headers[i]
+		ms[i].N, ms[i].NN, ms[i].Flags, ms[i].Addr = int(h.size), int(h.Controllen), int(h.Flags), c.sender(&in.messages[i])
+	}
+	return int(in.got), nil
+}
+
+// sender returns the address of a message that was received.
+func (c *conn) sender(m *message) *net.UDPAddr {
+	from := new(struct { // one allocation
+		net.UDPAddr
+		ip [net.IPv6len]byte
+	})
+	from.Port = int(binary.BigEndian.Uint16(m.port()))
+	if c.family == unix.AF_INET {
+		from.IP = append(from.ip[:0:net.IPv4len], m.inet4().Addr[:]...)
+	} else {
+		from.IP, from.Zone = append(from.ip[:0], m.name.Addr[:]...), c.zone(m.name.Scope_id)
+	}
+	return &from.UDPAddr
+}
+
+// zone names an interface as package net does.
+func (c *conn) zone(index uint32) string {
+	if index == 0 {
+		return ""
+	}
+	name, ok := c.zones[index]
+	if !ok {
+		name = strconv.Itoa(int(index))
+		if link, err := net.InterfaceByIndex(int(index)); err == nil {
+			name = link.Name
+		}
+		c.zones[index] = name
+	}
+	return name
+}
