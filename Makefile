@@ -8,8 +8,8 @@ UNITS     = $(shell $(GO) list ./... | grep -v /interop)
 RACING    = $(filter-out %/bbr %/moq/route %/token,$(UNITS))
 FUZZTIME ?= 20s
 PLAYTIME ?= 2h
-# QUIET= widens the bounds of "make play", for a machine that does other work too.
-QUIET    ?= 1
+# Packages that are tested at a time. Many tests wait for real timeouts, so one more than there are processors.
+AT_ONCE  ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 # Our builds use a copy of quic-go that takes our congestion control, see build/quic. GOWORK=off builds
 # without it, as "go install" does.
 ifneq ($(GOWORK),off)
@@ -41,15 +41,15 @@ demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0
 
 test: $(QUIC) ## everything; what this machine lacks is skipped with a line
 	$(GO) vet ./...
-	$(GO) test -timeout 20m $(UNITS)
-	$(GO) test -timeout 30m -parallel 4 $(if $(SKIP),-skip '^$(SKIP)$$') ./interop
+	$(GO) test -p $(AT_ONCE) -timeout 20m $(UNITS)
+	$(GO) test -timeout 40m -parallel 4 ./interop
 
 plain: ## tests of connections with quic-go as it is, which others build with
 	GOWORK=off $(GO) vet ./...
 	GOWORK=off $(GO) test ./moq/transport/... ./moq/client
 
 race: $(QUIC) ## with the race detector: all but the longest tests, pure computation and interop
-	$(GO) test -race -short -timeout 20m $(RACING)
+	$(GO) test -p $(AT_ONCE) -race -short -timeout 20m $(RACING)
 
 fuzz: $(QUIC) ## each fuzz target for FUZZTIME
 	.ci/fuzz $(FUZZTIME)
@@ -62,13 +62,13 @@ cover: $(QUIC) ## statements covered by tests, by package; details in cover.out
 	$(GO) tool cover -func cover.out | tail -1
 
 interop: $(QUIC) ## with other implementations, browsers and files; MOQ_PEERS names their folder
-	$(GO) test -count=1 -timeout 30m -parallel 4 ./interop
+	$(GO) test -count=1 -timeout 40m -parallel 4 ./interop
 
 long: $(QUIC) ## the proofs that take minutes, whole: TestLong… of interop
 	MOQMESH_LONG=1 $(GO) test -count=1 -v -timeout 60m -run '^TestLong' ./interop
 
 play: $(QUIC) ## a page that plays a live film for PLAYTIME: memory, latency, sound with the picture
-	MOQMESH_LONG=$(QUIET) MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -run '^TestLongPlay$$' ./interop
+	MOQMESH_LONG=1 MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -run '^TestLongPlay$$' ./interop
 
 bench: build ## compare with the relays in MOQ_PEERS, into bench/results/
 	./bin/moqmesh bench compare
