@@ -36,7 +36,10 @@ const (
 	mediaGain = 2    // for bursts, unless the path is known to be slow
 	margin    = 0.99 // stay below the rate, so that queues drain
 	fullGrow  = 1.25 // minimum growth per round for Startup to continue
-	renoBeta  = 0.7  // share of the window that remains after a loss, in Compete
+
+	// renoBeta is the share of the window that remains after a loss, in Compete. Downloads keep 0.7, but
+	// they yield for every loss, and we only for those that look like drops.
+	renoBeta = 0.62
 
 	initialWindow = 32 // packets
 	minWindow     = 4
@@ -53,7 +56,7 @@ const (
 	contendedFor      = 5 * time.Second // two losses within this time, while cruising, are caused by others
 	mediaFor          = 5 * time.Second
 	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
-	competeExitRounds = 10              // and for this many rounds
+	competeExitRounds = 40              // and for this many rounds, in which a download fills a short one again
 	competeFor        = 10 * time.Second
 )
 

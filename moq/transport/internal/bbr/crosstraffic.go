@@ -5,8 +5,8 @@ import "time"
 const (
 	sawtoothFor     = 2 * time.Second // more than a download takes from one loss to the next
 	minSawtooth     = 4 * time.Millisecond
-	minDrops        = 6
-	maxDrops        = 8
+	minDrops        = 6  // evidence of others
+	maxDrops        = 12 // and on a lossy path
 	crossTrafficFor = 10 * time.Second
 )
 
@@ -17,7 +17,7 @@ type crossTraffic struct {
 	sawtooth   [2]span // round-trip times of this interval and the previous one
 	sawtoothAt time.Duration
 	top        bool          // the last round-trip time was among the longest of them
-	drops      int           // rounds with losses at that point, minus twice those with other losses
+	drops      int           // rounds with most losses at that point, minus twice those with other losses
 	seen       time.Duration // when others last had less than half because of us
 }
 
@@ -30,16 +30,16 @@ func (r *crossTraffic) observe(now, rtt time.Duration) {
 	r.top = min(height, r.sawtooth[0].max-r.sawtooth[0].min) >= minSawtooth && (rtt-r.sawtooth[1].max).Abs() <= height/4
 }
 
-// countRound evaluates a round. lostTop: packets were lost while round trips were longest. large: we use
-// more than half of the path.
-func (r *crossTraffic) countRound(now time.Duration, lostTop, lost, large bool) {
+// countRound evaluates a round. large: we use more than half of the path. lossy: it loses many packets,
+// which may be radio, or our own bursts in a short queue; it takes more evidence to tell.
+func (r *crossTraffic) countRound(now time.Duration, last round, large, lossy bool) {
 	switch {
-	case lostTop:
+	case 2*last.peak > last.lost:
 		r.drops = min(r.drops+1, maxDrops)
-	case lost:
+	case last.lost > 0:
 		r.drops = max(r.drops-2, 0)
 	}
-	if r.drops >= minDrops && large {
+	if large && (r.drops == maxDrops || r.drops >= minDrops && !lossy) {
 		r.seen = now
 	}
 }

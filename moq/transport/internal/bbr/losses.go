@@ -34,11 +34,14 @@ func (s *Sender) overflowed(r round) bool {
 	return float64(r.dropped) > 3*s.usual.share(100*s.packet)*float64(r.acked)
 }
 
-// alone reports whether nobody else can be keeping the queue full: the application limits us and
-// others get their half, or the path loses so many packets that senders that slow down for each
-// loss could not fill it.
+// tooLossyForReno reports whether so many packets are lost that senders that slow down for each loss
+// could not fill the path.
+func (s *Sender) tooLossyForReno() bool { return s.all.share(200*s.packet) > 0.015 }
+
+// alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,
+// and the application limits us or the path is too lossy for others.
 func (s *Sender) alone(now time.Duration) bool {
-	return s.appLimitedAt > 0 && now-s.appLimitedAt < mediaFor && !s.overFairShare(now) || s.all.share(200*s.packet) > 0.015
+	return !s.overFairShare(now) && (s.appLimitedAt > 0 && now-s.appLimitedAt < mediaFor || s.tooLossyForReno())
 }
 
 // lossy reports whether more is lost than is acceptable on any path.

@@ -131,14 +131,16 @@ func TestPictureBesideDownload(t *testing.T) {
 // TestLargePictureYields: a stream that needs more than half of a path leaves the other half to a
 // download, although it does not fill the path all the time.
 func TestLargePictureYields(t *testing.T) {
-	for _, rtt := range []time.Duration{20 * ms, 40 * ms, 80 * ms} {
+	for _, c := range []struct{ rtt, queue time.Duration }{
+		{20 * ms, 20 * ms}, {20 * ms, 50 * ms}, {40 * ms, 50 * ms}, {80 * ms, 30 * ms}, {80 * ms, 50 * ms}, {150 * ms, 50 * ms}, {150 * ms, 100 * ms},
+	} {
 		for _, mbit := range []float64{6, 8, 12} {
-			p := newPath(rtt, 10, 50*ms, 0)
-			f, g := newFlow(p, New(0, packet, rtt)), greedy(p, newReno(), 3*time.Second)
+			p := newPath(c.rtt, 10, c.queue, 0)
+			f, g := newFlow(p, New(0, packet, c.rtt)), greedy(p, newReno(), 3*time.Second)
 			f.live(mbit, 90*time.Second)
 			p.run(15 * time.Second)
 			if r := over(p, time.Minute, f, g); r[0]/r[1] < 0.7 || r[0]/r[1] > 1.5 {
-				t.Errorf("%v: %v Mbit/s get %.1f beside %.1f", rtt, mbit, r[0], r[1])
+				t.Errorf("%v with a queue of %v: %v Mbit/s get %.1f beside %.1f", c.rtt, c.queue, mbit, r[0], r[1])
 			}
 		}
 	}

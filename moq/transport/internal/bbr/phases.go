@@ -29,7 +29,7 @@ func (s *Sender) endRound(now time.Duration) {
 	if congested {
 		s.slowBurstsUntil = now + slowBurstsFor
 	}
-	s.countRound(now, r.peak > 0, r.lost > 0, s.roundRate > 0.55*s.bw() && s.all.share(200*s.packet) < 0.015)
+	s.countRound(now, r, s.roundRate > 0.55*s.bw(), s.tooLossyForReno())
 	overFairShare := s.overFairShare(now)
 	switch {
 	case s.phase == Compete:
