@@ -27,11 +27,12 @@ const ownID = 1000
 
 // fakeSession is a session that does what the test says.
 type fakeSession struct {
-	url   string
-	began time.Time
-	setup lite.Setup
-	mute  bool // never says what it is
-	say   func(uri string)
+	url    string
+	began  time.Time
+	setup  lite.Setup
+	mute   bool // never says what it is
+	say    func(uri string)
+	prober session.Prober
 
 	mu     sync.Mutex
 	busy   bool
@@ -136,7 +137,7 @@ func (w *world) dial(ctx context.Context, r Request) (Dialled, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.sessions = append(w.sessions, s)
-	return Dialled{Session: s, Conn: uint64(len(w.sessions)), Transport: "quic", Proto: "moq-lite-06", Remote: "192.0.2.1:443"}, nil
+	return Dialled{Session: s, Prober: s.prober, Conn: uint64(len(w.sessions)), Transport: "quic", Proto: "moq-lite-06", Remote: "192.0.2.1:443"}, nil
 }
 
 func (w *world) answers(f func(*fakeSession) error) {

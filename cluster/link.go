@@ -27,6 +27,8 @@ type link struct {
 	target   *peers.Entry // target of a redirect, for the next dial only
 	backoff  peers.Backoff
 	measured uint64 // latest measured cost; 0 = none
+	load     peers.Load
+	full     bool // as load said last
 
 	id       uint64 // hop id of the peer, as registered in the cluster; 0 = none
 	attempts uint64

@@ -265,6 +265,44 @@ func TestMeasuredPrice(t *testing.T) {
 	})
 }
 
+// capacity is a peer that reports so many bit/s, until the test ends.
+type capacity struct {
+	rate uint64
+	over <-chan struct{}
+}
+
+func (c capacity) Probe(report func(lite.Probe)) error {
+	report(lite.Probe{Bitrate: c.rate})
+	<-c.over
+	return errors.New("over")
+}
+
+// TestFullLinkDialledAgain: it stays dear for us, and is not declared dear for the other direction.
+func TestFullLinkDialledAgain(t *testing.T) {
+	run(t, static(t, "https://a.example/?cost=auto"), func(t *testing.T, w *world) {
+		over := make(chan struct{})
+		defer close(over)
+		w.answers(func(s *fakeSession) error {
+			s.prober, s.stats.RTT = capacity{8_000_000, over}, 50*time.Millisecond
+			return nil
+		})
+		w.session(0).end <- errors.New("x")
+		time.Sleep(time.Second)
+		s := w.session(1)
+		for range 30 {
+			s.mu.Lock()
+			s.stats.BytesReceived += 1_000_000
+			s.mu.Unlock()
+			time.Sleep(time.Second)
+		}
+		s.end <- errors.New("x")
+		time.Sleep(10 * time.Second)
+		if r := w.request(2); r.Declare != lite.Some(10) || w.link().Price != 10+peers.FullPrice {
+			t.Errorf("price %d, declares %+v, want 60 and 10", w.link().Price, r.Declare)
+		}
+	})
+}
+
 // TestOwnHopID: one loud line that names both, and no session.
 func TestOwnHopID(t *testing.T) {
 	cfg := static(t, "https://a.example/")

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
@@ -12,19 +13,22 @@ func (l *link) price() lite.Optional {
 	switch {
 	case l.entry.Cost.Set:
 		return lite.Some(l.entry.Cost.N)
+	case l.entry.Cost.Auto && l.measured > 0 && l.full:
+		return lite.Some(l.measured + peers.FullPrice)
 	case l.entry.Cost.Auto && l.measured > 0:
 		return lite.Some(l.measured)
 	}
 	return lite.Optional{}
 }
 
-// declared returns the cost to declare to the peer. A measured cost is declared as of now, since it cannot be updated.
+// declared returns the cost to declare to the peer. A measured cost is declared as of now, since it cannot be updated,
+// and without the price of a full link, which is for our direction.
 func (l *link) declared(e peers.Entry) lite.Optional {
 	if p := e.Declared(); p.Set {
 		return lite.Some(p.N)
 	}
-	if e.Cost.Auto {
-		return l.price()
+	if e.Cost.Auto && l.measured > 0 {
+		return lite.Some(l.measured)
 	}
 	return lite.Optional{}
 }
@@ -60,15 +64,14 @@ func (l *link) takeSample() {
 	l.measure.Reset(peers.AutoEvery)
 	l.probe(l.live)
 	s := l.live.session.Stats()
-	price, changed := l.live.auto.Take(time.Now(), peers.Sample{
-		RTT: s.RTT, Sent: s.PacketsSent, Lost: s.PacketsLost,
-		Capacity: l.live.capacity.Load(), BytesReceived: s.BytesReceived, BytesSent: s.BytesSent,
-	})
-	if !changed {
+	now := time.Now()
+	price, changed := l.live.auto.Take(now, peers.Sample{RTT: s.RTT, Sent: s.PacketsSent, Lost: s.PacketsLost})
+	full := l.load.Take(now, peers.Traffic{Received: s.BytesReceived, Sent: s.BytesSent, Capacity: l.live.capacity.Load()})
+	if !changed && full == l.full {
 		return
 	}
-	l.measured = price
-	l.c.cfg.Log.Info("cluster link measured; cost changed", "peer", string(l.key), "cost", price)
+	l.measured, l.full = cmp.Or(price, l.measured), full
+	l.c.cfg.Log.Info("cluster link measured; cost changed", "peer", string(l.key), "cost", l.price().V, "full", full)
 	l.setPrice()
 }
 
@@ -83,6 +86,6 @@ func (l *link) probe(a *attempt) {
 	l.sessions.Go(func() {
 		err := prober.Probe(func(m lite.Probe) { a.capacity.Store(m.Bitrate) })
 		a.capacity.Store(0)
-		l.c.cfg.Log.Debug("cluster peer reports no capacity", "peer", string(l.key), "err", redact(err.Error(), a.entry.Token, a.token))
+		l.c.cfg.Log.Debug("cluster peer has stopped reporting the capacity", "peer", string(l.key), "err", redact(err.Error(), a.entry.Token, a.token))
 	})
 }

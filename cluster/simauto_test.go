@@ -28,7 +28,7 @@ func TestMeasuredCostLeavesAFullLink(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				via(t, got, "b")
 				m.Link("d-b").Narrow(tc.rate)
-				time.Sleep(70 * time.Second)
+				time.Sleep(50 * time.Second)
 				via(t, got, tc.want)
 			})
 		})

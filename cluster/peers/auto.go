@@ -17,31 +17,18 @@ const (
 
 	// autoPackets is the minimum number of packets in the window for their loss to count.
 	autoPackets = 100
-
-	// A link is full while we receive this share of its capacity. A sender that has found no limit estimates twice
-	// what it sends.
-	autoFull = 0.85
-	// autoFullPrice is what that adds: as much as a detour of 250 ms.
-	autoFullPrice = 50
-	// What we receive may be nothing but acknowledgements, of which the peer's estimate knows nothing, while it is
-	// below this share of what we send.
-	autoAcks = 0.125
 )
 
 // Sample is a measurement of a link by its transport.
 type Sample struct {
 	RTT        time.Duration // current; 0 = unknown
 	Sent, Lost uint64        // packets since the link came up
-
-	Capacity                 uint64 // of the path towards us in bit/s, as the peer estimates it; 0 = unknown
-	BytesReceived, BytesSent uint64 // since the link came up
 }
 
 // AutoPrice derives the cost of a session from measurements: the lowest round-trip time of the last 30 s in units of 5
-// ms, at least 1, plus 10 for each percent of lost packets, plus 50 if the link was full for half of that time.
-// The cost changes when the measured one has been higher, or lower, by a quarter or more for 30 s, and then by the
-// smallest such difference. Each change within an hour of the last one doubles that time, up to 16 min, to dampen
-// flapping. The zero value is ready for a new session.
+// ms, at least 1, plus 10 for each percent of lost packets. The cost changes when the measured one has been higher, or
+// lower, by a quarter or more for 30 s, and then by the smallest such difference. Each change within an hour of the
+// last one doubles that time, up to 16 min, to dampen flapping. The zero value is ready for a new session.
 type AutoPrice struct {
 	window []timed       // oldest first
 	price  uint64        // current cost; 0 = none yet
@@ -103,25 +90,7 @@ func (a *AutoPrice) right() (price uint64, ok bool) {
 		return 0, false
 	}
 	ms := float64(least) / float64(time.Millisecond)
-	price = uint64(max(1, math.Round(ms/5)) + math.Round(10*a.lossPercent()))
-	if a.fullFor() >= autoWindow/2 {
-		price += autoFullPrice
-	}
-	return price, true
-}
-
-// fullFor returns how long the link was full in the window. Loss does not show that: a sender that watches delay
-// fills a link without losing packets, and we count only those of the other direction.
-func (a *AutoPrice) fullFor() (full time.Duration) {
-	for i, to := range a.window[1:] {
-		from := a.window[i]
-		took := to.at.Sub(from.at)
-		received, sent := float64(to.BytesReceived)-float64(from.BytesReceived), float64(to.BytesSent)-float64(from.BytesSent)
-		if to.Capacity > 0 && received > autoAcks*sent && 8*received >= autoFull*float64(to.Capacity)*took.Seconds() {
-			full += took
-		}
-	}
-	return full
+	return uint64(max(1, math.Round(ms/5)) + math.Round(10*a.lossPercent())), true
 }
 
 func (a *AutoPrice) lossPercent() float64 {

@@ -2,6 +2,7 @@ package udp
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net"
@@ -46,8 +47,16 @@ func messages(n int) []ipv4.Message {
 	return ms
 }
 
+// segments is the control message that has the kernel cut data into packets of this size.
+func segments(size uint16) []byte {
+	h := unix.Cmsghdr{Level: unix.IPPROTO_UDP, Type: unix.UDP_SEGMENT}
+	h.SetLen(unix.CmsgLen(2))
+	b, _ := binary.Append(nil, binary.NativeEndian, h)
+	return binary.NativeEndian.AppendUint16(b, size)
+}
+
 // TestLikePackageNet: a packet, its sender and its control data are read as the library that quic-go
-// would use reads them, and the answer arrives.
+// would use reads them, and the answer arrives as its control data say.
 func TestLikePackageNet(t *testing.T) {
 	for _, tc := range []struct{ name, network, server, client string }{
 		{"IPv4", "udp4", "127.0.0.1:0", "127.0.0.1:0"},
@@ -72,7 +81,7 @@ func TestLikePackageNet(t *testing.T) {
 			if !reflect.DeepEqual(got, want) || got.NN == 0 {
 				t.Errorf("read %d and %d bytes from %#v, want %d and %d from %#v", got.N, got.NN, got.Addr, want.N, want.NN, want.Addr)
 			}
-			if !server.send([]byte("answer"), nil, got.Addr.(*net.UDPAddr)) {
+			if !server.send([]byte("answerAGAIN"), segments(6), got.Addr.(*net.UDPAddr)) {
 				t.Fatal("the answer was left to package net")
 			}
 			b := make([]byte, 100)
