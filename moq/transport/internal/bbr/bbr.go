@@ -43,6 +43,7 @@ const (
 
 	initialWindow = 32 // packets
 	minWindow     = 4
+	tinyWindow    = 16 // on a path that holds fewer, our own bursts look like a download
 
 	burstFor = 50 * time.Millisecond // how long a burst can occupy a slow path
 

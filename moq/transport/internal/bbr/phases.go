@@ -29,7 +29,8 @@ func (s *Sender) endRound(now time.Duration) {
 	if congested {
 		s.slowBurstsUntil = now + slowBurstsFor
 	}
-	s.countRound(now, r, s.roundRate > 0.55*s.bw(), s.tooLossyForReno())
+	tiny := s.tooLossyForReno() && r.acked < tinyWindow*s.packet
+	s.countRound(now, r, s.roundRate > 0.55*s.bw() && !tiny, s.tooLossyForReno())
 	overFairShare := s.overFairShare(now)
 	switch {
 	case s.phase == Compete:
