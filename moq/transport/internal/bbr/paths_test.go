@@ -89,7 +89,7 @@ func TestSharesWithReno(t *testing.T) {
 			if ratio := c.ours / c.theirs; ratio < 0.7 || ratio > 1.5 {
 				t.Errorf("%v, %s: %.1f beside %.1f Mbit/s", rtt, c.who, c.ours, c.theirs)
 			}
-			if c.queue > usual*11/10 {
+			if c.queue > usual {
 				t.Errorf("%v, %s: a queue of %v, between downloads it is %v", rtt, c.who, c.queue, usual)
 			}
 		}
