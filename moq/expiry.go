@@ -70,3 +70,10 @@ func (s *Subscription) Overdue(r *GroupReader) bool {
 	defer s.t.mu.Unlock()
 	return r.g.err == nil && s.behindLocked(r.g, max(s.opts.MaxAge, finishGrace))
 }
+
+// Behind reports whether the group of r would have expired with another maximum age.
+func (s *Subscription) Behind(r *GroupReader, age time.Duration) bool {
+	s.t.mu.Lock()
+	defer s.t.mu.Unlock()
+	return r.g.err == nil && s.behindLocked(r.g, age)
+}

@@ -15,7 +15,10 @@ import (
 // time, reaches a waiting viewer completely, however high its latency.
 func TestBurstArrivesWhole(t *testing.T) {
 	const groups, size = 3000, 1000
-	for name, rate := range map[string]int{"fast": 0, "12 s": 250_000} {
+	for name, c := range map[string]struct {
+		rate  int
+		every time.Duration // between groups
+	}{"fast": {}, "12 s": {rate: 250_000}, "12 s, written in 3": {250_000, time.Millisecond}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := simulate(t, lite.V06, 1, session.Limits{})
@@ -27,11 +30,12 @@ func TestBurstArrivesWhole(t *testing.T) {
 				}
 				defer s.Close()
 				time.Sleep(time.Second)
-				viewer.line.Set(simlink.Line{Delay: 10 * time.Millisecond, Rate: rate, Queue: 100_000})
+				viewer.line.Set(simlink.Line{Delay: 10 * time.Millisecond, Rate: c.rate, Queue: 100_000})
 				for n := range uint64(groups) {
 					if err := w.WriteGroup(n, moq.Frame{Timestamp: n / 100, Payload: make([]byte, size)}); err != nil {
 						t.Fatal(err)
 					}
+					time.Sleep(c.every)
 				}
 				w.Finish()
 				got, ctx := 0, within(t, time.Minute)

@@ -36,6 +36,9 @@ type backlog struct {
 
 	since time.Time // when it became full; zero if it is not
 	then  uint64    // gone at that time
+
+	moved time.Time // when the connection was last seen to have sent more
+	sent  uint64    // by then
 }
 
 func (b *backlog) add(n int) { b.bytes.Add(int64(n)) }
@@ -48,6 +51,14 @@ func (b *backlog) drain() {
 		b.bytes.Store(0)
 	}
 	b.gone, b.rate = gone, at.SendRate
+}
+
+// idle reports whether the connection has sent next to nothing for a while.
+func (b *backlog) idle() bool {
+	if sent := b.conn.Stats().BytesSent; sent-b.sent >= idleBytes {
+		b.moved, b.sent = time.Now(), sent
+	}
+	return time.Since(b.moved) >= idleTime
 }
 
 // standing reports whether more is written than the path carries, and not only in a burst.

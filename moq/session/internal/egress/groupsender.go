@@ -53,9 +53,10 @@ func newGroupSender(v *Delivery, stream core.SendStream, r moq.GroupReader) *gro
 
 func (g *groupSender) moves() { g.moved.Store(int64(time.Since(g.v.since))) }
 
-// stuck reports whether the peer has accepted nothing for a while.
+// stuck reports whether the peer has accepted nothing of the group for a while. If it merely waits
+// behind other data, it also has to be as far behind by its timestamps: those of a burst are not.
 func (g *groupSender) stuck() bool {
-	return time.Since(g.v.since)-time.Duration(g.moved.Load()) >= stall
+	return time.Since(g.v.since)-time.Duration(g.moved.Load()) >= stall && (g.v.sub.Behind(&g.r, stall) || g.v.sender.backlog.idle())
 }
 
 func (g *groupSender) setUrgency(urgency int8) {
