@@ -8,7 +8,7 @@ UNITS     = $(shell $(GO) list ./... | grep -v /interop)
 RACING    = $(filter-out %/bbr %/moq/route %/token,$(UNITS))
 FUZZTIME ?= 20s
 PLAYTIME ?= 2h
-# Packages that are tested at a time. Many tests wait for real timeouts, so one more than there are processors.
+# Packages that the race detector tests at a time. Many tests wait for real timeouts, so one more than there are processors.
 AT_ONCE  ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
 # Our builds use a copy of quic-go that takes our congestion control, see build/quic. GOWORK=off builds
 # without it, as "go install" does.
@@ -41,7 +41,7 @@ demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0
 
 test: $(QUIC) ## everything; what this machine lacks is skipped with a line
 	$(GO) vet ./...
-	$(GO) test -p $(AT_ONCE) -timeout 20m $(UNITS)
+	$(GO) test -timeout 20m $(UNITS)
 	$(GO) test -timeout 40m -parallel 4 ./interop
 
 plain: ## tests of connections with quic-go as it is, which others build with

@@ -227,6 +227,7 @@ func TestScopeFileEndsSessions(t *testing.T) {
 		t.Errorf("closed with %v", e)
 	}
 	mustRefuse(t, n, "moqt", "/tn_x"+scopes.query(t, "tn_x", "kicked"), "token-closed")
+	n.settled(t, 2) // the viewer may hear of its end before the relay has counted it
 	if got := n.state(t); got.Sessions != 2 || got.ScopeRev != 3 {
 		t.Errorf("state after the kick: %+v", got)
 	}

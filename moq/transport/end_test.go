@@ -183,3 +183,25 @@ func TestRestartIsNoticed(t *testing.T) {
 		time.Sleep(time.Minute)
 	})
 }
+
+// lateRequest is the stream of a session whose goroutine is slow to go on after it has written.
+type lateRequest struct{ connectStream }
+
+func (r lateRequest) Close() error {
+	time.Sleep(time.Second)
+	return r.connectStream.Close()
+}
+
+// TestOwnCloseStays: a peer that closes the connection in answer to our capsule has not ended the session, however quick it is.
+func TestOwnCloseStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := join(t, "https", simlink.Line{Delay: time.Millisecond}, DefaultQUIC())
+		synctest.Wait()
+		w := p.client.(*wtConn)
+		w.request = lateRequest{w.request}
+		w.Close(core.CodeNoError, "done")
+		if got, ok := errors.AsType[*core.CloseError](context.Cause(w.Context())); !ok || *got != (core.CloseError{Reason: "done"}) {
+			t.Errorf("the session ended with %v, want our close", context.Cause(w.Context()))
+		}
+	})
+}

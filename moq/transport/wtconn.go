@@ -44,6 +44,7 @@ type wtConn struct {
 	end       context.CancelCauseFunc
 	datagrams *datagramSender
 	once      sync.Once
+	closing   atomic.Bool // Close has begun
 }
 
 // connectStream is the stream of an accepted CONNECT request.
@@ -58,10 +59,18 @@ type connectStream interface {
 func newWTConn(c *quic.Conn, streams *h3Streams, request connectStream, id quic.StreamID, linger time.Duration) *wtConn {
 	w := &wtConn{h3Streams: streams, c: c, request: request, id: uint64(id), linger: linger}
 	w.ctx, w.end = context.WithCancelCause(context.WithoutCancel(c.Context()))
-	context.AfterFunc(c.Context(), func() { w.end(connEnd(context.Cause(c.Context()))) })
+	context.AfterFunc(c.Context(), func() { w.lost(context.Cause(c.Context())) })
 	w.datagrams = newDatagramSender(requestDatagrams{w}, c)
 	go w.readCapsules()
 	return w
+}
+
+// lost ends the session for a reason from outside, unless we are closing it: the peer's answer to our capsule may
+// come before Close has returned.
+func (w *wtConn) lost(err error) {
+	if !w.closing.Load() {
+		w.end(connEnd(err))
+	}
 }
 
 // readCapsules waits until the peer closes the session or the connection ends.
@@ -70,7 +79,7 @@ func (w *wtConn) readCapsules() {
 	if w.ctx.Err() != nil {
 		return // we closed it; Close does the rest
 	}
-	w.end(connEnd(err))
+	w.lost(err)
 	w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
 }
 
@@ -169,6 +178,7 @@ func (w *wtConn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 // it. Until then no stream is stopped, see wtBidi.
 func (w *wtConn) Close(code core.SessionCode, reason string) {
 	w.once.Do(func() {
+		w.closing.Store(true)
 		if wait := time.Until(w.settledAt()); wait > 0 {
 			time.AfterFunc(wait, func() { w.sendClose(code, reason) })
 		} else {
