@@ -87,7 +87,7 @@ func (p Process) once(ctx context.Context) (killed bool, err error) {
 	defer killer.Wait()
 	defer close(ended)
 	if p.PIDFile != "" {
-		if err = os.WriteFile(p.PIDFile, []byte(strconv.Itoa(cmd.Process.Pid)+"\n"), 0o600); err != nil {
+		if err = writePID(p.PIDFile, cmd.Process.Pid); err != nil {
 			cmd.Cancel()
 		}
 	}
@@ -96,4 +96,12 @@ func (p Process) once(ctx context.Context) (killed bool, err error) {
 		return false, err
 	}
 	return !cmd.ProcessState.Exited(), fmt.Errorf("%s has ended (%v)", p.Name, cmd.ProcessState)
+}
+
+// writePID replaces the file at once: agents and people read it at any time, and must not find it empty.
+func writePID(name string, pid int) error {
+	if err := os.WriteFile(name+".new", []byte(strconv.Itoa(pid)+"\n"), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(name+".new", name)
 }
