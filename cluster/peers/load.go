@@ -3,6 +3,8 @@ package peers
 import (
 	"math/bits"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/backoff"
 )
 
 // FullPrice is added to a measured cost while the link is full: as much as a detour of 250 ms.
@@ -35,7 +37,7 @@ type Load struct {
 	last      Traffic
 	at        time.Time // of last
 	intervals uint      // a bit for each that was full, the newest lowest
-	hold      time.Duration
+	times     int       // that it has filled without a calm hour in between
 	until     time.Time // end of the hold-down
 }
 
@@ -53,11 +55,11 @@ func (l *Load) Take(now time.Time, t Traffic) (full bool) {
 	if bits.OnesCount(l.intervals) >= fullIntervals {
 		switch free := now.Sub(l.until); {
 		case free >= autoCalm:
-			l.hold = fullHold
+			l.times = 1
 		case free >= 0:
-			l.hold = min(2*l.hold, autoLast)
+			l.times++
 		}
-		l.until = now.Add(l.hold)
+		l.until = now.Add(backoff.After(l.times, fullHold, autoLast))
 	}
 	return now.Before(l.until)
 }
