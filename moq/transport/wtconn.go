@@ -59,15 +59,15 @@ type connectStream interface {
 func newWTConn(c *quic.Conn, streams *h3Streams, request connectStream, id quic.StreamID, linger time.Duration) *wtConn {
 	w := &wtConn{h3Streams: streams, c: c, request: request, id: uint64(id), linger: linger}
 	w.ctx, w.end = context.WithCancelCause(context.WithoutCancel(c.Context()))
-	context.AfterFunc(c.Context(), func() { w.lost(context.Cause(c.Context())) })
+	context.AfterFunc(c.Context(), func() { w.endUnlessClosing(context.Cause(c.Context())) })
 	w.datagrams = newDatagramSender(requestDatagrams{w}, c)
 	go w.readCapsules()
 	return w
 }
 
-// lost ends the session for a reason from outside, unless we are closing it: the peer's answer to our capsule may
-// come before Close has returned.
-func (w *wtConn) lost(err error) {
+// endUnlessClosing ends the session because the peer has, or the connection is gone. If we are closing it, that is the
+// reason: the peer's answer to our capsule may come before Close has returned.
+func (w *wtConn) endUnlessClosing(err error) {
 	if !w.closing.Load() {
 		w.end(connEnd(err))
 	}
@@ -79,7 +79,7 @@ func (w *wtConn) readCapsules() {
 	if w.ctx.Err() != nil {
 		return // we closed it; Close does the rest
 	}
-	w.lost(err)
+	w.endUnlessClosing(err)
 	w.c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
 }
 
