@@ -7,7 +7,8 @@
 //   - A lost packet slows it down only if a full queue has dropped it, which round trips tell.
 //     Radio loses packets, too, and to slow down for them is what spoils pictures.
 //   - Media are sent in bursts and leave the path idle between them, which says little about
-//     it: they may leave at twice the rate that was seen.
+//     it: they may leave at twice the rate that was seen. But how a queue follows the bursts
+//     shows how much of the path they take, and whether the queue is theirs.
 //   - A queue that stays although it holds back is kept full by others, such as downloads with
 //     Reno or CUBIC. It then grows and yields as they do ([Compete]), until the queue is gone.
 //
@@ -37,9 +38,7 @@ const (
 	margin    = 0.99 // stay below the rate, so that queues drain
 	fullGrow  = 1.25 // minimum growth per round for Startup to continue
 
-	// renoBeta is the share of the window that remains after a loss, in Compete. Downloads keep 0.7, but
-	// they yield for every loss, and we only for those that look like drops.
-	renoBeta = 0.62
+	overHalf = 0.54 // a share of the path that is more than half, also if it is measured badly
 
 	initialWindow = 32 // packets
 	minWindow     = 4
@@ -52,13 +51,10 @@ const (
 	maxLoss    = 0.15
 	lossSample = 64 // packets in a sample
 
-	cruiseFor         = time.Second // a path with more capacity is found after this time
-	slowBurstsFor     = 10 * time.Second
-	contendedFor      = 5 * time.Second // two losses within this time, while cruising, are caused by others
-	mediaFor          = 5 * time.Second
-	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
-	competeExitRounds = 40              // and for this many rounds, in which a download fills a short one again
-	competeFor        = 10 * time.Second
+	cruiseFor     = time.Second // a path with more capacity is found after this time
+	slowBurstsFor = 10 * time.Second
+	contendedFor  = 5 * time.Second // two losses within this time, while cruising, are caused by others
+	mediaFor      = 5 * time.Second
 )
 
 // Sender is the congestion control of one path.
@@ -69,6 +65,7 @@ type Sender struct {
 	round
 	losses
 	crossTraffic
+	bottleneck
 	estimate
 
 	phase           Phase
@@ -77,13 +74,15 @@ type Sender struct {
 	slowBurstsUntil time.Duration // until then bursts are sent slowly
 	appLimitedAt    time.Duration // when the application last ran out of data
 	contendedAt     time.Duration // when others last filled the queue
+	competedAt      time.Duration // when the phase was last Compete
+	holdUntil       time.Duration // until then the rate is not raised, so that a queue that fills shows others
 	roundRate       float64       // rate of the last round
 	lastShortest    time.Duration // round-trip time of the last round
 
 	window      int
 	downFrom    before
-	credit      int // acknowledged bytes that have not grown the window yet, in Compete
-	cut         int // deliveries up to here belong to a window that has been reduced since
+	credit      int   // acknowledged bytes that have not grown the window yet, in Compete
+	cut         int64 // packets up to this number belong to a window that has been reduced since
 	inFlight    int
 	delivered   int           // total bytes
 	deliveredAt time.Duration // when that last increased
@@ -162,16 +161,10 @@ func (s *Sender) Sent(now time.Duration, number int64, size int) {
 	s.ready = false
 	s.spend(now, size)
 	s.inFlight += size
-	s.put(flight{number, size, now, s.firstSentAt, s.deliveredAt, s.delivered, s.limitedTo > 0})
-}
-
-// overflowing reports whether a packet lost now was probably dropped by a full queue, because round
-// trips are near the longest. Radio and bad cables lose packets independently of the queue.
-func (s *Sender) overflowing() bool {
-	if s.phase == Compete {
-		return s.recentHigh >= 4
-	}
-	return s.high >= 4
+	s.put(flight{
+		number: number, size: size, sentAt: now, firstSentAt: s.firstSentAt, deliveredAt: s.deliveredAt, delivered: s.delivered,
+		limited: s.limitedTo > 0, pushed: s.pushing(now),
+	})
 }
 
 // Lost is called for each packet that is considered lost.
@@ -182,16 +175,26 @@ func (s *Sender) Lost(number int64) {
 	}
 	s.inFlight -= p.size
 	s.lost += p.size
-	if s.overflowing() {
-		s.dropped += p.size
+	rank := s.rank(p)
+	switch {
+	case rank < dropRank:
+		s.stray += p.size
+	case !p.pushed:
+		s.peak += p.size
 	}
-	if s.top {
-		s.round.peak += p.size
+	// A full queue has probably dropped it if round trips are near the longest. Radio and bad cables lose packets
+	// independently of the queue.
+	if s.phase == Compete && rank >= yieldRank || s.phase != Compete && s.high >= 4 {
+		s.dropped += p.size
+		s.yield(number)
 	}
 }
 
 // Marked is called for packets that a queue has marked instead of dropping them (RFC 3168).
-func (s *Sender) Marked(packets int) { s.dropped += packets * s.packet }
+func (s *Sender) Marked(packets int) {
+	s.dropped += packets * s.packet
+	s.yield(s.largest)
+}
 
 // Acked is called for each packet that has arrived. inFlight is the amount in flight before the
 // acknowledgement, rtt the measured round-trip time, or zero.
@@ -200,7 +203,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	if !ok {
 		return
 	}
-	s.largest = max(s.largest, number)
+	s.arrived(number, max(s.latest[0], rtt))
 	s.inFlight -= size
 	s.delivered += size
 	s.acked += size
@@ -210,7 +213,11 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	}
 	if rtt > 0 {
 		s.model.observe(now, rtt)
-		s.crossTraffic.observe(now, rtt)
+		s.crossTraffic.observe(rtt)
+		s.bottleneck.observe(ack{
+			at: now, sentAt: p.sentAt, rtt: rtt, queue: rtt - s.minRTT, delivered: s.delivered,
+			bloated: s.bloated(rtt), free: p.limited && s.phase != Compete,
+		})
 		if s.shortest == 0 || rtt < s.shortest {
 			s.shortest = rtt
 		}
@@ -219,6 +226,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	if p.delivered >= s.round.end {
 		s.endRound(now)
 	}
+	s.stopFlooding(now)
 	s.step(now)
 	s.grow(now, size, inFlight)
 }

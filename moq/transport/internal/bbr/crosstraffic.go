@@ -3,48 +3,104 @@ package bbr
 import "time"
 
 const (
-	sawtoothFor     = 2 * time.Second // more than a download takes from one loss to the next
-	minSawtooth     = 4 * time.Millisecond
-	minDrops        = 6  // evidence of others
-	maxDrops        = 12 // and on a lossy path
-	crossTrafficFor = 10 * time.Second
+	// A loss is taken for a drop if the packets next to it waited as long as almost any.
+	dropRank  = 0.92
+	sameWait  = 2 * time.Millisecond // round trips that differ by less are equally long
+	minWait   = 4 * time.Millisecond // a shorter wait may be noise
+	keepEvery = 31                   // packets; a prime, so as not to follow the rhythm of frames
+
+	minDrops  = 3 // evidence of others
+	maxDrops  = 6
+	maxStrays = 12 // and against them, which a path that loses packets anyway builds up
+
+	crossTrafficFor    = 10 * time.Second // how long the evidence holds after the last drop,
+	crossTrafficRounds = 100              // and for how many rounds: a download may overflow the queue that rarely
 )
 
-// crossTraffic detects other senders while our application is idle now and then. A download fills the
-// queue until packets are dropped, and then slows down. So round-trip times rise and fall, and
-// packets are lost when they are longest. Radio loses packets at any time.
+// crossTraffic detects downloads beside us. A download fills the queue until packets are dropped, so those
+// are lost when round trips are longest. Radio loses packets at any time.
 type crossTraffic struct {
-	sawtooth   [2]span // round-trip times of this interval and the previous one
-	sawtoothAt time.Duration
-	top        bool          // the last round-trip time was among the longest of them
-	drops      int           // rounds with most losses at that point, minus twice those with other losses
-	seen       time.Duration // when others last had less than half because of us
+	latest  [2]time.Duration  // round-trip times, the newest first
+	history [64]time.Duration // the longer of them, for some thousand packets
+	packets int
+	drops   int           // rounds with drops, minus twice those with stray losses
+	dropAt  time.Duration // the last of the former
+	seen    time.Duration // the last at which others had less than half because of us
 }
 
-func (r *crossTraffic) observe(now, rtt time.Duration) {
-	if now-r.sawtoothAt > sawtoothFor {
-		r.sawtooth, r.sawtoothAt = [2]span{{}, r.sawtooth[0]}, now
+// observe is called for each packet that has arrived.
+func (c *crossTraffic) observe(rtt time.Duration) {
+	if rtt != c.latest[0] || c.packets%4 == 0 { // the packets of one acknowledgement have the same
+		c.latest = [2]time.Duration{rtt, c.latest[0]}
 	}
-	r.sawtooth[0].add(rtt)
-	height := r.sawtooth[1].max - r.sawtooth[1].min
-	r.top = min(height, r.sawtooth[0].max-r.sawtooth[0].min) >= minSawtooth && (rtt-r.sawtooth[1].max).Abs() <= height/4
+	if c.packets%keepEvery == 0 {
+		c.history[c.packets/keepEvery%len(c.history)] = max(c.latest[0], c.latest[1])
+	}
+	c.packets++
 }
 
-// countRound evaluates a round. large: we use more than half of the path. lossy: it loses many packets,
-// which may be radio, or our own bursts in a short queue; it takes more evidence to tell.
-func (r *crossTraffic) countRound(now time.Duration, last round, large, lossy bool) {
+// rank returns the share of recent packets that waited no longer than those next to the lost packet p; zero if these
+// did not wait.
+func (s *Sender) rank(p flight) float64 {
+	rtt, floor := p.near, min(s.floor[0], s.floor[1])
+	if rtt == 0 { // the acknowledgement that shows the loss is the first to pass it
+		rtt = max(s.latest[0], s.latest[1])
+	}
+	// Only a sender without pauses can keep a queue full all the time.
+	if rtt < floor+minWait && (p.limited || !s.queue(rtt)) {
+		return 0
+	}
+	all, shorter := 1, 1
+	for _, h := range s.history {
+		if h > 0 && h >= floor { // shorter ones may be of a path that is gone
+			all++
+			if h <= rtt+sameWait {
+				shorter++
+			}
+		}
+	}
+	return float64(shorter) / float64(all)
+}
+
+// countRound evaluates a round. large: we use more than half of the path.
+func (c *crossTraffic) countRound(now time.Duration, last round, large bool) {
 	switch {
-	case 2*last.peak > last.lost:
-		r.drops = min(r.drops+1, maxDrops)
-	case last.lost > 0:
-		r.drops = max(r.drops-2, 0)
+	case last.peak > 2*last.stray:
+		if now-c.dropAt > 2*crossTrafficFor {
+			c.drops = min(c.drops, 1)
+		}
+		c.drops, c.dropAt = min(c.drops+1, maxDrops), now
+	case last.lost > 0 && 3*last.stray >= last.lost:
+		if c.drops = max(c.drops-2, -maxStrays); c.drops <= 0 {
+			c.seen = 0
+		}
 	}
-	if large && (r.drops == maxDrops || r.drops >= minDrops && !lossy) {
-		r.seen = now
+	if large && c.drops >= minDrops {
+		c.seen = max(c.seen, c.dropAt)
 	}
+}
+
+// large reports whether we used more than half of the path in the last round, r.
+func (s *Sender) large(now time.Duration, r round) bool {
+	if s.tooLossyForReno() && r.acked < tinyWindow*s.packet {
+		return false
+	}
+	return s.roundRate > overHalf*s.bw() && (!s.live(now) || s.load > overHalf)
 }
 
 // overFairShare reports whether we keep others from getting their half.
-func (r *crossTraffic) overFairShare(now time.Duration) bool {
-	return r.seen > 0 && now-r.seen < crossTrafficFor
+func (s *Sender) overFairShare(now time.Duration) bool {
+	return s.seen > 0 && now-s.seen < max(crossTrafficFor, crossTrafficRounds*s.srtt)
+}
+
+// pushing reports whether we send faster than the path is known to deliver. Such packets overflow a queue
+// without any help from others.
+func (s *Sender) pushing(now time.Duration) bool {
+	switch {
+	case s.phase == Compete:
+		return false
+	case s.limitedTo > 0:
+		return s.ownQueue() && now >= s.slowBurstsUntil
+	}
+	return s.phase == Up || s.phase == Startup
 }

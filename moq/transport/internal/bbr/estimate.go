@@ -19,6 +19,12 @@ type estimate struct {
 // can call it.
 func (e *estimate) Estimate() uint64 { return e.bytes.Load() }
 
+// limitEstimate notes that the path carries no more than rate.
+func (e *estimate) limitEstimate(now time.Duration, rate float64) {
+	e.most, e.until = rate, now+knownFor
+	e.bytes.Store(uint64(rate))
+}
+
 // updateEstimate updates the estimate after a round. If the application sends less than the path can carry,
 // only that is measured. Then twice as much should be possible, unless its bursts arrived more
 // slowly than they were sent.

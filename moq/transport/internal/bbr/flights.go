@@ -10,13 +10,16 @@ type flight struct {
 	firstSentAt time.Duration // when the last acknowledged packet had been sent
 	deliveredAt time.Duration // when that was acknowledged
 	delivered   int           // bytes acknowledged by then
+	near        time.Duration // round-trip time of the packets next to it, once a later one has arrived
 	limited     bool          // the application had run out of data
+	pushed      bool          // see [Sender.pushing]
 }
 
 // flights are the packets in flight, in a ring by number. The library may forget packets without
 // reporting them; their slots are reused.
 type flights struct {
 	ring    []flight // its length is a power of two
+	newest  int64    // highest number
 	largest int64    // highest acknowledged number
 }
 
@@ -39,7 +42,17 @@ func (f *flights) put(p flight) {
 			}
 		}
 	}
-	*f.slot(p.number) = p
+	*f.slot(p.number), f.newest = p, p.number
+}
+
+// arrived notes that a packet has arrived, and its round-trip time in those that it has overtaken.
+func (f *flights) arrived(number int64, rtt time.Duration) {
+	for n := max(f.largest+1, number-int64(len(f.ring))); n < number; n++ {
+		if p := f.slot(n); p.number == n {
+			p.near = rtt
+		}
+	}
+	f.largest = max(f.largest, number)
 }
 
 // take removes a packet; ok is false if it is unknown.

@@ -4,7 +4,7 @@ import "time"
 
 // losses distinguish a full queue from a bad link.
 type losses struct {
-	all     tally // of some thousand packets
+	strays  tally // of some thousand packets, without those lost while round trips were longest
 	usual   tally // of rounds without a full queue
 	current tally // of the sample in progress
 }
@@ -26,7 +26,7 @@ func (t tally) share(least int) float64 { return float64(t.lost) / float64(max(t
 // overflowed reports whether a full queue has dropped packets in a round: several times more than
 // the path loses without one.
 func (s *Sender) overflowed(r round) bool {
-	s.all.add(r, 2000*s.packet)
+	s.strays.add(round{lost: r.stray, acked: r.acked}, 2000*s.packet)
 	if r.dropped == 0 {
 		s.usual.add(r, 1000*s.packet)
 		return false
@@ -36,12 +36,17 @@ func (s *Sender) overflowed(r round) bool {
 
 // tooLossyForReno reports whether so many packets are lost that senders that slow down for each loss
 // could not fill the path.
-func (s *Sender) tooLossyForReno() bool { return s.all.share(200*s.packet) > 0.015 }
+func (s *Sender) tooLossyForReno() bool { return s.strays.share(200*s.packet) > 0.012 }
 
 // alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,
 // and the application limits us or the path is too lossy for others.
 func (s *Sender) alone(now time.Duration) bool {
-	return !s.overFairShare(now) && (s.appLimitedAt > 0 && now-s.appLimitedAt < mediaFor || s.tooLossyForReno())
+	return !s.overFairShare(now) && (s.live(now) || s.tooLossyForReno())
+}
+
+// live reports whether the application has run out of data lately.
+func (s *Sender) live(now time.Duration) bool {
+	return s.appLimitedAt > 0 && now-s.appLimitedAt < mediaFor
 }
 
 // lossy reports whether more is lost than is acceptable on any path.

@@ -11,9 +11,8 @@ type model struct {
 	rttWindowAt time.Duration    // when this one began
 	floor       [2]time.Duration // shortest round-trip time in this interval and the previous one
 	floorAt     time.Duration
-	high        int  // consecutive round-trip times near the longest
-	recent      span // round-trip times since Compete began
-	recentHigh  int  // consecutive ones near the longest of them
+	high        int           // consecutive round-trip times near the longest
+	serial      time.Duration // what the path takes for three packets; an acknowledgement waits for two
 }
 
 // span has the shortest and the longest of some round-trip times; zero = there are none.
@@ -30,8 +29,9 @@ func (s *span) add(rtt time.Duration) {
 const rttWindowFor = 10 * time.Second
 
 const (
-	maxNoise = 20 * time.Millisecond
-	standFor = 200 * time.Millisecond // interval in which the queue has to be empty once
+	maxNoise  = 20 * time.Millisecond
+	maxSerial = 60 * time.Millisecond
+	standFor  = 200 * time.Millisecond // interval in which the queue has to be empty once
 )
 
 func (m *model) bw() float64 { return max(m.bandwidth[0], m.bandwidth[1]) }
@@ -42,14 +42,19 @@ func (m *model) bdp(gain float64) int { return int(gain * m.bw() * m.minRTT.Seco
 func (m *model) longest() time.Duration { return max(m.rttWindow[0].max, m.rttWindow[1].max) }
 
 // noise returns how much a round-trip time can exceed the shortest without a queue, because of
-// timers and radio. If it varies a lot, a quarter of that counts as noise, up to a limit.
+// timers, radio and the time that a slow link takes for a packet. If it varies a lot, a quarter of that counts as noise, up to a limit.
 func (m *model) noise() time.Duration {
 	least := min(max(m.minRTT/8, 4*time.Millisecond), 8*time.Millisecond)
-	return max(least, min((m.longest()-m.minRTT)/4, maxNoise))
+	return max(least, m.serial, min((m.longest()-m.minRTT)/4, maxNoise))
 }
 
 // queue reports whether packets have waited in a round trip of this length.
 func (m *model) queue(rtt time.Duration) bool { return rtt > m.minRTT+m.noise() }
+
+// bloated reports whether they have waited for longer than jitter explains.
+func (m *model) bloated(rtt time.Duration) bool {
+	return rtt > m.minRTT+max(m.minRTT/2, 2*maxNoise, 2*m.serial)
+}
 
 // standing reports whether there has been a queue for a while.
 func (m *model) standing() bool { return m.floor[1] > 0 && m.queue(min(m.floor[0], m.floor[1])) }
@@ -68,11 +73,6 @@ func (m *model) observe(now, rtt time.Duration) {
 		m.floor, m.floorAt = [2]time.Duration{rtt, m.floor[0]}, now
 	}
 	m.floor[0] = min(m.floor[0], rtt)
-	m.recent.add(rtt)
-	m.recentHigh++
-	if top := m.recent.max - m.recent.min; top < 4*time.Millisecond || rtt-m.recent.min < top*6/10 {
-		m.recentHigh = 0
-	}
 	m.high++
 	if !m.queue(rtt) || rtt-m.minRTT < (m.longest()-m.minRTT)*6/10 {
 		m.high = 0
@@ -91,7 +91,8 @@ type round struct {
 	end         int           // it ends with the acknowledgement of a packet sent after this many bytes were delivered
 	acked, lost int           // bytes
 	dropped     int           // lost bytes that a full queue probably dropped
-	peak        int           // bytes lost while round trips were longest
+	peak        int           // bytes lost while round trips were longest, although we did not push
+	stray       int           // bytes lost at other times
 	limited     bool          // the application ran out of data
 	fastest     float64       // highest delivery rate
 	held        bool          // those packets arrived more slowly than they were sent

@@ -300,7 +300,8 @@ func (f *flow) acked(numbers []int64, delay time.Duration) {
 			continue // considered lost
 		}
 		s := f.out[i]
-		f.out = slices.Delete(f.out, i, i+1)
+		copy(f.out[1:], f.out[:i]) // it is among the first
+		f.out = f.out[1:]
 		fresh = append(fresh, s)
 		if n > f.largest {
 			f.largest = n
@@ -338,6 +339,9 @@ func (f *flow) acked(numbers []int64, delay time.Duration) {
 func (f *flow) detect() {
 	patience := max(time.Millisecond, f.srtt*9/8)
 	f.loss = 0
+	if len(f.out) == 0 || f.out[0].number > f.largest {
+		return
+	}
 	f.out = slices.DeleteFunc(f.out, func(s sentPacket) bool {
 		if s.number > f.largest {
 			return false

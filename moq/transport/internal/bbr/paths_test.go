@@ -115,32 +115,82 @@ func TestMarksCountAsDrops(t *testing.T) {
 // TestPictureBesideDownload: a stream that needs less than half of the path gets all it needs, and
 // a download gets the rest.
 func TestPictureBesideDownload(t *testing.T) {
-	p := newPath(40*ms, 10, 60*ms, 0)
-	f, g := newFlow(p, New(0, packet, 40*ms)), greedy(p, newReno(), 3*time.Second)
-	f.live(3, time.Minute)
-	p.run(10 * time.Second)
-	if rest := over(p, 50*time.Second, g)[0]; rest < 6.5 {
-		t.Errorf("the download gets %.1f of 7 Mbit/s", rest)
-	}
-	p.run(65 * time.Second)
-	if got := inTime(f.latencies(), 250*ms); got < 0.99 {
-		t.Errorf("%.1f %% of the frames came within 250 ms", 100*got)
+	for _, c := range []struct{ rtt, queue time.Duration }{{20 * ms, 20 * ms}, {20 * ms, 100 * ms}, {40 * ms, 60 * ms}, {80 * ms, 60 * ms}} {
+		p := newPath(c.rtt, 10, c.queue, 0)
+		f, g := newFlow(p, New(0, packet, c.rtt)), greedy(p, newReno(), 3*time.Second)
+		f.live(3, time.Minute)
+		p.run(10 * time.Second)
+		if rest := over(p, 50*time.Second, g)[0]; rest < 6.5 {
+			t.Errorf("%+v: the download gets %.1f of 7 Mbit/s", c, rest)
+		}
+		p.run(65 * time.Second)
+		if got := inTime(f.latencies(), 250*ms); got < 0.99 {
+			t.Errorf("%+v: %.1f %% of the frames came within 250 ms", c, 100*got)
+		}
 	}
 }
 
 // TestLargePictureYields: a stream that needs more than half of a path leaves the other half to a
-// download, although it does not fill the path all the time.
+// download, although it does not fill the path all the time. The queue is not a packet longer than between two
+// downloads.
 func TestLargePictureYields(t *testing.T) {
-	for _, c := range []struct{ rtt, queue time.Duration }{
-		{20 * ms, 20 * ms}, {20 * ms, 50 * ms}, {40 * ms, 50 * ms}, {80 * ms, 30 * ms}, {80 * ms, 50 * ms}, {150 * ms, 50 * ms}, {150 * ms, 100 * ms},
-	} {
-		for _, mbit := range []float64{6, 8, 12} {
-			p := newPath(c.rtt, 10, c.queue, 0)
-			f, g := newFlow(p, New(0, packet, c.rtt)), greedy(p, newReno(), 3*time.Second)
-			f.live(mbit, 90*time.Second)
-			p.run(15 * time.Second)
-			if r := over(p, time.Minute, f, g); r[0]/r[1] < 0.7 || r[0]/r[1] > 1.5 {
-				t.Errorf("%v with a queue of %v: %v Mbit/s get %.1f beside %.1f", c.rtt, c.queue, mbit, r[0], r[1])
+	for _, rtt := range []time.Duration{20 * ms, 40 * ms, 80 * ms, 150 * ms} {
+		for _, queue := range []time.Duration{10 * ms, 20 * ms, 30 * ms, 50 * ms, 100 * ms, 200 * ms} {
+			t.Run(fmt.Sprintf("%v with a queue of %v", rtt, queue), func(t *testing.T) {
+				t.Parallel()
+				beside := func(p *path, f *flow) ([]float64, time.Duration) {
+					g := greedy(p, newReno(), 3*time.Second)
+					p.run(15 * time.Second)
+					p.watch()
+					return over(p, time.Minute, f, g), p.meanQueue()
+				}
+				p := newPath(rtt, 10, queue, 0)
+				_, usual := beside(p, greedy(p, newReno(), 0))
+				for _, mbit := range []float64{6, 8, 12} {
+					p := newPath(rtt, 10, queue, 0)
+					f := newFlow(p, New(0, packet, rtt))
+					f.live(mbit, 90*time.Second)
+					r, waited := beside(p, f)
+					if r[0]/r[1] < 0.7 || r[0]/r[1] > 1.5 {
+						t.Errorf("%v Mbit/s get %.1f beside %.1f", mbit, r[0], r[1])
+					}
+					if waited > usual+ms { // a packet takes that long
+						t.Errorf("%v Mbit/s: a queue of %v, between downloads it is %v", mbit, waited, usual)
+					}
+				}
+			})
+		}
+	}
+}
+
+// TestLossIsNoDownload: a stream that takes most of a lossy link does not yield to anybody.
+func TestLossIsNoDownload(t *testing.T) {
+	for _, rtt := range []time.Duration{20 * ms, 80 * ms, 150 * ms} {
+		for _, queue := range []time.Duration{50 * ms, 200 * ms} {
+			p := newPath(rtt, 10, queue, 0.01)
+			f := newFlow(p, New(0, packet, rtt))
+			f.live(8, time.Minute)
+			p.run(63 * time.Second)
+			if got := inTime(f.latencies(), 500*ms); got < 0.99 {
+				t.Errorf("%v with a queue of %v: %.1f %% of the frames came within 500 ms", rtt, queue, 100*got)
+			}
+		}
+	}
+}
+
+// TestAloneOnASlowLink: a sender does not take its own queue for that of a download, which would fill it.
+func TestAloneOnASlowLink(t *testing.T) {
+	for _, rtt := range []time.Duration{20 * ms, 100 * ms} {
+		for _, mbit := range []float64{1, 2, 5} {
+			p := newPath(rtt, mbit, 500*ms, 0)
+			p.jitter = ms
+			p.wander()
+			f := greedy(p, New(0, packet, rtt), 0)
+			p.run(3 * time.Second)
+			p.watch()
+			got := over(p, 30*time.Second, f)[0]
+			if queue := p.meanQueue(); got < 0.95*mbit || queue > 80*ms {
+				t.Errorf("%v: %.2f of %v Mbit/s, with a queue of %v", rtt, got, mbit, queue)
 			}
 		}
 	}
@@ -171,6 +221,40 @@ func TestChangedRate(t *testing.T) {
 			got := over(p, 4*time.Second, f)[0]
 			if queue := p.meanQueue(); got < 0.9*mbit || queue > 50*ms {
 				t.Errorf("%v: %.1f of %v Mbit/s, with a queue of %v", rtt, got, mbit, queue)
+			}
+		}
+	}
+}
+
+// TestChangedRateUnderAStream: within two seconds a live stream finds that its path has become too slow, however
+// deep the queue is, and empties it; and that the path is fast again.
+func TestChangedRateUnderAStream(t *testing.T) {
+	for _, rtt := range []time.Duration{20 * ms, 100 * ms} {
+		for _, queue := range []time.Duration{50 * ms, 500 * ms, 2 * time.Second} {
+			for _, mbit := range []float64{2.8, 2, 1} {
+				t.Run(fmt.Sprintf("%v, a queue of %v, %v Mbit/s", rtt, queue, mbit), func(t *testing.T) {
+					p, s := newPath(rtt, 20, queue, 0), New(0, packet, rtt)
+					newFlow(p, s).live(3, time.Minute)
+					p.watch()
+					change := func(mbit float64) (found float64) {
+						p.rate = mbit * 1e6 / 8
+						p.queue = int(p.rate * queue.Seconds())
+						p.run(p.now + 2*time.Second)
+						p.meanQueue()
+						return float64(s.Estimate()) * 8 / 1e6
+					}
+					p.run(5 * time.Second)
+					if found := change(mbit); found < 0.85*mbit || found > 1.15*mbit {
+						t.Errorf("the estimate is %.1f Mbit/s", found)
+					}
+					p.run(p.now + 8*time.Second)
+					if waited := p.meanQueue(); waited > 60*ms {
+						t.Errorf("packets wait for %v", waited)
+					}
+					if found := change(20); found < 3 {
+						t.Errorf("at 20 Mbit/s again the estimate is %.1f", found)
+					}
+				})
 			}
 		}
 	}

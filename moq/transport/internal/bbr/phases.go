@@ -12,6 +12,9 @@ func (s *Sender) rounds() int { return s.count - s.phaseRound }
 // endRound evaluates a round and starts the next one.
 func (s *Sender) endRound(now time.Duration) {
 	r := s.round
+	if s.full && s.bw() > 0 {
+		s.serial = time.Duration(min(3*float64(s.packet)/s.bw(), maxSerial.Seconds()) * 1e9)
+	}
 	if s.queue(r.shortest) {
 		s.queuedRounds, s.drainedRounds = s.queuedRounds+1, 0
 	} else {
@@ -29,28 +32,24 @@ func (s *Sender) endRound(now time.Duration) {
 	if congested {
 		s.slowBurstsUntil = now + slowBurstsFor
 	}
-	tiny := s.tooLossyForReno() && r.acked < tinyWindow*s.packet
-	s.countRound(now, r, s.roundRate > 0.55*s.bw() && !tiny, s.tooLossyForReno())
+	s.countRound(now, r, s.large(now, r))
 	overFairShare := s.overFairShare(now)
 	switch {
 	case s.phase == Compete:
 		if standing || overFairShare && congested {
 			s.contendedAt = now
 		}
-		if congested && r.end > s.cut {
-			s.window = max(minWindow*s.packet, int(renoBeta*float64(s.window)))
-			if r.limited {
-				s.window = max(s.window, int(0.85*s.roundRate*s.srtt.Seconds()))
-			}
-			s.cut, s.credit = s.delivered+s.inFlight, 0
+		if lossy {
+			s.yield(s.largest)
 		}
-	case s.phase == Down && s.rounds() > 1 && s.queuedRounds > 0 && s.rttUnchanged(r.shortest):
+	case overFairShare && s.seen > s.competedAt:
+		s.compete(now, int(competeKeeps*float64(s.inUse())))
+	case s.phase == Down && !overFairShare && s.longerPath(r.shortest):
 		s.undoDown(now, r.shortest)
 	case s.phase == Down, s.phase == Drain:
-	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue
-	case (congested || standing) && s.phase == Cruise && s.contendedAt > 0 && now-s.contendedAt < contendedFor && !s.alone(now):
-		s.window = min(s.window, s.inFlight)
-		s.compete(now)
+	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue, or see stopFlooding
+	case congested && s.phase == Cruise && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
+		s.compete(now, int(competeKeeps*float64(min(s.window, s.inFlight))))
 	case congested, s.queuedRounds > 1 && (deep || standing && !s.alone(now)):
 		if s.phase == Cruise {
 			s.contendedAt = now
@@ -71,9 +70,45 @@ func (s *Sender) endRound(now time.Duration) {
 	s.round = round{count: r.count + 1, since: now, end: s.delivered}
 }
 
-// rttUnchanged reports whether round trips take as long as before Down, although much less is in flight.
-// Then the path itself has become longer. But others may cause most of a queue.
-func (s *Sender) rttUnchanged(rtt time.Duration) bool {
+// contended reports whether the queue has filled lately although we did not try a higher rate.
+func (s *Sender) contended(now time.Duration) bool {
+	return s.contendedAt > 0 && now-s.contendedAt < contendedFor
+}
+
+// inUse returns how much of the window was needed lately.
+func (s *Sender) inUse() int {
+	if s.phase == Down {
+		return s.downFrom.window
+	}
+	return min(s.window, max(s.inFlight, int(s.roundRate*s.srtt.Seconds())))
+}
+
+// stopFlooding slows down a live stream that fills a deep queue. Such a stream still runs out of data, and loses
+// nothing for seconds. This does not wait for the end of the round, which grows with the queue.
+func (s *Sender) stopFlooding(now time.Duration) {
+	if s.limitedTo == 0 || s.phase == Down || s.phase == Compete || s.fitAt < s.phaseSince || !s.flooding() {
+		return
+	}
+	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{s.served()}, true, now+slowBurstsFor
+	s.limitEstimate(now, s.bw())
+	if !s.ownQueue() {
+		if s.contended(now) {
+			s.seen = now
+			s.compete(now, min(s.window, s.inFlight))
+			return
+		}
+		s.contendedAt = now
+	}
+	s.downFrom = before{min(s.window, s.inFlight), s.latest[0], s.bw(), s.bandwidth}
+	s.enter(Down, now)
+}
+
+// longerPath reports whether round trips take as long as before Down, although much less is in flight and no queue has
+// overflowed. Then the path itself has become longer. But others may cause most of a queue.
+func (s *Sender) longerPath(rtt time.Duration) bool {
+	if s.rounds() <= 1 || s.queuedRounds == 0 || s.slowBurstsUntil >= s.phaseSince+slowBurstsFor {
+		return false
+	}
 	less := time.Duration(float64(s.downFrom.window-s.inFlight) / max(1, s.downFrom.rate) * 1e9)
 	return less > 2*s.noise() && s.downFrom.rtt-rtt < less/8
 }
@@ -81,16 +116,9 @@ func (s *Sender) rttUnchanged(rtt time.Duration) bool {
 // undoDown restores the state before Down, because the path itself has become longer.
 func (s *Sender) undoDown(now, rtt time.Duration) {
 	s.forget(now, rtt)
+	s.drops = min(s.drops, 0)
 	s.bandwidth = s.downFrom.bandwidth
 	s.enter(Cruise, now)
-}
-
-func (s *Sender) compete(now time.Duration) {
-	s.full, s.contendedAt = true, now
-	s.cut, s.credit = s.delivered+s.inFlight, 0
-	s.recent, s.recentHigh = span{}, 0
-	s.window = max(s.window, minWindow*s.packet)
-	s.enter(Compete, now)
 }
 
 // step starts the next phase when the current one is complete.
@@ -106,7 +134,7 @@ func (s *Sender) step(now time.Duration) {
 			s.enter(Cruise, now)
 		}
 	case Cruise:
-		if lasted > cruiseFor && !s.round.limited && s.limitedTo == 0 {
+		if lasted > cruiseFor && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
 			s.fullRate = s.bw()
 			s.enter(Up, now)
 		}
@@ -125,35 +153,20 @@ func (s *Sender) step(now time.Duration) {
 		switch {
 		case s.rounds() > 0 && (s.drainedRounds > 0 || s.limitedTo > 0):
 			s.enter(Cruise, now)
-		case s.rounds() > 4 && s.alone(now):
+		case s.rounds() > 4 && (s.alone(now) || s.window <= minWindow*s.packet && s.roundRate > 0.9*s.bw()): // or the smallest window fills the path
 			s.undoDown(now, s.lastShortest)
 		case s.rounds() > 4:
-			s.window = s.downFrom.window
-			s.compete(now)
+			s.compete(now, s.downFrom.window)
 		}
 	case Compete:
-		if s.alone(now) || now-s.contendedAt > max(competeExitFor, competeExitRounds*s.srtt) {
-			s.bandwidth = [2]float64{s.roundRate}
-			s.enter(Cruise, now)
-		} else if lasted > competeFor { // we may cause the queue ourselves by now
-			s.bandwidth = [2]float64{s.roundRate}
-			s.downFrom = before{s.window, s.lastShortest, s.roundRate, s.bandwidth}
-			s.enter(Down, now)
-		}
+		s.leaveCompete(now)
 	}
 }
 
 // grow updates window and pacing rate after an acknowledgement.
 func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 	if s.phase == Compete {
-		if inFlight+3*s.packet >= s.window {
-			s.credit += acked
-		}
-		if s.credit >= s.window {
-			s.credit -= s.window
-			s.window += s.packet
-		}
-		s.rate = 1.25 * float64(s.window) / max(s.srtt, time.Millisecond).Seconds()
+		s.growLikeReno(acked, inFlight)
 		return
 	}
 	gain := gains[s.phase]
@@ -161,6 +174,9 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 		gain = max(gain, mediaGain)
 		if now < s.slowBurstsUntil {
 			gain = gains[Up]
+			if s.drops > 0 && s.ownQueue() { // the queue is too short for our bursts
+				gain = min(gain, max(1, s.capacity/s.bw()))
+			}
 		}
 	}
 	if rate := gain * margin * s.bw(); rate > 0 && (s.full || rate > s.rate || now < s.slowBurstsUntil) {

@@ -1,0 +1,63 @@
+package bbr
+
+import "time"
+
+const (
+	// Downloads keep 0.7 of their window after a loss and add a packet each round. These two give the same
+	// rate (RFC 9438, section 4.3, has the formula), and a shorter queue.
+	competeKeeps = 0.6
+	competeAdds  = 1.3
+
+	// yieldRank is the rank from which a loss in Compete counts as a drop.
+	yieldRank = 0.4
+
+	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
+	competeExitRounds = 40              // and for this many rounds, in which a download fills a short one again
+	competeFor        = 10 * time.Second
+)
+
+// compete enters Compete with the given window.
+func (s *Sender) compete(now time.Duration, window int) {
+	s.full, s.contendedAt = true, now
+	s.window, s.cut, s.credit = max(window, minWindow*s.packet), s.newest, 0
+	s.enter(Compete, now)
+}
+
+// yield reduces the window in Compete for a packet that was dropped or marked, once for all that were in flight with it.
+func (s *Sender) yield(number int64) {
+	if s.phase != Compete || number <= s.cut {
+		return
+	}
+	s.window = max(minWindow*s.packet, int(competeKeeps*float64(s.window)))
+	if s.round.limited {
+		s.window = max(s.window, int(0.85*s.roundRate*s.srtt.Seconds()))
+	}
+	s.cut, s.credit = s.newest, 0
+}
+
+// growLikeReno updates window and pacing rate in Compete.
+func (s *Sender) growLikeReno(acked, inFlight int) {
+	if inFlight+3*s.packet >= s.window {
+		s.credit += acked
+	}
+	if s.credit >= s.window {
+		s.credit -= s.window
+		s.window += int(competeAdds * float64(s.packet))
+	}
+	s.rate = 1.25 * float64(s.window) / max(s.srtt, time.Millisecond).Seconds()
+}
+
+// leaveCompete ends Compete if the others have gone, and now and then to see whether they have.
+func (s *Sender) leaveCompete(now time.Duration) {
+	s.competedAt = now
+	switch {
+	case s.alone(now) || now-s.contendedAt > max(competeExitFor, competeExitRounds*s.srtt):
+		s.bandwidth = [2]float64{s.roundRate}
+		s.enter(Cruise, now)
+	case now-s.phaseSince > competeFor: // we may cause the queue ourselves by now
+		s.bandwidth = [2]float64{s.roundRate}
+		s.downFrom = before{s.window, s.lastShortest, s.roundRate, s.bandwidth}
+		s.holdUntil = now + competeExitRounds*s.srtt
+		s.enter(Down, now)
+	}
+}
