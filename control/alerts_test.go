@@ -14,9 +14,14 @@ import (
 type fakeChannel struct {
 	alerts *alerts
 	sent   int
+	last   []fleet.Alert // delivered while it ends
 }
 
-func (c *fakeChannel) Run(ctx context.Context) error { <-ctx.Done(); return context.Cause(ctx) }
+func (c *fakeChannel) Run(ctx context.Context) error {
+	<-ctx.Done()
+	c.SendAll(c.last)
+	return context.Cause(ctx)
+}
 
 func (c *fakeChannel) SendAll(all []fleet.Alert) {
 	c.sent += len(all)
@@ -89,7 +94,7 @@ func TestDeliveredAlertsAreKept(t *testing.T) {
 			},
 			settled: make(chan fleet.Alert, maxPending),
 		}
-		a.channel = &fakeChannel{alerts: a}
+		a.channel = &fakeChannel{alerts: a, last: make([]fleet.Alert, 10)}
 		ended := make(chan error)
 		go func() { ended <- a.run(ctx) }()
 		a.take(make([]fleet.Alert, 10))
@@ -102,7 +107,6 @@ func TestDeliveredAlertsAreKept(t *testing.T) {
 			t.Errorf("%d of 10 alerts are kept once the store is back", kept.Load())
 		}
 		cancel()
-		a.take(make([]fleet.Alert, 10))
 		<-ended
 		if kept.Load() != 20 {
 			t.Errorf("%d of 20 alerts are kept in the end", kept.Load())
