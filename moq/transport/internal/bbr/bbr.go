@@ -38,7 +38,9 @@ const (
 	margin    = 0.99 // stay below the rate, so that queues drain
 	fullGrow  = 1.25 // minimum growth per round for Startup to continue
 
-	overHalf = 0.54 // a share of the path that is more than half, also if it is measured badly
+	// Shares of the path that are more and less than half, also if they are measured badly.
+	overHalf      = 0.54
+	wellUnderHalf = 0.36
 
 	initialWindow = 32 // packets
 	minWindow     = 4
@@ -73,6 +75,7 @@ type Sender struct {
 	phaseRound      int           // its first round
 	slowBurstsUntil time.Duration // until then bursts are sent slowly
 	appLimitedAt    time.Duration // when the application last ran out of data
+	congestedAt     time.Duration // when a queue last overflowed
 	contendedAt     time.Duration // when others last filled the queue
 	competedAt      time.Duration // when the phase was last Compete
 	holdUntil       time.Duration // until then the rate is not raised, so that a queue that fills shows others
@@ -182,8 +185,8 @@ func (s *Sender) Lost(number int64) {
 	case !p.pushed:
 		s.peak += p.size
 	}
-	// A full queue has probably dropped it if round trips are near the longest. Radio and bad cables lose packets
-	// independently of the queue.
+	// A full queue has probably dropped it if round trips are long. Radio and bad cables lose packets independently
+	// of the queue. Beside a download, in Compete, the doubt goes the other way.
 	if s.phase == Compete && rank >= yieldRank || s.phase != Compete && s.high >= 4 {
 		s.dropped += p.size
 		s.yield(number)

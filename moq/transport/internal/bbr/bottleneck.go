@@ -4,13 +4,16 @@ import "time"
 
 const (
 	fitFor     = time.Second            // older acknowledgements count less and less
+	meanFor    = 2 * time.Second        // longer than a key frame takes
 	minFitFor  = 300 * time.Millisecond // less says little about the rate of a stream
 	minSamples = 8
-	// minSpread is how much the pauses must vary beyond the bytes sent in them, from 0 to 1. Packets that
-	// leave evenly do not tell the two apart.
+	// minSpread is the least 1 - r² between bytes and pauses: evenly paced packets cannot separate the two.
 	minSpread = 0.2
 
-	// ownDrain is the drain from which a queue counts as ours alone.
+	minGrowth = 10 * time.Millisecond
+	settleFor = 100 * time.Millisecond // a longer path shows in steps: one way first, then both
+
+	// ownDrain is the drainShare from which a queue counts as ours alone.
 	ownDrain = 0.88
 )
 
@@ -18,16 +21,20 @@ const (
 // wait there, each of ours lengthens the round trip by the time that the link takes for it, and in a pause the
 // queue drains as fast as others leave room. So from one acknowledgement to the next
 //
-//	longer = bytes/capacity - drain*pause
+//	longer = bytes/capacity - drainShare*pause
 //
-// which is fitted by least squares. Jitter and a longer path do not follow the pauses, and cancel out.
+// which is fitted by least squares. Jitter does not follow the pauses, and cancels out.
 type bottleneck struct {
-	capacity float64       // bytes per second
-	load     float64       // our rate as a share of that
-	drain    float64       // 1 if nobody else sends; our share of a link that is full
-	fitAt    time.Duration // when these were last updated
+	capacity   float64       // bytes per second
+	drainShare float64       // 1 if nobody else sends; our share of a link that is full
+	fitAt      time.Duration // when these were last updated
 
-	bloatedSince   time.Duration // zero if the queue is short
+	// While round trips are bloated: the shortest of them, and when one was last near that. Those of a longer path
+	// return there after each burst, those of a growing queue do not.
+	lowest, lowAt time.Duration
+	bloatedAt     time.Duration // when they last became so
+
+	mean           delivery
 	previous, last ack
 	sums
 }
@@ -44,8 +51,22 @@ type ack struct {
 // sums are those of the fit: b = bytes, p = pause, l = longer.
 type sums struct {
 	samples, bb, bp, pp, bl, pl float64
-	got, took                   float64 // bytes and seconds, of all acknowledgements
+	served                      delivery // of all acknowledgements since the fit began
 }
+
+// delivery is what has arrived lately, and in what time.
+type delivery struct{ bytes, seconds float64 }
+
+// with returns d with bytes more that took this long. What is older than memory counts less and less.
+func (d delivery) with(bytes float64, took, memory time.Duration) delivery {
+	keep := fade(took, memory)
+	return delivery{keep*d.bytes + bytes, keep*d.seconds + took.Seconds()}
+}
+
+func (d delivery) rate() float64 { return d.bytes / max(d.seconds, 1e-3) }
+
+// fade returns the weight that a sum keeps over a time.
+func fade(over, memory time.Duration) float64 { return memory.Seconds() / (memory + over).Seconds() }
 
 // observe is called for each packet. Those of one acknowledgement have the same time.
 func (b *bottleneck) observe(a ack) {
@@ -57,18 +78,23 @@ func (b *bottleneck) observe(a ack) {
 }
 
 func (b *bottleneck) add(from, to ack) {
-	switch {
-	case !to.bloated:
-		b.bloatedSince = 0
-	case !from.bloated: // the link may have become slower
-		b.sums, b.bloatedSince = sums{}, to.at
+	bytes, took := float64(to.delivered-from.delivered), to.at-from.at
+	b.mean = b.mean.with(bytes, took, meanFor)
+	if to.at-b.bloatedAt < settleFor {
+		b.awaitGrowth(to)
+	}
+	if b.lowest = min(b.lowest, to.rtt); !to.bloated || to.rtt < b.lowest+minGrowth {
+		b.lowAt = to.at
+	}
+	if to.bloated && !from.bloated { // the link may have become slower
+		b.sums, b.bloatedAt = sums{}, to.at
+		b.awaitGrowth(to)
 		return
 	}
-	keep := fitFor.Seconds() / (fitFor + to.at - from.at).Seconds()
-	bytes := float64(to.delivered - from.delivered)
+	keep := fade(took, fitFor)
 	b.sums = sums{
 		keep * b.samples, keep * b.bb, keep * b.bp, keep * b.pp, keep * b.bl, keep * b.pl,
-		keep*b.got + bytes, keep*b.took + (to.at - from.at).Seconds(),
+		b.served.with(bytes, took, fitFor),
 	}
 	if !to.free || from.queue <= max(2*time.Millisecond, to.sentAt-from.sentAt) { // the queue may have run empty
 		return
@@ -78,21 +104,28 @@ func (b *bottleneck) add(from, to ack) {
 	b.bb, b.bp, b.pp = b.bb+bytes*bytes, b.bp+bytes*pause, b.pp+pause*pause
 	b.bl, b.pl = b.bl+bytes*longer, b.pl+pause*longer
 	det := b.bb*b.pp - b.bp*b.bp
-	if det <= minSpread*b.bb*b.pp || b.samples <= minSamples || b.took <= minFitFor.Seconds() {
+	if det <= minSpread*b.bb*b.pp || b.samples <= minSamples || b.served.seconds <= minFitFor.Seconds() {
 		return
 	}
 	perByte := max((b.bl*b.pp-b.pl*b.bp)/det, 1e-12)
-	b.capacity, b.load, b.fitAt = 1/perByte, b.served()*perByte, to.at
-	b.drain = (b.bl*b.bp - b.pl*b.bb) / det
+	b.capacity, b.drainShare, b.fitAt = 1/perByte, (b.bl*b.bp-b.pl*b.bb)/det, to.at
 }
 
-// served returns the bytes per second that were delivered lately.
-func (b *bottleneck) served() float64 { return b.got / b.took }
+// awaitGrowth makes flooding false until the queue is longer than at a.
+func (b *bottleneck) awaitGrowth(a ack) { b.lowest, b.lowAt = a.rtt, a.at }
+
+// load returns our mean rate as a share of the capacity; zero if that is unknown.
+func (b *bottleneck) load() float64 {
+	if b.capacity == 0 {
+		return 0
+	}
+	return b.mean.rate() / b.capacity
+}
 
 // ownQueue reports whether only our own bursts wait at the bottleneck.
-func (b *bottleneck) ownQueue() bool { return b.drain >= ownDrain }
+func (b *bottleneck) ownQueue() bool { return b.drainShare >= ownDrain }
 
-// flooding reports whether a long queue has been there for a while, and most of it is ours.
+// flooding reports whether a long queue has grown and stayed for a while, and most of it is ours.
 func (b *bottleneck) flooding() bool {
-	return b.bloatedSince > 0 && b.fitAt >= b.bloatedSince+2*standFor && min(b.drain, b.load) >= overHalf
+	return b.capacity > 0 && b.fitAt >= b.lowAt+2*standFor && min(b.drainShare, b.served.rate()/b.capacity) >= overHalf
 }

@@ -22,8 +22,8 @@ func TestBottleneck(t *testing.T) {
 			greedy(p, newReno(), time.Second)
 		}
 		for p.run(5 * time.Second); p.now < 20*time.Second; p.run(p.now + 730*ms) {
-			if math.Abs(10*s.load/c.mbit-1) > 0.25 || s.ownQueue() == c.download {
-				t.Errorf("%+v, after %v: a load of %.2f and a drain of %.2f", c, p.now, s.load, s.drain)
+			if math.Abs(10*s.load()/c.mbit-1) > 0.25 || s.ownQueue() == c.download {
+				t.Errorf("%+v, after %v: a load of %.2f and a drain of %.2f", c, p.now, s.load(), s.drainShare)
 				break
 			}
 		}
@@ -38,9 +38,9 @@ func TestLongerPathIsNoFlood(t *testing.T) {
 	newFlow(p, s).live(3, time.Minute)
 	p.after(3*time.Second, func() { p.oneWay = 50 * ms })
 	for bloated := false; p.now < 10*time.Second; p.run(p.now + 10*ms) {
-		bloated = bloated || s.bloatedSince > 0
+		bloated = bloated || s.bottleneck.last.bloated
 		if s.flooding() || p.now > 4*time.Second && !bloated {
-			t.Fatalf("after %v: long round trips seen: %v; a load of %.2f and a drain of %.2f", p.now, bloated, s.load, s.drain)
+			t.Fatalf("after %v: long round trips seen: %v; a load of %.2f and a drain of %.2f", p.now, bloated, s.load(), s.drainShare)
 		}
 	}
 }

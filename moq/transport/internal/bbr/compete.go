@@ -8,7 +8,12 @@ const (
 	competeKeeps = 0.6
 	competeAdds  = 1.3
 
-	// yieldRank is the rank from which a loss in Compete counts as a drop.
+	// A stream that fitted its window lately keeps this much of its rate. The bursts of two streams overflow a
+	// short queue, too, although both fit the link.
+	fittingKeeps = 0.85
+	fittedFor    = 1500 * time.Millisecond
+
+	// yieldRank is the [Sender.rank] from which a loss in Compete counts as a drop.
 	yieldRank = 0.4
 
 	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
@@ -28,10 +33,11 @@ func (s *Sender) yield(number int64) {
 	if s.phase != Compete || number <= s.cut {
 		return
 	}
-	s.window = max(minWindow*s.packet, int(competeKeeps*float64(s.window)))
-	if s.round.limited {
-		s.window = max(s.window, int(0.85*s.roundRate*s.srtt.Seconds()))
+	keep := max(minWindow*s.packet, int(competeKeeps*float64(s.window)))
+	if s.round.limited || s.deliveredAt-s.appLimitedAt < fittedFor {
+		keep = max(keep, int(fittingKeeps*s.roundRate*s.srtt.Seconds()))
 	}
+	s.window = min(s.window, keep)
 	s.cut, s.credit = s.newest, 0
 }
 

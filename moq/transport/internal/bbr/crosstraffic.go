@@ -14,18 +14,18 @@ const (
 	maxStrays = 12 // and against them, which a path that loses packets anyway builds up
 
 	crossTrafficFor    = 10 * time.Second // how long the evidence holds after the last drop,
-	crossTrafficRounds = 100              // and for how many rounds: a download may overflow the queue that rarely
+	crossTrafficRounds = 100              // or up to twice that for so many rounds: a download may overflow the queue that rarely
 )
 
 // crossTraffic detects downloads beside us. A download fills the queue until packets are dropped, so those
 // are lost when round trips are longest. Radio loses packets at any time.
 type crossTraffic struct {
-	latest  [2]time.Duration  // round-trip times, the newest first
-	history [64]time.Duration // the longer of them, for some thousand packets
-	packets int
-	drops   int           // rounds with drops, minus twice those with stray losses
-	dropAt  time.Duration // the last of the former
-	seen    time.Duration // the last at which others had less than half because of us
+	latest      [2]time.Duration  // round-trip times, the newest first
+	history     [64]time.Duration // the longer of them, for some thousand packets
+	packets     int
+	drops       int           // rounds with drops, minus twice those with stray losses
+	dropAt      time.Duration // the last of the former
+	overShareAt time.Duration // when we last took more than half beside a download
 }
 
 // observe is called for each packet that has arrived.
@@ -72,11 +72,11 @@ func (c *crossTraffic) countRound(now time.Duration, last round, large bool) {
 		c.drops, c.dropAt = min(c.drops+1, maxDrops), now
 	case last.lost > 0 && 3*last.stray >= last.lost:
 		if c.drops = max(c.drops-2, -maxStrays); c.drops <= 0 {
-			c.seen = 0
+			c.overShareAt = 0
 		}
 	}
 	if large && c.drops >= minDrops {
-		c.seen = max(c.seen, c.dropAt)
+		c.overShareAt = max(c.overShareAt, c.dropAt)
 	}
 }
 
@@ -85,12 +85,12 @@ func (s *Sender) large(now time.Duration, r round) bool {
 	if s.tooLossyForReno() && r.acked < tinyWindow*s.packet {
 		return false
 	}
-	return s.roundRate > overHalf*s.bw() && (!s.live(now) || s.load > overHalf)
+	return s.roundRate > overHalf*s.bw() && (!s.live(now) || s.load() > overHalf)
 }
 
 // overFairShare reports whether we keep others from getting their half.
 func (s *Sender) overFairShare(now time.Duration) bool {
-	return s.seen > 0 && now-s.seen < max(crossTrafficFor, crossTrafficRounds*s.srtt)
+	return s.overShareAt > 0 && now-s.overShareAt < max(crossTrafficFor, min(crossTrafficRounds*s.srtt, 2*crossTrafficFor))
 }
 
 // pushing reports whether we send faster than the path is known to deliver. Such packets overflow a queue

@@ -4,15 +4,15 @@ import "time"
 
 // model is what is known about the path.
 type model struct {
-	bandwidth   [2]float64    // highest delivery rate in bytes per second: since the last probe, and before
-	minRTT      time.Duration // shortest round-trip time of both periods
-	srtt        time.Duration
-	rttWindow   [2]span          // round-trip times in this period and the previous one
-	rttWindowAt time.Duration    // when this one began
-	floor       [2]time.Duration // shortest round-trip time in this interval and the previous one
-	floorAt     time.Duration
-	high        int           // consecutive round-trip times near the longest
-	serial      time.Duration // what the path takes for three packets; an acknowledgement waits for two
+	bandwidth    [2]float64    // highest delivery rate in bytes per second: since the last probe, and before
+	minRTT       time.Duration // shortest round-trip time of both periods
+	srtt         time.Duration
+	rttWindow    [2]span          // round-trip times in this period and the previous one
+	rttWindowAt  time.Duration    // when this one began
+	floor        [2]time.Duration // shortest round-trip time in this interval and the previous one
+	floorAt      time.Duration
+	high         int           // consecutive round-trip times near the longest
+	threePackets time.Duration // how long the link takes for them; an acknowledgement waits for two
 }
 
 // span has the shortest and the longest of some round-trip times; zero = there are none.
@@ -29,9 +29,9 @@ func (s *span) add(rtt time.Duration) {
 const rttWindowFor = 10 * time.Second
 
 const (
-	maxNoise  = 20 * time.Millisecond
-	maxSerial = 60 * time.Millisecond
-	standFor  = 200 * time.Millisecond // interval in which the queue has to be empty once
+	maxNoise        = 20 * time.Millisecond
+	maxThreePackets = 60 * time.Millisecond
+	standFor        = 200 * time.Millisecond // interval in which the queue has to be empty once
 )
 
 func (m *model) bw() float64 { return max(m.bandwidth[0], m.bandwidth[1]) }
@@ -45,7 +45,7 @@ func (m *model) longest() time.Duration { return max(m.rttWindow[0].max, m.rttWi
 // timers, radio and the time that a slow link takes for a packet. If it varies a lot, a quarter of that counts as noise, up to a limit.
 func (m *model) noise() time.Duration {
 	least := min(max(m.minRTT/8, 4*time.Millisecond), 8*time.Millisecond)
-	return max(least, m.serial, min((m.longest()-m.minRTT)/4, maxNoise))
+	return max(least, m.threePackets, min((m.longest()-m.minRTT)/4, maxNoise))
 }
 
 // queue reports whether packets have waited in a round trip of this length.
@@ -53,7 +53,7 @@ func (m *model) queue(rtt time.Duration) bool { return rtt > m.minRTT+m.noise() 
 
 // bloated reports whether they have waited for longer than jitter explains.
 func (m *model) bloated(rtt time.Duration) bool {
-	return rtt > m.minRTT+max(m.minRTT/2, 2*maxNoise, 2*m.serial)
+	return rtt > m.minRTT+2*max(maxNoise, m.threePackets)
 }
 
 // standing reports whether there has been a queue for a while.

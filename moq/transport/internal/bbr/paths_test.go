@@ -272,6 +272,60 @@ func TestLongerPath(t *testing.T) {
 	}
 }
 
+// TestLongerPathUnderAStream: nor by a stream that takes most of the link.
+func TestLongerPathUnderAStream(t *testing.T) {
+	for _, mbit := range []float64{3, 6, 7, 8} {
+		for _, rtt := range []time.Duration{70 * ms, 150 * ms} {
+			p := newPath(20*ms, 10, 200*ms, 0)
+			f := newFlow(p, New(0, packet, 20*ms))
+			f.live(mbit, 30*time.Second)
+			p.after(5*time.Second, func() { p.oneWay = rtt / 2 })
+			p.run(33 * time.Second)
+			if got := inTime(f.latencies(), 250*ms); got < 0.99 {
+				t.Errorf("%v Mbit/s, %v: %.1f %% of the frames came within 250 ms", mbit, rtt, 100*got)
+			}
+		}
+	}
+}
+
+// TestTwoStreams: two streams that fit into a link both get through, although their bursts overflow its queue.
+// If that is very short, the larger one is late now and then.
+func TestTwoStreams(t *testing.T) {
+	for _, c := range [][2]float64{{6, 3}, {7, 2}, {4, 4}} {
+		for queue, least := range map[time.Duration]float64{20 * ms: 0.75, 30 * ms: 0.99, 50 * ms: 0.99} {
+			for _, later := range []time.Duration{1000 * ms, 1110 * ms, 1250 * ms} {
+				p := newPath(40*ms, 10, queue, 0)
+				f, g := newFlow(p, New(0, packet, 40*ms)), newFlow(p, New(0, packet, 40*ms))
+				f.live(c[0], 30*time.Second)
+				p.after(later, func() { g.live(c[1], 30*time.Second) })
+				p.run(33 * time.Second)
+				if a, b := inTime(f.latencies(), 500*ms), inTime(g.latencies(), 500*ms); min(a, b) < least {
+					t.Errorf("%v Mbit/s, %v apart, a queue of %v: %.0f and %.0f %% of the frames came within 500 ms", c, later, queue, 100*a, 100*b)
+				}
+			}
+		}
+	}
+}
+
+// TestLoweredBitrateStopsYielding: a viewer who changes to a picture that needs less than half of the link gets all of it,
+// once what has piled up is sent.
+func TestLoweredBitrateStopsYielding(t *testing.T) {
+	for _, queue := range []time.Duration{50 * ms, 200 * ms, 500 * ms} {
+		p, s := newPath(40*ms, 10, queue, 0), New(0, packet, 40*ms)
+		f := newFlow(p, s)
+		greedy(p, newReno(), 3*time.Second)
+		f.live(8, 20*time.Second)
+		p.run(20100 * ms)
+		f.live(3, time.Minute)
+		for p.run(32 * time.Second); p.now < 45*time.Second; p.run(p.now + 100*ms) {
+			if s.phase == Compete {
+				t.Errorf("a queue of %v: it still competes after %v", queue, p.now)
+				break
+			}
+		}
+	}
+}
+
 // TestPhases: alone on a path a sender goes through its phases in order.
 func TestPhases(t *testing.T) {
 	p := newPath(40*ms, 20, 100*ms, 0)

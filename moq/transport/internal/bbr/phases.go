@@ -13,7 +13,7 @@ func (s *Sender) rounds() int { return s.count - s.phaseRound }
 func (s *Sender) endRound(now time.Duration) {
 	r := s.round
 	if s.full && s.bw() > 0 {
-		s.serial = time.Duration(min(3*float64(s.packet)/s.bw(), maxSerial.Seconds()) * 1e9)
+		s.threePackets = time.Duration(min(3*float64(s.packet)/s.bw(), maxThreePackets.Seconds()) * 1e9)
 	}
 	if s.queue(r.shortest) {
 		s.queuedRounds, s.drainedRounds = s.queuedRounds+1, 0
@@ -30,9 +30,12 @@ func (s *Sender) endRound(now time.Duration) {
 		s.appLimitedAt = now
 	}
 	if congested {
-		s.slowBurstsUntil = now + slowBurstsFor
+		s.congestedAt, s.slowBurstsUntil = now, now+slowBurstsFor
 	}
 	s.countRound(now, r, s.large(now, r))
+	if r.limited && s.capacity > 0 && s.load() < wellUnderHalf { // the stream has become smaller
+		s.overShareAt = 0
+	}
 	overFairShare := s.overFairShare(now)
 	switch {
 	case s.phase == Compete:
@@ -42,12 +45,12 @@ func (s *Sender) endRound(now time.Duration) {
 		if lossy {
 			s.yield(s.largest)
 		}
-	case overFairShare && s.seen > s.competedAt:
+	case overFairShare && s.overShareAt > s.competedAt:
 		s.compete(now, int(competeKeeps*float64(s.inUse())))
 	case s.phase == Down && !overFairShare && s.longerPath(r.shortest):
 		s.undoDown(now, r.shortest)
 	case s.phase == Down, s.phase == Drain:
-	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue, or see stopFlooding
+	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue; stopFlooding handles the exception
 	case congested && s.phase == Cruise && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
 		s.compete(now, int(competeKeeps*float64(min(s.window, s.inFlight))))
 	case congested, s.queuedRounds > 1 && (deep || standing && !s.alone(now)):
@@ -89,11 +92,12 @@ func (s *Sender) stopFlooding(now time.Duration) {
 	if s.limitedTo == 0 || s.phase == Down || s.phase == Compete || s.fitAt < s.phaseSince || !s.flooding() {
 		return
 	}
-	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{s.served()}, true, now+slowBurstsFor
+	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{s.served.rate()}, true, now+slowBurstsFor
 	s.limitEstimate(now, s.bw())
+	s.awaitGrowth(s.bottleneck.last)
 	if !s.ownQueue() {
 		if s.contended(now) {
-			s.seen = now
+			s.overShareAt = now
 			s.compete(now, min(s.window, s.inFlight))
 			return
 		}
@@ -106,7 +110,7 @@ func (s *Sender) stopFlooding(now time.Duration) {
 // longerPath reports whether round trips take as long as before Down, although much less is in flight and no queue has
 // overflowed. Then the path itself has become longer. But others may cause most of a queue.
 func (s *Sender) longerPath(rtt time.Duration) bool {
-	if s.rounds() <= 1 || s.queuedRounds == 0 || s.slowBurstsUntil >= s.phaseSince+slowBurstsFor {
+	if s.rounds() <= 1 || s.queuedRounds == 0 || s.congestedAt >= s.phaseSince {
 		return false
 	}
 	less := time.Duration(float64(s.downFrom.window-s.inFlight) / max(1, s.downFrom.rate) * 1e9)

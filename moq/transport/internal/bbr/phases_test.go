@@ -66,7 +66,7 @@ func TestPhaseRates(t *testing.T) {
 		{Cruise, 0.99, 1.98, 60_000 + packet},
 		{Up, 1.24, 1.98, 60_000 + packet},
 		{Down, 0.74, 0.74, 40_000},
-		{Compete, 1.875, 1.875, 60_000}, // the window decides, and grows by a packet a round
+		{Compete, 1.875, 1.875, 60_000}, // the window decides, and grows once a round
 	} {
 		for limited, want := range []float64{c.greedy, c.media} {
 			s := in(c.phase)
