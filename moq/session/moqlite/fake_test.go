@@ -1,6 +1,7 @@
 package moqlite_test
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -273,7 +274,11 @@ func (s *fakeStream) TryWrite(p []byte) error {
 	return nil
 }
 
+// Close sends nothing once the connection has ended, like the real transports: a FIN would end a track.
 func (s *fakeStream) Close() error {
+	if err := cmp.Or(context.Cause(s.c.ctx), context.Cause(s.c.peer.ctx)); err != nil {
+		return err
+	}
 	s.change(func() { s.fin = s.reset == nil })
 	return nil
 }
