@@ -75,6 +75,7 @@ type Sender struct {
 	phaseRound      int           // its first round
 	slowBurstsUntil time.Duration // until then bursts are sent slowly
 	appLimitedAt    time.Duration // when the application last ran out of data
+	drainedAt       time.Duration // when a round last had no queue
 	congestedAt     time.Duration // when a queue last overflowed
 	contendedAt     time.Duration // when others last filled the queue
 	competedAt      time.Duration // when the phase was last Compete
@@ -84,8 +85,9 @@ type Sender struct {
 
 	window      int
 	downFrom    before
-	credit      int   // acknowledged bytes that have not grown the window yet, in Compete
-	cut         int64 // packets up to this number belong to a window that has been reduced since
+	credit      int           // acknowledged bytes that have not grown the window yet, in Compete
+	cut         int64         // packets up to this number belong to a window that has been reduced since
+	cutAt       time.Duration // when it was reduced
 	inFlight    int
 	delivered   int           // total bytes
 	deliveredAt time.Duration // when that last increased
@@ -180,9 +182,9 @@ func (s *Sender) Lost(number int64) {
 	s.lost += p.size
 	rank := s.rank(p)
 	switch {
-	case rank < dropRank:
+	case rank < strayRank:
 		s.stray += p.size
-	case !p.pushed:
+	case rank >= dropRank && !p.pushed:
 		s.peak += p.size
 	}
 	// A full queue has probably dropped it if round trips are long. Radio and bad cables lose packets independently

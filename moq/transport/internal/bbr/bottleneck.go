@@ -6,7 +6,7 @@ const (
 	fitFor     = time.Second            // older acknowledgements count less and less
 	meanFor    = 2 * time.Second        // longer than a key frame takes
 	minFitFor  = 300 * time.Millisecond // less says little about the rate of a stream
-	minSamples = 8
+	minSamples = 16
 	// minSpread is the least 1 - r² between bytes and pauses: evenly paced packets cannot separate the two.
 	minSpread = 0.2
 

@@ -8,8 +8,8 @@ const (
 	competeKeeps = 0.6
 	competeAdds  = 1.3
 
-	// A stream that fitted its window lately keeps this much of its rate. The bursts of two streams overflow a
-	// short queue, too, although both fit the link.
+	// A stream that fitted its window lately, and has just yielded, keeps this much of its rate. The bursts of two
+	// streams overflow a short queue again and again, although both fit the link.
 	fittingKeeps = 0.85
 	fittedFor    = 1500 * time.Millisecond
 
@@ -18,7 +18,11 @@ const (
 
 	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
 	competeExitRounds = 40              // and for this many rounds, in which a download fills a short one again
-	competeFor        = 10 * time.Second
+
+	// We may be causing the queue ourselves by now, so Compete is interrupted: soon if the queue never empties or
+	// seemed to be ours, otherwise rarely, since on a long path the shares take many seconds to settle again.
+	competeFor       = 10 * time.Second
+	competeForAtMost = time.Minute
 )
 
 // compete enters Compete with the given window.
@@ -34,11 +38,11 @@ func (s *Sender) yield(number int64) {
 		return
 	}
 	keep := max(minWindow*s.packet, int(competeKeeps*float64(s.window)))
-	if s.round.limited || s.deliveredAt-s.appLimitedAt < fittedFor {
+	if s.deliveredAt-s.appLimitedAt < fittedFor && s.deliveredAt-s.cutAt < 2*fittedFor {
 		keep = max(keep, int(fittingKeeps*s.roundRate*s.srtt.Seconds()))
 	}
 	s.window = min(s.window, keep)
-	s.cut, s.credit = s.newest, 0
+	s.cut, s.cutAt, s.credit = s.newest, s.deliveredAt, 0
 }
 
 // growLikeReno updates window and pacing rate in Compete.
@@ -56,11 +60,12 @@ func (s *Sender) growLikeReno(acked, inFlight int) {
 // leaveCompete ends Compete if the others have gone, and now and then to see whether they have.
 func (s *Sender) leaveCompete(now time.Duration) {
 	s.competedAt = now
+	lasted := now - s.phaseSince
 	switch {
 	case s.alone(now) || now-s.contendedAt > max(competeExitFor, competeExitRounds*s.srtt):
 		s.bandwidth = [2]float64{s.roundRate}
 		s.enter(Cruise, now)
-	case now-s.phaseSince > competeFor: // we may cause the queue ourselves by now
+	case lasted > competeForAtMost, lasted > competeFor && (now-s.drainedAt > competeFor || s.live(now) && s.ownQueue()):
 		s.bandwidth = [2]float64{s.roundRate}
 		s.downFrom = before{s.window, s.lastShortest, s.roundRate, s.bandwidth}
 		s.holdUntil = now + competeExitRounds*s.srtt

@@ -3,15 +3,21 @@ package bbr
 import "time"
 
 const (
-	// A loss is taken for a drop if the packets next to it waited as long as almost any.
+	// A loss is taken for a drop if the packets next to it waited as long as almost any, and for a stray one if they
+	// clearly did not. See [Sender.rank].
 	dropRank  = 0.92
-	sameWait  = 2 * time.Millisecond // round trips that differ by less are equally long
+	strayRank = 0.7
+
+	// Waits that differ by an eighth are equally long, within these limits: busy hosts add a few milliseconds.
+	minSameWait, maxSameWait = 2 * time.Millisecond, 7 * time.Millisecond
+
 	minWait   = 4 * time.Millisecond // a shorter wait may be noise
 	keepEvery = 31                   // packets; a prime, so as not to follow the rhythm of frames
 
 	minDrops  = 3 // evidence of others
 	maxDrops  = 6
-	maxStrays = 12 // and against them, which a path that loses packets anyway builds up
+	maxStrays = 12              // and against them, which a path that loses packets anyway builds up
+	straysFor = 4 * time.Second // such a path has one within this time
 
 	crossTrafficFor    = 10 * time.Second // how long the evidence holds after the last drop,
 	crossTrafficRounds = 100              // or up to twice that for so many rounds: a download may overflow the queue that rarely
@@ -23,8 +29,9 @@ type crossTraffic struct {
 	latest      [2]time.Duration  // round-trip times, the newest first
 	history     [64]time.Duration // the longer of them, for some thousand packets
 	packets     int
-	drops       int           // rounds with drops, minus twice those with stray losses
+	drops       int           // overflows, minus twice the rounds with stray losses
 	dropAt      time.Duration // the last of the former
+	strayAt     time.Duration // and of the latter
 	overShareAt time.Duration // when we last took more than half beside a download
 }
 
@@ -50,11 +57,11 @@ func (s *Sender) rank(p flight) float64 {
 	if rtt < floor+minWait && (p.limited || !s.queue(rtt)) {
 		return 0
 	}
-	all, shorter := 1, 1
+	all, shorter, same := 1, 1, min(max((rtt-s.minRTT)/8, minSameWait), maxSameWait)
 	for _, h := range s.history {
 		if h > 0 && h >= floor { // shorter ones may be of a path that is gone
 			all++
-			if h <= rtt+sameWait {
+			if h <= rtt+same {
 				shorter++
 			}
 		}
@@ -63,14 +70,19 @@ func (s *Sender) rank(p flight) float64 {
 }
 
 // countRound evaluates a round. large: we use more than half of the path.
-func (c *crossTraffic) countRound(now time.Duration, last round, large bool) {
+func (c *crossTraffic) countRound(now, srtt time.Duration, last round, large bool) {
 	switch {
+	case last.peak > 2*last.stray && now-c.dropAt < 3*srtt: // one overflow lasts for a few rounds
 	case last.peak > 2*last.stray:
 		if now-c.dropAt > 2*crossTrafficFor {
 			c.drops = min(c.drops, 1)
 		}
+		if now-c.strayAt > straysFor {
+			c.drops = max(c.drops, 0)
+		}
 		c.drops, c.dropAt = min(c.drops+1, maxDrops), now
 	case last.lost > 0 && 3*last.stray >= last.lost:
+		c.strayAt = now
 		if c.drops = max(c.drops-2, -maxStrays); c.drops <= 0 {
 			c.overShareAt = 0
 		}

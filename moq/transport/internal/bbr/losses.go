@@ -4,7 +4,7 @@ import "time"
 
 // losses distinguish a full queue from a bad link.
 type losses struct {
-	strays  tally // of some thousand packets, without those lost while round trips were longest
+	strays  tally // of some thousand packets, only those lost while round trips were short
 	usual   tally // of rounds without a full queue
 	current tally // of the sample in progress
 }
@@ -36,7 +36,7 @@ func (s *Sender) overflowed(r round) bool {
 
 // tooLossyForReno reports whether so many packets are lost that senders that slow down for each loss
 // could not fill the path.
-func (s *Sender) tooLossyForReno() bool { return s.strays.share(200*s.packet) > 0.012 }
+func (s *Sender) tooLossyForReno() bool { return s.strays.share(200*s.packet) > 0.01 }
 
 // alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,
 // and the application limits us or the path is too lossy for others.

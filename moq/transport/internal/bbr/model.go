@@ -92,7 +92,7 @@ type round struct {
 	acked, lost int           // bytes
 	dropped     int           // lost bytes that a full queue probably dropped
 	peak        int           // bytes lost while round trips were longest, although we did not push
-	stray       int           // bytes lost at other times
+	stray       int           // bytes lost while they were short
 	limited     bool          // the application ran out of data
 	fastest     float64       // highest delivery rate
 	held        bool          // those packets arrived more slowly than they were sent

@@ -18,7 +18,7 @@ func (s *Sender) endRound(now time.Duration) {
 	if s.queue(r.shortest) {
 		s.queuedRounds, s.drainedRounds = s.queuedRounds+1, 0
 	} else {
-		s.queuedRounds, s.drainedRounds = 0, s.drainedRounds+1
+		s.queuedRounds, s.drainedRounds, s.drainedAt = 0, s.drainedRounds+1, now
 	}
 	s.lastShortest = r.shortest
 	s.roundRate = float64(r.acked) / max(now-r.since, time.Millisecond).Seconds()
@@ -32,7 +32,9 @@ func (s *Sender) endRound(now time.Duration) {
 	if congested {
 		s.congestedAt, s.slowBurstsUntil = now, now+slowBurstsFor
 	}
-	s.countRound(now, r, s.large(now, r))
+	if r.limited || s.phase == Compete || s.roundRate > overHalf*s.bw() { // otherwise the path has become slower
+		s.countRound(now, s.srtt, r, s.large(now, r))
+	}
 	if r.limited && s.capacity > 0 && s.load() < wellUnderHalf { // the stream has become smaller
 		s.overShareAt = 0
 	}
@@ -51,7 +53,7 @@ func (s *Sender) endRound(now time.Duration) {
 		s.undoDown(now, r.shortest)
 	case s.phase == Down, s.phase == Drain:
 	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue; stopFlooding handles the exception
-	case congested && s.phase == Cruise && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
+	case congested && s.phase == Cruise && s.rounds() > 1 && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
 		s.compete(now, int(competeKeeps*float64(min(s.window, s.inFlight))))
 	case congested, s.queuedRounds > 1 && (deep || standing && !s.alone(now)):
 		if s.phase == Cruise {
