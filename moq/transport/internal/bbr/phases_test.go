@@ -43,6 +43,9 @@ func TestPhaseEnds(t *testing.T) {
 		{"the queue was full lately", Compete, 25, time.Second, nil, Compete},
 		{"the others have gone", Compete, 75, 3 * time.Second, nil, Cruise},
 		{"time to see whose queue it is", Compete, 275, 11 * time.Second, func(s *Sender) { s.contendedAt = 11 * time.Second }, Down},
+		{"the queue empties now and then", Compete, 275, 11 * time.Second, func(s *Sender) { s.contendedAt, s.drainedAt = 11*time.Second, 9*time.Second }, Compete},
+		{"and has for a minute", Compete, 1525, 61 * time.Second, func(s *Sender) { s.contendedAt, s.drainedAt = 61*time.Second, 59*time.Second }, Down},
+		{"waiting for others to show", Cruise, 30, 1100 * ms, func(s *Sender) { s.holdUntil = 1600 * ms }, Cruise},
 	} {
 		s := in(c.from)
 		if s.count = c.rounds; c.state != nil {
