@@ -87,7 +87,7 @@ func TestFilm(t *testing.T) {
 			if got.Frames < 30 || got.Pictures < 20 || !got.Playing {
 				t.Errorf("the picture stands still: %+v", got)
 			}
-			if got.Sounding < 20 && tc.without == "" {
+			if got.Sounding < max(20, got.Quiet) && tc.without == "" {
 				t.Errorf("the sound is missing: %+v", got)
 			}
 		})

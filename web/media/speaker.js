@@ -4,6 +4,10 @@
 /** Microseconds: a difference that is left alone, and one that is jumped over. */
 const CLOSE = 20_000, FAR = 300_000;
 
+/** Microseconds by which sound may be late and is played all the same, and what is buffered after an underrun so that the next
+ * one does not follow at once. Together below FAR. */
+const LATE = 200_000, RESERVE = 20_000;
+
 /** By how much faster or slower it plays. */
 const BEND = 0.03;
 
@@ -21,13 +25,26 @@ class Speaker extends AudioWorkletProcessor {
     this.port.onmessage = ({ data }) => {
       if (data.aim !== undefined) this.#aim = { position: data.aim, at: currentTime };
       else if (data.clear) this.#blocks = [];
-      else if (this.#blocks.push(data) > MOST) this.#blocks.shift(); // nothing sounds before the viewer's first click
+      else this.#put(data);
     };
   }
 
+  /** The timestamp that it should have reached. */
+  get #wanted() {
+    return this.#aim.position + (currentTime - this.#aim.at) * 1e6;
+  }
+
+  /** After an underrun it goes back for what it has passed: a jump in silence is not heard, and playing slower would leave
+   * all that follows too late for seconds. */
+  #put(block) {
+    const underrun = this.#blocks.length === 0 && this.#head !== null && block.pts < this.#head;
+    if (underrun && this.#wanted - block.pts < LATE) this.#head = Math.min(block.pts - RESERVE, this.#wanted);
+    if (this.#blocks.push(block) > MOST) this.#blocks.shift(); // nothing sounds before the viewer's first click
+  }
+
   process(_, [out]) {
-    const wanted = this.#aim.position + (currentTime - this.#aim.at) * 1e6;
     if (this.#aim.at === 0) return true;
+    const wanted = this.#wanted;
     const behind = this.#head === null ? Infinity : wanted - this.#head;
     if (Math.abs(behind) > FAR) this.#head = wanted;
     const speed = Math.abs(behind) < CLOSE || Math.abs(behind) > FAR ? 1 : 1 + Math.sign(behind) * BEND;
