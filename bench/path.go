@@ -69,23 +69,38 @@ func (c PathConfig) Check() error {
 		return errors.New("no protocol")
 	case len(c.Rows) == 0 || len(c.RTTs) == 0:
 		return errors.New("no paths to measure")
-	case c.Window < time.Second || c.Window > time.Hour || c.Warmup < 0 || c.Warmup > time.Hour:
-		return errors.New("want 1s to 1h to measure, and at most 1h before that")
+	case len(c.Relays) > 0 && !overUDP(c.Scheme):
+		return fmt.Errorf("scheme %q: want moqt or https, which run over UDP", c.Scheme)
+	case c.Window < time.Second || c.Window > time.Hour:
+		return fmt.Errorf("duration of %v: want 1s to 1h", c.Window)
+	case c.Warmup < 0 || c.Warmup > time.Hour:
+		return fmt.Errorf("warmup of %v: want 0 to 1h", c.Warmup)
 	case c.AtOnce < 1 || c.AtOnce > 64 || c.Beside < 0 || c.Beside > 64:
 		return errors.New("want 1 to 64 measurements at once, and at most 64 downloads beside")
 	case c.Bottleneck == 0 && (c.Then != 0 || c.Beside > 0):
-		return errors.New("a change of rate and downloads beside need a path with a rate")
+		return errors.New("a change of rate and downloads beside need a bottleneck")
 	case c.Then < 0 || c.Then > 0 && (c.Beside > 0 || c.Window < leastToFind):
 		return fmt.Errorf("a change of rate must be to more than 0, takes %v to measure, and not beside downloads", leastToFind)
 	}
 	if _, err := c.running(); len(c.Relays) == 0 && err != nil {
 		return err
 	}
+	return c.checkPaths()
+}
+
+// checkPaths words its errors in the units of the table.
+func (c PathConfig) checkPaths() error {
 	for _, row := range c.Rows {
 		if !(row.Mbits >= 0.1 && row.Mbits <= 1000) {
 			return fmt.Errorf("stream of %v Mbit/s: want 0.1 to 1000", row.Mbits)
 		}
+		if !(row.Loss >= 0 && row.Loss < 1) {
+			return fmt.Errorf("loss of %.6g %%: want 0 or more and below 100", 100*row.Loss)
+		}
 		for _, rtt := range c.RTTs {
+			if rtt < 0 || rtt > 2*time.Minute {
+				return fmt.Errorf("round trip of %v: want 0 to 2m", rtt)
+			}
 			if err := c.shape(row, rtt).Check(); err != nil {
 				return err
 			}
@@ -94,13 +109,15 @@ func (c PathConfig) Check() error {
 	return nil
 }
 
+func overUDP(scheme string) bool { return scheme == "moqt" || scheme == "moql" || scheme == "https" }
+
 // running is the relay at URL. Errors do not show that, since it may hold a token.
 func (c PathConfig) running() (*url.URL, error) {
 	u, err := transport.ParseURL(c.URL)
 	if err != nil {
 		return nil, fmt.Errorf("the relay's URL: %w", err)
 	}
-	if u.Scheme != "moqt" && u.Scheme != "moql" && u.Scheme != "https" {
+	if !overUDP(u.Scheme) {
 		return nil, fmt.Errorf("the relay's URL begins with %s://: want moqt:// or https://, which run over UDP", u.Scheme)
 	}
 	if u.Port() == "" {

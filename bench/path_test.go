@@ -87,6 +87,24 @@ func TestPathConfigErrors(t *testing.T) {
 	}
 }
 
+// TestPathConfigErrorsShowWhatWasGiven: percent stay percent, and a round trip is not halved.
+func TestPathConfigErrorsShowWhatWasGiven(t *testing.T) {
+	for want, change := range map[string]func(*PathConfig){
+		"loss of 150 %":      func(c *PathConfig) { c.Rows = []PathRow{{Mbits: 1, Loss: 1.5}} },
+		"round trip of -5ms": func(c *PathConfig) { c.RTTs = []time.Duration{-5 * time.Millisecond} },
+		"duration of 0s":     func(c *PathConfig) { c.Window = 0 },
+		"warmup of 2h":       func(c *PathConfig) { c.Warmup = 2 * time.Hour },
+		"need a bottleneck":  func(c *PathConfig) { c.Bottleneck = 0 },
+		`scheme "ws"`:        func(c *PathConfig) { c.Relays, c.Scheme = []Relay{{Name: "any"}}, "ws" },
+	} {
+		cfg := pathConfig("moqt://127.0.0.1:1/")
+		change(&cfg)
+		if err := cfg.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Check = %v, want an error with %q", err, want)
+		}
+	}
+}
+
 // TestJudge: frames that were late over a clean path, too, say nothing about the other.
 func TestJudge(t *testing.T) {
 	const ms = time.Millisecond

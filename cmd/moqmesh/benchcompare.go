@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
@@ -126,7 +127,11 @@ func findRelays(f *flagSet, peers, former string, names []string, std streams) (
 	if relays, err = relaysNamed(relays, names); err != nil {
 		return nil, f.wrong("--relays: %w", err)
 	}
+	wanted := len(relays)
 	relays = slices.DeleteFunc(relays, func(r bench.Relay) bool { return !present(r.Program, std) })
+	if len(relays) < wanted {
+		fmt.Fprintln(std.err, "--peers or MOQ_PEERS names the folder of other relays; --relays chooses among them")
+	}
 	if len(relays) == 0 {
 		return nil, errors.New("no relay to measure; \"make build\" puts ours beside this program")
 	}
@@ -151,10 +156,14 @@ func relaysNamed(all []bench.Relay, names []string) (picked []bench.Relay, err e
 	if len(names) == 0 {
 		return all, nil
 	}
+	var known []string
+	for _, r := range all {
+		known = append(known, r.Name)
+	}
 	for _, name := range names {
-		i := slices.IndexFunc(all, func(r bench.Relay) bool { return r.Name == name })
+		i := slices.Index(known, name)
 		if i < 0 {
-			return nil, fmt.Errorf("unknown relay %q", name)
+			return nil, fmt.Errorf("unknown relay %q, want one of %s", name, strings.Join(known, ", "))
 		}
 		picked = append(picked, all[i])
 	}

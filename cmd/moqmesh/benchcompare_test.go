@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/bench"
@@ -19,5 +20,20 @@ func TestFormerBuild(t *testing.T) {
 	err := findPrograms(newFlags("", "", ""), &cfg, t.TempDir(), former, []string{"moqmesh-relay-former"}, true, streams{err: io.Discard})
 	if err != nil || len(cfg.Relays) != 1 || cfg.Relays[0].Program != former {
 		t.Errorf("relays %+v, %v; want %s alone", cfg.Relays, err, former)
+	}
+}
+
+// TestRelaysThatAreNotThere: the messages say which names there are, and where the programs are looked for.
+func TestRelaysThatAreNotThere(t *testing.T) {
+	var said strings.Builder
+	find := func(name string) error {
+		_, err := findRelays(newFlags("", "", ""), t.TempDir(), "", []string{name}, streams{err: &said})
+		return err
+	}
+	if err := find("nope"); err == nil || !strings.Contains(err.Error(), "moq-relay, moq-relay-0.14.12") {
+		t.Errorf("an unknown name: %v, want the known ones", err)
+	}
+	if err := find("moq-relay"); err == nil || !strings.Contains(said.String(), "--peers") {
+		t.Errorf("a missing program: %v and %q, want an error and the flag", err, &said)
 	}
 }
