@@ -184,14 +184,17 @@ func newFlow(p *path, c controller) *flow { return &flow{p: p, c: c, largest: -1
 
 // live sends a video stream of the given bitrate: groups of 15 frames, the first four times as
 // large as the others.
-func (f *flow) live(mbit float64, until time.Duration) {
-	unit := mbit * 1e6 / 8 / 30 * 15 / 18
+func (f *flow) live(mbit float64, until time.Duration) { f.stream(mbit, 4, until) }
+
+// stream is live with a first frame that is key times as large.
+func (f *flow) stream(mbit, key float64, until time.Duration) {
+	unit := mbit * 1e6 / 8 / 30 * 15 / (14 + key)
 	n := 0
 	var tick func()
 	tick = func() {
 		size := int(unit)
 		if n%15 == 0 {
-			size = int(4 * unit)
+			size = int(key * unit)
 		}
 		n++
 		fr := &frame{at: f.p.now, size: size, unsent: size, missing: size}

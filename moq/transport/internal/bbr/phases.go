@@ -91,13 +91,17 @@ func (s *Sender) inUse() int {
 // stopFlooding slows down a live stream that fills a deep queue. Such a stream still runs out of data, and loses
 // nothing for seconds. This does not wait for the end of the round, which grows with the queue.
 func (s *Sender) stopFlooding(now time.Duration) {
-	if s.limitedTo == 0 || s.phase == Down || s.phase == Compete || s.fitAt < s.phaseSince || !s.flooding() {
+	if s.limitedTo == 0 || s.phase == Down || s.phase == Compete {
+		return
+	}
+	outrunning := s.outrunning(s.bw())
+	if !outrunning && (s.fitAt < s.phaseSince || !s.flooding()) {
 		return
 	}
 	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{s.served.rate()}, true, now+slowBurstsFor
 	s.limitEstimate(now, s.bw())
 	s.awaitGrowth(s.bottleneck.last)
-	if !s.ownQueue() {
+	if !outrunning && !s.ownQueue() {
 		if s.contended(now) {
 			s.overShareAt = now
 			s.compete(now, min(s.window, s.inFlight))
