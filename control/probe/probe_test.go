@@ -48,10 +48,7 @@ func TestChecks(t *testing.T) {
 		case "/moved/health":
 			http.Redirect(w, r, "/well/health", http.StatusFound)
 		case "/hangs/health":
-			select {
-			case <-r.Context().Done():
-			case <-hung:
-			}
+			<-hung // a handler that returns when the client gives up answers 200, which may still arrive
 		default:
 			http.Error(w, "no", http.StatusServiceUnavailable)
 		}
