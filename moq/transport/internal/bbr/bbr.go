@@ -68,6 +68,7 @@ type Sender struct {
 	losses
 	crossTraffic
 	bottleneck
+	shortfall
 	estimate
 
 	phase           Phase
@@ -89,6 +90,7 @@ type Sender struct {
 	cut         int64         // packets up to this number belong to a window that has been reduced since
 	cutAt       time.Duration // when it was reduced
 	inFlight    int
+	totalLost   int           // bytes
 	delivered   int           // total bytes
 	deliveredAt time.Duration // when that last increased
 	firstSentAt time.Duration // when the packet was sent that increased it
@@ -180,6 +182,7 @@ func (s *Sender) Lost(number int64) {
 	}
 	s.inFlight -= p.size
 	s.lost += p.size
+	s.totalLost += p.size
 	rank := s.rank(p)
 	switch {
 	case rank < strayRank:
@@ -220,7 +223,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 		s.model.observe(now, rtt)
 		s.crossTraffic.observe(rtt)
 		s.bottleneck.observe(ack{
-			at: now, sentAt: p.sentAt, rtt: rtt, queue: rtt - s.minRTT, delivered: s.delivered,
+			at: now, sentAt: p.sentAt, rtt: rtt, queue: rtt - s.minRTT, delivered: s.delivered, lost: s.totalLost,
 			bloated: s.bloated(rtt), free: p.limited && s.phase != Compete,
 		})
 		if s.shortest == 0 || rtt < s.shortest {

@@ -13,9 +13,6 @@ const (
 	minGrowth = 10 * time.Millisecond
 	settleFor = 100 * time.Millisecond // a longer path shows in steps: one way first, then both
 
-	// A stream outruns a path if it sends this much more than was ever delivered, into a queue this long.
-	outrunBy, outrunQueue = 1.1, 500 * time.Millisecond
-
 	// ownDrain is the drainShare from which a queue counts as ours alone.
 	ownDrain = 0.88
 )
@@ -46,7 +43,8 @@ type bottleneck struct {
 type ack struct {
 	at, sentAt time.Duration
 	rtt, queue time.Duration // queue is the part of rtt above the shortest
-	delivered  int
+	delivered  int           // total bytes
+	lost       int
 	bloated    bool
 	free       bool // the application chose when it was sent. Otherwise pauses are an echo of the queue
 }
@@ -55,7 +53,6 @@ type ack struct {
 type sums struct {
 	samples, bb, bp, pp, bl, pl float64
 	served                      delivery // of all acknowledgements since the fit began
-	offered                     delivery // the same bytes, in the time that it took to send them
 }
 
 // delivery is what has arrived lately, and in what time.
@@ -98,7 +95,7 @@ func (b *bottleneck) add(from, to ack) {
 	keep := fade(took, fitFor)
 	b.sums = sums{
 		keep * b.samples, keep * b.bb, keep * b.bp, keep * b.pp, keep * b.bl, keep * b.pl,
-		b.served.with(bytes, took, fitFor), b.offered.with(bytes, max(0, to.sentAt-from.sentAt), fitFor),
+		b.served.with(bytes, took, fitFor),
 	}
 	if !to.free || from.queue <= max(2*time.Millisecond, to.sentAt-from.sentAt) { // the queue may have run empty
 		return
@@ -132,10 +129,4 @@ func (b *bottleneck) ownQueue() bool { return b.drainShare >= ownDrain }
 // flooding reports whether a long queue has grown and stayed for a while, and most of it is ours.
 func (b *bottleneck) flooding() bool {
 	return b.capacity > 0 && b.fitAt >= b.lowAt+2*standFor && min(b.drainShare, b.served.rate()/b.capacity) >= overHalf
-}
-
-// outrunning reports whether a very long queue grows while we send clearly more than the path has ever delivered. This
-// needs no fit, so it also finds the floods of evenly paced streams.
-func (b *bottleneck) outrunning(bandwidth float64) bool {
-	return b.last.queue > outrunQueue && b.last.at >= b.lowAt+2*standFor && b.offered.rate() > outrunBy*bandwidth
 }

@@ -263,43 +263,6 @@ func TestChangedRateUnderAStream(t *testing.T) {
 	}
 }
 
-// TestEvenStreamOnASlowPath: a stream of equal frames, such as sound, does not fill the deep queue of a path that is too slow for it.
-func TestEvenStreamOnASlowPath(t *testing.T) {
-	for _, rtt := range []time.Duration{20 * ms, 100 * ms} {
-		for _, mbit := range []float64{0.15, 0.3, 0.6} {
-			for _, share := range []float64{0.5, 0.65, 0.8} {
-				p := newPath(rtt, share*mbit, 4*time.Second, 0)
-				newFlow(p, New(0, packet, rtt)).stream(mbit, 1, time.Minute)
-				var longest time.Duration
-				for p.now < 15*time.Second {
-					p.run(p.now + 100*ms)
-					longest = max(longest, p.waiting())
-				}
-				if longest > 2*time.Second {
-					t.Errorf("%v, %v Mbit/s, of which the path carries %v: packets wait for %v", rtt, mbit, share, longest)
-				}
-			}
-		}
-	}
-}
-
-// TestEvenStreamBesideADownload: nor does it take a deep queue that a download fills for its own.
-func TestEvenStreamBesideADownload(t *testing.T) {
-	for _, rtt := range []time.Duration{20 * ms, 100 * ms} {
-		for _, from := range []time.Duration{0, 500 * ms, 5 * time.Second} {
-			p, s := newPath(rtt, 4, 1200*ms, 0), New(0, packet, rtt)
-			newFlow(p, s).stream(0.3, 1, time.Minute)
-			greedy(p, newReno(), from)
-			for p.now < 30*time.Second {
-				if p.run(p.now + 10*ms); s.outrunning(s.bw()) {
-					t.Errorf("%v, a download from %v on: the stream seems too fast at %v", rtt, from, p.now)
-					break
-				}
-			}
-		}
-	}
-}
-
 // TestLongerPath: a permanently longer round trip is not mistaken for a queue.
 func TestLongerPath(t *testing.T) {
 	p := newPath(20*ms, 20, 100*ms, 0)

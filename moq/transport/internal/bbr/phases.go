@@ -51,7 +51,7 @@ func (s *Sender) endRound(now time.Duration) {
 		s.compete(now, int(competeKeeps*float64(s.inUse())))
 	case s.phase == Down && !overFairShare && s.longerPath(r.shortest):
 		s.undoDown(now, r.shortest)
-	case s.phase == Down, s.phase == Drain:
+	case s.phase == Down, s.phase == Drain, s.trialWindow > 0:
 	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue; stopFlooding handles the exception
 	case congested && s.phase == Cruise && s.rounds() > 1 && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
 		s.compete(now, int(competeKeeps*float64(min(s.window, s.inFlight))))
@@ -59,7 +59,8 @@ func (s *Sender) endRound(now time.Duration) {
 		if s.phase == Cruise {
 			s.contendedAt = now
 		}
-		if s.roundRate < 0.8*s.bw() && s.phase != Startup && (congested || !s.alone(now)) { // the path has become slower, or others have started to send
+		// The path has become slower, or others have started to send. A stream that fitted may still be in Startup.
+		if s.roundRate < 0.8*s.bw() && (s.phase != Startup || s.intervals > 1) && (congested || !s.alone(now)) {
 			s.bandwidth = [2]float64{s.roundRate}
 		}
 		s.full, s.downFrom = true, before{min(s.window, s.inFlight), r.shortest, s.roundRate, s.bandwidth}
@@ -86,31 +87,6 @@ func (s *Sender) inUse() int {
 		return s.downFrom.window
 	}
 	return min(s.window, max(s.inFlight, int(s.roundRate*s.srtt.Seconds())))
-}
-
-// stopFlooding slows down a live stream that fills a deep queue. Such a stream still runs out of data, and loses
-// nothing for seconds. This does not wait for the end of the round, which grows with the queue.
-func (s *Sender) stopFlooding(now time.Duration) {
-	if s.limitedTo == 0 || s.phase == Down || s.phase == Compete {
-		return
-	}
-	outrunning := s.outrunning(s.bw())
-	if !outrunning && (s.fitAt < s.phaseSince || !s.flooding()) {
-		return
-	}
-	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{s.served.rate()}, true, now+slowBurstsFor
-	s.limitEstimate(now, s.bw())
-	s.awaitGrowth(s.bottleneck.last)
-	if !outrunning && !s.ownQueue() {
-		if s.contended(now) {
-			s.overShareAt = now
-			s.compete(now, min(s.window, s.inFlight))
-			return
-		}
-		s.contendedAt = now
-	}
-	s.downFrom = before{min(s.window, s.inFlight), s.latest[0], s.bw(), s.bandwidth}
-	s.enter(Down, now)
 }
 
 // longerPath reports whether round trips take as long as before Down, although much less is in flight and no queue has
@@ -204,6 +180,9 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 		s.window = min(s.window+acked, most)
 	case s.window < most:
 		s.window += acked
+	}
+	if s.trialWindow > 0 {
+		s.window = min(s.window, s.trialWindow)
 	}
 	s.window = max(s.window, minWindow*s.packet)
 }
