@@ -15,6 +15,7 @@ import (
 const (
 	probeEvery   = 100 * time.Millisecond
 	probeRefresh = 10 * time.Second
+	probeBusy    = 256 // bytes between two checks: more than a report and a keep-alive
 )
 
 // Probe asks the peer what it measures of the path towards us, and passes on each report until the
@@ -55,9 +56,14 @@ func (s *Session) serveProbe(ctx context.Context, q *request) {
 	timer := time.NewTimer(probeEvery)
 	defer timer.Stop()
 	var p prober
+	var sent uint64
 	for wait := probeEvery; ; timer.Reset(wait) {
 		wait = min(2*wait, probeRefresh) // check an idle path less and less often
 		stats := s.peer.Conn.Stats()
+		if stats.BytesSent > sent+probeBusy {
+			wait = probeEvery
+		}
+		sent = stats.BytesSent
 		if s.v < lite.V04 {
 			stats.RTT = 0 // this version cannot say it
 		}

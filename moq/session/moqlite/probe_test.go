@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,6 +52,33 @@ func TestProbe(t *testing.T) {
 			t.Errorf("reports %x, want %x", got, want)
 		}
 		s.Close()
+	})
+}
+
+// TestProbeOfABusyPath: a change is reported at once, however long the estimate has been steady. Only an idle path is
+// checked less often.
+func TestProbeOfABusyPath(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, s := join(t, lite.V05, newSide(1), newSide(2))
+		var got atomic.Uint64
+		go c.Probe(func(m lite.Probe) { got.Store(m.Bitrate) })
+		defer c.Close(core.CodeNoError, "")
+		for i, rate := range []uint64{8_000_000, 1_000_000, 4_000_000, 500_000} {
+			s.conn.change(func() { s.conn.sendRate = rate })
+			for n := range 250 + 100*i {
+				s.conn.change(func() { s.conn.sent += 160 }) // sound at 64 kbit/s
+				time.Sleep(20 * time.Millisecond)
+				if n >= 10 && got.Load() != rate {
+					t.Fatalf("%d ms after a change to %d the peer still has %d", 20*n, rate, got.Load())
+				}
+			}
+		}
+		time.Sleep(time.Minute)
+		before := s.conn.touched.Load()
+		time.Sleep(time.Minute)
+		if n := s.conn.touched.Load() - before; n > 30 {
+			t.Errorf("an idle connection was used %d times in a minute", n)
+		}
 	})
 }
 
