@@ -57,7 +57,7 @@ func (l *live) observe(ctx context.Context, m *PathMeasurement) error {
 		if steps, err = l.follow(ctx, end); err != nil {
 			return err
 		}
-		if after, ok := foundAfter(steps, bytesPerSecond(min(l.cfg.Then, m.Mbits))); ok {
+		if after, ok := foundAfter(steps, bytesPerSecond(l.cfg.Then), bytesPerSecond(m.Mbits)); ok {
 			found = &after
 		}
 	}
@@ -110,15 +110,16 @@ func (l *live) follow(ctx context.Context, end time.Duration) (steps []counted, 
 	}
 }
 
-// foundAfter says how long after the first count the sender had found a rate, in bytes a second: for
-// some steps the bottleneck sent at least 70 % of it, and had room for 95 % of what came.
-func foundAfter(steps []counted, rate float64) (after time.Duration, ok bool) {
+// foundAfter says how long after the first count the sender had found the rate of a link, or that of
+// its stream if that is lower, both in bytes a second: for some steps the bottleneck sent at least 70 % of it, had
+// room for 95 % of what came, and got no more than 120 % of what it can send.
+func foundAfter(steps []counted, link, stream float64) (after time.Duration, ok bool) {
 	kept := 0
 	for i := 1; i < len(steps); i++ {
 		from, to := steps[i-1], steps[i]
 		offered, dropped := to.way.Offered-from.way.Offered, to.way.Dropped-from.way.Dropped
-		used := float64(to.way.Sent - from.way.Sent)
-		if float64(dropped) > 0.05*float64(offered) || used < 0.7*rate*(to.at-from.at).Seconds() {
+		used, seconds := float64(to.way.Sent-from.way.Sent), (to.at - from.at).Seconds()
+		if float64(dropped) > 0.05*float64(offered) || float64(offered) > 1.2*link*seconds || used < 0.7*min(link, stream)*seconds {
 			kept = 0
 			continue
 		}

@@ -131,14 +131,14 @@ func steps(each ...[2]int64) (all []counted) {
 		c.at += step
 		c.way.Offered += s[0]
 		c.way.Dropped += s[1]
-		c.way.Sent += s[0] - s[1]
+		c.way.Sent += min(s[0]-s[1], 500) // the rest waits
 		all = append(all, c)
 	}
 	return all
 }
 
 func TestFoundAfter(t *testing.T) {
-	good, idle, over := [2]int64{500, 0}, [2]int64{200, 0}, [2]int64{900, 400}
+	good, idle, over, queued := [2]int64{500, 0}, [2]int64{200, 0}, [2]int64{900, 400}, [2]int64{700, 0}
 	for name, c := range map[string]struct {
 		steps []counted
 		after time.Duration
@@ -146,12 +146,13 @@ func TestFoundAfter(t *testing.T) {
 	}{
 		"at once":       {steps(good, good, good, good), 0, true},
 		"after a fall":  {steps(over, over, good, good, good, good), time.Second, true},
+		"a deep queue":  {steps(queued, queued, queued, good, good, good, good), 3 * step, true},
 		"after a rise":  {steps(idle, good, good, good, good), step, true},
 		"not for long":  {steps(good, good, good, over, good, good, good, good), 4 * step, true},
 		"never":         {steps(over, idle, over, idle, over, idle), 0, false},
 		"no time to it": {steps(good, good, good), 0, false},
 	} {
-		if after, ok := foundAfter(c.steps, 1000); after != c.after || ok != c.ok {
+		if after, ok := foundAfter(c.steps, 1000, 2000); after != c.after || ok != c.ok {
 			t.Errorf("%s: found after %v, %v; want %v, %v", name, after, ok, c.after, c.ok)
 		}
 	}
