@@ -78,6 +78,53 @@ func TestLiveOnNarrowPaths(t *testing.T) {
 	}
 }
 
+// TestNarrowedPathIsFound: within two seconds the relay knows what is left of a path that has become too slow for sound
+// or video, although its deep queue has dropped little by then.
+func TestNarrowedPathIsFound(t *testing.T) {
+	if !transport.DelayBased() {
+		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+	}
+	const rate, delay = 50, 20 * time.Millisecond
+	for _, size := range []int{320, 750, 4000} {
+		for _, perGroup := range []int{1, 50} {
+			for _, share := range []float64{0.5, 0.8} {
+				t.Run(fmt.Sprintf("%v-%v-%v", size, perGroup, share), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						r := simulate(t, lite.V06, 1, session.Limits{})
+						w := r.join(t, "moqt", clean, lite.RolePublisher).publish(t)
+						viewer := r.join(t, "moqt", simlink.Line{Delay: delay}, lite.RoleSubscriber)
+						read(t, viewer.find(t), moq.SubscribeOptions{MaxAge: 2 * time.Second})
+						var next uint64
+						play := func(seconds int) {
+							for range seconds * rate / perGroup {
+								g, err := w.Group(next)
+								if err != nil {
+									t.Fatal(err)
+								}
+								for range perGroup {
+									if err := g.WriteFrame(moq.Frame{Payload: make([]byte, size)}); err != nil {
+										t.Fatal(err)
+									}
+									time.Sleep(time.Second / rate)
+								}
+								g.Close()
+								next++
+							}
+						}
+						play(3)
+						capacity := share * float64(size*rate)
+						viewer.line.Set(simlink.Line{Delay: delay, Rate: int(capacity), Queue: int(2 * capacity)})
+						play(2)
+						if got := float64(r.newest.Load().(session.Conn).Stats().SendRate) / 8; math.Abs(got/capacity-1) > 0.15 {
+							t.Errorf("the estimate is %.0f bytes a second, want %.0f", got, capacity)
+						}
+					})
+				})
+			}
+		}
+	}
+}
+
 // lostTwice is the share of frames that cannot arrive within 500 ms: over a long path those with a
 // packet that is lost, and lost again when it is retransmitted.
 func (p livePath) lostTwice() float64 {
