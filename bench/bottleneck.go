@@ -94,6 +94,8 @@ const (
 	step = 500 * time.Millisecond
 	// keepsFor is for how many steps in a row a sender keeps to a rate that it has found.
 	keepsFor = 4
+	// Meanwhile the queue may grow by this time, and by the bytes that a sender releases at once.
+	growsBy, oneBurst = 100 * time.Millisecond, 12_000
 )
 
 // follow counts after each step until the end, beginning now.
@@ -111,21 +113,28 @@ func (l *live) follow(ctx context.Context, end time.Duration) (steps []counted, 
 }
 
 // foundAfter says how long after the first count the sender had found the rate of a link, or that of
-// its stream if that is lower, both in bytes a second: for some steps the bottleneck sent at least 70 % of it, had
-// room for 95 % of what came, and got no more than 120 % of what it can send.
+// its stream if that is lower. Both are in bytes a second.
 func foundAfter(steps []counted, link, stream float64) (after time.Duration, ok bool) {
-	kept := 0
-	for i := 1; i < len(steps); i++ {
-		from, to := steps[i-1], steps[i]
-		offered, dropped := to.way.Offered-from.way.Offered, to.way.Dropped-from.way.Dropped
-		used, seconds := float64(to.way.Sent-from.way.Sent), (to.at - from.at).Seconds()
-		if float64(dropped) > 0.05*float64(offered) || float64(offered) > 1.2*link*seconds || used < 0.7*min(link, stream)*seconds {
-			kept = 0
-			continue
-		}
-		if kept++; kept == keepsFor {
-			return steps[i-keepsFor].at - steps[0].at, true
+	for i := 0; i+keepsFor < len(steps); i++ {
+		if keepsTo(steps[i:i+keepsFor+1], link, stream) {
+			return steps[i].at - steps[0].at, true
 		}
 	}
 	return 0, false
+}
+
+// keepsTo reports whether in each step the bottleneck sent at least 70 % of what link and stream allow and had room for
+// 95 % of what came, and its queue did not keep growing.
+func keepsTo(steps []counted, link, stream float64) bool {
+	queued := func(c counted) float64 { return float64(c.way.Offered - c.way.Dropped - c.way.Sent) }
+	longest := queued(steps[0]) + link*growsBy.Seconds() + oneBurst
+	for i, to := range steps[1:] {
+		from := steps[i]
+		offered, dropped := to.way.Offered-from.way.Offered, to.way.Dropped-from.way.Dropped
+		used := float64(to.way.Sent-from.way.Sent) / (to.at - from.at).Seconds()
+		if float64(dropped) > 0.05*float64(offered) || used < 0.7*min(link, stream) || queued(to) > longest {
+			return false
+		}
+	}
+	return true
 }

@@ -123,22 +123,23 @@ func TestJudge(t *testing.T) {
 }
 
 // steps are counts of a bottleneck every half second, from what it was offered and had no room for
-// in each, in bytes.
+// in each, in kB.
 func steps(each ...[2]int64) (all []counted) {
 	c := counted{}
 	all = append(all, c)
 	for _, s := range each {
 		c.at += step
-		c.way.Offered += s[0]
-		c.way.Dropped += s[1]
-		c.way.Sent += min(s[0]-s[1], 500) // the rest waits
+		c.way.Offered += 1000 * s[0]
+		c.way.Dropped += 1000 * s[1]
+		c.way.Sent += 1000 * min(s[0]-s[1], 500) // the rest waits
 		all = append(all, c)
 	}
 	return all
 }
 
 func TestFoundAfter(t *testing.T) {
-	good, idle, over, queued := [2]int64{500, 0}, [2]int64{200, 0}, [2]int64{900, 400}, [2]int64{700, 0}
+	good, idle, over := [2]int64{500, 0}, [2]int64{200, 0}, [2]int64{900, 400}
+	queued, more := [2]int64{700, 0}, [2]int64{530, 0}
 	for name, c := range map[string]struct {
 		steps []counted
 		after time.Duration
@@ -147,12 +148,13 @@ func TestFoundAfter(t *testing.T) {
 		"at once":       {steps(good, good, good, good), 0, true},
 		"after a fall":  {steps(over, over, good, good, good, good), time.Second, true},
 		"a deep queue":  {steps(queued, queued, queued, good, good, good, good), 3 * step, true},
+		"a slow flood":  {steps(more, more, more, more, more, good, good, good, good), 2 * step, true},
 		"after a rise":  {steps(idle, good, good, good, good), step, true},
 		"not for long":  {steps(good, good, good, over, good, good, good, good), 4 * step, true},
 		"never":         {steps(over, idle, over, idle, over, idle), 0, false},
 		"no time to it": {steps(good, good, good), 0, false},
 	} {
-		if after, ok := foundAfter(c.steps, 1000, 2000); after != c.after || ok != c.ok {
+		if after, ok := foundAfter(c.steps, 1e6, 2e6); after != c.after || ok != c.ok {
 			t.Errorf("%s: found after %v, %v; want %v, %v", name, after, ok, c.after, c.ok)
 		}
 	}
