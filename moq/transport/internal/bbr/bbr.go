@@ -82,6 +82,7 @@ type Sender struct {
 	competedAt      time.Duration // when the phase was last Compete
 	holdUntil       time.Duration // until then the rate is not raised, so that a queue that fills shows others
 	roundRate       float64       // rate of the last round
+	upFrom          time.Duration // smoothed round-trip time when Up began
 	lastShortest    time.Duration // round-trip time of the last round
 
 	window      int

@@ -199,6 +199,22 @@ func TestAloneOnASlowLink(t *testing.T) {
 	}
 }
 
+// TestProbesFitTheQueue: trying a higher rate does not overflow a queue of a third of the round trip.
+func TestProbesFitTheQueue(t *testing.T) {
+	for _, rtt := range []time.Duration{80 * ms, 150 * ms} {
+		for _, mbit := range []float64{10, 30} {
+			p := newPath(rtt, mbit, 50*ms, 0)
+			f := greedy(p, New(0, packet, rtt), 0)
+			p.run(5 * time.Second)
+			dropped, sent := p.dropped, f.next
+			got := over(p, 10*time.Second, f)[0]
+			if lost := float64(p.dropped-dropped) / float64(f.next-sent); lost > 0.005 || got < 0.95*mbit {
+				t.Errorf("%v: %.1f of %v Mbit/s, and %.1f %% of the packets are dropped", rtt, got, mbit, 100*lost)
+			}
+		}
+	}
+}
+
 // TestTwoSenders: two of our senders share a path fairly.
 func TestTwoSenders(t *testing.T) {
 	p := newPath(40*ms, 10, 50*ms, 0)

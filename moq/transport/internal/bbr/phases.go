@@ -121,7 +121,7 @@ func (s *Sender) step(now time.Duration) {
 		}
 	case Cruise:
 		if lasted > cruiseFor && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
-			s.fullRate = s.bw()
+			s.fullRate, s.upFrom = s.bw(), s.srtt
 			s.enter(Up, now)
 		}
 	case Up:
@@ -171,6 +171,9 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 	most := s.bdp(2)
 	if s.limitedTo > 0 || !s.full { // others may have filled the queue
 		most = max(most, int(1.25*s.bw()*s.srtt.Seconds()))
+	}
+	if s.phase == Up && s.limitedTo == 0 { // a queue shows only after two rounds, and a short one has overflowed by then
+		most = min(most, int(gains[Up]*s.bw()*max(s.upFrom, s.minRTT).Seconds()))
 	}
 	most += min(burst*s.packet, max(minWindow*s.packet, int(s.bw()*burstFor.Seconds())))
 	switch {
