@@ -97,14 +97,22 @@ func (c PathConfig) checkPaths() error {
 		if !(row.Loss >= 0 && row.Loss < 1) {
 			return fmt.Errorf("loss of %.6g %%: want 0 or more and below 100", 100*row.Loss)
 		}
-		for _, rtt := range c.RTTs {
-			if rtt < 0 || rtt > 2*time.Minute {
-				return fmt.Errorf("round trip of %v: want 0 to 2m", rtt)
-			}
-			if err := c.shape(row, rtt).Check(); err != nil {
-				return err
-			}
+	}
+	for _, rtt := range c.RTTs {
+		if rtt < 0 || rtt > 2*time.Minute {
+			return fmt.Errorf("round trip of %v: want 0 to 2m", rtt)
 		}
+	}
+	for _, mbits := range []float64{c.Bottleneck, c.Then} {
+		if !(mbits >= 0 && mbits <= 8e6) {
+			return fmt.Errorf("bottleneck of %v Mbit/s: want 0 to 8000000", mbits)
+		}
+	}
+	switch {
+	case !(c.Burst >= 0 && c.Burst <= 1e6):
+		return fmt.Errorf("burst of %v packets: want 0 to 1000000", c.Burst)
+	case c.Queue < 0:
+		return fmt.Errorf("queue of %d bytes: want 0 or more", c.Queue)
 	}
 	return nil
 }

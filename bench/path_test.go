@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"encoding/json"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -92,6 +93,12 @@ func TestPathConfigErrorsShowWhatWasGiven(t *testing.T) {
 	for want, change := range map[string]func(*PathConfig){
 		"loss of 150 %":      func(c *PathConfig) { c.Rows = []PathRow{{Mbits: 1, Loss: 1.5}} },
 		"round trip of -5ms": func(c *PathConfig) { c.RTTs = []time.Duration{-5 * time.Millisecond} },
+		"loss of NaN":        func(c *PathConfig) { c.Rows = []PathRow{{Mbits: 1, Loss: math.NaN()}} },
+		"loss of 100 %":      func(c *PathConfig) { c.Rows = []PathRow{{Mbits: 1, Loss: 1}} },
+		"burst of -1":        func(c *PathConfig) { c.Burst = -1 },
+		"bottleneck of -1":   func(c *PathConfig) { c.Bottleneck = -1 },
+		"bottleneck of +Inf": func(c *PathConfig) { c.Bottleneck = math.Inf(1) },
+		"queue of -1":        func(c *PathConfig) { c.Queue = -1 },
 		"duration of 0s":     func(c *PathConfig) { c.Window = 0 },
 		"warmup of 2h":       func(c *PathConfig) { c.Warmup = 2 * time.Hour },
 		"need a bottleneck":  func(c *PathConfig) { c.Bottleneck = 0 },

@@ -7,8 +7,6 @@
 package netpath
 
 import (
-	"errors"
-	"fmt"
 	"math/rand/v2"
 	"time"
 )
@@ -27,23 +25,6 @@ type Shape struct {
 	Rate float64
 	// Queue is how many bytes may wait for it. Packets beyond that are dropped.
 	Queue int
-}
-
-// Check says what is wrong with the shape, or nil.
-func (s Shape) Check() error {
-	switch {
-	case s.Delay < 0 || s.Delay > time.Minute:
-		return fmt.Errorf("delay %v: want 0 to 1m", s.Delay)
-	case !(s.Loss >= 0 && s.Loss < 1):
-		return fmt.Errorf("loss %v: want 0 or more and below 1", s.Loss)
-	case !(s.Burst >= 0 && s.Burst <= 1e6):
-		return fmt.Errorf("burst %v: want 0 to 1000000 packets", s.Burst)
-	case !(s.Rate >= 0 && s.Rate <= 1e12):
-		return errors.New("the rate must not be negative")
-	case s.Queue < 0:
-		return errors.New("the queue must not be negative")
-	}
-	return nil
 }
 
 // Packet is one that is on its way.

@@ -121,14 +121,3 @@ func TestFullOfPackets(t *testing.T) {
 		t.Errorf("%d packets dropped, want 5", got)
 	}
 }
-
-func TestCheck(t *testing.T) {
-	for _, s := range []Shape{{Delay: -1}, {Loss: 1}, {Loss: math.NaN()}, {Burst: -1}, {Rate: -1}, {Rate: math.Inf(1)}, {Queue: -1}} {
-		if s.Check() == nil {
-			t.Errorf("%+v passes", s)
-		}
-	}
-	if err := (Shape{Delay: ms, Loss: 0.9, Burst: 4, Rate: 1e6, Queue: 1e5}).Check(); err != nil {
-		t.Error(err)
-	}
-}
