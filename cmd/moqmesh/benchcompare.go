@@ -127,9 +127,13 @@ func findRelays(f *flagSet, peers, former string, names []string, std streams) (
 	if relays, err = relaysNamed(relays, names); err != nil {
 		return nil, f.wrong("--relays: %w", err)
 	}
-	wanted := len(relays)
-	relays = slices.DeleteFunc(relays, func(r bench.Relay) bool { return !present(r.Program, std) })
-	if len(relays) < wanted {
+	peerMissing := false
+	relays = slices.DeleteFunc(relays, func(r bench.Relay) bool {
+		missing := !present(r.Program, std)
+		peerMissing = peerMissing || missing && strings.HasPrefix(r.Name, "moq-relay")
+		return missing
+	})
+	if peerMissing {
 		fmt.Fprintln(std.err, "--peers or MOQ_PEERS names the folder of other relays; --relays chooses among them")
 	}
 	if len(relays) == 0 {

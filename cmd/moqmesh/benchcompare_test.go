@@ -33,6 +33,9 @@ func TestRelaysThatAreNotThere(t *testing.T) {
 	if err := find("nope"); err == nil || !strings.Contains(err.Error(), "moq-relay, moq-relay-0.14.12") {
 		t.Errorf("an unknown name: %v, want the known ones", err)
 	}
+	if err := find("moqmesh-relay"); err == nil || strings.Contains(said.String(), "--peers") {
+		t.Errorf("our own is missing: %v and %q, want an error and no word of other relays", err, &said)
+	}
 	if err := find("moq-relay"); err == nil || !strings.Contains(said.String(), "--peers") {
 		t.Errorf("a missing program: %v and %q, want an error and the flag", err, &said)
 	}
