@@ -115,7 +115,7 @@ func TestNarrowedPathIsFound(t *testing.T) {
 						capacity := share * float64(size*rate)
 						viewer.line.Set(simlink.Line{Delay: delay, Rate: int(capacity), Queue: int(2 * capacity)})
 						play(2)
-						if got := float64(r.newest.Load().(session.Conn).Stats().SendRate) / 8; math.Abs(got/capacity-1) > 0.15 {
+						if got := float64(r.newest.Load().Conn.Stats().SendRate) / 8; math.Abs(got/capacity-1) > 0.15 {
 							t.Errorf("the estimate is %.0f bytes a second, want %.0f", got, capacity)
 						}
 					})

@@ -60,7 +60,7 @@ type simRelay struct {
 	origin   *moq.Origin
 	counters session.Counters
 	hosts    int
-	newest   atomic.Value // the session.Conn of the client that joined last
+	newest   atomic.Pointer[transport.Incoming] // the connection of the client that joined last
 }
 
 // simulate runs a relay until the test ends. Call it first in a bubble. seed determines which
@@ -87,7 +87,7 @@ func simulate(t *testing.T, v lite.Version, seed uint64, limits session.Limits) 
 }
 
 func (r *simRelay) serve(ctx context.Context, t *testing.T, in *transport.Incoming, limits session.Limits) {
-	r.newest.Store(in.Conn)
+	r.newest.Store(in)
 	s, err := session.Open(ctx, in.Conn, in.ALPN, protocol.Versions{Lite: []lite.Version{r.v}}, session.Config{
 		Server: true, Setup: lite.Setup{Hop: 7, Cost: r.cost}, Limits: limits, Counters: &r.counters,
 	})

@@ -82,7 +82,8 @@ type Sender struct {
 	competedAt      time.Duration // when the phase was last Compete
 	holdUntil       time.Duration // until then the rate is not raised, so that a queue that fills shows others
 	roundRate       float64       // rate of the last round
-	upFrom          time.Duration // smoothed round-trip time when Up began
+	upFrom          time.Duration // how long the path took for what was in flight when Up began
+	lastInFlight    int           // the most in the last round
 	lastShortest    time.Duration // round-trip time of the last round
 
 	window      int
@@ -130,7 +131,12 @@ func New(now time.Duration, size int, rtt time.Duration) *Sender {
 func (s *Sender) SetPacketSize(size int) { s.packet = size }
 
 // Window returns how many bytes can be in flight.
-func (s *Sender) Window() int { return s.window }
+func (s *Sender) Window() int {
+	if s.trialWindow > 0 {
+		return min(s.window, max(s.trialWindow, minWindow*s.packet))
+	}
+	return s.window
+}
 
 // CanSend reports whether the window has room.
 func (s *Sender) CanSend(inFlight int) bool {
@@ -145,7 +151,7 @@ func (s *Sender) CanSend(inFlight int) bool {
 // Paced reports whether the next packet can be sent. A caller that then sends nothing has run out
 // of data.
 func (s *Sender) Paced(now time.Duration) bool {
-	if s.tokens(now) < float64(s.packet) {
+	if now < s.pausedUntil || s.tokens(now) < float64(s.packet) {
 		s.ready = false
 		return false
 	}
@@ -156,7 +162,7 @@ func (s *Sender) Paced(now time.Duration) bool {
 }
 
 // Next returns when the next packet can be sent; zero = now.
-func (s *Sender) Next() time.Duration { return s.next() }
+func (s *Sender) Next() time.Duration { return max(s.next(), s.pausedUntil) }
 
 // Sent is called for each packet that counts as in flight.
 func (s *Sender) Sent(now time.Duration, number int64, size int) {
@@ -169,6 +175,7 @@ func (s *Sender) Sent(now time.Duration, number int64, size int) {
 	s.ready = false
 	s.spend(now, size)
 	s.inFlight += size
+	s.mostInFlight = max(s.mostInFlight, s.inFlight)
 	s.put(flight{
 		number: number, size: size, sentAt: now, firstSentAt: s.firstSentAt, deliveredAt: s.deliveredAt, delivered: s.delivered,
 		limited: s.limitedTo > 0, pushed: s.pushing(now),

@@ -49,6 +49,9 @@ type ack struct {
 	free       bool // the application chose when it was sent. Otherwise pauses are an echo of the queue
 }
 
+// since returns how much later than that of earlier the packet arrived. Unlike at, this leaves out delays of the acknowledgements.
+func (a ack) since(earlier ack) time.Duration { return a.sentAt + a.rtt - earlier.sentAt - earlier.rtt }
+
 // sums are those of the fit: b = bytes, p = pause, l = longer.
 type sums struct {
 	samples, bb, bp, pp, bl, pl float64

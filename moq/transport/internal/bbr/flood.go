@@ -1,82 +1,87 @@
 package bbr
 
-import (
-	"math"
-	"time"
-)
+import "time"
 
 const (
 	shortfallFor = 400 * time.Millisecond // length of an interval
-	shortfalls   = 3                      // consecutive intervals; a download that starts fills most queues sooner
+	shortfalls   = 3                      // consecutive intervals; fewer may be one burst of somebody else
 	minGrowthOf  = 0.06                   // share of an interval by which round trips grow; less may be jitter
 
-	trialKeeps = 0.8  // share of the bytes in flight
-	sameRate   = 0.15 // rates that differ by less are the same
-	retrialFor = 10 * time.Second
+	pauseFor = 200 * time.Millisecond // much longer than jitter and than the time between frames
 )
 
 // shortfall tracks a path that delivers less than we send: its queue grows, or drops the rest. Unlike [bottleneck] this
-// needs no bursts, so it also works for sound. But a download that starts has the same effect, and waiting for its queue to
-// empty would stall the stream for seconds. So a trial comes first, with a little less in flight: a link that has only
-// our packets to send keeps its rate.
+// needs no bursts, so it also works for sound.
 type shortfall struct {
 	began     ack      // the start of this interval
 	intervals int      // consecutive ones with a shortfall
 	carried   delivery // in those
-
-	trialAt     time.Duration // when the last trial began
-	trialWindow int           // zero: no trial is in progress
+	trial
 }
 
-// restart ends the shortfall and its trial. The next interval begins at a.
-func (f *shortfall) restart(a ack) { *f = shortfall{began: a, trialAt: f.trialAt} }
+// trial tells our own queue from that of downloads, which cause a shortfall too when they start. Waiting for theirs to
+// empty would stall the stream for seconds. So the sender pauses briefly, then sends what it has held back. A link
+// that has only our packets to send keeps its pace; on a shared one the pause and the burst show at the other end.
+type trial struct {
+	pausedAt, pausedUntil time.Duration
+	trialWindow           int // what was in flight before; zero: no trial is in progress
+	beforePause           ack // the last one for packets sent before it
+}
 
-// outrunning updates the shortfall, and reports whether the path has proved slower than the stream.
+// outrunning updates the shortfall, and reports whether a trial has shown that the path is slower than the stream.
 func (s *Sender) outrunning(now time.Duration) bool {
 	from, to := s.began, s.previous
-	if !from.bloated || !to.bloated {
-		s.restart(to)
+	if !from.bloated || !to.bloated && s.trialWindow == 0 {
+		s.shortfall = shortfall{began: to}
 		return false
 	}
-	longer := to.rtt - from.rtt
-	took := to.sentAt - from.sentAt + longer
+	if s.trialWindow > 0 && to.sentAt > s.pausedAt {
+		return s.passed(to)
+	}
+	s.beforePause = to
+	took := to.since(from)
 	if took < shortfallFor {
 		return false
 	}
-	s.began = to
-	delivered, lost := float64(to.delivered-from.delivered), float64(to.lost-from.lost)
-	if s.trialWindow > 0 {
-		if math.Abs(delivered/took.Seconds()/s.carried.rate()-1) < sameRate {
-			return from.sentAt >= s.trialAt // only these packets show the effect
-		}
-		s.restart(to)
+	delivered, sent := float64(to.delivered-from.delivered), float64(to.delivered+to.lost-from.delivered-from.lost)
+	growth := (to.rtt - from.rtt).Seconds() / took.Seconds()
+	trickle := sent < (1-growth)*float64(s.packet) // such as control messages
+	if trickle || growth < minGrowthOf && (1-growth)*delivered > (1-maxLoss)*sent {
+		s.shortfall = shortfall{began: to}
 		return false
 	}
-	if growth := longer.Seconds() / took.Seconds(); growth < minGrowthOf && (1-growth)*delivered > (1-maxLoss)*(delivered+lost) {
-		s.restart(to)
-		return false
+	s.began, s.carried = to, s.carried.with(delivered, took, shortfallFor)
+	if s.intervals++; s.intervals == shortfalls {
+		s.trial = trial{now, now + min(pauseFor, to.queue), s.inFlight, to}
 	}
-	s.carried = s.carried.with(delivered, took, shortfallFor)
-	if s.intervals++; s.intervals < shortfalls {
-		return false
-	}
-	if s.trialAt > 0 && now-s.trialAt < retrialFor { // a link whose rate varies fails the trial, but the shortfall returns
-		return true
-	}
-	s.trialAt, s.trialWindow = now, int(trialKeeps*float64(s.inFlight))
 	return false
+}
+
+// passed reports whether the link has kept its pace through the pause and the burst, up to a. If it has not, the trial ends.
+func (s *Sender) passed(a ack) bool {
+	pause := s.pausedUntil - s.pausedAt
+	paced := time.Duration(float64(a.delivered-s.beforePause.delivered) / s.carried.rate() * 1e9)
+	if (a.since(s.beforePause) - paced).Abs() > pause/3 {
+		s.shortfall = shortfall{began: a}
+		return false
+	}
+	return paced > 3*pause/2
 }
 
 // stopFlooding slows down a live stream that fills a deep queue. Such a stream still runs out of data, and loses
 // nothing for seconds. This does not wait for the end of the round, which grows with the queue.
 func (s *Sender) stopFlooding(now time.Duration) {
 	if s.limitedTo == 0 && !s.live(now) || s.phase == Down || s.phase == Compete {
-		s.restart(ack{})
+		s.shortfall = shortfall{}
 		return
 	}
 	outrunning := s.outrunning(now)
-	if s.trialWindow > 0 {
-		s.limitEstimate(now, s.carried.rate())
+	switch {
+	case outrunning:
+		s.limitedTo = 0 // so Down lasts until the queue is gone
+	case s.trialWindow > 0:
+		s.limitEstimate(now, s.carried.rate()) // whoever causes it, we get no more at the moment
+		s.limitedTo = s.delivered + s.inFlight // and the path is not what holds us back
 	}
 	if !outrunning && (s.fitAt < s.phaseSince || !s.flooding()) {
 		return

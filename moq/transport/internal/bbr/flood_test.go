@@ -56,7 +56,7 @@ func TestChangedRateUnderAnyStream(t *testing.T) {
 	}
 }
 
-// TestEvenStreamOnAVaryingPath: nor does a stream of equal frames go on flooding a slow link whose rate varies, as radio does.
+// TestEvenStreamOnAVaryingPath: a stream of equal frames does not go on flooding a slow link whose rate varies, as radio does.
 func TestEvenStreamOnAVaryingPath(t *testing.T) {
 	for _, share := range []float64{0.5, 0.8} {
 		for _, varies := range []float64{0.2, 0.5} {
@@ -92,7 +92,52 @@ func TestEvenStreamOnASlowPath(t *testing.T) {
 	}
 }
 
-// TestEvenStreamBesideADownload: nor does it take a deep queue that a download fills for its own. On the slower link it needs a
+// TestStreamBesideAPageLoad: downloads that start one after the other make a queue grow for seconds. A stream that needs little of
+// the link loses no frame to them, and holds none back for long.
+func TestStreamBesideAPageLoad(t *testing.T) {
+	for stream, link := range map[float64]float64{0.3: 4, 1: 10, 2: 20} {
+		for _, key := range []float64{1, 4} {
+			for _, queue := range []time.Duration{500 * ms, time.Second} {
+				for _, downloads := range []int{4, 6} {
+					p, s := newPath(40*ms, link, queue, 0), New(0, packet, 40*ms)
+					f := newFlow(p, s)
+					f.stream(stream, key, time.Minute)
+					for i := range downloads {
+						greedy(p, newReno(), 5*time.Second+time.Duration(i)*300*ms)
+					}
+					var held time.Duration
+					for p.now < 15*time.Second {
+						p.run(p.now + 10*ms)
+						held = max(held, f.held())
+					}
+					if arrived := inTime(f.latencies(), 3*time.Second); arrived < 1 || held > 500*ms {
+						t.Errorf("%v Mbit/s, key %v, a queue of %v, %d downloads: %.1f %% of the frames arrive, and one was held for %v",
+							stream, key, queue, downloads, 100*arrived, held)
+					}
+				}
+			}
+		}
+	}
+}
+
+// TestTrickleIsNoMeasure: what a session without media gets through beside downloads says nothing about the path.
+func TestTrickleIsNoMeasure(t *testing.T) {
+	p, s := newPath(40*ms, 2, 2*time.Second, 0), New(0, packet, 40*ms)
+	f := newFlow(p, s)
+	f.live(1, 5*time.Second)
+	p.run(5100 * ms)
+	f.stream(0.008, 1, time.Minute)
+	for range 4 {
+		greedy(p, newReno(), 3*time.Second)
+	}
+	for p.now < 15*time.Second {
+		if p.run(p.now + 10*ms); s.Estimate() < 1e6/8 {
+			t.Fatalf("after %v the estimate is %d bytes a second", p.now, s.Estimate())
+		}
+	}
+}
+
+// TestEvenStreamBesideADownload: such a stream does not take a deep queue that a download fills for its own. On the slower link it needs a
 // trial to tell, which delays frames a little.
 func TestEvenStreamBesideADownload(t *testing.T) {
 	for mbit, most := range map[float64]time.Duration{4: 0, 1: 300 * ms} {
@@ -104,8 +149,7 @@ func TestEvenStreamBesideADownload(t *testing.T) {
 				greedy(p, newReno(), from)
 				for p.now < 30*time.Second {
 					p.run(p.now + 10*ms)
-					held := len(f.queue) > 0 && p.now-f.queue[0].at > most
-					if held || s.phase == Down || most == 0 && s.trialAt > 0 {
+					if f.held() > most || s.phase == Down || most == 0 && s.trialWindow > 0 {
 						t.Errorf("%v Mbit/s, %v, a download from %v on: the stream seems too fast at %v", mbit, rtt, from, p.now)
 						break
 					}

@@ -86,15 +86,16 @@ func (m *model) forget(now, rtt time.Duration) {
 
 // round has the data of the current round trip.
 type round struct {
-	count       int           // earlier rounds
-	since       time.Duration // when it began
-	end         int           // it ends with the acknowledgement of a packet sent after this many bytes were delivered
-	acked, lost int           // bytes
-	dropped     int           // lost bytes that a full queue probably dropped
-	peak        int           // bytes lost while round trips were longest, although we did not push
-	stray       int           // bytes lost while they were short
-	limited     bool          // the application ran out of data
-	fastest     float64       // highest delivery rate
-	held        bool          // those packets arrived more slowly than they were sent
-	shortest    time.Duration // shortest round-trip time
+	count        int           // earlier rounds
+	since        time.Duration // when it began
+	end          int           // it ends with the acknowledgement of a packet sent after this many bytes were delivered
+	acked, lost  int           // bytes
+	dropped      int           // lost bytes that a full queue probably dropped
+	peak         int           // bytes lost while round trips were longest, although we did not push
+	stray        int           // bytes lost while they were short
+	mostInFlight int
+	limited      bool          // the application ran out of data
+	fastest      float64       // highest delivery rate
+	held         bool          // those packets arrived more slowly than they were sent
+	shortest     time.Duration // shortest round-trip time
 }

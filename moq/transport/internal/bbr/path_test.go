@@ -28,6 +28,7 @@ type path struct {
 	mark   time.Duration // packets that wait longer are marked (ECN); 0 = none is
 
 	jitter time.Duration // maximum delay of packets, in waves of 50 ms; they stay in order
+	batch  time.Duration // packets are delivered together this often, as on Wi-Fi
 	late   time.Duration
 	latest time.Duration // arrival
 
@@ -107,6 +108,9 @@ func (p *path) carry(size int, arrive func()) {
 		wait += p.late
 		wait = max(wait, p.latest-p.oneWay-p.now)
 		p.latest = p.now + wait + p.oneWay
+	}
+	if p.batch > 0 {
+		wait += p.batch - (p.now+wait)%p.batch
 	}
 	p.after(wait+p.oneWay, arrive)
 }
@@ -206,6 +210,14 @@ func (f *flow) stream(mbit, key float64, until time.Duration) {
 		}
 	}
 	tick()
+}
+
+// held returns how long the oldest frame has been waiting to be sent.
+func (f *flow) held() time.Duration {
+	if len(f.queue) == 0 {
+		return 0
+	}
+	return f.p.now - f.queue[0].at
 }
 
 func (f *flow) pick() (fr *frame, size int, ok bool) {

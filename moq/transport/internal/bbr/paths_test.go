@@ -215,6 +215,21 @@ func TestProbesFitTheQueue(t *testing.T) {
 	}
 }
 
+// TestProbesWithBatches: but a probe has room for packets that arrive in batches, and so finds a faster path.
+func TestProbesWithBatches(t *testing.T) {
+	for _, rtt := range []time.Duration{20 * ms, 40 * ms} {
+		p := newPath(rtt, 15, 100*ms, 0)
+		p.batch = 20 * ms
+		f := greedy(p, New(0, packet, rtt), 0)
+		p.run(8 * time.Second)
+		p.rate, p.queue = 4*p.rate, 4*p.queue
+		p.run(p.now + 2*time.Second)
+		if got := over(p, 3*time.Second, f)[0]; got < 54 {
+			t.Errorf("%v: %.1f of 60 Mbit/s", rtt, got)
+		}
+	}
+}
+
 // TestTwoSenders: two of our senders share a path fairly.
 func TestTwoSenders(t *testing.T) {
 	p := newPath(40*ms, 10, 50*ms, 0)

@@ -20,7 +20,7 @@ func (s *Sender) endRound(now time.Duration) {
 	} else {
 		s.queuedRounds, s.drainedRounds, s.drainedAt = 0, s.drainedRounds+1, now
 	}
-	s.lastShortest = r.shortest
+	s.lastShortest, s.lastInFlight = r.shortest, r.mostInFlight
 	s.roundRate = float64(r.acked) / max(now-r.since, time.Millisecond).Seconds()
 	standing := s.standing()
 	deep := r.shortest > s.minRTT+max(s.minRTT/2, 2*s.noise()) // too much for noise
@@ -121,7 +121,7 @@ func (s *Sender) step(now time.Duration) {
 		}
 	case Cruise:
 		if lasted > cruiseFor && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
-			s.fullRate, s.upFrom = s.bw(), s.srtt
+			s.fullRate, s.upFrom = s.bw(), time.Duration(float64(max(s.lastInFlight, s.mostInFlight))/max(1, s.bw())*1e9)
 			s.enter(Up, now)
 		}
 	case Up:
@@ -183,9 +183,6 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 		s.window = min(s.window+acked, most)
 	case s.window < most:
 		s.window += acked
-	}
-	if s.trialWindow > 0 {
-		s.window = min(s.window, s.trialWindow)
 	}
 	s.window = max(s.window, minWindow*s.packet)
 }
