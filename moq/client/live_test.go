@@ -23,6 +23,7 @@ type livePath struct {
 	rtt      time.Duration
 	perGroup int // frames
 	capacity int // bytes per second; 0 = no limit
+	queue    int // bytes; 0 = 64 KiB
 }
 
 // TestLiveOnLossyPaths: frames are not late over a radio link that loses packets.
@@ -35,7 +36,7 @@ func TestLiveOnLossyPaths(t *testing.T) {
 			if testing.Short() && (mbit.rate != 3 || rtt != 80) {
 				continue // each takes ten seconds with the race detector
 			}
-			p := livePath{mbit.rate, mbit.loss, rtt * time.Millisecond, 15, 0}
+			p := livePath{mbit.rate, mbit.loss, rtt * time.Millisecond, 15, 0, 0}
 			t.Run(fmt.Sprintf("%v-%v-%v", p.mbit, p.loss, p.rtt), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					late := p.play(t, "moqt", 20*time.Second)
@@ -75,6 +76,26 @@ func TestLiveOnNarrowPaths(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// TestSoundBehindAShortQueue: nor does it where the queue is so short that a large share of what is sent are retransmissions.
+func TestSoundBehindAShortQueue(t *testing.T) {
+	if !transport.DelayBased() {
+		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+	}
+	for _, queue := range []int{2500, 4000, 8000} {
+		t.Run(fmt.Sprint(queue), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := livePath{mbit: 0.128, rtt: 40 * time.Millisecond, perGroup: 1, capacity: 10_000, queue: queue}
+				late := p.play(t, "moqt", time.Minute)
+				arrived, _ := slices.BinarySearch(late, time.Minute)
+				t.Logf("a queue of %d bytes: %d of %d frames arrived: median %v, 95th percentile %v", queue, arrived, len(late), late[arrived/2], late[arrived*95/100])
+				if most := 5 * time.Second; arrived < len(late)/3 || late[arrived*95/100] > most {
+					t.Errorf("want a third of the frames, within %v", most)
+				}
+			})
+		})
 	}
 }
 
@@ -143,7 +164,7 @@ func (p livePath) play(t *testing.T, scheme string, length time.Duration) []time
 	w := r.join(t, "moqt", clean, lite.RolePublisher).publish(t)
 	viewer := r.join(t, scheme, simlink.Line{Delay: p.rtt / 2}, lite.RoleSubscriber)
 	s := read(t, viewer.find(t), moq.SubscribeOptions{MaxAge: 2 * time.Second})
-	viewer.line.Set(simlink.Line{Delay: p.rtt / 2, Loss: p.loss, Rate: p.capacity})
+	viewer.line.Set(simlink.Line{Delay: p.rtt / 2, Loss: p.loss, Rate: p.capacity, Queue: p.queue})
 	time.Sleep(time.Second)
 	start := time.Now()
 	groups := int(length.Seconds()) * rate / perGroup

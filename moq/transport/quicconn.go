@@ -138,7 +138,7 @@ func quicStats(c *quic.Conn) core.Stats {
 	q := c.ConnectionStats()
 	return core.Stats{
 		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: sendRate(c, int(q.CongestionWindow), q.SmoothedRTT),
-		BytesSent: q.BytesSent, BytesReceived: q.BytesReceived,
+		BytesSent: q.BytesSent, BytesLost: q.BytesLost, BytesReceived: q.BytesReceived,
 		PacketsSent: q.PacketsSent, PacketsLost: q.PacketsLost, PacketsReceived: q.PacketsReceived,
 	}
 }

@@ -86,6 +86,7 @@ type Stats struct {
 	BytesSent     uint64
 	BytesQueued   uint64 // written but not sent yet
 	BytesDropped  uint64 // written, but discarded by a reset
+	BytesLost     uint64 // sent and declared lost; it decreases if they arrive after all
 	BytesReceived uint64
 	PacketsSent   uint64
 	PacketsLost   uint64

@@ -21,7 +21,7 @@ const (
 )
 
 // backlog estimates how much data is queued in the transport: what we wrote minus what it has sent
-// since. Overhead and retransmissions make it shrink slightly too fast, which matters only for
+// since, without what it has to send again. Overhead makes it shrink slightly too fast, which matters only for
 // peers that keep up. Data of a stream that was reset is never sent, and not every transport
 // reports how much that was. So a backlog that blocks new groups but does not move is considered
 // empty.
@@ -46,7 +46,7 @@ func (b *backlog) add(n int) { b.bytes.Add(int64(n)) }
 // drain subtracts what was sent since the last check.
 func (b *backlog) drain() {
 	at := b.conn.Stats()
-	gone := at.BytesSent + at.BytesDropped
+	gone := at.BytesSent - at.BytesLost + at.BytesDropped
 	if b.bytes.Add(-int64(gone-b.gone)) < 0 {
 		b.bytes.Store(0)
 	}
@@ -90,7 +90,7 @@ func (b *backlog) full() bool {
 	case b.since.IsZero():
 	case now.Sub(b.since) < idleTime:
 		return true
-	case b.gone-b.then < idleBytes:
+	case b.gone < b.then+idleBytes:
 		b.bytes.Store(0)
 		b.since = time.Time{}
 		return false
