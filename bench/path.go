@@ -75,12 +75,16 @@ func (c PathConfig) Check() error {
 		return fmt.Errorf("duration of %v: want 1s to 1h", c.Window)
 	case c.Warmup < 0 || c.Warmup > time.Hour:
 		return fmt.Errorf("warmup of %v: want 0 to 1h", c.Warmup)
-	case c.AtOnce < 1 || c.AtOnce > 64 || c.Beside < 0 || c.Beside > 64:
-		return errors.New("want 1 to 64 measurements at once, and at most 64 downloads beside")
+	case c.AtOnce < 1 || c.AtOnce > 64:
+		return fmt.Errorf("%d measurements at once: want 1 to 64", c.AtOnce)
+	case c.Beside < 0 || c.Beside > 64:
+		return fmt.Errorf("%d downloads beside the stream: want 0 to 64", c.Beside)
 	case c.Bottleneck == 0 && (c.Then != 0 || c.Beside > 0):
-		return errors.New("a change of rate and downloads beside need a bottleneck")
-	case c.Then < 0 || c.Then > 0 && (c.Beside > 0 || c.Window < leastToFind):
-		return fmt.Errorf("a change of rate must be to more than 0, takes %v to measure, and not beside downloads", leastToFind)
+		return errors.New("a change of rate and downloads beside the stream need a bottleneck")
+	case c.Then > 0 && c.Beside > 0:
+		return errors.New("a change of rate cannot be measured beside downloads")
+	case c.Then > 0 && c.Window < leastToFind:
+		return fmt.Errorf("duration of %v: a change of rate takes at least %v to measure", c.Window, leastToFind)
 	}
 	if _, err := c.running(); len(c.Relays) == 0 && err != nil {
 		return err

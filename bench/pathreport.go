@@ -136,6 +136,9 @@ func percent(share float64) string { return strconv.FormatFloat(100*share, 'g', 
 // String is what a table says of a bottleneck.
 func (b *Bottleneck) String() string {
 	s := fmt.Sprintf("%.1f", b.Viewer)
+	if b.Viewer < 1 {
+		s = fmt.Sprintf("%.2f", b.Viewer)
+	}
 	for _, d := range b.Downloads {
 		s += fmt.Sprintf(" + %.1f", d)
 	}

@@ -41,8 +41,8 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	f.Var((*durations)(&cfg.RTTs), "rtts", "round-trip `TIMES` of the paths")
 	f.Float64Var(&cfg.Burst, "burst", 0, "average `NUMBER` of packets lost in a row (default: each is lost independently)")
 	f.Float64Var(&cfg.Bottleneck, "bottleneck", 0, "limit the path to this rate in `MBITS` a second")
-	f.sizeVar(&cfg.Queue, "queue", 64<<10, "`BYTES` that its queue holds")
-	f.Float64Var(&cfg.Then, "then", 0, "change that rate to `MBITS` a second halfway through, and measure how long the relay takes to find it")
+	f.sizeVar(&cfg.Queue, "queue", 64<<10, "`BYTES` that can wait at the bottleneck")
+	f.Float64Var(&cfg.Then, "then", 0, "change the bottleneck to `MBITS` a second halfway through, and measure how long the relay takes to find it")
 	f.IntVar(&cfg.Beside, "beside", 0, "`NUMBER` of greedy downloads (New Reno) that share the bottleneck")
 	f.DurationVar(&cfg.Window, "duration", 30*time.Second, "`TIME` to measure each path")
 	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before the measurement")
@@ -72,10 +72,17 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	if err := cfg.Check(); err != nil {
 		return f.wrong("%w", err)
 	}
-	if open {
-		return bench.OpenPath(ctx, cfg, func(addr string) { fmt.Fprintln(std.out, addr) })
+	if !open {
+		return pathsAndWrite(ctx, cfg, out, asJSON, std)
 	}
-	return pathsAndWrite(ctx, cfg, out, asJSON, std)
+	if cfg.Then > 0 {
+		return f.wrong("--then needs a measurement, and --open makes none")
+	}
+	return bench.OpenPath(ctx, cfg, func(addr string) {
+		fmt.Fprintf(std.err, "open with a round trip of %v (--rtts) and %.6g %% loss (--rows); connect with moqt:// or https://\n",
+			cfg.RTTs[0], 100*cfg.Rows[0].Loss)
+		fmt.Fprintln(std.out, addr)
+	})
 }
 
 // pathsAndWrite keeps what was measured also when the rest fails.
