@@ -82,7 +82,7 @@ type Sender struct {
 	competedAt      time.Duration // when the phase was last Compete
 	holdUntil       time.Duration // until then the rate is not raised, so that a queue that fills shows others
 	roundRate       float64       // rate of the last round
-	upFrom          time.Duration // how long the path took for what was in flight when Up began
+	upFor           time.Duration // limits the window in Up, see [Sender.roomToProbe]
 	lastInFlight    int           // the most in the last round
 	lastShortest    time.Duration // round-trip time of the last round
 

@@ -107,6 +107,14 @@ func (s *Sender) undoDown(now, rtt time.Duration) {
 	s.enter(Cruise, now)
 }
 
+// roomToProbe returns how much may be in flight during Up, as time at the bandwidth: a quarter more than the path has
+// needed lately. That includes delays of acknowledgements, but not a queue that is there already.
+func (s *Sender) roomToProbe() time.Duration {
+	used := time.Duration(float64(max(s.lastInFlight, s.mostInFlight)) / max(1, s.bw()) * 1e9)
+	needed := max(s.minRTT, used-max(0, s.lastShortest-s.minRTT))
+	return max(used, time.Duration(gains[Up]*float64(needed)))
+}
+
 // step starts the next phase when the current one is complete.
 func (s *Sender) step(now time.Duration) {
 	lasted := now - s.phaseSince
@@ -121,7 +129,7 @@ func (s *Sender) step(now time.Duration) {
 		}
 	case Cruise:
 		if lasted > cruiseFor && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
-			s.fullRate, s.upFrom = s.bw(), time.Duration(float64(max(s.lastInFlight, s.mostInFlight))/max(1, s.bw())*1e9)
+			s.fullRate, s.upFor = s.bw(), s.roomToProbe()
 			s.enter(Up, now)
 		}
 	case Up:
@@ -172,10 +180,11 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 	if s.limitedTo > 0 || !s.full { // others may have filled the queue
 		most = max(most, int(1.25*s.bw()*s.srtt.Seconds()))
 	}
-	if s.phase == Up && s.limitedTo == 0 { // a queue shows only after two rounds, and a short one has overflowed by then
-		most = min(most, int(gains[Up]*s.bw()*max(s.upFrom, s.minRTT).Seconds()))
-	}
 	most += min(burst*s.packet, max(minWindow*s.packet, int(s.bw()*burstFor.Seconds())))
+	// A queue shows only after two rounds, and a short one has overflowed by then. But a stream that fitted lately has to catch up.
+	if s.phase == Up && s.upFor > 0 && s.limitedTo == 0 && !s.live(now) {
+		most = min(most, int(s.bw()*s.upFor.Seconds())+minWindow*s.packet)
+	}
 	switch {
 	case s.phase == Down:
 		s.window = min(s.window, s.bdp(1))
