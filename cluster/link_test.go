@@ -294,6 +294,7 @@ func TestFullLinkDialledAgain(t *testing.T) {
 			s.stats.BytesReceived += 1_000_000
 			s.mu.Unlock()
 			time.Sleep(time.Second)
+			synctest.Wait() // a sample that is due now comes first: each interval must hold five additions
 		}
 		s.end <- errors.New("x")
 		time.Sleep(10 * time.Second)
