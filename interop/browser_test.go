@@ -53,7 +53,7 @@ func servePages(t *testing.T) string {
 		t.Fatalf("no pages in %s: %v", jsDir, err)
 	}
 	args := append([]string{"--bundle", "--format=esm", "--log-level=warning", "--outdir=" + dir, "--outbase=" + filepath.Join(jsDir, "pages"),
-		"speaker=../web/media/speaker.js"}, entries...) // which the player loads by itself
+		"speaker=../web/media/speaker.js", "soundworker=../web/media/soundworker.js"}, entries...) // which the player loads by itself
 	run(t, "esbuild", time.Minute, exec.Command(filepath.Join(jsDir, "node_modules", ".bin", "esbuild"), args...))
 
 	mux := http.NewServeMux()
@@ -152,6 +152,14 @@ func (p page) evaluate(t *testing.T, expression string, value any) {
 	t.Helper()
 	if err := p.b.do(request{Op: "evaluate", Page: p.id, Expression: expression}, value); err != nil {
 		t.Fatalf("page %s: %s: %v", p.id, expression, err)
+	}
+}
+
+// evaluateInWorkers runs JavaScript in each worker that the page has now.
+func (p page) evaluateInWorkers(t *testing.T, expression string) {
+	t.Helper()
+	if err := p.b.do(request{Op: "evaluateInWorkers", Page: p.id, Expression: expression}, nil); err != nil {
+		t.Fatalf("workers of page %s: %s: %v", p.id, expression, err)
 	}
 }
 

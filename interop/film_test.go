@@ -120,6 +120,29 @@ func TestSoundAfterAStall(t *testing.T) {
 	}
 }
 
+// TestSoundOnABusyPage: the decoder does not wait for the page's main thread between two packets.
+func TestSoundOnABusyPage(t *testing.T) {
+	p := startBrowser(t).open(t, "gap", nil)
+	p.wait(t, "!!window.busy", 30*time.Second, nil)
+	var tasks int
+	p.evaluate(t, "window.busy()", &tasks)
+	if t.Logf("decoded within %d tasks", tasks); tasks > 20 {
+		t.Errorf("2 s of sound are decoded within %d tasks of 100 ms, want 20 at most", tasks)
+	}
+}
+
+// TestSoundWithoutAWorker: the page decodes where the worker's script is missing or of another origin.
+func TestSoundWithoutAWorker(t *testing.T) {
+	b := startBrowser(t)
+	for _, script := range []string{"/js/missing.js", strings.Replace(b.site, "127.0.0.1", "localhost", 1) + "/js/soundworker.js"} {
+		p := b.open(t, "gap", nil)
+		p.wait(t, "!!window.gap", 30*time.Second, nil)
+		p.evaluate(t, fmt.Sprintf(`window.Worker = class extends Worker { constructor(_, options) { super(%q, options); } };
+			window.gap(4).then((early) => { window.placed = Math.abs(early) <= 10; }); true`, script), nil)
+		p.wait(t, "window.placed", 30*time.Second, nil)
+	}
+}
+
 // record writes a film to a file and lets ffmpeg judge it.
 func record(t *testing.T, r *relay, name string) {
 	t.Helper()

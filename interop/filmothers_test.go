@@ -27,14 +27,22 @@ func encodedFilm(t *testing.T) func(output ...string) *exec.Cmd {
 	}
 }
 
-// tapDecoders notes in window.decoded the timestamps, in seconds, of what any player gives to WebCodecs.
-const tapDecoders = `window.decoded = { video: [], audio: [] };
-for (const [kind, { prototype }] of [["video", VideoDecoder], ["audio", AudioDecoder]]) {
-	const { decode } = prototype;
-	prototype.decode = function (chunk) {
-		window.decoded[kind].push(chunk.timestamp / 1e6);
-		return decode.call(this, chunk);
-	};
+// tapDecoders notes in window.decoded the timestamps, in seconds, of what any player gives to WebCodecs. It runs in the page, then
+// in its workers.
+const tapDecoders = `{
+	const channel = globalThis.tap = new BroadcastChannel("decoded"), inPage = "window" in globalThis;
+	const note = ([kind, at]) => inPage ? window.decoded[kind].push(at) : channel.postMessage([kind, at]);
+	if (inPage) {
+		window.decoded = { video: [], audio: [] };
+		channel.onmessage = ({ data }) => note(data);
+	}
+	for (const [kind, { prototype }] of [["video", VideoDecoder], ["audio", AudioDecoder]]) {
+		const { decode } = prototype;
+		prototype.decode = function (chunk) {
+			note([kind, chunk.timestamp / 1e6]);
+			return decode.call(this, chunk);
+		};
+	}
 }
 true`
 
@@ -44,6 +52,7 @@ func expectComplete(t *testing.T, pages map[string]page) {
 	t.Helper()
 	for _, p := range pages {
 		p.evaluate(t, tapDecoders, nil)
+		p.evaluateInWorkers(t, tapDecoders)
 	}
 	for name, p := range pages {
 		for kind, rate := range map[string]float64{"video": 30, "audio": 48000.0 / 1024} {

@@ -45,6 +45,9 @@ const operations = {
 	async evaluate({ page, expression }) {
 		return pages.get(page).evaluate(expression);
 	},
+	async evaluateInWorkers({ page, expression }) {
+		await Promise.all(pages.get(page).workers().map((worker) => worker.evaluate(expression)));
+	},
 	async reload({ page }) {
 		await pages.get(page).reload();
 	},

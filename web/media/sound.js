@@ -1,32 +1,39 @@
-// Decodes sound and plays it. Until the page may sound (browsers want a click first) it says so, and pictures go on alone.
+// Plays sound. Until the page may sound (browsers want a click first) it says so, and pictures go on alone.
 
-import { Stopwatch } from "./pace.js";
+import { SoundDecoder } from "./sounddecoder.js";
 
 const GESTURES = ["click", "keydown"]; // what browsers count, on touch screens too
 
-/** Packets that wait, and those that the decoder has at a time; of 20 ms and more. */
-const MOST = 100, AHEAD = 4;
-
-/** Microseconds by which the time of a packet may differ from the end of the one before; more is a gap. */
-const SEAM = 10_000;
-
-/** Milliseconds that a packet may be late: the player may be about to wait a little for it. */
-const CLOSE = 100;
+/** Starts a decoder in a worker. Chromium decodes one packet for each turn of the event loop, so on the main thread a page whose
+ * tasks take longer than a packet lasts would lose sound. That thread is the fallback where no worker can start: browsers take
+ * its script only from the page's own origin, and a bundler may have left it out.
+ * @param {MessagePort} speaker @param {(pts: number) => void} ready
+ * @returns {Promise<Pick<SoundDecoder, keyof SoundDecoder>>} */
+async function startDecoder(speaker, ready) {
+  let worker;
+  try {
+    worker = new Worker(new URL("./soundworker.js", import.meta.url), { type: "module" }); // bundlers look for this very form
+    await new Promise((onmessage, onerror) => { Object.assign(worker, { onmessage, onerror }); });
+  } catch {
+    worker?.terminate();
+    return new SoundDecoder(speaker, ready);
+  }
+  worker.onmessage = ({ data }) => ready(data);
+  worker.postMessage(null, [speaker]);
+  const call = (method) => (argument) => worker.postMessage([method, argument]);
+  return { begin: call("begin"), put: call("put"), clear: call("clear"), follow: call("follow"), close: () => worker.terminate() };
+}
 
 export class Sound {
   #context = new AudioContext({ latencyHint: "interactive" });
   #gain = this.#context.createGain();
+  #channel = new MessageChannel(); // from the decoder to the speaker
+  #starting = /** @type {ReturnType<typeof startDecoder> | null} */ (null);
+  #decoder = /** @type {Awaited<ReturnType<typeof startDecoder>> | null} */ (null);
   #speaker = /** @type {AudioWorkletNode | null} */ (null);
-  #decoder = /** @type {AudioDecoder | null} */ (null);
   #heard = /** @type {{ position: number, at: number } | null} */ (null);
   #over = new AbortController();
   #ready;
-  #config = /** @type {AudioDecoderConfig | null} */ (null);
-  #coded = /** @type {import("./samples.js").Sample[]} */ ([]);
-  #stopwatch = new Stopwatch();
-  #lasts = /** @type {number | null} */ (null); // a packet, in microseconds
-  #run = /** @type {{ from: number, packets: number } | null} */ (null); // the decoder puts the next so many packets after a timestamp
-  #live = /** @type {{ position: number, at: number } | null} */ (null); // which timestamp belongs to when
 
   /** @param {(allowed: boolean) => void} changed is told when the page may sound, and when it may not any more
    * @param {(pts: number) => void} ready is told of sound that is decoded, in milliseconds: a decoder keeps some back */
@@ -50,100 +57,41 @@ export class Sound {
 
   /** @param {import("./catalog.js").Rendition} rendition */
   async begin({ codec, description, sampleRate, channels }) {
-    if (!this.#speaker) {
-      await this.#context.audioWorklet.addModule(new URL("./speaker.js", import.meta.url));
-      this.#speaker = new AudioWorkletNode(this.#context, "moqmesh-speaker", { outputChannelCount: [2] });
-      this.#speaker.port.onmessage = ({ data }) => { this.#heard = data; };
-      this.#speaker.connect(this.#gain);
-    }
-    this.#speaker.port.postMessage({ clear: true });
     const config = { codec, description, sampleRate, numberOfChannels: channels };
-    const { supported } = await AudioDecoder.isConfigSupported(config);
+    this.#starting ??= startDecoder(this.#channel.port1, this.#ready);
+    const [decoder, { supported }] = await Promise.all([
+      this.#starting,
+      AudioDecoder.isConfigSupported(config),
+      this.#speaker || this.#context.audioWorklet.addModule(new URL("./speaker.js", import.meta.url)),
+    ]);
+    if (this.#over.signal.aborted) return;
     if (!supported) throw new Error(`this browser does not decode ${codec}`);
-    if (this.#decoder && this.#decoder.state !== "closed") this.#decoder.close();
-    this.#config = config;
-    this.#restart();
+    this.#speaker ??= this.#makeSpeaker();
+    this.#decoder = decoder;
+    decoder.begin(config);
   }
 
-  #restart() {
-    this.#decoder = new AudioDecoder({
-      output: (data) => {
-        this.#stopwatch.stop(performance.now(), data.timestamp);
-        this.#play(data);
-        this.#decode();
-      },
-      error: (err) => {
-        console.warn("sound:", err);
-        setTimeout(() => { if (!this.#over.signal.aborted) this.#restart(); }, 100);
-      },
-    });
-    this.#decoder.configure(this.#config);
-    this.#lasts = this.#run = null;
-    this.#stopwatch.reset();
+  #makeSpeaker() {
+    const speaker = new AudioWorkletNode(this.#context, "moqmesh-speaker", { outputChannelCount: [2] }), decoder = this.#channel.port2;
+    speaker.port.onmessage = ({ data }) => { this.#heard = data; };
+    speaker.port.postMessage({ decoder }, [decoder]);
+    speaker.connect(this.#gain);
+    return speaker;
   }
 
   /** Another publisher: what waits belongs to the one before. */
   clear() {
-    this.#coded = [];
-    this.#live = null;
-    this.#speaker?.port.postMessage({ clear: true });
+    this.#decoder?.clear();
   }
 
   /** @param {import("./samples.js").Sample} sample */
   put(sample) {
-    if (this.#coded.push(sample) > MOST) this.#coded.shift();
-    this.#decode();
-  }
-
-  /** Gives the decoder what is not over yet: where a page is slow, a gap is less bad than to fall behind. An idle
-   * decoder is not judged by how long it took before: that may have been a stall, and only another packet can show it. */
-  #decode() {
-    const live = this.#live && this.#live.position + performance.now() - this.#live.at;
-    while (this.#coded.length > 0 && this.#decoder?.state === "configured" && this.#decoder.decodeQueueSize < AHEAD) {
-      const { pts, data } = this.#coded.shift();
-      const takes = this.#decoder.decodeQueueSize > 0 ? this.#stopwatch.takes : 0;
-      if (live !== null && pts / 1000 < live + takes - CLOSE) {
-        this.#ready(pts / 1000 - takes); // so late would it be
-        continue;
-      }
-      this.#join(pts);
-      this.#stopwatch.start(performance.now(), pts);
-      this.#decoder.decode(new EncodedAudioChunk({ type: "key", timestamp: pts, data }));
-    }
-  }
-
-  /** Has the decoder begin anew where a packet does not follow the one before: Chromium counts on from the first packet after a
-   * flush, whatever the others say. A gap before the first output is found with the first packet after that.
-   * @param {number} pts in microseconds */
-  #join(pts) {
-    if (this.#run && this.#lasts !== null) {
-      const due = this.#run.from + this.#run.packets * this.#lasts;
-      this.#run = Math.abs(pts - due) > SEAM ? null : { from: due, packets: 0 };
-      if (!this.#run) {
-        this.#decoder.flush().catch(() => {});
-        this.#stopwatch.reset(); // a packet that the decoder has kept back would measure the gap
-      }
-    }
-    this.#run ??= { from: pts, packets: 0 };
-    this.#run.packets++;
-  }
-
-  /** @param {AudioData} data */
-  #play(data) {
-    const channels = Array.from({ length: data.numberOfChannels }, (_, planeIndex) => {
-      const plane = new Float32Array(data.numberOfFrames);
-      data.copyTo(plane, { planeIndex, format: "f32-planar" });
-      return plane;
-    });
-    this.#speaker?.port.postMessage({ pts: data.timestamp, rate: data.sampleRate, channels }, channels.map((c) => c.buffer));
-    this.#ready(data.timestamp / 1000);
-    this.#lasts = (data.numberOfFrames * 1e6) / data.sampleRate; // its duration is rounded
-    data.close();
+    this.#decoder?.put({ ...sample, data: sample.data.slice() }); // a message would copy the whole buffer behind a view
   }
 
   /** Tells which timestamp belongs to now. @param {number} position in milliseconds */
   follow(position) {
-    this.#live = { position, at: performance.now() };
+    this.#decoder?.follow(position);
     this.#speaker?.port.postMessage({ aim: position * 1000 });
   }
 
@@ -156,7 +104,7 @@ export class Sound {
 
   close() {
     this.#over.abort();
-    if (this.#decoder && this.#decoder.state !== "closed") this.#decoder.close();
+    this.#starting?.then((decoder) => decoder.close());
     this.#context.close();
   }
 }

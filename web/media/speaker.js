@@ -24,6 +24,7 @@ class Speaker extends AudioWorkletProcessor {
     super();
     this.port.onmessage = ({ data }) => {
       if (data.aim !== undefined) this.#aim = { position: data.aim, at: currentTime };
+      else if (data.decoder) data.decoder.onmessage = this.port.onmessage; // its blocks bypass the page's main thread
       else if (data.clear) this.#blocks = [];
       else this.#put(data);
     };

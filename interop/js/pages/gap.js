@@ -1,9 +1,11 @@
 // Decodes sound of which a part is missing, with the browser's own decoder. window.gap(before) gives the player so many
 // packets, leaves out a second and gives it the rest. It returns how many milliseconds too early the last one is placed.
 // window.stall(ms) has the page stand still while a packet is in the decoder, then gives it the others, each in good time. It
-// returns the share of them that is played.
+// returns the share of them that is played. window.busy() has it decode two seconds while the page runs one task of 100 ms after
+// the other, and returns how many of those it took.
 
 import { Sound } from "../../../web/media/sound.js";
+import { SoundDecoder } from "../../../web/media/sounddecoder.js";
 
 const RATE = 48_000, PACKET = 20_000, MISSING = 50; // microseconds, packets
 
@@ -40,9 +42,9 @@ window.stall = async (ms) => {
 	const [first, ...rest] = await encode(), EARLY = 200;
 	let now = 0, ready = (_) => {}, played = 0;
 	performance.now = () => now;
-	const sound = new Sound(() => {}, (pts) => ready(pts));
+	const sound = new SoundDecoder(new MessageChannel().port1, (pts) => ready(pts)); // in the page, whose clock is ours
 	const put = (packet) => new Promise((resolve) => { ready = resolve; sound.put(packet); });
-	await sound.begin({ codec: "opus", sampleRate: RATE, channels: 1 });
+	sound.begin({ codec: "opus", sampleRate: RATE, numberOfChannels: 1 });
 	const decoded = put(first);
 	now += ms;
 	await decoded;
@@ -53,4 +55,18 @@ window.stall = async (ms) => {
 	}
 	sound.close();
 	return played / rest.length;
+};
+
+window.busy = async () => {
+	const packets = await encode(), { port1, port2 } = new MessageChannel();
+	let decoded = 0, tasks = 0;
+	const sound = new Sound(() => {}, () => { decoded++; });
+	await sound.begin({ codec: "opus", sampleRate: RATE, channels: 1 });
+	for (const packet of packets) sound.put(packet);
+	for (; decoded < packets.length; tasks++) {
+		await new Promise((next) => { port1.onmessage = next; port2.postMessage(null); });
+		for (const end = performance.now() + 100; performance.now() < end;);
+	}
+	sound.close();
+	return tasks;
 };
