@@ -213,6 +213,7 @@ func TestURLStaysHidden(t *testing.T) {
 		t.Fatal(err)
 	}
 	closed.Close()
+	noDNS := &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}
 	for _, target := range []string{
 		"http://" + closed.Addr().String() + "/hidden?hidden", "http://hidden.invalid/hidden", "https://user:hidden@" + closed.Addr().String() + "/",
 	} {
@@ -221,10 +222,8 @@ func TestURLStaysHidden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ctx, stop := context.WithTimeout(t.Context(), 500*time.Millisecond)
-		err = c.post(ctx, message{Alert: down("n1")})
-		stop()
-		if err == nil {
+		c.client.Transport.(*http.Transport).DialContext = (&net.Dialer{Resolver: noDNS}).DialContext
+		if err = c.post(t.Context(), message{Alert: down("n1")}); err == nil {
 			t.Fatalf("%s took an alert", target)
 		}
 		c.drop([]fleet.Alert{down("n1")}, err)
