@@ -248,11 +248,15 @@ func (p *paths) each(ctx context.Context, all []PathMeasurement, measure func(co
 	for i := range all {
 		m := &all[i]
 		g.Go(func() error {
-			if ctx.Err() != nil {
-				m.Error = "not measured"
+			err := ctx.Err()
+			if err == nil {
+				err = measure(ctx, m)
+			}
+			if err != nil && ctx.Err() != nil {
+				m.Error = notMeasured
 				return nil
 			}
-			if err := measure(ctx, m); err != nil {
+			if err != nil {
 				m.Error = err.Error()
 				failed[i] = fmt.Errorf("%s: %w", m.name(), err)
 			}

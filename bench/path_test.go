@@ -64,6 +64,28 @@ func TestBadPathsRefused(t *testing.T) {
 	}
 }
 
+// An interrupt is no failure of the relay.
+func TestInterruptedPaths(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	var progress strings.Builder
+	p := paths{cfg: PathConfig{Progress: &progress}, report: samplePaths()}
+	err := p.each(ctx, p.report.Measurements, func(context.Context, *PathMeasurement) error {
+		interrupt()
+		return ctx.Err()
+	})
+	if table := p.report.Table(); err == nil || progress.Len() > 0 || strings.Contains(table, "failed") || !strings.Contains(table, "| not measured · not measured |") {
+		t.Errorf("each = %v, and told %s\n%s", err, &progress, table)
+	}
+}
+
+// A variable can change what is measured, such as the congestion control.
+func TestReportNamesVariables(t *testing.T) {
+	about := RelayAbout{Name: "ours", Version: "v1", Variables: settings([]string{"MOQ_TOKEN=secret", "HOME=/", "MOQ_PEERS=bin", "MOQ_LOG_LEVEL=warn"})}
+	if got, want := about.String(), "ours: v1, started with MOQ_LOG_LEVEL, MOQ_TOKEN"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
 func TestPathConfigErrors(t *testing.T) {
 	for name, change := range map[string]func(*PathConfig){
 		"no relay":                  func(c *PathConfig) { c.URL = "" },
@@ -220,7 +242,7 @@ func samplePaths() *PathReport {
 		Date: time.Date(2026, 12, 23, 12, 30, 0, 0, time.UTC), Machine: Machine{Host: "bench1"}, AtOnce: 1, Scheme: "moqt",
 		Relays: []RelayAbout{{Name: "ours"}, {Name: "theirs"}}, Rows: []PathRow{row}, RTTs: []time.Duration{20 * time.Millisecond, 80 * time.Millisecond},
 		Bottleneck: 10, Then: 2.5, Queue: 65536,
-		Clean: []PathMeasurement{{Median: time.Millisecond, P95: 90 * time.Millisecond, InTime: 1, Frames: 100}},
+		Clean: []PathMeasurement{{Relay: "ours", Median: time.Millisecond, P95: 90 * time.Millisecond, InTime: 1, Frames: 100}},
 	}
 	for _, rtt := range r.RTTs {
 		r.Measurements = append(r.Measurements,
@@ -236,7 +258,7 @@ func TestPathTable(t *testing.T) {
 		"| 6 | 0.1 % | 20/40/99.9 · failed | 80/160/99.9 · failed |",
 		"| 6 | 0.1 % | 5.0 Mbit/s, queue 50 % · failed | 5.0 Mbit/s, queue 50 % · failed |",
 		"| 6 | 0.1 % | 1.5 s · failed | 1.5 s · failed |",
-		"Over a clean path: 1/90/100. **The machine was busy**",
+		"Over a clean path: ours 1/90/100. **The machine was busy**",
 	} {
 		if !strings.Contains(table, want) {
 			t.Errorf("no %q in\n%s", want, table)

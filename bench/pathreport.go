@@ -67,6 +67,8 @@ const (
 	heldUp = 50 * time.Millisecond
 	// muchHeldUp is the share of such frames from which a measurement is marked.
 	muchHeldUp = 0.05
+	// notMeasured is the error of measurements that an interrupt cut short or left out.
+	notMeasured = "not measured"
 )
 
 // judge fills in the figures. took and twin are the same frames over the path and over a clean one.
@@ -109,13 +111,21 @@ func (m *PathMeasurement) name() string {
 // latency is what a table says of a measurement.
 func (m *PathMeasurement) latency() string {
 	if m.Error != "" {
-		return "failed"
+		return m.failure()
 	}
 	s := fmt.Sprintf("%s/%s/%s", millis(m.Median), millis(m.P95), strconv.FormatFloat(math.Floor(1000*m.InTime)/10, 'f', -1, 64))
 	if m.disturbed() {
 		s += "*"
 	}
 	return s
+}
+
+// failure is what a table says in place of the figures.
+func (m *PathMeasurement) failure() string {
+	if m.Error == notMeasured {
+		return notMeasured
+	}
+	return "failed"
 }
 
 // disturbed says whether the machine held up many frames.
@@ -232,8 +242,11 @@ func (r *PathReport) path() string {
 // machine tells what part the machine had in the figures.
 func (r *PathReport) machine() string {
 	var clean []string
-	for _, m := range r.Clean {
-		clean = append(clean, m.latency())
+	for i, m := range r.Clean {
+		if i == 0 || m.Relay != r.Clean[i-1].Relay {
+			clean = append(clean, m.Relay)
+		}
+		clean[len(clean)-1] += " " + m.latency()
 	}
 	s := fmt.Sprintf("Over a clean path: %s.", strings.Join(clean, " · "))
 	if !r.keptUp() {
@@ -276,7 +289,7 @@ func (r *PathReport) entry(row PathRow, rtt time.Duration, figure func(*PathMeas
 			if m.Error == "" {
 				all = append(all, figure(m))
 			} else {
-				all = append(all, "failed")
+				all = append(all, m.failure())
 			}
 		}
 	}

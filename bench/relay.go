@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -43,11 +44,23 @@ func OlderConfig(addr string) string {
 
 // about names the program.
 func (r Relay) about(ctx context.Context) RelayAbout {
-	a := RelayAbout{Name: r.Name, Version: r.version(ctx)}
+	a := RelayAbout{Name: r.Name, Version: r.version(ctx), Variables: settings(os.Environ())}
 	if info, err := buildinfo.ReadFile(r.Program); err == nil {
 		a.Commit = build.Commit(info.Settings)
 	}
 	return a
+}
+
+// settings names the variables of an environment that configure relays.
+func settings(environ []string) string {
+	var names []string
+	for _, variable := range environ {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "MOQ_") && name != "MOQ_PEERS" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
 }
 
 // version is what the program says of itself, or why it does not.

@@ -37,14 +37,20 @@ type RelayAbout struct {
 	// Commit is what a Go program was built from, with "-dirty" behind it if files
 	// had changed since; empty = unknown.
 	Commit string `json:"commit,omitempty"`
+	// Variables names the settings that it inherited from the environment, separated by commas. Their values may be secret.
+	Variables string `json:"variables,omitempty"`
 }
 
 // String is a line of a table's head.
 func (a RelayAbout) String() string {
-	if a.Commit == "" {
-		return a.Name + ": " + a.Version
+	s := a.Name + ": " + a.Version
+	if a.Commit != "" {
+		s += ", commit " + a.Commit
 	}
-	return a.Name + ": " + a.Version + ", commit " + a.Commit
+	if a.Variables != "" {
+		s += ", started with " + a.Variables
+	}
+	return s
 }
 
 // Measurement is one result in its place in a comparison.

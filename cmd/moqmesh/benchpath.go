@@ -72,6 +72,7 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	if err := cfg.Check(); err != nil {
 		return f.wrong("%w", err)
 	}
+	warnOfIgnored(f, cfg, open, std)
 	if !open {
 		return pathsAndWrite(ctx, cfg, out, asJSON, std)
 	}
@@ -83,6 +84,20 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 			cfg.RTTs[0], 100*cfg.Rows[0].Loss)
 		fmt.Fprintln(std.out, addr)
 	})
+}
+
+// warnOfIgnored names the options that were given and have no effect.
+func warnOfIgnored(f *flagSet, cfg bench.PathConfig, open bool, std streams) {
+	ignored := func(applies bool, when string, names ...string) {
+		for _, name := range names {
+			if applies && f.given(name) {
+				fmt.Fprintf(std.err, "--%s has no effect %s\n", name, when)
+			}
+		}
+	}
+	ignored(cfg.Bottleneck == 0, "without --bottleneck", "queue")
+	ignored(cfg.URL != "", "with a URL", "scheme", "peers", "former", "relays")
+	ignored(open, "with --open", "beside", "duration", "warmup", "at-once", "protocol", "out", "json")
 }
 
 // pathsAndWrite keeps what was measured also when the rest fails.
