@@ -21,7 +21,7 @@ const (
 )
 
 // backlog estimates how much data is queued in the transport: what we wrote minus what it has sent
-// since, without what it has to send again. Overhead makes it shrink slightly too fast, which matters only for
+// since, not counting lost bytes. Overhead makes it shrink slightly too fast, which matters only for
 // peers that keep up. Data of a stream that was reset is never sent, and not every transport
 // reports how much that was. So a backlog that blocks new groups but does not move is considered
 // empty.
@@ -29,7 +29,7 @@ type backlog struct {
 	conn  core.Conn
 	limit int64
 	bytes atomic.Int64
-	gone  uint64 // sent or discarded, as of the last check
+	gone  uint64 // sent and not lost, or discarded, as of the last check
 	rate  uint64 // capacity of the path in bit/s, as of then; 0 = unknown
 
 	above time.Time // since when it takes the path longer than standingTime; zero if it does not

@@ -12,6 +12,7 @@ const (
 
 	minGrowth = 10 * time.Millisecond
 	settleFor = 100 * time.Millisecond // a longer path shows in steps: one way first, then both
+	minStall  = 400 * time.Millisecond // no queue grows so much from one acknowledgement to the next
 
 	// ownDrain is the drainShare from which a queue counts as ours alone.
 	ownDrain = 0.88
@@ -49,7 +50,7 @@ type ack struct {
 	free       bool // the application chose when it was sent. Otherwise pauses are an echo of the queue
 }
 
-// since returns how much later than that of earlier the packet arrived. Unlike at, this leaves out delays of the acknowledgements.
+// since returns the time between the arrivals of the two packets. Unlike at, this leaves out delays of the acknowledgements.
 func (a ack) since(earlier ack) time.Duration { return a.sentAt + a.rtt - earlier.sentAt - earlier.rtt }
 
 // sums are those of the fit: b = bytes, p = pause, l = longer.
@@ -90,7 +91,7 @@ func (b *bottleneck) add(from, to ack) {
 	if b.lowest = min(b.lowest, to.rtt); !to.bloated || to.rtt < b.lowest+minGrowth {
 		b.lowAt = to.at
 	}
-	if to.bloated && !from.bloated { // the link may have become slower
+	if to.bloated && (!from.bloated || to.rtt-from.rtt > minStall) { // the link may have become slower, or has stalled
 		b.sums, b.bloatedAt = sums{}, to.at
 		b.awaitGrowth(to)
 		return

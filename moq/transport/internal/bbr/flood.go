@@ -4,14 +4,14 @@ import "time"
 
 const (
 	shortfallFor = 400 * time.Millisecond // length of an interval
-	shortfalls   = 3                      // consecutive intervals; fewer may be one burst of somebody else
+	shortfalls   = 3                      // consecutive intervals; fewer may be a burst from another flow
 	minGrowthOf  = 0.06                   // share of an interval by which round trips grow; less may be jitter
 
 	pauseFor = 200 * time.Millisecond // much longer than jitter and than the time between frames
 )
 
 // shortfall tracks a path that delivers less than we send: its queue grows, or drops the rest. Unlike [bottleneck] this
-// needs no bursts, so it also works for sound.
+// needs no bursts, so it also works for audio.
 type shortfall struct {
 	began     ack      // the start of this interval
 	intervals int      // consecutive ones with a shortfall
@@ -25,10 +25,11 @@ type shortfall struct {
 type trial struct {
 	pausedAt, pausedUntil time.Duration
 	trialWindow           int // what was in flight before; zero: no trial is in progress
-	beforePause           ack // the last one for packets sent before it
+	beforePause           ack // the last acknowledgement of a packet sent before the pause
 }
 
-// outrunning updates the shortfall, and reports whether a trial has shown that the path is slower than the stream.
+// outrunning updates the shortfall, starts a trial when that lasts, and reports whether the trial has shown that the path is
+// slower than the stream.
 func (s *Sender) outrunning(now time.Duration) bool {
 	from, to := s.began, s.previous
 	if !from.bloated || !to.bloated && s.trialWindow == 0 {
@@ -57,7 +58,8 @@ func (s *Sender) outrunning(now time.Duration) bool {
 	return false
 }
 
-// passed reports whether the link has kept its pace through the pause and the burst, up to a. If it has not, the trial ends.
+// passed reports whether the link has kept its pace through the pause and the burst, up to a. It is false while
+// that is undecided. If the link has not, the trial ends.
 func (s *Sender) passed(a ack) bool {
 	pause := s.pausedUntil - s.pausedAt
 	paced := time.Duration(float64(a.delivered-s.beforePause.delivered) / s.carried.rate() * 1e9)
@@ -75,18 +77,18 @@ func (s *Sender) stopFlooding(now time.Duration) {
 		s.shortfall = shortfall{}
 		return
 	}
-	outrunning := s.outrunning(now)
+	outrunning, rate := s.outrunning(now), s.served.rate()
 	switch {
 	case outrunning:
-		s.limitedTo = 0 // so Down lasts until the queue is gone
+		rate, s.limitedTo = s.carried.rate(), 0 // so Down lasts until the queue is gone
 	case s.trialWindow > 0:
-		s.limitEstimate(now, s.carried.rate()) // whoever causes it, we get no more at the moment
+		s.limitEstimate(now, s.carried.rate()) // no more has arrived lately, whatever the cause
 		s.limitedTo = s.delivered + s.inFlight // and the path is not what holds us back
 	}
-	if !outrunning && (s.fitAt < s.phaseSince || !s.flooding()) {
+	if !outrunning && (s.limitedTo == 0 || s.fitAt < s.phaseSince || !s.flooding()) {
 		return
 	}
-	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{s.served.rate()}, true, now+slowBurstsFor
+	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{rate}, true, now+slowBurstsFor
 	s.limitEstimate(now, s.bw())
 	s.awaitGrowth(s.bottleneck.last)
 	if !outrunning && !s.ownQueue() {

@@ -161,3 +161,44 @@ func TestEvenStreamBesideADownload(t *testing.T) {
 		}
 	}
 }
+
+// TestStallIsNoFlood: a link that holds its packets for a while, as radio does between two cells, has not become slower.
+func TestStallIsNoFlood(t *testing.T) {
+	for at := 5 * time.Second; at < 5500*ms; at += 100 * ms { // a key frame may be in the queue
+		p, s := newPath(150*ms, 2, 10*time.Second, 0), New(0, packet, 150*ms)
+		newFlow(p, s).live(1.4, time.Minute)
+		p.run(at)
+		p.free = p.now + 2*time.Second
+		lowest := s.Estimate()
+		for ; p.now < 15*time.Second; p.run(p.now + 5*ms) {
+			lowest = min(lowest, s.Estimate())
+		}
+		if mbit := float64(lowest) * 8 / 1e6; mbit < 1 {
+			t.Errorf("after a stall at %v the estimate falls to %.2f of 2 Mbit/s", at, mbit)
+		}
+	}
+}
+
+// TestGrowingDelayIsNoDownload: a stream does not yield to anybody on a path that becomes longer by 200 ms within 2 s.
+func TestGrowingDelayIsNoDownload(t *testing.T) {
+	p := newPath(150*ms, 4, 2*time.Second, 0)
+	f := newFlow(p, New(0, packet, 150*ms))
+	f.stream(2.8, 1, time.Minute)
+	for p.run(5 * time.Second); p.now < 7*time.Second; p.run(p.now + 10*ms) {
+		p.oneWay += ms / 2
+	}
+	p.run(25 * time.Second)
+	if got := inTime(f.latencies(), 500*ms); got < 0.75 {
+		t.Errorf("%.1f %% of the frames came within 500 ms", 100*got)
+	}
+}
+
+// TestTrialLeavesAnEstimate: here the pause empties the queue, and the burst after it starts the fit anew.
+func TestTrialLeavesAnEstimate(t *testing.T) {
+	p, s := narrowed(60*ms, 0.15, 4, 0.15*0.9416047209434346, 100*ms)
+	for ; p.now < 15*time.Second; p.run(p.now + ms) {
+		if s.Estimate() == 0 {
+			t.Fatalf("no estimate at %v", p.now)
+		}
+	}
+}

@@ -215,7 +215,25 @@ func TestProbesFitTheQueue(t *testing.T) {
 	}
 }
 
-// TestProbesWithBatches: but a probe has room for packets that arrive in batches, and so finds a faster path.
+// TestProbesLeaveOutAQueue: a probe does not add its quarter to a queue that is there already.
+func TestProbesLeaveOutAQueue(t *testing.T) {
+	dropped := 0
+	for _, rtt := range []time.Duration{130 * ms, 140 * ms, 150 * ms} {
+		for _, mbit := range []float64{4, 4.5, 5, 5.5} {
+			p := newPath(rtt, mbit, 50*ms, 0)
+			greedy(p, New(0, packet, rtt), 0)
+			p.run(5 * time.Second)
+			p.dropped = 0
+			p.run(25 * time.Second)
+			dropped += p.dropped
+		}
+	}
+	if dropped > 180 { // with the queue it is 266
+		t.Errorf("%d packets are dropped", dropped)
+	}
+}
+
+// TestProbesWithBatches: a a probe has room for packets that arrive in batches, and so finds a faster path.
 func TestProbesWithBatches(t *testing.T) {
 	for _, rtt := range []time.Duration{20 * ms, 40 * ms} {
 		p := newPath(rtt, 15, 100*ms, 0)
