@@ -67,6 +67,7 @@ type Sender struct {
 	round
 	losses
 	crossTraffic
+	jitter
 	bottleneck
 	shortfall
 	estimate
@@ -230,6 +231,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	if rtt > 0 {
 		s.model.observe(now, rtt)
 		s.crossTraffic.observe(rtt)
+		s.jitter.observe(now, rtt, max(minWait, s.threePackets))
 		s.bottleneck.observe(ack{
 			at: now, sentAt: p.sentAt, rtt: rtt, queue: rtt - s.minRTT, delivered: s.delivered, lost: s.totalLost,
 			bloated: s.bloated(rtt), free: p.limited && s.phase != Compete,

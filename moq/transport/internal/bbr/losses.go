@@ -39,9 +39,9 @@ func (s *Sender) overflowed(r round) bool {
 func (s *Sender) tooLossyForReno() bool { return s.strays.share(200*s.packet) > 0.01 }
 
 // alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,
-// and the application limits us or the path is too lossy for others.
+// and the application limits us, the path is too lossy for others, or it only seems to have a queue.
 func (s *Sender) alone(now time.Duration) bool {
-	return !s.overFairShare(now) && (s.live(now) || s.tooLossyForReno())
+	return !s.overFairShare(now) && (s.live(now) || s.tooLossyForReno() || s.radio(now))
 }
 
 // live reports whether the application has run out of data lately.

@@ -1,0 +1,29 @@
+package bbr
+
+import "time"
+
+const (
+	jitterFor   = 2 * time.Second // older jumps count less and less
+	radioJitter = 0.02            // seconds of jumps per second
+	radioStrays = 4               // evidence against downloads, see [crossTraffic]
+)
+
+// jitter measures how much round-trip times jump. Those behind a queue grow packet by packet.
+type jitter struct {
+	lastRTT, lastRTTAt time.Duration
+	jumps              float64 // seconds per second
+}
+
+// observe is called for each packet that has arrived. A queue explains that a round trip is longer by step than the one before.
+func (j *jitter) observe(now, rtt, step time.Duration) {
+	if j.lastRTT > 0 {
+		j.jumps = fade(now-j.lastRTTAt, jitterFor)*j.jumps + max(0, rtt-j.lastRTT-step).Seconds()/jitterFor.Seconds()
+	}
+	j.lastRTT, j.lastRTTAt = rtt, now
+}
+
+// radio reports whether the link itself delays and loses packets, and has no lasting queue. By chance it then often looks as if
+// a download had filled a short one.
+func (s *Sender) radio(now time.Duration) bool {
+	return s.jumps > radioJitter && s.drops <= -radioStrays && now-s.drainedAt < time.Second
+}
