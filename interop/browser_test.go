@@ -57,7 +57,10 @@ func servePages(t *testing.T) string {
 	run(t, "esbuild", time.Minute, exec.Command(filepath.Join(jsDir, "node_modules", ".bin", "esbuild"), args...))
 
 	mux := http.NewServeMux()
-	mux.Handle("GET /js/", http.StripPrefix("/js/", http.FileServer(http.Dir(dir))))
+	mux.HandleFunc("GET /js/", func(w http.ResponseWriter, req *http.Request) {
+		w.Header().Set("Access-Control-Allow-Origin", "*") // as a relay does for its player
+		http.StripPrefix("/js/", http.FileServer(http.Dir(dir))).ServeHTTP(w, req)
+	})
 	mux.HandleFunc("GET /{page}", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		fmt.Fprintf(w, "<!doctype html><body><script type=module src=\"/js/%s.js\"></script>", url.PathEscape(req.PathValue("page")))

@@ -120,25 +120,30 @@ func TestSoundAfterAStall(t *testing.T) {
 	}
 }
 
-// TestSoundOnABusyPage: the decoder does not wait for the page's main thread between two packets.
+// TestSoundOnABusyPage: the decoder does not wait for the page's main thread between two packets, whichever origin the player
+// comes from.
 func TestSoundOnABusyPage(t *testing.T) {
-	p := startBrowser(t).open(t, "gap", nil)
-	p.wait(t, "!!window.busy", 30*time.Second, nil)
-	var tasks int
-	p.evaluate(t, "window.busy()", &tasks)
-	if t.Logf("decoded within %d tasks", tasks); tasks > 20 {
-		t.Errorf("2 s of sound are decoded within %d tasks of 100 ms, want 20 at most", tasks)
+	b := startBrowser(t)
+	p := b.open(t, "gap", nil)
+	for _, site := range []string{b.site, strings.Replace(b.site, "127.0.0.1", "localhost", 1)} {
+		var tasks int
+		p.evaluate(t, fmt.Sprintf("import(%q).then(() => window.busy())", site+"/js/gap.js"), &tasks)
+		if t.Logf("from %s: decoded within %d tasks", site, tasks); tasks > 20 {
+			t.Errorf("2 s of sound are decoded within %d tasks of 100 ms, want 20 at most", tasks)
+		}
 	}
 }
 
-// TestSoundWithoutAWorker: the page decodes where the worker's script is missing or of another origin.
+// TestSoundWithoutAWorker: the page decodes where no worker starts.
 func TestSoundWithoutAWorker(t *testing.T) {
 	b := startBrowser(t)
-	for _, script := range []string{"/js/missing.js", strings.Replace(b.site, "127.0.0.1", "localhost", 1) + "/js/soundworker.js"} {
+	for _, obstacle := range []string{
+		`window.Worker = class extends Worker { constructor(_, options) { super("/js/missing.js", options); } }`,
+		`document.head.append(Object.assign(document.createElement("meta"), { httpEquiv: "Content-Security-Policy", content: "worker-src 'none'" }))`,
+	} {
 		p := b.open(t, "gap", nil)
 		p.wait(t, "!!window.gap", 30*time.Second, nil)
-		p.evaluate(t, fmt.Sprintf(`window.Worker = class extends Worker { constructor(_, options) { super(%q, options); } };
-			window.gap(4).then((early) => { window.placed = Math.abs(early) <= 10; }); true`, script), nil)
+		p.evaluate(t, obstacle+"; window.gap(4).then((early) => { window.placed = Math.abs(early) <= 10; }); true", nil)
 		p.wait(t, "window.placed", 30*time.Second, nil)
 	}
 }

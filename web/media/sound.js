@@ -4,20 +4,33 @@ import { SoundDecoder } from "./sounddecoder.js";
 
 const GESTURES = ["click", "keydown"]; // what browsers count, on touch screens too
 
+/** Resolves when the worker's script runs. @param {Worker} worker @returns {Promise<Worker>} */
+function started(worker) {
+  return new Promise((resolve, reject) => {
+    worker.onmessage = () => resolve(worker);
+    worker.onerror = (err) => { worker.terminate(); reject(err); };
+  });
+}
+
+/** Starts soundworker.js. A worker's script has to come from the page's origin, but may import one from elsewhere. */
+async function startWorker() {
+  try {
+    return await started(new Worker(new URL("./soundworker.js", import.meta.url), { type: "module" })); // bundlers look for this form
+  } catch {
+    const source = `import ${JSON.stringify(import.meta.resolve("./soundworker.js"))};`;
+    const url = URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
+    return started(new Worker(url, { type: "module" })).finally(() => URL.revokeObjectURL(url));
+  }
+}
+
 /** Starts a decoder in a worker. Chromium decodes one packet for each turn of the event loop, so on the main thread a page whose
- * tasks take longer than a packet lasts would lose sound. That thread is the fallback where no worker can start: browsers take
- * its script only from the page's own origin, and a bundler may have left it out.
+ * tasks take longer than a packet lasts would lose sound. That thread is the fallback where the page's security policy forbids
+ * the worker, or a bundler has left it out.
  * @param {MessagePort} speaker @param {(pts: number) => void} ready
  * @returns {Promise<Pick<SoundDecoder, keyof SoundDecoder>>} */
 async function startDecoder(speaker, ready) {
-  let worker;
-  try {
-    worker = new Worker(new URL("./soundworker.js", import.meta.url), { type: "module" }); // bundlers look for this very form
-    await new Promise((onmessage, onerror) => { Object.assign(worker, { onmessage, onerror }); });
-  } catch {
-    worker?.terminate();
-    return new SoundDecoder(speaker, ready);
-  }
+  const worker = await startWorker().catch(() => null);
+  if (!worker) return new SoundDecoder(speaker, ready);
   worker.onmessage = ({ data }) => ready(data);
   worker.postMessage(null, [speaker]);
   const call = (method) => (argument) => worker.postMessage([method, argument]);
