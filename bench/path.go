@@ -57,6 +57,9 @@ type PathRow struct {
 // PathRows are the pictures of a phone, of a laptop and of a television, on paths from good to bad.
 var PathRows = []PathRow{{1.4, 0.005}, {1.4, 0.02}, {3, 0.005}, {3, 0.02}, {6, 0.001}, {6, 0.01}, {6, 0.05}}
 
+// minQueue is the size of the largest packet on Ethernet, in bytes.
+const minQueue = 1500
+
 // leastToFind is the shortest window in whose second half a new rate can be found.
 const leastToFind = 2 * (keepsFor + 1) * step
 
@@ -115,8 +118,8 @@ func (c PathConfig) checkPaths() error {
 	switch {
 	case !(c.Burst >= 0 && c.Burst <= 1e6):
 		return fmt.Errorf("burst of %v packets: want 0 to 1000000", c.Burst)
-	case c.Queue < 0:
-		return fmt.Errorf("queue of %d bytes: want 0 or more", c.Queue)
+	case c.Queue < 0 || c.Bottleneck > 0 && c.Queue < minQueue:
+		return fmt.Errorf("queue of %d bytes: want at least %d, which is one packet", c.Queue, minQueue)
 	}
 	return nil
 }
@@ -194,7 +197,7 @@ const maxCleanP95 = 20 * time.Millisecond
 func (p *paths) run(ctx context.Context) error {
 	for p.report.AtOnce = p.cfg.AtOnce; ; p.report.AtOnce /= 2 {
 		if err := p.clean(ctx); err != nil {
-			return fmt.Errorf("a clean path: %w", err)
+			return cmp.Or(context.Cause(ctx), fmt.Errorf("a clean path: %w", err))
 		}
 		if p.report.AtOnce == 1 || p.report.keptUp() {
 			break

@@ -69,6 +69,9 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	} else if cfg.Relays, err = findRelays(f, peers, former, relays, std); err != nil {
 		return err
 	}
+	if open && cfg.Then > 0 {
+		return f.wrong("--then needs a measurement, and --open makes none")
+	}
 	if err := cfg.Check(); err != nil {
 		return f.wrong("%w", err)
 	}
@@ -76,12 +79,13 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	if !open {
 		return pathsAndWrite(ctx, cfg, out, asJSON, std)
 	}
-	if cfg.Then > 0 {
-		return f.wrong("--then needs a measurement, and --open makes none")
-	}
 	return bench.OpenPath(ctx, cfg, func(addr string) {
-		fmt.Fprintf(std.err, "open with a round trip of %v (--rtts) and %.6g %% loss (--rows); connect with moqt:// or https://\n",
-			cfg.RTTs[0], 100*cfg.Rows[0].Loss)
+		rate := "no rate limit"
+		if cfg.Bottleneck > 0 {
+			rate = fmt.Sprintf("%v Mbit/s", cfg.Bottleneck)
+		}
+		fmt.Fprintf(std.err, "open with a round trip of %v (--rtts), %.6g %% loss (--rows) and %s (--bottleneck); connect with moqt:// or https://\n",
+			cfg.RTTs[0], 100*cfg.Rows[0].Loss, rate)
 		fmt.Fprintln(std.out, addr)
 	})
 }
@@ -96,6 +100,7 @@ func warnOfIgnored(f *flagSet, cfg bench.PathConfig, open bool, std streams) {
 		}
 	}
 	ignored(cfg.Bottleneck == 0, "without --bottleneck", "queue")
+	ignored(cfg.Burst <= 1, "unless it is above 1", "burst")
 	ignored(cfg.URL != "", "with a URL", "scheme", "peers", "former", "relays")
 	ignored(open, "with --open", "beside", "duration", "warmup", "at-once", "protocol", "out", "json")
 }

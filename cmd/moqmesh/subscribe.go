@@ -25,7 +25,7 @@ they were sent, as those of "publish --synthetic" do.
 
 --media writes the video and audio of a broadcast as an MP4:
 
-  moqmesh subscribe URL --name cam.hang --media | ffplay -i -
+  moqmesh subscribe URL --name cam.hang --media --max-age 500ms | ffplay -i -
 
 ` + connectAbout
 
