@@ -31,6 +31,7 @@ var additions embed.FS
 var files = map[string]string{
 	"congestion_control.go":              "quic.txt",
 	"shared.go":                          "shared.txt",
+	"shared_runs.go":                     "runs.txt",
 	"send_now.go":                        "sendnow.txt",
 	"internal/ackhandler/controllers.go": "ackhandler.txt",
 	"internal/congestion/external.go":    "congestion.txt",
@@ -42,8 +43,13 @@ var lines = []struct{ file, in, line string }{
 	{"internal/ackhandler/sent_packet_handler.go", "SendMode", "if !h.controllers.done { h.useController(now) }"},
 	{"internal/ackhandler/sent_packet_handler.go", "MigratedPath", "h.controllers.done = false"},
 	{"send_stream.go", "SendStream", "shared func() // is told when nextFrame's data, which are somebody else's, are sent"},
+	{"send_stream.go", "SendStream", "newShared *wire.StreamFrame // of the packet being packed; only the connection's goroutine uses it"},
 	{"send_stream.go", "returnFramesToPool", "s.endShared()"},
 	{"send_stream.go", "popNewStreamFrame", "if f, more, ok := s.popShared(maxDataLen); ok { return f, more }"},
+	{"packet_packer.go", "packetPacker", "run sharedRun"},
+	{"packet_packer.go", "appendPacket", "p.run.inBatch = buf.Len() > 0 && !onlyAck"},
+	{"packet_packer.go", "maybeGetAppDataPacket", "if pl, ok := p.run.next(maxPayloadSize, v); ok { return pl }"},
+	{"packet_packer.go", "appendShortHeaderPacket", "p.run.follow(pl)"},
 	{"send_queue.go", "sendQueue", "failed bool"},
 	{"send_queue.go", "Send", "if h.sendNow(p, gsoSize, ecn) { return }"},
 }

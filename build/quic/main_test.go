@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -40,9 +41,9 @@ func TestCopyTakesAController(t *testing.T) {
 		}
 	}
 	cmd := exec.CommandContext(t.Context(), "go", "run", "-mod=mod", ".")
-	cmd.Dir, cmd.Env = filepath.Join(dir, "program"), append(os.Environ(), "GOWORK=off")
+	cmd.Dir, cmd.Env = filepath.Join(dir, "program"), append(os.Environ(), "GOWORK=off", "QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING=true")
 	out, err := cmd.CombinedOutput()
-	if want := "received 1000000 true\nin use true\n"; err != nil || string(out) != want {
+	if want := strings.Repeat("received 1000000 true\n", 3) + "in use true\n"; err != nil || string(out) != want {
 		t.Errorf("the program says %v:\n%s\nwant\n%s", err, out, want)
 	}
 }

@@ -1,5 +1,5 @@
-// This program sends over a connection that has a controller of its own, partly data that are not
-// copied, and prints what came and whether all additions took part.
+// This program sends over a lossy connection that has a controller of its own, partly data that are not
+// copied, on several streams at once. It prints what came and whether all additions took part.
 package main
 
 import (
@@ -14,7 +14,10 @@ import (
 	"io"
 	"math/big"
 	"net"
+	"runtime"
+	"runtime/pprof"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,20 +42,53 @@ func (c *controller) Next() time.Duration                                 { retu
 func (c *controller) Window() int                                         { return 1 << 20 }
 func (c *controller) SetPacketSize(int)                                   {}
 
+// lossy drops every 13th packet that it receives. The sender has a plain socket, and so sends batches.
+type lossy struct {
+	net.PacketConn
+	packets int
+}
+
+func (l *lossy) ReadFrom(p []byte) (int, net.Addr, error) {
+	if l.packets++; l.packets%13 == 0 {
+		l.PacketConn.ReadFrom(p)
+	}
+	return l.PacketConn.ReadFrom(p)
+}
+
+// packedRuns reports whether a run has filled packets, which shows in its allocations. Only Linux sends batches.
+func packedRuns() bool {
+	var profile bytes.Buffer
+	runtime.GC()
+	pprof.Lookup("allocs").WriteTo(&profile, 1)
+	return runtime.GOOS != "linux" || bytes.Contains(profile.Bytes(), []byte("(*sharedRun).next"))
+}
+
+const streams = 3
+
 func main() {
+	runtime.MemProfileRate = 1
 	data := make([]byte, 1_000_000)
 	rand.Read(data)
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	cert := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour)}
 	der := must(x509.CreateCertificate(rand.Reader, cert, cert, key.Public(), key))
 	serverTLS := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, NextProtos: []string{"test"}}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute/2)
 	defer cancel()
-	ln := must(quic.ListenAddr("127.0.0.1:0", serverTLS, nil))
+	ln := must(quic.Listen(&lossy{PacketConn: must(net.ListenPacket("udp", "127.0.0.1:0"))}, serverTLS, nil))
 	go func() {
-		s := must(must(ln.Accept(ctx)).AcceptUniStream(ctx))
-		got := must(io.ReadAll(s))
-		fmt.Println("received", len(got), bytes.Equal(got, data))
+		conn := must(ln.Accept(ctx))
+		var readers sync.WaitGroup
+		for range streams + 1 {
+			s := must(conn.AcceptUniStream(ctx))
+			readers.Go(func() {
+				got, err := io.ReadAll(s)
+				if err == nil || !bytes.HasPrefix(data, got) {
+					fmt.Println("received", len(got), bytes.Equal(got, data))
+				}
+			})
+		}
+		readers.Wait()
 		cancel()
 	}()
 	udp := must(net.ListenPacket("udp", "127.0.0.1:0"))
@@ -64,18 +100,28 @@ func main() {
 		}
 		return &c
 	})
-	s := must(conn.OpenUniStream())
 	var shared, sent atomic.Int64
-	for piece := range slices.Chunk(data, 25_000) {
-		if s.TryWriteShared(piece, func() { sent.Add(1) }) == nil {
-			shared.Add(1)
-			continue
-		}
-		must(s.Write(piece))
+	var writers sync.WaitGroup
+	for i := range streams + 1 {
+		s := must(conn.OpenUniStream())
+		writers.Go(func() {
+			for piece := range slices.Chunk(data, 25_000) {
+				if s.TryWriteShared(piece, func() { sent.Add(1) }) == nil {
+					shared.Add(1)
+				} else {
+					must(s.Write(piece))
+				}
+				if i == streams && &piece[0] == &data[100_000] { // one more stream is reset on the way
+					s.CancelWrite(1)
+					return
+				}
+			}
+			s.Close()
+		})
 	}
-	s.Close()
+	writers.Wait()
 	<-ctx.Done()
-	fmt.Println("in use", shared.Load() > 0 && sent.Load() == shared.Load() && conn.CongestionControl() == any(&c) && c.made.Load() == 1 && c.sent.Load() > 500 && c.acked.Load() > 400 && c.asked.Load() > 400)
+	fmt.Println("in use", shared.Load() > 0 && sent.Load() == shared.Load() && conn.CongestionControl() == any(&c) && c.made.Load() == 1 && c.sent.Load() > 500 && c.acked.Load() > 400 && c.asked.Load() > 400 && packedRuns())
 }
 
 func must[T any](v T, err error) T {
