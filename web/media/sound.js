@@ -7,7 +7,7 @@ const GESTURES = ["click", "keydown"]; // what browsers count, on touch screens 
 /** Resolves when the worker's script runs. @param {Worker} worker @returns {Promise<Worker>} */
 function started(worker) {
   return new Promise((resolve, reject) => {
-    worker.onmessage = () => resolve(worker);
+    worker.onmessage = () => { worker.onerror = null; resolve(worker); };
     worker.onerror = (err) => { worker.terminate(); reject(err); };
   });
 }
@@ -70,6 +70,7 @@ export class Sound {
 
   /** @param {import("./catalog.js").Rendition} rendition */
   async begin({ codec, description, sampleRate, channels }) {
+    if (this.#over.signal.aborted) return;
     const config = { codec, description, sampleRate, numberOfChannels: channels };
     this.#starting ??= startDecoder(this.#channel.port1, this.#ready);
     const [decoder, { supported }] = await Promise.all([

@@ -32,13 +32,13 @@ export class SoundDecoder {
 
   /** @param {AudioDecoderConfig} config */
   begin(config) {
-    this.#stop();
     this.#speaker.postMessage({ clear: true });
     this.#config = config;
     this.#restart();
   }
 
   #restart() {
+    this.#stop();
     this.#decoder = new AudioDecoder({
       output: (data) => {
         this.#stopwatch.stop(performance.now(), data.timestamp);
