@@ -105,19 +105,22 @@ func main() {
 	for i := range streams + 1 {
 		s := must(conn.OpenUniStream())
 		writers.Go(func() {
-			for piece := range slices.Chunk(data, 25_000) {
+			for piece := range slices.Chunk(data, 25_000*(i+1)) {
 				if s.TryWriteShared(piece, func() { sent.Add(1) }) == nil {
 					shared.Add(1)
 				} else {
 					must(s.Write(piece))
 				}
-				if i == streams && &piece[0] == &data[100_000] { // one more stream is reset on the way
+				if i == streams && &piece[0] == &data[200_000] { // one more stream is reset on the way
 					s.CancelWrite(1)
 					return
 				}
 			}
 			s.Close()
 		})
+		if i == 0 { // runs need a stream that is alone
+			writers.Wait()
+		}
 	}
 	writers.Wait()
 	<-ctx.Done()

@@ -59,7 +59,7 @@ func (s *Sender) outrunning(now time.Duration) bool {
 }
 
 // passed reports whether the link has kept its pace through the pause and the burst, up to a. It is false while
-// that is undecided. If the link has not, the trial ends.
+// that is undecided. If the pace has changed, the trial ends.
 func (s *Sender) passed(a ack) bool {
 	pause := s.pausedUntil - s.pausedAt
 	paced := time.Duration(float64(a.delivered-s.beforePause.delivered) / s.carried.rate() * 1e9)

@@ -14,7 +14,7 @@ type jitter struct {
 	jumps              float64 // seconds per second
 }
 
-// observe is called for each packet that has arrived. A queue explains that a round trip is longer by step than the one before.
+// observe is called for each packet that has arrived. An increase of up to step is attributed to queueing.
 func (j *jitter) observe(now, rtt, step time.Duration) {
 	if j.lastRTT > 0 {
 		j.jumps = fade(now-j.lastRTTAt, jitterFor)*j.jumps + max(0, rtt-j.lastRTT-step).Seconds()/jitterFor.Seconds()
@@ -22,8 +22,8 @@ func (j *jitter) observe(now, rtt, step time.Duration) {
 	j.lastRTT, j.lastRTTAt = rtt, now
 }
 
-// radio reports whether the link itself delays and loses packets, and has no lasting queue. By chance it then often looks as if
-// a download had filled a short one.
+// radio reports whether the link itself delays and loses packets, and has no lasting queue. Such a link often resembles a
+// short queue filled by a download.
 func (s *Sender) radio(now time.Duration) bool {
 	return s.jumps > radioJitter && s.drops <= -radioStrays && now-s.drainedAt < time.Second
 }
