@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -31,22 +32,12 @@ func examples(doc string) []example {
 // freePort is one that nothing uses, over TCP or UDP.
 func freePort(t *testing.T) string {
 	t.Helper()
-	for range 20 {
-		tcp, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer tcp.Close()
-		udp, err := net.ListenPacket("udp", tcp.Addr().String())
-		if err != nil {
-			continue
-		}
-		defer udp.Close()
-		_, port, _ := net.SplitHostPort(tcp.Addr().String())
-		return port
+	addrs, err := ports.Free("127.0.0.1", 1)
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no port is free over both TCP and UDP")
-	return ""
+	_, port, _ := net.SplitHostPort(addrs[0])
+	return port
 }
 
 // matches compares an output with what a document shows, where … stands for anything within a line.

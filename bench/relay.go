@@ -5,7 +5,6 @@ import (
 	"debug/buildinfo"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -83,10 +83,11 @@ type running struct {
 // start runs the relay on the given processors and waits until it serves. Its
 // files lie in dir.
 func (r Relay) start(ctx context.Context, dir, cpus string) (*running, error) {
-	addr, err := freeAddr()
+	addrs, err := ports.Free("127.0.0.1", 1)
 	if err != nil {
 		return nil, err
 	}
+	addr := addrs[0]
 	file := filepath.Join(dir, r.Name+".toml")
 	if err := os.WriteFile(file, []byte(r.Config(addr)), 0o600); err != nil {
 		return nil, err
@@ -149,24 +150,6 @@ func pinned(ctx context.Context, cpus, program string, args ...string) *exec.Cmd
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.WaitDelay = 3 * time.Second
 	return cmd
-}
-
-// freeAddr finds a loopback port that is free for both UDP and TCP.
-func freeAddr() (string, error) {
-	for range 50 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return "", err
-		}
-		addr := l.Addr().String()
-		u, err := net.ListenPacket("udp", addr)
-		l.Close()
-		if err == nil {
-			u.Close()
-			return addr, nil
-		}
-	}
-	return "", errors.New("no port is free for both UDP and TCP")
 }
 
 // tailBytes is what a tail keeps.

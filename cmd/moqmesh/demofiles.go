@@ -11,7 +11,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -158,11 +158,11 @@ func (d *demoRun) relay(name string) *demoRelay {
 }
 
 func (d *demoRun) findAddrs() error {
-	public, err := demo.FreeAddrs(d.host, len(d.relays))
+	public, err := ports.Free(d.host, len(d.relays))
 	if err != nil {
 		return err
 	}
-	private, err := demo.FreeAddrs("127.0.0.1", 2+2*len(d.relays))
+	private, err := ports.Free("127.0.0.1", 2+2*len(d.relays))
 	if err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
+	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -103,7 +104,11 @@ func (loopback) Listen(t testing.TB) net.Listener {
 func New(t testing.TB) *Authority {
 	t.Helper()
 	a := prepare(t, loopback{}, "127.0.0.1")
-	a.addr, a.management = freeAddr(t), freeAddr(t)
+	addrs, err := ports.Free("127.0.0.1", 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.addr, a.management = addrs[0], addrs[1]
 	a.Directory = "https://" + a.addr + "/dir"
 	a.find = func(name string) netip.Addr {
 		if strings.HasPrefix(name, "gone.") {
@@ -140,13 +145,6 @@ func prepare(t testing.TB, host Host, name string) *Authority {
 		}
 	})
 	return a
-}
-
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	ln := loopback{}.Listen(t)
-	defer ln.Close()
-	return ln.Addr().String()
 }
 
 // Port is the port of an address.
