@@ -224,7 +224,7 @@ func TestAlgorithmConfusion(t *testing.T) {
 }
 
 func TestErrorsHideTheToken(t *testing.T) {
-	k := mustKey(t, "HS256", "")
+	k := mustKey(t, "HS256", "k") // errors name the key, and a random id may contain "e30", the encoding of {}
 	for _, claims := range []string{`{"put":"a","exp":1}`, `{"put":null}`, `{"x":1}`, `{}`} {
 		signed := signRaw(t, k, `{"alg":"HS256"}`, claims)
 		for _, tok := range []string{signed, signed[:len(signed)-3] + "AAA"} {
