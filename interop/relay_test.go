@@ -5,18 +5,18 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/ports"
 )
 
 // kind is an implementation of the relay: what changes from one to another.
@@ -291,20 +291,12 @@ var givenPorts sync.Map
 func freeAddr(t *testing.T) string {
 	t.Helper()
 	for range 50 {
-		port := 20_000 + rand.IntN(12_000)
-		if _, taken := givenPorts.LoadOrStore(port, true); taken {
-			continue
-		}
-		addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-		l, err := net.Listen("tcp", addr)
+		addrs, err := ports.Free("127.0.0.1", 1)
 		if err != nil {
-			continue
+			t.Fatal(err)
 		}
-		u, err := net.ListenPacket("udp", addr)
-		l.Close()
-		if err == nil {
-			u.Close()
-			return addr
+		if _, taken := givenPorts.LoadOrStore(addrs[0], true); !taken {
+			return addrs[0]
 		}
 	}
 	t.Fatal("no port is free for both UDP and TCP")

@@ -2,6 +2,7 @@
 package ports
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"strconv"
@@ -18,7 +19,7 @@ const (
 func Free(host string, n int) (addrs []string, err error) {
 	for range n + 100 {
 		if len(addrs) == n {
-			return addrs, nil
+			break
 		}
 		var ln net.Listener
 		addr := net.JoinHostPort(host, strconv.Itoa(firstPort+rand.IntN(portsEnd-firstPort)))
@@ -33,5 +34,8 @@ func Free(host string, n int) (addrs []string, err error) {
 		udp.Close()
 		addrs = append(addrs, addr)
 	}
-	return nil, err
+	if len(addrs) < n {
+		return nil, fmt.Errorf("find free ports: %w", err)
+	}
+	return addrs, nil
 }
