@@ -53,10 +53,15 @@ const (
 	maxLoss    = 0.15
 	lossSample = 64 // packets in a sample
 
-	cruiseFor     = time.Second // a path with more capacity is found after this time
+	// A path with more capacity is found within findWithin. Apart from Cruise, that takes up to findRounds. A
+	// download shows only if Cruise lasts for minCruiseRounds.
+	findWithin      = 2 * time.Second
+	findRounds      = 8
+	minCruiseRounds = 5
+	cruiseFor       = time.Second
+
 	slowBurstsFor = 10 * time.Second
 	contendedFor  = 5 * time.Second // two losses within this time, while cruising, are caused by others
-	mediaFor      = 5 * time.Second
 )
 
 // Sender is the congestion control of one path.
@@ -68,6 +73,8 @@ type Sender struct {
 	losses
 	crossTraffic
 	jitter
+	aggregation
+	supply
 	bottleneck
 	shortfall
 	estimate
@@ -76,7 +83,6 @@ type Sender struct {
 	phaseSince      time.Duration
 	phaseRound      int           // its first round
 	slowBurstsUntil time.Duration // until then bursts are sent slowly
-	appLimitedAt    time.Duration // when the application last ran out of data
 	drainedAt       time.Duration // when a round last had no queue
 	congestedAt     time.Duration // when a queue last overflowed
 	contendedAt     time.Duration // when others last filled the queue
@@ -241,6 +247,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 		}
 	}
 	s.sample(now, p)
+	s.aggregation.observe(now, size, s.bw(), s.window)
 	if p.delivered >= s.round.end {
 		s.endRound(now)
 	}

@@ -44,11 +44,6 @@ func (s *Sender) alone(now time.Duration) bool {
 	return !s.overFairShare(now) && (s.live(now) || s.tooLossyForReno() || s.radio(now))
 }
 
-// live reports whether the application has run out of data lately.
-func (s *Sender) live(now time.Duration) bool {
-	return s.appLimitedAt > 0 && now-s.appLimitedAt < mediaFor
-}
-
 // lossy reports whether more is lost than is acceptable on any path.
 func (s *Sender) lossy(r round) bool {
 	if r.lost >= r.acked && r.lost > minWindow*s.packet {

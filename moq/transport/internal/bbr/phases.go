@@ -26,9 +26,7 @@ func (s *Sender) endRound(now time.Duration) {
 	deep := r.shortest > s.minRTT+max(s.minRTT/2, 2*s.noise()) // too much for noise
 	lossy := s.lossy(r)
 	congested := s.overflowed(r) || lossy
-	if r.limited {
-		s.appLimitedAt = now
-	}
+	s.supply.add(now, r.limited)
 	if congested {
 		s.congestedAt, s.slowBurstsUntil = now, now+slowBurstsFor
 	}
@@ -51,6 +49,8 @@ func (s *Sender) endRound(now time.Duration) {
 		s.compete(now, int(competeKeeps*float64(s.inUse())))
 	case s.phase == Down && !overFairShare && s.longerPath(r.shortest):
 		s.undoDown(now, r.shortest)
+	case s.phase == Down && lossy && s.slowedInDown(r):
+		s.bandwidth = [2]float64{s.roundRate}
 	case s.phase == Down, s.phase == Drain, s.trialWindow > 0:
 	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue; stopFlooding handles the exception
 	case congested && s.phase == Cruise && s.rounds() > 1 && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
@@ -59,12 +59,7 @@ func (s *Sender) endRound(now time.Duration) {
 		if s.phase == Cruise {
 			s.contendedAt = now
 		}
-		// The path has become slower, or others have started to send. A stream that fitted may still be in Startup.
-		if s.roundRate < 0.8*s.bw() && (s.phase != Startup || s.intervals > 1) && (congested || !s.alone(now)) {
-			s.bandwidth = [2]float64{s.roundRate}
-		}
-		s.full, s.downFrom = true, before{min(s.window, s.inFlight), r.shortest, s.roundRate, s.bandwidth}
-		s.enter(Down, now)
+		s.backOff(now, r, congested)
 	}
 	if !s.full && !r.limited && r.fastest > 0 {
 		if s.fullRounds++; r.fastest >= fullGrow*s.fullRate {
@@ -74,6 +69,38 @@ func (s *Sender) endRound(now time.Duration) {
 	}
 	s.updateEstimate(now, r, congested)
 	s.round = round{count: r.count + 1, since: now, end: s.delivered}
+}
+
+// slowerBelow is the share of the bandwidth below which a round shows that the path has become slower.
+const slowerBelow = 0.8
+
+// backOff enters Down after the round r.
+func (s *Sender) backOff(now time.Duration, r round, congested bool) {
+	// The path has become slower, or others have started to send. A stream that fitted may still be in Startup.
+	slower := s.roundRate < slowerBelow*s.bw() && (s.phase != Startup || s.intervals > 1) && (congested || !s.alone(now))
+	afterDown := s.phase == Cruise && s.rounds() == 0 && s.drainedRounds > 0 // we held back, and the losses are old
+	if slower && !afterDown {
+		s.bandwidth = [2]float64{s.roundRate}
+	}
+	if s.phase == Startup && !s.live(now) { // the queue has filled within the round, so Down must not end at once
+		s.drainedRounds = 0
+	}
+	s.full, s.downFrom = true, before{min(s.window, s.inFlight), r.shortest, s.roundRate, s.bandwidth}
+	s.enter(Down, now)
+}
+
+// slowedInDown reports whether the link was busy for all of the round r, and still delivered much less than the bandwidth.
+// The queue would then stay, and look like that of a download.
+func (s *Sender) slowedInDown(r round) bool {
+	return s.rounds() > 0 && s.queuedRounds > 0 && !r.limited && r.acked >= tinyWindow*s.packet && s.roundRate < slowerBelow*s.bw()
+}
+
+// cruiseTime returns how long to wait before the next probe. On a long path that is less, as the probe takes longer.
+func (s *Sender) cruiseTime(now time.Duration) time.Duration {
+	if s.contended(now) {
+		return cruiseFor
+	}
+	return min(cruiseFor, max(findWithin-findRounds*s.minRTT, minCruiseRounds*s.minRTT))
 }
 
 // contended reports whether the queue has filled lately although we did not try a higher rate.
@@ -128,7 +155,7 @@ func (s *Sender) step(now time.Duration) {
 			s.enter(Cruise, now)
 		}
 	case Cruise:
-		if lasted > cruiseFor && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
+		if lasted > s.cruiseTime(now) && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
 			s.fullRate, s.upFor = s.bw(), s.roomToProbe()
 			s.enter(Up, now)
 		}
@@ -176,18 +203,18 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 	if rate := gain * margin * s.bw(); rate > 0 && (s.full || rate > s.rate || now < s.slowBurstsUntil) {
 		s.rate = max(rate, float64(minWindow*s.packet)/max(s.minRTT, time.Millisecond).Seconds())
 	}
-	most := s.bdp(2)
+	most := max(s.bdp(2), s.bdp(1)+s.batched())
 	if s.limitedTo > 0 || !s.full { // others may have filled the queue
 		most = max(most, int(1.25*s.bw()*s.srtt.Seconds()))
 	}
 	most += min(burst*s.packet, max(minWindow*s.packet, int(s.bw()*burstFor.Seconds())))
 	// A queue shows only after two rounds, and a short one has overflowed by then. But a stream that fitted lately has to catch up.
-	if s.phase == Up && s.upFor > 0 && s.limitedTo == 0 && !s.live(now) {
+	if s.phase == Up && s.upFor > 0 && s.limitedTo == 0 && !s.fitted(now) {
 		most = min(most, int(s.bw()*s.upFor.Seconds())+minWindow*s.packet)
 	}
 	switch {
 	case s.phase == Down:
-		s.window = min(s.window, s.bdp(1))
+		s.window = min(s.window, s.bdp(1)+s.batched())
 	case s.full:
 		s.window = min(s.window+acked, most)
 	case s.window < most:

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/moqmesh/moqmesh/bench"
+)
+
+const benchCapacityAbout = `Finds how many viewers a relay serves on one core without losing a frame: more after
+each run without loss, fewer after any other. Measures the moqmesh-relay beside this
+program, and in turn with it the relays in the folder of --peers. Takes 4 minutes for
+each relay. Needs taskset. bench/README.md explains the figures.
+`
+
+// benchCapacityMain is "moqmesh bench capacity".
+func benchCapacityMain(ctx context.Context, args []string, std streams) int {
+	return report(std, "moqmesh bench capacity", benchCapacity(ctx, args, std))
+}
+
+func benchCapacity(ctx context.Context, args []string, std streams) error {
+	cfg := bench.CapacityConfig{Progress: std.err}
+	var relays, protocols []string
+	peers, former, load, out, from := os.Getenv("MOQ_PEERS"), "", "", "", 0
+	f := newFlags("moqmesh bench capacity", "", benchCapacityAbout)
+	f.StringVar(&peers, "peers", peers, "`FOLDER` of the other relays (MOQ_PEERS)")
+	f.StringVar(&former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
+	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
+	f.StringVar(&out, "out", "", "`FOLDER` for the report (default: only print it)")
+	f.StringVar(&load, "load", "hd", "`NAME` of the load: chat, audio, sd or hd")
+	f.Var(texts{&protocols, ","}, "protocol", "protocol `VERSION` (default moq-lite-05)")
+	f.StringVar(&cfg.Scheme, "scheme", "moqt", "`SCHEME` of the URL: moqt for raw QUIC, https for WebTransport")
+	f.IntVar(&from, "viewers", 100, "`NUMBER` of viewers in the first run")
+	f.IntVar(&cfg.Runs, "runs", 16, "`NUMBER` of measurements of each relay")
+	f.DurationVar(&cfg.Window, "duration", 10*time.Second, "`TIME` of each measurement")
+	f.DurationVar(&cfg.Warmup, "warmup", 3*time.Second, "`TIME` that frames flow before the measurement")
+	f.StringVar(&cfg.RelayCPUs, "relay-cpus", "0", "`PROCESSORS` for the relays, as taskset takes them")
+	f.StringVar(&cfg.LoadCPUs, "load-cpus", "1", "`PROCESSORS` for the load")
+	if _, err := f.parse(args, 0); err != nil {
+		return err
+	}
+	loads, err := bench.LoadsNamed([]string{load})
+	if err != nil {
+		return f.wrong("--load: %w", err)
+	}
+	cfg.Load = loads[0]
+	cfg.Load.Viewers = from
+	if cfg.Protocol, err = oneProtocol(f, protocols); err != nil {
+		return err
+	}
+	if err := cfg.Check(); err != nil {
+		return f.wrong("%w", err)
+	}
+	if cfg.Relays, err = findRelays(f, peers, former, relays, std); err != nil {
+		return err
+	}
+	return searchAndWrite(ctx, cfg, out, std)
+}
+
+// searchAndWrite keeps what was measured also when the search ends early.
+func searchAndWrite(ctx context.Context, cfg bench.CapacityConfig, out string, std streams) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	cfg.Fanout = []string{self, "bench", "fanout"}
+	result, err := bench.Capacity(ctx, cfg)
+	if result == nil || len(result.Relays[0].Steps) == 0 {
+		return err
+	}
+	fmt.Fprint(std.out, result.Table())
+	if out != "" {
+		err = errors.Join(err, writeReport(result.Write, out, std))
+	}
+	return err
+}
