@@ -4,6 +4,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net"
+	"os"
+	"sync"
+	"syscall"
 
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
@@ -15,17 +18,22 @@ import (
 // would pay for each packet of ours.
 type coalesced struct {
 	*net.UDPConn
-	buf, oob []byte
-	rest     []byte // of buf, not handed out yet
-	size     int    // of the packets in rest; the last may be shorter
-	control  int    // bytes of oob that hold for rest
-	from     *net.UDPAddr
+	raw syscall.RawConn
+
+	piece   *piece // nil while the socket waits
+	rest    []byte // of the piece, not handed out yet
+	size    int    // of the packets in rest; the last may be shorter
+	control []byte // the control messages that hold for rest
+	from    *net.UDPAddr
 }
 
-const (
-	mostCoalesced = 1<<16 - 1
-	controlBytes  = 128
-)
+// piece is a buffer for one read. Sockets share them, so that the few in use stay in the processor's cache.
+type piece struct {
+	control [128]byte
+	data    [1<<16 - 1]byte
+}
+
+var pieces = sync.Pool{New: func() any { return new(piece) }}
 
 // listenCoalesced opens a socket on any port, for one reader at a time.
 func listenCoalesced(network string) (net.PacketConn, error) {
@@ -44,34 +52,38 @@ func listenCoalesced(network string) (net.PacketConn, error) {
 		conn.Close()
 		return nil, fmt.Errorf("ask for coalesced packets: %w", err)
 	}
-	return &coalesced{UDPConn: conn, buf: make([]byte, mostCoalesced), oob: make([]byte, controlBytes)}, nil
+	return &coalesced{UDPConn: conn, raw: raw}, nil
 }
 
-// ReadBatch fills the messages that it has packets for, at least one. quic-go
-// finds it by its name and calls it instead of reading the socket.
+// ReadBatch fills the first message. quic-go finds it by its name and calls it instead of reading the socket. It
+// replaces the buffers that were filled, so the others would have waited since the last frame and left the cache.
 func (c *coalesced) ReadBatch(list []ipv4.Message, _ int) (n int, err error) {
 	if len(c.rest) == 0 {
 		if err := c.read(); err != nil {
 			return 0, err
 		}
 	}
-	for ; n < len(list) && (n == 0 || len(c.rest) > 0); n++ {
-		m := &list[n]
-		packet := c.rest[:min(c.size, len(c.rest))]
-		c.rest = c.rest[len(packet):]
-		m.N, m.NN, m.Addr = copy(m.Buffers[0], packet), copy(m.OOB, c.oob[:c.control]), c.from
-	}
-	return n, nil
+	m := &list[0]
+	packet := c.rest[:min(c.size, len(c.rest))]
+	c.rest = c.rest[len(packet):]
+	m.N, m.NN, m.Addr = copy(m.Buffers[0], packet), copy(m.OOB, c.control), c.from
+	return 1, nil
 }
 
-// read takes the next piece from the socket.
-func (c *coalesced) read() error {
-	n, control, _, from, err := c.ReadMsgUDP(c.buf, c.oob)
-	if err != nil {
-		return err
+// read waits for the next piece.
+func (c *coalesced) read() (err error) {
+	waitErr := c.raw.Read(func(fd uintptr) (done bool) {
+		err = c.receive(int(fd))
+		return err != unix.EAGAIN
+	})
+	if waitErr != nil {
+		return waitErr
 	}
-	c.rest, c.size, c.control, c.from = c.buf[:n], n, control, from
-	for more := c.oob[:control]; len(more) > 0; {
+	if err != nil {
+		return os.NewSyscallError("recvmsg", err)
+	}
+	c.size = len(c.rest)
+	for more := c.control; len(more) > 0; {
 		header, data, next, err := unix.ParseOneSocketControlMessage(more)
 		if err != nil {
 			return fmt.Errorf("read control messages: %w", err)
@@ -82,6 +94,27 @@ func (c *coalesced) read() error {
 			}
 		}
 		more = next
+	}
+	return nil
+}
+
+// receive takes a piece from the socket, which does not block.
+func (c *coalesced) receive(fd int) error {
+	if c.piece == nil {
+		c.piece = pieces.Get().(*piece)
+	}
+	n, control, _, from, err := syscall.Recvmsg(fd, c.piece.data[:], c.piece.control[:], 0)
+	if err != nil {
+		pieces.Put(c.piece)
+		c.piece, c.rest, c.control = nil, nil, nil
+		return err
+	}
+	c.rest, c.control = c.piece.data[:n], c.piece.control[:control]
+	switch from := from.(type) {
+	case *syscall.SockaddrInet4:
+		c.from = &net.UDPAddr{IP: from.Addr[:], Port: from.Port}
+	case *syscall.SockaddrInet6:
+		c.from = &net.UDPAddr{IP: from.Addr[:], Port: from.Port}
 	}
 	return nil
 }

@@ -11,8 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestCoalesced sends packets in one system call and reads them one by one, some
-// of them with a later call.
+// TestCoalesced sends packets in one system call and reads them one by one.
 func TestCoalesced(t *testing.T) {
 	pc, err := listenCoalesced("udp4")
 	if err != nil {

@@ -18,6 +18,10 @@ import (
 // viewerCache bounds what one viewer holds, beyond the newest group.
 const viewerCache = 4 << 20
 
+// viewerHead is how much of each frame a viewer stores. Storing video costs the load generator more than
+// sending it costs a relay.
+const viewerHead = 512
+
 // dialling bounds the dials that are under way at a time.
 const dialling = 16
 
@@ -97,7 +101,7 @@ func rampUp(ctx context.Context, n int, ramp time.Duration, open func(ctx contex
 func (f *fanout) view(ctx, finding context.Context, g *errgroup.Group, v *viewer) error {
 	finding, cancel := context.WithTimeout(finding, 30*time.Second)
 	defer cancel()
-	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(viewerCache))
+	origin := moq.NewOrigin(session.RandomID(), moq.NewHeadCache(viewerCache, viewerHead))
 	w := origin.Watch(f.cfg.Path, moq.Reader{})
 	defer w.Close()
 	if _, err := f.dial(ctx, g, f.cfg.URL, origin); err != nil {

@@ -21,6 +21,7 @@ type Cache struct {
 	groups   atomic.Int64
 	evicted  atomic.Int64 // groups dropped to free memory
 	expired  atomic.Int64 // groups dropped because of their age
+	head     int          // bytes of each payload that are stored; 0 = all
 
 	mu    sync.Mutex
 	began time.Time  // of the first Advance
@@ -43,6 +44,23 @@ func NewCache(capacity int64) *Cache {
 	c.first.prev, c.first.next = &c.first, &c.first
 	c.capacity.Store(capacity)
 	return c
+}
+
+// NewHeadCache returns a cache that stores only the first head bytes of each frame's payload. The
+// rest reads as zeros, and counts towards capacity although it takes no memory. It is for
+// subscribers that count or time frames, such as load generators; never serve others from it.
+func NewHeadCache(capacity int64, head int) *Cache {
+	c := NewCache(capacity)
+	c.head = max(head, 1)
+	return c
+}
+
+// stored returns how much of a payload of this size is stored.
+func (c *Cache) stored(size int) int {
+	if c.head > 0 {
+		return min(size, c.head)
+	}
+	return size
 }
 
 // SetCapacity changes the limit. It takes effect with the next write or Advance.

@@ -1,8 +1,11 @@
 package moq
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 )
@@ -175,5 +178,52 @@ func TestNotesCount(t *testing.T) {
 	}
 	if err != ErrGroupTooLarge {
 		t.Errorf("BeginNoted: %v, want %v", err, ErrGroupTooLarge)
+	}
+}
+
+// TestHeadCache: frames keep their size and their first bytes, however they were split, and the rest takes no memory.
+func TestHeadCache(t *testing.T) {
+	const head = 100
+	sizes := []int{0, 1, head, head + 1, 100_000, 7}
+	for _, piece := range []int{33, head, 1 << 20} {
+		b := NewBroadcast(NewHeadCache(0, head), nil)
+		track, err := b.Create("video", TrackInfo{MaxAge: time.Hour, Timescale: 1000})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sub := subscribe(t, b, SubscribeOptions{})
+		w, err := track.Group(0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var want []byte
+		for _, size := range sizes {
+			err = errors.Join(err, w.BeginFrame(0, uint64(size)))
+			for p := range slices.Chunk(bytes.Repeat([]byte{'x'}, size), piece) {
+				_, writeErr := w.Write(p)
+				err = errors.Join(err, writeErr)
+			}
+			want = slices.Concat(want, []byte{'|'}, bytes.Repeat([]byte{'x'}, min(size, head)), make([]byte, max(0, size-head)))
+		}
+		if err := errors.Join(err, w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		r, _ := sub.Next()
+		var got []byte
+		stored := 0
+		for p, _, ok, _ := r.Next(); ok; p, _, ok, _ = r.Next() {
+			if p.Start {
+				got = append(got, '|')
+			}
+			got = append(got, p.Payload...)
+		}
+		for _, c := range r.g.chunks {
+			if &c[0] != &zeros[0] {
+				stored += cap(c)
+			}
+		}
+		if !bytes.Equal(got, want) || stored > len(sizes)*(head+maxHeader) {
+			t.Errorf("in pieces of %d: read %d of %d bytes, the right ones: %v; %d are stored", piece, len(got), len(want), bytes.Equal(got, want), stored)
+		}
 	}
 }

@@ -79,7 +79,7 @@ func (g *Group) beginLocked(timestamp, size uint64) error {
 	head := wire.QUIC.AppendZigzag(scratch[:0], delta)
 	head = wire.AppendVarint(head, size)
 	mark := frameMark{timestamp: timestamp, start: uint32(g.size), size: uint32(size)}
-	g.appendLocked(head, int(size))
+	g.appendLocked(head, g.track.cache.stored(int(size)))
 	mark.body = uint32(g.size)
 	g.frames = append(g.frames, mark)
 	g.pending = size
@@ -94,9 +94,27 @@ func (g *Group) writeLocked(p []byte) error {
 	if uint64(len(p)) > g.pending {
 		return ErrWrongSize
 	}
+	if len(p) == 0 {
+		return nil
+	}
+	size := int(g.frames[len(g.frames)-1].size)
+	wanted := max(0, g.track.cache.stored(size)-(size-int(g.pending)))
+	n := min(len(p), wanted)
 	g.pending -= uint64(len(p))
-	g.appendLocked(p, int(g.pending))
+	g.appendLocked(p[:n], wanted-n)
+	g.appendZerosLocked(len(p) - n)
 	return nil
+}
+
+// zeros stands in for the payload that a cache does not store. Nothing writes to it.
+var zeros [maxChunk]byte
+
+// appendZerosLocked adds n zeros in chunks that are full, so that nothing is appended to them.
+func (g *Group) appendZerosLocked(n int) {
+	for g.size += n; n > 0; n -= len(zeros) {
+		part := min(n, len(zeros))
+		g.chunks = append(g.chunks, zeros[:part:part])
+	}
 }
 
 // appendLocked stores p and reserves room for expected bytes, but never more than have already
