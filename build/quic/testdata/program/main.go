@@ -125,6 +125,7 @@ func main() {
 	writers.Wait()
 	<-ctx.Done()
 	fmt.Println("in use", shared.Load() > 0 && sent.Load() == shared.Load() && conn.CongestionControl() == any(&c) && c.made.Load() == 1 && c.sent.Load() > 500 && c.acked.Load() > 400 && c.asked.Load() > 400 && packedRuns())
+	fmt.Println("faults", quic.RunFaults())
 }
 
 func must[T any](v T, err error) T {
