@@ -72,6 +72,7 @@ play: $(QUIC) ## a page that plays a live film for PLAYTIME: memory, latency, so
 
 bench: build ## compare with the relays in MOQ_PEERS, into bench/results/
 	./bin/moqmesh bench compare
+	./bin/moqmesh bench capacity --out bench/results
 
 soak: build ## 1,000 viewers, some of them stopped, and 5,000 idle sessions, into bench/results/; then play
 	taskset -c 1 ./bin/moqmesh bench soak --relay-cpus 0 --out bench/results

@@ -32,7 +32,7 @@ func LoadsNamed(names []string) (picked []Load, err error) {
 	for _, name := range names {
 		i := slices.IndexFunc(Shapes, func(l Load) bool { return l.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown load %q", name)
+			return nil, fmt.Errorf("unknown load %q, want chat, audio, sd or hd", name)
 		}
 		picked = append(picked, Shapes[i])
 	}

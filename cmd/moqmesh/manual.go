@@ -75,7 +75,7 @@ func fixed(name string) (all []string) {
 		return conf.Version("").Choices()
 	case "scheme", "schemes":
 		return []string{"moqt", "https"}
-	case "loads":
+	case "load", "loads":
 		for _, l := range bench.Shapes {
 			all = append(all, l.Name)
 		}

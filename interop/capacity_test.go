@@ -1,0 +1,38 @@
+package interop
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/bench"
+)
+
+// TestCapacitySearch: "bench capacity" starts the relay beside it for each run, doubles a load that loses nothing, and
+// writes its report.
+func TestCapacitySearch(t *testing.T) {
+	dir := t.TempDir()
+	table := run(t, "capacity", time.Minute, exec.Command(ourProgram(t, "moqmesh"), "bench", "capacity", "--relays", "moqmesh-relay",
+		"--load", "chat", "--viewers", "2", "--runs", "2", "--duration", "300ms", "--warmup", "0s", "--relay-cpus", "", "--load-cpus", "", "--out", dir))
+	files, _ := filepath.Glob(filepath.Join(dir, "*-capacity.json"))
+	if len(files) != 1 || !strings.Contains(string(table), "| moqmesh-relay | ") {
+		t.Fatalf("wrote %v and printed\n%s", files, table)
+	}
+	raw, err := os.ReadFile(files[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	var r bench.CapacityReport
+	if err := json.Unmarshal(raw, &r); err != nil || len(r.Relays) != 1 || len(r.Relays[0].Steps) != 2 {
+		t.Fatalf("%v: %s", err, raw)
+	}
+	// On a busy machine a frame can miss the end of its run.
+	first, second := r.Relays[0].Steps[0], r.Relays[0].Steps[1]
+	if want := map[bool]int{true: 4, false: 1}[first.Delivered == 1]; first.Viewers != 2 || first.P99 == 0 || second.Viewers != want || second.Error != "" {
+		t.Errorf("runs %+v and %+v, want 2 viewers, then %d", first, second, want)
+	}
+}
