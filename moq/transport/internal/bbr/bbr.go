@@ -53,8 +53,8 @@ const (
 	maxLoss    = 0.15
 	lossSample = 64 // packets in a sample
 
-	// A path with more capacity is found within findWithin. Apart from Cruise, that takes up to findRounds. A
-	// download shows only if Cruise lasts for minCruiseRounds.
+	// More capacity should be found within findWithin. Apart from Cruise, that takes up to findRounds. But a
+	// download shows only if Cruise lasts for minCruiseRounds, so it takes longer beyond round trips of 150 ms.
 	findWithin      = 2 * time.Second
 	findRounds      = 8
 	minCruiseRounds = 5

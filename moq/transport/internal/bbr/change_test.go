@@ -30,9 +30,9 @@ func foundAfter(rtt time.Duration, stream, from, to float64, seed uint64) time.D
 // TestChangedRateInAnyPhase: the new rate is found within two seconds, whatever the sender was doing when it changed.
 func TestChangedRateInAnyPhase(t *testing.T) {
 	t.Parallel()
-	for _, link := range [][2]float64{{3, 10}, {10, 3}} {
+	for link, streams := range map[[2]float64][]float64{{3, 10}: {6, 12}, {10, 3}: {4, 12}} {
 		for _, rtt := range []time.Duration{80 * ms, 150 * ms} {
-			for _, stream := range []float64{4, 12} {
+			for _, stream := range streams {
 				for seed := range uint64(48) { // 1.8 s, more than a cycle of phases
 					if after := foundAfter(rtt, stream, link[0], link[1], seed); after > 2*time.Second {
 						t.Errorf("%v Mbit/s, %v, a stream of %v, seed %d: found after %v", link, rtt, stream, seed, after)
@@ -60,5 +60,27 @@ func TestPauseIsNoFit(t *testing.T) {
 	p.run(p.now + 4*time.Second)
 	if lost := float64(p.dropped-dropped) / float64(f.next-sent); lost > 0.005 {
 		t.Errorf("%.1f %% of the packets are dropped", 100*lost)
+	}
+}
+
+// TestLongerPathDuringAProbe: the sender does not fall back to its window from a time when the path was slower.
+func TestLongerPathDuringAProbe(t *testing.T) {
+	for _, longer := range []time.Duration{30 * ms, 50 * ms} {
+		p, s := newPath(20*ms, 2, 200*ms, 0), New(0, packet, 20*ms)
+		greedy(p, s, 0)
+		p.run(3 * time.Second)
+		p.queue = 1 << 20
+		for p.rate < 20e6/8 { // too slowly for Startup, which would end with a back-off
+			p.rate *= 1.1
+			p.run(p.now + 1500*ms)
+		}
+		for p.run(p.now + 3*time.Second); s.phase != Up; {
+			p.run(p.now + ms)
+		}
+		filled := s.bdp(1)
+		p.oneWay = longer
+		if p.run(p.now + time.Second); s.Window() < filled {
+			t.Errorf("%v each way: a window of %d bytes, although the shorter path held %d", longer, s.Window(), filled)
+		}
 	}
 }

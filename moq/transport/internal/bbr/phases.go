@@ -51,6 +51,7 @@ func (s *Sender) endRound(now time.Duration) {
 		s.undoDown(now, r.shortest)
 	case s.phase == Down && lossy && s.slowedInDown(r):
 		s.bandwidth = [2]float64{s.roundRate}
+		s.downFrom.bandwidth = s.bandwidth
 	case s.phase == Down, s.phase == Drain, s.trialWindow > 0:
 	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue; stopFlooding handles the exception
 	case congested && s.phase == Cruise && s.rounds() > 1 && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
@@ -89,10 +90,11 @@ func (s *Sender) backOff(now time.Duration, r round, congested bool) {
 	s.enter(Down, now)
 }
 
-// slowedInDown reports whether the link was busy for all of the round r, and still delivered much less than the bandwidth.
+// slowedInDown reports whether the link was busy for all of the round r, and still delivered less than the bandwidth.
 // The queue would then stay, and look like that of a download.
 func (s *Sender) slowedInDown(r round) bool {
-	return s.rounds() > 0 && s.queuedRounds > 0 && !r.limited && r.acked >= tinyWindow*s.packet && s.roundRate < slowerBelow*s.bw()
+	return s.rounds() > 0 && s.queuedRounds > 0 && !r.limited && r.acked >= tinyWindow*s.packet &&
+		s.roundRate < slowerBelow*s.bw()
 }
 
 // cruiseTime returns how long to wait before the next probe. On a long path that is less, as the probe takes longer.
@@ -167,6 +169,9 @@ func (s *Sender) step(now time.Duration) {
 		case s.rounds() > 3, s.queuedRounds > 0 && s.rounds() > 0:
 			if !s.round.limited {
 				s.bandwidth = [2]float64{0, s.bandwidth[0]}
+			}
+			if s.bw() > max(s.downFrom.bandwidth[0], s.downFrom.bandwidth[1]) { // the last back-off, if any, was at a lower rate
+				s.downFrom = before{min(s.window, s.inFlight), s.lastShortest, s.roundRate, s.bandwidth}
 			}
 			s.enter(Down, now)
 		}
