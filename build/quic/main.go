@@ -43,7 +43,7 @@ var lines = []struct{ file, in, line string }{
 	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers"},
 	{"internal/ackhandler/sent_packet_handler.go", "SendMode", "if !h.controllers.done { h.useController(now) }"},
 	{"internal/ackhandler/sent_packet_handler.go", "MigratedPath", "h.controllers.done = false"},
-	{"internal/ackhandler/sent_packet_handler.go", "SentPacket", "h.prefetch()"},
+	{"internal/ackhandler/sent_packet_handler.go", "SentPacket", "h.prefetch(t)"},
 	{"send_stream.go", "SendStream", "shared func() // is told when nextFrame's data, which are somebody else's, are sent"},
 	{"send_stream.go", "returnFramesToPool", "s.endShared()"},
 	{"send_stream.go", "popNewStreamFrame", "if f, more, ok := s.popShared(maxDataLen); ok { return f, more }"},

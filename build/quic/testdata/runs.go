@@ -18,7 +18,7 @@ func (idleSender) onHasStreamRetransmission(protocol.StreamID, *SendStream) {}
 func runFixture() (*packetPacker, *framer, *SendStream) {
 	s := newSendStream(context.Background(), 2, idleSender{}, nil)
 	s.nextFrame, s.shared = &wire.StreamFrame{StreamID: 2, Data: make([]byte, 10_000)}, func() {}
-	f := newFramer(nil, nil, nil)
+	f := newFramer(nil, &connIDManager{}, &connIDGenerator{})
 	f.AddActiveStream(2, s)
 	return &packetPacker{framer: f, datagramQueue: newDatagramQueue(func() {}, utils.DefaultLogger, nil), run: sharedRun{inBatch: true}}, f, s
 }
@@ -49,6 +49,10 @@ func RunFaults() (faults []string) {
 	sent.Handler.OnLost(sent.Frame)
 	if again := s.retransmissionQueue[0]; again == sent.Frame || again.Offset != 0 || again.DataLen() != sent.Frame.DataLen() {
 		faults = append(faults, "a lost frame is not sent again as a copy")
+	}
+	p.framer = newFramer(nil, &connIDManager{}, &connIDGenerator{})
+	if p.continueRun(1200, protocol.Version1); p.run.slots != nil {
+		faults = append(faults, "an idle connection keeps the data of a run")
 	}
 	return faults
 }
