@@ -83,7 +83,7 @@ func Capacity(ctx context.Context, cfg CapacityConfig) (*CapacityReport, error) 
 			if err != nil {
 				return r, err
 			}
-			if step.Error != "" && len(s.Steps) == 0 { // more likely a wrong setup than an overload
+			if step.Error != "" && run == 1 && i == 0 { // more likely a wrong setup than an overload
 				return r, fmt.Errorf("%s with %d viewers: %s", relay.Name, step.Viewers, step.Error)
 			}
 			s.Steps = append(s.Steps, step)
@@ -124,15 +124,26 @@ func (r *CapacityReport) Table() string {
 	}
 	fmt.Fprintf(&b, "\n## Viewers of %s without loss, %s over %s\n\n", r.Load.Name, r.Protocol, r.Scheme)
 	fmt.Fprintf(&b, "| relay | viewers | %s serves | limit |\n|---|---|---|---|\n", r.Relays[0].Relay.Name)
-	first := r.Relays[0].Viewers().Median
 	for i, s := range r.Relays {
-		viewers, times := s.Viewers(), ""
-		if i > 0 && first > 0 && viewers.Median > 0 {
-			times = fmt.Sprintf("%.2f times as many", math.Floor(100*first/viewers.Median)/100)
+		times := ""
+		if i > 0 {
+			times = timesAsMany(r.Relays[0], s)
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", s.Relay.Name, viewers.format("%.0f"), times, s.Limit())
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", s.Relay.Name, s.Viewers().format("%.0f"), times, s.Limit())
 	}
 	return b.String()
+}
+
+// timesAsMany compares the viewers of two relays, rounded down. It is empty if the other relay may serve more than was found.
+func timesAsMany(first, other Staircase) string {
+	if !other.found() || first.Viewers().Median == 0 {
+		return ""
+	}
+	times := fmt.Sprintf("%.2f times as many", math.Floor(100*first.Viewers().Median/other.Viewers().Median)/100)
+	if !first.found() {
+		return "at least " + times
+	}
+	return times
 }
 
 // Write stores the report as DATE-HOST-capacity.json and .md in a folder, and returns the path of the first.

@@ -81,11 +81,13 @@ func (s Staircase) Viewers() Spread {
 	return spreadOf(all)
 }
 
-// LimitUnknown says that a search ended before it had found a limit.
-const LimitUnknown = "not found yet"
+// What [Staircase.Limit] returns besides the limits of a [Saturation].
+const (
+	LimitUnknown = "not found yet" // all of the runs had losses, or none
+	LimitErrors  = "failed runs"   // see [Step.Error]; the relay or the load generator may be the cause
+)
 
-// Limit says what caused most of the losses in the second half of the runs: [LimitLoad], which means that the relay may
-// serve more, [LimitRelay] or [LimitDelivery]. It is [LimitUnknown] if all of these runs or none had losses.
+// Limit says what caused most of the losses in the second half of the runs. With [LimitLoad], the relay may serve more.
 func (s Staircase) Limit() string {
 	lossy := slices.DeleteFunc(slices.Clone(s.settled()), Step.lossless)
 	if len(lossy) == 0 || len(lossy) == len(s.settled()) {
@@ -93,9 +95,13 @@ func (s Staircase) Limit() string {
 	}
 	var load, relay []float64
 	for _, step := range lossy {
-		load, relay = append(load, step.LoadCores), append(relay, step.RelayCores)
+		if step.Error == "" {
+			load, relay = append(load, step.LoadCores), append(relay, step.RelayCores)
+		}
 	}
 	switch l, r := spreadOf(load).Median, spreadOf(relay).Median; {
+	case 2*len(load) < len(lossy):
+		return LimitErrors
 	case l >= fullCore && l >= r:
 		return LimitLoad
 	case r >= fullCore:
@@ -103,3 +109,6 @@ func (s Staircase) Limit() string {
 	}
 	return LimitDelivery
 }
+
+// found reports whether the search has found a limit of the relay itself.
+func (s Staircase) found() bool { return s.Limit() == LimitRelay || s.Limit() == LimitDelivery }

@@ -42,6 +42,7 @@ func TestStaircaseLimit(t *testing.T) {
 	for want, lossy := range map[string]Step{
 		LimitLoad:     {RelayCores: 0.96, LoadCores: 0.99},
 		LimitRelay:    {RelayCores: 0.99, LoadCores: 0.96},
+		LimitErrors:   {Error: "timeout"},
 		LimitDelivery: {RelayCores: 0.5, LoadCores: 0.5},
 	} {
 		if got := (Staircase{Steps: []Step{{}, {}, {Delivered: 1}, lossy}}).Limit(); got != want {
@@ -50,15 +51,22 @@ func TestStaircaseLimit(t *testing.T) {
 	}
 }
 
-// TestCapacityTable: the ratio is rounded down, and a relay without a result has none.
+// TestCapacityTable: the ratio is rounded down, and claims no more than was found.
 func TestCapacityTable(t *testing.T) {
-	relay := func(name string, steps ...Step) Staircase { return Staircase{RelayAbout{Name: name}, steps} }
+	relay := func(name string, viewers int, then Step) Staircase {
+		return Staircase{RelayAbout{Name: name}, []Step{{}, {}, {Viewers: viewers, Delivered: 1}, then}}
+	}
+	busyRelay, busyLoad := Step{RelayCores: 1}, Step{LoadCores: 1}
 	r := CapacityReport{Relays: []Staircase{
-		relay("ours", Step{}, Step{}, Step{Viewers: 399, Delivered: 1}, Step{Viewers: 420, RelayCores: 1}),
-		relay("other", Step{Viewers: 200, Delivered: 1}), relay("interrupted"),
+		relay("ours", 399, busyRelay), relay("other", 200, busyRelay), relay("faster", 200, busyLoad), {Relay: RelayAbout{Name: "interrupted"}},
 	}}
-	want := "| ours | 399 |  | relay CPU |\n| other | 200 | 1.99 times as many | not found yet |\n| interrupted | 0 |  | not found yet |\n"
+	want := "| ours | 399 |  | relay CPU |\n| other | 200 | 1.99 times as many | relay CPU |\n" +
+		"| faster | 200 |  | load generator |\n| interrupted | 0 |  | not found yet |\n"
 	if got := r.Table(); !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%s\nwant at its end\n%s", got, want)
+	}
+	r.Relays[0] = relay("ours", 399, busyLoad)
+	if got := r.Table(); !strings.Contains(got, "| other | 200 | at least 1.99 times as many |") {
+		t.Errorf("ours may serve more, but the table says\n%s", got)
 	}
 }
