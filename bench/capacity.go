@@ -123,13 +123,16 @@ func (r *CapacityReport) Table() string {
 		fmt.Fprintf(&b, "- %s\n", s.Relay)
 	}
 	fmt.Fprintf(&b, "\n## Viewers of %s without loss, %s over %s\n\n", r.Load.Name, r.Protocol, r.Scheme)
-	fmt.Fprintf(&b, "| relay | viewers | %s serves | limit |\n|---|---|---|---|\n", r.Relays[0].Relay.Name)
+	fmt.Fprintf(&b, "| relay | viewers | in comparison, %s serves | limit |\n|---|---|---|---|\n", r.Relays[0].Relay.Name)
 	for i, s := range r.Relays {
-		times := ""
+		viewers, times := s.Viewers().format("%.0f"), ""
+		if s.Viewers().Median == 0 {
+			viewers = "unknown"
+		}
 		if i > 0 {
 			times = timesAsMany(r.Relays[0], s)
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", s.Relay.Name, s.Viewers().format("%.0f"), times, s.Limit())
+		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", s.Relay.Name, viewers, times, s.Limit())
 	}
 	return b.String()
 }

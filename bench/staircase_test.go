@@ -61,7 +61,7 @@ func TestCapacityTable(t *testing.T) {
 		relay("ours", 399, busyRelay), relay("other", 200, busyRelay), relay("faster", 200, busyLoad), {Relay: RelayAbout{Name: "interrupted"}},
 	}}
 	want := "| ours | 399 |  | relay CPU |\n| other | 200 | 1.99 times as many | relay CPU |\n" +
-		"| faster | 200 |  | load generator |\n| interrupted | 0 |  | not found yet |\n"
+		"| faster | 200 |  | load generator |\n| interrupted | unknown |  | not found yet |\n"
 	if got := r.Table(); !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%s\nwant at its end\n%s", got, want)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
@@ -37,8 +38,8 @@ func benchCapacity(ctx context.Context, args []string, std streams) error {
 	f.IntVar(&cfg.Runs, "runs", 16, "`NUMBER` of measurements of each relay")
 	f.DurationVar(&cfg.Window, "duration", 10*time.Second, "`TIME` of each measurement")
 	f.DurationVar(&cfg.Warmup, "warmup", 3*time.Second, "`TIME` that frames flow before the measurement")
-	f.StringVar(&cfg.RelayCPUs, "relay-cpus", "0", "`PROCESSORS` for the relays, as taskset takes them")
-	f.StringVar(&cfg.LoadCPUs, "load-cpus", "1", "`PROCESSORS` for the load")
+	f.StringVar(&cfg.RelayCPUs, "relay-cpus", "0", "`PROCESSORS` for the relays, numbered from 0, such as 0 or 2-3 (default 0)")
+	f.StringVar(&cfg.LoadCPUs, "load-cpus", "1", "`PROCESSORS` for the load generator, numbered from 0")
 	if _, err := f.parse(args, 0); err != nil {
 		return err
 	}
@@ -54,10 +55,40 @@ func benchCapacity(ctx context.Context, args []string, std streams) error {
 	if err := cfg.Check(); err != nil {
 		return f.wrong("%w", err)
 	}
+	if err := checkProcessors(ctx, f, cfg, std); err != nil {
+		return err
+	}
+	if out != "" { // fail now, not after the search
+		if err := os.MkdirAll(out, 0o755); err != nil {
+			return fmt.Errorf("--out: %w", err)
+		}
+	}
 	if cfg.Relays, err = findRelays(f, peers, former, relays, std); err != nil {
 		return err
 	}
+	if len(cfg.Relays) < len(relays) {
+		return errors.New("not all of --relays were found")
+	}
 	return searchAndWrite(ctx, cfg, out, std)
+}
+
+// checkProcessors lets taskset try the lists of processors.
+func checkProcessors(ctx context.Context, f *flagSet, cfg bench.CapacityConfig, std streams) error {
+	for _, flag := range [][2]string{{"relay-cpus", cfg.RelayCPUs}, {"load-cpus", cfg.LoadCPUs}} {
+		if flag[1] == "" {
+			continue
+		}
+		var refused *exec.ExitError
+		if err := exec.CommandContext(ctx, "taskset", "-c", flag[1], "true").Run(); errors.As(err, &refused) {
+			return f.wrong("--%s %q: want processors of this machine, numbered from 0, such as 0 or 2-3", flag[0], flag[1])
+		} else if err != nil {
+			return err
+		}
+	}
+	if cfg.RelayCPUs == cfg.LoadCPUs {
+		fmt.Fprintln(std.err, "relay and load generator share their processors, so the result will be too low")
+	}
+	return nil
 }
 
 // searchAndWrite keeps what was measured also when the search ends early.
