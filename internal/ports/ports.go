@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strconv"
+	"sync/atomic"
+	"syscall"
 )
 
 // No system gives these ports to a socket that asks for any: one that was free when it was chosen still is when a program
@@ -15,14 +18,30 @@ const (
 	portsEnd  = 32_000
 )
 
+var (
+	start = rand.IntN(portsEnd - firstPort) // so that processes rarely meet
+	tried atomic.Uint32
+)
+
+// nextPort goes through the range in order, so that two callers do not get the same port.
+func nextPort() int {
+	return firstPort + (start+int(tried.Add(1)%(portsEnd-firstPort)))%(portsEnd-firstPort)
+}
+
 // Free finds n ports of this machine's address host that are free for UDP and TCP.
 func Free(host string, n int) (addrs []string, err error) {
+	// A child process holds copies of our sockets between fork and exec, so they would outlive Close. Elsewhere
+	// package net takes this lock itself.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
 	for range n + 100 {
 		if len(addrs) == n {
 			break
 		}
 		var ln net.Listener
-		addr := net.JoinHostPort(host, strconv.Itoa(firstPort+rand.IntN(portsEnd-firstPort)))
+		addr := net.JoinHostPort(host, strconv.Itoa(nextPort()))
 		if ln, err = net.Listen("tcp", addr); err != nil {
 			continue
 		}
