@@ -3,7 +3,6 @@ package moqmesh_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"go/format"
 	"go/importer"
@@ -13,29 +12,35 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-const apiFile = "testdata/compat/api.go.txt"
-
-// release is for the day of a release: what there is then is promised from then on.
-var release = flag.Bool("release", false, "promise the Go API of today from now on")
-
-// TestPromisedAPI compiles a program outside the module that uses every exported name of the last release
+// TestPromisedAPI compiles programs outside the module that use every exported name of a release
 // as it was: a name that is gone or has another type fails here. New names pass.
 func TestPromisedAPI(t *testing.T) {
-	if *release {
-		if err := os.WriteFile(apiFile, apiProgram(t), 0o644); err != nil {
+	const prefix = "testdata/compat/api-"
+	if golden.Release() {
+		commit := strings.TrimSpace(execute(t, ".", "git", "rev-parse", "--short=7", "HEAD"))
+		if err := os.WriteFile(prefix+commit+".go.txt", apiProgram(t), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-mod=mod", "-gcflags=-e", ".") // -e: all errors
-	cmd.Dir = outside(t, apiFile)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("a program that was written for the last release does not compile (%v):\n%s", err, out)
+	programs, err := filepath.Glob(prefix + "*.go.txt")
+	if err != nil || len(programs) < 2 {
+		t.Fatalf("programs of releases: %q, %v", programs, err)
+	}
+	for _, program := range programs {
+		cmd := exec.CommandContext(t.Context(), "go", "build", "-mod=mod", "-gcflags=-e", ".") // -e: all errors
+		cmd.Dir = outside(t, program)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%s does not compile (%v):\n%s", program, err, out)
+		}
 	}
 }
 
@@ -89,8 +94,8 @@ type apiWriter struct {
 }
 
 func (w *apiWriter) file() []byte {
-	head := "// Every exported name of the last release, as a program outside the module uses it. Made from the code by\n" +
-		"// \"go test . -run TestPromisedAPI -release\".\n\npackage main\n\nimport (\n"
+	head := "// Every exported name of a release, as a program outside the module uses it. Generated: see docs/compatibility.md.\n" +
+		"\npackage main\n\nimport (\n"
 	var lines []string
 	for path, name := range w.imports {
 		lines = append(lines, fmt.Sprintf("\t%s %q\n", name, path))

@@ -4,24 +4,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-// TestPromisedAPI: clients of the first release work with this API, and clients of this API with servers of the first
+// TestPromisedAPI: clients of each release work with this API, and clients of this API with servers of each
 // release. Nothing was removed, all accepted values still are, and responses have the same types. Additions are
 // allowed.
 func TestPromisedAPI(t *testing.T) {
-	promised, err := os.ReadFile("testdata/openapi-promised.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	i := start(t, settings(t))
-	for _, gone := range missing(t, string(promised), i.call("GET", "/v1/openapi.json", "", "").want(200).body) {
-		t.Error(gone)
+	now := start(t, settings(t)).call("GET", "/v1/openapi.json", "", "").want(200).body
+	for _, release := range []string{"2cab715", "991beaa"} {
+		for _, gone := range missing(t, golden.Read(t, "../testdata/compat/openapi-"+release+".json"), now) {
+			t.Errorf("since %s: %s", release, gone)
+		}
 	}
 }
 

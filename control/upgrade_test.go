@@ -2,6 +2,7 @@ package control
 
 import (
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"os"
 	"slices"
@@ -17,10 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// firstSchema contains data of the first release: a store, its backup, and responses of its API.
-const firstSchema = "store/testdata/schema-1/"
-
-// firstAnswers are these responses. The keys of Keys and Scopes are accounts.
+// firstAnswers are responses of the release that wrote a store. The keys of Keys and Scopes are accounts.
 type firstAnswers struct {
 	Keys, Scopes, Streams         map[string]string
 	Publisher, Anna, Bert, Closed struct{ Token string }
@@ -28,6 +26,10 @@ type firstAnswers struct {
 
 	Accounts, StreamsA, StreamsB, Usage any
 	Tokens                              map[string]any
+
+	// From schema 9 on.
+	SecondKey, StreamKey, SuspendedKey string
+	Changes                            []any
 }
 
 // added ignores fields that were added to responses since.
@@ -65,18 +67,24 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 	return time.Duration(ms) * time.Millisecond
 }
 
-// TestFirstStore: with the store of the first release this API gives the same responses, and relays accept the issued
+// TestReleasedStores: with the store of each release this API gives the same responses, and relays accept the issued
 // tokens.
-func TestFirstStore(t *testing.T) {
+func TestReleasedStores(t *testing.T) {
+	for _, schema := range []string{"schema-1", "schema-9"} {
+		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "store/testdata/"+schema+"/") })
+	}
+}
+
+func testReleasedStore(t *testing.T, dir string) {
 	for name, fill := range map[string]func(at string) error{
-		"file": func(at string) error { return os.WriteFile(at, golden.Gunzip(t, firstSchema+"control.db.gz"), 0o600) },
+		"file": func(at string) error { return os.WriteFile(at, golden.Gunzip(t, dir+"control.db.gz"), 0o600) },
 		"backup": func(at string) error {
 			s, err := store.Open(at)
 			if err != nil {
 				return err
 			}
 			defer s.Close()
-			return s.Restore(t.Context(), time.Now(), strings.NewReader(golden.Read(t, firstSchema+"backup.jsonl")))
+			return s.Restore(t.Context(), time.Now(), strings.NewReader(golden.Read(t, dir+"backup.jsonl")))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -85,12 +93,16 @@ func TestFirstStore(t *testing.T) {
 			if err := fill(cfg.Store); err != nil {
 				t.Fatal(err)
 			}
-			had := golden.JSON[firstAnswers](t, firstSchema+"expected.json")
-			had.move(t, moveToNow(t, cfg.Store))
+			had := golden.JSON[firstAnswers](t, dir+"expected.json")
+			by := moveToNow(t, cfg.Store)
+			had.move(t, by)
 			i := start(t, cfg)
 			i.answersAsFirst(had)
+			if had.Changes != nil {
+				i.checkKeysAndChanges(had)
+			}
 			i.seatsAsFirst(had)
-			i.relaysAsFirst(had)
+			i.relaysAsFirst(had, time.Now().Add(-by))
 		})
 	}
 }
@@ -129,6 +141,25 @@ func (i *instance) answersAsFirst(had firstAnswers) {
 	}
 }
 
+// checkKeysAndChanges checks what schema 9 holds besides: further keys, suspensions and the audit trail.
+func (i *instance) checkKeysAndChanges(had firstAnswers) {
+	i.t.Helper()
+	var changes []any
+	for line := range strings.Lines(i.call("GET", "/v1/changes", testOperator, "").want(200).body) {
+		var change any
+		if err := json.Unmarshal([]byte(line), &change); err != nil {
+			i.t.Fatal(err)
+		}
+		changes = append(changes, change)
+	}
+	if diff := cmp.Diff(had.Changes, changes, added); diff != "" {
+		i.t.Errorf("the audit trail (-then +now):\n%s", diff)
+	}
+	i.call("GET", "/v1/streams/"+had.Streams["pub"], had.SecondKey, "").want(200)
+	i.call("POST", "/v1/tokens/ingest", had.StreamKey, "").want(200)
+	i.call("POST", "/v1/tokens/publisher", had.SuspendedKey, `{"stream":"`+i.stream(had.SuspendedKey, `{"namespace":"new"}`)+`"}`).want(403)
+}
+
 // seatsAsFirst: a stream with two seats has two viewers, and one is waiting.
 func (i *instance) seatsAsFirst(had firstAnswers) {
 	i.t.Helper()
@@ -144,13 +175,13 @@ func (i *instance) seatsAsFirst(had firstAnswers) {
 }
 
 // relaysAsFirst: relays accept the issued tokens except the closed one. A cordoned relay is not offered.
-func (i *instance) relaysAsFirst(had firstAnswers) {
+func (i *instance) relaysAsFirst(had firstAnswers, then time.Time) {
 	i.t.Helper()
 	i.beatAll(1)
 	if got := i.offered(had.Keys["a"], had.Streams["free"]); !slices.Equal(got, []string{"east-edge1"}) {
 		i.t.Errorf("offered %v, want east-edge1 alone", got)
 	}
-	relay, then := i.scopeFile(heartbeat.Beat{Node: "east-edge1", Seq: 2}), time.Date(2026, 12, 18, 16, 30, 0, 0, time.UTC)
+	relay := i.scopeFile(heartbeat.Beat{Node: "east-edge1", Seq: 2})
 	for _, given := range []struct{ Token string }{had.Publisher, had.Anna, had.Bert} {
 		if _, scope, err := relay.Verify(then, given.Token); err != nil || scope != had.Scopes["a"] {
 			i.t.Errorf("a token of the first release: %q, %v, want %q", scope, err, had.Scopes["a"])

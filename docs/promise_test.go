@@ -1,7 +1,6 @@
 package docs_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +12,7 @@ import (
 func TestPromisedSeriesAndKeys(t *testing.T) {
 	var series, keys []string
 	for _, row := range rows(golden.Read(t, "metrics.md")) {
-		if len(row) > 1 {
+		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") {
 			series = append(series, strings.Trim(row[0], "`")+" "+row[1])
 		}
 	}
@@ -21,11 +20,6 @@ func TestPromisedSeriesAndKeys(t *testing.T) {
 		keys = append(keys, strings.Trim(row[0], "`"))
 	}
 	keys = append(keys, "time", "level", "msg") // of every line
-	for list, now := range map[string][]string{"metrics.txt": series, "log-keys.txt": keys} {
-		for line := range strings.Lines(golden.Read(t, "../testdata/compat/"+list)) {
-			if line = strings.TrimSpace(line); !slices.Contains(now, line) {
-				t.Errorf("%s: %q was promised and is gone", list, line)
-			}
-		}
-	}
+	golden.Promised(t, "../testdata/compat/metrics.txt", series)
+	golden.Promised(t, "../testdata/compat/log-keys.txt", keys)
 }

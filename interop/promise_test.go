@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 // promised is the folder that lists what a release has promised to keep.
@@ -21,18 +23,7 @@ const promised = "../testdata/compat"
 // kept demands that everything in a list is still there. New things pass.
 func kept(t *testing.T, list string, now []string) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(promised, list))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(strings.Fields(string(text))) == 0 {
-		t.Fatalf("%s is empty", list)
-	}
-	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); !slices.Contains(now, line) {
-			t.Errorf("%s: %q was promised and is gone", list, line)
-		}
-	}
+	golden.Promised(t, filepath.Join(promised, list), now)
 }
 
 // helpOf is what a command says of itself.
@@ -51,44 +42,52 @@ func TestPromisedCommands(t *testing.T) {
 	kept(t, "relay-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-relay", "--help"), -1))
 	kept(t, "control-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-control", "serve", "--help"), -1))
 	kept(t, "meter-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-meter", "--help"), -1))
+	kept(t, "ingest-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-ingest", "--help"), -1))
 
-	var commands []string
-	for _, help := range []string{
-		helpOf(t, "moqmesh", "-h"), helpOf(t, "moqmesh", "token", "-h"), helpOf(t, "moqmesh", "fleet", "-h"), helpOf(t, "moqmesh-control", "-h"),
-	} {
-		for _, m := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) `).FindAllStringSubmatch(help, -1) {
-			commands = append(commands, m[1])
-		}
+	commands, flags := toolCommands(t)
+	control, _, _ := strings.Cut(helpOf(t, "moqmesh-control", "-h"), "\nCommands that")
+	for _, m := range commandLine.FindAllStringSubmatch(control, -1) {
+		commands = append(commands, "moqmesh-control "+m[1])
 	}
 	kept(t, "commands.txt", commands)
-
-	text, err := os.ReadFile(filepath.Join(promised, "tool-flags.txt"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	asked := make(map[string]bool)
-	var flags []string
-	for line := range strings.Lines(string(text)) {
-		command, _, _ := strings.Cut(line, "  --")
-		if asked[command] {
-			continue
-		}
-		asked[command] = true
-		help := helpOf(t, "moqmesh", append(strings.Fields(command), "-h")...)
-		for _, flag := range regexp.MustCompile(`(?m)^  --[a-z0-9-]+`).FindAllString(help, -1) {
-			flags = append(flags, command+flag)
-		}
-	}
 	kept(t, "tool-flags.txt", flags)
+}
+
+var (
+	commandLine = regexp.MustCompile(`(?m)^  ([a-z][a-z-]+) `)
+	flagLine    = regexp.MustCompile(`(?m)^  --[a-z0-9-]+`)
+)
+
+// toolCommands returns all commands of moqmesh below the given one, and their flags.
+func toolCommands(t *testing.T, command ...string) (commands, flags []string) {
+	t.Helper()
+	help := helpOf(t, "moqmesh", append(slices.Clone(command), "-h")...)
+	if usage, _, _ := strings.Cut(help, "\n"); !strings.Contains(usage, " COMMAND ") {
+		for _, flag := range flagLine.FindAllString(help, -1) {
+			flags = append(flags, strings.Join(command, " ")+flag)
+		}
+		return nil, flags
+	}
+	for _, m := range commandLine.FindAllStringSubmatch(help, -1) {
+		sub := append(slices.Clone(command), m[1])
+		subCommands, subFlags := toolCommands(t, sub...)
+		commands = append(append(commands, "moqmesh "+strings.Join(sub, " ")), subCommands...)
+		flags = append(flags, subFlags...)
+	}
+	return commands, flags
 }
 
 // TestPromisedFields: what programs read of a relay's sessions and routes, while a publisher and a
 // viewer are there, and of its session log.
 func TestPromisedFields(t *testing.T) {
 	dir, addr, internal := t.TempDir(), freeAddr(t), freeAddr(t)
-	log := filepath.Join(dir, "sessions.jsonl")
+	log, admin, keyFile := filepath.Join(dir, "sessions.jsonl"), freeAddr(t), filepath.Join(dir, "admin.key")
+	if err := os.WriteFile(keyFile, []byte(controlAdmin), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	start(t, "relay", exec.Command(ourProgram(t, "moqmesh-relay"), "--listen", addr, "--listen-tls-generate", "localhost",
-		"--web-http-listen", addr, "--internal-listen", internal, "--auth-public", "**", "--admission=false", "--session-log-file", log))
+		"--web-http-listen", addr, "--internal-listen", internal, "--auth-public", "**", "--admission=false", "--session-log-file", log,
+		"--admin-listen", admin, "--admin-key-file", keyFile))
 	operator := "http://" + internal
 	eventually(t, 20*time.Second, "relay ready", func() error { _, err := documentFields(operator + "/nodes"); return err })
 	start(t, "publisher", exec.Command(ourProgram(t, "moqmesh"), "publish", "http://"+addr, "--name", "cam", "--synthetic"))
@@ -111,6 +110,16 @@ func TestPromisedFields(t *testing.T) {
 		})
 		kept(t, list, now)
 	}
+	for list, url := range map[string]string{
+		"nodes-fields.txt": operator + "/nodes", "state-fields.txt": "http://" + admin + "/v1/state", "certificates-fields.txt": "http://" + addr + "/certificates.json",
+	} {
+		now, err := documentFields(url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		kept(t, list, now)
+	}
+	checkRoutes(t, map[string]string{"web": addr, "internal": internal, "admin": admin})
 	viewer.stop()
 	var text []byte
 	eventually(t, 20*time.Second, "the viewer's record", func() (err error) {
@@ -130,6 +139,30 @@ func TestPromisedFields(t *testing.T) {
 	kept(t, "session-log-fields.txt", now)
 }
 
+// checkRoutes makes the requests of relay-routes.txt, each a line with the listener, method, path and any body.
+func checkRoutes(t *testing.T, listeners map[string]string) {
+	t.Helper()
+	for line := range strings.Lines(golden.Read(t, filepath.Join(promised, "relay-routes.txt"))) {
+		words := strings.Fields(line)
+		request, err := http.NewRequestWithContext(t.Context(), words[1], "http://"+listeners[words[0]]+words[2], strings.NewReader(strings.Join(words[3:], " ")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		request.Header.Set("Accept", "text/html, */*") // the relay's page is for browsers only
+		if words[0] == "admin" {
+			request.Header.Set("Authorization", "Bearer "+controlAdmin)
+		}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			t.Fatal(err)
+		}
+		response.Body.Close()
+		if response.StatusCode/100 != 2 {
+			t.Errorf("relay-routes.txt: %q was promised, and is answered with %s", words, response.Status)
+		}
+	}
+}
+
 // documentFields are the paths of a JSON document's fields, those within lists as well.
 func documentFields(url string) ([]string, error) {
 	request, err := http.NewRequest(http.MethodGet, url, nil)
@@ -137,6 +170,7 @@ func documentFields(url string) ([]string, error) {
 		return nil, err
 	}
 	request.Header.Set("Accept", "application/json")
+	request.Header.Set("Authorization", "Bearer "+controlAdmin) // only the admin port reads it
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,8 @@
 package interop
 
 import (
+	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -9,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
@@ -48,7 +51,50 @@ func TestWebTypes(t *testing.T) {
 		t.Fatal(err)
 	}
 	compiles(t, string(promise))
+	checkReleasedTypes(t)
 }
+
+// checkReleasedTypes compiles today's declarations against those of the last release: each export has to fit its old type,
+// and each named type has to keep its fields.
+func checkReleasedTypes(t *testing.T) {
+	t.Helper()
+	released := filepath.Join(promised, "web-types")
+	if golden.Release() {
+		if err := errors.Join(os.RemoveAll(released), os.CopyFS(released, os.DirFS("../web/types"))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	files := fstest.MapFS{"package.json": {Data: []byte(`{"type":"module"}`)}}
+	for side, dir := range map[string]string{"was": released, "now": "../web/types"} {
+		err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
+			if err == nil && !d.IsDir() { // a class with private fields is compatible with itself only
+				files[side+"/"+name] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(golden.Read(t, filepath.Join(dir, name)), "#private;", ""))}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var program strings.Builder
+	program.WriteString("type Keeps<Was extends Now, Now> = Was;\n")
+	for i, module := range webModules {
+		fmt.Fprintf(&program, "import * as was%d from './was/%s.js';\nimport * as now%[1]d from './now/%[2]s.js';\nnow%[1]d satisfies typeof was%[1]d;\n", i, module)
+		for _, m := range regexp.MustCompile(`(?m)^export type (\w+) `).FindAllSubmatch(files["was/"+module+".d.ts"].Data, -1) {
+			fmt.Fprintf(&program, "type %s%d = Keeps<keyof was%[2]d.%[1]s, keyof now%[2]d.%[1]s>;\n", m[1], i)
+		}
+	}
+	files["main.ts"] = &fstest.MapFile{Data: []byte(program.String())}
+	app := t.TempDir()
+	if err := os.CopyFS(app, files); err != nil {
+		t.Fatal(err)
+	}
+	// Parameters are compared both ways, or a class that a function takes could never get another method.
+	typescript(t, app, "--strict", "--strictFunctionTypes", "false", "--noEmit", "main.ts")
+}
+
+// webModules are the entry points of the browser package.
+var webModules = []string{"moq", "chooser", "api", "moq-player", "broadcast", "moq-publisher"}
 
 func checkExample(t *testing.T) {
 	t.Helper()

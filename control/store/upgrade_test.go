@@ -88,27 +88,57 @@ func counted(t *testing.T, s *Store) {
 	}
 }
 
-func TestFirstSchema(t *testing.T) {
-	server := testpostgres.Start(t)
-	t.Run("sqlite", func(t *testing.T) { wantFirst(t, open(t, firstFile(t)), firstBackup(t, "backup.jsonl")) })
-	t.Run("postgres", func(t *testing.T) {
-		at := server.Database()
-		server.Load(at, firstSchema+"postgres.sql")
-		wantFirst(t, open(t, at), firstBackup(t, "postgres.jsonl"))
-	})
-	for _, backup := range []string{"backup.jsonl", "postgres.jsonl"} {
-		for kind, at := range map[string]string{"sqlite": filepath.Join(t.TempDir(), "db"), "postgres": server.Database()} {
-			t.Run(backup+" into "+kind, func(t *testing.T) {
-				s, err := Open(at)
+// TestReleasedSchemas opens the stores and restores the backups that each release wrote.
+func TestReleasedSchemas(t *testing.T) {
+	for _, schema := range []string{"schema-1", "schema-9"} {
+		dir := "testdata/" + schema + "/"
+		backups := func(t *testing.T, empty func() string) {
+			for _, name := range []string{"backup.jsonl", "postgres.jsonl"} {
+				s, err := Open(empty())
 				must(t, err)
-				defer s.Close()
-				if backup == "postgres.jsonl" {
+				if name == "postgres.jsonl" {
 					must(t, s.Migrate(t.Context())) // as by hand, before the restore
 				}
-				must(t, s.Restore(t.Context(), noon, bytes.NewReader(firstBackup(t, backup))))
-				wantFirst(t, s, firstBackup(t, backup))
-			})
+				backup := golden.Read(t, dir+name)
+				must(t, s.Restore(t.Context(), noon, strings.NewReader(backup)))
+				wantFirst(t, s, []byte(backup))
+				must(t, s.Close())
+			}
 		}
+		stored := func(t *testing.T, at, backup string) {
+			s := open(t, at)
+			if schema == "schema-9" {
+				wantRowsOutsideBackups(t, s)
+			}
+			wantFirst(t, s, []byte(golden.Read(t, dir+backup)))
+		}
+		t.Run(schema+"/sqlite", func(t *testing.T) {
+			file := func() string { return filepath.Join(t.TempDir(), "db") }
+			at := file()
+			must(t, os.WriteFile(at, golden.Gunzip(t, dir+"control.db.gz"), 0o600))
+			stored(t, at, "backup.jsonl")
+			backups(t, file)
+		})
+		t.Run(schema+"/postgres", func(t *testing.T) {
+			server := testpostgres.Start(t)
+			at := server.Database()
+			server.Load(at, dir+"postgres.sql")
+			stored(t, at, "postgres.jsonl")
+			backups(t, server.Database)
+		})
+	}
+}
+
+// wantRowsOutsideBackups checks the tables that a comparison of backups does not see.
+func wantRowsOutsideBackups(t *testing.T, s *Store) {
+	t.Helper()
+	if _, err := s.Note(t.Context(), "publishers"); err != nil {
+		t.Errorf("the note of publishers: %v", err)
+	}
+	var dozing int
+	must(t, s.read.QueryRow(`SELECT COUNT(*) FROM dozing`).Scan(&dozing))
+	if dozing != 1 {
+		t.Errorf("%d viewers have stopped asking, want 1", dozing)
 	}
 }
 

@@ -1,0 +1,76 @@
+/** Tells those who wait that something has changed. */
+export class Bell {
+    /** Resolves at the next change. */
+    next: Promise<void>;
+    ring(): void;
+    #private;
+}
+export class Broadcast {
+    /** @param {string} name relative to the path of the session's URL */
+    constructor(name: string);
+    /** By which relays know the publisher, whichever way it comes. */
+    hop: number;
+    name: string;
+    /** Adds a track. @param {string} name
+     * @param {{ timescale: number, priority?: number, maxAge?: number }} info timescale: units of timestamps in a second;
+     *   priority: 0 to 255, higher is more urgent; maxAge: for how long relays keep a group, in milliseconds */
+    track(name: string, { timescale, priority, maxAge }: {
+        timescale: number;
+        priority?: number;
+        maxAge?: number;
+    }): TrackWriter;
+    /** Ends all tracks and withdraws the broadcast. Resolves when its relays know, or do not listen. */
+    close(): Promise<void>;
+    /** Resolves at the next request over a transport. A relay sends its first when it has accepted the session.
+     * @param {object} transport @returns {Promise<void>} */
+    asked(transport: object): Promise<void>;
+    /** For a session: answers what its relay asks. @param {number} type of the stream @param {Reader} reader
+     * @param {WritableStream<Uint8Array>} writable @param {Pick<WebTransport, "createUnidirectionalStream">} transport */
+    serve(type: number, reader: Reader, writable: WritableStream<Uint8Array>, transport: Pick<WebTransport, "createUnidirectionalStream">): Promise<void>;
+    #private;
+}
+/** A track that is published. Groups are written in order. */
+export class TrackWriter {
+    /** @param {{ timescale: number, priority: number, maxAge: number }} info */
+    constructor(info: {
+        timescale: number;
+        priority: number;
+        maxAge: number;
+    });
+    /** The newest, which relays can still ask for. */
+    groups: GroupWriter[];
+    over: boolean;
+    /** Rings with each group, frame and end. */
+    bell: Bell;
+    info: {
+        timescale: number;
+        priority: number;
+        maxAge: number;
+    };
+    /** Ends the group before, and begins another. @param {number} [sequence] higher than those before */
+    group(sequence?: number): GroupWriter;
+    /** The sequence of the next group. */
+    get next(): number;
+    /** No group follows. */
+    close(): void;
+    #private;
+}
+/** A run of frames. */
+export class GroupWriter {
+    /** @param {number} sequence @param {Bell} bell of its track */
+    constructor(sequence: number, bell: Bell);
+    frames: import("./moq.js").Frame[];
+    over: boolean;
+    /** The group that came next. */
+    after: GroupWriter | null;
+    sequence: number;
+    /** @param {number} timestamp in units of the track's timescale @param {Uint8Array} payload that nobody changes any more */
+    write(timestamp: number, payload: Uint8Array): void;
+    /** No frame follows. */
+    close(): void;
+    /** Writes all frames as they come. @param {WritableStreamDefaultWriter<Uint8Array>} writer
+     * @param {AbortSignal} [signal] ends it early */
+    copy(writer: WritableStreamDefaultWriter<Uint8Array>, signal?: AbortSignal): Promise<void>;
+    #private;
+}
+import { Reader } from "./bytes.js";

@@ -1,0 +1,48 @@
+/** Whether the browser has what it takes. */
+export const works: boolean;
+export class Buffers {
+    /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void }} screen */
+    constructor({ video, shown, failed }: {
+        video: HTMLVideoElement;
+        shown: (pts: number) => void;
+        failed: (err: Error) => void;
+    });
+    get position(): number;
+    get behind(): number;
+    get audible(): boolean;
+    /** @param {number} volume */
+    set volume(volume: number);
+    /** @param {import("./catalog.js").Rendition} rendition */
+    begin({ kind, codec, container, init }: import("./catalog.js").Rendition): Promise<void>;
+    open(_rendition: any, payload: any, first: any): {
+        payload: any;
+        first: any;
+    };
+    /** Another rendition writes over the one before. */
+    needs(): boolean;
+    /** The distance to the newest frame is fixed here. */
+    forget(): void;
+    /** What comes late is no harm here: it leaves a gap that is jumped over. */
+    due(): boolean;
+    /** @param {import("./catalog.js").Rendition} rendition
+     * @param {{ payload: Uint8Array, first: boolean }} fragment first: of its group, where decoding can begin */
+    put(rendition: import("./catalog.js").Rendition, { payload, first }: {
+        payload: Uint8Array;
+        first: boolean;
+    }): void;
+    /** Another publisher, whose times begin anew. */
+    restart(): void;
+    close(): void;
+    #private;
+}
+/**
+ * waits: for a key frame
+ */
+export type Track = {
+    buffer: SourceBuffer;
+    queue: BufferSource[];
+    codec: string;
+    init?: BufferSource;
+    stale?: boolean;
+    waits?: boolean;
+};

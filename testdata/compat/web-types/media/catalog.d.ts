@@ -1,0 +1,50 @@
+/** What can be played of a catalog, the best pictures first.
+ * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null }} wall: the time of
+ *   timestamp 0, in milliseconds since 1970 */
+export function read(catalog: any): {
+    video: Rendition[];
+    audio: Rendition[];
+    wall: number | null;
+};
+/** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
+export function alike(a: Rendition, b: Rendition): boolean;
+/** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
+export function boxes(bytes: Uint8Array): Generator<[string, Uint8Array]>;
+/** What is in the box at the end of a path; throws where there is none. @param {Uint8Array} bytes @param {string[]} path */
+export function inside(bytes: Uint8Array, ...path: string[]): Uint8Array<ArrayBufferLike>;
+/**
+ * One quality of the pictures or the sound.
+ */
+export type Rendition = {
+    /**
+     * of its track
+     */
+    name: string;
+    kind: "video" | "audio";
+    codec: string;
+    /**
+     * for the decoder
+     */
+    description?: Uint8Array;
+    container: "cmaf" | "legacy";
+    /**
+     * head of the MP4, with cmaf
+     */
+    init?: Uint8Array;
+    /**
+     * units of its times in a second
+     */
+    timescale: number;
+    /**
+     * of a picture; 0 = unknown
+     */
+    height: number;
+    width: number;
+    sampleRate: number;
+    channels: number;
+    /**
+     * milliseconds that a player has to buffer at least
+     */
+    hold: number;
+    label: string;
+};

@@ -1,0 +1,36 @@
+/** Whether the browser has what it takes. Over plain HTTP it has not. */
+export const works: boolean;
+export class Codecs {
+    /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void }} screen */
+    constructor({ canvas, shown, sounds, failed }: {
+        canvas: HTMLCanvasElement;
+        shown: (pts: number) => void;
+        sounds: (allowed: boolean) => void;
+        failed: (err: Error) => void;
+    });
+    /** The timestamp that is on, in milliseconds; null: nothing is. Pictures keep to the sound, which cannot jump unheard. */
+    get position(): number;
+    /** How far behind the newest frame we play, in milliseconds. */
+    get behind(): number;
+    /** Whether the page may sound. */
+    get audible(): boolean;
+    /** @param {number} volume 0 to 1 */
+    set volume(volume: number);
+    /** @param {import("./catalog.js").Rendition} rendition */
+    begin(rendition: import("./catalog.js").Rendition): Promise<void>;
+    /** Takes a frame as it comes, to learn of the way. @param {import("./catalog.js").Rendition} rendition @param {Uint8Array} payload
+     * @param {boolean} first @param {unknown} way the subscription that brought it */
+    open(rendition: import("./catalog.js").Rendition, payload: Uint8Array, first: boolean, way: unknown): import("./samples.js").Sample[];
+    /** Whether samples have to be shown by now. @param {import("./samples.js").Sample[]} samples */
+    due([sample]: import("./samples.js").Sample[]): boolean;
+    /** Takes frames in order. @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample[]} samples */
+    put(rendition: import("./catalog.js").Rendition, samples: import("./samples.js").Sample[]): void;
+    /** Whether a rendition that is to be replaced is still shown. @param {import("./catalog.js").Rendition} rendition */
+    needs(rendition: import("./catalog.js").Rendition): boolean;
+    /** Stops waiting for what a subscription brought. @param {unknown} way */
+    forget(way: unknown): void;
+    /** Another publisher. */
+    restart(): void;
+    close(): void;
+    #private;
+}

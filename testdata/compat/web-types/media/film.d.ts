@@ -1,0 +1,37 @@
+/** What shows a broadcast: WebCodecs or Media Source Extensions.
+ * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void }} Playing */
+export class Film extends EventTarget {
+    /** @param {Engine} engine */
+    constructor(engine: Engine);
+    quality: Quality;
+    /** The qualities of the picture, the best first, and the index of the one that plays. */
+    get qualities(): {
+        list: import("./catalog.js").Rendition[];
+        now: number;
+    };
+    /** Whether anything comes. */
+    get flows(): boolean;
+    /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
+     * @param {number} pts in milliseconds */
+    taken(pts: number): number;
+    /** Nobody looks: pictures stop, the sound goes on. @param {boolean} hidden */
+    set hidden(hidden: boolean);
+    /** Plays for as long as the link lasts. @param {import("../chooser/link.js").Link} link @param {string} broadcast */
+    play(link: import("../chooser/link.js").Link, broadcast: string): Promise<void>;
+    close(): void;
+    #private;
+}
+/**
+ * What shows a broadcast: WebCodecs or Media Source Extensions.
+ */
+export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
+export type Playing = {
+    rendition: import("./catalog.js").Rendition;
+    sequence: Sequence<any>;
+    lag: Lag;
+    close: () => void;
+};
+import { Quality } from "./quality.js";
+import { Sequence } from "./sequence.js";
+import { Lag } from "./quality.js";

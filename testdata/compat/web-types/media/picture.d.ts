@@ -1,0 +1,26 @@
+/** One quality of the picture, or what replaces it.
+ * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog }} Stream */
+export class Picture {
+    /** @param {HTMLCanvasElement} canvas @param {() => number | null} position the timestamp that is on, in milliseconds
+     * @param {(pts: number) => void} shown is told of each picture on the canvas
+     * @param {(err: Error) => void} failed is told when no decoder takes the pictures
+     * @param {(pts: number) => void} decoded is told now and then of one that is ready and was not late before */
+    constructor(canvas: HTMLCanvasElement, position: () => number | null, shown: (pts: number) => void, failed: (err: Error) => void, decoded: (pts: number) => void);
+    /** Prepares for a rendition. What is on goes on until that has caught up. @param {import("./catalog.js").Rendition} rendition */
+    begin(rendition: import("./catalog.js").Rendition): Promise<void>;
+    /** Whether a rendition is what is shown. @param {import("./catalog.js").Rendition} rendition */
+    plays(rendition: import("./catalog.js").Rendition): boolean;
+    /** @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample} sample */
+    put(rendition: import("./catalog.js").Rendition, sample: import("./samples.js").Sample): void;
+    close(): void;
+    #private;
+}
+/**
+ * One quality of the picture, or what replaces it.
+ */
+export type Stream = {
+    rendition: import("./catalog.js").Rendition;
+    config: VideoDecoderConfig;
+    backlog: Backlog;
+};
+import { Backlog } from "./backlog.js";
