@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"runtime"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"syscall"
 )
@@ -28,11 +30,20 @@ func nextPort() int {
 	return firstPort + (start+int(tried.Add(1)%(portsEnd-firstPort)))%(portsEnd-firstPort)
 }
 
+// finishPidfdCheck has package os test the kernel's pidfd support now. It does that once, when a process is first started
+// or looked up, by a fork that does not take syscall.ForkLock (os/pidfd_linux.go, checkPidfd).
+var finishPidfdCheck = sync.OnceFunc(func() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release() // it only closes a descriptor
+	}
+})
+
 // Free finds n ports of this machine's address host that are free for UDP and TCP.
 func Free(host string, n int) (addrs []string, err error) {
 	// A child process holds copies of our sockets between fork and exec, so they would outlive Close. Elsewhere
 	// package net takes this lock itself.
 	if runtime.GOOS == "linux" {
+		finishPidfdCheck()
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
 	}
