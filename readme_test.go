@@ -48,9 +48,7 @@ func matches(shown, got string) bool {
 
 // The examples run in order, in one shell, as somebody does who follows the README.
 func TestReadme(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds and runs the programs")
-	}
+	testtool.Slow(t)
 	for _, tool := range []string{"bash", "curl"} {
 		testtool.Find(t, tool, "apt-get install "+tool)
 	}

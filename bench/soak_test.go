@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // holdWord as the first argument makes the test program one that holds sessions.
@@ -50,6 +52,7 @@ func holdSessions(url string, args []string) int {
 // TestSoak is a small one: idle sessions, viewers, and some of them stopped. All
 // frames reach the others, no idle session ends, and each costs little.
 func TestSoak(t *testing.T) {
+	testtool.Slow(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestDrainsGoWrong: relays are stopped in the worst moment. While a leaving relay is the only way it serves, and the
@@ -28,8 +29,8 @@ func TestDrainsGoWrong(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && tt.cut == nil {
-				t.Skip("takes a while")
+			if tt.cut == nil {
+				testtool.Slow(t)
 			}
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.New(t, latency, tt.links...)

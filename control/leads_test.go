@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // operator is a webhook that records the ids of alerts.
@@ -80,6 +81,7 @@ func TestOneInstanceSendsAlerts(t *testing.T) {
 
 // TestLeaderIsGone: if the leader is frozen or cut off, another instance sends its alerts.
 func TestLeaderIsGone(t *testing.T) {
+	testtool.Slow(t)
 	hook := hire(t)
 	cfg := fleetSettings(t)
 	cfg.Store, cfg.AlertURLFile = testpostgres.Start(t).Database(), write(t, "hook", hook.URL)
@@ -101,6 +103,7 @@ func TestLeaderIsGone(t *testing.T) {
 
 // TestAlertsWithoutStore: if instances cannot elect a leader, all of them send alerts, with the same ids.
 func TestAlertsWithoutStore(t *testing.T) {
+	testtool.Slow(t)
 	hooks := [2]*operator{hire(t), hire(t)}
 	server := testpostgres.Start(t)
 	cfg := fleetSettings(t)

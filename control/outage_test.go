@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestInstancesShare: a change made at one instance takes effect at another.
@@ -142,6 +143,7 @@ func (i *instance) storeUp() string {
 // TestStoreTakesNoChanges: an instance with a read-only store is not ready and reports why, until the store takes
 // changes again.
 func TestStoreTakesNoChanges(t *testing.T) {
+	testtool.Slow(t)
 	file := fleetSettings(t)
 	replica := fleetSettings(t)
 	replica.Store = testpostgres.Start(t).Database()
@@ -198,6 +200,7 @@ func (i *instance) saysStore(reason string) {
 // TestFullStoreIsAlerted: one alert is sent when no seats can be given, although it cannot be saved, and one when that
 // is over.
 func TestFullStoreIsAlerted(t *testing.T) {
+	testtool.Slow(t)
 	hook := hire(t)
 	cfg := fleetSettings(t)
 	cfg.AlertURLFile = write(t, "hook", hook.URL)

@@ -10,11 +10,13 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestViewersOutliveTheStore: viewers keep watching and keep their seats while the store is read-only or down, for
 // longer than the lifetime of a token.
 func TestViewersOutliveTheStore(t *testing.T) {
+	testtool.Slow(t)
 	for name, begin := range map[string]func(t *testing.T, cfg *conf.Control) (fail func() (end func())){
 		"full disk": func(t *testing.T, cfg *conf.Control) func() func() {
 			return func() func() {

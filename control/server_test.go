@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestPanicIsLogged: a panic ends one call, and is logged with its stack.
@@ -59,6 +60,7 @@ func TestTLS(t *testing.T) {
 
 // TestCertificateFromAnAuthority: an ACME authority checks the name at the API's own port, and the API then serves HTTPS.
 func TestCertificateFromAnAuthority(t *testing.T) {
+	testtool.Slow(t)
 	a, cfg := testacme.New(t), settings(t)
 	cfg.TLSACME = []string{"api.example"}
 	cfg.ACME = certs.Authority{Directory: a.Directory, Root: a.Root, Folder: t.TempDir()}

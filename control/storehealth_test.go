@@ -8,11 +8,13 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestStrangeStoreIsReported: with an empty store, while relays have accounts, no seats can be given. Pages, API and
 // webhook report that until there is an account.
 func TestStrangeStoreIsReported(t *testing.T) {
+	testtool.Slow(t)
 	hook := hire(t)
 	cfg := fleetSettings(t)
 	cfg.AlertURLFile = write(t, "hook", hook.URL)

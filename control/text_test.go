@@ -10,11 +10,11 @@ import (
 // TestTextThatNoStoreKeeps: zero bytes and invalid UTF-8 are rejected or replaced, and both databases accept everything
 // else.
 func TestTextThatNoStoreKeeps(t *testing.T) {
-	for store, at := range map[string]string{"sqlite": "", "postgres": testpostgres.Start(t).Database()} {
+	for _, store := range []string{"sqlite", "postgres"} {
 		t.Run(store, func(t *testing.T) {
 			cfg := settings(t)
-			if at != "" {
-				cfg.Store = at
+			if store == "postgres" {
+				cfg.Store = testpostgres.Start(t).Database()
 			}
 			i := start(t, cfg)
 			_, account := i.account()

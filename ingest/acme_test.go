@@ -20,6 +20,7 @@ import (
 // TestWHIPGetsACertificate: an ACME authority checks the name at the port of WHIP or at one that is opened for it, and
 // encoders then connect over HTTPS.
 func TestWHIPGetsACertificate(t *testing.T) {
+	testtool.Slow(t)
 	defer func(tls, http string) { challengeTLS, challengeHTTP = tls, http }(challengeTLS, challengeHTTP)
 	// A port that is taken on 127.0.0.2 is not given to outgoing connections, and can still be opened on 127.0.0.1.
 	reserved, err := net.Listen("tcp", "127.0.0.2:0")

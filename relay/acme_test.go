@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
@@ -22,6 +23,7 @@ func named(roots *x509.CertPool) func(*client.Config) {
 // A relay comes up while its authority is down. Once that is there QUIC, WebTransport and HTTPS have one certificate, and
 // sessions stay when it is renewed.
 func TestCertificatesFromAnAuthority(t *testing.T) {
+	testtool.Slow(t)
 	a := testacme.New(t)
 	a.Life = 15 * time.Second
 	n := start(t, func(c *conf.Relay) {

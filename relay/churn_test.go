@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -26,9 +27,7 @@ func measure() footprint {
 // 200,000 groups through a relay leave no more behind than the first few
 // thousand did, neither memory nor goroutines, and none of them is lost.
 func TestChurnThroughTheRelay(t *testing.T) {
-	if testing.Short() {
-		t.Skip("sends 200,000 groups")
-	}
+	testtool.Slow(t)
 	const (
 		groups = 200_000
 		burst  = 20 // at once: fewer than a subscription may have open

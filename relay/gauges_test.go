@@ -4,12 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
 // What is open returns to nothing however it ends.
 func TestGaugesReturnToZero(t *testing.T) {
+	testtool.Slow(t)
 	t.Setenv("QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING", "true") // of the socket in between
 	type scene struct {
 		pub, viewer *party

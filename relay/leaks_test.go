@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -28,7 +29,7 @@ func holding(t *testing.T) held {
 	runtime.ReadMemStats(&m)
 	fds, err := os.ReadDir("/proc/self/fd")
 	if err != nil {
-		t.Skip("no /proc to count descriptors in")
+		testtool.Missing(t, "/proc", "run this test on Linux")
 	}
 	return held{runtime.NumGoroutine(), len(fds), int64(m.HeapAlloc)}
 }
@@ -36,6 +37,7 @@ func holding(t *testing.T) held {
 // Sessions that have come and gone leave nothing behind, on any transport. What
 // 2,000 of them may leave is less than 2 KiB each; the defect held 26.
 func TestSessionsLeaveNothing(t *testing.T) {
+	testtool.Slow(t)
 	const (
 		warmUp, sessions, atOnce = 60, 2000, 20
 		heapBound                = 4 << 20

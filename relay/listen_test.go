@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -30,7 +31,7 @@ func TestFormsOfListenAddresses(t *testing.T) {
 	} {
 		t.Run(tc.bind, func(t *testing.T) {
 			if strings.Contains(tc.bind, "[") && !hasIPv6() {
-				t.Skip("this machine has no IPv6")
+				testtool.Missing(t, "IPv6 on the loopback interface", "sysctl net.ipv6.conf.lo.disable_ipv6=0")
 			}
 			n := start(t, func(c *conf.Relay) {
 				c.Listen.Bind, c.Web.HTTP.Listen = config.HostPort(tc.bind), config.HostPort(tc.bind)

@@ -9,11 +9,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestCopyTakesAController: the additions fit the version in go.mod, and a connection of the copy
 // does what its controller says.
 func TestCopyTakesAController(t *testing.T) {
+	testtool.Slow(t)
 	t.Chdir("../..")
 	dir := t.TempDir()
 	if err := run(dir); err != nil {

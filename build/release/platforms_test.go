@@ -13,14 +13,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // The programs that are released for other operating systems compile there. Types are checked from source, which
 // takes seconds; compiling everything for each system would take minutes.
 func TestOtherPlatforms(t *testing.T) {
-	if testing.Short() {
-		t.Skip("reads all sources, the standard library's too")
-	}
+	testtool.Slow(t)
 	for _, p := range []struct{ os, arch, programs string }{
 		{"windows", "amd64", "./cmd/moqmesh"},
 		{"darwin", "arm64", "./cmd/..."},

@@ -6,14 +6,13 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestHostCutOff cuts the host off on which the instance runs that sends the alerts. Nobody is told:
 // neither the database nor the webhook see a connection end. To that instance it looks as if all relays were lost.
 func TestHostCutOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for relays to be down, twice")
-	}
+	testtool.Slow(t)
 	t.Parallel()
 	t.Run("while relays are lost", func(t *testing.T) {
 		t.Parallel()
@@ -38,9 +37,7 @@ func TestHostCutOff(t *testing.T) {
 
 // TestOnlyHostCutOff cuts the host off on which the only instance runs. Its store is a file there, which it goes on to read.
 func TestOnlyHostCutOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for relays to be down")
-	}
+	testtool.Slow(t)
 	t.Parallel()
 	center, a := testnet.NewHost(t, "center", "10.9.0.1"), testnet.NewHost(t, "a", "10.9.0.2")
 	link := testnet.Join(t, a, center, 0)

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const twoRegions = `{"home":"east","regions":[
@@ -236,9 +237,7 @@ func (p *pair) awaits(c *child, relays int, status string) {
 // first of several relays that are lost. The operator is told of all within a minute, the heaviest loss first, and
 // of nothing else, also when what was struck is back.
 func TestAlertsOutliveTheLeader(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for relays to be down, twice")
-	}
+	testtool.Slow(t)
 	t.Parallel()
 	signal := func(s syscall.Signal) func(*pair) {
 		return func(p *pair) { p.both[0].cmd.Process.Signal(s) }
@@ -268,9 +267,7 @@ func TestAlertsOutliveTheLeader(t *testing.T) {
 
 // TestEverythingLost: an instance that still reaches the webhook is not the one that is cut off.
 func TestEverythingLost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it waits for relays to be down")
-	}
+	testtool.Slow(t)
 	t.Parallel()
 	database := testpostgres.Start(t)
 	p := newPair(t, nil)

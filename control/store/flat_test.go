@@ -12,6 +12,7 @@ import (
 	"modernc.org/sqlite"
 
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // fillStream makes a stream of so many seats, with viewers and people who wait.
@@ -77,6 +78,7 @@ func work(t *testing.T, s *Store) (n int) {
 // TestSeatingIsFlat: a viewer costs the database as much in a large audience as in a small one.
 // Of a waiting room each hundred counts as one row.
 func TestSeatingIsFlat(t *testing.T) {
+	testtool.Slow(t)
 	t.Run("sqlite", func(t *testing.T) {
 		testFlat(t, 20, func() string { return filepath.Join(t.TempDir(), "db") })
 	})

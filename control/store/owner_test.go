@@ -7,12 +7,14 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // What an operator restores as root is read by a service that is somebody else.
 func TestFileBelongsToTheFoldersOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
-		t.Skip("only root makes files for others")
+		testtool.Missing(t, "root", "run this test as root")
 	}
 	dir := t.TempDir()
 	if err := os.Chown(dir, 4443, 4444); err != nil {

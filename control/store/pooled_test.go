@@ -12,7 +12,7 @@ import (
 func testPools(t *testing.T, server *testpostgres.Server) {
 	at := server.Database()
 	for mode, refused := range map[string]bool{"session": false, "transaction": true, "statement": true} {
-		s, err := Open(server.Pool(mode, at))
+		s, err := Open(server.Pool(t, mode, at))
 		must(t, err)
 		defer s.Close()
 		err = s.Migrate(t.Context())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // noon is when the tests happen.
@@ -51,6 +52,7 @@ func TestSQLite(t *testing.T) {
 }
 
 func TestPostgres(t *testing.T) {
+	testtool.Slow(t)
 	server := testpostgres.Start(t)
 	migrated := migrated(t, server)
 	for name, test := range suite {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // The first schema, written by the program that had it: a store of each kind, and the
@@ -30,6 +31,10 @@ func firstFile(t *testing.T) string {
 	must(t, os.WriteFile(at, golden.Gunzip(t, firstSchema+"control.db.gz"), 0o600))
 	return at
 }
+
+func newFile(t *testing.T) string { return filepath.Join(t.TempDir(), "db") }
+
+func newDatabase(t *testing.T) string { return testpostgres.Start(t).Database() }
 
 func firstBackup(t *testing.T, name string) []byte {
 	t.Helper()
@@ -113,7 +118,7 @@ func TestReleasedSchemas(t *testing.T) {
 			wantFirst(t, s, []byte(golden.Read(t, dir+backup)))
 		}
 		t.Run(schema+"/sqlite", func(t *testing.T) {
-			file := func() string { return filepath.Join(t.TempDir(), "db") }
+			file := func() string { return newFile(t) }
 			at := file()
 			must(t, os.WriteFile(at, golden.Gunzip(t, dir+"control.db.gz"), 0o600))
 			stored(t, at, "backup.jsonl")
@@ -153,13 +158,18 @@ func TestBackupOfNewerProgram(t *testing.T) {
 
 // TestMigrateAtOnce: of several that begin with the same store none fails.
 func TestMigrateAtOnce(t *testing.T) {
-	server := testpostgres.Start(t)
-	old := server.Database()
-	server.Load(old, firstSchema+"postgres.sql")
-	for name, at := range map[string]string{
-		"new file": filepath.Join(t.TempDir(), "db"), "old file": firstFile(t), "new database": server.Database(), "old database": old,
+	testtool.Slow(t)
+	for name, store := range map[string]func(*testing.T) string{
+		"new file": newFile, "old file": firstFile, "new database": newDatabase,
+		"old database": func(t *testing.T) string {
+			server := testpostgres.Start(t)
+			at := server.Database()
+			server.Load(at, firstSchema+"postgres.sql")
+			return at
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			at := store(t)
 			var wg sync.WaitGroup
 			for range 4 {
 				wg.Go(func() {
@@ -182,9 +192,9 @@ func TestMigrateAtOnce(t *testing.T) {
 // TestOlderProgramBeside: what a program of the first schema writes while this one is at
 // work counts as well.
 func TestOlderProgramBeside(t *testing.T) {
-	for name, at := range map[string]string{"sqlite": filepath.Join(t.TempDir(), "db"), "postgres": testpostgres.Start(t).Database()} {
+	for name, store := range map[string]func(*testing.T) string{"sqlite": newFile, "postgres": newDatabase} {
 		t.Run(name, func(t *testing.T) {
-			s := open(t, at)
+			s := open(t, store(t))
 			addStream(t, s, ptr(int64(3)), nil)
 			ask(t, s, viewer("a1", "a", noon), "a")
 			must(t, s.change(t.Context(), "as before", func(tx *sql.Tx) error {
@@ -229,15 +239,16 @@ var earlierRows = []struct {
 
 // TestEarlierSchemas: a store of any schema since the third, or its backup, loses nothing.
 func TestEarlierSchemas(t *testing.T) {
-	server := testpostgres.Start(t)
-	file := func() string { return filepath.Join(t.TempDir(), "db") }
 	newest := latest(t)
 	for schema := int64(3); schema <= newest; schema++ {
-		t.Run(fmt.Sprintf("sqlite %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, file) })
-		if schema == 3 || schema >= newest-1 { // a database takes a while
-			t.Run(fmt.Sprintf("postgres %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, server.Database) })
-		}
+		t.Run(fmt.Sprintf("sqlite %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, func() string { return newFile(t) }) })
 	}
+	t.Run("postgres", func(t *testing.T) {
+		server := testpostgres.Start(t)
+		for _, schema := range []int64{3, newest - 1, newest} { // a database takes a while
+			t.Run(fmt.Sprint(schema), func(t *testing.T) { testEarlierSchema(t, schema, server.Database) })
+		}
+	})
 }
 
 // latest is the schema of this program.

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // cpuStat has 10, 20, 30 and 40 s of idle time, of which 1 s each is waiting for disks.
@@ -79,7 +81,7 @@ func TestCPUsWithoutAnswer(t *testing.T) {
 
 func TestOurCPUs(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("needs /proc")
+		testtool.Missing(t, "/proc", "run this test on Linux")
 	}
 	c, err := FindCPUs().Read()
 	if err != nil || c.Usable <= 0 || c.Usable > float64(runtime.NumCPU()) {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const hostStat = "cpu  100 10 50 1000 40 3 7 5 20 2\ncpu0 50 5 25 500 20 1 3 2 10 1\ncpu1 50 5 25 500 20 2 4 3 10 1\nintr 1 2\nctxt 5\n"
@@ -51,7 +53,7 @@ func TestReadProcess(t *testing.T) {
 
 func TestReadThisMachine(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("needs /proc")
+		testtool.Missing(t, "/proc", "run this test on Linux")
 	}
 	h, err := ReadHost()
 	if err != nil || h.CPUs < 1 || h.Busy <= 0 || h.Total < h.Available {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const (
@@ -117,7 +119,7 @@ func TestFindGroups(t *testing.T) {
 
 func TestOurMemory(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("needs /proc")
+		testtool.Missing(t, "/proc", "run this test on Linux")
 	}
 	m, err := ReadMemory()
 	if err != nil || m.Total < 16*mib || m.Available > m.Total {

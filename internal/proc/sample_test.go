@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // kernel builds a file system of the given contents.
@@ -95,7 +97,7 @@ func TestReadSample(t *testing.T) {
 
 func TestReadOurselves(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("needs /proc")
+		testtool.Missing(t, "/proc", "run this test on Linux")
 	}
 	f, err := os.Open(os.DevNull)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // Without notifications these tests would wait an hour for the next check.
@@ -215,7 +216,7 @@ func TestNotRegularIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	fifo := filepath.Join(dir, "fifo")
 	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
-		t.Skipf("no named pipes here: %v", err)
+		testtool.Missing(t, "a file system with named pipes", "set TMPDIR to one: "+err.Error())
 	}
 	for _, path := range []string{dir, fifo} {
 		if _, err := readFile(path, 10); err == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -29,7 +30,7 @@ type livePath struct {
 // TestLiveOnLossyPaths: frames are not late over a radio link that loses packets.
 func TestLiveOnLossyPaths(t *testing.T) {
 	if !transport.DelayBased() {
-		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
 	for _, mbit := range []struct{ rate, loss float64 }{{1.4, 0.005}, {1.4, 0.02}, {3, 0.005}, {3, 0.02}, {6, 0.001}, {6, 0.01}, {6, 0.05}} {
 		for _, rtt := range []time.Duration{20, 80, 150} {
@@ -56,7 +57,7 @@ func TestLiveOnLossyPaths(t *testing.T) {
 // whether frames are larger or smaller than a packet.
 func TestLiveOnNarrowPaths(t *testing.T) {
 	if !transport.DelayBased() {
-		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
 	for _, mbit := range []float64{0.3, 3} {
 		for _, perGroup := range []int{1, 15} {
@@ -82,7 +83,7 @@ func TestLiveOnNarrowPaths(t *testing.T) {
 // TestSoundBehindAShortQueue: nor does it where the queue is so short that a large share of what is sent are retransmissions.
 func TestSoundBehindAShortQueue(t *testing.T) {
 	if !transport.DelayBased() {
-		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
 	for _, queue := range []int{2500, 4000, 8000} {
 		t.Run(fmt.Sprint(queue), func(t *testing.T) {
@@ -103,7 +104,7 @@ func TestSoundBehindAShortQueue(t *testing.T) {
 // or video, although its deep queue has dropped little by then.
 func TestNarrowedPathIsFound(t *testing.T) {
 	if !transport.DelayBased() {
-		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
 	const rate, delay = 50, 20 * time.Millisecond
 	for _, size := range []int{320, 750, 4000} {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/internal/bbr"
 )
@@ -26,7 +27,7 @@ func TestMakeTakesOurControl(t *testing.T) {
 // that moves keeps our congestion control. A different one can be selected.
 func TestEachPathHasItsControl(t *testing.T) {
 	if !DelayBased() {
-		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
 	for with, ours := range map[Congestion]bool{CongestionDelay: true, CongestionLoss: false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
@@ -16,7 +17,7 @@ import (
 // a path that loses packets. The writer is notified when it has been sent, or was stopped.
 func TestSharedData(t *testing.T) {
 	if !DelayBased() {
-		t.Skip("built with plain quic-go: build/quic/README.md says how to have the other one")
+		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
 	eachScheme(t, func(t *testing.T, scheme string) {
 		p := join(t, scheme, simlink.Line{Delay: 10 * time.Millisecond, Loss: 0.05}, DefaultQUIC())

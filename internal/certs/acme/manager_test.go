@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // host is a program with certificates that renew themselves. It stands for both ports that an authority connects to.
@@ -155,6 +156,7 @@ func TestObtain(t *testing.T) {
 
 // Certificates are replaced while connections go on.
 func TestRenew(t *testing.T) {
+	testtool.Slow(t)
 	t.Parallel()
 	a := testacme.New(t)
 	a.Life = 8 * time.Second

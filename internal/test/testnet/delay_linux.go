@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // hasNetem tells whether the kernel can delay packets itself.
@@ -34,7 +36,7 @@ func (l *Link) wireSlowly(delay time.Duration) {
 	need(l.t, "vde_switch", "wirefilter")
 	tun, err := os.OpenFile("/dev/net/tun", os.O_RDWR, 0)
 	if err != nil {
-		l.t.Skipf("no way to delay packets: the kernel lacks netem, and %v", err)
+		testtool.Missing(l.t, "a way to delay packets", "use a kernel with netem, or with /dev/net/tun: "+err.Error())
 	}
 	tun.Close()
 	a, b := l.ends[0], l.ends[1]

@@ -35,7 +35,7 @@ func NewHost(t testing.TB, name, addr string) *Host {
 	need(t, "ip", "nft", "nsenter")
 	ns, err := newNamespace()
 	if errors.Is(err, unix.EPERM) || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EINVAL) {
-		t.Skipf("no network namespaces (%v): run as root, in a container with CAP_SYS_ADMIN and CAP_NET_ADMIN", err)
+		testtool.Missing(t, "the right to make network namespaces", "run as root; a container needs CAP_SYS_ADMIN and CAP_NET_ADMIN")
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -46,7 +46,7 @@ func NewHost(t testing.TB, name, addr string) *Host {
 	for _, command := range []string{"ip link set lo up", "nft add table netdev any"} {
 		words := strings.Fields(command)
 		if out, err := h.try("", words[0], words[1:]...); err != nil {
-			t.Skipf("no use for network namespaces: %s: %v: %s", command, err, out)
+			testtool.Missing(t, "kernel support for "+command, fmt.Sprintf("use a kernel with nftables (%v: %s)", err, out))
 		}
 	}
 	h.run(t, "", "ip", "address", "add", addr, "dev", "lo")

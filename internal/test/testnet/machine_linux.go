@@ -30,7 +30,7 @@ func (h *Host) Boot(t testing.TB) *Machine {
 	testtool.Find(t, "systemctl", "apt-get install systemd")
 	cgroup, err := newCgroup()
 	if err != nil {
-		t.Skipf("no cgroup for systemd (%v): run as root, with cgroup v2 mounted for writing", err)
+		testtool.Missing(t, "a cgroup for systemd", "run as root, with cgroup v2 mounted for writing: "+err.Error())
 	}
 	var log bytes.Buffer
 	cmd := exec.Command("bash", "-c", bootScript, h.name, t.TempDir(), cgroup)

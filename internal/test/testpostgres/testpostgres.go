@@ -208,17 +208,17 @@ func (s *Server) url(database string) string {
 }
 
 // Pool starts PgBouncer in front of the server, in a mode such as "session", and returns the
-// URL of a database through it.
-func (s *Server) Pool(mode, database string) string {
-	s.t.Helper()
-	program := testtool.Find(s.t, "pgbouncer", "apt-get install pgbouncer")
+// URL of a database through it. t may be a subtest, which alone is skipped without PgBouncer.
+func (s *Server) Pool(t testing.TB, mode, database string) string {
+	t.Helper()
+	program := testtool.Find(t, "pgbouncer", "apt-get install pgbouncer")
 	dir := filepath.Join(s.dir, mode)
 	if err := os.Mkdir(dir, 0o755); err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
 	if s.account != nil {
 		if err := os.Chown(dir, int(s.account.Credential.Uid), int(s.account.Credential.Gid)); err != nil {
-			s.t.Fatal(err)
+			t.Fatal(err)
 		}
 	}
 	settings := filepath.Join(dir, "ini")
@@ -232,28 +232,28 @@ listen_port = 5432
 unix_socket_dir = %s
 logfile = %s/log
 `, s.dir, mode, dir, dir), 0o644); err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
 	c := exec.Command(program, "-q", settings)
 	c.Dir, c.SysProcAttr = dir, s.account
 	if err := c.Start(); err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
-	s.t.Cleanup(func() { c.Process.Kill(); c.Wait() })
+	t.Cleanup(func() { c.Process.Kill(); c.Wait() })
 	u, err := url.Parse(database)
 	if err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
 	u.RawQuery = url.Values{"host": {dir}}.Encode()
 	db, err := sql.Open("pgx", u.String())
 	if err != nil {
-		s.t.Fatal(err)
+		t.Fatal(err)
 	}
 	defer db.Close()
 	for deadline := time.Now().Add(30 * time.Second); db.Ping() != nil; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			log, _ := os.ReadFile(filepath.Join(dir, "log"))
-			s.t.Fatalf("pgbouncer does not answer: %v\n%s", db.Ping(), log)
+			t.Fatalf("pgbouncer does not answer: %v\n%s", db.Ping(), log)
 		}
 	}
 	return u.String()

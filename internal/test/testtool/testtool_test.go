@@ -26,12 +26,15 @@ func (e *ender) Skipf(string, ...any) {
 }
 
 func TestMissingFailsWhereStrict(t *testing.T) {
-	for strict, want := range map[string]string{"": "skipped", "1": "failed"} {
-		t.Setenv("MOQMESH_STRICT", strict)
+	for _, tc := range []struct{ strict, optional, want string }{
+		{"", "", "skipped"}, {"1", "", "failed"}, {"1", "no-such", "failed"}, {"1", "other,no-such-program", "skipped"},
+	} {
+		t.Setenv("MOQMESH_STRICT", tc.strict)
+		t.Setenv("MOQMESH_OPTIONAL", tc.optional)
 		e := &ender{TB: t}
 		Find(e, "no-such-program", "nothing helps")
-		if e.how != want {
-			t.Errorf("MOQMESH_STRICT=%q: the test %s, want %s", strict, e.how, want)
+		if e.how != tc.want {
+			t.Errorf("%+v: the test %s", tc, e.how)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestFinishAwaitsArrival(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		if v < moqt.Draft17 {
-			t.Skip("requests have no streams of their own")
+			testtool.NotApplicable(t, "requests have no streams of their own")
 		}
 		server, w := served(t)
 		c, r := speak(t, v, server, moqt.Setup{})

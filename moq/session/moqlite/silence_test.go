@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -33,7 +34,7 @@ func TestRequestsSayOneThing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			eachVersion(t, lite.V01, func(t *testing.T, v lite.Version) {
 				if v < tt.from || v > tt.to {
-					t.Skip("no such request")
+					testtool.NotApplicable(t, "no such request")
 				}
 				relay := newSide(3)
 				relay.announcer(t, v) // answers nothing

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // foundAfter changes the rate of a path under a stream, and returns when two seconds begin in which the stream gets 70 % of
@@ -29,6 +31,7 @@ func foundAfter(rtt time.Duration, stream, from, to float64, seed uint64) time.D
 
 // TestChangedRateInAnyPhase: the new rate is found within two seconds, whatever the sender was doing when it changed.
 func TestChangedRateInAnyPhase(t *testing.T) {
+	testtool.Slow(t)
 	t.Parallel()
 	for link, streams := range map[[2]float64][]float64{{3, 10}: {6, 12}, {10, 3}: {4, 12}} {
 		for _, rtt := range []time.Duration{80 * ms, 150 * ms} {
