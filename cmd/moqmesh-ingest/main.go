@@ -23,20 +23,23 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.LookupEnv, os.Stdout, os.Stderr))
 }
 
-// run is the program: it returns the exit status.
-func run(ctx context.Context, args []string, env func(string) (string, bool), stdout, stderr io.Writer) int {
-	schema := config.New(ingest.Default(), config.Options{
+func schema() *config.Schema[ingest.Config] {
+	return config.New(ingest.Default(), config.Options{
 		Program: "moqmesh-ingest", Version: build.Read().Version, Prefix: "MOQMESH_INGEST_",
 		Summary: "moqmesh-ingest takes broadcasts from encoders and cameras over RTMP, SRT and WebRTC.",
 	})
-	cfg, _, err := schema.Load(config.Sources{Args: args, Env: env, ReadFile: config.ReadFile}, func(c *ingest.Config, _ *config.Report) config.Problems {
+}
+
+// run is the program: it returns the exit status.
+func run(ctx context.Context, args []string, env func(string) (string, bool), stdout, stderr io.Writer) int {
+	cfg, _, err := schema().Load(config.Sources{Args: args, Env: env, ReadFile: config.ReadFile}, func(c *ingest.Config, _ *config.Report) config.Problems {
 		return c.Validate()
 	})
 	if err != nil {
 		return config.Exit(err, stdout, stderr)
 	}
 	log, _ := logging.New(stderr, cfg.Logging)
-	for _, w := range schema.Strays(os.Environ()) {
+	for _, w := range schema().Strays(os.Environ()) {
 		log.Warn("configuration", "warning", w)
 	}
 	s, err := ingest.New(ctx, cfg, log)
