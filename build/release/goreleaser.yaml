@@ -38,6 +38,7 @@ archives:
     files:
       - { src: README.md, info: *info }
       - { src: CHANGELOG.md, info: *info }
+      - { src: SECURITY.md, info: *info }
       - { src: docs/*.md, info: *info }
       - { src: docs/*.svg, info: *info }
       - { src: configs/*.toml, info: *info }
@@ -88,6 +89,7 @@ nfpms:
       - { src: .release/licenses.txt, dst: /usr/share/doc/moqmesh/copyright }
       - { src: README.md, dst: /usr/share/doc/moqmesh/ }
       - { src: CHANGELOG.md, dst: /usr/share/doc/moqmesh/ }
+      - { src: SECURITY.md, dst: /usr/share/doc/moqmesh/ }
       - { src: docs/*.md, dst: /usr/share/doc/moqmesh/docs/ }
       - { src: configs, dst: /usr/share/moqmesh/examples, type: tree } # small systems leave out /usr/share/doc
       - { src: ../../moqmesh/examples, dst: /usr/share/doc/moqmesh/examples, type: symlink }
