@@ -62,8 +62,8 @@ nfpms:
     homepage: https://github.com/moqmesh/moqmesh
     description: |-
       relay for live media over QUIC
-      Publishers send a broadcast once; any number of viewers watch it within
-      milliseconds, in browsers too. Has the relay, the control API of a fleet,
+      Publishers send a broadcast once; any number of viewers watch it in under
+      a second, in browsers too. Has the relay, the control API of a fleet,
       the agent beside each relay, the ingest for encoders, and the tool.
     license: Apache-2.0
     section: net
