@@ -41,7 +41,7 @@ func TestFleetGuide(t *testing.T) {
 		"Back up": func(string) {
 			g.run(t, "moqmesh stream show demo/cam --api https://api.example.com --key-file operator.key", guideDesk)
 		},
-		"Watch over it": func(string) {
+		"Monitor": func(string) {
 			if g.signed.Load() == 0 {
 				t.Error("the webhook got no signed alert")
 			}
