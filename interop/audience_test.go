@@ -46,7 +46,7 @@ func openBox(t *testing.T) *box {
 	b := &box{t: t, url: "http://" + addr, client: &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
 	t.Cleanup(b.client.CloseIdleConnections)
 	b.pid = start(t, "control", cmd).cmd.Process.Pid
-	eventually(t, 20*time.Second, "the API serves", func() error { return b.ask("GET", "/v1/status", "", nil, nil) })
+	eventually(t, "the API serves", func() error { return b.ask("GET", "/v1/status", "", nil, nil) })
 	var account struct{ Key string }
 	b.must("POST", "/v1/accounts", controlOperator, nil, &account)
 	b.key = account.Key
@@ -227,15 +227,12 @@ var calls = map[string]func(a *audience, count int){
 	},
 }
 
-// TestLongAudience measures what calls take of the API's CPU time, at a stream with 100 viewers and at a large one,
-// in turn. In the long form 200 viewers a second then leave the large one, as agents report it, and as many
+// TestAudience measures what calls take of the API's CPU time, at a stream with 100 viewers and at a large one,
+// in turn. Then 200 viewers a second leave the large one, as agents report it, and as many
 // come: that takes less than one CPU.
-func TestLongAudience(t *testing.T) {
-	seated, waiting := 3000, 800
-	if long {
-		seated, waiting = 20_000, 5000
-		preferUs(t)
-	}
+func TestAudience(t *testing.T) {
+	const seated, waiting = 20_000, 5000
+	preferUs(t)
 	b := openBox(t)
 	began := time.Now()
 	large := b.gather(seated, waiting)
@@ -243,19 +240,14 @@ func TestLongAudience(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(calls)) {
 		compare(t, name, large)
 	}
-	if long {
-		large.stay()
-		large.change(200, time.Minute)
-	}
+	large.stay()
+	large.change(200, time.Minute)
 }
 
 // compare measures a call at an audience and at a small one.
 func compare(t *testing.T, name string, large *audience) {
 	t.Helper()
-	rounds, batch, most := 5, 100, 1.4 // short as it is, the measurement is off by up to a tenth
-	if long {
-		rounds, most = 20, 1.2
-	}
+	const rounds, batch, most = 20, 100, 1.2
 	var took [2]time.Duration
 	for range rounds {
 		small := large.gather(100, batch)
@@ -268,10 +260,7 @@ func compare(t *testing.T, name string, large *audience) {
 				a.must("PATCH", "/v1/streams/"+a.stream, a.key, map[string]any{"seats": a.seats}, nil)
 			case waitsOn: // the first call in ten seconds is also written down
 				calls[name](a, batch)
-				times = 4
-				if long {
-					times = 20
-				}
+				times = 20
 			}
 			before := a.used()
 			for range times {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
 )
@@ -16,7 +15,7 @@ import (
 // writes its report.
 func TestCapacitySearch(t *testing.T) {
 	dir := t.TempDir()
-	table := run(t, "capacity", time.Minute, exec.Command(ourProgram(t, "moqmesh"), "bench", "capacity", "--relays", "moqmesh-relay",
+	table := run(t, "capacity", exec.Command(ourProgram(t, "moqmesh"), "bench", "capacity", "--relays", "moqmesh-relay",
 		"--load", "chat", "--viewers", "2", "--runs", "2", "--duration", "300ms", "--warmup", "0s", "--relay-cpus", "", "--load-cpus", "", "--out", dir))
 	files, _ := filepath.Glob(filepath.Join(dir, "*-capacity.json"))
 	if len(files) != 1 || !strings.Contains(string(table), "| moqmesh-relay | ") {
@@ -30,9 +29,8 @@ func TestCapacitySearch(t *testing.T) {
 	if err := json.Unmarshal(raw, &r); err != nil || len(r.Relays) != 1 || len(r.Relays[0].Steps) != 2 {
 		t.Fatalf("%v: %s", err, raw)
 	}
-	// On a busy machine a frame can miss the end of its run.
 	first, second := r.Relays[0].Steps[0], r.Relays[0].Steps[1]
-	if want := map[bool]int{true: 4, false: 1}[first.Delivered == 1]; first.Viewers != 2 || first.P99 == 0 || second.Viewers != want || second.Error != "" {
-		t.Errorf("runs %+v and %+v, want 2 viewers, then %d", first, second, want)
+	if first.Viewers != 2 || first.Delivered != 1 || first.P99 == 0 || second.Viewers != 4 || second.Error != "" {
+		t.Errorf("runs %+v and %+v, want 2 viewers who get everything, then 4", first, second)
 	}
 }

@@ -3,7 +3,6 @@ package interop
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 // chromiumCells runs the browser library, the publisher and the player in one Chromium.
@@ -48,7 +47,7 @@ func netCells(t *testing.T, r *relay, b *browser) {
 				transferResult
 				Error string `json:"error"`
 			}
-			p.wait(t, "window.result", 60*time.Second, &got)
+			p.wait(t, "window.result", &got)
 			if got.Error != "" {
 				t.Fatal(got.Error)
 			}
@@ -81,7 +80,7 @@ func fileCell(t *testing.T, r *relay, b *browser) {
 // expectPictures demands that the player in the page really shows moving pictures.
 func expectPictures(t *testing.T, watch page) {
 	t.Helper()
-	watch.wait(t, "window.pictures >= 20", 30*time.Second, nil)
+	watch.wait(t, "window.pictures >= 20", nil)
 	var size [2]int
 	watch.evaluate(t, "window.size()", &size)
 	if size[0] < 160 || size[1] < 120 {

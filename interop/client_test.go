@@ -19,6 +19,7 @@ import (
 // TestOurClient publishes and subscribes with our library through each relay, over
 // each transport and in each version that both speak.
 func TestOurClient(t *testing.T) {
+	t.Parallel()
 	run, wait := sideBySide(t, 3)
 	defer wait()
 	for _, name := range []string{"ours", "rust", "rust-0.14.12"} {
@@ -50,7 +51,7 @@ func ourClientCell(t *testing.T, r *relay, scheme, version string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	url := r.url(scheme)
 	name := unique("room") + "/cam"

@@ -4,7 +4,6 @@ import (
 	"os/exec"
 	"regexp"
 	"testing"
-	"time"
 )
 
 // clockCell has moq-clock-ietf, which speaks nothing but draft 18, send the time of day through
@@ -18,7 +17,7 @@ func clockCell(t *testing.T, r *relay) {
 	clock("publisher", "--publish")
 	r.awaitAnnounced(t, name)
 	viewer := clock("viewer")
-	eventually(t, 15*time.Second, "three seconds of the clock", func() error {
+	eventually(t, "three seconds of the clock", func() error {
 		if len(timeOfDay.FindAll(viewer.tail(), 3)) < 3 {
 			return errNotYet
 		}

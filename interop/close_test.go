@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"syscall"
 	"testing"
-	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -14,7 +14,7 @@ import (
 // a page does. A code that Chromium cannot read looks to a player like a lost network.
 func closeCells(t *testing.T, b *browser) {
 	if chosenRelay() != "ours" {
-		t.Skip("the Rust relay ends the connection right behind the code, and Chromium often misses it")
+		testtool.NotApplicable(t, "the Rust relay ends the connection right behind the code, and Chromium often misses it")
 	}
 	for _, c := range []struct {
 		name     string
@@ -68,7 +68,7 @@ const (
 // again, over whatever it came.
 func fullCell(t *testing.T, b *browser) {
 	r := startRelay(t, relayConfig{full: true})
-	eventually(t, 10*time.Second, "full", func() error {
+	eventually(t, "full", func() error {
 		if !bytes.Contains(r.process.tail(), []byte("new viewers are refused")) {
 			return errNotYet
 		}
@@ -91,7 +91,7 @@ func drainCell(t *testing.T, b *browser) {
 	p := b.open(t, "close", map[string]string{
 		"url": r.url("https"), "hash": r.fingerprint, "protocol": "moq-lite-05", "uni": emptySetup,
 	})
-	p.wait(t, "window.met", 10*time.Second, nil)
+	p.wait(t, "window.met", nil)
 	r.process.signal(syscall.SIGTERM)
 	expectClose(t, p, 0x10)
 }
@@ -104,7 +104,7 @@ func expectClose(t *testing.T, p page, want int) (reason string) {
 		Reason    string `json:"reason"`
 		Error     string `json:"error"`
 	}
-	p.wait(t, "window.result", 15*time.Second, &got)
+	p.wait(t, "window.result", &got)
 	if got.Error != "" {
 		t.Fatalf("the page sees %q, want close code %#x", got.Error, want)
 	}

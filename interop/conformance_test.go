@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 )
 
 // conformanceCases are what aiomoqt asks of a relay in every draft. Where a draft lacks what a case is
@@ -37,7 +36,7 @@ func checkConformance(t *testing.T, cmd *exec.Cmd) {
 	var report bytes.Buffer
 	cmd.Stdout = &report
 	client := start(t, "client", cmd)
-	client.wait(time.Minute)
+	client.wait(timeout)
 	if client.running() {
 		t.Fatal("the client does not come to an end")
 	}

@@ -3,12 +3,12 @@ package interop
 import (
 	"os/exec"
 	"testing"
-	"time"
 )
 
 // TestNoNamedProtocol watches in a browser whose WebTransport cannot agree on a protocol, at a relay
 // with a certificate that only its hash vouches for.
 func TestNoNamedProtocol(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	r := startRelay(t, relayConfig{})
 	name := unique("synthetic")
@@ -19,7 +19,7 @@ func TestNoNamedProtocol(t *testing.T) {
 		Kind, Error string
 		Bytes       int
 	}
-	p.wait(t, "window.result", 30*time.Second, &got)
+	p.wait(t, "window.result", &got)
 	if got.Kind != "WebSocket" || got.Bytes != 1000 {
 		t.Errorf("watched %+v, want frames of 1000 bytes over a WebSocket", got)
 	}

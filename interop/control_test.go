@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/web"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // deskFleet is a fleet of two regions whose time the test moves, as the pages show it.
@@ -42,7 +43,7 @@ func newDeskFleet(t *testing.T) *deskFleet {
 // begin starts the API anew, with other names in its fleet file.
 func (d *deskFleet) begin(t *testing.T, names ...string) {
 	t.Helper()
-	text, err := os.ReadFile("../control/fleet/testdata/two.json")
+	text, err := os.ReadFile(testtool.Root("control/fleet/testdata/two.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,9 +167,7 @@ func looks(t *testing.T, b *browser, p page, name string) {
 		scheme string
 		width  int64
 	}{{"light", 1200}, {"dark", 1200}, {"light", 360}, {"dark", 360}} {
-		if err := b.do(request{Op: "look", Page: p.id, Expression: look.scheme, Limit: look.width}, nil); err != nil {
-			t.Fatal(err)
-		}
+		p.emulate(t, look.scheme, look.width)
 		var wide int64
 		if p.evaluate(t, "document.documentElement.scrollWidth", &wide); wide > look.width {
 			t.Errorf("%s is %d pixels wide on a screen of %d", name, wide, look.width)
@@ -183,17 +182,18 @@ const textOf = `document.querySelector("main").innerText`
 // TestStatusPage follows an outage in Chromium, without a reload of the page, which then reads like a
 // fresh one. While it cannot follow, it says why.
 func TestStatusPage(t *testing.T) {
+	t.Parallel()
 	b, d := startBrowser(t), newDeskFleet(t)
 	site := d.serve(t)
 	p := b.openURL(t, "status", site+"/status")
-	p.become(t, `document.getElementById("headline").textContent === "All relays work"`, 5*time.Second)
+	p.become(t, `document.getElementById("headline").textContent === "All relays work"`)
 	p.evaluate(t, `window.same = true`, nil)
 	d.mu.Lock()
 	d.silent["west-edge1"] = true
 	d.mu.Unlock()
 	d.pass(t, 20*time.Second)
-	p.become(t, `document.getElementById("headline").textContent === "Working, but 1 of 4 relays is down"`, 20*time.Second)
-	p.become(t, `document.querySelector(".events").innerText.includes("west-edge1 has been down for")`, time.Second)
+	p.become(t, `document.getElementById("headline").textContent === "Working, but 1 of 4 relays is down"`)
+	p.become(t, `document.querySelector(".events").innerText.includes("west-edge1 has been down for")`)
 	d.mu.Lock()
 	for i := range d.asked[1:] {
 		if after := d.asked[i+1].Sub(d.asked[i]); after < 4900*time.Millisecond { // a busy machine takes longer
@@ -203,7 +203,7 @@ func TestStatusPage(t *testing.T) {
 	d.mu.Unlock()
 	var followed, fresh string
 	p.evaluate(t, textOf, &followed)
-	p.become(t, `window.same === true`, time.Second)
+	p.become(t, `window.same === true`)
 	b.openURL(t, "status-again", site+"/status").evaluate(t, textOf, &fresh)
 	if followed != fresh {
 		t.Errorf("the page that followed says\n%s\nand a fresh one\n%s", followed, fresh)
@@ -215,35 +215,36 @@ func TestStatusPage(t *testing.T) {
 		d.refuses = on
 	}
 	refuse(true)
-	p.become(t, textOf+`.includes("The control API refuses this page (status 429): this is how it was then.")`, 20*time.Second)
+	p.become(t, textOf+`.includes("The control API refuses this page (status 429): this is how it was then.")`)
 	refuse(false)
-	p.become(t, `!document.body.hasAttribute("data-stale") && !`+textOf+`.includes("this is how it was then")`, 20*time.Second)
+	p.become(t, `!document.body.hasAttribute("data-stale") && !`+textOf+`.includes("this is how it was then")`)
 	d.api.CloseClientConnections()
 	d.api.Close()
-	p.become(t, textOf+`.includes("The control API does not answer: this is how it was then.")`, 20*time.Second)
+	p.become(t, textOf+`.includes("The control API does not answer: this is how it was then.")`)
 	looks(t, b, p, "status-without-api")
 }
 
 // TestOperatorPage cordons and kicks by the buttons.
 func TestOperatorPage(t *testing.T) {
+	t.Parallel()
 	b, d := startBrowser(t), newDeskFleet(t)
 	p := b.openURL(t, "operator", strings.Replace(d.serve(t), "http://", "http://operator:ok_test@", 1)+"/operator")
 	p.evaluate(t, `document.getElementById("cordon-west-edge1").click()`, nil)
-	p.become(t, `document.getElementById("cordon-west-edge1")?.textContent === "Open to new viewers"`, 10*time.Second)
+	p.become(t, `document.getElementById("cordon-west-edge1")?.textContent === "Open to new viewers"`)
 	p.evaluate(t, `document.getElementById("kick-v1").click()`, nil)
-	p.become(t, `document.getElementById("kick-pub") && !document.getElementById("kick-v1")`, 10*time.Second)
+	p.become(t, `document.getElementById("kick-pub") && !document.getElementById("kick-v1")`)
 	p.evaluate(t, `window.same = true; document.getElementById("of").value = "tn_9"; document.getElementById("cordon-east-edge1").focus()`, nil)
 	d.mu.Lock()
 	d.silent["west-origin"], d.severed = true, "east-edge1"
 	d.mu.Unlock()
 	d.pass(t, 20*time.Second)
-	p.become(t, `window.same && `+textOf+`.includes("west-origin is down: no heartbeat")`, 20*time.Second)
-	p.become(t, `document.activeElement.id === "cordon-east-edge1"`, time.Second)
-	p.become(t, textOf+`.includes("No link to https://origin.east.example.com/")`, time.Second)
-	p.become(t, `document.getElementById("of").value === "tn_9"`, time.Second)
+	p.become(t, `window.same && `+textOf+`.includes("west-origin is down: no heartbeat")`)
+	p.become(t, `document.activeElement.id === "cordon-east-edge1"`)
+	p.become(t, textOf+`.includes("No link to https://origin.east.example.com/")`)
+	p.become(t, `document.getElementById("of").value === "tn_9"`)
 	looks(t, b, p, "operator")
 	d.mu.Lock()
 	d.rotated = true
 	d.mu.Unlock()
-	p.become(t, textOf+`.includes("no longer takes the operator key that you gave: this is how it was then. To log in again, reload the page")`, 20*time.Second)
+	p.become(t, textOf+`.includes("no longer takes the operator key that you gave: this is how it was then. To log in again, reload the page")`)
 }

@@ -64,7 +64,7 @@ func TestCoordinatorFile(t *testing.T) {
 		return start(t, name, exec.Command(clock, append(args, "--tls-disable-verify", "--namespace", namespace, "https://"+addr+"/tn_x")...))
 	}
 	origin, edge := run("origin", filepath.Join(dir, "origin.json")), run("edge", file)
-	eventually(t, 30*time.Second, "the clock is at the origin", func() error {
+	eventually(t, "the clock is at the origin", func() error {
 		return tell("clock", origin, "clock", "--publish").stays(2 * time.Second)
 	})
 
@@ -76,7 +76,7 @@ func TestCoordinatorFile(t *testing.T) {
 	}
 	start(t, "agent", exec.Command(ourProgram(t, "moqmesh-meter"), "--node", "edge1", "--api", srv.URL, "--key-file", filepath.Join(dir, "key"),
 		"--admin-url", "http://127.0.0.1:1", "--admin-key-file", filepath.Join(dir, "key"), "--coordinator-file", file))
-	eventually(t, 30*time.Second, "a viewer at the edge has the time of the origin", func() error {
+	eventually(t, "a viewer at the edge has the time of the origin", func() error {
 		viewer := tell("viewer", edge, "clock")
 		defer viewer.stop()
 		for range 10 {
@@ -91,7 +91,7 @@ func TestCoordinatorFile(t *testing.T) {
 	for i := range 5 { // the edge's own publishers come and go while the agent writes
 		own := fmt.Sprintf("own/%d", i)
 		publisher := tell("own publisher", edge, own, "--publish")
-		eventually(t, 20*time.Second, own+" is in the file beside the agent's routes", func() error {
+		eventually(t, own+" is in the file beside the agent's routes", func() error {
 			doc, err := coordfile.Read(t.Context(), file)
 			if err != nil {
 				t.Fatalf("the file is damaged: %v", err)

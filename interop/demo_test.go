@@ -23,37 +23,36 @@ import (
 // figures are figures. A camera published there is seen. Without WebTransport it moves, too. When the relay in use is killed it
 // comes from the other region, and when the publisher hangs the page says so.
 func TestDemo(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	demo, urls := startDemo(t, exec.Command(ourProgram(t, "moqmesh"), "demo", "--json"))
 	p := b.openURL(t, "demo", urls.Page)
-	p.become(t, `document.getElementById("state").dataset.state === "live"`, 20*time.Second)
-	p.become(t, `Number(document.getElementById("frames").textContent) > 25`, 20*time.Second)
-	p.become(t, `/^[\d.]+ ms$/.test(document.getElementById("latency").textContent)`, 5*time.Second)
-	p.become(t, `/^[\d.]+ [kM]bit\/s$/.test(document.getElementById("bitrate").textContent)`, 5*time.Second)
+	p.become(t, `document.getElementById("state").dataset.state === "live"`)
+	p.become(t, `Number(document.getElementById("frames").textContent) > 25`)
+	p.become(t, `/^[\d.]+ ms$/.test(document.getElementById("latency").textContent)`)
+	p.become(t, `/^[\d.]+ [kM]bit\/s$/.test(document.getElementById("bitrate").textContent)`)
 	const sample = `(() => { const c = document.querySelector("#film moq-player").shadowRoot.querySelector("canvas");
 		return [...c.getContext("2d").getImageData(0, 0, c.width, c.height).data].filter((_, i) => i % 97 === 0).join() })()`
 	var first string
 	p.evaluate(t, sample, &first)
-	p.become(t, sample+` !== `+quote(first), 10*time.Second)
+	p.become(t, sample+` !== `+quote(first))
 	for _, look := range []struct {
 		scheme string
 		width  int64
 	}{{"light", 1100}, {"dark", 1100}, {"dark", 380}} {
-		if err := b.do(request{Op: "look", Page: p.id, Expression: look.scheme, Limit: look.width}, nil); err != nil {
-			t.Fatal(err)
-		}
+		p.emulate(t, look.scheme, look.width)
 		p.screenshot(t, fmt.Sprintf("demo-%s-%d", look.scheme, look.width))
 	}
 	fallback := b.openURL(t, "demo-websocket", urls.Page+"?transport=websocket")
-	fallback.become(t, `document.getElementById("transport").textContent === "WebSocket"`, 20*time.Second)
-	fallback.become(t, `Number(document.getElementById("frames").textContent) > 25`, 20*time.Second)
+	fallback.become(t, `document.getElementById("transport").textContent === "WebSocket"`)
+	fallback.become(t, `Number(document.getElementById("frames").textContent) > 25`)
 	var relays int
 	p.evaluate(t, askAPI, &relays)
 	if relays != 2 {
 		t.Errorf("a renewed token comes with %d relays, want 2", relays)
 	}
 	status := b.openURL(t, "demo-status", urls.Status)
-	status.become(t, `["eu-origin", "eu-edge", "us-origin", "us-edge"].every((id) => document.body.textContent.includes(id))`, 20*time.Second)
+	status.become(t, `["eu-origin", "eu-edge", "us-origin", "us-edge"].every((id) => document.body.textContent.includes(id))`)
 	status.screenshot(t, "demo-status")
 	ownMemory(t, urls)
 	for _, link := range []string{"status", "relays/us-origin/routes"} {
@@ -62,15 +61,15 @@ func TestDemo(t *testing.T) {
 		}
 	}
 	p.evaluate(t, `(() => { `+publisher+`.setAttribute("height", "180"); `+publisher+`.publish("camera"); })()`, nil)
-	p.become(t, `!document.getElementById("camera").hidden`, 40*time.Second) // somebody watches it
+	p.become(t, `!document.getElementById("camera").hidden`) // somebody watches it
 	p.screenshot(t, "demo-camera")
 	p.evaluate(t, publisher+`.stop()`, nil)
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
-	p.says(t, "Waiting for pictures", 20*time.Second)
-	p.become(t, `document.getElementById("latency").textContent === "–"`, 5*time.Second)
+	p.says(t, "Waiting for pictures")
+	p.become(t, `document.getElementById("latency").textContent === "–"`)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGCONT)
-	p.says(t, "Live from ", 20*time.Second)
+	p.says(t, "Live from ")
 	endDemo(t, demo, urls)
 }
 
@@ -85,7 +84,7 @@ func endDemo(t *testing.T, demo *process, urls demoURLs) {
 		if demo.err != nil {
 			t.Errorf("the demo ended with %v", demo.err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(timeout):
 		t.Error("the demo did not end")
 	}
 	if _, err := os.Stat(urls.Directory); err == nil {
@@ -116,7 +115,7 @@ func startDemo(t *testing.T, cmd *exec.Cmd) (demo *process, urls demoURLs) {
 // ownMemory demands that the status shows the memory of each relay, and not that of the machine.
 func ownMemory(t *testing.T, urls demoURLs) {
 	t.Helper()
-	eventually(t, 20*time.Second, "each relay's memory", func() error {
+	eventually(t, "each relay's memory", func() error {
 		var status struct {
 			Regions []struct {
 				Nodes []struct {
@@ -179,19 +178,19 @@ func killWatched(t *testing.T, p page, dir string) {
 	killed := partPID(t, dir, on)
 	signalPart(t, dir, "control", syscall.SIGKILL) // the page knows where else to go
 	p.evaluate(t, `document.getElementById("kill").click()`, nil)
-	p.says(t, "Live from "+other, 20*time.Second)
+	p.says(t, "Live from "+other)
 	shown := func(text string) string {
 		return `[...document.querySelectorAll("#relays li")].some((li) => li.textContent.startsWith("` + on + `") && li.textContent.includes("` + text + `"))`
 	}
-	eventually(t, 40*time.Second, on+" again", func() error {
+	eventually(t, on+" again", func() error {
 		if partPID(t, dir, on) == killed {
 			return errors.New("it has not started")
 		}
 		return nil
 	})
-	p.become(t, shown("answers in"), 20*time.Second)
+	p.become(t, shown("answers in"))
 	signalPart(t, dir, on, syscall.SIGSTOP)
-	p.become(t, shown("does not answer"), 20*time.Second)
+	p.become(t, shown("does not answer"))
 	signalPart(t, dir, on, syscall.SIGCONT)
 }
 
@@ -215,22 +214,6 @@ func partPID(t *testing.T, dir, part string) int {
 		t.Fatal(err)
 	}
 	return pid
-}
-
-// become waits until an expression is true, without the page's own eval, which its
-// policy forbids.
-func (p page) become(t *testing.T, expression string, limit time.Duration) {
-	t.Helper()
-	eventually(t, limit, expression, func() error {
-		var holds bool
-		if err := p.b.do(request{Op: "evaluate", Page: p.id, Expression: expression}, &holds); err != nil {
-			return err
-		}
-		if !holds {
-			return errors.New("not yet")
-		}
-		return nil
-	})
 }
 
 func quote(s string) string {

@@ -5,7 +5,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
 )
@@ -13,12 +12,13 @@ import (
 // TestDemoOnPhone opens the demo from another host of its network, once over plain HTTP, which says what
 // is missing, and over HTTPS. When the network is cut, the page shows no figure of before.
 func TestDemoOnPhone(t *testing.T) {
+	t.Parallel()
 	laptop, phone := testnet.NewHost(t, "laptop", "10.9.1.1"), testnet.NewHost(t, "phone", "10.9.1.2")
 	link := testnet.Join(t, laptop, phone, 0)
 	cmd := exec.Command("ip", "address", "add", laptop.Addr+"/24", "dev", "to-phone") // for the demo to find
 	laptop.Place(cmd)
-	run(t, "ip", 10*time.Second, cmd)
-	b := startBrowser(t, phone.Place)
+	run(t, "ip", cmd)
+	b := launchBrowser(t, phone.Place)
 	cmd = exec.Command(ourProgram(t, "moqmesh"), "demo", "--json", "--listen", "0.0.0.0")
 	laptop.Place(cmd)
 	demo, urls := startDemo(t, cmd)
@@ -39,30 +39,26 @@ func TestDemoOnPhone(t *testing.T) {
 	}
 
 	plain := b.openURL(t, "phone-http", "http"+strings.TrimPrefix(urls.Network, "https"))
-	plain.says(t, "Live from ", 20*time.Second)
+	plain.says(t, "Live from ")
 	var secure string
 	plain.evaluate(t, `document.getElementById("insecure").hidden ? "" : document.getElementById("secure").href`, &secure)
 	if secure != urls.Network {
 		t.Errorf("over HTTP the page leads to %q, want %q", secure, urls.Network)
 	}
-	if err := b.do(request{Op: "look", Page: plain.id, Expression: "light", Limit: 390}, nil); err != nil {
-		t.Fatal(err)
-	}
+	plain.emulate(t, "light", 390)
 	plain.screenshot(t, "phone-http")
 
 	p := b.openURL(t, "phone", urls.Network)
-	if err := b.do(request{Op: "look", Page: p.id, Expression: "dark", Limit: 390}, nil); err != nil {
-		t.Fatal(err)
-	}
-	p.says(t, "Live from ", 20*time.Second)
-	p.become(t, `document.getElementById("transport").textContent === "WebTransport" && document.getElementById("insecure").hidden`, 5*time.Second)
-	p.become(t, `document.querySelectorAll("#relays li").length === 2 && [...document.querySelectorAll("#relays li")].every((li) => li.textContent.includes("answers in"))`, 40*time.Second)
+	p.emulate(t, "dark", 390)
+	p.says(t, "Live from ")
+	p.become(t, `document.getElementById("transport").textContent === "WebTransport" && document.getElementById("insecure").hidden`)
+	p.become(t, `document.querySelectorAll("#relays li").length === 2 && [...document.querySelectorAll("#relays li")].every((li) => li.textContent.includes("answers in"))`)
 	p.screenshot(t, "phone")
 	link.Cut()
 	p.become(t, `document.getElementById("state").dataset.state !== "live" && document.getElementById("latency").textContent === "–" &&
-		[...document.querySelectorAll("#relays li")].every((li) => li.textContent.endsWith("does not answer"))`, 30*time.Second)
+		[...document.querySelectorAll("#relays li")].every((li) => li.textContent.endsWith("does not answer"))`)
 	p.screenshot(t, "phone-cut")
 	link.Mend()
-	p.says(t, "Live from ", 40*time.Second)
+	p.says(t, "Live from ")
 	endDemo(t, demo, urls)
 }

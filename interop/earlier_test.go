@@ -24,8 +24,8 @@ func TestEarlierGroups(t *testing.T) {
 			r := startKind(t, kinds[kind], relayConfig{})
 			publish(t, r, "cam")
 			r.awaitAnnounced(t, "cam")
-			watch(t, r, "cam").await(t, 6*streamGroup, 20*time.Second) // the relay has some groups now
-			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			watch(t, r, "cam").await(t, 6*streamGroup) // the relay has some groups now
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			b := r.join(t, ctx, "cam")
 			first := take(t, ctx, b, model.Start{}, 1)[0]

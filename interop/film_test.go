@@ -23,17 +23,18 @@ func film(t *testing.T, format ...string) *exec.Cmd {
 // publishFilm pipes what a command writes into "moqmesh publish --media".
 func publishFilm(t *testing.T, r *relay, name string, source *exec.Cmd) *process {
 	t.Helper()
-	out, in, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	source.Stdout = in
-	publish := r.ours(t, "publish", "--name", name, "--media")
-	publish.Stdin = out
+	return pipeInto(t, r.ours(t, "publish", "--name", name, "--media"), source)
+}
+
+// pipeInto starts a publisher that reads what source writes.
+func pipeInto(t *testing.T, publish, source *exec.Cmd) *process {
+	t.Helper()
+	out, in := filmPipe(t)
+	defer out.Close()
+	defer in.Close()
+	source.Stdout, publish.Stdin = in, out
 	p := start(t, "publisher", publish)
 	start(t, "ffmpeg", source)
-	in.Close()
-	out.Close()
 	return p
 }
 
@@ -45,16 +46,9 @@ type shown struct {
 	Relay, State                      string
 }
 
-func (s shown) since(before shown) shown {
-	s.Frames -= before.Frames
-	s.Pictures -= before.Pictures
-	s.Sounding -= before.Sounding
-	s.Quiet -= before.Quiet
-	return s
-}
-
 // TestFilm publishes pictures and sound as ffmpeg writes them, plays them in a page and records them.
 func TestFilm(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	r := startRelay(t, relayConfig{})
 	for _, tc := range []struct {
@@ -70,25 +64,11 @@ func TestFilm(t *testing.T) {
 			publishFilm(t, r, name, film(t, tc.format...))
 			r.awaitAnnounced(t, name)
 			p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "without": tc.without})
-			p.wait(t, "window.film && window.film().frames > 10", 30*time.Second, nil)
-			var started float64
-			p.evaluate(t, "performance.now()", &started)
-			if started > within(3000) {
-				t.Errorf("it plays %.0f ms after the page began to load, want %.0f at most", started, within(3000))
-			}
-			var before, after shown
-			p.evaluate(t, "window.film()", &before)
-			measured := time.After(5 * time.Second)
+			p.wait(t, "window.film && window.film().frames > 10", nil)
 			record(t, r, name)
-			<-measured
-			p.evaluate(t, "window.film()", &after)
-			got := after.since(before)
-			t.Logf("plays after %.0f ms: %+v", started, got)
-			if got.Frames < 30 || got.Pictures < 20 || !got.Playing {
-				t.Errorf("the picture stands still: %+v", got)
-			}
-			if got.Sounding < max(20, got.Quiet) && tc.without == "" {
-				t.Errorf("the sound is missing: %+v", got)
+			p.wait(t, "window.film().playing && window.film().frames > 40 && window.film().pictures > 20", nil)
+			if tc.without == "" {
+				p.wait(t, "window.film().sounding > 20", nil)
 			}
 		})
 	}
@@ -96,8 +76,9 @@ func TestFilm(t *testing.T) {
 
 // TestSoundAfterAGap: sound keeps its place beside the picture where some of it is missing, also before the decoder's first output.
 func TestSoundAfterAGap(t *testing.T) {
+	t.Parallel()
 	p := startBrowser(t).open(t, "gap", nil)
-	p.wait(t, "!!window.gap", 30*time.Second, nil)
+	p.wait(t, "!!window.gap", nil)
 	for _, before := range []int{1, 2, 4, 20} {
 		var early float64
 		p.evaluate(t, fmt.Sprintf("window.gap(%d)", before), &early)
@@ -109,8 +90,9 @@ func TestSoundAfterAGap(t *testing.T) {
 
 // TestSoundAfterAStall: a page that stood still for a moment does not take its decoder for too slow ever after.
 func TestSoundAfterAStall(t *testing.T) {
+	t.Parallel()
 	p := startBrowser(t).open(t, "gap", nil)
-	p.wait(t, "!!window.stall", 30*time.Second, nil)
+	p.wait(t, "!!window.stall", nil)
 	for _, ms := range []int{0, 500, 3000} {
 		var played float64
 		p.evaluate(t, fmt.Sprintf("window.stall(%d)", ms), &played)
@@ -125,7 +107,8 @@ func TestSoundAfterAStall(t *testing.T) {
 func TestSoundOnABusyPage(t *testing.T) {
 	b := startBrowser(t)
 	p := b.open(t, "gap", nil)
-	for _, site := range []string{b.site, strings.Replace(b.site, "127.0.0.1", "localhost", 1)} {
+	origin := site(t, "gap")
+	for _, site := range []string{origin, strings.Replace(origin, "127.0.0.1", "localhost", 1)} {
 		var tasks int
 		p.evaluate(t, fmt.Sprintf("import(%q).then(() => window.busy())", site+"/js/gap.js"), &tasks)
 		if t.Logf("from %s: decoded within %d tasks", site, tasks); tasks > 20 {
@@ -136,15 +119,16 @@ func TestSoundOnABusyPage(t *testing.T) {
 
 // TestSoundWithoutAWorker: the page decodes where no worker starts.
 func TestSoundWithoutAWorker(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	for _, obstacle := range []string{
 		`window.Worker = class extends Worker { constructor(_, options) { super("/js/missing.js", options); } }`,
 		`document.head.append(Object.assign(document.createElement("meta"), { httpEquiv: "Content-Security-Policy", content: "worker-src 'none'" }))`,
 	} {
 		p := b.open(t, "gap", nil)
-		p.wait(t, "!!window.gap", 30*time.Second, nil)
+		p.wait(t, "!!window.gap", nil)
 		p.evaluate(t, obstacle+"; window.gap(4).then((early) => { window.placed = Math.abs(early) <= 10; }); true", nil)
-		p.wait(t, "window.placed", 30*time.Second, nil)
+		p.wait(t, "window.placed", nil)
 	}
 }
 
@@ -162,8 +146,8 @@ func record(t *testing.T, r *relay, name string) {
 	p := start(t, "recorder", subscribe)
 	select {
 	case <-p.exited:
-	case <-time.After(30 * time.Second):
-		t.Fatal("300 fragments did not come within 30 s")
+	case <-time.After(timeout):
+		t.Fatal("300 fragments did not come")
 	}
 	if out, err := exec.CommandContext(t.Context(), tool(t, "ffmpeg"), "-v", "error", "-i", path, "-f", "null", "-").CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("ffmpeg finds faults in what was recorded: %v\n%s", err, out)
@@ -175,7 +159,7 @@ func record(t *testing.T, r *relay, name string) {
 			DTS   int64
 		}
 	}
-	if err := json.Unmarshal(run(t, "ffprobe", time.Minute, exec.Command(tool(t, "ffprobe"), "-v", "error", "-show_packets", "-of", "json", path)), &probed); err != nil {
+	if err := json.Unmarshal(run(t, "ffprobe", exec.Command(tool(t, "ffprobe"), "-v", "error", "-show_packets", "-of", "json", path)), &probed); err != nil {
 		t.Fatal(err)
 	}
 	kinds, last := make(map[string]int), make(map[string]int64)

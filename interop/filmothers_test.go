@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 )
 
 // encodedFilm encodes 8 s of film once, and returns commands that repeat them in real time, which takes hardly any CPU time.
@@ -20,7 +19,7 @@ func encodedFilm(t *testing.T) func(output ...string) *exec.Cmd {
 	ffmpeg := func(args string, more ...string) *exec.Cmd {
 		return exec.Command(tool(t, "ffmpeg"), append(strings.Fields("-loglevel error "+args), more...)...)
 	}
-	run(t, "ffmpeg", time.Minute, ffmpeg("-f lavfi -i testsrc2=size=640x360:rate=30 -f lavfi -i sine=sample_rate=48000 -t 8 "+
+	run(t, "ffmpeg", ffmpeg("-f lavfi -i testsrc2=size=640x360:rate=30 -f lavfi -i sine=sample_rate=48000 -t 8 "+
 		"-c:v libx264 -preset ultrafast -crf 30 -g 60 -bf 2 -pix_fmt yuv420p -c:a aac -ac 2", path))
 	return func(output ...string) *exec.Cmd {
 		return ffmpeg("-re -stream_loop -1 -i", append([]string{path, "-c", "copy"}, output...)...)
@@ -57,7 +56,7 @@ func expectComplete(t *testing.T, pages map[string]page) {
 	for name, p := range pages {
 		for kind, rate := range map[string]float64{"video": 30, "audio": 48000.0 / 1024} {
 			times := "window.decoded." + kind
-			p.wait(t, fmt.Sprintf("%s.at(-1) - %[1]s[0] > 11.2", times), time.Minute, nil)
+			p.wait(t, fmt.Sprintf("%s.at(-1) - %[1]s[0] > 11.2", times), nil)
 			var n float64
 			p.evaluate(t, fmt.Sprintf("new Set(%s.filter((at) => Math.abs(at - %[1]s[0] - 6) < 5)).size", times), &n)
 			t.Logf("%s: %.0f %% of the %s", name, 10*n/rate, kind)
@@ -65,9 +64,8 @@ func expectComplete(t *testing.T, pages map[string]page) {
 				t.Errorf("%s: too little %s", name, kind)
 			}
 		}
-		log, err := os.ReadFile(p.b.driver.logPath)
-		if found := regexp.MustCompile(p.id + ": (error|uncaught): .*").Find(log); err != nil || found != nil {
-			t.Errorf("%s: %s %v", name, found, err)
+		if found := regexp.MustCompile("(?m)^(error|uncaught): .*").FindString(p.console(t)); found != "" {
+			t.Errorf("%s: %s", name, found)
 		}
 	}
 }
@@ -107,7 +105,8 @@ func groupTimes(t *testing.T, r *relay, name, track string) func() [][]float64 {
 	}
 }
 
-// TestFilmInOtherPlayers: other people's programs play what "moqmesh publish --media" publishes.
+// TestFilmInOtherPlayers: other people's programs play what "moqmesh publish --media" publishes. It is not parallel,
+// since a player that starves drops frames.
 func TestFilmInOtherPlayers(t *testing.T) {
 	b, r, source := startBrowser(t), startRelay(t, relayConfig{}), encodedFilm(t)
 	mp4, ts := unique("mp4")+".hang", unique("ts")+".hang"
@@ -123,7 +122,7 @@ func TestFilmInOtherPlayers(t *testing.T) {
 		watch := func(name, catalog string) page {
 			p := b.open(t, "watch", map[string]string{"url": r.url("http"), "name": name, "transport": "webtransport", "catalog-format": catalog})
 			p.evaluate(t, `document.querySelector("moq-watch").muted = false`, nil)
-			p.wait(t, "window.pictures > 5", 30*time.Second, nil)
+			p.wait(t, "window.pictures > 5", nil)
 			return p
 		}
 		expectComplete(t, map[string]page{"MP4": watch(mp4, "hang"), "MPEG-TS": watch(ts, "hang"), "MPEG-TS by MSF": watch(ts, "msf")})
@@ -135,7 +134,7 @@ func TestFilmInOtherPlayers(t *testing.T) {
 		}
 	})
 	t.Run("moq export", func(t *testing.T) {
-		eventually(t, 30*time.Second, "moq export writes 6 s of H.264 and AAC", func() error {
+		eventually(t, "moq export writes 6 s of H.264 and AAC", func() error {
 			m, err := probe(t, exported)
 			if err == nil && (m.video != "h264" || m.audio != "aac" || m.packets["video"] < 180 || m.packets["audio"] < 280) {
 				err = fmt.Errorf("%w: %+v", errNotYet, m)
@@ -148,7 +147,7 @@ func TestFilmInOtherPlayers(t *testing.T) {
 		}
 	})
 	t.Run("ffplay", func(t *testing.T) {
-		ffplay.succeed(t, time.Minute)
+		ffplay.succeed(t)
 		const second = 48000 * 2 * 2
 		if pcm, err := os.ReadFile(sound); len(pcm)-bytes.Count(pcm, []byte{0}) < second {
 			t.Errorf("%d bytes played, %v, want a second that is not silent:\n%s", len(pcm), err, ffplay.tail())

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -51,6 +52,7 @@ type fleetSite struct {
 // TestFleet starts everything in configs/fleet, loses the home region's
 // origin, and moves home.
 func TestFleet(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t)
 	f.startControl(t)
 	for _, host := range fleetHosts[1:] {
@@ -77,7 +79,7 @@ func TestFleet(t *testing.T) {
 
 func newFleet(t *testing.T) *fleetSite {
 	t.Helper()
-	return newFleetOf(t, "..", ourProgram(t, ""))
+	return newFleetOf(t, testtool.Root(), ourProgram(t, ""))
 }
 
 // newFleetOf prepares a fleet with the files of a source tree and the programs in bin.
@@ -174,13 +176,13 @@ func (f *fleetSite) startControl(t *testing.T) {
 	t.Helper()
 	host := fleetHosts[0]
 	f.control = f.run(t, host, "moqmesh-control", "serve", f.path(host, "etc/moqmesh/control.toml"))
-	eventually(t, 20*time.Second, "control API", func() error { return f.ask("GET", "/v1/status", "", nil, nil) })
+	eventually(t, "control API", func() error { return f.ask("GET", "/v1/status", "", nil, nil) })
 }
 
 func (f *fleetSite) startMeter(t *testing.T, host string) {
 	t.Helper()
 	f.meters[host] = f.run(t, host, "moqmesh-meter", f.path(host, "etc/moqmesh/meter.toml"))
-	eventually(t, 20*time.Second, "accounts at "+host, func() error {
+	eventually(t, "accounts at "+host, func() error {
 		_, err := os.Stat(f.path(host, "var/lib/moqmesh/scope.json"))
 		return err
 	})
@@ -221,7 +223,7 @@ func (f *fleetSite) ask(method, path, key string, body, into any) error {
 	}
 	req.Header.Set("Authorization", "Bearer "+key)
 	req.Header.Set("Content-Type", "application/json")
-	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: f.ca.Pool()}, DisableKeepAlives: true}}
+	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: f.ca.Pool()}, DisableKeepAlives: true}}
 	res, err := client.Do(req)
 	if err != nil {
 		return err
@@ -242,7 +244,7 @@ func (f *fleetSite) ask(method, path, key string, body, into any) error {
 // awaitState waits until the fleet is up, degraded or down.
 func (f *fleetSite) awaitState(t *testing.T, want string) {
 	t.Helper()
-	eventually(t, 60*time.Second, "fleet "+want, func() error {
+	eventually(t, "fleet "+want, func() error {
 		var status struct{ State string }
 		if err := f.ask("GET", "/v1/status", "", nil, &status); err != nil {
 			return err
@@ -257,7 +259,7 @@ func (f *fleetSite) awaitState(t *testing.T, want string) {
 // awaitPublisher waits until the API has heard from a relay that somebody publishes there.
 func (f *fleetSite) awaitPublisher(t *testing.T, node string) {
 	t.Helper()
-	eventually(t, 10*time.Second, "publisher at "+node, func() error {
+	eventually(t, "publisher at "+node, func() error {
 		var fleet struct {
 			Regions []struct {
 				Nodes []struct {
@@ -283,7 +285,7 @@ func (f *fleetSite) awaitPublisher(t *testing.T, node string) {
 // awaitAlert waits until the operator was told something.
 func (f *fleetSite) awaitAlert(t *testing.T, kind string) {
 	t.Helper()
-	eventually(t, 60*time.Second, "alert "+kind, func() error {
+	eventually(t, "alert "+kind, func() error {
 		var fleet struct {
 			Alerts []struct{ Type, Scope string }
 		}
@@ -321,7 +323,7 @@ func (f *fleetSite) openStream(t *testing.T) (id string) {
 func (f *fleetSite) publishAt(t *testing.T, stream, host string) {
 	t.Helper()
 	var to struct{ URL, Broadcast, Token string }
-	eventually(t, 20*time.Second, "publishers sent to "+host, func() error {
+	eventually(t, "publishers sent to "+host, func() error {
 		if err := f.ask("POST", "/v1/tokens/publisher", f.account, map[string]any{"stream": stream}, &to); err != nil {
 			return err
 		}
@@ -339,7 +341,7 @@ func (f *fleetSite) publishAt(t *testing.T, stream, host string) {
 func (f *fleetSite) awaitScope(t *testing.T, host string) {
 	t.Helper()
 	port := admin.Client{URL: "http://" + f.addr[host+"127.0.0.1:4481"], Key: func() string { return "admin-0123456789abcdef" }}
-	eventually(t, 20*time.Second, "account known at "+host, func() error {
+	eventually(t, "account known at "+host, func() error {
 		text, err := os.ReadFile(f.path(host, "var/lib/moqmesh/scope.json"))
 		if err != nil {
 			return err
@@ -363,7 +365,7 @@ func (f *fleetSite) watchAt(t *testing.T, stream string, nodes ...string) {
 		Broadcast, Token string
 		Relays           []seatRelay
 	}
-	eventually(t, 60*time.Second, fmt.Sprintf("viewers sent to %v", nodes), func() error {
+	eventually(t, fmt.Sprintf("viewers sent to %v", nodes), func() error {
 		if err := f.ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
 			return err
 		}
@@ -380,6 +382,6 @@ func (f *fleetSite) watchAt(t *testing.T, stream string, nodes ...string) {
 		cmd := exec.Command(filepath.Join(f.bin, "moqmesh"), "subscribe", r.URL, "--name", seat.Broadcast, "--json", "--count", "20",
 			"--tls-root", f.path(fleetHosts[0], "etc/moqmesh/tls/relays-ca.pem"))
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
-		start(t, "viewer-"+r.ID, cmd).succeed(t, 90*time.Second)
+		start(t, "viewer-"+r.ID, cmd).succeed(t)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestFleetGuide runs the commands of docs/fleet.md from top to bottom, each block on the machines that its first line
@@ -48,7 +49,7 @@ func TestFleetGuide(t *testing.T) {
 			g.awaitUp(t)
 		},
 	}
-	for _, section := range strings.Split(golden.Read(t, "../docs/fleet.md"), "\n## ")[1:] {
+	for _, section := range strings.Split(golden.Read(t, testtool.Root("docs/fleet.md")), "\n## ")[1:] {
 		title, _, _ := strings.Cut(section, "\n")
 		began, output := time.Now(), ""
 		for _, block := range guideBlock.FindAllString(section, -1) {
@@ -115,10 +116,10 @@ func newGuideSite(t *testing.T) *guideSite {
 		}
 		g.run(t, "systemctl daemon-reload", name)
 		if m != desk { // the unpacked archive
-			run(t, "cp", time.Minute, exec.Command("cp", "-r", ourProgram(t, "")+"/.", "../configs", "../deploy", m.Path("/root")))
+			run(t, "cp", exec.Command("cp", "-r", ourProgram(t, "")+"/.", testtool.Root("configs"), testtool.Root("deploy"), m.Path("/root")))
 		}
 	}
-	run(t, "cp", time.Minute, exec.Command("cp", ourProgram(t, "moqmesh"), ourProgram(t, "moqmesh-control"), desk.Path("/usr/bin")))
+	run(t, "cp", exec.Command("cp", ourProgram(t, "moqmesh"), ourProgram(t, "moqmesh-control"), desk.Path("/usr/bin")))
 	return g
 }
 
@@ -158,7 +159,7 @@ func (g *guideSite) follow(t *testing.T, block string) string {
 	if strings.Contains(block, "\ndocker ") {
 		// There is no daemon. The other commands would take the files from the services, so they get a spare machine.
 		lines := slices.DeleteFunc(strings.Split(block, "\n"), func(line string) bool { return strings.HasPrefix(line, "docker ") })
-		run(t, "cp", time.Minute, exec.Command("cp", "-r", "../deploy", g.machines[guideDesk].Path("/root")))
+		run(t, "cp", exec.Command("cp", "-r", testtool.Root("deploy"), g.machines[guideDesk].Path("/root")))
 		return g.run(t, "mkdir -p /etc/moqmesh/{tls,secrets}\n"+strings.Join(lines, "\n"), guideDesk)
 	}
 	return g.run(t, strings.ReplaceAll(block, "https://hooks.example.com", g.webhook), hosts...)
@@ -193,7 +194,7 @@ func (g *guideSite) copyKeys(t *testing.T) {
 		}
 		cp := exec.Command("cp", append(own, "relays-ca.pem", "meter.key", g.machines[host].Path("/root"))...)
 		cp.Dir = g.machines[guideDesk].Path("/root")
-		run(t, "cp", time.Minute, cp)
+		run(t, "cp", cp)
 	}
 }
 

@@ -24,7 +24,7 @@ func TestForeignRelay(t *testing.T) {
 		r.scheme = scheme
 		name := unique("abroad")
 		publish(t, r, name)
-		eventually(t, 15*time.Second, name+" announced over "+scheme, func() error {
+		eventually(t, name+" announced over "+scheme, func() error {
 			out, err := r.ours(t, "announced", "--once").Output()
 			if err == nil && !strings.Contains(string(out), name) {
 				err = fmt.Errorf("%w: %q", errNotYet, out)
@@ -32,7 +32,7 @@ func TestForeignRelay(t *testing.T) {
 			return err
 		})
 		v := watch(t, r, name)
-		v.await(t, 3*streamRate, 15*time.Second)
+		v.await(t, 3*streamRate)
 	}
 }
 

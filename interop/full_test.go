@@ -21,13 +21,10 @@ import (
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
-// TestLongFullRelays has two viewers wait for ten minutes before relays that take nobody new: a
+// TestFullRelays has two viewers wait for ten minutes before relays that take nobody new: a
 // page with the chooser, and a program that only makes the API's calls. Both keep their
 // seats, of which there are no more, and play once a relay has room.
-func TestLongFullRelays(t *testing.T) {
-	if !long {
-		t.Skip("takes ten minutes: make long")
-	}
+func TestFullRelays(t *testing.T) {
 	t.Parallel()
 	const length = 10 * time.Minute
 	b, f := startBrowser(t), startDemoFleet(t)
@@ -44,7 +41,7 @@ func TestLongFullRelays(t *testing.T) {
 	cordon(true)
 	began := time.Now()
 	p := b.openURL(t, "full", f.page(t))
-	p.says(t, "The stream is full, trying again in 2 s", 20*time.Second)
+	p.says(t, "The stream is full, trying again in 2 s")
 	plain := plainViewer{f: f}
 	if err := plain.try(t); err == nil {
 		t.Fatal("a full relay takes a viewer")
@@ -56,7 +53,7 @@ func TestLongFullRelays(t *testing.T) {
 		if err := plain.try(t); err == nil {
 			t.Fatalf("a full relay takes a viewer after %v", time.Since(began))
 		}
-		p.says(t, "The stream is full, trying again in ", time.Second)
+		eventuallyWithin(t, time.Second, "the page waits", func() error { return p.status("The stream is full, trying again in ") })
 		if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusAccepted {
 			t.Fatalf("somebody else gets a seat after %v: %d %s", time.Since(began), status, answer)
 		}
@@ -65,9 +62,9 @@ func TestLongFullRelays(t *testing.T) {
 
 	cordon(false)
 	began = time.Now()
-	eventually(t, 30*time.Second, "the plain viewer plays", func() error { return plain.try(t) })
+	eventually(t, "the plain viewer plays", func() error { return plain.try(t) })
 	t.Logf("refused %d times, renewed its token %d times, plays after %v", refusals, plain.renewed, time.Since(began))
-	p.says(t, "Live from ", 30*time.Second)
+	p.says(t, "Live from ")
 	t.Logf("the page plays after %v at most", time.Since(began))
 }
 
@@ -212,7 +209,7 @@ func (f *demoFleet) openStream(t *testing.T, seats int) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, 30*time.Second, "the relays know the account", func() error {
+	eventually(t, "the relays know the account", func() error {
 		return start(t, "publisher", exec.Command(ourProgram(t, "moqmesh"), "demo-publisher", settings)).stays(3 * time.Second)
 	})
 }

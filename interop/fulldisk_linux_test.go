@@ -16,12 +16,10 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestLongFullDisk: a page goes on showing pictures while the disk of the API's store is full, for longer than its
+// TestFullDisk: a page goes on showing pictures while the disk of the API's store is full, for longer than its
 // token lives, and keeps its seat. The disk is a small one of its own.
-func TestLongFullDisk(t *testing.T) {
-	if !long {
-		t.Skip("takes three minutes: make long")
-	}
+func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		testtool.Missing(t, "mount", "it takes root")
 	}
@@ -32,7 +30,7 @@ func TestLongFullDisk(t *testing.T) {
 	f.dir = fmt.Sprintf("/proc/%d/root%s", cmd.Process.Pid, f.dir)
 	f.openStream(t, 1)
 	p := b.openURL(t, "full-disk", f.page(t))
-	p.says(t, "Live from ", 30*time.Second)
+	p.says(t, "Live from ")
 
 	filler, err := os.Create(filepath.Join(filepath.Dir(f.dir), "filler"))
 	if err != nil {
@@ -51,9 +49,9 @@ func TestLongFullDisk(t *testing.T) {
 			return nil
 		}
 	}
-	eventually(t, 30*time.Second, "the status page tells", says("Nobody new is seated: the disk"))
+	eventually(t, "the status page tells", says("Nobody new is seated: the disk"))
 	for tick := time.Tick(5 * time.Second); time.Since(full) < 2*time.Minute; <-tick {
-		p.says(t, "Live from ", 3*time.Second)
+		eventuallyWithin(t, 3*time.Second, "the page plays", func() error { return p.status("Live from ") })
 	}
 	if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusServiceUnavailable {
 		t.Errorf("somebody new is answered %d %s", status, answer)
@@ -61,9 +59,9 @@ func TestLongFullDisk(t *testing.T) {
 	if err := filler.Truncate(0); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 30*time.Second, "the API works again", says("All relays work"))
+	eventually(t, "the API works again", says("All relays work"))
 	for tick, back := time.Tick(5*time.Second), time.Now(); time.Since(back) < 30*time.Second; <-tick {
-		p.says(t, "Live from ", 3*time.Second)
+		eventuallyWithin(t, 3*time.Second, "the page plays", func() error { return p.status("Live from ") })
 	}
 	if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusAccepted {
 		t.Errorf("somebody else gets the seat: %d %s", status, answer)

@@ -15,13 +15,14 @@ import (
 // TestRelaysPage opens a relay's address in a browser. It lists what is live, as text, and plays it; the line that it shows for
 // ffmpeg works, and so does the link that the publisher in the page offers.
 func TestRelaysPage(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	r := startRelay(t, relayConfig{})
 	p := b.openURL(t, "home", r.url("http"))
-	p.says(t, "Nothing is live", 20*time.Second)
+	p.says(t, "Nothing is live")
 	odd := `<img src=x onerror="document.title='taken'">`
 	start(t, "odd", r.ours(t, "publish", "--synthetic", "--name", odd))
-	p.become(t, `document.querySelector("#live h2")?.textContent === `+quote(odd), 20*time.Second)
+	p.become(t, `document.querySelector("#live h2")?.textContent === `+quote(odd))
 
 	p.evaluate(t, `(() => { const name = document.getElementById("name"); name.value = "my film.hang"; name.dispatchEvent(new Event("input")); })()`, nil)
 	var line string
@@ -35,16 +36,14 @@ func TestRelaysPage(t *testing.T) {
 	shell := exec.Command("bash", "-c", strings.Replace(line, "-re -i", "-loglevel error -re -stream_loop -1 -i", 1)+" & trap 'kill $(jobs -p)' TERM INT; wait")
 	shell.Dir, shell.Env = dir, append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
 	start(t, "line", shell)
-	p.says(t, "2 broadcasts are live", 30*time.Second)
+	p.says(t, "2 broadcasts are live")
 	p.evaluate(t, `document.querySelector('[aria-label="Play my film.hang"]').click()`, nil)
-	p.become(t, player+`?.stats.frames > 20`, 30*time.Second)
+	p.become(t, player+`?.stats.frames > 20`)
 	for _, look := range []struct {
 		scheme string
 		width  int64
 	}{{"light", 1100}, {"dark", 390}} {
-		if err := b.do(request{Op: "look", Page: p.id, Expression: look.scheme, Limit: look.width}, nil); err != nil {
-			t.Fatal(err)
-		}
+		p.emulate(t, look.scheme, look.width)
 		var wider bool
 		if p.evaluate(t, `document.documentElement.scrollWidth > innerWidth`, &wider); wider {
 			t.Errorf("the page is wider than %d pixels", look.width)
@@ -53,11 +52,11 @@ func TestRelaysPage(t *testing.T) {
 	}
 
 	p.evaluate(t, `(() => { `+publisher+`.setAttribute("height", "360"); `+publisher+`.publish("camera"); })()`, nil)
-	p.become(t, publisher+`.stats.pictures > 10`, 30*time.Second)
+	p.become(t, publisher+`.stats.pictures > 10`)
 	var link, title string
 	p.evaluate(t, publisher+`.shadowRoot.getElementById("link").value`, &link)
 	viewer := b.openURL(t, "shared", link)
-	viewer.become(t, player+`?.stats.frames > 10`, 30*time.Second)
+	viewer.become(t, player+`?.stats.frames > 10`)
 	if p.evaluate(t, `document.title`, &title); title != "Live on "+r.addr {
 		t.Errorf("the page's title is %q: a name was read as HTML", title)
 	}
@@ -100,9 +99,9 @@ func homeWithToken(t *testing.T, b *browser) {
 	start(t, "other", r.ours(t, "publish", "--synthetic", "--name", "other/cam", "--jwt", sign("**")))
 
 	p := b.openURL(t, "closed", r.url("http"))
-	p.says(t, "You need a token to watch here", 20*time.Second)
+	p.says(t, "You need a token to watch here")
 	p.evaluate(t, `location.hash = "?jwt=`+sign("mine/**")+`"`, nil)
-	p.says(t, "1 broadcast is live", 20*time.Second)
+	p.says(t, "1 broadcast is live")
 	var text string
 	p.evaluate(t, `document.body.innerText`, &text)
 	if !strings.Contains(text, "mine/cam") || !strings.Contains(text, "cam.hang?token=TOKEN") || strings.Contains(text, "other/cam") || strings.Contains(text, "eyJ") {

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/ingest"
 )
 
 // startIngest takes encoders for a relay with these options, which name its listeners.
@@ -18,7 +20,7 @@ func startIngest(t *testing.T, r *relay, options ...string) *process {
 	t.Helper()
 	args := append([]string{"--connect", r.url("moqt"), "--tls-fingerprint", r.fingerprint}, options...)
 	in := start(t, "ingest", exec.Command(ourProgram(t, "moqmesh-ingest"), args...))
-	eventually(t, 10*time.Second, "the ingest listens", func() error {
+	eventually(t, "the ingest listens", func() error {
 		if strings.Count(string(in.tail()), "msg=listening") < strings.Count(strings.Join(options, " "), "127.0.0.1:") {
 			return errNotYet
 		}
@@ -29,11 +31,15 @@ func startIngest(t *testing.T, r *relay, options ...string) *process {
 
 // TestIngest publishes as encoders do, with a token, and plays that in a page.
 func TestIngest(t *testing.T) {
+	t.Parallel()
 	key := filepath.Join(t.TempDir(), "key.jwk")
-	tokenTool(t, nil, ourProgram(t, "moqmesh"), "token", "generate", "--out", key)
-	token := strings.TrimSpace(string(tokenTool(t, nil, ourProgram(t, "moqmesh"), "token", "sign", "--key", key, "--publish", "**", "--expires", "1h")))
-	t.Setenv("MOQ_AUTH_KEY", key)
-	b, r, source := startBrowser(t), startRelay(t, relayConfig{}), encodedFilm(t)
+	run(t, "generate", exec.Command(ourProgram(t, "moqmesh"), "token", "generate", "--out", key))
+	token := strings.TrimSpace(string(run(t, "sign", exec.Command(ourProgram(t, "moqmesh"), "token", "sign", "--key", key, "--publish", "**", "--expires", "1h"))))
+	withKey := kinds["ours"]
+	withKey.config = func(c relayConfig) string {
+		return strings.Replace(ourConfig(c), "[auth]\n", fmt.Sprintf("[auth]\nkey = %q\n", key), 1)
+	}
+	b, r, source := startBrowser(t), startKind(t, withKey, relayConfig{}), encodedFilm(t)
 	rtmp, srt, whip := freeAddr(t), freeAddr(t), freeAddr(t)
 	in := startIngest(t, r, "--rtmp", rtmp, "--srt", srt, "--whip", whip, "--srt-passphrase", "the-right-one")
 	overSRT := func(options string) []string {
@@ -43,32 +49,45 @@ func TestIngest(t *testing.T) {
 	t.Run("WHIP simulcast", func(t *testing.T) { publishSimulcast(t, b, r, whip) })
 	t.Run("SRT without the passphrase", func(t *testing.T) {
 		for options, reason := range map[string]string{"&passphrase=the-wrong-one": "wrong passphrase", "": "does not encrypt"} {
-			if p := start(t, "encoder", source(overSRT(options)...)); p.wait(30*time.Second) == nil || p.running() {
+			if p := start(t, "encoder", source(overSRT(options)...)); p.wait(timeout) == nil || p.running() {
 				t.Errorf("%s: the encoder is not refused", reason)
 			}
 			in.awaitLog(t, reason)
 		}
-		awaitGone(t, r, "srt.hang")
+		awaitGone(t, r, "srt.hang", 0)
 	})
-	t.Run("RTMP and SRT", func(t *testing.T) {
-		publishEncoders(t, b, r, source, map[string][]string{
-			"rtmp.hang": {"-f", "flv", "rtmp://" + rtmp + "/live/rtmp.hang?token=" + token},
-			"srt.hang":  overSRT("&passphrase=the-right-one"),
+	for name, output := range map[string][]string{
+		"rtmp.hang": {"-f", "flv", "rtmp://" + rtmp + "/live/rtmp.hang?token=" + token},
+		"srt.hang":  overSRT("&passphrase=the-right-one"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			encoder := start(t, "encoder", source(output...))
+			r.awaitAnnounced(t, name)
+			plays(t, b, r, name)
+			encoder.signal(syscall.SIGINT)
+			awaitGone(t, r, name, timeout)
 		})
-	})
+	}
 	t.Run("a codec that the browser lacks", func(t *testing.T) {
 		start(t, "encoder", encode(t, "60", append([]string{"-c:v", "libx265", "-tune", "zerolatency"}, overSRT("&passphrase=the-right-one")...)...))
 		r.awaitAnnounced(t, "srt.hang")
 		p := b.open(t, "film", map[string]string{"src": r.url("https") + "srt.hang", "certificate": r.fingerprint})
-		p.wait(t, `window.film && /browser does not .* hvc1\./.test(window.film().state)`, 30*time.Second, nil)
+		p.wait(t, `window.film && /browser does not .* hvc1\./.test(window.film().state)`, nil)
 	})
 	if log, err := os.ReadFile(in.logPath); err != nil || strings.Contains(string(log), token) {
 		t.Errorf("the token is in the log, or %v", err)
 	}
 }
 
-// publishEncoders plays encoders side by side, by the names of their broadcasts. They are killed, come back, and finish.
-func publishEncoders(t *testing.T, b *browser, r *relay, source func(...string) *exec.Cmd, outputs map[string][]string) {
+// TestEncodersReturn plays encoders over RTMP and SRT side by side. They are killed, come back, and finish.
+func TestEncodersReturn(t *testing.T) {
+	b, r, source := startBrowser(t), startRelay(t, relayConfig{}), encodedFilm(t)
+	rtmp, srt := freeAddr(t), freeAddr(t)
+	startIngest(t, r, "--rtmp", rtmp, "--srt", srt)
+	outputs := map[string][]string{ // by broadcast
+		"rtmp.hang": {"-f", "flv", "rtmp://" + rtmp + "/live/rtmp.hang"},
+		"srt.hang":  {"-f", "mpegts", "srt://" + srt + "?pkt_size=1316&streamid=publish:srt.hang"},
+	}
 	encoders, pages, times := make(map[string]*process), make(map[string]page), make(map[string]func() [][]float64)
 	for name, output := range outputs {
 		encoders[name] = start(t, "encoder", source(output...))
@@ -76,7 +95,7 @@ func publishEncoders(t *testing.T, b *browser, r *relay, source func(...string) 
 		pages[name] = b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint})
 	}
 	for name, p := range pages {
-		p.wait(t, "window.film && window.film().pictures > 5 && window.film().sounding > 0", 30*time.Second, nil)
+		p.wait(t, "window.film && window.film().pictures > 5 && window.film().sounding > 0", nil)
 		for _, track := range []string{"video", "audio"} {
 			times[name+" "+track] = groupTimes(t, r, name, track)
 		}
@@ -91,16 +110,16 @@ func publishEncoders(t *testing.T, b *browser, r *relay, source func(...string) 
 		p.evaluate(t, "window.before = window.film()", nil)
 		encoders[name] = start(t, "encoder, again", source(outputs[name]...))
 		began := time.Now()
-		p.wait(t, "window.film().frames > window.before.frames", 30*time.Second, nil)
+		p.wait(t, "window.film().frames > window.before.frames", nil)
 		took := float64(time.Since(began).Milliseconds())
-		if t.Logf("%s continues %.0f ms after the start of ffmpeg", name, took); took > within(1500) { // half a second is ffmpeg's
+		if t.Logf("%s continues %.0f ms after the start of ffmpeg", name, took); took > 1500 { // half a second is ffmpeg's
 			t.Errorf("%s continues too late", name)
 		}
 	}
 	for name, p := range pages {
-		p.wait(t, "window.film().frames > window.before.frames + 30 && window.film().sounding > window.before.sounding", 30*time.Second, nil)
+		p.wait(t, "window.film().frames > window.before.frames + 30 && window.film().sounding > window.before.sounding", nil)
 		encoders[name].signal(syscall.SIGINT)
-		awaitGone(t, r, name)
+		awaitGone(t, r, name, ingest.ReconnectWindow-2*time.Second) // it has finished, so the ingest does not wait for it
 	}
 	for track, list := range times {
 		groups, gap := list(), 0.0
@@ -116,10 +135,10 @@ func publishEncoders(t *testing.T, b *browser, r *relay, source func(...string) 
 	}
 }
 
-// awaitGone waits until a broadcast is not announced, for less than the ingest would wait for its encoder.
-func awaitGone(t *testing.T, r *relay, name string) {
+// awaitGone waits until a broadcast is not announced.
+func awaitGone(t *testing.T, r *relay, name string, limit time.Duration) {
 	t.Helper()
-	eventually(t, 8*time.Second, name+" ends", func() error {
+	eventuallyWithin(t, limit, name+" ends", func() error {
 		if list, err := r.get("/announced"); err != nil || strings.Contains(list, name) {
 			return errNotYet
 		}
@@ -133,14 +152,14 @@ func publishSimulcast(t *testing.T, b *browser, r *relay, whip string) {
 	b.open(t, "whip", map[string]string{"to": "http://" + whip + "/whip/" + name, "token": "", "simulcast": "yes"})
 	r.awaitAnnounced(t, name)
 	_, catalogs := toFile(t, "subscriber", r.ours(t, "subscribe", "--name", name, "--track", "catalog.json"))
-	eventually(t, time.Minute, "the catalog has both layers", func() error {
+	eventually(t, "the catalog has both layers", func() error {
 		if all, _ := os.ReadFile(catalogs); !strings.Contains(string(all), `"video2"`) {
 			return errNotYet
 		}
 		return nil
 	})
 	_, path := toFile(t, "recorder", r.ours(t, "subscribe", "--name", name, "--media"))
-	eventually(t, time.Minute, "both are recorded", func() error {
+	eventually(t, "both are recorded", func() error {
 		out, err := exec.CommandContext(t.Context(), tool(t, "ffprobe"), "-v", "error", "-select_streams", "v", "-show_entries", "frame=width", "-of", "default=nw=1:nk=1", path).Output()
 		if widths := slices.Compact(slices.Sorted(strings.FieldsSeq(string(out)))); err == nil && !slices.Equal(widths, []string{"320", "640"}) {
 			return fmt.Errorf("%w: frames of the widths %v", errNotYet, widths)
@@ -153,12 +172,12 @@ func publishSimulcast(t *testing.T, b *browser, r *relay, whip string) {
 func publishCamera(t *testing.T, b *browser, r *relay, whip string) {
 	name := unique("camera") + ".hang"
 	camera := b.open(t, "whip", map[string]string{"to": "http://" + whip + "/whip/" + name, "token": ""})
-	camera.wait(t, "window.whip && window.whip.state() === 'connected'", 30*time.Second, nil)
+	camera.wait(t, "window.whip && window.whip.state() === 'connected'", nil)
 	r.awaitAnnounced(t, name)
 	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint})
-	p.wait(t, "window.film && window.film().frames > 60 && window.film().sounding > 10", time.Minute, nil)
+	p.wait(t, "window.film && window.film().frames > 60 && window.film().sounding > 10", nil)
 	recorder, path := toFile(t, "recorder", r.ours(t, "subscribe", "--name", name, "--media"))
-	eventually(t, time.Minute, "H.264 and Opus are recorded", func() error {
+	eventually(t, "H.264 and Opus are recorded", func() error {
 		got, err := probe(t, path)
 		if err == nil && (got.video != "h264" || got.audio != "opus" || got.packets["video"] < 10 || got.packets["audio"] < 10) {
 			err = fmt.Errorf("%w: %+v", errNotYet, got)
@@ -175,10 +194,20 @@ func publishCamera(t *testing.T, b *browser, r *relay, whip string) {
 	if status != http.StatusOK {
 		t.Errorf("DELETE: status %d, want 200", status)
 	}
-	awaitGone(t, r, name)
-	recorder.succeed(t, 30*time.Second)
+	awaitGone(t, r, name, timeout)
+	recorder.succeed(t)
 	camera.evaluate(t, "window.whip.stop()", &status)
 	if status != http.StatusNotFound {
 		t.Errorf("DELETE of a session that is over: status %d, want 404", status)
 	}
+}
+
+// TestWHIPEndsAtOnce: the ingest does not wait for a publisher that has deleted its session.
+func TestWHIPEndsAtOnce(t *testing.T) {
+	b, r, whip := startBrowser(t), startRelay(t, relayConfig{}), freeAddr(t)
+	startIngest(t, r, "--whip", whip)
+	camera := b.open(t, "whip", map[string]string{"to": "http://" + whip + "/whip/cam.hang", "token": ""})
+	r.awaitAnnounced(t, "cam.hang")
+	camera.evaluate(t, "window.whip.stop()", nil)
+	awaitGone(t, r, "cam.hang", ingest.ReconnectWindow-2*time.Second)
 }

@@ -19,6 +19,7 @@ func encode(t *testing.T, seconds string, to ...string) *exec.Cmd {
 // TestIngestRefuses: an encoder with a wrong key ends at once, with the reason where its protocol has one. Nobody hears of its
 // broadcast, and no log has the key.
 func TestIngestRefuses(t *testing.T) {
+	t.Parallel()
 	r := startRelay(t, relayConfig{public: "open/**"})
 	rtmp, srt := freeAddr(t), freeAddr(t)
 	in := startIngest(t, r, "--rtmp", rtmp, "--srt", srt)
@@ -32,7 +33,7 @@ func TestIngestRefuses(t *testing.T) {
 		{"a wrong token over SRT", "", []string{"-f", "mpegts", "srt://" + srt + "?streamid=publish:open/cam:not-a-token"}},
 	} {
 		p := start(t, "encoder", encode(t, "60", tc.to...))
-		if err := p.wait(30 * time.Second); p.running() || err == nil || !bytes.Contains(p.tail(), []byte(tc.reason)) {
+		if err := p.wait(timeout); p.running() || err == nil || !bytes.Contains(p.tail(), []byte(tc.reason)) {
 			t.Errorf("%s: %v, want an error with %q:\n%s", tc.name, err, tc.reason, p.tail())
 		}
 	}
@@ -59,7 +60,7 @@ func TestIngestStreamKey(t *testing.T) {
 	in := start(t, "ingest", exec.Command(ourProgram(t, "moqmesh-ingest"), "--api", "http://"+p.addr, "--tls-insecure", "--rtmp", rtmp))
 	publishes := func() bool { return bytes.Contains(in.tail(), []byte("broadcast=demo/cam")) }
 	var encoder *process
-	eventually(t, time.Minute, "the relay has heard of the account, and takes the encoder", func() error {
+	eventually(t, "the relay has heard of the account, and takes the encoder", func() error {
 		encoder = start(t, "encoder", encode(t, "120", "-f", "flv", "rtmp://"+rtmp+"/live/"+key["key"].(string)))
 		for range 100 {
 			if err := encoder.wait(100 * time.Millisecond); !encoder.running() {
@@ -77,12 +78,12 @@ func TestIngestStreamKey(t *testing.T) {
 	viewer := exec.Command(ourProgram(t, "moqmesh"), "subscribe", url, "--tls-insecure", "--name", d["broadcast"].(string),
 		"--media", "--count", "10")
 	viewer.Env = append(viewer.Environ(), "MOQ_JWT="+d["token"].(string))
-	if film := run(t, "viewer", 30*time.Second, viewer); !bytes.Contains(film, []byte("avc1")) {
+	if film := run(t, "viewer", viewer); !bytes.Contains(film, []byte("avc1")) {
 		t.Errorf("a viewer got %d bytes without H.264", len(film))
 	}
 
 	p.must("DELETE", "/v1/streams/"+stream+"/keys/"+key["id"].(string), account, "")
-	if err := encoder.wait(30 * time.Second); encoder.running() || err == nil {
+	if err := encoder.wait(timeout); encoder.running() || err == nil {
 		t.Errorf("an encoder whose key was withdrawn: %v, want that it is disconnected", err)
 	}
 	if bytes.Contains(in.tail(), []byte("sk_")) {

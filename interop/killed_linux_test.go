@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestLongKilledClients: publishers and viewers on every transport that are killed in the
+// TestKilledClients: publishers and viewers on every transport that are killed in the
 // middle of a group leave nothing at work in the relay, which ends when it is asked to.
-func TestLongKilledClients(t *testing.T) {
+func TestKilledClients(t *testing.T) {
+	t.Parallel()
 	rounds := 2
-	if long {
+	if testtool.Long {
 		rounds = 100
 	}
 	k, secure := kinds["ours"], freeAddr(t)
@@ -48,7 +50,7 @@ func TestLongKilledClients(t *testing.T) {
 		go func() { watching.Wait(); close(all) }()
 		select {
 		case <-all:
-		case <-time.After(time.Minute):
+		case <-time.After(timeout):
 			t.Fatalf("round %d: some viewers get nothing", n)
 		}
 		for _, c := range clients {
@@ -58,11 +60,11 @@ func TestLongKilledClients(t *testing.T) {
 			<-c.exited
 		}
 	}
-	if long {
+	if testtool.Long {
 		idles(t, r.process.cmd.Process.Pid)
 	}
 	r.process.signal(syscall.SIGTERM)
-	r.process.succeed(t, 20*time.Second)
+	r.process.succeed(t)
 }
 
 // killable is a command of ours for a broadcast.

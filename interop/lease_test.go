@@ -23,8 +23,8 @@ func TestAuthServe(t *testing.T) {
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	key, socket := filepath.Join(dir, "key.jwk"), filepath.Join(dir, "auth.sock")
-	run(t, "generate", 10*time.Second, exec.Command(moq, "auth", "generate", "--out", key))
-	token := strings.TrimSpace(string(run(t, "sign", 10*time.Second, exec.Command(moq, "auth", "sign", "--key", key, "--subscribe", "stage/**"))))
+	run(t, "generate", exec.Command(moq, "auth", "generate", "--out", key))
+	token := strings.TrimSpace(string(run(t, "sign", exec.Command(moq, "auth", "sign", "--key", key, "--subscribe", "stage/**"))))
 	const lease = 3 * time.Second
 	server := start(t, "auth server", exec.Command(moq, "auth", "serve", "--listen", "unix:"+socket, "--key", key,
 		"--public-publish", "stage/**", "--expires", lease.String(), "--revalidate", "1s", "--limit-token", "1"))
@@ -32,7 +32,7 @@ func TestAuthServe(t *testing.T) {
 	ours.config = func(c relayConfig) string {
 		return strings.Replace(ourConfig(c), `public = "**"`, fmt.Sprintf("url = %q", "unix://"+socket), 1)
 	}
-	eventually(t, 10*time.Second, "the auth server listens", func() error { _, err := os.Stat(socket); return err })
+	eventually(t, "the auth server listens", func() error { _, err := os.Stat(socket); return err })
 	r := startKind(t, ours, relayConfig{})
 
 	lines, stage := io.Pipe()
@@ -46,7 +46,7 @@ func TestAuthServe(t *testing.T) {
 	}
 	refused := func(who string, viewer *process) {
 		t.Helper()
-		if err := viewer.wait(10 * time.Second); err == nil || viewer.running() || !bytes.Contains(viewer.tail(), []byte("unauthorized")) {
+		if err := viewer.wait(timeout); err == nil || viewer.running() || !bytes.Contains(viewer.tail(), []byte("unauthorized")) {
 			t.Errorf("%s: %v, want a refusal", who, err)
 		}
 	}
@@ -61,18 +61,18 @@ func TestAuthServe(t *testing.T) {
 			return nil
 		}
 	}
-	eventually(t, 10*time.Second, "the viewer has the first line", seen("one"))
+	eventually(t, "the viewer has the first line", seen("one"))
 	refused("a second viewer with the same token", view("?jwt="+token))
 	for began := time.Now(); time.Since(began) < lease; { // the first one has ended by then
 		fmt.Fprintln(stage, "between")
 		time.Sleep(100 * time.Millisecond)
 	}
-	eventually(t, 10*time.Second, "the viewer is still there", seen("two"))
+	eventually(t, "the viewer is still there", seen("two"))
 	viewer.stop()
 	viewer = view("?jwt=" + token)
-	eventually(t, 10*time.Second, "the next one has its place", seen("three"))
+	eventually(t, "the next one has its place", seen("three"))
 	server.stop()
-	eventually(t, 20*time.Second, "the sessions end with their leases", func() error {
+	eventually(t, "the sessions end with their leases", func() error {
 		if !bytes.Contains(viewer.tail(), []byte("upstream")) || !bytes.Contains(publisher.tail(), []byte("upstream")) {
 			return errNotYet
 		}

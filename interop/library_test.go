@@ -1,16 +1,13 @@
 package interop
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -18,32 +15,18 @@ import (
 // pyDir has the clients in Python, relative to this package.
 const pyDir = "py"
 
-// installPython fills pyDir with the packages that they need, once in a run.
-var installPython = sync.OnceValues(func() ([]byte, error) {
-	cmd := exec.Command(filepath.Join(pyDir, "install"))
-	cmd.WaitDelay = time.Second
-	return cmd.CombinedOutput()
-})
-
 // python prepares a command of the packages from PyPI.
 func python(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	if out, err := installPython(); err != nil {
-		testtool.Missing(t, "packages from PyPI", fmt.Sprintf("interop/%s/install: %v\n%s", pyDir, err, out))
+	testtool.DependOnTree(t)
+	if _, err := os.Stat(filepath.Join(pyDir, ".python")); err != nil {
+		testtool.Missing(t, "interop/py/.packages", "interop/install python")
 	}
 	cmd := exec.Command("./.python", args...)
 	cmd.Dir = pyDir
 	cmd.Env = append(os.Environ(), "PYTHONPATH=.packages")
 	return cmd
 }
-
-// buildMoqtail builds the client of the crate moqtail, once in a run.
-var buildMoqtail = sync.OnceValues(func() ([]byte, error) {
-	cmd := exec.Command("cargo", "build", "--quiet", "--locked")
-	cmd.Dir = "moqtail"
-	cmd.WaitDelay = time.Second
-	return cmd.CombinedOutput()
-})
 
 // pythonDrafts are those of MoQ Transport that aiomoqt speaks.
 var pythonDrafts = []string{"14", "16", "18", "20", "22"}
@@ -95,10 +78,8 @@ func (c libraryClient) command(t *testing.T, r *relay, root, name string) *exec.
 		cmd.Env = append(cmd.Env, "PYTHONPATH=.moq-lite") // it needs another moq-ffi than moq-rs
 		return cmd
 	case "moqtail":
-		if out, err := buildMoqtail(); err != nil {
-			testtool.Missing(t, "moqtail", fmt.Sprintf("cargo build in interop/moqtail, Rust 1.88 or newer: %v\n%s", err, out))
-		}
-		return exec.Command("moqtail/target/debug/moqtail-peer", c.role, r.url(c.scheme), root+"/"+name)
+		moqtail := testtool.Find(t, "./moqtail/target/debug/moqtail-peer", "interop/install moqtail")
+		return exec.Command(moqtail, c.role, r.url(c.scheme), root+"/"+name)
 	}
 	return python(t, script, c.role, r.url(c.scheme), root+"/"+name)
 }

@@ -7,30 +7,25 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestEveryLineInOrder sends 40 lines, a group each, through one relay and through two, in every
 // version that our client speaks. The viewer prints all, in order, whoever of the two was
-// there first.
-func TestEveryLineInOrder(t *testing.T) { everyLine(t, 1) }
-
-// TestLongEveryLineInOrder does so many times: what goes wrong depends on which stream
-// overtakes which.
-func TestLongEveryLineInOrder(t *testing.T) {
-	if !long {
-		t.Skip("takes minutes: make long")
+// there first. The long form repeats it: what goes wrong depends on which stream overtakes which.
+func TestEveryLineInOrder(t *testing.T) {
+	t.Parallel()
+	times := 1
+	if testtool.Long {
+		times = 25
 	}
-	everyLine(t, 25)
-}
-
-func everyLine(t *testing.T, times int) {
 	versions := append(released(1, 6), kinds["ours"].optIn...)
 	versions = append(versions, kinds["ours"].drafts...)
 	m := startMesh(t, map[string]plan{
 		"near": {dials: []string{"far"}, versions: versions, speaks: "moq-lite-06"}, "far": {versions: versions},
 	})
-	run, wait := sideBySide(t, 8)
+	run, wait := sideBySide(t, 3)
 	defer wait()
 	for _, version := range versions {
 		for relays, viewed := range map[string]*relay{"one relay": m["near"].relay, "two relays": m["far"].relay} {
@@ -63,7 +58,7 @@ func sendLines(t *testing.T, at, viewed *relay, version string, viewerFirst bool
 	var viewer, publisher *process
 	if viewerFirst {
 		viewer = start(t, "subscribe", sub)
-		eventually(t, 10*time.Second, "the viewer's session", func() error {
+		eventually(t, "the viewer's session", func() error {
 			if !bytes.Contains(viewer.tail(), []byte("connected")) {
 				return errNotYet
 			}
@@ -75,8 +70,8 @@ func sendLines(t *testing.T, at, viewed *relay, version string, viewerFirst bool
 		viewed.awaitAnnounced(t, name)
 		viewer = start(t, "subscribe", sub)
 	}
-	viewer.succeed(t, 20*time.Second)
-	publisher.succeed(t, 10*time.Second)
+	viewer.succeed(t)
+	publisher.succeed(t)
 	if !bytes.Equal(got.Bytes(), want.Bytes()) {
 		t.Errorf("viewer first %v: it printed %q, want 1 to 40", viewerFirst, slices.Collect(strings.FieldsSeq(got.String())))
 	}

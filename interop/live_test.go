@@ -8,14 +8,16 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestLongLiveInChromium: a page behind a network that loses packets gets nearly every frame within half a second.
-func TestLongLiveInChromium(t *testing.T) {
+// TestLiveInChromium: a page behind a network that loses packets gets nearly every frame within half a second.
+func TestLiveInChromium(t *testing.T) {
 	b := startBrowser(t)
 	paths, watched, least := []struct{ mbits, loss, rtt string }{{"3", "2", "80ms"}, {"3", "0.5", "80ms"}, {"6", "1", "20ms"}, {"6", "5", "80ms"}}, 30*time.Second, 0.97
-	if !long {
-		paths, watched, least = paths[:1], 6*time.Second, 0.8 // the machine may be slow
+	if !testtool.Long {
+		paths, watched = paths[:1], 6*time.Second
 	}
 	for _, path := range paths {
 		t.Run(path.mbits+" Mbit of "+path.loss+" % lost over "+path.rtt, func(t *testing.T) {
@@ -50,7 +52,7 @@ func watchLive(t *testing.T, b *browser, mbits, loss, rtt string, watched time.D
 		t.Fatal("the network did not start")
 	}
 	p := b.open(t, "live", map[string]string{"url": "https://" + lines.Text() + "/", "hash": r.fingerprint, "name": name})
-	p.wait(t, "window.frames.length > 0", 30*time.Second, nil)
+	p.wait(t, "window.frames.length > 0", nil)
 	time.Sleep(watched)
 	var frames [][2]float64 // group, milliseconds
 	p.evaluate(t, "window.frames", &frames)

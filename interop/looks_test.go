@@ -18,6 +18,7 @@ import (
 // TestPagesInEveryState: whatever befalls the relays, nothing sticks out of the pages of the control API,
 // and each says what is the matter.
 func TestPagesInEveryState(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	for _, tt := range []struct {
 		name     string
@@ -80,20 +81,22 @@ func TestPagesInEveryState(t *testing.T) {
 
 // TestMapPage: people reach every relay of the map by the keyboard, and it follows an outage.
 func TestMapPage(t *testing.T) {
+	t.Parallel()
 	b, d := startBrowser(t), newDeskFleet(t)
 	d.severed = "west-edge1"
 	p := b.openURL(t, "map", strings.Replace(d.serve(t), "http://", "http://operator:ok_test@", 1)+"/operator/map?stream=st_keynote")
-	p.become(t, `[...document.querySelectorAll(".mesh a b")].map((e) => e.innerText).join() === "east-origin,east-edge1,west-origin,west-edge1"`, 5*time.Second)
-	p.become(t, `[...document.querySelectorAll("[data-way] > .relay b")].map((e) => e.innerText).join() === "east-origin,west-origin,west-edge1"`, time.Second)
-	p.become(t, textOf+`.includes("81 ms")`, time.Second)
+	p.become(t, `[...document.querySelectorAll(".mesh a b")].map((e) => e.innerText).join() === "east-origin,east-edge1,west-origin,west-edge1"`)
+	p.become(t, `[...document.querySelectorAll("[data-way] > .relay b")].map((e) => e.innerText).join() === "east-origin,west-origin,west-edge1"`)
+	p.become(t, textOf+`.includes("81 ms")`)
 	looks(t, b, p, "map")
 	d.pass(t, 20*time.Second)
-	p.become(t, `document.getElementById("relay-west-edge1").innerText.includes("down")`, 20*time.Second)
+	p.become(t, `document.getElementById("relay-west-edge1").innerText.includes("down")`)
 	looks(t, b, p, "map-outage")
 }
 
 // TestRoutesPage: the page of links and routes, with links in every state and long names.
 func TestRoutesPage(t *testing.T) {
+	t.Parallel()
 	b, now := startBrowser(t), time.Now()
 	r := topology.Relay{Node: "https://edge1.east.example.com/", Origin: model.NewOrigin(100, model.NewCache(0)), At: now, Status: "https://api.example.com/status"}
 	for i, name := range []string{"demo/cam", "tn_4f1c22/keynote/" + strings.Repeat("a-long-name-", 9)} {
@@ -121,6 +124,6 @@ func TestRoutesPage(t *testing.T) {
 	for name, query := range map[string]string{"routes": "", "routes-why": "?why=demo/cam"} {
 		p := b.openURL(t, name, server.URL+"/routes"+query)
 		looks(t, b, p, name)
-		p.become(t, textOf+`.includes("https://origin.west.example.com/ is not connected: dial udp")`, time.Second)
+		p.become(t, textOf+`.includes("https://origin.west.example.com/ is not connected: dial udp")`)
 	}
 }

@@ -1,36 +1,12 @@
-// Package interop proves the relay against other people's programs: the Rust client and load
-// generator, the browser library in Node and in Chromium, and real media files. README.md
-// says how to run it and what each cell of the matrix shows.
 package interop
 
 import (
 	"crypto/rand"
-	"flag"
-	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
 )
-
-// cleanups run once when the whole run is over.
-var cleanups []func()
-
-func TestMain(m *testing.M) {
-	if flag.Parse(); testing.Short() {
-		fmt.Println("interop takes minutes: left out")
-		return
-	}
-	// The machine is busy with the tests: our relays take whoever comes, but where a test
-	// is about that.
-	os.Setenv("MOQ_ADMISSION", "false")
-	code := m.Run()
-	for _, f := range cleanups {
-		f()
-	}
-	os.Exit(code)
-}
 
 // unique makes a broadcast name that no other cell and no earlier run has used.
 func unique(name string) string {
@@ -48,10 +24,9 @@ func sideBySide(t *testing.T, several int) (run func(name string, cell func(*tes
 	return run, func() { g.Wait() }
 }
 
-// TestMatrix runs every cell against one relay. Side by side are only those that mostly
-// wait: the machine is shared by a relay, its clients and a browser, and a cell that starves
-// proves nothing.
+// TestMatrix runs every cell against one relay.
 func TestMatrix(t *testing.T) {
+	t.Parallel()
 	r := startRelay(t, relayConfig{})
 	cells := []struct {
 		name string
@@ -63,6 +38,9 @@ func TestMatrix(t *testing.T) {
 		{"chromium", chromiumCells},
 	}
 	for _, c := range cells {
-		t.Run(c.name, func(t *testing.T) { c.run(t, r) })
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			c.run(t, r)
+		})
 	}
 }

@@ -64,11 +64,10 @@ var makeClip = func() func(ffmpeg string) (string, error) {
 }()
 
 func newClip(ffmpeg string) (string, error) {
-	dir, err := os.MkdirTemp("", "moqmesh-clip-")
+	dir, err := sharedDir()
 	if err != nil {
 		return "", err
 	}
-	cleanups = append(cleanups, func() { os.RemoveAll(dir) })
 	path := filepath.Join(dir, "clip.mp4")
 	args := []string{
 		"-loglevel", "error", "-f", "lavfi", "-i", "testsrc=size=320x240:rate=25",
@@ -143,8 +142,8 @@ func exportCell(t *testing.T, r *relay, scheme, version string) {
 		t.Fatal(err)
 	}
 	in := importClip(t, r, scheme, version, name, 1)
-	in.player.succeed(t, clipSeconds*time.Second+10*time.Second)
-	eventually(t, 10*time.Second, "the clip comes out", func() error {
+	in.player.succeed(t)
+	eventually(t, "the clip comes out", func() error {
 		got, err := probe(t, path)
 		if err == nil && !got.reaches(want) {
 			err = fmt.Errorf("%v of %v packets", got.packets, want.packets)
@@ -152,7 +151,7 @@ func exportCell(t *testing.T, r *relay, scheme, version string) {
 		return err
 	})
 	in.stdin.Close()
-	ended := export.wait(15 * time.Second)
+	ended := export.wait(timeout)
 	if export.running() {
 		t.Fatal(ended)
 	}
@@ -182,7 +181,7 @@ func (m media) reaches(want media) bool {
 // awaitLog waits until the program has logged the text.
 func (p *process) awaitLog(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, 10*time.Second, p.name+" logs "+text, func() error {
+	eventually(t, p.name+" logs "+text, func() error {
 		if bytes.Contains(p.tail(), []byte(text)) {
 			return nil
 		}
@@ -248,11 +247,11 @@ func fetchCell(t *testing.T, r *relay) {
 	track := videoTrack(t, moq(t, r, "moqt", "", name, "fetch", "catalog.json"))
 	group := "/fetch/" + name + "/" + track + "?group=1"
 	var overHTTP string
-	eventually(t, 10*time.Second, "GET "+group, func() (err error) {
+	eventually(t, "GET "+group, func() (err error) {
 		overHTTP, err = r.get(group)
 		return err
 	})
-	overMoQ := run(t, "fetch", 10*time.Second, moq(t, r, "moqt", "", name, "fetch", track, "--group", "1"))
+	overMoQ := run(t, "fetch", moq(t, r, "moqt", "", name, "fetch", track, "--group", "1"))
 	if !bytes.Contains(overMoQ, []byte("moof")) || overHTTP != string(overMoQ) {
 		t.Errorf("group 1 of %s: %d bytes by moq fetch, %d over HTTP, want the same fragments",
 			track, len(overMoQ), len(overHTTP))
@@ -272,7 +271,7 @@ func videoTrack(t *testing.T, fetch *exec.Cmd) string {
 	p := start(t, "fetch-catalog", fetch)
 	in.Close()
 	defer p.stop()
-	out.SetReadDeadline(time.Now().Add(10 * time.Second))
+	out.SetReadDeadline(time.Now().Add(timeout))
 	var catalog struct {
 		Video struct {
 			Renditions map[string]any `json:"renditions"`

@@ -20,7 +20,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// What a camera of TestLongMemoryLimit sends: 400 kB/s.
+// What a camera of TestMemoryLimit sends: 400 kB/s.
 const (
 	cameraFrame     = 25_000 // bytes
 	cameraGroup     = 16     // frames, a second's worth
@@ -28,12 +28,10 @@ const (
 )
 
 // A relay whose cache may take three quarters of its control group stays within it, and its viewers get everything,
-// for ten minutes; in the short form with half the memory and half the cameras, for long enough to fill the group twice.
-func TestLongMemoryLimit(t *testing.T) {
-	limit, cameras, last := int(200e6), 25, 40*time.Second
-	if long {
-		limit, cameras, last = 400e6, 50, 10*time.Minute
-	}
+// for ten minutes.
+func TestMemoryLimit(t *testing.T) {
+	const limit, cameras, last = int(400e6), 50, 10 * time.Minute
+	t.Parallel()
 	group := memoryGroup(t, limit)
 	c := relayConfig{addr: freeAddr(t)}
 	file := filepath.Join(t.TempDir(), "relay.toml")

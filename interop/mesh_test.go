@@ -15,7 +15,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // Relays of a mesh dial from relaySource, everybody else from 127.0.0.1, so that ours tells
@@ -177,7 +176,7 @@ func (r *member) launch(t *testing.T) {
 func (r *member) kill(t *testing.T) {
 	t.Helper()
 	r.process.signal(syscall.SIGKILL)
-	if r.process.wait(5 * time.Second); r.process.running() {
+	if r.process.wait(timeout); r.process.running() {
 		t.Fatalf("%s survives SIGKILL", r.name)
 	}
 }
@@ -244,7 +243,7 @@ func (m mesh) nameOf(id uint64) string {
 // awaitWay waits until a relay gets the broadcast through exactly these members, itself last.
 func (m mesh) awaitWay(t *testing.T, r *member, broadcast string, want ...string) {
 	t.Helper()
-	eventually(t, 20*time.Second, "way of "+broadcast+" to "+r.name, func() error {
+	eventually(t, "way of "+broadcast+" to "+r.name, func() error {
 		got, err := m.way(t, r, broadcast)
 		if err == nil && !slices.Equal(got.relays, want) {
 			err = fmt.Errorf("it is %v, want %v", got, want)

@@ -15,9 +15,9 @@ func TestMeshChain(t *testing.T) {
 	m.awaitWay(t, m["c"], name, "a", "b", "c")
 
 	first := watch(t, m["c"].relay, name)
-	first.await(t, 2*streamRate, 10*time.Second)
+	first.await(t, 2*streamRate)
 	second := watch(t, m["c"].relay, name)
-	second.await(t, streamRate, 10*time.Second)
+	second.await(t, streamRate)
 	for _, relay := range []string{"a", "b"} {
 		if got := m[relay].pulls(t); got != 1 {
 			t.Errorf("%s was pulled from %d times for two viewers, want once", relay, got)
@@ -28,8 +28,8 @@ func TestMeshChain(t *testing.T) {
 
 	m["b"].kill(t)
 	m["b"].restart(t)
-	first.await(t, streamRate, 40*time.Second)
-	second.await(t, streamRate, 10*time.Second)
+	first.await(t, streamRate)
+	second.await(t, streamRate)
 	m.awaitWay(t, m["c"], name, "a", "b", "c")
 	t.Logf("the restart cost the first viewer %v", first.came.silence().Round(time.Millisecond))
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestMeshDearLink has a hundred viewers behind two relays that share a site, each with a
@@ -64,7 +63,7 @@ func dearCell(t *testing.T, m mesh, toB, toC *wire) {
 // broadcast.
 func (m mesh) awaitOneWay(t *testing.T, broadcast string) {
 	t.Helper()
-	eventually(t, 20*time.Second, "one way to "+broadcast, func() error {
+	eventually(t, "one way to "+broadcast, func() error {
 		ways, err := m.ways(t, []*member{m["b"], m["c"]}, broadcast)
 		if err != nil {
 			return err
@@ -81,7 +80,7 @@ func (m mesh) awaitOneWay(t *testing.T, broadcast string) {
 // below waits for the one broadcast below the name, and returns its whole name.
 func (r *relay) below(t *testing.T, name string) (broadcast string) {
 	t.Helper()
-	eventually(t, 10*time.Second, "a broadcast below "+name, func() error {
+	eventually(t, "a broadcast below "+name, func() error {
 		names, err := r.get("/announced")
 		if err != nil {
 			return err

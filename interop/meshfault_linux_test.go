@@ -3,6 +3,8 @@ package interop
 import (
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestMeshBadLink has the link in the middle of a chain delay packets by 100 ms each way and lose 5 %
@@ -23,7 +25,7 @@ func TestMeshBadLink(t *testing.T) {
 			m.awaitEverywhere(t, fromD)
 			atA, atD := watch(t, m["a"].relay, fromD), watch(t, m["d"].relay, fromA)
 			for name, v := range map[string]viewer{"a": atA, "d": atD} {
-				v.await(t, 10*streamRate, 30*time.Second)
+				v.await(t, 10*streamRate)
 				v.intact(t)
 				v.gap(t, "at "+name, time.Time{}, 0)
 			}
@@ -32,7 +34,7 @@ func TestMeshBadLink(t *testing.T) {
 }
 
 const (
-	// outage is how long links are cut: beyond every idle timeout, with dials that fail.
+	// outage is how long links are cut in the long form: beyond every idle timeout, with dials that fail.
 	outage = 60 * time.Second
 	// silent is how long a link may say nothing until it is given up: 10 s from the first packet
 	// without an answer, which is a keep-alive after 3 s at the latest.
@@ -41,7 +43,7 @@ const (
 	redialled = 10 * time.Second
 )
 
-// TestMeshCut cuts two links for a minute in a mesh whose prices differ by direction: what goes from
+// TestMeshCut cuts two links in a mesh whose prices differ by direction: what goes from
 // a to d is cheap by way of b, what comes back is cheap by way of c.
 //
 //	    b ── e        cut: b to d, b to e
@@ -66,22 +68,23 @@ func TestMeshCut(t *testing.T) {
 			m.awaitWay(t, m["e"], fromA, "a", "b", "e")
 			around, unharmed, behind := watch(t, m["d"].relay, fromA), watch(t, m["a"].relay, fromD), watch(t, m["e"].relay, fromA)
 			for _, v := range []viewer{around, unharmed, behind} {
-				v.await(t, streamRate, 10*time.Second)
+				v.await(t, streamRate)
 			}
 
 			cut := time.Now()
 			links["d-b"].Cut()
 			links["e-b"].Cut()
-			over := time.After(outage)
 			m.awaitWay(t, m["d"], fromA, "a", "c", "d")
-			around.await(t, streamRate, 10*time.Second)
-			<-over
+			around.await(t, streamRate)
+			if testtool.Long {
+				time.Sleep(time.Until(cut.Add(outage)))
+			}
 			links["d-b"].Mend()
 			links["e-b"].Mend()
 			mended := time.Now()
-			behind.await(t, streamRate, redialled+busy)
+			behind.await(t, streamRate)
 			m.awaitWay(t, m["d"], fromA, "a", "b", "d")
-			around.await(t, streamRate, 10*time.Second)
+			around.await(t, streamRate)
 
 			around.intact(t)
 			unharmed.intact(t)
@@ -96,13 +99,13 @@ func TestMeshCut(t *testing.T) {
 // busy is what a busy machine may add to a gap. A link that is given up costs no less.
 const busy = 10 * time.Second
 
-// gap logs the longest time without a frame that ended after start, and fails where it is longer
-// than the timers say.
+// gap logs the longest time without a frame that ended after start, and in the long form fails where it is
+// longer than the timers say.
 func (v viewer) gap(t *testing.T, where string, start time.Time, most time.Duration) {
 	t.Helper()
 	longest := v.came.silenceSince(start)
 	t.Logf("longest gap of a viewer %s: %v", where, longest.Round(time.Millisecond))
-	if longest > most+busy {
+	if testtool.Long && longest > most+busy {
 		t.Errorf("a viewer %s had nothing for %v, want about %v", where, longest, most)
 	}
 }

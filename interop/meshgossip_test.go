@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestMeshGossip starts relays that know one rendezvous each, ours and 0.14.12, and waits for
@@ -22,7 +21,7 @@ func TestMeshGossip(t *testing.T) {
 				"a":   {node: true, dials: to}, "b": {kind: rustOlder, node: true, dials: to},
 				"c": {node: true, dials: to}, "d": {kind: rustOlder, node: true, dials: to},
 			})
-			eventually(t, 30*time.Second, "full mesh", func() error { return m.gossipFlaw() })
+			eventually(t, "full mesh", func() error { return m.gossipFlaw() })
 			names := map[string]string{}
 			for _, r := range m.sorted() {
 				names[r.name] = unique("from-" + r.name)

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 )
 
 const (
@@ -69,7 +68,7 @@ func mixedCell(t *testing.T, m mesh) {
 // relay before it and itself.
 func (m mesh) awaitAgreement(t *testing.T, from *member, broadcast string) {
 	t.Helper()
-	eventually(t, 30*time.Second, "agreement about "+broadcast, func() error {
+	eventually(t, "agreement about "+broadcast, func() error {
 		ways, err := m.ways(t, m.sorted(), broadcast)
 		if err != nil {
 			return err
@@ -120,7 +119,7 @@ func (m mesh) watchEverywhere(t *testing.T, broadcast string) {
 	}
 	for name, v := range viewers {
 		t.Logf("%s watched at %s", broadcast, name)
-		v.await(t, streamRate+2*streamGroup-v.came.count(), 20*time.Second)
+		v.await(t, streamRate+2*streamGroup-v.came.count())
 		v.intact(t)
 		t.Logf("%s came whole at %s", broadcast, name)
 	}
@@ -146,7 +145,7 @@ func TestMeshTie(t *testing.T) {
 		name := unique("tie")
 		publish(t, m["a"].relay, name)
 		m.awaitEverywhere(t, name)
-		eventually(t, 10*time.Second, "the same choice for "+name, func() error {
+		eventually(t, "the same choice for "+name, func() error {
 			ways, err := m.ways(t, []*member{m["d"], m["e"], m["f"]}, name)
 			if err != nil {
 				return err

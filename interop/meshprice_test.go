@@ -3,7 +3,6 @@ package interop
 import (
 	"fmt"
 	"testing"
-	"time"
 )
 
 // onlyWIP makes every relay of a mesh speak the one version with prices that 0.14.12 has. It
@@ -164,7 +163,7 @@ func warmCell(t *testing.T, m mesh) {
 	const lastLeg = 1 // default price of a viewer's link, in what it is told
 	cold := m.awaitCost(t, m["c"], name, func(cost uint64) bool { return cost > 20+3 })
 	v := watch(t, m["b"].relay, name)
-	v.await(t, streamRate, 10*time.Second)
+	v.await(t, streamRate)
 	m.awaitCost(t, m["c"], name, func(cost uint64) bool { return cost == 3+lastLeg })
 	v.stop()
 	m.awaitCost(t, m["c"], name, func(cost uint64) bool { return cost == cold })
@@ -173,7 +172,7 @@ func warmCell(t *testing.T, m mesh) {
 // awaitCost waits until a relay offers a broadcast at a price, and returns it.
 func (m mesh) awaitCost(t *testing.T, r *member, broadcast string, right func(uint64) bool) (cost uint64) {
 	t.Helper()
-	eventually(t, 15*time.Second, "price of "+broadcast+" at "+r.name, func() error {
+	eventually(t, "price of "+broadcast+" at "+r.name, func() error {
 		w, err := m.way(t, r, broadcast)
 		if err == nil && !right(w.cost) {
 			err = fmt.Errorf("it is %d", w.cost)

@@ -1,14 +1,10 @@
 package interop
 
 import (
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestMeshRestart kills a Rust relay under a viewer of ours and starts it again, with and
@@ -42,16 +38,16 @@ func restartCell(t *testing.T, m mesh, left []string) {
 	m.awaitEverywhere(t, name)
 	m.awaitWay(t, m["c"], name, "a", "b", "c")
 	v := watch(t, m["c"].relay, name)
-	v.await(t, streamRate, 10*time.Second)
+	v.await(t, streamRate)
 	m["b"].kill(t)
 	if !slices.Contains(left, "b") {
 		m.awaitWay(t, m["c"], name, left...)
-		v.await(t, streamRate, 10*time.Second)
+		v.await(t, streamRate)
 		t.Logf("the way around took %v", v.came.silence().Round(time.Millisecond))
 	}
 	m["b"].restart(t)
 	m.awaitWay(t, m["c"], name, "a", "b", "c")
-	v.await(t, streamRate, 40*time.Second)
+	v.await(t, streamRate)
 	t.Logf("longest silence %v", v.came.silence().Round(time.Millisecond))
 }
 
@@ -62,8 +58,9 @@ const oldest = "79d7827"
 // is published at the other.
 func TestMeshOlderOurs(t *testing.T) {
 	t.Parallel()
+	_, bin := buildCommit(t, oldest, "./cmd/moqmesh-relay")
 	m := startMesh(t, map[string]plan{
-		"a": {dials: []string{"old"}}, "b": {dials: []string{"a"}}, "old": {leaf: buildOlder(t)},
+		"a": {dials: []string{"old"}}, "b": {dials: []string{"a"}}, "old": {leaf: filepath.Join(bin, "moqmesh-relay")},
 	})
 	for _, from := range m.sorted() {
 		name := unique("from-" + from.name)
@@ -71,20 +68,4 @@ func TestMeshOlderOurs(t *testing.T) {
 		m.awaitEverywhere(t, name)
 		m.watchEverywhere(t, name)
 	}
-}
-
-// buildOlder builds the relay of the commit oldest.
-func buildOlder(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	if err := exec.Command("git", "cat-file", "-e", oldest).Run(); err != nil {
-		testtool.Missing(t, "commit "+oldest, "git fetch --unshallow")
-	}
-	source, program := filepath.Join(dir, "source"), filepath.Join(dir, "moqmesh-relay")
-	run(t, "git", time.Minute, exec.Command("git", "clone", "--quiet", "--shared", "--no-checkout", "..", source))
-	run(t, "git", time.Minute, exec.Command("git", "-C", source, "checkout", "--quiet", oldest))
-	build := exec.Command("go", "build", "-o", program, "./cmd/moqmesh-relay")
-	build.Dir, build.Env = source, append(os.Environ(), "GOWORK=off")
-	run(t, "build", 5*time.Minute, build)
-	return program
 }

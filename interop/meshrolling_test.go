@@ -18,13 +18,13 @@ func TestMeshRolling(t *testing.T) {
 	publish(t, m["a"].relay, name)
 	m.awaitEverywhere(t, name)
 	v := watch(t, m["d"].relay, name)
-	v.await(t, streamRate, 10*time.Second)
+	v.await(t, streamRate)
 	for _, middle := range []string{"b", "c"} {
 		asked := time.Now()
 		m[middle].process.signal(syscall.SIGTERM)
-		m[middle].process.succeed(t, 5*time.Second)
+		m[middle].process.succeed(t)
 		m[middle].restart(t)
-		v.await(t, 2*streamRate, 20*time.Second)
+		v.await(t, 2*streamRate)
 		t.Logf("replacing %s cost the viewer %v", middle, v.came.silenceSince(asked).Round(time.Millisecond))
 	}
 	v.intact(t)

@@ -46,10 +46,10 @@ func watch(t *testing.T, r *relay, name string) viewer {
 }
 
 // await waits until n more frames than now have come.
-func (v viewer) await(t *testing.T, n int, limit time.Duration) {
+func (v viewer) await(t *testing.T, n int) {
 	t.Helper()
 	before := v.came.count()
-	eventually(t, limit, fmt.Sprintf("%d more frames", n), func() error {
+	eventually(t, fmt.Sprintf("%d more frames", n), func() error {
 		if got := v.came.count() - before; got < n {
 			return fmt.Errorf("%d came", got)
 		}
@@ -130,7 +130,7 @@ func (a *arrivals) newest() (group uint64) {
 func (v viewer) intact(t *testing.T) {
 	t.Helper()
 	upTo := v.came.newest()
-	eventually(t, keptFor, "whole groups", func() error { return v.came.flaw(upTo) })
+	eventually(t, "whole groups", func() error { return v.came.flaw(upTo) })
 }
 
 // flaw says what is wrong with the groups that came below one: a frame twice or out of its

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // loadCells sends a stream through the relay with moq-load: each version of moq-lite over raw
@@ -110,7 +109,7 @@ type loadLine struct {
 // of those that they should have.
 func (c crowd) await(t *testing.T, viewers, groups int) (got loadLine) {
 	t.Helper()
-	eventually(t, 30*time.Second, "everything at all viewers", func() error {
+	eventually(t, "everything at all viewers", func() error {
 		got = c.last(t)
 		if got.Subscriptions != viewers || got.GroupsPresent < groups || groups > 0 && got.GroupsPresent != got.GroupsExpected {
 			return fmt.Errorf("%w: %+v", errNotYet, got)
@@ -133,7 +132,7 @@ func (c crowd) expectAll(t *testing.T, viewers, groups int) {
 	}
 	c.expectQuiet(t) // before they are ended, which they put in the same words
 	c.process.signal(syscall.SIGINT)
-	c.process.succeed(t, 10*time.Second)
+	c.process.succeed(t)
 }
 
 // expectQuiet demands that the viewers could read all that they got, on their first subscription:

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"testing"
-	"time"
 )
 
 // nodeCells runs the exchange of js/transfer.mjs in Node over WebSocket, once for each way
@@ -46,7 +45,7 @@ func nodeCells(t *testing.T, r *relay) {
 }
 
 func nodeCell(t *testing.T, r *relay, protocol, version, steps string) {
-	out := run(t, "node", 60*time.Second, node(t, "node.mjs", r.url("ws"), protocol, unique("node"), steps))
+	out := run(t, "node", node(t, jsDir, "node.mjs", r.url("ws"), protocol, unique("node"), steps))
 	lines := bytes.Split(bytes.TrimSpace(out), []byte("\n"))
 	var got transferResult
 	if err := json.Unmarshal(lines[len(lines)-1], &got); err != nil {

@@ -28,9 +28,9 @@ const seatedFor = 50 * time.Second
 // relay's own figures are what it is judged by.
 func TestOverload(t *testing.T) {
 	if chosenRelay() != "ours" {
-		t.Skip("other relays take whoever comes")
+		testtool.NotApplicable(t, "other relays take whoever comes")
 	}
-	testtool.Find(t, "taskset", "apt-get install util-linux")
+	tool(t, "taskset")
 	if runtime.NumCPU() < 2 {
 		testtool.Missing(t, "a second CPU", "one is for the relay, one for the load")
 	}
@@ -55,7 +55,7 @@ func TestOverload(t *testing.T) {
 
 	before := watched.last()
 	late := r.load(t, "hold", "--watch", name, "--sessions", "5")
-	eventually(t, 20*time.Second, "refusals", func() error {
+	eventually(t, "refusals", func() error {
 		if watched.last().refused < before.refused+5 {
 			return fmt.Errorf("%v refusals counted", watched.last().refused)
 		}
@@ -63,7 +63,7 @@ func TestOverload(t *testing.T) {
 	})
 	late.stop()
 
-	seated.succeed(t, 2*seatedFor)
+	seated.succeed(t)
 	var got struct {
 		Share  float64 `json:"delivered_share"`
 		Others float64 `json:"others_cores"`
@@ -236,7 +236,7 @@ func (o *overload) next(t *testing.T) {
 	t.Helper()
 	select {
 	case <-o.fresh:
-	case <-time.After(time.Minute):
+	case <-time.After(timeout):
 		t.Fatal("the relay does not answer on its internal listener")
 	}
 }

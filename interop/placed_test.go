@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 )
 
 // placedGroup is how many frames a group of placed frames has.
@@ -31,11 +30,10 @@ func placedFile(t *testing.T) string {
 }
 
 var writePlaced = sync.OnceValues(func() (string, error) {
-	dir, err := os.MkdirTemp("", "moqmesh-frames-")
+	dir, err := sharedDir()
 	if err != nil {
 		return "", err
 	}
-	cleanups = append(cleanups, func() { os.RemoveAll(dir) })
 	var b bytes.Buffer
 	for group := range 1000 {
 		for index := range placedGroup {
@@ -50,7 +48,7 @@ var writePlaced = sync.OnceValues(func() (string, error) {
 // after the other: each whole, in order and once.
 func expectGroups(t *testing.T, file string, groups int) {
 	t.Helper()
-	eventually(t, 30*time.Second, fmt.Sprintf("%d groups", groups), func() error {
+	eventually(t, fmt.Sprintf("%d groups", groups), func() error {
 		b, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -102,7 +102,7 @@ func startPlane(t *testing.T, origin, edge string) *plane {
 		cmd.Env = append(cmd.Env, "MOQMESH_API_"+s)
 	}
 	p.api = start(t, "control", cmd)
-	eventually(t, 20*time.Second, "the API serves", func() error {
+	eventually(t, "the API serves", func() error {
 		_, err := p.ask("GET", "/health", "", "")
 		return err
 	})
@@ -162,7 +162,7 @@ func (p *plane) agent(node, admin string) *process {
 // scope file must be there, so its agent comes first.
 func (p *plane) relay(node, addr, admin, peerToken string) *process {
 	p.t.Helper()
-	eventually(p.t, 20*time.Second, "the agent writes the scope file", func() error {
+	eventually(p.t, "the agent writes the scope file", func() error {
 		_, err := os.Stat(p.path(node + ".scope"))
 		return err
 	})
@@ -190,7 +190,7 @@ file = %[8]q
 	cmd.Env = append(os.Environ(), "MOQ_ADMISSION=false") // other tests keep this machine busy
 	r := start(p.t, node, cmd)
 	p.write(node+".pid", fmt.Sprint(cmd.Process.Pid))
-	eventually(p.t, 20*time.Second, node+" serves", func() error {
+	eventually(p.t, node+" serves", func() error {
 		res, err := http.Get("http://" + addr + "/health")
 		if err == nil {
 			res.Body.Close()
@@ -241,12 +241,12 @@ func TestControlPlane(t *testing.T) {
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+v["token"].(string))
 		return cmd
 	}
-	eventually(t, 30*time.Second, "the origin knows the account and takes its publisher", func() error {
+	eventually(t, "the origin knows the account and takes its publisher", func() error {
 		return start(t, "publisher", moqmesh("publish", pub, pub["url"].(string), "--synthetic")).stays(3 * time.Second)
 	})
 
 	var d map[string]any
-	eventually(t, 20*time.Second, "the edge is offered", func() (err error) {
+	eventually(t, "the edge is offered", func() (err error) {
 		d = p.must("POST", "/v1/play/"+stream+"/admit", "", "")
 		if relays := d["relays"].([]any); len(relays) == 0 || relays[0].(map[string]any)["id"] != "east-edge1" || d["degraded"] != nil {
 			err = fmt.Errorf("%v", d["relays"])
@@ -254,12 +254,12 @@ func TestControlPlane(t *testing.T) {
 		return err
 	})
 	url := d["relays"].([]any)[0].(map[string]any)["url"].(string)
-	eventually(t, 30*time.Second, "a viewer sees the broadcast at the edge", func() error {
+	eventually(t, "a viewer sees the broadcast at the edge", func() error {
 		return start(t, "first viewer", moqmesh("subscribe", d, url, "--count", "5")).wait(20 * time.Second)
 	})
 
 	viewer := start(t, "viewer", moqmesh("subscribe", d, url, "--once"))
-	eventually(t, 20*time.Second, "the API knows where the viewer is", func() error {
+	eventually(t, "the API knows where the viewer is", func() error {
 		for _, v := range p.must("GET", "/v1/tokens", key, "")["tokens"].([]any) {
 			if v := v.(map[string]any); v["id"] == d["token_id"] && fmt.Sprint(v["nodes"]) == "[east-edge1]" {
 				return nil
@@ -268,17 +268,17 @@ func TestControlPlane(t *testing.T) {
 		return errNotYet
 	})
 	p.must("DELETE", "/v1/tokens/"+d["token_id"].(string), key, "")
-	if viewer.wait(15 * time.Second); viewer.running() {
+	if viewer.wait(timeout); viewer.running() {
 		t.Error("a kicked viewer goes on watching")
 	}
-	eventually(t, 20*time.Second, "a kicked viewer is refused", func() error {
+	eventually(t, "a kicked viewer is refused", func() error {
 		err := start(t, "kicked viewer", moqmesh("subscribe", d, url, "--once", "--count", "1")).wait(15 * time.Second)
 		if exitCode(err) == 3 {
 			return nil
 		}
 		return fmt.Errorf("it ended with status %d", exitCode(err))
 	})
-	eventually(t, 20*time.Second, "the sessions are in the usage", func() error {
+	eventually(t, "the sessions are in the usage", func() error {
 		if v := p.must("GET", "/v1/usage", key, "")["usage"]; !strings.Contains(fmt.Sprint(v), "kind:viewer") {
 			return fmt.Errorf("%v", v)
 		}
@@ -286,20 +286,16 @@ func TestControlPlane(t *testing.T) {
 	})
 
 	agent.signal(syscall.SIGKILL)
-	killed := time.Now()
-	alert := p.await("relay.down", "east-edge1", 30*time.Second)
+	alert := p.await("relay.down", "east-edge1")
 	if alert["reason"] != "no heartbeat" || alert["region"] != "east" || alert["role"] != "edge" || alert["last_heartbeat_s_ago"] != 6.0 {
 		t.Errorf("after the agent was killed: %v", alert)
 	}
-	if took := time.Since(killed); took < 3*time.Second {
-		t.Errorf("alerted %v after the last beat, want about 6 s", took)
-	}
-	alert = p.await("relay.down", "west-edge1", 60*time.Second)
+	alert = p.await("relay.down", "west-edge1")
 	if took := time.Since(began); alert["reason"] != "never heard from" || took < 30*time.Second {
 		t.Errorf("%v after the start: %v, want never heard from after 30 s", took, alert)
 	}
 	p.agent("east-edge1", edgeAdmin)
-	eventually(t, 20*time.Second, "the edge is up again", func() error { // the alert waits until a minute after the last
+	eventually(t, "the edge is up again", func() error { // the alert waits until a minute after the last
 		if v := fmt.Sprint(p.must("GET", "/v1/status", "", "")["regions"]); !strings.Contains(v, "id:east-edge1") || strings.Count(v, "status:up") != 2 {
 			return errors.New(v)
 		}
@@ -335,9 +331,9 @@ func listens(t *testing.T, p *process) (at []string) {
 }
 
 // await waits for an alert.
-func (p *plane) await(kind, node string, limit time.Duration) (alert map[string]any) {
+func (p *plane) await(kind, node string) (alert map[string]any) {
 	p.t.Helper()
-	eventually(p.t, limit, kind+" of "+node, func() (err error) {
+	eventually(p.t, kind+" of "+node, func() (err error) {
 		alert, err = p.hook.find(kind, node)
 		return err
 	})

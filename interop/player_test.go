@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // twoQualities encodes a clock film with 360 lines, at 1.2 Mbit/s, and with 180.
@@ -15,43 +17,32 @@ var twoQualities = []string{
 	"-b:v:0", "1200k", "-maxrate:v:0", "1200k", "-bufsize:v:0", "600k", "-b:v:1", "300k", "-maxrate:v:1", "300k", "-bufsize:v:1", "150k",
 }
 
-// within is a bound for a time in milliseconds: what a quiet machine needs with "make long", else five times that.
-func within(quiet float64) float64 {
-	if long {
-		return quiet
-	}
-	return 5 * quiet
-}
-
-// TestLongPlayer watches one film in several pages: how late it is, with and without sound, in a window that nobody sees, over a
-// link that gets narrow, in a browser that lacks something, in the player of others, and until it ends.
-func TestLongPlayer(t *testing.T) {
-	b := startBrowser(t, careful)
+// TestPlayer measures one broadcast in the player: how soon it starts and how late it is, with and without audio, in a hidden
+// window, over a link that gets narrow, and when it ends.
+func TestPlayer(t *testing.T) {
+	b := launchBrowser(t, careful)
 	r := startRelay(t, relayConfig{})
 	name := unique("clock") + ".hang"
 	encoder := clockFilm(t, twoQualities...)
 	publisher := publishFilm(t, r, name, encoder)
 	r.awaitAnnounced(t, name)
-	watch := func(query map[string]string) (page, *wire) {
-		w := newWire(t, r.addr)
-		query["src"], query["certificate"], query["clock"] = "https://"+w.front.LocalAddr().String()+"/"+name, r.fingerprint, "1"
-		return b.open(t, "film", query), w
+	link := newWire(t, r.addr)
+	p := b.open(t, "film", map[string]string{"src": "https://" + link.front.LocalAddr().String() + "/" + name, "certificate": r.fingerprint, "clock": "1"})
+	p.wait(t, "window.film && window.film().frames > 30", nil)
+	var started float64
+	if p.evaluate(t, "performance.now()", &started); started > 4000 {
+		t.Errorf("30 frames were shown %.0f ms after the page began to load, want them to start within 3 s", started)
 	}
-
-	p, link := watch(map[string]string{})
-	p.wait(t, "window.film && window.film().frames > 30", time.Minute, nil)
-	if long { // a browser that has just started is slow, and the player catches up gently
-		p.wait(t, "window.film().behind < 130", time.Minute, nil)
-	}
+	p.wait(t, "window.film().behind < 130", nil) // a browser that has just started is slow, and the player catches up gently
 	p.clock(t)
 	time.Sleep(5 * time.Second)
 	c := p.clock(t)
 	late, says := c.late(), c.says()
 	t.Logf("%v, %d not read", c, c.Unread)
-	if late == 0 || late > within(300) {
-		t.Errorf("pictures are %.0f ms late, want %.0f at most", late, within(300))
+	if late == 0 || late > 300 {
+		t.Errorf("pictures are %.0f ms late, want 300 at most", late)
 	}
-	if math.Abs(late-says) > within(50) {
+	if math.Abs(late-says) > 50 {
 		t.Errorf("the page says that pictures are %.0f ms late, they are %.0f", says, late)
 	}
 	if len(c.Heard) > 0 {
@@ -61,16 +52,16 @@ func TestLongPlayer(t *testing.T) {
 	p.click(t, "moq-player #sound")
 	c = p.listen(t, 5)
 	t.Logf("sound is %+.0f ms behind the picture", c.apart())
-	if math.Abs(c.apart()) > min(within(80), 400) {
+	if math.Abs(c.apart()) > 80 {
 		t.Errorf("sound is %+.0f ms behind the picture", c.apart())
 	}
 
 	hidden := 5 * time.Second
-	if long {
+	if testtool.Long {
 		hidden = time.Minute
 	}
 	p.hide(t, true)
-	p.wait(t, "document.hidden", 5*time.Second, nil)
+	p.wait(t, "document.hidden", nil)
 	time.Sleep(time.Second) // what is on its way
 	p.clock(t)
 	before := link.carried.Load()
@@ -84,38 +75,33 @@ func TestLongPlayer(t *testing.T) {
 	}
 	back := time.Now()
 	p.hide(t, false)
-	p.wait(t, fmt.Sprintf("window.clock().seen.some((picture) => picture.late < %.0f)", within(1000)), 20*time.Second, nil)
+	p.wait(t, "window.clock().seen.some((picture) => picture.late < 1000)", nil)
 	took := float64(time.Since(back).Milliseconds())
 	t.Logf("%.0f kB/s while hidden, back after %.0f ms", rate/1000, took)
-	if took > within(1000) {
+	if took > 1000 {
 		t.Errorf("the first live picture came %.0f ms after the page", took)
 	}
 
-	p.wait(t, "window.film().quality === 360", time.Minute, nil)
+	p.wait(t, "window.film().quality === 360", nil)
 	link.rate.Store(750_000 / 8)
 	narrowed := time.Now()
-	p.wait(t, "window.film().quality === 180", 30*time.Second, nil)
+	p.wait(t, "window.film().quality === 180", nil)
 	t.Logf("the lower quality plays after %v", time.Since(narrowed).Round(time.Millisecond))
 	link.rate.Store(0)
-	p.wait(t, "window.film().quality === 360", time.Minute, nil)
+	p.wait(t, "window.film().quality === 360", nil)
 	c = p.listen(t, 1)
 	t.Logf("down and up again: %v; the sound moved by %.0f ms at most", c, c.jump())
-	if c.jump() > within(100) {
+	if c.jump() > 100 {
 		t.Errorf("the sound jumped by %.0f ms", c.jump())
 	}
 
-	old := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "without": "VideoDecoder,AudioDecoder,WebTransport"})
-	old.wait(t, "window.film && window.film().pictures > 30", time.Minute, nil)
-	old.wait(t, `window.film().transport === "WebSocket" && document.querySelector("moq-player").shadowRoot.querySelector("video").webkitAudioDecodedByteCount > 0`, 20*time.Second, nil)
-	for _, format := range []string{"hang", "msf"} {
-		expectPictures(t, b.open(t, "watch", map[string]string{"url": r.url("http"), "name": name, "transport": "webtransport", "catalog-format": format}))
+	if err := encoder.Process.Signal(syscall.SIGTERM); err != nil {
+		t.Fatal(err)
 	}
-
-	encoder.Process.Signal(syscall.SIGTERM)
 	ended := time.Now()
-	publisher.succeed(t, 20*time.Second)
-	p.wait(t, `window.film().state === "The broadcast has ended"`, 20*time.Second, nil)
-	if took := float64(time.Since(ended).Milliseconds()); took > within(2000) {
+	publisher.succeed(t)
+	p.wait(t, `window.film().state === "The broadcast has ended"`, nil)
+	if took := float64(time.Since(ended).Milliseconds()); took > 2000 {
 		t.Errorf("the page showed the end after %.0f ms", took)
 	}
 	var end shown
@@ -129,6 +115,7 @@ func TestLongPlayer(t *testing.T) {
 
 // TestPlayerByKeyboard: the player is reached and used without a mouse, and a screen reader is told what it shows.
 func TestPlayerByKeyboard(t *testing.T) {
+	t.Parallel()
 	b, r, name := startBrowser(t), startRelay(t, relayConfig{}), unique("keys")+".hang"
 	publishFilm(t, r, name, encodedFilm(t)("-f", "mpegts", "-"))
 	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint})
@@ -140,28 +127,23 @@ func TestPlayerByKeyboard(t *testing.T) {
 		{"i", `button "Details" [pressed]`},
 	} {
 		if step.key != "" {
-			if err := b.do(request{Op: "press", Page: p.id, Expression: step.key}, nil); err != nil {
-				t.Fatal(err)
-			}
+			p.press(t, step.key)
 		}
-		eventually(t, 30*time.Second, "a screen reader says "+step.spoken, func() error {
-			var spoken string
-			if err := b.do(request{Op: "speak", Page: p.id}, &spoken); err != nil || strings.Contains(spoken, step.spoken) {
-				return err
+		eventually(t, "a screen reader says "+step.spoken, func() error {
+			if spoken := p.ariaSnapshot(t); !strings.Contains(spoken, step.spoken) {
+				return fmt.Errorf("%w:\n%s", errNotYet, spoken)
 			}
-			return fmt.Errorf("%w:\n%s", errNotYet, spoken)
+			return nil
 		})
 	}
-	if err := b.do(request{Op: "press", Page: p.id, Expression: "f"}, nil); err != nil {
-		t.Fatal(err)
-	}
-	p.wait(t, `document.fullscreenElement?.localName === "moq-player"`, 30*time.Second, nil)
+	p.press(t, "f")
+	p.wait(t, `document.fullscreenElement?.localName === "moq-player"`, nil)
 }
 
 // listen waits until the page has heard so many tones.
 func (p page) listen(t *testing.T, tones int) (c clockReading) {
 	t.Helper()
-	eventually(t, time.Minute, "the page sounds", func() error {
+	eventually(t, "the page sounds", func() error {
 		next := p.clock(t)
 		c.Seen, c.Heard = append(c.Seen, next.Seen...), append(c.Heard, next.Heard...)
 		if len(c.Heard) < tones {
@@ -172,21 +154,25 @@ func (p page) listen(t *testing.T, tones int) (c clockReading) {
 	return c
 }
 
-func (p page) click(t *testing.T, selector string) {
-	t.Helper()
-	if err := p.b.do(request{Op: "click", Page: p.id, Expression: selector}, nil); err != nil {
-		t.Fatalf("click %s: %v", selector, err)
-	}
+// TestPlayerFallsBack: a browser without WebCodecs and WebTransport plays video and audio, too.
+func TestPlayerFallsBack(t *testing.T) {
+	t.Parallel()
+	b, r, name := startBrowser(t), startRelay(t, relayConfig{}), unique("old")+".hang"
+	publishFilm(t, r, name, clockFilm(t, twoQualities...))
+	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "without": "VideoDecoder,AudioDecoder,WebTransport"})
+	p.wait(t, "window.film && window.film().pictures > 30", nil)
+	p.wait(t, `window.film().transport === "WebSocket" && document.querySelector("moq-player").shadowRoot.querySelector("video").webkitAudioDecodedByteCount > 0`, nil)
 }
 
-// hide minimizes the page's window, or brings it back.
-func (p page) hide(t *testing.T, on bool) {
-	t.Helper()
-	op := "show"
-	if on {
-		op = "hide"
-	}
-	if err := p.b.do(request{Op: op, Page: p.id}, nil); err != nil {
-		t.Fatalf("%s: %v", op, err)
+// TestTwoRenditionsInMoqWatch: @moq/watch plays a broadcast with two video renditions, by either catalog.
+func TestTwoRenditionsInMoqWatch(t *testing.T) {
+	t.Parallel()
+	b, r, name := startBrowser(t), startRelay(t, relayConfig{}), unique("renditions")+".hang"
+	publishFilm(t, r, name, clockFilm(t, twoQualities...))
+	r.awaitAnnounced(t, name)
+	for _, format := range []string{"hang", "msf"} {
+		t.Run(format, func(t *testing.T) {
+			expectPictures(t, b.open(t, "watch", map[string]string{"url": r.url("http"), "name": name, "transport": "webtransport", "catalog-format": format}))
+		})
 	}
 }

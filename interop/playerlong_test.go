@@ -15,7 +15,7 @@ func careful(cmd *exec.Cmd) {
 	cmd.Args = append(cmd.Args, "--autoplay-policy=document-user-activation-required")
 }
 
-// playTime is how long TestLongPlay watches: a minute, ten with "make long", and two hours with "make play".
+// playTime is how long TestPlay watches: ten minutes, or two hours with "make play".
 func playTime(t *testing.T) time.Duration {
 	t.Helper()
 	if text := os.Getenv("MOQMESH_PLAY"); text != "" {
@@ -25,31 +25,23 @@ func playTime(t *testing.T) time.Duration {
 		}
 		return d
 	}
-	if long {
-		return 10 * time.Minute
-	}
-	return time.Minute
+	return 10 * time.Minute
 }
 
-// TestLongPlay: a page that plays for hours takes no more memory than after the first minutes, is no later, and its sound stays
+// TestPlay: a page that plays for hours takes no more memory than after the first minutes, is no later, and its sound stays
 // with the picture.
-func TestLongPlay(t *testing.T) {
+func TestPlay(t *testing.T) {
 	const parts = 20
 	whole := playTime(t)
 	each, most := whole/parts, 80.0
-	if whole < 10*time.Minute { // where much runs beside it
-		most = 300
-	}
-	b := startBrowser(t, careful)
+	b := launchBrowser(t, careful)
 	r := startRelay(t, relayConfig{})
 	name := unique("clock") + ".hang"
 	publisher := publishFilm(t, r, name, clockFilm(t))
 	r.awaitAnnounced(t, name)
 	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint, "clock": "1"})
-	p.wait(t, "window.film && window.film().frames > 30", time.Minute, nil)
-	if err := b.do(request{Op: "click", Page: p.id, Expression: "moq-player #sound"}, nil); err != nil {
-		t.Fatal(err)
-	}
+	p.wait(t, "window.film && window.film().frames > 30", nil)
+	p.click(t, "moq-player #sound")
 	var late, wrong, apart []float64
 	memory := map[string][]float64{} // in MB
 	for range parts {
@@ -59,11 +51,7 @@ func TestLongPlay(t *testing.T) {
 			next := p.clock(t) // the page would keep it all
 			c.Seen, c.Heard, c.Unread = append(c.Seen, next.Seen...), append(c.Heard, next.Heard...), c.Unread+next.Unread
 		}
-		var taken float64
-		if err := b.do(request{Op: "memory"}, &taken); err != nil {
-			t.Fatal(err)
-		}
-		used := map[string]float64{"browser": taken / 1e6, "relay": residentMB(t, r.process), "publisher": residentMB(t, publisher)}
+		used := map[string]float64{"browser": b.memory(t) / 1e6, "relay": residentMB(t, r.process), "publisher": residentMB(t, publisher)}
 		for name, mb := range used {
 			memory[name] = append(memory[name], mb)
 		}
@@ -80,10 +68,10 @@ func TestLongPlay(t *testing.T) {
 		t.Errorf("in %d of %d parts there was sound, %+.0f ms from the picture; want %.0f at most", len(apart), parts, median(apart), most)
 	}
 	t.Logf("medians: late by %.0f ms, the player's figure off by %.0f, sound %+.0f from the picture", median(late), median(wrong), median(apart))
-	if median(late) > within(300) || median(wrong) > within(50) {
-		t.Errorf("want pictures late by %.0f ms and the player's figure off by %.0f at most", within(300), within(50))
+	if median(late) > 300 || median(wrong) > 50 {
+		t.Error("want pictures late by 300 ms and the player's figure off by 50 at most")
 	}
-	if first, last := median(late[1:parts/4]), median(late[parts-parts/4:]); last > first+within(50) {
+	if first, last := median(late[1:parts/4]), median(late[parts-parts/4:]); last > first+50 {
 		t.Errorf("pictures were %.0f ms late at first and %.0f at last", first, last)
 	}
 	if whole < 10*time.Minute { // decoders and caches still fill

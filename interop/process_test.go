@@ -96,10 +96,10 @@ func (p *process) wait(limit time.Duration) error {
 	}
 }
 
-// succeed fails the test unless the program ends by itself, with success, within limit.
-func (p *process) succeed(t *testing.T, limit time.Duration) {
+// succeed fails the test unless the program ends by itself, with success, within timeout.
+func (p *process) succeed(t *testing.T) {
 	t.Helper()
-	if err := p.wait(limit); err != nil {
+	if err := p.wait(timeout); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -122,33 +122,40 @@ func (p *process) tail() []byte {
 var colour = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
 // run runs a program to its end and returns what it wrote to stdout.
-func run(t *testing.T, name string, limit time.Duration, cmd *exec.Cmd) []byte {
+func run(t *testing.T, name string, cmd *exec.Cmd) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	cmd.Stdout = &out
-	start(t, name, cmd).succeed(t, limit)
+	start(t, name, cmd).succeed(t)
 	return out.Bytes()
 }
 
+// timeout is how long a test waits for what must happen. It is no assertion on time: only a failing test waits that long.
+const timeout = 2 * time.Minute
+
+// errNotYet is what a probe returns when it has nothing more to say.
 var errNotYet = errors.New("not yet")
 
-// eventually asks probe until it succeeds, and fails the test with its last error when
-// that takes longer than limit. It is for the state of other programs, which cannot call us.
-func eventually(t *testing.T, limit time.Duration, what string, probe func() error) {
+// eventually calls probe until it succeeds, and fails the test with its last error after timeout. It is for the state of
+// other programs, which cannot call us.
+func eventually(t *testing.T, what string, probe func() error) {
 	t.Helper()
-	deadline := time.After(limit)
-	tick := time.NewTicker(25 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	eventuallyWithin(t, timeout, what, probe)
+}
+
+// eventuallyWithin is eventually for tests that assert how long something takes.
+func eventuallyWithin(t *testing.T, limit time.Duration, what string, probe func() error) {
+	t.Helper()
+	deadline := time.Now().Add(limit)
+	for pause := 20 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) { // some probes start a program
 		err := probe()
 		if err == nil {
 			return
 		}
-		select {
-		case <-deadline:
+		if time.Now().After(deadline) {
 			t.Fatalf("%s: not within %v: %v", what, limit, err)
-		case <-tick.C:
 		}
+		time.Sleep(pause)
 	}
 }
 

@@ -15,10 +15,11 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // promised is the folder that lists what a release has promised to keep.
-const promised = "../testdata/compat"
+var promised = testtool.Root("testdata/compat")
 
 // kept demands that everything in a list is still there. New things pass.
 func kept(t *testing.T, list string, now []string) {
@@ -38,6 +39,7 @@ func helpOf(t *testing.T, program string, args ...string) string {
 
 // TestPromisedCommands: commands, flags, variables and keys of files that the last release had.
 func TestPromisedCommands(t *testing.T) {
+	t.Parallel()
 	setting := regexp.MustCompile(`--[a-z0-9-]+|\[key [a-z0-9_.]+|env [A-Z0-9_]+`)
 	kept(t, "relay-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-relay", "--help"), -1))
 	kept(t, "control-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-control", "serve", "--help"), -1))
@@ -80,16 +82,17 @@ func toolCommands(t *testing.T, command ...string) (commands, flags []string) {
 // TestPromisedFields: what programs read of a relay's sessions and routes, while a publisher and a
 // viewer are there, and of its session log.
 func TestPromisedFields(t *testing.T) {
+	t.Parallel()
 	dir, addr, internal := t.TempDir(), freeAddr(t), freeAddr(t)
 	log, admin, keyFile := filepath.Join(dir, "sessions.jsonl"), freeAddr(t), filepath.Join(dir, "admin.key")
-	if err := os.WriteFile(keyFile, []byte(controlAdmin), 0o600); err != nil {
+	if err := os.WriteFile(keyFile, []byte(adminKey), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	start(t, "relay", exec.Command(ourProgram(t, "moqmesh-relay"), "--listen", addr, "--listen-tls-generate", "localhost",
 		"--web-http-listen", addr, "--internal-listen", internal, "--auth-public", "**", "--admission=false", "--session-log-file", log,
 		"--admin-listen", admin, "--admin-key-file", keyFile))
 	operator := "http://" + internal
-	eventually(t, 20*time.Second, "relay ready", func() error { _, err := documentFields(operator + "/nodes"); return err })
+	eventually(t, "relay ready", func() error { _, err := documentFields(operator + "/nodes"); return err })
 	start(t, "publisher", exec.Command(ourProgram(t, "moqmesh"), "publish", "http://"+addr, "--name", "cam", "--synthetic"))
 	watch := exec.Command(ourProgram(t, "moqmesh"), "subscribe", "http://"+addr, "--name", "cam")
 	plays := make(chan struct{})
@@ -97,12 +100,12 @@ func TestPromisedFields(t *testing.T) {
 	viewer := start(t, "viewer", watch)
 	select {
 	case <-plays:
-	case <-time.After(20 * time.Second):
+	case <-time.After(timeout):
 		t.Fatal("the viewer gets nothing")
 	}
 	for path, list := range map[string]string{"/sessions": "sessions-fields.txt", "/routes": "routes-fields.txt"} {
 		var now []string
-		eventually(t, 20*time.Second, path, func() (err error) {
+		eventually(t, path, func() (err error) {
 			if now, err = documentFields(operator + path); err == nil && !slices.Contains(now, "sessions.rtt_ms") && !slices.Contains(now, "routes.serving.rule") {
 				err = errNotYet
 			}
@@ -122,7 +125,7 @@ func TestPromisedFields(t *testing.T) {
 	checkRoutes(t, map[string]string{"web": addr, "internal": internal, "admin": admin})
 	viewer.stop()
 	var text []byte
-	eventually(t, 20*time.Second, "the viewer's record", func() (err error) {
+	eventually(t, "the viewer's record", func() (err error) {
 		if text, err = os.ReadFile(log); err == nil && !strings.HasSuffix(string(text), "\n") {
 			err = errNotYet
 		}
@@ -150,7 +153,7 @@ func checkRoutes(t *testing.T, listeners map[string]string) {
 		}
 		request.Header.Set("Accept", "text/html, */*") // the relay's page is for browsers only
 		if words[0] == "admin" {
-			request.Header.Set("Authorization", "Bearer "+controlAdmin)
+			request.Header.Set("Authorization", "Bearer "+adminKey)
 		}
 		response, err := http.DefaultClient.Do(request)
 		if err != nil {
@@ -170,7 +173,7 @@ func documentFields(url string) ([]string, error) {
 		return nil, err
 	}
 	request.Header.Set("Accept", "application/json")
-	request.Header.Set("Authorization", "Bearer "+controlAdmin) // only the admin port reads it
+	request.Header.Set("Authorization", "Bearer "+adminKey) // only the admin port reads it
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return nil, err

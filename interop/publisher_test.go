@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/moqmesh/moqmesh/web"
 )
@@ -33,9 +32,9 @@ func publisherPage(t *testing.T) string {
 	return server.URL
 }
 
-// TestPublisher publishes Chromium's fake camera with our element, over both transports, and plays it with our player, with
-// @moq/watch and with moq export.
+// TestPublisher publishes Chromium's fake camera with our element, over both transports, and plays it with our player.
 func TestPublisher(t *testing.T) {
+	t.Parallel()
 	b, site := startBrowser(t), publisherPage(t)
 	r := startRelay(t, relayConfig{})
 	for _, transport := range []string{"WebTransport", "WebSocket"} {
@@ -46,13 +45,9 @@ func TestPublisher(t *testing.T) {
 				attributes.Set("src", r.url("http")+name) // browsers have no WebTransport there
 			}
 			p := b.openURL(t, "publisher", site+"/?"+attributes.Encode())
-			p.become(t, publisher+`.stats.transport === "`+transport+`"`, 20*time.Second)
+			p.become(t, publisher+`.stats.transport === "`+transport+`"`)
 			r.awaitAnnounced(t, name)
 			plays(t, b, r, name)
-			if transport == "WebTransport" {
-				expectPictures(t, b.open(t, "watch", map[string]string{"url": r.url("http"), "name": name, "transport": "webtransport"}))
-				export(t, r, name)
-			}
 			var stats struct {
 				Pictures, Dropped int
 				Sound             bool
@@ -61,7 +56,7 @@ func TestPublisher(t *testing.T) {
 			t.Logf("%+v", stats)
 			p.screenshot(t, "publisher")
 			p.evaluate(t, publisher+".stop()", nil)
-			eventually(t, 5*time.Second, "the broadcast is gone", func() error {
+			eventually(t, "the broadcast is gone", func() error {
 				if list, err := r.get("/announced"); err != nil || strings.Contains(list, name) {
 					return fmt.Errorf("%w: %q, %w", errNotYet, list, err)
 				}
@@ -71,8 +66,20 @@ func TestPublisher(t *testing.T) {
 	}
 }
 
+// TestPublisherForOthers: @moq/watch plays what our element publishes, and moq export records it.
+func TestPublisherForOthers(t *testing.T) {
+	t.Parallel()
+	b, r, name := startBrowser(t), startRelay(t, relayConfig{}), unique("page")+".hang"
+	attributes := url.Values{"src": {r.url("https") + name}, "certificate": {r.fingerprint}, "source": {"camera"}, "height": {"360"}}
+	b.openURL(t, "publisher", publisherPage(t)+"/?"+attributes.Encode())
+	r.awaitAnnounced(t, name)
+	expectPictures(t, b.open(t, "watch", map[string]string{"url": r.url("http"), "name": name, "transport": "webtransport"}))
+	export(t, r, name)
+}
+
 // TestPublisherRefused: a page that may not publish a name says so, never that it is live, and releases the camera.
 func TestPublisherRefused(t *testing.T) {
+	t.Parallel()
 	b, site := startBrowser(t), publisherPage(t)
 	r := startRelay(t, relayConfig{public: "open/**"})
 	for _, scheme := range []string{"https", "http"} {
@@ -84,7 +91,7 @@ func TestPublisherRefused(t *testing.T) {
 			`+publisher+`.addEventListener("live", () => { window.live = true; });
 			`+publisher+`.publish("camera");
 		})()`, nil)
-		p.become(t, publisher+`.shadowRoot.getElementById("state").textContent.includes("not allowed") && !window.live && !camera.active`, 20*time.Second)
+		p.become(t, publisher+`.shadowRoot.getElementById("state").textContent.includes("not allowed") && !window.live && !camera.active`)
 
 		var active bool
 		p.evaluate(t, `Promise.all([`+publisher+`.publish("camera"), `+publisher+`.stop()]).then(() => camera.active)`, &active)
@@ -100,7 +107,7 @@ const publisher = `document.querySelector("moq-publisher")`
 func plays(t *testing.T, b *browser, r *relay, name string) {
 	t.Helper()
 	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint})
-	p.wait(t, "window.film && window.film().frames > 30 && window.film().pictures > 20 && window.film().sounding > 0", time.Minute, nil)
+	p.wait(t, "window.film && window.film().frames > 30 && window.film().pictures > 20 && window.film().sounding > 0", nil)
 	var got shown
 	p.evaluate(t, "window.film()", &got)
 	t.Logf("%+v", got)
@@ -118,7 +125,7 @@ func export(t *testing.T, r *relay, name string) {
 	cmd := moq(t, r, "moqt", "", name, "export", "fmp4")
 	cmd.Stdout = file
 	p := start(t, "export", cmd)
-	eventually(t, 20*time.Second, "moq export writes pictures and sound", func() error {
+	eventually(t, "moq export writes pictures and sound", func() error {
 		m, err := probe(t, path)
 		if err == nil && (m.packets["video"] < 60 || m.packets["audio"] < 60) {
 			err = fmt.Errorf("%w: %v", errNotYet, m.packets)

@@ -53,7 +53,7 @@ func takePulse(t *testing.T, admin string) *pulse {
 	}
 	start(t, "agent", exec.Command("taskset", "-c", "0", ourProgram(t, "moqmesh-meter"), "--node", "crowded", "--api", srv.URL, "--key-file", key,
 		"--admin-url", "http://"+admin, "--admin-key-file", key))
-	eventually(t, 20*time.Second, "a heartbeat", func() error {
+	eventually(t, "a heartbeat", func() error {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if len(p.beats) == 0 || !p.beats[len(p.beats)-1].relayOK {

@@ -12,11 +12,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/ports"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // kind is an implementation of the relay: what changes from one to another.
@@ -157,7 +156,7 @@ func (r *relay) place(cmd *exec.Cmd) *exec.Cmd {
 
 // client asks the relay from where it runs.
 func (r *relay) client() *http.Client {
-	c := &http.Client{Timeout: 5 * time.Second}
+	c := &http.Client{Timeout: 30 * time.Second}
 	if r.host != nil {
 		c.Transport = &http.Transport{DialContext: r.host.Dial, DisableKeepAlives: true}
 	}
@@ -191,7 +190,7 @@ func startKind(t *testing.T, k kind, c relayConfig) *relay {
 
 func (r *relay) awaitReady(t *testing.T) {
 	t.Helper()
-	eventually(t, 10*time.Second, "relay ready", func() error {
+	eventually(t, "relay ready", func() error {
 		select {
 		case <-r.process.exited:
 			t.Fatalf("relay ended at start: %v", r.process.err)
@@ -256,7 +255,7 @@ func (r *relay) get(path string) (string, error) {
 // awaitAnnounced waits until exactly this broadcast, or one below it, is announced.
 func (r *relay) awaitAnnounced(t *testing.T, name string) {
 	t.Helper()
-	eventually(t, 10*time.Second, name+" announced", func() error {
+	eventually(t, name+" announced", func() error {
 		names, err := r.get("/announced")
 		if err != nil {
 			return err
@@ -282,54 +281,6 @@ func chosenKind(t *testing.T) kind {
 	return k
 }
 
-// givenPorts are those that freeAddr has given away: tests run side by side.
-var givenPorts sync.Map
-
-// freeAddr is a free loopback address, for UDP and TCP, that stays free while no relay
-// listens there: its port is below those that systems give to clients, and no other test
-// gets it.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	for range 50 {
-		addrs, err := ports.Free("127.0.0.1", 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, taken := givenPorts.LoadOrStore(addrs[0], true); !taken {
-			return addrs[0]
-		}
-	}
-	t.Fatal("no port is free for both UDP and TCP")
-	return ""
-}
-
-// buildAll builds our own programs into one folder, once in a run. MOQMESH_PROGRAMS names one that has them already.
-var buildAll = sync.OnceValues(func() (string, error) {
-	if dir := os.Getenv("MOQMESH_PROGRAMS"); dir != "" {
-		return dir, nil
-	}
-	dir, err := os.MkdirTemp("", "moqmesh-interop-")
-	if err != nil {
-		return "", err
-	}
-	cleanups = append(cleanups, func() { os.RemoveAll(dir) })
-	out, err := exec.Command("go", "build", "-o", dir+"/", "../cmd/...").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("build our programs: %w\n%s", err, out)
-	}
-	return dir, nil
-})
-
-// ourProgram is the path of one of our programs, freshly built.
-func ourProgram(t *testing.T, name string) string {
-	t.Helper()
-	dir, err := buildAll()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(dir, name)
-}
-
 // offering returns a relay that offers the version: this one when it does so by default, a
 // second one limited to it when it does so only on request. A version that another's relay
 // lacks skips the cell.
@@ -344,6 +295,6 @@ func (r *relay) offering(t *testing.T, version string) *relay {
 	if chosenRelay() == "ours" {
 		t.Fatalf("our relay does not serve %s", version)
 	}
-	t.Skipf("the relay does not serve %s", version)
+	testtool.NotApplicable(t, "the relay does not serve "+version)
 	return nil
 }

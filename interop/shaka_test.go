@@ -2,7 +2,6 @@ package interop
 
 import (
 	"testing"
-	"time"
 )
 
 // shakaCells have Shaka Player show what "moqmesh publish --media" publishes, by its MSF catalog: in the draft of MoQ
@@ -21,7 +20,7 @@ func shakaCells(t *testing.T, r *relay, b *browser) {
 					t.Log(state)
 				}
 			}()
-			p.wait(t, "window.failure || window.frames() >= 50", 30*time.Second, nil)
+			p.wait(t, "window.failure || window.frames() >= 50", nil)
 			var state struct {
 				Failure string `json:"failure"`
 			}
@@ -33,11 +32,9 @@ func shakaCells(t *testing.T, r *relay, b *browser) {
 	}
 }
 
-// TestLongShaka: it plays twenty times running.
-func TestLongShaka(t *testing.T) {
-	if !long {
-		t.Skip("takes minutes: make long")
-	}
+// TestShakaRepeatedly: it plays twenty times running.
+func TestShakaRepeatedly(t *testing.T) {
+	t.Parallel()
 	b, r := startBrowser(t), startRelay(t, relayConfig{})
 	for range 20 {
 		t.Run("round", func(t *testing.T) { shakaCells(t, r, b) })

@@ -241,21 +241,6 @@ func (s *stage) watch(t *testing.T) page {
 	return p
 }
 
-// says waits until the page's status line says something.
-func (p page) says(t *testing.T, text string, limit time.Duration) {
-	t.Helper()
-	eventually(t, limit, "the page says "+text, func() error {
-		var said string
-		if err := p.b.do(request{Op: "evaluate", Page: p.id, Expression: `document.getElementById("state").textContent`}, &said); err != nil {
-			return err
-		}
-		if !strings.Contains(said, text) {
-			return fmt.Errorf("%w: %q", errNotYet, said)
-		}
-		return nil
-	})
-}
-
 // gap is the longest time without a new picture, in milliseconds, from the first in window.drawn to now.
 func (p page) gap(t *testing.T) (longest float64) {
 	t.Helper()

@@ -6,22 +6,23 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestTokens signs with @moq/token and verifies with our tool, and the other way round, with keys
 // that @moq/token makes.
 func TestTokens(t *testing.T) {
 	t.Parallel()
-	needModules(t)
+	needModules(t, jsDir)
 	for _, algorithm := range []string{"HS256", "ES256", "EdDSA"} {
 		t.Run(algorithm, func(t *testing.T) {
 			t.Parallel()
 			key := filepath.Join(t.TempDir(), "key.jwk")
 			theirs := func(in []byte, args ...string) []byte {
-				program := filepath.Join(jsDir, "node_modules", "@moq", "token", "cli.js")
+				program := testtool.Root(jsDir, "node_modules", "@moq", "token", "cli.js")
 				return tokenTool(t, in, "node", append([]string{program}, args...)...)
 			}
 			ours := func(in []byte, args ...string) []byte {
@@ -40,7 +41,7 @@ func tokenTool(t *testing.T, in []byte, program string, args ...string) []byte {
 	t.Helper()
 	cmd := exec.Command(program, args...)
 	cmd.Stdin = bytes.NewReader(in)
-	return run(t, "token", time.Minute, cmd)
+	return run(t, "token", cmd)
 }
 
 func expectClaims(t *testing.T, got []byte, want string) {

@@ -12,18 +12,22 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestWebTypes holds the types of web/ to its comments. The example in its README and pages that were
 // written for the last release compile with them.
 func TestWebTypes(t *testing.T) {
-	needModules(t)
+	t.Parallel()
+	needModules(t, toolsDir)
 	dir := t.TempDir()
-	typescript(t, ".", "--allowJs", "--declaration", "--emitDeclarationOnly", "--outDir", dir,
-		"../web/moq.js", "../web/chooser.js", "../web/api.js", "../web/moq-player.js", "../web/broadcast.js", "../web/moq-publisher.js")
+	args := []string{"--allowJs", "--declaration", "--emitDeclarationOnly", "--outDir", dir}
+	for _, module := range webModules {
+		args = append(args, module+".js")
+	}
+	typescript(t, testtool.Root("web"), args...)
 	made := os.DirFS(dir)
 	err := fs.WalkDir(made, ".", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -33,7 +37,7 @@ func TestWebTypes(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		file := filepath.Join("../web/types", name)
+		file := filepath.Join(testtool.Root("web/types"), name)
 		if golden.Rewrite() {
 			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 				return err
@@ -60,12 +64,12 @@ func checkReleasedTypes(t *testing.T) {
 	t.Helper()
 	released := filepath.Join(promised, "web-types")
 	if golden.Release() {
-		if err := errors.Join(os.RemoveAll(released), os.CopyFS(released, os.DirFS("../web/types"))); err != nil {
+		if err := errors.Join(os.RemoveAll(released), os.CopyFS(released, os.DirFS(testtool.Root("web/types")))); err != nil {
 			t.Fatal(err)
 		}
 	}
 	files := fstest.MapFS{"package.json": {Data: []byte(`{"type":"module"}`)}}
-	for side, dir := range map[string]string{"was": released, "now": "../web/types"} {
+	for side, dir := range map[string]string{"was": released, "now": testtool.Root("web/types")} {
 		err := fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() { // a class with private fields is compatible with itself only
 				files[side+"/"+name] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(golden.Read(t, filepath.Join(dir, name)), "#private;", ""))}
@@ -98,7 +102,7 @@ var webModules = []string{"moq", "chooser", "api", "moq-player", "broadcast", "m
 
 func checkExample(t *testing.T) {
 	t.Helper()
-	readme, err := os.ReadFile("../web/README.md")
+	readme, err := os.ReadFile(testtool.Root("web/README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,10 +116,7 @@ func checkExample(t *testing.T) {
 // compiles demands that a program in TypeScript compiles that has installed the package.
 func compiles(t *testing.T, program string) {
 	t.Helper()
-	web, err := filepath.Abs("../web")
-	if err != nil {
-		t.Fatal(err)
-	}
+	web := testtool.Root("web")
 	app := t.TempDir()
 	if err := os.Mkdir(filepath.Join(app, "node_modules"), 0o755); err != nil {
 		t.Fatal(err)
@@ -134,12 +135,9 @@ func compiles(t *testing.T, program string) {
 // typescript runs the compiler in a folder.
 func typescript(t *testing.T, dir string, args ...string) {
 	t.Helper()
-	compiler, err := filepath.Abs(filepath.Join(jsDir, "node_modules/typescript/lib/tsc.js"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	compiler := testtool.Root(toolsDir, "node_modules/typescript/lib/tsc.js")
 	const about = "--target es2024 --module nodenext --lib es2024,dom,dom.iterable,dom.asynciterable"
 	cmd := exec.Command("node", slices.Concat([]string{compiler}, strings.Fields(about), args)...)
 	cmd.Dir = dir
-	run(t, "tsc", 2*time.Minute, cmd)
+	run(t, "tsc", cmd)
 }

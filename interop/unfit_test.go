@@ -48,7 +48,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		p.signal(syscall.SIGKILL)
 		p.wait(20 * time.Second) // with the error that it was killed
 		f.startRelay(t, host)
-		eventually(t, 20*time.Second, "the relay is there again", func() error { _, err := port(host).State(t.Context()); return err })
+		eventually(t, "the relay is there again", func() error { _, err := port(host).State(t.Context()); return err })
 	}
 	write := func(host, name string, c *testcert.Cert) {
 		for ext, text := range map[string][]byte{".key": c.KeyPEM, ".pem": c.CertPEM} {
@@ -147,8 +147,8 @@ func TestRelaysThatCannotServe(t *testing.T) {
 	}
 	for node, at := range f.awaitReasons(t, want) {
 		t.Logf("%s: seen after %v", want[node], at.Sub(since[node]).Round(time.Second/10))
-		if took := at.Sub(since[node]); took > 2*soon {
-			t.Errorf("%s: seen after %v, want %v, and twice that on a busy machine", want[node], took, soon)
+		if took := at.Sub(since[node]); took > soon {
+			t.Errorf("%s: seen after %v, want %v", want[node], took, soon)
 		}
 	}
 	offered := f.offered(t)
@@ -164,7 +164,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		if !strings.Contains(page, l.reason) {
 			t.Errorf("the page does not say %q", l.reason)
 		}
-		eventually(t, time.Minute, "the operator is told of "+l.reason, func() error { return hook.has(kind, node, l.reason) })
+		eventually(t, "the operator is told of "+l.reason, func() error { return hook.has(kind, node, l.reason) })
 	}
 
 	for i, l := range lacks {
@@ -178,7 +178,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 			t.Errorf("%s is mended, and viewers are sent to %v", node, offered)
 		}
 	}
-	eventually(t, soon, "the page says that all is mended", func() error {
+	eventuallyWithin(t, soon, "the page says that all is mended", func() error {
 		if !strings.Contains(f.page(t, "/status"), "All relays work") {
 			return errNotYet
 		}
@@ -186,8 +186,9 @@ func TestRelaysThatCannotServe(t *testing.T) {
 	})
 }
 
-// soon is how long it may take until everybody can read what a relay lacks.
-const soon = 10 * time.Second
+// soon is how long it may take until everybody can read what a relay lacks. The slowest cases take a relay's
+// restart, a heartbeat, and then down_after_s (6 s).
+const soon = 13 * time.Second
 
 // addEdges puts more edges into the western region, on hosts of their own. Viewers are offered all edges.
 func (f *fleetSite) addEdges(t *testing.T, count int) (hosts []string) {
@@ -211,7 +212,7 @@ func (f *fleetSite) addEdges(t *testing.T, count int) (hosts []string) {
 func (f *fleetSite) awaitReasons(t *testing.T, want map[string]string) (at map[string]time.Time) {
 	t.Helper()
 	at = make(map[string]time.Time)
-	eventually(t, 90*time.Second, fmt.Sprint(want), func() error {
+	eventually(t, fmt.Sprint(want), func() error {
 		var status struct {
 			Regions []struct {
 				Nodes []struct{ ID, Status, Reason string }

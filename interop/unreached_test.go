@@ -12,10 +12,10 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
-// TestLongUnreachedEdge has an edge that works behind a port that is not open to the outside: with the measured
-// rule viewers are sent elsewhere and the operator is told, until it is open. In the short form it is
-// only seen that the API knocks at that port.
-func TestLongUnreachedEdge(t *testing.T) {
+// TestUnreachedEdge has an edge that works behind a port that is not open to the outside: with the measured
+// rule viewers are sent elsewhere and the operator is told, until it is open.
+func TestUnreachedEdge(t *testing.T) {
+	t.Parallel()
 	const host, node, reason = "edge1.west.example.com", "west-edge1", fleet.Unreachable
 	f := newFleet(t)
 	hook := f.collectAlerts(t)
@@ -53,25 +53,22 @@ func TestLongUnreachedEdge(t *testing.T) {
 		t.Fatalf("viewers are sent to %v before anybody has checked", got)
 	}
 	began := time.Now()
-	eventually(t, 20*time.Second, "the API knocks", func() error {
+	eventually(t, "the API knocks", func() error {
 		if port.knocks.Load() == 0 {
 			return errNotYet
 		}
 		return nil
 	})
-	if !long {
-		return
-	}
 
 	f.awaitReasons(t, map[string]string{node: string(reason)})
-	eventually(t, time.Minute, "the operator is told", func() error { return hook.has(fleet.RelayDown, node, string(reason)) })
+	eventually(t, "the operator is told", func() error { return hook.has(fleet.RelayDown, node, string(reason)) })
 	t.Logf("seen and told after %v", time.Since(began).Round(time.Second))
 	if got := offered(); !slices.Equal(got, []string{"east-edge1"}) {
 		t.Errorf("viewers are sent to %v", got)
 	}
 	port.open.Store(true)
 	f.awaitReasons(t, map[string]string{node: ""})
-	eventually(t, 2*time.Minute, "the operator is told that it is back", func() error { return hook.has(fleet.RelayUp, node, "") })
+	eventually(t, "the operator is told that it is back", func() error { return hook.has(fleet.RelayUp, node, "") })
 	if got := offered(); !slices.Contains(got, node) {
 		t.Errorf("it is reached again, and viewers are sent to %v", got)
 	}

@@ -12,14 +12,21 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// firstRelease is the commit from which fleets have to be able to upgrade.
-const firstRelease = "2cab715"
-
-// TestUpgrade replaces the programs of a fleet that the first release has set up, in either order. Its files stay as
+// TestUpgrade replaces the programs of a fleet that a release has set up, in either order. Its files stay as
 // they are, and so do a publisher and a viewer at each edge, which are programs of that release.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	source, bin := buildFirstRelease(t)
+	releases := []string{"991beaa"}
+	if testtool.Long {
+		releases = append(releases, "2cab715")
+	}
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
+	}
+}
+
+func upgradeFrom(t *testing.T, release string) {
+	source, bin := buildCommit(t, release, "./cmd/...")
 	cell, wait := sideBySide(t, 2)
 	defer wait()
 	for name, steps := range map[string][]func(*upgrade, *testing.T){
@@ -38,22 +45,6 @@ func TestUpgrade(t *testing.T) {
 			}
 		})
 	}
-}
-
-func buildFirstRelease(t *testing.T) (source, bin string) {
-	t.Helper()
-	if err := exec.Command("git", "cat-file", "-e", firstRelease).Run(); err != nil {
-		testtool.Missing(t, "commit "+firstRelease, "git fetch --unshallow")
-	}
-	source, bin = t.TempDir(), t.TempDir()
-	run(t, "git", time.Minute, exec.Command("git", "clone", "--quiet", "--shared", "--no-checkout", "..", source))
-	run(t, "git", time.Minute, exec.Command("git", "-C", source, "checkout", "--quiet", firstRelease))
-	// One package at a time, since other tests run meanwhile. Ours are not in the cache, and compile faster unoptimised.
-	build := exec.Command("go", "build", "-p=1", "-pgo=off", "-gcflags=./...=-N -l -dwarf=false", "-ldflags=-s -w", "-o", bin+"/", "./cmd/...")
-	build.Dir, build.Env = source, append(os.Environ(), "GOWORK=off")
-	run(t, "build", 15*time.Minute, build)
-	t.Logf("the build took %v of CPU time", (build.ProcessState.UserTime() + build.ProcessState.SystemTime()).Round(time.Second))
-	return source, bin
 }
 
 // upgrade is a fleet with what its upgrade has to keep.
@@ -115,7 +106,7 @@ func (u *upgrade) subscribe(host string, seat upgradeSeat) *exec.Cmd {
 func terminate(t *testing.T, p *process) {
 	t.Helper()
 	p.signal(syscall.SIGTERM)
-	p.succeed(t, 30*time.Second)
+	p.succeed(t)
 }
 
 func (u *upgrade) replaceAPI(t *testing.T) {
@@ -140,7 +131,7 @@ func (u *upgrade) replaceRelays(t *testing.T) {
 func (u *upgrade) awaitFrames(t *testing.T) {
 	t.Helper()
 	for _, v := range u.viewers {
-		v.await(t, 10, time.Minute)
+		v.await(t, 10)
 	}
 }
 
@@ -154,12 +145,12 @@ func (u *upgrade) checkKept(t *testing.T) {
 		t.Errorf("the streams are %+v", list.Streams)
 	}
 	u.must(t, "POST", "/v1/tokens/refresh", u.seat.Token, nil, nil)
-	if err := start(t, "kicked", u.subscribe(fleetHosts[4], u.kicked)).wait(time.Minute); exitCode(err) != 3 {
+	if err := start(t, "kicked", u.subscribe(fleetHosts[4], u.kicked)).wait(timeout); exitCode(err) != 3 {
 		t.Errorf("a viewer who was kicked is not refused: %v", err)
 	}
 	u.watchAt(t, u.stream, "east-edge1", "west-edge1")
 	want := u.sessions + 2
-	eventually(t, time.Minute, "usage", func() error {
+	eventually(t, "usage", func() error {
 		var report struct {
 			Usage []struct {
 				Kind     string

@@ -9,7 +9,6 @@ import { chromium } from "playwright-core";
 const browser = await chromium.launch({
 	executablePath: process.argv[2],
 	args: [
-		"--no-sandbox",
 		"--enable-quic",
 		"--disable-gpu", // without one Chromium emulates it, which takes more CPU time than everything under test
 		"--autoplay-policy=no-user-gesture-required",
@@ -24,17 +23,21 @@ const browser = await chromium.launch({
 });
 
 const pages = new Map();
+const consoles = new Map(); // lines, by page
 
 const operations = {
-	async open({ page, url }) {
+	async open({ page, url, limit }) {
 		const context = await browser.newContext({
 			permissions: ["camera", "microphone"],
 			ignoreHTTPSErrors: url.startsWith("https:"), // the viewer has accepted the page's certificate
 		});
 		const p = await context.newPage();
 		pages.set(page, p);
-		p.on("console", (m) => console.error(`page ${page}: ${m.type()}: ${m.text()}`));
-		p.on("pageerror", (err) => console.error(`page ${page}: uncaught: ${err.stack}`));
+		p.setDefaultTimeout(limit);
+		const lines = [];
+		consoles.set(page, lines);
+		p.on("console", (m) => lines.push(`${m.type()}: ${m.text()}`));
+		p.on("pageerror", (err) => lines.push(`uncaught: ${err.stack}`));
 		await p.goto(url);
 	},
 	// wait waits until the expression is true in the page, and returns its value.
@@ -47,6 +50,9 @@ const operations = {
 	},
 	async evaluateInWorkers({ page, expression }) {
 		await Promise.all(pages.get(page).workers().map((worker) => worker.evaluate(expression)));
+	},
+	async console({ page }) {
+		return consoles.get(page).join("\n");
 	},
 	async reload({ page }) {
 		await pages.get(page).reload();
@@ -92,6 +98,7 @@ const operations = {
 	async close({ page }) {
 		await pages.get(page).context().close();
 		pages.delete(page);
+		consoles.delete(page);
 	},
 };
 
