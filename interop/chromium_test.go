@@ -1,13 +1,19 @@
+//go:build interop
+
 package interop
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // chromiumCells runs the browser library, the publisher and the player in one Chromium.
-func chromiumCells(t *testing.T, r *relay) {
-	b := startBrowser(t)
+func chromiumCells(t *testing.T, r *testrelay.Relay) {
+	b := testbrowser.Shared(t)
 	t.Run("net", func(t *testing.T) { netCells(t, r, b) })
 	for _, transport := range []string{"webtransport", "websocket"} {
 		t.Run("camera/"+transport, func(t *testing.T) { cameraCell(t, r, b, transport) })
@@ -18,7 +24,7 @@ func chromiumCells(t *testing.T, r *relay) {
 }
 
 // netCells runs the exchange of js/transfer.mjs in a page, over both transports.
-func netCells(t *testing.T, r *relay, b *browser) {
+func netCells(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 	for _, c := range []struct {
 		transport, version, steps string
 	}{
@@ -36,10 +42,10 @@ func netCells(t *testing.T, r *relay, b *browser) {
 		{"websocket", "moq-lite-05", "datagrams,end"},
 	} {
 		t.Run(c.transport+"/"+c.version, func(t *testing.T) {
-			r := r.offering(t, c.version)
+			r := r.Offering(t, c.version)
 			scheme := map[string]string{"webtransport": "https", "websocket": "ws"}[c.transport]
-			p := b.open(t, "transfer", map[string]string{
-				"url": r.url(scheme), "hash": r.fingerprint, "name": unique("page"),
+			p := b.Open(t, "transfer", map[string]string{
+				"url": r.URL(scheme), "hash": r.Fingerprint, "name": testproc.Unique("page"),
 				"transport": c.transport, "steps": c.steps,
 				"version": strings.Replace(c.version, "moq-transport-", "moqt-", 1), // as a sub-protocol
 			})
@@ -47,7 +53,7 @@ func netCells(t *testing.T, r *relay, b *browser) {
 				transferResult
 				Error string `json:"error"`
 			}
-			p.wait(t, "window.result", &got)
+			p.Wait(t, "window.result", &got)
 			if got.Error != "" {
 				t.Fatal(got.Error)
 			}
@@ -59,32 +65,32 @@ func netCells(t *testing.T, r *relay, b *browser) {
 }
 
 // cameraCell publishes Chromium's fake camera in one page and watches it in another.
-func cameraCell(t *testing.T, r *relay, b *browser, transport string) {
-	name := unique("camera") + ".hang"
-	query := map[string]string{"url": r.url("http"), "name": name, "transport": transport}
-	b.open(t, "publish", query)
-	r.awaitAnnounced(t, name)
-	expectPictures(t, b.open(t, "watch", query))
+func cameraCell(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser, transport string) {
+	name := testproc.Unique("camera") + ".hang"
+	query := map[string]string{"url": r.URL("http"), "name": name, "transport": transport}
+	b.Open(t, "publish", query)
+	r.AwaitAnnounced(t, name)
+	expectPictures(t, b.Open(t, "watch", query))
 }
 
 // fileCell publishes a file with moq import and watches it in a page.
-func fileCell(t *testing.T, r *relay, b *browser) {
-	name := unique("file") + ".hang"
+func fileCell(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
+	name := testproc.Unique("file") + ".hang"
 	importClip(t, r, "moqt", "", name, 100)
-	r.awaitAnnounced(t, name)
-	expectPictures(t, b.open(t, "watch", map[string]string{
-		"url": r.url("http"), "name": name, "transport": "webtransport",
+	r.AwaitAnnounced(t, name)
+	expectPictures(t, b.Open(t, "watch", map[string]string{
+		"url": r.URL("http"), "name": name, "transport": "webtransport",
 	}))
 }
 
 // expectPictures demands that the player in the page really shows moving pictures.
-func expectPictures(t *testing.T, watch page) {
+func expectPictures(t *testing.T, watch testbrowser.Page) {
 	t.Helper()
-	watch.wait(t, "window.pictures >= 20", nil)
+	watch.Wait(t, "window.pictures >= 20", nil)
 	var size [2]int
-	watch.evaluate(t, "window.size()", &size)
+	watch.Evaluate(t, "window.size()", &size)
 	if size[0] < 160 || size[1] < 120 {
 		t.Errorf("the canvas is %d x %d, too small for the video", size[0], size[1])
 	}
-	watch.screenshot(t, "watch")
+	watch.Screenshot(t, "watch")
 }

@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -8,6 +10,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	model "github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -20,18 +24,18 @@ import (
 // each transport and in each version that both speak.
 func TestOurClient(t *testing.T) {
 	t.Parallel()
-	run, wait := sideBySide(t, 3)
+	run, wait := testproc.SideBySide(t, 3)
 	defer wait()
 	for _, name := range []string{"ours", "rust", "rust-0.14.12"} {
-		run(name, func(t *testing.T) { ourClientCells(t, kinds[name]) })
+		run(name, func(t *testing.T) { ourClientCells(t, testrelay.Kinds[name]) })
 	}
 }
 
-func ourClientCells(t *testing.T, k kind) {
-	all := append(slices.Clone(k.versions), k.optIn...)
-	ietf := drafts(14, k.newest)
-	r := startKind(t, k, relayConfig{versions: append(slices.Clone(all), ietf...)})
-	run, wait := sideBySide(t, 8)
+func ourClientCells(t *testing.T, k testrelay.Kind) {
+	all := append(slices.Clone(k.Versions), k.OptIn...)
+	ietf := testrelay.Drafts(14, k.Newest)
+	r := testrelay.StartKind(t, k, testrelay.Config{Versions: append(slices.Clone(all), ietf...)})
+	run, wait := testproc.SideBySide(t, 8)
 	defer wait()
 	for _, scheme := range []string{"moqt", "https", "ws", "tcp", "unix"} {
 		for _, version := range all {
@@ -46,15 +50,15 @@ func ourClientCells(t *testing.T, k kind) {
 	}
 }
 
-func ourClientCell(t *testing.T, r *relay, scheme, version string) {
+func ourClientCell(t *testing.T, r *testrelay.Relay, scheme, version string) {
 	v, err := protocol.ParseVersions([]string{version})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testproc.Timeout)
 	defer cancel()
-	url := r.url(scheme)
-	name := unique("room") + "/cam"
+	url := r.URL(scheme)
+	name := testproc.Unique("room") + "/cam"
 
 	pub := connectOurs(t, ctx, r, url, v, lite.RolePublisher)
 	b := model.NewBroadcast(pub.Cache(), nil)
@@ -95,9 +99,9 @@ func ourClientCell(t *testing.T, r *relay, scheme, version string) {
 }
 
 // connectOurs keeps a session of our library up for the test.
-func connectOurs(t *testing.T, ctx context.Context, r *relay, url string, v protocol.Versions, role lite.Role) *model.Origin {
+func connectOurs(t *testing.T, ctx context.Context, r *testrelay.Relay, url string, v protocol.Versions, role lite.Role) *model.Origin {
 	t.Helper()
-	tlsConf, err := certs.ClientTLS(ctx, certs.ClientConfig{Fingerprints: []string{r.fingerprint}})
+	tlsConf, err := certs.ClientTLS(ctx, certs.ClientConfig{Fingerprints: []string{r.Fingerprint}})
 	if err != nil {
 		t.Fatal(err)
 	}

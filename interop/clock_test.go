@@ -1,25 +1,30 @@
+//go:build interop
+
 package interop
 
 import (
 	"os/exec"
 	"regexp"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // clockCell has moq-clock-ietf, which speaks nothing but draft 18, send the time of day through
 // the relay, and waits until three seconds of it came out.
-func clockCell(t *testing.T, r *relay) {
-	name := unique("clock")
-	clock := func(role string, more ...string) *process {
-		args := append([]string{"--tls-disable-verify", "--namespace", name, r.url("https")}, more...)
-		return start(t, role, exec.Command(peer(t, "moq-clock-ietf"), args...))
+func clockCell(t *testing.T, r *testrelay.Relay) {
+	name := testproc.Unique("clock")
+	clock := func(role string, more ...string) *testproc.Process {
+		args := append([]string{"--tls-disable-verify", "--namespace", name, r.URL("https")}, more...)
+		return testproc.Start(t, role, exec.Command(testproc.Peer(t, "moq-clock-ietf"), args...))
 	}
 	clock("publisher", "--publish")
-	r.awaitAnnounced(t, name)
+	r.AwaitAnnounced(t, name)
 	viewer := clock("viewer")
-	eventually(t, "three seconds of the clock", func() error {
-		if len(timeOfDay.FindAll(viewer.tail(), 3)) < 3 {
-			return errNotYet
+	testproc.Eventually(t, "three seconds of the clock", func() error {
+		if len(timeOfDay.FindAll(viewer.Tail(), 3)) < 3 {
+			return testproc.ErrNotYet
 		}
 		return nil
 	})

@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -6,6 +8,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // conformanceCases are what aiomoqt asks of a relay in every draft. Where a draft lacks what a case is
@@ -16,14 +21,14 @@ const conformanceCases = 12
 // over QUIC and WebTransport.
 func TestConformance(t *testing.T) {
 	t.Parallel()
-	r := startRelay(t, relayConfig{})
-	run, wait := sideBySide(t, 5)
+	r := testrelay.Start(t, testrelay.Config{})
+	run, wait := testproc.SideBySide(t, 5)
 	defer wait()
 	for _, draft := range pythonDrafts {
 		for _, scheme := range []string{"moqt", "https"} {
 			run(scheme+"/"+draft, func(t *testing.T) {
 				cmd := python(t, "-m", "aiomoqt.tools.moq_interop_client", "--tls-disable-verify", "--draft", draft,
-					"--relay", r.url(scheme)+unique("conformance")) // where no other client's names come and go
+					"--relay", r.URL(scheme)+testproc.Unique("conformance")) // where no other client's names come and go
 				checkConformance(t, cmd)
 			})
 		}
@@ -35,9 +40,9 @@ func TestConformance(t *testing.T) {
 func checkConformance(t *testing.T, cmd *exec.Cmd) {
 	var report bytes.Buffer
 	cmd.Stdout = &report
-	client := start(t, "client", cmd)
-	client.wait(timeout)
-	if client.running() {
+	client := testproc.Start(t, "client", cmd)
+	client.Wait(testproc.Timeout)
+	if client.Running() {
 		t.Fatal("the client does not come to an end")
 	}
 	results := tapLine.FindAllStringSubmatch(report.String(), -1)

@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -15,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/relay/coordfile"
 )
 
@@ -51,21 +54,21 @@ func (a *routing) sent() uint64 {
 // same time: the relay finds what the agent put there, and neither loses what is the other's.
 func TestCoordinatorFile(t *testing.T) {
 	t.Parallel()
-	relay, clock := peer(t, "moq-relay-ietf"), peer(t, "moq-clock-ietf")
+	relay, clock := testproc.Peer(t, "moq-relay-ietf"), testproc.Peer(t, "moq-clock-ietf")
 	dir := t.TempDir()
 	crt, key := testcert.NewCA(t, "coordinator").Server(t, "127.0.0.1", "localhost").Write(t, dir, "relay")
 	file := filepath.Join(dir, "edge.json")
 	run := func(name, file string) (addr string) {
-		addr = freeAddr(t)
-		start(t, name, exec.Command(relay, "--bind", addr, "--tls-cert", crt, "--tls-key", key, "--tls-disable-verify", "--coordinator-file", file))
+		addr = testproc.FreeAddr(t)
+		testproc.Start(t, name, exec.Command(relay, "--bind", addr, "--tls-cert", crt, "--tls-key", key, "--tls-disable-verify", "--coordinator-file", file))
 		return addr
 	}
-	tell := func(name, addr, namespace string, args ...string) *process {
-		return start(t, name, exec.Command(clock, append(args, "--tls-disable-verify", "--namespace", namespace, "https://"+addr+"/tn_x")...))
+	tell := func(name, addr, namespace string, args ...string) *testproc.Process {
+		return testproc.Start(t, name, exec.Command(clock, append(args, "--tls-disable-verify", "--namespace", namespace, "https://"+addr+"/tn_x")...))
 	}
 	origin, edge := run("origin", filepath.Join(dir, "origin.json")), run("edge", file)
-	eventually(t, "the clock is at the origin", func() error {
-		return tell("clock", origin, "clock", "--publish").stays(2 * time.Second)
+	testproc.Eventually(t, "the clock is at the origin", func() error {
+		return tell("clock", origin, "clock", "--publish").Stays(2 * time.Second)
 	})
 
 	api := &routing{upstream: "https://" + origin + "/tn_x"} // it dials the URL as it is
@@ -74,24 +77,24 @@ func TestCoordinatorFile(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "key"), []byte("0123456789abcdef"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	start(t, "agent", exec.Command(ourProgram(t, "moqmesh-meter"), "--node", "edge1", "--api", srv.URL, "--key-file", filepath.Join(dir, "key"),
+	testproc.Start(t, "agent", exec.Command(testproc.Program(t, "moqmesh-meter"), "--node", "edge1", "--api", srv.URL, "--key-file", filepath.Join(dir, "key"),
 		"--admin-url", "http://127.0.0.1:1", "--admin-key-file", filepath.Join(dir, "key"), "--coordinator-file", file))
-	eventually(t, "a viewer at the edge has the time of the origin", func() error {
+	testproc.Eventually(t, "a viewer at the edge has the time of the origin", func() error {
 		viewer := tell("viewer", edge, "clock")
-		defer viewer.stop()
+		defer viewer.Stop()
 		for range 10 {
 			time.Sleep(500 * time.Millisecond)
-			if bytes.Contains(viewer.tail(), []byte(time.Now().UTC().Format("2006-01-02 15:"))) {
+			if bytes.Contains(viewer.Tail(), []byte(time.Now().UTC().Format("2006-01-02 15:"))) {
 				return nil
 			}
 		}
-		return errNotYet
+		return testproc.ErrNotYet
 	})
 
 	for i := range 5 { // the edge's own publishers come and go while the agent writes
 		own := fmt.Sprintf("own/%d", i)
 		publisher := tell("own publisher", edge, own, "--publish")
-		eventually(t, own+" is in the file beside the agent's routes", func() error {
+		testproc.Eventually(t, own+" is in the file beside the agent's routes", func() error {
 			doc, err := coordfile.Read(t.Context(), file)
 			if err != nil {
 				t.Fatalf("the file is damaged: %v", err)
@@ -101,7 +104,7 @@ func TestCoordinatorFile(t *testing.T) {
 				t.Fatalf("the clock is at %q", url)
 			}
 			if mine == "" {
-				return errNotYet
+				return testproc.ErrNotYet
 			}
 			return nil
 		})
@@ -113,6 +116,6 @@ func TestCoordinatorFile(t *testing.T) {
 		} else if url, _ := doc.Upstream("tn_x", own); url == "" {
 			t.Errorf("the agent took %s away", own)
 		}
-		publisher.stop()
+		publisher.Stop()
 	}
 }

@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -7,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	model "github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -18,16 +22,16 @@ import (
 // second comes from another relay and needs the two groups before. No relay sends those on a subscription that has begun.
 func TestEarlierGroups(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []string{"ours", rust, rustOlder} {
+	for _, kind := range []string{"ours", testrelay.Rust, testrelay.RustOlder} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			r := startKind(t, kinds[kind], relayConfig{})
-			publish(t, r, "cam")
-			r.awaitAnnounced(t, "cam")
-			watch(t, r, "cam").await(t, 6*streamGroup) // the relay has some groups now
-			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			r := testrelay.StartKind(t, testrelay.Kinds[kind], testrelay.Config{})
+			testrelay.Publish(t, r, "cam")
+			r.AwaitAnnounced(t, "cam")
+			testrelay.Watch(t, r, "cam").Await(t, 6*testrelay.StreamGroup) // the relay has some groups now
+			ctx, cancel := context.WithTimeout(t.Context(), testproc.Timeout)
 			defer cancel()
-			b := r.join(t, ctx, "cam")
+			b := join(t, ctx, r, "cam")
 			first := take(t, ctx, b, model.Start{}, 1)[0]
 			got := take(t, ctx, b, model.Start{Kind: model.StartAt, Group: first - 2}, 4)
 			slices.Sort(got)
@@ -39,10 +43,10 @@ func TestEarlierGroups(t *testing.T) {
 }
 
 // join is the broadcast as a session of ours with the relay has it, over moq-lite-05.
-func (r *relay) join(t *testing.T, ctx context.Context, name string) *model.Broadcast {
+func join(t *testing.T, ctx context.Context, r *testrelay.Relay, name string) *model.Broadcast {
 	t.Helper()
 	o := model.NewOrigin(77, model.NewCache(0))
-	c, err := client.Dial(ctx, r.url("moqt"), client.Config{
+	c, err := client.Dial(ctx, r.URL("moqt"), client.Config{
 		Versions: protocol.Versions{Lite: []lite.Version{lite.V05}}, Origin: o, Role: lite.RoleSubscriber,
 		Dial: transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1},
 	})

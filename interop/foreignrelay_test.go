@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -11,6 +13,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // TestForeignRelay publishes and watches with our client at the relay of another maker, which
@@ -21,24 +25,24 @@ func TestForeignRelay(t *testing.T) {
 		return []string{"--bind", addr, "--tls-cert", cert, "--tls-key", key}
 	})
 	for _, scheme := range []string{"moqt", "https"} {
-		r.scheme = scheme
-		name := unique("abroad")
-		publish(t, r, name)
-		eventually(t, name+" announced over "+scheme, func() error {
-			out, err := r.ours(t, "announced", "--once").Output()
+		r.Scheme = scheme
+		name := testproc.Unique("abroad")
+		testrelay.Publish(t, r, name)
+		testproc.Eventually(t, name+" announced over "+scheme, func() error {
+			out, err := r.Ours(t, "announced", "--once").Output()
 			if err == nil && !strings.Contains(string(out), name) {
-				err = fmt.Errorf("%w: %q", errNotYet, out)
+				err = fmt.Errorf("%w: %q", testproc.ErrNotYet, out)
 			}
 			return err
 		})
-		v := watch(t, r, name)
-		v.await(t, 3*streamRate)
+		v := testrelay.Watch(t, r, name)
+		v.Await(t, 3*testrelay.StreamRate)
 	}
 }
 
 // startForeign starts a server of another maker to speak one draft with. It has no page that
 // says when it serves.
-func startForeign(t *testing.T, program string, draft int, args func(addr, cert, key string) []string) *relay {
+func startForeign(t *testing.T, program string, draft int, args func(addr, cert, key string) []string) *testrelay.Relay {
 	t.Helper()
 	cert, key, err := certs.SelfSigned([]string{"localhost"}, time.Now())
 	if err != nil {
@@ -52,7 +56,7 @@ func startForeign(t *testing.T, program string, draft int, args func(addr, cert,
 		}
 	}
 	block, _ := pem.Decode(cert)
-	r := &relay{addr: freeAddr(t), fingerprint: certs.Fingerprint(block.Bytes), only: drafts(draft, draft)}
-	r.process = start(t, "server", exec.Command(peer(t, program), args(r.addr, certFile, keyFile)...))
+	r := &testrelay.Relay{Addr: testproc.FreeAddr(t), Fingerprint: certs.Fingerprint(block.Bytes), Only: testrelay.Drafts(draft, draft)}
+	r.Process = testproc.Start(t, "server", exec.Command(testproc.Peer(t, program), args(r.Addr, certFile, keyFile)...))
 	return r
 }

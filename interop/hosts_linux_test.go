@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -8,32 +10,33 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // startHosts starts a mesh with each relay, its publishers and its viewers on a host of their own.
 // There is a link for each dial, "dialler-dialled", and no other way; slow says which have a delay.
-func startHosts(t *testing.T, plans map[string]plan, slow map[string]time.Duration) (mesh, map[string]*testnet.Link) {
+func startHosts(t *testing.T, plans map[string]testrelay.Plan, slow map[string]time.Duration) (testrelay.Mesh, map[string]*testnet.Link) {
 	t.Helper()
-	m, hosts, links := newMesh(t, plans), map[string]*testnet.Host{}, map[string]*testnet.Link{}
-	for i, r := range m.sorted() {
-		h := testnet.NewHost(t, r.name, fmt.Sprintf("10.9.0.%d", i+1))
-		_, port, _ := net.SplitHostPort(r.addr)
-		hosts[r.name], r.host = h, h
-		r.source, r.addr = h.Addr, net.JoinHostPort(h.Addr, port)
+	m, hosts, links := testrelay.NewMesh(t, plans), map[string]*testnet.Host{}, map[string]*testnet.Link{}
+	for i, r := range m.Sorted() {
+		h := testnet.NewHost(t, r.Name, fmt.Sprintf("10.9.0.%d", i+1))
+		_, port, _ := net.SplitHostPort(r.Addr)
+		hosts[r.Name], r.Host = h, h
+		r.Source, r.Addr = h.Addr, net.JoinHostPort(h.Addr, port)
 	}
-	for _, r := range m.sorted() {
-		r.insiders = nil
+	for _, r := range m.Sorted() {
+		r.Insiders = nil
 		for name, h := range hosts {
-			if name != r.name {
-				r.insiders = append(r.insiders, h.Addr)
+			if name != r.Name {
+				r.Insiders = append(r.Insiders, h.Addr)
 			}
 		}
-		for _, d := range r.plan.dials {
+		for _, d := range r.Plan.Dials {
 			to, _, _ := strings.Cut(d, "?")
-			pair := r.name + "-" + to
-			links[pair] = testnet.Join(t, hosts[r.name], hosts[to], slow[pair])
+			pair := r.Name + "-" + to
+			links[pair] = testnet.Join(t, hosts[r.Name], hosts[to], slow[pair])
 		}
 	}
-	m.start(t)
+	m.Start(t)
 	return m, links
 }

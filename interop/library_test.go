@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -9,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -42,8 +46,8 @@ type libraryClient struct {
 // is our own program.
 func TestLibraries(t *testing.T) {
 	t.Parallel()
-	r := startRelay(t, relayConfig{})
-	run, wait := sideBySide(t, 6)
+	r := testrelay.Start(t, testrelay.Config{})
+	run, wait := testproc.SideBySide(t, 6)
 	defer wait()
 	cells := []libraryClient{{library: "pywebtransport", role: "watch", scheme: "https"}}
 	for _, scheme := range []string{"moqt", "https"} {
@@ -67,36 +71,36 @@ func TestLibraries(t *testing.T) {
 }
 
 // command prepares the client for a broadcast below root.
-func (c libraryClient) command(t *testing.T, r *relay, root, name string) *exec.Cmd {
+func (c libraryClient) command(t *testing.T, r *testrelay.Relay, root, name string) *exec.Cmd {
 	t.Helper()
 	script := "peer_" + strings.ReplaceAll(c.library, "-", "_") + ".py"
 	switch c.library {
 	case "aiomoqt": // up to draft 16 it ends its session when any namespace goes, so it is shown no others
-		return python(t, script, c.role, r.url(c.scheme)+root, name, c.draft)
+		return python(t, script, c.role, r.URL(c.scheme)+root, name, c.draft)
 	case "moq-lite":
-		cmd := python(t, script, c.role, r.url(c.scheme), root+"/"+name)
+		cmd := python(t, script, c.role, r.URL(c.scheme), root+"/"+name)
 		cmd.Env = append(cmd.Env, "PYTHONPATH=.moq-lite") // it needs another moq-ffi than moq-rs
 		return cmd
 	case "moqtail":
 		moqtail := testtool.Find(t, "./moqtail/target/debug/moqtail-peer", "interop/install moqtail")
-		return exec.Command(moqtail, c.role, r.url(c.scheme), root+"/"+name)
+		return exec.Command(moqtail, c.role, r.URL(c.scheme), root+"/"+name)
 	}
-	return python(t, script, c.role, r.url(c.scheme), root+"/"+name)
+	return python(t, script, c.role, r.URL(c.scheme), root+"/"+name)
 }
 
 // check has the client publish to our viewer, or watch our publisher, and demands six whole groups.
-func (c libraryClient) check(t *testing.T, r *relay) {
-	root, name := unique(c.role), "cam"
+func (c libraryClient) check(t *testing.T, r *testrelay.Relay) {
+	root, name := testproc.Unique(c.role), "cam"
 	whole := root + "/" + name
 	viewer := c.command(t, r, root, name)
 	if c.role == "watch" {
 		// On demand: a viewer that takes seconds to start would else begin with groups that expire on their way.
-		start(t, "our publisher", r.ours(t, "publish", placedFile(t), "--on-demand",
+		testproc.Start(t, "our publisher", r.Ours(t, "publish", placedFile(t), "--on-demand",
 			"--name", whole, "--group-size", strconv.Itoa(placedGroup), "--rate", "50"))
-		r.awaitAnnounced(t, whole)
+		r.AwaitAnnounced(t, whole)
 	} else {
-		start(t, "publisher", viewer)
-		viewer = r.ours(t, "subscribe", "--name", whole, "--max-age", "20s")
+		testproc.Start(t, "publisher", viewer)
+		viewer = r.Ours(t, "subscribe", "--name", whole, "--max-age", "20s")
 	}
 	came, err := os.Create(filepath.Join(t.TempDir(), "frames"))
 	if err != nil {
@@ -104,6 +108,6 @@ func (c libraryClient) check(t *testing.T, r *relay) {
 	}
 	defer came.Close()
 	viewer.Stdout = came
-	start(t, "viewer", viewer)
+	testproc.Start(t, "viewer", viewer)
 	expectGroups(t, came.Name(), 6)
 }

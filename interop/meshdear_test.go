@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -5,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // TestMeshDearLink has a hundred viewers behind two relays that share a site, each with a
@@ -13,17 +18,17 @@ func TestMeshDearLink(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, first, second string }{
 		{"ours", "ours", "ours"},
-		{"ours, then 0.14.12", "ours", rustOlder},
-		{"0.14.12, then ours", rustOlder, "ours"},
+		{"ours, then 0.14.12", "ours", testrelay.RustOlder},
+		{"0.14.12, then ours", testrelay.RustOlder, "ours"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			const priced = "moq-lite-06-wip" // the one version with prices that 0.14.12 has, and moq-load lacks
 			versions := []string{priced, "moq-lite-05"}
-			m, wires := startWired(t, map[string]plan{
-				"far": {versions: versions},
-				"b":   {kind: c.first, versions: versions, speaks: priced, dials: []string{"far?cost=50"}},
-				"c":   {kind: c.second, versions: versions, speaks: priced, dials: []string{"far?cost=50", "b?cost=0"}},
+			m, wires := testrelay.StartProxiedMesh(t, map[string]testrelay.Plan{
+				"far": {Versions: versions},
+				"b":   {Kind: c.first, Versions: versions, Speaks: priced, Dials: []string{"far?cost=50"}},
+				"c":   {Kind: c.second, Versions: versions, Speaks: priced, Dials: []string{"far?cost=50", "b?cost=0"}},
 			}, "b-far", "c-far")
 			dearCell(t, m, wires["b-far"], wires["c-far"])
 		})
@@ -32,23 +37,23 @@ func TestMeshDearLink(t *testing.T) {
 
 // dearCell has fifty viewers at b draw the broadcast there, then fifty at c, and weighs what
 // crosses the dear links while all are there.
-func dearCell(t *testing.T, m mesh, toB, toC *wire) {
+func dearCell(t *testing.T, m testrelay.Mesh, toB, toC *testrelay.Proxy) {
 	const viewers, rate = 50, 30 // little enough for a machine that has other tests to run
-	name := unique("dear")
-	m["far"].generator().publish(t, name, rate)
-	broadcast := m["far"].below(t, name)
-	m.awaitEverywhere(t, broadcast)
-	atB := m["b"].generator().watch(t, name, viewers)
-	m.awaitOneWay(t, broadcast)
-	atC := m["c"].generator().watch(t, name, viewers)
+	name := testproc.Unique("dear")
+	newGenerator(m["far"].Relay).publish(t, name, rate)
+	broadcast := below(t, m["far"].Relay, name)
+	m.AwaitEverywhere(t, broadcast)
+	atB := newGenerator(m["b"].Relay).watch(t, name, viewers)
+	awaitOneWay(t, m, broadcast)
+	atC := newGenerator(m["c"].Relay).watch(t, name, viewers)
 	atB.await(t, viewers, 0)
 	atC.await(t, viewers, 0)
-	before, crossed := m["far"].content(t), toB.carried.Load()+toC.carried.Load()
+	before, crossed := readContent(t, m["far"]), toB.Carried.Load()+toC.Carried.Load()
 	for _, c := range []crowd{atB, atC} {
 		c.await(t, viewers, c.last(t).GroupsPresent+viewers*5)
 	}
-	after := m["far"].content(t)
-	crossed = toB.carried.Load() + toC.carried.Load() - crossed
+	after := readContent(t, m["far"])
+	crossed = toB.Carried.Load() + toC.Carried.Load() - crossed
 	published, sent := after.received-before.received, after.sent-before.sent
 	t.Logf("the publisher sent %.0f bytes, %.0f went into the dear links, %d crossed them with all overhead", published, sent, crossed)
 	if published == 0 || sent > 1.15*published { // a group is under way at either end
@@ -61,15 +66,15 @@ func dearCell(t *testing.T, m mesh, toB, toC *wire) {
 
 // awaitOneWay waits until one of b and c pulls from the other, whichever began to carry the
 // broadcast.
-func (m mesh) awaitOneWay(t *testing.T, broadcast string) {
+func awaitOneWay(t *testing.T, m testrelay.Mesh, broadcast string) {
 	t.Helper()
-	eventually(t, "one way to "+broadcast, func() error {
-		ways, err := m.ways(t, []*member{m["b"], m["c"]}, broadcast)
+	testproc.Eventually(t, "one way to "+broadcast, func() error {
+		ways, err := m.Ways(t, []*testrelay.Node{m["b"], m["c"]}, broadcast)
 		if err != nil {
 			return err
 		}
 		for _, order := range [][]string{{"far", "b", "c"}, {"far", "c", "b"}} {
-			if slices.Equal(ways[order[1]].relays, order[:2]) && slices.Equal(ways[order[2]].relays, order) {
+			if slices.Equal(ways[order[1]].Relays, order[:2]) && slices.Equal(ways[order[2]].Relays, order) {
 				return nil
 			}
 		}
@@ -78,10 +83,10 @@ func (m mesh) awaitOneWay(t *testing.T, broadcast string) {
 }
 
 // below waits for the one broadcast below the name, and returns its whole name.
-func (r *relay) below(t *testing.T, name string) (broadcast string) {
+func below(t *testing.T, r *testrelay.Relay, name string) (broadcast string) {
 	t.Helper()
-	eventually(t, "a broadcast below "+name, func() error {
-		names, err := r.get("/announced")
+	testproc.Eventually(t, "a broadcast below "+name, func() error {
+		names, err := r.Get("/announced")
 		if err != nil {
 			return err
 		}
@@ -99,10 +104,10 @@ func (r *relay) below(t *testing.T, name string) (broadcast string) {
 // content is what a relay of ours took from publishers and sent to readers, in bytes of frames.
 type content struct{ received, sent float64 }
 
-func (r *member) content(t *testing.T) content {
+func readContent(t *testing.T, r *testrelay.Node) content {
 	t.Helper()
 	return content{
-		received: r.figure(t, `bytes_total{role="subscriber",tier=""}`),
-		sent:     r.figure(t, `bytes_total{role="publisher",tier=""}`),
+		received: r.Figure(t, `bytes_total{role="subscriber",tier=""}`),
+		sent:     r.Figure(t, `bytes_total{role="publisher",tier=""}`),
 	}
 }

@@ -1,9 +1,13 @@
+//go:build interop
+
 package interop
 
 import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -11,23 +15,23 @@ import (
 // of them, between relays of each make. Broadcasts go over it both ways: everything arrives, late.
 func TestMeshBadLink(t *testing.T) {
 	t.Parallel()
-	for _, other := range []string{"ours", rust, rustOlder} {
+	for _, other := range []string{"ours", testrelay.Rust, testrelay.RustOlder} {
 		t.Run(other, func(t *testing.T) {
 			t.Parallel()
-			m, links := startHosts(t, map[string]plan{
-				"a": {}, "b": {dials: []string{"a"}}, "c": {kind: other, dials: []string{"b"}}, "d": {dials: []string{"c"}},
+			m, links := startHosts(t, map[string]testrelay.Plan{
+				"a": {}, "b": {Dials: []string{"a"}}, "c": {Kind: other, Dials: []string{"b"}}, "d": {Dials: []string{"c"}},
 			}, map[string]time.Duration{"c-b": 100 * time.Millisecond})
 			links["c-b"].Lose(5)
-			fromA, fromD := unique("from-a"), unique("from-d")
-			publish(t, m["a"].relay, fromA)
-			publish(t, m["d"].relay, fromD)
-			m.awaitEverywhere(t, fromA)
-			m.awaitEverywhere(t, fromD)
-			atA, atD := watch(t, m["a"].relay, fromD), watch(t, m["d"].relay, fromA)
-			for name, v := range map[string]viewer{"a": atA, "d": atD} {
-				v.await(t, 10*streamRate)
-				v.intact(t)
-				v.gap(t, "at "+name, time.Time{}, 0)
+			fromA, fromD := testproc.Unique("from-a"), testproc.Unique("from-d")
+			testrelay.Publish(t, m["a"].Relay, fromA)
+			testrelay.Publish(t, m["d"].Relay, fromD)
+			m.AwaitEverywhere(t, fromA)
+			m.AwaitEverywhere(t, fromD)
+			atA, atD := testrelay.Watch(t, m["a"].Relay, fromD), testrelay.Watch(t, m["d"].Relay, fromA)
+			for name, v := range map[string]testrelay.Viewer{"a": atA, "d": atD} {
+				v.Await(t, 10*testrelay.StreamRate)
+				v.Intact(t)
+				gap(t, v, "at "+name, time.Time{}, 0)
 			}
 		})
 	}
@@ -53,45 +57,45 @@ const (
 //	    c
 func TestMeshCut(t *testing.T) {
 	t.Parallel()
-	for _, middle := range []string{"ours", rust} {
+	for _, middle := range []string{"ours", testrelay.Rust} {
 		t.Run(middle, func(t *testing.T) {
 			t.Parallel()
-			m, links := startHosts(t, map[string]plan{
-				"a": {}, "b": {kind: middle, dials: []string{"a"}}, "c": {dials: []string{"a"}},
-				"d": {dials: []string{"b?cost=1&egress=50", "c?cost=50&egress=1"}}, "e": {dials: []string{"b"}},
+			m, links := startHosts(t, map[string]testrelay.Plan{
+				"a": {}, "b": {Kind: middle, Dials: []string{"a"}}, "c": {Dials: []string{"a"}},
+				"d": {Dials: []string{"b?cost=1&egress=50", "c?cost=50&egress=1"}}, "e": {Dials: []string{"b"}},
 			}, nil)
-			fromA, fromD := unique("from-a"), unique("from-d")
-			publish(t, m["a"].relay, fromA)
-			publish(t, m["d"].relay, fromD)
-			m.awaitWay(t, m["d"], fromA, "a", "b", "d")
-			m.awaitWay(t, m["a"], fromD, "d", "c", "a")
-			m.awaitWay(t, m["e"], fromA, "a", "b", "e")
-			around, unharmed, behind := watch(t, m["d"].relay, fromA), watch(t, m["a"].relay, fromD), watch(t, m["e"].relay, fromA)
-			for _, v := range []viewer{around, unharmed, behind} {
-				v.await(t, streamRate)
+			fromA, fromD := testproc.Unique("from-a"), testproc.Unique("from-d")
+			testrelay.Publish(t, m["a"].Relay, fromA)
+			testrelay.Publish(t, m["d"].Relay, fromD)
+			m.AwaitWay(t, m["d"], fromA, "a", "b", "d")
+			m.AwaitWay(t, m["a"], fromD, "d", "c", "a")
+			m.AwaitWay(t, m["e"], fromA, "a", "b", "e")
+			around, unharmed, behind := testrelay.Watch(t, m["d"].Relay, fromA), testrelay.Watch(t, m["a"].Relay, fromD), testrelay.Watch(t, m["e"].Relay, fromA)
+			for _, v := range []testrelay.Viewer{around, unharmed, behind} {
+				v.Await(t, testrelay.StreamRate)
 			}
 
 			cut := time.Now()
 			links["d-b"].Cut()
 			links["e-b"].Cut()
-			m.awaitWay(t, m["d"], fromA, "a", "c", "d")
-			around.await(t, streamRate)
+			m.AwaitWay(t, m["d"], fromA, "a", "c", "d")
+			around.Await(t, testrelay.StreamRate)
 			if testtool.Long {
 				time.Sleep(time.Until(cut.Add(outage)))
 			}
 			links["d-b"].Mend()
 			links["e-b"].Mend()
 			mended := time.Now()
-			behind.await(t, streamRate)
-			m.awaitWay(t, m["d"], fromA, "a", "b", "d")
-			around.await(t, streamRate)
+			behind.Await(t, testrelay.StreamRate)
+			m.AwaitWay(t, m["d"], fromA, "a", "b", "d")
+			around.Await(t, testrelay.StreamRate)
 
-			around.intact(t)
-			unharmed.intact(t)
-			around.gap(t, "with a way around, during the cut", cut, silent)
-			around.gap(t, "with a way around, on return", mended, 0)
-			unharmed.gap(t, "on the other way", cut, 0)
-			behind.gap(t, "with no other way", cut, outage+redialled)
+			around.Intact(t)
+			unharmed.Intact(t)
+			gap(t, around, "with a way around, during the cut", cut, silent)
+			gap(t, around, "with a way around, on return", mended, 0)
+			gap(t, unharmed, "on the other way", cut, 0)
+			gap(t, behind, "with no other way", cut, outage+redialled)
 		})
 	}
 }
@@ -101,9 +105,9 @@ const busy = 10 * time.Second
 
 // gap logs the longest time without a frame that ended after start, and in the long form fails where it is
 // longer than the timers say.
-func (v viewer) gap(t *testing.T, where string, start time.Time, most time.Duration) {
+func gap(t *testing.T, v testrelay.Viewer, where string, start time.Time, most time.Duration) {
 	t.Helper()
-	longest := v.came.silenceSince(start)
+	longest := v.Came.SilenceSince(start)
 	t.Logf("longest gap of a viewer %s: %v", where, longest.Round(time.Millisecond))
 	if testtool.Long && longest > most+busy {
 		t.Errorf("a viewer %s had nothing for %v, want about %v", where, longest, most)

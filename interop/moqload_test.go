@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -12,18 +14,21 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // loadCells sends a stream through the relay with moq-load: each version of moq-lite over raw
 // QUIC, and some over WebTransport and WebSocket. TestDrafts has those of moq-transport.
-func loadCells(t *testing.T, r *relay) {
-	run, wait := sideBySide(t, 4)
+func loadCells(t *testing.T, r *testrelay.Relay) {
+	run, wait := testproc.SideBySide(t, 4)
 	defer wait()
-	for _, v := range append(released(1, 6), "moq-lite-07-wip") {
-		run("quic/"+v, func(t *testing.T) { loadCell(t, r.offering(t, v), "moqt", v) })
+	for _, v := range append(testrelay.LiteVersions(1, 6), "moq-lite-07-wip") {
+		run("quic/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "moqt", v) })
 	}
 	for _, v := range []string{"moq-lite-06", "moq-lite-03"} {
-		run("webtransport/"+v, func(t *testing.T) { loadCell(t, r.offering(t, v), "https", v) })
+		run("webtransport/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "https", v) })
 	}
 	run("websocket/moq-lite-05", func(t *testing.T) { loadCell(t, r, "ws", "moq-lite-05") })
 }
@@ -37,35 +42,35 @@ const (
 )
 
 // loadCell runs one publisher and a few viewers and demands that nothing was lost.
-func loadCell(t *testing.T, r *relay, scheme, version string) {
+func loadCell(t *testing.T, r *testrelay.Relay, scheme, version string) {
 	g := generator{relay: r, scheme: scheme, version: version}
-	name := unique("load")
+	name := testproc.Unique("load")
 	g.publish(t, name, loadRate)
-	r.awaitAnnounced(t, name)
+	r.AwaitAnnounced(t, name)
 	g.watch(t, name, loadViewers).expectAll(t, loadViewers, loadGroups)
 }
 
 // generator is moq-load, as it speaks with a relay. Its viewers subscribe again when a subscription
 // ends, and do not count what they missed meanwhile.
 type generator struct {
-	relay   *relay
+	relay   *testrelay.Relay
 	scheme  string
 	version string // nothing = the newest that both have
 }
 
-// generator speaks with the relay over raw QUIC, in the newest version that both have.
-func (r *relay) generator() generator { return generator{relay: r, scheme: "moqt"} }
+// newGenerator speaks with the relay over raw QUIC, in the newest version that both have.
+func newGenerator(r *testrelay.Relay) generator { return generator{relay: r, scheme: "moqt"} }
 
-func (g generator) start(t *testing.T, role, name string, args ...string) *process {
+func (g generator) start(t *testing.T, role, name string, args ...string) *testproc.Process {
 	t.Helper()
 	all := []string{
-		"--client-connect", g.relay.url(g.scheme), "--client-tls-disable-verify", "--name", name,
+		"--client-connect", g.relay.URL(g.scheme), "--client-tls-disable-verify", "--name", name,
 		"--startup", "200ms", "--report", "500ms",
 	}
 	if g.version != "" {
 		all = append(all, "--client-version", g.version)
 	}
-	return start(t, role, exec.Command(peer(t, "moq-load"), append(all, args...)...))
+	return testproc.Start(t, role, exec.Command(testproc.Peer(t, "moq-load"), append(all, args...)...))
 }
 
 // publish publishes one broadcast below the name, with so many frames a second, until the test ends.
@@ -77,7 +82,7 @@ func (g generator) publish(t *testing.T, name string, rate int) {
 
 // crowd is many viewers in one process.
 type crowd struct {
-	process *process
+	process *testproc.Process
 	output  string
 }
 
@@ -109,10 +114,10 @@ type loadLine struct {
 // of those that they should have.
 func (c crowd) await(t *testing.T, viewers, groups int) (got loadLine) {
 	t.Helper()
-	eventually(t, "everything at all viewers", func() error {
+	testproc.Eventually(t, "everything at all viewers", func() error {
 		got = c.last(t)
 		if got.Subscriptions != viewers || got.GroupsPresent < groups || groups > 0 && got.GroupsPresent != got.GroupsExpected {
-			return fmt.Errorf("%w: %+v", errNotYet, got)
+			return fmt.Errorf("%w: %+v", testproc.ErrNotYet, got)
 		}
 		return nil
 	})
@@ -131,15 +136,15 @@ func (c crowd) expectAll(t *testing.T, viewers, groups int) {
 		t.Logf("latency: p50 %.1f ms, p99 %.1f ms", got.Latency.P50, got.Latency.P99)
 	}
 	c.expectQuiet(t) // before they are ended, which they put in the same words
-	c.process.signal(syscall.SIGINT)
-	c.process.succeed(t)
+	c.process.Signal(syscall.SIGINT)
+	c.process.Succeed(t)
 }
 
 // expectQuiet demands that the viewers could read all that they got, on their first subscription:
 // they would subscribe again, and not count what they missed meanwhile.
 func (c crowd) expectQuiet(t *testing.T) {
 	t.Helper()
-	log, err := os.ReadFile(c.process.logPath)
+	log, err := os.ReadFile(c.process.LogPath)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,14 +1,20 @@
+//go:build interop
+
 package interop
 
 import (
 	"bytes"
 	"encoding/json"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // nodeCells runs the exchange of js/transfer.mjs in Node over WebSocket, once for each way
 // in which @moq/net agrees on a version.
-func nodeCells(t *testing.T, r *relay) {
+func nodeCells(t *testing.T, r *testrelay.Relay) {
 	for _, c := range []struct {
 		protocol string // the sub-protocol pinned; bare = none
 		version  string // what it leads to
@@ -30,22 +36,22 @@ func nodeCells(t *testing.T, r *relay) {
 		{protocol: "moqt-20", version: "moq-transport-20"},
 	} {
 		t.Run(c.protocol, func(t *testing.T) {
-			nodeCell(t, r.offering(t, c.version), c.protocol, c.version, c.steps)
+			nodeCell(t, r.Offering(t, c.version), c.protocol, c.version, c.steps)
 		})
 	}
 	t.Run("moql-01", func(t *testing.T) {
-		old := startRelay(t, relayConfig{versions: []string{"moq-lite-01"}})
+		old := testrelay.Start(t, testrelay.Config{Versions: []string{"moq-lite-01"}})
 		nodeCell(t, old, "moql", "moq-lite-01", "")
 	})
 	t.Run("bare-14", func(t *testing.T) {
-		r.offering(t, "moq-transport-14")
-		draft := startRelay(t, relayConfig{versions: []string{"moq-transport-14"}})
+		r.Offering(t, "moq-transport-14")
+		draft := testrelay.Start(t, testrelay.Config{Versions: []string{"moq-transport-14"}})
 		nodeCell(t, draft, "bare", "moq-transport-14", "")
 	})
 }
 
-func nodeCell(t *testing.T, r *relay, protocol, version, steps string) {
-	out := run(t, "node", node(t, jsDir, "node.mjs", r.url("ws"), protocol, unique("node"), steps))
+func nodeCell(t *testing.T, r *testrelay.Relay, protocol, version, steps string) {
+	out := testproc.Run(t, "node", testbrowser.Node(t, testbrowser.PeersDir, "node.mjs", r.URL("ws"), protocol, testproc.Unique("node"), steps))
 	lines := bytes.Split(bytes.TrimSpace(out), []byte("\n"))
 	var got transferResult
 	if err := json.Unmarshal(lines[len(lines)-1], &got); err != nil {

@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -8,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
 // placedGroup is how many frames a group of placed frames has.
@@ -30,7 +34,7 @@ func placedFile(t *testing.T) string {
 }
 
 var writePlaced = sync.OnceValues(func() (string, error) {
-	dir, err := sharedDir()
+	dir, err := testproc.SharedDir()
 	if err != nil {
 		return "", err
 	}
@@ -48,7 +52,7 @@ var writePlaced = sync.OnceValues(func() (string, error) {
 // after the other: each whole, in order and once.
 func expectGroups(t *testing.T, file string, groups int) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d groups", groups), func() error {
+	testproc.Eventually(t, fmt.Sprintf("%d groups", groups), func() error {
 		b, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +62,7 @@ func expectGroups(t *testing.T, file string, groups int) {
 			t.Fatal(err)
 		}
 		if whole < groups {
-			return fmt.Errorf("%w: %d whole groups in a row, %d frames in all", errNotYet, whole, bytes.Count(b, []byte("\n")))
+			return fmt.Errorf("%w: %d whole groups in a row, %d frames in all", testproc.ErrNotYet, whole, bytes.Count(b, []byte("\n")))
 		}
 		return nil
 	})

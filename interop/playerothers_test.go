@@ -1,27 +1,36 @@
+//go:build interop
+
 package interop
 
 import (
 	"fmt"
+	"net/url"
+	"os"
 	"os/exec"
-	"strings"
-	"syscall"
+	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // TestPlayerOfOthers plays in our element what other programs publish.
 func TestPlayerOfOthers(t *testing.T) {
 	t.Parallel()
-	b := startBrowser(t)
-	r := startRelay(t, relayConfig{})
+	b := testbrowser.Shared(t)
+	r := testrelay.Start(t, testrelay.Config{})
 	names := map[string]string{}
-	for format, options := range map[string][]string{"ts": {"-f", "mpegts"}, "fmp4": fragmented, "flv": {"-f", "flv"}} {
-		names["moq import "+format] = unique("import") + ".hang"
-		source := exec.Command(tool(t, "ffmpeg"), append(append([]string{"-loglevel", "error", "-re", "-stream_loop", "-1", "-i", clip(t), "-c", "copy"}, options...), "-")...)
-		pipeInto(t, moq(t, r, "moqt", "", names["moq import "+format], "import", format), source)
+	for format, options := range map[string][]string{"ts": {"-f", "mpegts"}, "fmp4": testmedia.Fragmented, "flv": {"-f", "flv"}} {
+		names["moq import "+format] = testproc.Unique("import") + ".hang"
+		source := exec.Command(testproc.Tool(t, "ffmpeg"), append(append([]string{"-loglevel", "error", "-re", "-stream_loop", "-1", "-i", testmedia.Clip(t), "-c", "copy"}, options...), "-")...)
+		testmedia.PipeInto(t, moq(t, r, "moqt", "", names["moq import "+format], "import", format), source)
 	}
-	names["@moq/publish"] = unique("camera") + ".hang"
-	b.open(t, "publish", map[string]string{"url": r.url("http"), "name": names["@moq/publish"], "transport": "webtransport"})
+	names["@moq/publish"] = testproc.Unique("camera") + ".hang"
+	b.Open(t, "publish", map[string]string{"url": r.URL("http"), "name": names["@moq/publish"], "transport": "webtransport"})
 
 	for publisher, name := range names {
 		t.Run(publisher, func(t *testing.T) {
@@ -29,65 +38,81 @@ func TestPlayerOfOthers(t *testing.T) {
 			if publisher == "@moq/publish" {
 				sounding = 0 // Chromium's fake microphone beeps for a moment now and then
 			}
-			r.awaitAnnounced(t, name)
-			p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint}) // the page in front alone draws
-			p.wait(t, fmt.Sprintf("window.film && window.film().frames > 60 && window.film().pictures > 30 && window.film().sounding > %d", sounding), nil)
+			r.AwaitAnnounced(t, name)
+			p := b.Open(t, "film", map[string]string{"src": r.URL("https") + name, "certificate": r.Fingerprint}) // the page in front alone draws
+			p.Wait(t, fmt.Sprintf("window.film && window.film().frames > 60 && window.film().pictures > 30 && window.film().sounding > %d", sounding), nil)
 		})
 	}
 }
 
-// TestPlayerFollowsTheSize goes from 360 to 720 lines in the middle of a broadcast.
-func TestPlayerFollowsTheSize(t *testing.T) {
+// TestTwoRenditionsInMoqWatch: @moq/watch plays a broadcast with two video renditions, by either catalog.
+func TestTwoRenditionsInMoqWatch(t *testing.T) {
 	t.Parallel()
-	b, r := startBrowser(t), startRelay(t, relayConfig{})
-	name := unique("sizes") + ".hang"
-	small, large := film(t, "-f", "mpegts"), film(t, "-preset", "ultrafast", "-f", "mpegts")
-	for i, arg := range large.Args {
-		large.Args[i] = strings.Replace(arg, "640x360", "1280x720", 1)
-	}
-	p := b.open(t, "film", map[string]string{"src": r.url("https") + name, "certificate": r.fingerprint}) // before there is anything
-	out, in := filmPipe(t)
-	defer out.Close()
-	defer in.Close()
-	publish := r.ours(t, "publish", "--name", name, "--media")
-	publish.Stdin, small.Stdout, large.Stdout = out, in, in
-	start(t, "publisher", publish)
-	first := start(t, "small", small)
-	p.wait(t, "window.sizes?.length > 0", nil)
-	first.signal(syscall.SIGINT)
-	<-first.exited
-	start(t, "large", large)
-	p.wait(t, "window.film().quality === 720 && window.sizes.at(-1) === '1280x720'", nil)
-	var sizes []string
-	p.evaluate(t, "window.sizes", &sizes)
-	if len(sizes) != 2 || sizes[0] != "640x360" {
-		t.Errorf("pictures of %v were shown, want 640x360 and then 1280x720", sizes)
-	}
-	if log := p.console(t); strings.Contains(log, "picture:") {
-		t.Errorf("a decoder failed:\n%s", log)
+	b, r, name := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{}), testproc.Unique("renditions")+".hang"
+	testmedia.Publish(t, r, name, testmedia.ClockSource(t, testmedia.TwoRenditions...))
+	r.AwaitAnnounced(t, name)
+	for _, format := range []string{"hang", "msf"} {
+		t.Run(format, func(t *testing.T) {
+			expectPictures(t, b.Open(t, "watch", map[string]string{"url": r.URL("http"), "name": name, "transport": "webtransport", "catalog-format": format}))
+		})
 	}
 }
 
-// TestPlayerMoves: the nearest relay is stopped for an upgrade, and the picture goes on.
-func TestPlayerMoves(t *testing.T) {
-	b := startBrowser(t)
-	s := setStage(t, b, 10*time.Minute)
-	s.api.plays = "film"
-	publishFilm(t, s.origin, scope+"/film", clockFilm(t))
-	s.origin.awaitAnnounced(t, scope+"/film")
-	p := b.open(t, "film", map[string]string{"api": s.api.url, "stream": "st_demo", "clock": "1"})
-	from, to := s.api.relays[0].URL, s.api.relays[1].URL
-	p.wait(t, fmt.Sprintf("window.film && window.film().frames > 60 && window.film().relay === %q", from), nil)
-	p.clock(t)
-	s.edges[0].process.signal(syscall.SIGTERM)
-	p.wait(t, fmt.Sprintf("window.film().relay === %q", to), nil)
-	leavesEarly(t, s.edges[0])
-	var moved shown
-	p.evaluate(t, "window.film()", &moved)
-	p.wait(t, fmt.Sprintf("window.film().frames > %d", moved.Frames+10), nil) // else a gap would have no end
-	frozen := p.clock(t).frozen()
-	t.Logf("frozen for %.0f ms", frozen)
-	if frozen > 1000 {
-		t.Errorf("the picture stood still for %.0f ms, want 1000 at most", frozen)
+// TestPublisherForOthers: @moq/watch plays what our element publishes, and moq export records it.
+func TestPublisherForOthers(t *testing.T) {
+	t.Parallel()
+	b, r, name := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{}), testproc.Unique("page")+".hang"
+	attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "source": {"camera"}, "height": {"360"}}
+	b.OpenURL(t, "publisher", testmedia.PublisherPage(t)+"/?"+attributes.Encode())
+	r.AwaitAnnounced(t, name)
+	expectPictures(t, b.Open(t, "watch", map[string]string{"url": r.URL("http"), "name": name, "transport": "webtransport"}))
+	export(t, r, name)
+}
+
+// export lets moq write a broadcast to a file, and ffmpeg judge that.
+func export(t *testing.T, r *testrelay.Relay, name string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "out.mp4")
+	file, err := os.Create(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	cmd := moq(t, r, "moqt", "", name, "export", "fmp4")
+	cmd.Stdout = file
+	p := testproc.Start(t, "export", cmd)
+	testproc.Eventually(t, "moq export writes pictures and sound", func() error {
+		m, err := testmedia.Probe(t, path)
+		if err == nil && (m.Packets["video"] < 60 || m.Packets["audio"] < 60) {
+			err = fmt.Errorf("%w: %v", testproc.ErrNotYet, m.Packets)
+		}
+		return err
+	})
+	p.Stop()
+	m, err := testmedia.Probe(t, path)
+	if err != nil || m.Video != "h264" || m.Audio != "opus" || m.Width < 320 || m.Channels != 2 {
+		t.Errorf("moq export wrote %+v, %v", m, err)
+	}
+	if out, err := exec.CommandContext(t.Context(), testproc.Tool(t, "ffmpeg"), "-v", "error", "-i", path, "-f", "null", "-").CombinedOutput(); err != nil {
+		t.Errorf("ffmpeg: %v\n%s", err, out)
+	}
+}
+
+// TestChooserWithMoqNet plays with another library over the chooser's transports. The relay takes no
+// session without a token, so that it has to get there.
+func TestChooserWithMoqNet(t *testing.T) {
+	t.Parallel()
+	b := testbrowser.Shared(t)
+	s := testfleet.StartStage(t, b, 10*time.Minute)
+	for _, transport := range []string{"webtransport", "websocket"} {
+		p := b.Open(t, "chooser", map[string]string{
+			"api": s.API.URL, "stream": "st_demo", "transport": transport, "ws": s.Edges[0].URL("ws") + testfleet.Scope,
+		})
+		p.Wait(t, "window.frames > 25", nil)
+		var got transferResult
+		p.Evaluate(t, "window.result", &got)
+		if want := (transferResult{Version: "moq-lite-05", Transport: transport}); got != want {
+			t.Errorf("plays over %+v, want %+v", got, want)
+		}
 	}
 }

@@ -1,3 +1,5 @@
+//go:build interop
+
 package interop
 
 import (
@@ -9,6 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -16,17 +20,17 @@ import (
 // that @moq/token makes.
 func TestTokens(t *testing.T) {
 	t.Parallel()
-	needModules(t, jsDir)
+	testbrowser.NeedModules(t, testbrowser.PeersDir)
 	for _, algorithm := range []string{"HS256", "ES256", "EdDSA"} {
 		t.Run(algorithm, func(t *testing.T) {
 			t.Parallel()
 			key := filepath.Join(t.TempDir(), "key.jwk")
 			theirs := func(in []byte, args ...string) []byte {
-				program := testtool.Root(jsDir, "node_modules", "@moq", "token", "cli.js")
+				program := testtool.Root(testbrowser.PeersDir, "node_modules", "@moq", "token", "cli.js")
 				return tokenTool(t, in, "node", append([]string{program}, args...)...)
 			}
 			ours := func(in []byte, args ...string) []byte {
-				return tokenTool(t, in, ourProgram(t, "moqmesh"), append([]string{"token"}, args...)...)
+				return tokenTool(t, in, testproc.Program(t, "moqmesh"), append([]string{"token"}, args...)...)
 			}
 			theirs(nil, "generate", "--key", key, "--algorithm", algorithm)
 			token := theirs(nil, "sign", "--key", key, "--root", "demo", "--publish", "cam", "--subscribe", "")
@@ -41,7 +45,7 @@ func tokenTool(t *testing.T, in []byte, program string, args ...string) []byte {
 	t.Helper()
 	cmd := exec.Command(program, args...)
 	cmd.Stdin = bytes.NewReader(in)
-	return run(t, "token", cmd)
+	return testproc.Run(t, "token", cmd)
 }
 
 func expectClaims(t *testing.T, got []byte, want string) {

@@ -25,7 +25,7 @@ func TestCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string]string{"key": testMeterKey, "marked": "\ufeff" + string(first), "utf16": "\xff\xfe{\x00"} {
+	for name, content := range map[string]string{"key": "meter-secret-0123456789", "marked": "\ufeff" + string(first), "utf16": "\xff\xfe{\x00"} {
 		if err := os.WriteFile(at(name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +66,7 @@ func TestCommands(t *testing.T) {
 		{"restore " + at("none") + " --store " + at("c"), 1, "", "none"},
 	} {
 		status, out, err := invoke(t, "", strings.Fields(tc.args)...)
-		if status != tc.status || !strings.Contains(out, tc.out) || !strings.Contains(err, tc.err) || strings.Contains(out+err, testMeterKey) {
+		if status != tc.status || !strings.Contains(out, tc.out) || !strings.Contains(err, tc.err) || strings.Contains(out+err, "meter-secret-0123456789") {
 			t.Errorf("moqmesh-control %s: %d %.300s %.300s; want %d, %q, %q", tc.args, status, out, err, tc.status, tc.out, tc.err)
 		}
 	}

@@ -4,7 +4,7 @@
 import * as Moq from "@moq/net";
 import { API } from "../../../web/api.js";
 import { Chooser } from "../../../web/chooser.js";
-import { only, query } from "../query.mjs";
+import { only, query } from "../../../test/js/query.mjs";
 
 only(query.transport);
 window.frames = 0;

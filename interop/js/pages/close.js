@@ -4,7 +4,7 @@
 
 import Session from "@moq/qmux";
 
-import { query } from "../query.mjs";
+import { query } from "../../../test/js/query.mjs";
 
 const bytes = (hex) => Uint8Array.from(hex.match(/../g), (b) => Number.parseInt(b, 16));
 

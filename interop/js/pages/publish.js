@@ -1,7 +1,7 @@
 // Publishes the camera and the microphone with @moq/publish.
 
 import "@moq/publish/element";
-import { only, query } from "../query.mjs";
+import { only, query } from "../../../test/js/query.mjs";
 
 only(query.transport);
 const publish = document.createElement("moq-publish");

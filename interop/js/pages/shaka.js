@@ -1,7 +1,7 @@
 // Watches a broadcast with Shaka Player: window.frames() is how many it has shown, window.failure what went wrong.
 
 import shaka from "shaka-player/dist/shaka-player.experimental.js";
-import { query } from "../query.mjs";
+import { query } from "../../../test/js/query.mjs";
 
 const video = document.createElement("video");
 video.muted = true;

@@ -2,7 +2,7 @@
 
 import { dialWebSocket, dialWebTransport } from "../dial.mjs";
 import { transfer } from "../transfer.mjs";
-import { query } from "../query.mjs";
+import { query } from "../../../test/js/query.mjs";
 
 const steps = query.steps ? query.steps.split(",") : [];
 

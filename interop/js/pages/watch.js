@@ -3,7 +3,7 @@
 // one before.
 
 import "@moq/watch/element";
-import { only, query } from "../query.mjs";
+import { only, query } from "../../../test/js/query.mjs";
 
 const GRID = 24; // pixels looked at, each way
 

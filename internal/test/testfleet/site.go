@@ -1,0 +1,369 @@
+// Package testfleet runs fleets for tests: a [Site] from the files in configs/fleet, a small [Plane] of one region, and a
+// [Stage] with a simulated API for browsers.
+package testfleet
+
+import (
+	"bytes"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/relay/admin"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// Credentials of a control plane.
+const (
+	MeterKey      = "meter-0123456789abcdef"
+	OperatorKey   = "ok_0123456789abcdef"
+	AdminKey      = "admin-0123456789abcdef"
+	controlSecret = "c2VjcmV0LW9mLTI0LWJ5dGVzLW9yLW1vcmU="
+)
+
+// Hosts are the hosts of configs/fleet, the API's first.
+var Hosts = []string{
+	"api.example.com", "origin.east.example.com", "edge1.east.example.com", "origin.west.example.com", "edge1.west.example.com",
+}
+
+// NodeOf is the id of the relay on a host.
+func NodeOf(host string) string {
+	name, region, _ := strings.Cut(strings.TrimSuffix(host, ".example.com"), ".")
+	return region + "-" + name
+}
+
+// Site is configs/fleet on one machine: each host has a folder in place of its /etc, /var and
+// /run, and an address in place of its name.
+type Site struct {
+	dir     string
+	Addr    map[string]string // by host, and port 443 there
+	CA      *testcert.CA
+	API     string // URL
+	Account string // key of an account, as is
+	Scope   string
+	Relays  map[string]*testproc.Process // by host
+	Meters  map[string]*testproc.Process // likewise
+	Control *testproc.Process
+	source  string // the tree whose configs/fleet it is
+	Bin     string // folder of the programs that are started from now on
+}
+
+func NewSite(t *testing.T) *Site {
+	t.Helper()
+	return NewSiteOf(t, testtool.Root(), testproc.Program(t, ""))
+}
+
+// NewSiteOf prepares a fleet with the files of a source tree and the programs in bin.
+func NewSiteOf(t *testing.T, source, bin string) *Site {
+	t.Helper()
+	f := &Site{source: source, Bin: bin, dir: t.TempDir(), Addr: map[string]string{}, CA: testcert.NewCA(t, "everybody's"), Relays: map[string]*testproc.Process{}, Meters: map[string]*testproc.Process{}}
+	for _, host := range Hosts {
+		f.Addr[host] = testproc.FreeAddr(t)
+	}
+	f.API = "https://" + f.Addr[Hosts[0]]
+	for _, host := range Hosts {
+		f.Install(t, host)
+	}
+	return f
+}
+
+// Path is where a file of a host is here.
+func (f *Site) Path(host, name string) string { return filepath.Join(f.dir, host, name) }
+
+// Install puts the files on a host that docs/fleet.md names.
+func (f *Site) Install(t *testing.T, host string) {
+	t.Helper()
+	server, client := f.CA.Server(t, "127.0.0.1"), f.CA.Client(t, host)
+	files := map[string]string{
+		"etc/moqmesh/tls/relays-ca.pem": string(f.CA.PEM()),
+		"etc/moqmesh/tls/client.pem":    string(client.CertPEM),
+		"etc/moqmesh/tls/client.key":    string(client.KeyPEM),
+		"var/lib/moqmesh/.keep":         "", "var/log/moqmesh/.keep": "", "run/moqmesh/.keep": "",
+	}
+	for _, name := range []string{"api", "relay"} {
+		files["etc/moqmesh/tls/"+name+".pem"] = string(server.CertPEM)
+		files["etc/moqmesh/tls/"+name+".key"] = string(server.KeyPEM)
+	}
+	for _, unit := range []string{"relay", "meter", "control"} {
+		for name, secret := range map[string]string{"admin.key": "admin-0123456789abcdef", "meter.key": "meter-0123456789abcdef", "operator.key": "ok_0123456789abcdef", "alert-webhook.url": ""} {
+			files["run/credentials/moqmesh-"+unit+".service/"+name] = secret + "\n"
+		}
+	}
+	for _, name := range []string{"fleet.json", "control.toml", "meter.toml", "relay.toml"} {
+		text, err := os.ReadFile(filepath.Join(f.source, "configs/fleet", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		files["etc/moqmesh/"+name] = f.settle(t, host, string(text))
+	}
+	for name, text := range files {
+		path := f.Path(host, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// settle gives a configuration the paths, addresses and name of a host.
+func (f *Site) settle(t *testing.T, host, text string) string {
+	t.Helper()
+	own := []string{`"[::]:443"`, `"` + f.Addr[host] + `"`}
+	for _, dir := range []string{"/etc/moqmesh/", "/var/lib/moqmesh/", "/var/log/moqmesh/", "/run/moqmesh/", "/run/credentials/"} {
+		own = append(own, dir, f.Path(host, dir)+"/")
+	}
+	if host != Hosts[0] {
+		node := NodeOf(host)
+		own = append(own, `node = "east-edge1"`, `node = "`+node+`"`, `node = "https://edge1.east.example.com/"`, `node = "https://`+f.Addr[host]+`/"`)
+	}
+	for _, port := range []string{"127.0.0.1:4480", "127.0.0.1:4481", "127.0.0.1:4490"} {
+		own = append(own, port, f.port(t, host+port))
+	}
+	for _, name := range Hosts {
+		own = append(own, "https://"+name, "https://"+f.Addr[name])
+	}
+	return strings.NewReplacer(own...).Replace(text)
+}
+
+// port is this machine's stand-in for a loopback port of a host.
+func (f *Site) port(t *testing.T, at string) string {
+	if f.Addr[at] == "" {
+		f.Addr[at] = testproc.FreeAddr(t)
+	}
+	return f.Addr[at]
+}
+
+// run starts a program on a host, which trusts the authority as everybody trusts public ones.
+func (f *Site) run(t *testing.T, host, program string, args ...string) *testproc.Process {
+	t.Helper()
+	cmd := exec.Command(filepath.Join(f.Bin, program), args...)
+	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
+	return testproc.Start(t, program+"-"+host, cmd)
+}
+
+func (f *Site) StartControl(t *testing.T) {
+	t.Helper()
+	host := Hosts[0]
+	f.Control = f.run(t, host, "moqmesh-control", "serve", f.Path(host, "etc/moqmesh/control.toml"))
+	testproc.Eventually(t, "control API", func() error { return f.Ask("GET", "/v1/status", "", nil, nil) })
+}
+
+func (f *Site) StartMeter(t *testing.T, host string) {
+	t.Helper()
+	f.Meters[host] = f.run(t, host, "moqmesh-meter", f.Path(host, "etc/moqmesh/meter.toml"))
+	testproc.Eventually(t, "accounts at "+host, func() error {
+		_, err := os.Stat(f.Path(host, "var/lib/moqmesh/scope.json"))
+		return err
+	})
+}
+
+// StartRelay starts a relay, and notes its process id as its unit does.
+func (f *Site) StartRelay(t *testing.T, host string) {
+	t.Helper()
+	p := f.run(t, host, "moqmesh-relay", f.Path(host, "etc/moqmesh/relay.toml"))
+	f.Relays[host] = p
+	if err := os.WriteFile(f.Path(host, "run/moqmesh/relay.pid"), fmt.Appendln(nil, p.Cmd.Process.Pid), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Rewrite changes a file on a host.
+func (f *Site) Rewrite(t *testing.T, host, name, from, to string) {
+	t.Helper()
+	path := f.Path(host, "etc/moqmesh/"+name)
+	text, err := os.ReadFile(path)
+	if err != nil || !bytes.Contains(text, []byte(from)) {
+		t.Fatalf("%s has no %s: %v", path, from, err)
+	}
+	if err := os.WriteFile(path, bytes.Replace(text, []byte(from), []byte(to), 1), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Ask makes a call of the API and decodes the answer into into, unless that is nil.
+func (f *Site) Ask(method, path, key string, body, into any) error {
+	var text bytes.Buffer
+	if body != nil {
+		json.NewEncoder(&text).Encode(body)
+	}
+	req, err := http.NewRequest(method, f.API+path, &text)
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Authorization", "Bearer "+key)
+	req.Header.Set("Content-Type", "application/json")
+	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: f.CA.Pool()}, DisableKeepAlives: true}}
+	res, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	answer, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
+	switch {
+	case err != nil:
+		return err
+	case res.StatusCode/100 != 2:
+		return fmt.Errorf("%s %s: %s: %s", method, path, res.Status, answer)
+	case into == nil:
+		return nil
+	}
+	return json.Unmarshal(answer, into)
+}
+
+// AwaitState waits until the fleet is up, degraded or down.
+func (f *Site) AwaitState(t *testing.T, want string) {
+	t.Helper()
+	testproc.Eventually(t, "fleet "+want, func() error {
+		var status struct{ State string }
+		if err := f.Ask("GET", "/v1/status", "", nil, &status); err != nil {
+			return err
+		}
+		if status.State != want {
+			return fmt.Errorf("it is %q", status.State)
+		}
+		return nil
+	})
+}
+
+// AwaitPublisher waits until the API has heard from a relay that somebody publishes there.
+func (f *Site) AwaitPublisher(t *testing.T, node string) {
+	t.Helper()
+	testproc.Eventually(t, "publisher at "+node, func() error {
+		var fleet struct {
+			Regions []struct {
+				Nodes []struct {
+					ID         string
+					Publishers map[string]int
+				}
+			}
+		}
+		if err := f.Ask("GET", "/v1/fleet", "ok_0123456789abcdef", nil, &fleet); err != nil {
+			return err
+		}
+		for _, r := range fleet.Regions {
+			for _, n := range r.Nodes {
+				if n.ID == node && n.Publishers[f.Scope] > 0 {
+					return nil
+				}
+			}
+		}
+		return fmt.Errorf("there are %v", fleet.Regions)
+	})
+}
+
+// AwaitAlert waits until the operator was told something.
+func (f *Site) AwaitAlert(t *testing.T, kind string) {
+	t.Helper()
+	testproc.Eventually(t, "alert "+kind, func() error {
+		var fleet struct {
+			Alerts []struct{ Type, Scope string }
+		}
+		if err := f.Ask("GET", "/v1/fleet", "ok_0123456789abcdef", nil, &fleet); err != nil {
+			return err
+		}
+		for _, a := range fleet.Alerts {
+			if a.Type == kind && a.Scope == f.Scope {
+				return nil
+			}
+		}
+		return fmt.Errorf("there are %v", fleet.Alerts)
+	})
+}
+
+// OpenStream makes an account with a stream that everybody may watch.
+func (f *Site) OpenStream(t *testing.T) (id string) {
+	t.Helper()
+	var account struct{ Scope, Key string }
+	if err := f.Ask("POST", "/v1/accounts", "ok_0123456789abcdef", map[string]any{}, &account); err != nil {
+		t.Fatal(err)
+	}
+	f.Account, f.Scope = account.Key, account.Scope
+	var stream struct{ ID string }
+	if err := f.Ask("POST", "/v1/streams", f.Account, map[string]any{"namespace": "demo", "public": true}, &stream); err != nil {
+		t.Fatal(err)
+	}
+	for _, host := range Hosts[1:] {
+		f.awaitScope(t, host)
+	}
+	return stream.ID
+}
+
+// PublishAt publishes where the API says, which has to become the relay of a host.
+func (f *Site) PublishAt(t *testing.T, stream, host string) {
+	t.Helper()
+	var to struct{ URL, Broadcast, Token string }
+	testproc.Eventually(t, "publishers sent to "+host, func() error {
+		if err := f.Ask("POST", "/v1/tokens/publisher", f.Account, map[string]any{"stream": stream}, &to); err != nil {
+			return err
+		}
+		if want := "https://" + f.Addr[host] + "/" + f.Scope; to.URL != want {
+			return fmt.Errorf("they are sent to %s, want %s", to.URL, want)
+		}
+		return nil
+	})
+	cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "publish", to.URL, "--name", to.Broadcast, "--synthetic", "--rate", "20", "--tls-root", f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
+	cmd.Env = append(os.Environ(), "MOQ_JWT="+to.Token)
+	testproc.Start(t, "publisher", cmd)
+}
+
+// awaitScope waits until a relay knows the account.
+func (f *Site) awaitScope(t *testing.T, host string) {
+	t.Helper()
+	port := admin.Client{URL: "http://" + f.Addr[host+"127.0.0.1:4481"], Key: func() string { return "admin-0123456789abcdef" }}
+	testproc.Eventually(t, "account known at "+host, func() error {
+		text, err := os.ReadFile(f.Path(host, "var/lib/moqmesh/scope.json"))
+		if err != nil {
+			return err
+		}
+		file, err := token.ParseScopeFile(text)
+		if err != nil {
+			return err
+		}
+		state, err := port.State(t.Context())
+		if _, listed := file.Scopes[f.Scope]; err == nil && (!listed || state.ScopeRev < file.Rev) {
+			err = testproc.ErrNotYet
+		}
+		return err
+	})
+}
+
+// WatchAt waits until the API offers these edges and no others, and watches at each.
+func (f *Site) WatchAt(t *testing.T, stream string, nodes ...string) {
+	t.Helper()
+	var seat struct {
+		Broadcast, Token string
+		Relays           []SeatRelay
+	}
+	testproc.Eventually(t, fmt.Sprintf("viewers sent to %v", nodes), func() error {
+		if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
+			return err
+		}
+		var offered []string
+		for _, r := range seat.Relays {
+			offered = append(offered, r.ID)
+		}
+		if !slices.Equal(offered, nodes) {
+			return fmt.Errorf("they are sent to %v", offered)
+		}
+		return nil
+	})
+	for _, r := range seat.Relays {
+		cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", r.URL, "--name", seat.Broadcast, "--json", "--count", "20",
+			"--tls-root", f.Path(Hosts[0], "etc/moqmesh/tls/relays-ca.pem"))
+		cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
+		testproc.Start(t, "viewer-"+r.ID, cmd).Succeed(t)
+	}
+}

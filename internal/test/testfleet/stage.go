@@ -1,0 +1,245 @@
+package testfleet
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/relay/admin"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// Scope is the account whose broadcast is on stage.
+const Scope = "tn_stage"
+
+// Stage is a fleet as a browser meets it: an origin with the demo's publisher, an edge in each
+// of two regions, an API that seats viewers, and the demo's page.
+type Stage struct {
+	Origin *testrelay.Relay
+	Edges  []*Edge // in the API's order
+	API    *Seating
+	page   string // URL
+	b      *testbrowser.Browser
+}
+
+// Edge is a relay for viewers, behind a wire of its own.
+type Edge struct {
+	*testrelay.Relay
+	id, region string
+	wire       *testrelay.Proxy
+	admin      admin.Client
+}
+
+// StartStage starts everything. The first edge is the nearest. life is that of tokens.
+func StartStage(t *testing.T, b *testbrowser.Browser, life time.Duration) *Stage {
+	t.Helper()
+	key, err := token.GenerateKey("ES256", "stage", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &Stage{b: b, Origin: testrelay.Start(t, testrelay.Config{}), API: &Seating{key: key, life: life, subject: "first"}}
+	s.publish(t)
+	for i, region := range []string{"east", "west"} {
+		e := s.addEdge(t, region)
+		e.wire.Delay.Store(int64(time.Duration(i) * 30 * time.Millisecond))
+	}
+	s.open(t)
+	return s
+}
+
+func (s *Stage) publish(t *testing.T) {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "publisher.toml")
+	text := fmt.Sprintf("url = %q\nbroadcast = %q\n", s.Origin.URL("http"), Scope+"/demo")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	testproc.Start(t, "publisher", exec.Command(testproc.Program(t, "moqmesh"), "demo-publisher", file))
+	s.Origin.AwaitAnnounced(t, Scope+"/demo")
+}
+
+const edgeConfig = `[listen]
+bind = %[1]q
+tls.generate = ["localhost"]
+[web.http]
+listen = %[1]q
+[auth]
+key = %[2]q
+[cluster]
+connect = [%[3]q]
+[admin]
+listen = %[4]q
+key_file = %[5]q
+`
+
+func (s *Stage) addEdge(t *testing.T, region string) *Edge {
+	t.Helper()
+	dir, addr, port := t.TempDir(), testproc.FreeAddr(t), testproc.FreeAddr(t)
+	public, err := s.API.key.Public()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, jwk, key := filepath.Join(dir, "edge.toml"), filepath.Join(dir, "api.jwk"), filepath.Join(dir, "admin.key")
+	for name, text := range map[string]string{
+		jwk: string(public.JSON()), key: AdminKey, file: fmt.Sprintf(edgeConfig, addr, jwk, s.Origin.URL("http"), port, key),
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e := &Edge{
+		Relay: &testrelay.Relay{Kind: testrelay.Kinds["ours"], Addr: addr}, id: region + "-edge", region: region,
+		admin: admin.Client{URL: "http://" + port, Key: func() string { return AdminKey }},
+	}
+	e.Process = testproc.Start(t, e.id, exec.Command(e.Program(t), file))
+	e.AwaitReady(t)
+	e.wire = testrelay.NewProxy(t, addr)
+	s.Edges = append(s.Edges, e)
+	return e
+}
+
+// open serves the API and the page.
+func (s *Stage) open(t *testing.T) {
+	t.Helper()
+	var hashes []string
+	var connect []string
+	for _, e := range s.Edges {
+		at := "https://" + e.wire.Front.LocalAddr().String()
+		s.API.Relays = append(s.API.Relays, SeatRelay{URL: at + "/" + Scope, Region: e.region, ID: e.id})
+		hashes, connect = append(hashes, e.Fingerprint), append(connect, at)
+	}
+	s.API.hashes = strings.Join(hashes, ",")
+	api := httptest.NewServer(s.API)
+	t.Cleanup(api.Close)
+	s.API.URL = api.URL
+	h, err := demo.Page{API: api.URL, Stream: "st_demo", Connect: append(connect, api.URL)}.Handler()
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := httptest.NewServer(h)
+	t.Cleanup(page.Close)
+	s.page = page.URL
+}
+
+// SeatRelay is a relay as the control API lists it to players.
+type SeatRelay struct {
+	URL    string `json:"url"`
+	Region string `json:"region"`
+	ID     string `json:"id"`
+}
+
+// Seating answers players as the control API does.
+type Seating struct {
+	key    *token.Key
+	life   time.Duration
+	Relays []SeatRelay
+	hashes string
+	URL    string
+	Plays  string // the broadcast; "" = demo
+
+	mu        sync.Mutex // guards the rest
+	subject   string     // of the seat that the next viewer gets
+	refreshed int
+	timings   []Timing
+}
+
+// Timing is what a player measured of a relay, in milliseconds.
+type Timing struct {
+	ID         string  `json:"id"`
+	RTT        float64 `json:"rtt_ms"`
+	FirstFrame float64 `json:"first_frame_ms"`
+}
+
+func (a *Seating) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	w.Header().Set("Access-Control-Allow-Origin", "*")
+	w.Header().Set("Access-Control-Allow-Headers", "Authorization, Content-Type")
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	switch req.Method + " " + req.URL.Path {
+	case "POST /v1/tokens/refresh":
+		a.refreshed++
+		fallthrough
+	case "POST /v1/play/st_demo/admit":
+		a.seat(w)
+	case "POST /v1/measurements":
+		var body struct{ Timings []Timing }
+		json.NewDecoder(req.Body).Decode(&body)
+		a.timings = append(a.timings, body.Timings...)
+		w.WriteHeader(http.StatusNoContent)
+	}
+}
+
+// seat answers with a descriptor.
+func (a *Seating) seat(w http.ResponseWriter) {
+	json.NewEncoder(w).Encode(map[string]any{
+		"broadcast": cmp.Or(a.Plays, "demo"), "token": a.token(), "expires_at": time.Now().Add(a.life).Unix(),
+		"relays": a.Relays, "relay_cert_sha256": a.hashes,
+	})
+}
+
+// token lets its holder watch.
+func (a *Seating) token() string {
+	all, err := token.ParsePattern("**")
+	if err != nil {
+		panic(err)
+	}
+	now := time.Now()
+	signed, err := a.key.Sign(token.Claims{
+		Scope:   token.Scope{Root: Scope, Subscribe: token.Patterns{all}},
+		Subject: a.subject, IssuedAt: now, Expires: now.Add(a.life),
+	})
+	if err != nil {
+		panic(err)
+	}
+	return signed
+}
+
+// Next seats whoever comes now as somebody else.
+func (a *Seating) Next(subject string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.subject = subject
+}
+
+func (a *Seating) Report() (refreshed int, timings []Timing) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.refreshed, a.timings
+}
+
+// Cordon makes an edge refuse new viewers as if it were full, or take them again.
+func (e *Edge) Cordon(t *testing.T, on bool) {
+	t.Helper()
+	if err := e.admin.Cordon(t.Context(), on); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Watch opens the page, which remembers when it draws a picture.
+func (s *Stage) Watch(t *testing.T) testbrowser.Page {
+	t.Helper()
+	p := s.b.OpenURL(t, "viewer", s.page+"/?"+url.Values{"t": {t.Name()}}.Encode())
+	p.Evaluate(t, `(() => {
+		const draw = CanvasRenderingContext2D.prototype.drawImage;
+		window.drawn = [];
+		CanvasRenderingContext2D.prototype.drawImage = function (...args) {
+			window.drawn.push(performance.now());
+			return draw.apply(this, args);
+		};
+	})()`, nil)
+	return p
+}

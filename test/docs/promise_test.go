@@ -1,0 +1,25 @@
+package docs
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+)
+
+// TestPromisedSeriesAndKeys: what dashboards, alerts and searches in logs rely on. Other tests hold both
+// documents to the code.
+func TestPromisedSeriesAndKeys(t *testing.T) {
+	var series, keys []string
+	for _, row := range rows(golden.Read(t, "metrics.md")) {
+		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") {
+			series = append(series, strings.Trim(row[0], "`")+" "+row[1])
+		}
+	}
+	for _, row := range rows(section(t, golden.Read(t, "logging.md"), "## Keys")) {
+		keys = append(keys, strings.Trim(row[0], "`"))
+	}
+	keys = append(keys, "time", "level", "msg") // of every line
+	golden.Promised(t, "../testdata/compat/metrics.txt", series)
+	golden.Promised(t, "../testdata/compat/log-keys.txt", keys)
+}

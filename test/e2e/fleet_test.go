@@ -1,0 +1,38 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+)
+
+// TestFleet starts everything in configs/fleet, loses the home region's
+// origin, and moves home.
+func TestFleet(t *testing.T) {
+	t.Parallel()
+	f := testfleet.NewSite(t)
+	f.StartControl(t)
+	for _, host := range testfleet.Hosts[1:] {
+		f.StartMeter(t, host)
+		f.StartRelay(t, host)
+	}
+	f.AwaitState(t, "up")
+	stream := f.OpenStream(t)
+	f.PublishAt(t, stream, "origin.east.example.com")
+	f.WatchAt(t, stream, "east-edge1", "west-edge1")
+	f.AwaitPublisher(t, "east-origin")
+
+	f.Relays["origin.east.example.com"].Signal(syscall.SIGKILL)
+	f.AwaitState(t, "degraded")
+	f.AwaitAlert(t, "publisher.gone")
+	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"home": "east"`, `"home": "west"`)
+	f.PublishAt(t, stream, "origin.west.example.com")
+	f.WatchAt(t, stream, "west-edge1")
+
+	f.StartRelay(t, "origin.east.example.com")
+	f.AwaitState(t, "up")
+	f.WatchAt(t, stream, "east-edge1", "west-edge1")
+}

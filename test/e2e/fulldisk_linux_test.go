@@ -1,0 +1,78 @@
+//go:build e2e && long
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestFullDisk: a page goes on showing pictures while the disk of the API's store is full, for longer than its
+// token lives, and keeps its seat. The disk is a small one of its own.
+func TestFullDisk(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		testtool.Missing(t, "mount", "it takes root")
+	}
+	b, disk := testbrowser.Shared(t), t.TempDir()
+	cmd := exec.Command(testproc.Tool(t, "unshare"), "--mount", "sh", "-c", `mount -t tmpfs -o size=32m tmpfs "$TMPDIR" && exec "$0" demo --json`, testproc.Program(t, "moqmesh"))
+	cmd.Env = append(os.Environ(), "TMPDIR="+disk, "MOQMESH_API_TOKEN_TTL=1m")
+	f := demoFleetOf(t, cmd)
+	f.dir = fmt.Sprintf("/proc/%d/root%s", cmd.Process.Pid, f.dir)
+	f.openStream(t, 1)
+	p := b.OpenURL(t, "full-disk", f.page(t))
+	p.Says(t, "Live from ")
+
+	filler, err := os.Create(filepath.Join(filepath.Dir(f.dir), "filler"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer filler.Close()
+	if _, err := io.Copy(filler, endless{}); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("the disk is not full: %v", err)
+	}
+	full := time.Now()
+	says := func(text string) func() error {
+		return func() error {
+			if _, answer := f.ask(t, "GET", "/status", "", ""); !strings.Contains(string(answer), text) {
+				return testproc.ErrNotYet
+			}
+			return nil
+		}
+	}
+	testproc.Eventually(t, "the status page tells", says("Nobody new is seated: the disk"))
+	for tick := time.Tick(5 * time.Second); time.Since(full) < 2*time.Minute; <-tick {
+		testproc.EventuallyWithin(t, 3*time.Second, "the page plays", func() error { return p.Status("Live from ") })
+	}
+	if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusServiceUnavailable {
+		t.Errorf("somebody new is answered %d %s", status, answer)
+	}
+	if err := filler.Truncate(0); err != nil {
+		t.Fatal(err)
+	}
+	testproc.Eventually(t, "the API works again", says("All relays work"))
+	for tick, back := time.Tick(5*time.Second), time.Now(); time.Since(back) < 30*time.Second; <-tick {
+		testproc.EventuallyWithin(t, 3*time.Second, "the page plays", func() error { return p.Status("Live from ") })
+	}
+	if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusAccepted {
+		t.Errorf("somebody else gets the seat: %d %s", status, answer)
+	}
+}
+
+// endless is zeros without an end.
+type endless struct{}
+
+func (endless) Read(b []byte) (int, error) { clear(b); return len(b), nil }

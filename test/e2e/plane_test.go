@@ -1,0 +1,139 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestControlPlane runs a fleet of our programs: what is published at the home origin is
+// watched at an edge, with tokens of the API; a kick ends the session there; the
+// operator is told of agents that die and of nodes that never came.
+func TestControlPlane(t *testing.T) {
+	t.Parallel()
+	origin, edge := testproc.FreeAddr(t), testproc.FreeAddr(t)
+	began := time.Now()
+	p := testfleet.StartPlane(t, origin, edge)
+	if _, err := p.Ask("POST", "/v1/fleet/heartbeat", "", `{"node":"east-edge1","seq":1,"relay_ok":true}`); err == nil || !strings.HasPrefix(err.Error(), "401 ") {
+		t.Errorf("a heartbeat without the key: %v, want 401", err)
+	}
+	if _, err := p.Ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, `{"node":"east-edge1","seq":"one","relay_ok":true}`); err == nil || !strings.HasPrefix(err.Error(), "400 ") || !strings.Contains(err.Error(), "seq") {
+		t.Errorf("a heartbeat with a word for a number: %v, want 400 that names the field", err)
+	}
+
+	originAdmin, edgeAdmin := testproc.FreeAddr(t), testproc.FreeAddr(t)
+	p.Agent("east-origin", originAdmin)
+	agent := p.Agent("east-edge1", edgeAdmin)
+	p.Relay("east-origin", origin, originAdmin, p.NodeToken(origin))
+	if edge := p.Relay("east-edge1", edge, edgeAdmin, p.NodeToken(edge)); len(listens(t, edge)) == 0 || len(listens(t, agent)) > 0 {
+		t.Errorf("the relay listens at %v and its agent at %v, which needs no inbound port", listens(t, edge), listens(t, agent))
+	}
+
+	account := p.Must("POST", "/v1/accounts", testfleet.OperatorKey, "")
+	key := account["key"].(string)
+	stream := p.Must("POST", "/v1/streams", key, `{"namespace":"demo/cam","public":true}`)["id"].(string)
+	pub := p.Must("POST", "/v1/tokens/publisher", key, `{"stream":"`+stream+`"}`)
+	moqmesh := func(command string, v map[string]any, url string, args ...string) *exec.Cmd {
+		cmd := exec.Command(testproc.Program(t, "moqmesh"), append([]string{command, url, "--tls-insecure", "--name", v["broadcast"].(string)}, args...)...)
+		cmd.Env = append(os.Environ(), "MOQ_JWT="+v["token"].(string))
+		return cmd
+	}
+	testproc.Eventually(t, "the origin knows the account and takes its publisher", func() error {
+		return testproc.Start(t, "publisher", moqmesh("publish", pub, pub["url"].(string), "--synthetic")).Stays(3 * time.Second)
+	})
+
+	var d map[string]any
+	testproc.Eventually(t, "the edge is offered", func() (err error) {
+		d = p.Must("POST", "/v1/play/"+stream+"/admit", "", "")
+		if relays := d["relays"].([]any); len(relays) == 0 || relays[0].(map[string]any)["id"] != "east-edge1" || d["degraded"] != nil {
+			err = fmt.Errorf("%v", d["relays"])
+		}
+		return err
+	})
+	url := d["relays"].([]any)[0].(map[string]any)["url"].(string)
+	testproc.Eventually(t, "a viewer sees the broadcast at the edge", func() error {
+		return testproc.Start(t, "first viewer", moqmesh("subscribe", d, url, "--count", "5")).Wait(20 * time.Second)
+	})
+
+	viewer := testproc.Start(t, "viewer", moqmesh("subscribe", d, url, "--once"))
+	testproc.Eventually(t, "the API knows where the viewer is", func() error {
+		for _, v := range p.Must("GET", "/v1/tokens", key, "")["tokens"].([]any) {
+			if v := v.(map[string]any); v["id"] == d["token_id"] && fmt.Sprint(v["nodes"]) == "[east-edge1]" {
+				return nil
+			}
+		}
+		return testproc.ErrNotYet
+	})
+	p.Must("DELETE", "/v1/tokens/"+d["token_id"].(string), key, "")
+	if viewer.Wait(testproc.Timeout); viewer.Running() {
+		t.Error("a kicked viewer goes on watching")
+	}
+	testproc.Eventually(t, "a kicked viewer is refused", func() error {
+		err := testproc.Start(t, "kicked viewer", moqmesh("subscribe", d, url, "--once", "--count", "1")).Wait(15 * time.Second)
+		if testproc.ExitCode(err) == 3 {
+			return nil
+		}
+		return fmt.Errorf("it ended with status %d", testproc.ExitCode(err))
+	})
+	testproc.Eventually(t, "the sessions are in the usage", func() error {
+		if v := p.Must("GET", "/v1/usage", key, "")["usage"]; !strings.Contains(fmt.Sprint(v), "kind:viewer") {
+			return fmt.Errorf("%v", v)
+		}
+		return nil
+	})
+
+	agent.Signal(syscall.SIGKILL)
+	alert := p.Await("relay.down", "east-edge1")
+	if alert["reason"] != "no heartbeat" || alert["region"] != "east" || alert["role"] != "edge" || alert["last_heartbeat_s_ago"] != 6.0 {
+		t.Errorf("after the agent was killed: %v", alert)
+	}
+	alert = p.Await("relay.down", "west-edge1")
+	if took := time.Since(began); alert["reason"] != "never heard from" || took < 30*time.Second {
+		t.Errorf("%v after the start: %v, want never heard from after 30 s", took, alert)
+	}
+	p.Agent("east-edge1", edgeAdmin)
+	testproc.Eventually(t, "the edge is up again", func() error { // the alert waits until a minute after the last
+		if v := fmt.Sprint(p.Must("GET", "/v1/status", "", "")["regions"]); !strings.Contains(v, "id:east-edge1") || strings.Count(v, "status:up") != 2 {
+			return errors.New(v)
+		}
+		return nil
+	})
+	if p.Hook.Wrong > 0 {
+		t.Errorf("%d alerts with a wrong signature", p.Hook.Wrong)
+	}
+}
+
+// listens tells the TCP ports at which a program waits for others, as Linux writes them.
+func listens(t *testing.T, p *testproc.Process) (at []string) {
+	t.Helper()
+	dir := fmt.Sprintf("/proc/%d/", p.Cmd.Process.Pid)
+	files, err := filepath.Glob(dir + "fd/*")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("files of %s: %v, %v", p.Name, files, err)
+	}
+	own := make(map[string]bool)
+	for _, file := range files {
+		target, _ := os.Readlink(file) // it may be closed by now
+		own[target] = true
+	}
+	for _, table := range []string{"net/tcp", "net/tcp6"} {
+		text, _ := os.ReadFile(dir + table) // there may be no IPv6
+		for line := range strings.Lines(string(text)) {
+			if f := strings.Fields(line); len(f) > 9 && f[3] == "0A" && own["socket:["+f[9]+"]"] {
+				at = append(at, f[1])
+			}
+		}
+	}
+	return at
+}

@@ -1,0 +1,75 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+)
+
+// TestPublisher publishes Chromium's fake camera with our element, over both transports, and plays it with our player.
+func TestPublisher(t *testing.T) {
+	t.Parallel()
+	b, site := testbrowser.Shared(t), testmedia.PublisherPage(t)
+	r := testrelay.Start(t, testrelay.Config{})
+	for _, transport := range []string{"WebTransport", "WebSocket"} {
+		t.Run(transport, func(t *testing.T) {
+			name := testproc.Unique("page") + ".hang"
+			attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "source": {"camera"}, "height": {"360"}}
+			if transport == "WebSocket" {
+				attributes.Set("src", r.URL("http")+name) // browsers have no WebTransport there
+			}
+			p := b.OpenURL(t, "publisher", site+"/?"+attributes.Encode())
+			p.Become(t, publisher+`.stats.transport === "`+transport+`"`)
+			r.AwaitAnnounced(t, name)
+			testmedia.ExpectPlayback(t, b, r, name)
+			var stats struct {
+				Pictures, Dropped int
+				Sound             bool
+			}
+			p.Evaluate(t, publisher+".stats", &stats)
+			t.Logf("%+v", stats)
+			p.Screenshot(t, "publisher")
+			p.Evaluate(t, publisher+".stop()", nil)
+			testproc.Eventually(t, "the broadcast is gone", func() error {
+				if list, err := r.Get("/announced"); err != nil || strings.Contains(list, name) {
+					return fmt.Errorf("%w: %q, %w", testproc.ErrNotYet, list, err)
+				}
+				return nil
+			})
+		})
+	}
+}
+
+// TestPublisherRefused: a page that may not publish a name says so, never that it is live, and releases the camera.
+func TestPublisherRefused(t *testing.T) {
+	t.Parallel()
+	b, site := testbrowser.Shared(t), testmedia.PublisherPage(t)
+	r := testrelay.Start(t, testrelay.Config{Public: "open/**"})
+	for _, scheme := range []string{"https", "http"} {
+		attributes := url.Values{"src": {r.URL(scheme) + "closed/cam.hang"}, "certificate": {r.Fingerprint}, "height": {"180"}}
+		p := b.OpenURL(t, "publisher", site+"/?"+attributes.Encode())
+		p.Evaluate(t, `(() => {
+			const devices = navigator.mediaDevices, ask = devices.getUserMedia.bind(devices);
+			devices.getUserMedia = async (wanted) => window.camera = await ask(wanted);
+			`+publisher+`.addEventListener("live", () => { window.live = true; });
+			`+publisher+`.publish("camera");
+		})()`, nil)
+		p.Become(t, publisher+`.shadowRoot.getElementById("state").textContent.includes("not allowed") && !window.live && !camera.active`)
+
+		var active bool
+		p.Evaluate(t, `Promise.all([`+publisher+`.publish("camera"), `+publisher+`.stop()]).then(() => camera.active)`, &active)
+		if active {
+			t.Error("the camera stays on after a stop during the request for permission")
+		}
+	}
+}
+
+const publisher = `document.querySelector("moq-publisher")`

@@ -1,0 +1,123 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestUnreachedEdge has an edge that works behind a port that is not open to the outside: with the measured
+// rule viewers are sent elsewhere and the operator is told, until it is open.
+func TestUnreachedEdge(t *testing.T) {
+	t.Parallel()
+	const host, node, reason = "edge1.west.example.com", "west-edge1", fleet.Unreachable
+	f := testfleet.NewSite(t)
+	hook := f.CollectAlerts(t)
+	inside := testproc.FreeAddr(t)
+	for range 2 { // QUIC and HTTPS
+		f.Rewrite(t, host, "relay.toml", `"`+f.Addr[host]+`"`, `"`+inside+`"`)
+	}
+	for _, host := range testfleet.Hosts[1:] { // whatever else this machine does
+		f.Rewrite(t, host, "relay.toml", "[internal]\n", "[admission]\nenabled = false\n[internal]\n")
+	}
+	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `{ "home"`, `{ "selection": "measured", "metros": { "nyc": { "lat": 40.7, "lon": -74 } }, "home"`)
+	for _, id := range []string{"east-edge1", node} {
+		f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"id": "`+id+`"`, `"metro": "nyc", "id": "`+id+`"`)
+	}
+	f.Rewrite(t, testfleet.Hosts[0], "control.toml", "status_name", "calls_per_address = 0\nstatus_name") // it is asked all the time
+	port := forward(t, f.Addr[host], inside)
+	f.StartControl(t)
+	for _, host := range testfleet.Hosts[1:] {
+		f.StartMeter(t, host)
+		f.StartRelay(t, host)
+	}
+	f.AwaitState(t, "up")
+	stream := f.OpenStream(t)
+	offered := func() (ids []string) {
+		var seat struct{ Relays []struct{ ID string } }
+		if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range seat.Relays {
+			ids = append(ids, r.ID)
+		}
+		return ids
+	}
+	if got := offered(); !slices.Contains(got, node) {
+		t.Fatalf("viewers are sent to %v before anybody has checked", got)
+	}
+	began := time.Now()
+	testproc.Eventually(t, "the API knocks", func() error {
+		if port.knocks.Load() == 0 {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+
+	f.AwaitReasons(t, map[string]string{node: string(reason)})
+	testproc.Eventually(t, "the operator is told", func() error { return hook.Has(fleet.RelayDown, node, string(reason)) })
+	t.Logf("seen and told after %v", time.Since(began).Round(time.Second))
+	if got := offered(); !slices.Equal(got, []string{"east-edge1"}) {
+		t.Errorf("viewers are sent to %v", got)
+	}
+	port.open.Store(true)
+	f.AwaitReasons(t, map[string]string{node: ""})
+	testproc.Eventually(t, "the operator is told that it is back", func() error { return hook.Has(fleet.RelayUp, node, "") })
+	if got := offered(); !slices.Contains(got, node) {
+		t.Errorf("it is reached again, and viewers are sent to %v", got)
+	}
+}
+
+// publicPort is what the outside sees of a TCP port behind a router.
+type publicPort struct {
+	open   atomic.Bool
+	knocks atomic.Int64
+}
+
+// forward passes connections on while the port is open, and else hangs up.
+func forward(t *testing.T, from, to string) *publicPort {
+	t.Helper()
+	p := new(publicPort)
+	ln, err := net.Listen("tcp", from)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var serving sync.WaitGroup
+	t.Cleanup(func() { ln.Close(); serving.Wait() }) // the programs at both ends are gone by then
+	serving.Go(func() {
+		for {
+			outside, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			p.knocks.Add(1)
+			serving.Go(func() {
+				defer outside.Close()
+				if !p.open.Load() {
+					return
+				}
+				inside, err := net.Dial("tcp", to)
+				if err != nil {
+					return
+				}
+				defer inside.Close()
+				serving.Go(func() {
+					defer outside.Close()
+					io.Copy(outside, inside)
+				})
+				io.Copy(inside, outside)
+			})
+		}
+	})
+	return p
+}

@@ -1,0 +1,166 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestUpgrade replaces the programs of a fleet that a release has set up, in either order. Its files stay as
+// they are, and so do a publisher and a viewer at each edge, which are programs of that release.
+func TestUpgrade(t *testing.T) {
+	t.Parallel()
+	releases := []string{"991beaa"}
+	if testtool.Long {
+		releases = append(releases, "2cab715")
+	}
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
+	}
+}
+
+func upgradeFrom(t *testing.T, release string) {
+	source, bin := testproc.BuildCommit(t, release, "./cmd/...")
+	cell, wait := testproc.SideBySide(t, 2)
+	defer wait()
+	for name, steps := range map[string][]func(*upgrade, *testing.T){
+		"relays first": {(*upgrade).replaceRelays, (*upgrade).replaceAPI},
+		"API first":    {(*upgrade).replaceAPI, (*upgrade).replaceRelays},
+	} {
+		cell(name, func(t *testing.T) {
+			u := startUpgrade(t, source, bin)
+			u.Bin = testproc.Program(t, "")
+			for _, step := range steps {
+				step(u, t)
+				u.checkKept(t)
+			}
+			for _, v := range u.viewers {
+				t.Logf("longest silence %v", v.Came.Silence().Round(time.Millisecond))
+			}
+		})
+	}
+}
+
+// upgrade is a fleet with what its upgrade has to keep.
+type upgrade struct {
+	*testfleet.Site
+	stream   string
+	seat     upgradeSeat // of the viewers
+	kicked   upgradeSeat
+	viewers  []testrelay.Viewer
+	sessions int // of viewers, in the usage
+}
+
+type upgradeSeat struct {
+	Broadcast, Token string
+	ID               string `json:"token_id"`
+	Relays           []testfleet.SeatRelay
+}
+
+func startUpgrade(t *testing.T, source, bin string) *upgrade {
+	t.Helper()
+	u := &upgrade{Site: testfleet.NewSiteOf(t, source, bin)}
+	u.StartControl(t)
+	for _, host := range testfleet.Hosts[1:] {
+		u.Rewrite(t, host, "relay.toml", "[listen]\n", "drain_timeout = \"1s\"\n[listen]\n")
+		u.StartMeter(t, host)
+		u.StartRelay(t, host)
+	}
+	u.AwaitState(t, "up")
+	u.stream = u.OpenStream(t)
+	u.must(t, "PATCH", "/v1/streams/"+u.stream, u.Account, map[string]any{"seats": 12345}, nil)
+	u.PublishAt(t, u.stream, testfleet.Hosts[1])
+	u.must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.kicked)
+	u.must(t, "DELETE", "/v1/tokens/"+u.kicked.ID, u.Account, nil, nil)
+	u.must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.seat)
+	for _, edge := range []string{testfleet.Hosts[2], testfleet.Hosts[4]} {
+		came, cmd := new(testrelay.Arrivals), u.subscribe(edge, u.seat)
+		cmd.Stdout = came
+		u.viewers = append(u.viewers, testrelay.Viewer{Process: testproc.Start(t, "viewer-"+edge, cmd), Came: came})
+	}
+	u.checkKept(t)
+	return u
+}
+
+func (u *upgrade) must(t *testing.T, method, path, key string, body, into any) {
+	t.Helper()
+	if err := u.Ask(method, path, key, body, into); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (u *upgrade) subscribe(host string, seat upgradeSeat) *exec.Cmd {
+	cmd := exec.Command(filepath.Join(u.Bin, "moqmesh"), "subscribe", "https://"+u.Addr[host]+"/"+u.Scope, "--name", seat.Broadcast,
+		"--json", "--tls-root", u.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
+	cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
+	return cmd
+}
+
+func (u *upgrade) replaceAPI(t *testing.T) {
+	t.Helper()
+	testproc.Terminate(t, u.Control)
+	u.awaitFrames(t)
+	u.StartControl(t)
+}
+
+// replaceRelays begins in the middle, so that new relays pull from old ones and old ones from new ones.
+func (u *upgrade) replaceRelays(t *testing.T) {
+	t.Helper()
+	for _, host := range []string{testfleet.Hosts[3], testfleet.Hosts[1], testfleet.Hosts[2], testfleet.Hosts[4]} {
+		testproc.Terminate(t, u.Meters[host])
+		u.StartMeter(t, host)
+		testproc.Terminate(t, u.Relays[host])
+		u.StartRelay(t, host)
+		u.awaitFrames(t)
+	}
+}
+
+func (u *upgrade) awaitFrames(t *testing.T) {
+	t.Helper()
+	for _, v := range u.viewers {
+		v.Await(t, 10)
+	}
+}
+
+// checkKept checks the account's key, the stream, the seat, the kick and the usage, and that old and new viewers watch.
+func (u *upgrade) checkKept(t *testing.T) {
+	t.Helper()
+	u.AwaitState(t, "up")
+	u.awaitFrames(t)
+	var list struct{ Streams []struct{ Seats int } }
+	if u.must(t, "GET", "/v1/streams", u.Account, nil, &list); len(list.Streams) != 1 || list.Streams[0].Seats != 12345 {
+		t.Errorf("the streams are %+v", list.Streams)
+	}
+	u.must(t, "POST", "/v1/tokens/refresh", u.seat.Token, nil, nil)
+	if err := testproc.Start(t, "kicked", u.subscribe(testfleet.Hosts[4], u.kicked)).Wait(testproc.Timeout); testproc.ExitCode(err) != 3 {
+		t.Errorf("a viewer who was kicked is not refused: %v", err)
+	}
+	u.WatchAt(t, u.stream, "east-edge1", "west-edge1")
+	want := u.sessions + 2
+	testproc.Eventually(t, "usage", func() error {
+		var report struct {
+			Usage []struct {
+				Kind     string
+				Sessions int
+			}
+		}
+		u.must(t, "GET", "/v1/usage", u.Account, nil, &report)
+		for _, sum := range report.Usage {
+			if sum.Kind == "viewer" && sum.Sessions >= want {
+				u.sessions = sum.Sessions
+				return nil
+			}
+		}
+		return fmt.Errorf("%+v, want %d sessions of viewers", report.Usage, want)
+	})
+}
