@@ -1,0 +1,149 @@
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// event is a line of "go test -json"; see "go doc cmd/test2json".
+type event struct {
+	Action, Package, Test, Output string
+	Elapsed                       float64 // seconds
+}
+
+// testID names a test or subtest; without a name, its package.
+type testID struct{ pkg, name string }
+
+func (id testID) String() string {
+	return strings.TrimSpace(strings.TrimPrefix(id.pkg, "github.com/moqmesh/moqmesh/") + " " + id.name)
+}
+
+// report sums up one run. Subtests count as tests.
+type report struct {
+	out     io.Writer
+	verbose bool
+	strict  bool // a skip that does not come from package testtool is a failure
+
+	output  map[testID][]string // of tests that have not ended
+	passed  int
+	failed  []testID
+	skipped map[string]int // by the line that the summary has for them
+}
+
+func (r *report) read(in io.Reader) error {
+	r.output, r.skipped = make(map[testID][]string), make(map[string]int)
+	for lines := bufio.NewReader(in); ; {
+		line, err := lines.ReadBytes('\n')
+		if errors.Is(err, io.EOF) && len(line) == 0 {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		var e event
+		if json.Unmarshal(line, &e) != nil {
+			e = event{Action: "build-output", Output: string(line)}
+		}
+		r.handle(e)
+	}
+}
+
+func (r *report) handle(e event) {
+	id := testID{e.Package, e.Test}
+	switch e.Action {
+	case "build-output":
+		fmt.Fprint(r.out, e.Output)
+	case "output":
+		if !strings.HasPrefix(e.Output, "=== ") {
+			r.output[id] = append(r.output[id], e.Output)
+		}
+	case "pass", "fail", "skip":
+		if e.Test == "" {
+			r.endPackage(id, e)
+		} else {
+			r.endTest(id, e.Action)
+		}
+		delete(r.output, id)
+	}
+}
+
+func (r *report) endTest(id testID, result string) {
+	if result == "skip" {
+		reason, known := skipReason(r.output[id])
+		if known || !r.strict {
+			r.skipped[reason]++
+		} else {
+			result = "fail"
+			r.output[id] = append(r.output[id], "in strict mode, tests skip only through package testtool\n")
+		}
+	}
+	switch result {
+	case "pass":
+		r.passed++
+	case "fail":
+		r.failed = append(r.failed, id)
+	}
+	if result == "fail" || r.verbose {
+		fmt.Fprint(r.out, strings.Join(r.output[id], ""))
+	}
+}
+
+func (r *report) endPackage(id testID, e event) {
+	switch e.Action {
+	case "pass":
+		fmt.Fprintf(r.out, "ok    %-40s %5.1f s\n", id, e.Elapsed)
+	case "fail":
+		// After a panic or a timeout, some tests have not ended. Theirs is the output that says why.
+		for _, test := range slices.SortedFunc(maps.Keys(r.output), func(a, b testID) int { return strings.Compare(a.name, b.name) }) {
+			if test.pkg == id.pkg && test != id {
+				r.endTest(test, "fail")
+			}
+		}
+		if !slices.ContainsFunc(r.failed, func(test testID) bool { return test.pkg == id.pkg }) {
+			r.failed = append(r.failed, id)
+		}
+		fmt.Fprint(r.out, strings.Join(r.output[id], ""))
+	}
+}
+
+var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
+
+// skipReason returns the summary's line for a skipped test, and whether package testtool skipped it.
+func skipReason(output []string) (reason string, known bool) {
+	reason = "no reason given"
+	for _, line := range output {
+		if m := logLine.FindStringSubmatch(line); m != nil {
+			reason = m[1]
+		}
+	}
+	switch {
+	case reason == testtool.SlowMessage:
+		return "slow: make full", true
+	case strings.HasPrefix(reason, testtool.NotApplicableMark):
+		return reason, true
+	}
+	return reason, strings.Contains(reason, testtool.MissingMark)
+}
+
+// summarize prints the end of the report, and reports whether the run was good.
+func (r *report) summarize() bool {
+	fmt.Fprintln(r.out)
+	skipped := 0
+	for _, reason := range slices.Sorted(maps.Keys(r.skipped)) {
+		fmt.Fprintf(r.out, "skipped %3d  %s\n", r.skipped[reason], reason)
+		skipped += r.skipped[reason]
+	}
+	for _, id := range r.failed {
+		fmt.Fprintln(r.out, "FAILED", id)
+	}
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), skipped)
+	return len(r.failed) == 0 && r.passed+skipped > 0
+}

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// TestReport feeds the report with what "go test" really prints.
+func TestReport(t *testing.T) {
+	dir, files := t.TempDir(), fstest.MapFS{"go.mod": {Data: []byte("module m\n")}}
+	for name, body := range map[string]string{
+		"good":    `t.Log("chatter")`,
+		"missing": `t.Log("chatter"); t.Skip("ffmpeg is missing: install it")`,
+		"hole":    `t.Skip("not today")`,
+		"bad":     `t.Error("want 2")`,
+		"crash":   `go func() { panic("boom") }(); select {}`,
+		"broken":  `nonsense()`,
+	} {
+		files[name+"/a_test.go"] = &fstest.MapFile{Data: []byte("package a\nimport \"testing\"\nfunc TestA(t *testing.T) { " + body + " }\n")}
+	}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	events := map[string]string{}
+	for _, name := range []string{"good", "missing", "hole", "bad", "crash", "broken"} {
+		cmd := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "./"+name)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
+		out, err := cmd.Output()
+		if _, failed := errors.AsType[*exec.ExitError](err); err != nil && !failed {
+			t.Fatal(err)
+		}
+		events[name] = string(out)
+	}
+	for _, tc := range []struct {
+		packages     string
+		strict, good bool
+		want         []string
+	}{
+		{"good missing", true, true, []string{"ok    m/good", "skipped   1  ffmpeg is missing: install it\n1 passed, 0 failed, 1 skipped\n"}},
+		{"hole", false, true, []string{"skipped   1  not today"}},
+		{"hole", true, false, []string{"FAILED m/hole TestA"}},
+		{"good bad", false, false, []string{"want 2", "FAILED m/bad TestA\n1 passed, 1 failed, 0 skipped"}},
+		{"crash", false, false, []string{"panic: boom", "FAILED m/crash TestA"}},
+		{"good broken", false, false, []string{"undefined: nonsense", "FAILED m/broken\n"}},
+		{"", false, false, []string{"0 passed"}},
+	} {
+		var in, out strings.Builder
+		for name := range strings.FieldsSeq(tc.packages) {
+			in.WriteString(events[name])
+		}
+		r := report{out: &out, strict: tc.strict}
+		if err := r.read(strings.NewReader(in.String())); err != nil {
+			t.Fatal(err)
+		}
+		if good := r.summarize(); good != tc.good || strings.Contains(out.String(), "chatter") {
+			t.Errorf("%q, strict %v: good is %v, with the report\n%s", tc.packages, tc.strict, good, &out)
+		}
+		for _, want := range tc.want {
+			if !strings.Contains(out.String(), want) {
+				t.Errorf("%q: no %q in\n%s", tc.packages, want, &out)
+			}
+		}
+	}
+}
