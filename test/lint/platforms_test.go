@@ -1,6 +1,6 @@
-//go:build e2e
+//go:build lint
 
-package release
+package lint
 
 import (
 	"encoding/json"
