@@ -2,6 +2,7 @@
 version: "2"
 
 run:
+  build-tags: [e2e, interop, timing, long, lint]
   timeout: 20m # the first run on a slow machine compiles everything
 
 linters:

@@ -1,15 +1,13 @@
 # Bare "make" lists the targets.
 SHELL    := bash
+.SHELLFLAGS := -o pipefail -c
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 BUILD    := -trimpath -buildvcs=auto -ldflags '-s -w -X github.com/moqmesh/moqmesh/internal/build.version=$(VERSION)'
-UNITS     = $(shell $(GO) list ./... | grep -v /interop)
-# The packages that are left out here start no goroutines, and their tests compute for long.
-RACING    = $(filter-out %/bbr %/moq/route %/token,$(UNITS))
 FUZZTIME ?= 20s
 PLAYTIME ?= 2h
-# Packages that the race detector tests at a time. Many tests wait for real timeouts, so one more than there are processors.
-AT_ONCE  ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 1)))
+# More tests at a time than there are processors, since many of them wait.
+AT_ONCE  ?= $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) * 3)))
 # Our builds use a copy of quic-go that takes our congestion control, see build/quic. GOWORK=off builds
 # without it, as "go install" does.
 ifneq ($(GOWORK),off)
@@ -18,13 +16,24 @@ endif
 export GOWORK
 QUIC      = $(filter $(CURDIR)/.quic/go.work,$(GOWORK))
 GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
-LINTER   := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+LINTER   := bin/tools/golangci-lint
 
-# The relay's profile would have every package compiled a second time.
-test plain race fuzz lint cover interop play: export GOFLAGS := $(shell GOWORK=off $(GO) env GOFLAGS) -pgo=off
+# Every tier but race compiles as a release does, without the relay's profile, so they share one build in Go's cache.
+TIERS    := test full plain lint race e2e interop timing long play cover fuzz
+$(TIERS) programs: export GOFLAGS := $(shell GOWORK=off $(GO) env GOFLAGS) -pgo=off -trimpath
+$(filter-out race,$(TIERS)) programs: export CGO_ENABLED := 0
+$(TIERS): export MOQMESH_PROGRAMS := $(CURDIR)/bin/test
+# RUN=REGEXP picks tests by hand, V=1 prints what they log. No result comes from Go's cache.
+TEST      = $(GO) test -json -count=1 $(if $(RUN),-run '$(RUN)')
+REPORT    = | $(GO) run ./test/report $(if $(V),-v)
+E2E      := ./test/e2e ./test/control ./test/compat ./test/release
+# The packages in which -short leaves something out.
+SLOW      = $(shell grep -rlE --include='*_test.go' 'testtool\.Slow|testing\.Short' . | xargs -n1 dirname | sort -u)
+# The packages that are left out here start no goroutines, or only other programs.
+RACING    = $(shell $(GO) list ./... | grep -vE '/(bbr|moq/route|token)$$|moqmesh/(test|build)/')
 
 help: ## list the targets
-	@sed -n 's/^\([a-z]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
+	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
 
 $(CURDIR)/.quic/go.work: go.mod $(wildcard build/quic/*.go build/quic/additions/*)
 	@GOWORK=off $(GO) run ./build/quic .quic
@@ -35,40 +44,56 @@ build: $(QUIC) ## programs for this machine, into bin/
 # Built for a short wait: without inlining, debug information and the profile, which has everything compiled twice.
 demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0.0 lets phones in your network watch, too
 	@echo "Building the programs, which takes a minute or two the first time"
-	@set -o pipefail; CGO_ENABLED=0 GOGC=400 $(GO) build -v -pgo=off -gcflags='all=-l -dwarf=false' $(BUILD) -o bin/demo/ ./cmd/moqmesh ./cmd/moqmesh-relay ./cmd/moqmesh-control ./cmd/moqmesh-meter 2>&1 | \
+	@CGO_ENABLED=0 GOGC=400 $(GO) build -v -pgo=off -gcflags='all=-l -dwarf=false' $(BUILD) -o bin/demo/ ./cmd/moqmesh ./cmd/moqmesh-relay ./cmd/moqmesh-control ./cmd/moqmesh-meter 2>&1 | \
 		awk '/^[a-zA-Z0-9._\/-]+$$/ { n++; printf "\r%d packages compiled", n; next } { print } END { if (n) print "" }'
 	@./bin/demo/moqmesh demo $(if $(LISTEN),--listen '$(LISTEN)')
 
-test: $(QUIC) ## everything; what this machine lacks is skipped with a line
-	$(GO) vet ./...
-	$(GO) test -timeout 20m $(UNITS)
-	$(GO) test -timeout 40m -parallel 4 ./interop
+programs: $(QUIC)
+	@$(GO) build -ldflags '-s -w' -o bin/test/ ./cmd/...
 
-plain: ## tests of connections with quic-go as it is, which others build with
-	GOWORK=off $(GO) vet ./...
-	GOWORK=off $(GO) test ./moq/transport/... ./moq/client
+test: programs ## units, simulated meshes and one run of the real programs; needs only Go
+	@$(TEST) -p $(AT_ONCE) -short ./... $(REPORT)
 
-race: $(QUIC) ## with the race detector: all but the longest tests, pure computation and interop
-	$(GO) test -p $(AT_ONCE) -race -short -timeout 20m $(RACING)
+full: $(QUIC) ## the packages that have slow tests, without -short
+	@$(TEST) -p $(AT_ONCE) $(SLOW) $(REPORT)
+
+plain: ## connections with quic-go as it is, which others build with
+	@export GOWORK=off; $(TEST) -p $(AT_ONCE) -short ./moq/transport ./moq/transport/{qmux,socket,websocket} ./moq/client $(REPORT)
+
+linter:
+	@GOWORK=off GOFLAGS= CGO_ENABLED=0 GOBIN=$(CURDIR)/$(dir $(LINTER)) $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
+
+lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, more for code that is newer than 991beaa
+	$(LINTER) run --allow-parallel-runners ./...
+	@if git cat-file -e 991beaa 2>/dev/null; then \
+		$(LINTER) run --allow-parallel-runners --enable-only errcheck --new-from-rev 991beaa ./...; fi # else test/lint says so
+	@$(TEST) -tags lint ./test/lint $(REPORT)
+
+race: $(QUIC) ## the tests of "make test" with the race detector; needs a C compiler
+	@if type -P "$$($(GO) env CC)" >/dev/null; then CGO_ENABLED=1 $(TEST) -p $(AT_ONCE) -race -short -timeout 20m $(RACING) $(REPORT); \
+		else echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; fi
+
+e2e: programs ## our programs together, in browsers, and against earlier releases
+	@$(TEST) -p 2 -parallel $$((2 * $(AT_ONCE))) -timeout 20m -tags e2e $(E2E) $(REPORT)
+
+interop: programs ## with other people's programs, which interop/install installs
+	@$(TEST) -parallel $$((2 * $(AT_ONCE))) -timeout 20m -tags interop ./interop $(REPORT)
+
+timing: programs ## assertions on real time; leave the machine alone meanwhile
+	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
+
+long: programs ## e2e, interop and timing with the tests that take minutes each, about an hour
+	@$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./test/e2e ./interop ./test/timing $(REPORT)
+
+play: programs ## a page that plays for PLAYTIME: memory, latency, audio in step with video
+	MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -tags long,timing -run '^TestPlay$$' ./test/timing
 
 fuzz: $(QUIC) ## each fuzz target for FUZZTIME
 	.ci/fuzz $(FUZZTIME)
 
-lint: $(QUIC) ## format, import rules and mistakes, as .golangci.yml says
-	$(GO) run $(LINTER) run --allow-parallel-runners ./...
-
-cover: $(QUIC) ## statements covered by tests, by package; details in cover.out
-	$(GO) test -coverprofile cover.out -coverpkg ./... $(UNITS)
+cover: programs ## statements covered by tests, by package; details in cover.out
+	$(GO) test -count=1 -coverprofile cover.out -coverpkg ./... ./...
 	$(GO) tool cover -func cover.out | tail -1
-
-interop: $(QUIC) ## with other implementations, browsers and files; MOQ_PEERS names their folder
-	$(GO) test -count=1 -timeout 40m -parallel 4 ./interop
-
-long: $(QUIC) ## the proofs that take minutes, whole: TestLong… of interop
-	MOQMESH_LONG=1 $(GO) test -count=1 -v -timeout 60m -run '^TestLong' ./interop
-
-play: $(QUIC) ## a page that plays a live film for PLAYTIME: memory, latency, sound with the picture
-	MOQMESH_LONG=1 MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -run '^TestLongPlay$$' ./interop
 
 bench: build ## compare with the relays in MOQ_PEERS, into bench/results/
 	./bin/moqmesh bench compare
@@ -88,10 +113,11 @@ dist: $(QUIC) ## static programs for amd64 and arm64, into dist/
 # With TARGETS, for tests, the relay is not compiled once more for its profile.
 release: $(QUIC) ## packages for all systems, into dist/; needs buildah. TARGETS=linux_amd64 makes those of one system
 	sed '$(if $(TARGETS),s/targets: .*/targets: [$(TARGETS)]/)' build/release/goreleaser.yaml >.quic/goreleaser.yaml
-	GOFLAGS=$(if $(TARGETS),-pgo=off,-trimpath) GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=remote.origin.url GIT_CONFIG_VALUE_0=https://github.com/moqmesh/moqmesh.git \
+	GOFLAGS='-trimpath $(if $(TARGETS),-pgo=off)' GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=remote.origin.url GIT_CONFIG_VALUE_0=https://github.com/moqmesh/moqmesh.git \
 		$(GORELEASER) release --config .quic/goreleaser.yaml --clean $(if $(shell git tag --points-at HEAD),--skip=publish,--snapshot)
 	build/release/image
 
-ci: lint test plain race ## what must stay green; test includes interop, which MOQMESH_STRICT=1 keeps from skipping
+ci: ## what must stay green; installs what is missing, on Debian as root
+	.ci/run
 
-.PHONY: help build demo test plain race fuzz lint cover interop long play bench soak profile dist release ci
+.PHONY: help build demo programs linter $(TIERS) bench soak profile dist release ci
