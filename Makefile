@@ -82,7 +82,7 @@ interop: programs ## with other people's programs, which interop/install install
 timing: programs ## assertions on real time; leave the machine alone meanwhile
 	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
 
-long: programs ## e2e, interop and timing with the tests that take minutes each, about an hour
+long: programs ## e2e, interop and timing with the tests that take minutes each, over an hour
 	@$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./test/e2e ./interop ./test/timing $(REPORT)
 
 play: programs ## a page that plays for PLAYTIME: memory, latency, audio in step with video
