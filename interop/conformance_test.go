@@ -41,9 +41,8 @@ func checkConformance(t *testing.T, cmd *exec.Cmd) {
 	var report bytes.Buffer
 	cmd.Stdout = &report
 	client := testproc.Start(t, "client", cmd)
-	client.Wait(testproc.Timeout)
-	if client.Running() {
-		t.Fatal("the client does not come to an end")
+	if err := client.Wait(testproc.Timeout); client.Running() {
+		t.Fatal(err)
 	}
 	results := tapLine.FindAllStringSubmatch(report.String(), -1)
 	if len(results) != conformanceCases {

@@ -161,7 +161,9 @@ func videoTrack(t *testing.T, fetch *exec.Cmd) string {
 	p := testproc.Start(t, "fetch-catalog", fetch)
 	in.Close()
 	defer p.Stop()
-	out.SetReadDeadline(time.Now().Add(testproc.Timeout))
+	if err := out.SetReadDeadline(time.Now().Add(testproc.Timeout)); err != nil {
+		t.Fatal(err)
+	}
 	var catalog struct {
 		Video struct {
 			Renditions map[string]any `json:"renditions"`

@@ -76,8 +76,8 @@ func TestControlPlane(t *testing.T) {
 		return testproc.ErrNotYet
 	})
 	p.Must("DELETE", "/v1/tokens/"+d["token_id"].(string), key, "")
-	if viewer.Wait(testproc.Timeout); viewer.Running() {
-		t.Error("a kicked viewer goes on watching")
+	if err := viewer.Wait(testproc.Timeout); viewer.Running() {
+		t.Errorf("a kicked viewer goes on watching: %v", err)
 	}
 	testproc.Eventually(t, "a kicked viewer is refused", func() error {
 		err := testproc.Start(t, "kicked viewer", moqmesh("subscribe", d, url, "--once", "--count", "1")).Wait(15 * time.Second)

@@ -49,7 +49,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		defer f.Meters[host].Signal(syscall.SIGCONT)
 		p := f.Relays[host]
 		p.Signal(syscall.SIGKILL)
-		p.Wait(20 * time.Second) // with the error that it was killed
+		_ = p.Wait(testproc.Timeout) // with the error that it was killed
 		f.StartRelay(t, host)
 		testproc.Eventually(t, "the relay is there again", func() error { _, err := port(host).State(t.Context()); return err })
 	}
@@ -84,6 +84,11 @@ func TestRelaysThatCannotServe(t *testing.T) {
 			f.StartMeter(t, host)
 		}
 	}
+	addAccount := func() { // which changes the scope file
+		if err := f.Ask("POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
 	wrong := newWrongClock(t, f)
 	lacks := []lack{
 		{reason: "no heartbeat", take: func(host string) { f.Meters[host].Signal(syscall.SIGKILL) }, mend: func(host string) { f.StartMeter(t, host) }},
@@ -106,7 +111,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 				if err := os.MkdirAll(scopes+"/x", 0o700); err != nil {
 					t.Fatal(err)
 				}
-				f.Ask("POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil)
+				addAccount()
 			}, mend: func(host string) { os.RemoveAll(f.Path(host, "var/lib/moqmesh/scope.json")) },
 		},
 		{
@@ -116,7 +121,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 				}
 				f.Rewrite(t, host, "relay.toml", "/scope.json", "/copy.json")
 				restart(host)
-				f.Ask("POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil)
+				addAccount()
 			}, mend: func(host string) { f.Rewrite(t, host, "relay.toml", "/copy.json", "/scope.json"); restart(host) },
 		},
 		{reason: "takes no new viewers", take: cordon(true), mend: cordon(false), saturated: true},

@@ -87,7 +87,7 @@ func (p *Plane) Ask(method, path, key, body string) (map[string]any, error) {
 		return nil, fmt.Errorf("%d %s", res.StatusCode, b)
 	}
 	var v map[string]any
-	json.Unmarshal(b, &v) // /health is text
+	_ = json.Unmarshal(b, &v) // /health is text
 	return v, nil
 }
 

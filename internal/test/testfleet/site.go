@@ -197,7 +197,9 @@ func (f *Site) Rewrite(t *testing.T, host, name, from, to string) {
 func (f *Site) Ask(method, path, key string, body, into any) error {
 	var text bytes.Buffer
 	if body != nil {
-		json.NewEncoder(&text).Encode(body)
+		if err := json.NewEncoder(&text).Encode(body); err != nil {
+			return err
+		}
 	}
 	req, err := http.NewRequest(method, f.API+path, &text)
 	if err != nil {

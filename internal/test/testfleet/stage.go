@@ -177,7 +177,10 @@ func (a *Seating) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		a.seat(w)
 	case "POST /v1/measurements":
 		var body struct{ Timings []Timing }
-		json.NewDecoder(req.Body).Decode(&body)
+		if err := json.NewDecoder(req.Body).Decode(&body); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
 		a.timings = append(a.timings, body.Timings...)
 		w.WriteHeader(http.StatusNoContent)
 	}
@@ -185,7 +188,7 @@ func (a *Seating) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // seat answers with a descriptor.
 func (a *Seating) seat(w http.ResponseWriter) {
-	json.NewEncoder(w).Encode(map[string]any{
+	_ = json.NewEncoder(w).Encode(map[string]any{ // the page may be gone
 		"broadcast": cmp.Or(a.Plays, "demo"), "token": a.token(), "expires_at": time.Now().Add(a.life).Unix(),
 		"relays": a.Relays, "relay_cert_sha256": a.hashes,
 	})

@@ -239,7 +239,7 @@ logfile = %s/log
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { c.Process.Kill(); c.Wait() })
+	t.Cleanup(func() { _, _ = c.Process.Kill(), c.Wait() }) // Wait reports the kill
 	u, err := url.Parse(database)
 	if err != nil {
 		t.Fatal(err)

@@ -65,7 +65,7 @@ func (p *Process) Stop() {
 	case <-p.Exited:
 	case <-time.After(2 * time.Second):
 	}
-	syscall.Kill(-p.Cmd.Process.Pid, syscall.SIGKILL) // also what it left behind
+	_ = syscall.Kill(-p.Cmd.Process.Pid, syscall.SIGKILL) // also what it left behind, if anything
 	<-p.Exited
 }
 
@@ -80,7 +80,7 @@ func (p *Process) Running() bool {
 
 func (p *Process) Signal(s syscall.Signal) {
 	if p.Running() {
-		syscall.Kill(p.Cmd.Process.Pid, s)
+		_ = syscall.Kill(p.Cmd.Process.Pid, s) // it may end meanwhile
 	}
 }
 
@@ -114,7 +114,7 @@ func (p *Process) Tail() []byte {
 	}
 	defer f.Close()
 	if size, err := f.Seek(0, io.SeekEnd); err == nil {
-		f.Seek(max(0, size-most), io.SeekStart)
+		_, _ = f.Seek(max(0, size-most), io.SeekStart) // it has just worked
 	}
 	b, _ := io.ReadAll(f)
 	return bytes.TrimSpace(colour.ReplaceAll(b, nil))

@@ -45,5 +45,5 @@ func SideBySide(t *testing.T, several int) (run func(name string, cell func(*tes
 	run = func(name string, cell func(*testing.T)) {
 		g.Go(func() error { t.Run(name, cell); return nil })
 	}
-	return run, func() { g.Wait() }
+	return run, func() { _ = g.Wait() } // subtests report their own failures
 }

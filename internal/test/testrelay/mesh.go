@@ -178,8 +178,8 @@ func (r *Node) launch(t *testing.T) {
 func (r *Node) Kill(t *testing.T) {
 	t.Helper()
 	r.Process.Signal(syscall.SIGKILL)
-	if r.Process.Wait(testproc.Timeout); r.Process.Running() {
-		t.Fatalf("%s survives SIGKILL", r.Name)
+	if err := r.Process.Wait(testproc.Timeout); r.Process.Running() {
+		t.Fatalf("after SIGKILL: %v", err)
 	}
 }
 

@@ -114,7 +114,7 @@ func (w *Proxy) open(from netip.AddrPort) *net.UDPConn {
 // backward takes what the relay sends to one dialler. An error is its port being closed while
 // it restarts, until the socket is closed.
 func (w *Proxy) backward(back *net.UDPConn, to netip.AddrPort) {
-	p := w.startPipe(func(b []byte) { w.Front.WriteToUDPAddrPort(b, to) })
+	p := w.startPipe(func(b []byte) { _, _ = w.Front.WriteToUDPAddrPort(b, to) }) // a packet may be lost
 	defer close(p)
 	buf := make([]byte, 64<<10)
 	for {
