@@ -12,12 +12,12 @@ import (
 )
 
 // shakaCells have Shaka Player show what "moqmesh publish --media" publishes, by its MSF catalog: in the draft of MoQ
-// Transport that it takes by itself, 16, and in the other one that it speaks.
+// Transport that it takes by itself, and in the older ones that it speaks.
 func shakaCells(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 	name := testproc.Unique("shaka") + ".hang"
 	testmedia.Publish(t, r, name, testmedia.LoopedSource(t)("-f", "mpegts", "-"))
 	r.AwaitAnnounced(t, name)
-	for _, version := range []string{"auto", "draft-14"} {
+	for _, version := range []string{"auto", "draft-18", "draft-20", "draft-21"} {
 		t.Run(version, func(t *testing.T) {
 			p := b.Open(t, "shaka", map[string]string{"url": r.URL("https"), "http": r.URL("http"), "name": name, "version": version})
 			defer func() {
