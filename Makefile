@@ -77,7 +77,7 @@ e2e: programs ## our programs together, in browsers, and against earlier release
 	@$(TEST) -p 2 -parallel $$((2 * $(AT_ONCE))) -timeout 20m -tags e2e $(E2E) $(REPORT)
 
 interop: programs ## with other people's programs, which interop/install installs
-	@$(TEST) -parallel $$((2 * $(AT_ONCE))) -timeout 20m -tags interop ./interop $(REPORT)
+	@$(TEST) -parallel $(AT_ONCE) -timeout 20m -tags interop ./interop $(REPORT)
 
 timing: programs ## assertions on real time; leave the machine alone meanwhile
 	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)

@@ -14,10 +14,6 @@ func TestDrafts(t *testing.T) {
 	t.Parallel()
 	r := testrelay.Start(t, testrelay.Config{})
 	for _, v := range testrelay.Drafts(14, 22) {
-		t.Run("moq-load/"+v, func(t *testing.T) {
-			t.Parallel()
-			loadCell(t, r, "moqt", v)
-		})
 		t.Run("moq/"+v, func(t *testing.T) {
 			t.Parallel()
 			exportCell(t, r, "moqt", v)

@@ -16,7 +16,6 @@ func TestMatrix(t *testing.T) {
 		name string
 		run  func(*testing.T, *testrelay.Relay)
 	}{
-		{"moq-load", loadCells},
 		{"node", nodeCells},
 		{"moq", mediaCells},
 		{"chromium", chromiumCells},

@@ -15,7 +15,6 @@ import (
 // TestMeshDearLink has a hundred viewers behind two relays that share a site, each with a
 // dear link of its own to where the broadcast is: one copy crosses, over one of the two.
 func TestMeshDearLink(t *testing.T) {
-	t.Parallel()
 	for _, c := range []struct{ name, first, second string }{
 		{"ours", "ours", "ours"},
 		{"ours, then 0.14.12", "ours", testrelay.RustOlder},

@@ -131,7 +131,6 @@ func TestMeshTie(t *testing.T) {
 // TestMeshBench sends the load generator's traffic over three hops through relays of three
 // makes, and demands every group.
 func TestMeshBench(t *testing.T) {
-	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		plans map[string]testrelay.Plan

@@ -19,13 +19,20 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
-// loadCells sends a stream through the relay with moq-load: each version of moq-lite over raw
-// QUIC, and some over WebTransport and WebSocket. TestDrafts has those of moq-transport.
-func loadCells(t *testing.T, r *testrelay.Relay) {
+// TestLoadGenerator sends a stream through the relay with moq-load: each version of both protocols over raw
+// QUIC, and some over WebTransport and WebSocket.
+//
+// Tests with moq-load are not parallel to other tests: they demand every group of a live stream, and on a machine that
+// is overloaded some go missing.
+func TestLoadGenerator(t *testing.T) {
+	r := testrelay.Start(t, testrelay.Config{})
 	run, wait := testproc.SideBySide(t, 4)
 	defer wait()
 	for _, v := range append(testrelay.LiteVersions(1, 6), "moq-lite-07-wip") {
 		run("quic/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "moqt", v) })
+	}
+	for _, v := range testrelay.Drafts(14, 22) {
+		run("quic/"+v, func(t *testing.T) { loadCell(t, r, "moqt", v) })
 	}
 	for _, v := range []string{"moq-lite-06", "moq-lite-03"} {
 		run("webtransport/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "https", v) })
