@@ -195,8 +195,8 @@ func TestRelaysThatCannotServe(t *testing.T) {
 }
 
 // soon is how long it may take until everybody can read what a relay lacks. The slowest cases take a relay's
-// restart, a heartbeat, and then down_after_s (6 s).
-const soon = 13 * time.Second
+// restart, up to four heartbeats of 2 s, and then down_after_s (6 s).
+const soon = 14 * time.Second
 
 // addEdges puts more edges into the western region, on hosts of their own. Viewers are offered all edges.
 func addEdges(t *testing.T, f *testfleet.Site, count int) (hosts []string) {
