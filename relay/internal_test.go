@@ -3,6 +3,7 @@ package relay
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -384,5 +385,12 @@ func TestAcceptFailuresAreExported(t *testing.T) {
 		if _, ok := m.value[prefix+`accept_stalled_seconds{listener="`+name+`"}`]; !ok {
 			t.Errorf("no gauge of %s", name)
 		}
+	}
+}
+
+// TestProfilesHideArguments: flags may hold tokens.
+func TestProfilesHideArguments(t *testing.T) {
+	if status, body := get(t, start(t).url("internal", "/debug/pprof/cmdline")); status != 200 || body != os.Args[0] {
+		t.Errorf("status %d, %q, want the program's name without its arguments", status, body)
 	}
 }

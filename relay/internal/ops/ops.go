@@ -5,10 +5,12 @@ package ops
 
 import (
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/pprof"
+	"os"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -56,10 +58,16 @@ func (r *Relay) Handle(mux *http.ServeMux) {
 	mux.HandleFunc("GET /routes", r.serveRoutes)
 	mux.HandleFunc("GET /sessions", r.serveSessions)
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
+	mux.HandleFunc("GET /debug/pprof/cmdline", serveProgramName)
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+}
+
+// serveProgramName stands in for pprof.Cmdline, which would show the tokens in flags.
+func serveProgramName(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	fmt.Fprint(w, os.Args[0])
 }
 
 // writeWait is how long a client may take to read an answer.
