@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/relay"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/token"
@@ -34,7 +35,7 @@ func TestScripts(t *testing.T) {
 		Dir:           "testdata/script",
 		Setup:         setup,
 		UpdateScripts: golden.Rewrite(),
-		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "envfile": envFile},
+		Cmds:          map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "envfile": envFile, "needs": needs},
 	})
 }
 
@@ -55,6 +56,14 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
+// needs ends the script if a program is missing, as any other test ends: needs PROGRAM.
+func needs(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: needs PROGRAM")
+	}
+	testtool.Find(ts.Value("test").(testing.TB), args[0], "apt-get install "+args[0])
+}
+
 // envFile sets a variable to what a file holds: envfile NAME FILE.
 func envFile(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
@@ -64,6 +73,7 @@ func envFile(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func setup(env *testscript.Env) error {
+	env.Values["test"] = env.T()
 	key, err := token.GenerateKey("HS256", "test", nil)
 	if err != nil {
 		return err

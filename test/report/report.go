@@ -119,18 +119,19 @@ var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 // skipReason returns the summary's line for a skipped test, and whether package testtool skipped it.
 func skipReason(output []string) (reason string, known bool) {
 	reason = "no reason given"
-	for _, line := range output {
-		if m := logLine.FindStringSubmatch(line); m != nil {
-			reason = m[1]
+	for _, line := range output { // cleanups may log after the skip
+		m := logLine.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
+		if reason = m[1]; reason == testtool.SlowMessage {
+			return "slow: make full", true
+		}
+		if strings.HasPrefix(reason, testtool.NotApplicableMark) || strings.Contains(reason, testtool.MissingMark) {
+			return reason, true
 		}
 	}
-	switch {
-	case reason == testtool.SlowMessage:
-		return "slow: make full", true
-	case strings.HasPrefix(reason, testtool.NotApplicableMark):
-		return reason, true
-	}
-	return reason, strings.Contains(reason, testtool.MissingMark)
+	return reason, false
 }
 
 // summarize prints the end of the report, and reports whether the run was good.

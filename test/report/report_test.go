@@ -14,7 +14,7 @@ func TestReport(t *testing.T) {
 	dir, files := t.TempDir(), fstest.MapFS{"go.mod": {Data: []byte("module m\n")}}
 	for name, body := range map[string]string{
 		"good":    `t.Log("chatter")`,
-		"missing": `t.Log("chatter"); t.Skip("ffmpeg is missing: install it")`,
+		"missing": `defer t.Log("chatter"); t.Skip("ffmpeg is missing: install it")`,
 		"hole":    `t.Skip("not today")`,
 		"bad":     `t.Error("want 2")`,
 		"crash":   `go func() { panic("boom") }(); select {}`,
