@@ -30,7 +30,7 @@ E2E      := ./test/e2e ./test/control ./test/compat ./test/release
 # The packages in which -short leaves something out.
 SLOW      = $(shell grep -rlE --include='*_test.go' 'testtool\.Slow|testing\.Short' . | xargs -n1 dirname | sort -u)
 # The packages that are left out here start no goroutines, or only other programs.
-RACING    = $(shell $(GO) list ./... | grep -vE '/(bbr|moq/route|token)$$|moqmesh/(test|build)/')
+RACING    = $(shell $(GO) list ./... | grep -vE '/(bbr|moq/route|token)$$|moqmesh/(test/|build/|web$$)')
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
