@@ -4,6 +4,7 @@ SHELL    := bash
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 BUILD    := -trimpath -buildvcs=auto -ldflags '-s -w -X github.com/moqmesh/moqmesh/internal/build.version=$(VERSION)'
+SHORT    := -short
 FUZZTIME ?= 20s
 PLAYTIME ?= 2h
 # More tests at a time than there are processors, since many of them wait.
@@ -70,7 +71,7 @@ lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, more for code t
 	@$(TEST) -tags lint ./test/lint $(REPORT)
 
 race: $(QUIC) ## the tests of "make test" with the race detector; needs a C compiler
-	@if type -P "$$($(GO) env CC)" >/dev/null; then CGO_ENABLED=1 $(TEST) -p $(AT_ONCE) -race -short -timeout 20m $(RACING) $(REPORT); \
+	@if type -P "$$($(GO) env CC)" >/dev/null; then CGO_ENABLED=1 $(TEST) -p $(AT_ONCE) -race $(SHORT) -timeout 2h $(RACING) $(REPORT); \
 		else echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; fi
 
 e2e: programs ## our programs together, in browsers, and against earlier releases
@@ -82,8 +83,9 @@ interop: programs ## with other people's programs, which interop/install install
 timing: programs ## assertions on real time; leave the machine alone meanwhile
 	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
 
-long: programs ## e2e, interop and timing with the tests that take minutes each, over an hour
+long: programs ## e2e, interop and timing with the tests that take minutes each, and race without -short; over an hour
 	@$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./test/e2e ./interop ./test/timing $(REPORT)
+	@$(MAKE) --no-print-directory race SHORT=
 
 play: programs ## a page that plays for PLAYTIME: memory, latency, audio in step with video
 	MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -tags long,timing -run '^TestPlay$$' ./test/timing

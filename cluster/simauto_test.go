@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestMeasuredCostLeavesAFullLink: d pulls 1 Mbit/s from b at a measured cost. It goes the dearer way over c only if
 // the link cannot carry that, although the link loses nothing in the direction that d can count.
 func TestMeasuredCostLeavesAFullLink(t *testing.T) {
+	testtool.Slow(t)
 	for _, tc := range []struct {
 		name string
 		rate int

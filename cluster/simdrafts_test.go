@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -71,6 +72,7 @@ func TestDraftsRerouteAroundTheLink(t *testing.T) {
 
 // The same where the other way has just begun to carry the broadcast, from a later group on: one relay, or two in a row.
 func TestDraftsRerouteToNewReader(t *testing.T) {
+	testtool.Slow(t)
 	for _, links := range [][]string{{"a-b", "b-d", "a-c", "c-d:3"}, {"a-b", "b-d", "a-e", "e-c", "c-d:4"}} {
 		eachDraft(t, links, func(t *testing.T, m *simmesh.Mesh) {
 			p := m.Publish("a", cam)
