@@ -66,8 +66,13 @@ func (s *Session) sendSetup() error {
 	if _, err := stream.Write(b); err != nil {
 		return err
 	}
-	return stream.Close()
+	closeAfterMessage(stream)
+	return nil
 }
+
+// closeAfterMessage ends a stream that carries a single message. The peer may have read the message and sent
+// STOP_SENDING already, as moq-net does. quic-go's Close then fails, although nothing is wrong.
+func closeAfterMessage(stream core.SendStream) { _ = stream.Close() }
 
 // awaitSetup waits for the client's SETUP. It stops other unidirectional streams until then.
 func (s *Session) awaitSetup(ctx context.Context) error {

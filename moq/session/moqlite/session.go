@@ -140,5 +140,6 @@ func (s *Session) Goaway(ctx context.Context, uri string) error {
 	if err := s.send(stream, core.ClassGoaway, b); err != nil {
 		return fmt.Errorf("send goaway: %w", err)
 	}
-	return stream.Close()
+	closeAfterMessage(stream)
+	return nil
 }

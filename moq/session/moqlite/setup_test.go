@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/moqlite"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -75,5 +76,41 @@ func TestSetupIsNotTaken(t *testing.T) {
 				t.Errorf("%v: the handshake goes on", v)
 			}
 		})
+	}
+}
+
+// hastyPeer is a connection whose peer stops each stream as soon as it has read one message, before the FIN is written.
+// moq-net does so with SETUP.
+type hastyPeer struct{ *fakeConn }
+
+func (c hastyPeer) OpenUniStream() (core.SendStream, error) {
+	s, err := c.fakeConn.OpenUniStream()
+	return stoppedBeforeFIN{s}, err
+}
+
+func (c hastyPeer) OpenStream(ctx context.Context) (core.Stream, error) {
+	s, err := c.fakeConn.OpenStream(ctx)
+	return bidiStoppedBeforeFIN{s}, err
+}
+
+var errStopped = errors.New("close called for canceled stream")
+
+type stoppedBeforeFIN struct{ core.SendStream }
+
+func (stoppedBeforeFIN) Close() error { return errStopped }
+
+type bidiStoppedBeforeFIN struct{ core.Stream }
+
+func (bidiStoppedBeforeFIN) Close() error { return errStopped }
+
+func TestPeerStopsStreamAfterItsMessage(t *testing.T) {
+	conn, _ := newFakeConns()
+	s, err := moqlite.Handshake(t.Context(), hastyPeer{conn}, core.Config{Version: lite.V06})
+	if err != nil {
+		t.Fatalf("SETUP: %v", err)
+	}
+	defer s.Close(core.CodeNoError, "")
+	if err := s.Goaway(t.Context(), ""); err != nil {
+		t.Errorf("GOAWAY: %v", err)
 	}
 }
