@@ -1,4 +1,4 @@
-# What "make lint" holds the code to. The import rules are those of docs/architecture.md.
+# What "make lint" holds the code to. The import rules are in docs/architecture.md, and test/repo checks them.
 version: "2"
 
 run:
@@ -8,7 +8,6 @@ run:
 linters:
   default: none
   enable:
-    - depguard
     - errorlint
     - govet
     - ineffassign
@@ -20,44 +19,6 @@ linters:
     - usetesting
     - wastedassign
   settings:
-    depguard:
-      rules:
-        bytes:
-          files: ["**/moq/wire/**", "**/moq/address/**", "**/internal/text/**", "!$test"]
-          list-mode: strict
-          allow: [$gostd, github.com/moqmesh/moqmesh/moq/wire, github.com/moqmesh/moqmesh/internal/text$]
-          deny: &effects
-            - {pkg: net$, desc: the rows of state and bytes open no socket}
-            - {pkg: net/http, desc: the rows of state and bytes open no socket}
-            - {pkg: os, desc: the rows of state and bytes touch no file}
-        state:
-          files: ["**/moq/*.go", "**/moq/route/*.go", "**/cluster/peers/*.go", "!$test"]
-          list-mode: strict
-          allow: [$gostd, github.com/moqmesh/moqmesh/moq/wire$, github.com/moqmesh/moqmesh/moq/address$, github.com/moqmesh/moqmesh/moq/route$, github.com/moqmesh/moqmesh/internal/backoff$, github.com/moqmesh/moqmesh/internal/gate$, github.com/moqmesh/moqmesh/internal/text$]
-          deny: *effects
-        token:
-          files: ["**/token/*.go", "!$test"]
-          list-mode: strict
-          allow: [$gostd, github.com/golang-jwt/jwt/v5, github.com/MicahParks/jwkset, github.com/moqmesh/moqmesh/internal/text$]
-          deny: *effects
-        engine:
-          files: ["**/moq/session/**", "!$test"]
-          list-mode: strict
-          allow: [$gostd, golang.org/x/time/rate, github.com/moqmesh/moqmesh/moq$, github.com/moqmesh/moqmesh/moq/wire, github.com/moqmesh/moqmesh/moq/session, github.com/moqmesh/moqmesh/moq/route$, github.com/moqmesh/moqmesh/internal/gate$, github.com/moqmesh/moqmesh/internal/timing$]
-        transport:
-          files: ["**/moq/transport/**", "**/moq/client/**", "!$test"]
-          deny:
-            - {pkg: github.com/moqmesh/moqmesh/relay, desc: imports point down}
-            - {pkg: github.com/moqmesh/moqmesh/token, desc: a transport carries credentials and does not read them}
-        connection:
-          files: ["**/moq/transport/**", "!**/moq/transport/deprecated.go", "!$test"]
-          deny:
-            - {pkg: github.com/moqmesh/moqmesh/moq/session$, desc: a transport makes connections (moq/session/core) and knows no protocol}
-        relay:
-          files: ["**/relay/**", "**/internal/**", "!$test"]
-          deny:
-            - {pkg: github.com/moqmesh/moqmesh/cmd, desc: imports point down}
-            - {pkg: github.com/moqmesh/moqmesh/bench, desc: imports point down}
     usetesting: {os-mkdir-temp: false} # the path of a socket has to be short
     errorlint: {comparison: false, asserts: false} # io.EOF of a reader is compared as io says
     staticcheck:

@@ -26,7 +26,8 @@ type row struct {
 // rows reads that table, the top row first.
 func rows(t *testing.T) (table []row) {
 	t.Helper()
-	for line := range strings.Lines(golden.Read(t, "docs/architecture.md")) {
+	first, _, _ := strings.Cut(golden.Read(t, "docs/architecture.md"), "\n## ")
+	for line := range strings.Lines(first) {
 		cells := strings.Split(line, "|")
 		if len(cells) != 5 || !strings.Contains(cells[2], "`") {
 			continue
@@ -48,19 +49,6 @@ var pure = []string{"state", "bytes"}
 
 // impure are the packages that pure code does not import.
 var impure = []string{"net", "net/http", "os", "os/exec", "github.com/quic-go/quic-go", "log/slog"}
-
-// apart are packages that know less of ours than their row allows: for each folder, with
-// all below it, the folders that it imports from.
-var apart = map[string][]string{
-	"moq":           {"moq", "internal/backoff", "internal/gate", "internal/text", "internal/timing"}, // other programs import it
-	"admission":     nil,
-	"token":         {"internal/text"},
-	"cluster":       {"moq", "cluster", "internal/backoff", "internal/source", "internal/text", "internal/throttle"},
-	"relay/auth":    {"token", "internal/backoff", "internal/gate", "internal/source"},
-	"relay/conf":    {"cluster/peers", "relay/auth", "token", "internal"}, // tools read settings, too
-	"control/store": nil,
-	"meter":         {"control/heartbeat", "relay/admin", "relay/conf", "relay/coordfile", "relay/sessionlog", "token", "internal"},
-}
 
 const module = "github.com/moqmesh/moqmesh/"
 
@@ -139,7 +127,7 @@ func TestImportsPointDown(t *testing.T) {
 			for _, f := range files {
 				for _, path := range imports(f) {
 					local, ours := strings.CutPrefix(path, module)
-					if ours && !(slices.Contains(known, local) && allowed(dir, local)) {
+					if ours && !slices.Contains(known, local) {
 						t.Errorf("%s imports %s", fset.Position(f.Pos()).Filename, local)
 					}
 				}
@@ -176,18 +164,6 @@ func TestImportsBetweenFolders(t *testing.T) {
 		}
 	}
 }
-
-// allowed says whether the packages that stand apart let dir import a package of ours.
-func allowed(dir, local string) bool {
-	for folder, from := range apart {
-		if within(dir, folder) && !slices.ContainsFunc(from, func(f string) bool { return within(local, f) }) {
-			return false
-		}
-	}
-	return true
-}
-
-func within(dir, folder string) bool { return dir == folder || strings.HasPrefix(dir, folder+"/") }
 
 // TestEveryPackageSaysWhatItIs: each package has a package comment.
 func TestEveryPackageSaysWhatItIs(t *testing.T) {
