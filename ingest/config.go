@@ -12,13 +12,13 @@ import (
 
 // Config configures an ingest. The zero value of a field means "none".
 type Config struct {
-	Connect string `key:"connect" secret:"url" help:"URL of the relay, such as https://relay.example/; its path is where names begin"`
+	Connect string `key:"connect" secret:"url" help:"URL of the relay, such as https://relay.example/; broadcast names are relative to its path"`
 	API     string `key:"api" secret:"url" help:"URL of a control API, such as https://api.example/, for encoders with a stream key (sk_…)"`
-	RTMP    string `key:"rtmp" help:"address to take RTMP on, such as :1935"`
-	SRT     string `key:"srt" help:"UDP address to take SRT on, such as :8890"`
+	RTMP    string `key:"rtmp" help:"TCP address to listen on for RTMP, such as :1935"`
+	SRT     string `key:"srt" help:"UDP address to listen on for SRT, such as :8890"`
 
-	WHIP       string   `key:"whip" help:"TCP address to take WebRTC on by WHIP, such as :8889; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
-	WHIPUDP    string   `key:"whip_udp" help:"UDP address for the pictures and sound of WebRTC; default: the one of whip"`
+	WHIP       string   `key:"whip" help:"TCP address to listen on for WebRTC by WHIP, such as :8889; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
+	WHIPUDP    string   `key:"whip_udp" help:"UDP address for WebRTC media; default: the same as whip"`
 	WHIPPublic []string `key:"whip_public" help:"IP addresses or host names, with or without a port, at which encoders reach whip_udp if this machine is behind a NAT"`
 
 	SRTPassphrase string `key:"srt_passphrase" secret:"yes" help:"10 to 80 characters that encrypt SRT; senders without it are refused"`
