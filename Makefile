@@ -20,18 +20,29 @@ GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 LINTER   := bin/tools/golangci-lint
 
 # Every tier but race compiles as a release does, without the relay's profile, so they share one build in Go's cache.
-TIERS    := test full plain lint race e2e interop timing long play cover fuzz
+TIERS    := test full plain lint race racecontrol e2e interop timing long play cover fuzz
 $(TIERS) programs: export GOFLAGS := $(shell GOWORK=off $(GO) env GOFLAGS) -pgo=off -trimpath
 $(filter-out race,$(TIERS)) programs: export CGO_ENABLED := 0
 $(TIERS): export MOQMESH_PROGRAMS := $(CURDIR)/bin/test
-# RUN=REGEXP picks tests by hand, V=1 prints what they log. No result comes from Go's cache.
-TEST      = $(GO) test -json -count=1 $(if $(RUN),-run '$(RUN)')
+# By default the race detector sleeps for a second whenever a program exits, and script tests start hundreds.
+race: export GORACE := atexit_sleep_ms=0
+# RUN=REGEXP picks tests by hand, V=1 prints what they log. No result comes from Go's cache. "make lint" vets.
+TEST      = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(RUN)')
 REPORT    = | $(GO) run ./test/report $(if $(V),-v)
 E2E      := ./test/e2e ./test/control ./test/compat ./test/release
-# The packages in which -short leaves something out.
-SLOW      = $(shell grep -rlE --include='*_test.go' 'testtool\.Slow|testing\.Short' . | xargs -n1 dirname | sort -u)
-# The packages that are left out here start no goroutines, or only other programs.
-RACING    = $(shell $(GO) list ./... | grep -vE '/(bbr|moq/route|token)$$|moqmesh/(test/|build/|web$$)')
+# The tests that -short skips or shortens, found by their calls. Such a call in a helper selects all tests.
+SHORTENS := testtool\.Slow[(]|testing\.Short
+SLOW_FILES = $(shell grep -rlE --include='*_test.go' --exclude-dir='.?*' '$(SHORTENS)' .)
+SLOW_TESTS = $(shell awk -F '[^[:alnum:]_]' '/^func / { name = $$2 ~ /^Test/ ? $$2 : ".*" } /$(SHORTENS)/ { print name }' $(SLOW_FILES) | paste -sd '|' -)
+# With -short, the race detector runs on the product's packages that start goroutines, themselves or in their tests.
+STARTS_GO := ^[[:space:]]*go [a-z]|\.Go[(]
+CONCURRENT = $(sort $(dir $(shell grep -rlE --include='*.go' '$(STARTS_GO)' ./bench ./cluster ./cmd ./control ./ingest ./internal ./meter ./moq ./relay)))
+RACING    = $(if $(SHORT),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(LONGEST) $(CONCURRENT)),./...)
+# Packages start in the order given. These take longest, so they go first.
+LONGEST  := ./relay ./cluster ./control ./moq/client
+# The race detector needs cgo. Without a C compiler the rest of the command is skipped, or fails in strict mode.
+WITH_CC   = export CGO_ENABLED=1; type -P "$$($(GO) env CC)" >/dev/null || \
+	{ echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; exit; }
 
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
@@ -53,12 +64,13 @@ programs: $(QUIC)
 	@$(GO) build -ldflags '-s -w' -o bin/test/ ./cmd/...
 
 test: programs ## units, simulated meshes and one run of the real programs; needs only Go
-	@$(TEST) -p $(AT_ONCE) -short ./... $(REPORT)
+	@$(TEST) -p $(AT_ONCE) -short $(LONGEST) ./... $(REPORT)
 
-full: $(QUIC) ## the packages that have slow tests, without -short
-	@$(TEST) -p $(AT_ONCE) $(SLOW) $(REPORT)
+full: $(QUIC) ## the tests that "make test" skips or shortens
+	@$(TEST) $(if $(RUN),,-run '^($(SLOW_TESTS))$$') -p $(AT_ONCE) $(sort $(dir $(SLOW_FILES))) $(REPORT)
 
-plain: ## connections with quic-go as it is, which others build with
+plain: ## with quic-go as it is, which others build with: everything compiles, and connections work
+	GOWORK=off $(GO) vet ./...
 	@export GOWORK=off; $(TEST) -p $(AT_ONCE) -short ./moq/transport ./moq/transport/{qmux,socket,websocket} ./moq/client $(REPORT)
 
 linter:
@@ -70,9 +82,8 @@ lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, more for code t
 		$(LINTER) run --allow-parallel-runners --enable-only errcheck --new-from-rev 991beaa ./...; fi # else test/lint says so
 	@$(TEST) -tags lint ./test/lint $(REPORT)
 
-race: $(QUIC) ## the tests of "make test" with the race detector; needs a C compiler
-	@if type -P "$$($(GO) env CC)" >/dev/null; then CGO_ENABLED=1 $(TEST) -p $(AT_ONCE) -race $(SHORT) -timeout 2h $(RACING) $(REPORT); \
-		else echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; fi
+race: $(QUIC) ## the concurrent tests of "make test" with the race detector; needs a C compiler
+	@$(WITH_CC); $(TEST) -p $(AT_ONCE) -race $(SHORT) -timeout 2h $(RACING) $(REPORT)
 
 e2e: programs ## our programs together, in browsers, and against earlier releases
 	@$(TEST) -p 2 -parallel $$((2 * $(AT_ONCE))) -timeout 20m -tags e2e $(E2E) $(REPORT)
@@ -83,9 +94,17 @@ interop: programs ## with other people's programs, which interop/install install
 timing: programs ## assertions on real time; leave the machine alone meanwhile
 	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
 
-long: programs ## e2e, interop and timing with the tests that take minutes each, and race without -short; over an hour
-	@$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./test/e2e ./interop ./test/timing $(REPORT)
-	@$(MAKE) --no-print-directory race SHORT=
+# Each part runs even if an earlier one fails.
+long: programs ## the long forms of e2e, interop and timing; race without -short, and on the API's processes; over an hour
+	@failed=0; \
+	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./test/e2e ./interop ./test/timing $(REPORT) || failed=1; \
+	$(MAKE) --no-print-directory race SHORT= || failed=1; \
+	$(MAKE) --no-print-directory racecontrol || failed=1; \
+	exit $$failed
+
+racecontrol: $(QUIC)
+	@$(WITH_CC); $(GO) build -race -o bin/race/ ./cmd/moqmesh-control && \
+		MOQMESH_PROGRAMS=$(CURDIR)/bin/race $(TEST) -parallel $(AT_ONCE) -timeout 1h -tags long,e2e ./test/control $(REPORT)
 
 play: programs ## a page that plays for PLAYTIME: memory, latency, audio in step with video
 	MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -tags long,timing -run '^TestPlay$$' ./test/timing

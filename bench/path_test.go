@@ -38,8 +38,12 @@ func TestBadPaths(t *testing.T) {
 				t.Fatalf("%d clean paths, %d others; want %d and 1", len(r.Clean), len(r.Measurements), r.AtOnce)
 			}
 			m := r.Measurements[0]
-			if m.Frames+m.HeldUp != 30 || m.Median < 5*time.Millisecond || m.Median >= longest {
-				t.Errorf("measured %+v, want 30 frames that took longer than the path", m)
+			if m.Frames+m.HeldUp != 30 {
+				t.Errorf("measured %+v, want 30 frames", m)
+			}
+			// A busy machine can hold up every frame, which leaves no median. TestPathLatency in test/timing demands one.
+			if m.Frames > 0 && (m.Median < 5*time.Millisecond || m.Median >= longest) {
+				t.Errorf("measured %+v, want frames that took longer than the path", m)
 			}
 			if b := m.Bottleneck; b.Viewer == 0 || len(b.Downloads) != 2 || slices.Min(b.Downloads) == 0 || b.Queue <= 0 {
 				t.Errorf("bottleneck %+v, want everybody to get something", b)

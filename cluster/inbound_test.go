@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -147,6 +148,7 @@ func TestRestrict(t *testing.T) {
 // TestAdvertsWithoutEnd: a peer that announces a thousand other relays a second, each for half a second, costs a bounded
 // number of dials and lines, and keeps nobody from the peers that the configuration has.
 func TestAdvertsWithoutEnd(t *testing.T) {
+	testtool.SlowWithRace(t)
 	cfg := static(t, "https://a.example/")
 	cfg.Node, cfg.Mesh = "https://b.example/", true
 	run(t, cfg, func(t *testing.T, w *world) {

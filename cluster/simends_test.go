@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
 // TestEndIsHeardOnce: 34 relays with few links of 1 to 103 ms. Each client of each relay hears of the end of a
 // broadcast and of nothing before, whether the relays know each other by credentials or not.
 func TestEndIsHeardOnce(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for name, public := range map[string]bool{"peers": false, "public": true} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {

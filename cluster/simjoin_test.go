@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestAllJoinAtOnce has viewers come to all relays of a mesh within a moment, in the middle of a group. Subscriptions
 // begin, change and move then, all the way up; nobody loses a group, or the end of one, that has begun to come.
 func TestAllJoinAtOnce(t *testing.T) {
+	testtool.SlowWithRace(t)
 	rounds := 20
 	if testing.Short() {
 		rounds = 4

@@ -7,12 +7,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestOddOrders has relays crash, stop and come back, with the same hop id or another one, and links be cut and mended, in
 // any order and at any moment. When all are there again the viewers see the broadcast, and nobody pulls
 // it who does not need to.
 func TestOddOrders(t *testing.T) {
+	testtool.SlowWithRace(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 1

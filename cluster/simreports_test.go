@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -70,6 +71,7 @@ func TestIdleMeshIsStill(t *testing.T) {
 // TestGhostsOfAFullMesh: publisher and relay die and the relay comes back, under its id or another one.
 // Nobody teaches the path to others again.
 func TestGhostsOfAFullMesh(t *testing.T) {
+	testtool.SlowWithRace(t)
 	deaths := []struct {
 		name string
 		die  func(r *simmesh.Relay, p *simmesh.Publisher)
@@ -152,6 +154,7 @@ func toggle(t *testing.T, times int, pause time.Duration) (counts []uint64) {
 // TestTogglesInARing: announcements and withdrawals do not circle, whether the ring has time to settle
 // between them or not.
 func TestTogglesInARing(t *testing.T) {
+	testtool.SlowWithRace(t)
 	const perToggle = 4 // each end of a link announces and withdraws at most once
 	for _, pause := range []time.Duration{latency / 4, 3 * latency, 10 * latency} {
 		t.Run(pause.String(), func(t *testing.T) {
@@ -167,6 +170,7 @@ func TestTogglesInARing(t *testing.T) {
 
 // TestOneCopyOverTheDearLinks: relays of one site share what comes over the backbone.
 func TestOneCopyOverTheDearLinks(t *testing.T) {
+	testtool.SlowWithRace(t)
 	tests := []struct {
 		name    string
 		links   []string
@@ -230,6 +234,7 @@ func TestTheWholeWayIsPriced(t *testing.T) {
 // TestLongPartition has viewers: one of three is cut off for much longer than others are remembered, and
 // its viewers go on when it is back.
 func TestLongPartition(t *testing.T) {
+	testtool.SlowWithRace(t)
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c", "c-a")
 		p := m.Publish("a", cam)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const (
@@ -142,6 +143,7 @@ func TestReplacedSessionLosesNothing(t *testing.T) {
 
 // TestHundredCostChanges: announcements that only change in place disturb nobody.
 func TestHundredCostChanges(t *testing.T) {
+	testtool.SlowWithRace(t)
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "b-a", "c-b")
 		p := m.Publish("a", cam)
@@ -167,6 +169,7 @@ func TestHundredCostChanges(t *testing.T) {
 // TestPublisherReturns: the publisher's packets are lost, and it comes back before that is noticed. Its
 // viewers go on at once, with the groups of the time between, whether it is the same process or another one.
 func TestPublisherReturns(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for _, at := range []string{"a", "b"} {
 		t.Run("the same, at "+at, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {

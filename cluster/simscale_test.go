@@ -24,6 +24,9 @@ func TestScale(t *testing.T) {
 			if size.relays > 20 {
 				testtool.Slow(t)
 			}
+			if size.relays > 3 {
+				testtool.SlowWithRace(t)
+			}
 			inBubble(t, func(t *testing.T) {
 				s := &scale{t: t, m: simmesh.Prepare(t, latency, chorded(size.relays)...), rng: rand.New(rand.NewPCG(1, 2))}
 				s.travel = time.Duration(size.hops) * latency

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -14,6 +15,7 @@ const patience = 6 * time.Second
 // TestSilentRelay: the relay on the cheapest way announces and does not answer. The viewer gets the broadcast over the
 // other way, in the subscription that it has, also while the silent relay is tried again.
 func TestSilentRelay(t *testing.T) {
+	testtool.SlowWithRace(t)
 	links := []string{"b-a", "d-b", "c-a", "d-c:5"}
 	for name, speak := range map[string]func(m *simmesh.Mesh){
 		"moq-lite":      func(*simmesh.Mesh) {},

@@ -14,11 +14,13 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/token"
 )
 
 // TestOrdersFitAReply: the documents for agents fit into a reply, whatever the size of the store.
 func TestOrdersFitAReply(t *testing.T) {
+	testtool.SlowWithRace(t)
 	now := time.Now()
 	v := store.Shared{Revisions: store.Revisions{Scope: 1 << 41, Routes: 1 << 41}}
 	for range store.MaxAccounts {

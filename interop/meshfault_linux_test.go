@@ -14,7 +14,7 @@ import (
 // TestMeshBadLink has the link in the middle of a chain delay packets by 100 ms each way and lose 5 %
 // of them, between relays of each make. Broadcasts go over it both ways: everything arrives, late.
 func TestMeshBadLink(t *testing.T) {
-	t.Parallel()
+	testtool.ParallelUnlessLong(t)
 	for _, other := range []string{"ours", testrelay.Rust, testrelay.RustOlder} {
 		t.Run(other, func(t *testing.T) {
 			t.Parallel()
@@ -56,7 +56,7 @@ const (
 //	  ╲   ╱
 //	    c
 func TestMeshCut(t *testing.T) {
-	t.Parallel()
+	testtool.ParallelUnlessLong(t)
 	for _, middle := range []string{"ours", testrelay.Rust} {
 		t.Run(middle, func(t *testing.T) {
 			t.Parallel()

@@ -37,8 +37,6 @@ func TestChurnThroughTheRelay(t *testing.T) {
 	n := start(t)
 	w := dial(t, n.url("moqt", "/")).publish(t, "x", "video")
 	s := dial(t, n.url("moqt", "/")).view(t, "x", "video")
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
 	seen := 0
 	send := func(from, to uint64) {
 		for i := from; i < to; i += burst {
@@ -47,12 +45,14 @@ func TestChurnThroughTheRelay(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			for range burst { // in any order
 				if _, payloads, err := readGroup(ctx, s); err != nil || len(payloads) != 1 || payloads[0] != "tiny" {
 					t.Fatalf("after %d groups: %q, %v", seen, payloads, err)
 				}
 				seen++
 			}
+			cancel()
 		}
 	}
 	write(t, w, 0, "first") // with nothing beside it: what overtakes the first is no loss

@@ -330,8 +330,14 @@ func TestTwoPublishersOfOneName(t *testing.T) {
 	serves := func(want string) {
 		t.Helper()
 		eventually(t, want+" serves", func() bool {
-			_, body := get(t, n.url("http", "/fetch/x/video"))
-			return body == want
+			// The relay aborts a response whose publisher is replaced or leaves before the group is complete.
+			res, err := webClient.Get(n.url("http", "/fetch/x/video"))
+			if err != nil {
+				return false
+			}
+			defer res.Body.Close()
+			body, err := io.ReadAll(res.Body)
+			return err == nil && string(body) == want
 		})
 	}
 	serves("newer")

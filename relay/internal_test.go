@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -145,6 +146,7 @@ func TestForwardingIsTimed(t *testing.T) {
 
 // What closed is never more than what opened, also while both change.
 func TestClosedNeverAboveOpened(t *testing.T) {
+	testtool.SlowWithRace(t)
 	n := start(t)
 	var stop atomic.Bool
 	done := make(chan struct{})

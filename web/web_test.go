@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"regexp"
 	"testing"
 
@@ -12,8 +13,12 @@ import (
 
 // TestModules runs test/*.test.mjs in Node.
 func TestModules(t *testing.T) {
-	node := testtool.Find(t, "node", "https://nodejs.org, version 20 or newer")
-	out, err := exec.CommandContext(t.Context(), node, "--test", "test").CombinedOutput()
+	node := testtool.Node(t)
+	files, err := filepath.Glob("test/*.test.mjs") // Node 20 takes no pattern, and later versions no folder
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no tests: %v", err)
+	}
+	out, err := exec.CommandContext(t.Context(), node, append([]string{"--test"}, files...)...).CombinedOutput()
 	if err != nil {
 		t.Errorf("node --test: %v\n%s", err, out)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -73,6 +74,7 @@ func follow(t *testing.T, g *moq.GroupReader, born time.Time) arrival {
 // are dropped and counted, and the viewer stays at the live edge: of each group it gets as much as
 // the link can carry while that is the newest.
 func TestNarrowLink(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for _, scheme := range []string{"moqt", "https"} {
 		for _, v := range []lite.Version{lite.V04, lite.V05, lite.V06} {
 			t.Run(scheme+"/"+v.String(), func(t *testing.T) {
@@ -241,6 +243,7 @@ func TestSoundBeforePicture(t *testing.T) {
 
 // TestStoppedViewer: a viewer that reads nothing does not delay others by a nanosecond.
 func TestStoppedViewer(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for v := lite.V03; v <= lite.V07WIP; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			run := func(stopped int) (worst time.Duration, lost uint64) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -141,6 +142,7 @@ func TestNoPublisher(t *testing.T) {
 // TestShortLifeOverLossyLink: a publisher finishes its track and leaves while packets are lost.
 // Everything is delivered.
 func TestShortLifeOverLossyLink(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for v := lite.V01; v <= lite.V07WIP; v++ {
 		t.Run(v.String(), func(t *testing.T) {
 			for seed := range uint64(10) {

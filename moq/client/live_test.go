@@ -56,6 +56,7 @@ func TestLiveOnLossyPaths(t *testing.T) {
 // TestLiveOnNarrowPaths: where the path carries two thirds of a stream, the viewer misses frames and does not fall behind,
 // whether frames are larger or smaller than a packet.
 func TestLiveOnNarrowPaths(t *testing.T) {
+	testtool.SlowWithRace(t)
 	if !transport.DelayBased() {
 		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
@@ -82,6 +83,7 @@ func TestLiveOnNarrowPaths(t *testing.T) {
 
 // TestSoundBehindAShortQueue: nor does it where the queue is so short that a large share of what is sent are retransmissions.
 func TestSoundBehindAShortQueue(t *testing.T) {
+	testtool.SlowWithRace(t)
 	if !transport.DelayBased() {
 		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}
@@ -103,6 +105,7 @@ func TestSoundBehindAShortQueue(t *testing.T) {
 // TestNarrowedPathIsFound: within two seconds the relay knows what is left of a path that has become too slow for sound
 // or video, although its deep queue has dropped little by then.
 func TestNarrowedPathIsFound(t *testing.T) {
+	testtool.SlowWithRace(t)
 	if !transport.DelayBased() {
 		testtool.NotApplicable(t, "built with plain quic-go; make builds with our copy")
 	}

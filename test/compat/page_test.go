@@ -24,7 +24,7 @@ import (
 // TestPromisedPage installs the browser package as npm packs it, and runs in Node what a page did that was
 // written for the first release. The page gets its seat from an API and watches through a relay.
 func TestPromisedPage(t *testing.T) {
-	node, npm := testtool.Find(t, "node", "https://nodejs.org, version 20 or newer"), testtool.Find(t, "npm", "it comes with Node")
+	node, npm := testtool.Node(t), testtool.Find(t, "npm", "it comes with Node")
 	t.Setenv("npm_config_cache", t.TempDir())
 	t.Setenv("npm_config_update_notifier", "false")
 	dir := t.TempDir()

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const twoRegions = `{"home":"east","regions":[
@@ -238,7 +239,7 @@ func (p *pair) awaits(c *child, relays int, status string) {
 // first of several relays that are lost. The operator is told of all within a minute, the heaviest loss first, and
 // of nothing else, also when what was struck is back.
 func TestAlertsOutliveTheLeader(t *testing.T) {
-	t.Parallel()
+	testtool.ParallelUnlessLong(t)
 	signal := func(s syscall.Signal) func(*pair) {
 		return func(p *pair) { p.both[0].cmd.Process.Signal(s) }
 	}
@@ -267,7 +268,7 @@ func TestAlertsOutliveTheLeader(t *testing.T) {
 
 // TestEverythingLost: an instance that still reaches the webhook is not the one that is cut off.
 func TestEverythingLost(t *testing.T) {
-	t.Parallel()
+	testtool.ParallelUnlessLong(t)
 	database := testpostgres.Start(t)
 	p := newPair(t, nil)
 	at := database.Database()
@@ -277,8 +278,14 @@ func TestEverythingLost(t *testing.T) {
 	p.agents.lose(t, p.both[:], slices.Clone(p.agents.nodes)...)
 	_, last := p.alerted(p.both[1], "fleet.down", "region.down east", "region.down west", "relay.down east east-origin", "relay.down west west-origin",
 		"relay.down east east-edge1", "relay.down east east-edge2", "relay.down west west-edge1")
-	if took := last.Sub(began); took > time.Minute {
-		t.Errorf("told after %v", took)
+	toldInTime(t, last.Sub(began))
+}
+
+// toldInTime logs how long alerts took, and in the long form fails if that was over a minute.
+func toldInTime(t *testing.T, took time.Duration) {
+	t.Helper()
+	if t.Logf("told after %v", took.Round(time.Second/10)); testtool.Long && took > time.Minute {
+		t.Error("want a minute at most")
 	}
 }
 
@@ -308,11 +315,7 @@ func (p *pair) lose(strike, mend func(*pair)) {
 	if !slices.IsSortedFunc(got, func(a, b string) int { return weigh(a) - weigh(b) }) {
 		t.Errorf("told in the order %q", got)
 	}
-	if took := last.Sub(began); took > time.Minute {
-		t.Errorf("told after %v", took)
-	} else {
-		t.Logf("told after %v", took.Round(time.Second/10))
-	}
+	toldInTime(t, last.Sub(began))
 	mend(p)
 	for _, c := range p.both {
 		p.awaits(c, 2, "up")

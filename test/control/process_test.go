@@ -24,7 +24,7 @@ import (
 )
 
 // patience is how long a test waits for what must come.
-const patience = 60 * time.Second
+const patience = testproc.Timeout
 
 // Credentials of the tests.
 const (
@@ -92,6 +92,9 @@ func spawnOn(t *testing.T, h host, dir string, settings ...string) *child {
 	}()
 	t.Cleanup(func() {
 		c.kill()
+		if strings.Contains(c.log.String(), "WARNING: DATA RACE") { // "make long" builds the program with the race detector
+			t.Error("the API has a data race")
+		}
 		if t.Failed() {
 			t.Logf("the API said:\n%s", c.log.String())
 		}

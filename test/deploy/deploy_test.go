@@ -178,9 +178,7 @@ func TestComposeFile(t *testing.T) {
 
 // The Dockerfile parses, and its last stage builds. A folder takes the place of the first, which needs a registry.
 func TestDockerfile(t *testing.T) {
-	if os.Getuid() != 0 {
-		testtool.Missing(t, "root", "run this test as root")
-	}
+	testtool.NeedRoot(t)
 	buildah, dir := testtool.Find(t, "buildah", "apt-get install buildah"), t.TempDir()
 	built := fstest.MapFS{"etc/ssl/certs/ca-certificates.crt": {}, "src/bin/moqmesh-relay": {}, "state/lib/moqmesh/.keep": {}}
 	if err := os.CopyFS(dir+"/built", built); err != nil {

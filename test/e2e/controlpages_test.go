@@ -199,7 +199,7 @@ func TestStatusPage(t *testing.T) {
 	p.Become(t, `document.querySelector(".events").innerText.includes("west-edge1 has been down for")`)
 	d.mu.Lock()
 	for i := range d.asked[1:] {
-		if after := d.asked[i+1].Sub(d.asked[i]); after < 4900*time.Millisecond { // a busy machine takes longer
+		if after := d.asked[i+1].Sub(d.asked[i]); testtool.Long && after < 4900*time.Millisecond {
 			t.Errorf("the page asks again after %v, want 5 s", after)
 		}
 	}

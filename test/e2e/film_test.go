@@ -24,23 +24,16 @@ func TestFilm(t *testing.T) {
 	t.Parallel()
 	b := testbrowser.Shared(t)
 	r := testrelay.Start(t, testrelay.Config{})
-	for _, tc := range []struct {
-		name, without string
-		format        []string
-	}{
-		{"MP4", "", []string{"-f", "mp4", "-movflags", "empty_moov+default_base_moof", "-frag_duration", "1"}},
-		{"MPEG-TS", "", []string{"-f", "mpegts"}},
-		{"a browser without WebCodecs", "VideoDecoder,AudioDecoder", []string{"-f", "mpegts"}},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
+	for _, tc := range testmedia.Formats {
+		t.Run(tc.Name, func(t *testing.T) {
 			name := testproc.Unique("film") + ".hang"
-			testmedia.Publish(t, r, name, testmedia.LiveSource(t, tc.format...))
+			testmedia.Publish(t, r, name, testmedia.LiveSource(t, tc.Options...))
 			r.AwaitAnnounced(t, name)
-			p := b.Open(t, "film", map[string]string{"src": r.URL("https") + name, "certificate": r.Fingerprint, "without": tc.without})
+			p := b.Open(t, "film", map[string]string{"src": r.URL("https") + name, "certificate": r.Fingerprint, "without": tc.Without})
 			p.Wait(t, "window.film && window.film().frames > 10", nil)
 			record(t, r, name)
 			p.Wait(t, "window.film().playing && window.film().frames > 40 && window.film().pictures > 20", nil)
-			if tc.without == "" {
+			if tc.Without == "" {
 				p.Wait(t, "window.film().sounding > 20", nil)
 			}
 		})

@@ -14,12 +14,7 @@ import (
 func TestFleet(t *testing.T) {
 	t.Parallel()
 	f := testfleet.NewSite(t)
-	f.StartControl(t)
-	for _, host := range testfleet.Hosts[1:] {
-		f.StartMeter(t, host)
-		f.StartRelay(t, host)
-	}
-	f.AwaitState(t, "up")
+	f.Start(t)
 	stream := f.OpenStream(t)
 	f.PublishAt(t, stream, "origin.east.example.com")
 	f.WatchAt(t, stream, "east-edge1", "west-edge1")

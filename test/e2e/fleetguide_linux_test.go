@@ -32,6 +32,7 @@ import (
 // names. They have a systemd each, and a network with an ACME authority and no way out.
 func TestFleetGuide(t *testing.T) {
 	t.Parallel()
+	testproc.Need(t, "curl", "jq", "openssl", "sysctl")
 	g := newGuideSite(t)
 	// What the text has the reader do, or promises, by the end of a section.
 	after := map[string]func(output string){

@@ -30,7 +30,6 @@ import (
 // page with the chooser, and a program that only makes the API's calls. Both keep their
 // seats, of which there are no more, and play once a relay has room.
 func TestFullRelays(t *testing.T) {
-	t.Parallel()
 	const length = 10 * time.Minute
 	b, f := testbrowser.Shared(t), startDemoFleet(t)
 	f.openStream(t, 2)

@@ -23,12 +23,9 @@ import (
 // TestFullDisk: a page goes on showing pictures while the disk of the API's store is full, for longer than its
 // token lives, and keeps its seat. The disk is a small one of its own.
 func TestFullDisk(t *testing.T) {
-	t.Parallel()
-	if os.Geteuid() != 0 {
-		testtool.Missing(t, "mount", "it takes root")
-	}
+	testtool.NeedRoot(t)
 	b, disk := testbrowser.Shared(t), t.TempDir()
-	cmd := exec.Command(testproc.Tool(t, "unshare"), "--mount", "sh", "-c", `mount -t tmpfs -o size=32m tmpfs "$TMPDIR" && exec "$0" demo --json`, testproc.Program(t, "moqmesh"))
+	cmd := exec.Command("unshare", "--mount", "sh", "-c", `mount -t tmpfs -o size=32m tmpfs "$TMPDIR" && exec "$0" demo --json`, testproc.Program(t, "moqmesh"))
 	cmd.Env = append(os.Environ(), "TMPDIR="+disk, "MOQMESH_API_TOKEN_TTL=1m")
 	f := demoFleetOf(t, cmd)
 	f.dir = fmt.Sprintf("/proc/%d/root%s", cmd.Process.Pid, f.dir)

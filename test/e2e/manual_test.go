@@ -50,9 +50,7 @@ func TestManual(t *testing.T) {
 	t.Parallel()
 	for page, tools := range map[string][]string{"getting-started.md": {"curl"}, "tokens.md": nil, "media.md": {"ffmpeg", "ffprobe", "timeout"}} {
 		t.Run(page, func(t *testing.T) {
-			for _, tool := range append(tools, "bash") {
-				testproc.Tool(t, tool)
-			}
+			testproc.Need(t, append(tools, "bash")...)
 			followPage(t, golden.Read(t, testtool.Root("docs", page)))
 		})
 	}

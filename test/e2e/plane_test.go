@@ -15,13 +15,14 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestControlPlane runs a fleet of our programs: what is published at the home origin is
 // watched at an edge, with tokens of the API; a kick ends the session there; the
 // operator is told of agents that die and of nodes that never came.
 func TestControlPlane(t *testing.T) {
-	t.Parallel()
+	testtool.ParallelUnlessLong(t)
 	origin, edge := testproc.FreeAddr(t), testproc.FreeAddr(t)
 	began := time.Now()
 	p := testfleet.StartPlane(t, origin, edge)
@@ -76,8 +77,12 @@ func TestControlPlane(t *testing.T) {
 		return testproc.ErrNotYet
 	})
 	p.Must("DELETE", "/v1/tokens/"+d["token_id"].(string), key, "")
+	kicked := time.Now()
 	if err := viewer.Wait(testproc.Timeout); viewer.Running() {
 		t.Errorf("a kicked viewer goes on watching: %v", err)
+	}
+	if took := time.Since(kicked); testtool.Long && took > 15*time.Second {
+		t.Errorf("a kicked viewer watched for another %v, want 15 s at most", took)
 	}
 	testproc.Eventually(t, "a kicked viewer is refused", func() error {
 		err := testproc.Start(t, "kicked viewer", moqmesh("subscribe", d, url, "--once", "--count", "1")).Wait(15 * time.Second)
@@ -94,12 +99,16 @@ func TestControlPlane(t *testing.T) {
 	})
 
 	agent.Signal(syscall.SIGKILL)
+	killed := time.Now()
 	alert := p.Await("relay.down", "east-edge1")
+	if took := time.Since(killed); testtool.Long && took < 3*time.Second {
+		t.Errorf("alerted %v after the agent was killed, want about 6 s", took)
+	}
 	if alert["reason"] != "no heartbeat" || alert["region"] != "east" || alert["role"] != "edge" || alert["last_heartbeat_s_ago"] != 6.0 {
 		t.Errorf("after the agent was killed: %v", alert)
 	}
 	alert = p.Await("relay.down", "west-edge1")
-	if took := time.Since(began); alert["reason"] != "never heard from" || took < 30*time.Second {
+	if took := time.Since(began); alert["reason"] != "never heard from" || testtool.Long && took < 30*time.Second {
 		t.Errorf("%v after the start: %v, want never heard from after 30 s", took, alert)
 	}
 	p.Agent("east-edge1", edgeAdmin)

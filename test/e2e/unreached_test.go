@@ -36,12 +36,7 @@ func TestUnreachedEdge(t *testing.T) {
 	}
 	f.Rewrite(t, testfleet.Hosts[0], "control.toml", "status_name", "calls_per_address = 0\nstatus_name") // it is asked all the time
 	port := forward(t, f.Addr[host], inside)
-	f.StartControl(t)
-	for _, host := range testfleet.Hosts[1:] {
-		f.StartMeter(t, host)
-		f.StartRelay(t, host)
-	}
-	f.AwaitState(t, "up")
+	f.Start(t)
 	stream := f.OpenStream(t)
 	offered := func() (ids []string) {
 		var seat struct{ Relays []struct{ ID string } }

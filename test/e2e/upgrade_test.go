@@ -70,13 +70,10 @@ type upgradeSeat struct {
 func startUpgrade(t *testing.T, source, bin string) *upgrade {
 	t.Helper()
 	u := &upgrade{Site: testfleet.NewSiteOf(t, source, bin)}
-	u.StartControl(t)
 	for _, host := range testfleet.Hosts[1:] {
 		u.Rewrite(t, host, "relay.toml", "[listen]\n", "drain_timeout = \"1s\"\n[listen]\n")
-		u.StartMeter(t, host)
-		u.StartRelay(t, host)
 	}
-	u.AwaitState(t, "up")
+	u.Start(t)
 	u.stream = u.OpenStream(t)
 	u.must(t, "PATCH", "/v1/streams/"+u.stream, u.Account, map[string]any{"seats": 12345}, nil)
 	u.PublishAt(t, u.stream, testfleet.Hosts[1])

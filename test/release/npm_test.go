@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -35,7 +36,11 @@ func readManifest(t *testing.T, name string) (m manifest) {
 // npm installs from a git URL only what a package.json at the repository's root describes. It offers the same as
 // that of web.
 func TestNpmFromGit(t *testing.T) {
-	npm := testtool.Find(t, "npm", "https://nodejs.org")
+	testtool.Node(t)
+	npm := testproc.Tool(t, "npm")
+	if exec.Command(testproc.Tool(t, "git"), "ls-files", "--error-unmatch", "npm_test.go").Run() != nil {
+		testtool.Missing(t, "a git checkout", "get the source with git clone")
+	}
 	root, want := readManifest(t, "../../package.json"), readManifest(t, "../../web/package.json")
 	for _, paths := range want.Exports {
 		for as, path := range paths {
@@ -69,12 +74,16 @@ func TestNpmFromGit(t *testing.T) {
 	}
 }
 
-// shell runs a script and returns what it prints.
+// shell runs a script and returns its standard output.
 func shell(t *testing.T, dir, script string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "bash", append([]string{"-euo", "pipefail", "-c", script, "bash"}, args...)...)
-	cmd.Dir = dir
-	out, err := cmd.CombinedOutput()
+	var log strings.Builder // apart, or programs in the background would write into the middle of the output
+	cmd.Dir, cmd.Stderr = dir, &log
+	out, err := cmd.Output()
+	if log.Len() > 0 {
+		t.Log(log.String())
+	}
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

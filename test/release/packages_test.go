@@ -5,13 +5,13 @@ package release
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -32,19 +32,10 @@ func released(t *testing.T, pattern string) string {
 	return path
 }
 
-// needRoot skips a test that mounts file systems, in a namespace of its own.
-func needRoot(t *testing.T) {
-	t.Helper()
-	if os.Getuid() != 0 {
-		testtool.Missing(t, "root", "run this test as root")
-	}
-}
-
 // Packages are installed, used, upgraded and removed on a copy of this system.
 func TestPackages(t *testing.T) {
-	needRoot(t)
-	testtool.Find(t, "rpm", "apt-get install rpm")
-	testtool.Find(t, "ffmpeg", "apt-get install ffmpeg")
+	testtool.NeedRoot(t)
+	testproc.Need(t, "dpkg", "rpm", "ffmpeg", "ip", "ss", "openssl", "systemd-analyze")
 	for kind, pattern := range map[string]string{"deb": "moqmesh_*_" + runtime.GOARCH + ".deb", "rpm": rpmFile} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -60,7 +51,7 @@ func TestPackages(t *testing.T) {
 
 // The rpm needs no other package to run a relay. An empty root has no shell for its scripts, which TestPackages runs.
 func TestRPMInAnEmptyRoot(t *testing.T) {
-	needRoot(t)
+	testtool.NeedRoot(t)
 	testtool.Find(t, "rpm", "apt-get install rpm")
 	root := t.TempDir()
 	shell(t, root, `rpm --root "$PWD" --install --noscripts "$1"`, released(t, rpmFile))
@@ -102,7 +93,7 @@ func TestSBOM(t *testing.T) {
 
 // The image starts a relay with what is in it.
 func TestImage(t *testing.T) {
-	needRoot(t)
+	testtool.NeedRoot(t)
 	testtool.Find(t, "buildah", "apt-get install buildah")
 	dir := t.TempDir()
 	out := shell(t, dir, `
@@ -121,7 +112,8 @@ func TestImage(t *testing.T) {
 // relayFrom sends lines through a relay, with the programs in bin and no files but those below root, as the image's user.
 func relayFrom(t *testing.T, root, bin string) {
 	t.Helper()
-	needRoot(t)
+	testtool.NeedRoot(t)
+	testproc.Need(t, "ip")
 	out := shell(t, root, `chmod 755 .; timeout --signal KILL 120 unshare --net --pid --fork --kill-child bash -ec "$2" "$1"`, bin, `
 		ip link set lo up
 		export MOQ_ADMISSION=false # other tests keep this machine busy

@@ -36,11 +36,12 @@ type report struct {
 	output  map[testID][]string // of tests that have not ended
 	passed  int
 	failed  []testID
-	skipped map[string]int // by the line that the summary has for them
+	reasons map[testID][]string // of failed tests, see lastMessages
+	skipped map[string]int      // by the line that the summary has for them
 }
 
 func (r *report) read(in io.Reader) error {
-	r.output, r.skipped = make(map[testID][]string), make(map[string]int)
+	r.output, r.reasons, r.skipped = make(map[testID][]string), make(map[testID][]string), make(map[string]int)
 	for lines := bufio.NewReader(in); ; {
 		line, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) && len(line) == 0 {
@@ -77,8 +78,8 @@ func (r *report) handle(e event) {
 
 func (r *report) endTest(id testID, result string) {
 	if result == "skip" {
-		reason, known := skipReason(r.output[id])
-		if known || !r.strict {
+		reason, accepted := skipReason(r.output[id])
+		if accepted || !r.strict {
 			r.skipped[reason]++
 		} else {
 			result = "fail"
@@ -89,7 +90,7 @@ func (r *report) endTest(id testID, result string) {
 	case "pass":
 		r.passed++
 	case "fail":
-		r.failed = append(r.failed, id)
+		r.failed, r.reasons[id] = append(r.failed, id), lastMessages(r.output[id])
 	}
 	if result == "fail" || r.verbose {
 		fmt.Fprint(r.out, strings.Join(r.output[id], ""))
@@ -116,8 +117,18 @@ func (r *report) endPackage(id testID, e event) {
 
 var logLine = regexp.MustCompile(`^\s+\S+\.go:\d+: (.*)`)
 
-// skipReason returns the summary's line for a skipped test, and whether package testtool skipped it.
-func skipReason(output []string) (reason string, known bool) {
+// maxMessages is how many messages of a failed test the summary repeats.
+const maxMessages = 12
+
+// lastMessages returns the first line of each of a test's last messages. The summary repeats them because the logs of
+// programs, which cleanups print, push the reason of a failure far up.
+func lastMessages(output []string) []string {
+	messages := slices.DeleteFunc(slices.Clone(output), func(line string) bool { return !logLine.MatchString(line) })
+	return messages[max(0, len(messages)-maxMessages):]
+}
+
+// skipReason returns the summary's line for a skipped test, and whether strict mode accepts it.
+func skipReason(output []string) (reason string, accepted bool) {
 	reason = "no reason given"
 	for _, line := range output { // cleanups may log after the skip
 		m := logLine.FindStringSubmatch(line)
@@ -127,8 +138,14 @@ func skipReason(output []string) (reason string, known bool) {
 		if reason = m[1]; reason == testtool.SlowMessage {
 			return "slow: make full", true
 		}
-		if strings.HasPrefix(reason, testtool.NotApplicableMark) || strings.Contains(reason, testtool.MissingMark) {
+		if reason == testtool.SlowWithRaceMessage {
+			return "slow with the race detector: make long", true
+		}
+		if strings.HasPrefix(reason, testtool.NotApplicableMark) {
 			return reason, true
+		}
+		if what, _, missing := strings.Cut(reason, testtool.MissingMark); missing {
+			return reason, testtool.Optional(what)
 		}
 	}
 	return reason, false
@@ -144,6 +161,7 @@ func (r *report) summarize() bool {
 	}
 	for _, id := range r.failed {
 		fmt.Fprintln(r.out, "FAILED", id)
+		fmt.Fprint(r.out, strings.Join(r.reasons[id], ""))
 	}
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), skipped)
 	return len(r.failed) == 0 && r.passed+skipped > 0

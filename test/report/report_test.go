@@ -15,6 +15,7 @@ func TestReport(t *testing.T) {
 	for name, body := range map[string]string{
 		"good":    `t.Log("chatter")`,
 		"missing": `defer t.Log("chatter"); t.Skip("ffmpeg is missing: install it")`,
+		"needed":  `t.Skip("node is missing: install it")`,
 		"hole":    `t.Skip("not today")`,
 		"bad":     `t.Error("want 2")`,
 		"crash":   `go func() { panic("boom") }(); select {}`,
@@ -26,7 +27,7 @@ func TestReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	events := map[string]string{}
-	for _, name := range []string{"good", "missing", "hole", "bad", "crash", "broken"} {
+	for _, name := range []string{"good", "missing", "needed", "hole", "bad", "crash", "broken"} {
 		cmd := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "./"+name)
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
 		out, err := cmd.Output()
@@ -35,15 +36,18 @@ func TestReport(t *testing.T) {
 		}
 		events[name] = string(out)
 	}
+	t.Setenv("MOQMESH_OPTIONAL", "ffmpeg")
 	for _, tc := range []struct {
 		packages     string
 		strict, good bool
 		want         []string
 	}{
 		{"good missing", true, true, []string{"ok    m/good", "skipped   1  ffmpeg is missing: install it\n1 passed, 0 failed, 1 skipped\n"}},
+		{"needed", false, true, []string{"skipped   1  node is missing"}},
+		{"needed", true, false, []string{"FAILED m/needed TestA"}},
 		{"hole", false, true, []string{"skipped   1  not today"}},
 		{"hole", true, false, []string{"FAILED m/hole TestA"}},
-		{"good bad", false, false, []string{"want 2", "FAILED m/bad TestA\n1 passed, 1 failed, 0 skipped"}},
+		{"good bad", false, false, []string{"FAILED m/bad TestA\n    a_test.go:3: want 2\n1 passed, 1 failed, 0 skipped"}},
 		{"crash", false, false, []string{"panic: boom", "FAILED m/crash TestA"}},
 		{"good broken", false, false, []string{"undefined: nonsense", "FAILED m/broken\n"}},
 		{"", false, false, []string{"0 passed"}},

@@ -19,12 +19,7 @@ func TestMain(m *testing.M) { testproc.Main(m) }
 // sends to where the API says, a viewer gets whole groups from each edge that it is offered, and their sessions are metered.
 func TestBroadcastReachesViewer(t *testing.T) {
 	fleet := testfleet.NewSite(t)
-	fleet.StartControl(t)
-	for _, host := range testfleet.Hosts[1:] {
-		fleet.StartMeter(t, host)
-		fleet.StartRelay(t, host)
-	}
-	fleet.AwaitState(t, "up")
+	fleet.Start(t)
 	stream := fleet.OpenStream(t)
 	fleet.PublishAt(t, stream, "origin.east.example.com")
 	fleet.WatchAt(t, stream, "east-edge1", "west-edge1")

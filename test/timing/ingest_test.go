@@ -77,6 +77,7 @@ func TestWHIPEndsAtOnce(t *testing.T) {
 	testmedia.StartIngest(t, r, "--whip", whip)
 	camera := b.Open(t, "whip", map[string]string{"to": "http://" + whip + "/whip/cam.hang", "token": ""})
 	r.AwaitAnnounced(t, "cam.hang")
+	camera.Wait(t, "window.whip !== undefined", nil) // the ingest can announce before the page has read its answer
 	camera.Evaluate(t, "window.whip.stop()", nil)
 	testmedia.AwaitGone(t, r, "cam.hang", ingest.ReconnectWindow-2*time.Second)
 }

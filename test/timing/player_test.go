@@ -92,11 +92,18 @@ func TestPlayer(t *testing.T) {
 	link.Rate.Store(750_000 / 8)
 	narrowed := time.Now()
 	p.Wait(t, "window.film().quality === 180", nil)
-	t.Logf("the lower quality plays after %v", time.Since(narrowed).Round(time.Millisecond))
+	switched := time.Since(narrowed)
+	if t.Logf("the lower quality plays after %v", switched.Round(time.Millisecond)); switched > 30*time.Second {
+		t.Error("want 30 s at most")
+	}
 	link.Rate.Store(0)
+	// The narrow link drops audio too, and the jitter buffer grows by as much as the audio stalls. So only the switch
+	// back up, over a clear link, shows whether a change of rendition disturbs the audio.
+	t.Logf("over the narrow link: %v", clock(t, p))
+	listen(t, p, 2)
 	p.Wait(t, "window.film().quality === 360", nil)
-	c = listen(t, p, 1)
-	t.Logf("down and up again: %v; the sound moved by %.0f ms at most", c, c.jump())
+	c = listen(t, p, 2)
+	t.Logf("up again: %v; the sound moved by %.0f ms at most", c, c.jump())
 	if c.jump() > 100 {
 		t.Errorf("the sound jumped by %.0f ms", c.jump())
 	}

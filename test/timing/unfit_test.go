@@ -139,12 +139,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		}
 	}
 	f.Rewrite(t, testfleet.Hosts[0], "control.toml", "status_name", "calls_per_address = 0\nstatus_name") // it is asked all the time
-	f.StartControl(t)
-	for _, host := range append(slices.Clone(testfleet.Hosts[1:]), hosts...) {
-		f.StartMeter(t, host)
-		f.StartRelay(t, host)
-	}
-	f.AwaitState(t, "up")
+	f.Start(t, hosts...)
 
 	want := make(map[string]string) // reasons by node
 	since := make(map[string]time.Time)

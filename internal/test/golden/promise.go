@@ -15,7 +15,7 @@ func Release() bool { return *release }
 
 // Promised fails the test for each line of a file that is not among the names that exist now. New names pass.
 // With -release they are added to the file; nothing is ever removed from it.
-func Promised(t *testing.T, file string, now []string) {
+func Promised(t testing.TB, file string, now []string) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil && !Release() {

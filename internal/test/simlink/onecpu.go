@@ -3,6 +3,8 @@ package simlink
 import (
 	"runtime"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // OneCPU runs a test on one CPU at a time if the race detector is on, which would crash otherwise:
@@ -12,7 +14,7 @@ import (
 // of sessions over other connections have to call it themselves. No other test may run at the same
 // time.
 func OneCPU(t testing.TB) {
-	if !detector {
+	if !testtool.Race {
 		return
 	}
 	before := runtime.GOMAXPROCS(1)

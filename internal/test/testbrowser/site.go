@@ -24,7 +24,7 @@ const (
 // NeedModules ends the test unless Node and the packages of an npm project are installed.
 func NeedModules(t *testing.T, project string) {
 	t.Helper()
-	testproc.Tool(t, "node")
+	testtool.Node(t)
 	if _, err := os.Stat(testtool.Root(project, "node_modules", ".package-lock.json")); err != nil {
 		testtool.Missing(t, project+"/node_modules", "npm ci --prefix "+project)
 	}

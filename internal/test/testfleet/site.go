@@ -154,6 +154,17 @@ func (f *Site) run(t *testing.T, host, program string, args ...string) *testproc
 	return testproc.Start(t, program+"-"+host, cmd)
 }
 
+// Start starts the API, then an agent and a relay on each of [Hosts] and on more, and waits until all are up.
+func (f *Site) Start(t *testing.T, more ...string) {
+	t.Helper()
+	f.StartControl(t)
+	for _, host := range slices.Concat(Hosts[1:], more) {
+		f.StartMeter(t, host)
+		f.StartRelay(t, host)
+	}
+	f.AwaitState(t, "up")
+}
+
 func (f *Site) StartControl(t *testing.T) {
 	t.Helper()
 	host := Hosts[0]

@@ -22,6 +22,17 @@ type PlayerState struct {
 	Relay, State                      string
 }
 
+// Formats are the ways in which a broadcast gets from ffmpeg into the player.
+var Formats = []struct {
+	Name    string
+	Options []string // for [LiveSource]
+	Without string   // what the page film.js takes away from the browser
+}{
+	{"MP4", []string{"-f", "mp4", "-movflags", "empty_moov+default_base_moof", "-frag_duration", "1"}, ""},
+	{"MPEG-TS", []string{"-f", "mpegts"}, ""},
+	{"a browser without WebCodecs", []string{"-f", "mpegts"}, "VideoDecoder,AudioDecoder"},
+}
+
 // ExpectPlayback demands that our player shows a broadcast, with sound: the fake microphone beeps once a second.
 func ExpectPlayback(t *testing.T, b *testbrowser.Browser, r *testrelay.Relay, name string) {
 	t.Helper()

@@ -11,14 +11,16 @@ import (
 
 // remedies say how to get the programs that tests use.
 var remedies = map[string]string{
-	"moq-load": "it is optional and in no registry; if you have it, put it beside the other peers",
-	"ffmpeg":   "apt-get install ffmpeg",
-	"ffprobe":  "apt-get install ffmpeg",
-	"ffplay":   "apt-get install ffmpeg",
-	"node":     "https://nodejs.org, version 20 or newer",
-	"npm":      "it comes with Node",
-	"unshare":  "apt-get install util-linux",
-	"taskset":  "apt-get install util-linux",
+	"moq-load":        "it is optional and in no registry; if you have it, put it beside the other peers",
+	"ffmpeg":          "apt-get install ffmpeg",
+	"ffprobe":         "apt-get install ffmpeg",
+	"ffplay":          "apt-get install ffmpeg",
+	"npm":             "it comes with Node",
+	"ip":              "apt-get install iproute2",
+	"ss":              "apt-get install iproute2",
+	"sysctl":          "apt-get install procps",
+	"systemd-analyze": "apt-get install systemd",
+	"taskset":         "apt-get install util-linux",
 }
 
 // Peer returns the path of a program of the Rust implementations: in the folder that MOQ_PEERS names, in the one that
@@ -38,4 +40,12 @@ func Peer(t *testing.T, name string) string {
 func Tool(t *testing.T, name string) string {
 	t.Helper()
 	return testtool.Find(t, name, cmp.Or(remedies[name], "apt-get install "+name))
+}
+
+// Need ends the test unless the programs that its scripts call are on the PATH.
+func Need(t *testing.T, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		Tool(t, name)
+	}
 }

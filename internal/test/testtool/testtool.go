@@ -1,10 +1,11 @@
 // Package testtool decides whether a test can run on this machine and in this tier.
 //
-// Tests skip only through [Missing], [Slow] and [NotApplicable], whose messages test/report sums up. With
-// MOQMESH_STRICT=1, as in CI, a missing program fails its test, and so does any other way of skipping.
+// Tests skip only through this package, whose messages test/report sums up. With MOQMESH_STRICT=1, as in CI, a
+// missing program fails its test, and so does any other way of skipping.
 package testtool
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"slices"
@@ -14,9 +15,10 @@ import (
 
 // The parts of skip messages by which test/report tells them apart.
 const (
-	MissingMark       = " is missing: "
-	SlowMessage       = "too slow for -short"
-	NotApplicableMark = "not applicable: "
+	MissingMark         = " is missing: "
+	SlowMessage         = "too slow for -short"
+	SlowWithRaceMessage = "too slow for -short with -race"
+	NotApplicableMark   = "not applicable: "
 )
 
 // Strict reports whether everything that tests need has to be there.
@@ -33,14 +35,47 @@ func Find(t testing.TB, name, remedy string) string {
 	return path
 }
 
-// Missing ends the test because of something that this machine lacks. In strict mode the test fails, unless
-// MOQMESH_OPTIONAL, a list with commas, names what is missing.
+// Node returns the path of Node.js, in a version that runs our modules and tools.
+func Node(t testing.TB) string {
+	t.Helper()
+	const remedy = "https://nodejs.org, version 20 or newer"
+	node := Find(t, "node", remedy)
+	// Before 2.41, glibc can lose a signal to a condition variable that has several waiters (its bug 25847). Node then
+	// hangs at exit, joining libuv's idle workers. Every process that the test starts inherits this setting.
+	if err := os.Setenv("UV_THREADPOOL_SIZE", "1"); err != nil { //nolint:usetesting // parallel tests cannot call t.Setenv
+		t.Fatal(err)
+	}
+	out, err := exec.Command(node, "--version").Output()
+	if err != nil {
+		t.Fatalf("node --version: %v", err)
+	}
+	var major int
+	if _, err := fmt.Sscanf(string(out), "v%d.", &major); err != nil || major < 20 {
+		Missing(t, "node", remedy)
+	}
+	return node
+}
+
+// Optional reports whether strict mode does without something: MOQMESH_OPTIONAL, a list with commas, names it.
+func Optional(what string) bool {
+	return what != "" && slices.Contains(strings.Split(os.Getenv("MOQMESH_OPTIONAL"), ","), what)
+}
+
+// Missing ends the test because of something that this machine lacks. In strict mode the test fails, unless that is [Optional].
 func Missing(t testing.TB, what, remedy string) {
 	t.Helper()
-	if Strict() && !slices.Contains(strings.Split(os.Getenv("MOQMESH_OPTIONAL"), ","), what) {
+	if Strict() && !Optional(what) {
 		t.Fatalf("%s%s%s", what, MissingMark, remedy)
 	}
 	t.Skipf("%s%s%s", what, MissingMark, remedy)
+}
+
+// NeedRoot ends the test unless it may make namespaces and mount file systems in them, which root in a container may not.
+func NeedRoot(t testing.TB) {
+	t.Helper()
+	if exec.Command(Find(t, "unshare", "apt-get install util-linux"), "--mount", "--net", "true").Run() != nil {
+		Missing(t, "the right to make namespaces", "run as root; a container needs CAP_SYS_ADMIN")
+	}
 }
 
 // Slow keeps a test that waits or computes for seconds out of "make test". "make full" runs it.
@@ -48,6 +83,22 @@ func Slow(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
 		t.Skipf("%s", SlowMessage)
+	}
+}
+
+// SlowWithRace keeps a test out of "make race" that computes for a long time under the race detector. "make test" runs
+// it without the detector, "make long" with it.
+func SlowWithRace(t testing.TB) {
+	t.Helper()
+	if Race && testing.Short() {
+		t.Skipf("%s", SlowWithRaceMessage)
+	}
+}
+
+// ParallelUnlessLong is t.Parallel for a test that asserts on time in its long form, and then has to run alone.
+func ParallelUnlessLong(t *testing.T) {
+	if !Long {
+		t.Parallel()
 	}
 }
 

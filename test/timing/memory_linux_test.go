@@ -1,6 +1,6 @@
-//go:build e2e && long
+//go:build timing && long
 
-package e2e
+package timing
 
 import (
 	"context"
@@ -35,7 +35,6 @@ const (
 // for ten minutes.
 func TestMemoryLimit(t *testing.T) {
 	const limit, cameras, last = int(400e6), 50, 10 * time.Minute
-	t.Parallel()
 	group := memoryGroup(t, limit)
 	c := testrelay.Config{Addr: testproc.FreeAddr(t)}
 	file := filepath.Join(t.TempDir(), "relay.toml")

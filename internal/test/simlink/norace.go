@@ -1,5 +1,0 @@
-//go:build !race
-
-package simlink
-
-const detector = false // built without the race detector

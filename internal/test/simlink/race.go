@@ -1,5 +1,0 @@
-//go:build race
-
-package simlink
-
-const detector = true // built with the race detector

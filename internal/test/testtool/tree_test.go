@@ -1,0 +1,48 @@
+package testtool
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+)
+
+// TestDependOnTree runs "go test" in a module of its own. The result comes from the cache until a file changes that
+// the test neither imports nor opens.
+func TestDependOnTree(t *testing.T) {
+	Slow(t)
+	source, err := os.ReadFile("tree.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"go.mod":             {Data: []byte("module example.com/a\ngo 1.26\n")},
+		"cmd/a/main.go":      {Data: []byte("package main\n")},
+		"tool/tree.go":       {Data: source},
+		"tool/using_test.go": {Data: []byte("package testtool\nimport \"testing\"\nfunc TestA(t *testing.T) { DependOnTree(t) }\n")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	cached := func() bool {
+		cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "./tool")
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return strings.Contains(string(out), "(cached)")
+	}
+	if cached() || !cached() {
+		t.Fatal("want the second run from the cache, and only that one")
+	}
+	if err := os.Chtimes(filepath.Join(dir, "cmd/a/main.go"), time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	if cached() {
+		t.Error("the result came from the cache after a program had changed")
+	}
+}
