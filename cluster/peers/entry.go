@@ -22,6 +22,9 @@ type Entry struct {
 	Egress Price  // declared to the peer for pulling from us; never Auto, zero = Cost
 	Token  string // credential; "" = none of its own
 	ID     uint64 // hop id of a peer whose protocol does not carry one; 0 = unknown
+	// Upstream: we pull from the peer, and never announce to it what we learnt from other relays.
+	Upstream bool
+	Capacity uint64 // of what we pull over the link, in bit/s; 0 = not stated
 }
 
 // Price is the cost of a link. The zero value means not set.

@@ -18,6 +18,9 @@ type Object struct {
 	Egress *uint64 // nil = same as Cost
 	Token  string  // "" = not set
 	ID     *uint64 // 1 to 2^62-1; nil = unknown
+	// Upstream and Capacity are those of [Entry]. In JSON, a capacity is a number or a text for [ParseCapacity].
+	Upstream bool
+	Capacity uint64
 }
 
 // Entry validates o and reports whether its URL lacks a scheme. Cost and token may be set either here or in the URL.
@@ -47,6 +50,7 @@ func (o Object) Entry() (e Entry, bare bool, err error) {
 	if o.ID != nil {
 		e.ID = *o.ID
 	}
+	e.Upstream, e.Capacity = o.Upstream, o.Capacity
 	return e, bare, nil
 }
 
@@ -80,9 +84,24 @@ func (o *Object) setField(name string, value json.RawMessage) error {
 		return field(name, value, &o.Egress, "a whole number, 0 or more")
 	case "id":
 		return field(name, value, &o.ID, "a whole number")
+	case "upstream":
+		return field(name, value, &o.Upstream, "true or false")
+	case "capacity":
+		return o.setCapacity(value)
 	}
 	const most = 32
-	return fmt.Errorf("unknown field %q, want url, cost, egress, token or id", name[:min(len(name), most)])
+	return fmt.Errorf("unknown field %q, want url, cost, egress, token, id, upstream or capacity", name[:min(len(name), most)])
+}
+
+func (o *Object) setCapacity(value json.RawMessage) (err error) {
+	var rate string
+	if json.Unmarshal(value, &rate) != nil {
+		rate = string(value)
+	}
+	if o.Capacity, err = ParseCapacity(rate); err != nil {
+		return fmt.Errorf("capacity: %w", err)
+	}
+	return nil
 }
 
 func field(name string, value json.RawMessage, into any, want string) error {

@@ -35,7 +35,7 @@ func Redirected(from Entry, uri string, policy RedirectPolicy) (Entry, error) {
 	if to.Token == "" && same {
 		to.Token = from.Token
 	}
-	to.Cost, to.Egress = from.Cost, from.Egress
+	to.Cost, to.Egress, to.Upstream, to.Capacity = from.Cost, from.Egress, from.Upstream, from.Capacity
 	return to, nil
 }
 
