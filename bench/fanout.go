@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -34,7 +35,7 @@ type FanoutConfig struct {
 	Load Load
 	// Ramp is the time over which the viewers connect, Warmup how long frames flow
 	// before the window, Window what is measured, and Grace how long after it late
-	// frames are waited for.
+	// frames are waited for at most.
 	Ramp, Warmup, Window, Grace time.Duration
 	// Phases is the number of parts of the window that are also measured each for
 	// itself; 0 = none.
@@ -104,6 +105,7 @@ func Fanout(ctx context.Context, cfg FanoutConfig) (*FanoutResult, error) {
 	}
 	win := cfg.Load.window(cfg.Warmup, cfg.Window)
 	f := &fanout{cfg: cfg, clock: newClock(), win: win, latency: newPhases(win, cfg.Phases), late: newLatencies()}
+	f.served, f.finished = newCountdown(cfg.Load.Viewers), newCountdown(cfg.Load.Viewers)
 	return f.run(ctx)
 }
 
@@ -119,6 +121,26 @@ type fanout struct {
 	late      *latencies
 	viewers   []*viewer
 	transport string
+	served    *countdown // viewers that have yet to get a group
+	finished  *countdown // viewers that have yet to read the end of the track
+}
+
+// countdown closes zero when tick has been called a given number of times.
+type countdown struct {
+	left atomic.Int64
+	zero chan struct{}
+}
+
+func newCountdown(n int) *countdown {
+	c := &countdown{zero: make(chan struct{})}
+	c.left.Store(int64(n))
+	return c
+}
+
+func (c *countdown) tick() {
+	if c.left.Add(-1) == 0 {
+		close(c.zero)
+	}
 }
 
 func (f *fanout) run(ctx context.Context) (*FanoutResult, error) {
@@ -135,6 +157,9 @@ func (f *fanout) run(ctx context.Context) (*FanoutResult, error) {
 		return nil, fmt.Errorf("connect viewers: %w", err)
 	}
 	p := &publisher{load: f.cfg.Load, track: track, clock: f.clock, late: f.late, win: f.win}
+	if err := p.leadIn(ctx, f.served.zero); err != nil {
+		return nil, err
+	}
 	f.clock.begin()
 	g.Go(func() error { return p.run(ctx) })
 	used, err := f.measure(ctx)
@@ -178,7 +203,12 @@ func (f *fanout) measure(ctx context.Context) (u used, err error) {
 		others -= u.relay.CPU
 	}
 	u.others = max(others.Seconds()/u.self.Span.Seconds(), 0)
-	return u, f.clock.until(ctx, f.cfg.Load.due(f.win.end)+f.cfg.Grace)
+	select {
+	case <-f.finished.zero:
+	case <-time.After(f.cfg.Load.due(f.win.end) + f.cfg.Grace - f.clock.now()):
+	case <-ctx.Done():
+	}
+	return u, context.Cause(ctx)
 }
 
 // measurePhase reads the processes from now, when phase i begins, to its end.

@@ -1,9 +1,12 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -40,7 +43,7 @@ func fanoutConfig(url string) FanoutConfig {
 	return FanoutConfig{
 		URL: url, Dial: transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}}, Protocol: "moq-lite-05", PID: os.Getpid(),
 		Load:   Load{Rate: 50, FrameBytes: 2000, GroupFrames: 5, Viewers: 4},
-		Warmup: 100 * time.Millisecond, Window: 400 * time.Millisecond, Grace: time.Second,
+		Warmup: 100 * time.Millisecond, Window: 400 * time.Millisecond, Grace: 20 * time.Second,
 	}
 }
 
@@ -70,6 +73,64 @@ func TestFanout(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestFanoutWithLateSubscriptions: the viewers' requests take longer than the warm-up to reach the publisher.
+func TestFanoutWithLateSubscriptions(t *testing.T) {
+	t.Parallel()
+	ingest, edge := moq.NewOrigin(session.RandomID(), moq.NewCache(0)), moq.NewOrigin(session.RandomID(), moq.NewCache(0))
+	cfg := fanoutConfig("moqt://" + serveOrigin(t, edge) + "/")
+	cfg.Ingest, cfg.Path = "moqt://"+serveOrigin(t, ingest)+"/", "cam"
+	edge.Publish(cfg.Path, moq.NewBroadcast(edge.Cache(), lateSource{t, ingest, cfg.Path}))
+	r, err := Fanout(t.Context(), cfg)
+	if err != nil || r.Delivered != 80 || r.Groups.Whole != 16 {
+		t.Errorf("Fanout = %+v, %v; want 80 frames in 16 groups", r, err)
+	}
+}
+
+// lateSource copies a track from another origin, and begins half a second late.
+type lateSource struct {
+	t    *testing.T
+	from *moq.Origin
+	path string
+}
+
+func (lateSource) Fetch(moq.TrackKey, *moq.GroupWriter, uint64, uint8) func() { return nil }
+
+func (s lateSource) Open(w *moq.TrackWriter) {
+	time.AfterFunc(500*time.Millisecond, func() {
+		if err := s.copy(s.t.Context(), w); errors.Is(err, io.EOF) {
+			w.Finish()
+		} else {
+			w.Abort(err)
+		}
+	})
+}
+
+func (s lateSource) copy(ctx context.Context, w *moq.TrackWriter) error {
+	s.from.Appears(ctx, s.path, moq.Reader{})
+	b, _, err := s.from.Find(s.path, moq.Reader{})
+	if err != nil {
+		return err
+	}
+	sub, err := b.Subscribe(w.Key(), moq.SubscribeOptions{MaxAge: maxAge}, nil)
+	if err != nil {
+		return err
+	}
+	defer sub.Close()
+	err = w.SetInfo(moq.TrackInfo{MaxAge: maxAge, Timescale: 1_000_000})
+	for err == nil {
+		g, ok, failed := sub.NextGroup(ctx)
+		if !ok {
+			return cmp.Or(failed, io.EOF)
+		}
+		var frames []moq.Frame
+		for f, ok, _ := g.ReadFrame(ctx); ok; f, ok, _ = g.ReadFrame(ctx) {
+			frames = append(frames, f)
+		}
+		err = w.WriteGroup(g.Sequence(), frames...)
+	}
+	return err
 }
 
 // With an ingest the publisher is elsewhere, and what it announces there has to come

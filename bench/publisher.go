@@ -23,10 +23,36 @@ type publisher struct {
 	clock *clock     // of stamps: frame 0 is due at its zero
 	late  *latencies // how late frames of the window were written
 	win   window
+	first uint64 // the group of frame 0; those before it are the lead-in
 }
 
 func newTrack(b *moq.Broadcast) (*moq.TrackWriter, error) {
 	return b.Create(trackName, moq.TrackInfo{Priority: 128, MaxAge: maxAge, Timescale: 1_000_000})
+}
+
+const (
+	leadInEvery = 100 * time.Millisecond
+	// leadInLongest bounds the wait for viewers that a relay does not serve. They count as loss.
+	leadInLongest = 10 * time.Second
+)
+
+// leadIn writes groups without a stamp until served is closed. A subscription starts at the newest
+// group, so one that is still on its way when the measurement begins would miss frames.
+func (p *publisher) leadIn(ctx context.Context, served <-chan struct{}) error {
+	for end := time.Now().Add(leadInLongest); time.Now().Before(end); {
+		if err := p.track.WriteGroup(p.first, moq.Frame{Payload: []byte{0}}); err != nil {
+			return fmt.Errorf("write the lead-in: %w", err)
+		}
+		p.first++
+		select {
+		case <-served:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(leadInEvery):
+		}
+	}
+	return nil
 }
 
 // run writes all frames up to the end of the window and ends the track.
@@ -55,11 +81,11 @@ func (p *publisher) run(ctx context.Context) error {
 func (p *publisher) write(group *moq.GroupWriter, n uint64, f moq.Frame) (*moq.GroupWriter, error) {
 	size := uint64(p.load.GroupFrames)
 	if size == 1 {
-		return nil, p.track.WriteGroup(n, f)
+		return nil, p.track.WriteGroup(p.first+n, f)
 	}
 	var err error
 	if n%size == 0 {
-		if group, err = p.track.Group(n / size); err != nil {
+		if group, err = p.track.Group(p.first + n/size); err != nil {
 			return nil, err
 		}
 	}

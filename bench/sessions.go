@@ -76,7 +76,7 @@ func (f *fanout) publish(ctx context.Context, g *errgroup.Group) (*moq.TrackWrit
 // found the broadcast.
 func (f *fanout) connect(ctx context.Context, g *errgroup.Group) error {
 	for range f.cfg.Load.Viewers {
-		f.viewers = append(f.viewers, &viewer{load: f.cfg.Load, win: f.win, clock: f.clock, latency: f.latency})
+		f.viewers = append(f.viewers, &viewer{load: f.cfg.Load, win: f.win, clock: f.clock, latency: f.latency, served: f.served.tick})
 	}
 	return rampUp(ctx, len(f.viewers), f.cfg.Ramp, func(dialCtx context.Context, i int) error { return f.view(ctx, dialCtx, g, f.viewers[i]) })
 }
@@ -111,6 +111,12 @@ func (f *fanout) view(ctx, finding context.Context, g *errgroup.Group, v *viewer
 	if err != nil {
 		return fmt.Errorf("wait for the announcement of %s: %w", f.cfg.Path, err)
 	}
-	g.Go(func() error { return v.run(ctx, ev.Broadcast) })
+	g.Go(func() error {
+		if err := v.run(ctx, ev.Broadcast); err != nil {
+			return err
+		}
+		f.finished.tick()
+		return nil
+	})
 	return nil
 }

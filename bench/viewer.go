@@ -14,6 +14,7 @@ type viewer struct {
 	win     window
 	clock   *clock // of stamps
 	latency phases
+	served  func() // called when the first group arrives; can be nil
 
 	tally tally
 	open  []*reading
@@ -26,6 +27,7 @@ type reading struct {
 	got    int    // bytes of the frame under way
 	size   int    // of the frame under way
 	frames uint64 // whole ones
+	number uint64 // of the last of them
 }
 
 // run reads until the subscription or ctx ends.
@@ -64,6 +66,10 @@ func (v *viewer) read(sub *moq.Subscription) {
 			break
 		}
 		v.open = append(v.open, &reading{GroupReader: r})
+		if v.served != nil {
+			v.served()
+			v.served = nil
+		}
 	}
 	v.open = slices.DeleteFunc(v.open, v.advance)
 }
@@ -94,6 +100,7 @@ func (v *viewer) advance(g *reading) bool {
 func (v *viewer) frame(g *reading) {
 	g.frames++
 	s := readStamp(g.head[:])
+	g.number = s.number
 	now := v.clock.now()
 	if now >= v.load.due(v.win.first) && now < v.load.due(v.win.end) {
 		v.tally.arrived++
@@ -108,10 +115,10 @@ func (v *viewer) frame(g *reading) {
 // end counts a group that is over.
 func (v *viewer) end(g *reading) {
 	switch {
-	case !v.win.contains(g.Sequence() * uint64(v.load.GroupFrames)):
+	case g.frames == 0, !v.win.contains(g.number):
 	case g.frames == uint64(v.load.GroupFrames):
 		v.tally.whole++
-	case g.frames > 0:
+	default:
 		v.tally.cut++
 	}
 }
