@@ -30,6 +30,7 @@ var additions embed.FS
 // files are new in the copy.
 var files = map[string]string{
 	"congestion_control.go":              "quic.txt",
+	"ping.go":                            "ping.txt",
 	"shared.go":                          "shared.txt",
 	"shared_runs.go":                     "runs.txt",
 	"send_now.go":                        "sendnow.txt",

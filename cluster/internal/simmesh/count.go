@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -20,6 +21,9 @@ func (l *Link) count(c session.Conn, end int) session.Conn {
 	}
 	return countedConn{c, l, &l.ends[end]}
 }
+
+// Ping implements [core.Pinger].
+func (c countedConn) Ping() bool { return core.Ping(c.Conn) }
 
 // OpenStream opens a stream. Announcements arrive on one that we opened.
 func (c countedConn) OpenStream(ctx context.Context) (session.Stream, error) {

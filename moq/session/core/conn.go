@@ -42,6 +42,19 @@ type Conn interface {
 	RemoteAddr() net.Addr
 }
 
+// Pinger is a [Conn] that can make its peer answer without involving the peer's application.
+type Pinger interface {
+	// Ping does not block. The answer increases Stats.PacketsReceived. Over a reliable transport
+	// only one ping is under way at a time. It returns false if this connection has no way to ask.
+	Ping() bool
+}
+
+// Ping makes the peer of conn answer, and reports whether that is possible. See [Pinger].
+func Ping(conn Conn) bool {
+	p, ok := conn.(Pinger)
+	return ok && p.Ping()
+}
+
 // SendStream is the sending half of a stream. Only one goroutine may write at a time, but any may
 // call Reset and SetPriority.
 type SendStream interface {

@@ -143,6 +143,10 @@ func (s *Session) acceptUni(ctx context.Context) error {
 			if peering.IsViolation(err) {
 				return err
 			}
+			if peering.IsPing(err) {
+				in.Release()
+				return nil
+			}
 			if err != nil { // this affects only the stream
 				in.drop(s)
 				return nil

@@ -203,7 +203,9 @@ func (s *Session) takeUni(stream core.ReceiveStream) error {
 		return s.takeSetup(bufio.NewReader(in))
 	}
 	s.peer.HalfOpen.End()
-	s.peer.Counters.StreamsRefused.Add(1)
+	if !peering.IsPing(err) {
+		s.peer.Counters.StreamsRefused.Add(1)
+	}
 	stream.Stop(core.StreamCancelled)
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -53,6 +52,7 @@ type pipe struct {
 	// the message.
 	writing atomic.Bool
 	pinged  atomic.Pointer[[]byte] // payload of the last unanswered ping
+	pingDue chan struct{}          // has a token when a ping is wanted before the next tick
 }
 
 var _ qmux.Pipe = (*pipe)(nil)
@@ -61,6 +61,7 @@ var _ qmux.Pipe = (*pipe)(nil)
 // socket itself.
 func (p *pipe) open(ws *websocket.Conn, socket net.Conn, direct bool, cfg qmux.Config) *qmux.Conn {
 	p.ws, p.socket, p.client = ws, socket, cfg.Client
+	p.pingDue = make(chan struct{}, 1)
 	if direct {
 		p.frames = socket
 	}
@@ -173,10 +174,26 @@ func pong(said []byte, masked bool) []byte {
 
 // Run sends pings until ctx ends. The timeout for silence detects whether the peer is alive.
 func (p *pipe) Run(ctx context.Context) {
-	for range timing.Ticks(ctx, pingInterval) {
+	tick := time.NewTicker(pingInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-p.pingDue:
+		}
 		if !p.writing.Load() {
 			p.ping(ctx)
 		}
+	}
+}
+
+// Ping has Run send a ping as soon as the last one is answered.
+func (p *pipe) Ping() {
+	select {
+	case p.pingDue <- struct{}{}:
+	default:
 	}
 }
 

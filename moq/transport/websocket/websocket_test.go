@@ -20,6 +20,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
+	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -372,6 +373,34 @@ func TestQuietSessionLives(t *testing.T) {
 			t.Error("the legacy client was closed")
 		}
 	})
+}
+
+// Ping gets an answer long before the next keep-alive, also in a framing that has no ping of its own.
+func TestPingIsAnswered(t *testing.T) {
+	for _, subprotocol := range []string{"webtransport", "qmux-00", "qmux-01", "qmux-02"} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newAcceptor(AcceptOptions{})
+			l := a.serveInBubble(t)
+			client := &http.Client{Transport: &http.Transport{DialContext: l.dial}}
+			ws, _, err := websocket.Dial(t.Context(), "ws://relay", &websocket.DialOptions{HTTPClient: client, Subprotocols: []string{subprotocol}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			socket, other := net.Pipe()
+			defer other.Close()
+			version, _ := wire.ParseVersion(subprotocol)
+			run(t, new(pipe).open(ws, socket, false, qmux.Config{Client: true, Version: version}))
+			server := <-a.conns
+			for i := range 3 {
+				synctest.Wait()
+				before, can := server.Stats().PacketsReceived, server.Ping()
+				synctest.Wait()
+				if answers := server.Stats().PacketsReceived - before; !can || answers != 1 {
+					t.Errorf("%s: ping %d = %v, with %d answers", subprotocol, i, can, answers)
+				}
+			}
+		})
+	}
 }
 
 // "Upon receipt of a Ping frame, an endpoint MUST send a Pong frame in response" (RFC 6455 §5.5.2),

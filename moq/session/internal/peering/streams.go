@@ -2,6 +2,7 @@ package peering
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -105,4 +106,11 @@ func Accept[S any](ctx context.Context, p *Peer, accept func(context.Context) (S
 		p.Counters.Limited.Over(core.LimitOpening)
 		refuse(stream)
 	}
+}
+
+// IsPing reports whether err, from reading the type of a unidirectional stream, means that the peer
+// has cancelled it. A relay that cannot send a PING of QUIC asks for an acknowledgement in this way.
+func IsPing(err error) bool {
+	reset, ok := errors.AsType[*core.StreamError](err)
+	return ok && reset.Remote && reset.Code == core.StreamCancelled
 }
