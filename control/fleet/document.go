@@ -42,6 +42,7 @@ type Status struct {
 	State     Health         `json:"state"`
 	Condition NodeStatus     `json:"condition"` // the state with the reason for "down": see RegionStatus
 	Home      string         `json:"home"`
+	StandIn   string         `json:"stand_in,omitempty"` // region that takes publishers while the origin of home is down
 	At        time.Time      `json:"at"`
 	Regions   []RegionStatus `json:"regions"`
 	CutOff    bool           `json:"cut_off,omitempty"` // the API is cut off; this is the state before that
@@ -91,6 +92,7 @@ type Overview struct {
 	State     Health        `json:"state"`
 	Condition NodeStatus    `json:"condition"` // as in a Status
 	Home      string        `json:"home"`
+	StandIn   string        `json:"stand_in,omitempty"` // as in a Status
 	At        time.Time     `json:"at"`
 	Regions   []RegionFull  `json:"regions"`
 	CutOff    bool          `json:"cut_off,omitempty"` // as in a Status
@@ -101,7 +103,9 @@ type Overview struct {
 	KeysRefused string   `json:"keys_refused,omitempty"`
 	Webhook     *Webhook `json:"webhook,omitempty"` // absent = an API older than this field
 	Links       []Link   `json:"links"`             // who pulls from whom
-	Alerts      []Alert  `json:"alerts"`            // newest first, at most MaxAlerts
+	// OtherLinks give relays a second route. Relays of earlier releases do not dial them.
+	OtherLinks []Link  `json:"other_links,omitempty"`
+	Alerts     []Alert `json:"alerts"` // newest first, at most MaxAlerts
 	// Ongoing are the alerts whose state goes on, the latest first.
 	Ongoing []Trouble `json:"ongoing,omitempty"`
 	Events  []Event   `json:"events"` // newest first, at most MaxEvents
@@ -145,9 +149,11 @@ type NodeFull struct {
 
 // Link is one relay pulling from another, and the cost it is given.
 type Link struct {
-	From string `json:"from"` // the node that dials and pulls
-	To   string `json:"to"`
-	Cost uint64 `json:"cost"`
+	From     string `json:"from"` // the node that dials and pulls
+	To       string `json:"to"`
+	Cost     uint64 `json:"cost"`
+	Spare    bool   `json:"spare,omitempty"`    // used only if there is no other route
+	Capacity uint64 `json:"capacity,omitempty"` // in bit/s, as the fleet file states it
 	// Up is whether the link has a session, the others are how it is; absent = the agents do not tell.
 	Up    *bool    `json:"up,omitempty"`
 	RTTms float64  `json:"rtt_ms,omitempty"`

@@ -9,7 +9,7 @@ import (
 
 // File is a valid fleet file. It is immutable.
 type File struct {
-	Home    string   // id of the region that publishers connect to
+	Home    string   // id of the region that publishers are sent to first
 	Regions []Region // at least one, in the order of the file
 	// Heartbeat is the interval between an agent's heartbeats. A node is down after DownAfter without one, which is at
 	// least three times as long.
@@ -19,7 +19,10 @@ type File struct {
 	Selection Selection // which edges a viewer is offered
 	Metros    map[string]selection.Place
 	Channels  []Channel // of alerts
-	linkCosts map[[2]string]uint64
+	// NoSpareLinks: relays have no links but those that are in use while all is well.
+	NoSpareLinks bool
+	linkCosts    map[[2]string]uint64
+	capacities   map[[2]string]uint64 // in bit/s
 	// Warnings list what is valid but probably not intended, in no order.
 	Warnings Problems
 }
@@ -65,6 +68,12 @@ const (
 // for a region and itself.
 func (f *File) LinkCost(a, b string) uint64 {
 	return f.linkCosts[pair(a, b)]
+}
+
+// names reports whether link_costs has a pair of regions.
+func (f *File) names(a, b string) bool {
+	_, ok := f.linkCosts[pair(a, b)]
+	return ok
 }
 
 func pair(a, b string) [2]string {

@@ -164,7 +164,7 @@ func (n *node) presence(now time.Time) verdict {
 // 30 s, then dials, and reports the link in its next heartbeat.
 const LinkGrace = 45 * time.Second
 
-// cutOff judges the link to the node's upstream. While that is lost, and for LinkGrace after it is back, no alerts are
+// cutOff judges the links of a node. While its upstream is lost, and for LinkGrace after it is back, no alerts are
 // sent about the nodes that pull from it.
 func (s *State) cutOff(now time.Time, n *node) (verdict, bool) {
 	up := s.upstream(n)
@@ -172,24 +172,25 @@ func (s *State) cutOff(now time.Time, n *node) (verdict, bool) {
 		n.moved = now
 	}
 	n.source = up.URL
+	if !s.starved(n) {
+		n.starving = time.Time{}
+		return verdict{}, false
+	}
+	if n.starving.IsZero() {
+		n.starving = now
+	}
 	moving := !n.moved.IsZero() && now.Sub(n.moved) < LinkGrace
 	if moving && n.fitness.why != CutOff { // an earlier problem continues
-		return verdict{}, false
-	}
-	if n.troubled.IsZero() || n.beat.RelayLinks == nil || *n.beat.RelayLinks > 0 { // one of several relays may be missing
-		return verdict{}, false
-	}
-	if up == n {
 		return verdict{}, false
 	}
 	orphan := up.presence(now).lost
 	if orphan {
 		n.bereft = now
 	}
-	if now.Sub(n.troubled) < s.file.DownAfter {
+	if now.Sub(n.starving) < s.file.DownAfter {
 		return verdict{}, false
 	}
-	since := n.troubled
+	since := n.starving
 	if n.bereft.After(since) {
 		since = n.bereft
 	}

@@ -31,6 +31,7 @@ type node struct {
 	pressed    bool                           // CPU or memory is above its limit
 	seated     int                            // viewers sent there since the last heartbeat
 	troubled   time.Time                      // since when the relay lacks a link; zero = it has them
+	starving   time.Time                      // since when no link brings it broadcasts; zero = one does
 	bereft     time.Time                      // when its upstream was last lost; zero = never
 	source     string                         // URL of its upstream at the last heartbeat
 	moved      time.Time                      // when that changed, or the node was added to the file; zero = never

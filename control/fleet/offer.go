@@ -16,10 +16,15 @@ var ranks = map[NodeStatus]selection.Status{
 // Regions returns the input for selection.
 func (s *State) Regions() []selection.Region {
 	regions := make([]selection.Region, len(s.regions))
+	source := s.source()
 	for i, r := range s.regions {
-		regions[i] = selection.Region{ID: r.ID, OriginDown: s.home.lost || r.nodes[0].lost || r.nodes[0].cutFromHome()}
+		regions[i] = selection.Region{ID: r.ID, OriginDown: source.lost || r.stranded()}
 		for _, n := range r.nodes[1:] {
-			regions[i].Edges = append(regions[i].Edges, n.edge())
+			e := n.edge()
+			if !regions[i].OriginDown && r.nodes[0].failed() && !n.cordoned && !n.bypasses(s.origins) {
+				e.Status = selection.Down // other edges of the region have a working origin
+			}
+			regions[i].Edges = append(regions[i].Edges, e)
 		}
 	}
 	return regions

@@ -27,7 +27,7 @@ const idText = "want a-z, 0-9 and -, at most 63, not - first"
 
 // Parse reads and validates a fleet file. The error is a [Problems] that lists up to MaxProblems problems.
 func Parse(data []byte) (*File, error) {
-	p := parser{file: File{linkCosts: make(map[[2]string]uint64)}, seen: make(map[string]bool), dialled: make(map[peers.Key]string)}
+	p := parser{seen: make(map[string]bool), dialled: make(map[peers.Key]string)}
 	if len(data) > MaxFile {
 		p.add(position{1, 1}, "file over %d MiB", MaxFile>>20)
 		return nil, p.all
@@ -52,7 +52,8 @@ type parser struct {
 }
 
 func (p *parser) whole(root value) {
-	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs", "alerts")
+	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs", "link_capacities",
+		"spare_links", "alerts")
 	if !ok {
 		return
 	}
@@ -62,7 +63,7 @@ func (p *parser) whole(root value) {
 	p.metros(f)
 	p.regions(f)
 	p.home(f)
-	p.linkPrices(f)
+	p.links(f)
 	p.channels(f)
 	p.idle(f)
 }
@@ -115,30 +116,5 @@ func (p *parser) home(f fields) {
 		p.add(f.start, "no home")
 	case f.is("home", isString) && !p.seen["region "+p.file.Home]:
 		p.add(f.at("home"), "home %.64q is not a region", p.file.Home)
-	}
-}
-
-func (p *parser) linkPrices(f fields) {
-	for _, from := range p.members(f, "link_costs") {
-		p.linked(from)
-		for _, to := range p.object(from.value, fmt.Sprintf("link_costs of %.64q", from.key)) {
-			p.linked(to)
-			cost, ok := p.count(to.value, fmt.Sprintf("link_costs of %.64q and %.64q", from.key, to.key), 0, maxCost)
-			key := pair(from.key, to.key)
-			switch _, twice := p.file.linkCosts[key]; {
-			case from.key == to.key:
-				p.add(to.at, "link_costs: region %.64q and itself", to.key)
-			case twice:
-				p.add(to.at, "link_costs: regions %.64q and %.64q twice", from.key, to.key)
-			case ok:
-				p.file.linkCosts[key] = cost
-			}
-		}
-	}
-}
-
-func (p *parser) linked(m member) {
-	if !p.seen["region "+m.key] {
-		p.add(m.at, "link_costs: %.64q is not a region", m.key)
 	}
 }

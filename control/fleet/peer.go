@@ -12,6 +12,11 @@ type Peer struct {
 	ID   string
 	URL  string // as in the fleet file
 	Cost uint64 // cost of pulling from it
+	// The rest is only for relays that ask for it.
+	Egress   uint64 // cost at which it pulls from the relay that dials
+	Spare    bool   // the link is used only if there is no other route
+	Upstream bool   // the relay that dials passes on to it nothing that came from other relays
+	Capacity uint64 // towards the relay that dials, in bit/s; 0 = not stated
 }
 
 // String returns the form that a relay reads from its connect_api: the URL with "?cost=".
@@ -59,11 +64,7 @@ func (s *State) peers(n *node) []Peer {
 	if up == n {
 		return []Peer{}
 	}
-	cost := up.Cost + s.file.LinkCost(n.region.ID, up.region.ID)
-	if up.price.on {
-		cost += SilentCost
-	}
-	return []Peer{{ID: up.ID, URL: up.URL, Cost: cost}}
+	return []Peer{s.peer(n, up, false)}
 }
 
 // SilentCost is added to the cost of a node that is down. The node stays in the list of peers, because its relay may

@@ -10,7 +10,7 @@ import (
 func (r *region) judge() (is NodeStatus, reason string) {
 	origin := r.nodes[0]
 	switch {
-	case origin.cordoned:
+	case origin.cordoned, !r.stranded():
 	case origin.lost:
 		return Down, "origin down"
 	case origin.cutFromHome() && origin.explained:
@@ -51,12 +51,12 @@ func (r *region) closed() bool {
 
 // condition returns the health with its reason: see RegionStatus.
 func (r *region) condition() NodeStatus {
-	origin, edges := r.nodes[0], r.nodes[1:]
+	edges := r.nodes[1:]
 	is := func(status NodeStatus) func(*node) bool { return func(n *node) bool { return n.status == status } }
 	switch h, _ := r.health(); {
 	case !slices.ContainsFunc(r.nodes, func(n *node) bool { return n.status != Unknown }):
 		return Unknown
-	case h != Failed, origin.lost, origin.cutFromHome():
+	case h != Failed, r.stranded():
 		return NodeStatus(h)
 	case r.closed():
 		return Cordoned
@@ -81,7 +81,7 @@ func (r *region) health() (h Health, up int) {
 	switch origin := r.nodes[0]; {
 	case origin.status == Up && up == len(r.nodes)-1:
 		return Well, up
-	case origin.lost || origin.cutFromHome() || up == 0 && !hope:
+	case r.stranded() || up == 0 && !hope:
 		return Failed, up
 	}
 	return Degraded, up
@@ -101,7 +101,7 @@ func (s *State) health() Health {
 // condition returns the health with its reason. If the regions have different reasons for taking no viewers, a failure
 // comes before saturation, and that before a cordon.
 func (s *State) condition() NodeStatus {
-	if s.home.lost { // nobody can publish
+	if s.source().lost { // nobody can publish
 		return Down
 	}
 	is := make(map[NodeStatus]bool)

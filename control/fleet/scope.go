@@ -102,7 +102,7 @@ func (s *State) pullers(of *node) (all, linked int) {
 	for _, n := range s.nodes {
 		if n != of && s.upstream(n) == of && n.beat.RelayOK && !n.lost && n.condition != Unknown && n.beat.RelayLinks != nil {
 			all++
-			if *n.beat.RelayLinks > 0 && n.beat.RelayTrouble == "" {
+			if s.linked(n, of) {
 				linked++
 			}
 		}

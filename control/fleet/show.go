@@ -9,7 +9,7 @@ import (
 
 // Status returns the public document.
 func (s *State) Status(now time.Time) Status {
-	doc := Status{State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Incidents: s.incidents(), Events: s.listEvents()}
+	doc := Status{State: s.health(), Condition: s.condition(), Home: s.file.Home, StandIn: s.standIn(), At: clock(now), Incidents: s.incidents(), Events: s.listEvents()}
 	for _, r := range s.regions {
 		h, up := r.health()
 		status := RegionStatus{ID: r.ID, Name: r.Name, State: h, Condition: r.condition(), Edges: len(r.Edges), EdgesUp: up}
@@ -61,7 +61,7 @@ func (s *State) Overview(now time.Time) Overview {
 	offer := s.Offer(now)
 	doc := Overview{
 		State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Links: []Link{}, Alerts: slices.Clone(s.alerts), Events: s.listEvents(),
-		ViewerRelays: offer.Relays, Degraded: offer.Degraded,
+		StandIn: s.standIn(), ViewerRelays: offer.Relays, Degraded: offer.Degraded,
 	}
 	if doc.Alerts == nil {
 		doc.Alerts = []Alert{}
@@ -73,6 +73,9 @@ func (s *State) Overview(now time.Time) Overview {
 			full.Nodes = append(full.Nodes, s.full(now, n))
 			for _, p := range s.peers(n) {
 				doc.Links = append(doc.Links, s.link(n, p))
+			}
+			for _, p := range s.others(n) {
+				doc.OtherLinks = append(doc.OtherLinks, s.link(n, p))
 			}
 		}
 		doc.Regions = append(doc.Regions, full)

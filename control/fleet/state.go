@@ -32,7 +32,8 @@ type State struct {
 	file    *File
 	nodes   map[string]*node    // by id
 	dialled map[peers.Key]*node // by URL
-	home    *node               // the origin that publishers connect to
+	home    *node               // the origin that publishers are sent to first
+	origins []*node             // home, then the nearest to it
 	regions []*region           // in the file's order
 	scopes  map[string]int      // publishing sessions on all nodes that are not down
 	absent  map[string]*absence // scopes that recently lost their publisher
@@ -44,6 +45,8 @@ type State struct {
 	grace   time.Time // until then publishers may return after Slept
 	pending time.Time // since when Advance has work; zero = it has none
 
+	spareCost uint64 // what is added to the price of a spare link
+
 	damper   damper    // of alerts about the whole fleet
 	restored time.Time // when the store was restored from a backup; zero = never
 }
@@ -51,8 +54,9 @@ type State struct {
 // region is a region and its nodes, the origin first.
 type region struct {
 	Region
-	nodes  []*node
-	damper damper
+	nodes   []*node
+	origins []*node // those of the whole fleet
+	damper  damper
 }
 
 // NewState returns the state of a fleet of which nothing is known yet.
@@ -163,6 +167,10 @@ func (s *State) take(now time.Time, f *File) {
 		if r.ID == f.Home {
 			s.home = r.nodes[0]
 		}
+	}
+	s.rankOrigins()
+	for _, r := range s.regions {
+		r.origins = s.origins
 	}
 	for id, n := range nodes {
 		if s.nodes[id] == nil {

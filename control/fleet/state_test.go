@@ -1,7 +1,9 @@
 package fleet
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -71,6 +73,8 @@ func (s *script) run(command string, words []string) {
 		}
 	case "report": // what a node says from now on
 		set(s.t, s.sim.agents[words[0]], words[1:])
+	case "links": // relays report the links of their lists, those to or from these nodes, or named a>b, as down
+		s.links(words)
 	case "check": // an edge from outside, until its health is asked for again
 		s.sim.state.OfferTo(s.sim.now, selection.Viewer{}) // only then it is looked at
 		s.sim.state.Checks(s.sim.now)
@@ -78,10 +82,27 @@ func (s *script) run(command string, words []string) {
 	case "issue": // a scope file
 		rev, _ := strconv.ParseUint(words[0], 10, 64)
 		s.sim.state.Issued(rev)
-	case "events", "headline", "nodes", "offer", "peers", "regions":
+	case "events", "headline", "nodes", "offer", "mesh", "origins", "peers", "regions":
 		s.show(command, words)
 	default:
 		s.t.Fatalf("no command %s", command)
+	}
+}
+
+func (s *script) links(down []string) {
+	for id, a := range s.sim.agents {
+		b := &a.beat
+		b.Links, b.RelayLinks, b.RelayTrouble = nil, new(0), ""
+		list, _ := s.sim.state.Mesh(s.sim.state.nodes[id].URL)
+		for _, p := range list {
+			up := !slices.Contains(down, id) && !slices.Contains(down, p.ID) && !slices.Contains(down, id+">"+p.ID)
+			b.Links = append(b.Links, heartbeat.PeerLink{URL: p.URL, Up: up})
+			if up {
+				*b.RelayLinks++
+			} else {
+				b.RelayTrouble = cmp.Or(b.RelayTrouble, "no link to "+p.ID)
+			}
+		}
 	}
 }
 
@@ -132,6 +153,29 @@ func (s *script) show(what string, words []string) {
 			line += fmt.Sprintf(", %s %s %d/%d", r.ID, r.State, r.EdgesUp, r.Edges)
 		}
 		s.say("%s", line)
+	case "origins": // for publishers
+		var ids []string
+		for _, r := range s.sim.state.Origins() {
+			ids = append(ids, r.ID)
+		}
+		s.say("origins %s; source %s", strings.Join(ids, " "), s.sim.state.Source().ID)
+	case "mesh": // of some nodes, or all
+		for _, id := range s.all(words) {
+			list, _ := s.sim.state.Mesh(s.sim.state.nodes[id].URL)
+			for _, p := range list {
+				line := fmt.Sprintf("%s dials %s for %d, back %d", id, p.ID, p.Cost, p.Egress)
+				if p.Spare {
+					line += ", spare"
+				}
+				if p.Upstream {
+					line += ", upstream"
+				}
+				if p.Capacity > 0 {
+					line += fmt.Sprintf(", %d bit/s", p.Capacity)
+				}
+				s.say("%s", line)
+			}
+		}
 	case "peers":
 		list, ok := s.sim.state.Peers(words[0])
 		if !ok {

@@ -71,7 +71,7 @@ func (s Status) Headline() string {
 		return s.Store.headline()
 	}
 	for _, r := range s.Regions {
-		if r.ID == s.Home && len(r.Nodes) > 0 && r.Nodes[0].unusable() {
+		if r.ID == s.Home && s.StandIn == "" && len(r.Nodes) > 0 && r.Nodes[0].unusable() {
 			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}
@@ -87,7 +87,7 @@ func (o Overview) Headline() string {
 		return o.Store.headline()
 	}
 	for _, r := range o.Regions {
-		if r.ID == o.Home && len(r.Nodes) > 0 && r.Nodes[0].Brief().unusable() {
+		if r.ID == o.Home && o.StandIn == "" && len(r.Nodes) > 0 && r.Nodes[0].Brief().unusable() {
 			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}

@@ -1,0 +1,117 @@
+package fleet
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// SpareCost is added to the price of a spare link, unless the file's prices are so high that it takes more to put the
+// link above every normal route.
+const SpareCost = 1_000_000
+
+// maxSpareCost keeps a route over several spare links well below the 2^29 that relays add for a full link.
+const maxSpareCost = 1 << 26
+
+// deputies is the number of origins besides home to which every other origin has a link. These hold the fleet together
+// without home.
+const deputies = 2
+
+// Mesh returns all relays that the one at a URL dials: the one of [State.Peers] first, then those that give it a second
+// route. ok is false for a relay that is not in the file.
+//
+// An edge has a spare link to the nearest other origin. An origin has a link to each origin with which link_costs pairs
+// it, and spare links to the deputies, the origins nearest to home. A link between origins carries both directions, and
+// is dialled by the one farther from home. A cordoned origin keeps only its links with home and those of Peers.
+func (s *State) Mesh(url string) ([]Peer, bool) {
+	n := s.at(url)
+	if n == nil {
+		return nil, false
+	}
+	return append(s.peers(n), s.others(n)...), true
+}
+
+// others returns the peers of a node besides its upstream.
+func (s *State) others(n *node) []Peer {
+	if n.role == Edge {
+		return s.spareOfEdge(n)
+	}
+	if n == s.home || n.cordoned {
+		return nil
+	}
+	var list []Peer
+	rank := 0
+	for _, to := range s.origins[1:slices.Index(s.origins, n)] {
+		if to.cordoned {
+			continue
+		}
+		if named := s.file.names(n.region.ID, to.region.ID); named || rank < deputies && !s.file.NoSpareLinks {
+			list = append(list, s.peer(n, to, !named))
+		}
+		rank++
+	}
+	return list
+}
+
+func (s *State) spareOfEdge(n *node) []Peer {
+	var nearest *node
+	for _, to := range s.origins {
+		if to != s.upstream(n) && !to.cordoned && (nearest == nil || s.distance(n, to) < s.distance(n, nearest)) {
+			nearest = to
+		}
+	}
+	if nearest == nil || s.file.NoSpareLinks {
+		return nil
+	}
+	return []Peer{s.peer(n, nearest, true)}
+}
+
+// distance is the price between the regions of two nodes; the highest if their origins have no normal link.
+func (s *State) distance(a, b *node) uint64 {
+	if a.region != s.home.region && b.region != s.home.region && !s.file.names(a.region.ID, b.region.ID) {
+		return math.MaxUint64
+	}
+	return s.file.LinkCost(a.region.ID, b.region.ID)
+}
+
+// peer returns the link that a node dials to another.
+func (s *State) peer(n, to *node, spare bool) Peer {
+	between := s.file.LinkCost(n.region.ID, to.region.ID)
+	if spare {
+		between += s.spareCost
+	}
+	p := Peer{ID: to.ID, URL: to.URL, Cost: to.Cost + between, Egress: n.Cost + between, Spare: spare, Upstream: n.role == Edge}
+	if to.price.on {
+		p.Cost += SilentCost
+	}
+	if p.Capacity = s.file.capacities[pair(n.region.ID, to.region.ID)]; n.role == Edge {
+		p.Capacity = 0 // the file states what is between two origins
+	}
+	return p
+}
+
+// rankOrigins orders the origins: home, then by the price of their link with it, then as in the file.
+func (s *State) rankOrigins() {
+	s.origins = []*node{s.home}
+	for _, r := range s.regions {
+		if r != s.home.region {
+			s.origins = append(s.origins, r.nodes[0])
+		}
+	}
+	slices.SortStableFunc(s.origins[1:], func(a, b *node) int { return cmp.Compare(s.distance(a, s.home), s.distance(b, s.home)) })
+	s.spareCost = max(SpareCost, s.file.dearestRoute()+1)
+}
+
+// dearestRoute returns a price that no route without spare links exceeds: it leaves each origin once at most.
+func (f *File) dearestRoute() (sum uint64) {
+	dearest := make(map[string]uint64)
+	for regions, cost := range f.linkCosts {
+		for _, id := range regions {
+			dearest[id] = max(dearest[id], cost)
+		}
+	}
+	for _, r := range f.Regions {
+		sum += r.Origin.Cost + SilentCost + dearest[r.ID]
+	}
+	return sum
+}
