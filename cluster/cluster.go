@@ -14,10 +14,11 @@ import (
 
 // Cluster manages the links of a relay. Create it with New.
 type Cluster struct {
-	cfg  Config
-	own  peers.Key // "" if Node is not set
-	api  *source.Source[[]peers.Entry]
-	wake chan struct{} // the static list has changed; holds one signal
+	cfg    Config
+	own    peers.Key // "" if Node is not set
+	api    *source.Source[*peers.Document]
+	cached peers.Document // stands in for api until that has a value
+	wake   chan struct{}  // the static list has changed; holds one signal
 
 	leaving chan struct{} // closed by leave
 	leave   func()
@@ -57,6 +58,7 @@ func New(cfg Config) (*Cluster, error) {
 	c.leave = sync.OnceFunc(func() { close(c.leaving) })
 	if cfg.ConnectAPI != "" {
 		c.api, err = cfg.list(own)
+		c.cached = cfg.readListCache(own)
 	}
 	return c, err
 }
@@ -96,6 +98,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 		c.running.Go(func() { c.api.Run(ctx) })
 	}
 	c.follow(ctx, peers.Static)
+	if c.api != nil {
+		c.followList(ctx)
+	}
 	advertised, pause := adverts.changed(), stoppedTimer()
 	defer pause.Stop()
 	sweep, alarm := time.NewTicker(peers.Sweep), time.NewTicker(alarmEvery)
@@ -109,7 +114,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 			c.follow(ctx, peers.Static)
 		case <-listed:
 			listed = c.api.Changed()
-			c.follow(ctx, peers.API)
+			c.followList(ctx)
 		case <-look:
 			if now := c.cfg.Certificate(); now != shown { // the old certificate may have been refused the list
 				shown = now
@@ -154,6 +159,14 @@ func (c *Cluster) follow(ctx context.Context, owner peers.Owner) {
 	}
 }
 
+// followList applies the list of ConnectAPI.
+func (c *Cluster) followList(ctx context.Context) {
+	c.follow(ctx, peers.API)
+	if c.cfg.Protect != nil {
+		c.cfg.Protect(c.listed().Protected)
+	}
+}
+
 func (c *Cluster) wishes(owner peers.Owner) (actions []peers.Action) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -161,7 +174,7 @@ func (c *Cluster) wishes(owner peers.Owner) (actions []peers.Action) {
 	case peers.Static:
 		actions = c.set.Replace(peers.Static, c.static)
 	case peers.API:
-		actions = c.set.Replace(peers.API, c.api.Get())
+		actions = c.set.Replace(peers.API, c.listed().Peers)
 	}
 	return append(actions, c.set.Replace(peers.Gossip, c.discoveredLocked())...)
 }

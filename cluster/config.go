@@ -34,6 +34,11 @@ type Config struct {
 	Mesh bool
 	// ConnectAPI is a URL or file with a JSON array of further peers; "" = none.
 	ConnectAPI string
+	// ConnectAPICache is a file that keeps the last list of ConnectAPI, for a start while that cannot be read; "" = none.
+	ConnectAPICache string
+	// Protect is called with the path prefixes that ConnectAPI wants protected, whenever its list changes; nil = nobody
+	// is told.
+	Protect func(prefixes []string)
 	// Client fetches ConnectAPI; nil = http.DefaultClient.
 	Client *http.Client
 	// Dial creates sessions. It may be nil if there is nothing to dial.
@@ -122,7 +127,7 @@ func (c Config) check() (own peers.Key, err error) {
 }
 
 // list opens the source of cluster.connect_api.
-func (c Config) list(own peers.Key) (*source.Source[[]peers.Entry], error) {
+func (c Config) list(own peers.Key) (*source.Source[*peers.Document], error) {
 	at := c.ConnectAPI
 	lines := source.Lines{
 		Reloaded:   "cluster.connect_api peer list changed",
@@ -136,10 +141,17 @@ func (c Config) list(own peers.Key) (*source.Source[[]peers.Entry], error) {
 		lines.Unreadable = "cluster.connect_api fetch failed; keeping current peers"
 		lines.RefusedFor = nil
 	}
-	s, err := source.New(source.Config[[]peers.Entry]{
+	s, err := source.New(source.Config[*peers.Document]{
 		Locations: []string{at},
-		Parse:     source.One(func(doc []byte) ([]peers.Entry, error) { return peers.ParseList(doc, own) }),
-		Client:    c.Client, Log: c.Log, Lines: lines,
+		Parse: source.One(func(doc []byte) (*peers.Document, error) {
+			d, err := peers.ParseDocument(doc, own)
+			if err == nil {
+				c.writeListCache(doc)
+			}
+			return &d, err
+		}),
+		Header: http.Header{peers.VersionHeader: {peers.Version}},
+		Client: c.Client, Log: c.Log, Lines: lines,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cluster.connect_api: %w", err)

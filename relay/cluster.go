@@ -39,7 +39,7 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 	r.cluster, err = cluster.New(cluster.Config{
 		Static: static, Token: r.sharedToken, Certificate: r.dials.Fingerprint,
 		Node: cfg.Cluster.NodeURL(), Mesh: cfg.Cluster.Mesh.On,
-		ConnectAPI: cfg.Cluster.ConnectAPI, Client: r.dials.HTTPClient(),
+		ConnectAPI: cfg.Cluster.ConnectAPI, ConnectAPICache: cfg.Cluster.ConnectAPICache, Client: r.dials.HTTPClient(),
 		Dial: r.dialPeer, Origin: r.origin,
 		Redirect: redirects[cfg.Connect.Goaway.Redirect], Handover: cfg.Connect.Goaway.Handover,
 		Log: r.log, Counters: &r.links,

@@ -180,6 +180,9 @@ func (d *demand) coordinator(ctx context.Context) *coordfile.Document {
 
 // link makes sure that there is a link with a relay; false = there are too many.
 func (d *demand) link(now time.Time, e peers.Entry) bool {
+	if d.cluster.Listed(e.Key) { // our entry would replace the list's, with its price and marks
+		return true
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if slices.ContainsFunc(d.static, func(s peers.Entry) bool { return s.Key == e.Key }) {
@@ -239,7 +242,7 @@ func (d *demand) sweep(now time.Time) {
 		if busy[key] {
 			w.used = now
 		}
-		if now.Sub(w.used) >= demandIdle {
+		if now.Sub(w.used) >= demandIdle || d.cluster.Listed(key) {
 			delete(d.wanted, key)
 		}
 	}

@@ -182,3 +182,23 @@ func TestCoordinatorFileLeadsToAnUnfinishedServer(t *testing.T) {
 		t.Errorf("got %q, %v", f.Payload, err)
 	}
 }
+
+// A relay that the list of peers names keeps the list's price and marks when the coordinator file leads to it, too.
+func TestCoordinatorFileLeavesAListedLinkAlone(t *testing.T) {
+	upstream, dir := start(t, trustsLoopback), t.TempDir()
+	list := filepath.Join(dir, "peers.json")
+	if err := os.WriteFile(list, []byte(`[{"url": "`+upstream.url("https", "/")+`", "cost": 7, "upstream": true}]`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := start(t, withCoordinator(t, filepath.Join(dir, "coordinator.json"), upstream.url("https", "/")), func(c *conf.Relay) { c.Cluster.ConnectAPI = list })
+	eventually(t, "the list is read", func() bool { return len(n.cluster.Links()) == 1 })
+	e, ok := n.demand.upstreamOf(t.Context(), "tn_x/demo/cam")
+	if !ok || !n.demand.link(time.Now(), e) {
+		t.Fatal("the coordinator file leads nowhere")
+	}
+	n.demand.mu.Lock()
+	defer n.demand.mu.Unlock()
+	if len(n.demand.wanted) > 0 {
+		t.Error("the entry of the coordinator file replaces that of the list")
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -22,6 +23,7 @@ import (
 // the help of [Lifetime].
 type Address struct {
 	url    string
+	header http.Header // of requests
 	client *http.Client
 	max    int64
 	cache  httpcache.Transport
@@ -64,6 +66,7 @@ func (a *Address) Get(ctx context.Context) (Reply, error) {
 	if err != nil {
 		return Reply{}, withoutURL(err)
 	}
+	maps.Copy(req.Header, a.header)
 	resp, err := a.cache.RoundTrip(req)
 	if err != nil {
 		return Reply{}, err

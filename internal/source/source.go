@@ -33,6 +33,8 @@ type Config[T any] struct {
 	MaxAge time.Duration
 	// Client makes the HTTP requests. If it has a redirect policy, that is used. Nil means http.DefaultClient.
 	Client *http.Client
+	// Header is sent with each HTTP request.
+	Header http.Header
 	// Log receives the messages in Lines. Nil means discard.
 	Log *slog.Logger
 	// Lines are the log messages; all have defaults.
@@ -104,8 +106,10 @@ func (s *Source[T]) newReader(at locations) reader {
 	if at.url == "" {
 		return files{paths: at.files, hidden: at.hidden, max: s.cfg.MaxBytes}
 	}
+	address := NewAddress(at.url, s.cfg.Client, s.cfg.MaxBytes)
+	address.header = s.cfg.Header
 	return &fetcher{
-		at:      NewAddress(at.url, s.cfg.Client, s.cfg.MaxBytes),
+		at:      address,
 		timeout: s.cfg.Timeout, floor: s.cfg.Period, ceiling: s.cfg.MaxAge,
 		log: s.cfg.Log.With("source", s.from),
 	}

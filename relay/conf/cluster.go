@@ -18,8 +18,9 @@ type Cluster struct {
 	// Linger covers a publisher that vanishes without taking its leave.
 	Linger time.Duration `key:"linger" help:"how long a broadcast stays announced after the connection to its last publisher breaks; 0 = not at all"`
 
-	Connect    Peers  `key:"connect" reload:"live" help:"URLs of relays to dial; \"?cost=N\" sets the price of the link; in the file also {url, cost, egress, token, id, upstream, capacity}"`
-	ConnectAPI string `key:"connect_api" secret:"url" help:"URL or file of a JSON array of relays to dial; changes are applied while running"`
+	Connect         Peers  `key:"connect" reload:"live" help:"URLs of relays to dial; \"?cost=N\" sets the price of the link; in the file also {url, cost, egress, token, id, upstream, capacity}"`
+	ConnectAPI      string `key:"connect_api" secret:"url" help:"URL or file of a JSON array of relays to dial; changes are applied while running"`
+	ConnectAPICache string `key:"connect_api_cache" help:"file that keeps the last list of connect_api, for a start while that cannot be read"`
 	// CoordinatorFile is shared with other programs on this host; see package coordfile.
 	CoordinatorFile string `key:"coordinator_file" help:"JSON file that names the relay to pull a broadcast from when nobody announces it; that relay is dialled when needed"`
 	// Node is announced and logged, so it must never hold a token.

@@ -34,7 +34,9 @@ func (ps *Peers) SetConfig(v any) error {
 }
 
 // Form says what an entry may be.
-func (ps *Peers) Form() string { return "a list, each a URL or {url, cost, egress, token, id, upstream, capacity}" }
+func (ps *Peers) Form() string {
+	return "a list, each a URL or {url, cost, egress, token, id, upstream, capacity}"
+}
 
 // String gives the list as TOML, tokens left out.
 func (ps *Peers) String() string {

@@ -1,0 +1,67 @@
+package cluster
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/moqmesh/moqmesh/cluster/peers"
+)
+
+// listed returns the newest document of ConnectAPI, or the cached one while there is none.
+func (c *Cluster) listed() peers.Document {
+	if d := c.api.Get(); d != nil {
+		return *d
+	}
+	return c.cached
+}
+
+// Listed reports whether the list of ConnectAPI has a peer.
+func (c *Cluster) Listed(k peers.Key) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Contains(c.set.Owners(k), peers.API)
+}
+
+// readListCache returns the document that an earlier process saved; an empty one if there is none.
+func (c Config) readListCache(own peers.Key) (d peers.Document) {
+	if c.ConnectAPICache == "" {
+		return d
+	}
+	doc, err := os.ReadFile(c.ConnectAPICache)
+	if err == nil {
+		d, err = peers.ParseDocument(doc, own)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.Log.Warn("failed to read cluster.connect_api_cache; waiting for the list", "err", err)
+	}
+	return d
+}
+
+// writeListCache saves a valid document.
+func (c Config) writeListCache(doc []byte) {
+	if c.ConnectAPICache == "" {
+		return
+	}
+	if err := replaceFile(c.ConnectAPICache, doc); err != nil {
+		c.Log.Warn("failed to write cluster.connect_api_cache; a restart needs the list's server", "err", err)
+	}
+}
+
+// replaceFile replaces a file atomically. Only its owner can read it, since a list may contain tokens.
+func replaceFile(name string, content []byte) error {
+	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(content)
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+		err = os.Rename(f.Name(), name)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name()) // the first error says more
+	}
+	return err
+}
