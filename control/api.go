@@ -31,6 +31,7 @@ type call struct {
 	also         reflect.Type // type of a 202 response, besides 200 with a Descriptor
 	csv          reflect.Type // type of the response, where it can also be CSV
 	lines        reflect.Type // type of a line of the response, which is JSON lines
+	mesh         reflect.Type // type of the response, where relays can ask for it in place of an array of URLs
 	refused      refusals     // responses that clients act on
 }
 
@@ -81,7 +82,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/streams", who: accountCall, role: Operate, name: "add-stream", summary: "Create a stream", status: 201}, s.addStream)
 	add(s, api, call{method: "GET", path: "/v1/streams", who: accountCall, name: "list-streams", summary: "List streams"}, s.listStreams)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}", who: accountCall, name: "stream", summary: "Show a stream"}, s.oneStream)
-	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn or access; absent fields stay the same"}, s.changeStream)
+	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn, access or protection; absent fields stay the same"}, s.changeStream)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, s.removeStream)
 
 	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, s.addStreamKey)
@@ -103,7 +104,8 @@ func (s *Server) register(api huma.API) {
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.addUsage)
 	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the sessions of an account that ended within a period, as JSON or CSV",
 		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage)
-	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that a relay pulls from"}, s.connect)
+	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that a relay pulls from",
+		mesh: reflect.TypeFor[meshDocument]()}, s.connect)
 
 	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, s.overview)
 	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, s.cordon)
@@ -155,6 +157,12 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	if c.csv != nil {
 		op.Responses["200"] = &huma.Response{Description: "OK", Content: content(c.csv)}
 		op.Responses["200"].Content[csvType] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
+	}
+	if c.mesh != nil {
+		op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{
+			"application/json": {Schema: &huma.Schema{Type: huma.TypeArray, Items: &huma.Schema{Type: huma.TypeString}}},
+			meshType:           {Schema: schemas.Schema(c.mesh, true, c.name)},
+		}}
 	}
 	if c.lines != nil {
 		op.Responses["200"] = &huma.Response{Description: "OK", Content: map[string]*huma.MediaType{linesType: {Schema: schemas.Schema(c.lines, true, c.name)}}}

@@ -3,7 +3,6 @@ package control
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
@@ -96,39 +95,6 @@ func (s *Server) cordon(ctx context.Context, in *cordonRequest) (*struct{}, erro
 	}
 	s.storeCache.refreshNow(ctx)
 	return nil, nil
-}
-
-type connectRequest struct {
-	Node        string `query:"node" required:"true" maxLength:"2048" doc:"URL of the calling relay, as in the fleet file"`
-	Token       string `query:"token" maxLength:"200" doc:"node token, for relays that are configured with a URL only"`
-	IfNoneMatch string `header:"If-None-Match"`
-}
-
-type peerList struct {
-	Status       int
-	ETag         string   `header:"ETag"`
-	CacheControl string   `header:"Cache-Control"`
-	Body         []string `nullable:"false"`
-}
-
-func (s *Server) connect(_ context.Context, in *connectRequest) (*peerList, error) {
-	peers, ok := s.board.peers(in.Node)
-	if !ok {
-		return nil, problem(http.StatusNotFound, fleet.NoSuchRelay)
-	}
-	out := &peerList{Status: http.StatusOK, CacheControl: "no-cache", Body: make([]string, len(peers))}
-	for i, p := range peers {
-		out.Body[i] = p.String()
-	}
-	list, err := json.Marshal(out.Body)
-	if err != nil {
-		return nil, errors.New("peers are not JSON")
-	}
-	out.ETag = `"` + hash(string(list))[:32] + `"`
-	if in.IfNoneMatch == out.ETag {
-		out.Status = http.StatusNotModified
-	}
-	return out, nil
 }
 
 type healthDocument struct {

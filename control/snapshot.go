@@ -29,7 +29,8 @@ type snapshot struct {
 	scope *heartbeat.Document
 
 	streams   []store.Route // including those left out of Routes
-	truncated bool          // Closed or Routes did not fit
+	truncated bool          // Closed, Routes or protected did not fit
+	protected []string      // paths of the broadcasts that relays pull over two routes
 	routes    sync.Map      // upstream -> *heartbeat.Document, created on first use
 }
 
@@ -74,7 +75,9 @@ func newSnapshot(v store.Shared) (*snapshot, error) {
 			break
 		}
 	}
-	t.truncated = len(v.Closed) > maxClosed || len(t.Routes) < len(v.Routes)
+	var all bool
+	t.protected, all = protectedPaths(v.Routes)
+	t.truncated = !all || len(v.Closed) > maxClosed || len(t.Routes) < len(v.Routes)
 	return t, nil
 }
 

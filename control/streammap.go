@@ -23,7 +23,7 @@ func (d desk) Streams(id string) (all []web.Stream) {
 	}
 	for _, r := range t.streams {
 		if nodes := sessions[r.Stream]; nodes != nil {
-			all = append(all, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Sessions: nodes})
+			all = append(all, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Sessions: nodes, Protected: r.Protected})
 		}
 	}
 	total := func(v web.Stream) (sum int) {

@@ -18,7 +18,7 @@ func TestMap(t *testing.T) {
 	}](i.call("POST", "/v1/tokens/publisher", account.Key, `{"stream":"`+stream+`"}`).want(200)).ID
 	viewer := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)).TokenID
 
-	origin, rate := i.s.board.home().URL, 12.5
+	origin, rate := "https://origin.east.example/", 12.5
 	i.beat(heartbeat.Beat{Node: "east-origin", Seq: 1, Publishers: map[string]int{account.Scope: 1}, Live: &heartbeat.Live{Added: []string{publisher}}})
 	i.beat(heartbeat.Beat{Node: "east-edge1", Seq: 1, Live: &heartbeat.Live{Added: []string{viewer}}, Links: []heartbeat.PeerLink{{URL: origin, Up: true, RTTms: 4.2, Mbps: &rate}}})
 	page := func(query string) string {

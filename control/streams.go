@@ -22,11 +22,12 @@ type Stream struct {
 	Seats     *int64    `json:"seats" doc:"how many may watch at once; null = no limit"`
 	TurnS     *int64    `json:"turn_s" doc:"seconds that one viewer may stay; null = no limit"`
 	Public    bool      `json:"public" doc:"anybody may watch"`
+	Protected bool      `json:"protected" doc:"relays pull it over two routes, at twice the traffic between them"`
 	Created   time.Time `json:"created"`
 }
 
 func showStream(ctx context.Context, v store.Stream) Stream {
-	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Created: v.Created}
+	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, Created: v.Created}
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
 	}
@@ -55,6 +56,7 @@ type newStream struct {
 		Seats     limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
 		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
 		Public    bool         `json:"public,omitempty" doc:"anybody may watch"`
+		Protected bool         `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
 	}
 }
 
@@ -70,7 +72,7 @@ func (s *Server) addStream(ctx context.Context, in *newStream) (*oneStream, erro
 	}
 	v := store.Stream{
 		ID: newName("st_", shortName), Scope: scope, Namespace: in.Body.Namespace,
-		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Created: now(),
+		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, Created: now(),
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
 	if err := s.store.AddStream(ctx, v); err != nil {
@@ -116,9 +118,10 @@ type streamPath struct {
 type streamChange struct {
 	ID   string `path:"id" maxLength:"200"`
 	Body struct {
-		Seats  limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
-		TurnS  limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
-		Public *bool        `json:"public,omitempty" doc:"anybody may watch"`
+		Seats     limit[seats] `json:"seats,omitempty" doc:"how many may watch at once; null = no limit"`
+		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
+		Public    *bool        `json:"public,omitempty" doc:"anybody may watch"`
+		Protected *bool        `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
 	}
 }
 
@@ -142,7 +145,13 @@ func (s *Server) changeStream(ctx context.Context, in *streamChange) (*oneStream
 		if in.Body.Public != nil {
 			v.Public = *in.Body.Public
 		}
+		if in.Body.Protected != nil {
+			v.Protected = *in.Body.Protected
+		}
 	})
+	if err == nil && in.Body.Protected != nil {
+		s.storeCache.refreshNow(ctx)
+	}
 	return &oneStream{showStream(ctx, v)}, err
 }
 

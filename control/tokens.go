@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -21,13 +22,14 @@ const publisherLife = 24 * time.Hour
 
 type publisherAnswer struct {
 	Body struct {
-		Stream          string `json:"stream"`
-		Broadcast       string `json:"broadcast" doc:"path to publish at, below the URL"`
-		URL             string `json:"url" doc:"relay to connect to"`
-		Token           string `json:"token" doc:"JWT for the relay"`
-		TokenID         string `json:"token_id"`
-		ExpiresAt       int64  `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
-		RelayCertSHA256 string `json:"relay_cert_sha256,omitempty"`
+		Stream          string   `json:"stream"`
+		Broadcast       string   `json:"broadcast" doc:"path to publish at, below the URL"`
+		URL             string   `json:"url" doc:"relay to connect to, for a publisher that takes only one"`
+		URLs            []string `json:"urls" nullable:"false" doc:"origins that can take the broadcast, best first; the token is valid at each"`
+		Token           string   `json:"token" doc:"JWT for the relay"`
+		TokenID         string   `json:"token_id"`
+		ExpiresAt       int64    `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
+		RelayCertSHA256 string   `json:"relay_cert_sha256,omitempty"`
 	}
 }
 
@@ -86,9 +88,13 @@ func (s *Server) publish(v store.Stream, t store.Token, save func(store.Token) (
 		return nil, err
 	}
 	out := new(publisherAnswer)
-	out.Body.Stream, out.Body.Broadcast, out.Body.URL = v.ID, v.Namespace, s.board.home().URL+v.Scope
+	one, all := s.board.origins()
+	out.Body.Stream, out.Body.Broadcast, out.Body.URL = v.ID, v.Namespace, one.URL+v.Scope
+	for _, r := range all {
+		out.Body.URLs = append(out.Body.URLs, r.URL+v.Scope)
+	}
 	out.Body.Token, out.Body.TokenID, out.Body.ExpiresAt = signed, t.ID, t.Expires.Unix()
-	out.Body.RelayCertSHA256 = s.pins.of(s.board.home())
+	out.Body.RelayCertSHA256 = s.pins.of(append([]selection.Relay{one}, all...)...)
 	return out, nil
 }
 

@@ -32,18 +32,14 @@ func (b *board) offer(v selection.Viewer, fresh bool) selection.Offer {
 	return offer
 }
 
-// home returns the relay that publishers connect to.
-func (b *board) home() selection.Relay {
-	if b.file == nil {
-		return b.standalone.Relays[0]
+// origins returns the relay for a publisher that takes only one, and all that can take a publisher, best first.
+func (b *board) origins() (one selection.Relay, all []selection.Relay) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.fleet == nil {
+		return b.standalone.Relays[0], b.standalone.Relays[:1]
 	}
-	f := b.file.Get()
-	for _, r := range f.Regions {
-		if r.ID == f.Home {
-			return selection.Relay{URL: strings.TrimRight(r.Origin.URL, "/") + "/", Region: r.ID, ID: r.Origin.ID}
-		}
-	}
-	panic("control: a fleet without its home region")
+	return b.fleet.Source(), b.fleet.Origins()
 }
 
 // status and overview return false without a fleet file.
@@ -130,12 +126,15 @@ func (b *board) countNodes(of func(fleet.NodeBrief) bool) (n int) {
 	return n
 }
 
-// peers returns the peers of the relay at a URL.
-func (b *board) peers(url string) ([]fleet.Peer, bool) {
+// peers returns the peers of the relay at a URL; with mesh, also those for second routes.
+func (b *board) peers(url string, mesh bool) ([]fleet.Peer, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.fleet == nil {
 		return nil, false
+	}
+	if mesh {
+		return b.fleet.Mesh(url)
 	}
 	return b.fleet.Peers(url)
 }

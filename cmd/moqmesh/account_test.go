@@ -83,6 +83,8 @@ func TestAccounts(t *testing.T) {
 		{"stream", exitOK, "demo/cam   3      30m0s  public"},
 		{"stream|change|demo/cam|--seats|none|--public=no", exitOK, ""},
 		{"stream|show|demo/cam", exitOK, "demo/cam   -      30m0s  with a token"},
+		{"stream|change|demo/cam|--protected", exitOK, ""},
+		{"stream|show|demo/cam", exitOK, "with a token, protected"},
 		{"stream|keys|demo/cam", exitOK, "camera 1"},
 		{"stream|create|x", exitUsage, "--account is missing"},
 		{"stream|show|nothing", exitNotFound, "no stream has the namespace"},

@@ -43,6 +43,7 @@ type shownStream struct {
 	Seats     *int64    `json:"seats"`
 	TurnS     *int64    `json:"turn_s"`
 	Public    bool      `json:"public"`
+	Protected bool      `json:"protected"`
 	Created   time.Time `json:"created"`
 }
 
@@ -197,6 +198,9 @@ func printStreams(out io.Writer, all []shownStream) error {
 		}
 		if v.Public {
 			access = "public"
+		}
+		if v.Protected {
+			access += ", protected"
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", v.ID, v.Scope, topology.Printable(v.Namespace), number(v.Seats), turn, access, v.Created.Format(time.RFC3339))
 	}

@@ -66,24 +66,29 @@ func addStreamFlags(flags *flagSet) body {
 	sent := body{}
 	flags.Var(limitFlag{sent, "seats", wholeNumber, "a whole number"}, "seats", "`NUMBER` of viewers at once, or none for no limit")
 	flags.Var(limitFlag{sent, "turn_s", seconds, `a duration such as "30m"`}, "turn", "`DURATION` that one viewer may stay, such as 30m, or none for no limit")
-	flags.Var(publicFlag(sent), "public", "anybody may watch")
+	flags.Var(switchFlag{sent, "public"}, "public", "anybody may watch")
+	flags.Var(switchFlag{sent, "protected"}, "protected", "relays of a fleet pull it over two routes, at twice the traffic between them")
 	return sent
 }
 
-type publicFlag body
+// switchFlag sets a field of a request to true or false.
+type switchFlag struct {
+	sent  body
+	field string
+}
 
-func (f publicFlag) Set(written string) error {
+func (f switchFlag) Set(written string) error {
 	on, ok := config.ParseBool(written)
 	if !ok {
 		return errParse
 	}
-	f["public"] = on
+	f.sent[f.field] = on
 	return nil
 }
 
-func (f publicFlag) Get() any         { return false }
-func (f publicFlag) String() string   { return "" }
-func (f publicFlag) IsBoolFlag() bool { return true }
+func (f switchFlag) Get() any         { return false }
+func (f switchFlag) String() string   { return "" }
+func (f switchFlag) IsBoolFlag() bool { return true }
 
 // keyOut is where a new key goes: to the terminal, or to a file.
 type keyOut struct{ file string }

@@ -24,8 +24,8 @@ const applyAbout = `Creates and changes accounts and streams until they are what
   keys = ["camera 1"]
 
 Accounts are found by name and streams by namespace. An omitted limit means no limit,
-and public defaults to false. An account stays suspended, or active, unless the file sets
-suspended. New keys are printed once.
+and public and protected default to false. An account stays suspended, or active, unless
+the file sets suspended. New keys are printed once.
 `
 
 // maxExtra is how many things are listed that the file lacks.

@@ -17,6 +17,7 @@ max_month_bytes = "5TB"
 namespace = "demo/cam"
 seats = 10
 public = true
+protected = true
 keys = ["camera 1", "../x"]
 
 [[accounts.streams]]
@@ -49,7 +50,7 @@ func TestApply(t *testing.T) {
 		return out
 	}
 	save(applied)
-	apply("|--dry-run", `+ account "Example TV"`, `+ stream "demo/cam" of "Example TV": seats - -> 10, public false -> true`, "8 changes, none made")
+	apply("|--dry-run", `+ account "Example TV"`, `+ stream "demo/cam" of "Example TV": seats - -> 10, public false -> true, protected false -> true`, "8 changes, none made")
 	if out := c.do("account"); strings.Contains(out, "tn_") {
 		t.Errorf("a dry run made\n%s", out)
 	}
@@ -71,7 +72,7 @@ func TestApply(t *testing.T) {
 
 	json := filepath.Join(dir, "accounts.json")
 	if err := os.WriteFile(json, []byte(`{"accounts":[{"name":"Example TV","max_viewers":60,"max_month_bytes":5000000000000,
-		"streams":[{"namespace":"demo/cam","seats":10,"public":true,"keys":["camera 2"]}]}]}`), 0o600); err != nil {
+		"streams":[{"namespace":"demo/cam","seats":10,"public":true,"protected":true,"keys":["camera 2"]}]}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	file = json

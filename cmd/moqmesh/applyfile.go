@@ -39,11 +39,12 @@ type wantedStream struct {
 	Seats     *int64   `toml:"seats" json:"seats"`
 	TurnS     *int64   `toml:"turn_s" json:"turn_s"`
 	Public    bool     `toml:"public" json:"public"`
+	Protected bool     `toml:"protected" json:"protected"`
 	Keys      []string `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
-var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "streams", "namespace", "seats", "turn_s", "public", "keys"}
+var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "streams", "namespace", "seats", "turn_s", "public", "protected", "keys"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64

@@ -160,6 +160,7 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.limit("seats", had.Seats, w.Seats)
 	d.limit("turn_s", had.TurnS, w.TurnS)
 	d.flag("public", had.Public, w.Public)
+	d.flag("protected", had.Protected, w.Protected)
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
 		steps = append(steps, s)

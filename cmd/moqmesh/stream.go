@@ -142,7 +142,7 @@ func streamChangeMain(ctx context.Context, args []string, std streams) int {
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.wrong("nothing to change: name --seats, --turn or --public")
+			return c.flags.wrong("nothing to change: name --seats, --turn, --public or --protected")
 		}
 		_, err := api.send(ctx, http.MethodPatch, path, body)
 		return err
@@ -161,12 +161,19 @@ func streamTokenMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
 	c.withJSON()
 	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		var v struct{ URL, Broadcast, Token string }
+		var v struct {
+			URL, Broadcast, Token string
+			URLs                  []string
+		}
 		doc, err := api.change(ctx, http.MethodPost, "/v1/tokens/publisher", map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}, &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		_, err = fmt.Fprintf(std.out, "relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, v.Broadcast, v.Token)
+		text := fmt.Sprintf("relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, v.Broadcast, v.Token)
+		if len(v.URLs) > 1 {
+			text += "origins    " + strings.Join(v.URLs, " ") + "\n"
+		}
+		_, err = fmt.Fprint(std.out, text)
 		return err
 	})
 }

@@ -47,6 +47,7 @@ type Route struct {
 	Scope, Namespace string
 	Stream           string // the stream's id
 	Turns            bool   // the length of a viewer's turn is limited
+	Protected        bool   // relays pull it over two routes
 }
 
 // Revisions returns the current revisions with one small query.
@@ -101,7 +102,7 @@ func (s *Store) Shared(ctx context.Context) (v Shared, err error) {
 			return err
 		},
 		func() error {
-			v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL FROM streams ORDER BY scope, namespace`)
+			v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0 FROM streams ORDER BY scope, namespace`)
 			return err
 		},
 		func() error {
@@ -150,7 +151,7 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 }
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected)
 	return r, err
 }
 

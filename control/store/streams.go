@@ -19,9 +19,10 @@ type Stream struct {
 	Turn      *time.Duration // how long a viewer may stay; nil = no limit
 	Public    bool           // viewers need no key
 	Created   time.Time
+	Protected bool // relays pull it over two routes
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s *Store) AddStream(ctx context.Context, v Stream) error {
@@ -29,8 +30,8 @@ func (s *Store) AddStream(ctx context.Context, v Stream) error {
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7)`,
-			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created))
+		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)`,
+			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected))
 		if err != nil {
 			return err
 		}
@@ -78,8 +79,8 @@ func (s *Store) Streams(ctx context.Context, scope, after string, limit int) ([]
 	return all, explain("list streams", err)
 }
 
-// UpdateStream changes a stream with edit and returns the result. Only seats, turn and public are saved. Seats in use
-// keep the turn that they were given.
+// UpdateStream changes a stream with edit and returns the result. Only seats, turn, public and protected are saved.
+// Seats in use keep the turn that they were given.
 func (s *Store) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
 		if err := lockStream(ctx, tx, id); err != nil {
@@ -91,15 +92,15 @@ func (s *Store) UpdateStream(ctx context.Context, scope, id string, edit func(*S
 		if v.Scope != scope {
 			return ErrNotFound
 		}
-		turns := v.Turn != nil
+		turns, protected := v.Turn != nil, v.Protected
 		edit(&v)
-		if turns != (v.Turn != nil) {
+		if turns != (v.Turn != nil) || protected != v.Protected {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}
 		}
-		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3 WHERE id = $4`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), id)
+		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4 WHERE id = $5`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), id)
 		return err
 	})
 	return v, err
@@ -125,9 +126,10 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn sql.Null[int64]
+	var seats, turn, protected sql.Null[int64]
 	var public, created int64
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created)
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected)
+	v.Protected = protected.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)
 	if turn.Valid {
 		d := time.Duration(turn.V) * time.Millisecond

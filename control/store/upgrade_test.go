@@ -234,6 +234,7 @@ var earlierRows = []struct {
 	{8, `UPDATE accounts SET suspended_ms = 3, max_streams = 4, max_viewers = 5, max_month_bytes = 6`},
 	{8, `INSERT INTO account_keys (id, scope, name, secret_hash, created_ms) VALUES ('key_b', 'tn_a', 'site', 'i', 1)`},
 	{9, `INSERT INTO changes (id, at_ms, who, operator, call, target, origin, details) VALUES ('1', 1, 'anna', 1, 'cordon', 'fleet/n/cordon', '::1', '{}')`},
+	{10, `UPDATE streams SET protected = 1`},
 	{7, `INSERT INTO stream_keys (id, stream, name, secret_hash, created_ms) VALUES ('key_a', 'st_a', 'camera', 'h', 1)`},
 }
 
@@ -291,6 +292,9 @@ func testEarlierSchema(t *testing.T, schema int64, at func() string) {
 		must(t, s.Backup(t.Context(), noon, &after))
 		if diff := cmp.Diff(rows(before.Bytes()), rows(after.Bytes())); diff != "" {
 			t.Errorf("(-had +has):\n%s", diff)
+		}
+		if v, err := s.Stream(t.Context(), "st_a"); err != nil || v.Protected != (schema >= 10) {
+			t.Errorf("protected = %v, %v", v.Protected, err)
 		}
 		must(t, s.SetNote(t.Context(), noon, "figures", "1"))
 		if got, err := s.Note(t.Context(), "figures"); err != nil || got != "1" {

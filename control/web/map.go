@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,6 +22,7 @@ type Stream struct {
 	Scope     string         // account
 	Namespace string         // path of the broadcast below the scope
 	Sessions  map[string]int // by node
+	Protected bool           // relays pull it over two routes
 }
 
 // mapView is the data of the map's template.
@@ -31,6 +33,7 @@ type mapView struct {
 	accounts
 	Audited bool // there is an audit trail
 	Roots   []branch
+	Idle    []branch // links that the tree does not show
 	Streams []Stream // the most watched first
 	Shown   *Stream  // whose way is shown; nil = none
 	Asked   string   // id of a stream that has no sessions; "" = none
@@ -75,18 +78,47 @@ func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
 		v.Asked = asked
 	}
 	v.Roots = grow(v.Overview, v.Shown)
+	used := inUse(v.Overview)
+	for _, l := range slices.Concat(v.Links, v.OtherLinks) {
+		if used[l.From].To != l.To {
+			v.Idle = append(v.Idle, branch{Link: &l})
+		}
+	}
 	mapPage.serve(w, v)
+}
+
+// leastMbps is the rate up to which a link may carry nothing but announcements and acknowledgements.
+const leastMbps = 0.05
+
+// inUse returns for each relay the link that brings it most: the one to its upstream, unless figures show another.
+func inUse(v fleet.Overview) map[string]*fleet.Link {
+	brings := func(l *fleet.Link) float64 {
+		switch {
+		case l.Up != nil && !*l.Up:
+			return -1
+		case l.Mbps == nil || *l.Mbps <= leastMbps:
+			return 0
+		}
+		return *l.Mbps
+	}
+	links := make(map[string]*fleet.Link)
+	for _, l := range v.Links {
+		links[l.From] = &l
+	}
+	for _, l := range v.OtherLinks {
+		if first := links[l.From]; first == nil || l.Up != nil && brings(&l) > brings(first) {
+			links[l.From] = &l
+		}
+	}
+	return links
 }
 
 // grow makes the tree of who pulls from whom. It keeps the order of the fleet file.
 func grow(v fleet.Overview, shown *Stream) []branch {
-	links, below := make(map[string]*fleet.Link), make(map[string][]branch)
-	for i, l := range v.Links {
-		links[l.From] = &v.Links[i]
-	}
+	links, below := inUse(v), make(map[string][]branch)
 	for _, r := range v.Regions {
 		for _, n := range r.Nodes {
-			b := branch{NodeFull: n, Region: r.Name, Home: r.ID == v.Home && n.Role == fleet.Origin, Link: links[n.ID], Page: pageOf(n, shown)}
+			b := branch{NodeFull: n, Region: r.Name, Home: r.ID == cmp.Or(v.StandIn, v.Home) && n.Role == fleet.Origin, Link: links[n.ID], Page: pageOf(n, shown)}
 			if shown != nil {
 				b.Here = shown.Sessions[n.ID]
 				b.Source = b.Here > 0 && n.Publishers[shown.Scope] > 0
@@ -124,6 +156,9 @@ func (b branch) Flow() string {
 	var all []string
 	if b.Link.Mbps != nil {
 		all = append(all, rate(*b.Link.Mbps))
+		if b.Link.Capacity > 0 {
+			all[0] += " of " + rate(float64(b.Link.Capacity)/1e6)
+		}
 	}
 	if b.Link.RTTms > 0 {
 		all = append(all, short(b.Link.RTTms)+" ms")
@@ -133,6 +168,9 @@ func (b branch) Flow() string {
 
 func (b branch) Terms() string {
 	price := "price " + strconv.FormatUint(b.Link.Cost, 10)
+	if b.Link.Spare {
+		price = "spare"
+	}
 	if b.Link.Loss == nil || b.Weight() == 0 {
 		return price
 	}

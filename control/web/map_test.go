@@ -101,3 +101,17 @@ func TestFirstDesk(t *testing.T) {
 		t.Errorf("the map: %d", w.Code)
 	}
 }
+
+// TestMapFollowsTraffic: a relay is drawn below the one that it gets most from.
+func TestMapFollowsTraffic(t *testing.T) {
+	v := mesh()
+	v.OtherLinks = []fleet.Link{
+		{From: "west-edge1", To: "east-origin", Spare: true, Up: new(true)},                  // its own link is down
+		{From: "west-edge2", To: "east-origin", Spare: true, Up: new(true), Mbps: ptr(0.01)}, // idle
+		{From: "east-edge1", To: "west-origin", Spare: true, Up: new(true), Mbps: ptr(3.0)},
+	}
+	want := "east-origin\n west-origin\n  east-edge1\n  west-edge2\n west-edge1\n"
+	if diff := cmp.Diff(want, outline(grow(v, nil), "")); diff != "" {
+		t.Errorf("the tree (-want +got):\n%s", diff)
+	}
+}

@@ -66,6 +66,14 @@ type MapDesk interface {
 	Accounts(ctx context.Context) map[string]string
 }
 
+// ProtectDesk is implemented by a [Desk] that can also switch the protection of streams.
+type ProtectDesk interface {
+	// Protectable returns the streams to show a switch for, and the one with an id in any case.
+	Protectable(id string) []Stream
+	// Protect sets whether relays pull a stream over two routes.
+	Protect(ctx context.Context, stream string, on bool) error
+}
+
 // Operator serves the operators' page and its actions at /operator and below. It expects the operator key as the
 // password of HTTP Basic authentication, with any user name, and accepts actions only from its own page.
 func Operator(name string, d Desk) http.Handler {
@@ -73,6 +81,7 @@ func Operator(name string, d Desk) http.Handler {
 	o.alerts, _ = d.(AlertDesk)
 	o.maps, _ = d.(MapDesk)
 	o.audit, _ = d.(AuditDesk)
+	o.protect, _ = d.(ProtectDesk)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /operator", o.show)
 	if o.maps != nil {
@@ -93,15 +102,21 @@ func Operator(name string, d Desk) http.Handler {
 		}))
 		mux.HandleFunc("POST /operator/test-alert", o.act(func(ctx context.Context, _ url.Values) error { return o.alerts.TestAlerts(ctx) }))
 	}
+	if o.protect != nil {
+		mux.HandleFunc("POST /operator/protect", o.act(func(ctx context.Context, f url.Values) error {
+			return o.protect.Protect(ctx, f.Get("stream"), f.Get("on") == "true")
+		}))
+	}
 	return o.guard(http.NewCrossOriginProtection().Handler(mux))
 }
 
 type operator struct {
-	name   string
-	desk   Desk
-	alerts AlertDesk // nil = the desk has no such actions
-	maps   MapDesk   // nil = there is no map
-	audit  AuditDesk // nil = there is no audit trail
+	name    string
+	desk    Desk
+	alerts  AlertDesk   // nil = the desk has no such actions
+	maps    MapDesk     // nil = there is no map
+	audit   AuditDesk   // nil = there is no audit trail
+	protect ProtectDesk // nil = streams have no switch
 }
 
 func (o *operator) guard(next http.Handler) http.Handler {
@@ -128,6 +143,7 @@ type operatorView struct {
 	history          map[string][]fleet.Sample
 	Search           Search
 	Viewers          []Token
+	Streams          []Stream // with a switch for protection
 	ViewersFail      bool
 	Next             template.URL // URL of the next page of tokens; "" = none
 }
@@ -147,6 +163,9 @@ func (o *operator) show(w http.ResponseWriter, r *http.Request) {
 	if v.Overview, v.history, ok = o.desk.Fleet(time.Now()); !ok {
 		http.Error(w, "There is no fleet to show: this control API has no fleet file (fleet_file).", http.StatusNotFound)
 		return
+	}
+	if o.protect != nil {
+		v.Streams = o.protect.Protectable(v.Search.Of)
 	}
 	tokens, more, err := o.desk.Tokens(r.Context(), v.Search)
 	v.Viewers, v.ViewersFail = tokens, err != nil

@@ -1,0 +1,88 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/control/fleet"
+)
+
+// meshType is the media type of a [meshDocument].
+const meshType = "application/vnd.moqmesh.peers+json"
+
+type connectRequest struct {
+	Node        string `query:"node" required:"true" maxLength:"2048" doc:"URL of the calling relay, as in the fleet file"`
+	Token       string `query:"token" maxLength:"200" doc:"node token, for relays that are configured with a URL only"`
+	Version     string `header:"Moqmesh-Peer-List" doc:"2 asks for an object with second routes and protected broadcasts, in place of an array of URLs"`
+	IfNoneMatch string `header:"If-None-Match"`
+}
+
+type peerList struct {
+	Status       int
+	ETag         string `header:"ETag"`
+	CacheControl string `header:"Cache-Control"`
+	ContentType  string `header:"Content-Type"`
+	Vary         string `header:"Vary"`
+	Body         []byte
+}
+
+// meshDocument is the answer to relays that ask for it. Others refuse a whole list for one field that they do not know.
+type meshDocument struct {
+	Version   int        `json:"version"`
+	Peers     []meshPeer `json:"peers" nullable:"false"`
+	Protected []string   `json:"protected,omitempty" doc:"paths of the broadcasts to pull over two routes"`
+}
+
+type meshPeer struct {
+	URL      string `json:"url"`
+	Cost     uint64 `json:"cost" doc:"price of pulling from the peer"`
+	Egress   uint64 `json:"egress" doc:"price at which the peer pulls from the caller"`
+	Upstream bool   `json:"upstream,omitempty" doc:"announce to the peer nothing that came from other relays"`
+	Capacity uint64 `json:"capacity,omitempty" doc:"of what the caller pulls, in bit/s"`
+}
+
+func (s *Server) connect(_ context.Context, in *connectRequest) (*peerList, error) {
+	mesh := in.Version == peers.Version
+	list, ok := s.board.peers(in.Node, mesh)
+	if !ok {
+		return nil, problem(http.StatusNotFound, fleet.NoSuchRelay)
+	}
+	out := &peerList{Status: http.StatusOK, CacheControl: "no-cache", ContentType: "application/json", Vary: peers.VersionHeader}
+	var doc any = urlsOf(list)
+	if mesh {
+		doc, out.ContentType = s.meshOf(list), meshType
+	}
+	body, err := json.Marshal(doc)
+	if err != nil {
+		return nil, errors.New("peers are not JSON")
+	}
+	out.ETag = `"` + hash(string(body))[:32] + `"`
+	if in.IfNoneMatch == out.ETag {
+		out.Status = http.StatusNotModified
+	} else {
+		out.Body = append(body, '\n')
+	}
+	return out, nil
+}
+
+func urlsOf(list []fleet.Peer) []string {
+	urls := make([]string, len(list))
+	for i, p := range list {
+		urls[i] = p.String()
+	}
+	return urls
+}
+
+func (s *Server) meshOf(list []fleet.Peer) meshDocument {
+	doc := meshDocument{Version: 2, Peers: make([]meshPeer, len(list))}
+	for i, p := range list {
+		doc.Peers[i] = meshPeer{URL: p.URL, Cost: p.Cost, Egress: p.Egress, Upstream: p.Upstream, Capacity: p.Capacity}
+	}
+	if t := s.storeCache.get(); t != nil {
+		doc.Protected = t.protected
+	}
+	return doc
+}
