@@ -46,6 +46,7 @@ type attempt struct {
 	auto     peers.AutoPrice
 	probed   bool          // the peer has been asked for capacity
 	capacity atomic.Uint64 // of the path towards us in bit/s, as the peer reports it; 0 = unknown
+	peerRTT  atomic.Int64  // round trip as the peer reports it; 0 = unknown
 }
 
 // uptime returns how long the session has been up.

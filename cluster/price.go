@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -65,7 +66,7 @@ func (l *link) takeSample() {
 	l.probe(l.live)
 	s := l.live.session.Stats()
 	now := time.Now()
-	price, changed := l.live.auto.Take(now, peers.Sample{RTT: s.RTT, Sent: s.PacketsSent, Lost: s.PacketsLost})
+	price, changed := l.live.auto.Take(now, incoming(s, time.Duration(l.live.peerRTT.Load())))
 	full := l.load.Take(now, peers.Traffic{Received: s.BytesReceived, Sent: s.BytesSent, Capacity: l.live.capacity.Load()})
 	if !changed && full == l.full {
 		return
@@ -73,6 +74,16 @@ func (l *link) takeSample() {
 	l.measured, l.full = cmp.Or(price, l.measured), full
 	l.c.cfg.Log.Info("cluster link measured; cost changed", "peer", string(l.key), "cost", l.price().V, "full", full)
 	l.setPrice()
+}
+
+// incoming returns the figures of the direction that we pull over. Our own round trip may be stale, since
+// acknowledgements are not acknowledged, and our own loss stands in only where the transport knows no other.
+func incoming(s session.Stats, peerRTT time.Duration) peers.Sample {
+	sample := peers.Sample{RTT: max(s.RTT, peerRTT), Sent: s.PacketsSent, Lost: s.PacketsLost}
+	if s.CountsMissed {
+		sample.Sent, sample.Lost = s.PacketsReceived+s.PacketsMissed, s.PacketsMissed
+	}
+	return sample
 }
 
 // probe follows the peer's estimate of the capacity for the rest of the session. Ours is of no use: the cost is for
@@ -84,8 +95,12 @@ func (l *link) probe(a *attempt) {
 	}
 	a.probed = true
 	l.sessions.Go(func() {
-		err := prober.Probe(func(m lite.Probe) { a.capacity.Store(m.Bitrate) })
+		err := prober.Probe(func(m lite.Probe) {
+			a.capacity.Store(m.Bitrate)
+			a.peerRTT.Store(int64(m.RTT))
+		})
 		a.capacity.Store(0)
+		a.peerRTT.Store(0)
 		l.c.cfg.Log.Debug("cluster peer has stopped reporting the capacity", "peer", string(l.key), "err", redact(err.Error(), a.entry.Token, a.token))
 	})
 }

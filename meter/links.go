@@ -40,14 +40,12 @@ func (g *linkGauge) take(now time.Time, links []admin.Link) []heartbeat.PeerLink
 		case !due && i >= 0:
 			is.Mbps, is.Loss = g.are[i].Mbps, g.are[i].Loss
 		case due && known && passed > 0 && was.Session == l.Session:
-			bytes, packets, lost := l.Received-was.Received, l.PacketsSent-was.PacketsSent, l.PacketsLost-was.PacketsLost
+			bytes := l.Received - was.Received
 			if l.Inbound {
 				bytes = l.Sent - was.Sent
 			}
 			is.Mbps = new(float64(bytes) * 8 / 1e6 / passed.Seconds())
-			if packets > 0 {
-				is.Loss = new(min(float64(lost)/float64(packets), 1))
-			}
+			is.Loss = mediaLoss(was, l)
 		}
 		next = append(next, is)
 	}
@@ -56,6 +54,20 @@ func (g *linkGauge) take(now time.Time, links []admin.Link) []heartbeat.PeerLink
 	}
 	g.are = next
 	return next
+}
+
+// mediaLoss returns the lost share of the packets between two readings, in the direction that carried more if the relay
+// knows both; nil = there were none.
+func mediaLoss(was, is admin.Link) *float64 {
+	packets, lost := is.PacketsSent-was.PacketsSent, is.PacketsLost-min(was.PacketsLost, is.PacketsLost)
+	if is.PacketsReceived > 0 && is.Received-was.Received > is.Sent-was.Sent {
+		lost = is.PacketsMissed - min(was.PacketsMissed, is.PacketsMissed) // late packets lower the count
+		packets = is.PacketsReceived - was.PacketsReceived + lost
+	}
+	if packets == 0 {
+		return nil
+	}
+	return new(min(float64(lost)/float64(packets), 1))
 }
 
 // fitLinks returns as many links as the limits allow, those that the relay dials first.

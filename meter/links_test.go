@@ -56,3 +56,20 @@ func TestFitLinks(t *testing.T) {
 		t.Errorf("%d long links", len(got))
 	}
 }
+
+func TestLossOfTheMediaDirection(t *testing.T) {
+	was := admin.Link{PacketsReceived: 100, PacketsMissed: 5}
+	for _, tc := range []struct {
+		name string
+		is   admin.Link
+		want float64
+	}{
+		{"pulls", admin.Link{Received: 900, Sent: 10, PacketsSent: 10, PacketsLost: 1, PacketsReceived: 180, PacketsMissed: 25}, 0.2},
+		{"feeds", admin.Link{Received: 10, Sent: 900, PacketsSent: 10, PacketsLost: 1, PacketsReceived: 180, PacketsMissed: 25}, 0.1},
+		{"late packets have come", admin.Link{Received: 900, PacketsReceived: 180, PacketsMissed: 3}, 0},
+	} {
+		if got := *mediaLoss(was, tc.is); got != tc.want {
+			t.Errorf("%s: %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}

@@ -31,6 +31,7 @@ var additions embed.FS
 var files = map[string]string{
 	"congestion_control.go":              "quic.txt",
 	"ping.go":                            "ping.txt",
+	"missed.go":                          "missed.txt",
 	"shared.go":                          "shared.txt",
 	"shared_runs.go":                     "runs.txt",
 	"send_now.go":                        "sendnow.txt",
@@ -51,6 +52,8 @@ var lines = []struct{ file, in, line string }{
 	{"packet_packer.go", "packetPacker", "run sharedRun"},
 	{"packet_packer.go", "appendPacket", "p.run.inBatch = buf.Len() > 0 && !onlyAck"},
 	{"packet_packer.go", "maybeGetAppDataPacket", "if pl, ok := p.continueRun(maxPayloadSize, v); ok { return pl }"},
+	{"connection.go", "Conn", "arrivals arrivals"},
+	{"connection.go", "handleUnpackedShortHeaderPacket", "c.arrivals.add(pn)"},
 	{"send_queue.go", "sendQueue", "failed bool"},
 	{"send_queue.go", "Send", "if h.sendNow(p, gsoSize, ecn) { return }"},
 }

@@ -22,16 +22,18 @@ const (
 // Sample is a measurement of a link by its transport.
 type Sample struct {
 	RTT        time.Duration // current; 0 = unknown
-	Sent, Lost uint64        // packets since the link came up
+	Sent, Lost uint64        // packets towards us since the link came up
 }
 
 // AutoPrice derives the cost of a session from measurements: the lowest round-trip time of the last 30 s in units of 5
 // ms, at least 1, plus 10 for each percent of lost packets. The cost changes when the measured one has been higher, or
 // lower, by a quarter or more for 30 s, and then by the smallest such difference. Each change within an hour of the
-// last one doubles that time, up to 16 min, to dampen flapping. The zero value is ready for a new session.
+// last one doubles that time, up to 16 min, to dampen flapping. Until there are 30 s of measurements the cost is
+// provisional, and is corrected without waiting. The zero value is ready for a new session.
 type AutoPrice struct {
 	window []timed       // oldest first
 	price  uint64        // current cost; 0 = none yet
+	first  time.Time     // when there was a first cost
 	wrong  time.Time     // since when it is too low, or too high; zero = it is right
 	near   uint64        // the measured cost closest to price since then
 	moved  time.Time     // last change of the cost
@@ -55,11 +57,14 @@ func (a *AutoPrice) Take(now time.Time, s Sample) (price uint64, changed bool) {
 	case !ok:
 		return a.price, false
 	case a.price == 0:
-		a.price = right
+		a.price, a.first = right, now
 		return right, true
 	case autoShare*max(right, a.price)-autoShare*min(right, a.price) < a.price:
 		a.wrong = time.Time{}
 		return a.price, false
+	case now.Sub(a.first) < autoWindow:
+		a.price = right
+		return right, true
 	case a.wrong.IsZero() || (a.near < a.price) != (right < a.price):
 		a.wrong, a.near = now, right
 	case right < a.price:

@@ -74,6 +74,18 @@ func TestAutoPriceIgnoresMoments(t *testing.T) {
 	}
 }
 
+// The round trip of the handshake does not decide the price, nor slow down a later change.
+func TestAutoPriceCorrectsItsFirstSample(t *testing.T) {
+	var a AutoPrice
+	a.Take(start, Sample{RTT: ms(900)})
+	if price, changed := feed(&a, AutoEvery, 55*time.Second, steady(100)); price != 20 || changed != AutoEvery {
+		t.Errorf("price %d, changed at %v, want 20 with the second sample", price, changed)
+	}
+	if price, changed := feed(&a, 65*time.Second, time.Minute, steady(75)); price != 15 || changed != 95*time.Second {
+		t.Errorf("price %d, changed at %v, want 15 at 95 s", price, changed)
+	}
+}
+
 func TestAutoPriceOfLoss(t *testing.T) {
 	lossy := func(perSecond, lostPercent uint64) func(time.Duration) Sample {
 		return func(at time.Duration) Sample {

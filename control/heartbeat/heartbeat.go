@@ -62,8 +62,8 @@ type PeerLink struct {
 	Inbound bool    `json:"inbound,omitempty"` // the other relay dialled, and pulls
 	Up      bool    `json:"up"`
 	RTTms   float64 `json:"rtt_ms,omitempty"` // 0 = unknown; not negative
-	// Mbps is what the dialling relay receives, Loss the lost share of the packets that this relay sent; both not
-	// negative, nil = unknown.
+	// Mbps is what the dialling relay receives, Loss the lost share of the packets in the direction that carries
+	// the media (from earlier releases: of those sent); both not negative, nil = unknown.
 	Mbps *float64 `json:"mbps,omitempty"`
 	Loss *float64 `json:"loss,omitempty"`
 }

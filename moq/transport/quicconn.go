@@ -136,10 +136,12 @@ func (c *quicConn) Stats() core.Stats        { return quicStats(c.c) }
 
 func quicStats(c *quic.Conn) core.Stats {
 	q := c.ConnectionStats()
+	gaps, counted := missed(c, q.PacketsReceived)
 	return core.Stats{
 		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: sendRate(c, int(q.CongestionWindow), q.SmoothedRTT),
 		BytesSent: q.BytesSent, BytesLost: q.BytesLost, BytesReceived: q.BytesReceived,
 		PacketsSent: q.PacketsSent, PacketsLost: q.PacketsLost, PacketsReceived: q.PacketsReceived,
+		PacketsMissed: gaps, CountsMissed: counted,
 	}
 }
 

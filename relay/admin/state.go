@@ -45,6 +45,9 @@ type Link struct {
 	Received    uint64  `json:"received_bytes,omitempty"`
 	PacketsSent uint64  `json:"sent_packets,omitempty"`
 	PacketsLost uint64  `json:"lost_packets,omitempty"`
+	// PacketsReceived and PacketsMissed are those of the peer that arrived and that did not; both 0 = the transport cannot tell.
+	PacketsReceived uint64 `json:"received_packets,omitempty"`
+	PacketsMissed   uint64 `json:"missed_packets,omitempty"`
 }
 
 // Admission is the state of admission control.

@@ -24,7 +24,8 @@ type Link struct {
 	HopID     string   `json:"hop_id,omitempty"`   // of the peer, decimal; "" = unknown
 	Proto     string   `json:"proto,omitempty"`
 	RTTms     float64  `json:"rtt_ms,omitempty"`
-	Loss      *float64 `json:"loss,omitempty"`          // lost share of the sent packets, 0 to 1; nil = none sent
+	Loss      *float64 `json:"loss,omitempty"`          // lost share of the packets in the direction of LossOf, 0 to 1; nil = none sent
+	LossOf    string   `json:"loss_of,omitempty"`       // "received" if that direction has carried more and its loss is known, else "sent"
 	SendRate  uint64   `json:"send_rate_bps,omitempty"` // estimated capacity of the path to the peer; 0 = unknown
 	Sent      uint64   `json:"bytes_sent,omitempty"`
 	Received  uint64   `json:"bytes_received,omitempty"`
@@ -51,8 +52,19 @@ func linkOf(s cluster.LinkStatus) Link {
 	for _, o := range s.Owners {
 		l.Owners = append(l.Owners, o.String())
 	}
-	l.Loss = Loss(s.Stats)
+	l.Loss, l.LossOf = mediaLoss(s.Stats)
 	return l
+}
+
+// mediaLoss returns the loss of the direction that carries the media, and which one that is.
+func mediaLoss(s session.Stats) (share *float64, of string) {
+	if s.CountsMissed && s.BytesReceived > s.BytesSent {
+		return new(float64(s.PacketsMissed) / float64(max(s.PacketsReceived+s.PacketsMissed, 1))), "received"
+	}
+	if share = Loss(s); share == nil {
+		return nil, ""
+	}
+	return share, "sent"
 }
 
 // Loss returns the lost share of the sent packets; nil = none sent.

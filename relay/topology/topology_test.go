@@ -69,7 +69,7 @@ func TestNodesOf(t *testing.T) {
 				Links: []Link{{
 					Peer: "https://a.example/", Direction: "outbound", ID: 7, Owners: []string{"connect", "gossip"}, State: "connected",
 					Since: 1000, Attempts: 2, Price: 3, PriceFrom: "own", HopID: "1", Proto: "moq-lite-06",
-					RTTms: 12.5, Loss: &quarter, SendRate: 12_340_000, Sent: 10, Received: 20,
+					RTTms: 12.5, Loss: &quarter, LossOf: "sent", SendRate: 12_340_000, Sent: 10, Received: 20,
 				}},
 			},
 			{
@@ -223,5 +223,16 @@ func TestEveryWordIsExplained(t *testing.T) {
 		if StateTexts[s.String()] == "" {
 			t.Errorf("state %s is not explained", s)
 		}
+	}
+}
+
+func TestLossOfTheMediaDirection(t *testing.T) {
+	s := session.Stats{BytesSent: 10, BytesReceived: 900, PacketsSent: 10, PacketsLost: 1, PacketsReceived: 80, PacketsMissed: 20, CountsMissed: true}
+	if share, of := mediaLoss(s); *share != 0.2 || of != "received" {
+		t.Errorf("a link that is pulled over loses %v of what is %s", *share, of)
+	}
+	s.BytesSent = 9000
+	if share, of := mediaLoss(s); *share != 0.1 || of != "sent" {
+		t.Errorf("a link that feeds the peer loses %v of what is %s", *share, of)
 	}
 }

@@ -18,8 +18,9 @@ import (
 type Link struct {
 	m        *Mesh
 	names    [2]string
-	from, to *Relay // from dials
-	cost     string // as in ?cost=; "" = the default
+	from, to *Relay       // from dials
+	cost     string       // as in ?cost=; "" = the default
+	settings *peers.Entry // replace cost; nil = none
 	sockets  int
 
 	ends [2]end // what each relay received
@@ -118,6 +119,11 @@ func (l *Link) entry() (peers.Entry, error) {
 		at += "&cost=" + l.cost
 	}
 	e, _, err := peers.Parse(at)
+	if l.settings != nil {
+		set := *l.settings
+		set.Key, set.Query = e.Key, e.Query
+		return set, err
+	}
 	return e, err
 }
 

@@ -106,6 +106,10 @@ type Stats struct {
 	// PacketsReceived increases as long as the peer answers keep-alives. Over TCP and WebSocket it
 	// counts messages.
 	PacketsReceived uint64
+	// PacketsMissed are packets of the peer that were lost on their way here; it decreases if they
+	// arrive after all. CountsMissed is false if the transport cannot tell.
+	PacketsMissed uint64
+	CountsMissed  bool
 }
 
 var (

@@ -125,10 +125,14 @@ func (r *Relay) peerLinks() (all []admin.Link) {
 		if len(all) == admin.MaxLinks {
 			break
 		}
-		all = append(all, admin.Link{
+		link := admin.Link{
 			URL: l.Peer, Inbound: l.Inbound, Up: l.Conn != 0, Session: l.Conn, RTTms: float64(l.Stats.RTT.Microseconds()) / 1000,
 			Sent: l.Stats.BytesSent, Received: l.Stats.BytesReceived, PacketsSent: l.Stats.PacketsSent, PacketsLost: l.Stats.PacketsLost,
-		})
+		}
+		if l.Stats.CountsMissed {
+			link.PacketsReceived, link.PacketsMissed = l.Stats.PacketsReceived, l.Stats.PacketsMissed
+		}
+		all = append(all, link)
 	}
 	return all
 }
