@@ -7,12 +7,14 @@
 //
 //	for frame, err := range client.Subscribe(ctx, "https://relay.example/room", "alice", "chat", nil) { … }
 //
-// The URL can carry a token as ?jwt=. It begins with http:// if the relay generates its own certificate.
+// The URL can carry a token as ?jwt=. It begins with http:// if the relay generates its own certificate. With further
+// relays in [Options], both go on when one of them dies.
 //
 // Programs with many broadcasts or tracks share a session of their own: [Dial] opens one, and [Run] keeps one open. It
 // announces the broadcasts of its [moq.Origin] to the relay, and adds those of the relay to the origin. To publish, add
 // broadcasts to the origin ([moq.Origin.Publish]). To view, wait for them ([moq.Origin.Watch]) and subscribe to their
-// tracks. Programs that publish this way should call [Client.Shutdown] before they exit.
+// tracks. Programs that publish this way should call [Client.Shutdown] before they exit. [Relays] keeps sessions with
+// several relays, and a [Follower] a reader's place across them.
 package client
 
 import (
@@ -76,8 +78,8 @@ type Config struct {
 	Max        time.Duration
 	GiveUp     time.Duration
 
-	// failUntrusted ends Run if the first certificate is not trusted: waiting does not fix a wrong setting.
-	failUntrusted bool
+	// FailUntrusted ends Run if the first certificate is not trusted: waiting does not fix a wrong setting.
+	FailUntrusted bool
 }
 
 func (c Config) withDefaults() Config {
@@ -103,6 +105,7 @@ type Client struct {
 	// Transport is "quic", "webtransport" or "websocket".
 	Transport string
 
+	url     string
 	access  session.Access
 	paths   []string // of Config.Expect
 	run     func(context.Context) error
@@ -116,7 +119,7 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{Transport: d.Transport, paths: cfg.Expect, run: d.Run}
+	c := &Client{Transport: d.Transport, url: url, paths: cfg.Expect, run: d.Run}
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup:      lite.Setup{Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost,
@@ -136,6 +139,9 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	}
 	return c, nil
 }
+
+// URL is the one that was dialled. It may hold a token.
+func (c *Client) URL() string { return c.url }
 
 // Version is the version of moq-lite that the session uses; zero for MoQ Transport.
 func (c *Client) Version() lite.Version {
@@ -186,7 +192,7 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case Refused(err), violated.final(err, time.Since(began)), cfg.failUntrusted && last == nil && untrusted(err):
+		case Refused(err), violated.final(err, time.Since(began)), cfg.FailUntrusted && last == nil && untrusted(err):
 			return err
 		case failing.IsZero():
 			failing = time.Now()

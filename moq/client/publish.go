@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// Publisher publishes one broadcast at a relay.
+// Publisher publishes one broadcast at its relays.
 type Publisher struct {
 	connection *connection
 	broadcast  *moq.Broadcast
@@ -43,7 +43,7 @@ func Publish(ctx context.Context, url, name string, opts *Options) (*Publisher, 
 			return nil, err
 		}
 	}
-	u.origin.Publish(name, p.broadcast)
+	u.origin.PublishAt(name, p.broadcast, opts.Cost)
 	u.work.Go(func() { // further writes fail
 		<-ctx.Done()
 		p.broadcast.Close(context.Cause(ctx))
@@ -70,11 +70,10 @@ func (p *Publisher) Close() error {
 	defer p.connection.close()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	c, err := p.connection.session(ctx)
-	if err != nil {
+	if err := p.connection.session(ctx); err != nil {
 		return fmt.Errorf("no session to deliver the rest: %w", err)
 	}
-	return c.Shutdown(ctx)
+	return p.connection.relays.Shutdown(ctx)
 }
 
 // Track returns a track of the broadcast, and creates it on first use. Viewers that ask for it earlier are refused; see

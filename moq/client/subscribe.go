@@ -8,16 +8,15 @@ import (
 	"iter"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/backoff"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
 // Subscribe connects to the relay at url and yields the frames of a track in order, from the newest group on. It waits
-// for the relay and the broadcast, and connects again when the session is lost. The loop ends when the track is over,
-// and after an error: that of ctx, or one that a retry would not fix.
+// for the relay and the broadcast, connects again when the session is lost, and continues after the last frame. If a
+// standby replaces the publisher, it continues at the standby's newest group, with its numbers and timestamps. The loop
+// ends when the track is over, and after an error: that of ctx, or one that a retry would not fix.
 func Subscribe(ctx context.Context, url, name, track string, opts *Options) iter.Seq2[Frame, error] {
 	if opts == nil {
 		opts = new(Options)
@@ -41,28 +40,20 @@ func follow(ctx context.Context, url, name, track string, opts *Options, yield f
 	}
 	defer u.close()
 	options := moq.SubscribeOptions{Priority: 128, MaxAge: cmp.Or(opts.MaxAge, 5*time.Second)}
-	for failures := 0; ; {
-		b, suffix, err := Find(ctx, u.origin, name)
-		if err != nil {
+	f := &Follower{Origin: u.origin, Name: name, Unordered: opts.Unordered}
+	for {
+		if _, _, _, err := f.Find(ctx); err != nil {
 			return err
 		}
-		err = read(ctx, b, moq.TrackKey{Suffix: suffix, Name: track}, options, opts.Unordered, func(f Frame) error {
-			failures = 0
-			if !yield(f) {
-				return errEnough
-			}
-			return nil
-		})
-		switch {
-		case err == nil, errors.Is(err, errEnough):
+		switch err := f.read(ctx, track, options, yield); {
+		case errors.Is(err, errEnough), err == nil && !f.Succeeded(ctx):
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case !Temporary(err):
+		case err != nil && !Temporary(err):
 			return fmt.Errorf("track %q of %q: %w", track, name, err)
 		}
-		failures++
-		if err := timing.Sleep(ctx, backoff.Jitter(backoff.After(failures, time.Second/2, 5*time.Second))); err != nil {
+		if err := f.Pause(ctx); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,9 @@
+package client
+
+import "github.com/moqmesh/moqmesh/moq/transport"
+
+// Over makes a client dial on a simulated network.
+func (o Options) Over(dial transport.DialConfig) *Options {
+	o.dial, o.TLS = dial, dial.TLS
+	return &o
+}

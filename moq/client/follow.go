@@ -1,0 +1,214 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// Follower reads the tracks of a name while sessions, routes and publishers change. With the same publisher each track
+// continues after the last frame that was handed on. A standby has its own group numbers and clock, so there it
+// continues at the newest group. [Subscribe] shows the loop: Find, Frames, and then Succeeded or Pause.
+//
+// Several tracks can be read at the same time, but not while another method runs.
+type Follower struct {
+	// Origin has the announcements, and Name is the path of the broadcast.
+	Origin *moq.Origin
+	Name   string
+	// Unordered is that of [Options].
+	Unordered bool
+	// Repeats also hands on the frames that a new subscription brings again, for a reader that recognises them itself.
+	Repeats bool
+
+	broadcast *moq.Broadcast
+	suffix    string
+	publisher uint64 // its hop id; 0 = the protocol does not say
+
+	mu       sync.Mutex // guards what follows
+	places   map[string]*place
+	failures int // attempts since the last new frame
+}
+
+const (
+	// resumeWait is how long subscriptions at a place may bring nothing until we conclude that the track has been
+	// numbered anew. Otherwise the last group that was handed on would come again, or a later one.
+	resumeWait = 3 * time.Second
+	// withdrawWait is how long a publisher may stay announced after its track has ended: [Client.Shutdown] takes a second.
+	withdrawWait = quiet + quiet/2
+	// successorWait is how long the announcement of a standby may follow the withdrawal of the publisher.
+	successorWait = 250 * time.Millisecond
+)
+
+var (
+	errReplaced   = fmt.Errorf("the broadcast was announced anew: %w", moq.ErrUnroutable)
+	errRenumbered = fmt.Errorf("the track has other group numbers: %w", moq.ErrCancelled)
+)
+
+// Find is [Find] for the name. replaced: the broadcast is known to have another publisher than the one before.
+func (f *Follower) Find(ctx context.Context) (b *moq.Broadcast, suffix string, replaced bool, err error) {
+	for b == nil {
+		if _, _, err := Find(ctx, f.Origin, f.Name); err != nil {
+			return nil, "", false, err
+		}
+		var publisher uint64
+		if b, suffix, publisher = f.current(); b != nil {
+			replaced = f.publisher != 0 && publisher != 0 && publisher != f.publisher
+			f.broadcast, f.suffix, f.publisher = b, suffix, publisher
+		}
+	}
+	if replaced {
+		f.lose()
+	}
+	return b, suffix, replaced, nil
+}
+
+// current returns the broadcast that has the name now; nil = none.
+func (f *Follower) current() (b *moq.Broadcast, suffix string, publisher uint64) {
+	w := f.Origin.Watch(f.Name, moq.Reader{Hidden: true})
+	defer w.Close()
+	b, suffix, err := f.Origin.Find(f.Name, moq.Reader{Hidden: true})
+	if err != nil || b.Err() != nil {
+		return nil, "", 0
+	}
+	for ev, ok := w.Next(); ok; ev, ok = w.Next() {
+		if hops := ev.Route.Hops; ev.Broadcast == b && len(hops) > 1 && !slices.Contains(hops, 0) { // else it stands for our session
+			return b, suffix, ev.Route.Publisher()
+		}
+	}
+	return b, suffix, 0
+}
+
+func (f *Follower) lose() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, p := range f.places {
+		p.lose()
+	}
+}
+
+// Frames is [Frames] for the broadcast that Find has returned. opts.Start applies until the track has had a frame.
+func (f *Follower) Frames(ctx context.Context, track string, opts moq.SubscribeOptions) iter.Seq2[Frame, error] {
+	return func(yield func(Frame, error) bool) {
+		if err := f.read(ctx, track, opts, func(frame Frame) bool { return yield(frame, nil) }); err != nil && !errors.Is(err, errEnough) {
+			yield(Frame{}, err)
+		}
+	}
+}
+
+func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOptions, yield func(Frame) bool) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if f.publisher != 0 { // a subscription to a publisher that is gone may never end
+		watching.Go(func() {
+			if f.await(ctx, f.another) {
+				cancel(errReplaced)
+			}
+		})
+	}
+	p := f.place(track)
+	opts.Start = p.start(opts.Start, f.Unordered)
+	resuming, began := !p.lost && len(p.groups) > 0, time.Now() // until the first frame
+	giveUp := time.AfterFunc(moq.Unlimited, func() { cancel(errRenumbered) })
+	defer giveUp.Stop()
+	if resuming {
+		giveUp.Reset(resumeWait - p.stuck)
+	}
+	err := read(ctx, f.broadcast, moq.TrackKey{Suffix: f.suffix, Name: track}, opts, f.Unordered, func(frame Frame) error {
+		v := p.judge(frame)
+		unproven := resuming && f.publisher == 0 && !f.Unordered && v != repeated
+		if resuming = false; unproven || v == foreign && !p.lost {
+			return errRenumbered
+		}
+		giveUp.Stop()
+		p.pass(time.Now(), frame, v)
+		if v != repeated {
+			f.progress()
+		}
+		if (v != repeated || f.Repeats) && !yield(frame) {
+			return errEnough
+		}
+		return nil
+	})
+	if resuming {
+		p.stuck += time.Since(began)
+	}
+	if errors.Is(err, errRenumbered) {
+		p.lose()
+	}
+	return err
+}
+
+func (f *Follower) place(track string) *place {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.places == nil {
+		f.places = make(map[string]*place)
+	}
+	if f.places[track] == nil {
+		f.places[track] = new(place)
+	}
+	return f.places[track]
+}
+
+func (f *Follower) progress() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.failures = 0
+}
+
+// Pause waits after a [Temporary] error: until the name has another broadcast, or for a time that grows with each
+// attempt that brought no frame.
+func (f *Follower) Pause(ctx context.Context) error {
+	f.failures++
+	waiting, cancel := context.WithTimeout(ctx, backoff.Jitter(backoff.After(f.failures, 125*time.Millisecond, 5*time.Second)))
+	defer cancel()
+	f.await(waiting, f.another)
+	return context.Cause(ctx)
+}
+
+// Succeeded is called after the end of a track, and reports whether another publisher takes over. Only the
+// announcements tell, so it waits for the withdrawal of the publisher, up to 1.5 s, and a quarter of a second after that.
+func (f *Follower) Succeeded(ctx context.Context) bool {
+	leaving, cancel := context.WithTimeout(ctx, withdrawWait)
+	defer cancel()
+	if !f.await(leaving, func(b *moq.Broadcast) bool { return b != f.broadcast }) {
+		return false
+	}
+	coming, cancel := context.WithTimeout(ctx, successorWait)
+	defer cancel()
+	if !f.await(coming, func(b *moq.Broadcast) bool {
+		_, _, publisher := f.current()
+		return f.another(b) && (publisher == 0 || publisher != f.publisher)
+	}) {
+		return false
+	}
+	f.lose()
+	return true
+}
+
+func (f *Follower) another(b *moq.Broadcast) bool { return b != nil && b != f.broadcast }
+
+// await waits until holds is true of the name's broadcast, which is nil while there is none. It returns false if ctx
+// ends first.
+func (f *Follower) await(ctx context.Context, holds func(*moq.Broadcast) bool) bool {
+	reader := moq.Reader{Hidden: true}
+	w := f.Origin.Watch("", reader)
+	defer w.Close()
+	for {
+		if b, _, _ := f.Origin.Find(f.Name, reader); holds(b) {
+			return true
+		}
+		if _, err := w.Wait(ctx); err != nil {
+			return false
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package client
+
+import (
+	"hash/crc32"
+	"maps"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// maxRemembered bounds the groups of a place.
+const maxRemembered = 4096
+
+// place is how far a reader has got in a track, across subscriptions.
+type place struct {
+	groups map[uint64]progress // those that were handed on lately
+	sweep  int                 // number of groups at which old ones are forgotten
+	newest uint64              // the highest of them
+	at     time.Time           // of the last frame
+	lost   bool                // the numbers may be those of another publisher
+	stuck  time.Duration       // how long subscriptions at this place have brought nothing
+}
+
+// progress is what was handed on of a group.
+type progress struct {
+	first mark
+	next  int // index of the frame that follows
+	at    time.Time
+}
+
+// mark recognises the first frame of a group. Another publisher uses the same numbers for other groups.
+type mark struct {
+	timestamp uint64
+	checksum  uint32
+}
+
+// verdict is what a frame is to a place.
+type verdict uint8
+
+const (
+	fresh    verdict = iota
+	repeated         // it was handed on before
+	foreign          // another frame was handed on under its numbers
+)
+
+// start is where the next subscription begins. first is the answer before any frame. A group is asked for from its
+// beginning, since that shows whether it is the same.
+func (p *place) start(first moq.Start, unordered bool) moq.Start {
+	switch {
+	case p.lost:
+		return moq.Start{NoEarlier: true}
+	case len(p.groups) == 0:
+		return first
+	}
+	from := p.newest
+	if unordered { // earlier groups may be incomplete
+		p.forget(p.at)
+		for group := range p.groups {
+			from = min(from, group)
+		}
+	}
+	return moq.Start{Kind: moq.StartAt, Group: from}
+}
+
+// lose is called when the track may have other numbers from now on. The last group is still recognised, as a publisher
+// without a hop id of its own gets a new one with each session.
+func (p *place) lose() {
+	p.lost, p.stuck = true, 0
+	maps.DeleteFunc(p.groups, func(group uint64, _ progress) bool { return group != p.newest })
+}
+
+// judge compares a frame with what was handed on.
+func (p *place) judge(f Frame) verdict {
+	g, known := p.groups[f.Group]
+	switch {
+	case !known || f.Index >= g.next:
+		return fresh
+	case f.Index > 0:
+		return repeated
+	}
+	// Up to moq-lite-04 a timestamp is the time of arrival, so it counts only where the publisher is in doubt.
+	if m := markOf(f); m.checksum != g.first.checksum || p.lost && m.timestamp != g.first.timestamp {
+		return foreign
+	}
+	return repeated
+}
+
+// pass records a frame that has arrived, and that is not foreign unless the place is lost.
+func (p *place) pass(now time.Time, f Frame, v verdict) {
+	if p.groups == nil || p.lost && v != repeated {
+		*p = place{groups: make(map[uint64]progress)}
+	}
+	p.lost, p.stuck = false, 0
+	if v == repeated {
+		return
+	}
+	g := p.groups[f.Group]
+	if f.Index == 0 {
+		g.first = markOf(f)
+	}
+	g.next, g.at = f.Index+1, now
+	p.groups[f.Group], p.newest, p.at = g, max(p.newest, f.Group), now
+	if len(p.groups) > p.sweep {
+		p.forget(now)
+	}
+}
+
+// forget drops the groups that nothing can have overtaken any more.
+func (p *place) forget(now time.Time) {
+	maps.DeleteFunc(p.groups, func(group uint64, g progress) bool {
+		return group != p.newest && (now.Sub(g.at) > reorderWait || p.newest-group >= maxRemembered/2)
+	})
+	p.sweep = max(2*len(p.groups), 16)
+}
+
+func markOf(f Frame) mark { return mark{f.Timestamp, crc32.ChecksumIEEE(f.Payload)} }

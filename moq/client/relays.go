@@ -1,0 +1,125 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// MaxRelays is how many relays one client can take.
+const MaxRelays = 16
+
+// Relays keeps a client connected while any of its relays lives. All sessions share [Config.Origin].
+//
+// A publisher is connected to all of them under one hop id, so its broadcast has a route through each; a relay gets
+// media only while somebody pulls it there. A subscriber ([lite.RoleSubscriber]) is connected to one at a time, the
+// first that answers. It moves when that one ends the session, asks it to leave, or stops answering. It probes the
+// relay only while frames are overdue, which it learns from [Config.Counters]: do not share those with other clients.
+type Relays struct {
+	urls []string
+	cfg  Config
+
+	mu     sync.Mutex // guards newest
+	newest []*Client  // for each URL; nil before its first session
+}
+
+// NewRelays takes the URLs of 1 to [MaxRelays] relays, the best first.
+func NewRelays(urls []string, cfg Config) (*Relays, error) {
+	var distinct []string
+	for _, u := range urls {
+		if !slices.Contains(distinct, u) {
+			distinct = append(distinct, u)
+		}
+		if len(distinct) > MaxRelays {
+			return nil, fmt.Errorf("more than %d relays", MaxRelays)
+		}
+	}
+	if len(distinct) == 0 {
+		return nil, errors.New("no relay")
+	}
+	if len(distinct) > 1 { // the next relay to fail may be the last one
+		cfg.Initial, cfg.Max = cmp.Or(cfg.Initial, 250*time.Millisecond), cmp.Or(cfg.Max, 2*time.Second)
+	}
+	return &Relays{urls: distinct, cfg: cfg.withDefaults(), newest: make([]*Client, len(distinct))}, nil
+}
+
+// Run is like [Run]. A relay that refuses us is not tried again; Run returns when none is left. up is called for each
+// new session, one call at a time; it can be nil.
+func (r *Relays) Run(ctx context.Context, up func(*Client)) error {
+	var calling sync.Mutex
+	connected := func(i int, c *Client) {
+		r.mu.Lock()
+		r.newest[i] = c
+		r.mu.Unlock()
+		if calling.Lock(); up != nil {
+			up(c)
+		}
+		calling.Unlock()
+	}
+	switch {
+	case len(r.urls) == 1:
+		return Run(ctx, r.urls[0], r.cfg, func(c *Client) { connected(0, c) })
+	case r.cfg.Role == lite.RoleSubscriber:
+		return roam(ctx, r.urls, r.cfg, connected)
+	}
+	errs := make([]error, len(r.urls))
+	var running sync.WaitGroup
+	for i, u := range r.urls {
+		running.Go(func() {
+			cfg := r.cfg
+			cfg.Log = cfg.Log.With("peer", host(u))
+			if errs[i] = Run(ctx, u, cfg, func(c *Client) { connected(i, c) }); errs[i] != nil && ctx.Err() == nil {
+				cfg.Log.Warn("relay given up", "err", errs[i])
+			}
+		})
+	}
+	running.Wait()
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return cmp.Or(context.Cause(ctx), errs[0])
+}
+
+// Sessions returns the sessions that are open, in the order of their URLs.
+func (r *Relays) Sessions() []*Client {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(r.newest), func(c *Client) bool { return c == nil || c.Conn().Context().Err() != nil })
+}
+
+// Shutdown is [Client.Shutdown] for all sessions. A relay that is lost meanwhile is no error if another one has all that
+// it asked for. Cancel the context of Run afterwards, which may still be dialling relays that are down.
+func (r *Relays) Shutdown(ctx context.Context) error {
+	sessions := r.Sessions()
+	if len(sessions) == 0 {
+		r.mu.Lock()
+		sessions = slices.DeleteFunc(slices.Clone(r.newest), func(c *Client) bool { return c == nil }) // they know why
+		r.mu.Unlock()
+	}
+	errs := make([]error, len(sessions))
+	var ending sync.WaitGroup
+	for i, c := range sessions {
+		ending.Go(func() { errs[i] = c.Shutdown(ctx) })
+	}
+	ending.Wait()
+	if ctx.Err() == nil && slices.Contains(errs, nil) {
+		return nil
+	}
+	return cmp.Or(errs...)
+}
+
+// host names a relay in the log, without the token that its URL may have.
+func host(relay string) string {
+	u, err := url.Parse(relay)
+	if err != nil {
+		return ""
+	}
+	return cmp.Or(u.Host, u.Path)
+}

@@ -1,0 +1,204 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+const (
+	// headStart is how long a relay may take to connect before the next one is dialled beside it.
+	headStart = 400 * time.Millisecond
+	// handover is how long a session that was asked to leave goes on beside its replacement.
+	handover = time.Second
+)
+
+// candidate is one of a viewer's relays.
+type candidate struct {
+	index      int
+	url        string
+	cfg        Config
+	visit      *visit        // nil = neither dialled nor connected
+	notBefore  time.Time     // of the next attempt
+	wait       time.Duration // after the next failure
+	reached    bool          // there has been a session
+	violations violations
+	refused    error // why it is not tried again
+}
+
+// visit is an attempt to connect, and the session that follows.
+type visit struct {
+	*candidate
+	began   time.Time
+	stop    context.CancelFunc
+	client  *Client     // nil while it is dialled
+	goaway  atomic.Bool // the relay has asked us to leave
+	pulse   pulse
+	silent  bool
+	retired time.Time // when it is or was stopped; zero = it is wanted
+}
+
+// news is what a visit reports: first its session, if there is one, then its end.
+type news struct {
+	visit  *visit
+	client *Client
+	err    error
+}
+
+// roamer keeps a viewer at one of several relays. It leaves a relay only when another one has answered, so an outage of
+// the viewer's own network costs no session.
+type roamer struct {
+	cfg      Config
+	relays   []*candidate
+	current  *visit    // nil = none
+	nextDial time.Time // while an attempt is under way
+	failing  time.Time // since when there is no session
+	newsc    chan news
+	visits   sync.WaitGroup
+}
+
+// roam is Run for a subscriber with several relays.
+func roam(ctx context.Context, urls []string, cfg Config, up func(index int, c *Client)) error {
+	cfg.Counters = cmp.Or(cfg.Counters, new(session.Counters))
+	r := &roamer{cfg: cfg, failing: time.Now(), newsc: make(chan news, 2*len(urls))} // room for all that can be pending
+	for i, u := range urls {
+		c := &candidate{index: i, url: u, cfg: cfg, wait: cfg.Initial}
+		c.cfg.Log = cfg.Log.With("peer", host(u))
+		r.relays = append(r.relays, c)
+	}
+	defer r.visits.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	beats := time.NewTicker(beat)
+	defer beats.Stop()
+	for {
+		r.steer(ctx, time.Now())
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-beats.C:
+			r.listen()
+		case n := <-r.newsc:
+			switch v := n.visit; {
+			case ctx.Err() != nil:
+			case n.client != nil:
+				if r.arrive(time.Now(), v, n.client) {
+					up(v.index, n.client)
+				}
+			case v.client != nil && v.client.leaving.Load():
+				return nil
+			default:
+				if err := r.ended(time.Now(), v, n.err); err != nil {
+					return err
+				}
+			}
+		}
+	}
+}
+
+// listen takes the pulse of the current session.
+func (r *roamer) listen() {
+	v := r.current
+	if v == nil || !slices.ContainsFunc(r.relays, func(c *candidate) bool { return c != v.candidate && c.refused == nil }) {
+		return
+	}
+	conn := v.client.Conn()
+	stats := conn.Stats()
+	probe, silent := v.pulse.beat(vitals{!v.client.Idle(), r.cfg.Counters.Ingress.Bytes.Load(), stats.PacketsReceived, stats.RTT})
+	if probe && !core.Ping(conn) {
+		v.pulse = pulse{} // silence means nothing then
+	}
+	if silent && !v.silent {
+		v.cfg.Log.Warn("relay does not answer; trying another")
+	}
+	v.silent = silent
+}
+
+// steer dials while another session is needed, and stops the visits that are not.
+func (r *roamer) steer(ctx context.Context, now time.Time) {
+	needed := r.current == nil || r.current.silent || r.current.goaway.Load()
+	for _, c := range r.relays {
+		switch v := c.visit; {
+		case v == nil:
+			if needed && c.refused == nil && !now.Before(c.notBefore) && !now.Before(r.nextDial) {
+				r.dial(ctx, now, c)
+			}
+		case v.retired.IsZero() && v != r.current && !needed:
+			v.retired, r.nextDial = now, now
+			v.stop()
+		case !v.retired.IsZero() && !now.Before(v.retired):
+			v.stop()
+		}
+	}
+}
+
+func (r *roamer) dial(ctx context.Context, now time.Time, c *candidate) {
+	v := &visit{candidate: c, began: now}
+	ctx, v.stop = context.WithCancel(ctx)
+	c.visit, r.nextDial = v, now.Add(headStart)
+	cfg := c.cfg
+	cfg.OnGoaway = func(uri string) {
+		v.goaway.Store(true)
+		if r.cfg.OnGoaway != nil {
+			r.cfg.OnGoaway(uri)
+		}
+	}
+	r.visits.Go(func() {
+		defer v.stop()
+		err := once(ctx, c.url, cfg, func(client *Client) { r.newsc <- news{visit: v, client: client} })
+		r.newsc <- news{visit: v, err: err}
+	})
+}
+
+// arrive makes a new session the current one, unless it is no longer wanted.
+func (r *roamer) arrive(now time.Time, v *visit, c *Client) (taken bool) {
+	if !v.retired.IsZero() {
+		return false
+	}
+	if old := r.current; old != nil {
+		if old.retired = now; !old.silent {
+			old.retired = now.Add(handover)
+		}
+	}
+	v.client, v.reached, v.cfg.Dial = c, true, r.cfg.Dial.Again(c.Transport)
+	r.current, r.nextDial = v, now
+	return true
+}
+
+// ended takes note of the end of a visit. It returns an error if there will be no other.
+func (r *roamer) ended(now time.Time, v *visit, err error) error {
+	c, lived := v.candidate, now.Sub(v.began)
+	c.visit = nil
+	if v == r.current {
+		r.current, r.failing = nil, now
+	}
+	if v.client != nil && lived >= stable {
+		c.wait = r.cfg.Initial
+	}
+	c.notBefore = now.Add(backoff.Jitter(c.wait))
+	c.wait = min(time.Duration(float64(c.wait)*r.cfg.Multiplier), r.cfg.Max)
+	if !v.retired.IsZero() {
+		return nil
+	}
+	r.nextDial = now
+	if Refused(err) || c.violations.final(err, lived) || r.cfg.FailUntrusted && !c.reached && untrusted(err) {
+		c.refused = err
+		c.cfg.Log.Warn("relay given up", "err", err)
+	} else {
+		c.cfg.Log.Warn("session ended; will retry", "err", err, "wait", c.notBefore.Sub(now))
+	}
+	switch {
+	case !slices.ContainsFunc(r.relays, func(c *candidate) bool { return c.refused == nil }):
+		return r.relays[0].refused
+	case r.current == nil && r.cfg.GiveUp > 0 && now.Sub(r.failing) >= r.cfg.GiveUp:
+		return err
+	}
+	return nil
+}
