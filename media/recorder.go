@@ -56,6 +56,9 @@ type slot struct {
 // maxRecent is how many frames of a track are recognised when they come again: about a minute.
 const maxRecent = 2048
 
+// lastFew is the same after Replace: about a group. A publisher without a hop id looks like another one in each session.
+const lastFew = 64
+
 type fragment struct {
 	arrived time.Time
 	at      time.Duration
@@ -156,6 +159,14 @@ func (r *Recorder) Change(inits map[string][]byte) error {
 	}
 	_, err = r.w.Write(init)
 	return err
+}
+
+// Replace says that another publisher follows after the next Change. A standby may play the same film later, so only
+// the last few frames are still recognised.
+func (r *Recorder) Replace() {
+	for _, t := range r.tracks {
+		t.recent = t.recent[max(0, len(t.recent)-lastFew):]
+	}
 }
 
 // Add takes a frame of a track, which it keeps, and writes what is complete up to there.

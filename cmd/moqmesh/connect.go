@@ -28,6 +28,10 @@ Names of broadcasts are relative to its path. You can set it in MOQ_CONNECT inst
 a token in MOQ_JWT, where other users of the machine cannot see it.
 `
 
+// severalAbout is what the help of commands that take several relays adds to it.
+const severalAbout = `For several relays repeat URL or --connect, or separate them by spaces in MOQ_CONNECT.
+`
+
 // cacheBytes bounds what a command keeps in memory beyond the newest groups.
 const cacheBytes = 64 << 20
 
@@ -35,6 +39,8 @@ const cacheBytes = 64 << 20
 type connection struct {
 	flags     *flagSet
 	url       string
+	several   bool     // the command takes more than one relay
+	others    []string // URLs of those after the first
 	jwt       string
 	protocols []string
 	tls       certs.ClientConfig
@@ -44,7 +50,10 @@ type connection struct {
 // addConnection adds the flags of a connection to a command's.
 func addConnection(f *flagSet) *connection {
 	c := &connection{flags: f}
-	f.StringVar(&c.url, "connect", "", "`URL` of the relay, in place of the argument (MOQ_CONNECT)")
+	f.Func("connect", "`URL` of the relay, in place of the argument (MOQ_CONNECT)", func(url string) error {
+		c.add(url)
+		return nil
+	})
 	f.StringVar(&c.jwt, "jwt", "", "`TOKEN` to present (MOQ_JWT)")
 	f.Var(texts{&c.protocols, ","}, "protocol", "offer only this `VERSION`, such as moq-lite-05 or moq-transport-18; repeat or separate by commas")
 	f.Var(texts{&c.tls.Roots, ""}, "tls-root", "PEM `FILE` of CAs to trust; repeat for several")
@@ -57,16 +66,36 @@ func addConnection(f *flagSet) *connection {
 	return c
 }
 
+// addRelays is addConnection for a command that takes several relays.
+func addRelays(f *flagSet) *connection {
+	c := addConnection(f)
+	c.several = true
+	return c
+}
+
+// add takes the URL of a relay. For a command that takes one, the last counts.
+func (c *connection) add(url string) {
+	if c.several && c.url != "" {
+		c.others = append(c.others, url)
+	} else {
+		c.url = url
+	}
+}
+
 // parse reads a command line that begins with the URL, and returns the arguments behind it, at most max.
 func (c *connection) parse(args []string, max int) (rest []string, err error) {
-	if rest, err = c.flags.parse(args, 1+max); err != nil {
+	if rest, err = c.flags.parse(args, len(args)); err != nil {
 		return nil, err
 	}
 	if rest, err = c.take(rest); err != nil {
 		return nil, err
 	}
 	if len(rest) > max {
-		return nil, c.flags.wrong("unexpected argument %q", rest[max])
+		shown, _, _ := strings.Cut(rest[max], "?") // behind it may be a token
+		return nil, c.flags.wrong("unexpected argument %q", shown)
+	}
+	if len(c.others) >= client.MaxRelays {
+		return nil, c.flags.wrong("more than %d relays", client.MaxRelays)
 	}
 	return rest, nil
 }
@@ -79,6 +108,13 @@ func (c *connection) take(args []string) (rest []string, err error) {
 			return nil, c.flags.wrong("a URL is given twice: as an argument and by --connect")
 		}
 		c.url, args = args[0], args[1:]
+		for ; c.several && len(args) > 0 && strings.Contains(args[0], "://"); args = args[1:] {
+			c.add(args[0])
+		}
+	case c.url == "" && c.several && strings.Count(os.Getenv("MOQ_CONNECT"), "://") > 1:
+		for url := range strings.FieldsSeq(config.Unwrap(os.Getenv("MOQ_CONNECT"))) {
+			c.add(url)
+		}
 	case c.url == "":
 		c.url = config.Unwrap(os.Getenv("MOQ_CONNECT"))
 	}
@@ -96,10 +132,18 @@ func (c *connection) take(args []string) (rest []string, err error) {
 // link returns the link to the relay, which is not dialled yet. once: it does not reconnect.
 func (c *connection) link(ctx context.Context, role lite.Role, once bool, stderr io.Writer) (*link, error) {
 	con := newConsole(stderr)
-	target, err := c.target()
-	if err != nil {
-		return nil, err
+	if once && len(c.others) > 0 {
+		return nil, c.flags.wrong("--once goes with one relay only")
 	}
+	var urls []string
+	for _, relay := range append([]string{c.url}, c.others...) {
+		target, err := c.withToken(relay)
+		if err != nil {
+			return nil, err
+		}
+		urls = append(urls, target)
+	}
+	var err error
 	cfg := client.Config{
 		Origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheBytes)),
 		Role:   role,
@@ -111,7 +155,7 @@ func (c *connection) link(ctx context.Context, role lite.Role, once bool, stderr
 	if cfg.Dial, err = c.dial(ctx); err != nil {
 		return nil, err
 	}
-	return &link{url: target, cfg: cfg, once: once, con: con, upc: make(chan struct{})}, nil
+	return &link{urls: urls, cfg: cfg, once: once, con: con, upc: make(chan struct{})}, nil
 }
 
 // dial says whom to trust.
@@ -123,8 +167,10 @@ func (c *connection) dial(ctx context.Context) (d transport.DialConfig, err erro
 }
 
 // path is where names begin at the relay; "" = at its root.
-func (c *connection) path() string {
-	u, err := transport.ParseURL(c.url)
+func (c *connection) path() string { return pathOf(c.url) }
+
+func pathOf(relay string) string {
+	u, err := transport.ParseURL(relay)
 	switch {
 	case err != nil:
 		return "" // target says what is wrong with it
@@ -135,8 +181,10 @@ func (c *connection) path() string {
 }
 
 // target is the URL with the token in it. Its errors show neither.
-func (c *connection) target() (string, error) {
-	u, err := transport.ParseURL(c.url)
+func (c *connection) target() (string, error) { return c.withToken(c.url) }
+
+func (c *connection) withToken(relay string) (string, error) {
+	u, err := transport.ParseURL(relay)
 	if err != nil {
 		return "", c.flags.wrong("the relay's URL: %w", err)
 	}

@@ -29,11 +29,11 @@ const probeTimeout = 5 * time.Second
 // the name settles it. Otherwise the relay is asked, since it may grant more than the token says. That takes a second session,
 // which publishers without a token open only with --media.
 func (p *publish) checkGrant(ctx context.Context, l *link, c *client.Client) error {
-	u, err := transport.ParseURL(l.url)
+	u, err := transport.ParseURL(c.URL())
 	if err != nil {
 		return err
 	}
-	jwt, path := u.Query().Get("jwt"), token.Clean(p.conn.path()+"/"+p.name)
+	jwt, path := u.Query().Get("jwt"), token.Clean(pathOf(c.URL())+"/"+p.name)
 	granted, readable := publishClaims(jwt)
 	refused := func() bool {
 		cfg := client.Config{Dial: l.cfg.Dial.Again(c.Transport), Role: lite.RolePublisher}

@@ -22,13 +22,15 @@ const (
 
 // link keeps a command's session up.
 type link struct {
-	url  string
+	urls []string
 	cfg  client.Config
 	once bool // do not reconnect
 	con  *console
 	// connected, if not nil, is told of each session.
 	connected func(*client.Client)
 	upc       chan struct{} // closed when the first session is up
+
+	relays *client.Relays // nil with one relay; set before work begins
 
 	mu  sync.Mutex
 	now *client.Client // the newest session
@@ -39,6 +41,14 @@ type link struct {
 // work is done, the session is ended, once the peer has what is owed to it. What
 // stopped ctx is not an error.
 func (l *link) during(ctx context.Context, work func(context.Context) error) error {
+	if len(l.urls) > 1 {
+		cfg := l.cfg
+		cfg.FailUntrusted = true
+		var err error
+		if l.relays, err = client.NewRelays(l.urls, cfg); err != nil {
+			return err
+		}
+	}
 	sessions, hangUp := context.WithCancel(context.WithoutCancel(ctx))
 	defer hangUp()
 	working, stop := context.WithCancelCause(ctx)
@@ -72,21 +82,32 @@ func (l *link) during(ctx context.Context, work func(context.Context) error) err
 // run keeps the session up. A certificate that is not trusted at the beginning will not be
 // later: that is a wrong command line, and no relay to wait for.
 func (l *link) run(ctx context.Context) error {
+	if l.relays != nil {
+		return adviseTrust(l.relays.Run(ctx, l.up))
+	}
 	cfg := l.cfg
-	c, err := client.Dial(ctx, l.url, cfg)
+	c, err := client.Dial(ctx, l.urls[0], cfg)
 	if err == nil {
 		l.up(c)
 		cfg.Dial = cfg.Dial.Again(c.Transport)
 		err = c.Run(ctx)
 	}
-	var untrusted *tls.CertificateVerificationError
-	switch {
-	case errors.As(err, &untrusted):
-		return fmt.Errorf("%w (one that the relay has made up is trusted with --tls-fingerprint, or an http:// URL)", err)
-	case l.once, client.Refused(err), ctx.Err() != nil:
-		return err
+	if untrusted(err) || l.once || client.Refused(err) || ctx.Err() != nil {
+		return adviseTrust(err)
 	}
-	return client.Run(ctx, l.url, cfg, l.up)
+	return client.Run(ctx, l.urls[0], cfg, l.up)
+}
+
+func untrusted(err error) bool {
+	_, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	return ok
+}
+
+func adviseTrust(err error) error {
+	if untrusted(err) {
+		return fmt.Errorf("%w (one that the relay has made up is trusted with --tls-fingerprint, or an http:// URL)", err)
+	}
+	return err
 }
 
 func (l *link) up(c *client.Client) {
@@ -114,7 +135,7 @@ func (l *link) session(ctx context.Context) (*client.Client, error) {
 	return l.now, nil
 }
 
-// finish ends the session that is up. interrupted has ended if the user wants no more;
+// finish ends the sessions that are up. interrupted has ended if the user wants no more;
 // otherwise an error says what of a publisher's the relay has not got.
 func (l *link) finish(interrupted context.Context) error {
 	l.con.hush()
@@ -124,10 +145,14 @@ func (l *link) finish(interrupted context.Context) error {
 	if c == nil {
 		return nil
 	}
+	sessions, shutdown := []*client.Client{c}, c.Shutdown
+	if l.relays != nil {
+		sessions, shutdown = l.relays.Sessions(), l.relays.Shutdown
+	}
 	if l.cfg.Role == lite.RolePublisher && interrupted.Err() == nil {
 		ctx, cancel := context.WithTimeout(interrupted, parting)
 		defer cancel()
-		return c.Shutdown(ctx)
+		return shutdown(ctx)
 	}
 	patience := parting
 	if interrupted.Err() != nil {
@@ -135,6 +160,10 @@ func (l *link) finish(interrupted context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(interrupted), patience)
 	defer cancel()
-	c.Finish(ctx)
+	var finishing sync.WaitGroup
+	for _, c := range sessions {
+		finishing.Go(func() { c.Finish(ctx) })
+	}
+	finishing.Wait()
 	return nil
 }

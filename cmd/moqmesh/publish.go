@@ -29,7 +29,8 @@ ffmpeg writes it. Browsers play them, and "moqmesh subscribe --media" records th
 
   ffmpeg -re -i in.mp4 -c copy -f mpegts - | moqmesh publish URL --name cam.hang --media
 
-` + connectAbout
+With several relays it is connected to all of them, and stays on the air while one lives.
+` + connectAbout + severalAbout
 
 // publish is the command line of "moqmesh publish".
 type publish struct {
@@ -51,8 +52,8 @@ type publish struct {
 }
 
 func newPublish() *publish {
-	f := newFlags("moqmesh publish", "URL [FILE]", publishAbout)
-	p := &publish{flags: f, conn: addConnection(f)}
+	f := newFlags("moqmesh publish", "URL... [FILE]", publishAbout)
+	p := &publish{flags: f, conn: addRelays(f)}
 	f.StringVar(&p.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&p.track, "track", synthetic.Track, "`NAME` of the track")
 	f.Uint64Var(&p.cost, "cost", 0, "publish as a standby: announce the broadcast at the price `N` while nobody subscribes; needs moq-lite-06 or later")

@@ -69,7 +69,7 @@ func (s *subscribe) record(ctx context.Context, b *moq.Broadcast, suffix string,
 				err = s.recorder.Change(inits)
 			}
 			if err == nil {
-				inits, err = s.recordTracks(ctx, b, suffix, inits, catalogs, m)
+				inits, err = s.recordTracks(ctx, inits, catalogs, m)
 				err = cmp.Or(err, s.recorder.Flush())
 			}
 		}
@@ -82,19 +82,19 @@ func (s *subscribe) record(ctx context.Context, b *moq.Broadcast, suffix string,
 }
 
 // recordTracks records until the tracks are over, or returns those of the next catalog.
-func (s *subscribe) recordTracks(ctx context.Context, b *moq.Broadcast, suffix string, inits map[string][]byte, catalogs <-chan map[string][]byte, m *meter) (next map[string][]byte, err error) {
+func (s *subscribe) recordTracks(ctx context.Context, inits map[string][]byte, catalogs <-chan map[string][]byte, m *meter) (next map[string][]byte, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	arrivals := make(chan arrival, 64)
 	g, ctx := errgroup.WithContext(ctx)
 	defer g.Wait()
 	defer cancel()
 	for name := range inits {
-		g.Go(func() error { return s.listen(ctx, b, moq.TrackKey{Suffix: suffix, Name: name}, arrivals) })
+		g.Go(func() error { return s.listen(ctx, name, arrivals) })
 	}
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	var over <-chan time.Time
-	for left := len(inits); err == nil && (left > 0 || catalogs != nil) && (s.count == 0 || m.total().Frames < s.count); {
+	for left := len(inits); err == nil && (left > 0 || catalogs != nil) && !s.enough(m); {
 		select {
 		case a := <-arrivals:
 			if !a.end {
@@ -123,7 +123,7 @@ func (s *subscribe) recordTracks(ctx context.Context, b *moq.Broadcast, suffix s
 }
 
 // listen passes on the frames of a track, and its end.
-func (s *subscribe) listen(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, to chan<- arrival) error {
+func (s *subscribe) listen(ctx context.Context, track string, to chan<- arrival) error {
 	send := func(a arrival) error {
 		select {
 		case to <- a:
@@ -132,13 +132,13 @@ func (s *subscribe) listen(ctx context.Context, b *moq.Broadcast, key moq.TrackK
 			return context.Cause(ctx)
 		}
 	}
-	for f, err := range client.Frames(ctx, b, key, s.options()) {
+	for f, err := range s.follower.Frames(ctx, track, s.options()) {
 		if err == nil {
-			err = send(arrival{track: key.Name, frame: f.Payload})
+			err = send(arrival{track: track, frame: f.Payload})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return send(arrival{track: key.Name, end: true})
+	return send(arrival{track: track, end: true})
 }

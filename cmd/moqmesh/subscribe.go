@@ -7,9 +7,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -27,7 +25,9 @@ they were sent, as those of "publish --synthetic" do.
 
   moqmesh subscribe URL --name cam.hang --media --max-age 500ms | ffplay -i -
 
-` + connectAbout
+With several relays it moves to the next when its own fails. It continues after the last
+frame or, if a standby replaces the publisher, at the standby's newest group.
+` + connectAbout + severalAbout
 
 // subscribe is the command line of "moqmesh subscribe".
 type subscribe struct {
@@ -44,12 +44,13 @@ type subscribe struct {
 	timeout     time.Duration
 	once        bool
 
+	follower *client.Follower
 	recorder *media.Recorder // of --media; nil before the first catalog
 }
 
 func newSubscribe() *subscribe {
-	f := newFlags("moqmesh subscribe", "URL", subscribeAbout)
-	s := &subscribe{flags: f, conn: addConnection(f)}
+	f := newFlags("moqmesh subscribe", "URL...", subscribeAbout)
+	s := &subscribe{flags: f, conn: addRelays(f)}
 	f.StringVar(&s.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&s.track, "track", synthetic.Track, "`NAME` of the track")
 	f.BoolVar(&s.raw, "raw", false, "print payloads without line ends")
@@ -113,21 +114,31 @@ func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 	if err := s.connected(ctx, l); err != nil {
 		return err
 	}
-	failures, began := 0, time.Now()
+	s.follower = &client.Follower{Origin: l.cfg.Origin, Name: s.name, Repeats: s.media} // a recorder needs them to keep its time
+	began := time.Now()
 	for {
-		b, suffix, err := find(ctx, l.cfg.Origin, s.name, s.timeout)
+		finding, cancel := announcedWithin(ctx, s.name, s.timeout)
+		b, suffix, replaced, err := s.follower.Find(finding)
+		cancel()
 		if err != nil {
 			return err
 		}
-		before := p.meter.total()
+		if replaced {
+			l.cfg.Log.Info("another publisher has taken over", "broadcast", s.name)
+			if s.recorder != nil {
+				s.recorder.Replace()
+			}
+		}
 		if s.media {
 			err = s.record(ctx, b, suffix, p.w, p.meter)
 		} else {
-			err = s.read(ctx, b, moq.TrackKey{Suffix: suffix, Name: s.track}, p)
+			err = s.read(ctx, p)
 		}
 		switch {
-		case err == nil:
+		case err == nil && (s.once || s.enough(p.meter) || !s.follower.Succeeded(ctx)):
 			return nil
+		case err == nil:
+			continue
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case s.once, errors.Is(err, moq.ErrNotFound), !client.Temporary(err):
@@ -143,14 +154,14 @@ func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 		} else {
 			l.cfg.Log.Warn("track ended; will retry", "track", s.track, "err", err)
 		}
-		if failures++; p.meter.total() != before {
-			failures = 1
-		}
-		if err := timing.Sleep(ctx, backoff.Jitter(backoff.After(failures, 500*time.Millisecond, 5*time.Second))); err != nil {
+		if err := s.follower.Pause(ctx); err != nil {
 			return err
 		}
 	}
 }
+
+// enough reports whether --count is reached.
+func (s *subscribe) enough(m *meter) bool { return s.count > 0 && m.total().Frames >= s.count }
 
 // connected waits for the first session.
 func (s *subscribe) connected(ctx context.Context, l *link) error {
@@ -164,15 +175,15 @@ func (s *subscribe) connected(ctx context.Context, l *link) error {
 }
 
 // read prints the track of one broadcast.
-func (s *subscribe) read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, p *printer) error {
-	for f, err := range client.Frames(ctx, b, key, s.options()) {
+func (s *subscribe) read(ctx context.Context, p *printer) error {
+	for f, err := range s.follower.Frames(ctx, s.track, s.options()) {
 		if err == nil {
 			err = p.frame(f)
 		}
 		if err != nil {
 			return err
 		}
-		if s.count > 0 && p.meter.total().Frames >= s.count {
+		if s.enough(p.meter) {
 			return nil
 		}
 	}
@@ -181,12 +192,17 @@ func (s *subscribe) read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey
 
 // find waits up to patience for a broadcast; 0 = no limit. suffix is the part of the path below the announced name.
 func find(ctx context.Context, origin *moq.Origin, path string, patience time.Duration) (b *moq.Broadcast, suffix string, err error) {
-	if patience > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, patience, notAnnounced(path))
-		defer cancel()
-	}
+	ctx, cancel := announcedWithin(ctx, path, patience)
+	defer cancel()
 	return client.Find(ctx, origin, path)
+}
+
+// announcedWithin bounds the wait for a broadcast; 0 = no limit.
+func announcedWithin(ctx context.Context, path string, patience time.Duration) (context.Context, context.CancelFunc) {
+	if patience == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeoutCause(ctx, patience, notAnnounced(path))
 }
 
 func notAnnounced(path string) error {
