@@ -7,15 +7,20 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/transport"
 )
 
 // Config configures an ingest. The zero value of a field means "none".
 type Config struct {
 	Connect string `key:"connect" secret:"url" help:"URL of the relay, such as https://relay.example/; broadcast names are relative to its path"`
-	API     string `key:"api" secret:"url" help:"URL of a control API, such as https://api.example/, for encoders with a stream key (sk_…)"`
-	RTMP    string `key:"rtmp" help:"TCP address to listen on for RTMP, such as :1935"`
-	SRT     string `key:"srt" help:"UDP address to listen on for SRT, such as :8890"`
+
+	ConnectAlso []string `key:"connect_also" secret:"url" help:"URLs of further relays; each broadcast is announced at all of them, and stays on the air while one lives"`
+	Cost        uint64   `key:"cost" help:"price of the broadcasts; above 0 they stand by for those of another ingest"`
+
+	API  string `key:"api" secret:"url" help:"URL of a control API, such as https://api.example/, for encoders with a stream key (sk_…)"`
+	RTMP string `key:"rtmp" help:"TCP address to listen on for RTMP, such as :1935"`
+	SRT  string `key:"srt" help:"UDP address to listen on for SRT, such as :8890"`
 
 	WHIP       string   `key:"whip" help:"TCP address to listen on for WebRTC by WHIP, such as :8889; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
 	WHIPUDP    string   `key:"whip_udp" help:"UDP address for WebRTC media; default: the same as whip"`
@@ -52,6 +57,13 @@ func (c Config) Validate() (found config.Problems) {
 	_, err := transport.ParseURL(c.Connect)
 	fail(c.Connect == "" && c.API == "", "connect", "missing: want the URL of the relay, or api")
 	fail(c.Connect != "" && err != nil, "connect", "want a URL such as https://relay.example/")
+	for _, relay := range c.ConnectAlso {
+		_, err := transport.ParseURL(relay)
+		fail(err != nil, "connect_also", "want URLs such as https://relay.example/")
+	}
+	fail(c.Connect == "" && len(c.ConnectAlso) > 0, "connect_also", "needs connect, the first relay")
+	fail(len(c.ConnectAlso) >= client.MaxRelays, "connect_also", fmt.Sprintf("want at most %d URLs", client.MaxRelays-1))
+	fail(c.Cost > maxCost, "cost", fmt.Sprintf("want 0 to %d", maxCost))
 	api, err := url.Parse(c.API)
 	fail(c.API != "" && (err != nil || api.Host == "" || api.Scheme != "https" && api.Scheme != "http"), "api", "want a URL such as https://api.example/")
 	fail(c.RTMP == "" && c.SRT == "" && c.WHIP == "", "rtmp", "missing: without rtmp, srt and whip there is nothing to do")

@@ -140,8 +140,9 @@ func (s *Server) report(kind string, from net.Addr, err error) {
 
 // broadcast is one that we publish. Its encoder may change.
 type broadcast struct {
-	at         string // relay and name, by which it is found
+	at         string // relay, name and cost, by which it is found
 	name       string
+	cost       uint64        // that its encoder asks for
 	credential string        // token or stream key: who has the same may take over
 	host       string        // of an encoder with neither: only that may take over
 	ready      chan struct{} // closed when the relay has taken it, or not
@@ -152,6 +153,8 @@ type broadcast struct {
 	w       *media.Writer // set before ready
 	encoder *encoder      // that publishes now
 	wait    *time.Timer   // for the next one
+	stall   *time.Timer   // runs out when no sample comes; nil before the first
+	stalled bool          // it is announced at stalledCost
 	over    bool
 }
 
@@ -165,13 +168,16 @@ type encoder struct {
 var errReplaced = errors.New("the encoder has connected again")
 
 // open finds or makes the broadcast for an encoder. Who has the same token or stream key replaces the encoder that is there: it
-// has lost its connection, and does not know yet.
-func (s *Server) open(ctx context.Context, name, token string, from net.Addr, disconnect func()) (*encoder, error) {
-	p := place{relay: s.cfg.Connect, name: strings.Trim(name, "/"), token: token, trust: s.tls}
+// has lost its connection, and does not know yet. An encoder with another cost gets a broadcast of its own.
+func (s *Server) open(ctx context.Context, name, token string, cost uint64, from net.Addr, disconnect func()) (*encoder, error) {
+	if cost > maxCost {
+		return nil, errCost
+	}
+	p := place{relay: s.cfg.Connect, others: s.cfg.ConnectAlso, name: strings.Trim(name, "/"), token: token, trust: s.tls}
 	credential := token
 	for _, key := range []string{token, p.name} { // a key says which broadcast it is for
 		if isKey(key) {
-			if e := s.resume(key, disconnect); e != nil { // without the control API, which may be down
+			if e := s.resume(key, cost, disconnect); e != nil { // without the control API, which may be down
 				return e, nil
 			}
 			var err error
@@ -198,7 +204,7 @@ func (s *Server) open(ctx context.Context, name, token string, from net.Addr, di
 		host, _, _ = net.SplitHostPort(from.String())
 	}
 	for {
-		b, err := s.find(ctx, p, credential, host)
+		b, err := s.find(ctx, p, cost, credential, host)
 		if err != nil {
 			return nil, err
 		}
@@ -210,12 +216,12 @@ func (s *Server) open(ctx context.Context, name, token string, from net.Addr, di
 }
 
 // resume finds what the holder of a stream key publishes already.
-func (s *Server) resume(key string, disconnect func()) *encoder {
+func (s *Server) resume(key string, cost uint64, disconnect func()) *encoder {
 	s.mu.Lock()
 	all := slices.Collect(maps.Values(s.live))
 	s.mu.Unlock()
 	for _, b := range all {
-		if subtle.ConstantTimeCompare([]byte(b.credential), []byte(key)) == 0 {
+		if subtle.ConstantTimeCompare([]byte(b.credential), []byte(key)) == 0 || b.cost != cost {
 			continue
 		}
 		select {
@@ -230,8 +236,11 @@ func (s *Server) resume(key string, disconnect func()) *encoder {
 }
 
 // find returns the broadcast at a place once the relay has it. An attempt that the relay refuses keeps nobody else out.
-func (s *Server) find(ctx context.Context, p place, credential, host string) (*broadcast, error) {
-	mine := &broadcast{at: p.relay + "/" + p.name, name: p.name, credential: credential, host: host, ready: make(chan struct{})}
+func (s *Server) find(ctx context.Context, p place, cost uint64, credential, host string) (*broadcast, error) {
+	mine := &broadcast{at: p.relay + "/" + p.name, name: p.name, cost: cost, credential: credential, host: host, ready: make(chan struct{})}
+	if cost > 0 {
+		mine.at = fmt.Sprint(cost, " ", mine.at)
+	}
 	for {
 		b := s.claim(mine)
 		switch b {
@@ -291,10 +300,10 @@ func (b *broadcast) take(disconnect func()) *encoder {
 func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 	first, cancel := context.WithTimeoutCause(ctx, handshakeTimeout, errRelay)
 	defer cancel()
-	b.up = newUplink(s.log.With("broadcast", b.name))
+	b.up = newUplink(s.log.With("broadcast", b.name), s.cfg.Cost+b.cost)
 	var err error
 	if b.w, err = media.NewWriter(b.up.b); err == nil {
-		b.up.announcement = b.up.origin.Publish("", b.up.b)
+		b.up.announcement = b.up.origin.PublishAt("", b.up.b, b.up.cost)
 		err = b.up.connect(first, p)
 	}
 	if err != nil {
@@ -316,6 +325,7 @@ func (s *Server) leave(e *encoder) {
 		return
 	}
 	b.encoder = nil
+	b.stallLocked()
 	b.wait = time.AfterFunc(ReconnectWindow, func() { s.end(b) })
 }
 
@@ -402,7 +412,10 @@ func (e *encoder) Tracks(all []*media.Track) error {
 
 // Sample implements [media.Sink].
 func (e *encoder) Sample(t *media.Track, s media.Sample) error {
-	return e.with(func(w *media.Writer) error { return w.Sample(time.Now(), t, s) })
+	return e.with(func(w *media.Writer) error {
+		e.b.sendingLocked()
+		return w.Sample(time.Now(), t, s)
+	})
 }
 
 // Skip implements [media.Skipper].

@@ -24,6 +24,16 @@ import (
 // newServer is an ingest without listeners, at a relay where everybody may publish.
 func newServer(t *testing.T) *Server {
 	t.Helper()
+	s, err := New(t.Context(), Config{Connect: startRelay(t.Context(), t), TLS: TLS{Insecure: true}}, new(testlog.Log).Logger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// startRelay runs such a relay until ctx ends, and returns its URL.
+func startRelay(ctx context.Context, t *testing.T) string {
+	t.Helper()
 	args := strings.Fields("--listen 127.0.0.1:0 --listen-tls-generate 127.0.0.1 --auth-public ** --admission=false")
 	cfg, _, err := conf.Load(args, func(string) (string, bool) { return "", false }, os.ReadFile)
 	if err != nil {
@@ -31,19 +41,15 @@ func newServer(t *testing.T) *Server {
 	}
 	r, err := relay.New(cfg, relay.Options{})
 	if err == nil {
-		err = r.Listen(t.Context())
+		err = r.Listen(ctx)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	var running sync.WaitGroup
-	running.Go(func() { _ = r.Run(t.Context(), t.Context()) })
+	running.Go(func() { _ = r.Run(ctx, ctx) })
 	t.Cleanup(running.Wait)
-	s, err := New(t.Context(), Config{Connect: "moqt://" + r.Addrs()["quic"].String(), TLS: TLS{Insecure: true}}, new(testlog.Log).Logger())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
+	return "moqt://" + r.Addrs()["quic"].String()
 }
 
 func host(last byte) net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, last), Port: 1} }
@@ -52,16 +58,16 @@ func host(last byte) net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, last
 func TestTakeover(t *testing.T) {
 	s := newServer(t)
 	replaced := false
-	first, err := s.open(t.Context(), "cam", "", host(1), func() { replaced = true })
+	first, err := s.open(t.Context(), "cam", "", 0, host(1), func() { replaced = true })
 	if err != nil {
 		t.Fatal(err)
 	}
 	for token, from := range map[string]net.Addr{"": host(2), "another": host(1)} {
-		if _, err := s.open(t.Context(), "cam", token, from, func() {}); !errors.Is(err, errTaken) || replaced {
+		if _, err := s.open(t.Context(), "cam", token, 0, from, func() {}); !errors.Is(err, errTaken) || replaced {
 			t.Errorf("token %q from %v: %v, want %v", token, from, err, errTaken)
 		}
 	}
-	second, err := s.open(t.Context(), "cam", "", host(1), func() {})
+	second, err := s.open(t.Context(), "cam", "", 0, host(1), func() {})
 	if err != nil || !replaced || second.b != first.b {
 		t.Fatalf("reconnect: %v, replaced: %v, want the same broadcast", err, replaced)
 	}
@@ -73,7 +79,7 @@ func TestRefusedAttemptHoldsNoName(t *testing.T) {
 	s := newServer(t)
 	stranger := s.claim(&broadcast{at: s.cfg.Connect + "/cam", credential: "wrong", ready: make(chan struct{}), err: errKey})
 	go close(stranger.ready)
-	e, err := s.open(t.Context(), "cam", "", host(1), func() {})
+	e, err := s.open(t.Context(), "cam", "", 0, host(1), func() {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +91,7 @@ func TestSecretIsNoName(t *testing.T) {
 	s := newServer(t)
 	const jwt = "eyJhbGciOiJIUzI1NiJ9.eyJyb290IjoiIn0.c2lnbmF0dXJlLW9mLXRoaXMtdG9rZW4"
 	for _, name := range []string{jwt, "cam/" + jwt, "cam.hang&token=" + jwt, "live/sk_abcdefghijklmnopqrstuvwxyz"} {
-		if _, err := s.open(t.Context(), name, "", host(1), func() {}); !errors.Is(err, errSecretName) {
+		if _, err := s.open(t.Context(), name, "", 0, host(1), func() {}); !errors.Is(err, errSecretName) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

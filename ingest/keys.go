@@ -14,6 +14,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq/client"
 )
 
 // Why a stream key is refused.
@@ -84,16 +86,20 @@ func (s *Server) ask(ctx context.Context, key string) (p place, again bool, err 
 		return place{}, false, fmt.Errorf("%w of use: status %d", errAPI, status)
 	}
 	var got struct {
-		URL       string `json:"url"`
-		Broadcast string `json:"broadcast"`
-		Token     string `json:"token"`
-		ExpiresAt int64  `json:"expires_at"`
-		Pins      string `json:"relay_cert_sha256"` // separated by commas
+		URL       string   `json:"url"`
+		URLs      []string `json:"urls"` // of all origins that can take it, the best first
+		Broadcast string   `json:"broadcast"`
+		Token     string   `json:"token"`
+		ExpiresAt int64    `json:"expires_at"`
+		Pins      string   `json:"relay_cert_sha256"` // separated by commas
 	}
 	if err := json.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(&got); err != nil || got.URL == "" || got.Broadcast == "" {
 		return place{}, false, fmt.Errorf("%w of use", errAPI)
 	}
 	p = place{relay: got.URL, name: strings.Trim(got.Broadcast, "/"), token: got.Token, trust: s.tls}
+	if len(got.URLs) > 0 {
+		p.relay, p.others = got.URLs[0], got.URLs[1:min(len(got.URLs), client.MaxRelays)]
+	}
 	if got.ExpiresAt > 0 {
 		p.expires = time.Unix(got.ExpiresAt, 0)
 	}
@@ -111,16 +117,28 @@ func renewal(now, expires time.Time) time.Duration {
 	return max(left-min(left/5, 10*time.Minute), time.Second)
 }
 
-// renew replaces the token of a stream key before it expires, until the broadcast ends. It ends with a key that is withdrawn.
-func (s *Server) renew(b *broadcast, p place) {
-	for !p.expires.IsZero() {
-		timer := time.NewTimer(renewal(time.Now(), p.expires))
-		select {
-		case <-timer.C:
-		case <-b.up.ctx.Done():
-			timer.Stop()
-			return
+// offAirCheck is how often a broadcast without a relay asks the control API for others.
+const offAirCheck = 2 * time.Second
+
+// awaitRenewal waits until the token is due, or no relay is connected. It returns false when the broadcast has ended.
+func (u *uplink) awaitRenewal(expires time.Time) bool {
+	ctx := u.ctx
+	if !expires.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, renewal(time.Now(), expires))
+		defer cancel()
+	}
+	for range timing.Ticks(ctx, offAirCheck) {
+		if u.sessions() == 0 && u.b.Err() == nil {
+			break
 		}
+	}
+	return u.ctx.Err() == nil
+}
+
+// renew gets another token and other relays for a stream key, until the broadcast ends. It ends with a key that is withdrawn.
+func (s *Server) renew(b *broadcast, p place) {
+	for b.up.awaitRenewal(p.expires) {
 		next, err := s.exchange(b.up.ctx, b.credential)
 		if err == nil {
 			ctx, cancel := context.WithTimeoutCause(b.up.ctx, handshakeTimeout, errRelay)

@@ -52,7 +52,7 @@ func TestExchange(t *testing.T) {
 			if !errors.Is(err, tc.want) || calls.Load() != tc.calls {
 				t.Errorf("%v after %d calls, want %v after %d", err, calls.Load(), tc.want, tc.calls)
 			}
-			if address, _ := p.address(); tc.want == nil && (address != "https://relay.example/acc_1/demo/cam?jwt=jwt" || p.expires.Unix() != 1_800_000_000) {
+			if address, _ := p.address(p.relay); tc.want == nil && (address != "https://relay.example/acc_1/demo/cam?jwt=jwt" || p.expires.Unix() != 1_800_000_000) {
 				t.Errorf("%s until %v", address, p.expires)
 			}
 		})

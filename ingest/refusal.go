@@ -27,7 +27,7 @@ var refusals = []struct {
 	status int
 }{
 	{errOffer, http.StatusBadRequest}, {errCodecs, http.StatusUnprocessableEntity}, {errTrackLimit, http.StatusUnprocessableEntity},
-	{errNoName, http.StatusNotFound}, {errSecretName, http.StatusBadRequest},
+	{errNoName, http.StatusNotFound}, {errSecretName, http.StatusBadRequest}, {errCost, http.StatusBadRequest},
 	{errTaken, http.StatusConflict}, {errKey, http.StatusUnauthorized}, {errNoAPI, http.StatusUnauthorized},
 	{errKeys, http.StatusUnauthorized}, {errFull, http.StatusServiceUnavailable}, {errConnLimit, http.StatusServiceUnavailable},
 	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway},

@@ -60,7 +60,7 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 		return errors.Join(errors.New("players get nothing here, only at the relay"), c.RejectAction())
 	}
 	name, token := streamKey(c.URL)
-	e, err := s.open(ctx, name, token, conn.RemoteAddr(), func() { conn.Close() })
+	e, err := s.open(ctx, name, token, queryCost(c.URL.Query()), conn.RemoteAddr(), func() { conn.Close() })
 	if err != nil {
 		return errors.Join(err, c.reject(err))
 	}

@@ -65,7 +65,7 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 	defer watching.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	e, err := s.open(ctx, name, token, req.RemoteAddr(), func() { cancel(errReplaced) })
+	e, err := s.open(ctx, name, token, streamCost(req.StreamId()), req.RemoteAddr(), func() { cancel(errReplaced) })
 	if err != nil {
 		req.Reject(srtReason(err))
 		return err
@@ -133,13 +133,24 @@ func (r *srtReader) Read(p []byte) (int, error) {
 // streamID reads what encoders say of themselves: "publish:NAME:USER:TOKEN", "#!::r=NAME,m=publish,s=TOKEN" as SRT's own
 // guidelines have it, or NAME. In each, the name may end in ?token=TOKEN.
 func streamID(id string) (name, token string, publish bool) {
+	name, token, q, publish := readStreamID(id)
+	return name, cmp.Or(token, queryToken(q)), publish
+}
+
+// streamCost is queryCost of the name in a stream id.
+func streamCost(id string) uint64 {
+	_, _, q, _ := readStreamID(id)
+	return queryCost(q)
+}
+
+func readStreamID(id string) (name, token string, q url.Values, publish bool) {
 	if plain, err := url.PathUnescape(id); err == nil && !strings.ContainsAny(id, ":?") { // older ffmpeg sends it as its URL has it
 		id = plain
 	}
 	name, token, publish = splitStreamID(id)
 	name, query, _ := strings.Cut(name, "?")
-	q, _ := url.ParseQuery(query) // what is malformed holds no token
-	return name, cmp.Or(token, queryToken(q)), publish
+	q, _ = url.ParseQuery(query) // what is malformed holds no token
+	return name, token, q, publish
 }
 
 func splitStreamID(id string) (name, token string, publish bool) {

@@ -20,7 +20,8 @@ import (
 
 // place is where a broadcast is published, and by what right.
 type place struct {
-	relay   string // URL where its name begins
+	relay   string   // URL where its name begins
+	others  []string // the same for further relays
 	name    string
 	token   string // "" = none
 	trust   *tls.Config
@@ -29,8 +30,8 @@ type place struct {
 
 // address is the place for a relay that judges the token. No protocol has a way to refuse an announcement; so the session's own
 // path is that of the broadcast: where nothing may be published there, the relay refuses the session.
-func (p place) address() (string, error) {
-	u, err := url.Parse(p.relay)
+func (p place) address(relay string) (string, error) {
+	u, err := url.Parse(relay)
 	if err != nil {
 		return "", errors.New("the URL of the relay cannot be read") // it may hold a token
 	}
@@ -48,9 +49,11 @@ const (
 	cacheSize = 64 << 20
 	// drainTimeout is how long a broadcast that ends waits for what is still on its way.
 	drainTimeout = time.Minute
+	// overlapTimeout is how long sessions with an old token wait for the slower relays to take the new one.
+	overlapTimeout = 2 * time.Second
 )
 
-// uplink keeps a broadcast at a relay. A new token needs another session, which begins before the old one ends: viewers stay.
+// uplink keeps a broadcast at its relays. A new token needs other sessions, which begin before the old ones end: viewers stay.
 type uplink struct {
 	log    *slog.Logger
 	origin *moq.Origin
@@ -60,22 +63,21 @@ type uplink struct {
 	work   sync.WaitGroup
 
 	announcement *moq.Announcement
+	cost         uint64 // while its encoder sends
 
 	mu  sync.Mutex // guards now
 	now *link
 }
 
-// link is a session that is kept up with one token.
+// link is the sessions that are kept up with one token.
 type link struct {
 	stop     context.CancelFunc
 	counters session.Counters
-
-	mu     sync.Mutex // guards newest
-	newest *client.Client
+	relays   *client.Relays
 }
 
-func newUplink(log *slog.Logger) *uplink {
-	u := &uplink{log: log, origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheSize))}
+func newUplink(log *slog.Logger, cost uint64) *uplink {
+	u := &uplink{log: log, cost: cost, origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheSize))}
 	u.b = moq.NewBroadcast(u.origin.Cache(), nil)
 	u.ctx, u.stop = context.WithCancelCause(context.Background())
 	u.work.Go(func() { // the cache drops what nobody reads any more
@@ -86,24 +88,29 @@ func newUplink(log *slog.Logger) *uplink {
 	return u
 }
 
-// connect opens a session at p, and returns when the relay has accepted it: only then it asks what there is. The session before
-// ends.
+// connect opens sessions at p, and returns when a relay has accepted one: only then it asks what there is. The sessions before
+// end.
 func (u *uplink) connect(ctx context.Context, p place) error {
-	address, err := p.address()
-	if err != nil {
+	var addresses []string
+	for _, relay := range append([]string{p.relay}, p.others...) {
+		address, err := p.address(relay)
+		if err != nil {
+			return err
+		}
+		addresses = append(addresses, address)
+	}
+	l := new(link)
+	cfg := client.Config{Origin: u.origin, Role: lite.RolePublisher, Log: u.log, Counters: &l.counters}
+	cfg.Dial.TLS = p.trust
+	var err error
+	if l.relays, err = client.NewRelays(addresses, cfg); err != nil {
 		return err
 	}
 	live, stop := context.WithCancel(u.ctx)
-	l := &link{stop: stop}
-	cfg := client.Config{Origin: u.origin, Role: lite.RolePublisher, Log: u.log, Counters: &l.counters}
-	cfg.Dial.TLS = p.trust
+	l.stop = stop
 	over := make(chan error, 1)
 	u.work.Go(func() {
-		err := client.Run(live, address, cfg, func(c *client.Client) {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			l.newest = c
-		})
+		err := l.relays.Run(live, nil)
 		over <- err
 		u.mu.Lock()
 		defer u.mu.Unlock()
@@ -113,7 +120,8 @@ func (u *uplink) connect(ctx context.Context, p place) error {
 	})
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	for l.counters.Egress.AnnouncesStarted.Load() == 0 {
+	accepted, wanted := &l.counters.Egress.AnnouncesStarted, uint64(min(u.sessions(), len(addresses)))
+	for began := time.Now(); accepted.Load() == 0 || accepted.Load() < wanted && time.Since(began) < overlapTimeout; {
 		select {
 		case <-tick.C:
 		case err := <-over:
@@ -139,6 +147,16 @@ func (u *uplink) connect(ctx context.Context, p place) error {
 	return nil
 }
 
+// sessions is the number of relays that are connected.
+func (u *uplink) sessions() int {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.now == nil {
+		return 0
+	}
+	return len(u.now.relays.Sessions())
+}
+
 // close ends the broadcast, once viewers have what they asked for.
 func (u *uplink) close() error {
 	defer u.work.Wait()
@@ -149,13 +167,10 @@ func (u *uplink) close() error {
 	if l == nil {
 		return nil
 	}
-	l.mu.Lock()
-	c := l.newest
-	l.mu.Unlock()
 	ctx, cancel := context.WithTimeout(u.ctx, drainTimeout)
 	defer cancel()
 	defer time.AfterFunc(media.WithdrawDelay, u.announcement.Withdraw).Stop()
-	return c.Shutdown(ctx)
+	return l.relays.Shutdown(ctx)
 }
 
 // abort ends a broadcast that nobody has seen.

@@ -192,7 +192,7 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 		http.Error(w, "the offer ends early", http.StatusBadRequest)
 		return
 	}
-	token := queryToken(r.URL.Query())
+	token, cost := queryToken(r.URL.Query()), queryCost(r.URL.Query())
 	if scheme, given, ok := strings.Cut(r.Header.Get("Authorization"), " "); ok && strings.EqualFold(scheme, "Bearer") {
 		token = strings.TrimSpace(given)
 	}
@@ -200,7 +200,7 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 	secret := rand.Text()
 	refused, answered := make(chan error, 1), make(chan *call, 1)
 	if !h.s.serve(h.conns, "whip", from, func() error {
-		err := h.take(string(offer), name, token, from, secret, answered)
+		err := h.take(string(offer), name, token, cost, from, secret, answered)
 		refused <- err
 		return err
 	}) {
@@ -223,7 +223,7 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 }
 
 // take serves one encoder, from its offer to its end.
-func (h *whip) take(offer, name, token string, from net.Addr, secret string, answered chan<- *call) error {
+func (h *whip) take(offer, name, token string, cost uint64, from net.Addr, secret string, answered chan<- *call) error {
 	ctx, disconnect := context.WithCancelCause(h.ctx)
 	defer disconnect(nil)
 	quick, cancel := context.WithTimeoutCause(ctx, answerTimeout, errRelay)
@@ -232,7 +232,7 @@ func (h *whip) take(offer, name, token string, from net.Addr, secret string, ans
 	if err != nil {
 		return err
 	}
-	e, err := h.s.open(quick, name, token, from, func() { disconnect(errReplaced) })
+	e, err := h.s.open(quick, name, token, cost, from, func() { disconnect(errReplaced) })
 	if err != nil {
 		c.pc.Close()
 		return err

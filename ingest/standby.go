@@ -1,0 +1,56 @@
+package ingest
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"time"
+)
+
+const (
+	// maxCost is the highest price of a standby.
+	maxCost = 1_000_000
+	// stallTime is how long an encoder may send nothing before a standby is preferred.
+	stallTime = time.Second
+	// stalledCost is the price of a broadcast without an encoder that sends: that of a suspect link, which no discount
+	// hides.
+	stalledCost = 1 << 30
+)
+
+var errCost = fmt.Errorf("cost is not a number from 0 to %d", maxCost)
+
+// queryCost reads ?cost=N, with which a backup encoder stands by. The result is above maxCost if that is malformed.
+func queryCost(q url.Values) uint64 {
+	if !q.Has("cost") {
+		return 0
+	}
+	cost, err := strconv.ParseUint(q.Get("cost"), 10, 64)
+	if err != nil {
+		return maxCost + 1
+	}
+	return cost
+}
+
+// sendingLocked is called for each sample.
+func (b *broadcast) sendingLocked() {
+	if b.stalled {
+		b.stalled = false
+		b.up.announcement.SetCost(b.up.cost)
+	}
+	if b.stall == nil {
+		b.stall = time.AfterFunc(stallTime, func() {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			b.stallLocked()
+		})
+	}
+	b.stall.Reset(stallTime)
+}
+
+// stallLocked lets a standby take over, if there is one. The broadcast stays announced for an encoder that comes back.
+func (b *broadcast) stallLocked() {
+	if !b.stalled && !b.over {
+		b.stalled = true
+		b.up.announcement.SetCost(b.up.cost + stalledCost)
+	}
+}
