@@ -1,15 +1,20 @@
-// The demo's page: plays its film from the nearest relay, says from which one, and lets the visitor kill that and publish a camera.
+// The demo's page: plays its film from the nearest relay, says from which one, and lets the visitor break the mesh and publish a camera.
 // ?transport=websocket in its address does without WebTransport.
 
 import { clock } from "./chooser/clock.js";
+import { MeshView } from "./demo/mesh.js";
+import { Pauses } from "./demo/route.js";
 import { showBitrate, showLatency } from "./meter.js";
 import { Reach } from "./reach.js";
 import { ServerTime } from "./servertime.js";
 
 const REFRESH = 500; // milliseconds
+const MESH_REFRESH = 200;
+const PAUSE_SAMPLE = 10;
 
 const $ = (id) => document.getElementById(id);
 const time = new ServerTime(async () => (await fetch("time")).json(), clock);
+const pauses = new Pauses();
 let from = ""; // the relay in use
 let id = ""; // of the same
 
@@ -70,10 +75,31 @@ function refresh({ stats }, kills) {
   else if ($("state").dataset.state === "live") say("waiting", "Waiting for pictures");
   const late = stats.playing && stats.latency !== null ? Math.max(0, stats.latency + time.now() - clock.wall()) : null;
   $("latency").textContent = showLatency(late);
+  $("pause").textContent = stats.frames > 1 ? showLatency(pauses.longest) : "–";
   $("bitrate").textContent = showBitrate(stats.bitrate);
   $("transport").textContent = stats.transport || "–";
   $("frames").textContent = String(stats.frames);
   $("kill").hidden = !kills || !stats.playing || id === "";
+}
+
+/** Kills a relay or cuts a link, and counts pauses anew. @param {string} path */
+function strike(path) {
+  pauses.longest = 0;
+  $("since").textContent = "Longest pause since your click";
+  fetch(path, { method: "POST" }).catch(() => {});
+}
+
+/** Keeps the drawing of the mesh up to date. @param {import("./moq-player.js").MoqPlayer} player */
+async function showMesh(player) {
+  const view = new MeshView($("drawing"), strike);
+  for (;;) {
+    const mesh = document.hidden ? null : await fetch("mesh.json", { signal: AbortSignal.timeout(3000) }).then((answer) => answer.json()).catch(() => null);
+    const route = mesh ? view.show(mesh, player.stats.transport ? id : "") : [];
+    const text = route[0] === "publisher" ? route.slice(1, -1).join(" → ") : "No route";
+    if ($("route").textContent !== text) $("route").textContent = text;
+    if (mesh) $("mesh").hidden = false;
+    await new Promise((wake) => { setTimeout(wake, MESH_REFRESH); });
+  }
 }
 
 /** Plays the film, and shows all about it. */
@@ -98,8 +124,10 @@ function watch(config) {
     const { status, message } = /** @type {CustomEvent} */ (event).detail;
     say("lost", status < 500 ? `No seat: ${message}` : "The control API does not answer, trying again");
   });
-  $("kill").addEventListener("click", () => fetch(`kill/${id}`, { method: "POST" }).catch(() => {}));
+  $("kill").addEventListener("click", () => strike(`kill/${id}`));
   $("film").append(player);
+  if (config.mesh) showMesh(player);
+  setInterval(() => (document.hidden ? pauses.skip() : pauses.take(performance.now(), player.stats.frames)), PAUSE_SAMPLE);
   let transport = "";
   setInterval(() => {
     const { stats } = player;
@@ -110,6 +138,7 @@ function watch(config) {
   }, REFRESH);
   document.addEventListener("visibilitychange", () => {
     reach.again();
+    pauses.skip();
     if (!document.hidden) time.compare();
   });
   reach.run(() => (document.hidden ? [] : player.relays.filter(({ url }) => new URL(url).origin in websockets)), new AbortController().signal);

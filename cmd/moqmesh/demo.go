@@ -20,14 +20,15 @@ import (
 const demoAbout = `
 Runs a small fleet as processes on this machine: two regions with an origin and an
 edge relay each, an agent beside each relay, the control API, a publisher of a short
-film, and a page that plays it from the nearest edge. There you can publish your
-camera, too, and kill the relay that you watch. Configuration files and logs are in a
-folder that is deleted when you stop the demo with Ctrl-C.
+film, and a page that plays it from the nearest edge. It draws the mesh with the route
+of the film: click a relay to kill it, or a link to cut it. You can publish your camera
+there, too. Configuration files and logs are in a folder that is deleted when you stop
+the demo with Ctrl-C.
 
 Only this machine can open the page, unless you set --listen.
 `
 
-// demoAgain is how long a part that was killed stays away.
+// demoAgain is how long a part that was killed stays away, and a link stays cut.
 const demoAgain = 10 * time.Second
 
 // demoRun is one run of the demo.
@@ -38,6 +39,7 @@ type demoRun struct {
 	doors        []net.Listener // of the page: for this machine and, if they are let in, for others
 	relays       []*demoRelay
 	api, metrics string // addresses of the control API
+	mesh         demo.Mesh
 	camera       *demo.Camera
 	asJSON       bool
 	verbose      bool
@@ -96,6 +98,7 @@ func (d *demoRun) prepare(page string, network netip.AddrPort) (err error) {
 func (d *demoRun) run(ctx context.Context) error {
 	parts, ctx := errgroup.WithContext(ctx)
 	start := func(p demo.Process) { parts.Go(func() error { return p.Run(ctx) }) }
+	d.runLinks(ctx, parts)
 	parts.Go(func() error {
 		d.say("Starting a control API, four relays and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
 		if err := d.startFleet(ctx, start); err != nil {

@@ -39,6 +39,7 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
+	d.mesh.Broadcast = account.Scope + "/" + film.Broadcast
 	if err := d.keep("publisher.jwt", film.Token); err != nil {
 		return "", err
 	}

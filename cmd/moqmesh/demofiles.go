@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,30 +16,31 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// demoRelay is one relay of the demo, and the one that it pulls from.
+// demoRelay is one relay of the demo.
 type demoRelay struct {
 	name, region            string
-	edge                    bool   // viewers use it
-	from                    string // the relay that it dials; "" = none
-	cost                    int    // of pulling from there
-	public, internal, admin string // addresses
+	edge                    bool         // viewers use it
+	public, internal, admin string       // addresses
+	agentPort               net.Listener // leads its agent to admin
 	kill                    chan struct{}
 }
 
-// demoRelays are two regions, an origin and an edge in a row each. What crosses the
-// ocean is dear.
+// demoRelays are two regions, an origin and an edge each.
 func demoRelays() []*demoRelay {
 	all := []*demoRelay{
 		{name: "eu-origin", region: "eu"},
-		{name: "eu-edge", region: "eu", edge: true, from: "eu-origin", cost: 1},
-		{name: "us-origin", region: "us", from: "eu-origin", cost: 10},
-		{name: "us-edge", region: "us", edge: true, from: "us-origin", cost: 1},
+		{name: "eu-edge", region: "eu", edge: true},
+		{name: "us-origin", region: "us"},
+		{name: "us-edge", region: "us", edge: true},
 	}
 	for _, r := range all {
 		r.kill = make(chan struct{})
 	}
 	return all
 }
+
+// demoOcean is the price between the two regions.
+const demoOcean = 9
 
 // demoRelayMB is the memory that each relay may use, in MiB: the status page shows how much of it that is.
 const demoRelayMB = 512
@@ -73,8 +75,12 @@ enabled = false  # all share this machine, with whatever else keeps it busy
 level = "info"
 `
 	demoLinkConfig = `
-[cluster]
-connect = ["http://%s/?cost=%d"]
+[connect]
+tls.fingerprint = [%q]
+
+[cluster]  # in a real fleet, connect_api gets these links from the control API
+connect = [
+%s]
 token = "DIR/relays.jwt"
 `
 	demoAgentConfig = `node = %[1]q
@@ -130,15 +136,21 @@ func (d *demoRun) layOut() error {
 	if err != nil {
 		return err
 	}
+	file, err := fleet.Parse([]byte(d.fleet()))
+	if err != nil {
+		return err
+	}
+	d.mesh.CutFor = demoAgain
 	for _, r := range d.relays {
-		format, args := demoRelayConfig, []any{r.public, r.internal, r.admin, r.name}
-		if r.from != "" {
-			format += fmt.Sprintf(demoLinkConfig, d.relay(r.from).public, r.cost)
-		}
-		if err := d.write(r.name+".toml", format, args...); err != nil {
+		links, err := d.link(r, fleet.NewState(time.Now(), file))
+		if err != nil {
 			return err
 		}
-		if err := d.write(r.name+"-agent.toml", demoAgentConfig, r.name, d.api, r.admin, demoRelayMB); err != nil {
+		format := demoRelayConfig + fmt.Sprintf(demoLinkConfig, certificate, links)
+		if err := d.write(r.name+".toml", format, r.public, r.internal, r.admin, r.name); err != nil {
+			return err
+		}
+		if err := d.write(r.name+"-agent.toml", demoAgentConfig, r.name, d.api, r.agentPort.Addr(), demoRelayMB); err != nil {
 			return err
 		}
 	}
@@ -185,7 +197,7 @@ func (d *demoRun) fleet() string {
 	}
 	home, far := d.relays[0], d.relays[2]
 	return fmt.Sprintf("{ \"home\": %q,\n  \"regions\": [\n%s ],\n  \"link_costs\": { %q: { %q: %d } } }\n",
-		home.region, strings.Join(regions, ",\n"), home.region, far.region, far.cost-fleet.DefaultCost)
+		home.region, strings.Join(regions, ",\n"), home.region, far.region, demoOcean)
 }
 
 // writeSecrets makes keys, the relays' token, and their certificate, whose hash it returns.

@@ -61,6 +61,7 @@ func (d *demoRun) close() {
 	for _, ln := range d.doors {
 		ln.Close()
 	}
+	d.closeLinks()
 }
 
 // address is the URL of the page: for everybody who can open it, or for this machine.
@@ -88,7 +89,7 @@ func (d *demoRun) servePage(ctx context.Context, stream string) error {
 func (d *demoRun) page(stream string) demo.Page {
 	api := "http://" + d.api
 	p := demo.Page{
-		API: "/", Stream: stream, Camera: d.camera, Kill: d.kill, WebSockets: make(map[string]string),
+		API: "/", Stream: stream, Camera: d.camera, Kill: d.kill, Mesh: &d.mesh, WebSockets: make(map[string]string),
 		Links: []demo.Link{{Text: "Status", URL: "/status"}},
 		Behind: map[string]string{
 			"/v1/": api + "/v1/", "/status": api + "/status", "/operator": api + "/operator", "/operator/": api + "/operator/",
@@ -106,10 +107,10 @@ func (d *demoRun) page(stream string) demo.Page {
 	return p
 }
 
-// kill kills a relay that viewers use; it starts again by itself.
+// kill kills a relay; it starts again by itself.
 func (d *demoRun) kill(relay string) error {
 	for _, r := range d.relays {
-		if r.name != relay || !r.edge {
+		if r.name != relay {
 			continue
 		}
 		select {

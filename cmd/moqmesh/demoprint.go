@@ -58,7 +58,7 @@ func (d *demoRun) print() {
 // text ends with what to open.
 func (u demoURLs) text(edge string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nKill the relay that you watch, in the page or here, and the picture comes from the other region:\n  kill -9 $(cat %s/%s.pid)\nCtrl-C ends the demo.\n\n", u.Directory, edge)
+	fmt.Fprintf(&b, "\nKill any relay, in the page or here, and the picture comes over another route:\n  kill -9 $(cat %s/%s.pid)\nCtrl-C ends the demo.\n\n", u.Directory, edge)
 	fmt.Fprintf(&b, "    Watch it:    %s\n    The fleet:   %s\n", u.Page, u.Status)
 	if u.Network != "" {
 		fmt.Fprintf(&b, "    On a phone:  %s\n                 (accept the certificate there once)\n", u.Network)

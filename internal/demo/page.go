@@ -25,6 +25,7 @@ type Page struct {
 	WebSockets map[string]string `json:"websockets,omitempty"` // paths of the page by which relays take WebSockets, by the origins of their URLs
 	Links      []Link            `json:"links,omitempty"`      // to other pages
 
+	Mesh    *Mesh    `json:"-"` // that the page draws; nil = none
 	Connect []string `json:"-"` // URLs beside its own that the page may connect to
 	// Kill ends the relay of that id, at the push of a button; nil = there is none.
 	Kill   func(relay string) error `json:"-"`
@@ -69,7 +70,8 @@ func (p Page) Handler() (http.Handler, error) {
 	config, err := json.Marshal(struct {
 		Page
 		Kills bool `json:"kills,omitempty"`
-	}{p, p.Kill != nil})
+		Drawn bool `json:"mesh,omitempty"`
+	}{p, p.Kill != nil, p.Mesh != nil})
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +95,10 @@ func (p Page) Handler() (http.Handler, error) {
 	mux.Handle("GET /time", own(http.HandlerFunc(serveTime)))
 	if p.Kill != nil { // for no page but ours
 		mux.Handle("POST /kill/{relay}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.serveKill)))
+	}
+	if p.Mesh != nil {
+		mux.Handle("GET /mesh.json", own(http.HandlerFunc(p.Mesh.serveState)))
+		mux.Handle("POST /cut/{from}/{to}", http.NewCrossOriginProtection().Handler(http.HandlerFunc(p.Mesh.serveCut)))
 	}
 	mux.Handle("/", own(http.FileServerFS(web.Files)))
 	for path, raw := range p.Behind {

@@ -1,0 +1,42 @@
+package demo
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/relay/admin"
+)
+
+// ServeAdmin passes an agent's calls on to the admin port of its relay until ctx ends, and closes ln. The relay dials
+// wires where the fleet file has relays, so their addresses are replaced in what it answers.
+func ServeAdmin(ctx context.Context, ln net.Listener, port string, wires []*Wire) error {
+	var pairs []string
+	for _, w := range wires {
+		pairs = append(pairs, "//"+w.Addr()+"/", "//"+w.target.String()+"/")
+	}
+	addresses := strings.NewReplacer(pairs...)
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: port})
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // the agent reports a relay that is away
+	proxy.ModifyResponse = func(res *http.Response) error {
+		doc, err := io.ReadAll(io.LimitReader(res.Body, admin.MaxBody))
+		err = errors.Join(err, res.Body.Close())
+		res.Body, res.ContentLength = io.NopCloser(bytes.NewBufferString(addresses.Replace(string(doc)))), -1
+		res.Header.Del("Content-Length")
+		return err
+	}
+	srv := &http.Server{Handler: proxy, ReadHeaderTimeout: 10 * time.Second}
+	defer context.AfterFunc(ctx, func() { _ = srv.Close() })()
+	if err := srv.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
