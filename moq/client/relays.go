@@ -10,11 +10,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
 // MaxRelays is how many relays one client can take.
 const MaxRelays = 16
+
+// spareCost is what a publisher adds to its price at each relay but the first. It is above the routes of a mesh, the spare
+// links of a fleet included, so that relays which have one share the first relay's copy and spare the publisher's uplink.
+const spareCost = 1 << 22
 
 // Relays keeps a client connected while any of its relays lives. All sessions share [Config.Origin].
 //
@@ -75,6 +80,9 @@ func (r *Relays) Run(ctx context.Context, up func(*Client)) error {
 		running.Go(func() {
 			cfg := r.cfg
 			cfg.Log = cfg.Log.With("peer", host(u))
+			if i > 0 {
+				cfg.Cost = lite.Some(min(cfg.Cost.V, wire.MaxVarint-spareCost) + spareCost)
+			}
 			if errs[i] = Run(ctx, u, cfg, func(c *Client) { connected(i, c) }); errs[i] != nil && ctx.Err() == nil {
 				cfg.Log.Warn("relay given up", "err", errs[i])
 			}
