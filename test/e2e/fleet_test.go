@@ -10,7 +10,7 @@ import (
 )
 
 // TestFleet starts everything in configs/fleet, loses the home region's
-// origin, and moves home.
+// origin, whose edge goes on over its spare link, and moves home.
 func TestFleet(t *testing.T) {
 	t.Parallel()
 	f := testfleet.NewSite(t)
@@ -23,10 +23,10 @@ func TestFleet(t *testing.T) {
 	f.Relays["origin.east.example.com"].Signal(syscall.SIGKILL)
 	f.AwaitState(t, "degraded")
 	f.AwaitAlert(t, "publisher.gone")
-	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"home": "east"`, `"home": "west"`)
 	f.PublishAt(t, stream, "origin.west.example.com")
-	f.WatchAt(t, stream, "west-edge1")
+	f.WatchAt(t, stream, "east-edge1", "west-edge1")
 
+	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"home": "east"`, `"home": "west"`)
 	f.StartRelay(t, "origin.east.example.com")
 	f.AwaitState(t, "up")
 	f.WatchAt(t, stream, "east-edge1", "west-edge1")
