@@ -24,6 +24,7 @@ func benchMain(ctx context.Context, args []string, std streams) int {
 		{"compare", "compare several relays and write a report", benchCompareMain},
 		{"capacity", "find how many viewers a relay serves on one core", benchCapacityMain},
 		{"path", "compare relays by a live stream over bad networks", benchPathMain},
+		{"failover", "break meshes, and measure what a viewer sees", benchFailoverMain},
 		{"hold", "keep many sessions open, idle or watching", benchHoldMain},
 		{"soak", "fill a relay with sessions, some of which stop reading", benchSoakMain},
 	}

@@ -139,6 +139,12 @@ func (w *Way) SetRate(now time.Duration, rate float64) {
 	w.shape.Rate = rate
 }
 
+// Reshape changes the way, also for the packets that are on it.
+func (w *Way) Reshape(now time.Duration, s Shape) {
+	w.SetRate(now, s.Rate)
+	w.shape = s
+}
+
 // Count is what the way has done by now.
 func (w *Way) Count(now time.Duration) Count {
 	w.advance(now)
