@@ -21,6 +21,7 @@ import { clock } from "./chooser/clock.js";
 import { renewIn } from "./chooser/credential.js";
 import * as network from "./chooser/dial.js";
 import { Link } from "./chooser/link.js";
+import { BEAT, Probe } from "./chooser/probe.js";
 import { Pulse, TICK } from "./chooser/pulse.js";
 import { Relays } from "./chooser/relays.js";
 
@@ -71,6 +72,7 @@ export class Chooser extends EventTarget {
   #descriptor = /** @type {Descriptor} */ ({ relays: [] });
   #relays = new Relays([]);
   #pulse = new Pulse();
+  #liveness = new Probe(0); // of the newest link
   #renewAt = Infinity;
   #listedAt = -Infinity; // when the API said which relays there are
   #links = /** @type {Link[]} */ ([]); // that are open, the newest last
@@ -218,6 +220,7 @@ export class Chooser extends EventTarget {
     if (this.#quit.signal.aborted) return link.close();
     this.#links.push(link);
     this.#pulse.restart(this.#now());
+    this.#liveness = new Probe(this.#relays.rtt[link.relay.url] ?? 0);
     Promise.resolve(link).then(this.#options.play).catch((err) => {
       if (link.signal.aborted) return; // it was over
       console.warn("the player gave its session up:", err);
@@ -228,7 +231,7 @@ export class Chooser extends EventTarget {
   /** Watches over the newest link until it needs a successor. @param {Link} link */
   async #follow(link) {
     while (!this.#quit.signal.aborted) {
-      await this.#options.clock.sleep(TICK, link.ended);
+      await this.#options.clock.sleep(this.#probes(link) ? BEAT : TICK, link.ended);
       const end = link.ended.aborted ? link.ended.reason : this.#look(link);
       if (end) return this.#judge(link, end);
     }
@@ -242,7 +245,20 @@ export class Chooser extends EventTarget {
     if (now >= this.#renewAt) this.#renew();
     if (now - link.began >= SETTLED) this.#served(link);
     if (this.#pulse.stopped(now)) return { why: "stalled" };
+    if (this.#probes(link) && this.#silent(link)) return { why: "silent" };
     return link.token === this.#descriptor.token ? null : { why: "renewed" };
+  }
+
+  /** Whether the relay can be asked if it lives, and there is another one to go to. @param {Link} link */
+  #probes(link) {
+    return link.ping !== undefined && this.#descriptor.relays.some(({ url }) => url !== link.relay.url);
+  }
+
+  /** Asks the relay when frames are overdue. Returns whether it has failed to answer. @param {Link} link */
+  #silent(link) {
+    const liveness = this.#liveness, step = liveness.beat();
+    if (step === "ask") link.ping().then(() => liveness.answered(), () => {}); // a session that breaks says so itself
+    return step === "silent";
   }
 
   /** Draws the consequences. A link that still works is closed when the next one serves.
@@ -261,6 +277,7 @@ export class Chooser extends EventTarget {
 
   /** @param {Link} link @param {boolean} live */
   #heard(link, live) {
+    if (link === this.#links.at(-1)) this.#liveness[live ? "frame" : "idle"]();
     if (!live) return this.#pulse.idle();
     const now = this.#now();
     this.#pulse.frame(now);

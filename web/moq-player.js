@@ -4,7 +4,7 @@
 //   <script type="module" src="https://relay.example/play/moq-player.js"></script>
 //   <moq-player src="https://relay.example/cam.hang"></moq-player>
 //
-// Attributes: src, or api and stream; token; certificate, the SHA-256 of one that nobody has signed; websocket, where the relay takes
+// Attributes: src and also, further relays; or api and stream; token; certificate, the SHA-256 of one that nobody has signed; websocket, where the relay takes
 // WebSockets if not at the same address; muted; volume, 0 to 1.
 
 import { API } from "./api.js";
@@ -14,6 +14,7 @@ import * as codecs from "./media/codecs.js";
 import { Film } from "./media/film.js";
 import { Meter } from "./meter.js";
 import { Connection } from "./qmux/connection.js";
+import { sources } from "./sources.js";
 
 const AGAIN = 3000; // milliseconds until a seat is asked for again
 
@@ -44,7 +45,7 @@ const page = `
 </div>`;
 
 export class MoqPlayer extends HTMLElement {
-  static observedAttributes = ["muted", "volume", "src", "api", "stream", "token", "certificate", "websocket"];
+  static observedAttributes = ["muted", "volume", "src", "also", "api", "stream", "token", "certificate", "websocket"];
   #film = /** @type {Film | null} */ (null);
   #engine = /** @type {any} */ (null);
   #chooser = /** @type {Chooser | null} */ (null);
@@ -179,11 +180,11 @@ export class MoqPlayer extends HTMLElement {
   async #run(signal) {
     while (!signal.aborted) {
       try {
-        const { descriptor, api } = await this.#seat();
+        const { descriptor, api, names } = await this.#seat();
         if (signal.aborted) return;
         const chooser = new Chooser(descriptor, { api, webSocket: this.#sockets, play: (link) => {
           this.#link = link;
-          return this.#film.play(link, descriptor.broadcast);
+          return this.#film.play(link, names?.get(link.relay.url) ?? descriptor.broadcast);
         } });
         this.#chooser = chooser;
         chooser.addEventListener("relay", (event) => {
@@ -208,10 +209,12 @@ export class MoqPlayer extends HTMLElement {
 
   get #sockets() {
     const at = this.getAttribute("websocket");
-    return this.webSocket ?? (at === null ? undefined : () => new URL(at, location.href).href.replace(/^http/, "ws"));
+    if (this.webSocket || at === null) return this.webSocket;
+    const own = this.getAttribute("also") && !this.getAttribute("stream") ? new URL(this.getAttribute("src") ?? "", location.href).origin : null;
+    return (/** @type {string} */ url) => (own && new URL(url).origin !== own ? url : new URL(at, location.href).href.replace(/^http/, "ws"));
   }
 
-  /** @returns {Promise<{ descriptor: any, api?: API }>} */
+  /** @returns {Promise<{ descriptor: any, api?: API, names?: Map<string, string> }>} names: of the broadcast, by relay */
   async #seat() {
     const at = (/** @type {string} */ name) => this.getAttribute(name) ?? undefined;
     if (at("stream")) {
@@ -221,9 +224,13 @@ export class MoqPlayer extends HTMLElement {
         this.dispatchEvent(new CustomEvent("waiting", { detail }));
       } }), api };
     }
-    const url = new URL(at("src") ?? "", location.href), broadcast = decodeURIComponent(url.pathname.slice(1));
-    url.pathname = "/";
-    return { descriptor: { relays: [{ url: url.href }], broadcast, token: at("token"), relay_cert_sha256: at("certificate") } };
+    const names = new Map(sources(at("src") ?? "", at("also") ?? "", location.href).map((url) => {
+      const broadcast = decodeURIComponent(url.pathname.slice(1));
+      url.pathname = "/";
+      return [url.href, broadcast];
+    }));
+    const relays = [...names.keys()].map((url) => ({ url }));
+    return { descriptor: { relays, token: at("token"), relay_cert_sha256: at("certificate") }, names };
   }
 
   #refresh() {

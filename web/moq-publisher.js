@@ -3,7 +3,7 @@
 //   <script type="module" src="https://relay.example/play/moq-publisher.js"></script>
 //   <moq-publisher src="https://relay.example/cam.hang"></moq-publisher>
 //
-// Attributes: src, the relay with the broadcast as the path; token; certificate, the SHA-256 of one that nobody has signed; websocket,
+// Attributes: src, the relay with the broadcast as the path; also, further relays; token; certificate, the SHA-256 of one that nobody has signed; websocket,
 // where the relay takes WebSockets if not at the same address; height of the camera's picture; share, the address of a page where others watch, "" = none; source, "camera" or "screen", to begin at
 // once.
 
@@ -11,6 +11,8 @@ import { Broadcast } from "./broadcast.js";
 import { missing, open } from "./publish/source.js";
 import { Studio } from "./publish/studio.js";
 import { serve } from "./publish/uplink.js";
+import { serveAll } from "./publish/uplinks.js";
+import { sources } from "./sources.js";
 
 const style = new CSSStyleSheet();
 style.replaceSync(`
@@ -94,7 +96,7 @@ export class MoqPublisher extends HTMLElement {
     let broadcast = /** @type {Broadcast | null} */ (null), stream = /** @type {MediaStream | null} */ (null), said = "";
     const release = () => stream?.getTracks().forEach((track) => track.stop());
     try {
-      const { url, name } = this.#place();
+      const { urls, name } = this.#place();
       this.#say("Waiting for your permission");
       stream = await open(source, Number(this.getAttribute("height")) || 720);
       over.signal.addEventListener("abort", release);
@@ -109,7 +111,8 @@ export class MoqPublisher extends HTMLElement {
       this.#say("Connecting…");
       const quit = new AbortController(); // after the viewers have been told
       const ended = new Promise((end) => { over.signal.addEventListener("abort", end); });
-      const served = serve(url, this.#access, broadcast, quit.signal, (kind) => this.#connected(kind));
+      const uplinks = urls.map((url, i) => serve.bind(null, url, { ...this.#access, ...(i > 0 && { webSocket: undefined }) }, broadcast, quit.signal));
+      const served = serveAll(uplinks, (kind) => this.#connected(kind));
       await Promise.race([served, ended]).finally(async () => {
         this.#studio.close();
         await broadcast.close();
@@ -140,11 +143,11 @@ export class MoqPublisher extends HTMLElement {
     return { token: at("token"), hashes: at("certificate")?.split(","), webSocket };
   }
 
-  /** The address in src, and the broadcast that it names. */
+  /** The addresses in src and also, and the broadcast that they name. */
   #place() {
-    const url = new URL(this.getAttribute("src") ?? "", location.href), name = decodeURIComponent(url.pathname.slice(1));
+    const urls = sources(this.getAttribute("src") ?? "", this.getAttribute("also") ?? "", location.href), name = decodeURIComponent(urls[0].pathname.slice(1));
     if (!name) throw new Error("The page does not say what the broadcast is called: src has no path");
-    return { url: url.href, name };
+    return { urls: urls.map((url) => url.href), name };
   }
 
   /** @param {MediaStream} stream @param {string} source */

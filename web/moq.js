@@ -217,14 +217,16 @@ export class Session {
    * is there. One that comes again while it is there has another way or publisher. To leave the
    * loop is to follow no longer.
    * @param {string} prefix
-   * @returns {AsyncGenerator<{ name: string, live: boolean }>} */
-  async *announced(prefix) {
-    const { reader, finish } = await this.#ask(new Writer().varint(ANNOUNCE).message((m) => m.string(prefix).varint(0)));
+   * @param {{ publishers?: boolean }} [options] publishers: also tell who publishes, by a text that is the same at every relay;
+   *   "" = unknown
+   * @returns {AsyncGenerator<{ name: string, live: boolean, publisher?: string }>} */
+  async *announced(prefix, { publishers = false } = {}) {
+    const { reader, finish } = await this.#askAnnounced(prefix);
     try {
       await reader.message(); // ANNOUNCE_OK
       while (await reader.more()) {
         const m = await reader.message();
-        yield { live: m.u8() !== 0, name: m.string() }; // the hops are the relays' business
+        yield { live: m.u8() !== 0, name: m.string(), ...(publishers && { publisher: firstHop(m) }) };
       }
     } finally {
       finish();
@@ -232,25 +234,45 @@ export class Session {
     }
   }
 
+  /** Resolves when the relay has answered, which it does without asking anybody else.
+   * @param {string} name of a broadcast that this session may read */
+  async ping(name) {
+    const { reader, finish } = await this.#askAnnounced(name);
+    await reader.more().catch(() => {}); // a refusal is an answer, too
+    finish();
+    reader.cancel();
+  }
+
+  /** @param {string} prefix */
+  #askAnnounced(prefix) {
+    return this.#ask(new Writer().varint(ANNOUNCE).message((m) => m.string(prefix).varint(0)));
+  }
+
   /** Subscribes to a track from its newest group on. Throws where it is not there.
    * @param {string} broadcast @param {string} name
-   * @param {{ maxAge?: number, priority?: number }} [options] maxAge: how far behind the newest a
-   *   group may be, in milliseconds; priority: 0 to 255, higher is more urgent */
-  async subscribe(broadcast, name, { maxAge = 1000, priority = 128 } = {}) {
-    const timescale = await this.#timescale(broadcast, name);
+   * @param {{ maxAge?: number, priority?: number, start?: number }} [options] maxAge: how far behind the newest a
+   *   group may be, in milliseconds; priority: 0 to 255, higher is more urgent; start: the group to begin with instead */
+  async subscribe(broadcast, name, { maxAge = 1000, priority = 128, start = -1 } = {}) {
     const id = this.#next++;
-    let unsubscribe = () => {};
-    const track = new Track(timescale, () => {
+    const track = new Track(0, () => {
       this.#tracks.delete(id);
-      unsubscribe();
+      asked.then(({ finish }) => finish(), () => {});
     }, maxAge);
     this.#tracks.set(id, track); // before a group can come
-    const { reader, finish } = await this.#ask(new Writer().varint(SUBSCRIBE).message((m) => {
-      m.varint(id).string(broadcast).string(name).u8(priority).u8(0).varint(maxAge).varint(0).varint(0);
+    const timescale = this.#timescale(broadcast, name); // both requests travel together, which saves a round trip on each hop
+    const asked = this.#ask(new Writer().varint(SUBSCRIBE).message((m) => {
+      m.varint(id).string(broadcast).string(name).u8(priority).u8(0).varint(maxAge).varint(start + 1).varint(0);
     }));
-    unsubscribe = finish;
-    this.#follow(reader, track);
-    return track;
+    try {
+      const [units, { reader }] = await Promise.all([timescale, asked]);
+      track.timescale = units;
+      this.#follow(reader, track);
+      return track;
+    } catch (err) {
+      track.close();
+      asked.then(({ reader }) => reader.cancel(), () => {});
+      throw err;
+    }
   }
 
   /** Asks what a track is, for the one thing that its frames cannot be read without. */
@@ -329,6 +351,13 @@ export class Session {
     await reader.more(); // until it asks no more
     await writer.close();
   }
+}
+
+/** The first id of a list of hops, as text since it may not fit into a number; "" = none.
+ * @param {import("./bytes.js").Cursor} m */
+function firstHop(m) {
+  const id = m.varint() === 0 ? 0n : m.bigint();
+  return id === 0n ? "" : String(id);
 }
 
 /** Hands each value of a stream on, until the stream ends. What one of them throws is its own affair. */

@@ -48,6 +48,22 @@ func TestPublisher(t *testing.T) {
 	}
 }
 
+// TestPublisherAtSeveralRelays: the broadcast is at every relay that takes it, and goes on without the first.
+func TestPublisherAtSeveralRelays(t *testing.T) {
+	t.Parallel()
+	b, site, name := testbrowser.Shared(t), testmedia.PublisherPage(t), testproc.Unique("room/page")
+	first, second := testrelay.Start(t, testrelay.Config{}), testrelay.Start(t, testrelay.Config{})
+	attributes := url.Values{
+		"src": {first.URL("https") + name}, "also": {second.URL("https") + "room"},
+		"certificate": {first.Fingerprint + "," + second.Fingerprint}, "source": {"camera"}, "height": {"180"},
+	}
+	b.OpenURL(t, "publisher", site+"/?"+attributes.Encode())
+	first.AwaitAnnounced(t, name)
+	second.AwaitAnnounced(t, name)
+	first.Process.Stop()
+	testproc.Run(t, "viewer", second.Ours(t, "subscribe", "--name", name, "--track", "catalog.json", "--count", "1"))
+}
+
 // TestPublisherRefused: a page that may not publish a name says so, never that it is live, and releases the camera.
 func TestPublisherRefused(t *testing.T) {
 	t.Parallel()

@@ -4,13 +4,16 @@
 const FULL = 567, UNAUTHORIZED = 2;
 
 /** Why a link is over, or should be replaced; retry: how long a full relay wants to be left alone, in milliseconds.
- * @typedef {{ why: "full" | "refused" | "lost" | "stalled" | "leaving" | "renewed", retry?: number }} End */
+ * @typedef {{ why: "full" | "refused" | "lost" | "stalled" | "silent" | "leaving" | "renewed", retry?: number }} End */
 
 /** A transport to a relay, to play over until signal aborts. */
 export class Link {
   #quit = new AbortController();
   #ended = new AbortController();
   #heard;
+  /** Set it to a function that makes the relay answer, such as Session.ping: a dead relay is then left within a second.
+   * @type {(() => Promise<unknown>) | undefined} */
+  ping;
 
   /** @param {import("./relays.js").Relay} relay @param {WebTransport} transport
    * @param {{ began: number, token?: string, heard: (link: Link, live: boolean) => void }} of the chooser */

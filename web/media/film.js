@@ -1,5 +1,6 @@
 // Plays a broadcast of pictures and sound over the sessions that a chooser hands out.
 
+import { Bell } from "../broadcast.js";
 import { join } from "../moq.js";
 import { alike, read } from "./catalog.js";
 import { Lag, Quality } from "./quality.js";
@@ -9,16 +10,23 @@ import { Sequence } from "./sequence.js";
  * the player looks for what is late. */
 const MAX_AGE = 2000, PAUSE = 500, TICK = 100;
 
+/** Milliseconds: for how long after its last frame a track is resumed where it was, and how long the groups that it has missed
+ * may then take, since relays send the newest first. */
+const RESUME = 3000, CATCH_UP = 500;
+
 /** What shows a broadcast: WebCodecs or Media Source Extensions.
  * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
 
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void }} Playing */
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void,
+ *   came: number, resumed: number }} Playing came: when its last frame did; resumed: when a subscription began to bring what it had missed */
 
 export class Film extends EventTarget {
   #engine;
   #link = /** @type {import("../chooser/link.js").Link | null} */ (null); // the newest
   #session = /** @type {import("../moq.js").Session | null} */ (null);
   #broadcast = "";
+  #publisher = ""; // "" = unknown
+  #announced = new Bell(); // rings when the broadcast is
   #catalog = /** @type {ReturnType<typeof read>} */ ({ video: [], audio: [], wall: null });
   #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
   #hidden = document.hidden;
@@ -65,16 +73,21 @@ export class Film extends EventTarget {
   async play(link, broadcast) {
     const session = await join(link.transport);
     session.goingAway.then(() => link.leave());
+    link.ping = () => session.ping(broadcast);
     this.#link = link;
     this.#session = session;
     this.#broadcast = broadcast;
     for (const playing of this.#playing) this.#subscribe(playing); // again, over the new session
     let stop = () => {};
     link.signal.addEventListener("abort", () => stop());
-    for await (const { name, live } of session.announced(broadcast)) {
+    for await (const { name, live, publisher = "" } of session.announced(broadcast, { publishers: true })) {
       if (name !== "") continue;
       stop(); // another publisher, perhaps
+      if (session !== this.#session) continue; // the newer one decides
+      if (live && publisher && this.#publisher && publisher !== this.#publisher) this.#renew(); // a standby has its own numbers and clock
+      this.#publisher = publisher;
       stop = live ? this.#read(link, session, broadcast) : () => {};
+      this.#announced.ring();
       if (live) continue;
       link.idle();
       this.#renew(); // whoever comes next counts and times anew
@@ -130,7 +143,7 @@ export class Film extends EventTarget {
     if (now && rendition && alike(now.rendition, rendition)) return;
     this.#leave((p) => p.rendition.kind !== kind || (rendition && engine.needs(p.rendition)));
     if (!rendition) return;
-    const playing = { rendition, sequence: new Sequence((frame) => engine.put(rendition, frame)), lag: new Lag(), close() {} };
+    const playing = { rendition, sequence: new Sequence((frame) => engine.put(rendition, frame)), lag: new Lag(), close() {}, came: -Infinity, resumed: -Infinity };
     this.#playing.push(playing);
     engine.begin(rendition).then(() => this.#subscribe(playing), (err) => this.#say("failed", err));
   }
@@ -151,16 +164,23 @@ export class Film extends EventTarget {
     let over = false, track = /** @type {import("../moq.js").Track | null} */ (null);
     playing.close = () => { over = true; before(); track?.close(); };
     while (!over && !link.signal.aborted && session === this.#session) {
+      const announced = this.#announced.next;
       try {
-        track = await session.subscribe(this.#broadcast, playing.rendition.name, { maxAge: MAX_AGE, priority: kind === "audio" ? 200 : 128 });
+        const start = performance.now() - playing.came < RESUME ? playing.sequence.next : -1;
+        track = await session.subscribe(this.#broadcast, playing.rendition.name, { maxAge: MAX_AGE, priority: kind === "audio" ? 200 : 128, start });
         if (over) return track.close();
         playing.lag = new Lag(); // another relay may be further away
         before(); // the session before is not needed any more
-        for await (const group of track) this.#group(playing, link, group, track);
+        let resumes = start >= 0;
+        for await (const group of track) {
+          if (resumes) playing.resumed = performance.now();
+          resumes = false;
+          this.#group(playing, link, group, track);
+        }
       } catch {
         // not there yet, or no more
       }
-      await new Promise((wake) => { setTimeout(wake, PAUSE); });
+      await Promise.race([announced, new Promise((wake) => { setTimeout(wake, PAUSE); })]);
     }
   }
 
@@ -181,7 +201,7 @@ export class Film extends EventTarget {
     try {
       for await (const { payload, timestamp } of group) {
         link.frame();
-        this.#came = performance.now();
+        this.#came = playing.came = performance.now();
         put(this.#engine.open(rendition, payload, first, track));
         first = false;
         if (rendition.kind === "video" && playing.lag.arrived(this.#came, (timestamp / track.timescale) * 1000)) this.#congested(playing, track);
@@ -211,7 +231,8 @@ export class Film extends EventTarget {
 
   /** Passes over what is late, and changes the quality where that happens often. */
   #look() {
-    for (const { rendition, sequence } of this.#playing) {
+    for (const { rendition, sequence, resumed } of this.#playing) {
+      if (performance.now() - resumed < CATCH_UP) continue;
       const passed = sequence.advance((frame) => this.#engine.due(frame));
       if (passed > 0 && rendition.kind === "video") this.quality.missed(performance.now(), passed);
     }

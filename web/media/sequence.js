@@ -24,6 +24,11 @@ export class Sequence {
     this.#out = out;
   }
 
+  /** The group at which another subscription has to begin so that no frame is missing; -1 = none has come. */
+  get next() {
+    return this.#next;
+  }
+
   /** Whether a group that comes is of another publisher. @param {number} now @param {number} number */
   foreign(now, number) {
     while (this.#marks[1]?.at <= now - LATE) this.#marks.shift();

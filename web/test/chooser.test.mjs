@@ -13,6 +13,7 @@ class Viewer {
   clock = new FakeClock();
   sessions = []; // that are open
   dialled = []; // ids, in order
+  pings = null; // when relays were pinged; null: the player cannot
   #log = [];
 
   constructor(relays, api, ahead) {
@@ -51,7 +52,13 @@ class Viewer {
   #play(link) {
     if (this.relays[link.relay.id].full) return link.transport.end({ closeCode: 567, reason: "full; retry-ms=2000" });
     this.sessions.push(link);
+    if (this.pings) link.ping = () => this.#ping(this.relays[link.relay.id]);
     link.signal.addEventListener("abort", () => { this.sessions.splice(this.sessions.indexOf(link), 1); });
+  }
+
+  #ping({ dead, rtt }) {
+    this.pings.push(this.clock.now());
+    return this.clock.sleep(dead ? NEVER : rtt / 2);
   }
 
   /** Lets time pass; each relay that is not silent sends 25 frames a second. Returns what the player was told. */
@@ -113,6 +120,37 @@ test("a relay that dies in silence: on the next within 2 s, and not back", async
   v.kill("far");
   assert.equal(await v.watch(2000), "on farther 150 ms failover");
   assert.equal(v.sessions.length, 1);
+});
+
+test("a player that can ping leaves a dead relay within a second, and pings no other", async () => {
+  const v = new Viewer({ near: { rtt: 80 }, far: { rtt: 120 } });
+  v.pings = [];
+  await v.watch(5000);
+  assert.deepEqual(v.pings, [], "frames flow");
+  v.kill("near");
+  assert.equal(await v.watch(960), "on far 120 ms failover");
+  assert.equal(v.pings.length, 1);
+  assert.equal(v.sessions.length, 1);
+});
+
+test("a relay that answers is not left during a short pause of the publisher", async () => {
+  const v = new Viewer({ near: { rtt: 80 }, far: { rtt: 120 } });
+  v.pings = [];
+  await v.watch(5000);
+  v.relays.near.silent = true;
+  await v.watch(1400);
+  v.relays.near.silent = false;
+  assert.equal(await v.watch(2000), "");
+  assert.equal(v.pings.length, 3);
+});
+
+test("the only relay is never pinged", async () => {
+  const v = new Viewer({ only: { rtt: 80 } });
+  v.pings = [];
+  await v.watch(2000);
+  v.relays.only.silent = true;
+  await v.watch(5000);
+  assert.deepEqual(v.pings, []);
 });
 
 test("a session that breaks is replaced at once, on the same relay where there is no other", async () => {

@@ -191,6 +191,50 @@ test("a track that is not there", async () => {
   await assert.rejects(subscribing, /no track "video" of "room": .*too early/);
 });
 
+test("the track's info and the subscription are asked for together, from a given group", async () => {
+  const transport = new FakeTransport();
+  const subscribing = new Session(transport).subscribe("a", "v", { start: 7 });
+  const info = await transport.request(), subscription = await transport.request();
+  assert.equal(subscription.text, "020b0001610176800043e80800");
+  transport.group("00020007" + "47d000"); // before the info
+  await calm();
+  info.answer("067f00538843e8");
+  const track = await subscribing;
+  assert.equal(track.timescale, 1000);
+  assert.equal((await track[Symbol.asyncIterator]().next()).value.sequence, 7);
+});
+
+test("the subscription to a track without info is withdrawn", async () => {
+  const transport = new FakeTransport();
+  const subscribing = new Session(transport).subscribe("a", "v");
+  const info = await transport.request(), subscription = await transport.request();
+  info.end();
+  await assert.rejects(subscribing);
+  assert.equal((await subscription.reader.read()).done, true);
+});
+
+test("announcements name their publishers on request, however large the id", async () => {
+  const transport = new FakeTransport();
+  const announced = new Session(transport).announced("", { publishers: true });
+  const first = announced.next(), request = await transport.request();
+  request.answer("020701" + "0c010002ffffffffffffffff07" + "03010000");
+  assert.equal((await first).value.publisher, String(2n ** 62n - 1n));
+  assert.equal((await announced.next()).value.publisher, "");
+});
+
+test("a ping ends with the relay's first answer", async () => {
+  const transport = new FakeTransport();
+  let answered = false;
+  new Session(transport).ping("room").then(() => { answered = true; });
+  const request = await transport.request();
+  await calm();
+  assert.equal(answered, false);
+  request.answer("020700");
+  assert.equal((await request.reader.read()).done, true);
+  await calm();
+  assert.equal(answered, true);
+});
+
 test("a frame that claims too much", async () => {
   const { transport, track } = await subscribed();
   transport.group("00020000" + "00bfffffff");

@@ -18,7 +18,7 @@ AudioContext.prototype.createGain = function () {
 };
 
 const player = document.createElement("moq-player");
-for (const name of ["src", "api", "stream", "certificate", "muted"]) if (name in query) player.setAttribute(name, query[name]);
+for (const name of ["src", "also", "api", "stream", "certificate", "muted"]) if (name in query) player.setAttribute(name, query[name]);
 player.style.width = "640px";
 document.body.append(player);
 
@@ -91,3 +91,22 @@ window.clock = () => {
 	unread = 0;
 	return all;
 };
+
+if (query.passage) {
+	const { Codecs } = await import("../../../web/media/codecs.js"), { put } = Codecs.prototype;
+	let stamps = [], pause = 0, frames = 0, changed = now();
+	Codecs.prototype.put = function (rendition, samples) {
+		if (rendition.kind === "video") stamps.push(...samples.map(({ pts }) => pts / 1000));
+		put.call(this, rendition, samples);
+	};
+	setInterval(() => {
+		pause = Math.max(pause, now() - changed);
+		if (player.stats.frames !== frames) [frames, changed] = [player.stats.frames, now()];
+	}, 10);
+	/** The timestamps of the pictures that reached the engine, and the longest standstill of the screen, since it was last asked. */
+	window.passage = () => {
+		const all = { stamps, pause };
+		[stamps, pause] = [[], 0];
+		return all;
+	};
+}

@@ -1,6 +1,7 @@
 /** What shows a broadcast: WebCodecs or Media Source Extensions.
  * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void }} Playing */
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void,
+ *   came: number, resumed: number }} Playing came: when its last frame did; resumed: when a subscription began to bring what it had missed */
 export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
@@ -26,11 +27,16 @@ export class Film extends EventTarget {
  * What shows a broadcast: WebCodecs or Media Source Extensions.
  */
 export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
+/**
+ * came: when its last frame did; resumed: when a subscription began to bring what it had missed
+ */
 export type Playing = {
     rendition: import("./catalog.js").Rendition;
     sequence: Sequence<any>;
     lag: Lag;
     close: () => void;
+    came: number;
+    resumed: number;
 };
 import { Quality } from "./quality.js";
 import { Sequence } from "./sequence.js";
