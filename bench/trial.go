@@ -23,7 +23,7 @@ const (
 	streamRate                         = frameRate * frameBytes // bytes a second
 	linkDelay                          = 20 * time.Millisecond
 	dearer                             = 10 // price of the second way; the first costs 1
-	standbyCost                        = 1000
+	standbyCost                        = 10_000_000
 	// patience is how long a mesh may take to deliver: at first, and after a fault.
 	patience = 40 * time.Second
 )

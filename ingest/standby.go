@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxCost is the highest price of a standby.
-	maxCost = 1_000_000
+	// maxCost is the highest price of a standby: below what relays add for a link that is full or suspect.
+	maxCost = 100_000_000
 	// stallTime is how long an encoder may send nothing before a standby is preferred.
 	stallTime = time.Second
 	// stalledCost is the price of a broadcast without an encoder that sends: that of a suspect link, which no discount
