@@ -19,6 +19,8 @@ type Reader struct {
 	// MaxHops is the longest list that it is told, our own hop included; 0 = Config.MaxHops, which
 	// is always the upper limit.
 	MaxHops int
+	// Upstream: it gets only what is published at this relay, and nothing that other relays forward.
+	Upstream bool
 }
 
 // Choice is a chosen route.

@@ -3,24 +3,29 @@ package route
 // choose selects the route to pull from.
 func (t *Table) choose(e *entry, now instant) {
 	e.waiting = 0
-	best, current := e.best(anyRoute), e.current()
+	current := e.current()
+	eligible := e.eligible(current, now)
+	best := e.best(eligible)
 	switch {
 	case best == nil:
 		e.lose(now)
 	case !e.carry.on():
 		e.serve(best)
 	case current == nil || e.presence(current) > e.presence(best):
-		t.failOver(e, current, t.fallback(e, best), now)
+		t.failOver(e, current, t.fallback(e, best, eligible), now)
 	default:
-		t.improve(e, current, now)
+		t.improve(e, current, eligible, now)
 	}
 	e.why = t.why(e)
+	if current = e.current(); current != nil && current.chain.publisher() != e.loyalty.publisher {
+		e.loyalty = loyalty{publisher: current.chain.publisher(), least: e.trouble(current)}
+	}
 }
 
 // fallback returns the route to use when the source of a carried name no longer serves: the best
 // one, but preferably one that cannot create a loop.
-func (t *Table) fallback(e *entry, best *received) *received {
-	safe := e.best(func(r *received) bool { return e.presence(r) == e.presence(best) && !t.guarded(e, r) })
+func (t *Table) fallback(e *entry, best *received, eligible func(*received) bool) *received {
+	safe := e.best(func(r *received) bool { return eligible(r) && e.presence(r) == e.presence(best) && !t.guarded(e, r) })
 	if safe == nil {
 		return best
 	}
@@ -56,8 +61,8 @@ func (e *entry) replace(best *received, now instant) {
 }
 
 // improve looks for something better than a source that works and is in use.
-func (t *Table) improve(e *entry, current *received, now instant) {
-	better := e.best(func(r *received) bool { return r == current || !t.guarded(e, r) })
+func (t *Table) improve(e *entry, current *received, eligible func(*received) bool, now instant) {
+	better := e.best(func(r *received) bool { return r == current || eligible(r) && !t.guarded(e, r) })
 	_, why := e.compare(better, current)
 	switch {
 	case better == current:
@@ -73,7 +78,7 @@ func (t *Table) improve(e *entry, current *received, now instant) {
 func (e *entry) moveWhenSettled(current, better *received, now instant) {
 	to := better.neighbour()
 	if ready := e.moves.ready(now, to); ready > now {
-		e.waiting = ready
+		e.waiting = sooner(e.waiting, ready)
 		e.serve(current)
 		return
 	}

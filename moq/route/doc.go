@@ -24,8 +24,9 @@
 // The first of these rules that distinguishes two routes decides. All relays use the same rules,
 // so that they agree.
 //
-//   - present: the connection is up; then the peer is leaving; then it does not answer requests;
-//     then the route leads through a peer that pulls from us; then the connection is lost
+//   - present: the connection is up; then the route is suspect or slow; then the peer is leaving;
+//     then the route is down; then the peer does not answer requests; then the route leads through
+//     a peer that pulls from us; then the connection is lost
 //   - identified: all hops are known
 //   - cheaper: the lower warm price, then the lower cold one
 //   - local: published in this process
@@ -95,10 +96,22 @@
 // is used only if there is no other, then for twice as long each time that it fails again, up to
 // 1h. An answer ends this, and so does the same time without a failure.
 //
+// A route that delivers too slowly ([Table.TooSlow]) is avoided for the same times.
+//
+// # Failover
+//
+// A link that is suspect or down ([Link.Health]), or has no room for a name ([Link.Capacity]), adds
+// a surcharge to the route and ends its discount. That is announced immediately, and relays further
+// down read the trouble from the price. Another publisher takes over only from a route that has been
+// down for 700ms.
+//
+// A protected name ([Table.Protect]) is also pulled over the best route to the same publisher that
+// shares no relay with the serving one, except the first.
+//
 // # Limits
 //
 // A table does not limit the number of routes: a session limits the announcements of its peer,
 // and each takes about 100 bytes here. Everything else that is remembered for a name is limited
 // (64 withdrawals, 8 sources, 16 silent neighbours) and expires. A call takes time proportional to
-// the routes of the name, or to the names of the connection.
+// the routes of the name, or to the names of the connection; a change of health, to the carried names.
 package route

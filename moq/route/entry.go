@@ -20,6 +20,15 @@ type entry struct {
 	flaps       flaps
 	withdrawals []withdrawal
 	silences    []silence
+	loyalty     loyalty
+	cause       Cause // why the last source was left
+	listed      bool  // it is in Table.carried
+
+	protect, viewers bool  // see Protect
+	second           *link // of the route that is pulled besides the serving one; nil: none
+	losses           losses
+	rate             uint64  // bit/s; 0 = unknown
+	booked           []*link // links with a capacity that have admitted it
 
 	due  instant // the earliest of all deadlines
 	slot int     // position in the agenda, counted from 1
@@ -103,6 +112,7 @@ func (e *entry) deadline() instant {
 	due = sooner(due, e.former.wait())
 	due = sooner(due, e.carry.grace)
 	due = sooner(due, e.holdDown.until)
+	due = sooner(due, e.losses.forget)
 	if e.flaps.damped() {
 		due = sooner(due, e.flaps.ends())
 	}

@@ -19,11 +19,14 @@ const (
 	Leaving                  // used only if there is no other: the peer sent GOAWAY
 	Silent                   // used only if there is no other: requests are not answered
 	Lingering                // the connection is lost and may return
+	Second                   // we pull from it as well, because the name is protected
+	Slow                     // used only if there is no other: it delivered too slowly
 )
 
 var states = [...]string{
 	Serving: "serving", Standby: "standby", Quarantined: "quarantined", Hidden: "hidden",
 	Looped: "looped", TooLong: "too long", Leaving: "leaving", Silent: "silent", Lingering: "lingering",
+	Second: "second", Slow: "slow",
 }
 
 // String is the word shown to operators.
@@ -42,7 +45,11 @@ type Candidate struct {
 	PriceFrom                  string
 	// Warm and Cold are the totals that are compared.
 	Warm, Cold uint64
-	State      State
+	// Surcharge is what the totals include because the last link is full, suspect or down.
+	Surcharge uint64
+	// Health is that of the worst link on the way, as far as the prices tell.
+	Health Health
+	State  State
 	// Rule decided between this route and the serving one. For the serving route, it decided
 	// against the second best.
 	Rule Reason
@@ -87,8 +94,12 @@ func (e *entry) stand(r, current *received) State {
 		return Serving
 	case r.link.gone:
 		return Lingering
-	case e.silent(r):
+	case r.link == e.second:
+		return Second
+	case e.avoided(r, unanswered):
 		return Silent
+	case e.avoided(r, tooSlow):
+		return Slow
 	case r.link.Leaving:
 		return Leaving
 	}
@@ -111,7 +122,8 @@ func (r *received) candidate(s State, why Reason) Candidate {
 	c := Candidate{Peer: r.link.peer, Link: r.link.Link, Hops: r.chain.hops, State: s, Rule: why}
 	c.ReceivedWarm, c.ReceivedCold = r.offered()
 	c.Warm, c.Cold = r.cost()
-	c.Price = r.link.price()
+	c.Price, c.Surcharge = r.link.price(), r.own.surcharge()
+	c.Health = [...]Health{troubleSuspect: Suspect, troubleDown: Down}[r.trouble()]
 	if !c.Peer.IsLocal() {
 		c.PriceFrom = r.link.priceFrom()
 	}

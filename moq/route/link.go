@@ -69,6 +69,10 @@ type Link struct {
 	// Stamp replaces the unknown publisher of a hop list that is empty or begins with 0. It is the
 	// first hop that others see, so it must be unique for each connection, not 0, and never change.
 	Stamp uint64
+	// Health is what probes have shown.
+	Health Health
+	// Capacity is how much we can pull over it, in bit/s; 0 = no limit.
+	Capacity uint64
 }
 
 // price is added to the cost of each route.
@@ -104,6 +108,9 @@ type link struct {
 
 	forwards bool   // it has announced broadcasts of others
 	listed   uint64 // its id in Table.relays; 0 = it is not there
+
+	surcharged entrySet // names that pay for its bad health
+	bookings   bookings
 }
 
 // price is added to the cost of each route.

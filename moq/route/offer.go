@@ -12,10 +12,10 @@ func (t *Table) Source(name string, r Reader) (Choice, bool) {
 	if e == nil {
 		return Choice{}, false
 	}
-	if c := e.current(); c != nil && !c.through(r.ID) {
+	if c := e.current(); c != nil && c.serves(r) {
 		return c.choice(e.why), true
 	}
-	return choice(e.best(func(c *received) bool { return !c.through(r.ID) }))
+	return choice(e.best(func(c *received) bool { return c.serves(r) }))
 }
 
 // Usable reports whether a reader can be served from the serving route.
@@ -25,7 +25,7 @@ func (t *Table) Usable(name string, r Reader) bool {
 		return false
 	}
 	c := e.current()
-	return c != nil && !c.through(r.ID)
+	return c != nil && c.serves(r)
 }
 
 // fits reports whether there is room for our own hop.
@@ -48,9 +48,14 @@ func (t *Table) Offer(name string, r Reader) (Choice, bool) {
 	}
 	current := e.current()
 	switch {
-	case current == nil:
+	case current == nil, e.withheld(current, r):
 		return Choice{}, false
-	case current.through(r.ID):
+	case !current.serves(r):
+		return t.standby(e, r)
+	case r.Upstream && t.fits(r, current.chain.hops): // what others are still told may be a forwarded route
+		actual := e.present()
+		return actual.choice(e.why), true
+	case r.Upstream:
 		return t.standby(e, r)
 	case t.delayed(e, r):
 		return e.former.choice(Held), true
@@ -65,7 +70,7 @@ func (t *Table) Offer(name string, r Reader) (Choice, bool) {
 
 // standby returns the best other route for a reader, at its real price.
 func (t *Table) standby(e *entry, r Reader) (Choice, bool) {
-	return choice(e.best(func(c *received) bool { return !c.through(r.ID) && t.fits(r, c.chain.hops) }))
+	return choice(e.best(func(c *received) bool { return c.serves(r) && t.fits(r, c.chain.hops) }))
 }
 
 func choice(standby *received) (Choice, bool) {

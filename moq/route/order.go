@@ -66,7 +66,9 @@ type presence uint8
 
 const (
 	there      presence = iota
+	suspect             // a link on the way is suspect, or the route was too slow
 	leaving             // the peer sent GOAWAY
+	down                // a link on the way does not answer
 	silent              // the peer does not answer requests for the name
 	downstream          // it leads through a peer that pulls the name from us
 	lingering           // the connection is lost
@@ -78,10 +80,14 @@ func (e *entry) presence(r *received) presence {
 		return lingering
 	case slices.ContainsFunc(e.downstream, func(k *link) bool { return r.through(k.ID) }):
 		return downstream
-	case e.silent(r):
+	case e.avoided(r, unanswered):
 		return silent
+	case r.trouble() == troubleDown:
+		return down
 	case r.link.Leaving:
 		return leaving
+	case e.trouble(r) == troubleSuspect:
+		return suspect
 	}
 	return there
 }

@@ -40,9 +40,36 @@ func eachMesh(t *testing.T, k kindOfMesh, look func(t *testing.T, seed int, m *m
 // TestMeshSettles: whatever happened, no data loop lasts longer than a second (one mesh in
 // thousands needs slightly longer, as a loop of seven relays takes as many delays). Ten seconds
 // later nothing changes any more, except for changes of route that wait for the last one to settle.
-func TestMeshSettles(t *testing.T) {
+func TestMeshSettles(t *testing.T) { settles(t, kindOfMesh{}) }
+
+// TestMeshSettlesWithAlarms: the same while links become suspect or down, and some stay so.
+func TestMeshSettlesWithAlarms(t *testing.T) { settles(t, kindOfMesh{alarms: true}) }
+
+// TestProtectedMeshSettles: the same while relays with viewers pull over two routes. A second route
+// that defeats itself is tried a few times, so one mesh in hundreds needs longer.
+func TestProtectedMeshSettles(t *testing.T) {
 	var long patience
-	eachMesh(t, kindOfMesh{}, func(t *testing.T, seed int, m *mesh) {
+	slow := 0
+	eachMesh(t, kindOfMesh{alarms: true, protected: true}, func(t *testing.T, seed int, m *mesh) {
+		m.run(2 * time.Minute)
+		moves := m.moves
+		m.run(10 * time.Minute)
+		if m.moves > moves {
+			slow++
+		}
+		m.reached(t, seed)
+		long.take(t, seed, m)
+	})
+	long.judge(t)
+	if slow > max(1, *seeds/50) {
+		t.Errorf("%d of %d meshes do not come to rest", slow, *seeds)
+	}
+	t.Logf("%d of %d meshes changed after two minutes", slow, *seeds)
+}
+
+func settles(t *testing.T, k kindOfMesh) {
+	var long patience
+	eachMesh(t, k, func(t *testing.T, seed int, m *mesh) {
 		m.run(10 * time.Second)
 		waiting := m.dwelling()
 		moves := m.moves
@@ -157,11 +184,14 @@ func (m *mesh) connected() []bool {
 type kindOfMesh struct {
 	mixed bool     // half of the nodes have other rules
 	cost  CostKind // of all links
+
+	alarms, protected bool // see mesh
 }
 
 func randomMesh(seed uint64, k kindOfMesh) *mesh {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	m := newMesh(rng)
+	m.alarms, m.protected = k.alarms, k.protected
 	size := 3 + rng.IntN(6)
 	for range size {
 		id := rng.Uint64()>>11 + 1
@@ -222,6 +252,13 @@ func (m *mesh) ingresses() (at []*simNode) {
 func (m *mesh) event() {
 	n := m.nodes[m.rng.IntN(len(m.nodes))]
 	l := m.links[m.rng.IntN(len(m.links))]
+	if m.alarms && m.rng.IntN(3) == 0 {
+		side := m.rng.IntN(2)
+		l.health[side] = Health(m.rng.IntN(3))
+		m.note("link %d-%d: %v", l.a, l.b, l.health)
+		m.reprice(l, side, l.price[side])
+		return
+	}
 	switch k := m.rng.IntN(20); {
 	case k < 7:
 		n.view("cam", 1)

@@ -6,10 +6,11 @@ import "slices"
 type received struct {
 	link       *link
 	chain      *chain
-	warm, cold uint64 // as received
-	arrival    uint64 // counter over the whole table: higher is newer
-	at         int32  // index in link.entries
-	refused    State  // Looped or TooLong; else Standby
+	warm, cold uint64  // as received
+	arrival    uint64  // counter over the whole table: higher is newer
+	at         int32   // index in link.entries
+	refused    State   // Looped or TooLong; else Standby
+	own        trouble // of its link, for this name
 }
 
 // offered returns the price up to the neighbour, as far as the protocol tells.
@@ -30,7 +31,7 @@ func (r *received) cost() (warm, cold uint64) {
 		return MaxCost, MaxCost
 	}
 	warm, cold = r.offered()
-	price := r.link.price()
+	price := add(r.link.price(), r.own.surcharge())
 	return add(warm, price), add(cold, price)
 }
 
@@ -58,6 +59,11 @@ func (r *received) forwarded() bool {
 
 // through reports whether the route leads through a relay, or comes from it.
 func (r *received) through(id uint64) bool { return through(r.link.ID, r.chain.hops, id) }
+
+// serves reports whether a reader may use the route.
+func (r *received) serves(to Reader) bool {
+	return !r.through(to.ID) && !(to.Upstream && r.forwarded())
+}
 
 func through(via uint64, hops []uint64, id uint64) bool {
 	return id != 0 && (via == id || slices.Contains(hops, id))

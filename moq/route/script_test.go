@@ -103,18 +103,20 @@ func (f fields) hops() (hops []uint64) {
 }
 
 func (f fields) reader() Reader {
-	return Reader{ID: f.number(f.named["id"]), MaxHops: int(f.number(f.named["hops"]))}
+	return Reader{ID: f.number(f.named["id"]), MaxHops: int(f.number(f.named["hops"])), Upstream: f.has("upstream")}
 }
 
 // run does one command:
 //
 //	table self=ID max=HOPS linger=TIME            begin anew
-//	link PEER id=ID own=N declared=N stamp=ID wire=one|none [client] [relay] [leaving]
+//	link PEER id=ID own=N declared=N stamp=ID wire=one|none capacity=N [client] [relay] [leaving] [suspect|down]
 //	learn PEER NAME hops=A,B warm=N cold=N        cost=N for both
 //	withdraw PEER NAME; lose PEER
 //	carry NAME; drop NAME                         the first viewer, the last has left
 //	feed PEER NAME; unfeed PEER NAME
 //	silent PEER NAME; answer PEER NAME            requests got no answer, or one
+//	slow NAME; rates NAME=N ...
+//	protect NAME [transit] [off]; protection NAME; cause NAME
 //	wait TIME                                     Advance is called when Next says
 //	serving NAME; source NAME id=ID; offer NAME id=ID hops=MAX; usable NAME id=ID
 //	why NAME
@@ -143,6 +145,16 @@ func (s *script) run(line string) string {
 		return s.changes(s.d.Feed(s.now, f.words[2], f.peer(), f.words[0] == "feed"))
 	case "silent":
 		return s.changes(s.d.Unanswered(s.now, f.peer(), f.words[2]))
+	case "slow":
+		return s.changes(s.d.TooSlow(s.now, f.words[1]))
+	case "protect":
+		return s.changes(s.d.Protect(s.now, f.words[1], !f.has("off"), !f.has("transit")))
+	case "rates":
+		rates := make(map[string]uint64)
+		for name, rate := range f.named {
+			rates[name] = f.number(rate)
+		}
+		return s.changes(s.d.SetRates(s.now, rates))
 	case "answer":
 		return s.changes(s.d.Answered(s.now, f.peer(), f.words[2]))
 	}
@@ -158,7 +170,14 @@ func (s *script) linger(f fields) time.Duration {
 
 func (f fields) link() Link {
 	kinds := map[string]CostKind{"": CostTwo, "one": CostOne, "none": CostNone}
+	health := Healthy
+	for _, h := range []Health{Suspect, Down} {
+		if f.has(h.String()) {
+			health = h
+		}
+	}
 	return Link{
+		Health: health, Capacity: f.number(f.named["capacity"]),
 		ID: f.number(f.named["id"]), Own: f.price("own"), Declared: f.price("declared"), Stamp: f.number(f.named["stamp"]),
 		WireCost: kinds[f.named["wire"]], Trusted: !f.has("client"), Leaving: f.has("leaving"),
 	}
@@ -209,6 +228,10 @@ func (s *script) ask(f fields) (said string) {
 		return describe(s.d.Source(f.words[1], f.reader())) + "\n"
 	case "offer":
 		return describe(s.d.Offer(f.words[1], f.reader())) + "\n"
+	case "cause":
+		return fmt.Sprintln(s.d.Cause(f.words[1]))
+	case "protection":
+		return fmt.Sprintf("%v; second: %s\n", s.d.Protection(f.words[1]), describe(s.d.Second(f.words[1])))
 	case "usable":
 		return fmt.Sprintln(s.d.Usable(f.words[1], f.reader()))
 	case "why":
@@ -243,6 +266,9 @@ func costs(warm, cold uint64) string {
 func cost(c uint64) string {
 	if c == MaxCost {
 		return "max"
+	}
+	if t := troubleIn(c); t != noTrouble {
+		return [...]string{troubleFull: "full+", troubleSuspect: "suspect+", troubleDown: "down+"}[t] + cost(c-t.surcharge())
 	}
 	return strconv.FormatUint(c, 10)
 }

@@ -12,11 +12,19 @@ const (
 	maxSilences = 16
 )
 
-// silence is a neighbour that did not answer requests for the name. For a while its route is used
-// only if there is no other. Then it is tried again, and avoided for twice as long if it still does
-// not answer.
+// failure is how a neighbour has failed to deliver a name.
+type failure uint8
+
+const (
+	unanswered failure = iota
+	tooSlow
+)
+
+// silence is a neighbour that has failed to deliver the name. For a while its route is used only if
+// there is no other. Then it is tried again, and avoided for twice as long if it fails again.
 type silence struct {
 	source neighbour
+	how    failure
 	span   time.Duration
 	until  instant
 	over   bool // its route is used again; until is when the silence is forgotten
@@ -31,10 +39,26 @@ func (t *Table) Unanswered(now time.Time, p Peer, name string) []Change {
 		return nil
 	}
 	r := e.from(p)
-	if r == nil || r.link.gone || p.IsLocal() || e.silent(r) {
+	if r == nil || r.link.gone || p.IsLocal() || e.avoided(r, unanswered) {
 		return nil
 	}
-	e.avoid(r.neighbour(), at)
+	e.avoid(r.neighbour(), unanswered, at)
+	return t.review(nil, e, at, true)
+}
+
+// TooSlow reports that the serving route of a name delivers more slowly than the frames play. It
+// has no effect unless there is a healthy route to the same publisher.
+func (t *Table) TooSlow(now time.Time, name string) []Change {
+	at := t.epoch.at(now)
+	e := t.names[name]
+	if e == nil {
+		return nil
+	}
+	current := e.current()
+	if current == nil || e.avoided(current, tooSlow) || e.best(func(r *received) bool { return r.joins(current) && e.presence(r) == there }) == nil {
+		return nil
+	}
+	e.avoid(current.neighbour(), tooSlow, at)
 	return t.review(nil, e, at, true)
 }
 
@@ -49,27 +73,27 @@ func (t *Table) Answered(now time.Time, p Peer, name string) []Change {
 	if r == nil {
 		return nil
 	}
-	silent := e.silent(r)
-	e.silences = slices.DeleteFunc(e.silences, func(d silence) bool { return d.source == r.neighbour() })
+	silent := e.avoided(r, unanswered)
+	e.silences = slices.DeleteFunc(e.silences, func(d silence) bool { return d.source == r.neighbour() && d.how == unanswered })
 	return t.review(nil, e, at, silent)
 }
 
 // avoid starts or renews a silence.
-func (e *entry) avoid(n neighbour, now instant) {
+func (e *entry) avoid(n neighbour, how failure, now instant) {
 	span := avoidShortest
-	if i := slices.IndexFunc(e.silences, func(d silence) bool { return d.source == n }); i >= 0 {
+	if i := slices.IndexFunc(e.silences, func(d silence) bool { return d.source == n && d.how == how }); i >= 0 {
 		span = min(2*e.silences[i].span, avoidLongest)
 		e.silences = slices.Delete(e.silences, i, i+1)
 	}
 	if len(e.silences) == maxSilences {
 		e.silences = slices.Delete(e.silences, 0, 1)
 	}
-	e.silences = append(e.silences, silence{source: n, span: span, until: now.add(span)})
+	e.silences = append(e.silences, silence{source: n, how: how, span: span, until: now.add(span)})
 }
 
-// silent reports whether a route's neighbour is avoided.
-func (e *entry) silent(r *received) bool {
-	return len(e.silences) > 0 && slices.ContainsFunc(e.silences, func(d silence) bool { return !d.over && d.source == r.neighbour() })
+// avoided reports whether a route's neighbour is avoided for a failure.
+func (e *entry) avoided(r *received, how failure) bool {
+	return len(e.silences) > 0 && slices.ContainsFunc(e.silences, func(d silence) bool { return !d.over && d.how == how && d.source == r.neighbour() })
 }
 
 // retrySilent allows routes whose time is over, and returns whether there were any. Silences are

@@ -37,6 +37,8 @@ type mesh struct {
 	log   []string // nil: not kept
 
 	public    bool // relays treat those who dial them as clients
+	protected bool // relays with viewers pull over two routes
+	alarms    bool // links become suspect or down, and recover
 	publisher uint64
 	messages  int       // announcements and withdrawals on links
 	moves     int       // changes of route, of nodes that carry the name
@@ -47,12 +49,13 @@ type mesh struct {
 
 // simLink connects two nodes. price is what each end pays to pull over it.
 type simLink struct {
-	a, b  int
-	price [2]Price
-	kind  CostKind
-	delay time.Duration
-	up    bool
-	peers [2]Peer // what each end calls the connection
+	a, b   int
+	price  [2]Price
+	kind   CostKind
+	delay  time.Duration
+	up     bool
+	health [2]Health // as each end sees it
+	peers  [2]Peer   // what each end calls the connection
 }
 
 type simNode struct {
@@ -177,7 +180,7 @@ func (n *simNode) attach(l *simLink, side int, peer *simNode) {
 }
 
 func (n *simNode) linkState(l *simLink, side int, peer *simNode) Link {
-	return Link{ID: peer.id, Own: l.price[side], Trusted: side == 0 || !n.m.public, WireCost: l.kind, Stamp: 1<<40 + uint64(l.peers[side])}
+	return Link{ID: peer.id, Own: l.price[side], Trusted: side == 0 || !n.m.public, Health: l.health[side], WireCost: l.kind, Stamp: 1<<40 + uint64(l.peers[side])}
 }
 
 // cut breaks a link; each end notices it on its own.
@@ -308,6 +311,9 @@ func (end *simEnd) send(m *mesh, do func(to *simNode)) {
 
 // pull subscribes over the serving route if anybody wants the name.
 func (n *simNode) pull(name string) {
+	if t, ok := n.d.(*Table); ok && n.m.protected {
+		n.took(t.Protect(n.m.now, name, true, n.viewers[name] > 0))
+	}
 	want := n.wanted(name)
 	if want != n.carried[name] {
 		n.carried[name] = want
@@ -342,6 +348,11 @@ func (n *simNode) targets(name string) (to []Peer) {
 	for _, id := range readers {
 		c, ok := n.d.Source(name, Reader{ID: id})
 		if ok && !c.Lingering && !slices.Contains(to, c.Peer) {
+			to = append(to, c.Peer)
+		}
+	}
+	if t, ok := n.d.(*Table); ok {
+		if c, ok := t.Second(name); ok {
 			to = append(to, c.Peer)
 		}
 	}

@@ -46,6 +46,8 @@ type Table struct {
 	chains   chains
 	relays   relayIDs
 	agenda   agenda
+	carried  entrySet // names that are pulled through us
+	limited  []*link  // links with a capacity
 	arrivals uint64
 	hops     []uint64 // buffer for building lists
 }
@@ -68,12 +70,17 @@ func (t *Table) SetLink(now time.Time, p Peer, l Link) []Change {
 		k = &link{Link: l, peer: p}
 		t.links[p] = k
 		t.relays.update(k)
+		t.listLimited(k)
 		return nil
 	case k.Link == l || k.gone:
 		return nil
 	}
+	if k.Health = l.Health; k.Link == l {
+		return t.reviewAll(t.affected(k), at)
+	}
 	k.Link = l
 	t.relays.update(k)
+	t.listLimited(k)
 	return t.reviewAll(k.entries, at)
 }
 
@@ -155,7 +162,7 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 		k.entries = append(k.entries, e)
 		return true
 	}
-	r.arrival, r.at = old.arrival, old.at
+	r.arrival, r.at, r.own = old.arrival, old.at, old.own
 	t.chains.release(old.chain)
 	changed := *old != r
 	*old = r
@@ -185,6 +192,7 @@ func (t *Table) remove(e *entry, k *link) bool {
 	}
 	t.chains.release(r.chain)
 	k.drop(r.at)
+	k.surcharged.put(e, false)
 	last := len(e.routes) - 1
 	*r = e.routes[last]
 	e.routes[last] = received{}
@@ -205,6 +213,7 @@ func (t *Table) Lose(now time.Time, p Peer) []Change {
 	}
 	k.gone = true
 	t.relays.update(k)
+	t.listLimited(k)
 	touched := t.dropDownstream(k)
 	if t.cfg.Linger > 0 && !p.IsLocal() {
 		k.until = at.add(t.cfg.Linger)
@@ -280,9 +289,19 @@ func (t *Table) Next() time.Time { return t.epoch.time(t.agenda.next()) }
 func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []Change {
 	serving, shown, delayed := e.serving, e.shown, e.former
 	touched = t.expire(e, at) || touched
+	touched = e.assess() || touched
 	t.choose(e, at)
 	if !serving.equal(e.serving) {
 		e.skip(serving)
+	}
+	if serving.peer != e.serving.peer {
+		e.cause = e.causeToLeave(serving.peer)
+	}
+	touched = e.chooseSecond(at) || touched
+	e.book()
+	if e.listed != e.carry.on() {
+		e.listed = e.carry.on()
+		t.carried.put(e, e.listed)
 	}
 	e.show(at)
 	t.agenda.schedule(e, e.deadline())

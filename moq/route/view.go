@@ -42,18 +42,18 @@ func (e *entry) present() view {
 		return view{}
 	}
 	warm, cold := r.cost()
-	if e.carry.on() && !e.flaps.damped() {
+	if e.carry.on() && !e.flaps.damped() && !e.protect && r.trouble() == noTrouble {
 		warm = 0
 	}
 	return view{r.link.peer, r.link.ID, r.chain, warm, cold, r.link.gone}
 }
 
-// show updates what readers see. New names, ends and lower prices are shown immediately, everything
-// else after a delay.
+// show updates what readers see. New names, ends, lower prices and surcharges are shown immediately,
+// everything else after a delay.
 func (e *entry) show(now instant) {
 	actual := e.present()
 	seen := actual
-	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) {
+	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) && troubleIn(actual.cold) == troubleIn(e.shown.cold) {
 		seen = e.shown
 		if same(seen.chain, actual.chain) {
 			seen = actual

@@ -1,0 +1,175 @@
+package route
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Health is how far a link can be relied on.
+type Health uint8
+
+const (
+	// Healthy: nothing speaks against the link.
+	Healthy Health = iota
+	// Suspect: it answers late, or has not been answering for long.
+	Suspect
+	// Down: it does not answer now.
+	Down
+)
+
+// String is the word shown to operators.
+func (h Health) String() string { return [...]string{"healthy", "suspect", "down"}[h] }
+
+// Surcharges are added to the price of a route. They are announced with it, so that relays further
+// down leave the route too, also those that know only prices.
+const (
+	SurchargeFull    = 1 << 29 // the broadcast does not fit into the capacity of a link
+	SurchargeSuspect = 1 << 30
+	SurchargeDown    = 1 << 40
+)
+
+// trouble is what is wrong with a route; higher is worse.
+type trouble uint8
+
+const (
+	noTrouble trouble = iota
+	troubleFull
+	troubleSuspect
+	troubleDown
+)
+
+func (t trouble) surcharge() uint64 {
+	return [...]uint64{0, SurchargeFull, SurchargeSuspect, SurchargeDown}[t]
+}
+
+// troubleIn returns the worst trouble that a cold cost tells of. MaxCost means that a relay is
+// leaving, and it delivers until it has.
+func troubleIn(cold uint64) trouble {
+	t := troubleDown
+	for cold < t.surcharge() {
+		t--
+	}
+	if cold == MaxCost {
+		return noTrouble
+	}
+	return t
+}
+
+// trouble returns the worst trouble on the whole way, as far as the prices tell.
+func (r *received) trouble() trouble {
+	_, cold := r.offered()
+	return max(r.own, troubleIn(cold))
+}
+
+// assess notes the trouble of each route's own link, and reports whether any has changed. Bad health
+// counts for carried names, so that an alarm costs no time for all the others. A name keeps the
+// surcharge after its viewers have left, or they would come back.
+func (e *entry) assess() (changed bool) {
+	for i := range e.routes {
+		r := &e.routes[i]
+		k, own := r.link, noTrouble
+		switch {
+		case k.Health != Healthy && (e.carry.on() || r.own >= troubleSuspect):
+			own = troubleSuspect
+			if k.Health == Down {
+				own = troubleDown
+			}
+		case !k.fits(e):
+			own = troubleFull
+		}
+		if own != r.own {
+			r.own, changed = own, true
+			k.surcharged.put(e, own >= troubleSuspect)
+		}
+	}
+	return changed
+}
+
+// entrySet is a set of names. The zero value is empty.
+type entrySet map[*entry]struct{}
+
+// put adds or removes e.
+func (s *entrySet) put(e *entry, in bool) {
+	switch {
+	case !in:
+		delete(*s, e)
+	case *s == nil:
+		*s = entrySet{e: {}}
+	default:
+		(*s)[e] = struct{}{}
+	}
+}
+
+// affected returns the names for which the health or load of a link matters, sorted.
+func (t *Table) affected(k *link) []*entry {
+	names := slices.Collect(maps.Keys(k.surcharged))
+	for e := range t.carried {
+		if r := e.from(k.peer); r != nil && r.own < troubleSuspect {
+			names = append(names, e)
+		}
+	}
+	slices.SortFunc(names, func(a, b *entry) int { return strings.Compare(a.name, b.name) })
+	return names
+}
+
+// standbyDelay is how long a route has to be down before another publisher takes over. Viewers
+// notice that change, so a false alarm must not cause it.
+const standbyDelay = 700 * time.Millisecond
+
+// loyalty keeps a carried name with its publisher while the routes there are in trouble.
+type loyalty struct {
+	publisher uint64
+	least     trouble // of its serving routes so far; more than that is not part of its price
+	until     instant // when a publisher that is down is given up; 0 = it is not down
+}
+
+// eligible returns which routes can replace the current one, which can be nil.
+func (e *entry) eligible(current *received, now instant) func(*received) bool {
+	if current == nil || current.chain.publisher() != e.loyalty.publisher {
+		return anyRoute
+	}
+	l, publisher, worst := &e.loyalty, current.chain.publisher(), e.trouble(current)
+	l.least = min(l.least, worst)
+	switch {
+	case worst < troubleDown:
+		l.until = 0
+	case l.until == 0:
+		l.until = now.add(standbyDelay)
+	}
+	if p := e.presence(current); worst == l.least || l.until.past(now) || !e.carry.on() || p != there && p != suspect && p != down {
+		return anyRoute
+	}
+	e.waiting = l.until
+	return func(r *received) bool { return r.chain.publisher() == publisher }
+}
+
+// trouble is that of the route, and slow delivery counts as suspect.
+func (e *entry) trouble(r *received) trouble {
+	if e.avoided(r, tooSlow) {
+		return max(r.trouble(), troubleSuspect)
+	}
+	return r.trouble()
+}
+
+// HasStandby reports whether a name is pulled from its publisher directly, and another publisher is
+// ready to take over.
+func (t *Table) HasStandby(name string) bool {
+	e := t.names[name]
+	if e == nil {
+		return false
+	}
+	current := e.current()
+	return current != nil && current.relays() < 1 && e.best(func(r *received) bool {
+		return !r.link.gone && r.trouble() < troubleDown && r.chain.publisher() != current.chain.publisher()
+	}) != nil
+}
+
+// withheld reports whether a reader is better told nothing: the route is down, the reader's protocol
+// has no price to say so, and it has announced that it knows another way.
+func (e *entry) withheld(current *received, r Reader) bool {
+	return current.trouble() == troubleDown && r.ID != 0 && e.best(func(c *received) bool {
+		return c.link.ID == r.ID && c.link.WireCost == CostNone && !c.link.gone && c.chain.publisher() == current.chain.publisher()
+	}) != nil
+}
