@@ -55,6 +55,7 @@ func New(cfg Config) (*Cluster, error) {
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
 		leaving: make(chan struct{}), gossipLimits: newGossipLimits(), refusedAdverts: throttle.Lines{Every: time.Minute},
 	}
+	cfg.Origin.MonitorLinks()
 	c.leave = sync.OnceFunc(func() { close(c.leaving) })
 	if cfg.ConnectAPI != "" {
 		c.api, err = cfg.list(own)

@@ -19,6 +19,9 @@ type Request struct {
 	LinkCost lite.Optional
 	// Declare is the cost that we declare to the peer for pulling from us; absent = none.
 	Declare lite.Optional
+	// Capacity and Upstream are those of [peers.Entry].
+	Capacity uint64
+	Upstream bool
 	// PeerID is the hop id of a peer whose protocol does not carry one; 0 = unknown.
 	PeerID uint64
 	// Reached is the transport of the last session with the peer, as named by [client.Client]; "" = none.
@@ -63,6 +66,7 @@ func DialClient(base client.Config) Dial {
 	return func(ctx context.Context, r Request) (Dialled, error) {
 		cfg := base
 		cfg.Cost, cfg.LinkCost, cfg.ServerID, cfg.OnGoaway = r.Declare, r.LinkCost, r.PeerID, r.OnGoaway
+		cfg.Capacity, cfg.Upstream = r.Capacity, r.Upstream
 		cfg.Dial = cfg.Dial.Again(r.Reached)
 		c, err := client.Dial(ctx, r.URL, cfg)
 		if err != nil {

@@ -28,10 +28,12 @@ type Broadcast struct {
 	trial   trial // for the current source and those on the way to it
 	listing listing
 
-	others func() []Source // other publishers of the name; nil: none
+	others  func() []Source // other publishers of the name; nil: none
+	standby func() bool     // whether one of them is ready to take over; nil: no
 
 	mu     sync.Mutex
 	source Source // nil if !sourced, or if no route leads to it any more
+	second Source // feeds the tracks as well; nil: none
 	proven Source // the last source that was trusted; valid while the trial runs
 	moves  bool   // the origin switches the source when routes change
 	tracks map[TrackKey]*Track
@@ -68,8 +70,8 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 		b.mu.Unlock()
 		return b.err
 	}
-	t, source := b.tracks[key], b.source
-	var w *TrackWriter
+	t, source, second := b.tracks[key], b.source, b.second
+	var w, twin *TrackWriter
 	if t == nil || b.sourced && t.retire(func() bool { return t.err != nil || source != nil && t.replaceableLocked() }) {
 		if source == nil {
 			b.mu.Unlock()
@@ -80,10 +82,16 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 	}
 	t.mu.Lock()
 	use(t)
+	if w != nil {
+		twin = t.protectLocked(second)
+	}
 	t.mu.Unlock()
 	b.mu.Unlock()
 	if w != nil {
 		source.Open(w)
+	}
+	if twin != nil {
+		second.Open(twin)
 	}
 	return nil
 }
@@ -187,9 +195,10 @@ func (b *Broadcast) retry(lost *TrackWriter) bool {
 func (b *Broadcast) detach() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.source = nil
+	b.source, b.second = nil, nil
 	for key, t := range b.tracks {
 		t.mu.Lock()
+		t.dropTwinLocked()
 		if b.trial.runs() {
 			t.rejectLocked(b.proven)
 		}
@@ -208,7 +217,7 @@ func (b *Broadcast) detach() {
 func (b *Broadcast) Subscribe(key TrackKey, opts SubscribeOptions, wake func()) (s *Subscription, err error) {
 	err = b.open(key, func(t *Track) { s = t.subscribeLocked(opts, wake) })
 	if err == nil {
-		b.carried.add(1)
+		b.carried.add(1, !opts.Relayed)
 	}
 	return s, err
 }

@@ -3,7 +3,6 @@ package moq
 import (
 	"cmp"
 	"context"
-	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -46,7 +45,7 @@ func (w *TrackWriter) Demand() (Demand, <-chan struct{}) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !slices.Contains(t.feeds, w.feed) {
+	if !t.feedsLocked(w.feed) {
 		return Demand{Over: true}, w.feed.demandC
 	}
 	d := t.wanted
@@ -93,26 +92,34 @@ func (t *Track) updateDemandLocked() {
 	}
 	t.wanted = d
 	for _, f := range t.feeds {
-		if d.Subscribers == 0 {
-			f.resume = nil
-		}
-		f.signal()
+		f.demandChanged(d)
 	}
+	if t.twin != nil {
+		t.twin.demandChanged(d)
+	}
+}
+
+func (f *feed) demandChanged(d Demand) {
+	if d.Subscribers == 0 {
+		f.resume = nil
+	}
+	f.signal()
 }
 
 // carry counts the subscriptions to a broadcast, and tells the origin when the first one starts and
 // the last one ends. In between, pulling the broadcast through this process costs nothing extra.
 type carry struct {
 	readers atomic.Int64
+	viewers atomic.Int64           // readers that are not relays; the origin is told of the first and the last, too
 	changed atomic.Pointer[func()] // nil if no route depends on it
 }
 
-func (c *carry) add(n int64) {
-	now := c.readers.Add(n)
-	if now > 1 || now == 1 && n < 0 {
-		return
-	}
-	if f := c.changed.Load(); f != nil {
+// add counts a reader in, or with -1 out.
+func (c *carry) add(n int64, viewer bool) {
+	firstOrLast := func(count *atomic.Int64) bool { return count.Add(n) == max(n, 0) }
+	news := viewer && firstOrLast(&c.viewers)
+	news = firstOrLast(&c.readers) || news
+	if f := c.changed.Load(); news && f != nil {
 		(*f)()
 	}
 }

@@ -42,6 +42,12 @@ func (f *feed) signal() {
 // moveLocked adds a feed that takes over as soon as it delivers. It returns nil if the track
 // already has one from that source.
 func (t *Track) moveLocked(to Source) *feed {
+	if t.twin != nil && t.twin.source == to {
+		t.promoteLocked()
+		t.stranded = false
+		t.trimFeedsLocked()
+		return nil
+	}
 	for _, f := range t.feeds {
 		if f.source == to && !f.retired {
 			t.dropFeedsLocked(f)
@@ -54,10 +60,16 @@ func (t *Track) moveLocked(to Source) *feed {
 		f.due = Limit{Set: true, V: f.resume.Group}
 	}
 	t.feeds, t.stranded = append(t.feeds, f), false
-	for len(t.feeds) > 2 { // switched again before the last switch was complete
+	t.trimFeedsLocked()
+	return f
+}
+
+// trimFeedsLocked drops the oldest feed if the track has switched again before the last switch was
+// complete.
+func (t *Track) trimFeedsLocked() {
+	for len(t.feeds) > 2 {
 		t.dropFeedLocked(t.feeds[0])
 	}
-	return f
 }
 
 // resumeLocked returns where a new feed has to start: at the oldest incomplete group, or after the
@@ -78,7 +90,7 @@ func (t *Track) resumeLocked() *Start {
 func (t *Track) takeOverLocked(f *feed, sequence uint64) {
 	f.lowest = min(f.lowest, sequence)
 	for _, older := range t.feeds {
-		if older == f {
+		if older == f || f == t.twin {
 			return
 		}
 		older.retired = true
@@ -86,7 +98,11 @@ func (t *Track) takeOverLocked(f *feed, sequence uint64) {
 }
 
 // refusesLocked reports whether a group of f is not wanted because a newer feed delivers it.
+// Of two feeds one can be so late that the other's copy has come and gone.
 func (t *Track) refusesLocked(f *feed, sequence uint64) bool {
+	if t.twin != nil && sequence < t.start.gone && t.findLocked(sequence) == nil {
+		return true
+	}
 	return f.retired && (!slices.Contains(t.feeds, f) || sequence >= t.feeds[len(t.feeds)-1].lowest)
 }
 
@@ -128,6 +144,23 @@ func (t *Track) giveUpLocked(sequence uint64, now time.Time) {
 	}
 }
 
+// abandonLocked ends unfinished groups that only an old feed was delivering, once they are too old
+// for all readers. The new source does not send such groups, see [Subscription.Overdue].
+func (t *Track) abandonLocked() {
+	if len(t.feeds) < 2 && len(t.broken) == 0 || t.info == nil || t.wanted.Subscribers == 0 {
+		return
+	}
+	budget := t.info.units(max(min(t.wanted.MaxAge, t.info.MaxAge), finishGrace))
+	for i := 0; i < len(t.groups) && t.staleLocked(t.groups[i], budget); {
+		if g := t.groups[i]; g.finished || slices.ContainsFunc(g.writers, func(f *feed) bool { return !f.retired }) {
+			i++
+		} else {
+			t.removeLocked(g, ErrExpired)
+			t.settleFeedsLocked()
+		}
+	}
+}
+
 // settleFeedsLocked drops retired feeds that have nothing to add.
 func (t *Track) settleFeedsLocked() {
 	if len(t.feeds) < 2 || t.gapLocked() {
@@ -150,6 +183,9 @@ func (t *Track) soleWriterLocked(f *feed) bool {
 // dropFeedLocked ends a feed.
 func (t *Track) dropFeedLocked(f *feed) {
 	f.retired = true
+	if f == t.twin {
+		t.twin = nil
+	}
 	t.feeds = slices.DeleteFunc(t.feeds, func(o *feed) bool { return o == f })
 	for _, g := range t.groups {
 		g.leaveLocked(f)
@@ -168,8 +204,9 @@ func (t *Track) rejectLocked(proven Source) {
 	}
 }
 
-// dropFeedsLocked ends all feeds except keep, which can be nil.
+// dropFeedsLocked ends all feeds except keep, which can be nil, and the twin.
 func (t *Track) dropFeedsLocked(keep *feed) {
+	t.dropTwinLocked()
 	for _, f := range slices.Clone(t.feeds) {
 		if f != keep {
 			t.dropFeedLocked(f)
@@ -180,7 +217,7 @@ func (t *Track) dropFeedsLocked(keep *feed) {
 // otherFeedLocked reports whether another feed may deliver what f does not. Fetched groups do not
 // come from feeds.
 func (t *Track) otherFeedLocked(f *feed) bool {
-	return f != nil && slices.ContainsFunc(t.feeds, func(o *feed) bool { return o != f && !o.retired })
+	return f != nil && (t.twin != nil && t.twin != f || slices.ContainsFunc(t.feeds, func(o *feed) bool { return o != f && !o.retired }))
 }
 
 // probation is how long after a switch a source may deliver only old data: relays whose routes form

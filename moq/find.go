@@ -19,10 +19,14 @@ type Reader struct {
 	Hidden bool
 	// Allow reports which paths it may see; nil = all.
 	Allow func(path string) bool
+	// Upstream: it gets only what is published here, and nothing that other relays forward.
+	Upstream bool
 }
 
 // route is the reader in the table's words.
-func (r Reader) route() route.Reader { return route.Reader{ID: r.ID, MaxHops: r.MaxHops} }
+func (r Reader) route() route.Reader {
+	return route.Reader{ID: r.ID, MaxHops: r.MaxHops, Upstream: r.Upstream}
+}
 
 // Find returns the broadcast for a request: that of the deepest announced path that is path or one
 // of its parents. suffix is the rest of path. It returns ErrUnroutable if there is none, or only

@@ -97,7 +97,9 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 	if w.at < len(g.frames) || g.pending <= w.left {
 		return nil // already there
 	}
-	return g.writeLocked(p[uint64(len(p))-(g.pending-w.left):])
+	fresh := p[uint64(len(p))-(g.pending-w.left):]
+	g.track.meter.bytes += uint64(len(fresh))
+	return g.writeLocked(fresh)
 }
 
 // Flush makes new data visible to readers.

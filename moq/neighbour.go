@@ -15,6 +15,12 @@ type Neighbour struct {
 	relay atomic.Bool         // the peer has announced broadcasts of others
 	paths map[string]struct{} // announced paths; guarded by o.mu
 	pulls map[string]int      // how often it pulls each announced path from us; guarded by o.mu
+
+	trusted atomic.Bool  // the peer belongs to the cluster
+	flows   atomic.Int64 // monitored broadcasts that are pulled from it
+	rtt     atomic.Int64 // a time.Duration; 0 = unknown
+	onUse   func()       // guarded by o.mu
+	slowAt  time.Time    // when a broadcast last left it because it was too slow; guarded by o.mu
 }
 
 // Join adds a connection.
@@ -33,6 +39,7 @@ func (o *Origin) join(peer func(n uint64) route.Peer) *Neighbour {
 
 // SetLink updates the link, and with it the price of its routes.
 func (n *Neighbour) SetLink(now time.Time, l route.Link) {
+	n.trusted.Store(l.Trusted)
 	n.o.update(now, func(now time.Time) []route.Change { return n.o.table.SetLink(now, n.id, l) })
 }
 
@@ -51,7 +58,7 @@ func (n *Neighbour) Announce(now time.Time, path string, s Source, r route.Route
 func (n *Neighbour) Relays() bool { return n.relay.Load() }
 
 func (n *Neighbour) learn(now time.Time, path string, s supply, r route.Route) {
-	s.peer = n.id
+	s.peer, s.from = n.id, n
 	n.o.update(now, func(now time.Time) []route.Change {
 		known := n.o.names[path]
 		if known == nil {

@@ -42,6 +42,10 @@ type Origin struct {
 	moves    []func()                         // pending switches and ends of broadcasts
 	changed  gate.Gate                        // opens when any path changes
 	duec     chan struct{}                    // has a token when Due may have changed
+
+	monitor   monitor
+	protects  func(path string) bool // nil: none
+	protected map[string]struct{}    // paths that it matches and that have readers
 }
 
 // name is an announced path. Guarded by Origin.mu.
@@ -50,11 +54,15 @@ type name struct {
 	serving  route.Peer // whose supply feeds b
 	b        *Broadcast // nil if there is none
 	from     uint64     // publisher of b
+	hops     []uint64   // of the serving route
+	second   supply     // that feeds b as well; zero = none
+	switched *Switch    // the last one; nil: none
 }
 
 // supply is what a connection offers under a path: a source, or for this process a broadcast.
 type supply struct {
 	peer   route.Peer
+	from   *Neighbour
 	source Source
 	own    *Broadcast
 }
@@ -83,6 +91,7 @@ func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
 	return &Origin{
 		id: cfg.Self, cache: cache, table: route.New(cfg), names: make(map[string]*name), watchers: make(map[string]map[*Watcher]struct{}),
 		carries: make(map[string]struct{}), now: time.Unix(0, 0), duec: make(chan struct{}, 1), keeper: make(chan struct{}, 1),
+		monitor: monitor{flows: make(map[string]*flow)}, protected: make(map[string]struct{}),
 	}
 }
 
@@ -135,10 +144,17 @@ func (o *Origin) signalLocked() {
 
 // settleLocked updates a path after a change of the table.
 func (o *Origin) settleLocked(path string) {
-	if n := o.names[path]; n != nil {
+	n := o.names[path]
+	if n != nil {
+		serving, b := n.serving, n.b
 		o.serveLocked(path, n)
+		o.secondLocked(path, n, serving != n.serving || b != n.b)
 		o.forgetLocked(path, n)
 	}
+	if n == nil || n.b == nil {
+		delete(o.protected, path)
+	}
+	o.monitorLocked(path, n)
 	o.changedLocked(path)
 }
 
@@ -160,6 +176,9 @@ func (o *Origin) serveLocked(path string, n *name) {
 		n.serving, n.from = 0, 0
 		return
 	}
+	if n.b != nil && best.Peer != n.serving {
+		o.switchedLocked(path, n.hops, best.Hops)
+	}
 	s, here := n.supply(best.Peer)
 	switch {
 	case !here || best.Peer == n.serving && n.b != nil: // the connection is lost but may return, or nothing has changed
@@ -173,10 +192,11 @@ func (o *Origin) serveLocked(path string, n *name) {
 		b := NewBroadcast(o.cache, s.source)
 		b.moves = true
 		b.others = func() []Source { return o.others(path) }
+		b.standby = func() bool { return o.hasStandby(path) }
 		o.replaceLocked(n, b)
 		o.carryLocked(path, b)
 	}
-	n.serving, n.from = best.Peer, best.Publisher()
+	n.serving, n.from, n.hops = best.Peer, best.Publisher(), best.Hops
 }
 
 // replaceLocked replaces the broadcast by b, which can be nil.
@@ -230,12 +250,12 @@ func (o *Origin) Advance(now time.Time) {
 	o.update(now, func(now time.Time) []route.Change {
 		changes := o.table.Advance(now)
 		for _, path := range slices.Sorted(maps.Keys(o.carries)) {
-			n := o.names[path]
-			changes = append(changes, o.table.Carry(now, path, n != nil && n.b != nil && n.b.carried.on())...)
+			changes = append(changes, o.reportCarryLocked(path)...)
 		}
 		clear(o.carries)
 		return changes
 	})
+	o.sample(now)
 }
 
 // Due returns when Advance has to be called next; zero = not yet. changed receives a token when
@@ -246,7 +266,11 @@ func (o *Origin) Due() (at time.Time, changed <-chan struct{}) {
 	if len(o.carries) > 0 {
 		return o.now, o.duec
 	}
-	return o.table.Next(), o.duec
+	at = o.table.Next()
+	if sample := o.monitor.due(); at.IsZero() || !sample.IsZero() && sample.Before(at) {
+		at = sample
+	}
+	return at, o.duec
 }
 
 // changedLocked notifies the watchers of path.

@@ -61,7 +61,7 @@ func (b *Broadcast) moveToOther(w *TrackWriter, others []Source) (Source, *Track
 		if slices.Contains(t.lacking, source) {
 			continue
 		}
-		t.dropFeedLocked(w.feed)
+		t.dropFeedsLocked(nil)
 		f := newFeed(source)
 		t.feeds, t.info, t.start = append(t.feeds, f), nil, origins{}
 		return source, &TrackWriter{t, f}
@@ -71,3 +71,13 @@ func (b *Broadcast) moveToOther(w *TrackWriter, others []Source) (Source, *Track
 
 // fromOtherLocked reports whether the track comes from another publisher than its broadcast.
 func (t *Track) fromOtherLocked() bool { return len(t.lacking) > 0 }
+
+// HasStandby reports whether the track comes from its publisher directly, and another publisher is
+// ready to take over its broadcast.
+func (w *TrackWriter) HasStandby() bool { return w.t.b.standby != nil && w.t.b.standby() }
+
+func (o *Origin) hasStandby(path string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.monitor.on && o.table.HasStandby(path)
+}

@@ -98,7 +98,7 @@ func (w *TrackWriter) AwaitStart(named bool) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.groups) == 0 {
+	if len(t.groups) == 0 && w.feed != t.twin {
 		t.start = origins{due: true, known: !named}
 	}
 }
@@ -108,7 +108,7 @@ func (w *TrackWriter) SetStart(sequence uint64) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.feeds) > 0 && t.feeds[len(t.feeds)-1] == w.feed {
+	if len(t.feeds) > 0 && t.feeds[len(t.feeds)-1] == w.feed || w.feed == t.twin && t.start.due {
 		t.start.due, t.start.known, t.start.named = false, true, Limit{Set: true, V: sequence}
 		t.notifyLocked()
 	}

@@ -37,12 +37,15 @@ type SubscribeOptions struct {
 	End Limit
 	// EndFrame is the last frame wanted in End.
 	EndFrame Limit
+	// Relayed: the reader is another relay, not a viewer. Update does not change it.
+	Relayed bool
 }
 
 // Subscription is a reader's cursor in a track. Only one goroutine can use it at a time.
 type Subscription struct {
-	t    *Track
-	wake func()
+	t      *Track
+	wake   func()
+	viewer bool // it is not relayed
 
 	// The newest frame when the reader subscribed; valid if met.
 	group uint64
@@ -70,7 +73,7 @@ type Subscription struct {
 
 // subscribeLocked adds a reader.
 func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscription {
-	s := &Subscription{t: t, wake: wake, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
+	s := &Subscription{t: t, wake: wake, viewer: !opts.Relayed, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
 	s.seekLocked()
 	if edge := t.edgeLocked(); edge != nil && !t.unread {
 		s.group, s.frame, s.met = edge.Sequence, edge.first+len(edge.frames)-1, true
@@ -126,7 +129,7 @@ func (s *Subscription) returnLocked(upTo uint64) {
 // Close ends the subscription.
 func (s *Subscription) Close() {
 	if s.detach() {
-		s.t.b.carried.add(-1)
+		s.t.b.carried.add(-1, s.viewer)
 	}
 }
 

@@ -31,8 +31,10 @@ type Track struct {
 	subs      []*Subscription
 	options   map[SubscribeOptions]int // how many subs have these options
 	feeds     []*feed                  // the newest last; none after the end
-	broken    map[*Group]time.Time     // interrupted groups without a feed, and when a newer group first arrived; zero = none has
-	stranded  bool                     // the feed that should have replaced the current one has failed
+	twin      *feed                    // runs beside them while the broadcast is protected; nil: none
+	meter     meter
+	broken    map[*Group]time.Time // interrupted groups without a feed, and when a newer group first arrived; zero = none has
+	stranded  bool                 // the feed that should have replaced the current one has failed
 	wanted    Demand
 	datagrams datagrams
 	changed   gate.Gate
@@ -115,6 +117,7 @@ func (t *Track) groupChanged(g *Group) {
 	t.frameLocked(g)
 	t.cache.charge(g, g.memoryLocked())
 	t.expireLocked()
+	t.abandonLocked()
 	t.wakeReadersLocked(g)
 	t.mu.Unlock()
 	t.cache.enforce()

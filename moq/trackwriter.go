@@ -86,7 +86,7 @@ func (w *TrackWriter) WriteGroup(sequence uint64, frames ...Frame) error {
 func (w *TrackWriter) WriteDatagram(d Datagram) {
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
-	if w.t.err == nil {
+	if w.t.err == nil && w.feed != w.t.twin { // nothing tells the two copies apart
 		w.t.datagrams.add(d)
 		w.t.notifyLocked()
 	}
@@ -123,6 +123,9 @@ func (w *TrackWriter) Finish() {
 	}
 	t.dropOpenLocked(ErrCancelled)
 	t.complete = true
+	if w.feed == t.twin {
+		t.promoteLocked()
+	}
 	t.dropFeedsLocked(w.feed)
 	t.notifyLocked()
 }
@@ -155,12 +158,18 @@ func (w *TrackWriter) leave() (last, settled bool) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if w.feed == t.twin {
+		t.dropTwinLocked()
+	}
 	i := slices.Index(t.feeds, w.feed)
 	if i < 0 {
 		return false, false
 	}
 	newest := i == len(t.feeds)-1
 	t.dropFeedLocked(w.feed)
+	if len(t.feeds) == 0 && t.twin != nil {
+		t.promoteLocked()
+	}
 	if newest && len(t.feeds) > 0 {
 		t.stranded = true
 		for _, f := range t.feeds { // it continues after all

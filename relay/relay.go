@@ -113,6 +113,7 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadMemory, proc.ReadHeap
 	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
+	r.origin.MonitorLinks()
 	r.sessions = sessions.New(r.cfg.Load, r.log)
 	if err := r.makeCerts(cfg); err != nil {
 		return nil, err

@@ -59,6 +59,10 @@ type Config struct {
 	// LinkCost is our price for pulling from the server. If it is absent, the server's own price
 	// applies, or 1.
 	LinkCost lite.Optional
+	// Capacity is how much we can pull from the server, in bit/s; 0 = no limit.
+	Capacity uint64
+	// Upstream: the server is told only what is published here, and nothing that other relays forward.
+	Upstream bool
 	// ServerID identifies the server if its protocol has no hop ids; 0 = random.
 	ServerID uint64
 	// Limits limit the server; zero = defaults, but a million Announcements, as a relay announces
@@ -122,7 +126,7 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	c := &Client{Transport: d.Transport, url: url, paths: cfg.Expect, run: d.Run}
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup:      lite.Setup{Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport},
-		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost,
+		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway,
 	})
 	if err != nil {

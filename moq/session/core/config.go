@@ -27,6 +27,10 @@ type Config struct {
 	// LinkCost is our price for pulling from the peer. If it is absent, the peer's own price
 	// applies, or 1.
 	LinkCost lite.Optional
+	// Capacity is how much we can pull from the peer, in bit/s; 0 = no limit.
+	Capacity uint64
+	// Upstream: the peer gets only what is published here, and nothing that other relays forward.
+	Upstream bool
 	// Limits limit the resources that the peer can use.
 	Limits Limits
 	// Log is for this session; nil discards everything.

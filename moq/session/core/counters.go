@@ -25,6 +25,7 @@ type Counters struct {
 	Limited        Limited       // requests and announcements refused because of a limit
 	TimedOut       atomic.Uint64 // requests and handshakes without an answer in time
 	SilentRoutes   atomic.Uint64 // routes avoided for a while because requests were not answered
+	LinkAlarms     atomic.Uint64 // how often a healthy link failed its probes
 }
 
 // Traffic counts one direction.

@@ -74,11 +74,16 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 				p.x.cancel() // our half is still open
 				return true, err
 			}
-			defer p.x.done() // tells the peer that everything has arrived
 			if done.Status == moqt.DoneUpdateFailed {
+				p.x.done()
 				return false, nil // subscribe again with the current options
 			}
-			return true, p.finish(ctx, done)
+			err = p.settle(ctx, done)
+			p.x.done() // tells the peer that everything has arrived
+			if err == nil {
+				ingress.Finish(p.w)
+			}
+			return true, err
 		}
 	}
 }
@@ -119,8 +124,8 @@ func (p *pull) awaitDone(ctx context.Context, done *moqt.PublishDone) error {
 	}
 }
 
-// finish ends the track after the peer has.
-func (p *pull) finish(ctx context.Context, done moqt.PublishDone) error {
+// settle waits for the rest of a track that the peer has ended.
+func (p *pull) settle(ctx context.Context, done moqt.PublishDone) error {
 	switch {
 	case done.Status == moqt.DoneGoingAway:
 		return moq.ErrClosed
@@ -139,6 +144,5 @@ func (p *pull) finish(ctx context.Context, done moqt.PublishDone) error {
 		return err
 	}
 	p.closeGroups()
-	p.w.Finish()
 	return nil
 }

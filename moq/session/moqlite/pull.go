@@ -227,15 +227,15 @@ func (c *pull) finish(ctx context.Context, err error) error {
 	if err != nil {
 		return err
 	}
-	defer c.stream.Close() // tells the peer that everything has arrived
 	info, err := c.w.Track().Info(ctx)
 	if err == nil {
 		err = c.in.Settle(ctx, info.MaxAge, c.rest)
 	}
+	c.stream.Close() // tells the peer that everything has arrived
 	if err != nil {
 		return err
 	}
-	c.w.Finish()
+	ingress.Finish(c.w)
 	return nil
 }
 

@@ -87,6 +87,7 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 		donec: make(chan struct{}), since: time.Now(),
 	}
 	v.paused.Store(paused)
+	opts.Relayed = d.ToRelay != nil && d.ToRelay()
 	// The track may call this before Subscribe returns.
 	var known atomic.Bool
 	sub, err := b.Subscribe(key, opts, func() {

@@ -31,6 +31,9 @@ const (
 // without a lock. It never waits for the peer: what cannot be queued at once is left to a goroutine
 // for that stream, or tried again later.
 type Sender struct {
+	// ToRelay, if not nil, reports whether the peer passes on what it is sent.
+	ToRelay func() bool
+
 	conn       core.Conn
 	openGroups int
 	patient    bool // groups are not reset to make room

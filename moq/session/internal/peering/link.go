@@ -54,13 +54,23 @@ func (k *Link) SetCost(cost lite.Optional) {
 	k.Change(func(l *route.Link) { l.Own = route.Price{Cost: cost.V, Set: cost.OK} })
 }
 
+// relay returns the peer's place in the origin if it is known to be a relay, or else nil.
+func (k *Link) relay() *moq.Neighbour {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.n == nil || !k.link.Trusted && !k.n.Relays() {
+		return nil
+	}
+	return k.n
+}
+
+func (k *Link) toRelay() bool { return k.relay() != nil }
+
 // Pull records that the peer pulls an absolute path through us, which matters if it is another
 // relay. release ends that after some time, or when ctx ends.
 func (k *Link) Pull(ctx context.Context, path string) (release func(after time.Duration)) {
-	k.mu.Lock()
-	n, trusted := k.n, k.link.Trusted
-	k.mu.Unlock()
-	if n == nil || !trusted && !n.Relays() {
+	n := k.relay()
+	if n == nil {
 		return func(time.Duration) {}
 	}
 	over := n.Pull(time.Now(), path)

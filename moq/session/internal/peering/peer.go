@@ -60,10 +60,11 @@ type Peer struct {
 func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	cfg = cfg.WithDefaults()
 	p.Conn, p.Config, p.Limits, p.Counters, p.Log = conn, cfg, cfg.Limits, cfg.Counters, cfg.Log
-	p.Link.Change(func(l *route.Link) { l.ID = cfg.AssignedID })
+	p.Link.Change(func(l *route.Link) { l.ID, l.Capacity = cfg.AssignedID, cfg.Capacity })
 	p.Link.SetCost(cfg.LinkCost)
 	p.Work.conn, p.Work.fail = conn.Context(), p.Fail
 	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
+	p.Sender.ToRelay = p.Link.toRelay
 }
 
 // Serve runs a session until its connection ends, and returns the reason. All goroutines of the
@@ -166,7 +167,9 @@ func (p *Peer) Join(cost route.CostKind) *moq.Neighbour {
 	p.Link.Change(func(l *route.Link) {
 		l.WireCost, l.Trusted, l.Watched, l.Stamp = cost, p.Access.Peer, p.Access.Watched, core.RandomID()
 	})
-	return p.Link.Join(p.Access.Origin)
+	n := p.Link.Join(p.Access.Origin)
+	p.probeWhileUsed(n)
+	return n
 }
 
 // Path returns the absolute path for one that the peer uses.
@@ -175,7 +178,7 @@ func (p *Peer) Path(relative string) string { return wire.JoinPath(p.Access.Root
 // Reader identifies the peer when it looks up routes. id is its hop id, or 0. allow reports which
 // absolute paths it may see.
 func (p *Peer) Reader(id uint64, allow func(path string) bool) moq.Reader {
-	return moq.Reader{ID: cmp.Or(id, p.Config.AssignedID), MaxHops: p.Limits.MaxHops, Hidden: p.Access.Peer, Allow: allow}
+	return moq.Reader{ID: cmp.Or(id, p.Config.AssignedID), MaxHops: p.Limits.MaxHops, Hidden: p.Access.Peer, Allow: allow, Upstream: p.Config.Upstream}
 }
 
 // CountSent counts bytes of control messages.

@@ -1,0 +1,220 @@
+package moq
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
+)
+
+const (
+	// sampleEvery is how often the progress of monitored broadcasts is measured.
+	sampleEvery = 100 * time.Millisecond
+	// rateEvery is the time over which their rates are measured.
+	rateEvery = 2 * time.Second
+	// maxLag, plus two round trips for lost packets, is how far a broadcast can fall behind until its
+	// route counts as too slow.
+	maxLag = 400 * time.Millisecond
+	// slowEvery is how often a broadcast can leave a link for that reason. The others may fit then.
+	slowEvery = time.Second
+)
+
+// monitor watches the broadcasts that a relay pulls from another relay, or could get elsewhere.
+// Guarded by Origin.mu.
+type monitor struct {
+	on       bool
+	flows    map[string]*flow // by path
+	sampled  time.Time        // zero while there are no flows
+	rated    time.Time
+	onSwitch func(Switch)
+}
+
+// flow is a monitored broadcast.
+type flow struct {
+	over     []*Neighbour // that it is pulled from: the serving one first
+	advanced time.Time    // when its readers last got further
+	forgive  bool         // its lag so far does not count
+	bytes    uint64       // since monitor.rated
+	whole    bool         // it has been monitored since then
+	rate     uint64       // bit/s; 0 = unknown
+	pending  *Switch      // whose gap is not over yet
+}
+
+// MonitorLinks makes the origin that of a relay: links that broadcasts are pulled over are probed,
+// and left when they fail. Call it before the origin is used.
+func (o *Origin) MonitorLinks() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.monitor.on = true
+}
+
+// monitorLocked starts or ends the monitoring of a path after a change. n can be nil.
+func (o *Origin) monitorLocked(path string, n *name) {
+	m := &o.monitor
+	var over []*Neighbour
+	if m.on && n != nil && n.b != nil && n.b.carried.on() {
+		if s, ok := n.supply(n.serving); ok && s.source != nil && (s.from.trusted.Load() || len(n.supplies) > 1) {
+			over = append(over, s.from)
+		}
+		if n.second.source != nil {
+			over = append(over, n.second.from)
+		}
+	}
+	f := m.flows[path]
+	if f == nil && len(over) == 0 {
+		return
+	}
+	if f == nil {
+		f = &flow{advanced: o.now}
+		if len(m.flows) == 0 {
+			m.sampled, m.rated = o.now, o.now
+			o.signalLocked()
+		}
+		m.flows[path] = f
+	}
+	for _, nb := range over {
+		nb.use(1)
+	}
+	for _, nb := range f.over {
+		nb.use(-1)
+	}
+	f.over = over // the next sample removes a flow that has none
+}
+
+// due returns when to take the next sample; zero = there is nothing to monitor.
+func (m *monitor) due() time.Time {
+	if len(m.flows) == 0 {
+		return time.Time{}
+	}
+	return m.sampled.Add(sampleEvery)
+}
+
+// sample is the progress of a flow.
+type sample struct {
+	path    string
+	b       *Broadcast // nil if the path has none
+	forgive bool
+	progress
+}
+
+// sample measures all flows if that is due, and acts on the result. Tracks are read without the
+// origin's lock.
+func (o *Origin) sample(now time.Time) {
+	samples := o.beginSamples(now)
+	if len(samples) == 0 {
+		return
+	}
+	for i := range samples {
+		if s := &samples[i]; s.b != nil {
+			s.progress = s.b.sample(sampleEvery, s.forgive) // a stall of this process is no fault of the route
+		}
+	}
+	var over []Switch
+	var report func(Switch)
+	o.update(now, func(now time.Time) (changes []route.Change) {
+		for _, s := range samples {
+			changes = append(changes, o.judgeLocked(s, now)...)
+			if done := o.closeGapLocked(s, now); done != nil {
+				over = append(over, *done)
+			}
+		}
+		maps.DeleteFunc(o.monitor.flows, func(_ string, f *flow) bool { return len(f.over) == 0 && f.pending == nil })
+		report = o.monitor.onSwitch
+		return append(changes, o.rateLocked(now)...)
+	})
+	for _, s := range over {
+		if report != nil {
+			report(s)
+		}
+	}
+}
+
+// beginSamples lists the flows, sorted, if a sample is due.
+func (o *Origin) beginSamples(now time.Time) (samples []sample) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	m := &o.monitor
+	if due := m.due(); due.IsZero() || now.Before(due) {
+		return nil
+	}
+	m.sampled = now
+	for _, path := range slices.Sorted(maps.Keys(m.flows)) {
+		f, s := m.flows[path], sample{path: path}
+		if n := o.names[path]; n != nil {
+			s.b = n.b
+		}
+		s.forgive, f.forgive = f.forgive, false
+		samples = append(samples, s)
+	}
+	return samples
+}
+
+// judgeLocked leaves a route that is too slow.
+func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
+	f := o.monitor.flows[s.path]
+	f.bytes += s.bytes
+	if len(f.over) == 0 || f.forgive {
+		return nil
+	}
+	from := f.over[0]
+	if s.lag <= maxLag+2*time.Duration(from.rtt.Load()) || now.Sub(from.slowAt) < slowEvery {
+		return nil
+	}
+	f.forgive = true
+	changes := o.table.TooSlow(now, s.path)
+	if len(changes) > 0 {
+		from.slowAt = now
+	}
+	return changes
+}
+
+// overhead is what packet headers add to the payload, in percent.
+const overhead = 5
+
+// rateLocked tells the table the rates if that is due, or the last flow has ended. A rate rises at
+// once and falls slowly, because a link that is too full delivers less than a broadcast needs. The
+// first period does not count: it begins with a burst from the cache.
+func (o *Origin) rateLocked(now time.Time) []route.Change {
+	m := &o.monitor
+	period := now.Sub(m.rated)
+	if period < rateEvery && len(m.flows) > 0 {
+		return nil
+	}
+	m.rated = now
+	rates := make(map[string]uint64, len(m.flows))
+	for path, f := range m.flows {
+		if f.whole {
+			measured := uint64(float64(f.bytes) * 8 * (100 + overhead) / 100 / period.Seconds())
+			f.rate = max(measured, f.rate-f.rate/16)
+			rates[path] = f.rate
+		}
+		f.bytes, f.whole = 0, f.pending == nil
+		if n := o.names[path]; n != nil && n.second.source != nil {
+			b, second := n.b, n.second.source
+			o.moves = append(o.moves, func() { b.protect(second) })
+		}
+	}
+	return o.table.SetRates(now, rates)
+}
+
+// use counts the flows that are pulled from the neighbour.
+func (n *Neighbour) use(more int64) {
+	if n.flows.Add(more) == 1 && more > 0 && n.onUse != nil {
+		n.onUse()
+	}
+}
+
+// OnUse sets a function that is called when InUse becomes true. It is called with locks held, so it
+// must not block or call back.
+func (n *Neighbour) OnUse(f func()) {
+	n.o.mu.Lock()
+	defer n.o.mu.Unlock()
+	n.onUse = f
+}
+
+// InUse reports whether the link should be probed: see [Origin.MonitorLinks].
+func (n *Neighbour) InUse() bool { return n.flows.Load() > 0 }
+
+// SetRTT reports the round-trip time of the link, which a lost packet delays its frame by.
+func (n *Neighbour) SetRTT(rtt time.Duration) { n.rtt.Store(int64(rtt)) }

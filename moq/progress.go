@@ -1,0 +1,82 @@
+package moq
+
+import "time"
+
+// progress is how much of a track or broadcast has arrived between two samples.
+type progress struct {
+	bytes    uint64
+	advanced bool          // readers that keep the order of frames got further
+	lag      time.Duration // see meter.lag
+}
+
+// realTime is the share of real time, in percent, that timestamps have to keep. The rest allows for
+// clocks that drift.
+const realTime = 90
+
+// meter measures a track. Guarded by track.mu.
+type meter struct {
+	bytes uint64 // of payload since the last sample
+	known bool   // reached is valid
+	// reached is the timestamp up to which nothing is missing, as of the last sample.
+	reached uint64
+	// lag is how far reached has fallen behind real time while data kept arriving. Time without data
+	// does not count, since the publisher may pause.
+	lag time.Duration
+}
+
+// sample returns the progress of the tracks that have readers: the sum of bytes, and the largest
+// lag. elapsed is the time since the last call. With forgive the lag starts from 0.
+func (b *Broadcast) sample(elapsed time.Duration, forgive bool) (p progress) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, t := range b.tracks {
+		t.mu.Lock()
+		if forgive {
+			t.meter.lag = 0
+		}
+		one := t.sampleLocked(elapsed)
+		t.mu.Unlock()
+		p = progress{p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag)}
+	}
+	return p
+}
+
+func (t *Track) sampleLocked(elapsed time.Duration) progress {
+	m := &t.meter
+	reached, ok := t.reachedLocked()
+	p := progress{bytes: m.bytes, advanced: ok && (!m.known || reached != m.reached)}
+	if !ok || t.info == nil || len(t.subs) == 0 {
+		*m = meter{}
+		return p
+	}
+	if m.known && m.bytes > 0 {
+		m.lag += elapsed * realTime / 100
+	}
+	if m.known {
+		// Timestamps go back when frames are reordered for decoding, or a missing group arrives.
+		played := (float64(reached) - float64(m.reached)) / float64(t.info.Timescale)
+		m.lag = max(0, m.lag-time.Duration(min(max(played, -elapsed.Seconds()), time.Hour.Seconds())*float64(time.Second)))
+	}
+	m.bytes, m.known, m.reached = 0, true, reached
+	p.lag = m.lag
+	return p
+}
+
+// reachedLocked returns the timestamp of the last frame in the oldest group that is still arriving,
+// or else in the newest. The newest alone would hide a narrow link, over which it is sent first.
+func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
+	g := t.edgeLocked()
+	if g == nil {
+		return 0, false
+	}
+	open := 0
+	for _, f := range t.feeds {
+		open += f.open
+	}
+	for i := len(t.framed) - 1; i >= 0 && open > 0; i-- {
+		if older := t.framed[i]; len(older.writers) > 0 {
+			g, open = older, open-len(older.writers)
+		}
+	}
+	return g.frames[len(g.frames)-1].timestamp, true
+}

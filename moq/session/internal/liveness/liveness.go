@@ -1,0 +1,109 @@
+// Package liveness judges a link by the answers to its probes, as BFD does (RFC 5880). It has no
+// clock: the caller sends the probes and reports each interval.
+package liveness
+
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
+)
+
+// Interval is the time between two probes.
+const Interval = 50 * time.Millisecond
+
+const (
+	// silence, plus one round trip, is how long a link can deliver no packet until it is down.
+	silence = 5 * Interval
+	// maxDelay is how far the round trip can exceed its minimum, or double it if that is more, until
+	// the link is suspect. It has to do so for the time of silence.
+	maxDelay = 250 * time.Millisecond
+	// baselineEvery is how often the minimum of the round trip is found anew, since paths change.
+	baselineEvery = 5 * time.Minute
+
+	// A link is trusted again after calmShortest without a fault. Each relapse within forgetAfter
+	// multiplies that time by calmFactor.
+	calmShortest = 2 * time.Second
+	calmLongest  = time.Minute
+	calmFactor   = 4
+	forgetAfter  = 2 * time.Minute
+)
+
+// Sample is what a connection knows at the end of an interval.
+type Sample struct {
+	Heard bool          // a packet has arrived in the interval
+	RTT   time.Duration // smoothed; 0 = unknown
+}
+
+// Detector judges one link. The zero value is healthy. It counts intervals and not time, so a stall
+// of our own process, in which no answers are read, is no fault of the link.
+type Detector struct {
+	health  route.Health
+	quiet   time.Duration // without a packet
+	delayed time.Duration // with a round trip that is too long
+	calm    time.Duration // without a fault
+	needed  time.Duration // calm after which the link is trusted; 0 before the first fault
+	trusted time.Time     // when it last was
+
+	baseline, next time.Duration // least round trip of the last period, and of this one
+	period         time.Duration // how long this one has lasted
+}
+
+// Health returns the last verdict.
+func (d *Detector) Health() route.Health { return d.health }
+
+// Resume is called when probing begins again after a pause.
+func (d *Detector) Resume() { d.quiet, d.delayed = 0, 0 }
+
+// Take adds an interval and returns the verdict.
+func (d *Detector) Take(now time.Time, s Sample) route.Health {
+	d.measure(s.RTT)
+	d.quiet = lasts(d.quiet, !s.Heard)
+	d.delayed = lasts(d.delayed, s.RTT > d.baseline+max(maxDelay, d.baseline))
+	switch {
+	case d.quiet >= silence+d.baseline:
+		d.fault(now, route.Down)
+	case d.delayed >= silence:
+		d.fault(now, route.Suspect)
+	case d.health != route.Healthy:
+		d.health, d.calm = route.Suspect, d.calm+Interval
+		if d.calm >= d.needed && s.Heard {
+			d.health, d.trusted = route.Healthy, now
+		}
+	}
+	return d.health
+}
+
+// lasts returns for how long something has been true, one interval later.
+func lasts(since time.Duration, still bool) time.Duration {
+	if !still {
+		return 0
+	}
+	return since + Interval
+}
+
+func (d *Detector) fault(now time.Time, h route.Health) {
+	switch {
+	case d.health != route.Healthy:
+	case d.needed > 0 && now.Sub(d.trusted) < forgetAfter:
+		d.needed = min(calmFactor*d.needed, calmLongest)
+	default:
+		d.needed = calmShortest
+	}
+	d.health, d.calm = h, 0
+}
+
+// measure follows the minimum of the round trip.
+func (d *Detector) measure(rtt time.Duration) {
+	if rtt <= 0 {
+		return
+	}
+	if d.next == 0 || rtt < d.next {
+		d.next = rtt
+	}
+	if d.period += Interval; d.baseline == 0 || d.next < d.baseline {
+		d.baseline = d.next
+	}
+	if d.period >= baselineEvery {
+		d.baseline, d.next, d.period = d.next, 0, 0
+	}
+}

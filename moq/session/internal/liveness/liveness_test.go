@@ -1,0 +1,75 @@
+package liveness
+
+import (
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
+)
+
+const ms = time.Millisecond
+
+// link feeds a detector.
+type link struct {
+	Detector
+	now time.Time
+}
+
+// until returns how many equal samples it takes to reach a verdict; -1 if 20 minutes do not.
+func (l *link) until(want route.Health, s Sample) time.Duration {
+	for took := Interval; took < 20*time.Minute; took += Interval {
+		l.now = l.now.Add(Interval)
+		if l.Take(l.now, s) == want {
+			return took
+		}
+	}
+	return -1
+}
+
+func TestSilence(t *testing.T) {
+	for rtt, want := range map[time.Duration]time.Duration{0: 250 * ms, 40 * ms: 300 * ms, 300 * ms: 550 * ms} {
+		var l link
+		if got := l.until(route.Down, Sample{RTT: rtt}); got != want {
+			t.Errorf("round trip %v: down after %v, want %v", rtt, got, want)
+		}
+	}
+}
+
+func TestReturnIsDamped(t *testing.T) {
+	var l link
+	for _, want := range []time.Duration{2 * time.Second, 8 * time.Second, 32 * time.Second, time.Minute, time.Minute} {
+		l.until(route.Down, Sample{})
+		if got := l.until(route.Healthy, Sample{Heard: true}); got != want {
+			t.Errorf("trusted after %v, want %v", got, want)
+		}
+	}
+	l.now = l.now.Add(forgetAfter)
+	l.until(route.Down, Sample{})
+	if got := l.until(route.Healthy, Sample{Heard: true}); got != 2*time.Second {
+		t.Errorf("trusted after %v when earlier faults are long ago, want 2s", got)
+	}
+}
+
+func TestOwnStallIsNoFault(t *testing.T) {
+	var l link
+	if got := l.Take(l.now.Add(time.Minute), Sample{}); got != route.Healthy {
+		t.Errorf("%v after one long interval", got)
+	}
+}
+
+// A round trip that has grown makes the link suspect, until it has become the normal one.
+func TestDelay(t *testing.T) {
+	var l link
+	l.Take(l.now, Sample{Heard: true, RTT: 40 * ms})
+	if got := l.until(route.Suspect, Sample{Heard: true, RTT: 290 * ms}); got != -1 {
+		t.Errorf("suspect after %v at the limit", got)
+	}
+	l.Take(l.now, Sample{Heard: true, RTT: 40 * ms})
+	slow := Sample{Heard: true, RTT: 840 * ms}
+	if got := l.until(route.Suspect, slow); got != 250*ms {
+		t.Errorf("suspect after %v, want 250ms", got)
+	}
+	if got := l.until(route.Healthy, slow); got < baselineEvery || got > 2*baselineEvery+calmShortest {
+		t.Errorf("trusted after %v, want 5 to 10 minutes", got)
+	}
+}

@@ -1,0 +1,94 @@
+package peering
+
+import (
+	"context"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/liveness"
+)
+
+// prober makes the peer answer while broadcasts are pulled from it, and tells the origin when it
+// does not. It has a goroutine only after the first such broadcast.
+type prober struct {
+	p        *Peer
+	n        *moq.Neighbour
+	used     chan struct{} // has a token when the link has come into use
+	detector liveness.Detector
+}
+
+// probeWhileUsed has the link of n probed whenever the origin asks for that.
+func (p *Peer) probeWhileUsed(n *moq.Neighbour) {
+	var r *prober
+	n.OnUse(func() { // calls do not overlap
+		if r == nil {
+			r = &prober{p: p, n: n, used: make(chan struct{}, 1)}
+			p.Work.Begin(r.run)
+		}
+		select {
+		case r.used <- struct{}{}:
+		default:
+		}
+	})
+}
+
+func (r *prober) run(ctx context.Context) {
+	for {
+		select {
+		case <-r.used:
+			if !r.probe(ctx) {
+				return
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// probe returns true when the link is healthy and no longer in use, and false if it cannot be probed
+// any more. A cluster peer is pinged all the time, which keeps its round trip known; others only
+// when they have sent nothing for an interval.
+func (r *prober) probe(ctx context.Context) bool {
+	conn := r.p.Conn
+	if !core.Ping(conn) {
+		r.p.Log.Info("peer cannot be probed over this transport; only its idle timeout will notice a failure")
+		return false
+	}
+	r.detector.Resume()
+	packets := conn.Stats().PacketsReceived
+	// Unlike a ticker, a timer leaves a whole interval for the answer after we have been held up.
+	timer := time.NewTimer(liveness.Interval)
+	defer timer.Stop()
+	for r.n.InUse() || r.detector.Health() != route.Healthy {
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return false
+		}
+		stats := conn.Stats()
+		sample := liveness.Sample{Heard: stats.PacketsReceived != packets, RTT: stats.RTT}
+		packets = stats.PacketsReceived
+		if r.p.Access.Peer || !sample.Heard || r.detector.Health() != route.Healthy {
+			core.Ping(conn)
+		}
+		r.n.SetRTT(stats.MinRTT)
+		if before, health := r.detector.Health(), r.detector.Take(time.Now(), sample); health != before {
+			r.report(before, health)
+		}
+		timer.Reset(liveness.Interval)
+	}
+	return true
+}
+
+func (r *prober) report(before, health route.Health) {
+	switch {
+	case before == route.Healthy:
+		r.p.Counters.LinkAlarms.Add(1)
+		r.p.Log.Warn("link has failed its probes; other routes are preferred", "health", health.String())
+	case health == route.Healthy:
+		r.p.Log.Info("link is healthy again")
+	}
+	r.p.Link.Change(func(l *route.Link) { l.Health = health })
+}

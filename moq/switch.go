@@ -1,0 +1,79 @@
+package moq
+
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
+)
+
+// Switch is a change of the route of a broadcast that has readers.
+type Switch struct {
+	Path  string
+	At    time.Time
+	Cause route.Cause
+	// From and To are the hop lists of the two routes. They are shared and must not be changed.
+	From, To []uint64
+	// Gap is the longest time around the switch in which readers got no further, to 100 ms.
+	Gap time.Duration
+	// Resumed is false if they still got nothing when the wait for that ended.
+	Resumed bool
+}
+
+const (
+	// gapWindow is how long after a switch a gap still counts as its result.
+	gapWindow = time.Second
+	// gapLongest is how long after a switch the end of a gap is waited for.
+	gapLongest = 5 * time.Second
+)
+
+// OnSwitch sets a function that is told each switch once its gap is known, from the goroutine that
+// calls Advance. Switches within a second of each other count as one. It needs MonitorLinks.
+func (o *Origin) OnSwitch(f func(Switch)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.monitor.onSwitch = f
+}
+
+// LastSwitch returns the last switch of a path that was reported.
+func (o *Origin) LastSwitch(path string) (Switch, bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if n := o.names[path]; n != nil && n.switched != nil {
+		return *n.switched, true
+	}
+	return Switch{}, false
+}
+
+// switchedLocked notes that a path has changed its source, if it is monitored.
+func (o *Origin) switchedLocked(path string, from, to []uint64) {
+	f := o.monitor.flows[path]
+	if f == nil {
+		return
+	}
+	f.forgive, f.whole = true, false
+	if f.pending == nil {
+		f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: from}
+	}
+	f.pending.To = to
+}
+
+// closeGapLocked follows the progress of a flow, and returns its switch when the gap is known.
+func (o *Origin) closeGapLocked(s sample, now time.Time) *Switch {
+	f := o.monitor.flows[s.path]
+	last, done := f.advanced, f.pending
+	if s.advanced {
+		f.advanced = now
+	}
+	if done == nil {
+		return nil
+	}
+	done.Gap = max(done.Gap, (now.Sub(last) - sampleEvery).Round(sampleEvery))
+	if waited := now.Sub(done.At); waited < gapWindow || !s.advanced && waited < gapLongest {
+		return nil
+	}
+	done.Resumed, f.pending = s.advanced, nil
+	if n := o.names[s.path]; n != nil {
+		n.switched = done
+	}
+	return done
+}
