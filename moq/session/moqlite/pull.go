@@ -133,7 +133,7 @@ func (s *Session) preferences(d moq.Demand) lite.Preferences {
 }
 
 // asked is called when the request was sent. Up to 04 the peer has to accept it; for later versions
-// it has already answered a request for the track's info.
+// the answer to the request for the track's info shows that it is there.
 func (c *pull) asked() {
 	if c.s.v >= lite.V05 {
 		c.waited()

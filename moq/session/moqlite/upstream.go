@@ -92,35 +92,80 @@ func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.
 	return stream, nil
 }
 
-// run serves a track until it ends.
+// run serves a track until it ends. It subscribes without waiting for the track's info, which would
+// cost a round trip to the publisher.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
-	info, err := u.info(ctx, w)
-	if err != nil {
+	settle := func() {}
+	if u.s.v.HasTrackInfo() {
+		asking, giveUp := context.WithCancel(ctx)
+		defer giveUp()
+		described := u.describe(asking, w)
+		settle = func() {
+			if !awaitSubscriber(w, described) {
+				giveUp()
+				<-described
+			}
+		}
+	} else if err := w.SetInfo(moq.DefaultTrackInfo); err != nil {
 		return err
 	}
-	if err := w.SetInfo(info); err != nil {
-		return err
-	}
+	settle()
 	wanted := func(d moq.Demand) bool { return d.Subscribers > 0 }
-	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) { return u.subscribe(ctx, w, d) })
+	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) {
+		if over, err = u.subscribe(ctx, w, d); !over && err == nil {
+			settle()
+		}
+		return over, err
+	})
 }
 
-// info requests the track's info while somebody is waiting for it.
-func (u *upstream) info(ctx context.Context, w *moq.TrackWriter) (moq.TrackInfo, error) {
-	if !u.s.v.HasTrackInfo() {
-		return moq.DefaultTrackInfo, nil
+// awaitSubscriber waits until the track has a subscriber or is described. It returns false if nobody
+// waits for the track any more.
+func awaitSubscriber(w *moq.TrackWriter, described <-chan struct{}) bool {
+	for {
+		want, changed := w.Demand()
+		if want.Holders == 0 || want.Subscribers > 0 {
+			return want.Holders > 0
+		}
+		select {
+		case <-changed:
+		case <-described:
+			return true
+		}
 	}
-	defer u.watchdog.Request()()
+}
+
+// describe requests the track's info. The channel is closed when the track has it, or the feed has
+// ended for the lack of it.
+func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan struct{} {
+	waited := u.watchdog.Request()
 	ctx, cancel := context.WithTimeoutCause(ctx, u.s.peer.Limits.Request, moq.ErrTimeout)
-	defer cancel()
 	stop := ingress.WhileWanted(ctx, w, cancel)
-	defer stop()
 	stream, err := u.s.request(ctx, lite.StreamTrack, core.ClassTrackInfo, func(b []byte) []byte {
 		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: w.Key().Name}.Append(b, u.s.v)
 	})
-	if err != nil {
-		return moq.TrackInfo{}, err
-	}
+	stop()
+	described := make(chan struct{})
+	u.s.peer.Work.Go(func() {
+		defer close(described)
+		defer cancel()
+		var info moq.TrackInfo
+		if err == nil {
+			info, err = u.readInfo(ctx, stream)
+		}
+		if waited(); err == nil {
+			err = w.SetInfo(info)
+		}
+		if err != nil {
+			u.s.peer.CountTimeout(err)
+			u.s.breakOff(w, err)
+		}
+	})
+	return described
+}
+
+// readInfo reads the answer to a request for a track's info.
+func (u *upstream) readInfo(ctx context.Context, stream core.Stream) (moq.TrackInfo, error) {
 	defer context.AfterFunc(ctx, func() {
 		stream.Reset(core.StreamCancelled)
 		stream.Stop(core.StreamCancelled)
