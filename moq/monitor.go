@@ -32,13 +32,15 @@ type monitor struct {
 
 // flow is a monitored broadcast.
 type flow struct {
-	over     []*Neighbour // that it is pulled from: the serving one first
-	advanced time.Time    // when its readers last got further
-	forgive  bool         // its lag so far does not count
-	bytes    uint64       // since monitor.rated
-	whole    bool         // it has been monitored since then
-	rate     uint64       // bit/s; 0 = unknown
-	pending  *Switch      // whose gap is not over yet
+	over     []*Neighbour  // that it is pulled from: the serving one first
+	advanced time.Time     // when its readers last got further
+	stall    time.Duration // the longest gap that has ended within gapWindow, or the last one
+	stallEnd time.Time
+	forgive  bool    // its lag so far does not count
+	bytes    uint64  // since monitor.rated
+	whole    bool    // it has been monitored since then
+	rate     uint64  // bit/s; 0 = unknown
+	pending  *Switch // whose gap is not over yet
 }
 
 // MonitorLinks makes the origin that of a relay: links that broadcasts are pulled over are probed,

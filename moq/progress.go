@@ -6,22 +6,47 @@ import "time"
 type progress struct {
 	bytes    uint64
 	advanced bool          // readers that keep the order of frames got further
-	lag      time.Duration // see meter.lag
+	lag      time.Duration // see meter.take
 }
 
-// realTime is the share of real time, in percent, that timestamps have to keep. The rest allows for
-// clocks that drift.
-const realTime = 90
+const (
+	// realTime is the share of real time, in percent, that timestamps have to keep. The rest allows
+	// for clocks that drift.
+	realTime = 90
+	// pause is how long no data has to arrive until the publisher is thought to have paused. Shorter
+	// silences are those of a link that loses packets.
+	pause = time.Second
+)
 
 // meter measures a track. Guarded by track.mu.
 type meter struct {
-	bytes uint64 // of payload since the last sample
-	known bool   // reached is valid
-	// reached is the timestamp up to which nothing is missing, as of the last sample.
-	reached uint64
-	// lag is how far reached has fallen behind real time while data kept arriving. Time without data
-	// does not count, since the publisher may pause.
-	lag time.Duration
+	bytes   uint64        // of payload since the last sample
+	waited  time.Duration // since the last sample that found data
+	known   bool          // reached is valid
+	reached uint64        // the timestamp up to which nothing was missing then
+	lag     time.Duration // how far reached has fallen behind real time, pauses aside
+}
+
+// take adds a sample. It returns the lag if that was there before and is still growing: after a
+// hiccup the frames catch up.
+func (m *meter) take(elapsed time.Duration, reached, timescale uint64) (lag time.Duration) {
+	m.waited += elapsed
+	if m.bytes == 0 && reached == m.reached {
+		return 0
+	}
+	before := m.lag
+	if m.known && m.waited <= pause {
+		// Timestamps go back when frames are reordered for decoding, or a missing group arrives.
+		played := min(max((float64(reached)-float64(m.reached))/float64(timescale), -m.waited.Seconds()), time.Hour.Seconds())
+		m.lag = max(0, m.lag+m.waited*realTime/100-time.Duration(played*float64(time.Second)))
+	} else {
+		m.lag = 0
+	}
+	m.bytes, m.waited, m.known, m.reached = 0, 0, true, reached
+	if m.lag < before {
+		return 0
+	}
+	return before
 }
 
 // sample returns the progress of the tracks that have readers: the sum of bytes, and the largest
@@ -49,16 +74,7 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 		*m = meter{}
 		return p
 	}
-	if m.known && m.bytes > 0 {
-		m.lag += elapsed * realTime / 100
-	}
-	if m.known {
-		// Timestamps go back when frames are reordered for decoding, or a missing group arrives.
-		played := (float64(reached) - float64(m.reached)) / float64(t.info.Timescale)
-		m.lag = max(0, m.lag-time.Duration(min(max(played, -elapsed.Seconds()), time.Hour.Seconds())*float64(time.Second)))
-	}
-	m.bytes, m.known, m.reached = 0, true, reached
-	p.lag = m.lag
+	p.lag = m.take(elapsed, reached, t.info.Timescale)
 	return p
 }
 

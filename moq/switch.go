@@ -20,7 +20,7 @@ type Switch struct {
 }
 
 const (
-	// gapWindow is how long after a switch a gap still counts as its result.
+	// gapWindow is how long before and after a switch a gap counts as part of it.
 	gapWindow = time.Second
 	// gapLongest is how long after a switch the end of a gap is waited for.
 	gapLongest = 5 * time.Second
@@ -52,7 +52,7 @@ func (o *Origin) switchedLocked(path string, from, to []uint64) {
 	}
 	f.forgive, f.whole = true, false
 	if f.pending == nil {
-		f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: from}
+		f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: from, Gap: f.stall}
 	}
 	f.pending.To = to
 }
@@ -60,14 +60,17 @@ func (o *Origin) switchedLocked(path string, from, to []uint64) {
 // closeGapLocked follows the progress of a flow, and returns its switch when the gap is known.
 func (o *Origin) closeGapLocked(s sample, now time.Time) *Switch {
 	f := o.monitor.flows[s.path]
-	last, done := f.advanced, f.pending
+	gap, done := (now.Sub(f.advanced) - sampleEvery).Round(sampleEvery), f.pending
 	if s.advanced {
 		f.advanced = now
+		if gap >= f.stall || now.Sub(f.stallEnd) > gapWindow {
+			f.stall, f.stallEnd = gap, now
+		}
 	}
 	if done == nil {
 		return nil
 	}
-	done.Gap = max(done.Gap, (now.Sub(last) - sampleEvery).Round(sampleEvery))
+	done.Gap = max(done.Gap, gap)
 	if waited := now.Sub(done.At); waited < gapWindow || !s.advanced && waited < gapLongest {
 		return nil
 	}

@@ -35,6 +35,7 @@ var files = map[string]string{
 	"shared.go":                          "shared.txt",
 	"shared_runs.go":                     "runs.txt",
 	"send_now.go":                        "sendnow.txt",
+	"internal/ackhandler/acked.go":       "acked.txt",
 	"internal/ackhandler/controllers.go": "ackhandler.txt",
 	"internal/ackhandler/prefetch.go":    "prefetch.txt",
 	"internal/congestion/external.go":    "congestion.txt",
@@ -42,10 +43,11 @@ var files = map[string]string{
 
 // lines are added at the beginning of a type or function.
 var lines = []struct{ file, in, line string }{
-	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers"},
+	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers; acked ackedSoFar"},
 	{"internal/ackhandler/sent_packet_handler.go", "SendMode", "if !h.controllers.done { h.useController(now) }"},
 	{"internal/ackhandler/sent_packet_handler.go", "MigratedPath", "h.controllers.done = false"},
 	{"internal/ackhandler/sent_packet_handler.go", "SentPacket", "h.prefetch(t)"},
+	{"internal/ackhandler/sent_packet_handler.go", "ReceivedAck", "h.noteAck(ack, encLevel)"},
 	{"send_stream.go", "SendStream", "shared func() // is told when nextFrame's data, which are somebody else's, are sent"},
 	{"send_stream.go", "returnFramesToPool", "s.endShared()"},
 	{"send_stream.go", "popNewStreamFrame", "if f, more, ok := s.popShared(maxDataLen); ok { return f, more }"},

@@ -18,3 +18,11 @@ func ping(c *quic.Conn) bool {
 	}
 	return true
 }
+
+// acked returns Stats.Acked, which only the quic-go that build/quic makes can tell.
+func acked(c *quic.Conn) uint64 {
+	if a, ok := any(c).(interface{ Acked() uint64 }); ok {
+		return a.Acked()
+	}
+	return 0
+}

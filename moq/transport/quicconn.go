@@ -141,7 +141,7 @@ func quicStats(c *quic.Conn) core.Stats {
 		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: sendRate(c, int(q.CongestionWindow), q.SmoothedRTT),
 		BytesSent: q.BytesSent, BytesLost: q.BytesLost, BytesReceived: q.BytesReceived,
 		PacketsSent: q.PacketsSent, PacketsLost: q.PacketsLost, PacketsReceived: q.PacketsReceived,
-		PacketsMissed: gaps, CountsMissed: counted,
+		PacketsMissed: gaps, CountsMissed: counted, Acked: acked(c),
 	}
 }
 

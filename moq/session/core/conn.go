@@ -110,6 +110,8 @@ type Stats struct {
 	// arrive after all. CountsMissed is false if the transport cannot tell.
 	PacketsMissed uint64
 	CountsMissed  bool
+	// Acked increases whenever the peer acknowledges a newer packet.
+	Acked uint64
 }
 
 var (

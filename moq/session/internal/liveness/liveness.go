@@ -14,6 +14,9 @@ const Interval = 50 * time.Millisecond
 const (
 	// silence, plus one round trip, is how long a link can deliver no packet until it is down.
 	silence = 5 * Interval
+	// deafness is the same for a peer that sends packets but acknowledges none of ours. It is longer,
+	// since an answer needs both directions.
+	deafness = 8 * Interval
 	// maxDelay is how far the round trip can exceed its minimum, or double it if that is more, until
 	// the link is suspect. It has to do so for the time of silence.
 	maxDelay = 250 * time.Millisecond
@@ -26,11 +29,15 @@ const (
 	calmLongest  = time.Minute
 	calmFactor   = 4
 	forgetAfter  = 2 * time.Minute
+	// calmAfterDelay is longer than calmShortest: a link that is too narrow looks well as soon as its
+	// broadcasts have left.
+	calmAfterDelay = 30 * time.Second
 )
 
 // Sample is what a connection knows at the end of an interval.
 type Sample struct {
 	Heard bool          // a packet has arrived in the interval
+	Deaf  bool          // we have sent a probe, and the peer has acknowledged nothing in the interval
 	RTT   time.Duration // smoothed; 0 = unknown
 }
 
@@ -39,6 +46,7 @@ type Sample struct {
 type Detector struct {
 	health  route.Health
 	quiet   time.Duration // without a packet
+	deaf    time.Duration // without an acknowledgement
 	delayed time.Duration // with a round trip that is too long
 	calm    time.Duration // without a fault
 	needed  time.Duration // calm after which the link is trusted; 0 before the first fault
@@ -52,18 +60,20 @@ type Detector struct {
 func (d *Detector) Health() route.Health { return d.health }
 
 // Resume is called when probing begins again after a pause.
-func (d *Detector) Resume() { d.quiet, d.delayed = 0, 0 }
+func (d *Detector) Resume() { d.quiet, d.deaf, d.delayed = 0, 0, 0 }
 
 // Take adds an interval and returns the verdict.
 func (d *Detector) Take(now time.Time, s Sample) route.Health {
 	d.measure(s.RTT)
 	d.quiet = lasts(d.quiet, !s.Heard)
+	d.deaf = lasts(d.deaf, s.Deaf)
 	d.delayed = lasts(d.delayed, s.RTT > d.baseline+max(maxDelay, d.baseline))
 	switch {
-	case d.quiet >= silence+d.baseline:
+	case d.quiet >= silence+d.baseline, d.deaf >= deafness+d.baseline:
 		d.fault(now, route.Down)
 	case d.delayed >= silence:
 		d.fault(now, route.Suspect)
+		d.needed = max(d.needed, calmAfterDelay)
 	case d.health != route.Healthy:
 		d.health, d.calm = route.Suspect, d.calm+Interval
 		if d.calm >= d.needed && s.Heard {

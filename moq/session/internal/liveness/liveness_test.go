@@ -35,6 +35,13 @@ func TestSilence(t *testing.T) {
 	}
 }
 
+func TestDeafPeer(t *testing.T) {
+	var l link
+	if got := l.until(route.Down, Sample{Heard: true, Deaf: true, RTT: 40 * ms}); got != 450*ms {
+		t.Errorf("down after %v, want 450ms", got)
+	}
+}
+
 func TestReturnIsDamped(t *testing.T) {
 	var l link
 	for _, want := range []time.Duration{2 * time.Second, 8 * time.Second, 32 * time.Second, time.Minute, time.Minute} {
@@ -69,7 +76,7 @@ func TestDelay(t *testing.T) {
 	if got := l.until(route.Suspect, slow); got != 250*ms {
 		t.Errorf("suspect after %v, want 250ms", got)
 	}
-	if got := l.until(route.Healthy, slow); got < baselineEvery || got > 2*baselineEvery+calmShortest {
+	if got := l.until(route.Healthy, slow); got < baselineEvery || got > 2*baselineEvery+calmAfterDelay {
 		t.Errorf("trusted after %v, want 5 to 10 minutes", got)
 	}
 }

@@ -57,7 +57,7 @@ func (r *prober) probe(ctx context.Context) bool {
 		return false
 	}
 	r.detector.Resume()
-	packets := conn.Stats().PacketsReceived
+	last := conn.Stats()
 	// Unlike a ticker, a timer leaves a whole interval for the answer after we have been held up.
 	timer := time.NewTimer(liveness.Interval)
 	defer timer.Stop()
@@ -68,8 +68,11 @@ func (r *prober) probe(ctx context.Context) bool {
 			return false
 		}
 		stats := conn.Stats()
-		sample := liveness.Sample{Heard: stats.PacketsReceived != packets, RTT: stats.RTT}
-		packets = stats.PacketsReceived
+		sample := liveness.Sample{
+			Heard: stats.PacketsReceived != last.PacketsReceived, RTT: stats.RTT,
+			Deaf: r.p.Access.Peer && stats.Acked != 0 && stats.Acked == last.Acked,
+		}
+		last = stats
 		if r.p.Access.Peer || !sample.Heard || r.detector.Health() != route.Healthy {
 			core.Ping(conn)
 		}
