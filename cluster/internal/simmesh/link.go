@@ -21,6 +21,7 @@ type Link struct {
 	from, to *Relay       // from dials
 	cost     string       // as in ?cost=; "" = the default
 	settings *peers.Entry // replace cost; nil = none
+	capacity uint64
 	sockets  int
 
 	ends [2]end // what each relay received
@@ -105,6 +106,28 @@ func (l *Link) Delay(d time.Duration) { l.set(simlink.Line{Delay: d}) }
 // Narrow limits the link to a rate in bit/s, until Mesh.Heal.
 func (l *Link) Narrow(rate int) { l.set(simlink.Line{Delay: l.m.latency, Rate: rate / 8}) }
 
+// Set changes the line in any way, until Mesh.Heal. Its host is the relay that dials.
+func (l *Link) Set(line simlink.Line) { l.set(line) }
+
+// Limit states the capacity of the link in bit/s. Call it before Mesh.Start.
+func (l *Link) Limit(capacity uint64) { l.capacity = capacity }
+
+// Bytes returns the payload that was sent over the link, in both directions.
+func (l *Link) Bytes() uint64 { return l.ends[0].Ingress.Bytes.Load() + l.ends[1].Ingress.Bytes.Load() }
+
+// Alarms returns how often either end has stopped trusting the link.
+func (l *Link) Alarms() uint64 { return l.ends[0].LinkAlarms.Load() + l.ends[1].LinkAlarms.Load() }
+
+// Packets returns how many packets the relay that dials has sent in its session.
+func (l *Link) Packets() (n uint64) {
+	for _, s := range l.from.cluster.Links() {
+		if s.HopID == l.to.id {
+			n += s.Stats.PacketsSent
+		}
+	}
+	return n
+}
+
 // Renew replaces the session by a new one, as after a change of the peer's settings.
 func (l *Link) Renew() {
 	l.m.t.Helper()
@@ -124,6 +147,7 @@ func (l *Link) entry() (peers.Entry, error) {
 		set.Key, set.Query = e.Key, e.Query
 		return set, err
 	}
+	e.Capacity = l.capacity
 	return e, err
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -89,12 +90,15 @@ func (m *Mesh) join(name string) *Relay {
 // Speak makes relays and clients use a draft of MoQ Transport. Call it before Start.
 func (m *Mesh) Speak(v moqt.Version) { m.speaks = protocol.Versions{Moqt: []moqt.Version{v}} }
 
+// SpeakLite makes relays and clients use another version of moq-lite. Call it before Start.
+func (m *Mesh) SpeakLite(v lite.Version) { m.speaks = protocol.Versions{Lite: []lite.Version{v}} }
+
 // Public removes the relays' credentials, so that they treat each other as clients. Call it before
 // Start.
 func (m *Mesh) Public() { m.public = true }
 
 // counted reports whether announcements are counted.
-func (m *Mesh) counted() bool { return len(m.speaks.Lite) > 0 }
+func (m *Mesh) counted() bool { return slices.Contains(m.speaks.Lite, version) }
 
 // Start starts all relays at once and waits until every link is up.
 func (m *Mesh) Start() {

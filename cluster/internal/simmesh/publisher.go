@@ -28,6 +28,9 @@ type Publisher struct {
 	*member
 	m            *Mesh
 	id           uint64
+	stretch      int
+	began        time.Time
+	track        *moq.TrackWriter
 	announcement *moq.Announcement
 	stop         func() // and waits until no group is being written
 
@@ -42,6 +45,8 @@ type Publishing struct {
 	Cost      uint64 // price as a standby
 	Mute      bool   // it announces, but answers no requests
 	Rate      int    // bit/s, by padding its frames; 0 = a few bytes each
+	// Stretch makes groups last that many times as long, with as many more frames; 0 = 1.
+	Stretch int
 }
 
 // silentSource never answers.
@@ -68,7 +73,7 @@ func (m *Mesh) PublishAs(at, path string, as Publishing) *Publisher {
 	case as.ID == 0:
 		as.ID = 1<<40 + uint64(m.clients)
 	}
-	p := &Publisher{m: m, id: as.ID, member: m.attach(m.Relay(at), moq.NewOrigin(as.ID, moq.NewCache(0)), lite.RolePublisher)}
+	p := &Publisher{m: m, id: as.ID, stretch: max(as.Stretch, 1), member: m.attach(m.Relay(at), moq.NewOrigin(as.ID, moq.NewCache(0)), lite.RolePublisher)}
 	if as.Mute {
 		p.announcement = p.origin.PublishAt(path, moq.NewBroadcast(p.origin.Cache(), silentSource{}), as.Cost)
 		p.stop = func() {}
@@ -80,6 +85,7 @@ func (m *Mesh) PublishAs(at, path string, as Publishing) *Publisher {
 		m.t.Fatal(err)
 	}
 	p.announcement = p.origin.PublishAt(path, b, as.Cost)
+	p.began, p.track = time.Now(), w
 	ctx, cancel := context.WithCancel(context.Background())
 	var writing sync.WaitGroup
 	writing.Go(func() { p.write(ctx, w, make([]byte, as.Rate/8/int(frames*time.Second/Every))) })
@@ -109,13 +115,18 @@ func (p *Publisher) write(ctx context.Context, w *moq.TrackWriter, padding []byt
 		p.mu.Lock()
 		p.next = n + 1
 		p.mu.Unlock()
-		for i := range frames {
-			at := uint64((time.Duration(n)*Every + time.Duration(i)*Every/frames).Milliseconds())
+		for i := range frames * p.stretch {
+			at := uint64(p.due(n, i).Milliseconds())
 			g.WriteFrame(moq.Frame{Timestamp: at, Payload: append(payload(p.id, n, i), padding...)})
 			time.Sleep(Every / frames)
 		}
 		g.Close()
 	}
+}
+
+// due returns the media time of a frame.
+func (p *Publisher) due(group uint64, frame int) time.Duration {
+	return time.Duration(int(group)*p.stretch)*Every + time.Duration(frame)*Every/frames
 }
 
 func payload(publisher, group uint64, frame int) []byte {
@@ -144,6 +155,14 @@ func (p *Publisher) Withdraw() { p.announcement.Withdraw() }
 // Leave ends the session; the relay is told.
 func (p *Publisher) Leave() {
 	p.stop()
+	p.leave()
+}
+
+// Finish ends the track and then the session, as a program does that is stopped.
+func (p *Publisher) Finish() {
+	p.stop()
+	p.track.Finish()
+	time.Sleep(4 * p.m.latency)
 	p.leave()
 }
 

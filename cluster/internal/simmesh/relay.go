@@ -43,6 +43,7 @@ type Relay struct {
 	mu       sync.Mutex // guards what follows
 	ports    int
 	sessions []session.Engine // that others dialled
+	switches []moq.Switch
 }
 
 // renew resets the relay's state.
@@ -50,6 +51,11 @@ func (r *Relay) renew(id uint64) {
 	r.id = id
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: r.maxHops}, moq.NewCache(0))
 	r.cluster = nil
+	r.origin.OnSwitch(func(s moq.Switch) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.switches = append(r.switches, s)
+	})
 }
 
 // Name returns the relay's name, as in the names of links.
@@ -60,6 +66,13 @@ func (r *Relay) ID() uint64 { return r.id }
 
 // Origin returns the relay's origin. A restart creates a new one.
 func (r *Relay) Origin() *moq.Origin { return r.origin }
+
+// Switches returns the changes of routes that the relay has reported.
+func (r *Relay) Switches() []moq.Switch {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.switches)
+}
 
 // Bound limits the hop lists that the relay accepts and announces. Call it before Mesh.Start.
 func (r *Relay) Bound(maxHops int) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -16,6 +17,7 @@ type Viewer struct {
 	*member
 	relay *Relay
 	path  string
+	ended atomic.Bool // its last subscription reached the end of the track
 
 	mu      sync.Mutex // guards what follows
 	seen    map[groupID]*seen
@@ -30,8 +32,9 @@ type groupID struct{ publisher, sequence uint64 }
 
 // seen is a group that has begun to arrive.
 type seen struct {
-	whole bool
-	at    time.Time // when it was complete
+	whole  bool
+	at     time.Time   // when it was complete
+	frames []time.Time // when each arrived
 }
 
 // Tally is what a viewer received from one publisher.
@@ -69,6 +72,9 @@ func (v *Viewer) Subscribed() bool {
 	return v.running > 0
 }
 
+// Ended reports whether the viewer has been told that the track is over.
+func (v *Viewer) Ended() bool { return v.ended.Load() }
+
 // watch subscribes again whenever a subscription ends.
 func (v *Viewer) watch(ctx context.Context, reading *sync.WaitGroup) {
 	w := v.origin.Watch(v.path, moq.Reader{})
@@ -99,6 +105,7 @@ func (v *Viewer) read(ctx context.Context, b *moq.Broadcast, reading *sync.WaitG
 			if err != nil && ctx.Err() == nil {
 				v.count(0, 1)
 			}
+			v.ended.Store(err == nil)
 			return
 		}
 		reading.Go(func() { v.take(ctx, r) })
@@ -121,7 +128,7 @@ func (v *Viewer) take(ctx context.Context, r moq.GroupReader) {
 		case err != nil:
 			return
 		case !ok:
-			v.finish(id, n == frames)
+			v.finish(id, n > 0 && n%frames == 0)
 			return
 		}
 		publisher, _, _ := bytes.Cut(f.Payload, []byte("/"))
@@ -129,7 +136,7 @@ func (v *Viewer) take(ctx context.Context, r moq.GroupReader) {
 		if !bytes.Equal(bytes.TrimRight(f.Payload, "\x00"), payload(id.publisher, id.sequence, n)) {
 			return
 		}
-		v.begin(id)
+		v.arrived(id, n)
 	}
 }
 
@@ -140,11 +147,14 @@ func number(b []byte) (n uint64) {
 	return n
 }
 
-func (v *Viewer) begin(id groupID) {
+func (v *Viewer) arrived(id groupID, frame int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.seen[id] == nil {
 		v.seen[id] = new(seen)
+	}
+	if s := v.seen[id]; frame == len(s.frames) {
+		s.frames = append(s.frames, time.Now())
 	}
 }
 

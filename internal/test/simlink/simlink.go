@@ -23,6 +23,10 @@ type Line struct {
 	Delay time.Duration
 	// Loss is the share of lost packets, 0 to 1.
 	Loss float64
+	// Jitter is the most that is added to Delay, at random. Packets keep their order.
+	Jitter time.Duration
+	// Deaf loses all packets to the host, Mute all from it.
+	Deaf, Mute bool
 	// Rate is in bytes per second. Zero: no limit.
 	Rate int
 	// Queue is how many bytes can wait for Rate; further packets are dropped. Zero: 64 KiB.
@@ -142,7 +146,7 @@ func (n *Network) route(p simnet.Packet) {
 func (n *Network) enter(h *Host, d *direction, p simnet.Packet) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if h.line.MTU > 0 && len(p.Data) > h.line.MTU {
+	if h.line.MTU > 0 && len(p.Data) > h.line.MTU || h.line.Deaf && d == &h.down || h.line.Mute && d == &h.up {
 		n.dropped++
 		return
 	}
@@ -150,6 +154,9 @@ func (n *Network) enter(h *Host, d *direction, p simnet.Packet) {
 	if !ok || n.rand.Float64() < h.line.Loss {
 		n.dropped++
 		return
+	}
+	if h.line.Jitter > 0 {
+		at = at.Add(time.Duration(n.rand.Int64N(int64(h.line.Jitter))))
 	}
 	select {
 	case d.queue <- inFlight{p, at}:
