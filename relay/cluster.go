@@ -40,7 +40,7 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 		Static: static, Token: r.sharedToken, Certificate: r.dials.Fingerprint,
 		Node: cfg.Cluster.NodeURL(), Mesh: cfg.Cluster.Mesh.On,
 		ConnectAPI: cfg.Cluster.ConnectAPI, ConnectAPICache: cfg.Cluster.ConnectAPICache, Client: r.dials.HTTPClient(),
-		Dial: r.dialPeer, Origin: r.origin,
+		Dial: r.dialPeer, Origin: r.origin, Protect: r.protection.follow,
 		Redirect: redirects[cfg.Connect.Goaway.Redirect], Handover: cfg.Connect.Goaway.Handover,
 		Log: r.log, Counters: &r.links,
 	})

@@ -74,6 +74,7 @@ type Relay struct {
 
 	cluster      *cluster.Cluster
 	demand       *demand
+	protection   protection
 	clusterToken *source.Source[string] // nil = none
 	links        cluster.Counters
 
@@ -113,7 +114,8 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadMemory, proc.ReadHeap
 	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
-	r.origin.MonitorLinks()
+	r.protection.origin = r.origin
+	r.protection.configure(cfg.Cluster)
 	r.sessions = sessions.New(r.cfg.Load, r.log)
 	if err := r.makeCerts(cfg); err != nil {
 		return nil, err

@@ -40,6 +40,7 @@ func withLive(running, next conf.Relay) conf.Relay {
 	c.Web.HTTPS, c.Web.Page, c.Web.Ingest = next.Web.HTTPS, next.Web.Page, next.Web.Ingest
 	c.Web.HTTPS.Listen = running.Web.HTTPS.Listen
 	c.Cluster.Connect, c.Cluster.InternalPeers = next.Cluster.Connect, next.Cluster.InternalPeers
+	c.Cluster.Protect = next.Cluster.Protect
 	c.Log.Level = next.Log.Level
 	return c
 }
@@ -78,6 +79,9 @@ func (r *Relay) prepare(running, next conf.Relay) (commit func(), err error) {
 	if differ(next.Cluster.Connect, running.Cluster.Connect) {
 		static, err := staticPeers(next, r.log)
 		add(func() { r.demand.setStatic(static) }, err)
+	}
+	if differ(next.Cluster.Protect, running.Cluster.Protect) {
+		add(func() { r.protection.configure(next.Cluster) }, nil)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err

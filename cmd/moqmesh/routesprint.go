@@ -23,6 +23,13 @@ func printRoutes(out io.Writer, d topology.Routes) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
+	for _, r := range d.Routes {
+		for _, note := range r.Notes() {
+			if _, err := fmt.Fprintf(out, "%s: %s\n", name(r.Name), topology.Printable(note)); err != nil {
+				return err
+			}
+		}
+	}
 	if !d.Truncated {
 		return nil
 	}
@@ -47,6 +54,9 @@ func printWhy(out io.Writer, y topology.Why) error {
 	fmt.Fprintln(w)
 	for _, word := range slices.Sorted(maps.Keys(words)) {
 		fmt.Fprintf(w, "%s\t%s\n", word, words[word])
+	}
+	for _, note := range y.Notes() {
+		fmt.Fprintf(w, "\n%s\n", topology.Printable(note))
 	}
 	if y.Truncated {
 		fmt.Fprintf(w, "\nThere are more than these %d routes.\n", len(y.Candidates))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // Cluster is the relay's place among other relays.
@@ -29,6 +30,7 @@ type Cluster struct {
 	Token         string         `key:"token" help:"file of the JWT to present when a peer's URL has none; relays that present the same one are cluster peers if auth.key verifies it"`
 	Tier          string         `key:"tier" help:"tier label in metrics for traffic between relays"`
 	InternalPeers []AddressRange `key:"internal_peers" flag:"internal-peer" reload:"live" help:"addresses or CIDR ranges of cluster peers that need no credential"`
+	Protect       []PathPattern  `key:"protect" reload:"live" help:"patterns of broadcasts, such as \"live/final/**\", to pull over two routes while they have viewers here"`
 }
 
 // Mesh turns gossip discovery on. The released form gives the node's URL
@@ -93,3 +95,24 @@ func (a *AddressRange) Form() string { return "an IP address or a range such as 
 
 // String gives the value as TOML.
 func (a *AddressRange) String() string { return fmt.Sprintf("%q", a.Prefix.String()) }
+
+// PathPattern names a set of broadcasts, as patterns in tokens do.
+type PathPattern struct{ token.Pattern }
+
+// SetConfig takes the written form.
+func (p *PathPattern) SetConfig(v any) (err error) {
+	s, ok := v.(string)
+	if !ok {
+		return fmt.Errorf("want %s", p.Form())
+	}
+	if p.Pattern, err = token.ParsePattern(text.Trim(s)); err != nil {
+		return fmt.Errorf("%w; want %s", err, p.Form())
+	}
+	return nil
+}
+
+// Form says what is accepted.
+func (p *PathPattern) Form() string { return "a pattern of paths such as live/*/cam or live/**" }
+
+// String gives the value as TOML.
+func (p *PathPattern) String() string { return fmt.Sprintf("%q", p.Pattern.String()) }

@@ -109,7 +109,7 @@ func (d Routes) legend() []term {
 // RuleTexts explain the rules that decide between two routes.
 var RuleTexts = map[string]string{
 	"only":       "there is no other route that could serve",
-	"present":    "the other's relay has left, or is about to",
+	"present":    "the other is suspect, slow or down, or its relay has left or is about to",
 	"identified": "the other passes a relay that withholds its id",
 	"cheaper":    "it costs less: the warm cost decides, then the cold one",
 	"local":      "it is published at this relay",
@@ -140,5 +140,7 @@ var StateTexts = map[string]string{
 	"too long":    "it has more hops than cluster.max_hops",
 	"silent":      "requests over it got no answer: it serves where there is no other, until it is tried again",
 	"leaving":     "its relay asked us to leave: it serves where there is no other",
+	"second":      "the relay pulls from it as well, because the broadcast is protected",
+	"slow":        "it delivered too slowly: it serves where there is no other, until it is tried again",
 	"lingering":   "its connection is lost and may come back",
 }

@@ -49,6 +49,7 @@ type Route struct {
 	Name       string     `json:"name"`
 	Candidates int        `json:"candidates"` // routes known, those that cannot be used included
 	Serving    *Candidate `json:"serving"`    // nil = it has just ended
+	Failover
 }
 
 // Why lists every route of one broadcast.
@@ -58,6 +59,7 @@ type Why struct {
 	// rest. Empty = the name is not known.
 	Candidates []Candidate `json:"candidates"`
 	Truncated  bool        `json:"truncated"` // there are more
+	Failover
 }
 
 // The sources of a route.
@@ -83,6 +85,9 @@ type Candidate struct {
 	PriceFrom    string `json:"price_from,omitempty"` // own, declared or default; "" where nothing is pulled over a link
 	Warm         uint64 `json:"warm"`
 	Cold         uint64 `json:"cold"`
+	// Surcharge is what the sums include because the last link is full, suspect or down.
+	Surcharge uint64 `json:"surcharge,omitempty"`
+	Health    string `json:"health,omitempty"` // suspect or down, of the worst link on the way; "" = healthy
 
 	State string `json:"state"` // see StateTexts
 	// Rule decided between this route and the serving one; for that, between it and
@@ -105,7 +110,7 @@ func Describe(r Relay, q Query) Routes {
 	d.Total, d.Truncated = len(names), len(names) > q.Limit
 	for _, name := range names[:min(len(names), q.Limit)] {
 		all := r.Origin.Explain(name)
-		way := Route{Name: name, Candidates: len(all)}
+		way := Route{Name: name, Candidates: len(all), Failover: named.failover(r.Origin, name)}
 		if len(all) > 0 && all[0].State == route.Serving {
 			c := named.candidate(all[0])
 			way.Serving = &c
@@ -114,6 +119,7 @@ func Describe(r Relay, q Query) Routes {
 	}
 	if q.Why != "" {
 		d.Why = named.why(q.Why, r.Origin.Explain(q.Why))
+		d.Why.Failover = named.failover(r.Origin, q.Why)
 	}
 	return d
 }
@@ -151,17 +157,25 @@ func (n names) why(name string, all []route.Candidate) *Why {
 
 func (n names) candidate(c route.Candidate) Candidate {
 	d := Candidate{
-		Source: sourceOf(c), Hops: make([]Hop, len(c.Hops)),
+		Source: sourceOf(c), Hops: n.hops(c.Hops), Surcharge: c.Surcharge,
 		ReceivedWarm: c.ReceivedWarm, ReceivedCold: c.ReceivedCold, Price: c.Price, PriceFrom: c.PriceFrom,
 		Warm: c.Warm, Cold: c.Cold, State: c.State.String(), Rule: c.Rule.String(),
 	}
 	if d.Source != FromHere {
 		d.Peer, d.HopID = n[c.Link.ID], hopID(c.Link.ID)
 	}
-	for i, id := range decimals(c.Hops) {
-		d.Hops[i] = Hop{ID: id, Node: n[c.Hops[i]]}
+	if c.Health != route.Healthy {
+		d.Health = c.Health.String()
 	}
 	return d
+}
+
+func (n names) hops(ids []uint64) []Hop {
+	hops := make([]Hop, len(ids))
+	for i, id := range decimals(ids) {
+		hops[i] = Hop{ID: id, Node: n[ids[i]]}
+	}
+	return hops
 }
 
 func sourceOf(c route.Candidate) string {

@@ -44,16 +44,27 @@ func (c Candidate) Link() string {
 	if c.PriceFrom == "" {
 		return ""
 	}
-	return "+" + costText(c.Price) + " " + c.PriceFrom
+	return "+" + costText(min(c.Price+c.Surcharge, route.MaxCost)) + " " + c.PriceFrom
 }
 
 // Costs are the sums, warm and cold.
 func (c Candidate) Costs() string { return costText(c.Warm) + " / " + costText(c.Cold) }
 
+// surcharges are shown by name, the highest first.
+var surcharges = []struct {
+	cost uint64
+	name string
+}{{route.SurchargeDown, "down"}, {route.SurchargeSuspect, "suspect"}, {route.SurchargeFull, "full"}}
+
 // costText is a cost as people read it.
 func costText(c uint64) string {
 	if c >= route.MaxCost {
 		return "max"
+	}
+	for _, s := range surcharges {
+		if c >= s.cost && c < 2*s.cost {
+			return s.name + "+" + costText(c-s.cost)
+		}
 	}
 	return strconv.FormatUint(c, 10)
 }

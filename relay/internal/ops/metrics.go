@@ -60,6 +60,7 @@ var eventSeries = []struct {
 	{series("streams_refused_total", "Streams of unknown type or with a malformed request.", "tier"), func(c *session.Counters) uint64 { return c.StreamsRefused.Load() }},
 	{series("violations_total", "Sessions closed for a protocol violation.", "tier"), func(c *session.Counters) uint64 { return c.Violations.Load() }},
 	{series("silent_routes_total", "Routes avoided for a while because requests over them were not answered.", "tier"), func(c *session.Counters) uint64 { return c.SilentRoutes.Load() }},
+	{series("link_alarms_total", "Times that a healthy link or publisher failed its probes.", "tier"), func(c *session.Counters) uint64 { return c.LinkAlarms.Load() }},
 	{series("timeouts_total", "Requests and setups that were not answered in time.", "tier"), func(c *session.Counters) uint64 { return c.TimedOut.Load() }},
 }
 

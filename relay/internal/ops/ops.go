@@ -48,10 +48,10 @@ type Relay struct {
 	Tally                       *auth.Tally // of the service at auth.url
 }
 
-// Handle registers the pages of the internal listener.
+// Handle registers the pages of the internal listener, and begins to log switches of routes.
 func (r *Relay) Handle(mux *http.ServeMux) {
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{r}, linkCollector{r, newLinkTotals()}, collectors.NewGoCollector(),
+	reg.MustRegister(collector{r}, linkCollector{r, newLinkTotals()}, watchSwitches(r), collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET /nodes", r.serveNodes)

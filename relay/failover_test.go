@@ -1,0 +1,83 @@
+package relay
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/topology"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// why returns what /routes says about a broadcast.
+func (n *node) why(t *testing.T, name string) topology.Why {
+	t.Helper()
+	_, body := n.visit(t, "?format=json&why="+name, "")
+	var d topology.Routes
+	if err := json.Unmarshal([]byte(body), &d); err != nil {
+		t.Fatalf("%s: %v", body, err)
+	}
+	return *d.Why
+}
+
+// TestOperatorSeesFailover: a broadcast is protected by a reload, and then loses the relay that serves it.
+func TestOperatorSeesFailover(t *testing.T) {
+	t.Parallel()
+	origin := hub(t)
+	middles := map[string]*node{}
+	a, b := hub(t, dialling(origin)), hub(t, dialling(origin))
+	middles[a.url("moqt", "/")], middles[b.url("moqt", "/")] = a, b
+	edge := start(t, dialling(a, b))
+	track := dial(t, origin.url("moqt", "/")).publish(t, "demo/cam", "video")
+	view := dial(t, edge.url("moqt", "/")).view(t, "demo/cam", "video")
+	write(t, track, 0, "first")
+	expect(t, view, 0, "first")
+	if got := edge.why(t, "demo/cam").Protection; got != "" {
+		t.Errorf("protection %q before it was asked for", got)
+	}
+
+	pattern, err := token.ParsePattern("demo/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := *edge.cfg.Load()
+	next.Cluster.Protect = []conf.PathPattern{{Pattern: pattern}}
+	if err := edge.Reload(next); err != nil {
+		t.Fatal(err)
+	}
+	const state = `moqmesh_relay_protected_broadcasts{state="no_other_route"}`
+	var serving string
+	eventually(t, "two routes", func() bool {
+		why := edge.why(t, "demo/cam")
+		serving = why.Candidates[0].Peer
+		// On a busy machine a link can be suspect for a minute.
+		return (why.Protection == "protected" || why.OneRouteBecause == "suspect route") && why.Candidates[1].State == "second"
+	})
+
+	middles[serving].drain()
+	middles[serving].kill()
+	eventually(t, "one route only", func() bool { return edge.metric(t, state) == "1" })
+	write(t, track, 1, "second")
+	expect(t, view, 1, "second")
+	eventually(t, "the switch", func() bool { return edge.why(t, "demo/cam").LastSwitch != nil })
+	_, page := edge.visit(t, "?why=demo/cam", "text/html")
+	for _, want := range []string{"One route only: no other route", "Switched at "} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q:\n%s", want, page)
+		}
+	}
+	eventually(t, "the gap", func() bool { return edge.metric(t, "moqmesh_relay_route_switch_gap_seconds_count") != "0" })
+}
+
+// TestFleetProtectsBelowItsPaths: the control API names streams, whose broadcasts are at and below that path.
+func TestFleetProtectsBelowItsPaths(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	n.protection.follow([]string{"/tn_1/final/"})
+	for path, want := range map[string]bool{"tn_1/final": true, "tn_1/final/cam": true, "tn_1/finale": false, "tn_1": false} {
+		if got := n.why(t, path).Protection != ""; got != want {
+			t.Errorf("%s is to be protected: %v, want %v", path, got, want)
+		}
+	}
+}
