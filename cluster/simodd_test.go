@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // TestOddOrders has relays crash, stop and come back, with the same hop id or another one, and links be cut and mended, in
@@ -45,6 +46,28 @@ func TestOddOrders(t *testing.T) {
 					t.Errorf("%d subscriptions between relays, want %d along %v; after %v", subscriptions, need, m.Relay("f").Hops(cam), o.story)
 				}
 			})
+		})
+	}
+}
+
+// TestOddOrdersWithProtection: the same with a protected broadcast, which ends up on two routes again.
+func TestOddOrdersWithProtection(t *testing.T) {
+	testtool.Slow(t)
+	for seed := range uint64(2) {
+		inBubble(t, func(t *testing.T) {
+			m := protect(simmesh.New(t, latency, "a-b", "b-f:2", "c-a:3", "f-c", "b-d", "d-e:0", "e-f", "c-d:5"))
+			p, v := m.Publish("a", cam), m.Subscribe("f", cam)
+			o := &oddOrders{m: m, rng: rand.New(rand.NewPCG(seed, 8)), down: map[string]bool{}}
+			for range 20 {
+				o.event()
+				time.Sleep(time.Duration(o.rng.IntN(2000)) * time.Millisecond)
+			}
+			o.mend()
+			m.Until(2*time.Minute, func() bool { return m.Relay("f").Origin().Protection(cam) == route.Protected })
+			time.Sleep(5 * time.Second)
+			if got := v.Since(p, time.Now().Add(-3*time.Second)); got < 28 {
+				t.Errorf("seed %d: %d groups in the last three seconds, want 30; after %v", seed, got, o.story)
+			}
 		})
 	}
 }
