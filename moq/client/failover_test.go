@@ -96,7 +96,9 @@ func (s *site) listen(addr string) *siteRelay {
 }
 
 func (r *siteRelay) start() {
-	r.up.Store(&siteRun{origin: moq.NewOrigin(session.RandomID(), moq.NewCache(0))})
+	run := &siteRun{origin: moq.NewOrigin(session.RandomID(), moq.NewCache(0))}
+	run.origin.MonitorLinks()
+	r.up.Store(run)
 }
 
 func (r *siteRelay) stop() {
@@ -327,6 +329,28 @@ func TestAllRelaysRefuse(t *testing.T) {
 		if !client.Refused(a.err) {
 			t.Errorf("the viewer ends with %v", a.err)
 		}
+		p, err := client.Publish(s.ctx, s.relays[0].url, "live", s.options(client.Options{}))
+		if err == nil {
+			err = p.Track("v").Wanted(within(t, 5*time.Second))
+			_ = p.Close() // it has failed
+		}
+		if !client.Refused(err) {
+			t.Errorf("the publisher ends with %v", err)
+		}
+	})
+}
+
+// A relay that has not heard of a publisher's key yet gets the broadcast later.
+func TestPublisherAsksAgain(t *testing.T) {
+	inSite(t, protocol.Finished, func(t *testing.T, s *site) {
+		s.relays[1].refuse.Store(true)
+		s.broadcast(s.ctx, "main", 0)
+		time.Sleep(2 * time.Second)
+		s.relays[1].refuse.Store(false)
+		time.Sleep(2 * time.Second)
+		if s.relays[1].up.Load().origin.Len() != 1 {
+			t.Error("the second relay lacks the broadcast")
+		}
 	})
 }
 
@@ -374,7 +398,7 @@ func TestEndWithoutStandby(t *testing.T) {
 		stopped := time.Now()
 		stop()
 		s.clients.Wait()
-		if took := a.ended.Sub(stopped); a.err != nil || took > 1600*time.Millisecond {
+		if took := a.ended.Sub(stopped); a.err != nil || took > 500*time.Millisecond {
 			t.Errorf("the viewer ends after %v with %v", took, a.err)
 		}
 	})

@@ -40,9 +40,7 @@ const (
 	// resumeWait is how long subscriptions at a place may bring nothing until we conclude that the track has been
 	// numbered anew. Otherwise the last group that was handed on would come again, or a later one.
 	resumeWait = 3 * time.Second
-	// withdrawWait is how long a publisher may stay announced after its track has ended: [Client.Shutdown] takes a second.
-	withdrawWait = quiet + quiet/2
-	// successorWait is how long the announcement of a standby may follow the withdrawal of the publisher.
+	// successorWait is how long the announcement of a standby may follow the end of a track.
 	successorWait = 250 * time.Millisecond
 )
 
@@ -175,14 +173,9 @@ func (f *Follower) Pause(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// Succeeded is called after the end of a track, and reports whether another publisher takes over. Only the
-// announcements tell, so it waits for the withdrawal of the publisher, up to 1.5 s, and a quarter of a second after that.
+// Succeeded is called after the end of a track, and reports whether another publisher takes over within a quarter of a
+// second. A moqmesh relay that knows of a standby ends the subscription with a [Temporary] error instead.
 func (f *Follower) Succeeded(ctx context.Context) bool {
-	leaving, cancel := context.WithTimeout(ctx, withdrawWait)
-	defer cancel()
-	if !f.await(leaving, func(b *moq.Broadcast) bool { return b != f.broadcast }) {
-		return false
-	}
 	coming, cancel := context.WithTimeout(ctx, successorWait)
 	defer cancel()
 	if !f.await(coming, func(b *moq.Broadcast) bool {

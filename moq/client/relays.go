@@ -8,8 +8,11 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
@@ -55,8 +58,8 @@ func NewRelays(urls []string, cfg Config) (*Relays, error) {
 	return &Relays{urls: distinct, cfg: cfg.withDefaults(), newest: make([]*Client, len(distinct))}, nil
 }
 
-// Run is like [Run]. A relay that refuses us is not tried again; Run returns when none is left. up is called for each
-// new session, one call at a time; it can be nil.
+// Run is like [Run]. It returns an error when all relays refuse us. up is called for each new session,
+// one call at a time; it can be nil.
 func (r *Relays) Run(ctx context.Context, up func(*Client)) error {
 	var calling sync.Mutex
 	connected := func(i int, c *Client) {
@@ -74,25 +77,47 @@ func (r *Relays) Run(ctx context.Context, up func(*Client)) error {
 	case r.cfg.Role == lite.RoleSubscriber:
 		return roam(ctx, r.urls, r.cfg, connected)
 	}
-	errs := make([]error, len(r.urls))
-	var running sync.WaitGroup
+	return r.runAll(ctx, connected)
+}
+
+// runAll keeps a session with each relay. One that refuses us is asked again now and then: it may not have heard of a new
+// key yet, and nothing else would restore the second route.
+func (r *Relays) runAll(ctx context.Context, connected func(index int, c *Client)) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var (
+		running  sync.WaitGroup
+		refusing atomic.Int32
+		finished atomic.Bool // by Shutdown
+	)
 	for i, u := range r.urls {
+		cfg := r.cfg
+		cfg.Log = cfg.Log.With("peer", host(u))
+		if i > 0 {
+			cfg.Cost = lite.Some(min(cfg.Cost.V, wire.MaxVarint-spareCost) + spareCost)
+		}
 		running.Go(func() {
-			cfg := r.cfg
-			cfg.Log = cfg.Log.With("peer", host(u))
-			if i > 0 {
-				cfg.Cost = lite.Some(min(cfg.Cost.V, wire.MaxVarint-spareCost) + spareCost)
-			}
-			if errs[i] = Run(ctx, u, cfg, func(c *Client) { connected(i, c) }); errs[i] != nil && ctx.Err() == nil {
-				cfg.Log.Warn("relay given up", "err", errs[i])
+			for refusals := 1; ctx.Err() == nil; refusals++ {
+				err := Run(ctx, u, cfg, func(c *Client) { connected(i, c) })
+				if err == nil {
+					finished.Store(true)
+					return
+				}
+				if int(refusing.Add(1)) == len(r.urls) {
+					stop(err)
+				}
+				if wait := backoff.After(refusals, time.Second, 30*time.Second); ctx.Err() == nil {
+					cfg.Log.Warn("relay refuses; will retry", "err", err, "wait", wait)
+					_ = timing.Sleep(ctx, wait) // the loop looks at ctx
+				}
+				refusing.Add(-1)
 			}
 		})
 	}
-	running.Wait()
-	if slices.Contains(errs, nil) {
+	if running.Wait(); finished.Load() {
 		return nil
 	}
-	return cmp.Or(context.Cause(ctx), errs[0])
+	return context.Cause(ctx)
 }
 
 // Sessions returns the sessions that are open, in the order of their URLs.

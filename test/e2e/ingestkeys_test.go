@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -58,7 +59,7 @@ func TestIngestStreamKey(t *testing.T) {
 
 	rtmp := testproc.FreeAddr(t)
 	in := testproc.Start(t, "ingest", exec.Command(testproc.Program(t, "moqmesh-ingest"), "--api", "http://"+p.Addr, "--tls-insecure", "--rtmp", rtmp))
-	publishes := func() bool { return bytes.Contains(in.Tail(), []byte("broadcast=demo/cam")) }
+	publishes := func() bool { return regexp.MustCompile(`encoder publishes.*broadcast=demo/cam`).Match(in.Tail()) }
 	var encoder *testproc.Process
 	testproc.Eventually(t, "the relay has heard of the account, and takes the encoder", func() error {
 		encoder = testproc.Start(t, "encoder", testmedia.Encoder(t, "120", "-f", "flv", "rtmp://"+rtmp+"/live/"+key["key"].(string)))
