@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"cmp"
-	"math"
 	"slices"
 )
 
@@ -20,7 +19,7 @@ const deputies = 2
 // Mesh returns all relays that the one at a URL dials: the one of [State.Peers] first, then those that give it a second
 // route. ok is false for a relay that is not in the file.
 //
-// An edge has a spare link to the nearest other origin. An origin has a link to each origin with which link_costs pairs
+// An edge has a spare link to another origin. An origin has a link to each origin with which link_costs pairs
 // it, and spare links to the deputies, the origins nearest to home. A link between origins carries both directions, and
 // is dialled by the one farther from home. A cordoned origin keeps only its links with home and those of Peers.
 func (s *State) Mesh(url string) ([]Peer, bool) {
@@ -53,25 +52,14 @@ func (s *State) others(n *node) []Peer {
 	return list
 }
 
+// spareOfEdge returns the first origin that an edge does not pull from. Home comes first, since any other may pull
+// through the edge's own origin and then be no second route.
 func (s *State) spareOfEdge(n *node) []Peer {
-	var nearest *node
-	for _, to := range s.origins {
-		if to != s.upstream(n) && !to.cordoned && (nearest == nil || s.distance(n, to) < s.distance(n, nearest)) {
-			nearest = to
-		}
-	}
-	if nearest == nil || s.file.NoSpareLinks {
+	i := slices.IndexFunc(s.origins, func(to *node) bool { return to != s.upstream(n) && !to.cordoned })
+	if i < 0 || s.file.NoSpareLinks {
 		return nil
 	}
-	return []Peer{s.peer(n, nearest, true)}
-}
-
-// distance is the price between the regions of two nodes; the highest if their origins have no normal link.
-func (s *State) distance(a, b *node) uint64 {
-	if a.region != s.home.region && b.region != s.home.region && !s.file.names(a.region.ID, b.region.ID) {
-		return math.MaxUint64
-	}
-	return s.file.LinkCost(a.region.ID, b.region.ID)
+	return []Peer{s.peer(n, s.origins[i], true)}
 }
 
 // peer returns the link that a node dials to another.
@@ -98,7 +86,9 @@ func (s *State) rankOrigins() {
 			s.origins = append(s.origins, r.nodes[0])
 		}
 	}
-	slices.SortStableFunc(s.origins[1:], func(a, b *node) int { return cmp.Compare(s.distance(a, s.home), s.distance(b, s.home)) })
+	slices.SortStableFunc(s.origins[1:], func(a, b *node) int {
+		return cmp.Compare(s.file.LinkCost(a.region.ID, s.file.Home), s.file.LinkCost(b.region.ID, s.file.Home))
+	})
 	s.spareCost = max(SpareCost, s.file.dearestRoute()+1)
 }
 
