@@ -62,6 +62,7 @@ type LinkStatus struct {
 	Price     uint64    // cost of what we pull over it
 	PriceFrom PriceSource
 	HopID     uint64 // hop id of the peer; 0 = unknown
+	LastHopID uint64 // the one that it had in its last session, for links that we dial
 	Conn      uint64 // number of the session in logs; 0 = none
 	Proto     string // "" without a session
 	Remote    string // address of the peer; "" without a session
@@ -190,7 +191,7 @@ func (l *link) publish() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s.Since = l.status.Since
+	s.Since, s.LastHopID = l.status.Since, cmp.Or(s.HopID, l.status.LastHopID)
 	if s.State != l.status.State || s.Since.IsZero() {
 		s.Since = time.Now()
 	}

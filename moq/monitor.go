@@ -24,6 +24,7 @@ const (
 // Guarded by Origin.mu.
 type monitor struct {
 	on       bool
+	trusting bool             // see TrustLinks
 	flows    map[string]*flow // by path
 	sampled  time.Time        // zero while there are no flows
 	rated    time.Time
@@ -49,6 +50,14 @@ func (o *Origin) MonitorLinks() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.monitor.on = true
+}
+
+// TrustLinks keeps MonitorLinks from probing links and from leaving slow routes. Rates and switches
+// are still measured. Call it before the origin is used.
+func (o *Origin) TrustLinks() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.monitor.trusting = true
 }
 
 // monitorLocked starts or ends the monitoring of a path after a change. n can be nil.
@@ -156,7 +165,7 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample) {
 func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 	f := o.monitor.flows[s.path]
 	f.bytes += s.bytes
-	if len(f.over) == 0 || f.forgive {
+	if len(f.over) == 0 || f.forgive || o.monitor.trusting {
 		return nil
 	}
 	from := f.over[0]
@@ -202,7 +211,7 @@ func (o *Origin) rateLocked(now time.Time) []route.Change {
 
 // use counts the flows that are pulled from the neighbour.
 func (n *Neighbour) use(more int64) {
-	if n.flows.Add(more) == 1 && more > 0 && n.onUse != nil {
+	if n.flows.Add(more) == 1 && more > 0 && n.onUse != nil && !n.o.monitor.trusting {
 		n.onUse()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/topology"
 	"github.com/moqmesh/moqmesh/token"
@@ -51,8 +52,7 @@ func TestOperatorSeesFailover(t *testing.T) {
 	eventually(t, "two routes", func() bool {
 		why := edge.why(t, "demo/cam")
 		serving = why.Candidates[0].Peer
-		// On a busy machine a link can be suspect for a minute.
-		return (why.Protection == "protected" || why.OneRouteBecause == "suspect route") && why.Candidates[1].State == "second"
+		return why.Protection == "protected" && why.Candidates[1].State == "second"
 	})
 
 	middles[serving].drain()
@@ -60,14 +60,26 @@ func TestOperatorSeesFailover(t *testing.T) {
 	eventually(t, "one route only", func() bool { return edge.metric(t, state) == "1" })
 	write(t, track, 1, "second")
 	expect(t, view, 1, "second")
-	eventually(t, "the switch", func() bool { return edge.why(t, "demo/cam").LastSwitch != nil })
+	sequence := uint64(1)
+	eventually(t, "the switch", func() bool {
+		sequence++
+		if err := track.WriteGroup(sequence, moq.Frame{Timestamp: sequence}); err != nil {
+			t.Fatal(err)
+		}
+		return edge.why(t, "demo/cam").LastSwitch != nil
+	})
+	if got := edge.why(t, "demo/cam").LastSwitch; middles[got.From[len(got.From)-1].Node] == nil {
+		t.Errorf("switch %+v, want one that names the relay that was left", got)
+	}
 	_, page := edge.visit(t, "?why=demo/cam", "text/html")
 	for _, want := range []string{"One route only: no other route", "Switched at "} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q:\n%s", want, page)
 		}
 	}
-	eventually(t, "the gap", func() bool { return edge.metric(t, "moqmesh_relay_route_switch_gap_seconds_count") != "0" })
+	eventually(t, "the metric and the log", func() bool {
+		return edge.metric(t, "moqmesh_relay_route_switch_gap_seconds_count") != "0" && edge.log.Count("route switched") > 0
+	})
 }
 
 // TestFleetProtectsBelowItsPaths: the control API names streams, whose broadcasts are at and below that path.
@@ -79,5 +91,25 @@ func TestFleetProtectsBelowItsPaths(t *testing.T) {
 		if got := n.why(t, path).Protection != ""; got != want {
 			t.Errorf("%s is to be protected: %v, want %v", path, got, want)
 		}
+	}
+}
+
+// TestProbesOnEveryTransport: a link that is pulled over gets answers although the publisher is silent. Keep-alives
+// would take minutes for as many.
+func TestProbesOnEveryTransport(t *testing.T) {
+	t.Parallel()
+	origin := hub(t)
+	dial(t, origin.url("moqt", "/")).publish(t, "demo/cam", "video")
+	for _, scheme := range []string{"moqt", "https", "ws", "tcp"} {
+		t.Run(scheme, func(t *testing.T) {
+			t.Parallel()
+			edge := start(t, dialling(), func(c *conf.Relay) {
+				c.Cluster.Probes, c.Cluster.Connect = true, conf.Peers{{URL: origin.url(scheme, "/")}}
+			})
+			dial(t, edge.url("moqt", "/")).view(t, "demo/cam", "video")
+			received := func() uint64 { return edge.cluster.Links()[0].Stats.PacketsReceived }
+			before := received()
+			eventually(t, "answers to probes", func() bool { return received() > before+30 })
+		})
 	}
 }

@@ -34,6 +34,7 @@ const patience = 20 * time.Second
 // testConfig serves everything to everybody on free loopback ports.
 func testConfig() conf.Relay {
 	c := conf.Default()
+	c.Cluster.Probes = false // a stall of the busy machine would move routes
 	c.Listen.Bind = "127.0.0.1:0"
 	c.Listen.TLS.Generate = []string{"localhost"}
 	c.Web.HTTP.Listen = "127.0.0.1:0"

@@ -114,6 +114,9 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadMemory, proc.ReadHeap
 	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
+	if !cfg.Cluster.Probes {
+		r.origin.TrustLinks()
+	}
 	r.protection.origin = r.origin
 	r.protection.configure(cfg.Cluster)
 	r.sessions = sessions.New(r.cfg.Load, r.log)

@@ -18,6 +18,7 @@ type Cluster struct {
 	MaxHops int     `key:"max_hops" help:"most relays that a route may pass through, 1 to 32"`
 	// Linger covers a publisher that vanishes without taking its leave.
 	Linger time.Duration `key:"linger" help:"how long a broadcast stays announced after the connection to its last publisher breaks; 0 = not at all"`
+	Probes bool          `key:"probes" help:"probe the links that broadcasts are pulled over, and leave those that are silent or slow; false = wait for quic.idle_timeout"`
 
 	Connect         Peers  `key:"connect" reload:"live" help:"URLs of relays to dial; \"?cost=N\" sets the price of the link; in the file also {url, cost, egress, token, id, upstream, capacity}"`
 	ConnectAPI      string `key:"connect_api" secret:"url" help:"URL or file of a JSON array of relays to dial; changes are applied while running"`

@@ -4,6 +4,7 @@
 package topology
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster"
@@ -138,8 +139,9 @@ func hopNames(r Relay) names {
 		list[n.HopID] = n.Node
 	}
 	for _, l := range r.Links {
-		if _, known := list[l.HopID]; !known {
-			list[l.HopID] = l.Peer
+		id := cmp.Or(l.HopID, l.LastHopID)
+		if _, known := list[id]; !known {
+			list[id] = l.Peer
 		}
 	}
 	list[r.Origin.ID()] = r.Node

@@ -4,9 +4,15 @@
 package timing
 
 import (
+	"os"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-func TestMain(m *testing.M) { testproc.Main(m) }
+func TestMain(m *testing.M) {
+	if err := os.Setenv(testproc.Probes, "true"); err != nil {
+		panic(err)
+	}
+	testproc.Main(m)
+}

@@ -2,16 +2,24 @@
 package testproc
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"sync"
 	"testing"
 )
 
+// Probes is the variable of cluster.probes.
+const Probes = "MOQ_CLUSTER_PROBES"
+
 // Main is the TestMain of a package that starts programs.
 func Main(m *testing.M) {
 	// The tests keep the machine busy, so relays admit everybody, except in the tests of admission.
 	if err := os.Setenv("MOQ_ADMISSION", "false"); err != nil {
+		panic(err)
+	}
+	// For the same reason they do not probe links, unless the package asks for it: a stall would move routes.
+	if err := os.Setenv(Probes, cmp.Or(os.Getenv(Probes), "false")); err != nil {
 		panic(err)
 	}
 	m.Run()
