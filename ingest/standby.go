@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 const (
@@ -12,9 +14,9 @@ const (
 	maxCost = 100_000_000
 	// stallTime is how long an encoder may send nothing before a standby is preferred.
 	stallTime = time.Second
-	// stalledCost is the price of a broadcast without an encoder that sends: that of a suspect link, which no discount
-	// hides.
-	stalledCost = 1 << 30
+	// stalledCost is the price of a broadcast without an encoder that sends: that of a link that is down, for which
+	// relays leave a publisher.
+	stalledCost = route.SurchargeDown
 )
 
 var errCost = fmt.Errorf("cost is not a number from 0 to %d", maxCost)

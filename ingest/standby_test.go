@@ -39,6 +39,49 @@ func awaitEncoder(t *testing.T, o *moq.Origin, e *encoder) {
 	})
 }
 
+// TestBackupEncoder: it replaces nobody, serves while the first encoder is gone, and gives way when that sends again.
+func TestBackupEncoder(t *testing.T) {
+	s := newServer(t)
+	defer s.endAll()
+	open := func(cost uint64) *encoder {
+		e, err := s.open(t.Context(), "cam", "", cost, host(1), func() { t.Error("an encoder was replaced") })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return e
+	}
+	first, backup := open(0), open(10_000_000)
+	defer s.leave(backup)
+	o := view(t, s, s.cfg.Connect)
+	awaitEncoder(t, o, first)
+	b, _, err := client.Find(t.Context(), o, "cam")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sub, err := b.Subscribe(moq.TrackKey{Name: "catalog.json"}, moq.SubscribeOptions{}, nil) // its discount must not hide the price
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sub.Close()
+	testproc.Eventually(t, "the relay pulls", func() error {
+		if first.b.up.now.counters.Egress.SubscriptionsOpened.Load() == 0 {
+			return errors.New("no subscription")
+		}
+		return nil
+	})
+	s.leave(first)
+	first.b.wait.Stop() // the broadcast waits for as long as the test takes
+	awaitEncoder(t, o, backup)
+
+	first = open(0)
+	defer s.leave(first)
+	first.b.mu.Lock()
+	first.b.sendingLocked()
+	first.b.stall.Stop() // as if samples kept coming
+	first.b.mu.Unlock()
+	awaitEncoder(t, o, first)
+}
+
 func TestCost(t *testing.T) {
 	for id, want := range map[string]uint64{"cam": 0, "publish:cam?cost=1000:abc": 1000, "sk_1?cost=7": 7, "cam?cost=-1": maxCost + 1} {
 		if got := streamCost(id); got != want {
