@@ -35,7 +35,7 @@ func TestFailoverTable(t *testing.T) {
 		{"ours", "narrow", Outcome{Gap: 600 * time.Millisecond, Moved: 2 * time.Second, Traffic: 2}},
 		{"ours", "narrow", Outcome{Gap: 9 * time.Second, Lost: 40, Traffic: 2}},
 		{"protected", "narrow", Outcome{Gap: 50 * time.Millisecond, Traffic: 4.2}},
-		{"ours", "publisher-term", Outcome{Exited: true, Traffic: 2}},
+		{"ours", "publisher-term", Outcome{Exit: "the track has ended", Traffic: 2}},
 	} {
 		r.Runs = append(r.Runs, FailoverRun{Mesh: run.mesh, Protected: run.mesh == "protected", Scenario: run.scenario, Outcome: &run.Outcome})
 	}

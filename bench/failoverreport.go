@@ -31,7 +31,9 @@ type FailoverRun struct {
 // String is the run on one line.
 func (r FailoverRun) String() string {
 	figures := r.Error
-	if o := r.Outcome; o != nil {
+	if o := r.Outcome; o != nil && o.Exit != "" {
+		figures = "the viewer exits: " + o.Exit
+	} else if o != nil {
 		figures = fmt.Sprintf("gap %.2f s, %d lost, %d repeated", o.Gap.Seconds(), o.Lost, o.Repeated)
 	} else if b := r.Bill; b != nil {
 		figures = fmt.Sprintf("pays %d; shortest paths %d, cheapest tree %d", b.Paid, b.Shortest, b.Cheapest)
@@ -95,12 +97,12 @@ func faultCell(f fault, runs []FailoverRun) string {
 	for _, run := range runs {
 		if run.Outcome == nil {
 			failed++
-		} else if run.Outcome.Exited {
+		} else if run.Outcome.Exit != "" {
 			exited++
 		}
 	}
 	if failed+exited < len(runs) {
-		parts = figures(f, slices.DeleteFunc(slices.Clone(runs), func(run FailoverRun) bool { return run.Outcome == nil || run.Outcome.Exited }))
+		parts = figures(f, slices.DeleteFunc(slices.Clone(runs), func(run FailoverRun) bool { return run.Outcome == nil || run.Outcome.Exit != "" }))
 	}
 	if exited > 0 {
 		parts = append(parts, fmt.Sprintf("the viewer exits in %d of %d", exited, len(runs)))

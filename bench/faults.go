@@ -13,7 +13,7 @@ import (
 // fault is a row of the table of failovers.
 type fault struct {
 	name, title string
-	// below is the relay that has to act, and is ours in a mixed mesh; "" = a client has to.
+	// below names the relays that have to act, and are ours in a mixed mesh; "" = a client has to.
 	below string
 	// moves names the middle that the stream should move to, where it may as well stay.
 	moves string
@@ -51,10 +51,10 @@ var faults = []fault{
 		strike: func(t *trial) error { return t.publisher.Kill() }},
 	{name: "publisher-term", title: "publisher: SIGTERM, standby at b", below: "origin", standby: true,
 		strike: func(t *trial) error { return terminate(t.publisher) }},
-	{name: "origin-kill", title: "origin: kill -9, the publisher has another", below: "a", twins: []string{"origin"}, strike: kill("origin")},
+	{name: "origin-kill", title: "origin: kill -9, the publisher has another", below: "a b", twins: []string{"origin"}, strike: kill("origin")},
 	{name: "edge-kill", title: "edge: kill -9, the viewer knows another", twins: []string{"edge"}, strike: kill("edge")},
 	{name: "edge-restart", title: "the only edge: SIGTERM, start", strike: restart("edge")},
-	{name: "origin-restart", title: "the only origin: SIGTERM, start", below: "a", strike: restart("origin")},
+	{name: "origin-restart", title: "the only origin: SIGTERM, start", below: "a b", strike: restart("origin")},
 	{name: "rolling", title: "all relays are restarted in turn", twins: []string{"origin", "edge"},
 		strike: restart("origin", "origin2", "a", "b", "edge", "edge2")},
 }

@@ -10,8 +10,8 @@ type Outcome struct {
 	// Lost frames never came, though later ones of their publisher did. Repeated ones came again.
 	Lost     int `json:"lost"`
 	Repeated int `json:"repeated"`
-	// Exited: the viewer's subscription ended.
-	Exited bool `json:"exited,omitempty"`
+	// Exit says why the viewer's subscription ended; "" = it did not.
+	Exit string `json:"exit,omitempty"`
 	// Moved is when the stream was on the other link, for faults that it may also sit out; 0 = it stayed.
 	Moved time.Duration `json:"moved_after_ns,omitempty"`
 	// Traffic is the bytes between relays for each byte of payload, before the fault.

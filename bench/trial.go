@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -41,7 +42,7 @@ type trial struct {
 
 	mu     sync.Mutex // guards what follows
 	frames []received
-	exited bool // the viewer
+	exit   string // why the viewer has; "" = it runs
 }
 
 // measure builds the mesh, waits for the given time once the stream flows, strikes, and watches.
@@ -68,7 +69,7 @@ func (t *trial) measure(phase time.Duration) (o Outcome, err error) {
 	}
 	moved, err := t.watch(struck)
 	o = judgeFrames(t.received()[frames-1:], time.Now())
-	o.Traffic, o.Moved, o.Exited = traffic, moved, t.viewerExited()
+	o.Traffic, o.Moved, o.Exit = traffic, moved, t.viewerExit()
 	return o, err
 }
 
@@ -113,7 +114,7 @@ func (t *trial) twinned(name string) []string {
 
 func (t *trial) startRelay(name string, upstream []string, edge bool) error {
 	program := t.mesh.Relay
-	if name == t.fault.below && t.mesh.Below.Program != "" {
+	if slices.Contains(strings.Fields(t.fault.below), name) && t.mesh.Below.Program != "" {
 		program = t.mesh.Below
 	}
 	m, err := t.add(name, program)
@@ -164,9 +165,11 @@ func (t *trial) publish(name string, cost int, relays ...string) (*os.Process, e
 // view reads the stream in order, as "moqmesh subscribe" does.
 func (t *trial) view(ctx context.Context, urls []string) error {
 	opts := &client.Options{TLS: &tls.Config{InsecureSkipVerify: true}, Relays: urls[1:]}
+	why := "the track has ended"
 	for f, err := range client.Subscribe(ctx, urls[0], "live", synthetic.Track, opts) {
 		if err != nil {
-			break // which is an outcome
+			why = err.Error() // which is an outcome
+			break
 		}
 		now := time.Now()
 		sent, _ := synthetic.Sent(f.Payload, now)
@@ -177,7 +180,7 @@ func (t *trial) view(ctx context.Context, urls []string) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.exited = true
+	t.exit = why
 	return nil
 }
 
@@ -187,10 +190,10 @@ func (t *trial) received() []received {
 	return t.frames
 }
 
-func (t *trial) viewerExited() bool {
+func (t *trial) viewerExit() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.exited
+	return t.exit
 }
 
 // live reports whether the viewer has a frame that was sent after since, and less than a second ago.
@@ -222,7 +225,7 @@ func (t *trial) flows() (from map[string]bool, err error) {
 // awaitRoute waits until the viewer is live, and the stream comes through one middle alone or, if it is protected,
 // through all that live.
 func (t *trial) awaitRoute(middle string) error {
-	for began, calm := time.Now(), 0; time.Since(began) < patience && !t.viewerExited(); {
+	for began, calm := time.Now(), 0; time.Since(began) < patience && t.viewerExit() == ""; {
 		from, err := t.flows()
 		if err != nil {
 			return err
@@ -242,7 +245,7 @@ func (t *trial) awaitRoute(middle string) error {
 // was first seen where the fault should move it; 0 = never.
 func (t *trial) watch(struck time.Time) (moved time.Duration, err error) {
 	over := time.Now()
-	for !t.viewerExited() && time.Since(over) < max(patience, t.cfg.Watch) && (time.Since(struck) < t.cfg.Watch || !t.live(over.Add(time.Second))) {
+	for t.viewerExit() == "" && time.Since(over) < max(patience, t.cfg.Watch) && (time.Since(struck) < t.cfg.Watch || !t.live(over.Add(time.Second))) {
 		from, err := t.flows()
 		if err != nil {
 			return 0, err
