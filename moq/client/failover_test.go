@@ -13,6 +13,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -232,6 +233,9 @@ func TestViewerChangesRelay(t *testing.T) {
 	for name, fault := range faults {
 		for variant, versions := range map[string]protocol.Versions{"newest": protocol.Finished, "lite-05": {Lite: []lite.Version{lite.V05}}} {
 			t.Run(name+"/"+variant, func(t *testing.T) {
+				if variant != "newest" {
+					testtool.SlowWithRace(t)
+				}
 				inSite(t, versions, func(t *testing.T, s *site) {
 					s.broadcast(s.ctx, "main", 0)
 					a := s.watch(s.options(client.Options{}))
@@ -253,6 +257,7 @@ func TestViewerChangesRelay(t *testing.T) {
 
 // With one relay a viewer keeps its place, too, also where the protocol does not say who publishes.
 func TestViewerKeepsPlace(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for _, v := range []lite.Version{lite.V03, lite.V06} {
 		for _, unordered := range []bool{false, true} {
 			t.Run(fmt.Sprint(v, " unordered=", unordered), func(t *testing.T) {
@@ -286,6 +291,7 @@ func TestViewerKeepsPlace(t *testing.T) {
 
 // Neither a publisher that pauses nor a first relay that is dead or refuses keeps a viewer from its relay.
 func TestViewerStays(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for name, fault := range map[string]func(*siteRelay){
 		"dead": func(r *siteRelay) { r.host.Cut() }, "refuses": func(r *siteRelay) { r.refuse.Store(true) },
 	} {
@@ -356,6 +362,7 @@ func TestPublisherAsksAgain(t *testing.T) {
 
 // A standby whose numbers are above or below those of the publisher is joined at its newest group.
 func TestViewerFollowsStandby(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for _, clean := range []bool{true, false} {
 		for _, order := range [][]string{{"main", "standby"}, {"standby", "main"}} {
 			t.Run(fmt.Sprintf("clean=%v/%s first", clean, order[0]), func(t *testing.T) {

@@ -7,7 +7,7 @@ export const BEAT = 100;
 /** The shortest and the longest pause after which the relay is asked. */
 const LEAST = 300, MOST = 5000;
 
-/** How long it has to answer, besides the time that it took to connect. */
+/** How long it has to answer, besides half the time that it took to connect. */
 const PATIENCE = 300;
 
 export class Probe {
@@ -20,7 +20,7 @@ export class Probe {
 
   /** @param {number} connect how long the relay took to connect, two or three round trips */
   constructor(connect) {
-    this.#patience = PATIENCE + connect;
+    this.#patience = PATIENCE + connect / 2;
   }
 
   frame() {
