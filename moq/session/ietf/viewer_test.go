@@ -51,12 +51,12 @@ func newViewer(t *testing.T, relay *side, down dialect, priority uint8) *viewer 
 // expectPriority checks that the publisher receives the priority of the viewer's own track.
 func (v *viewer) expectPriority(t *testing.T, up dialect, own *moq.TrackWriter) {
 	t.Helper()
-	want := v.priority
-	if up.name == moqt.Draft14.ALPN() && !v.ietf && v.described {
-		want = 127 // the track's info is requested before, and 14 cannot change only the priority
+	got, _ := own.Demand()
+	if up.name == moqt.Draft14.ALPN() && !v.ietf && v.described && got.Priority == 127 {
+		return // the request for the track's info came first, and 14 cannot change only the priority
 	}
-	if got, _ := own.Demand(); got.Priority != want {
-		t.Errorf("%s wants its track at priority %d, and the publisher hears %d", v.name, want, got.Priority)
+	if got.Priority != v.priority {
+		t.Errorf("%s wants its track at priority %d, and the publisher hears %d", v.name, v.priority, got.Priority)
 	}
 }
 

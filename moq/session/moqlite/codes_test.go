@@ -35,6 +35,7 @@ func TestBothRegistriesAreRead(t *testing.T) {
 				peer := relay.announcer(t, v)
 				s := relay.subscribe(t, moq.SubscribeOptions{})
 				answerTrack(t, peer, v)
+				synctest.Wait()
 				answers, _ := accept(t, peer)
 				answers.Reset(code)
 				synctest.Wait()

@@ -94,29 +94,40 @@ func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.
 
 // run serves a track until it ends. It subscribes without waiting for the track's info, which would
 // cost a round trip to the publisher.
-func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
-	settle := func() {}
-	if u.s.v.HasTrackInfo() {
-		asking, giveUp := context.WithCancel(ctx)
-		defer giveUp()
-		described := u.describe(asking, w)
-		settle = func() {
-			if !awaitSubscriber(w, described) {
-				giveUp()
-				<-described
-			}
+func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
+	asking, giveUp := context.WithCancelCause(ctx)
+	defer func() { giveUp(err) }() // so the track ends with this error, whichever request ends it
+	described := u.describe(asking, w)
+	settle := func() {
+		if !awaitSubscriber(w, described) {
+			giveUp(nil)
+			<-described
 		}
-	} else if err := w.SetInfo(moq.DefaultTrackInfo); err != nil {
-		return err
 	}
 	settle()
 	wanted := func(d moq.Demand) bool { return d.Subscribers > 0 }
 	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) {
-		if over, err = u.subscribe(ctx, w, d); !over && err == nil {
+		over, err = u.subscribe(ctx, w, d)
+		switch {
+		case errors.Is(egress.ModelError(err), moq.ErrUnroutable) && !closed(described):
+			// A relay has replaced a publisher that did not answer. It asks the new one for the info,
+			// but not for the subscription.
+			<-described
+			return false, nil
+		case !over && err == nil:
 			settle()
 		}
 		return over, err
 	})
+}
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
 }
 
 // awaitSubscriber waits until the track has a subscriber or is described. It returns false if nobody
@@ -138,6 +149,14 @@ func awaitSubscriber(w *moq.TrackWriter, described <-chan struct{}) bool {
 // describe requests the track's info. The channel is closed when the track has it, or the feed has
 // ended for the lack of it.
 func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan struct{} {
+	described := make(chan struct{})
+	if !u.s.v.HasTrackInfo() {
+		if err := w.SetInfo(moq.DefaultTrackInfo); err != nil {
+			w.Abort(err)
+		}
+		close(described)
+		return described
+	}
 	waited := u.watchdog.Request()
 	ctx, cancel := context.WithTimeoutCause(ctx, u.s.peer.Limits.Request, moq.ErrTimeout)
 	stop := ingress.WhileWanted(ctx, w, cancel)
@@ -145,7 +164,6 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: w.Key().Name}.Append(b, u.s.v)
 	})
 	stop()
-	described := make(chan struct{})
 	u.s.peer.Work.Go(func() {
 		defer close(described)
 		defer cancel()
