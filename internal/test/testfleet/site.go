@@ -309,7 +309,7 @@ func (f *Site) OpenStream(t *testing.T) (id string) {
 		t.Fatal(err)
 	}
 	for _, host := range Hosts[1:] {
-		f.awaitScope(t, host)
+		f.AwaitScope(t, host)
 	}
 	return stream.ID
 }
@@ -332,8 +332,8 @@ func (f *Site) PublishAt(t *testing.T, stream, host string) {
 	testproc.Start(t, "publisher", cmd)
 }
 
-// awaitScope waits until a relay knows the account.
-func (f *Site) awaitScope(t *testing.T, host string) {
+// AwaitScope waits until a relay knows the account.
+func (f *Site) AwaitScope(t *testing.T, host string) {
 	t.Helper()
 	port := admin.Client{URL: "http://" + f.Addr[host+"127.0.0.1:4481"], Key: func() string { return "admin-0123456789abcdef" }}
 	testproc.Eventually(t, "account known at "+host, func() error {
