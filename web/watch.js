@@ -9,8 +9,8 @@ import { Reach } from "./reach.js";
 import { ServerTime } from "./servertime.js";
 
 const REFRESH = 500; // milliseconds
-const MESH_REFRESH = 200;
-const PAUSE_SAMPLE = 10;
+const MESH_REFRESH = 300;
+const PAUSE_SAMPLE = 20;
 
 const $ = (id) => document.getElementById(id);
 const time = new ServerTime(async () => (await fetch("time")).json(), clock);
@@ -150,7 +150,7 @@ function showCamera(config) {
   if (!camera) return;
   const publisher = document.createElement("moq-publisher"), player = playerOf(config, camera.stream);
   const { origin } = new URL(camera.url);
-  for (const [name, value] of Object.entries({ src: camera.url, token: camera.token, certificate: camera.certificate, websocket: `${websockets[origin] ?? ""}/`, share: camera.share })) {
+  for (const [name, value] of Object.entries({ src: camera.url, also: camera.also ?? "", token: camera.token, certificate: camera.certificate, websocket: `${websockets[origin] ?? ""}/`, share: camera.share })) {
     publisher.setAttribute(name, value);
   }
   $("publisher").append(publisher);

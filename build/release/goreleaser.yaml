@@ -41,6 +41,7 @@ archives:
       - { src: SECURITY.md, info: *info }
       - { src: docs/*.md, info: *info }
       - { src: docs/*.svg, info: *info }
+      - { src: docs/*.png, info: *info }
       - { src: configs/*.toml, info: *info }
       - { src: configs/fleet/*, info: *info }
       - { src: deploy/compose.yaml, info: *info }

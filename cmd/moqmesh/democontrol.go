@@ -40,10 +40,11 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	d.mesh.Broadcast = account.Scope + "/" + film.Broadcast
+	spare := "https://" + d.relay("us-origin").public + "/" + account.Scope
 	if err := d.keep("publisher.jwt", film.Token); err != nil {
 		return "", err
 	}
-	if err := d.write("publisher.toml", demoPublisherConfig, film.URL, film.Broadcast, film.Certificate); err != nil {
+	if err := d.write("publisher.toml", demoPublisherConfig, film.URL, spare, film.Broadcast, film.Certificate); err != nil {
 		return "", err
 	}
 	camera, err := openPublic(ctx, &api, "camera")
@@ -51,7 +52,7 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	at := strings.TrimSuffix(camera.URL, "/") + "/" + camera.Broadcast
-	d.camera = &demo.Camera{Stream: camera.stream, URL: at, Token: camera.Token, Certificate: camera.Certificate, Share: d.address(true)}
+	d.camera = &demo.Camera{Stream: camera.stream, URL: at, Also: spare + "/" + camera.Broadcast, Token: camera.Token, Certificate: camera.Certificate, Share: d.address(true)}
 	return film.stream, d.awaitAccount(ctx, account.Scope)
 }
 

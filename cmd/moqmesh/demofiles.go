@@ -105,6 +105,7 @@ operator_key_file = "DIR/operator.key"
 log.level = "warn"
 `
 	demoPublisherConfig = `url = %q
+also = [%q]
 broadcast = %q
 token_file = "DIR/publisher.jwt"
 tls_fingerprints = [%q]

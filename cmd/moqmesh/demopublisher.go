@@ -21,6 +21,7 @@ import (
 // demoPublisher is the file that the demo's publisher runs on.
 type demoPublisher struct {
 	URL          string   `toml:"url"`              // of the relay; http trusts the certificate it names
+	Also         []string `toml:"also"`             // URLs of further relays, trusted as the first
 	Broadcast    string   `toml:"broadcast"`        // to publish
 	TokenFile    string   `toml:"token_file"`       // "" = none
 	Fingerprints []string `toml:"tls_fingerprints"` // of certificates to trust; none = as usual
@@ -39,11 +40,15 @@ func publishDemo(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	target, dial, err := cfg.connection(ctx)
+	targets, dial, err := cfg.connection(ctx)
 	if err != nil {
 		return err
 	}
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(cacheBytes))
+	relays, err := client.NewRelays(targets, client.Config{Dial: dial, Origin: origin, Role: lite.RolePublisher})
+	if err != nil {
+		return err
+	}
 	b := moq.NewBroadcast(origin.Cache(), nil)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -54,7 +59,7 @@ func publishDemo(ctx context.Context, file string) error {
 		defer close(played)
 		cancel(f.reel(reel, reel))
 	}()
-	err = client.Run(ctx, target, client.Config{Dial: dial, Origin: origin, Role: lite.RolePublisher}, nil)
+	err = relays.Run(ctx, nil)
 	cancel(nil)
 	<-played
 	if errors.Is(err, context.Canceled) {
@@ -75,19 +80,24 @@ func readDemoPublisher(file string) (cfg demoPublisher, err error) {
 }
 
 // connection says where to connect, and how.
-func (p demoPublisher) connection(ctx context.Context) (target string, dial transport.DialConfig, err error) {
+func (p demoPublisher) connection(ctx context.Context) (targets []string, dial transport.DialConfig, err error) {
 	c := connection{flags: newFlags("moqmesh demo-publisher", "", ""), url: p.URL, tls: certs.ClientConfig{Fingerprints: p.Fingerprints}}
 	if p.TokenFile != "" {
 		jwt, err := os.ReadFile(p.TokenFile)
 		if err != nil {
-			return "", dial, err
+			return nil, dial, err
 		}
 		c.jwt = strings.TrimSpace(string(jwt))
 	}
-	if target, err = c.target(); err != nil {
-		return "", dial, err
+	for _, c.url = range append([]string{p.URL}, p.Also...) {
+		target, err := c.target()
+		if err != nil {
+			return nil, dial, err
+		}
+		targets = append(targets, target)
 	}
+	c.url = p.URL
 	dial, err = c.dial(ctx)
 	dial.WebSocketDelay = -1
-	return target, dial, err
+	return targets, dial, err
 }

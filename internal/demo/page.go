@@ -34,8 +34,9 @@ type Page struct {
 
 // Camera is where the page may publish its visitor's camera. Who comes last is seen.
 type Camera struct {
-	Stream      string `json:"stream"` // id, to watch it
-	URL         string `json:"url"`    // of the relay, with the broadcast as its path
+	Stream      string `json:"stream"`         // id, to watch it
+	URL         string `json:"url"`            // of the relay, with the broadcast as its path
+	Also        string `json:"also,omitempty"` // further relays, separated by spaces
 	Token       string `json:"token"`
 	Certificate string `json:"certificate"` // SHA-256 of the relay's
 	Share       string `json:"share"`       // URL where others watch

@@ -24,8 +24,8 @@ import (
 )
 
 // TestDemo runs the README's first command and watches its page: the picture moves, and the
-// figures are figures. A camera published there is seen. Without WebTransport it moves, too. When the relay in use is killed it
-// comes from the other region, and when the publisher hangs the page says so.
+// figures are figures. A camera published there is seen. Without WebTransport it moves, too. When the origin hangs
+// the drawing shows another route, when the relay in use is killed the picture comes from the other region, and when the publisher hangs the page says so.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	b := testbrowser.Shared(t)
@@ -74,7 +74,43 @@ func TestDemo(t *testing.T) {
 	p.Become(t, `document.getElementById("latency").textContent === "–"`)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGCONT)
 	p.Says(t, "Live from ")
+	strikeMesh(t, p, urls.Directory)
 	endDemo(t, demo, urls)
+}
+
+// routeShown is the route that the page has drawn.
+const routeShown = `document.getElementById("route").textContent`
+
+// strikeMesh freezes the origin of home: the drawing follows, and the film goes on. Then a click kills that origin.
+func strikeMesh(t *testing.T, p testbrowser.Page, dir string) {
+	t.Helper()
+	origin := partPID(t, dir, "eu-origin")
+	signalPart(t, dir, "eu-origin", syscall.SIGSTOP)
+	p.Become(t, routeShown+`.startsWith("us-origin")`)
+	goesOn(t, p)
+	strike(t, p, "kill/eu-origin")
+	testproc.Eventually(t, "the origin is killed", func() error {
+		if syscall.Kill(origin, 0) == nil {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+	p.Become(t, `/^[\d.]+ ms$/.test(document.getElementById("pause").textContent)`)
+}
+
+// strike clicks a relay or a link of the drawing.
+func strike(t *testing.T, p testbrowser.Page, does string) {
+	t.Helper()
+	p.Evaluate(t, `document.querySelector('[data-does="`+does+`"]').dispatchEvent(new Event("click"))`, nil)
+}
+
+// goesOn waits for another second of the film.
+func goesOn(t *testing.T, p testbrowser.Page) {
+	t.Helper()
+	const frames = `Number(document.getElementById("frames").textContent)`
+	var before int
+	p.Evaluate(t, frames, &before)
+	p.Become(t, fmt.Sprintf("%s > %d", frames, before+25))
 }
 
 // endDemo ends the demo as Ctrl-C does. It leaves nothing behind.

@@ -1,0 +1,46 @@
+//go:build e2e && long
+
+package e2e
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestDemoMesh cuts the link that brings the film and kills the origin of home, each by a click, and logs the pauses
+// that the page counts. It has to see both before they heal, so it wants an idle machine. The README's picture is the
+// top of its screenshot demo-origin-killed.
+func TestDemoMesh(t *testing.T) {
+	b := testbrowser.Shared(t)
+	demo, urls := startDemo(t, exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
+	p := b.OpenURL(t, "demo", urls.Page)
+	p.Emulate(t, "light", 1040)
+	p.Become(t, routeShown+`.startsWith("eu-origin →")`)
+	goesOn(t, p)
+	var well string
+	p.Evaluate(t, routeShown, &well)
+	stations := strings.Split(well, " → ")
+	from, edge := stations[len(stations)-2], stations[len(stations)-1]
+	after := func(name string) {
+		goesOn(t, p)
+		var pause, route string
+		p.Evaluate(t, `document.getElementById("pause").textContent`, &pause)
+		p.Evaluate(t, routeShown, &route)
+		t.Logf("%s: longest pause %s, route %s", name, pause, route)
+		p.Screenshot(t, "demo-"+name)
+	}
+
+	strike(t, p, "cut/"+edge+"/"+from)
+	p.Become(t, routeShown+`.endsWith("-edge") && `+routeShown+` !== `+quote(well))
+	after("link-cut")
+	p.Become(t, `!document.querySelector(".link.cut, .link.down") && `+routeShown+`.startsWith("eu-origin →")`)
+
+	strike(t, p, "kill/eu-origin")
+	p.Become(t, routeShown+`.startsWith("us-origin →")`)
+	after("origin-killed")
+	endDemo(t, demo, urls)
+}
