@@ -222,6 +222,19 @@ func TestNoSwitchWithoutCause(t *testing.T) {
 	}
 }
 
+func TestSwitchOfAPausedBroadcastHasNoGap(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		s := startShow(t, simmesh.Prepare(t, latency, diamond...), simmesh.Publishing{})
+		s.p.Pause()
+		time.Sleep(25 * time.Second)
+		s.Cut("e-a")
+		time.Sleep(6 * time.Second)
+		if all := s.Relay("e").Switches(); len(all) != 1 || all[0].Gap != 0 || all[0].Resumed {
+			t.Errorf("the edge reports %+v, want one switch without a gap", all)
+		}
+	})
+}
+
 func TestIdleLinkIsQuiet(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := startShow(t, simmesh.Prepare(t, latency, diamond...), simmesh.Publishing{})

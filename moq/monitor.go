@@ -34,7 +34,8 @@ type monitor struct {
 // flow is a monitored broadcast.
 type flow struct {
 	over     []*Neighbour  // that it is pulled from: the serving one first
-	advanced time.Time     // when its readers last got further
+	advanced time.Time     // when its readers last got further, or monitoring began
+	flowed   bool          // they have
 	stall    time.Duration // the longest gap that has ended within gapWindow, or the last one
 	stallEnd time.Time
 	forgive  bool    // its lag so far does not count

@@ -24,6 +24,9 @@ const (
 	gapWindow = time.Second
 	// gapLongest is how long after a switch the end of a gap is waited for.
 	gapLongest = 5 * time.Second
+	// gapIdle is longer than any failure goes unnoticed. A broadcast that was silent for so long before
+	// a switch, and still is, has no gap from it.
+	gapIdle = 20 * time.Second
 )
 
 // OnSwitch sets a function that is told each switch once its gap is known, from the goroutine that
@@ -62,7 +65,7 @@ func (o *Origin) closeGapLocked(s sample, now time.Time) *Switch {
 	f := o.monitor.flows[s.path]
 	gap, done := (now.Sub(f.advanced) - sampleEvery).Round(sampleEvery), f.pending
 	if s.advanced {
-		f.advanced = now
+		f.advanced, f.flowed = now, true
 		if gap >= f.stall || now.Sub(f.stallEnd) > gapWindow {
 			f.stall, f.stallEnd = gap, now
 		}
@@ -73,6 +76,9 @@ func (o *Origin) closeGapLocked(s sample, now time.Time) *Switch {
 	done.Gap = max(done.Gap, gap)
 	if waited := now.Sub(done.At); waited < gapWindow || !s.advanced && waited < gapLongest {
 		return nil
+	}
+	if !f.flowed || done.At.Sub(f.advanced) > gapIdle {
+		done.Gap = 0
 	}
 	done.Resumed, f.pending = s.advanced, nil
 	if n := o.names[s.path]; n != nil {
