@@ -32,22 +32,22 @@ func (b *bookings) add(rate uint64, sign int) {
 func (b *bookings) average() uint64 { return b.load / uint64(max(b.known, 1)) }
 
 // within reports whether the load and more stay within a share of the capacity.
-func (k *link) within(percent, more uint64) bool {
-	b := &k.bookings
-	return b.load+uint64(len(b.names)-b.known)*b.average()+more <= k.Capacity/100*percent
+func (l *link) within(percent, more uint64) bool {
+	b := &l.bookings
+	return b.load+uint64(len(b.names)-b.known)*b.average()+more <= l.Capacity/100*percent
 }
 
 // fits reports whether a name is admitted, or would be.
-func (k *link) fits(e *entry) bool {
+func (l *link) fits(e *entry) bool {
 	switch {
-	case k.Capacity == 0, slices.Contains(e.booked, k):
+	case l.Capacity == 0, slices.Contains(e.booked, l):
 		return true
 	case !e.carry.on():
-		return !k.bookings.full
+		return !l.bookings.full
 	case e.rate == 0:
-		return k.within(admitBelow, k.bookings.average())
+		return l.within(admitBelow, l.bookings.average())
 	}
-	return k.within(admitBelow, e.rate)
+	return l.within(admitBelow, e.rate)
 }
 
 // book admits a name to the links that it is pulled over, if it fits, and releases the others.
