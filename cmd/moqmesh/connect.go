@@ -29,7 +29,7 @@ a token in MOQ_JWT, where other users of the machine cannot see it.
 `
 
 // severalAbout is what the help of commands that take several relays adds to it.
-const severalAbout = `For several relays repeat URL or --connect, or separate them by spaces in MOQ_CONNECT.
+const severalAbout = `For several relays repeat URL, or separate them by spaces in MOQ_CONNECT.
 `
 
 // cacheBytes bounds what a command keeps in memory beyond the newest groups.
@@ -50,10 +50,7 @@ type connection struct {
 // addConnection adds the flags of a connection to a command's.
 func addConnection(f *flagSet) *connection {
 	c := &connection{flags: f}
-	f.Func("connect", "`URL` of the relay, in place of the argument (MOQ_CONNECT)", func(url string) error {
-		c.add(url)
-		return nil
-	})
+	f.StringVar(&c.url, "connect", "", "`URL` of the relay, in place of the argument (MOQ_CONNECT)")
 	f.StringVar(&c.jwt, "jwt", "", "`TOKEN` to present (MOQ_JWT)")
 	f.Var(texts{&c.protocols, ","}, "protocol", "offer only this `VERSION`, such as moq-lite-05 or moq-transport-18; repeat or separate by commas")
 	f.Var(texts{&c.tls.Roots, ""}, "tls-root", "PEM `FILE` of CAs to trust; repeat for several")
@@ -73,9 +70,9 @@ func addRelays(f *flagSet) *connection {
 	return c
 }
 
-// add takes the URL of a relay. For a command that takes one, the last counts.
+// add takes the URL of a relay.
 func (c *connection) add(url string) {
-	if c.several && c.url != "" {
+	if c.url != "" {
 		c.others = append(c.others, url)
 	} else {
 		c.url = url
