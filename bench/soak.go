@@ -47,8 +47,8 @@ type SoakConfig struct {
 const (
 	// soakWarmup is how long frames flow before the first phase.
 	soakWarmup = 2 * time.Second
-	// soakGrace is how long late frames are waited for.
-	soakGrace = 2 * time.Second
+	// soakGrace is how long late frames are waited for at most.
+	soakGrace = 10 * time.Second
 	// settle is how long the relay is left alone before its memory is read.
 	settle = 2 * time.Second
 )

@@ -66,7 +66,7 @@ func benchFanout(ctx context.Context, args []string, std streams) error {
 	f.DurationVar(&cfg.Window, "duration", 10*time.Second, "`TIME` to measure")
 	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before the measurement")
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "connect the viewers over this `TIME`")
-	f.DurationVar(&cfg.Grace, "grace", time.Second, "`TIME` to wait for late frames")
+	f.DurationVar(&cfg.Grace, "grace", time.Second, "longest `TIME` to wait for late frames")
 	f.StringVar(&cfg.Path, "broadcast", "", "`PATH` to publish under (default: a new one)")
 	f.BoolVar(&asJSON, "json", false, "print everything as JSON")
 	t, err := parseTarget(ctx, f, conn, args)
