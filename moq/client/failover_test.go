@@ -324,6 +324,33 @@ func TestViewerStays(t *testing.T) {
 	}
 }
 
+// A relay that answers but lacks the broadcast does not keep a viewer from one that has it.
+func TestViewerLooksForItsBroadcast(t *testing.T) {
+	for _, waited := range []time.Duration{0, time.Minute} {
+		inSite(t, protocol.Finished, func(t *testing.T, s *site) {
+			s.watch(s.options(client.Options{}))
+			time.Sleep(waited)
+			p, err := client.Publish(s.ctx, s.relays[1].url, "live", s.only(client.Options{}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := p.Track("v").Wanted(within(t, min(2*time.Second+waited, 9*time.Second))); err != nil {
+				t.Errorf("after %v without the broadcast: %v", waited, err)
+			}
+			if err := p.Close(); err != nil {
+				t.Errorf("close: %v", err)
+			}
+		})
+	}
+}
+
+// only is options for a client that knows one relay.
+func (s *site) only(o client.Options) *client.Options {
+	opts := s.options(o)
+	opts.Relays = nil
+	return opts
+}
+
 func TestAllRelaysRefuse(t *testing.T) {
 	inSite(t, protocol.Finished, func(t *testing.T, s *site) {
 		for _, r := range s.relays {

@@ -28,8 +28,9 @@ const spareCost = 1 << 22
 //
 // A publisher is connected to all of them under one hop id, so its broadcast has a route through each; a relay gets
 // media only while somebody pulls it there. A subscriber ([lite.RoleSubscriber]) is connected to one at a time, the
-// first that answers. It moves when that one ends the session, asks it to leave, or stops answering. It probes the
-// relay only while frames are overdue, which it learns from [Config.Counters]: do not share those with other clients.
+// first that answers. It moves when that one ends the session, asks it to leave, stops answering, or lacks a broadcast
+// of [Config.Expect]. It probes the relay only while frames are overdue, which it learns from
+// [Config.Counters]: do not share those with other clients.
 type Relays struct {
 	urls []string
 	cfg  Config

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 )
@@ -18,6 +19,9 @@ const (
 	headStart = 400 * time.Millisecond
 	// handover is how long a session that was asked to leave goes on beside its replacement.
 	handover = time.Second
+	// A relay is left when it has not announced an expected broadcast for leastLack. While no relay
+	// has it, the time doubles up to mostLack.
+	leastLack, mostLack = time.Second, 8 * time.Second
 )
 
 // candidate is one of a viewer's relays.
@@ -29,6 +33,7 @@ type candidate struct {
 	notBefore  time.Time     // of the next attempt
 	wait       time.Duration // after the next failure
 	reached    bool          // there has been a session
+	lacked     time.Time     // when it was last found without an expected broadcast
 	violations violations
 	refused    error // why it is not tried again
 }
@@ -42,7 +47,9 @@ type visit struct {
 	goaway  atomic.Bool // the relay has asked us to leave
 	pulse   pulse
 	silent  bool
-	retired time.Time // when it is or was stopped; zero = it is wanted
+	lacking time.Duration // for how long it has not announced an expected broadcast
+	lacks   bool          // that was too long
+	retired time.Time     // when it is or was stopped; zero = it is wanted
 }
 
 // news is what a visit reports: first its session, if there is one, then its end.
@@ -60,6 +67,7 @@ type roamer struct {
 	current  *visit    // nil = none
 	nextDial time.Time // while an attempt is under way
 	failing  time.Time // since when there is no session
+	searches int       // relays in a row that lacked an expected broadcast
 	newsc    chan news
 	visits   sync.WaitGroup
 }
@@ -109,6 +117,7 @@ func (r *roamer) listen() {
 	if v == nil || !slices.ContainsFunc(r.relays, func(c *candidate) bool { return c != v.candidate && c.refused == nil }) {
 		return
 	}
+	r.look(v)
 	conn := v.client.Conn()
 	stats := conn.Stats()
 	probe, silent := v.pulse.beat(vitals{!v.client.Idle(), r.cfg.Counters.Ingress.Bytes.Load(), stats.PacketsReceived, stats.RTT})
@@ -121,10 +130,33 @@ func (r *roamer) listen() {
 	v.silent = silent
 }
 
+// look notes whether the current relay announces the broadcasts of Config.Expect. One that is cut
+// off from its origin still answers.
+func (r *roamer) look(v *visit) {
+	missing := func(path string) bool {
+		_, _, err := r.cfg.Origin.Find(path, moq.Reader{Hidden: true})
+		return err != nil
+	}
+	if !slices.ContainsFunc(r.cfg.Expect, missing) || !v.client.Idle() {
+		v.lacking, v.lacks, r.searches = 0, false, 0
+		return
+	}
+	if v.lacking += beat; !v.lacks && v.lacking >= backoff.After(r.searches+1, leastLack, mostLack) {
+		v.lacks, v.lacked = true, time.Now()
+		if r.searches++; r.searches == 1 {
+			v.cfg.Log.Info("relay does not have the broadcast; trying the others in turn")
+		}
+	}
+}
+
 // steer dials while another session is needed, and stops the visits that are not.
 func (r *roamer) steer(ctx context.Context, now time.Time) {
-	needed := r.current == nil || r.current.silent || r.current.goaway.Load()
-	for _, c := range r.relays {
+	needed := r.current == nil || r.current.silent || r.current.lacks || r.current.goaway.Load()
+	order := r.relays
+	if r.searches > 0 {
+		order = slices.SortedStableFunc(slices.Values(order), func(a, b *candidate) int { return a.lacked.Compare(b.lacked) })
+	}
+	for _, c := range order {
 		switch v := c.visit; {
 		case v == nil:
 			if needed && c.refused == nil && !now.Before(c.notBefore) && !now.Before(r.nextDial) {
