@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -31,6 +32,8 @@ a token in MOQ_JWT, where other users of the machine cannot see it.
 // severalAbout is what the help of commands that take several relays adds to it.
 const severalAbout = `For several relays repeat URL, or separate them by spaces in MOQ_CONNECT.
 `
+
+var listOfURLs = regexp.MustCompile(`,\s*(https?|moqt|wss?|tcp|tls|unix)://`)
 
 // cacheBytes bounds what a command keeps in memory beyond the newest groups.
 const cacheBytes = 64 << 20
@@ -90,6 +93,9 @@ func (c *connection) parse(args []string, max int) (rest []string, err error) {
 	if len(rest) > max {
 		shown, _, _ := strings.Cut(rest[max], "?") // behind it may be a token
 		return nil, c.flags.wrong("unexpected argument %q", shown)
+	}
+	if listOfURLs.MatchString(c.url) {
+		return nil, c.flags.wrong("the relay's URL has another after a comma: give each as an argument")
 	}
 	if len(c.others) >= client.MaxRelays {
 		return nil, c.flags.wrong("more than %d relays", client.MaxRelays)

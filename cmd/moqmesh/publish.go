@@ -56,7 +56,7 @@ func newPublish() *publish {
 	p := &publish{flags: f, conn: addRelays(f)}
 	f.StringVar(&p.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&p.track, "track", synthetic.Track, "`NAME` of the track")
-	f.Uint64Var(&p.cost, "cost", 0, "publish as a standby: announce the broadcast at the price `N` while nobody subscribes; needs moq-lite-06 or later")
+	f.Uint64Var(&p.cost, "cost", 0, "publish as a standby: announce the broadcast at the price `N` while nobody subscribes, say 10000000; needs moq-lite-06 or later")
 	f.BoolVar(&p.synthetic, "synthetic", false, "generate frames")
 	f.BoolVar(&p.raw, "raw", false, "split the input by size, not by lines")
 	f.BoolVar(&p.media, "media", false, "publish the video and audio of an MP4 or MPEG-TS")
