@@ -89,6 +89,9 @@ func TestFailover(t *testing.T) {
 				f.strike(s.Mesh)
 				time.Sleep(4 * time.Second)
 				via(t, s.got, "b")
+				if f.name == "last link" && s.Relay("e").Origin().Healths()[s.Relay("a").ID()] != route.Down {
+					t.Error("the link is not shown as down")
+				}
 				gap := s.ends(f.gap).Gaps[0]
 				all := s.Relay("e").Switches()
 				if len(all) != 1 || all[0].Cause != f.cause || !all[0].Resumed || (all[0].Gap-gap).Abs() > 300*ms {
@@ -262,6 +265,9 @@ func TestStandbyTakesOver(t *testing.T) {
 					gap := next.First.Sub(s.got.Playout(s.p, s.since).Last)
 					if t.Logf("gap %v", gap); next.Frames == 0 || gap > 2*time.Second || s.got.Ended() {
 						t.Errorf("%d frames of the standby after %v, end of the track %v; want frames within 2s and no end", next.Frames, gap, s.got.Ended())
+					}
+					if last, _ := s.Relay("e").Origin().LastSwitch(cam); !last.Resumed || last.To[0] != standby.ID() {
+						t.Errorf("the edge reports %+v, want a switch to the standby", s.Relay("e").Switches())
 					}
 				})
 			})

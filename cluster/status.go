@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
@@ -61,17 +62,20 @@ type LinkStatus struct {
 	Err       string    // error of the last attempt, "" = none
 	Price     uint64    // cost of what we pull over it
 	PriceFrom PriceSource
-	HopID     uint64 // hop id of the peer; 0 = unknown
-	LastHopID uint64 // the one that it had in its last session, for links that we dial
-	Conn      uint64 // number of the session in logs; 0 = none
-	Proto     string // "" without a session
-	Remote    string // address of the peer; "" without a session
+	HopID     uint64       // hop id of the peer; 0 = unknown
+	Health    route.Health // as probes have shown
+	Capacity  uint64       // stated in its entry, in bit/s; 0 = none
+	LastHopID uint64       // the one that it had in its last session, for links that we dial
+	Conn      uint64       // number of the session in logs; 0 = none
+	Proto     string       // "" without a session
+	Remote    string       // address of the peer; "" without a session
 	Stats     session.Stats
 	Busy      bool // a subscription runs over it; outbound links only
 }
 
 // Links returns all links ordered by peer, outbound ones first.
 func (c *Cluster) Links() []LinkStatus {
+	healths := c.cfg.Origin.Healths()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var list []LinkStatus
@@ -86,6 +90,9 @@ func (c *Cluster) Links() []LinkStatus {
 		for in := range c.inbound {
 			list = append(list, in.status(names[in.Setup.Hop]))
 		}
+	}
+	for i := range list {
+		list[i].Health = healths[list[i].HopID]
 	}
 	slices.SortFunc(list[begin:], func(a, b LinkStatus) int {
 		return cmp.Or(cmp.Compare(a.Peer, b.Peer), cmp.Compare(a.Conn, b.Conn))
@@ -182,7 +189,7 @@ func (l *link) session() Session {
 
 // publish updates the status for other goroutines.
 func (l *link) publish() {
-	s := LinkStatus{Peer: string(l.key), State: l.state(), Attempts: l.attempts, Err: l.lastErr}
+	s := LinkStatus{Peer: string(l.key), State: l.state(), Attempts: l.attempts, Err: l.lastErr, Capacity: l.entry.Capacity}
 	var serving Session
 	s.Price, s.PriceFrom = l.pricing()
 	if l.live != nil {

@@ -34,6 +34,8 @@ type monitor struct {
 // flow is a monitored broadcast.
 type flow struct {
 	over     []*Neighbour  // that it is pulled from: the serving one first
+	unused   time.Time     // since when there are none
+	hops     []uint64      // of the route that served last
 	advanced time.Time     // when its readers last got further, or monitoring began
 	flowed   bool          // they have
 	stall    time.Duration // the longest gap that has ended within gapWindow, or the last one
@@ -78,7 +80,8 @@ func (o *Origin) monitorLocked(path string, n *name) {
 		return
 	}
 	if f == nil {
-		f = &flow{advanced: o.now}
+		serving, _ := o.table.Serving(path)
+		f = &flow{advanced: o.now, hops: serving.Hops}
 		if len(m.flows) == 0 {
 			m.sampled, m.rated = o.now, o.now
 			o.signalLocked()
@@ -91,7 +94,10 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	for _, nb := range f.over {
 		nb.use(-1)
 	}
-	f.over = over // the next sample removes a flow that has none
+	if len(over) == 0 && len(f.over) > 0 {
+		f.unused = o.now
+	}
+	f.over = over
 }
 
 // due returns when to take the next sample; zero = there is nothing to monitor.
@@ -131,7 +137,9 @@ func (o *Origin) sample(now time.Time) {
 				over = append(over, *done)
 			}
 		}
-		maps.DeleteFunc(o.monitor.flows, func(_ string, f *flow) bool { return len(f.over) == 0 && f.pending == nil })
+		maps.DeleteFunc(o.monitor.flows, func(_ string, f *flow) bool { // readers may return with another publisher
+			return len(f.over) == 0 && f.pending == nil && now.Sub(f.unused) >= gapLongest
+		})
 		report = o.monitor.onSwitch
 		return append(changes, o.rateLocked(now)...)
 	})
@@ -230,3 +238,10 @@ func (n *Neighbour) InUse() bool { return n.flows.Load() > 0 }
 
 // SetRTT reports the round-trip time of the link, which a lost packet delays its frame by.
 func (n *Neighbour) SetRTT(rtt time.Duration) { n.rtt.Store(int64(rtt)) }
+
+// Healths returns the neighbours that have failed their probes, by hop id.
+func (o *Origin) Healths() map[uint64]route.Health {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.table.Healths()
+}

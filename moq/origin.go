@@ -54,7 +54,6 @@ type name struct {
 	serving  route.Peer // whose supply feeds b
 	b        *Broadcast // nil if there is none
 	from     uint64     // publisher of b
-	hops     []uint64   // of the serving route
 	second   supply     // that feeds b as well; zero = none
 	switched *Switch    // the last one; nil: none
 }
@@ -176,9 +175,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 		n.serving, n.from = 0, 0
 		return
 	}
-	if n.b != nil && best.Peer != n.serving {
-		o.switchedLocked(path, n.hops, best.Hops)
-	}
+	o.followRouteLocked(path, best, n.b == nil || best.Peer != n.serving)
 	s, here := n.supply(best.Peer)
 	switch {
 	case !here || best.Peer == n.serving && n.b != nil: // the connection is lost but may return, or nothing has changed
@@ -196,7 +193,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 		o.replaceLocked(n, b)
 		o.carryLocked(path, b)
 	}
-	n.serving, n.from, n.hops = best.Peer, best.Publisher(), best.Hops
+	n.serving, n.from = best.Peer, best.Publisher()
 }
 
 // replaceLocked replaces the broadcast by b, which can be nil.

@@ -47,17 +47,22 @@ func (o *Origin) LastSwitch(path string) (Switch, bool) {
 	return Switch{}, false
 }
 
-// switchedLocked notes that a path has changed its source, if it is monitored.
-func (o *Origin) switchedLocked(path string, from, to []uint64) {
+// followRouteLocked notes the serving route of a path, if that is monitored. switched: it has another
+// source, or had none for a moment.
+func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) {
 	f := o.monitor.flows[path]
 	if f == nil {
 		return
 	}
-	f.forgive, f.whole = true, false
-	if f.pending == nil {
-		f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: from, Gap: f.stall}
+	if switched {
+		f.forgive, f.whole = true, false
+		if f.pending == nil {
+			f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: f.hops, Gap: f.stall}
+		}
 	}
-	f.pending.To = to
+	if f.hops = to.Hops; f.pending != nil {
+		f.pending.To = to.Hops
+	}
 }
 
 // closeGapLocked follows the progress of a flow, and returns its switch when the gap is known.
@@ -81,6 +86,12 @@ func (o *Origin) closeGapLocked(s sample, now time.Time) *Switch {
 		done.Gap = 0
 	}
 	done.Resumed, f.pending = s.advanced, nil
+	if !done.Resumed && (s.b == nil || !s.b.carried.on()) { // nobody is waiting
+		return nil
+	}
+	if done.Cause == route.CauseLost && len(done.From) > 0 && len(done.To) > 0 && done.From[0] != done.To[0] {
+		done.Cause = route.CausePublisher
+	}
 	if n := o.names[s.path]; n != nil {
 		n.switched = done
 	}

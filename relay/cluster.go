@@ -91,7 +91,7 @@ func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dial
 		Origin:   r.origin,
 		Limits:   peerLimits(c),
 		Counters: &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
-		Log:      r.log.With("conn", id),
+		Log:      r.log.With("conn", id, "peer", string(req.Peer)),
 	})(ctx, req)
 	d.Conn = id
 	return d, err

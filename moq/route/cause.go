@@ -14,6 +14,7 @@ const (
 	CauseFull                    // the broadcast does not fit into a link on the route
 	CauseUnanswered              // the peer did not answer requests
 	CauseLoop                    // the peer has begun to pull from us
+	CausePublisher               // the route has ended, and one to another publisher has followed
 	// Causes is the number of causes.
 	Causes
 )
@@ -22,7 +23,7 @@ const (
 func (c Cause) String() string {
 	return [Causes]string{
 		CauseBetter: "better", CauseLost: "lost", CauseLeaving: "leaving", CauseDown: "down", CauseSuspect: "suspect",
-		CauseSlow: "slow", CauseFull: "full", CauseUnanswered: "unanswered", CauseLoop: "loop",
+		CauseSlow: "slow", CauseFull: "full", CauseUnanswered: "unanswered", CauseLoop: "loop", CausePublisher: "publisher",
 	}[c]
 }
 

@@ -173,3 +173,21 @@ func (e *entry) withheld(current *received, r Reader) bool {
 		return c.link.ID == r.ID && c.link.WireCost == CostNone && !c.link.gone && c.chain.publisher() == current.chain.publisher()
 	}) != nil
 }
+
+// Healths returns the health of each neighbour that has a hop id and is not healthy.
+func (t *Table) Healths() map[uint64]Health {
+	all := make(map[uint64]Health)
+	for k := range t.unhealthy {
+		if k.ID != 0 {
+			all[k.ID] = max(all[k.ID], k.Health)
+		}
+	}
+	return all
+}
+
+// listHealth keeps Table.unhealthy up to date after a link has changed.
+func (t *Table) listHealth(k *link) {
+	if delete(t.unhealthy, k); k.Health != Healthy && !k.gone {
+		t.unhealthy[k] = struct{}{}
+	}
+}

@@ -39,23 +39,27 @@ type Config struct {
 //
 // Methods return changes sorted by name, each name at most once.
 type Table struct {
-	cfg      Config
-	epoch    epoch
-	links    map[Peer]*link
-	names    map[string]*entry
-	chains   chains
-	relays   relayIDs
-	agenda   agenda
-	carried  entrySet // names that are pulled through us
-	limited  []*link  // links with a capacity
-	arrivals uint64
-	hops     []uint64 // buffer for building lists
+	cfg       Config
+	epoch     epoch
+	links     map[Peer]*link
+	names     map[string]*entry
+	chains    chains
+	relays    relayIDs
+	agenda    agenda
+	carried   entrySet // names that are pulled through us
+	limited   []*link  // links with a capacity
+	unhealthy map[*link]struct{}
+	arrivals  uint64
+	hops      []uint64 // buffer for building lists
 }
 
 // New returns an empty table.
 func New(cfg Config) *Table {
 	cfg.MaxHops = cmp.Or(cfg.MaxHops, maxHops)
-	return &Table{cfg: cfg, links: make(map[Peer]*link), names: make(map[string]*entry), chains: make(chains), relays: make(relayIDs)}
+	return &Table{
+		cfg: cfg, links: make(map[Peer]*link), names: make(map[string]*entry), chains: make(chains), relays: make(relayIDs),
+		unhealthy: make(map[*link]struct{}),
+	}
 }
 
 // SetLink adds or changes a connection: its identity, price or GOAWAY. This updates the price of
@@ -71,11 +75,13 @@ func (t *Table) SetLink(now time.Time, p Peer, l Link) []Change {
 		t.links[p] = k
 		t.relays.update(k)
 		t.listLimited(k)
+		t.listHealth(k)
 		return nil
 	case k.Link == l || k.gone:
 		return nil
 	}
-	if k.Health = l.Health; k.Link == l {
+	k.Health = l.Health
+	if t.listHealth(k); k.Link == l {
 		return t.reviewAll(t.affected(k), at)
 	}
 	k.Link = l
@@ -214,6 +220,7 @@ func (t *Table) Lose(now time.Time, p Peer) []Change {
 	k.gone = true
 	t.relays.update(k)
 	t.listLimited(k)
+	t.listHealth(k)
 	touched := t.dropDownstream(k)
 	if t.cfg.Linger > 0 && !p.IsLocal() {
 		k.until = at.add(t.cfg.Linger)

@@ -64,7 +64,7 @@ func (f Failover) Notes() (notes []string) {
 	case f.OneRouteBecause != "":
 		notes = append(notes, "One route only: "+cmp.Or(oneRouteTexts[f.OneRouteBecause], f.OneRouteBecause)+".")
 	case f.Protection != "":
-		notes = append(notes, "Protected: it is pulled over two routes.")
+		notes = append(notes, "Protected: it is pulled over two routes, which share at most the relay that they begin at.")
 	}
 	if s := f.LastSwitch; s != nil {
 		gap := fmt.Sprintf("%.1f s", float64(s.GapMs)/1000)
@@ -78,7 +78,7 @@ func (f Failover) Notes() (notes []string) {
 
 var oneRouteTexts = map[string]string{
 	route.NoViewers.String():     "it has no viewers at this relay",
-	route.PublishedHere.String(): "its publisher is connected to this relay alone",
+	route.PublishedHere.String(): "it is published at this relay, and no neighbour offers another route to its publisher",
 	route.NoOtherRoute.String():  "no other route leads to its publisher",
 	route.SharedRelay.String():   "every other route shares a relay with the one in use",
 	route.RouteSuspect.String():  "one of its two routes is suspect or down",
@@ -94,5 +94,6 @@ var reasonTexts = map[string]string{
 	route.CauseSlow.String():       "frames arrived more slowly than they play",
 	route.CauseFull.String():       "a link on the route had no room for it",
 	route.CauseUnanswered.String(): "requests got no answer",
+	route.CausePublisher.String():  "another publisher took over",
 	route.CauseLoop.String():       "the relay on the route began to pull from this one",
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/moqmesh/moqmesh/cluster"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 
@@ -12,16 +13,18 @@ type Link struct {
 	// Peer is the URL of the relay without its query, or the address of an inbound link that matches no
 	// announcement.
 	Peer      string   `json:"peer"`
-	Direction string   `json:"direction"`          // inbound or outbound
-	ID        uint64   `json:"id,omitempty"`       // of its session in logs and in /sessions; 0 = none now
-	Owners    []string `json:"owners,omitempty"`   // why it is dialled, the deciding one first: connect, connect_api, gossip
-	State     string   `json:"state"`              // connecting, connected, leaving, waiting or rejected
-	Since     int64    `json:"since"`              // Unix time at which that began
-	Attempts  uint64   `json:"attempts,omitempty"` // dials so far
-	Err       string   `json:"err,omitempty"`      // why the last one ended
-	Price     uint64   `json:"price"`              // of what we pull over it
-	PriceFrom string   `json:"price_from"`         // default, declared, own or measured
-	HopID     string   `json:"hop_id,omitempty"`   // of the peer, decimal; "" = unknown
+	Direction string   `json:"direction"`              // inbound or outbound
+	ID        uint64   `json:"id,omitempty"`           // of its session in logs and in /sessions; 0 = none now
+	Owners    []string `json:"owners,omitempty"`       // why it is dialled, the deciding one first: connect, connect_api, gossip
+	State     string   `json:"state"`                  // connecting, connected, leaving, waiting or rejected
+	Health    string   `json:"health,omitempty"`       // down or suspect, if it has a session that failed its probes
+	Capacity  uint64   `json:"capacity_bps,omitempty"` // stated for what we pull over it
+	Since     int64    `json:"since"`                  // Unix time at which that began
+	Attempts  uint64   `json:"attempts,omitempty"`     // dials so far
+	Err       string   `json:"err,omitempty"`          // why the last one ended
+	Price     uint64   `json:"price"`                  // of what we pull over it
+	PriceFrom string   `json:"price_from"`             // default, declared, own or measured
+	HopID     string   `json:"hop_id,omitempty"`       // of the peer, decimal; "" = unknown
 	Proto     string   `json:"proto,omitempty"`
 	RTTms     float64  `json:"rtt_ms,omitempty"`
 	Loss      *float64 `json:"loss,omitempty"`          // lost share of the packets in the direction of LossOf, 0 to 1; nil = none sent
@@ -48,6 +51,9 @@ func linkOf(s cluster.LinkStatus) Link {
 		Attempts: s.Attempts, Err: s.Err, Price: s.Price, PriceFrom: s.PriceFrom.String(),
 		HopID: hopID(s.HopID), Proto: s.Proto, RTTms: float64(s.Stats.RTT.Microseconds()) / 1000,
 		SendRate: s.Stats.SendRate, Sent: s.Stats.BytesSent, Received: s.Stats.BytesReceived,
+	}
+	if l.Capacity = s.Capacity; s.Health != route.Healthy {
+		l.Health = s.Health.String()
 	}
 	for _, o := range s.Owners {
 		l.Owners = append(l.Owners, o.String())

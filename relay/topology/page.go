@@ -109,7 +109,7 @@ func (d Routes) legend() []term {
 // RuleTexts explain the rules that decide between two routes.
 var RuleTexts = map[string]string{
 	"only":       "there is no other route that could serve",
-	"present":    "the other is suspect, slow or down, or its relay has left or is about to",
+	"present":    "the other is suspect, slow or down, or its relay is leaving, gone, or pulls from this one",
 	"identified": "the other passes a relay that withholds its id",
 	"cheaper":    "it costs less: the warm cost decides, then the cold one",
 	"local":      "it is published at this relay",

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 // The sizes of a picture, in pixels.
@@ -257,7 +259,7 @@ func counted(n int, thing string) string {
 func (d Routes) summary() string {
 	up := 0
 	for _, l := range d.Links {
-		if l.Up() {
+		if l.Up() && l.Health != route.Down.String() {
 			up++
 		}
 	}

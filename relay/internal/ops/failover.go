@@ -56,7 +56,7 @@ func (f *failover) switched(s moq.Switch) {
 	log := f.Log.With("broadcast", s.Path, "reason", named.Reason, "from", named.Old(), "to", named.New(),
 		"gap", s.Gap, "resumed", s.Resumed, "skipped", skipped)
 	switch s.Cause {
-	case route.CauseBetter, route.CauseLeaving, route.CauseLoop:
+	case route.CauseBetter, route.CauseLeaving, route.CauseLoop, route.CausePublisher:
 		log.Info("route switched")
 	default:
 		log.Warn("route switched")
