@@ -62,7 +62,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Conn, p.Config, p.Limits, p.Counters, p.Log = conn, cfg, cfg.Limits, cfg.Counters, cfg.Log
 	p.Link.Change(func(l *route.Link) { l.ID, l.Capacity = cfg.AssignedID, cfg.Capacity })
 	p.Link.SetCost(cfg.LinkCost)
-	p.Work.conn, p.Work.fail = conn.Context(), p.Fail
+	p.Work.conn, p.Work.fail, p.Work.served = conn.Context(), p.Fail, make(chan struct{})
 	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
 	p.Sender.ToRelay = p.Link.toRelay
 }
@@ -71,6 +71,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 // session have ended by then. start starts what the protocol needs besides sending groups.
 func (p *Peer) Serve(ctx context.Context, access core.Access, start func()) error {
 	p.admit(access)
+	close(p.Work.served)
 	stop := context.AfterFunc(ctx, func() { p.Fail(context.Cause(ctx)) })
 	defer stop()
 	start()
@@ -138,7 +139,9 @@ func (p *Peer) Finish(ctx context.Context) {
 // Pull runs a subscription for a track, and ends the track if that fails.
 func (p *Peer) Pull(w *moq.TrackWriter, run func(context.Context, *moq.TrackWriter) error, breakOff func(ingress.Breakable, error) bool) {
 	ok := p.Work.Begin(func(ctx context.Context) {
-		if err := run(ctx, w); err != nil {
+		if ctx.Err() != nil {
+			w.Lose(moq.ErrClosed)
+		} else if err := run(ctx, w); err != nil {
 			p.CountTimeout(err)
 			breakOff(w, err)
 		}

@@ -11,9 +11,10 @@ import (
 
 // Work runs the goroutines of a session. They end with its connection.
 type Work struct {
-	conn context.Context
-	fail func(error)
-	wg   sync.WaitGroup
+	conn   context.Context
+	fail   func(error)
+	served chan struct{} // closed when the peer has its rights and limits
+	wg     sync.WaitGroup
 
 	mu    sync.Mutex // guards ended
 	ended bool       // Wait has been called
@@ -33,12 +34,19 @@ func (w *Work) Run(f func(ctx context.Context) error) {
 	})
 }
 
-// Begin runs f for a caller outside the session; ok is false if the session has ended.
+// Begin runs f for a caller outside the session, who may come before it is served: f then waits for
+// that, or for the end of the connection. ok is false if the session has ended.
 func (w *Work) Begin(f func(ctx context.Context)) (ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.ended {
-		w.wg.Go(func() { f(w.conn) })
+		w.wg.Go(func() {
+			select {
+			case <-w.served:
+			case <-w.conn.Done():
+			}
+			f(w.conn)
+		})
 	}
 	return !w.ended
 }
