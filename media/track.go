@@ -69,8 +69,11 @@ type Skipper interface {
 }
 
 func skip(to Sink, reasons []error) {
-	if s, ok := to.(Skipper); ok {
-		for _, reason := range reasons {
+	for _, reason := range reasons {
+		switch s := to.(type) {
+		case Warner:
+			warn(to, WarnTrack, Advice(ErrCodec), "%v", reason)
+		case Skipper:
 			s.Skip(reason)
 		}
 	}

@@ -35,6 +35,9 @@ const (
 // frames coincide have the same group numbers, and audio starts its groups at the same times, so that players can join and change
 // quality there. Audio alone has a group a second. One goroutine uses a Writer.
 type Writer struct {
+	// Warn is called, from within Sample, for each sample that is dropped or gets another time; nil = nobody listens.
+	Warn func(Warning)
+
 	b         *moq.Broadcast
 	hang, msf catalogTrack
 	tracks    []*outgoing
