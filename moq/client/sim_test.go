@@ -80,6 +80,9 @@ func simulate(t *testing.T, v lite.Version, seed uint64, limits session.Limits) 
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		var keeping sync.WaitGroup
+		defer keeping.Wait()
+		keeping.Go(func() { session.Keep(ctx, r.origin) })
 		l.Serve(ctx, func(ctx context.Context, in *transport.Incoming) { r.serve(ctx, t, in, limits) })
 	}()
 	t.Cleanup(func() { cancel(); <-done })

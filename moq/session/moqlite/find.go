@@ -2,6 +2,7 @@ package moqlite
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -55,6 +56,19 @@ func (s *Session) find(ctx context.Context, path string) (*moq.Broadcast, string
 	return s.peer.Find(ctx, abs, r)
 }
 
+// findRecent is like find, but also returns a broadcast that was withdrawn just after the peer's last
+// request for it.
+func (s *Session) findRecent(ctx context.Context, path string) (found lookup, announced bool, err error) {
+	found.b, found.suffix, err = s.find(ctx, path)
+	if !errors.Is(err, moq.ErrUnroutable) {
+		return found, err == nil, err
+	}
+	if found = s.lookups.get(path); found.b == nil || !s.allowed(s.peer.Path(path)) {
+		return lookup{}, false, err
+	}
+	return found, false, nil
+}
+
 // hold returns a track for a path of the peer. The caller drops it.
 func (s *Session) hold(ctx context.Context, broadcast, track string) (*moq.Track, error) {
 	b, suffix, err := s.find(ctx, broadcast)
@@ -64,13 +78,13 @@ func (s *Session) hold(ctx context.Context, broadcast, track string) (*moq.Track
 	return b.Hold(moq.TrackKey{Suffix: suffix, Name: track})
 }
 
-// lookup is the broadcast that served a request for track info.
+// lookup is the broadcast that served a subscription or a request for track info.
 type lookup struct {
 	b      *moq.Broadcast
 	suffix string
 }
 
-// lookups keeps them briefly, by the peer's path, because the peer will subscribe next. Some
+// lookups keeps them briefly, by the peer's path, because the other of the two requests follows. Some
 // publishers write when asked and have left by then, but what they wrote is still here.
 type lookups struct {
 	mu   sync.Mutex

@@ -1,6 +1,7 @@
 package moqlite_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -85,5 +87,58 @@ func send(t *testing.T, peer *fakeConn, v lite.Version, sequences []uint64) {
 		b = lite.AppendFrameHeader(b, v, int64(n), uint64(len(payload)))
 		say(t, peer, append(b, payload...))
 		synctest.Wait()
+	}
+}
+
+// TestInfoAfterWithdrawal: SUBSCRIBE can overtake TRACK. If the broadcast is withdrawn between the
+// two, the subscription continues, so its track still has to be described.
+func TestInfoAfterWithdrawal(t *testing.T) {
+	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+		publisher := newSide(1)
+		b := moq.NewBroadcast(publisher.origin.Cache(), nil)
+		announced := publisher.origin.Publish(camera, b)
+		publisher.local(t, "v")
+		peer, _ := serveRaw(t, v, publisher)
+		ask(t, peer, request(v, lite.StreamSubscribe, lite.Subscribe{Broadcast: camera, Track: "v"}))
+		synctest.Wait()
+		announced.Withdraw()
+		info := request(v, lite.StreamTrack, lite.Track{Broadcast: camera, Name: "v"})
+		if _, err := ask(t, peer, info).Read(make([]byte, 1)); err != nil {
+			t.Errorf("info of a subscribed track: %v", err)
+		}
+		time.Sleep(time.Minute)
+		if _, err := ask(t, peer, info).Read(make([]byte, 1)); code(err) != int(core.StreamUnroutable) {
+			t.Errorf("info a minute after the withdrawal: %v, want unroutable", err)
+		}
+	})
+}
+
+// TestReplacedBeforeInfo: a relay resets a subscription when it replaces the publisher, and may do
+// so before the track's info has arrived. The subscription is repeated only if it has delivered
+// nothing, because a track never holds the groups of two publishers.
+func TestReplacedBeforeInfo(t *testing.T) {
+	for name, delivered := range map[string][]uint64{"nothing delivered": nil, "a group delivered": {5}} {
+		t.Run(name, func(t *testing.T) {
+			eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+				viewer := newSide(3)
+				peer := viewer.announcer(t, v)
+				s := viewer.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second})
+				info, _ := accept(t, peer)
+				answers, _ := accept(t, peer)
+				send(t, peer, v, delivered)
+				answers.Reset(core.StreamUnroutable)
+				synctest.Wait()
+				_, _ = info.Write(lite.TrackInfo{Timescale: 1000, MaxAge: 5 * time.Second}.Append(nil, v)) // fails if it was given up
+				_ = info.Close()
+				synctest.Wait()
+				var want error
+				if len(delivered) > 0 {
+					want = moq.ErrUnroutable
+				}
+				if _, _, _, err := s.End(); !errors.Is(err, want) {
+					t.Errorf("the track has the error %v, want %v", err, want)
+				}
+			})
+		})
 	}
 }

@@ -3,11 +3,13 @@ package moqlite
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
@@ -32,6 +34,10 @@ type pull struct {
 	end     uint64        // one past the last group, according to the peer; 0 until then
 	counted uint64        // number of group streams, according to the peer; 07
 }
+
+// errUnserved marks a subscription that was unroutable before it had started, so that another
+// publisher can serve the track.
+var errUnserved = errors.New("not served")
 
 // subscribe subscribes to the track while it is wanted. over: the track and w have ended; otherwise
 // nobody wants it now.
@@ -89,6 +95,9 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 		case <-settled:
 			w.SkipStart()
 		case err := <-answers: // also when the session ends
+			if errors.Is(egress.ModelError(err), moq.ErrUnroutable) && !closed(c.in.Begun()) && !closed(c.known) {
+				return true, fmt.Errorf("%w: %w", errUnserved, err)
+			}
 			return true, c.finish(ctx, err)
 		}
 	}

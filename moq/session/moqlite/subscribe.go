@@ -2,7 +2,6 @@ package moqlite
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -78,19 +77,19 @@ func (s *Session) unclaim(id uint64) {
 }
 
 func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (*egress.Delivery, error) {
-	b, suffix, err := s.find(ctx, m.Broadcast)
-	if before := s.lookups.get(m.Broadcast); errors.Is(err, moq.ErrUnroutable) && before.b != nil {
-		b, suffix, err = before.b, before.suffix, nil
-	}
+	found, announced, err := s.findRecent(ctx, m.Broadcast)
 	if err != nil {
 		return nil, err
+	}
+	if announced && s.v.HasTrackInfo() {
+		s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 	}
 	v := &served{s: s, id: m.ID, stream: q.Stream}
 	if s.v < lite.V05 {
 		v.answers = lite.SubscribeOK{Preferences: lite.Preferences{Priority: m.Priority}}.Append(nil, s.v)
 	}
-	key := moq.TrackKey{Suffix: suffix, Name: m.Track}
-	return s.peer.Sender.Deliver(b, key, s.options(m.Preferences), v, false)
+	key := moq.TrackKey{Suffix: found.suffix, Name: m.Track}
+	return s.peer.Sender.Deliver(found.b, key, s.options(m.Preferences), v, false)
 }
 
 // options decodes preferences.

@@ -41,16 +41,17 @@ func (s *Session) trackInfo(ctx context.Context, m lite.Track) (moq.TrackInfo, e
 	var asked *moq.Broadcast
 	var refused error
 	for {
-		b, suffix, err := s.find(ctx, m.Broadcast)
+		found, announced, err := s.findRecent(ctx, m.Broadcast)
 		if err != nil {
 			return moq.TrackInfo{}, err
 		}
+		b := found.b
 		if b == asked { // closed but still announced
 			return moq.TrackInfo{}, refused
 		}
-		info, err := infoOf(ctx, b, moq.TrackKey{Suffix: suffix, Name: m.Name})
-		if err == nil {
-			s.lookups.put(m.Broadcast, lookup{b, suffix}, s.peer.Limits.Requests)
+		info, err := infoOf(ctx, b, moq.TrackKey{Suffix: found.suffix, Name: m.Name})
+		if err == nil && announced {
+			s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 		}
 		if err == nil || ctx.Err() != nil || b.Err() == nil {
 			return info, err

@@ -109,7 +109,7 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
 	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) {
 		over, err = u.subscribe(ctx, w, d)
 		switch {
-		case errors.Is(egress.ModelError(err), moq.ErrUnroutable) && !closed(described):
+		case errors.Is(err, errUnserved) && !closed(described):
 			// A relay has replaced a publisher that did not answer. It asks the new one for the info,
 			// but not for the subscription.
 			<-described
