@@ -2,9 +2,12 @@ package main
 
 import (
 	"crypto/tls"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -182,4 +185,35 @@ func TestConfigurationReload(t *testing.T) {
 	_, at = c.says(t, at, "configuration change needs a restart", "key=listen.bind")
 	c.says(t, at, "configuration reloaded")
 	p.alive(t)
+}
+
+// lineFunc is a log that calls a function with each line.
+type lineFunc func(line string)
+
+func (f lineFunc) Write(b []byte) (int, error) {
+	f(string(b))
+	return len(b), nil
+}
+
+// A file that changes while the relay starts is read again, although no watcher has seen the change.
+func TestConfigurationChangesDuringStart(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "relay.toml")
+	const head = "[listen]\nbind = \"127.0.0.1:0\"\ntls.generate = [\"localhost\"]\n[auth]\n"
+	write(t, file, head+"public = \"anon/**\"\n")
+	signals := make(chan os.Signal, 1)
+	stop := sync.OnceFunc(func() { signals <- syscall.SIGTERM })
+	defer time.AfterFunc(patience, stop).Stop()
+	var reloaded atomic.Bool
+	status := run([]string{file}, io.Discard, lineFunc(func(line string) {
+		switch {
+		case strings.Contains(line, "certificate generated"):
+			replace(t, file, []byte(head+"public = \"demo/**\"\n"))
+		case strings.Contains(line, "configuration changed"):
+			reloaded.Store(true)
+			stop()
+		}
+	}), signals)
+	if status != 0 || !reloaded.Load() {
+		t.Errorf("status %d, reloaded %v; want 0 and true", status, reloaded.Load())
+	}
 }

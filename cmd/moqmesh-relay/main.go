@@ -7,6 +7,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -36,7 +37,11 @@ func main() {
 
 // run is the program: it returns the exit status.
 func run(args []string, stdout, stderr io.Writer, signals <-chan os.Signal) int {
-	cfg, report, err := conf.Load(args, os.LookupEnv, config.ReadFile)
+	read := make(map[string][]byte)
+	cfg, report, err := conf.Load(args, os.LookupEnv, func(name string) (content []byte, err error) {
+		read[name], err = config.ReadFile(name)
+		return read[name], err
+	})
 	if err == nil {
 		err = report.Locate(conf.MissingFiles(cfg)).Err()
 	}
@@ -59,7 +64,7 @@ func run(args []string, stdout, stderr io.Writer, signals <-chan os.Signal) int 
 		fmt.Fprintln(stderr, "moqmesh-relay:", err)
 		return 1
 	}
-	p := &program{r: r, args: args, file: report.File, log: log}
+	p := &program{r: r, args: args, file: report.File, first: read[report.File], log: log}
 	if err := p.serve(signals); err != nil {
 		fmt.Fprintln(stderr, "moqmesh-relay:", err)
 		return 1
@@ -80,10 +85,11 @@ func warnOfHost(log *slog.Logger, cfg conf.Relay) {
 
 // program is a running relay with what reloads it.
 type program struct {
-	r    *relay.Relay
-	args []string
-	file string // configuration file; empty = none
-	log  *slog.Logger
+	r     *relay.Relay
+	args  []string
+	file  string // configuration file; empty = none
+	first []byte // its content at the start
+	log   *slog.Logger
 }
 
 // serve runs the relay until a signal has drained it.
@@ -165,12 +171,15 @@ func (p *program) watch(ctx context.Context) {
 		p.log.Warn("configuration file is not watched", "err", err)
 		return
 	}
+	changed := file.Changed() // before Run, so that no change is missed
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		file.Run(ctx)
 	}()
-	changed := file.Changed()
+	if now, err := readAgain(p.file); err == nil && !bytes.Equal(now, p.first) { // it changed during the start
+		p.reload()
+	}
 	for {
 		select {
 		case <-changed:
