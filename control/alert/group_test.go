@@ -107,7 +107,8 @@ func TestGroupSettlesOnce(t *testing.T) {
 		if a, b := r.took("a.example"), r.took("b.example"); a != "region.down relay.down" || b != "" {
 			t.Errorf("a took %q, b %q", a, b)
 		}
-		if fmt.Sprint(settled) != "[relay.up region.down]" {
+		slices.Sort(settled) // the channel and SendAll settle one each, at the same time
+		if fmt.Sprint(settled) != "[region.down relay.up]" {
 			t.Errorf("settled while b does not answer: %v", settled)
 		}
 		if all := g.Waiting(); len(all) != 1 || all[0].Node != "n1" {
@@ -118,7 +119,7 @@ func TestGroupSettlesOnce(t *testing.T) {
 		}
 		r.fail("b.example", false)
 		time.Sleep(time.Minute)
-		if b := r.took("b.example"); b != "relay.down" || fmt.Sprint(settled) != "[relay.up region.down relay.down]" || len(g.Waiting()) > 0 {
+		if b := r.took("b.example"); b != "relay.down" || fmt.Sprint(settled) != "[region.down relay.up relay.down]" || len(g.Waiting()) > 0 {
 			t.Errorf("b took %q, settled %v", b, settled)
 		}
 		if got := g.Counts(); got.Sent != 3 {
