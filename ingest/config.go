@@ -2,7 +2,10 @@ package ingest
 
 import (
 	"fmt"
+	"net"
 	"net/url"
+	"strconv"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
@@ -27,6 +30,7 @@ type Config struct {
 	WHIPPublic []string `key:"whip_public" help:"IP addresses or host names, with or without a port, at which encoders reach whip_udp if this machine is behind a NAT"`
 
 	SRTPassphrase string `key:"srt_passphrase" secret:"yes" help:"10 to 80 characters that encrypt SRT; senders without it are refused"`
+	SRTStreamID   string `key:"srt_stream_id" secret:"yes" help:"stream id for SRT encoders that send none, such as cam.hang?token=TOKEN"`
 
 	TLS     TLS             `key:"tls"`
 	ACME    certs.Authority `key:"acme"`
@@ -67,6 +71,15 @@ func (c Config) Validate() (found config.Problems) {
 	api, err := url.Parse(c.API)
 	fail(c.API != "" && (err != nil || api.Host == "" || api.Scheme != "https" && api.Scheme != "http"), "api", "want a URL such as https://api.example/")
 	fail(c.RTMP == "" && c.SRT == "" && c.WHIP == "", "rtmp", "missing: without rtmp, srt and whip there is nothing to do")
+	for _, l := range [][3]string{{"rtmp", c.RTMP, "1935"}, {"srt", c.SRT, "8890"}, {"whip", c.WHIP, "8889"}, {"whip_udp", c.WHIPUDP, "8889"}} {
+		key, addr, port := l[0], l[1], l[2]
+		if _, err := strconv.ParseUint(addr, 10, 16); err == nil {
+			port = addr
+		}
+		_, _, err := net.SplitHostPort(addr)
+		fail(addr != "" && (err != nil || strings.Contains(addr, "/")), key, "want HOST:PORT, or :"+port+" for all addresses")
+	}
+	fail(c.SRT == "" && c.SRTStreamID != "", "srt", "missing: srt_stream_id belongs to it")
 	fail(c.WHIP == "" && (c.WHIPUDP != "" || len(c.WHIPPublic) > 0), "whip", "missing: whip_udp and whip_public belong to it")
 	fail(len(c.TLS.Cert) != len(c.TLS.Key), "tls.cert", fmt.Sprintf("%d certificates and %d keys", len(c.TLS.Cert), len(c.TLS.Key)))
 	fail(c.WHIP == "" && len(c.TLS.Cert)+len(c.TLS.ACME) > 0, "tls.cert", "needs whip: no other listener shows a certificate")

@@ -98,6 +98,14 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 			return fmt.Errorf("WHIP: %w", err)
 		}
 	}
+	if s.cfg.Connect != "" {
+		for _, relay := range append([]string{s.cfg.Connect}, s.cfg.ConnectAlso...) {
+			g.Go(func() error {
+				s.probe(ctx, relay)
+				return nil
+			})
+		}
+	}
 	return nil
 }
 
@@ -162,13 +170,14 @@ type broadcast struct {
 type encoder struct {
 	b     *broadcast
 	close func()
+	heard time.Time // when it connected or sent its last sample; guarded by b.mu
 }
 
 // errReplaced ends an encoder that has come back over another connection.
 var errReplaced = errors.New("the encoder has connected again")
 
-// open finds or makes the broadcast for an encoder. Who has the same token or stream key replaces the encoder that is there: it
-// has lost its connection, and does not know yet. An encoder with another cost gets a broadcast of its own.
+// open finds or makes the broadcast for an encoder. Who has the same token or stream key replaces an encoder that is silent.
+// An encoder with another cost gets a broadcast of its own.
 func (s *Server) open(ctx context.Context, name, token string, cost uint64, from net.Addr, disconnect func()) (*encoder, error) {
 	if cost > maxCost {
 		return nil, errCost
@@ -177,8 +186,8 @@ func (s *Server) open(ctx context.Context, name, token string, cost uint64, from
 	credential := token
 	for _, key := range []string{token, p.name} { // a key says which broadcast it is for
 		if isKey(key) {
-			if e := s.resume(key, cost, disconnect); e != nil { // without the control API, which may be down
-				return e, nil
+			if e, err := s.resume(ctx, key, cost, disconnect); e != nil || err != nil { // without the control API, which may be down
+				return e, err
 			}
 			var err error
 			if p, err = s.exchange(ctx, key); err != nil {
@@ -208,15 +217,15 @@ func (s *Server) open(ctx context.Context, name, token string, cost uint64, from
 		if err != nil {
 			return nil, err
 		}
-		if e := b.take(disconnect); e != nil {
-			return e, nil
+		if e, err := b.take(ctx, disconnect); e != nil || err != nil {
+			return e, err
 		}
 		s.forget(b) // it has just ended
 	}
 }
 
 // resume finds what the holder of a stream key publishes already.
-func (s *Server) resume(key string, cost uint64, disconnect func()) *encoder {
+func (s *Server) resume(ctx context.Context, key string, cost uint64, disconnect func()) (*encoder, error) {
 	s.mu.Lock()
 	all := slices.Collect(maps.Values(s.live))
 	s.mu.Unlock()
@@ -227,12 +236,12 @@ func (s *Server) resume(key string, cost uint64, disconnect func()) *encoder {
 		select {
 		case <-b.ready:
 			if b.err == nil {
-				return b.take(disconnect)
+				return b.take(ctx, disconnect)
 			}
 		default:
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 // find returns the broadcast at a place once the relay has it. An attempt that the relay refuses keeps nobody else out.
@@ -276,24 +285,6 @@ func (s *Server) claim(b *broadcast) *broadcast {
 		s.live[b.at] = b
 	}
 	return s.live[b.at]
-}
-
-// take gives the broadcast to an encoder; nil: it has ended.
-func (b *broadcast) take(disconnect func()) *encoder {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.over || b.up.b.Err() != nil { // the relay takes it no more
-		return nil
-	}
-	if b.encoder != nil {
-		b.encoder.close()
-	}
-	if b.wait != nil {
-		b.wait.Stop()
-	}
-	b.w.Restart()
-	b.encoder = &encoder{b, disconnect}
-	return b.encoder
 }
 
 // publish announces a broadcast at the relay, which judges the token.
@@ -413,8 +404,9 @@ func (e *encoder) Tracks(all []*media.Track) error {
 // Sample implements [media.Sink].
 func (e *encoder) Sample(t *media.Track, s media.Sample) error {
 	return e.with(func(w *media.Writer) error {
+		e.heard = time.Now()
 		e.b.sendingLocked()
-		return w.Sample(time.Now(), t, s)
+		return w.Sample(e.heard, t, s)
 	})
 }
 

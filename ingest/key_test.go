@@ -36,6 +36,7 @@ func TestStreamID(t *testing.T) {
 		"publish:cam:user:abc":        {"cam", "abc", true},
 		"#!::r=cam,m=publish,s=abc":   {"cam", "abc", true},
 		"#!::u=me,r=room/cam":         {"room/cam", "", true},
+		"#!::u=cam,s=abc":             {"cam", "abc", true},
 		"#!::r=cam,m=request":         {"cam", "", false},
 		"publish:cam?token=abc":       {"cam", "abc", true},
 		"#!::r=cam?jwt=abc,m=publish": {"cam", "abc", true},

@@ -25,6 +25,22 @@ var (
 	errAPI   = errors.New("the control API gives no answer")
 )
 
+// forbiddenError is the reason why the control API lets a valid key not publish, such as a suspended account.
+type forbiddenError string
+
+func (e forbiddenError) Error() string { return "the stream key may not publish: " + string(e) }
+
+// forbidden reads the reason in a problem document (RFC 9457).
+func forbidden(body io.Reader) error {
+	var problem struct {
+		Detail string `json:"detail"`
+	}
+	if err := json.NewDecoder(io.LimitReader(body, 4<<10)).Decode(&problem); err != nil || problem.Detail == "" {
+		return forbiddenError("the control API answers with status 403")
+	}
+	return forbiddenError(holdsSecret.ReplaceAllString(problem.Detail, "…"))
+}
+
 // isKey says whether a secret is a stream key of the control API, and no token.
 func isKey(secret string) bool { return strings.HasPrefix(secret, "sk_") }
 
@@ -80,6 +96,8 @@ func (s *Server) ask(ctx context.Context, key string) (p place, again bool, err 
 	switch status := answer.StatusCode; {
 	case status == http.StatusUnauthorized:
 		return place{}, false, errKey
+	case status == http.StatusForbidden:
+		return place{}, false, forbidden(answer.Body)
 	case status == http.StatusTooManyRequests, status >= 500:
 		return place{}, true, fmt.Errorf("%w: status %d", errAPI, status)
 	case status != http.StatusOK:

@@ -25,6 +25,7 @@ func TestExchange(t *testing.T) {
 		"a key":                 {[]int{200}, good, nil, 1},
 		"an API that restarts":  {[]int{503, 429, 200}, good, nil, 3},
 		"an unknown key":        {[]int{401}, "", errKey, 1},
+		"a suspended account":   {[]int{403}, `{"detail":"the account is suspended"}`, forbiddenError("the account is suspended"), 1},
 		"another kind of API":   {[]int{404}, "", errAPI, 1},
 		"an answer of no use":   {[]int{200}, "<html>", errAPI, 1},
 		"a redirect":            {[]int{307}, "", errAPI, 1},

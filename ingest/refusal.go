@@ -15,6 +15,7 @@ var (
 	errNoName     = errors.New("the stream key names no broadcast")
 	errSecretName = errors.New("the name of the broadcast holds a token or key: want NAME?token=TOKEN, or a stream key (sk_…) alone")
 	errTaken      = errors.New("another encoder publishes this broadcast")
+	errSending    = errors.New("another encoder with the same token or key is sending: stop it, or add cost=10000000 to stand by")
 	errFull       = errors.New("there are as many broadcasts as this ingest takes")
 	errConnLimit  = errors.New("there are as many connections as this ingest takes")
 	errRelay      = errors.New("the relay does not answer")
@@ -30,11 +31,14 @@ var refusals = []struct {
 	{errNoName, http.StatusNotFound}, {errSecretName, http.StatusBadRequest}, {errCost, http.StatusBadRequest},
 	{errTaken, http.StatusConflict}, {errKey, http.StatusUnauthorized}, {errNoAPI, http.StatusUnauthorized},
 	{errKeys, http.StatusUnauthorized}, {errFull, http.StatusServiceUnavailable}, {errConnLimit, http.StatusServiceUnavailable},
-	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway},
+	{errRelay, http.StatusGatewayTimeout}, {errAPI, http.StatusBadGateway}, {errSending, http.StatusConflict},
 }
 
 // refusal is the answer for an encoder.
 func refusal(err error) (status int, text string) {
+	if forbidden, ok := errors.AsType[forbiddenError](err); ok {
+		return http.StatusForbidden, forbidden.Error()
+	}
 	for _, known := range refusals {
 		if errors.Is(err, known.error) {
 			return known.status, known.Error()

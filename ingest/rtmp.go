@@ -62,6 +62,7 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 	name, token := streamKey(c.URL)
 	e, err := s.open(ctx, name, token, queryCost(c.URL.Query()), conn.RemoteAddr(), func() { conn.Close() })
 	if err != nil {
+		defer linger(conn)
 		return errors.Join(err, c.reject(err))
 	}
 	defer s.leave(e)
@@ -71,12 +72,27 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 	s.log.Info("encoder publishes", "kind", "rtmp", "peer", conn.RemoteAddr().String(), "broadcast", e.b.name)
 	err = c.receive(e, func() { conn.SetDeadline(time.Now().Add(idleTimeout)) })
 	if errors.Is(err, errFinished) {
-		conn.Close()
+		var closing sync.WaitGroup
+		closing.Go(func() { linger(conn) })
 		s.finish(e)
+		closing.Wait()
 		return nil
 	}
 	return e.why(err)
 }
+
+// lingerTime is how long an encoder has to close its connection.
+const lingerTime = 2 * time.Second
+
+// linger lets the peer close first. GStreamer takes it for an error if we do, and drops what it has not read.
+func linger(conn net.Conn) {
+	_ = conn.SetDeadline(time.Now().Add(lingerTime)) // it fails on a connection that is closed
+	_, _ = io.Copy(io.Discard, conn)                 // however it ends
+	_ = conn.Close()
+}
+
+// publishStream is message stream 1, on which an encoder publishes. The library writes the number in the wrong byte order.
+const publishStream = 1 << 24
 
 // rtmpConn is the connection of an encoder.
 type rtmpConn struct {
@@ -129,7 +145,7 @@ func (c *rtmpConn) reject(err error) error {
 		code = "NetStream.Publish.BadName"
 	}
 	return c.Write(&message.CommandAMF0{
-		ChunkStreamID: 5, MessageStreamID: 1, Name: "onStatus",
+		ChunkStreamID: 5, MessageStreamID: publishStream, Name: "onStatus",
 		Arguments: []any{nil, amf0.Object{{Key: "level", Value: "error"}, {Key: "code", Value: code}, {Key: "description", Value: text}}},
 	})
 }

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
@@ -138,13 +139,14 @@ func (f *depacketizer) end(take func(timestamp uint32, units [][]byte) error) er
 
 // rtpClock gives the times of an RTP stream in units of [media.LiveClock], on a clock that all streams of a call share.
 type rtpClock struct {
-	rate     int64
-	begun    bool
-	last     uint32
-	ticks    int64 // at last, without wrapping around
-	shift    int64 // of the shared clock to this one
-	sent     int64 // of the sender's clock to this one
-	reported bool  // sent is known
+	rate    int64
+	begun   bool
+	last    uint32
+	ticks   int64   // at last, without wrapping around
+	shift   int64   // of the shared clock to this one
+	sent    int64   // of the sender's clock to this one: the median of reports
+	reports []int64 // the last maxReports
+	aligned bool    // it has been brought in step
 }
 
 // at returns when a packet is to be played. The first tells the time by its arrival.
@@ -166,21 +168,31 @@ func (c *rtpClock) report(ntp uint64, timestamp uint32) {
 		return
 	}
 	wall := int64(ntp>>32)*media.LiveClock + int64(ntp&0xFFFFFFFF*media.LiveClock>>32)
-	c.sent, c.reported = wall-c.units(c.ticks+int64(int32(timestamp-c.last))), true
+	c.reports = append(c.reports[max(0, len(c.reports)+1-maxReports):], wall-c.units(c.ticks+int64(int32(timestamp-c.last))))
+	c.sent = slices.Sorted(slices.Values(c.reports))[len(c.reports)/2]
 }
 
 // Bounds of what is put right between the streams of a call: less is not noticed, more is no time.
 const (
 	minSkew = media.LiveClock / 50
 	maxSkew = 10 * media.LiveClock
+	// minDrift takes the place of minSkew once they are in step. Reports are some 20 ms off, and each correction leaves a hole.
+	minDrift = media.LiveClock / 10
 )
+
+// maxReports is how many sender reports of a stream are weighed.
+const maxReports = 9
 
 // align brings the streams of a call in step, as their sender's clock has them. Times only move forward.
 func align(all []*rtpClock) {
 	var least, most int64
+	tolerated := int64(minDrift)
 	for i, c := range all {
-		if !c.reported {
+		if len(c.reports) == 0 {
 			return
+		}
+		if !c.aligned {
+			tolerated = minSkew
 		}
 		d := c.shift - c.sent
 		if i == 0 {
@@ -188,10 +200,13 @@ func align(all []*rtpClock) {
 		}
 		least, most = min(least, d), max(most, d)
 	}
-	if skew := most - least; skew < minSkew || skew > maxSkew {
+	skew := most - least
+	if skew > maxSkew {
 		return
 	}
 	for _, c := range all {
-		c.shift = c.sent + most
+		if c.aligned = true; skew >= tolerated {
+			c.shift = c.sent + most
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -126,5 +127,31 @@ func TestAlign(t *testing.T) {
 	align([]*rtpClock{video, audio})
 	if v, a := video.at(0, 90_000), audio.at(0, 3*48_000); v != a || v != 22*media.LiveClock/10 {
 		t.Errorf("picture at %d, sound at %d, want both 2 s after the first picture", v, a)
+	}
+}
+
+// TestInexactReports: ten minutes of reports that are up to 20 ms off move no clock after the first, and a real drift is followed.
+func TestInexactReports(t *testing.T) {
+	for _, drift := range []time.Duration{0, time.Millisecond} { // of the audio, each second
+		random := rand.New(rand.NewPCG(1, 2))
+		all := []*rtpClock{{rate: 90_000}, {rate: 48_000}}
+		var first int64
+		for n := range int64(600) {
+			for i, c := range all {
+				c.at(0, uint32(n*c.rate))
+				wall := time.Duration(n+1)*time.Second + time.Duration(int64(i)*n)*drift + time.Duration(random.IntN(41)-20)*time.Millisecond
+				c.report(uint64(wall.Seconds()*(1<<32)), uint32(n*c.rate))
+				align(all)
+			}
+			if n == 0 {
+				first = all[0].shift + all[1].shift
+			}
+		}
+		if moved := all[0].shift + all[1].shift - first; drift == 0 && moved != 0 {
+			t.Errorf("the clocks have moved by %d ms", moved/90)
+		}
+		if off := all[1].shift - all[0].shift - at(600*drift); off < -minDrift || off > minDrift {
+			t.Errorf("with a drift of %v, the audio is %d ms off", drift, off/90)
+		}
 	}
 }

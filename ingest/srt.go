@@ -56,7 +56,8 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 		req.Reject(srt.REJ_BADSECRET)
 		return errors.New("it encrypts, and srt_passphrase is not set")
 	}
-	name, token, publish := streamID(req.StreamId())
+	id := cmp.Or(req.StreamId(), s.cfg.SRTStreamID)
+	name, token, publish := streamID(id)
 	if !publish {
 		req.Reject(srt.REJX_UNACCEPTABLE)
 		return errors.New("players get nothing here, only at the relay")
@@ -65,10 +66,10 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 	defer watching.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	e, err := s.open(ctx, name, token, streamCost(req.StreamId()), req.RemoteAddr(), func() { cancel(errReplaced) })
+	e, err := s.open(ctx, name, token, streamCost(id), req.RemoteAddr(), func() { cancel(errReplaced) })
 	if err != nil {
 		req.Reject(srtReason(err))
-		return err
+		return explainStreamID(id, err)
 	}
 	defer s.leave(e)
 	conn, err := req.Accept()
@@ -90,6 +91,20 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 		return nil
 	}
 	return e.why(err)
+}
+
+// maxStreamID is the size of the longest stream id that SRT carries.
+const maxStreamID = 512
+
+// explainStreamID adds to a refusal what may be wrong with the stream id.
+func explainStreamID(id string, err error) error {
+	switch {
+	case id == "":
+		return fmt.Errorf("%w: the encoder sends no stream id; give it one, or set srt_stream_id", err)
+	case len(id) >= maxStreamID-1: // some encoders keep a byte for the end of the string
+		return fmt.Errorf("%w: the stream id may be cut off, as SRT carries %d bytes; use a shorter token or a stream key", err, maxStreamID)
+	}
+	return err
 }
 
 // maxSRTBuffer bounds the packets that wait for their time: 4 s of latency at 100 Mbit/s.
@@ -155,19 +170,22 @@ func readStreamID(id string) (name, token string, q url.Values, publish bool) {
 
 func splitStreamID(id string) (name, token string, publish bool) {
 	if list, ok := strings.CutPrefix(id, "#!::"); ok {
+		var user string // some encoders have no other field for the name
 		publish = true
 		for field := range strings.SplitSeq(list, ",") {
 			key, value, _ := strings.Cut(field, "=")
 			switch key {
 			case "r":
 				name = value
+			case "u":
+				user = value
 			case "s", "token":
 				token = value
 			case "m":
 				publish = value == "publish"
 			}
 		}
-		return name, token, publish
+		return cmp.Or(name, user), token, publish
 	}
 	if rest, ok := strings.CutPrefix(id, "publish:"); ok {
 		name, rest, _ = strings.Cut(rest, ":")

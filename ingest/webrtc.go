@@ -15,6 +15,7 @@ import (
 
 	"github.com/pion/ice/v4"
 	"github.com/pion/interceptor"
+	"github.com/pion/interceptor/pkg/nack"
 	"github.com/pion/logging"
 	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
@@ -43,6 +44,8 @@ const (
 	keyInterval = 2 * time.Second
 	// keyRetry is how often it is asked while nothing can be decoded.
 	keyRetry = 500 * time.Millisecond
+	// nackInterval is how often an encoder is asked for the packets that are missing. A repeat can get lost too.
+	nackInterval = 25 * time.Millisecond
 	// How long others wait for a packet that is missing. Pictures are sent again on request.
 	videoReorderWait, audioReorderWait = 250 * time.Millisecond, 60 * time.Millisecond
 )
@@ -67,6 +70,8 @@ func newCalls(udp net.PacketConn, public []string) *calls {
 	c.settings.SetICEMulticastDNSMode(ice.MulticastDNSModeDisabled)
 	// A lite agent answers those who reach it, and sends nothing to addresses that an offer names.
 	c.settings.SetLite(true)
+	// OBS repeats a packet under its old number. SRTP discards what is further back than this, by default 64 packets.
+	c.settings.SetSRTPReplayProtectionWindow(window)
 	c.settings.SetICETimeouts(iceDisconnected, iceFailed, 2*time.Second)
 	return c
 }
@@ -104,7 +109,9 @@ func (c *calls) take(ctx context.Context, offer string) (*call, error) {
 	}
 	var interceptors interceptor.Registry
 	if err := errors.Join(
-		webrtc.ConfigureNack(engine, &interceptors),
+		webrtc.ConfigureNackWithOptions(engine, &interceptors, []nack.GeneratorOption{
+			nack.GeneratorSize(window), nack.GeneratorInterval(nackInterval), nack.GeneratorMaxNacksPerPacket(uint16(videoReorderWait / nackInterval)),
+		}),
 		webrtc.ConfigureSimulcastExtensionHeaders(engine),
 		webrtc.ConfigureRTCPReports(&interceptors),
 		webrtc.ConfigureTWCCSender(engine, &interceptors), // browsers send little until they know how much arrives

@@ -86,6 +86,7 @@ func (s *Server) listenWHIP(ctx context.Context, g *errgroup.Group) error {
 	}
 	if c, ok := udp.(*net.UDPConn); ok {
 		_ = c.SetReadBuffer(4 << 20) // the system may allow less
+		udp = replyFromCalled(c)
 	}
 	s.log.Info("listening", "kind", "whip", "addr", l.Addr().String())
 	g.Go(func() error { return s.serveWHIP(ctx, l, udp, store) })

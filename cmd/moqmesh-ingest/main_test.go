@@ -25,3 +25,18 @@ func TestMainAnswers(t *testing.T) {
 		}
 	}
 }
+
+// TestSlips: the error names what was meant.
+func TestSlips(t *testing.T) {
+	for args, want := range map[string]string{
+		"http://127.0.0.1:1/?jwt=secret --rtmp :1935": "--connect URL",
+		"--connect http://127.0.0.1:1/ --rtmp 1936":   "--rtmp: want HOST:PORT, or :1936",
+		"--connect http://127.0.0.1:1/ --srt srt://a": "--srt: want HOST:PORT, or :8890",
+	} {
+		var out strings.Builder
+		status := run(t.Context(), strings.Fields(args), func(string) (string, bool) { return "", false }, &out, &out)
+		if status != 1 || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "secret") {
+			t.Errorf("%s: status %d and %q, want 1 and %q", args, status, out.String(), want)
+		}
+	}
+}
