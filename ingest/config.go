@@ -21,9 +21,10 @@ type Config struct {
 	ConnectAlso []string `key:"connect_also" secret:"url" help:"URLs of further relays; each broadcast is announced at all of them, and stays on the air while one lives"`
 	Cost        uint64   `key:"cost" help:"price of the broadcasts; above 0 they stand by for those of another ingest"`
 
-	API  string `key:"api" secret:"url" help:"URL of a control API, such as https://api.example/, for encoders with a stream key (sk_…)"`
-	RTMP string `key:"rtmp" help:"TCP address to listen on for RTMP, such as :1935"`
-	SRT  string `key:"srt" help:"UDP address to listen on for SRT, such as :8890"`
+	API   string `key:"api" secret:"url" help:"URL of a control API, such as https://api.example/, for encoders with a stream key (sk_…)"`
+	RTMP  string `key:"rtmp" help:"TCP address to listen on for RTMP, such as :1935"`
+	RTMPS string `key:"rtmps" help:"TCP address to listen on for RTMP over TLS, such as :1936; needs tls.cert or tls.acme"`
+	SRT   string `key:"srt" help:"UDP address to listen on for SRT, such as :8890"`
 
 	WHIP       string   `key:"whip" help:"TCP address to listen on for WebRTC by WHIP, such as :8889; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
 	WHIPUDP    string   `key:"whip_udp" help:"UDP address for WebRTC media; default: the same as whip"`
@@ -31,6 +32,8 @@ type Config struct {
 
 	SRTPassphrase string `key:"srt_passphrase" secret:"yes" help:"10 to 80 characters that encrypt SRT; senders without it are refused"`
 	SRTStreamID   string `key:"srt_stream_id" secret:"yes" help:"stream id for SRT encoders that send none, such as cam.hang?token=TOKEN"`
+
+	InternalListen string `key:"internal_listen" help:"TCP address for /metrics, /health, /ready and /encoders in plain HTTP; keep it on loopback"`
 
 	TLS     TLS             `key:"tls"`
 	ACME    certs.Authority `key:"acme"`
@@ -43,9 +46,9 @@ type TLS struct {
 	Fingerprint []string `key:"fingerprint" help:"SHA-256 of the certificate to trust, in hex"`
 	Insecure    bool     `key:"insecure" help:"trust every certificate"`
 
-	Cert []string `key:"cert" help:"PEM files of certificate chains, in the same order as key, to take WHIP over HTTPS; reloaded when they change"`
+	Cert []string `key:"cert" help:"PEM files of certificate chains, in the same order as key, for RTMPS and for WHIP over HTTPS; reloaded when they change"`
 	Key  []string `key:"key" help:"PEM files of private keys"`
-	ACME []string `key:"acme" help:"host names to get certificates for from the authority of [acme], which connects to port 443 or 80, to take WHIP over HTTPS"`
+	ACME []string `key:"acme" help:"host names to get certificates for from the authority of [acme], which connects to port 443 or 80, for RTMPS and for WHIP over HTTPS"`
 }
 
 // Default is the configuration when no source says anything.
@@ -70,8 +73,11 @@ func (c Config) Validate() (found config.Problems) {
 	fail(c.Cost > maxCost, "cost", fmt.Sprintf("want 0 to %d", maxCost))
 	api, err := url.Parse(c.API)
 	fail(c.API != "" && (err != nil || api.Host == "" || api.Scheme != "https" && api.Scheme != "http"), "api", "want a URL such as https://api.example/")
-	fail(c.RTMP == "" && c.SRT == "" && c.WHIP == "", "rtmp", "missing: without rtmp, srt and whip there is nothing to do")
-	for _, l := range [][3]string{{"rtmp", c.RTMP, "1935"}, {"srt", c.SRT, "8890"}, {"whip", c.WHIP, "8889"}, {"whip_udp", c.WHIPUDP, "8889"}} {
+	fail(c.RTMP == "" && c.RTMPS == "" && c.SRT == "" && c.WHIP == "", "rtmp", "missing: without rtmp, rtmps, srt and whip there is nothing to do")
+	for _, l := range [][3]string{
+		{"rtmp", c.RTMP, "1935"}, {"rtmps", c.RTMPS, "1936"}, {"srt", c.SRT, "8890"}, {"whip", c.WHIP, "8889"}, {"whip_udp", c.WHIPUDP, "8889"},
+		{"internal_listen", c.InternalListen, "4491"},
+	} {
 		key, addr, port := l[0], l[1], l[2]
 		if _, err := strconv.ParseUint(addr, 10, 16); err == nil {
 			port = addr
@@ -82,7 +88,8 @@ func (c Config) Validate() (found config.Problems) {
 	fail(c.SRT == "" && c.SRTStreamID != "", "srt", "missing: srt_stream_id belongs to it")
 	fail(c.WHIP == "" && (c.WHIPUDP != "" || len(c.WHIPPublic) > 0), "whip", "missing: whip_udp and whip_public belong to it")
 	fail(len(c.TLS.Cert) != len(c.TLS.Key), "tls.cert", fmt.Sprintf("%d certificates and %d keys", len(c.TLS.Cert), len(c.TLS.Key)))
-	fail(c.WHIP == "" && len(c.TLS.Cert)+len(c.TLS.ACME) > 0, "tls.cert", "needs whip: no other listener shows a certificate")
+	fail(c.RTMPS != "" && len(c.TLS.Cert)+len(c.TLS.ACME) == 0, "rtmps", "needs tls.cert or tls.acme")
+	fail(c.WHIP == "" && c.RTMPS == "" && len(c.TLS.Cert)+len(c.TLS.ACME) > 0, "tls.cert", "needs whip or rtmps: no other listener shows a certificate")
 	if err := certs.CheckNames(c.TLS.ACME); err != nil {
 		fail(true, "tls.acme", err.Error())
 	}

@@ -17,6 +17,7 @@ func TestValidate(t *testing.T) {
 		"no URLs":        {Config{Connect: "relay", API: "api", RTMP: ":1935"}, []string{"connect", "api"}},
 		"a wrong relay":  {Config{Connect: "relay", API: "https://api.example/", RTMP: ":1935"}, []string{"connect"}},
 		"WHIP in part":   {Config{Connect: "https://relay.example/", RTMP: ":1935", WHIPUDP: ":8889"}, []string{"whip"}},
+		"RTMPS alone":    {Config{Connect: "https://relay.example/", RTMPS: ":1936"}, []string{"rtmps"}},
 		"half a secret":  {Config{Connect: "https://relay.example/", WHIP: ":8889", TLS: TLS{Cert: []string{"a"}}}, []string{"tls.cert"}},
 		"a short secret": {Config{Connect: "https://relay.example/", SRT: ":8890", SRTPassphrase: "short"}, []string{"srt_passphrase"}},
 	} {

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -47,8 +48,9 @@ type Server struct {
 	tls *tls.Config
 	api *http.Client // that exchanges stream keys
 
-	conns   chan struct{}  // holds one for each connection
-	refused throttle.Lines // by host
+	conns    chan struct{}  // holds one for each connection
+	refused  throttle.Lines // by host
+	failures atomic.Uint64  // connections that were refused or lost
 
 	mu   sync.Mutex            // guards live
 	live map[string]*broadcast // by relay and name
@@ -77,13 +79,20 @@ func (s *Server) Run(ctx context.Context) error {
 
 // listen opens the listeners, and serves them in g.
 func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
-	if s.cfg.RTMP != "" {
-		l, err := net.Listen("tcp", s.cfg.RTMP)
-		if err != nil {
-			return fmt.Errorf("RTMP: %w", err)
-		}
-		s.log.Info("listening", "kind", "rtmp", "addr", l.Addr().String())
-		g.Go(func() error { return s.serveRTMP(ctx, l) })
+	store, err := s.certificates(ctx, g)
+	if err != nil {
+		return fmt.Errorf("TLS: %w", err)
+	}
+	if err := s.listenTCP(ctx, g, "rtmp", s.cfg.RTMP, s.serveRTMP); err != nil {
+		return fmt.Errorf("RTMP: %w", err)
+	}
+	if s.cfg.RTMPS != "" && store == nil {
+		return errors.New("RTMPS needs tls.cert or tls.acme")
+	}
+	if err := s.listenTCP(ctx, g, "rtmps", s.cfg.RTMPS, func(ctx context.Context, l net.Listener) error {
+		return s.serveRTMP(ctx, tls.NewListener(l, store.TLS()))
+	}); err != nil {
+		return fmt.Errorf("RTMPS: %w", err)
 	}
 	if s.cfg.SRT != "" {
 		l, err := listenSRT(s.cfg.SRT)
@@ -94,9 +103,12 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 		g.Go(func() error { return s.serveSRT(ctx, l) })
 	}
 	if s.cfg.WHIP != "" {
-		if err := s.listenWHIP(ctx, g); err != nil {
+		if err := s.listenWHIP(ctx, g, store); err != nil {
 			return fmt.Errorf("WHIP: %w", err)
 		}
+	}
+	if err := s.listenTCP(ctx, g, "internal", s.cfg.InternalListen, s.serveInside); err != nil { // last: it says that all are open
+		return fmt.Errorf("internal_listen: %w", err)
 	}
 	if s.cfg.Connect != "" {
 		for _, relay := range append([]string{s.cfg.Connect}, s.cfg.ConnectAlso...) {
@@ -106,6 +118,20 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 			})
 		}
 	}
+	return nil
+}
+
+// listenTCP opens a listener, if it has an address, and serves it in g.
+func (s *Server) listenTCP(ctx context.Context, g *errgroup.Group, kind, addr string, serve func(context.Context, net.Listener) error) error {
+	if addr == "" {
+		return nil
+	}
+	l, err := net.Listen("tcp", addr)
+	if err != nil {
+		return err
+	}
+	s.log.Info("listening", "kind", kind, "addr", l.Addr().String())
+	g.Go(func() error { return serve(ctx, l) })
 	return nil
 }
 
@@ -140,6 +166,7 @@ func (s *Server) report(kind string, from net.Addr, err error) {
 		s.log.Info("encoder left", "kind", kind, "peer", from.String())
 		return
 	}
+	s.failures.Add(1)
 	host, _, _ := net.SplitHostPort(from.String())
 	if repeats, ok := s.refused.Allow(time.Now(), host, logging.Steady(err.Error())); ok {
 		s.log.Warn("encoder refused or lost", "kind", kind, "peer", from.String(), "err", err, "repeats", repeats)
@@ -150,6 +177,7 @@ func (s *Server) report(kind string, from net.Addr, err error) {
 type broadcast struct {
 	at         string // relay, name and cost, by which it is found
 	name       string
+	root       string        // where that begins at the relay
 	cost       uint64        // that its encoder asks for
 	credential string        // token or stream key: who has the same may take over
 	host       string        // of an encoder with neither: only that may take over
@@ -170,7 +198,15 @@ type broadcast struct {
 type encoder struct {
 	b     *broadcast
 	close func()
-	heard time.Time // when it connected or sent its last sample; guarded by b.mu
+
+	warnings media.Warnings
+	lost     atomic.Uint64 // packets
+
+	// b.mu guards these.
+	heard      time.Time // when it connected or sent its last sample
+	kind, peer string    // empty until it is accepted
+	since      time.Time
+	meter      meter
 }
 
 // errReplaced ends an encoder that has come back over another connection.
@@ -246,7 +282,7 @@ func (s *Server) resume(ctx context.Context, key string, cost uint64, disconnect
 
 // find returns the broadcast at a place once the relay has it. An attempt that the relay refuses keeps nobody else out.
 func (s *Server) find(ctx context.Context, p place, cost uint64, credential, host string) (*broadcast, error) {
-	mine := &broadcast{at: p.relay + "/" + p.name, name: p.name, cost: cost, credential: credential, host: host, ready: make(chan struct{})}
+	mine := &broadcast{at: p.relay + "/" + p.name, name: p.name, root: p.root(), cost: cost, credential: credential, host: host, ready: make(chan struct{})}
 	if cost > 0 {
 		mine.at = fmt.Sprint(cost, " ", mine.at)
 	}
@@ -398,7 +434,10 @@ func (e *encoder) why(err error) error {
 
 // Tracks implements [media.Sink].
 func (e *encoder) Tracks(all []*media.Track) error {
-	return e.with(func(w *media.Writer) error { return w.Tracks(time.Now(), all) })
+	return e.with(func(w *media.Writer) error {
+		e.meter.keep(all)
+		return w.Tracks(time.Now(), all)
+	})
 }
 
 // Sample implements [media.Sink].
@@ -406,9 +445,9 @@ func (e *encoder) Sample(t *media.Track, s media.Sample) error {
 	return e.with(func(w *media.Writer) error {
 		e.heard = time.Now()
 		e.b.sendingLocked()
+		if e.meter.add(e.heard, t, s) > longKeyInterval {
+			e.Warn(warnKeys)
+		}
 		return w.Sample(e.heard, t, s)
 	})
 }
-
-// Skip implements [media.Skipper].
-func (e *encoder) Skip(reason error) { e.b.up.log.Warn("track skipped", "err", reason) }

@@ -3,6 +3,7 @@ package ingest
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -41,16 +42,31 @@ func (s *Server) serveRTMP(ctx context.Context, l net.Listener) error {
 			continue
 		}
 		failures = 0
-		if !s.serve(&conns, "rtmp", conn.RemoteAddr(), func() error { return s.takeRTMP(ctx, conn) }) {
+		if !s.serve(&conns, rtmpKind(conn), conn.RemoteAddr(), func() error { return s.takeRTMP(ctx, conn) }) {
 			conn.Close()
 		}
 	}
 }
 
+func rtmpKind(conn net.Conn) string {
+	if _, ok := conn.(*tls.Conn); ok {
+		return "rtmps"
+	}
+	return "rtmp"
+}
+
+// cut closes a connection at once. TLS would wait to send its last alert.
+func cut(conn net.Conn) {
+	if c, ok := conn.(*tls.Conn); ok {
+		conn = c.NetConn()
+	}
+	_ = conn.Close()
+}
+
 // takeRTMP serves one encoder.
 func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	defer context.AfterFunc(ctx, func() { cut(conn) })()
 	conn.SetDeadline(time.Now().Add(2 * handshakeTimeout))
 	c, err := acceptRTMP(conn, conn)
 	if err != nil {
@@ -60,7 +76,7 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 		return errors.Join(errors.New("players get nothing here, only at the relay"), c.RejectAction())
 	}
 	name, token := streamKey(c.URL)
-	e, err := s.open(ctx, name, token, queryCost(c.URL.Query()), conn.RemoteAddr(), func() { conn.Close() })
+	e, err := s.open(ctx, name, token, queryCost(c.URL.Query()), conn.RemoteAddr(), func() { cut(conn) })
 	if err != nil {
 		defer linger(conn)
 		return errors.Join(err, c.reject(err))
@@ -69,7 +85,7 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 	if err := c.AcceptAction(); err != nil {
 		return fmt.Errorf("handshake: %w", err)
 	}
-	s.log.Info("encoder publishes", "kind", "rtmp", "peer", conn.RemoteAddr().String(), "broadcast", e.b.name)
+	s.publishes(e, rtmpKind(conn), conn.RemoteAddr())
 	err = c.receive(e, func() { conn.SetDeadline(time.Now().Add(idleTimeout)) })
 	if errors.Is(err, errFinished) {
 		var closing sync.WaitGroup

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	srt "github.com/datarhei/gosrt"
+	"github.com/datarhei/gosrt/circular"
 
 	"github.com/moqmesh/moqmesh/media"
 )
@@ -78,9 +80,9 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	s.log.Info("encoder publishes", "kind", "srt", "peer", conn.RemoteAddr().String(), "broadcast", e.b.name)
+	s.publishes(e, "srt", conn.RemoteAddr())
 	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
-	in := &srtReader{Conn: conn, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
+	in := &srtReader{conn: conn, to: e, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
 	defer in.idle.Stop()
 	err = media.ReadTS(in, e)
 	if ctx.Err() != nil {
@@ -131,18 +133,34 @@ func watchSRT(ctx context.Context, conn srt.Conn) error {
 
 // srtReader notes when data arrives. The library has no deadlines, and keep-alives alone hold a connection open.
 type srtReader struct {
-	srt.Conn
+	conn srt.Conn
+	to   media.Sink // is told of losses
 	last time.Time
 	idle *time.Timer
+
+	begun  bool
+	number circular.Number // of the last packet
+	rest   bytes.Buffer    // of it
 }
 
 func (r *srtReader) Read(p []byte) (int, error) {
-	n, err := r.Conn.Read(p)
-	if n > 0 {
-		r.last = time.Now()
-		r.idle.Reset(idleTimeout)
+	for r.rest.Len() == 0 {
+		packet, err := r.conn.ReadPacket()
+		if err != nil {
+			return 0, err
+		}
+		// The library's statistics do not tell a loss that was repaired from one that was not.
+		number := packet.Header().PacketSequenceNumber
+		if r.begun && number.Gt(r.number) {
+			lose(r.to, uint64(number.Distance(r.number)-1))
+		}
+		r.begun, r.number = true, number
+		r.rest.Write(packet.Data())
+		packet.Decommission()
 	}
-	return n, err
+	r.last = time.Now()
+	r.idle.Reset(idleTimeout)
+	return r.rest.Read(p)
 }
 
 // streamID reads what encoders say of themselves: "publish:NAME:USER:TOKEN", "#!::r=NAME,m=publish,s=TOKEN" as SRT's own

@@ -19,6 +19,7 @@ func (b *broadcast) take(ctx context.Context, disconnect func()) (*encoder, erro
 		case silentAt.IsZero():
 			return e, nil
 		case silentAt.After(limit):
+			e.Warn(warnTwin)
 			return nil, errSending
 		}
 		if err := timing.Sleep(ctx, time.Until(silentAt)); err != nil {
@@ -27,7 +28,7 @@ func (b *broadcast) take(ctx context.Context, disconnect func()) (*encoder, erro
 	}
 }
 
-// takeIfSilent is one attempt of take. If another encoder is in the way, it returns when that will count as silent.
+// takeIfSilent is one attempt of take. If another encoder is in the way, it returns that one, and when it will count as silent.
 func (b *broadcast) takeIfSilent(now time.Time, disconnect func()) (e *encoder, silentAt time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -36,7 +37,7 @@ func (b *broadcast) takeIfSilent(now time.Time, disconnect func()) (e *encoder, 
 	}
 	if b.encoder != nil {
 		if at := b.encoder.heard.Add(stallTime); now.Before(at) {
-			return nil, at
+			return b.encoder, at
 		}
 		b.encoder.close()
 	}
@@ -45,5 +46,6 @@ func (b *broadcast) takeIfSilent(now time.Time, disconnect func()) (e *encoder, 
 	}
 	b.w.Restart()
 	b.encoder = &encoder{b: b, close: disconnect, heard: now}
+	b.w.Warn = b.encoder.Warn
 	return b.encoder, time.Time{}
 }

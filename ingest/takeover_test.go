@@ -46,6 +46,9 @@ func TestSecondEncoder(t *testing.T) {
 			}
 			time.Sleep(tc.comes)
 			_, err := b.take(t.Context(), func() {})
+			if warned := len(first.warnings.List()) > 0; warned != (err != nil) {
+				t.Errorf("%s: warnings %v", name, first.warnings.List())
+			}
 			if took := time.Since(began).Round(ms); !errors.Is(err, tc.want) || replaced != (err == nil) || took > tc.answered {
 				t.Errorf("%s: %v after %v, replaced: %v; want %v by %v", name, err, took, replaced, tc.want, tc.answered)
 			}

@@ -86,6 +86,7 @@ type call struct {
 	ufrag      string // of the encoder's ICE
 	disconnect context.CancelCauseFunc
 	began      time.Time
+	to         media.Sink
 
 	mu     sync.Mutex // guards what follows
 	over   bool
@@ -288,7 +289,7 @@ func (c *calls) address(ctx context.Context, answer string) (string, error) {
 func (c *call) run(ctx context.Context, to media.Sink, sent func()) error {
 	ctx, c.disconnect = context.WithCancelCause(ctx)
 	defer c.disconnect(nil)
-	c.began, c.live = time.Now(), media.NewLive(to)
+	c.began, c.to, c.live = time.Now(), to, media.NewLive(to)
 	for _, t := range c.pc.GetTransceivers() {
 		if t.Kind() == webrtc.RTPCodecTypeVideo {
 			c.video = c.live.Add()
@@ -387,12 +388,17 @@ func (c *call) requestKeyFramesLocked() error {
 }
 
 func (c *call) packets(t *webrtc.TrackRemote, q *reorderBuffer, take func(p *rtp.Packet, lost bool) error) error {
+	var numbers sequence
+	counted := func(p *rtp.Packet, lost bool) error {
+		lose(c.to, numbers.missing(p.SequenceNumber))
+		return take(p, lost)
+	}
 	for {
 		p, _, err := t.ReadRTP()
 		if err != nil {
 			return err
 		}
-		if err := q.put(time.Now(), p, take); err != nil {
+		if err := q.put(time.Now(), p, counted); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/certs/acme"
 )
 
 const (
@@ -31,9 +30,6 @@ const (
 
 // errFinished ends the broadcast of an encoder that says that it has finished.
 var errFinished = errors.New("the encoder has finished")
-
-// Where an ACME authority connects to check a name.
-var challengeTLS, challengeHTTP = ":443", ":80"
 
 // whip is the HTTP side of WebRTC (RFC 9725). An encoder posts its offer to /whip/NAME or /NAME/whip, and gets the address of its
 // session: that path with a secret behind it.
@@ -48,33 +44,7 @@ type whip struct {
 }
 
 // listenWHIP opens what WebRTC needs, and serves it in the background.
-func (s *Server) listenWHIP(ctx context.Context, g *errgroup.Group) error {
-	var store *certs.Store
-	if len(s.cfg.TLS.Cert)+len(s.cfg.TLS.ACME) > 0 {
-		c := certs.Config{Certs: s.cfg.TLS.Cert, Keys: s.cfg.TLS.Key, Web: true, Log: s.log}
-		if names := s.cfg.TLS.ACME; len(names) > 0 {
-			own := acme.New(acme.Config{Authority: s.cfg.ACME, Names: names, ListenTLS: challengeTLS, ListenHTTP: challengeHTTP, Forwarded: true, Log: s.log})
-			if err := own.Load(); err != nil {
-				return err
-			}
-			c.Managed = own
-			g.Go(func() error {
-				_ = own.Run(ctx) // until ctx ends
-				return nil
-			})
-		}
-		var err error
-		if store, err = certs.New(c); err != nil {
-			return err
-		}
-		if err := store.Load(ctx); err != nil {
-			return err
-		}
-		g.Go(func() error {
-			_ = store.Run(ctx) // until ctx ends
-			return nil
-		})
-	}
+func (s *Server) listenWHIP(ctx context.Context, g *errgroup.Group, store *certs.Store) error {
 	l, err := net.Listen("tcp", s.cfg.WHIP)
 	if err != nil {
 		return err
@@ -242,7 +212,7 @@ func (h *whip) take(offer, name, token string, cost uint64, from net.Addr, secre
 	h.open[secret] = c
 	h.mu.Unlock()
 	err = c.run(ctx, e, func() {
-		h.s.log.Info("encoder publishes", "kind", "whip", "peer", from.String(), "broadcast", e.b.name)
+		h.s.publishes(e, "whip", from)
 		answered <- c
 	})
 	h.mu.Lock()
