@@ -14,8 +14,13 @@ import (
 func boxes(b []byte) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		for len(b) >= 8 {
-			size := uint64(binary.BigEndian.Uint32(b))
-			if size < 8 || size > uint64(len(b)) || !yield(string(b[4:8]), b[8:size]) {
+			size, header := uint64(binary.BigEndian.Uint32(b)), uint64(8)
+			if size == 0 { // the rest
+				size = uint64(len(b))
+			} else if size == 1 && len(b) >= 16 {
+				size, header = binary.BigEndian.Uint64(b[8:]), 16
+			}
+			if size < header || size > uint64(len(b)) || !yield(string(b[4:8]), b[header:size]) {
 				return
 			}
 			b = b[size:]

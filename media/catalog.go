@@ -24,6 +24,8 @@ type (
 	}
 	hangVideo struct {
 		Renditions map[string]hangVideoRendition `json:"renditions"`
+		Rotation   int                           `json:"rotation,omitempty"` // of all renditions, in degrees clockwise
+		Flip       bool                          `json:"flip,omitempty"`
 	}
 	hangAudio struct {
 		Renditions map[string]hangAudioRendition `json:"renditions"`
@@ -63,7 +65,7 @@ func hangCatalog(tracks []*outgoing, clock *hangClock) []byte {
 		container := hangContainer{Kind: "cmaf", Init: base64.StdEncoding.EncodeToString(t.Init)}
 		if t.Video {
 			if root.Video == nil {
-				root.Video = &hangVideo{make(map[string]hangVideoRendition)}
+				root.Video = &hangVideo{make(map[string]hangVideoRendition), t.Rotation, t.Flip}
 			}
 			root.Video.Renditions[t.name] = hangVideoRendition{
 				Codec: t.Codec, Description: hex.EncodeToString(t.Description), Width: t.Width, Height: t.Height,

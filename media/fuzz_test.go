@@ -80,12 +80,12 @@ func FuzzTSTables(f *testing.F) {
 func FuzzVideo(f *testing.F) {
 	for i, file := range seeds(f, seedH264+" -f mp4", seedH265+" -f mp4", seedAV1+" -f mp4", seedVP9+" -f mp4") {
 		c := collect(f, file)
-		tracks, _, err := parseMovie(child(file, "moov"))
+		m, err := parseMovie(child(file, "moov"))
 		if err != nil {
 			f.Fatal(err)
 		}
 		frames := c.samples[c.tracks[0]]
-		f.Add(uint8(i), slices.Concat(parameterSets(tracks[0].codec), frames[0].Payload), frames[1].Payload, int64(3000))
+		f.Add(uint8(i), slices.Concat(m.tracks[0].entries[0].inBand(), frames[0].Payload), frames[1].Payload, int64(3000))
 	}
 	f.Fuzz(func(t *testing.T, kind uint8, first, second []byte, step int64) {
 		bounded(t, len(first)+len(second), func(to Sink) error {

@@ -1,14 +1,11 @@
 package media
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/bluenviron/mediacommon/v2/pkg/codecs/mpeg4audio"
-	"github.com/bluenviron/mediacommon/v2/pkg/codecs/opus"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
 )
 
 // LiveClock is the timescale of the times that a [Live] takes.
@@ -23,12 +20,17 @@ const (
 
 // Live turns the elementary streams of an encoder into tracks and samples. The first samples wait until the formats of all streams
 // are known, for 3 s at most. A rendition that stops, as WebRTC's do when bandwidth is short, is unlisted until its next key
-// frame. One goroutine at a time uses a Live and its streams.
+// frame. Frames that cannot be carried are no errors: a [Warner] is told of them. One goroutine at a time uses a Live and its
+// streams.
 type Live struct {
 	to      Sink
 	streams []*Stream
 	listed  []*Track
 
+	used    bool  // a sample has been delivered
+	dropped error // why the first frame was not
+
+	patient   bool // the source is a file, so probing takes no time
 	probed    bool
 	queue     []queued
 	queueSize int
@@ -36,7 +38,8 @@ type Live struct {
 
 // queued is a sample that waits for the formats of other streams.
 type queued struct {
-	track *Track
+	stream *Stream
+	track  *Track
 	Sample
 }
 
@@ -44,7 +47,9 @@ type queued struct {
 type Stream struct {
 	in      *Live
 	track   *Track // nil while its format is unknown
+	name    string // in warnings; "" = by its kind
 	started bool
+	absent  bool // nobody waits for its format
 
 	codec   VideoCodec
 	format  format
@@ -54,7 +59,8 @@ type Stream struct {
 
 	config   string                    // of audio, to notice a change
 	duration func(packet []byte) int64 // in samples
-	next     int64                     // when the last packet ends
+	mp3      bool                      // its frames say the format
+	clock    audioClock
 }
 
 // NewLive returns a source that delivers to a sink.
@@ -67,12 +73,30 @@ func (l *Live) Add() *Stream {
 	return s
 }
 
+// Remove takes out a stream that has ended or cannot be carried. What is written to it from then on is ignored.
+func (l *Live) Remove(s *Stream) {
+	l.streams = slices.DeleteFunc(l.streams, func(other *Stream) bool { return other == s })
+	l.queue = slices.DeleteFunc(l.queue, func(q queued) bool { return q.stream == s })
+}
+
 // Flush stops waiting for streams whose format is unknown.
 func (l *Live) Flush() error {
 	queue := l.queue
 	l.probed, l.queue = true, nil
+	newest := make(map[*Stream]*Track)
+	for _, q := range queue { // a format may have changed meanwhile: the streams go back to their first
+		if _, ok := newest[q.stream]; !ok {
+			newest[q.stream], q.stream.track = q.stream.track, q.track
+		}
+	}
+	defer func() {
+		for s, t := range newest {
+			s.track = t
+		}
+	}()
 	for _, q := range queue {
-		if err := l.write(q.track, q.Sample); err != nil {
+		q.stream.track = q.track
+		if err := l.write(q.stream, q.Sample); err != nil {
 			return err
 		}
 	}
@@ -80,24 +104,25 @@ func (l *Live) Flush() error {
 }
 
 // write queues or delivers a sample, after the list of tracks if that has changed.
-func (l *Live) write(t *Track, s Sample) error {
-	all := make([]*Track, 0, 8)
+func (l *Live) write(from *Stream, s Sample) error {
+	if !slices.Contains(l.streams, from) {
+		return nil
+	}
+	t, all, unknown := from.track, make([]*Track, 0, 8), false
 	for _, s := range l.streams {
-		if s.track != nil && !s.stalled {
+		if s.track != nil && (!s.stalled || s == from) {
 			all = append(all, s.track)
 		}
+		unknown = unknown || s.track == nil && !s.absent
 	}
 	if !l.probed {
-		l.queue = append(l.queue, queued{t, s})
+		l.queue = append(l.queue, queued{from, t, s})
 		l.queueSize += len(s.Payload)
 		waited := t.Time(s.DTS) - l.queue[0].track.Time(l.queue[0].DTS)
-		if len(all) < len(l.streams) && waited < probeTime && len(l.queue) < probeSamples && l.queueSize < MaxFrame {
+		if unknown && (waited < probeTime || l.patient) && len(l.queue) < probeSamples && l.queueSize < MaxFrame {
 			return nil
 		}
 		return l.Flush()
-	}
-	if !slices.Contains(all, t) { // replaced while it was queued
-		return nil
 	}
 	if !slices.Equal(all, l.listed) {
 		l.listed = slices.Clone(all)
@@ -105,7 +130,59 @@ func (l *Live) write(t *Track, s Sample) error {
 			return err
 		}
 	}
+	l.used = true
 	return l.to.Sample(t, s)
+}
+
+// drop reports a frame that is left out.
+func (l *Live) drop(kind, advice, format string, args ...any) {
+	if l.dropped == nil {
+		l.dropped = fmt.Errorf("%w: %s; %s", ErrUnusable, fmt.Sprintf(format, args...), advice)
+	}
+	warn(l.to, kind, advice, format, args...)
+}
+
+func (l *Live) tooLarge() {
+	l.drop(WarnTooLarge, "lower the bitrate or the size of the pictures", "a frame has more than %d MiB", MaxFrame>>20)
+}
+
+// unusable is the error at the end of a source of which nothing was delivered, though there was something.
+func (l *Live) unusable(skipped []error) error {
+	switch {
+	case l.used:
+		return nil
+	case l.dropped == nil && len(skipped) > 0:
+		return nothingToPlay(skipped)
+	}
+	return l.dropped
+}
+
+func (s *Stream) label() string {
+	if s.format != nil {
+		return cmp.Or(s.name, "video")
+	}
+	return cmp.Or(s.name, "audio")
+}
+
+// damaged reports a frame that cannot be read.
+func (s *Stream) damaged(err error) {
+	s.in.drop(WarnDamaged, adviceDamaged, "%s: %v", s.label(), err)
+}
+
+// admit says whether a decoder can use a sample, and reports it if not.
+func (s *Stream) admit(sample Sample) bool {
+	switch {
+	case s.track == nil:
+		s.in.drop(WarnNoKey, "have the encoder send its parameter sets with each key frame", "%s: pictures before the first key frame with valid parameters are left out", s.label())
+	case len(sample.Payload) > MaxFrame:
+		s.in.tooLarge()
+	case !sample.Key && (!s.started || s.stalled):
+		s.in.drop(WarnNoKey, adviceKeys, "%s: pictures before the first key frame are left out", s.label())
+	default:
+		s.started = true
+		return true
+	}
+	return false
 }
 
 var errNoCodec = errors.New("media: the codec of the stream is not set")
@@ -113,7 +190,7 @@ var errNoCodec = errors.New("media: the codec of the stream is not set")
 // SetVideo sets the codec of a video stream. Its parameters come with the frames.
 func (s *Stream) SetVideo(codec VideoCodec) {
 	if codec != s.codec {
-		*s = Stream{in: s.in, codec: codec, format: codec.format()}
+		*s = Stream{in: s.in, name: s.name, codec: codec, format: codec.format()}
 	}
 }
 
@@ -126,18 +203,21 @@ func (s *Stream) WriteVideo(pts, dts int64, units [][]byte) error {
 	payload, key, codec, err := s.format.take(units)
 	if err == nil && codec != nil {
 		s.track, err = newTrack(LiveClock, codec)
+		s.started = s.started && err == nil
 	}
 	if err != nil {
-		return fmt.Errorf("video: %w", err)
-	}
-	if s.track == nil || len(payload) == 0 || !key && (!s.started || s.stalled) {
+		s.damaged(err)
 		return nil
 	}
-	if step := s.track.Time(dts - s.dts); s.started && step > 0 {
+	sample, started := Sample{DTS: dts, PTS: pts, Key: key, Payload: payload}, s.started
+	if len(payload) == 0 || !s.admit(sample) {
+		return nil
+	}
+	if step := s.track.Time(dts - s.dts); started && step > 0 {
 		s.in.advance(min(step, stallTime/10)) // a pause of all renditions is no stall
 	}
-	s.started, s.stalled, s.silent, s.dts = true, false, 0, dts
-	return s.in.write(s.track, Sample{DTS: dts, PTS: pts, Key: key, Payload: payload})
+	s.stalled, s.silent, s.dts = false, 0, dts
+	return s.in.write(s, sample)
 }
 
 // advance notes that one rendition has advanced by step, and finds those that have stalled.
@@ -154,53 +234,4 @@ func (l *Live) advance(step time.Duration) {
 			s.stalled = s.silent > stallTime*time.Duration(others)
 		}
 	}
-}
-
-// SetAAC sets the format of an audio stream by its AudioSpecificConfig.
-func (s *Stream) SetAAC(config []byte) error {
-	var c mpeg4audio.AudioSpecificConfig
-	if err := c.Unmarshal(config); err != nil {
-		return fmt.Errorf("AAC parameters: %w", err)
-	}
-	return s.setAudio("aac"+string(config), c.SampleRate, &codecs.MPEG4Audio{Config: c}, func([]byte) int64 { return mpeg4audio.SamplesPerAccessUnit })
-}
-
-// SetOpus sets the format of an audio stream.
-func (s *Stream) SetOpus(channels int) error {
-	return s.setAudio(fmt.Sprint("opus", channels), 48_000, &codecs.Opus{ChannelCount: channels}, opus.PacketDuration2)
-}
-
-func (s *Stream) setAudio(config string, rate int, codec codecs.Codec, duration func([]byte) int64) error {
-	if config == s.config {
-		return nil
-	}
-	t, err := newTrack(uint32(rate), codec)
-	if err == nil {
-		*s = Stream{in: s.in, track: t, config: config, duration: duration}
-	}
-	return err
-}
-
-// WriteAudio takes packets that follow each other from pts on. It keeps them.
-func (s *Stream) WriteAudio(pts int64, packets ...[]byte) error {
-	if s.duration == nil {
-		return errNoCodec
-	}
-	rate := int64(s.track.Timescale)
-	// Rounded as they are, the times do not add up: what follows without a gap is counted in samples.
-	if start := rescale(pts, LiveClock, rate); !s.started || start < s.next-rate/20 || start > s.next+rate/20 {
-		s.started, s.next = true, start
-	}
-	for i, p := range packets {
-		if len(p) == 0 {
-			continue
-		}
-		n := s.duration(p)
-		delay := s.track.Time(n * int64(len(packets)-1-i))
-		if err := s.in.write(s.track, Sample{DTS: s.next, PTS: s.next, Duration: uint32(n), Key: true, Payload: p, Delay: delay}); err != nil {
-			return err
-		}
-		s.next += n
-	}
-	return nil
 }

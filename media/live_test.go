@@ -2,6 +2,7 @@ package media
 
 import (
 	"bytes"
+	"cmp"
 	"testing"
 )
 
@@ -50,5 +51,22 @@ func TestLiveKeepsParameterSets(t *testing.T) {
 	}
 	if got := c.samples[s.track]; c.lists != 1 || len(got) != 2 || !bytes.Contains(got[0].Payload, second) || !bytes.Contains(got[1].Payload, third) {
 		t.Errorf("%d lists, samples %v", c.lists, got)
+	}
+}
+
+// TestLiveAudioFormats: MP3 says its format in its frames, Opus in its head, and nobody waits for a stream that was removed.
+func TestLiveAudioFormats(t *testing.T) {
+	c := new(collector)
+	l := NewLive(c)
+	mp3, opus := l.Add(), l.Add()
+	l.Remove(l.Add())
+	mp3.SetMP3()
+	head := []byte("OpusHead\x01\x06\x38\x01\x80\xBB\x00\x00\x00\x00\x01\x04\x02\x00\x04\x01\x02\x03\x05")
+	frame := append([]byte{0xFF, 0xFB, 0x14, 0xC0}, make([]byte, 92)...) // 32 kbit/s, 48 kHz, mono
+	if err := cmp.Or(opus.SetOpusHead(head), mp3.WriteAudio(0, bytes.Repeat(frame, 2))); err != nil {
+		t.Fatal(err)
+	}
+	if got := c.samples[mp3.track]; len(got) != 2 || got[1].PTS != 1152 || opus.track.Channels != 6 || !bytes.Equal(opus.track.Description, head) {
+		t.Errorf("MP3 samples %v, Opus track %+v", got, opus.track)
 	}
 }

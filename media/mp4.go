@@ -15,91 +15,146 @@ const maxBox = 256 << 20
 type mp4Reader struct {
 	boxReader
 	to     Sink
-	tracks []*mp4Track
+	live   *Live // nil before the first moov
+	movie  movie
 	origin int64 // of the ftyp
+	used   bool  // an earlier moov had samples
 
+	complete   bool   // the moov has listed all samples
 	tables     bool   // the moov lists samples, which a pipe brings in the next mdat
 	moof       []byte // waits for its mdat
 	moofOffset int64
 }
 
 func (r *mp4Reader) run() error {
+	err := r.boxes()
+	switch {
+	case r.live == nil && err == nil:
+		return fmt.Errorf("no moov box: %w", io.ErrUnexpectedEOF)
+	case r.live == nil:
+		return err
+	case err != nil && !errors.Is(err, io.ErrUnexpectedEOF):
+		return err
+	}
+	if end := r.live.Flush(); err != nil || end != nil || r.used {
+		return cmp.Or(err, end)
+	}
+	return r.live.unusable(r.movie.skipped)
+}
+
+func (r *mp4Reader) boxes() error {
 	for {
 		start := r.offset
 		name, size, err := r.header()
-		if err == io.EOF || size == toEnd && r.tracks != nil {
-			break
+		if err == io.EOF || err != nil && r.complete { // cameras append data of their own
+			return nil
 		}
 		if err != nil {
 			return err
+		}
+		if size == toEnd && r.live != nil && (name != "mdat" || r.moof == nil) {
+			return nil
 		}
 		if err := r.box(name, start, size); err != nil {
 			return err
 		}
 	}
-	if r.tracks == nil {
-		return fmt.Errorf("no moov box: %w", io.ErrUnexpectedEOF)
-	}
-	return nil
 }
 
 // box reads or skips the content of the box that began at start.
 func (r *mp4Reader) box(name string, start, size int64) error {
 	offset := r.offset
+	wanted := name == "moov" || name == "moof" && r.live != nil || name == "mdat" && (r.moof != nil || r.tables)
 	switch {
-	case name == "mdat" && r.tracks == nil && r.file == nil:
+	case name == "mdat" && r.live == nil && r.file == nil:
 		return ErrNotFragmented
-	case size > toEnd-offset:
-		return fmt.Errorf("box %q has no end", name)
-	case name == "ftyp" && r.tracks != nil: // another file follows the first, and counts its offsets from here
+	case size > toEnd-offset && !wanted:
+		return fmt.Errorf("box %q has no end, and no moov comes before it", name)
+	case name == "ftyp" && r.live != nil: // another file follows the first, and counts its offsets from here
 		r.origin = start
 		return r.seek(offset + size)
-	case name != "moov" && name != "moof" && (name != "mdat" || r.moof == nil && !r.tables):
+	case !wanted:
 		return r.seek(offset + size)
 	}
+	rest := size == toEnd
+	if rest {
+		size = maxBox
+	}
 	content, err := r.content(size, maxBox)
+	short := errors.Is(err, io.ErrUnexpectedEOF)
 	switch {
+	case short && rest:
+	case short && name == "mdat" && r.moof != nil: // its first samples are there
+		return cmp.Or(r.fragment(content, offset-r.origin), fmt.Errorf("box %q: %w", name, err))
 	case err != nil:
 		return fmt.Errorf("box %q: %w", name, err)
+	}
+	switch {
 	case name == "moov":
-		return r.movie(content)
+		return r.begin(content)
 	case name == "moof":
+		if r.moof != nil {
+			r.live.drop(WarnDamaged, adviceRemux, "a fragment has no media data")
+		}
 		r.moof, r.moofOffset = content, start-r.origin
 		return nil
 	case r.moof != nil:
 		return r.fragment(content, offset-r.origin)
 	}
 	r.tables = false
-	return readTables(r.tracks, r.to, (&mediaData{b: content, offset: offset - r.origin}).sample)
+	return r.readTables(int64(len(content)), (&mediaData{b: content, offset: offset - r.origin}).sample)
 }
 
-// movie lists the tracks of a moov. In a file it also reads the samples that the moov lists.
-func (r *mp4Reader) movie(moov []byte) error {
-	if r.file == nil && child(moov, "mvex") == nil {
+// begin takes the tracks of a moov. In a file it also reads the samples that the moov lists.
+func (r *mp4Reader) begin(moov []byte) error {
+	fragmented := child(moov, "mvex") != nil
+	if r.file == nil && !fragmented {
 		return ErrNotFragmented
 	}
-	tracks, skipped, err := parseMovie(moov)
+	m, err := parseMovie(moov)
+	if err == nil && r.live != nil {
+		err = r.live.Flush()
+		r.used = r.used || r.live.used
+	}
 	if err != nil {
 		return err
 	}
-	skip(r.to, skipped)
-	var all []*Track
-	for _, t := range tracks {
-		all = append(all, t.Track)
+	if len(m.tracks) == 0 {
+		return nothingToPlay(m.skipped)
 	}
-	r.tracks, r.tables = tracks, r.file == nil
-	if err := r.to.Tracks(all); err != nil || r.file == nil {
-		return err
+	for _, reason := range m.skipped {
+		skip(r.to, reason)
+	}
+	for _, name := range m.data {
+		skipData(r.to, name)
+	}
+	r.movie, r.tables, r.complete, r.live = m, r.file == nil, !fragmented, NewLive(r.to)
+	r.live.patient = r.file != nil
+	for _, t := range m.tracks {
+		if !fragmented && newSampleTable(t).count == 0 {
+			warn(r.to, WarnTrack, adviceRemux, "track %d is empty", t.id)
+			continue
+		}
+		t.out = r.live.Add()
+		t.out.name, t.out.track = fmt.Sprintf("track %d", t.id), t.entries[0].track
+	}
+	if r.file == nil {
+		return nil
 	}
 	resume := r.offset
-	left, err := r.file.Seek(0, io.SeekEnd)
+	end, err := r.file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
-	r.offset = left
-	err = readTables(tracks, r.to, func(offset, size int64) ([]byte, error) {
-		if left -= max(size, 1); left < 0 { // tables may name the same bytes again and again
+	r.offset = end
+	left := end
+	err = r.readTables(end, func(offset, size int64) ([]byte, error) {
+		if offset < 0 || offset > end-r.origin-size || left < max(size, 1) { // tables may name the same bytes again and again
 			return nil, errOutside
+		}
+		if left -= max(size, 1); size > MaxFrame {
+			r.live.tooLarge()
+			return nil, nil
 		}
 		if err := r.seek(r.origin + offset); err != nil {
 			return nil, err
@@ -112,142 +167,102 @@ func (r *mp4Reader) movie(moov []byte) error {
 	return r.seek(resume)
 }
 
+// readTables delivers the samples that a moov lists, in decode order. There are no more of them than size.
+func (r *mp4Reader) readTables(size int64, read func(offset, size int64) ([]byte, error)) error {
+	var tables []*sampleTable
+	for _, t := range r.movie.tracks {
+		if table := newSampleTable(t); table.count > 0 {
+			table.cut = findCut(*table, size)
+			r.explainEdit(table)
+			tables = append(tables, table)
+		}
+	}
+	for {
+		if tables = slices.DeleteFunc(tables, func(t *sampleTable) bool { return t.number >= t.count }); len(tables) == 0 {
+			return nil
+		}
+		t := slices.MinFunc(tables, earlier)
+		s, err := t.next(read)
+		t.dts = t.at
+		switch {
+		case err == errOutside, err == errTables:
+			r.live.drop(WarnTruncated, "copy the file anew, or let its writer finish", "track %d ends after %d of %d frames: %v", t.id, max(t.number, 1)-1, t.count, err)
+			t.count, err = 0, nil
+		case err == nil && len(s.Payload) > 0 && t.number >= t.cut.first && (t.number <= t.cut.last || !r.complete):
+			t.cut.apply(t.edit.from, &s)
+			err = r.deliver(mp4Sample{t.mp4Track, t.entry(t.description), s}, s.DTS)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// explainEdit says where an edit list cannot be followed exactly.
+func (r *mp4Reader) explainEdit(t *sampleTable) {
+	const advice = `cut at key frames, or encode it anew with "-c:v libx264 -c:a aac"`
+	switch {
+	case t.edit.pieces > 1:
+		warn(r.to, WarnEdit, advice, "the edit list of track %d has %d pieces, and what lies between them is shown", t.id, t.edit.pieces)
+	case t.cut.late:
+		warn(r.to, WarnEdit, advice, "the edit list of track %d begins just before a key frame, and the pictures up to there are left out", t.id)
+	case t.cut.squeeze > 0:
+		warn(r.to, WarnEdit, advice, "the edit list of track %d hides pictures that later ones need, and they are sent without duration", t.id)
+	case t.cut.over:
+		warn(r.to, WarnEdit, advice, "the edit list of track %d ends before pictures that earlier ones need, and they are shown", t.id)
+	}
+}
+
 // fragment delivers the samples of an mdat in decode order.
 func (r *mp4Reader) fragment(mdat []byte, offset int64) error {
-	all, err := parseFragment(r.moof, r.moofOffset, &mediaData{b: mdat, offset: offset}, r.tracks)
+	all, err := parseFragment(r.moof, r.moofOffset, &mediaData{b: mdat, offset: offset}, r.movie.tracks)
 	if err != nil {
-		return err
+		r.live.drop(WarnDamaged, adviceRemux, "the rest of a fragment is left out: %v", err)
 	}
 	r.moof = nil
 	last := make(map[*mp4Track]int64)
-	for i := range all {
-		s := &all[i]
-		s.track.finish(&s.Sample)
+	for _, s := range all {
 		last[s.track] = s.DTS
 	}
-	slices.SortStableFunc(all, func(x, y mp4Sample) int { return cmp.Compare(x.track.Time(x.DTS), y.track.Time(y.DTS)) })
+	slices.SortStableFunc(all, func(x, y mp4Sample) int {
+		return cmp.Compare(x.track.time(x.DTS+x.track.edit.shift), y.track.time(y.DTS+y.track.edit.shift))
+	})
 	for _, s := range all {
-		s.Delay = s.track.Time(last[s.track] - s.DTS)
-		if err := r.to.Sample(s.track.Track, s.Sample); err != nil {
+		if err := r.deliver(s, last[s.track]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-var errOutside = errors.New("a sample lies outside the media data")
-
-// mediaData is the content of an mdat.
-type mediaData struct {
-	b      []byte
-	offset int64 // of b in the input
-	used   int64 // by the samples so far, which do not overlap
-}
-
-func (d *mediaData) sample(offset, size int64) ([]byte, error) {
-	d.used += max(size, 1)
-	if n := int64(len(d.b)); offset < d.offset || offset-d.offset > n-size || d.used > n {
-		return nil, errOutside
+// deliver passes on a sample that came together with those up to the time last.
+func (r *mp4Reader) deliver(s mp4Sample, last int64) error {
+	t, e := s.track, s.entry
+	if t.out == nil {
+		return nil
 	}
-	return d.b[offset-d.offset:][:size:size], nil
-}
-
-// mp4Sample is a sample with its track.
-type mp4Sample struct {
-	track *mp4Track
-	Sample
-}
-
-// maxFragmentSamples bounds the samples of a fragment: ten minutes of video and audio.
-const maxFragmentSamples = 1 << 16
-
-// The flags of tfhd, of trun and of a sample (sections 8.8.7, 8.8.8 and 8.8.3).
-const (
-	tfhdBaseOffset, tfhdDescription, tfhdDuration, tfhdSize, tfhdFlags, tfhdBaseIsMoof = 0x1, 0x2, 0x8, 0x10, 0x20, 0x20000
-	trunOffset, trunFirstFlags, trunDuration, trunSize, trunFlags, trunComposition     = 0x1, 0x4, 0x100, 0x200, 0x400, 0x800
-	sampleNonSync                                                                      = 0x10000
-)
-
-// sampleDefaults hold where a trun says nothing.
-type sampleDefaults struct{ duration, size, flags uint32 }
-
-// fragmentParser collects the samples of a moof.
-type fragmentParser struct {
-	data    *mediaData
-	offset  int64 // where the data of the last sample ends
-	count   int64 // also of tracks that are skipped
-	samples []mp4Sample
-}
-
-// parseFragment returns the samples that a moof at an offset has for tracks. Their payloads alias data.
-func parseFragment(moof []byte, offset int64, data *mediaData, tracks []*mp4Track) ([]mp4Sample, error) {
-	p := fragmentParser{data: data, offset: offset}
-	for name, traf := range boxes(moof) {
-		if name != "traf" {
-			continue
-		}
-		f, _, flags := fullBox(child(traf, "tfhd"))
-		id, t := f.uint32(), &mp4Track{}
-		if i := slices.IndexFunc(tracks, func(t *mp4Track) bool { return t.id == id }); i >= 0 {
-			t = tracks[i]
-		}
-		if flags&tfhdBaseOffset != 0 {
-			p.offset = int64(f.uint(8))
-		} else if flags&tfhdBaseIsMoof != 0 {
-			p.offset = offset
-		}
-		f.optional(flags&tfhdDescription, 0)
-		defaults := sampleDefaults{
-			f.optional(flags&tfhdDuration, t.defaults.duration), f.optional(flags&tfhdSize, t.defaults.size), f.optional(flags&tfhdFlags, t.defaults.flags),
-		}
-		if f.short {
-			return nil, errors.New("truncated tfhd box")
-		}
-		if f, size, _ := fullBox(child(traf, "tfdt")); !f.short {
-			t.dts = int64(f.uint(size))
-		}
-		base := p.offset
-		for name, trun := range boxes(traf) {
-			if name != "trun" {
-				continue
-			}
-			if err := p.run(trun, base, t, defaults); err != nil {
-				return nil, err
-			}
-		}
+	if e.track == nil && e.err == nil {
+		e.learn(s.Payload)
 	}
-	return p.samples, nil
-}
-
-// run reads a trun.
-func (p *fragmentParser) run(trun []byte, base int64, t *mp4Track, defaults sampleDefaults) error {
-	f, _, flags := fullBox(trun)
-	count := f.uint32()
-	if p.count += int64(count); p.count > maxFragmentSamples {
-		return fmt.Errorf("a fragment of %d samples, limit %d", p.count, maxFragmentSamples)
-	}
-	if flags&trunOffset != 0 {
-		p.offset = base + int64(int32(f.uint32()))
-	}
-	sampleFlags := f.optional(flags&trunFirstFlags, defaults.flags)
-	for range count {
-		s := Sample{DTS: t.dts, Duration: f.optional(flags&trunDuration, defaults.duration)}
-		size := int64(f.optional(flags&trunSize, defaults.size))
-		s.Key = f.optional(flags&trunFlags, sampleFlags)&sampleNonSync == 0
-		s.PTS = s.DTS + int64(int32(f.optional(flags&trunComposition, 0)))
-		if f.short {
-			return errors.New("truncated trun box")
+	if e.err != nil {
+		if !e.named {
+			e.named, t.out.track, t.out.absent = true, nil, true
+			r.movie.skipped = append(r.movie.skipped, t.fault(e.err))
+			skip(r.to, t.fault(e.err))
 		}
-		if t.Track != nil && size > 0 {
-			var err error
-			if s.Payload, err = p.data.sample(p.offset, size); err != nil {
-				return err
-			}
-			p.samples = append(p.samples, mp4Sample{t, s})
-		}
-		sampleFlags = defaults.flags
-		p.offset += size
-		t.dts += int64(s.Duration)
+		return nil
 	}
-	return nil
+	if err := e.normalize(&s.Sample); err != nil {
+		t.out.damaged(err)
+		return nil
+	}
+	s.Delay = t.time(last - s.DTS)
+	t.retime(e, &s.Sample)
+	if t.out.track != e.track {
+		t.out.track, t.out.started, t.out.absent = e.track, false, false
+	}
+	if !t.out.admit(s.Sample) {
+		return nil
+	}
+	return r.live.write(t.out, s.Sample)
 }

@@ -9,34 +9,36 @@ import (
 	"hash/crc32"
 	"io"
 	"maps"
-	"math"
 	"slices"
 	"time"
-
-	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
 )
 
-// Recorder writes tracks of a broadcast as one fragmented MP4, which ffmpeg and players read while it grows. It begins with a
-// key frame, at time 0. One goroutine uses a Recorder.
+// Recorder writes tracks of a broadcast as one fragmented MP4, which ffmpeg and players read while it grows. It begins at time 0,
+// with a key frame unless the broadcast has begun with sound. One goroutine uses a Recorder.
 type Recorder struct {
+	// Warn is told of tracks and frames that are left out; nil = nobody listens.
+	Warn func(Warning)
+
 	w        io.Writer
-	tracks   []*recorded // in the order of their IDs
+	tracks   []*recorded // by name
 	queued   int         // bytes
 	sequence uint32
 	started  bool
-	changed  bool          // this is not the first moov
+	changed  bool          // there has been a second moov
 	offset   time.Duration // of the recording's time to the broadcast's
 	end      time.Duration // of what was written
 	inits    map[string][]byte
-	slots    []slot // by ID, from 1
+	slots    []*slot // by ID, from 1
+	head     head
+	unsaid   []Warning // of the tracks, until the next frame: NewRecorder has nobody to tell
 }
 
 // recorded is a track as it is written.
 type recorded struct {
-	*mp4Track
+	*Track
+	source  *mp4Track
 	name    string
+	slot    *slot // nil = it is left out
 	queue   []fragment
 	over    bool
 	written bool // it has begun with a key frame
@@ -44,13 +46,6 @@ type recorded struct {
 	recent  []uint32 // checksums of the last frames, the newest last
 	repeats bool     // since Change it has brought nothing new
 	intact  bool     // what it brought before Change was written
-}
-
-// slot is a track of the MP4. It keeps its timescale whichever track of the broadcast fills it, as ffmpeg goes by the first.
-type slot struct {
-	video     bool
-	timescale uint32
-	next      int64 // least DTS
 }
 
 // maxRecent is how many frames of a track are recognised when they come again: about a minute.
@@ -68,6 +63,9 @@ type fragment struct {
 
 // A fragment waits this long for those of other tracks that belong before it, unless so many bytes are waiting.
 const maxInterleave, maxQueued = time.Second, 64 << 20
+
+// startWait is how long sound waits for the first picture, with which a recording should begin.
+const startWait = 5 * time.Second
 
 // ErrCatalog is the error for a catalog without a track that can be recorded.
 var ErrCatalog = errors.New("the catalog has no track in CMAF")
@@ -118,9 +116,10 @@ func NewRecorder(w io.Writer, inits map[string][]byte) (*Recorder, error) {
 	return r, nil
 }
 
-// Change writes what is waiting and continues with new subscriptions, under another moov if the tracks differ. The
-// recording's time continues, and frames that come a second time are left out. ffmpeg ignores a second moov, so key frames of
-// H.264 and H.265 carry their parameter sets after one.
+// Change writes what is waiting and continues with new subscriptions. The recording's time continues, frames that come a second
+// time are left out, and the tracks of the MP4 keep their IDs. Another moov follows if a format differs. ffmpeg ignores it, so key
+// frames of H.264 and H.265 carry their parameter sets from then on, and a further track has to be added to the first moov: that
+// needs a writer that is a file. Otherwise the track is left out.
 func (r *Recorder) Change(inits map[string][]byte) error {
 	if len(inits) > MaxTracks {
 		return errTracks
@@ -128,38 +127,62 @@ func (r *Recorder) Change(inits map[string][]byte) error {
 	if err := r.Flush(); err != nil {
 		return err
 	}
-	before, same := r.tracks, r.tracks != nil && maps.EqualFunc(inits, r.inits, bytes.Equal)
-	r.changed, r.started, r.tracks = r.changed || before != nil && !same, false, nil
-	var all []fmp4.InitTrack
-	for i, name := range slices.Sorted(maps.Keys(inits)) {
-		tracks, _, err := parseMovie(child(inits[name], "moov"))
+	var tracks []*recorded
+	var refused []error
+	for _, name := range slices.Sorted(maps.Keys(inits)) {
+		t, err := newRecorded(name, inits[name])
 		if err != nil {
-			return fmt.Errorf("init segment of track %q: %w", name, err)
+			refused = append(refused, fmt.Errorf("init segment of track %q: %w", name, err))
+			continue
 		}
-		t := &recorded{mp4Track: tracks[0], name: name}
-		if at := slices.IndexFunc(before, func(t *recorded) bool { return t.name == name }); at >= 0 && bytes.Equal(inits[name], r.inits[name]) {
-			old := before[at]
+		if old := r.find(name); old != nil && bytes.Equal(inits[name], r.inits[name]) {
 			t.recent, t.repeats, t.intact = old.recent, true, old.written || old.repeats && old.intact
 		}
-		if i == len(r.slots) {
-			r.slots = append(r.slots, slot{})
-		}
-		if s := &r.slots[i]; s.timescale == 0 || s.video != t.Video {
-			*s = slot{video: t.Video, timescale: t.Timescale}
-		}
-		all = append(all, fmp4.InitTrack{ID: i + 1, TimeScale: r.slots[i].timescale, Codec: t.codec})
-		r.tracks = append(r.tracks, t)
+		tracks = append(tracks, t)
 	}
-	if r.inits = maps.Clone(inits); same {
-		return nil
+	if len(tracks) == 0 && len(refused) > 0 {
+		return errors.Join(refused...)
 	}
-	init, err := marshalInit(all...)
-	if err != nil {
-		return fmt.Errorf("write MP4: %w", err)
+	r.started, r.tracks, r.inits, r.unsaid = false, tracks, maps.Clone(inits), nil
+	for _, err := range refused {
+		r.unsaid = append(r.unsaid, Warning{WarnTrack, err.Error(), "have the publisher send a codec that can be carried"})
 	}
-	_, err = r.w.Write(init)
-	return err
+	return r.assignSlots()
 }
+
+func newRecorded(name string, init []byte) (*recorded, error) {
+	m, err := parseMovie(child(init, "moov"))
+	if err != nil {
+		return nil, err
+	}
+	if len(m.tracks) == 0 {
+		return nil, nothingToPlay(m.skipped)
+	}
+	t := m.tracks[0]
+	e := t.entries[0]
+	if e.track == nil {
+		if err := e.assume(); err != nil {
+			return nil, err
+		}
+	}
+	return &recorded{Track: e.track, source: t, name: name}, nil
+}
+
+func (r *Recorder) find(name string) *recorded {
+	if i := slices.IndexFunc(r.tracks, func(t *recorded) bool { return t.name == name }); i >= 0 {
+		return r.tracks[i]
+	}
+	return nil
+}
+
+func (r *Recorder) warn(w Warning) {
+	if r.Warn != nil {
+		r.Warn(w)
+	}
+}
+
+// Empty reports whether no frame has been written.
+func (r *Recorder) Empty() bool { return r.sequence == 0 }
 
 // Replace says that another publisher follows after the next Change. A standby may play the same film later, so only
 // the last few frames are still recognised.
@@ -171,27 +194,21 @@ func (r *Recorder) Replace() {
 
 // Add takes a frame of a track, which it keeps, and writes what is complete up to there.
 func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
-	i := slices.IndexFunc(r.tracks, func(t *recorded) bool { return t.name == name })
-	if i < 0 {
+	if _, ok := r.inits[name]; !ok {
 		return fmt.Errorf("media: track %q was not in the catalog", name)
 	}
-	t, data, offset := r.tracks[i], &mediaData{b: frame}, int64(0)
-	if r.repeated(t, frame) {
+	for _, w := range r.unsaid {
+		r.warn(w)
+	}
+	r.unsaid = nil
+	t := r.find(name)
+	if t == nil || t.slot == nil || r.repeated(t, frame) {
 		return r.Advance(now)
 	}
 	f := fragment{arrived: now, size: len(frame)}
-	for kind, content := range boxes(frame) {
-		if kind == "moof" && len(f.samples) < maxFragmentSamples {
-			all, err := parseFragment(content, offset, data, []*mp4Track{t.mp4Track})
-			if err != nil {
-				return fmt.Errorf("track %q: %w", name, err)
-			}
-			for _, s := range all {
-				s.Key = isKey(t.codec, s.Payload, s.Key)
-				f.samples = append(f.samples, s.Sample)
-			}
-		}
-		offset += 8 + int64(len(content))
+	var err error
+	if f.samples, err = t.parse(frame); err != nil {
+		r.warn(Warning{WarnDamaged, fmt.Sprintf("track %q: %v", name, err), "have the publisher send each frame as a moof and its mdat"})
 	}
 	if len(f.samples) > 0 {
 		f.at = t.Time(f.samples[0].DTS)
@@ -199,6 +216,27 @@ func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
 		r.queued += f.size
 	}
 	return r.Advance(now)
+}
+
+// parse returns the samples of a frame, or those before an error.
+func (t *recorded) parse(frame []byte) (samples []Sample, err error) {
+	data, offset := &mediaData{b: frame}, 0
+	for kind, content := range boxes(frame) {
+		if kind == "moof" && len(samples) < maxFragmentSamples {
+			all, err := parseFragment(content, int64(offset), data, []*mp4Track{t.source})
+			for _, s := range all {
+				if err := t.source.entries[0].normalize(&s.Sample); err != nil {
+					return samples, err
+				}
+				samples = append(samples, s.Sample)
+			}
+			if err != nil {
+				return samples, err
+			}
+		}
+		offset = cap(frame) - cap(content) + len(content) // where the box ends
+	}
+	return samples, nil
 }
 
 // repeated reports whether a frame came before the last Change. A new subscription begins with groups of the past, whose
@@ -234,16 +272,22 @@ func (r *Recorder) Flush() error {
 func (r *Recorder) Advance(now time.Time) error {
 	for {
 		var next *recorded
-		missing := false
+		missing, wait := false, maxInterleave
 		for _, t := range r.tracks {
 			switch {
 			case len(t.queue) == 0:
-				missing = missing || !t.over
+				awaited := !t.over && t.slot != nil
+				if missing = missing || awaited; awaited && t.Video && !r.started {
+					wait = startWait
+				}
 			case next == nil || t.queue[0].at < next.queue[0].at || t.queue[0].at == next.queue[0].at && t.Video:
 				next = t
 			}
 		}
-		if next == nil || missing && now.Sub(next.queue[0].arrived) < maxInterleave && r.queued < maxQueued {
+		if next != nil && next.Video {
+			wait = maxInterleave
+		}
+		if next == nil || missing && now.Sub(next.queue[0].arrived) < wait && r.queued < maxQueued {
 			return nil
 		}
 		f := next.queue[0]
@@ -257,17 +301,21 @@ func (r *Recorder) Advance(now time.Time) error {
 
 func (r *Recorder) write(t *recorded, f fragment) error {
 	if !t.written && !f.samples[0].Key {
+		r.warn(Warning{WarnNoKey, fmt.Sprintf("track %q: pictures before the first key frame are left out", t.name), "have the publisher begin each group with a key frame"})
 		return nil
 	}
 	if !r.started {
-		if !t.Video && slices.ContainsFunc(r.tracks, func(t *recorded) bool { return t.Video }) {
+		joined := f.at > firstTime || !r.Empty() // a broadcast that is running: sound from before the first picture is not wanted
+		if !t.Video && joined && slices.ContainsFunc(r.tracks, func(t *recorded) bool { return t.Video && len(t.queue) > 0 }) {
 			return nil
 		}
 		r.started, r.offset = true, r.end-f.at
 	}
-	id := slices.Index(r.tracks, t)
-	to, offset := &r.slots[id], t.Units(r.offset)
+	to, offset := t.slot, t.Units(r.offset)
 	if to.units(t, f.samples[0].DTS+offset) < to.next {
+		if t.written { // or it is from before the start
+			r.warn(Warning{WarnTimestamp, fmt.Sprintf("track %q: frames whose time goes back are left out", t.name), adviceClock})
+		}
 		return nil
 	}
 	for i := range f.samples {
@@ -275,33 +323,14 @@ func (r *Recorder) write(t *recorded, f fragment) error {
 		r.end = max(r.end, t.Time(max(s.DTS, s.PTS)+offset+int64(s.Duration)))
 		s.DTS, s.PTS, s.Duration = to.units(t, s.DTS+offset), to.units(t, s.PTS+offset), uint32(to.units(t, int64(s.Duration)))
 		if s.Key && r.changed {
-			s.Payload = append(parameterSets(t.codec), s.Payload...)
+			s.Payload = append(t.source.entries[0].inBand(), s.Payload...)
 		}
 		t.written, to.next = true, s.DTS+1
 	}
 	r.sequence++
-	b, err := marshalFragment(r.sequence, id+1, f.samples)
+	b, err := marshalFragment(r.sequence, slices.Index(r.slots, to)+1, f.samples)
 	if err == nil {
 		_, err = r.w.Write(b)
 	}
 	return err
-}
-
-// units converts a time of a track.
-func (s *slot) units(of *recorded, n int64) int64 {
-	from, to := int64(of.Timescale), int64(s.timescale)
-	return n/from*to + int64(math.Round(float64(n%from)*float64(to)/float64(from)))
-}
-
-// parameterSets returns those of H.264 or H.265 with length prefixes.
-func parameterSets(codec codecs.Codec) []byte {
-	var units h264.AVCC
-	switch c := codec.(type) {
-	case *codecs.H264:
-		units = h264.AVCC{c.SPS, c.PPS}
-	case *codecs.H265:
-		units = h264.AVCC{c.VPS, c.SPS, c.PPS}
-	}
-	b, _ := units.Marshal() // it cannot fail
-	return b
 }

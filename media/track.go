@@ -4,18 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"math/bits"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/av1"
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
 	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h265"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
-	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
 )
 
@@ -38,7 +34,10 @@ type Track struct {
 	FrameRate            float64 // 0 = unknown
 	SampleRate, Channels int     // of sound
 
-	// Description is what a decoder needs beside the samples: avcC, hvcC or AudioSpecificConfig; nil for some codecs.
+	Rotation int  // by how many degrees the pictures are turned clockwise to be shown: 0, 90, 180 or 270
+	Flip     bool // after that, left and right are swapped
+
+	// Description is what a decoder needs beside the samples: avcC, hvcC, AudioSpecificConfig or OpusHead; nil for some codecs.
 	Description []byte
 	// Init is the head (ftyp and moov) of an MP4 with this track alone.
 	Init []byte
@@ -68,15 +67,26 @@ type Skipper interface {
 	Skip(reason error)
 }
 
-func skip(to Sink, reasons []error) {
-	for _, reason := range reasons {
-		switch s := to.(type) {
-		case Warner:
-			warn(to, WarnTrack, Advice(ErrCodec), "%v", reason)
-		case Skipper:
-			s.Skip(reason)
-		}
+// skip names a track of video or audio that is left out.
+func skip(to Sink, reason error) {
+	switch s := to.(type) {
+	case Warner:
+		warn(to, WarnTrack, Advice(ErrCodec), "%v", reason)
+	case Skipper:
+		s.Skip(reason)
 	}
+}
+
+// skipData names a track that is neither video nor audio.
+func skipData(to Sink, name string) {
+	warn(to, WarnTrack, `only video and audio are carried, and ffmpeg leaves out the rest with "-sn -dn"`, "%s", name)
+}
+
+func (t *Track) kind() string {
+	if t.Video {
+		return "video"
+	}
+	return "audio"
 }
 
 // Time converts units of the track's timescale.
@@ -93,16 +103,13 @@ func (t *Track) Units(d time.Duration) int64 {
 // rescale converts between timescales.
 func rescale(n, from, to int64) int64 { return n/from*to + n%from*to/from }
 
-// newTrack describes a track for which mediacommon knows the codec.
+// newTrack describes a track of pictures.
 func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
-	if timescale == 0 {
-		return nil, errors.New("describe track: no time scale")
-	}
-	init, err := marshalInit(fmp4.InitTrack{ID: 1, TimeScale: timescale, Codec: codec})
+	init, err := libraryInit(timescale, codec)
 	if err != nil {
-		return nil, fmt.Errorf("describe track: %w", err)
+		return nil, err
 	}
-	t := &Track{Video: codec.IsVideo(), Timescale: timescale, Init: init}
+	t := &Track{Video: true, Timescale: timescale, Init: init}
 	switch c := codec.(type) {
 	case *codecs.H264:
 		var sps h264.SPS
@@ -135,55 +142,8 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 	case *codecs.VP9:
 		t.Codec = fmt.Sprintf("vp09.%02d.%d.%02d", c.Profile, vp9Level(c.Width*c.Height), c.BitDepth)
 		t.Width, t.Height = c.Width, c.Height
-	case *codecs.MPEG4Audio:
-		if c.Config.SampleRate <= 0 {
-			return nil, errors.New("AAC parameters: no sample rate")
-		}
-		t.Codec = fmt.Sprintf("mp4a.40.%d", c.Config.Type)
-		t.SampleRate, t.Channels = c.Config.SampleRate, channels(c.Config.ChannelConfig)
-		description, err := c.Config.Marshal()
-		if err != nil {
-			return nil, fmt.Errorf("AAC parameters: %w", err)
-		}
-		t.Description = description
-	case *codecs.Opus:
-		t.Codec, t.SampleRate, t.Channels = "opus", 48000, c.ChannelCount
-	case *codecs.MPEG1Audio:
-		t.Codec, t.SampleRate, t.Channels = "mp3", c.SampleRate, c.ChannelCount
-	case *codecs.FLAC:
-		t.Codec, t.SampleRate, t.Channels = "flac", int(c.StreamInfo.SampleRate), int(c.StreamInfo.ChannelCount)
-	default:
-		return nil, fmt.Errorf("no browser plays %s", strings.TrimPrefix(fmt.Sprintf("%T", codec), "*codecs."))
 	}
 	return t, nil
-}
-
-// marshalInit encodes the ftyp and moov of a fragmented MP4.
-func marshalInit(tracks ...fmp4.InitTrack) ([]byte, error) {
-	var init fmp4.Init
-	var headers [][]byte
-	for _, t := range tracks {
-		if c, ok := t.Codec.(*codecs.AV1); ok {
-			headers, t.Codec = append(headers, c.SequenceHeader), &codecs.AV1{SequenceHeader: plainSequenceHeader(c.SequenceHeader)}
-		}
-		init.Tracks = append(init.Tracks, &t)
-	}
-	var buf seekablebuffer.Buffer
-	if err := init.Marshal(&buf); err != nil {
-		return nil, err
-	}
-	return restoreSequenceHeaders(buf.Bytes(), &headers), nil
-}
-
-// channels of an AAC channel configuration; 7 stands for eight, and where the stream itself says it, it is stereo for most.
-func channels(configuration uint8) int {
-	switch configuration {
-	case 0:
-		return 2
-	case 7:
-		return 8
-	}
-	return int(configuration)
 }
 
 // vp9Level is the lowest level, times ten, that has pictures of so many samples at 30 a second (VP9 levels, annex A).

@@ -32,10 +32,17 @@ const (
 	maxParameters = 16 << 10
 )
 
-var errParameters = fmt.Errorf("parameter sets of more than %d bytes", maxParameters)
+var (
+	errParameters = fmt.Errorf("parameter sets of more than %d bytes", maxParameters)
+	errUnits      = fmt.Errorf("a frame of more than %d NAL units", maxUnits)
+)
 
 // Split cuts a frame as MP4 and RTMP have it into the units that [Stream.WriteVideo] takes. They may alias frame.
-func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) {
+func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) { return c.SplitSized(frame, 4) }
+
+// SplitSized is [VideoCodec.Split] for NAL units whose lengths have from 1 to 4 bytes, as an avcC or hvcC says. Some encoders put
+// start codes between the units, inside one length or without any. No NAL unit contains one, so they are cut there, too.
+func (c VideoCodec) SplitSized(frame []byte, lengthSize int) (units [][]byte, err error) {
 	switch {
 	case len(frame) == 0:
 		return nil, nil
@@ -43,17 +50,21 @@ func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) {
 		return [][]byte{frame}, nil
 	case c == AV1:
 		return splitOBUs(frame)
+	case lengthSize < 1 || lengthSize > 4:
+		return nil, fmt.Errorf("NAL lengths of %d bytes", lengthSize)
 	}
-	for f := (fields{b: frame}); len(f.b) > 0; {
-		unit := f.take(int(min(f.uint32(), MaxFrame+1)))
-		switch {
-		case f.short:
+	f := fields{b: frame}
+	for len(f.b) >= lengthSize && len(units) <= maxUnits {
+		units = appendUnits(units, f.take(int(min(f.uint(lengthSize), MaxFrame+1))))
+	}
+	if f.short || len(units) <= maxUnits && len(bytes.Trim(f.b, "\x00")) > 0 {
+		if !bytes.HasPrefix(bytes.TrimPrefix(frame, []byte{0}), startCode) && !bytes.HasPrefix(frame, startCode) {
 			return nil, errors.New("a NAL unit is longer than its frame")
-		case len(units) == maxUnits:
-			return nil, fmt.Errorf("a frame of more than %d NAL units", maxUnits)
-		case len(unit) > 0:
-			units = append(units, unit)
 		}
+		units = appendUnits(nil, frame)
+	}
+	if len(units) > maxUnits {
+		return nil, errUnits
 	}
 	return units, nil
 }
@@ -62,9 +73,15 @@ func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) {
 func splitOBUs(b []byte) (units [][]byte, err error) {
 	const hasExtension, hasSize = 4, 2
 	for len(b) > 0 {
-		size, n := binary.Uvarint(b[1:])
-		if b[0]&(hasExtension|hasSize) != hasSize || n <= 0 || size > uint64(len(b)-1-n) || len(units) == maxUnits {
+		if b[0]&hasExtension != 0 || len(units) == maxUnits {
 			return nil, errors.New("invalid or layered AV1 frame")
+		}
+		if b[0]&hasSize == 0 { // the last one needs none (AV1 in ISOBMFF, section 2.4)
+			return append(units, b), nil
+		}
+		size, n := binary.Uvarint(b[1:])
+		if n <= 0 || size > uint64(len(b)-1-n) {
+			return nil, errors.New("an OBU is longer than its frame")
 		}
 		units = append(units, append([]byte{b[0] &^ hasSize}, b[1+n:][:size]...))
 		b = b[1+n:][size:]
@@ -86,19 +103,6 @@ func (c VideoCodec) format() format {
 	return nil
 }
 
-// isKey looks into a sample of an MP4 where it can: files are often wrong about it.
-func isKey(codec codecs.Codec, payload []byte, marked bool) bool {
-	switch codec.(type) {
-	case *codecs.H264:
-		units, _ := H264.Split(payload)
-		return h264.IsRandomAccess(units)
-	case *codecs.H265:
-		units, _ := H265.Split(payload)
-		return h265.IsRandomAccess(units)
-	}
-	return marked || !codec.IsVideo()
-}
-
 // format turns the frames that encoders send into samples of an MP4.
 type format interface {
 	// take returns a sample, nil if units are parameters alone, and whether decoding can begin there. codec is nil unless it
@@ -111,6 +115,7 @@ type nalUnits struct {
 	params [][]byte // VPS, SPS and PPS, or SPS and PPS
 	extra  [][]byte // further parameter sets, which go before each key frame
 	hevc   bool
+	marks  bool // the stream has had an IDR picture or a recovery point
 }
 
 func (f *nalUnits) take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error) {
@@ -126,7 +131,10 @@ func (f *nalUnits) take(units [][]byte) (payload []byte, key bool, codec codecs.
 		}
 	}
 	hasSlice := slices.ContainsFunc(frame, f.isSlice)
-	key = f.hevc && h265.IsRandomAccess(frame) || !f.hevc && h264.IsRandomAccess(frame)
+	key = hasSlice && randomAccess(frame, f.hevc)
+	f.marks = f.marks || key
+	// Some broadcasters mark nothing: there decoders begin at an I picture that has parameter sets before it.
+	key = key || !f.marks && !f.hevc && len(params) > 0 && intraPicture(frame)
 	if key || !hasSlice || f.codec() == nil { // within a group they stay in band: another track could not start there
 		if codec, err = f.configure(params); err != nil || !hasSlice {
 			return nil, false, codec, err
@@ -139,15 +147,17 @@ func (f *nalUnits) take(units [][]byte) (payload []byte, key bool, codec codecs.
 
 // configure keeps parameter sets, and returns the codec if they change it.
 func (f *nalUnits) configure(params [][]byte) (codec codecs.Codec, err error) {
-	if len(params) > 0 {
-		f.extra = nil
-	}
-	var seen [3]bool
 	size := 0
 	for _, u := range params {
 		if size += len(u); size > maxParameters {
 			return nil, errParameters
 		}
+	}
+	if len(params) > 0 {
+		f.extra = nil
+	}
+	var seen [3]bool
+	for _, u := range params {
 		i, _ := f.parameter(u)
 		switch {
 		case bytes.Equal(f.params[i], u):

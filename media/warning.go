@@ -21,7 +21,15 @@ const (
 	WarnTimestamp = "timestamp"     // a frame got another time, or was dropped for its time
 	WarnTooLarge  = "size_limit"    // a frame or group is beyond a limit
 	WarnEdit      = "edit_list"     // an edit list is not followed in full
-	WarnTruncated = "input_cut_off" // the input ends within a frame
+	WarnTruncated = "input_cut_off" // a track lists frames that the input does not have
+)
+
+// Advice that fits several warnings.
+const (
+	adviceKeys    = `have the encoder send a key frame every one or two seconds, in ffmpeg with "-g 50"`
+	adviceDamaged = "look for loss on the way from the encoder, and with SRT raise the latency; a file is damaged"
+	adviceRemux   = `write the input anew, in ffmpeg with "-c copy"`
+	adviceClock   = "check the clock of the encoder, and what rewrites its timestamps on the way"
 )
 
 // String is the reason and the advice in one line.

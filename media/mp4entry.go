@@ -1,0 +1,256 @@
+package media
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/h264"
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
+)
+
+// The sizes of the fixed fields of sample entries.
+const videoEntry, audioEntry = 78, 28
+
+// sampleEntry is a sample description of an MP4 track (ISO/IEC 14496-12, section 8.5.2).
+type sampleEntry struct {
+	track *Track // nil = its samples have to tell
+	err   error  // why it cannot be carried
+	named bool   // the sink has been told that
+
+	name      string
+	content   []byte
+	timescale uint32
+	samples   func(packet []byte) int64 // of audio, see audioFormat
+
+	codec      VideoCodec
+	format     format
+	lengthSize int      // of NAL units
+	params     [][]byte // of H.264 and H.265
+	tkhd       []byte
+	display    []byte // boxes on colours and the shape of pixels
+}
+
+// videoEntries are those that browsers play, with the box that configures the decoder.
+var videoEntries = map[string]struct {
+	codec  VideoCodec
+	config string
+}{
+	"avc1": {H264, "avcC"}, "avc3": {H264, "avcC"}, "hvc1": {H265, "hvcC"}, "hev1": {H265, "hvcC"}, "av01": {AV1, "av1C"}, "vp09": {VP9, "vpcC"},
+}
+
+func parseEntry(name string, b, tkhd []byte, timescale uint32) *sampleEntry {
+	e := &sampleEntry{name: name, content: b, timescale: timescale, tkhd: tkhd}
+	_, video := videoEntries[name]
+	switch {
+	case timescale == 0:
+		e.err = errors.New("no time scale")
+	case video:
+		e.err = e.parseVideo(name, b[min(videoEntry, len(b)):])
+	case name == "mp4a", name == "Opus", name == "fLaC":
+		e.err = e.parseAudio(name, b)
+	case name == ".mp3":
+	case name == "encv", name == "enca":
+		e.err = errors.New("it is encrypted")
+	default:
+		e.err = fmt.Errorf("unsupported codec %q", name)
+	}
+	return e
+}
+
+func (e *sampleEntry) parseAudio(name string, b []byte) error {
+	f := fields{b: b}
+	fixed := f.take(audioEntry)
+	if f.short {
+		return fmt.Errorf("codec %q: truncated description", name)
+	}
+	configName := map[string]string{"mp4a": "esds", "Opus": "dOps", "fLaC": "dfLa"}[name]
+	config := child(f.b, configName)
+	if config == nil { // versions 1 and 2 of QuickTime have more fields
+		f.take(map[byte]int{1: 16, 2: 36}[fixed[9]])
+		if config = child(f.b, "wave", configName); config == nil {
+			config = child(f.b, configName)
+		}
+	}
+	switch {
+	case config == nil:
+		return fmt.Errorf("codec %q: no %s box", name, configName)
+	case name == "Opus":
+		return e.setAudio(opusFormat(config))
+	case name == "fLaC":
+		return e.setAudio(flacFormat(config))
+	}
+	switch object, specific := parseESDS(config); {
+	case object == objectAAC, object >= objectMPEG2Main && object <= objectMPEG2SSR:
+		return e.setAudio(aacFormat(specific))
+	case object == objectMPEG1Audio, object == objectMPEG2Audio: // only a frame tells MP3 from MP2
+		return nil
+	default:
+		return fmt.Errorf("unsupported codec %q of object type %#x", name, object)
+	}
+}
+
+func (e *sampleEntry) setAudio(a audioFormat, err error) error {
+	if err == nil {
+		e.samples = a.samples
+		e.track, err = a.track(e.timescale)
+	}
+	return err
+}
+
+func (e *sampleEntry) parseVideo(name string, inside []byte) error {
+	kind := videoEntries[name]
+	config := bytes.Clone(child(inside, kind.config))
+	if config == nil || len(config) > maxParameters {
+		return fmt.Errorf("codec %q: no valid %s box", name, kind.config)
+	}
+	e.codec, e.format = kind.codec, kind.codec.format()
+	for name, content := range boxes(inside) {
+		const nclx = 11 // some phones leave out its last byte, and browsers refuse that
+		whole := name == "colr" && len(content) == nclx && string(content[:4]) == "nclx" || name == "pasp" && len(content) == 8 ||
+			name == "mdcv" && len(content) == 24 || name == "clli" && len(content) == 4
+		if whole && child(e.display, name) == nil {
+			e.display = append(e.display, box(name, content)...)
+		}
+	}
+	var units [][]byte
+	switch e.codec {
+	case VP9: // the size of the pictures is in the first key frame
+		if len(config) >= 12 {
+			e.display = append(e.display, box("vpcC", config)...)
+		}
+		return nil
+	case AV1:
+		units, _ = splitOBUs(config[min(av1CFields, len(config)):])
+	default:
+		if units = e.parameterSets(config); e.lengthSize == 0 {
+			return fmt.Errorf("codec %q: no valid %s box", name, kind.config)
+		}
+	}
+	_, _, codec, err := e.format.take(units)
+	if err != nil || codec == nil {
+		return err
+	}
+	if e.codec == AV1 {
+		config = nil
+	}
+	return e.setVideo(codec, kind.config, config)
+}
+
+// parameterSets returns the NAL units of an avcC or hvcC (ISO/IEC 14496-15, sections 5.3.3.1 and 8.3.3.1). It changes the size of
+// their lengths in there to 4, as samples are carried.
+func (e *sampleEntry) parameterSets(config []byte) (units [][]byte) {
+	at := map[VideoCodec]int{H264: 4, H265: 21}[e.codec]
+	if len(config) < at+2 {
+		return nil
+	}
+	e.lengthSize = int(config[at]&3) + 1
+	config[at] |= 3
+	f := fields{b: config[at+1:]}
+	list := func(n uint64) {
+		for ; n > 0 && !f.short; n-- {
+			if u := f.take(int(f.uint(2))); len(u) > 0 {
+				units = append(units, u)
+			}
+		}
+	}
+	if e.codec == H264 {
+		list(f.uint(1) & 0x1F)
+		list(f.uint(1))
+	} else {
+		for range f.uint(1) {
+			list(f.uint(3) & 0xFFFF)
+		}
+	}
+	e.params = units
+	return units
+}
+
+// setVideo describes the track. A config that is not nil replaces the one that the library builds of the first parameter sets.
+func (e *sampleEntry) setVideo(codec codecs.Codec, name string, config []byte) error {
+	t, err := newTrack(e.timescale, codec)
+	if err != nil {
+		return err
+	}
+	display := e.display
+	if config != nil {
+		t.Description, display = config, slices.Concat(box(name, config), display)
+	}
+	t.Init = rewriteVideoEntry(t.Init, func(inside []byte) (out []byte) {
+		for name, content := range boxes(inside) {
+			if own := child(display, name); own != nil {
+				content = own
+			}
+			out = append(out, box(name, content)...)
+		}
+		for name, content := range boxes(display) {
+			if child(inside, name) == nil {
+				out = append(out, box(name, content)...)
+			}
+		}
+		return out
+	})
+	t.orient(e.tkhd)
+	e.track = t
+	return nil
+}
+
+// learn describes the track by a sample, if that has what the entry lacks.
+func (e *sampleEntry) learn(payload []byte) {
+	if e.format == nil {
+		e.err = e.setAudio(parseMPEGFrame(payload).format())
+		return
+	}
+	units, _ := e.codec.SplitSized(payload, e.lengthSize) // a damaged sample tells nothing
+	if _, _, codec, _ := e.format.take(units); codec != nil {
+		e.err = e.setVideo(codec, "", nil)
+	}
+}
+
+// assume describes the track without a sample, for a recording: it keeps the entry as it is.
+func (e *sampleEntry) assume() error {
+	codec := codecs.Codec(&codecs.Opus{ChannelCount: 2}) // all but the entry is the same for each codec of a kind
+	if e.format != nil {
+		f := fields{b: e.content}
+		f.take(24)
+		codec = &codecs.VP9{Width: int(f.uint(2)), Height: int(f.uint(2)), BitDepth: 8}
+	}
+	init, err := libraryInit(e.timescale, codec)
+	if err != nil {
+		return err
+	}
+	entry := box(e.name, e.content)
+	if e.lengthSize != 0 && e.lengthSize != 4 {
+		return errors.New("neither parameter sets nor NAL lengths of 4 bytes")
+	}
+	init = rewrite(init, stsdPath, func(stsd []byte) []byte { return slices.Concat(stsd[:8], entry) })
+	if e.track = (&Track{Video: e.format != nil, Codec: e.name, Timescale: e.timescale, Init: init}); e.track.Video {
+		e.track.orient(e.tkhd)
+	}
+	return nil
+}
+
+// normalize gives the NAL units of a sample lengths of 4 bytes, and looks whether it is a key frame: files are often wrong about it.
+func (e *sampleEntry) normalize(s *Sample) error {
+	if e.lengthSize == 0 {
+		s.Key = s.Key || e.format == nil
+		return nil
+	}
+	units, err := e.codec.SplitSized(s.Payload, e.lengthSize)
+	if err != nil {
+		return err
+	}
+	if len(units) == 0 {
+		return errors.New("a frame without NAL units")
+	}
+	s.Key = randomAccess(units, e.codec == H265) || s.Key && e.codec == H264 && intraPicture(units)
+	s.Payload, err = h264.AVCC(units).Marshal()
+	return err
+}
+
+// inBand returns the parameter sets of H.264 or H.265 as a sample has them.
+func (e *sampleEntry) inBand() []byte {
+	b, _ := h264.AVCC(e.params).Marshal() // it cannot fail
+	return b
+}
