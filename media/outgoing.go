@@ -17,6 +17,7 @@ type outgoing struct {
 	*Track
 	name   string
 	w      *moq.TrackWriter
+	warn   func(Warning)
 	time   trackTime
 	group  *moq.GroupWriter
 	number uint64        // of group; 0 = none yet
@@ -26,6 +27,8 @@ type outgoing struct {
 
 	// Video:
 	continuous bool   // there has been a key frame since the last restart
+	jumped     bool   // the source's time has, since the last frame
+	moved      bool   // the last frame got a later time
 	duration   uint32 // of the last frame, as the source says
 	step       uint32 // between the last two frames
 	maxPTS     int64
@@ -39,25 +42,36 @@ type outgoing struct {
 	lastBoundary time.Duration
 }
 
+// report warns of a sample of the track.
+func (o *outgoing) report(kind, reason, advice string) {
+	o.warn(Warning{kind, o.name + ": " + reason, advice})
+}
+
 // retime makes decode times rise, and starts no group before the end of the last. A frame gets the distance to the one before as
 // its duration, so that nothing waits for the next.
 func (o *outgoing) retime(s Sample) Sample {
-	if o.number > 0 && s.DTS <= o.dts { // ffmpeg repeats a time where audio and video interleave
-		late := o.dts + int64(max(o.duration, 1)) - s.DTS
+	moved := o.moved
+	if o.moved = o.number > 0 && s.DTS <= o.dts; o.moved {
+		late := o.dts + 1 - s.DTS     // so that later frames catch up
+		if s.DTS == o.dts && !moved { // ffmpeg repeats a time where audio and video interleave
+			late = int64(max(o.duration, 1))
+		} else if o.Time(late) > strayStep {
+			o.report(WarnTimestamp, "pictures whose time goes back are moved behind the one before", adviceClock)
+		}
 		s.DTS, s.PTS = s.DTS+late, s.PTS+late
 	}
 	if o.number > 0 && s.Key {
 		s.PTS = max(s.PTS, o.maxPTS+1)
 	}
 	switch {
-	case o.continuous && o.Time(s.DTS-o.dts) < forward:
+	case o.continuous && !o.jumped && o.Time(s.DTS-o.dts) < forward:
 		o.step = uint32(s.DTS - o.dts)
 	case o.step == 0 && o.FrameRate >= 1 && o.FrameRate <= 240:
 		o.step = uint32(float64(o.Timescale) / o.FrameRate)
 	case o.step == 0:
 		o.step = cmp.Or(s.Duration, o.Timescale/30)
 	}
-	o.continuous, o.dts, o.duration = true, s.DTS, s.Duration
+	o.continuous, o.jumped, o.dts, o.duration = true, false, s.DTS, s.Duration
 	o.maxPTS = max(o.maxPTS, min(s.PTS, s.DTS+o.Units(backward))) // one wrong timestamp must not move all later key frames
 	s.Duration = max(o.step, 1)
 	return s
@@ -69,7 +83,7 @@ func (o *outgoing) measureJitter(s Sample) bool {
 	jitter := s.Delay
 	if !o.Video {
 		jitter += 2 * o.Time(int64(s.Duration))
-	} else if o.continuous && !s.Key {
+	} else if o.continuous && !o.jumped && !s.Key {
 		jitter += o.Time(max(o.maxPTS-s.PTS, 0))
 	}
 	if jitter = min(jitter, forward); jitter <= o.jitter+o.jitter/8 {
@@ -144,7 +158,11 @@ func (o *outgoing) begin(at boundary) error {
 
 // write publishes samples as one fragment.
 func (o *outgoing) write(samples ...Sample) error {
-	if o.group == nil || len(samples) == 0 {
+	if len(samples) == 0 {
+		return nil
+	}
+	if o.group == nil {
+		o.reportFull()
 		return nil
 	}
 	b, err := marshalFragment(uint32(o.number), 1, samples)
@@ -152,14 +170,20 @@ func (o *outgoing) write(samples ...Sample) error {
 		err = o.group.WriteFrame(moq.Frame{Timestamp: uint64(max(samples[0].PTS, 0)), Payload: b})
 	}
 	if errors.Is(err, moq.ErrGroupTooLarge) || errors.Is(err, moq.ErrFrameTooLarge) { // continues at the next key frame
-		o.group.Abort(err)
+		o.group.Close() // what it has can be played
 		o.group = nil
+		o.reportFull()
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("track %s: %w", o.name, err)
 	}
 	return nil
+}
+
+func (o *outgoing) reportFull() {
+	o.report(WarnTooLarge, fmt.Sprintf("a group has reached %d MiB or %d frames, and the rest up to the next key frame is left out", moq.MaxGroup>>20, moq.MaxFrames),
+		adviceKeys+", or lower the bitrate")
 }
 
 func (o *outgoing) end() {

@@ -39,7 +39,9 @@ func (l *timeline) place(now time.Time, dts time.Duration, t *trackTime) time.Du
 	}
 	if !t.begun || dts < t.last-backward || dts > t.last+forward {
 		rewound := t.begun && dts < t.last && t.breaks == l.breaks // as the first of the tracks
-		if rewound || l.broken || !l.fits(dts) {
+		// Between slides the time leaps, too, but our clock has gone about as far.
+		paused := (dts+l.offset-l.end-now.Sub(l.at)).Abs() < forward/2 && dts+l.offset > l.end
+		if rewound || l.broken || !l.fits(dts) && !paused {
 			l.offset, l.broken = l.end+max(now.Sub(l.at), leastGap)-dts, false
 			l.breaks++
 		}

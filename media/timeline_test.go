@@ -12,11 +12,12 @@ func TestTimeline(t *testing.T) {
 		after, dts, want time.Duration // after the step before; want: in our time
 	}
 	for name, steps := range map[string][]step{
-		"begins anywhere":               {{0, time.Hour, firstTime}, {33 * ms, time.Hour + 33*ms, firstTime + 33*ms}},
-		"an encoder that restarts at 0": {{0, 10 * time.Second, firstTime}, {5 * time.Second, 0, firstTime + 5*time.Second}, {33 * ms, 33 * ms, firstTime + 5*time.Second + 33*ms}},
-		"a file that is repeated":       {{0, 10 * time.Second, firstTime}, {0, 0, firstTime + leastGap}},
-		"a leap":                        {{0, 0, firstTime}, {40 * ms, time.Hour, firstTime + 40*ms}},
-		"a pause in step with the time": {{0, 0, firstTime}, {8 * time.Second, 8 * time.Second, firstTime + 8*time.Second}},
+		"begins anywhere":                {{0, time.Hour, firstTime}, {33 * ms, time.Hour + 33*ms, firstTime + 33*ms}},
+		"an encoder that restarts at 0":  {{0, 10 * time.Second, firstTime}, {5 * time.Second, 0, firstTime + 5*time.Second}, {33 * ms, 33 * ms, firstTime + 5*time.Second + 33*ms}},
+		"a file that is repeated":        {{0, 10 * time.Second, firstTime}, {0, 0, firstTime + leastGap}},
+		"a leap":                         {{0, 0, firstTime}, {40 * ms, time.Hour, firstTime + 40*ms}},
+		"slides, the second a bit early": {{0, 0, firstTime}, {12 * time.Second, 15 * time.Second, firstTime + 15*time.Second}},
+		"a pause in step with the time":  {{0, 0, firstTime}, {8 * time.Second, 8 * time.Second, firstTime + 8*time.Second}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var l timeline

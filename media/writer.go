@@ -2,6 +2,7 @@ package media
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,10 +33,10 @@ const (
 )
 
 // Writer publishes samples as tracks of a broadcast, with their catalogs. Each key frame starts a group. Renditions whose key
-// frames coincide have the same group numbers, and audio starts its groups at the same times, so that players can join and change
+// frames all coincide have the same group numbers, and audio starts its groups at the same times, so that players can join and change
 // quality there. Audio alone has a group a second. One goroutine uses a Writer.
 type Writer struct {
-	// Warn is called, from within Sample, for each sample that is dropped or gets another time; nil = nobody listens.
+	// Warn is called, from within the methods, for each sample that is dropped or gets another time; nil = nobody listens.
 	Warn func(Warning)
 
 	b         *moq.Broadcast
@@ -43,6 +44,8 @@ type Writer struct {
 	tracks    []*outgoing
 	retired   []*outgoing // replaced by others that have not started yet
 	names     map[string]int
+	strays    Restamper
+	failed    error // of a held sample that Restart has published
 	line      timeline
 	clock     wallClock
 	newest    boundary // the video group with the highest number; zero = none yet
@@ -72,6 +75,7 @@ func (c *catalogTrack) write(now time.Time, catalog []byte) error {
 // NewWriter publishes into b, which is announced by the caller.
 func NewWriter(b *moq.Broadcast) (*Writer, error) {
 	w := &Writer{b: b, names: make(map[string]int)}
+	w.strays = Restamper{Next: w.place, Warn: w.warn}
 	info := moq.TrackInfo{Priority: catalogPriority, Timescale: 1_000_000}
 	var err error
 	if w.hang.TrackWriter, err = b.Create(HangCatalog, info); err != nil {
@@ -89,6 +93,9 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 	if len(all) > MaxTracks {
 		return errTracks
 	}
+	if err := w.strays.Flush(); err != nil {
+		return err
+	}
 	w.retire()
 	var next []*outgoing
 	for _, t := range all {
@@ -97,7 +104,7 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 			next = append(next, w.tracks[i])
 			continue
 		}
-		o := &outgoing{Track: t, name: w.name(t)}
+		o := &outgoing{Track: t, name: w.name(t), warn: w.warn}
 		priority := uint8(audioPriority)
 		if t.Video {
 			priority = videoPriority
@@ -114,6 +121,13 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 		}
 	}
 	w.tracks = next
+	var highest uint64 // the rendition with the most groups may have left
+	for _, o := range next {
+		if o.Video {
+			highest = max(highest, o.number)
+		}
+	}
+	w.newest.number = cmp.Or(highest, w.newest.number)
 	return w.publish(now)
 }
 
@@ -123,10 +137,7 @@ func (o *outgoing) same(t *Track) bool {
 }
 
 func (w *Writer) name(t *Track) string {
-	kind := "audio"
-	if t.Video {
-		kind = "video"
-	}
+	kind := t.kind()
 	for {
 		name := kind
 		if w.names[kind] = w.names[kind]%maxNames + 1; w.names[kind] > 1 {
@@ -149,26 +160,47 @@ func (w *Writer) publish(now time.Time) error {
 // Restart says that the source starts anew, as an encoder does that reconnects. The broadcast's time continues after the real gap.
 // Without this call, only a jump of more than a second back or ten ahead counts as a restart.
 func (w *Writer) Restart() {
+	w.failed = w.strays.Flush()
 	w.line.broken = true
 	for _, o := range w.tracks {
-		o.time.begun = false
+		o.time.begun, o.continuous = false, false
 	}
 }
 
 // Sample publishes a sample of a track that was listed last. It may keep the payload until the next one.
 func (w *Writer) Sample(now time.Time, t *Track, s Sample) error {
-	i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.Track == t })
-	if i < 0 {
+	if w.find(t) == nil {
 		return errors.New("media: sample of a track that was not listed")
 	}
-	o := w.tracks[i]
+	if w.failed != nil {
+		return w.failed
+	}
+	return w.strays.Sample(now, t, s)
+}
+
+func (w *Writer) find(t *Track) *outgoing {
+	if i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.Track == t }); i >= 0 {
+		return w.tracks[i]
+	}
+	return nil
+}
+
+func (w *Writer) warn(warning Warning) {
+	if w.Warn != nil {
+		w.Warn(warning)
+	}
+}
+
+// place publishes a sample at its time in the broadcast.
+func (w *Writer) place(now time.Time, t *Track, s Sample) error {
+	o := w.find(t)
 	breaks := o.time.breaks
 	offset := t.Units(w.line.place(now, t.Time(s.DTS), &o.time))
 	changed := w.clock.observe(now, t.Time(s.PTS), t.Time(s.PTS+offset))
 	s.DTS += offset
 	s.PTS += offset
 	if o.time.breaks != breaks {
-		o.continuous = false
+		o.jumped, o.measured = true, 0
 	}
 	changed = o.measureJitter(s) || changed
 	// Players need bitrates only to choose a rendition, and some restart their audio with each catalog.
@@ -180,8 +212,12 @@ func (w *Writer) Sample(now time.Time, t *Track, s Sample) error {
 		err = w.msf.write(now, msfCatalog(w.tracks, false))
 	}
 	switch {
-	case err != nil, s.DTS < 0: // long before the track that started the broadcast
+	case err != nil:
 		return err
+	case s.DTS < 0:
+		o.continuous = false
+		o.report(WarnTimestamp, "frames from long before the start of the other tracks are left out", adviceClock)
+		return nil
 	case t.Video:
 		return w.video(o, s)
 	}
@@ -200,19 +236,23 @@ func (w *Writer) renditions() (n int) {
 
 func (w *Writer) video(o *outgoing, s Sample) error {
 	if !s.Key && !o.continuous {
-		return nil // nobody could decode it
+		o.report(WarnNoKey, "pictures before the first key frame are left out", adviceKeys)
+		return nil
 	}
 	s = o.retime(s)
 	if s.Key {
 		next := boundary{o.number + 1, o.Time(s.PTS)}
-		if (next.pts - w.newest.pts).Abs() <= keySkew {
-			next.number = max(next.number, w.newest.number)
-		} else if o.number == 0 {
-			next.number = w.newest.number + 1
+		if o.number == 0 { // later no number is left out: subscribers would wait for it
+			if next.number = w.newest.number + 1; (next.pts - w.newest.pts).Abs() <= keySkew {
+				next.number = max(w.newest.number, 1)
+			}
 		}
 		if next.number > w.newest.number {
 			w.newest = next
 			for _, o := range w.tracks {
+				if next.number == 1 && o.number == 1 { // audio that was first is in this group already
+					o.lastBoundary = next.pts
+				}
 				o.follow(next.pts)
 			}
 		}
@@ -225,7 +265,8 @@ func (w *Writer) video(o *outgoing, s Sample) error {
 
 func (w *Writer) audio(o *outgoing, s Sample) error {
 	if o.number > 0 && s.DTS <= o.dts {
-		return nil // it overlaps what was published; moving it would delay all audio after it
+		o.report(WarnTimestamp, "sound that overlaps what came before is left out", adviceClock) // moving it would delay all after it
+		return nil
 	}
 	at, end := o.Time(s.DTS), o.Time(s.DTS+int64(s.Duration))
 	due := false
@@ -233,15 +274,13 @@ func (w *Writer) audio(o *outgoing, s Sample) error {
 		due, o.boundaries = true, o.boundaries[1:]
 	}
 	longest := time.Second
-	if w.newest.number > 0 && w.renditions() > 0 {
+	if w.renditions() > 0 && (w.newest.number > 0 || at < firstTime+probeTime) { // or the video is about to start
 		longest = maxAudioGroup
 	}
 	var err error
 	switch {
-	case o.number == 0 && w.newest.number == 0 && w.renditions() > 0 && at < firstTime+probeTime:
-		return nil // the video is about to start
 	case o.number == 0: // it joins the first video group that it has seen
-		number := w.newest.number - uint64(len(o.boundaries))
+		number := w.newest.number - min(uint64(len(o.boundaries)), w.newest.number)
 		if number == 0 && len(o.boundaries) > 0 {
 			o.boundaries = o.boundaries[1:]
 		}
@@ -276,6 +315,7 @@ const WithdrawDelay = 500 * time.Millisecond
 
 // Close ends all tracks. The caller withdraws the broadcast.
 func (w *Writer) Close() error {
+	held := w.strays.Flush()
 	for _, o := range w.tracks {
 		o.end()
 	}
@@ -283,5 +323,5 @@ func (w *Writer) Close() error {
 	err := w.msf.write(time.Time{}, msfCatalog(nil, true))
 	w.hang.Finish()
 	w.msf.Finish()
-	return err
+	return cmp.Or(held, err)
 }
