@@ -15,6 +15,9 @@ const headSize = 1024
 type binaryError struct{ input, kind string }
 
 func (e *binaryError) Error() string {
+	if e.kind == "MP4" || e.kind == "an MPEG transport stream" {
+		return fmt.Sprintf("%s is %s, which has no lines: --media publishes its video and audio, and --raw its bytes as they are", e.input, e.kind)
+	}
 	return fmt.Sprintf(`%s is %s, which has no lines: with --raw its bytes are published as they are, and "moqmesh subscribe --raw" writes them out again`, e.input, e.kind)
 }
 

@@ -110,7 +110,7 @@ func TestPublishRefusesMedia(t *testing.T) {
 	}
 	var out bytes.Buffer
 	status := run(t.Context(), []string{"publish", "moqt://127.0.0.1:1/", "--name", "film", file}, streams{in: strings.NewReader(""), out: &out, err: &out})
-	want := "moqmesh publish: " + file + " is MP4, which has no lines: with --raw its bytes are published as they are, and \"moqmesh subscribe --raw\" writes them out again\n"
+	want := "moqmesh publish: " + file + " is MP4, which has no lines: --media publishes its video and audio, and --raw its bytes as they are\n"
 	if status != exitFailed || out.String() != want {
 		t.Errorf("status %d, %q; want %d, %q", status, out.String(), exitFailed, want)
 	}

@@ -21,16 +21,15 @@ type film struct {
 	b        *moq.Broadcast
 	announce func()
 	meter    *meter
-	ahead    time.Duration // how much sooner than it is due something may come
-	log      *slog.Logger  // nil = silent
+	options  media.ReadOptions
+	warningLog
 
 	mu     sync.Mutex    // guards w and closed
 	w      *media.Writer // nil before there is anything to announce
 	closed bool
 
-	begun  bool
-	zero   time.Time     // when the source's time was 0
-	last   time.Duration // of the sample before
+	strays media.Restamper // so that nothing waits for a stray timestamp
+	pace   pace
 	newest time.Duration // of all samples of a file
 
 	shift time.Duration          // the length of the earlier passes of a loop
@@ -40,17 +39,16 @@ type film struct {
 // span is the decode time that the samples of a track cover.
 type span struct{ first, last, end int64 }
 
-// lead is how far a pipe may run ahead of its time. What comes live never does; a file that is poured into it has to wait.
-const lead = 3 * time.Second
-
 // play publishes a film until it ends, or for ever with --loop. A read cannot be interrupted: when ctx ends first, the goroutine
 // that reads is left to the end of the process.
 func (p *publish) play(ctx context.Context, b *moq.Broadcast, announce func(), m *meter, log *slog.Logger, in io.Reader) error {
-	f := &film{ctx: ctx, b: b, announce: announce, meter: m, ahead: lead, log: log}
+	f := &film{ctx: ctx, b: b, announce: announce, meter: m, options: media.ReadOptions{Program: p.program}, pace: pace{ahead: lead}}
+	f.log = log
+	defer f.summarize()
 	file, isFile := in.(*os.File)
 	if isFile {
 		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			f.ahead = 0
+			f.pace.ahead = 0
 		}
 	}
 	var again io.Seeker
@@ -89,11 +87,11 @@ var errNoFrames = errors.New("the input has no frames to play")
 // reel plays in once, or again and again if that can be rewound. Each pass starts where the one before has ended.
 func (f *film) reel(in io.Reader, again io.Seeker) error {
 	if again == nil {
-		return media.Read(in, f)
+		return f.read(in)
 	}
 	for {
 		f.spans = make(map[*media.Track]*span)
-		if err := media.Read(in, f); err != nil {
+		if err := f.read(in); err != nil {
 			return err
 		}
 		var length time.Duration
@@ -110,15 +108,19 @@ func (f *film) reel(in io.Reader, again io.Seeker) error {
 	}
 }
 
-// Skip implements [media.Skipper].
-func (f *film) Skip(reason error) {
-	if f.log != nil && f.shift == 0 {
-		f.log.Warn("track skipped", "err", fmt.Errorf("%w; %s", reason, media.Advice(media.ErrCodec)))
-	}
+// read plays in once.
+func (f *film) read(in io.Reader) error {
+	f.strays = media.Restamper{Next: f.send, Warn: f.Warn}
+	err := f.options.Read(in, f)
+	return cmp.Or(err, f.strays.Flush())
 }
 
 // Tracks implements [media.Sink]. The broadcast is announced when there is something to see.
 func (f *film) Tracks(all []*media.Track) error {
+	if err := f.strays.Flush(); err != nil {
+		return err
+	}
+	clear(f.pace.tracks)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -130,6 +132,7 @@ func (f *film) Tracks(all []*media.Track) error {
 		if f.w, err = media.NewWriter(f.b); err != nil {
 			return err
 		}
+		f.w.Warn = f.Warn
 	}
 	if err := f.w.Tracks(time.Now(), all); err != nil {
 		return err
@@ -142,6 +145,11 @@ func (f *film) Tracks(all []*media.Track) error {
 
 // Sample implements [media.Sink].
 func (f *film) Sample(t *media.Track, s media.Sample) error {
+	return f.strays.Sample(time.Now(), t, s)
+}
+
+// send publishes a sample when it is due.
+func (f *film) send(_ time.Time, t *media.Track, s media.Sample) error {
 	if f.spans != nil {
 		p := f.spans[t]
 		if p == nil {
@@ -152,11 +160,11 @@ func (f *film) Sample(t *media.Track, s media.Sample) error {
 		s.DTS += t.Units(f.shift)
 		s.PTS += t.Units(f.shift)
 	}
-	if f.ahead == 0 { // a file is paced sample by sample: only those that it stores late are delayed
+	if f.pace.ahead == 0 { // a file is paced sample by sample: only those that it stores late are delayed
 		s.Delay = min(s.Delay, max(f.newest-t.Time(s.DTS), 0))
 		f.newest = max(f.newest, t.Time(s.DTS))
 	}
-	if err := f.await(t.Time(s.DTS)); err != nil {
+	if err := f.await(f.pace.delay(time.Now(), t, s)); err != nil {
 		return err
 	}
 	f.mu.Lock()
@@ -168,19 +176,8 @@ func (f *film) Sample(t *media.Track, s media.Sample) error {
 	return f.w.Sample(time.Now(), t, s)
 }
 
-// await waits until a sample is due.
-func (f *film) await(at time.Duration) error {
-	now := time.Now()
-	if !f.begun || at < f.last-time.Second || at > f.last+10*time.Second { // it begins, anew
-		f.begun, f.zero = true, now.Add(-at)
-	}
-	step := max(at-f.last, 0)
-	f.last = at
-	early := f.zero.Add(at).Sub(now)
-	if f.ahead > 0 && early > 0 { // a live source may have a faster clock than ours
-		f.zero = f.zero.Add(-min(early, step/1000))
-	}
-	wait := early - f.ahead
+// await waits so long, or until the film is stopped.
+func (f *film) await(wait time.Duration) error {
 	if wait <= 0 {
 		return nil
 	}

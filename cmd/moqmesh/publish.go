@@ -19,8 +19,8 @@ import (
 )
 
 const publishAbout = `Publishes a broadcast with one track until the input ends or you interrupt it.
-The input is FILE or standard input, and each line becomes a frame. Media and other
-binary input need --raw, which makes a frame of every --frame-size bytes. --synthetic
+The input is FILE or standard input, and each line becomes a frame. Video needs --media,
+and other binary input --raw, which makes a frame of every --frame-size bytes. --synthetic
 generates frames, which carry the time when they were sent in their first 8 bytes.
 Reading starts once the relay is connected, with --on-demand once somebody subscribes.
 
@@ -42,6 +42,7 @@ type publish struct {
 	synthetic   bool
 	raw         bool
 	media, loop bool
+	program     int
 	rate        float64
 	frameSize   int
 	groupSize   int
@@ -54,13 +55,14 @@ type publish struct {
 func newPublish() *publish {
 	f := newFlags("moqmesh publish", "URL... [FILE]", publishAbout)
 	p := &publish{flags: f, conn: addRelays(f)}
-	f.StringVar(&p.name, "name", "", "`PATH` of the broadcast")
+	f.StringVar(&p.name, "name", "", "`PATH` of the broadcast, unless URL ends in /NAME.hang or #NAME")
 	f.StringVar(&p.track, "track", synthetic.Track, "`NAME` of the track")
 	f.Uint64Var(&p.cost, "cost", 0, "publish as a standby: announce the broadcast at the price `N` while nobody subscribes, say 10000000; needs moq-lite-06 or later")
 	f.BoolVar(&p.synthetic, "synthetic", false, "generate frames")
 	f.BoolVar(&p.raw, "raw", false, "split the input by size, not by lines")
 	f.BoolVar(&p.media, "media", false, "publish the video and audio of an MP4 or MPEG-TS")
 	f.BoolVar(&p.loop, "loop", false, "repeat the FILE of --media until you interrupt it")
+	f.IntVar(&p.program, "program", 0, "`NUMBER` of the program of an MPEG-TS, with --media; 0 = the first that can be played")
 	f.Float64Var(&p.rate, "rate", 0, "`FRAMES` per second; 0 = 30 with --synthetic, otherwise as fast as the input arrives")
 	f.sizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame, with --synthetic or --raw")
 	f.IntVar(&p.groupSize, "group-size", 0, "`FRAMES` in a group; 0 = 30 with --synthetic, otherwise 1")
@@ -75,6 +77,11 @@ func (p *publish) parse(args []string) error {
 	if err != nil {
 		return err
 	}
+	if p.name == "" {
+		if p.name, err = p.conn.takeName(); err != nil {
+			return err
+		}
+	}
 	switch {
 	case p.synthetic && (p.raw || p.onDemand || len(rest) > 0):
 		return p.flags.wrong("--synthetic takes no input to wait for or cut")
@@ -82,6 +89,8 @@ func (p *publish) parse(args []string) error {
 		return p.flags.wrong("--media goes with neither --synthetic, --raw, --on-demand, --track nor --rate: the film says all that")
 	case p.loop && (!p.media || len(rest) == 0 || rest[0] == "-"):
 		return p.flags.wrong("--loop needs --media and a FILE")
+	case p.program != 0 && (!p.media || p.program < 0 || p.program > math.MaxUint16):
+		return p.flags.wrong("--program needs --media and a number from 1 to %d", math.MaxUint16)
 	case p.cost > moq.MaxCost:
 		return p.flags.wrong("--cost is at most %d", uint64(moq.MaxCost))
 	case p.name == "":
@@ -201,7 +210,7 @@ func (p *publish) look(f *os.File) error {
 
 // write announces the broadcast and fills its track.
 func (p *publish) write(ctx context.Context, l *link, m *meter, in io.Reader) error {
-	c, err := l.session(ctx)
+	c, err := l.firstSession(ctx)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ type arrival struct {
 // replaceWait is how long a recording whose tracks have ended waits for a catalog with others.
 const replaceWait = 2 * time.Second
 
-// record writes a broadcast of pictures and sound as an MP4. Where its tracks change another one follows.
+// record writes a broadcast of pictures and sound as an MP4.
 func (s *subscribe) record(ctx context.Context, b *moq.Broadcast, suffix string, w io.Writer, m *meter) error {
 	catalogs := make(chan map[string][]byte, 1)
 	g, ctx := errgroup.WithContext(ctx)
@@ -64,7 +64,9 @@ func (s *subscribe) record(ctx context.Context, b *moq.Broadcast, suffix string,
 		defer enough()
 		for inits := <-catalogs; inits != nil && err == nil; {
 			if s.recorder == nil {
-				s.recorder, err = media.NewRecorder(w, inits)
+				if s.recorder, err = media.NewRecorder(w, inits); err == nil {
+					s.recorder.Warn = s.warnings.Warn
+				}
 			} else {
 				err = s.recorder.Change(inits)
 			}

@@ -1,10 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
+	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/synthetic"
@@ -23,6 +28,7 @@ they were sent, as those of "publish --synthetic" do.
 
 --media writes the video and audio of a broadcast as an MP4:
 
+  moqmesh subscribe URL --name cam.hang --media -o recording.mp4
   moqmesh subscribe URL --name cam.hang --media --max-age 500ms | ffplay -i -
 
 With several relays it moves to the next when its own fails. It continues after the last
@@ -35,6 +41,7 @@ type subscribe struct {
 	conn  *connection
 
 	name, track string
+	output      string // "" and "-" = standard output
 	raw, json   bool
 	media       bool
 	start       uint64
@@ -46,15 +53,17 @@ type subscribe struct {
 
 	follower *client.Follower
 	recorder *media.Recorder // of --media; nil before the first catalog
+	warnings warningLog
 }
 
 func newSubscribe() *subscribe {
 	f := newFlags("moqmesh subscribe", "URL...", subscribeAbout)
 	s := &subscribe{flags: f, conn: addRelays(f)}
-	f.StringVar(&s.name, "name", "", "`PATH` of the broadcast")
+	f.StringVar(&s.name, "name", "", "`PATH` of the broadcast, unless URL ends in /NAME.hang or #NAME")
 	f.StringVar(&s.track, "track", synthetic.Track, "`NAME` of the track")
 	f.BoolVar(&s.raw, "raw", false, "print payloads without line ends")
 	f.BoolVar(&s.media, "media", false, "write all video and audio as an MP4")
+	f.StringVar(&s.output, "output", "", "write to `FILE`, or with - to standard output even if that is a terminal; -o for short")
 	f.BoolVar(&s.json, "json", false, "print a JSON object for each frame, without its payload")
 	f.Uint64Var(&s.start, "start", 0, "start at group `N`, or the oldest one after it that the relay still has")
 	f.Uint64Var(&s.count, "count", 0, "exit after `N` frames; 0 = never")
@@ -66,7 +75,13 @@ func newSubscribe() *subscribe {
 }
 
 func (s *subscribe) parse(args []string) error {
+	if slices.ContainsFunc(args, func(arg string) bool { return arg == "-o" || strings.HasPrefix(arg, "-o=") }) {
+		s.flags.StringVar(&s.output, "o", "", "short for --output") // only now, or the help would list it as --o
+	}
 	_, err := s.conn.parse(args, 0)
+	if err == nil && s.name == "" {
+		s.name, err = s.conn.takeName()
+	}
 	if err != nil {
 		return err
 	}
@@ -96,12 +111,23 @@ func (s *subscribe) options() moq.SubscribeOptions {
 	return opts
 }
 
-func (s *subscribe) run(ctx context.Context, std streams) error {
+func (s *subscribe) run(ctx context.Context, std streams) (err error) {
+	if s.media && s.output == "" && isScreen(std.out) {
+		return s.flags.wrong(`an MP4 would garble the terminal: write it to a file with "-o FILE", pipe it, or insist with "-o -"`)
+	}
 	l, err := s.conn.link(ctx, lite.RoleSubscriber, s.once, std.err)
 	if err != nil {
 		return err
 	}
-	l.cfg.Expect = []string{s.name}
+	if s.output != "" && s.output != "-" {
+		var file *os.File
+		if file, err = os.Create(s.output); err != nil {
+			return err
+		}
+		defer func() { err = cmp.Or(err, file.Close()) }()
+		std.out = file
+	}
+	l.cfg.Expect, s.warnings.log = []string{s.name}, l.cfg.Log
 	m := &meter{}
 	p := &printer{w: std.out, raw: s.raw, json: s.json, meter: m, now: time.Now}
 	return m.watched(ctx, l.con, !isTerminal(std.out), func() error {
@@ -109,16 +135,30 @@ func (s *subscribe) run(ctx context.Context, std streams) error {
 	})
 }
 
+// isScreen says whether w is a terminal, and not the null device, which looks like one.
+func isScreen(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok || !isTerminal(f) {
+		return false
+	}
+	info, err := f.Stat()
+	null, nullErr := os.Stat(os.DevNull)
+	return err == nil && nullErr == nil && !os.SameFile(info, null)
+}
+
 // follow reads the track for as long and as often as there is one.
 func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 	if err := s.connected(ctx, l); err != nil {
 		return err
 	}
+	defer s.warnings.summarize()
 	s.follower = &client.Follower{Origin: l.cfg.Origin, Name: s.name, Repeats: s.media} // a recorder needs them to keep its time
 	began := time.Now()
 	for {
 		finding, cancel := announcedWithin(ctx, s.name, s.timeout)
+		found := l.explainWait(s.name)
 		b, suffix, replaced, err := s.follower.Find(finding)
+		found()
 		cancel()
 		if err != nil {
 			return err
@@ -136,6 +176,9 @@ func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 		}
 		switch {
 		case err == nil && (s.once || s.enough(p.meter) || !s.follower.Succeeded(ctx)):
+			if s.media && p.meter.total().Frames > 0 && s.recorder.Empty() {
+				return fmt.Errorf("record %q: none of its frames can be used", s.name)
+			}
 			return nil
 		case err == nil:
 			continue
@@ -144,6 +187,9 @@ func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 		case s.once, errors.Is(err, moq.ErrNotFound), !client.Temporary(err):
 			if s.media {
 				return fmt.Errorf("record %q: %w", s.name, err)
+			}
+			if errors.Is(err, moq.ErrNotFound) && !s.flags.given("track") && strings.HasSuffix(s.name, mediaSuffix) {
+				return fmt.Errorf("track %q of %q: %w; --media records its video and audio", s.track, s.name, err)
 			}
 			return fmt.Errorf("track %q of %q: %w", s.track, s.name, err)
 		case client.Hidden(s.name) && s.timeout > 0 && time.Since(began) >= s.timeout && p.meter.total().Frames == 0:
@@ -170,7 +216,7 @@ func (s *subscribe) connected(ctx context.Context, l *link) error {
 		ctx, cancel = context.WithTimeoutCause(ctx, s.timeout, fmt.Errorf("no session with the relay within %v", s.timeout))
 		defer cancel()
 	}
-	_, err := l.session(ctx)
+	_, err := l.firstSession(ctx)
 	return err
 }
 
