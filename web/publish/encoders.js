@@ -1,5 +1,7 @@
 // Encodes pictures as H.264 and sound as Opus, with WebCodecs.
 
+import { repaired } from "./avcc.js";
+
 /** Whether the browser has what it takes. Over plain HTTP it has not. */
 export const works = "VideoEncoder" in globalThis && "AudioEncoder" in globalThis;
 
@@ -68,7 +70,7 @@ export class Pictures {
   #take(chunk, info, { width, height }) {
     const { description } = info?.decoderConfig ?? {};
     if (description) {
-      const avcC = bytesOf(description), codec = `avc1.${[...avcC.subarray(1, 4)].map((b) => b.toString(16).padStart(2, "0")).join("")}`;
+      const avcC = repaired(bytesOf(description)), codec = `avc1.${[...avcC.subarray(1, 4)].map((b) => b.toString(16).padStart(2, "0")).join("")}`;
       this.#out.begin({ kind: "video", codec, timescale: 90_000, description: avcC, width, height, framerate: RATE });
     }
     this.encoded++;
