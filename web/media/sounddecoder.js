@@ -1,5 +1,6 @@
 // Decodes sound for the speaker. It runs in a worker or in the page.
 
+import { downmix } from "./downmix.js";
 import { Stopwatch } from "./pace.js";
 
 /** Packets that wait, and those that the decoder has at a time; of 20 ms and more. */
@@ -103,11 +104,11 @@ export class SoundDecoder {
 
   /** @param {AudioData} data */
   #play(data) {
-    const channels = Array.from({ length: data.numberOfChannels }, (_, planeIndex) => {
+    const channels = downmix(Array.from({ length: data.numberOfChannels }, (_, planeIndex) => {
       const plane = new Float32Array(data.numberOfFrames);
       data.copyTo(plane, { planeIndex, format: "f32-planar" });
       return plane;
-    });
+    }));
     this.#speaker.postMessage({ pts: data.timestamp, rate: data.sampleRate, channels }, channels.map((c) => c.buffer));
     this.#ready(data.timestamp / 1000);
     this.#lasts = (data.numberOfFrames * 1e6) / data.sampleRate; // its duration is rounded
