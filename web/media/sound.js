@@ -4,6 +4,10 @@ import { SoundDecoder } from "./sounddecoder.js";
 
 const GESTURES = ["click", "keydown"]; // what browsers count, on touch screens too
 
+/** Seconds for which a context has to run before its outputLatency is read. In Firefox 153 a read while the audio device is
+ * being opened can block the page for good. */
+const SETTLE = /Firefox\//.test(globalThis.navigator?.userAgent ?? "") ? 2 : 0;
+
 /** Resolves when the worker's script runs. @param {Worker} worker @returns {Promise<Worker>} */
 function started(worker) {
   return new Promise((resolve, reject) => {
@@ -46,6 +50,7 @@ export class Sound {
   #speaker = /** @type {AudioWorkletNode | null} */ (null);
   #heard = /** @type {{ position: number, at: number } | null} */ (null);
   #over = new AbortController();
+  #started = 0; // the context's time when it last began to run
   #ready;
 
   /** @param {(allowed: boolean) => void} changed is told when the page may sound, and when it may not any more
@@ -54,7 +59,10 @@ export class Sound {
     this.#ready = ready;
     this.#gain.connect(this.#context.destination);
     const { signal } = this.#over;
-    this.#context.addEventListener("statechange", () => changed(this.allowed), { signal });
+    this.#context.addEventListener("statechange", () => {
+      this.#started = this.#context.currentTime;
+      changed(this.allowed);
+    }, { signal });
     for (const name of GESTURES) addEventListener(name, () => { if (!this.allowed) this.#context.resume(); }, { signal, capture: true });
   }
 
@@ -113,7 +121,8 @@ export class Sound {
   get position() {
     if (!this.allowed || !this.#heard) return null;
     const { position, at } = this.#heard;
-    return position / 1000 + (this.#context.currentTime - at - (this.#context.outputLatency || 0)) * 1000;
+    const now = this.#context.currentTime, latency = now - this.#started >= SETTLE ? this.#context.outputLatency || 0 : 0;
+    return position / 1000 + (now - at - latency) * 1000;
   }
 
   close() {
