@@ -71,6 +71,7 @@ export class Packager {
 
   #publish() {
     const all = Object.values(this.#tracks);
+    if (all.length === 0) return; // a viewer could take an empty catalog for the newest
     this.#write(this.#hang, hang(all, this.#wall));
     this.#write(this.#msf, msf(all));
   }

@@ -98,3 +98,10 @@ test("the catalog follows the source's clock", () => {
   packager.correct(WALL + 50);
   assert.equal(read(newest("catalog.json")).wall, WALL + 50);
 });
+
+test("there is no catalog before there are tracks", () => {
+  const { packager, sequences } = studio();
+  packager.correct(WALL + 60_000);
+  packager.begin(SOUND, PICTURE);
+  assert.deepEqual(sequences("catalog.json"), [0]);
+});
