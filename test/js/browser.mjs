@@ -1,10 +1,8 @@
-// One Chromium for all cells, driven by the Go tests over stdin and stdout, a JSON object a
-// line: {id, op, page, ...} is answered by {id, value} or {id, error}. The operations are
-// below. It ends, with Chromium, when stdin does.
+// One Chromium for all cells, driven by the Go tests as driver.mjs says.
 
 import { readFile } from "node:fs/promises";
-import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
+import { serve } from "./driver.mjs";
 
 const browser = await chromium.launch({
 	executablePath: process.argv[2],
@@ -109,19 +107,4 @@ async function window(p, windowState) {
 	await session.detach();
 }
 
-async function answer(line) {
-	const request = JSON.parse(line);
-	try {
-		const value = await operations[request.op](request);
-		return { id: request.id, value };
-	} catch (err) {
-		return { id: request.id, error: String(err) };
-	}
-}
-
-const lines = createInterface({ input: process.stdin });
-lines.on("line", async (line) => process.stdout.write(`${JSON.stringify(await answer(line))}\n`));
-lines.on("close", async () => {
-	await browser.close();
-	process.exit(0);
-});
+serve(operations, browser);
