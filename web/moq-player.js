@@ -4,272 +4,292 @@
 //   <script type="module" src="https://relay.example/play/moq-player.js"></script>
 //   <moq-player src="https://relay.example/cam.hang"></moq-player>
 //
-// Attributes: src and also, further relays; or api and stream; token; certificate, the SHA-256 of one that nobody has signed; websocket, where the relay takes
-// WebSockets if not at the same address; muted; volume, 0 to 1.
+// It behaves like a media element that plays live. docs/embedding.md lists its attributes, properties and events.
 
-import { API } from "./api.js";
-import { Chooser } from "./chooser.js";
-import * as buffers from "./media/buffers.js";
-import * as codecs from "./media/codecs.js";
-import { Film } from "./media/film.js";
-import { Meter } from "./meter.js";
+import { adoptProperties, BaseElement, define, reflect } from "./element.js";
+import { Awake } from "./player/awake.js";
+import { Controls } from "./player/controls.js";
+import { factsOf } from "./player/facts.js";
+import { Screen } from "./player/screen.js";
+import { Seat } from "./player/seat.js";
+import { isError, stateOf } from "./player/state.js";
+import { fill, WORDS } from "./player/words.js";
 import { Connection } from "./qmux/connection.js";
-import { sources } from "./sources.js";
 
-const AGAIN = 3000; // milliseconds until a seat is asked for again
+/** Milliseconds between two looks at the state. */
+const REFRESH = 250;
 
-const style = new CSSStyleSheet(); // which pages that forbid inline styles take as well
-style.replaceSync(`
-  :host { display: block; position: relative; background: #000; color: #fff; font: 14px system-ui, sans-serif; aspect-ratio: 16 / 9; overflow: hidden }
-  canvas, video { width: 100%; height: 100%; object-fit: contain; display: block }
-  [hidden] { display: none !important }
-  #bar { position: absolute; inset: auto 0 0; display: flex; gap: 8px; align-items: center; padding: 24px 8px 8px; background: linear-gradient(transparent, #000a); opacity: 0; transition: opacity .2s }
-  :host(:hover) #bar, :host(:focus-within) #bar, #bar.stay { opacity: 1 }
-  button, select { font: inherit; color: inherit; background: #0008; border: 1px solid #fff6; border-radius: 4px; padding: 4px 8px; min-height: 32px }
-  button:focus-visible, select:focus-visible, input:focus-visible { outline: 2px solid #6cf }
-  select option { color: #000 }
-  #state { flex: 1; margin: 0; text-shadow: 0 0 2px #000 }
-  #facts { position: absolute; inset: 8px auto auto 8px; margin: 0; padding: 8px; background: #000b; border-radius: 4px; white-space: pre }
-`);
+/** Attributes that say what to play: a change starts anew. */
+const SOURCE = ["src", "also", "api", "stream", "token", "certificate", "websocket"];
 
-const page = `
-<canvas width="640" height="360" role="img" aria-label="The live broadcast"></canvas>
-<video hidden playsinline muted></video>
-<pre id="facts" hidden></pre>
-<div id="bar" class="stay">
-  <p id="state" role="status">Connecting…</p>
-  <select id="quality" aria-label="Quality" hidden></select>
-  <button id="sound" type="button">Sound on</button>
-  <button id="details" type="button" aria-pressed="false">Details</button>
-  <button id="full" type="button">Full screen</button>
-</div>`;
-
-export class MoqPlayer extends HTMLElement {
-  static observedAttributes = ["muted", "volume", "src", "also", "api", "stream", "token", "certificate", "websocket"];
-  #film = /** @type {Film | null} */ (null);
-  #engine = /** @type {any} */ (null);
-  #chooser = /** @type {Chooser | null} */ (null);
+export class MoqPlayer extends BaseElement {
+  static observedAttributes = ["muted", "volume", "poster", "controls", ...SOURCE];
+  #controls = /** @type {Controls | null} */ (null);
+  #screen = /** @type {Screen | null} */ (null);
+  #seat = /** @type {Seat | null} */ (null);
+  #awake = new Awake();
   #over = new AbortController();
-  #relay = "";
-  #frames = 0;
-  #pts = 0;
-  #lastFrame = 0;
   #stale = false;
-  #meter = new Meter();
-  #link = /** @type {import("./chooser/link.js").Link | null} */ (null); // the newest
-  /** A relay's URL for WebSockets, for pages that know more than the attribute websocket can say.
-   * @type {((url: string) => string) | undefined} */
-  webSocket;
+  #paused = false;
+  #words = WORDS;
+  #webSocket = /** @type {((url: string) => string) | undefined} */ (undefined);
+  #state = /** @type {import("./player/state.js").State} */ ("unset");
+  #text = "";
+  #size = "0,0";
+  #began = /** @type {number | null} */ (null); // when media first came
+  #time = 0;
+
+  constructor() {
+    super();
+    adoptProperties(this);
+  }
 
   connectedCallback() {
-    this.#over = new AbortController();
-    const { signal } = this.#over, root = this.shadowRoot ?? this.attachShadow({ mode: "open" });
-    root.innerHTML = page;
-    root.adoptedStyleSheets = [style];
-    this.#open(codecs.works);
-    this.#$("sound").addEventListener("click", () => this.#toggleSound(), { signal });
-    this.#$("details").addEventListener("click", () => this.#toggleDetails(), { signal });
-    this.#$("full").addEventListener("click", () => this.#fullScreen(), { signal });
-    this.#$("quality").addEventListener("change", () => { this.#film.quality.fixed = Number(this.#$("quality").value); }, { signal });
-    this.addEventListener("keydown", (event) => this.#key(event), { signal });
-    document.addEventListener("visibilitychange", () => { this.#film.hidden = document.hidden; }, { signal });
-    const timer = setInterval(() => this.#refresh(), 500);
+    const controls = this.#controls ??= this.#makeControls();
+    const { signal } = this.#over = new AbortController();
+    const screen = this.#screen = new Screen(controls, () => queueMicrotask(() => this.#refresh()));
+    const seat = this.#seat = new Seat({
+      attribute: (name) => this.getAttribute(name), webSocket: () => this.#webSocket, play: (link, name) => screen.film.play(link, name),
+      tell: (type, detail) => {
+        this.#refresh();
+        this.dispatchEvent(new CustomEvent(type, { detail }));
+      },
+    });
+    screen.film.paused = this.#paused;
+    this.#began = null;
+    this.#time = 0;
+    this.#setVolume();
+    document.addEventListener("visibilitychange", () => {
+      screen.film.hidden = document.hidden;
+      this.#refresh();
+    }, { signal });
+    const timer = setInterval(() => this.#refresh(), REFRESH);
     signal.addEventListener("abort", () => clearInterval(timer));
-    this.#run(signal);
+    if (this.#chosen) {
+      if (navigator.audioSession?.type === "auto") navigator.audioSession.type = "playback"; // or an iPhone's silent switch mutes Web Audio
+      seat.run();
+      this.#tell("loadstart");
+    }
+    this.#refresh();
   }
 
   disconnectedCallback() {
     this.#over.abort();
-    this.#chooser?.close();
-    this.#film?.close();
+    this.#seat?.close();
+    this.#screen?.close();
+    this.#awake.wanted = false;
   }
 
   /** @param {string} name @param {string | null} before @param {string | null} now */
   attributeChangedCallback(name, before, now) {
-    if (!this.#engine) return;
-    if (name === "muted" || name === "volume") return this.#setVolume();
-    if (before === now || this.#stale) return;
+    if (!this.#screen || before === now) return;
+    if (name === "muted" || name === "volume") {
+      this.#setVolume();
+      this.#tell("volumechange");
+    }
+    if (!SOURCE.includes(name)) return this.#refresh();
+    if (this.#stale) return;
     this.#stale = true; // frameworks set several, one after the other
     queueMicrotask(() => {
       this.#stale = false;
       if (!this.isConnected) return;
       this.disconnectedCallback();
-      this.connectedCallback();
+      this.#tell("emptied");
+      if (this.isConnected) this.connectedCallback();
     });
   }
 
-  #setVolume() {
-    this.#engine.volume = this.hasAttribute("muted") ? 0 : Number(this.getAttribute("volume") ?? 1);
+  get src() { return this.getAttribute("src") ?? ""; }
+  set src(value) { reflect(this, "src", value); }
+  get also() { return this.getAttribute("also") ?? ""; }
+  set also(value) { reflect(this, "also", value); }
+  get api() { return this.getAttribute("api") ?? ""; }
+  set api(value) { reflect(this, "api", value); }
+  get stream() { return this.getAttribute("stream") ?? ""; }
+  set stream(value) { reflect(this, "stream", value); }
+  get token() { return this.getAttribute("token") ?? ""; }
+  set token(value) { reflect(this, "token", value); }
+  get certificate() { return this.getAttribute("certificate") ?? ""; }
+  set certificate(value) { reflect(this, "certificate", value); }
+  get websocket() { return this.getAttribute("websocket") ?? ""; }
+  set websocket(value) { reflect(this, "websocket", value); }
+  get poster() { return this.getAttribute("poster") ?? ""; }
+  set poster(value) { reflect(this, "poster", value); }
+  get muted() { return this.hasAttribute("muted"); }
+  set muted(value) { this.toggleAttribute("muted", Boolean(value) || String(value) === ""); } // "" is how templates say yes
+
+  /** From 0 to 1. */
+  get volume() {
+    const volume = Number.parseFloat(this.getAttribute("volume") ?? "");
+    return Number.isNaN(volume) ? 1 : Math.min(Math.max(volume, 0), 1);
+  }
+  set volume(value) { reflect(this, "volume", value); }
+
+  /** Whether the player shows its own controls. @returns {boolean} */
+  get controls() { return this.getAttribute("controls") !== "none"; }
+  /** @param {boolean | "none"} value */
+  set controls(value) { reflect(this, "controls", value === false || value === "none" ? "none" : null); }
+
+  /** A relay's URL for WebSockets, for pages that know more than the attribute websocket can say. */
+  get webSocket() { return this.#webSocket; }
+  set webSocket(value) { this.#webSocket = value; }
+
+  /** What the player says. Set some or all, to translate them. @returns {import("./player/words.js").Words} */
+  get words() { return { ...this.#words }; }
+  /** @param {Partial<import("./player/words.js").Words>} value */
+  set words(value) {
+    this.#words = { ...WORDS, ...value };
+    this.#refresh();
   }
 
-  #toggleSound() {
-    this.toggleAttribute("muted", this.#audible);
-    this.#setVolume(); // the browser may have muted it, and the attribute not have changed
+  /** Resumes at the live edge. It does not wait for media: the event playing tells of that. */
+  async play() {
+    this.#setPaused(false);
   }
+
+  /** Stops receiving media. The player keeps its session and its seat. */
+  pause() {
+    this.#setPaused(true);
+  }
+
+  /** Call it in answer to a click. @returns {Promise<PictureInPictureWindow>} */
+  async requestPictureInPicture() {
+    if (!this.#screen?.floats) throw new DOMException("This broadcast cannot be shown picture in picture here", "NotSupportedError");
+    return this.#screen.float();
+  }
+
+  /** What the player is doing, or why it does not play. */
+  get state() { return this.#state; }
+  /** Why it cannot play until something is changed; null = nothing is wrong. */
+  get error() { return isError(this.#state) ? { state: this.#state, message: this.#text } : null; }
+  get paused() { return this.#paused; }
+  get ended() { return this.#state === "ended"; }
+  get duration() { return this.#began === null ? NaN : Infinity; }
+  /** Seconds since it began to play. There is no seeking. */
+  get currentTime() { return this.#time; }
+  set currentTime(_) {}
+  /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
+  get readyState() { return this.#state === "live" ? 4 : this.#began === null ? 0 : 2; }
+  get streamType() { return "live"; }
+  get videoWidth() { return this.#screen?.size[0] ?? 0; }
+  get videoHeight() { return this.#screen?.size[1] ?? 0; }
+
+  /** The names of the audio tracks to choose from. @returns {string[]} */
+  get audioTrackNames() { return this.#screen?.film.audioTracks.list.map((r) => r.name) ?? []; }
+  /** The name of the audio track that plays; "" = none. @returns {string} */
+  get audioTrack() { return this.audioTrackNames[this.#screen?.film.audioTracks.now ?? -1] ?? ""; }
+  set audioTrack(name) { if (this.#screen) this.#screen.film.audioTrack = name; }
 
   /** The relays to choose from, as the API lists them. */
   get relays() {
-    return this.#chooser?.relays ?? [];
+    return this.#seat?.relays ?? [];
   }
 
   /** What an engineer asks about: the latency (null: unknown), how far behind the newest frame it plays, frames shown, relay,
    * transport ("": none), bits a second. */
   get stats() {
-    const taken = this.#film?.taken(this.#pts) ?? null;
+    const screen = this.#screen, transport = this.#seat?.session?.transport;
     return {
-      latency: taken === null ? null : this.#lastFrame - taken, behind: this.#engine?.behind ?? 0, frames: this.#frames,
-      relay: this.#relay, transport: this.#transport, bitrate: this.#meter.bitrate(performance.now()), playing: this.#film?.flows ?? false, sound: this.#audible,
-      quality: this.#film?.qualities.list[this.#film.qualities.now]?.height ?? 0,
+      latency: screen?.latency ?? null, behind: screen?.behind ?? 0, frames: screen?.frames ?? 0, relay: this.#seat?.relay ?? "",
+      transport: !transport ? "" : transport instanceof Connection ? "WebSocket" : "WebTransport", bitrate: screen?.bitrate ?? 0,
+      playing: screen?.film.flows ?? false, sound: this.#audible, quality: this.#rendition?.height ?? 0,
     };
   }
 
-  get #transport() {
-    if (!this.#link || this.#link.signal.aborted) return "";
-    return this.#link.transport instanceof Connection ? "WebSocket" : "WebTransport";
+  get #chosen() {
+    return Boolean(this.src || this.stream);
+  }
+
+  get #rendition() {
+    return this.#screen?.film.qualities.list[this.#screen.film.qualities.now];
   }
 
   get #audible() {
-    return !this.hasAttribute("muted") && (this.#engine?.audible ?? false);
+    return !this.muted && this.volume > 0 && (this.#screen?.audible ?? false);
   }
 
-  /** @param {string} id @returns {any} */
-  #$(id) {
-    return this.shadowRoot.getElementById(id);
-  }
-
-  /** Sets up what decodes. @param {boolean} byCodecs */
-  #open(byCodecs) {
-    const canvas = this.shadowRoot.querySelector("canvas"), video = this.shadowRoot.querySelector("video");
-    const shown = (/** @type {number} */ pts) => {
-      if (pts === this.#pts) return;
-      this.#pts = pts;
-      this.#frames++;
-      this.#lastFrame = performance.timeOrigin + performance.now();
-    };
-    const failed = (/** @type {Error} */ err) => {
-      if (byCodecs && buffers.works) return this.#change();
-      this.#say(err.message);
-    };
-    canvas.hidden = !byCodecs;
-    video.hidden = byCodecs;
-    this.#engine = byCodecs ? new codecs.Codecs({ canvas, shown, failed, sounds: () => this.#refresh() }) : new buffers.Buffers({ video, shown, failed });
-    this.#setVolume();
-    const { open } = this.#engine;
-    this.#engine.open = (/** @type {any} */ rendition, /** @type {Uint8Array} */ payload, /** @type {any[]} */ ...rest) => {
-      this.#meter.came(performance.now(), payload.length);
-      return open.call(this.#engine, rendition, payload, ...rest);
-    };
-    this.#film = new Film(this.#engine);
-    this.#film.addEventListener("failed", (event) => failed(/** @type {CustomEvent} */ (event).detail));
-    this.#film.addEventListener("end", () => this.#say("The broadcast has ended"));
-  }
-
-  /** The decoders do not take it: the browser's player may. */
-  #change() {
-    this.#film.close();
-    this.#open(false);
-    this.#chooser?.close(); // #run goes on with another
-  }
-
-  /** @param {string} text */
-  #say(text) {
-    if (this.#$("state").textContent !== text) this.#$("state").textContent = text; // screen readers read each change
-  }
-
-  /** Gets a seat where the API gives them, and plays, again and again. @param {AbortSignal} signal */
-  async #run(signal) {
-    while (!signal.aborted) {
-      try {
-        const { descriptor, api, names } = await this.#seat();
-        if (signal.aborted) return;
-        const chooser = new Chooser(descriptor, { api, webSocket: this.#sockets, play: (link) => {
-          this.#link = link;
-          return this.#film.play(link, names?.get(link.relay.url) ?? descriptor.broadcast);
-        } });
-        this.#chooser = chooser;
-        chooser.addEventListener("relay", (event) => {
-          const { detail } = /** @type {CustomEvent} */ (event);
-          this.#relay = detail.url;
-          this.dispatchEvent(new CustomEvent("relay", { detail }));
-        });
-        chooser.addEventListener("waiting", (event) => {
-          const { detail } = /** @type {CustomEvent} */ (event), { full, position } = detail;
-          this.dispatchEvent(new CustomEvent("waiting", { detail }));
-          this.#say(position ? `Waiting for a seat, ${position} in line` : full ? "The stream is full" : "No relay answers, trying again");
-        });
-        await chooser.run();
-      } catch (err) {
-        if (signal.aborted) return;
-        this.#say(`Cannot play: ${err.message}`);
-        this.dispatchEvent(new CustomEvent("refused", { detail: err }));
-        await new Promise((wake) => { setTimeout(wake, AGAIN); });
-      }
+  #makeControls() {
+    const controls = new Controls(this, {
+      togglePlay: () => this.#setPaused(!this.#paused),
+      toggleSound: () => (this.#audible ? this.muted = true : this.#hear(this.volume || 1)),
+      toggleFullScreen: () => (this.matches(":fullscreen") ? document.exitFullscreen() : this.requestFullscreen?.())?.catch(console.warn),
+      toggleFloating: () => (this.shadowRoot.pictureInPictureElement ? document.exitPictureInPicture() : this.requestPictureInPicture()).catch(console.warn),
+      setVolume: (volume) => this.#hear(volume),
+      chooseQuality: (index) => { this.#screen.film.quality.fixed = index; },
+      chooseAudio: (index) => { this.audioTrack = this.audioTrackNames[index]; },
+    });
+    for (const type of ["play", "pause"]) { // the buttons of the floating window
+      controls.video.addEventListener(type, () => { if (this.shadowRoot.pictureInPictureElement) this.#setPaused(controls.video.paused); });
     }
+    for (const type of ["enterpictureinpicture", "leavepictureinpicture"]) controls.video.addEventListener(type, () => this.#tell(type));
+    return controls;
   }
 
-  get #sockets() {
-    const at = this.getAttribute("websocket");
-    if (this.webSocket || at === null) return this.webSocket;
-    const own = this.getAttribute("also") && !this.getAttribute("stream") ? new URL(this.getAttribute("src") ?? "", location.href).origin : null;
-    return (/** @type {string} */ url) => (own && new URL(url).origin !== own ? url : new URL(at, location.href).href.replace(/^http/, "ws"));
+  /** Unmutes at a volume. @param {number} volume */
+  #hear(volume) {
+    if (volume !== this.volume) this.volume = Math.round(Math.min(Math.max(volume, 0), 1) * 100) / 100;
+    this.muted = false;
+    this.#setVolume(); // the browser may have muted it, and the attributes not have changed
   }
 
-  /** @returns {Promise<{ descriptor: any, api?: API, names?: Map<string, string> }>} names: of the broadcast, by relay */
-  async #seat() {
-    const at = (/** @type {string} */ name) => this.getAttribute(name) ?? undefined;
-    if (at("stream")) {
-      const api = new API(new URL(at("api") ?? "/", location.href).href);
-      return { descriptor: await api.admit(at("stream"), { signal: this.#over.signal, waiting: (detail) => {
-        this.#say(`Waiting for a seat, ${detail.position} in line`);
-        this.dispatchEvent(new CustomEvent("waiting", { detail }));
-      } }), api };
-    }
-    const names = new Map(sources(at("src") ?? "", at("also") ?? "", location.href).map((url) => {
-      const broadcast = decodeURIComponent(url.pathname.slice(1));
-      url.pathname = "/";
-      return [url.href, broadcast];
-    }));
-    const relays = [...names.keys()].map((url) => ({ url }));
-    return { descriptor: { relays, token: at("token"), relay_cert_sha256: at("certificate") }, names };
+  #setVolume() {
+    this.#screen.volume = this.muted ? 0 : this.volume;
   }
 
+  /** @param {boolean} paused */
+  #setPaused(paused) {
+    if (paused === this.#paused) return;
+    this.#paused = paused;
+    if (this.#screen && !this.#over.signal.aborted) this.#screen.film.paused = paused;
+    this.#tell(paused ? "pause" : "play");
+    this.#refresh();
+  }
+
+  /** @param {...string} types */
+  #tell(...types) {
+    for (const type of types) this.dispatchEvent(new Event(type));
+  }
+
+  /** Brings the state, the controls and the page's listeners up to date. */
   #refresh() {
-    const { stats } = this, sound = this.#$("sound"), state = this.#$("state");
-    if (stats.playing) this.#say("Live");
-    else if (state.textContent === "Live") this.#say("Waiting for the broadcast");
-    this.#$("bar").classList.toggle("stay", !stats.playing || matchMedia("(hover: none)").matches);
-    sound.textContent = this.#audible ? "Sound off" : "Sound on";
-    const { list, now } = this.#film.qualities, choice = this.#$("quality");
-    choice.hidden = list.length < 2;
-    if (choice.options.length !== list.length + 1) {
-      choice.replaceChildren(new Option("Automatic", "-1"), ...list.map((r, i) => new Option(r.label || `${r.height}p`, String(i))));
-    }
-    const ms = (/** @type {number | null} */ value) => (value === null ? "unknown" : `${Math.round(value)} ms`);
-    this.#$("facts").textContent = [
-      `latency        ${ms(stats.latency)}`, `behind newest  ${ms(stats.behind)}`, `frames shown   ${stats.frames}`,
-      `picture        ${now < 0 ? "–" : `${list[now].codec}, ${list[now].width}×${list[now].height}`}`, `relay          ${stats.relay || "–"}`,
-      `transport      ${stats.transport || "–"}`, `bitrate        ${Math.round(stats.bitrate / 1000)} kbit/s`,
-    ].join("\n");
+    const screen = this.#screen, seat = this.#seat, now = performance.now();
+    if (!screen || this.#over.signal.aborted) return;
+    const { film } = screen, { audio, video } = screen.failures, hasVideo = film.qualities.list.length > 0;
+    if (film.flows) seat.denial = seat.obstacle = null;
+    const before = this.#state, state = this.#state = stateOf(now, {
+      chosen: this.#chosen, paused: this.#paused, unsupported: video !== "", flows: film.flows, played: this.#began !== null, ended: film.ended,
+      tracks: hasVideo || film.audioTracks.list.length > 0, linked: seat.session?.since ?? null, announced: film.announced,
+      obstacle: seat.obstacle, denial: seat.denial,
+    });
+    const first = state === "live" && this.#began === null, size = String(screen.size), resized = size !== this.#size;
+    if (first) this.#began = now;
+    if (state === "live") this.#time = (now - this.#began) / 1000;
+    if (state === "offline" && before !== state) seat.explain(); // a relay announces nothing that the token may not read
+    this.#size = size;
+    this.#text = fill(this.#words[state], { name: seat.name, position: seat.position, reason: state === "unsupported" ? video : seat.reason });
+    this.#awake.wanted = state === "live" && hasVideo && !document.hidden;
+    this.#controls.show({
+      state, text: this.#text, words: this.#words, controls: this.controls, poster: screen.frames === 0 || film.ended ? this.poster : "",
+      audible: this.#audible, blocked: !this.muted && this.volume > 0 && !screen.audible && film.audioTracks.now >= 0 && !audio, silent: audio,
+      volume: this.volume, qualities: film.qualities.list.map((r) => r.label || `${r.height}p`), quality: film.quality.fixed,
+      audioTracks: film.audioTracks.list.map((r) => r.label || r.name), audioTrack: film.audioTracks.now,
+      floats: screen.floats, fullScreen: document.fullscreenEnabled && this.matches(":fullscreen"), facts: factsOf(this.stats, this.#rendition),
+    });
+
+    if (first) this.#tell("durationchange", "loadedmetadata", "loadeddata", "canplay");
+    if (resized) this.#tell("resize");
+    if (state !== before) this.#entered(state, before);
+    if (state === "live") this.#tell("timeupdate");
   }
 
-  #toggleDetails() {
-    const facts = this.#$("facts");
-    facts.hidden = !facts.hidden;
-    this.#$("details").setAttribute("aria-pressed", String(!facts.hidden));
-  }
-
-  #fullScreen() {
-    if (document.fullscreenElement) document.exitFullscreen();
-    else this.requestFullscreen?.();
-  }
-
-  /** @param {KeyboardEvent} event */
-  #key(event) {
-    const action = { m: () => this.#toggleSound(), f: () => this.#fullScreen(), i: () => this.#toggleDetails() }[event.key];
-    if (!action || event.ctrlKey || event.metaKey || event.altKey) return;
-    action();
-    event.preventDefault();
+  /** @param {import("./player/state.js").State} state @param {import("./player/state.js").State} before */
+  #entered(state, before) {
+    this.dispatchEvent(new CustomEvent("state", { detail: { state, message: this.#text } }));
+    if (state === "live") this.#tell("playing");
+    else if (state === "ended") this.#tell("ended");
+    else if (isError(state)) this.#tell("error");
+    else if (before === "live" && state !== "paused") this.#tell("stalled");
   }
 }
 
-customElements.define("moq-player", MoqPlayer);
+define("moq-player", MoqPlayer);

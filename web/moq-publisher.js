@@ -3,73 +3,73 @@
 //   <script type="module" src="https://relay.example/play/moq-publisher.js"></script>
 //   <moq-publisher src="https://relay.example/cam.hang"></moq-publisher>
 //
-// Attributes: src, the relay with the broadcast as the path; also, further relays; token; certificate, the SHA-256 of one that nobody has signed; websocket,
-// where the relay takes WebSockets if not at the same address; height of the camera's picture; share, the address of a page where others watch, "" = none; source, "camera" or "screen", to begin at
-// once.
+// docs/embedding.md lists its attributes, properties and events.
 
 import { Broadcast } from "./broadcast.js";
+import { adoptProperties, BaseElement, define, reflect } from "./element.js";
+import { Panel } from "./publish/panel.js";
 import { missing, open } from "./publish/source.js";
 import { Studio } from "./publish/studio.js";
 import { serve } from "./publish/uplink.js";
 import { serveAll } from "./publish/uplinks.js";
 import { sources } from "./sources.js";
 
-const style = new CSSStyleSheet();
-style.replaceSync(`
-  :host { display: block; color: #fff; background: #16181b; font: 14px/1.4 system-ui, sans-serif; border-radius: 8px; overflow: hidden }
-  video { display: block; width: 100%; aspect-ratio: 16 / 9; object-fit: contain; background: #000 }
-  video.mirror { transform: scaleX(-1) }
-  [hidden] { display: none !important }
-  div { display: flex; flex-wrap: wrap; gap: 8px; align-items: center; padding: 8px }
-  p { margin: 0; flex: 1 1 12em }
-  button, input { font: inherit; color: inherit; background: #2a2e34; border: 1px solid #6b7280; border-radius: 4px; padding: 4px 10px; min-height: 32px }
-  input { flex: 1 1 12em; min-width: 0 }
-  button:disabled { opacity: .5 }
-  :focus-visible { outline: 2px solid #6cf; outline-offset: 1px }
-`);
+/** Attributes that choose the devices. */
+const DEVICES = ["camera", "microphone", "facing", "height"];
 
-const page = `
-<video hidden muted playsinline autoplay aria-label="What you publish"></video>
-<div>
-  <p id="state" role="status">Nothing is published</p>
-  <button id="camera" type="button">Publish camera</button>
-  <button id="screen" type="button">Publish screen</button>
-  <button id="mute" type="button" aria-pressed="false" hidden>Mute</button>
-  <button id="stop" type="button" hidden>Stop</button>
-</div>
-<div id="sharing" hidden>
-  <input id="link" type="text" readonly aria-label="Link for viewers">
-  <button id="copy" type="button">Copy link</button>
-</div>`;
+/** @param {MediaStream | null} stream */
+const release = (stream) => stream?.getTracks().forEach((track) => track.stop());
 
-export class MoqPublisher extends HTMLElement {
+export class MoqPublisher extends BaseElement {
+  static observedAttributes = ["muted", ...DEVICES];
+  #made = /** @type {Panel | null} */ (null);
   #studio = /** @type {Studio | null} */ (null);
   #over = new AbortController();
-  #muted = false;
+  #previewed = /** @type {Promise<MediaStream | null> | null} */ (null);
   #kind = "";
   #busy = false;
+  #list = async () => this.#panel.offer(await navigator.mediaDevices.enumerateDevices());
+
+  constructor() {
+    super();
+    adoptProperties(this);
+  }
 
   connectedCallback() {
-    if (!this.shadowRoot) {
-      const root = this.attachShadow({ mode: "open" });
-      root.innerHTML = page;
-      root.adoptedStyleSheets = [style];
-      for (const kind of /** @type {const} */ (["camera", "screen"])) this.#$(kind).addEventListener("click", () => this.publish(kind));
-      this.#$("mute").addEventListener("click", () => { this.muted = !this.muted; });
-      this.#$("stop").addEventListener("click", () => this.stop());
-      this.#$("copy").addEventListener("click", () => this.#copy());
-    }
     const lack = missing();
-    for (const kind of ["camera", "screen"]) this.#$(kind).disabled = lack !== "";
-    this.#$("screen").hidden = !navigator.mediaDevices?.getDisplayMedia; // phones have none
-    if (lack) return this.#say(lack);
+    if (lack) return this.#panel.disable(lack);
+    this.#panel.muted = this.muted;
+    navigator.mediaDevices.addEventListener("devicechange", this.#list);
     const source = this.getAttribute("source");
     if (source === "camera" || source === "screen") this.publish(source);
   }
 
   disconnectedCallback() {
+    navigator.mediaDevices?.removeEventListener("devicechange", this.#list);
     this.stop();
   }
+
+  /** @param {string} name @param {string | null} before @param {string | null} now */
+  attributeChangedCallback(name, before, now) {
+    if (DEVICES.includes(name) && this.#previewed && before !== now) this.preview();
+    if (this.#studio) this.#studio.muted = this.muted;
+    if (this.#made) this.#made.muted = this.muted;
+  }
+
+  get src() { return this.getAttribute("src") ?? ""; }
+  set src(value) { reflect(this, "src", value); }
+  get also() { return this.getAttribute("also") ?? ""; }
+  set also(value) { reflect(this, "also", value); }
+  get token() { return this.getAttribute("token") ?? ""; }
+  set token(value) { reflect(this, "token", value); }
+  get certificate() { return this.getAttribute("certificate") ?? ""; }
+  set certificate(value) { reflect(this, "certificate", value); }
+  get camera() { return this.getAttribute("camera") ?? ""; }
+  set camera(value) { reflect(this, "camera", value); }
+  get microphone() { return this.getAttribute("microphone") ?? ""; }
+  set microphone(value) { reflect(this, "microphone", value); }
+  get facing() { return this.getAttribute("facing") ?? ""; }
+  set facing(value) { reflect(this, "facing", value); }
 
   /** What an engineer asks about: pictures encoded and left out, the transport ("" = not connected). */
   get stats() {
@@ -78,13 +78,31 @@ export class MoqPublisher extends HTMLElement {
 
   /** Whether viewers hear silence. */
   get muted() {
-    return this.#muted;
+    return this.hasAttribute("muted");
   }
 
   set muted(muted) {
-    this.#muted = muted;
-    if (this.#studio) this.#studio.muted = muted;
-    this.#$("mute").setAttribute("aria-pressed", String(muted));
+    this.toggleAttribute("muted", Boolean(muted));
+  }
+
+  /** Shows the camera and the level of the microphone, and publishes nothing. */
+  async preview() {
+    if (this.#busy) return;
+    const panel = this.#panel;
+    panel.say("Waiting for your permission");
+    const asked = Promise.resolve(this.#previewed).then((before) => {
+      release(before); // a phone opens one camera at a time
+      return this.#previewed === asked ? this.#open("camera") : null;
+    }).catch((err) => {
+      if (this.#previewed === asked) this.#idle(err.message);
+      return null;
+    });
+    this.#previewed = asked;
+    const stream = await asked;
+    if (!stream || this.#previewed !== asked) return; // whoever has replaced it takes the stream
+    panel.show("preview", stream);
+    panel.say("Preview: nobody sees this yet");
+    await this.#list();
   }
 
   /** Asks for the camera or the screen, and publishes it until stop. @param {"camera" | "screen"} source */
@@ -94,21 +112,23 @@ export class MoqPublisher extends HTMLElement {
     const over = new AbortController();
     this.#over = over;
     let broadcast = /** @type {Broadcast | null} */ (null), stream = /** @type {MediaStream | null} */ (null), said = "";
-    const release = () => stream?.getTracks().forEach((track) => track.stop());
+    const previewed = this.#previewed;
+    this.#previewed = null;
     try {
+      if (previewed) stream = await previewed;
       const { urls, name } = this.#place();
-      this.#say("Waiting for your permission");
-      stream = await open(source, Number(this.getAttribute("height")) || 720);
-      over.signal.addEventListener("abort", release);
+      if (source !== "camera") release(stream);
+      this.#panel.say("Waiting for your permission");
+      if (!stream?.active) stream = await this.#open(source);
+      over.signal.addEventListener("abort", () => release(stream));
       const failed = (/** @type {Error} */ err) => over.abort(err);
       if (over.signal.aborted) throw over.signal.reason;
-      this.#preview(stream, source);
+      this.#panel.show("live", stream, { camera: source === "camera", link: this.#link(name) });
       stream.getVideoTracks()[0].addEventListener("ended", () => over.abort()); // the browser's own button, or a camera unplugged
       broadcast = new Broadcast("");
-      this.#studio = new Studio(stream, this.#video, broadcast, failed);
-      this.#studio.muted = this.#muted;
-      this.#show(true, name);
-      this.#say("Connecting…");
+      this.#studio = new Studio(stream, this.#panel.video, broadcast, failed);
+      this.#studio.muted = this.muted;
+      this.#panel.say("Connecting…");
       const quit = new AbortController(); // after the viewers have been told
       const ended = new Promise((end) => { over.signal.addEventListener("abort", end); });
       const uplinks = urls.map((url, i) => serve.bind(null, url, { ...this.#access, ...(i > 0 && { webSocket: undefined }) }, broadcast, quit.signal));
@@ -122,19 +142,44 @@ export class MoqPublisher extends HTMLElement {
     } catch (err) {
       if (err !== over.signal.reason || err.name !== "AbortError") said = err.message;
     }
-    release();
+    release(stream);
     this.#studio?.close();
     this.#studio = null;
-    this.#video.srcObject = null;
     this.#kind = "";
     this.#busy = false;
-    this.#show(false, "");
-    this.#say(said || "Nothing is published");
+    this.#idle(said);
   }
 
-  /** Ends what is published. */
+  /** Ends what is published or previewed. */
   stop() {
     this.#over.abort();
+    if (!this.#previewed) return;
+    this.#previewed.then(release);
+    this.#idle("");
+  }
+
+  /** @param {string} trouble "" = none */
+  #idle(trouble) {
+    this.#previewed = null;
+    this.#panel.show("idle", null);
+    this.#panel.say(trouble || "Nothing is published");
+  }
+
+  /** @param {"camera" | "screen"} source */
+  #open(source) {
+    const { camera, microphone, facing } = this;
+    return open(source, Number(this.getAttribute("height")) || 720, { camera, microphone, facing });
+  }
+
+  get #panel() {
+    return this.#made ??= new Panel(this, {
+      preview: () => this.preview(),
+      publish: (source) => this.publish(source),
+      toggleMute: () => { this.muted = !this.muted; },
+      stop: () => this.stop(),
+      choose: (kind, id) => this.setAttribute(kind, id),
+      face: (facing) => Object.assign(this, { camera: null, facing }),
+    });
   }
 
   get #access() {
@@ -150,50 +195,18 @@ export class MoqPublisher extends HTMLElement {
     return { urls: urls.map((url) => url.href), name };
   }
 
-  /** @param {MediaStream} stream @param {string} source */
-  #preview(stream, source) {
-    const video = this.#video;
-    video.srcObject = stream;
-    video.classList.toggle("mirror", source === "camera");
-    video.play().catch(() => {});
-  }
-
   /** @param {"WebTransport" | "WebSocket" | ""} kind */
   #connected(kind) {
     this.#kind = kind;
-    this.#say(kind ? "You are live" : "The relay does not answer, trying again");
+    this.#panel.say(kind ? "You are live" : "The relay does not answer, trying again");
     this.dispatchEvent(new Event(kind ? "live" : "lost"));
   }
 
-  /** @param {boolean} publishing @param {string} name of the broadcast */
-  #show(publishing, name) {
-    this.#video.hidden = !publishing;
-    for (const id of ["mute", "stop"]) this.#$(id).hidden = !publishing;
-    for (const id of ["camera", "screen"]) this.#$(id).hidden = publishing || (id === "screen" && !navigator.mediaDevices?.getDisplayMedia);
-    const link = this.getAttribute("share") ?? `${new URL(this.getAttribute("src") ?? "", location.href).origin}/#${encodeURI(name)}`;
-    this.#$("sharing").hidden = !publishing || link === "";
-    this.#$("link").value = link && new URL(link, location.href).href;
-  }
-
-  async #copy() {
-    const link = this.#$("link");
-    link.select();
-    await navigator.clipboard.writeText(link.value).then(() => this.#say("The link is copied"), () => {});
-  }
-
-  /** @param {string} text */
-  #say(text) {
-    if (this.#$("state").textContent !== text) this.#$("state").textContent = text; // screen readers read each change
-  }
-
-  get #video() {
-    return this.shadowRoot.querySelector("video");
-  }
-
-  /** @param {string} id @returns {any} */
-  #$(id) {
-    return this.shadowRoot.getElementById(id);
+  /** The page where others watch; "" = none. @param {string} name of the broadcast */
+  #link(name) {
+    const link = this.getAttribute("share") ?? `${new URL(this.src, location.href).origin}/#${encodeURI(name)}`;
+    return link && new URL(link, location.href).href;
   }
 }
 
-customElements.define("moq-publisher", MoqPublisher);
+define("moq-publisher", MoqPublisher);

@@ -54,11 +54,16 @@ export async function openEither(url, { hashes, webSocket = url, delay = 500, pa
  * @param {string} url ws, wss, or http and https for the same place @param {string[]} [hashes] */
 export async function openWebSocket(url, hashes = []) {
   const address = url.replace(/^http/, "ws");
-  const plain = globalThis.location?.protocol === "http:" || LOOPBACK.test(new URL(address).hostname);
+  const plain = mayBePlain(address);
   return dial(address, VERSION).catch((err) => {
     if (!url.startsWith("https") || hashes.length === 0 || !plain) throw err;
     return dial(address.replace(/^wss/, "ws"), VERSION);
   });
+}
+
+/** Whether plain text to a host gives nothing away: it is this machine, or the page came in plain text. @param {string} url */
+export function mayBePlain(url) {
+  return globalThis.location?.protocol === "http:" || LOOPBACK.test(new URL(url).hostname);
 }
 
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;

@@ -4,6 +4,8 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,6 +28,8 @@ func TestRelaysPage(t *testing.T) {
 	r := testrelay.Start(t, testrelay.Config{})
 	p := b.OpenURL(t, "home", r.URL("http"))
 	p.Says(t, "Nothing is live")
+	early := b.OpenURL(t, "early", r.URL("http")+"#my%20film.hang")
+	early.Become(t, player+`?.state === "offline"`)
 	odd := `<img src=x onerror="document.title='taken'">`
 	testproc.Start(t, "odd", r.Ours(t, "publish", "--synthetic", "--name", odd))
 	p.Become(t, `document.querySelector("#live h2")?.textContent === `+quote(odd))
@@ -43,6 +47,15 @@ func TestRelaysPage(t *testing.T) {
 	shell.Dir, shell.Env = dir, append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))
 	testproc.Start(t, "line", shell)
 	p.Says(t, "2 broadcasts are live")
+	early.Become(t, player+`.stats.frames > 0`)
+	var embed string
+	early.Evaluate(t, player+`.parentElement.querySelectorAll("details code")[1].textContent`, &embed)
+	early.Evaluate(t, player+`.remove()`, nil)
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html>", embed) }))
+	defer site.Close()
+	embedded := b.OpenURL(t, "embedded", site.URL)
+	embedded.Become(t, player+`.stats?.frames > 0`)
+	embedded.Evaluate(t, player+`.remove()`, nil)
 	p.Evaluate(t, `document.querySelector('[aria-label="Play my film.hang"]').click()`, nil)
 	p.Become(t, player+`?.stats.frames > 20`)
 	for _, look := range []struct {
@@ -69,8 +82,8 @@ func TestRelaysPage(t *testing.T) {
 	t.Run("with a token", func(t *testing.T) { homeWithToken(t, b) })
 }
 
-// homeWithToken opens the page of a relay that lets nobody in without a token.
-func homeWithToken(t *testing.T, b *testbrowser.Browser) {
+// relayWithKey starts a relay that lets nobody in without a token, and returns a function that signs one.
+func relayWithKey(t *testing.T) (*testrelay.Relay, func(pattern string, life time.Duration) string) {
 	key, err := token.GenerateKey("ES256", "home", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -89,18 +102,24 @@ func homeWithToken(t *testing.T, b *testbrowser.Browser) {
 	}
 	r.Process = testproc.Start(t, "relay", exec.Command(r.Program(t), file))
 	r.AwaitReady(t)
-	sign := func(pattern string) string {
+	return r, func(pattern string, life time.Duration) string {
 		p, err := token.ParsePattern(pattern)
 		if err != nil {
 			t.Fatal(err)
 		}
 		both := token.Patterns{p}
-		signed, err := key.Sign(token.Claims{Scope: token.Scope{Publish: both, Subscribe: both}, Expires: time.Now().Add(time.Hour)})
+		signed, err := key.Sign(token.Claims{Scope: token.Scope{Publish: both, Subscribe: both}, Expires: time.Now().Add(life)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return signed
 	}
+}
+
+// homeWithToken opens the page of such a relay.
+func homeWithToken(t *testing.T, b *testbrowser.Browser) {
+	r, signFor := relayWithKey(t)
+	sign := func(pattern string) string { return signFor(pattern, time.Hour) }
 	testproc.Start(t, "publisher", r.Ours(t, "publish", "--synthetic", "--name", "mine/cam", "--jwt", sign("**")))
 	testproc.Start(t, "other", r.Ours(t, "publish", "--synthetic", "--name", "other/cam", "--jwt", sign("**")))
 

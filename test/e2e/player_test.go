@@ -25,7 +25,8 @@ func TestPlayerByKeyboard(t *testing.T) {
 	for _, step := range []struct{ key, spoken string }{
 		{"", `img "The live broadcast"`},
 		{"", "status: Live"},
-		{"Tab", `button "Sound off"`},
+		{"Tab", `button "Pause"`},
+		{"", `button "Sound off"`},
 		{"m", `button "Sound on"`},
 		{"i", `button "Details" [pressed]`},
 	} {

@@ -20,7 +20,7 @@ export function renewIn({ token = "", expires_at }, wall) {
 }
 
 /** What a JWT says, unverified: that is the relay's business. @returns {{ iat?: number, exp?: number }} */
-function claims(token) {
+export function claims(token) {
   try {
     return JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/")));
   } catch {

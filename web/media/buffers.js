@@ -9,23 +9,36 @@ const KEPT = 10;
 /** Fragments that wait for the browser to take them: ten seconds of 60 pictures. */
 const MOST = 600;
 
-/** @typedef {{ buffer: SourceBuffer, queue: BufferSource[], codec: string, init?: BufferSource, stale?: boolean, waits?: boolean }} Track
- *   waits: for a key frame */
+/** @typedef {{ buffer: SourceBuffer, queue: (BufferSource | string)[], codec: string, init?: BufferSource, stale?: boolean, waits?: boolean }} Track
+ *   queue: a string in it is the type of what follows; waits: for a key frame */
 
 const Source = globalThis.ManagedMediaSource ?? globalThis.MediaSource;
 
 /** Whether the browser has what it takes. */
 export const works = Source !== undefined;
 
+/** @param {import("./catalog.js").Rendition} rendition */
+const typeOf = ({ kind, codec }) => `${kind}/mp4; codecs="${codec}"`;
+
+/** @param {import("./catalog.js").Rendition} rendition */
+const playable = (rendition) => rendition.container === "cmaf" && Source.isTypeSupported(typeOf(rendition));
+
+/** What has to stay in a queue whose media is dropped. @param {Track} track */
+const setupOf = ({ queue, init }) => queue.filter((waiting) => waiting === init || typeof waiting === "string");
+
 export class Buffers {
   #video;
-  #source = new Source();
+  #source = /** @type {MediaSource} */ (null);
   #open;
+  #kinds = ""; // that the source is for
+  #paused = false;
   #tracks = /** @type {Map<string, Track>} */ (new Map()); // by kind
   #timer;
   #shown;
   #failed;
   #over = false;
+  /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
+  needsVideo = true;
 
   /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void }} screen */
   constructor({ video, shown, failed }) {
@@ -33,10 +46,28 @@ export class Buffers {
     this.#shown = shown;
     this.#failed = failed;
     video.disableRemotePlayback = true; // ManagedMediaSource wants that
-    video.src = URL.createObjectURL(this.#source);
-    this.#open = new Promise((open) => { this.#source.addEventListener("sourceopen", open, { once: true }); });
     this.#timer = setInterval(() => this.#steer(), 100);
     this.#watch();
+  }
+
+  /** Prepares for what is to play together. Returns whether everything has to begin again: a source that plays takes no further
+   * SourceBuffer, and stalls on one that gets no data. @param {import("./catalog.js").Rendition[]} renditions */
+  expect(renditions) {
+    const kinds = renditions.filter(playable).map((r) => r.kind).join();
+    if (kinds === this.#kinds || kinds === "") return false;
+    this.#kinds = kinds;
+    this.#tracks.clear();
+    this.#source = new Source();
+    const url = this.#video.src = URL.createObjectURL(this.#source);
+    this.#open = new Promise((open) => { this.#source.addEventListener("sourceopen", open, { once: true }); }).then(() => URL.revokeObjectURL(url));
+    return true;
+  }
+
+  /** @param {boolean} paused the last picture stays */
+  set paused(paused) {
+    if (paused) this.#video.pause();
+    else if (this.#paused) this.restart();
+    this.#paused = paused;
   }
 
   get position() {
@@ -59,18 +90,19 @@ export class Buffers {
   }
 
   /** @param {import("./catalog.js").Rendition} rendition */
-  async begin({ kind, codec, container, init }) {
+  async begin(rendition) {
+    const { kind, codec, init } = rendition, type = typeOf(rendition), source = this.#source;
+    if (!playable(rendition)) throw new Error(`this browser does not play ${codec} from here`);
     await this.#open;
-    const type = `${kind}/mp4; codecs="${codec}"`;
-    if (container !== "cmaf" || !Source.isTypeSupported(type)) throw new Error(`this browser does not play ${codec} from here`);
+    if (source !== this.#source) return;
     let track = this.#tracks.get(kind);
     if (!track) {
       track = { buffer: this.#source.addSourceBuffer(type), queue: [], codec };
       this.#tracks.set(kind, track);
-      track.buffer.addEventListener("updateend", () => this.#feed(track));
+      track.buffer.addEventListener("updateend", () => { if (source === this.#source) this.#feed(track); });
       track.buffer.addEventListener("error", () => this.#failed(new Error(`${codec} cannot be played`)));
     } else if (track.codec !== codec) {
-      track.buffer.changeType(type);
+      track.queue.push(type); // changeType throws while the buffer is updating
       track.codec = codec;
     }
     track.queue.push(track.init = init);
@@ -98,8 +130,9 @@ export class Buffers {
    * @param {{ payload: Uint8Array, first: boolean }} fragment first: of its group, where decoding can begin */
   put(rendition, { payload, first }) {
     const track = this.#tracks.get(rendition.kind);
+    if (!track) return; // of the source before
     if (track.queue.length >= MOST) {
-      track.queue = track.queue.filter((waiting) => waiting === track.init);
+      track.queue = setupOf(track);
       track.waits = true;
     }
     if (track.waits && !first) return;
@@ -115,8 +148,9 @@ export class Buffers {
       track.stale = false;
       return buffer.remove(0, Infinity);
     }
-    if (queue.length === 0) return;
     try {
+      while (typeof queue[0] === "string") buffer.changeType(/** @type {string} */ (queue.shift()));
+      if (queue.length === 0) return;
       buffer.appendBuffer(queue[0]);
       queue.shift();
     } catch (err) {
@@ -136,12 +170,12 @@ export class Buffers {
 
   #steer() {
     const video = this.#video, { buffered } = video;
-    if (buffered.length === 0) return;
+    if (buffered.length === 0 || this.#paused) return;
     const end = buffered.end(buffered.length - 1), start = buffered.start(buffered.length - 1);
     const behind = end - video.currentTime;
     if (behind > JUMP || behind < 0 || video.currentTime < start) video.currentTime = Math.max(start, end - BEHIND);
     video.playbackRate = behind > HURRY ? 1.1 : 1;
-    if (video.paused) video.play().catch(() => { video.muted = true; }); // browsers want a click before sound
+    if (video.paused) video.play().catch(({ name }) => { if (name === "NotAllowedError") video.muted = true; }); // browsers want a click before sound
     if (!video.requestVideoFrameCallback) this.#shown(video.currentTime * 1000);
     for (const { buffer } of this.#tracks.values()) {
       if (!buffer.updating && buffer.buffered.length > 0 && buffer.buffered.start(0) < video.currentTime - 2 * KEPT) {
@@ -153,7 +187,7 @@ export class Buffers {
   /** Another publisher, whose times begin anew. */
   restart() {
     for (const track of this.#tracks.values()) {
-      track.queue = [];
+      track.queue = setupOf(track);
       track.stale = true;
       this.#feed(track);
     }

@@ -14,7 +14,9 @@
  * @property {number} sampleRate
  * @property {number} channels
  * @property {number} hold milliseconds that a player has to buffer at least
- * @property {string} label */
+ * @property {string} label
+ * @property {number} [rotation] by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
+ * @property {boolean} [flip] after that, left and right are swapped */
 
 /** Renditions of a kind that are read, as many as other players take, and the longest hold, in milliseconds. */
 const MOST = 64, LONGEST = 10_000;
@@ -25,13 +27,30 @@ const MOST = 64, LONGEST = 10_000;
 export function read(catalog) {
   const video = list("video", catalog.video), audio = list("audio", catalog.audio);
   video.sort((a, b) => b.height - a.height);
+  const turns = Math.round(catalog.video?.rotation / 90) || 0;
+  for (const r of video) Object.assign(r, { rotation: (turns & 3) * 90, flip: catalog.video.flip === true });
   const { wall, timescale } = catalog.clock ?? {}, zero = Date.UTC(2020, 0, 1) + (wall / timescale) * 1000;
   return { video, audio, wall: Number.isFinite(zero) ? zero : null };
 }
 
+/** Milliseconds for which a catalog that was overtaken can still arrive. A lower number after that is another publisher's. */
+const OVERTAKEN = 2000;
+
+/** Returns a function that tells whether a group of a catalog track is the newest: relays send the newest first.
+ * @returns {(now: number, sequence: number) => boolean} */
+export function newestOnly() {
+  let newest = -1, came = 0;
+  return (now, sequence) => {
+    if (sequence < newest && now - came < OVERTAKEN) return false;
+    [newest, came] = [sequence, now];
+    return true;
+  };
+}
+
 /** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
 export function alike(a, b) {
-  return a.name === b.name && a.codec === b.codec && a.container === b.container && same(a.description, b.description) && same(a.init, b.init);
+  return a.name === b.name && a.codec === b.codec && a.container === b.container && same(a.description, b.description) && same(a.init, b.init) &&
+    a.rotation === b.rotation && a.flip === b.flip;
 }
 
 /** @param {Uint8Array} [a] @param {Uint8Array} [b] */

@@ -13,6 +13,9 @@ export class Codecs {
   #picture;
   #sound;
   #timer;
+  /** Sound plays on without pictures. */
+  needsVideo = false;
+
   /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void }} screen */
   constructor({ canvas, shown, sounds, failed }) {
     const decoded = (/** @type {string} */ kind) => (/** @type {number} */ pts) => this.#pace.decoded(performance.now(), pts, kind);
@@ -43,6 +46,16 @@ export class Codecs {
   /** @param {number} volume 0 to 1 */
   set volume(volume) {
     this.#sound.volume = volume;
+  }
+
+  /** @param {boolean} paused the last picture stays */
+  set paused(paused) {
+    if (paused) this.restart();
+  }
+
+  /** Pictures and sound come and go independently. @param {import("./catalog.js").Rendition[]} _renditions */
+  expect(_renditions) {
+    return false;
   }
 
   /** @param {import("./catalog.js").Rendition} rendition */

@@ -2,7 +2,7 @@
 
 import { Bell } from "../broadcast.js";
 import { join } from "../moq.js";
-import { alike, read } from "./catalog.js";
+import { alike, newestOnly, read } from "./catalog.js";
 import { Lag, Quality } from "./quality.js";
 import { Sequence } from "./sequence.js";
 
@@ -26,13 +26,19 @@ export class Film extends EventTarget {
   #session = /** @type {import("../moq.js").Session | null} */ (null);
   #broadcast = "";
   #publisher = ""; // "" = unknown
-  #announced = new Bell(); // rings when the broadcast is
+  #arrival = new Bell(); // rings when the broadcast is announced
   #catalog = /** @type {ReturnType<typeof read>} */ ({ video: [], audio: [], wall: null });
   #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
   #hidden = document.hidden;
+  #paused = false;
+  #audio = ""; // the name of the track that the viewer has chosen
   #came = -Infinity; // when the last frame did
   #timer;
   quality = new Quality();
+  /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
+  announced = null;
+  /** Whether it was live, and is no more. */
+  ended = false;
 
   /** @param {Engine} engine */
   constructor(engine) {
@@ -45,6 +51,33 @@ export class Film extends EventTarget {
   get qualities() {
     const { video } = this.#catalog;
     return { list: video, now: video.findIndex((r) => r.name === this.#playing.find((p) => p.rendition.kind === "video")?.rendition.name) };
+  }
+
+  /** The audio tracks, and the index of the one that is chosen. */
+  get audioTracks() {
+    const { audio } = this.#catalog;
+    return { list: audio, now: Math.max(audio.findIndex((r) => r.name === this.#audio), audio.length > 0 ? 0 : -1) };
+  }
+
+  /** Chooses an audio track, also one that is not there yet. @param {string} name */
+  set audioTrack(name) {
+    this.#audio = name;
+    this.#choose();
+  }
+
+  /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
+  set engine(engine) {
+    this.#leave(() => false);
+    this.#engine = engine;
+    engine.paused = this.#paused;
+    this.#choose();
+  }
+
+  /** A film that is paused receives nothing, and resumes with the newest group. @param {boolean} paused */
+  set paused(paused) {
+    this.#engine.paused = this.#paused = paused;
+    this.#choose();
+    if (paused) this.#link?.idle();
   }
 
   /** Whether anything comes. */
@@ -77,6 +110,7 @@ export class Film extends EventTarget {
     this.#link = link;
     this.#session = session;
     this.#broadcast = broadcast;
+    this.announced = null;
     for (const playing of this.#playing) this.#subscribe(playing); // again, over the new session
     let stop = () => {};
     link.signal.addEventListener("abort", () => stop());
@@ -86,8 +120,10 @@ export class Film extends EventTarget {
       if (session !== this.#session) continue; // the newer one decides
       if (live && publisher && this.#publisher && publisher !== this.#publisher) this.#renew(); // a standby has its own numbers and clock
       this.#publisher = publisher;
+      this.announced = live ? this.announced ?? performance.now() : null;
+      this.ended = !live;
       stop = live ? this.#read(link, session, broadcast) : () => {};
-      this.#announced.ring();
+      this.#arrival.ring();
       if (live) continue;
       link.idle();
       this.#renew(); // whoever comes next counts and times anew
@@ -121,8 +157,10 @@ export class Film extends EventTarget {
     const track = await session.subscribe(broadcast, "catalog.json", { priority: 255 });
     if (signal.aborted) return track.close();
     signal.addEventListener("abort", () => track.close());
+    const isNewest = newestOnly();
     for await (const group of track) {
       for await (const { payload } of group) {
+        if (!isNewest(performance.now(), group.sequence)) break;
         this.#catalog = read(JSON.parse(new TextDecoder().decode(payload)));
         this.#choose();
         break; // more of a group would be changes to it, which nobody publishes
@@ -132,9 +170,12 @@ export class Film extends EventTarget {
 
   /** Plays what is best now of each kind. */
   #choose() {
-    const { video, audio } = this.#catalog;
-    this.#take("audio", audio[0]);
-    this.#take("video", this.#hidden ? undefined : video[this.quality.choose(performance.now(), Math.max(1, video.length))]);
+    if (this.#paused) return this.#leave(() => false);
+    const { video, audio } = this.#catalog, unseen = this.#hidden && !this.#engine.needsVideo;
+    const sound = audio[this.audioTracks.now], picture = unseen ? undefined : video[this.quality.choose(performance.now(), Math.max(1, video.length))];
+    if (this.#engine.expect([sound, picture].filter(Boolean))) this.#leave(() => false);
+    this.#take("audio", sound);
+    this.#take("video", picture);
   }
 
   /** @param {"video" | "audio"} kind @param {import("./catalog.js").Rendition} [rendition] none: nothing of the kind */
@@ -145,7 +186,11 @@ export class Film extends EventTarget {
     if (!rendition) return;
     const playing = { rendition, sequence: new Sequence((frame) => engine.put(rendition, frame)), lag: new Lag(), close() {}, came: -Infinity, resumed: -Infinity };
     this.#playing.push(playing);
-    engine.begin(rendition).then(() => this.#subscribe(playing), (err) => this.#say("failed", err));
+    this.#say("begin", kind);
+    engine.begin(rendition).then(() => this.#subscribe(playing), (err) => {
+      console.warn(`track "${rendition.name}":`, err.message);
+      if (this.#playing.includes(playing)) this.#say("failed", rendition);
+    });
   }
 
   /** Ends all subscriptions but some. @param {(playing: Playing) => boolean} stays */
@@ -164,7 +209,7 @@ export class Film extends EventTarget {
     let over = false, track = /** @type {import("../moq.js").Track | null} */ (null);
     playing.close = () => { over = true; before(); track?.close(); };
     while (!over && !link.signal.aborted && session === this.#session) {
-      const announced = this.#announced.next;
+      const announced = this.#arrival.next;
       try {
         const start = performance.now() - playing.came < RESUME ? playing.sequence.next : -1;
         track = await session.subscribe(this.#broadcast, playing.rendition.name, { maxAge: MAX_AGE, priority: kind === "audio" ? 200 : 128, start });
@@ -200,7 +245,9 @@ export class Film extends EventTarget {
     let first = true;
     try {
       for await (const { payload, timestamp } of group) {
+        if (this.#paused) return;
         link.frame();
+        this.#say("came", payload.length);
         this.#came = playing.came = performance.now();
         put(this.#engine.open(rendition, payload, first, track));
         first = false;

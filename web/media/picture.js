@@ -128,11 +128,19 @@ export class Picture {
     this.#timer = requestAnimationFrame(() => this.#tick());
     this.#decode();
     if (this.#position() === null || !this.#tidy()) return;
-    const frame = this.#ready.shift(), { displayWidth: width, displayHeight: height, timestamp } = frame;
-    if (this.#canvas.width !== width || this.#canvas.height !== height) Object.assign(this.#canvas, { width, height });
-    this.#context.drawImage(frame, 0, 0, width, height);
+    const frame = this.#ready.shift(), { timestamp } = frame;
+    this.#draw(frame, this.#now.rendition);
     frame.close();
     this.#shown(timestamp / 1000);
+  }
+
+  /** @param {VideoFrame} frame @param {import("./catalog.js").Rendition} rendition */
+  #draw(frame, { rotation = 0, flip = false }) {
+    const { displayWidth: w, displayHeight: h } = frame, [width, height] = rotation % 180 === 0 ? [w, h] : [h, w];
+    if (this.#canvas.width !== width || this.#canvas.height !== height) Object.assign(this.#canvas, { width, height });
+    this.#context.setTransform(new DOMMatrix().translate(width / 2, height / 2).scale(flip ? -1 : 1, 1).rotate(rotation));
+    this.#context.drawImage(frame, -w / 2, -h / 2, w, h);
+    this.#context.resetTransform();
   }
 
   close() {

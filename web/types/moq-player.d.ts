@@ -1,25 +1,83 @@
 export class MoqPlayer extends HTMLElement {
     static observedAttributes: string[];
-    /** A relay's URL for WebSockets, for pages that know more than the attribute websocket can say.
-     * @type {((url: string) => string) | undefined} */
-    webSocket: ((url: string) => string) | undefined;
     connectedCallback(): void;
     disconnectedCallback(): void;
     /** @param {string} name @param {string | null} before @param {string | null} now */
     attributeChangedCallback(name: string, before: string | null, now: string | null): void;
+    set src(value: string);
+    get src(): string;
+    set also(value: string);
+    get also(): string;
+    set api(value: string);
+    get api(): string;
+    set stream(value: string);
+    get stream(): string;
+    set token(value: string);
+    get token(): string;
+    set certificate(value: string);
+    get certificate(): string;
+    set websocket(value: string);
+    get websocket(): string;
+    set poster(value: string);
+    get poster(): string;
+    set muted(value: boolean);
+    get muted(): boolean;
+    set volume(value: number);
+    /** From 0 to 1. */
+    get volume(): number;
+    /** @param {boolean | "none"} value */
+    set controls(value: boolean | "none");
+    /** Whether the player shows its own controls. @returns {boolean} */
+    get controls(): boolean;
+    set webSocket(value: (url: string) => string);
+    /** A relay's URL for WebSockets, for pages that know more than the attribute websocket can say. */
+    get webSocket(): (url: string) => string;
+    /** @param {Partial<import("./player/words.js").Words>} value */
+    set words(value: Partial<import("./player/words.js").Words>);
+    /** What the player says. Set some or all, to translate them. @returns {import("./player/words.js").Words} */
+    get words(): import("./player/words.js").Words;
+    /** Resumes at the live edge. It does not wait for media: the event playing tells of that. */
+    play(): Promise<void>;
+    /** Stops receiving media. The player keeps its session and its seat. */
+    pause(): void;
+    /** Call it in answer to a click. @returns {Promise<PictureInPictureWindow>} */
+    requestPictureInPicture(): Promise<PictureInPictureWindow>;
+    /** What the player is doing, or why it does not play. */
+    get state(): import("./player/state.js").State;
+    /** Why it cannot play until something is changed; null = nothing is wrong. */
+    get error(): {
+        state: import("./player/state.js").State;
+        message: string;
+    };
+    get paused(): boolean;
+    get ended(): boolean;
+    get duration(): number;
+    set currentTime(_: number);
+    /** Seconds since it began to play. There is no seeking. */
+    get currentTime(): number;
+    /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
+    get readyState(): 0 | 2 | 4;
+    get streamType(): string;
+    get videoWidth(): number;
+    get videoHeight(): number;
+    /** The names of the audio tracks to choose from. @returns {string[]} */
+    get audioTrackNames(): string[];
+    set audioTrack(name: string);
+    /** The name of the audio track that plays; "" = none. @returns {string} */
+    get audioTrack(): string;
     /** The relays to choose from, as the API lists them. */
     get relays(): import("./chooser/relays.js").Relay[];
     /** What an engineer asks about: the latency (null: unknown), how far behind the newest frame it plays, frames shown, relay,
      * transport ("": none), bits a second. */
     get stats(): {
         latency: number;
-        behind: any;
+        behind: number;
         frames: number;
         relay: string;
         transport: string;
         bitrate: number;
         playing: boolean;
-        sound: any;
+        sound: boolean;
         quality: number;
     };
     #private;

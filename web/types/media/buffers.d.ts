@@ -7,13 +7,20 @@ export class Buffers {
         shown: (pts: number) => void;
         failed: (err: Error) => void;
     });
+    /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
+    needsVideo: boolean;
+    /** Prepares for what is to play together. Returns whether everything has to begin again: a source that plays takes no further
+     * SourceBuffer, and stalls on one that gets no data. @param {import("./catalog.js").Rendition[]} renditions */
+    expect(renditions: import("./catalog.js").Rendition[]): boolean;
+    /** @param {boolean} paused the last picture stays */
+    set paused(paused: boolean);
     get position(): number;
     get behind(): number;
     get audible(): boolean;
     /** @param {number} volume */
     set volume(volume: number);
     /** @param {import("./catalog.js").Rendition} rendition */
-    begin({ kind, codec, container, init }: import("./catalog.js").Rendition): Promise<void>;
+    begin(rendition: import("./catalog.js").Rendition): Promise<void>;
     open(_rendition: any, payload: any, first: any): {
         payload: any;
         first: any;
@@ -36,11 +43,11 @@ export class Buffers {
     #private;
 }
 /**
- * waits: for a key frame
+ * queue: a string in it is the type of what follows; waits: for a key frame
  */
 export type Track = {
     buffer: SourceBuffer;
-    queue: BufferSource[];
+    queue: (BufferSource | string)[];
     codec: string;
     init?: BufferSource;
     stale?: boolean;

@@ -6,6 +6,9 @@ export function read(catalog: any): {
     audio: Rendition[];
     wall: number | null;
 };
+/** Returns a function that tells whether a group of a catalog track is the newest: relays send the newest first.
+ * @returns {(now: number, sequence: number) => boolean} */
+export function newestOnly(): (now: number, sequence: number) => boolean;
 /** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
 export function alike(a: Rendition, b: Rendition): boolean;
 /** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
@@ -47,4 +50,12 @@ export type Rendition = {
      */
     hold: number;
     label: string;
+    /**
+     * by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
+     */
+    rotation?: number;
+    /**
+     * after that, left and right are swapped
+     */
+    flip?: boolean;
 };

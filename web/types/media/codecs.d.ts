@@ -8,6 +8,8 @@ export class Codecs {
         sounds: (allowed: boolean) => void;
         failed: (err: Error) => void;
     });
+    /** Sound plays on without pictures. */
+    needsVideo: boolean;
     /** The timestamp that is on, in milliseconds; null: nothing is. Pictures keep to the sound, which cannot jump unheard. */
     get position(): number;
     /** How far behind the newest frame we play, in milliseconds. */
@@ -16,6 +18,10 @@ export class Codecs {
     get audible(): boolean;
     /** @param {number} volume 0 to 1 */
     set volume(volume: number);
+    /** @param {boolean} paused the last picture stays */
+    set paused(paused: boolean);
+    /** Pictures and sound come and go independently. @param {import("./catalog.js").Rendition[]} _renditions */
+    expect(_renditions: import("./catalog.js").Rendition[]): boolean;
     /** @param {import("./catalog.js").Rendition} rendition */
     begin(rendition: import("./catalog.js").Rendition): Promise<void>;
     /** Takes a frame as it comes, to learn of the way. @param {import("./catalog.js").Rendition} rendition @param {Uint8Array} payload

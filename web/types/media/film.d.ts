@@ -6,11 +6,26 @@ export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
     quality: Quality;
+    /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
+    announced: number | null;
+    /** Whether it was live, and is no more. */
+    ended: boolean;
     /** The qualities of the picture, the best first, and the index of the one that plays. */
     get qualities(): {
         list: import("./catalog.js").Rendition[];
         now: number;
     };
+    /** The audio tracks, and the index of the one that is chosen. */
+    get audioTracks(): {
+        list: import("./catalog.js").Rendition[];
+        now: number;
+    };
+    /** Chooses an audio track, also one that is not there yet. @param {string} name */
+    set audioTrack(name: string);
+    /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
+    set engine(engine: Engine);
+    /** A film that is paused receives nothing, and resumes with the newest group. @param {boolean} paused */
+    set paused(paused: boolean);
     /** Whether anything comes. */
     get flows(): boolean;
     /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.

@@ -1,0 +1,48 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"net/url"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestFirefox: Chromium and Firefox each publish to the other, with video and audio, and no tab of Firefox freezes.
+func TestFirefox(t *testing.T) {
+	t.Parallel()
+	chromium := testbrowser.Shared(t)
+	firefox, site, r := testbrowser.Firefox(t), testmedia.PublisherPage(t), testrelay.Start(t, testrelay.Config{})
+	publish := func(t *testing.T, b *testbrowser.Browser) (name string) {
+		name = testproc.Unique("page") + ".hang"
+		attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "height": {"180"}}
+		b.OpenURL(t, "publisher", site+"/?"+attributes.Encode()).Click(t, "moq-publisher #camera")
+		r.AwaitAnnounced(t, name)
+		return name
+	}
+	watch := func(t *testing.T, name string) {
+		p := firefox.Open(t, "film", map[string]string{"src": r.URL("https") + name, "certificate": r.Fingerprint})
+		p.Wait(t, "window.film && window.film().frames > 0", nil)
+		p.Click(t, "moq-player #stage")
+		p.Wait(t, "window.film().frames > 30 && window.film().pictures > 10 && window.film().sounding > 0", nil)
+	}
+
+	t.Run("to Chromium", func(t *testing.T) {
+		p := chromium.Open(t, "film", map[string]string{"src": r.URL("https") + publish(t, firefox), "certificate": r.Fingerprint})
+		p.Wait(t, "window.film && window.film().frames > 30 && window.film().sounding > 0", nil)
+		expect(t, p, player+`.shadowRoot.querySelector("canvas").getContext("2d").getImageData(9, 9, 1, 1).data.slice(0, 3).some((v) => v > 50)`, "true")
+	})
+	t.Run("from Chromium", func(t *testing.T) { watch(t, publish(t, chromium)) })
+	if testtool.Long {
+		name := publishClip(t, r)
+		for i := range 20 {
+			t.Run(fmt.Sprint("tab ", i), func(t *testing.T) { watch(t, name) })
+		}
+	}
+}

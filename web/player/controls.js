@@ -1,0 +1,192 @@
+// What the player shows: the picture, its state, and the controls. It decides nothing about playback.
+
+import { make, setText } from "../element.js";
+import { setIcon } from "./icons.js";
+import { isBusy } from "./state.js";
+import { style } from "./style.js";
+import { fill } from "./words.js";
+
+/** Milliseconds after the last touch, movement or key until the controls hide. */
+const IDLE = 3000;
+
+/** By how much an arrow key changes the volume. */
+const STEP = 0.1;
+
+/** What a viewer can do.
+ * @typedef {object} Actions
+ * @property {() => void} togglePlay
+ * @property {() => void} toggleSound
+ * @property {() => void} toggleFullScreen
+ * @property {() => void} toggleFloating
+ * @property {(volume: number) => void} setVolume
+ * @property {(index: number) => void} chooseQuality -1 = automatic
+ * @property {(index: number) => void} chooseAudio */
+
+/** What there is to show.
+ * @typedef {object} View
+ * @property {import("./state.js").State} state
+ * @property {string} text the state in words
+ * @property {import("./words.js").Words} words
+ * @property {boolean} controls
+ * @property {string} poster its URL; "" = none now
+ * @property {boolean} audible
+ * @property {boolean} blocked the browser wants a click before it plays sound
+ * @property {string} silent why the audio cannot be played; "" = it can
+ * @property {number} volume
+ * @property {string[]} qualities
+ * @property {number} quality that was chosen; -1 = automatic
+ * @property {string[]} audioTracks
+ * @property {number} audioTrack
+ * @property {boolean} floats picture-in-picture is possible
+ * @property {boolean} fullScreen it fills the screen now
+ * @property {string} facts */
+
+/** @param {string} id */
+const button = (id) => make("button", { id, type: "button", part: `button ${id}` });
+
+export class Controls {
+  canvas = make("canvas", { width: "640", height: "360", role: "img", part: "picture" });
+  video = make("video", { hidden: "", playsinline: "", part: "picture" });
+  #poster = make("img", { alt: "", hidden: "", part: "poster" });
+  #spinner = make("div", { id: "spinner", part: "spinner" });
+  #state = make("p", { id: "state", role: "status", part: "state" });
+  #resume = button("resume");
+  #unmute = button("unmute");
+  #note = make("p", { id: "note", part: "note" });
+  #facts = make("pre", { id: "facts", hidden: "", part: "facts" });
+  #play = button("play");
+  #sound = button("sound");
+  #volume = make("input", { id: "volume", type: "range", min: "0", max: "1", step: "0.05", part: "volume" });
+  #badge = make("span", { id: "badge", "aria-hidden": "true", part: "live" });
+  #audio = make("select", { id: "audio", part: "audio" });
+  #quality = make("select", { id: "quality", part: "quality" });
+  #details = button("details");
+  #float = button("float");
+  #full = button("full");
+  #stage = make("div", { id: "stage", tabindex: "-1" }, // so that keys work after a click on the picture
+    this.canvas, this.video, this.#poster,
+    make("div", { id: "middle", part: "middle" }, this.#spinner, this.#resume, this.#state),
+    this.#unmute, this.#note, this.#facts,
+    make("div", { id: "bar", part: "bar" }, this.#play, this.#sound, this.#volume, this.#badge, this.#audio, this.#quality, this.#details, this.#float, this.#full));
+  #actions;
+  #view = /** @type {View | null} */ (null);
+  #touched = performance.now();
+
+  /** @param {HTMLElement} host @param {Actions} actions */
+  constructor(host, actions) {
+    this.#actions = actions;
+    const root = host.attachShadow({ mode: "open" });
+    root.adoptedStyleSheets = [style()];
+    root.append(this.#stage);
+    this.#unmute.append(make("span"));
+    this.#play.onclick = actions.togglePlay;
+    this.#sound.onclick = actions.toggleSound;
+    this.#resume.onclick = () => this.#vanishing(actions.togglePlay);
+    this.#unmute.onclick = () => this.#vanishing(() => actions.setVolume(this.#view?.volume ?? 1));
+    this.#details.onclick = () => this.#toggleDetails();
+    this.#float.onclick = actions.toggleFloating;
+    this.#full.onclick = this.canvas.ondblclick = this.video.ondblclick = () => { if (this.#view?.controls) actions.toggleFullScreen(); };
+    this.#volume.oninput = () => actions.setVolume(this.#volume.valueAsNumber);
+    this.#quality.onchange = () => actions.chooseQuality(this.#quality.selectedIndex - 1);
+    this.#audio.onchange = () => actions.chooseAudio(this.#audio.selectedIndex);
+    // A touch counts at its click, or the bar would appear under the finger and take the click.
+    this.#stage.onpointermove = ({ pointerType }) => { if (pointerType !== "touch") this.#wake(); };
+    this.#stage.onclick = () => this.#wake();
+    host.addEventListener("keydown", (event) => this.#key(event));
+  }
+
+  /** @param {View} view */
+  show(view) {
+    const { state, words } = this.#view = view, paused = state === "paused";
+    this.#stage.dataset.state = state;
+    this.#stage.classList.toggle("bare", !view.controls);
+    this.#stage.classList.toggle("idle", view.controls && state === "live" && performance.now() - this.#touched > IDLE);
+    this.canvas.setAttribute("aria-label", words.picture);
+    this.#poster.hidden = !view.poster;
+    if (view.poster && this.#poster.getAttribute("src") !== view.poster) this.#poster.src = view.poster;
+
+    setText(this.#state, view.text);
+    this.#spinner.hidden = !isBusy(state);
+    this.#resume.hidden = !paused;
+    label(this.#resume, "play", words.play);
+    this.#unmute.hidden = !view.blocked || state !== "live";
+    label(this.#unmute, "mute", words.unmute);
+    setText(/** @type {Node} */ (this.#unmute.lastChild), words.unmute);
+    this.#note.hidden = !view.silent;
+    setText(this.#note, view.silent && fill(words.silent, { reason: view.silent }));
+    setText(this.#facts, view.facts);
+    this.#showBar(view);
+  }
+
+  /** @param {View} view */
+  #showBar({ state, words, audible, ...view }) {
+    if (state === "paused") label(this.#play, "play", words.play);
+    else label(this.#play, "pause", words.pause);
+    if (audible) label(this.#sound, "sound", words.soundOff);
+    else label(this.#sound, "mute", words.soundOn);
+    this.#volume.value = String(audible ? view.volume : 0);
+    this.#volume.setAttribute("aria-label", words.volume);
+    setText(this.#badge, words.live);
+    offer(this.#audio, words.audioTrack, view.audioTracks.length > 1 ? view.audioTracks : [], view.audioTrack);
+    offer(this.#quality, words.quality, view.qualities.length > 1 ? [words.automatic, ...view.qualities] : [], view.quality + 1);
+    label(this.#details, "details", words.details);
+    this.#details.setAttribute("aria-pressed", String(!this.#facts.hidden));
+    this.#float.hidden = !view.floats;
+    label(this.#float, "float", words.pictureInPicture);
+    this.#full.hidden = !document.fullscreenEnabled; // an iPhone, or a frame that may not
+    label(this.#full, view.fullScreen ? "shrink" : "enlarge", words.fullScreen);
+  }
+
+  /** Runs the action of a button that then disappears, and would take the focus with it. @param {() => void} action */
+  #vanishing(action) {
+    this.#stage.focus({ preventScroll: true });
+    action();
+  }
+
+  #wake() {
+    this.#touched = performance.now();
+    this.#stage.classList.remove("idle");
+  }
+
+  #toggleDetails() {
+    this.#facts.hidden = !this.#facts.hidden;
+    if (this.#view) this.show(this.#view);
+  }
+
+  /** @param {KeyboardEvent} event */
+  #key(event) {
+    const view = this.#view, { togglePlay, toggleSound, toggleFullScreen, setVolume } = this.#actions;
+    if (!view?.controls || event.ctrlKey || event.metaKey || event.altKey) return;
+    this.#wake();
+    const [target] = event.composedPath(), letter = event.key.length === 1 && event.key !== " ";
+    if (!letter && [HTMLButtonElement, HTMLSelectElement, HTMLInputElement].some((type) => target instanceof type)) return; // the key is theirs
+    /** @type {Record<string, (() => void) | undefined>} */
+    const keys = {
+      " ": togglePlay, k: togglePlay, m: toggleSound, f: toggleFullScreen, i: () => this.#toggleDetails(),
+      arrowup: () => setVolume(view.volume + STEP), arrowdown: () => setVolume(view.volume - STEP),
+    };
+    const action = keys[event.key.toLowerCase()];
+    if (!action) return;
+    action();
+    event.preventDefault();
+  }
+}
+
+/** @param {HTMLButtonElement} element @param {import("./icons.js").Icon} icon @param {string} text */
+function label(element, icon, text) {
+  setIcon(element, icon);
+  if (element.title === text) return;
+  element.title = text;
+  element.setAttribute("aria-label", text);
+}
+
+/** Fills a menu, or hides one without choices. An open menu is left alone while nothing changes.
+ * @param {HTMLSelectElement} menu @param {string} name @param {string[]} choices @param {number} chosen */
+function offer(menu, name, choices, chosen) {
+  menu.hidden = choices.length === 0;
+  menu.setAttribute("aria-label", name);
+  const now = JSON.stringify([choices, chosen]);
+  if (menu.dataset.offer === now) return;
+  menu.dataset.offer = now;
+  menu.replaceChildren(...choices.map((text, i) => new Option(text, String(i), false, i === chosen)));
+}

@@ -1,0 +1,147 @@
+// Decodes a broadcast onto the player's canvas by WebCodecs, or into its video element by Media Source Extensions.
+
+import * as buffers from "../media/buffers.js";
+import * as codecs from "../media/codecs.js";
+import { Film } from "../media/film.js";
+import { Meter } from "../meter.js";
+
+/** Milliseconds that the video element has to show a picture before picture-in-picture is given up. Browsers allow it for
+ * about five seconds after a click. */
+const FLOAT = 4000;
+
+export class Screen {
+  /** Pictures that were shown. */
+  frames = 0;
+  /** Why the browser cannot play a kind; "" = it can. */
+  failures = { video: "", audio: "" };
+  film;
+  #canvas;
+  #video;
+  #changed;
+  /** @type {import("../media/film.js").Engine} */
+  #engine;
+  #meter = new Meter();
+  #decodable = codecs.works; // by WebCodecs
+  #volume = 1;
+  #pts = NaN; // of the last picture
+  #shownAt = 0; // in milliseconds since 1970
+  #over = new AbortController();
+
+  /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {() => void} changed */
+  constructor({ canvas, video }, changed) {
+    this.#canvas = canvas;
+    this.#video = video;
+    this.#changed = changed;
+    canvas.getContext("2d")?.clearRect(0, 0, canvas.width, canvas.height);
+    this.#engine = this.#open(this.#decodable);
+    this.film = new Film(this.#engine);
+    this.film.addEventListener("came", (event) => this.#meter.came(performance.now(), /** @type {CustomEvent} */ (event).detail));
+    this.film.addEventListener("failed", (event) => {
+      const { kind, codec } = /** @type {CustomEvent} */ (event).detail;
+      this.#failed(kind, codec);
+    });
+    this.film.addEventListener("begin", (event) => { this.failures[/** @type {CustomEvent<"video" | "audio">} */ (event).detail] = ""; });
+    this.film.addEventListener("end", () => {
+      this.failures = { video: "", audio: "" };
+      changed();
+    });
+    video.addEventListener("leavepictureinpicture", () => this.#use(this.#decodable), { signal: this.#over.signal });
+  }
+
+  /** Milliseconds from the source to the screen; null: unknown. */
+  get latency() {
+    const taken = this.frames > 0 ? this.film.taken(this.#pts) : null;
+    return taken === null ? null : this.#shownAt - taken;
+  }
+
+  get behind() {
+    return this.#engine.behind;
+  }
+
+  /** Bits a second. */
+  get bitrate() {
+    return this.#meter.bitrate(performance.now());
+  }
+
+  /** The size of the picture; zeros before the first. @returns {[number, number]} */
+  get size() {
+    if (this.frames === 0) return [0, 0];
+    return this.#canvas.hidden ? [this.#video.videoWidth, this.#video.videoHeight] : [this.#canvas.width, this.#canvas.height];
+  }
+
+  /** Whether the browser lets the page play sound. */
+  get audible() {
+    return this.#engine.audible;
+  }
+
+  /** @param {number} volume 0 to 1 */
+  set volume(volume) {
+    this.#engine.volume = this.#volume = volume;
+  }
+
+  /** Whether picture-in-picture is possible. It takes the video element, which plays only CMAF. */
+  get floats() {
+    const { list, now } = this.film.qualities;
+    return Boolean(document.pictureInPictureEnabled) && buffers.works && list[now]?.container === "cmaf" && !this.failures.video;
+  }
+
+  /** Enters picture-in-picture. */
+  async float() {
+    const video = this.#video;
+    try {
+      this.#use(false);
+      if (video.readyState === video.HAVE_NOTHING) {
+        const signal = AbortSignal.timeout(FLOAT);
+        await new Promise((done) => {
+          video.addEventListener("loadeddata", done, { once: true, signal });
+          signal.addEventListener("abort", done);
+        });
+      }
+      return await video.requestPictureInPicture();
+    } catch (err) {
+      this.#use(this.#decodable);
+      throw err;
+    }
+  }
+
+  close() {
+    this.#over.abort();
+    this.film.close();
+  }
+
+  /** @param {boolean} byCodecs */
+  #open(byCodecs) {
+    const canvas = this.#canvas, video = this.#video;
+    const shown = (/** @type {number} */ pts) => {
+      if (pts === this.#pts) return;
+      this.#pts = pts;
+      this.#shownAt = performance.timeOrigin + performance.now();
+      if (++this.frames === 1) this.#changed();
+    };
+    const failed = (/** @type {Error} */ err) => this.#failed("video", err.message);
+    canvas.hidden = !byCodecs;
+    video.hidden = byCodecs;
+    const engine = byCodecs ? new codecs.Codecs({ canvas, shown, failed, sounds: this.#changed }) : new buffers.Buffers({ video, shown, failed });
+    engine.volume = this.#volume;
+    return engine;
+  }
+
+  /** Changes the engine. The session stays. @param {boolean} byCodecs */
+  #use(byCodecs) {
+    if (byCodecs === this.#engine instanceof codecs.Codecs || this.#over.signal.aborted) return;
+    this.#engine.close();
+    this.film.engine = this.#engine = this.#open(byCodecs);
+  }
+
+  /** @param {"video" | "audio"} kind @param {string} reason */
+  #failed(kind, reason) {
+    const { list, now } = kind === "video" ? this.film.qualities : this.film.audioTracks;
+    if (this.#engine instanceof codecs.Codecs && buffers.works && list[now]?.container === "cmaf") { // the browser's own player may know more
+      this.#decodable = false;
+      this.#use(false);
+    } else {
+      this.failures[kind] = reason;
+    }
+    this.#changed();
+  }
+}

@@ -1,0 +1,66 @@
+export class Controls {
+    /** @param {HTMLElement} host @param {Actions} actions */
+    constructor(host: HTMLElement, actions: Actions);
+    canvas: HTMLCanvasElement;
+    video: HTMLVideoElement;
+    /** @param {View} view */
+    show(view: View): void;
+    #private;
+}
+/**
+ * What a viewer can do.
+ */
+export type Actions = {
+    togglePlay: () => void;
+    toggleSound: () => void;
+    toggleFullScreen: () => void;
+    toggleFloating: () => void;
+    setVolume: (volume: number) => void;
+    /**
+     * -1 = automatic
+     */
+    chooseQuality: (index: number) => void;
+    chooseAudio: (index: number) => void;
+};
+/**
+ * What there is to show.
+ */
+export type View = {
+    state: import("./state.js").State;
+    /**
+     * the state in words
+     */
+    text: string;
+    words: import("./words.js").Words;
+    controls: boolean;
+    /**
+     * its URL; "" = none now
+     */
+    poster: string;
+    audible: boolean;
+    /**
+     * the browser wants a click before it plays sound
+     */
+    blocked: boolean;
+    /**
+     * why the audio cannot be played; "" = it can
+     */
+    silent: string;
+    volume: number;
+    qualities: string[];
+    /**
+     * that was chosen; -1 = automatic
+     */
+    quality: number;
+    audioTracks: string[];
+    audioTrack: number;
+    /**
+     * picture-in-picture is possible
+     */
+    floats: boolean;
+    /**
+     * it fills the screen now
+     */
+    fullScreen: boolean;
+    facts: string;
+};
