@@ -7,7 +7,8 @@
  * logs do not see. @param {{ search: string, hash: string }} location */
 export function visit({ search, hash }) {
   const at = hash.indexOf("?"), name = hash.slice(1, at < 0 ? undefined : at);
-  const token = (at < 0 ? null : new URLSearchParams(hash.slice(at)).get("jwt")) ?? new URLSearchParams(search).get("jwt") ?? "";
+  const queries = [at < 0 ? "" : hash.slice(at), search].map((query) => new URLSearchParams(query));
+  const token = queries.map((query) => query.get("jwt") ?? query.get("token")).find((found) => found !== null) ?? "";
   return { name: decode(name), token };
 }
 
@@ -50,6 +51,18 @@ export function linesOf(relay, { certificate, ingest = [] }, name, token) {
     lines.push({ label: "OBS, server", text: at }, { label: "OBS, stream key", text: `${encodeURI(name)}${token ? "?token=TOKEN" : ""}` });
   }
   return lines;
+}
+
+/** The link to a broadcast on the relay's page, and the HTML that plays it on another.
+ * @param {string} origin of the page @param {string} relay @param {Config} config @param {string} name
+ * @param {boolean} token whether the relay wants one: it is not shown @returns {Line[]} */
+export function sharesOf(origin, relay, { certificate }, name, token) {
+  const attributes = { src: sourceOf(relay, name), certificate, websocket: relay === `${origin}/` ? "" : origin, token: token ? "TOKEN" : "" };
+  const written = Object.entries(attributes).filter(([, value]) => value).map(([key, value]) => ` ${key}="${value}"`).join(""); // URLs, hex: no quotes
+  return [
+    { label: "Link", text: `${sourceOf(`${origin}/#`, name)}${token ? "?jwt=TOKEN" : ""}` },
+    { label: "Embed code", text: `<script type="module" src="${origin}/play/moq-player.js"></script>\n<moq-player${written}></moq-player>` },
+  ];
 }
 
 /** One word for a shell, whatever is in it. @param {string} text */

@@ -1,6 +1,6 @@
 // The page at a relay's own address: what is live, as far as its visitor may watch, and how to publish.
 
-import { linesOf, relayOf, sourceOf, visit } from "./addresses.js";
+import { linesOf, relayOf, sharesOf, sourceOf, visit } from "./addresses.js";
 import "./moq-player.js";
 import "./moq-publisher.js";
 
@@ -34,9 +34,19 @@ function itemOf(name) {
   title.textContent = name;
   play.type = "button";
   play.addEventListener("click", () => toggle(item, name));
-  item.append(title, play);
+  item.append(title, play, sharing(name));
   label(play, name, false);
   return item;
+}
+
+/** What to copy to show a broadcast to others. @param {string} name */
+function sharing(name) {
+  const details = document.createElement("details"), summary = document.createElement("summary"), lines = document.createElement("dl");
+  summary.textContent = "Share";
+  summary.setAttribute("aria-label", `Share ${name}`);
+  lines.append(...sharesOf(location.origin, relay, config, name, token !== "").map(rowOf));
+  details.append(summary, lines);
+  return details;
 }
 
 /** @param {Element} button @param {string} name @param {boolean} playing */
@@ -50,7 +60,7 @@ function label(button, name, playing) {
 function toggle(item, name) {
   const player = item.querySelector("moq-player");
   if (player) player.remove();
-  else item.append(element("moq-player", name));
+  else item.querySelector("details").before(element("moq-player", name));
   label(item.querySelector("button"), name, !player);
   list();
 }
@@ -81,7 +91,7 @@ async function refresh() {
   try {
     const answer = await fetch(`announced${query}`, { cache: "no-store" });
     if (answer.status === 401 || answer.status === 403) {
-      return say(token ? "The relay does not take your token. It may have expired." : "You need a token to watch here: add #?jwt=TOKEN to the address of this page.");
+      return say(token ? "The relay does not take your token. It may have expired." : `You need a token to watch here: add ${location.hash ? "" : "#"}?jwt=TOKEN to the address of this page.`);
     }
     if (!answer.ok) return say("The relay is busy, trying again");
     names = (await answer.text()).split("\n").filter(Boolean);
@@ -89,10 +99,11 @@ async function refresh() {
   } catch {
     return say("The relay does not answer, trying again");
   }
-  const item = shown.get(wanted); // the address names it: play it at once
-  if (!item) return;
-  const name = wanted;
+  if (!wanted) return;
+  const name = wanted; // the address names it: play it at once, or as soon as it is live
   wanted = "";
+  if (!shown.has(name)) shown.set(name, itemOf(name));
+  const item = shown.get(name);
   if (!item.querySelector("moq-player")) toggle(item, name);
   item.scrollIntoView({ block: "nearest" });
 }
@@ -103,20 +114,23 @@ function showLines() {
   const publisher = $("publisher").querySelector("moq-publisher");
   publisher.setAttribute("src", sourceOf(relay, name));
   publisher.setAttribute("share", `/#${encodeURIComponent(name)}`);
-  $("lines").replaceChildren(...linesOf(relay, config, name, token !== "").map(({ label, text }) => {
-    const row = document.createElement("div"), term = document.createElement("dt"), line = document.createElement("dd");
-    const code = document.createElement("code"), copy = document.createElement("button");
-    term.textContent = label;
-    code.textContent = text;
-    copy.type = "button";
-    copy.textContent = "Copy";
-    copy.setAttribute("aria-label", `Copy the line for ${label}`);
-    copy.addEventListener("click", () => copyText(code, copy));
-    line.append(code, copy);
-    row.append(term, line);
-    return row;
-  }));
+  $("lines").replaceChildren(...linesOf(relay, config, name, token !== "").map(rowOf));
   $("hint").hidden = token === "";
+}
+
+/** A line with a button that copies it. @param {import("./addresses.js").Line} line */
+function rowOf({ label, text }) {
+  const row = document.createElement("div"), term = document.createElement("dt"), line = document.createElement("dd");
+  const code = document.createElement("code"), copy = document.createElement("button");
+  term.textContent = label;
+  code.textContent = text;
+  copy.type = "button";
+  copy.textContent = "Copy";
+  copy.setAttribute("aria-label", `Copy: ${label}`);
+  copy.addEventListener("click", () => copyText(code, copy));
+  line.append(code, copy);
+  row.append(term, line);
+  return row;
 }
 
 /** @param {HTMLElement} code @param {HTMLElement} button */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { linesOf, relayOf, sourceOf, visit } from "../addresses.js";
+import { linesOf, relayOf, sharesOf, sourceOf, visit } from "../addresses.js";
 
 test("the address names a broadcast and a token", () => {
   for (const [search, hash, name, token] of [
@@ -10,6 +10,7 @@ test("the address names a broadcast and a token", () => {
     ["?jwt=a.b", "#room/%C3%A9t%C3%A9", "room/été", "a.b"],
     ["?jwt=old", "#cam.hang?jwt=a.b", "cam.hang", "a.b"],
     ["", "#?jwt=a.b", "", "a.b"],
+    ["?token=a.b", "#cam.hang", "cam.hang", "a.b"],
     ["", "#100%", "100%", ""],
   ]) assert.deepEqual(visit({ search, hash }), { name, token }, search + hash);
 });
@@ -32,4 +33,10 @@ test("lines for encoders", () => {
     "rtmp://in.example/live", "my%20cam's;%20rm%20-rf%20~?token=TOKEN",
     "srt://in.example:8890?pkt_size=1316&streamid=publish:my%20cam's%3B%20rm%20-rf%20~:TOKEN",
   ]);
+});
+
+test("a link and embed code keep a name as text, and show no token", () => {
+  const name = `a"><b?/é`, [link, embed] = sharesOf("https://r.example", "https://r.example/", {}, name, true).map(({ text }) => text);
+  assert.deepEqual(visit(new URL(link)), { name, token: "TOKEN" });
+  assert.equal(embed.split("\n")[1], `<moq-player src="https://r.example/a%22%3E%3Cb%3F/%C3%A9" token="TOKEN"></moq-player>`);
 });
