@@ -108,13 +108,7 @@ func varyTS(t *testing.T, rnd *rand.Rand, c *collector) []byte {
 	}
 	for _, s := range c.samples[video] {
 		sound(s.DTS)
-		units, err := H264.Split(s.Payload)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s.Key {
-			units = append(new(sampleEntry{codec: H264}).parameterSets(bytes.Clone(video.Description)), units...)
-		}
+		units := pictureUnits(t, video, s)
 		if delimiters {
 			units = slices.Insert(units, 0, []byte{9, 0xF0})
 		}
@@ -209,4 +203,40 @@ func sameFrames(got, want *collector) error {
 		}
 	}
 	return nil
+}
+
+// TestPicturesWithoutTimestamps: a PES packet may hold several pictures, of which only the first has its time.
+func TestPicturesWithoutTimestamps(t *testing.T) {
+	dir := ffmpeg(t, inputs+x264+"-an -bf 0 plain.ts"+x264+"-an -x264-params b-adapt=0 reordered.ts")
+	for _, name := range []string{"plain.ts", "reordered.ts"} {
+		want := collect(t, load(t, dir, name))
+		m := &tsMuxer{Rand: rand.New(rand.NewPCG(1, 0)), stride: tsPacket, counters: make(map[int]byte)}
+		m.table(0, 0, "\x00\x01\xE0\x20")
+		m.table(0x20, 2, "\xE1\x00\xF0\x00\x1B\xE1\x00\xF0\x00")
+		for three := range slices.Chunk(want.samples[want.tracks[0]], 3) {
+			var b []byte
+			for _, s := range three {
+				for _, u := range pictureUnits(t, want.tracks[0], s) {
+					b = slices.Concat(b, startCode, u)
+				}
+			}
+			m.pes(0x100, &three[0], 0, b)
+		}
+		if err := sameFrames(collect(t, m.out), want); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// pictureUnits returns the NAL units of a picture of H.264, with the parameter sets before a key frame.
+func pictureUnits(t *testing.T, track *Track, s Sample) [][]byte {
+	t.Helper()
+	units, err := H264.Split(s.Payload)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Key {
+		return append(new(sampleEntry{codec: H264}).parameterSets(bytes.Clone(track.Description)), units...)
+	}
+	return units
 }
