@@ -64,6 +64,31 @@ func (m *Manager) Handler(next http.Handler) http.Handler {
 	})
 }
 
+// solvers returns the challenges that can work. acmez picks one of those that it is given at random, and tries no other
+// after an error of Present.
+func (m *Manager) solvers() (map[string]acmez.Solver, error) {
+	usable := make(map[string]acmez.Solver)
+	var errs []error
+	for _, s := range []*solver{{m: m, addr: m.cfg.ListenTLS, tls: true}, {m: m, addr: m.cfg.ListenHTTP}} {
+		ln, err := s.listen()
+		if ln != nil {
+			_ = ln.Close() // Present opens it again
+		}
+		switch {
+		case err != nil:
+			errs = append(errs, err)
+		case s.tls:
+			usable[acme.ChallengeTypeTLSALPN01] = s
+		default:
+			usable[acme.ChallengeTypeHTTP01] = s
+		}
+	}
+	if len(usable) == 0 {
+		return nil, fmt.Errorf("no port can be opened for the authority: %w", errors.Join(errs...))
+	}
+	return usable, nil
+}
+
 // solver lets the authority check a name. Without an address, a listener of the program answers.
 type solver struct {
 	m    *Manager
@@ -74,22 +99,28 @@ type solver struct {
 	srv *http.Server
 }
 
+// listen opens the solver's port. Without a listener or an error, another listener answers.
+func (s *solver) listen() (net.Listener, error) {
+	if s.addr == "" {
+		return nil, nil
+	}
+	ln, err := net.Listen("tcp", s.addr)
+	if errors.Is(err, syscall.EADDRINUSE) { // by another program that shares the folder, if all goes well
+		return nil, nil
+	}
+	if s.m.cfg.Forwarded && errors.Is(err, os.ErrPermission) {
+		return nil, nil
+	}
+	return ln, err
+}
+
 // Present implements acmez.Solver.
 func (s *solver) Present(_ context.Context, c acme.Challenge) error {
 	if err := s.m.folder.write(c.Identifier.Value+".challenge", []byte(c.KeyAuthorization)); err != nil {
 		return err
 	}
-	if s.addr == "" {
-		return nil
-	}
-	ln, err := net.Listen("tcp", s.addr)
-	if errors.Is(err, syscall.EADDRINUSE) { // by another program that shares the folder, if all goes well
-		return nil
-	}
-	if s.m.cfg.Forwarded && errors.Is(err, os.ErrPermission) {
-		return nil
-	}
-	if err != nil {
+	ln, err := s.listen()
+	if ln == nil {
 		return err
 	}
 	s.mu.Lock()

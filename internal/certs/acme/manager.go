@@ -203,7 +203,7 @@ func (m *Manager) obtain(ctx context.Context, h *held) {
 		if m.read(h); !h.due(time.Now()) {
 			return
 		}
-		err = m.order(ctx, h.name, h.replaces())
+		err = m.order(ctx, h)
 	}
 	if err == nil {
 		if m.read(h); h.cert != nil {
@@ -221,6 +221,9 @@ func (m *Manager) obtain(ctx context.Context, h *held) {
 		_ = m.folder.refuse(h.name, now) // it counts for restarts alone
 	}
 	wait := h.fail(now, no)
+	if answer, ok := errors.AsType[*answerError](err); ok {
+		wait = h.retryAfter(now, answer.retry)
+	}
 	if h.cert != nil && now.Before(h.cert.Leaf.NotAfter) {
 		m.cfg.Log.Warn("certificate not renewed; will retry", "name", h.name, "source", m.cfg.Directory, "err", err, "wait", wait, "until", h.cert.Leaf.NotAfter)
 		return

@@ -19,6 +19,7 @@ type held struct {
 	wait   time.Time // not to ask for a certificate before
 	failed int       // attempts in a row, for the same reason
 	no     bool      // the last one because the authority said no
+	placed *placed   // nil = no order is open
 }
 
 // Limits of Let's Encrypt, the tightest of the large authorities: 5 failed checks of a name in an hour, each attempt being
@@ -30,13 +31,15 @@ const (
 	lastRefused  = 12 * time.Hour
 	mostRefused  = 2 // in an hour, over restarts
 	betweenTwo   = 48 * time.Hour
-	betweenAsks  = 6 * time.Hour // about renewals
+	betweenEarly = time.Hour          // two certificates, if the authority asks for it
+	longestTold  = 7 * 24 * time.Hour // of a Retry-After
+	betweenAsks  = 6 * time.Hour      // about renewals
 )
 
 // has takes over a certificate whose file was written at kept.
 func (h *held) has(cert *tls.Certificate, kept time.Time) {
 	life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
-	h.cert, h.kept, h.failed = cert, kept, 0
+	h.cert, h.kept, h.failed, h.placed = cert, kept, 0, nil
 	h.renew = cert.Leaf.NotBefore.Add(life / 3 * 2)
 	h.window, h.advise = time.Time{}, time.Time{}
 	if next := kept.Add(min(life/4, betweenTwo)); next.After(h.wait) { // a clock that is off would ask for more and more
@@ -52,6 +55,12 @@ func (h *held) suggested(begin, chosen, again time.Time) {
 		h.window, h.renew = begin, chosen
 		if latest := end.Add(-life / 10); chosen.After(latest) {
 			h.renew = latest
+		}
+		// Both times are the authority's, so a window this early is a request, as before a revocation, and no clock that is off.
+		if h.failed == 0 && begin.Before(h.cert.Leaf.NotBefore.Add(life/4)) {
+			if soonest := h.kept.Add(betweenEarly); soonest.Before(h.wait) {
+				h.wait = soonest
+			}
 		}
 	}
 	h.advise = again
@@ -83,6 +92,15 @@ func (h *held) fail(now time.Time, refused bool) time.Duration {
 	}
 	h.wait = now.Add(wait)
 	return wait
+}
+
+// retryAfter follows fail when the authority has said how long to wait (RFC 8555, section 6.6), and returns the wait.
+// After a refusal it is never shorter than ours.
+func (h *held) retryAfter(now time.Time, told time.Duration) time.Duration {
+	if until := now.Add(min(max(told, firstRetry), longestTold)); told > 0 && (!h.no || until.After(h.wait)) {
+		h.wait = until
+	}
+	return h.wait.Sub(now)
 }
 
 // refusedBefore takes over when the authority said no in earlier runs, the latest last.
