@@ -33,6 +33,9 @@ type Config struct {
 	SRTPassphrase string `key:"srt_passphrase" secret:"yes" help:"10 to 80 characters that encrypt SRT; senders without it are refused"`
 	SRTStreamID   string `key:"srt_stream_id" secret:"yes" help:"stream id for SRT encoders that send none, such as cam.hang?token=TOKEN"`
 
+	Pull         []string `key:"pull" secret:"yes" help:"cameras and servers to pull from, each as NAME=URL, such as door.hang=rtsp://USER:PASSWORD@HOST/PATH; also rtsps, rtmp, rtmps and srt"`
+	PullOnDemand []string `key:"pull_on_demand" secret:"yes" help:"like pull, but only while somebody watches"`
+
 	InternalListen string `key:"internal_listen" help:"TCP address for /metrics, /health, /ready and /encoders in plain HTTP; keep it on loopback"`
 
 	TLS     TLS             `key:"tls"`
@@ -73,7 +76,8 @@ func (c Config) Validate() (found config.Problems) {
 	fail(c.Cost > maxCost, "cost", fmt.Sprintf("want 0 to %d", maxCost))
 	api, err := url.Parse(c.API)
 	fail(c.API != "" && (err != nil || api.Host == "" || api.Scheme != "https" && api.Scheme != "http"), "api", "want a URL such as https://api.example/")
-	fail(c.RTMP == "" && c.RTMPS == "" && c.SRT == "" && c.WHIP == "", "rtmp", "missing: without rtmp, rtmps, srt and whip there is nothing to do")
+	fail(c.RTMP == "" && c.RTMPS == "" && c.SRT == "" && c.WHIP == "" && len(c.Pull)+len(c.PullOnDemand) == 0, "rtmp", "missing: without rtmp, rtmps, srt, whip and pull there is nothing to do")
+	c.sources(func(key, text string) { fail(true, key, text) })
 	for _, l := range [][3]string{
 		{"rtmp", c.RTMP, "1935"}, {"rtmps", c.RTMPS, "1936"}, {"srt", c.SRT, "8890"}, {"whip", c.WHIP, "8889"}, {"whip_udp", c.WHIPUDP, "8889"},
 		{"internal_listen", c.InternalListen, "4491"},

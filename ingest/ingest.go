@@ -43,10 +43,11 @@ const (
 
 // Server takes broadcasts from encoders.
 type Server struct {
-	cfg Config
-	log *slog.Logger
-	tls *tls.Config
-	api *http.Client // that exchanges stream keys
+	cfg    Config
+	log    *slog.Logger
+	tls    *tls.Config
+	api    *http.Client // that exchanges stream keys
+	webTLS *tls.Config  // for that, and for the sources that are pulled
 
 	conns    chan struct{}  // holds one for each connection
 	refused  throttle.Lines // by host
@@ -66,7 +67,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("TLS: %w", err)
 	}
-	return &Server{cfg: cfg, log: log, tls: trust, api: newAPI(apiTrust), live: make(map[string]*broadcast), conns: make(chan struct{}, maxConns), refused: throttle.Lines{Every: time.Minute}}, nil
+	return &Server{cfg: cfg, log: log, tls: trust, api: newAPI(apiTrust), webTLS: apiTrust.Clone(), live: make(map[string]*broadcast), conns: make(chan struct{}, maxConns), refused: throttle.Lines{Every: time.Minute}}, nil
 }
 
 // Run serves until ctx ends.
@@ -110,6 +111,12 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 	if err := s.listenTCP(ctx, g, "internal", s.cfg.InternalListen, s.serveInside); err != nil { // last: it says that all are open
 		return fmt.Errorf("internal_listen: %w", err)
 	}
+	for _, src := range s.cfg.sources(func(key, text string) { err = fmt.Errorf("%s: %s", key, text) }) {
+		g.Go(func() error {
+			s.pull(ctx, src)
+			return nil
+		})
+	}
 	if s.cfg.Connect != "" {
 		for _, relay := range append([]string{s.cfg.Connect}, s.cfg.ConnectAlso...) {
 			g.Go(func() error {
@@ -118,7 +125,7 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 			})
 		}
 	}
-	return nil
+	return err
 }
 
 // listenTCP opens a listener, if it has an address, and serves it in g.

@@ -136,10 +136,15 @@ func acceptRTMP(r io.Reader, w io.Writer) (*rtmpConn, error) {
 // receive delivers what an accepted encoder sends. It calls alive before each message.
 func (c *rtmpConn) receive(to media.Sink, alive func()) error {
 	c.limiter.publishing = true
+	return receiveRTMP(c.Read, to, alive)
+}
+
+// receiveRTMP delivers the messages of an encoder or server.
+func receiveRTMP(read func() (message.Message, error), to media.Sink, alive func()) error {
 	in := newRTMP(to)
 	for {
 		alive()
-		msg, err := c.Read()
+		msg, err := read()
 		if err == nil {
 			err = in.take(0, msg)
 		}

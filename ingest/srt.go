@@ -64,8 +64,6 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 		req.Reject(srt.REJX_UNACCEPTABLE)
 		return errors.New("players get nothing here, only at the relay")
 	}
-	var watching sync.WaitGroup
-	defer watching.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	e, err := s.open(ctx, name, token, streamCost(id), req.RemoteAddr(), func() { cancel(errReplaced) })
@@ -79,20 +77,32 @@ func (s *Server) takeSRT(ctx context.Context, req srt.ConnRequest) error {
 		return fmt.Errorf("handshake: %w", err)
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	s.publishes(e, "srt", conn.RemoteAddr())
-	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
-	in := &srtReader{conn: conn, to: e, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
-	defer in.idle.Stop()
-	err = media.ReadTS(in, e)
-	if ctx.Err() != nil {
-		return e.why(context.Cause(ctx))
-	}
-	if err == nil && time.Since(in.last) < handshakeTimeout/2 { // the library reports both a shutdown and a timeout as EOF
+	if err = receiveSRT(ctx, conn, e); errors.Is(err, errFinished) {
 		s.finish(e)
 		return nil
 	}
 	return e.why(err)
+}
+
+// receiveSRT delivers a transport stream. It returns errFinished if the sender has shut the connection down.
+func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
+	in := &srtReader{conn: conn, to: to, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
+	defer in.idle.Stop()
+	err := media.ReadTS(in, to)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if err == nil && time.Since(in.last) < handshakeTimeout/2 { // the library reports both a shutdown and a timeout as EOF
+		return errFinished
+	}
+	return err
 }
 
 // maxStreamID is the size of the longest stream id that SRT carries.

@@ -157,6 +157,13 @@ func (u *uplink) sessions() int {
 	return len(u.now.relays.Sessions())
 }
 
+// watched reports whether a relay subscribes to a track.
+func (u *uplink) watched() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.now != nil && u.now.counters.Egress.SubscriptionsClosed.Load() < u.now.counters.Egress.SubscriptionsOpened.Load()
+}
+
 // close ends the broadcast, once viewers have what they asked for.
 func (u *uplink) close() error {
 	defer u.work.Wait()

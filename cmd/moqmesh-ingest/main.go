@@ -28,7 +28,7 @@ func main() {
 func schema() *config.Schema[ingest.Config] {
 	return config.New(ingest.Default(), config.Options{
 		Program: "moqmesh-ingest", Version: build.Read().Version, Prefix: "MOQMESH_INGEST_",
-		Summary: "moqmesh-ingest takes broadcasts from encoders and cameras over RTMP, SRT and WebRTC.",
+		Summary: "moqmesh-ingest takes broadcasts from encoders and cameras over RTMP, RTSP, SRT and WebRTC.",
 	})
 }
 
