@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"log/slog"
 	"strings"
@@ -54,6 +55,32 @@ func TestRecordNothingUsable(t *testing.T) {
 		}
 		if err := <-ended; err == nil || exitStatus(err) != exitFailed || !strings.Contains(log.String(), "without NAL units") {
 			t.Errorf("%v with the log %q, want status 1 and the reason", err, log.String())
+		}
+	})
+}
+
+// TestRecordKeepsNewestCatalog: a catalog that another has overtaken is not read.
+func TestRecordKeepsNewestCatalog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := moq.NewBroadcast(moq.NewCache(0), nil)
+		track, err := b.Create(media.HangCatalog, moq.TrackInfo{Timescale: 1000})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ended := make(chan error, 1)
+		go func() { ended <- newSubscribe().record(t.Context(), b, "", io.Discard, new(meter)) }()
+		for _, c := range []struct {
+			group uint64
+			text  string
+		}{{0, "{}"}, {2, "{}"}, {1, "overtaken"}} {
+			if err := track.WriteGroup(c.group, moq.Frame{Payload: []byte(c.text)}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(10 * time.Second)
+		}
+		track.Finish()
+		if err := <-ended; !errors.Is(err, moq.ErrNotFound) {
+			t.Errorf("%v, want the end of a broadcast without tracks", err)
 		}
 	})
 }
