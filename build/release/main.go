@@ -2,6 +2,7 @@
 // of everything that is linked, and a list of it (SBOM). "make release" runs it, then goreleaser, which packs all.
 //
 //	go run ./build/release FOLDER VERSION
+//	go run ./build/release -licenses FILE
 //
 // The same commit yields the same files.
 package main
@@ -26,10 +27,16 @@ var completions = map[string]string{"bash": "%s", "zsh": "_%s", "fish": "%s.fish
 
 func main() {
 	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./build/release FOLDER VERSION")
+		fmt.Fprintln(os.Stderr, "usage: go run ./build/release FOLDER VERSION | -licenses FILE")
 		os.Exit(2)
 	}
-	if err := run(os.Args[1], os.Args[2]); err != nil {
+	var err error
+	if os.Args[1] == "-licenses" {
+		err = writeLicences(os.Args[2])
+	} else {
+		err = run(os.Args[1], os.Args[2])
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}

@@ -33,8 +33,8 @@ type linked struct {
 	of      map[string]map[string]bool // paths of the modules of each program
 }
 
-// writeModules writes the licences and the SBOM.
-func writeModules(dir, version string) error {
+// findLinked lists the modules of all programs on all platforms.
+func findLinked() (linked, error) {
 	l := linked{map[string]*module{}, map[string]map[string]bool{}}
 	for _, system := range platforms {
 		for _, program := range programs {
@@ -42,9 +42,31 @@ func writeModules(dir, version string) error {
 				continue
 			}
 			if err := l.add(system, program); err != nil {
-				return err
+				return l, err
 			}
 		}
+	}
+	return l, nil
+}
+
+// writeLicences writes the licences alone, for the image of deploy/Dockerfile.
+func writeLicences(file string) error {
+	l, err := findLinked()
+	if err != nil {
+		return err
+	}
+	texts, err := l.licences()
+	if err != nil {
+		return err
+	}
+	return write(file, texts)
+}
+
+// writeModules writes the licences and the SBOM.
+func writeModules(dir, version string) error {
+	l, err := findLinked()
+	if err != nil {
+		return err
 	}
 	texts, err := l.licences()
 	if err != nil {

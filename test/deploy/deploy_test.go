@@ -180,7 +180,7 @@ func TestComposeFile(t *testing.T) {
 func TestDockerfile(t *testing.T) {
 	testtool.NeedRoot(t)
 	buildah, dir := testtool.Find(t, "buildah", "apt-get install buildah"), t.TempDir()
-	built := fstest.MapFS{"etc/ssl/certs/ca-certificates.crt": {}, "src/bin/moqmesh-relay": {}, "state/lib/moqmesh/.keep": {}}
+	built := fstest.MapFS{"etc/ssl/certs/ca-certificates.crt": {}, "src/bin/moqmesh-relay": {}, "doc/licenses.txt": {}, "state/lib/moqmesh/.keep": {}}
 	if err := os.CopyFS(dir+"/built", built); err != nil {
 		t.Fatal(err)
 	}
