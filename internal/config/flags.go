@@ -77,6 +77,11 @@ func (l *loader[T]) unknownFlag(name string) {
 			return
 		}
 	}
+	if name == "--config" || name == "--config-file" || name == "-c" {
+		l.failUsage(name, "unknown flag; give the file without a flag: "+l.schema.options.Program+" FILE.toml")
+		l.unread = true // what the file would have set is not missing
+		return
+	}
 	l.failUsage(name, "unknown flag"+Meant(name, l.schema.flags()))
 }
 

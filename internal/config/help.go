@@ -16,6 +16,9 @@ import (
 func (s *Schema[T]) Help() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\nUsage: %s [FLAGS] [FILE.toml]\n\n", s.options.Summary, s.options.Program)
+	if s.options.Example != "" {
+		b.WriteString(s.options.Example + "\n\n")
+	}
 	b.WriteString("Flags override environment variables, and these override the file.\n\n")
 	for _, line := range [][2]string{
 		{"-h, --help", "print this and exit"},

@@ -11,6 +11,7 @@ import (
 // Options describe a program's configuration besides its struct.
 type Options struct {
 	Program string // name of the command, for the help
+	Example string // lines that the help shows before the settings; empty = none
 	Summary string // one sentence, for the help
 	Version string // printed by --version
 	Prefix  string // of environment variables, such as "MOQ_"

@@ -22,10 +22,20 @@ func init() {
 	}
 }
 
+const example = `For this machine, open to everybody, with its page at http://127.0.0.1:4443/:
+
+  moqmesh-relay --listen 127.0.0.1:4443 --listen-tls-generate localhost \
+    --web-http-listen 127.0.0.1:4443 --auth-public '**'
+
+From a file, which "moqmesh check" validates:
+
+  moqmesh-relay relay.toml`
+
 func schema() *config.Schema[Relay] {
 	return config.New(Default(), config.Options{
 		Program: "moqmesh-relay", Version: Build, Prefix: "MOQ_",
 		Summary:     "moqmesh-relay is a Media over QUIC relay.",
+		Example:     example,
 		Aliases:     released,
 		Unsupported: unsupported,
 	})

@@ -462,3 +462,12 @@ func TestLowerBusyLowersClear(t *testing.T) {
 		}
 	}
 }
+
+func TestFileAfterAFlag(t *testing.T) {
+	for _, args := range [][]string{{"--config", "relay.toml"}, {"--config=relay.toml"}, {"-c", "relay.toml"}} {
+		_, _, err := Load(args, func(string) (string, bool) { return "", false }, nil)
+		if err == nil || strings.Contains(err.Error(), "\n") || !strings.HasSuffix(err.Error(), "moqmesh-relay FILE.toml") {
+			t.Errorf("%q: %v, want one sentence that shows the usage", args, err)
+		}
+	}
+}
