@@ -85,3 +85,31 @@ func TestSessionAtThePagesPath(t *testing.T) {
 		return names == "play/home.js"
 	})
 }
+
+func TestPageFilesAreCompressedAndValidated(t *testing.T) {
+	n := start(t, func(*conf.Relay) {})
+	get := func(encoding, tag string) *http.Response {
+		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, n.url("http", "/play/moq-player.js"), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Header.Set("Accept-Encoding", encoding)
+		req.Header.Set("If-None-Match", tag)
+		res, err := webClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = res.Body.Close()
+		return res
+	}
+	packed := get("br, GZIP;q=0.5", "")
+	if packed.Header.Get("Content-Encoding") != "gzip" || !strings.HasPrefix(packed.Header.Get("Content-Type"), "text/javascript") {
+		t.Errorf("headers %v, want compressed JavaScript", packed.Header)
+	}
+	if res := get("gzip", packed.Header.Get("ETag")); res.StatusCode != http.StatusNotModified {
+		t.Errorf("a file that the client has: %s, want 304", res.Status)
+	}
+	if res := get("gzip;q=0", packed.Header.Get("ETag")); res.StatusCode != http.StatusOK || res.Header.Get("Content-Encoding") != "" {
+		t.Errorf("gzip refused: %s, %v", res.Status, res.Header)
+	}
+}

@@ -44,7 +44,7 @@ func (r *Relay) servePage(w http.ResponseWriter, req *http.Request) bool {
 		return false
 	}
 	r.pageHeaders(w, req)
-	http.ServeFileFS(w, req, pages.Files, name)
+	servePageFile(w, req, name)
 	return true
 }
 
