@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"strings"
 
 	"github.com/bluenviron/gortmplib/pkg/message"
 )
@@ -37,6 +39,7 @@ type chunkLimiter struct {
 	chunkSize  int
 	incomplete int
 	streams    [64]chunkStream
+	whole      *chunkStream // whose message the last chunk has completed; nil = none
 }
 
 // chunkStream is what later chunks inherit from earlier ones (RTMP, section 5.3.1).
@@ -44,6 +47,7 @@ type chunkStream struct {
 	kind       message.Type
 	size, left int // of the message
 	extended   bool
+	stamp      [4]byte // the extended timestamp
 }
 
 func newChunkLimiter(r io.Reader) *chunkLimiter {
@@ -61,6 +65,7 @@ func (l *chunkLimiter) Read(p []byte) (n int, err error) {
 	}
 	if l.chunk.Len() == 0 {
 		if err := l.next(); err != nil {
+			l.whole = nil
 			l.chunk.Reset()
 			return 0, err
 		}
@@ -95,7 +100,9 @@ func (l *chunkLimiter) next() error {
 	if err != nil {
 		return err
 	}
+	l.whole = nil
 	if s.left -= len(body); s.left == 0 {
+		l.whole = s
 		l.incomplete -= s.size
 	}
 	switch {
@@ -134,12 +141,30 @@ func (l *chunkLimiter) header() (*chunkStream, error) {
 	if format < 3 {
 		s.extended = uint24(b) == extendedTimestamp
 	}
+	if s.extended && s.left > 0 {
+		// Older librtmp does not repeat the extended timestamp in the later chunks of a message (RTMP, section 5.3.1.3).
+		if next, _ := l.r.Peek(4); !bytes.Equal(next, s.stamp[:]) {
+			l.chunk.Write(s.stamp[:])
+			return s, nil
+		}
+	}
 	if s.extended {
 		if b, err = l.fill(4); err == nil && format < 3 {
 			s.extended = binary.BigEndian.Uint32(b) >= extendedTimestamp
 		}
+		copy(s.stamp[:], b)
 	}
 	return s, err
+}
+
+// skippable reports whether an error of the library is about the content of one message, which it has consumed, so that the next
+// can be read. It has no error values; those of its chunk layer say "chunk" or "exceeds".
+func (l *chunkLimiter) skippable(err error) bool {
+	s := l.whole
+	l.whole = nil
+	_, network := errors.AsType[net.Error](err)
+	return s != nil && s.kind > message.TypeSetPeerBandwidth && l.chunk.Len() == 0 && !network && !errors.Is(err, io.EOF) &&
+		!strings.Contains(err.Error(), "chunk") && !strings.Contains(err.Error(), "exceeds")
 }
 
 func uint24(b []byte) int { return int(b[0])<<16 | int(b[1])<<8 | int(b[2]) }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/bluenviron/gortmplib/pkg/message"
 	srt "github.com/datarhei/gosrt"
 
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
@@ -97,7 +98,7 @@ func TestSecretIsNoName(t *testing.T) {
 	}
 }
 
-// TestFaultEndsOneSession: a false size and a panic end their sessions, and another encoder's frames still arrive.
+// TestFaultEndsOneSession: a false chunk size and a panic end their sessions, and another encoder's frames still arrive.
 func TestFaultEndsOneSession(t *testing.T) {
 	s := newServer(t)
 	defer s.endAll()
@@ -113,10 +114,10 @@ func TestFaultEndsOneSession(t *testing.T) {
 		return ours
 	}
 	encoder := connect(&good, "good")
-	connect(&bad, "bad").Write(video(40, videoFrame+word(-1)))
+	connect(&bad, "bad").Write(chunks(message.TypeSetChunkSize, 0, word(0)))
 	s.serve(&bad, "srt", host(2), func() error { panic("a bug in a parser") })
 	bad.Wait()
-	if _, err := encoder.Write(video(1000, videoFrame+idr(1))); err != nil {
+	if _, err := encoder.Write(video(40, videoFrame+idr(1))); err != nil {
 		t.Fatal(err)
 	}
 	b := s.claim(&broadcast{at: s.cfg.Connect + "/good"}).up.b

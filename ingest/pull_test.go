@@ -142,3 +142,27 @@ func TestPullStreams(t *testing.T) {
 	awaitMedia(t, s, "rtmp", time.Time{})
 	awaitMedia(t, s, "srt", time.Time{})
 }
+
+// TestPullAbsentStream: nothing is announced for a server that agrees and hangs up.
+func TestPullAbsentStream(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	defer l.Close()
+	serving.Go(func() {
+		if conn, err := l.Accept(); err == nil {
+			if c, err := acceptRTMP(conn, conn); err == nil {
+				_ = c.AcceptAction()
+			}
+			_ = conn.Close()
+		}
+	})
+	src, _ := parseSource("a=rtmp://" + l.Addr().String() + "/live/a")
+	_ = new(Server).pullRTMP(t.Context(), src, func() (*encoder, error) {
+		t.Error("it is announced")
+		return nil, io.EOF
+	})
+}

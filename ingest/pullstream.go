@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluenviron/gortmplib"
+	"github.com/bluenviron/gortmplib/pkg/message"
 	srt "github.com/datarhei/gosrt"
 )
 
@@ -52,7 +53,7 @@ type limitedConn struct {
 
 func (c *limitedConn) Read(p []byte) (int, error) { return c.limiter.Read(p) }
 
-// pullRTMP plays a stream of a server. It calls open when that has answered.
+// pullRTMP plays a stream of a server. It calls open when media comes.
 func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encoder, error)) error {
 	ctx, cancel := context.WithCancel(ctx) // closes the connections: logging in takes three
 	defer cancel()
@@ -81,12 +82,27 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 		}
 		return handshakeError(err)
 	}
+	conn.limiter.publishing = true
+	// Servers agree to play a stream that they do not have, and then hang up.
+	first, firstErr := c.Read()
+	for firstErr == nil && (conn.limiter.whole == nil || conn.limiter.whole.kind != message.TypeAudio && conn.limiter.whole.kind != message.TypeVideo) {
+		first, firstErr = c.Read()
+	}
+	if firstErr != nil && conn.limiter.whole == nil {
+		return firstErr
+	}
 	e, err := open()
 	if err != nil {
 		return err
 	}
-	conn.limiter.publishing = true
-	return receiveRTMP(c.Read, e, func() { _ = conn.SetDeadline(time.Now().Add(pullTimeout)) })
+	begun := false
+	return receiveRTMP(func() (message.Message, error) {
+		if begun {
+			return c.Read()
+		}
+		begun = true
+		return first, firstErr
+	}, conn.limiter, e, func() { _ = conn.SetDeadline(time.Now().Add(pullTimeout)) })
 }
 
 // sourceTLS trusts the authorities of tls.root or the system. The fingerprints and tls.insecure are for relays.

@@ -136,20 +136,29 @@ func acceptRTMP(r io.Reader, w io.Writer) (*rtmpConn, error) {
 // receive delivers what an accepted encoder sends. It calls alive before each message.
 func (c *rtmpConn) receive(to media.Sink, alive func()) error {
 	c.limiter.publishing = true
-	return receiveRTMP(c.Read, to, alive)
+	return receiveRTMP(c.Read, c.limiter, to, alive)
 }
 
 // receiveRTMP delivers the messages of an encoder or server.
-func receiveRTMP(read func() (message.Message, error), to media.Sink, alive func()) error {
+func receiveRTMP(read func() (message.Message, error), l *chunkLimiter, to media.Sink, alive func()) error {
 	in := newRTMP(to)
 	for {
 		alive()
 		msg, err := read()
-		if err == nil {
-			err = in.take(0, msg)
-		}
-		if err != nil && err.Error() != multitrackMetadata {
+		switch {
+		case err == nil:
+			if err := in.take(0, msg); err != nil {
+				return err
+			}
+		case err.Error() == multitrackMetadata:
+		case !l.skippable(err):
 			return err
+		case strings.HasPrefix(err.Error(), "unsupported video codec"):
+			warn(to, warnVideoCodec)
+		case strings.HasPrefix(err.Error(), "unsupported audio codec"):
+			warn(to, warnAudioCodec)
+		default:
+			warn(to, warnMessage)
 		}
 	}
 }
@@ -195,12 +204,14 @@ func streamKey(u *url.URL) (name, token string) {
 func queryToken(q url.Values) string { return cmp.Or(q.Get("token"), q.Get("jwt"), q.Get("pass")) }
 
 var (
-	errVideoCodec = errors.New("unsupported video codec: use H.264, H.265, AV1 or VP9")
-	errAudioCodec = errors.New("unsupported audio codec: use AAC or Opus")
+	warnVideoCodec = media.Warning{Kind: media.WarnTrack, Reason: "unsupported video codec", Advice: "use H.264, H.265, AV1 or VP9"}
+	warnAudioCodec = media.Warning{Kind: media.WarnTrack, Reason: "unsupported audio codec or parameters", Advice: "use AAC, Opus or MP3"}
+	warnMessage    = media.Warning{Kind: media.WarnDamaged, Reason: "an RTMP message cannot be read and is skipped", Advice: "if picture or sound suffer, send H.264 and AAC, or use SRT"}
 )
 
 // rtmp is what one encoder sends, by track.
 type rtmp struct {
+	to     media.Sink
 	live   *media.Live
 	video  map[uint8]*media.Stream
 	codecs map[uint8]media.VideoCodec
@@ -208,7 +219,7 @@ type rtmp struct {
 }
 
 func newRTMP(to media.Sink) *rtmp {
-	return &rtmp{media.NewLive(to), make(map[uint8]*media.Stream), make(map[uint8]media.VideoCodec), make(map[uint8]*media.Stream)}
+	return &rtmp{to, media.NewLive(to), make(map[uint8]*media.Stream), make(map[uint8]media.VideoCodec), make(map[uint8]*media.Stream)}
 }
 
 // at converts to the units in which media takes times.
@@ -249,7 +260,7 @@ func (r *rtmp) take(track uint8, msg message.Message) error {
 			r.setVideo(track, media.VP9) // each key frame has the parameters
 			return nil
 		}
-		return errVideoCodec
+		warn(r.to, warnVideoCodec)
 	case *message.VideoExCodedFrames:
 		return r.frame(track, m.DTS, m.PTSDelta, m.Payload)
 	case *message.VideoExFramesX:
@@ -257,21 +268,25 @@ func (r *rtmp) take(track uint8, msg message.Message) error {
 
 	case *message.Audio:
 		switch {
+		case m.Codec == message.CodecMPEG1Audio:
+			r.stream(r.audio, track).SetMP3()
+			return r.packet(track, m.DTS, m.AU)
 		case m.Codec != message.CodecMPEG4Audio:
-			return errAudioCodec
+			r.checkAudio(track, errors.ErrUnsupported)
 		case m.AACType == message.AudioAACTypeConfig && m.AACConfig != nil:
-			return r.aac(track, m.AACConfig)
+			r.aac(track, m.AACConfig)
 		case m.AACType == message.AudioAACTypeAU:
 			return r.packet(track, m.DTS, m.AU)
 		}
 	case *message.AudioExSequenceStart:
 		switch {
 		case m.AACConfig != nil:
-			return r.aac(track, m.AACConfig)
+			r.aac(track, m.AACConfig)
 		case m.OpusConfig != nil:
-			return r.stream(r.audio, track).SetOpus(int(m.OpusConfig.ChannelCount))
+			r.checkAudio(track, r.stream(r.audio, track).SetOpus(int(m.OpusConfig.ChannelCount)))
+		default:
+			r.checkAudio(track, errors.ErrUnsupported)
 		}
-		return errAudioCodec
 	case *message.AudioExCodedFrames:
 		return r.packet(track, m.DTS, m.Payload)
 	}
@@ -318,17 +333,27 @@ func (r *rtmp) frame(track uint8, dts, shift time.Duration, frame []byte) error 
 	}
 	units, err := r.codecs[track].Split(frame)
 	if err != nil {
-		return fmt.Errorf("video: %w", err)
+		warn(r.to, warnMessage)
+		return nil
 	}
 	return s.WriteVideo(at(dts+shift), at(dts), units)
 }
 
-func (r *rtmp) aac(track uint8, c *mpeg4audio.AudioSpecificConfig) error {
+func (r *rtmp) aac(track uint8, c *mpeg4audio.AudioSpecificConfig) {
 	config, err := c.Marshal()
-	if err != nil {
-		return fmt.Errorf("AAC parameters: %w", err)
+	if err == nil {
+		err = r.stream(r.audio, track).SetAAC(config)
 	}
-	return r.stream(r.audio, track).SetAAC(config)
+	r.checkAudio(track, err)
+}
+
+// checkAudio leaves out an audio track whose format has an error, until it gets another.
+func (r *rtmp) checkAudio(track uint8, err error) {
+	if err != nil {
+		warn(r.to, warnAudioCodec)
+		r.live.Remove(r.audio[track])
+		delete(r.audio, track)
+	}
 }
 
 func (r *rtmp) packet(track uint8, dts time.Duration, payload []byte) error {

@@ -135,7 +135,7 @@ func TestRTMPLimits(t *testing.T) {
 		"a chunk that does not come":  {slices.Concat(prelude("cam"), chunkSize(huge), header(3, message.TypeVideo, 0, huge)), "EOF"},
 		"empty chunks":                {chunkSize(0), "chunk size"},
 		"messages that never end":     {many, "incomplete"},
-		"a NAL unit of 4 GB":          {slices.Concat(prelude("cam"), video(0, videoConfig), video(0, videoFrame+word(-1))), "longer than its frame"},
+		"a NAL unit of 4 GB":          {slices.Concat(prelude("cam"), video(0, videoConfig), video(0, videoFrame+word(-1))), "EOF"},
 		"a token in a faulty command": {command("connect", amf0.Object{{Key: "tcUrl", Value: "rtmp://host/cam?token=secret"}}), "invalid connect command"},
 	} {
 		var err error
@@ -143,5 +143,57 @@ func TestRTMPLimits(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "secret") || n > 2<<20 {
 			t.Errorf("%s: %v after allocating %d bytes, want %q", name, err, n, tc.want)
 		}
+	}
+}
+
+// warnedList has the pictures and warnings of a source.
+type warnedList struct {
+	pictureList
+	media.Warnings
+}
+
+func (l *warnedList) Warn(w media.Warning) { l.Add(w) }
+
+// TestRTMPFaultCostsOneMessage: the pictures around it arrive, and there is one warning.
+func TestRTMPFaultCostsOneMessage(t *testing.T) {
+	late := videoFrame + idr(300)
+	for name, tc := range map[string]struct {
+		sent     []byte
+		pictures int
+		want     media.Warning
+	}{
+		"G.711":              {audio(0, "\x72abc"), 2, warnAudioCodec},
+		"Speex":              {audio(0, "\xb2abc"), 2, warnAudioCodec},
+		"VP6":                {video(0, "\x14abcdef"), 2, warnVideoCodec},
+		"audio without body": {audio(0, ""), 2, warnMessage},
+		"ModEx":              {video(0, "\x97\x02abc\x01avc1"), 2, warnMessage},
+		"AMF3 data":          {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnMessage},
+		"a command frame":    {video(0, "\x57\x00"), 2, warnMessage},
+		"a false size":       {video(0, videoFrame+word(-1)), 2, warnMessage},
+		"older librtmp": {append(header(3, message.TypeVideo, extendedTimestamp, len(late)),
+			bytes.Join(slices.Collect(slices.Chunk([]byte(late), 128)), []byte{0xC3})...), 3, media.Warning{}},
+	} {
+		c, err := acceptRTMP(bytes.NewReader(slices.Concat(handshake, prelude("cam"), video(0, videoConfig),
+			video(extendedTimestamp-40, late), tc.sent, video(extendedTimestamp+40, late), command("deleteStream", nil, 1.0))), io.Discard)
+		var got warnedList
+		if err == nil {
+			err = c.receive(&got, func() {})
+		}
+		var want []media.WarningCount
+		if tc.want.Kind != "" {
+			want = append(want, media.WarningCount{Warning: tc.want, Count: 1})
+		}
+		if !errors.Is(err, errFinished) || len(got.all) != tc.pictures || !slices.Equal(got.List(), want) {
+			t.Errorf("%s: %v after %d pictures, with %v", name, err, len(got.all), got.List())
+		}
+	}
+}
+
+// TestRTMPWithMP3: a frame of MPEG-1 layer 3 at 128 kbit/s and 48 kHz is carried.
+func TestRTMPWithMP3(t *testing.T) {
+	frame := "\x2f\xff\xfb\x94\x00" + strings.Repeat("\x00", 380)
+	b, _ := replay(t, slices.Concat(prelude("cam"), audio(0, frame), audio(24, frame)))
+	if len(frames(t, b, "audio")) == 0 {
+		t.Error("no audio")
 	}
 }
