@@ -38,7 +38,7 @@ type srtRequest struct {
 	id string
 }
 
-func (r srtRequest) StreamId() string         { return r.id }
+func (r srtRequest) StreamId() string         { return r.id } //nolint:staticcheck // the library names it so
 func (srtRequest) IsEncrypted() bool          { return false }
 func (srtRequest) RemoteAddr() net.Addr       { return host(1) }
 func (srtRequest) Reject(srt.RejectionReason) {}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -139,7 +140,7 @@ func (cam *camera) setup(c *gortsplib.Client, u *base.URL, fail func(error)) err
 		f, track := chooseFormat(m.Formats)
 		if track == nil || len(cam.tracks) == maxCameraTracks {
 			cam.warn(media.Warning{
-				Kind: media.WarnTrack, Reason: "a track of the camera is not carried: " + m.Formats[0].Codec(),
+				Kind: media.WarnTrack, Reason: "a track of the camera is not carried: " + reflect.TypeOf(m.Formats[0]).Elem().Name(),
 				Advice: "set the camera to H.264 or H.265, and AAC or Opus, with 8 tracks at most",
 			})
 			continue

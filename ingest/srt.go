@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	srt "github.com/datarhei/gosrt"
@@ -20,6 +21,7 @@ import (
 func listenSRT(addr string) (srt.Listener, error) {
 	cfg := srt.DefaultConfig()
 	cfg.PeerIdleTimeout = handshakeTimeout
+	cfg.Logger = shutdowns
 	return srt.Listen("srt", addr, cfg)
 }
 
@@ -95,6 +97,8 @@ func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
 	in := &srtReader{conn: conn, to: to, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
 	defer in.idle.Stop()
+	shutdowns.drains.Store(conn.SocketId(), func() { in.drain(ctx) })
+	defer shutdowns.drains.Delete(conn.SocketId())
 	err := media.ReadTS(in, to)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -148,6 +152,7 @@ type srtReader struct {
 	last time.Time
 	idle *time.Timer
 
+	reads  atomic.Uint64 // odd while it waits for a packet
 	begun  bool
 	number circular.Number // of the last packet
 	rest   bytes.Buffer    // of it
@@ -155,7 +160,9 @@ type srtReader struct {
 
 func (r *srtReader) Read(p []byte) (int, error) {
 	for r.rest.Len() == 0 {
+		r.reads.Add(1)
 		packet, err := r.conn.ReadPacket()
+		r.reads.Add(1)
 		if err != nil {
 			return 0, err
 		}
