@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluenviron/gortmplib/pkg/message"
+	"github.com/bluenviron/gortsplib/v5/pkg/format"
 	"github.com/pion/rtp"
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
@@ -92,5 +93,21 @@ func FuzzWHIP(f *testing.F) {
 		r.Header.Set("Content-Type", "application/trickle-ice-sdpfrag")
 		r.Header.Set("If-Match", c.tag())
 		c.patch(r)
+	})
+}
+
+// FuzzCamera takes a description, and the payloads of video packets separated by "|".
+func FuzzCamera(f *testing.F) {
+	f.Add("v=0\r\nm=video 0 RTP/AVP 96\r\na=rtpmap:96 H264/90000\r\nm=audio 0 RTP/AVP 0\r\n", testSPS+"|"+testPPS+"|\x65\x88\x84|\x41\x9a\x20")
+	f.Fuzz(func(_ *testing.T, description, payloads string) {
+		new(camera).repair([]byte(description))
+		for _, f := range []format.Format{&format.H264{PacketizationMode: 1}, new(format.H265)} {
+			_, track := chooseFormat([]format.Format{f})
+			to := new(pictureList)
+			_ = track.begin(media.NewLive(to).Add(), to)
+			for i, p := range strings.Split(payloads, "|") {
+				_ = track.take(int64(i)*3000, &rtp.Packet{Header: rtp.Header{SequenceNumber: uint16(i), Timestamp: uint32(i), Marker: true}, Payload: []byte(p)}, false)
+			}
+		}
 	})
 }

@@ -114,7 +114,7 @@ func TestFaultEndsOneSession(t *testing.T) {
 		return ours
 	}
 	encoder := connect(&good, "good")
-	connect(&bad, "bad").Write(chunks(message.TypeSetChunkSize, 0, word(0)))
+	_, _ = connect(&bad, "bad").Write(chunks(message.TypeSetChunkSize, 0, word(0)))
 	s.serve(&bad, "srt", host(2), func() error { panic("a bug in a parser") })
 	bad.Wait()
 	if _, err := encoder.Write(video(40, videoFrame+idr(1))); err != nil {

@@ -18,7 +18,7 @@ func (s *Server) probe(ctx context.Context, relay string) {
 	if err == nil {
 		d.Conn.Close(0, "")
 		if d.Run != nil {
-			d.Run(limited)
+			_ = d.Run(limited) // it frees the connection
 		}
 		return
 	}
