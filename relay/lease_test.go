@@ -154,3 +154,42 @@ func TestServiceGoesDown(t *testing.T) {
 	write(t, w, 1, "again")
 	expect(t, v, 1, "again")
 }
+
+// The operator has a session checked again, although its grant has neither an end nor an interval.
+func TestRevalidateNow(t *testing.T) {
+	first := make(chan map[string]any, 1)
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		var q map[string]any
+		if json.NewDecoder(req.Body).Decode(&q) != nil || q["event"] != "connect" {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		select {
+		case first <- q:
+		default:
+		}
+		_, _ = fmt.Fprint(w, `{"subscribe":["**"]}`)
+	}))
+	t.Cleanup(service.Close)
+	n := start(t, withService(service.URL), func(c *conf.Relay) { c.Stats.Node = "eu/1" })
+	p := dial(t, n.url("moqt", "/banned"))
+	q := <-first
+	if q["node"] != "eu/1" {
+		t.Errorf("the node is %q, want eu/1", q["node"])
+	}
+	post := func(query string) int {
+		res, err := webClient.Post(n.url("internal", "/sessions/revalidate?"+query), "", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = res.Body.Close()
+		return res.StatusCode
+	}
+	if none, wrong := post("path=other"), post("query=x"); none != http.StatusOK || wrong != http.StatusBadRequest {
+		t.Errorf("no match: %d, a wrong filter: %d; want 200 and 400", none, wrong)
+	}
+	eventually(t, "the session is found", func() bool { return post(fmt.Sprint("id=", q["id"])) == http.StatusAccepted })
+	if closed := p.closedWith(t); closed.Reason != "refused" {
+		t.Errorf("closed with %v, want refused", closed)
+	}
+}

@@ -17,7 +17,7 @@
 //	help    one line for people
 //	reload  "live" when a change needs no restart; on a table, for all below it
 //	secret  "yes" hides the value, "url" hides its user info and query
-//	inert   on a table: accepted without effect, and why
+//	inert   on a table: accepted without effect, and why; "-" on a key of it that has one
 //
 // [New] reads the struct and its defaults once, [Schema.Load] merges the
 // sources (flag over environment over file over default, decided key by key:

@@ -110,7 +110,9 @@ func (s *Schema[T]) describe(sf reflect.StructField, name string, above field) f
 		Help: sf.Tag.Get("help"), secret: sf.Tag.Get("secret"),
 		live: above.live || sf.Tag.Get("reload") == "live", inert: above.inert,
 	}
-	if note := sf.Tag.Get("inert"); note != "" {
+	if note := sf.Tag.Get("inert"); note == "-" {
+		f.inert = ""
+	} else if note != "" {
 		f.inert = note
 	}
 	f.Flag, f.Env = flagName(f.Key), s.options.Prefix+envName(f.Key)

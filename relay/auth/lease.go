@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -24,6 +25,7 @@ type Lease struct {
 	service *service
 	about   question
 	started time.Time
+	recheck chan struct{} // asks Keep for a question now
 	grant   atomic.Pointer[Grant]
 
 	mu    sync.Mutex // guards the rest
@@ -76,7 +78,7 @@ const (
 // fail is the term after a question without an answer. random is from 0 to 1.
 func (t term) fail(now time.Time, random float64) term {
 	t.failed++
-	wait := min(backoff.After(t.failed, firstRetry, maxRetry), t.every)
+	wait := min(backoff.After(t.failed, firstRetry, maxRetry), cmp.Or(t.every, maxRetry))
 	t.next = now.Add(time.Duration(float64(wait) * (0.75 + random/2)))
 	return t
 }
@@ -91,7 +93,7 @@ func (t term) due() (at time.Time, end bool) {
 
 // lease asks the service about a new session.
 func (s *service) lease(ctx context.Context, now time.Time, r Request, path string) (Grant, error) {
-	l := &Lease{service: s, about: ask(r, path), started: now}
+	l := &Lease{service: s, about: ask(r, path), started: now, recheck: make(chan struct{}, 1)}
 	l.about.Node = s.node
 	g, every, err := s.ask(ctx, l.about)
 	switch {
@@ -166,6 +168,22 @@ func (l *Lease) Widened() <-chan struct{} {
 	return l.wider.Next()
 }
 
+// ID is what the service knows the session by; "" for a nil lease.
+func (l *Lease) ID() string {
+	if l == nil {
+		return ""
+	}
+	return l.about.ID
+}
+
+// Revalidate has Keep ask the service now. It does not wait for the answer.
+func (l *Lease) Revalidate() {
+	select {
+	case l.recheck <- struct{}{}:
+	default: // a question is due already
+	}
+}
+
 // Keep asks the service whenever that is due, and puts wider rights in force. It returns why the lease has ended, or ""
 // once ctx has. Call it once.
 func (l *Lease) Keep(ctx context.Context) LeaseEnd {
@@ -174,10 +192,11 @@ func (l *Lease) Keep(ctx context.Context) LeaseEnd {
 		at, end := l.term.due()
 		failed := l.term.failed > 0
 		l.mu.Unlock()
-		if !sleepUntil(ctx, at) {
-			return ""
-		}
+		woken := sleepUntil(ctx, at, l.recheck)
 		switch {
+		case ctx.Err() != nil:
+			return ""
+		case woken:
 		case end && failed:
 			return l.finish(LeaseUnreachable)
 		case end:
@@ -189,8 +208,8 @@ func (l *Lease) Keep(ctx context.Context) LeaseEnd {
 	}
 }
 
-// sleepUntil returns false if ctx ends first. Zero is never.
-func sleepUntil(ctx context.Context, at time.Time) bool {
+// sleepUntil waits for a time, the end of ctx or wake, and reports whether it was woken. Zero is never.
+func sleepUntil(ctx context.Context, at time.Time, wake <-chan struct{}) (woken bool) {
 	var due <-chan time.Time
 	if !at.IsZero() {
 		timer := time.NewTimer(time.Until(at))
@@ -198,11 +217,12 @@ func sleepUntil(ctx context.Context, at time.Time) bool {
 		due = timer.C
 	}
 	select {
+	case <-wake:
+		return true
 	case <-due:
-		return ctx.Err() == nil
 	case <-ctx.Done():
-		return false
 	}
+	return false
 }
 
 // finish records why the lease has ended.
@@ -221,9 +241,12 @@ func (l *Lease) revalidate(ctx context.Context) LeaseEnd {
 	l.mu.Lock()
 	expires := l.term.expires
 	l.mu.Unlock()
-	asking, cancel := context.WithDeadline(ctx, expires)
-	defer cancel()
-	g, every, err := l.service.ask(asking, q)
+	if !expires.IsZero() {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, expires)
+		defer cancel()
+	}
+	g, every, err := l.service.ask(ctx, q)
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -276,7 +299,7 @@ func (l *Lease) End(ctx context.Context, reason string, sent, received uint64) {
 	telling, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), endTimeout, fmt.Errorf("no answer within %v", endTimeout))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() {
-		_ = sleepUntil(telling, time.Now().Add(endHurry))
+		sleepUntil(telling, time.Now().Add(endHurry), nil)
 		cancel()
 	})()
 	_, err := l.service.post(telling, q)

@@ -27,7 +27,7 @@ type Relay struct {
 	// Admission is about viewers: see there.
 	Admission Admission      `key:"admission" reload:"live"`
 	Log       logging.Config `key:"log"`
-	Stats     Stats          `key:"stats" inert:"stats broadcasts are not built: stats.* has no effect, the internal listener serves /metrics"`
+	Stats     Stats          `key:"stats" inert:"stats broadcasts are not built: stats.* has no effect but for stats.node, the internal listener serves /metrics"`
 
 	// DrainTimeout starts with the first SIGINT or SIGTERM; a second one ends
 	// the relay at once.
@@ -245,12 +245,12 @@ type Admission struct {
 	Handshakes  uint64        `key:"handshakes" help:"TLS handshakes per second, on all public listeners together, while viewers are refused; further clients are turned away; 0 = no limit"`
 }
 
-// Stats is kept so that files of the Rust relay load. It has no effect.
+// Stats is kept so that files of the Rust relay load. Only Node has an effect.
 type Stats struct {
 	Enabled  bool          `key:"enabled" help:"no effect"`
 	Prefix   string        `key:"prefix" help:"no effect"`
 	Interval uint64        `key:"interval" help:"no effect; seconds"`
-	Node     string        `key:"node" help:"no effect"`
+	Node     string        `key:"node" inert:"-" help:"this relay's name in questions to auth.url; default: cluster.node"`
 	Depth    uint32        `key:"depth" help:"no effect"`
 	Linger   time.Duration `key:"linger" help:"no effect"`
 }

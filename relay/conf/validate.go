@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -191,7 +192,7 @@ func (r Relay) Access() auth.Config {
 	a := auth.Config{
 		Key: r.Auth.Key, KeyDir: r.Auth.KeyDir, RequireExp: r.Auth.RequireExp,
 		Public: r.Auth.Public, PublicPublish: r.Auth.PublicPublish, PublicSubscribe: r.Auth.PublicSubscribe,
-		API: r.Auth.API, URL: r.Auth.URL, Node: r.Cluster.NodeURL(), Domains: r.Auth.Domains, MTLSTier: r.Auth.MTLSTier,
+		API: r.Auth.API, URL: r.Auth.URL, Node: cmp.Or(r.Stats.Node, r.Cluster.NodeURL()), Domains: r.Auth.Domains, MTLSTier: r.Auth.MTLSTier,
 		ClientRoots: len(r.Listen.TLS.Root) > 0 || len(r.Web.HTTPS.Root) > 0,
 		Scopes:      r.Listen.TLS.Scopes,
 	}

@@ -57,6 +57,7 @@ func (r *Relay) Handle(mux *http.ServeMux) {
 	mux.HandleFunc("GET /nodes", r.serveNodes)
 	mux.HandleFunc("GET /routes", r.serveRoutes)
 	mux.HandleFunc("GET /sessions", r.serveSessions)
+	mux.HandleFunc("POST /sessions/revalidate", r.serveRevalidate)
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	mux.HandleFunc("GET /debug/pprof/cmdline", serveProgramName)
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 	"github.com/moqmesh/moqmesh/relay/topology"
 	"github.com/moqmesh/moqmesh/token"
@@ -36,6 +37,10 @@ type SessionInfo struct {
 	Lost     uint64 `json:"packets_lost,omitempty"`
 	// Loss is the share of the sent packets that were lost, 0 to 1; nil = nothing was sent.
 	Loss *float64 `json:"loss,omitempty"`
+	// AuthID is the session's id at the service of auth.url.
+	AuthID string `json:"auth_id,omitempty"`
+
+	lease *auth.Lease // nil = none
 }
 
 var roleNames = [...]string{"", "publisher", "subscriber"}
@@ -47,6 +52,7 @@ func infoOf(e *sessions.Session) SessionInfo {
 		ServerName: e.Request.ServerName, Role: roleNames[st.Role], Tier: st.Grant.Tier, Subject: st.Grant.Subject,
 		Path: st.Grant.Root, Started: e.Started.Unix(), RTTms: float64(stats.RTT.Microseconds()) / 1000,
 		SendRate: stats.SendRate, Loss: topology.Loss(stats), Sent: stats.BytesSent, Received: stats.BytesReceived, Lost: stats.PacketsLost,
+		AuthID: st.Grant.Lease.ID(), lease: st.Grant.Lease,
 	}
 	if a := e.Conn.LocalAddr(); a != nil {
 		i.Local = a.String()
@@ -88,7 +94,9 @@ type sessionFilter func(i SessionInfo, value string) (bool, error)
 
 // sessionFilters are the query parameters of /sessions.
 var sessionFilters = map[string]sessionFilter{
-	"id":          equals(func(i SessionInfo) string { return i.ID }),
+	"id": func(i SessionInfo, value string) (bool, error) {
+		return value == i.ID || value != "" && value == i.AuthID, nil
+	},
 	"transport":   equals(func(i SessionInfo) string { return i.Transport }),
 	"server_name": equals(func(i SessionInfo) string { return i.ServerName }),
 	"proto":       equals(func(i SessionInfo) string { return i.Proto }),
@@ -124,7 +132,34 @@ func inRange(field func(SessionInfo) string) sessionFilter {
 
 // serveSessions lists the sessions that match all query parameters.
 func (r *Relay) serveSessions(w http.ResponseWriter, req *http.Request) {
-	list := []SessionInfo{}
+	if list, ok := r.matching(w, req); ok {
+		writeJSON(w, map[string]any{"sessions": list, "listeners": r.listeners(), "admission": r.Sessions.State().Admission})
+	}
+}
+
+// serveRevalidate has the service of auth.url asked about the sessions that match, and answers as moq-relay does.
+func (r *Relay) serveRevalidate(w http.ResponseWriter, req *http.Request) {
+	list, ok := r.matching(w, req)
+	if !ok {
+		return
+	}
+	ids := []string{}
+	for _, i := range list {
+		if i.lease != nil {
+			i.lease.Revalidate()
+			ids = append(ids, i.AuthID)
+		}
+	}
+	if len(ids) > 0 {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusAccepted)
+	}
+	writeJSON(w, map[string]any{"ids": ids})
+}
+
+// matching returns the sessions that match all query parameters, or answers that one of those is wrong.
+func (r *Relay) matching(w http.ResponseWriter, req *http.Request) (list []SessionInfo, ok bool) {
+	list = []SessionInfo{}
 	for _, e := range r.Sessions.List() {
 		list = append(list, infoOf(e))
 	}
@@ -132,15 +167,15 @@ func (r *Relay) serveSessions(w http.ResponseWriter, req *http.Request) {
 		match := sessionFilters[name]
 		if match == nil {
 			http.Error(w, "unknown filter field: "+path.Base(name), http.StatusBadRequest)
-			return
+			return nil, false
 		}
 		var err error
 		if list, err = filter(list, match, values); err != nil {
 			http.Error(w, fmt.Sprintf("invalid %s: %v", name, err), http.StatusBadRequest)
-			return
+			return nil, false
 		}
 	}
-	writeJSON(w, map[string]any{"sessions": list, "listeners": r.listeners(), "admission": r.Sessions.State().Admission})
+	return list, true
 }
 
 func filter(list []SessionInfo, match sessionFilter, values []string) ([]SessionInfo, error) {
