@@ -31,6 +31,7 @@ export class MoqPlayer extends BaseElement {
   #over = new AbortController();
   #stale = false;
   #paused = false;
+  #audioTrack = "";
   #words = WORDS;
   #webSocket = /** @type {((url: string) => string) | undefined} */ (undefined);
   #state = /** @type {import("./player/state.js").State} */ ("unset");
@@ -56,6 +57,7 @@ export class MoqPlayer extends BaseElement {
       },
     });
     screen.film.paused = this.#paused;
+    screen.film.audioTrack = this.#audioTrack;
     this.#began = null;
     this.#time = 0;
     this.#setVolume();
@@ -178,7 +180,10 @@ export class MoqPlayer extends BaseElement {
   get audioTrackNames() { return this.#screen?.film.audioTracks.list.map((r) => r.name) ?? []; }
   /** The name of the audio track that plays; "" = none. @returns {string} */
   get audioTrack() { return this.audioTrackNames[this.#screen?.film.audioTracks.now ?? -1] ?? ""; }
-  set audioTrack(name) { if (this.#screen) this.#screen.film.audioTrack = name; }
+  set audioTrack(name) {
+    this.#audioTrack = name;
+    if (this.#screen && !this.#over.signal.aborted) this.#screen.film.audioTrack = name;
+  }
 
   /** The relays to choose from, as the API lists them. */
   get relays() {

@@ -173,6 +173,18 @@ func TestPlayerHiddenWithMSE(t *testing.T) {
 	}
 }
 
+const hevc = "-r 5 -c:v:0 libx265 -preset ultrafast -x265-params log-level=none:keyint=5 -c:a copy"
+
+// TestPlayerSkipsUnknownCodec: Chromium without a GPU has no H.265, and plays the smaller rendition in H.264.
+func TestPlayerSkipsUnknownCodec(t *testing.T) {
+	t.Parallel()
+	b, r, name := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{}), testproc.Unique("mixed")+".hang"
+	testmedia.Publish(t, r, name, loopClip(t, hevc+" -map 0:v -map 0:v -s:v:0 160x120 -s:v:1 128x96 -c:v:1 libx264 -g 5"))
+	p := strictPage(t, b, r)
+	addPlayer(t, p, map[string]any{"src": r.URL("https") + name, "certificate": r.Fingerprint})
+	p.Become(t, player+`.videoHeight === 96 && `+player+`.state === "live"`)
+}
+
 // TestPlayerSaysWhy: each reason why nothing plays has its own state and words, over both transports.
 func TestPlayerSaysWhy(t *testing.T) {
 	t.Parallel()
@@ -181,7 +193,7 @@ func TestPlayerSaysWhy(t *testing.T) {
 	all := sign("**", time.Hour)
 	testproc.Start(t, "data", r.Ours(t, "publish", "--synthetic", "--name", "data", "--jwt", all))
 	testmedia.PipeInto(t, r.Ours(t, "publish", "--name", "hevc.hang", "--media", "--jwt", all),
-		loopClip(t, "-s 128x96 -r 5 -c:v libx265 -preset ultrafast -x265-params log-level=none:keyint=5 -c:a copy"))
+		loopClip(t, hevc+" -s 128x96"))
 	p := strictPage(t, b, r)
 	for _, scheme := range []string{"https", "http"} {
 		for _, tc := range []struct{ state, says, name, token string }{

@@ -31,6 +31,7 @@ export class Film extends EventTarget {
   #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
   #hidden = document.hidden;
   #paused = false;
+  #rejected = /** @type {Set<string>} */ (new Set()); // codecs of this publisher that the browser does not decode
   #audio = ""; // the name of the track that the viewer has chosen
   #came = -Infinity; // when the last frame did
   #timer;
@@ -68,6 +69,7 @@ export class Film extends EventTarget {
   /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
   set engine(engine) {
     this.#leave(() => false);
+    this.#rejected.clear();
     this.#engine = engine;
     engine.paused = this.#paused;
     this.#choose();
@@ -136,6 +138,7 @@ export class Film extends EventTarget {
   #renew() {
     this.#leave(() => false);
     this.#catalog = { video: [], audio: [], wall: null };
+    this.#rejected.clear();
     this.#engine.restart();
   }
 
@@ -161,8 +164,7 @@ export class Film extends EventTarget {
     for await (const group of track) {
       for await (const { payload } of group) {
         if (!isNewest(performance.now(), group.sequence)) break;
-        this.#catalog = read(JSON.parse(new TextDecoder().decode(payload)));
-        this.#choose();
+        this.#adopt(read(JSON.parse(new TextDecoder().decode(payload))));
         break; // more of a group would be changes to it, which nobody publishes
       }
     }
@@ -189,8 +191,25 @@ export class Film extends EventTarget {
     this.#say("begin", kind);
     engine.begin(rendition).then(() => this.#subscribe(playing), (err) => {
       console.warn(`track "${rendition.name}":`, err.message);
-      if (this.#playing.includes(playing)) this.#say("failed", rendition);
+      if (this.#playing.includes(playing)) this.#reject(rendition);
     });
+  }
+
+  /** Goes on with another codec, or says that there is none. @param {import("./catalog.js").Rendition} rendition */
+  #reject(rendition) {
+    this.#rejected.add(rendition.codec);
+    if (this.#catalog[rendition.kind].every((r) => this.#rejected.has(r.codec))) return this.#say("failed", rendition);
+    this.#adopt(this.#catalog);
+  }
+
+  /** Plays a catalog, without the codecs that were rejected while there are others. @param {ReturnType<typeof read>} catalog */
+  #adopt(catalog) {
+    for (const kind of /** @type {const} */ (["video", "audio"])) {
+      const others = catalog[kind].filter((r) => !this.#rejected.has(r.codec));
+      if (others.length > 0) catalog[kind] = others;
+    }
+    this.#catalog = catalog;
+    this.#choose();
   }
 
   /** Ends all subscriptions but some. @param {(playing: Playing) => boolean} stays */
