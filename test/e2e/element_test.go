@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/web"
 )
 
@@ -144,7 +145,9 @@ func TestPlayerAsMediaElement(t *testing.T) {
 
 // TestPlayerFloats enters picture-in-picture, for which the player changes its engine, and leaves it.
 func TestPlayerFloats(t *testing.T) {
-	t.Parallel()
+	if !testtool.Long {
+		t.Skip("make long: browsers allow it for only five seconds after the click, which a busy machine can miss")
+	}
 	b, r := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{})
 	p := strictPage(t, b, r)
 	addPlayer(t, p, map[string]any{"src": r.URL("https") + publishClip(t, r), "certificate": r.Fingerprint})

@@ -4,7 +4,7 @@ import { claims, withToken } from "../chooser/credential.js";
 import { mayBePlain } from "../transport.js";
 
 /** Milliseconds that a relay has to answer. */
-const PATIENCE = 5000;
+const PATIENCE = 20_000;
 
 /** @typedef {import("./state.js").Denial} Denial */
 

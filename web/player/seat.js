@@ -133,7 +133,10 @@ export class Seat {
   #served(detail) {
     this.relay = detail.url;
     this.obstacle = null;
-    if (this.denial !== "forbidden" && this.denial !== "unauthorized") this.denial = null; // those two can come with a session
+    if (this.denial && this.denial !== "forbidden" && this.denial !== "unauthorized") { // those two can come with a session
+      this.denial = null;
+      this.#asked = -Infinity;
+    }
     this.#options.tell("relay", detail);
   }
 
