@@ -3,6 +3,7 @@ package ingest
 import (
 	"errors"
 	"log/slog"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,9 +42,14 @@ func TestSecondEncoder(t *testing.T) {
 			if err := video.setVideo(0, media.H264).WriteVideo(0, 0, [][]byte{[]byte(testSPS), []byte(testPPS)}); err != nil {
 				t.Fatal(err)
 			}
-			for d := 200 * ms; d <= tc.sends; d += 200 * ms {
-				defer time.AfterFunc(d-1, func() { _ = video.frame(0, d, 0, []byte(idr(1))) }).Stop()
-			}
+			var sending sync.WaitGroup
+			defer sending.Wait()
+			sending.Go(func() {
+				for d := 200 * ms; d <= tc.sends; d += 200 * ms {
+					time.Sleep(200*ms - 1) // never at the instant of a check
+					_ = video.frame(0, d, 0, []byte(idr(1)))
+				}
+			})
 			time.Sleep(tc.comes)
 			_, err := b.take(t.Context(), func() {})
 			if warned := len(first.warnings.List()) > 0; warned != (err != nil) {
