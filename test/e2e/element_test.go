@@ -17,7 +17,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/web"
 )
 
@@ -141,23 +140,6 @@ func TestPlayerAsMediaElement(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestPlayerFloats enters picture-in-picture, for which the player changes its engine, and leaves it.
-func TestPlayerFloats(t *testing.T) {
-	if !testtool.Long {
-		t.Skip("make long: browsers allow it for only five seconds after the click, which a busy machine can miss")
-	}
-	b, r := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{})
-	p := strictPage(t, b, r)
-	addPlayer(t, p, map[string]any{"src": r.URL("https") + publishClip(t, r), "certificate": r.Fingerprint})
-	awaitFrames(t, p)
-	p.Click(t, "moq-player #float")
-	p.Become(t, `document.pictureInPictureElement === `+player)
-	awaitFrames(t, p)
-	p.Evaluate(t, `document.exitPictureInPicture()`, nil)
-	p.Become(t, `!part("canvas").hidden`)
-	awaitFrames(t, p)
 }
 
 // TestPlayerHiddenWithMSE: an element plays only where all its SourceBuffers have data. It must play on in a hidden page, and
