@@ -54,19 +54,18 @@ func TestLiveKeepsParameterSets(t *testing.T) {
 	}
 }
 
-// TestLiveAudioFormats: MP3 says its format in its frames, Opus in its head, and nobody waits for a stream that was removed.
+// TestLiveAudioFormats: MP3 says its format in its frames, surround Opus gets a head, and nobody waits for a stream that was removed.
 func TestLiveAudioFormats(t *testing.T) {
 	c := new(collector)
 	l := NewLive(c)
 	mp3, opus := l.Add(), l.Add()
 	l.Remove(l.Add())
 	mp3.SetMP3()
-	head := []byte("OpusHead\x01\x06\x38\x01\x80\xBB\x00\x00\x00\x00\x01\x04\x02\x00\x04\x01\x02\x03\x05")
 	frame := append([]byte{0xFF, 0xFB, 0x14, 0xC0}, make([]byte, 92)...) // 32 kbit/s, 48 kHz, mono
-	if err := cmp.Or(opus.SetOpusHead(head), mp3.WriteAudio(0, bytes.Repeat(frame, 2))); err != nil {
+	if err := cmp.Or(opus.SetOpus(6), mp3.WriteAudio(0, bytes.Repeat(frame, 2))); err != nil {
 		t.Fatal(err)
 	}
-	if got := c.samples[mp3.track]; len(got) != 2 || got[1].PTS != 1152 || opus.track.Channels != 6 || !bytes.Equal(opus.track.Description, head) {
+	if got := c.samples[mp3.track]; len(got) != 2 || got[1].PTS != 1152 || opus.track.Channels != 6 || !bytes.HasPrefix(opus.track.Description, []byte("OpusHead\x01\x06")) {
 		t.Errorf("MP3 samples %v, Opus track %+v", got, opus.track)
 	}
 }

@@ -202,7 +202,7 @@ func (e *sampleEntry) learn(payload []byte) {
 		e.err = e.setAudio(parseMPEGFrame(payload).format())
 		return
 	}
-	units, _ := e.codec.SplitSized(payload, e.lengthSize) // a damaged sample tells nothing
+	units, _ := e.codec.splitSized(payload, e.lengthSize) // a damaged sample tells nothing
 	if _, _, codec, _ := e.format.take(units); codec != nil {
 		e.err = e.setVideo(codec, "", nil)
 	}
@@ -237,7 +237,7 @@ func (e *sampleEntry) normalize(s *Sample) error {
 		s.Key = s.Key || e.format == nil
 		return nil
 	}
-	units, err := e.codec.SplitSized(s.Payload, e.lengthSize)
+	units, err := e.codec.splitSized(s.Payload, e.lengthSize)
 	if err != nil {
 		return err
 	}

@@ -38,11 +38,11 @@ var (
 )
 
 // Split cuts a frame as MP4 and RTMP have it into the units that [Stream.WriteVideo] takes. They may alias frame.
-func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) { return c.SplitSized(frame, 4) }
+func (c VideoCodec) Split(frame []byte) (units [][]byte, err error) { return c.splitSized(frame, 4) }
 
-// SplitSized is [VideoCodec.Split] for NAL units whose lengths have from 1 to 4 bytes, as an avcC or hvcC says. Some encoders put
+// splitSized is [VideoCodec.Split] for NAL units whose lengths have from 1 to 4 bytes, as an avcC or hvcC says. Some encoders put
 // start codes between the units, inside one length or without any. No NAL unit contains one, so they are cut there, too.
-func (c VideoCodec) SplitSized(frame []byte, lengthSize int) (units [][]byte, err error) {
+func (c VideoCodec) splitSized(frame []byte, lengthSize int) (units [][]byte, err error) {
 	switch {
 	case len(frame) == 0:
 		return nil, nil
