@@ -62,7 +62,7 @@ func TestIngest(t *testing.T) {
 		testproc.Start(t, "encoder", testmedia.Encoder(t, "60", append([]string{"-c:v", "libx265", "-tune", "zerolatency"}, overSRT("&passphrase=the-right-one")...)...))
 		r.AwaitAnnounced(t, "srt.hang")
 		p := b.Open(t, "film", map[string]string{"src": r.URL("https") + "srt.hang", "certificate": r.Fingerprint})
-		p.Wait(t, `window.film && /browser does not .* hvc1\./.test(window.film().state)`, nil)
+		p.Wait(t, `window.film && /cannot play the video .hvc1\./.test(window.film().state)`, nil)
 	})
 	if log, err := os.ReadFile(in.LogPath); err != nil || strings.Contains(string(log), token) {
 		t.Errorf("the token is in the log, or %v", err)
