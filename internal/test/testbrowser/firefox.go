@@ -1,9 +1,6 @@
 package testbrowser
 
 import (
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -14,24 +11,7 @@ import (
 func Firefox(t *testing.T) *Browser {
 	t.Helper()
 	cmd := Node(t, ToolsDir, "firefox.mjs", testproc.Tool(t, "firefox-esr"))
-	pulseaudio := testproc.Tool(t, "pulseaudio")
-	home, err := os.MkdirTemp("", "firefox") // t.TempDir can be too long for a socket
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(home) })
-	socket := filepath.Join(home, "pulse.sock")
-	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_RUNTIME_DIR="+home, "PULSE_SERVER=unix:"+socket)
-
-	device := exec.Command(pulseaudio, "-n", "--daemonize=no", "--exit-idle-time=-1", "--disable-shm", "--use-pid-file=no",
-		"-L", "module-null-sink rate=48000", "-L", "module-native-protocol-unix auth-anonymous=1 socket="+socket)
-	device.Env = cmd.Env
-	testproc.Start(t, "pulseaudio", device)
-	testproc.Eventually(t, "PulseAudio listens", func() error {
-		_, err := os.Stat(socket)
-		return err
-	})
-
+	cmd.Env = audioDevice(t)
 	b, err := launchDriver(cmd)
 	if err != nil {
 		t.Fatal(err)
