@@ -13,10 +13,10 @@ func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 	a := session.Access{
 		Origin: r.origin, Root: g.Root,
 		Publish: g.Publish.Match, Subscribe: g.Subscribe.Match,
-		NoPublish:   len(g.Publish) == 0 || setup.Role == lite.RoleSubscriber,
-		NoSubscribe: len(g.Subscribe) == 0 || setup.Role == lite.RolePublisher,
-		Peer:        g.Peer,
-		Counters:    &r.sessions.Tiers.Get(g.Tier).Counters, Subscriptions: &r.sessions.Subscriptions,
+		NoPublish:     len(g.Publish) == 0 || setup.Role == lite.RoleSubscriber,
+		NoSubscribe:   len(g.Subscribe) == 0 || setup.Role == lite.RolePublisher,
+		Peer:          g.Peer,
+		Subscriptions: &r.sessions.Subscriptions,
 	}
 	if g.Lease.Renews() { // the rights may grow, also in a direction in which there are none yet
 		a.Publish, a.Subscribe, a.Widened = g.Lease.MayPublish, g.Lease.MaySubscribe, g.Lease.Widened

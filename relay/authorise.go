@@ -133,7 +133,11 @@ func keepLease(ctx context.Context, s *sessions.Session, e session.Engine, l *au
 	ctx, cancel := context.WithCancel(ctx)
 	var keeping sync.WaitGroup
 	keeping.Go(func() {
-		if why := l.Keep(ctx); why != "" {
+		moved := func(tier string) {
+			s.Log.Info("tier changed", "tier", tier)
+			s.MoveTo(tier)
+		}
+		if why := l.Follow(ctx, moved); why != "" {
 			s.Log.Info("lease ended, closing session", "reason", string(why))
 			e.Close(closeOf(why))
 		}

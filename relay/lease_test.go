@@ -193,3 +193,32 @@ func TestRevalidateNow(t *testing.T) {
 		t.Errorf("closed with %v, want refused", closed)
 	}
 }
+
+// A session that the service puts into another tier goes on, and is counted there from then on.
+func TestTierOfARunningSession(t *testing.T) {
+	const all = `"publish":["**"],"subscribe":["**"]`
+	o := newOperator(t, all+`,"tier":"free"`, map[string]string{})
+	n := start(t, withService(o.URL))
+	w := dial(t, n.url("moqt", "/room")).publish(t, "cam", "video")
+	v := dial(t, n.url("moqt", "/room")).view(t, "cam", "video")
+	write(t, w, 0, "before")
+	expect(t, v, 0, "before")
+
+	o.mu.Lock()
+	o.later["room"] = all + `,"tier":"gold"`
+	o.mu.Unlock()
+	free, gold := n.sessions.Tiers.Get("free"), n.sessions.Tiers.Get("gold")
+	eventually(t, "both sessions have moved", func() bool {
+		_, left := free.Sessions()
+		came, _ := gold.Sessions()
+		return left == 2 && came == 2
+	})
+	write(t, w, 1, "after")
+	expect(t, v, 1, "after")
+	eventually(t, "each tier has one group in and one out", func() bool {
+		return free.Ingress.Groups.Load() == 1 && free.Egress.Groups.Load() == 1 && gold.Ingress.Groups.Load() == 1 && gold.Egress.Groups.Load() == 1
+	})
+	if _, listed := get(t, n.url("internal", "/sessions")); strings.Count(listed, `"gold"`) != 2 {
+		t.Errorf("/sessions lists %s, want both in the tier gold", listed)
+	}
+}

@@ -142,6 +142,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, e session.E
 	}
 	defer leave()
 	access := r.access(g, setup)
+	access.Counting = &s.Counters
 	if s.Status().Kind == sessionlog.Publisher && g.Public && !access.NoSubscribe {
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)

@@ -187,6 +187,11 @@ func (l *Lease) Revalidate() {
 // Keep asks the service whenever that is due, and puts wider rights in force. It returns why the lease has ended, or ""
 // once ctx has. Call it once.
 func (l *Lease) Keep(ctx context.Context) LeaseEnd {
+	return l.Follow(ctx, func(string) {})
+}
+
+// Follow is [Lease.Keep] that also calls moved whenever the service names another tier.
+func (l *Lease) Follow(ctx context.Context, moved func(tier string)) LeaseEnd {
 	for {
 		l.mu.Lock()
 		at, end := l.term.due()
@@ -202,8 +207,12 @@ func (l *Lease) Keep(ctx context.Context) LeaseEnd {
 		case end:
 			return l.finish(LeaseExpired)
 		}
+		before := l.grant.Load().Tier
 		if why := l.revalidate(ctx); why != "" {
 			return l.finish(why)
+		}
+		if tier := l.grant.Load().Tier; tier != before {
+			moved(tier)
 		}
 	}
 }

@@ -1,6 +1,10 @@
 package core
 
-import "github.com/moqmesh/moqmesh/moq"
+import (
+	"sync/atomic"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
 
 // Access is what a peer may do.
 type Access struct {
@@ -31,6 +35,9 @@ type Access struct {
 	Subscriptions *Slots
 	// Counters, if not nil, replace those of Config.
 	Counters *Counters
+	// Counting, if not nil, takes the place of Counters. Its owner may store other counters while the session runs, but
+	// never nil. A subscription or an announcement ends in the counters in which it started.
+	Counting *atomic.Pointer[Counters]
 }
 
 // WithDefaults replaces nil functions. With NoSubscribe, Subscribe allows nothing.

@@ -19,7 +19,7 @@ func (s *Session) serveNamespaces(ctx context.Context, x exchange, m moqt.Subscr
 		return nil
 	}
 	if !s.peer.Watches.Take() {
-		s.peer.Counters.Limited.Over(core.LimitAnnounceRequests)
+		s.peer.Counters().Limited.Over(core.LimitAnnounceRequests)
 		s.refuse(x, moqt.ForSubscribeNamespace, errTooMuch)
 		return nil
 	}
@@ -100,7 +100,7 @@ func (s *Session) list(ctx context.Context, x exchange, w *peering.Updates) erro
 
 // appendNamespace appends the messages for a change.
 func (s *Session) appendNamespace(ms []moqt.Message, ev moq.Event) []moqt.Message {
-	s.peer.Counters.Egress.Announced(ev.Change)
+	s.peer.Admitted.Egress.Announced(ev.Change)
 	suffix := moqt.SplitPath(ev.Suffix)
 	if ev.Change == moq.Ended || ev.Change == moq.Replaced {
 		ms = append(ms, moqt.NamespaceDone{Suffix: suffix})

@@ -146,7 +146,7 @@ func (s *Session) joinOrigin() {
 	if s.d.Cluster && !s.d.HopsOnly {
 		cost = route.CostOne
 	}
-	s.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Counters.Ingress.AnnouncesLate)
+	s.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
 	k := &s.learnt
 	k.mu.Lock()
 	k.n, k.names = s.peer.Join(cost), make(map[string]*learntName)
@@ -180,7 +180,7 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 		watchdog := ingress.NewWatchdog(k.n, s.peer.Path(path), s.peer.Limits.Request, s.peer.Silent)
 		name = &learntName{source: &upstream{s: s, path: path, watchdog: watchdog}}
 		k.names[path] = name
-		s.peer.Counters.Ingress.AnnouncesStarted.Add(1)
+		s.peer.Admitted.Ingress.AnnouncesStarted.Add(1)
 	}
 	if !again {
 		name.requests++
@@ -218,7 +218,7 @@ func (s *Session) forget(ns moqt.TrackNamespace) {
 		return
 	}
 	delete(k.names, path)
-	s.peer.Counters.Ingress.AnnouncesEnded.Add(1)
+	s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	k.n.Withdraw(time.Now(), s.peer.Path(path))
 }
 

@@ -20,7 +20,7 @@ func (s *Session) serveFetch(ctx context.Context, x exchange, m moqt.Fetch) erro
 		return nil
 	})
 	defer leave()
-	s.peer.Counters.Egress.Fetches.Add(1)
+	s.peer.Counters().Egress.Fetches.Add(1)
 	p := &fetchReply{s: s, id: x.id(), backward: m.Params.GroupOrder == moqt.Descending}
 	drop, err := s.locate(asked, m, p)
 	if err == nil {

@@ -75,7 +75,7 @@ func (s *Session) fetch(ctx context.Context, track moqt.Track, only moqt.Filter,
 	if _, ok := answer.(moqt.FetchOK); !ok {
 		return unexpected(answer)
 	}
-	s.peer.Counters.Ingress.Fetches.Add(1)
+	s.peer.Counters().Ingress.Fetches.Add(1)
 	s.fetches.add(x.id(), f)
 	defer s.fetches.remove(x.id())
 	select {

@@ -162,7 +162,7 @@ func (p *fetchReply) copy(ctx context.Context, f *moq.Fetched) error {
 		}
 		left -= uint64(len(part.Payload))
 		p.b = append(p.b, part.Payload...)
-		p.s.peer.Counters.Egress.Bytes.Add(uint64(len(part.Payload)))
+		p.s.peer.Counters().Egress.Bytes.Add(uint64(len(part.Payload)))
 		if len(p.b) > 16<<10 {
 			if err := p.flush(); err != nil {
 				return err

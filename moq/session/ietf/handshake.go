@@ -87,7 +87,7 @@ func (s *Session) readSetup(r *bufio.Reader) (moqt.Setup, error) {
 	if err != nil {
 		return moqt.Setup{}, fmt.Errorf("read setup: %w", err)
 	}
-	s.peer.Counters.Control.Received[core.ClassSession].Add(uint64(len(body) + 3))
+	s.peer.Counters().Control.Received[core.ClassSession].Add(uint64(len(body) + 3))
 	m, err := moqt.Decode(t, body, moqt.Dialect{Version: s.v})
 	if err != nil {
 		return moqt.Setup{}, undecodable(err)

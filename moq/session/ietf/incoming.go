@@ -88,7 +88,7 @@ func header[T any](in *incoming, parse func([]byte, moqt.Version) (T, int, error
 
 // drop refuses a stream.
 func (in *incoming) drop(s *Session) {
-	s.peer.Counters.StreamsRefused.Add(1)
+	s.peer.Counters().StreamsRefused.Add(1)
 	in.stream.Stop(s.streamCode(moqt.StreamCancelled))
 	in.Release()
 }

@@ -111,7 +111,7 @@ func (g *reassembly) headLocked(id uint64) {
 		w.Abort(g.p.s.modelError(g.err))
 	} else if w != nil {
 		g.w, g.index, g.next = w, id, id
-		g.p.s.peer.Counters.Ingress.Groups.Add(1)
+		g.p.s.peer.Counters().Ingress.Groups.Add(1)
 	}
 }
 
@@ -141,7 +141,7 @@ func (g *reassembly) openLocked(index uint64) (err error) {
 		return err
 	}
 	g.w.Arrives(time.Now())
-	g.p.s.peer.Counters.Ingress.Groups.Add(1)
+	g.p.s.peer.Counters().Ingress.Groups.Add(1)
 	return nil
 }
 

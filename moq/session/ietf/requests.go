@@ -107,7 +107,7 @@ func (s *Session) decode(t moqt.Type, body []byte) (moqt.Message, error) {
 	if err != nil {
 		return nil, undecodable(err)
 	}
-	s.peer.Counters.Control.Received[classOf(m)].Add(uint64(len(body) + 3))
+	s.peer.Counters().Control.Received[classOf(m)].Add(uint64(len(body) + 3))
 	if err := s.checkParams(m); err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (s *Session) take(x exchange, m moqt.Message) bool {
 		slots, limit = &s.advertised, core.LimitAnnouncements
 	}
 	if !slots.Take() {
-		s.peer.Counters.Limited.Over(limit)
+		s.peer.Counters().Limited.Over(limit)
 		return false
 	}
 	s.peer.Work.Run(func(ctx context.Context) error {

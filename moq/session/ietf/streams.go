@@ -92,7 +92,7 @@ func (s *Session) takeRequest(stream core.Stream) error {
 	case peering.IsViolation(err):
 		return err
 	case err != nil: // this affects only the stream
-		s.peer.Counters.StreamsRefused.Add(1)
+		s.peer.Counters().StreamsRefused.Add(1)
 		x.cancel()
 		return nil
 	}

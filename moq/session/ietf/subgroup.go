@@ -131,7 +131,7 @@ func (o *objects) write(b []byte) error {
 			return err
 		}
 	}
-	o.p.s.peer.Counters.Ingress.Bytes.Add(uint64(len(b)))
+	o.p.s.peer.Counters().Ingress.Bytes.Add(uint64(len(b)))
 	if o.left -= uint64(len(b)); o.left == 0 && !o.skip {
 		o.g.leave(o)
 	}
@@ -163,7 +163,7 @@ func (o *objects) begin(b []byte) (n int, err error) {
 		return 0, err
 	}
 	o.next, o.left = id+1, head.Size
-	o.p.s.peer.Counters.Ingress.Frames.Add(1)
+	o.p.s.peer.Counters().Ingress.Frames.Add(1)
 	if head.Size == 0 && !o.skip {
 		o.g.leave(o)
 	}
@@ -221,7 +221,7 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 }
 
 func (p *pull) datagram(m moqt.Datagram) {
-	ingress := &p.s.peer.Counters.Ingress
+	ingress := &p.s.peer.Counters().Ingress
 	ingress.Datagrams.Add(1)
 	ingress.Bytes.Add(uint64(len(m.Payload)))
 	at := uint64(time.Now().UnixMilli())

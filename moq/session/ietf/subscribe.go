@@ -62,12 +62,12 @@ func (s *Session) serveSubscribe(ctx context.Context, x exchange, m moqt.Subscri
 // many.
 func (s *Session) room() (give func(), ok bool) {
 	if !s.subscriptions.Take() {
-		s.peer.Counters.Limited.Over(core.LimitSubscriptions)
+		s.peer.Counters().Limited.Over(core.LimitSubscriptions)
 		return nil, false
 	}
 	if !s.peer.Access.Subscriptions.Take() {
 		s.subscriptions.Give()
-		s.peer.Counters.Limited.Over(core.LimitAll)
+		s.peer.Counters().Limited.Over(core.LimitAll)
 		return nil, false
 	}
 	return func() {
@@ -79,7 +79,7 @@ func (s *Session) room() (give func(), ok bool) {
 // run serves an accepted subscription until it ends.
 func (u *subscription) run(asked context.Context, path string) {
 	defer u.s.serving.remove(u.x.id())
-	egress := &u.s.peer.Counters.Egress
+	egress := &u.s.peer.Counters().Egress
 	egress.SubscriptionsOpened.Add(1)
 	defer egress.SubscriptionsClosed.Add(1)
 	defer u.s.peer.Viewed.Join(path, &egress.Broadcasts, &egress.BroadcastsClosed)()

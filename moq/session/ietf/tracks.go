@@ -25,7 +25,7 @@ func (s *Session) serveTracks(ctx context.Context, x exchange, m moqt.SubscribeT
 		s.refuse(x, moqt.ForSubscribeNamespace, errUnsupported)
 		return nil
 	case !s.peer.Watches.Take():
-		s.peer.Counters.Limited.Over(core.LimitAnnounceRequests)
+		s.peer.Counters().Limited.Over(core.LimitAnnounceRequests)
 		s.refuse(x, moqt.ForSubscribeNamespace, errTooMuch)
 		return nil
 	}
@@ -179,7 +179,7 @@ func (c *trackWatch) find(at string, key moq.TrackKey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l := c.s.peer.Limits; len(c.found) >= l.Subscriptions+l.Requests {
-		c.s.peer.Counters.Limited.Over(core.LimitSubscriptions)
+		c.s.peer.Counters().Limited.Over(core.LimitSubscriptions)
 		return
 	}
 	c.found = append(c.found, key)

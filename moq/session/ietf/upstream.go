@@ -98,7 +98,7 @@ func (u *upstream) pull(ctx context.Context, w *moq.TrackWriter, want moq.Demand
 	defer func() {
 		p.in.Stop(cmp.Or(err, context.Cause(ctx)), func(in *incoming) { in.stream.Stop(u.s.streamCode(moqt.StreamCancelled)) })
 	}()
-	ingress := &u.s.peer.Counters.Ingress
+	ingress := &u.s.peer.Counters().Ingress
 	ingress.SubscriptionsOpened.Add(1)
 	defer ingress.SubscriptionsClosed.Add(1)
 	defer u.s.peer.Pulled.Join(wire.JoinPath(u.path, w.Key().Suffix), &ingress.Broadcasts, &ingress.BroadcastsClosed)()

@@ -81,7 +81,7 @@ func (a *announcer) preamble() []byte {
 		var init lite.AnnounceInit
 		for ev, ok := a.w.Next(); ok; ev, ok = a.w.Next() {
 			init.Suffixes = append(init.Suffixes, ev.Suffix)
-			a.s.peer.Counters.Egress.Announced(ev.Change)
+			a.s.peer.Admitted.Egress.Announced(ev.Change)
 		}
 		return init.Append(nil, a.s.v)
 	}
@@ -89,7 +89,7 @@ func (a *announcer) preamble() []byte {
 }
 
 func (a *announcer) append(b []byte, ev moq.Event) []byte {
-	a.s.peer.Counters.Egress.Announced(ev.Change)
+	a.s.peer.Admitted.Egress.Announced(ev.Change)
 	if a.s.v.HasAnnounceIDs() {
 		return a.appendTyped(b, ev)
 	}

@@ -46,7 +46,7 @@ type discovery struct {
 func (s *Session) discover(ctx context.Context) error {
 	d := &discovery{s: s, bySuffix: make(map[string]*learnt), byID: make(map[uint64]*learnt), expander: lite.NewAnnounceExpander(s.v)}
 	d.expander.Most = 2 * s.peer.Limits.Announcements
-	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Counters.Ingress.AnnouncesLate)
+	d.pace = peering.AnnouncePace(s.peer.Limits.Announcements, &s.peer.Admitted.Ingress.AnnouncesLate)
 	d.n = s.peer.Join(s.wireCost())
 	defer func() { d.n.Leave(time.Now()) }()
 	stream, err := s.peer.Conn.OpenStream(ctx)
@@ -98,7 +98,7 @@ type countReads struct {
 
 func (c countReads) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
-	c.s.peer.Counters.Control.Received[c.class].Add(uint64(n))
+	c.s.peer.Counters().Control.Received[c.class].Add(uint64(n))
 	return n, err
 }
 
@@ -126,13 +126,13 @@ func (d *discovery) start(suffix string, hops []uint64, cost lite.Cost) (*learnt
 		d.taken++
 	}
 	d.bySuffix[suffix] = l
-	d.s.peer.Counters.Ingress.AnnouncesStarted.Add(1)
+	d.s.peer.Admitted.Ingress.AnnouncesStarted.Add(1)
 	d.use(l, hops, cost)
 	return l, nil
 }
 
 func (d *discovery) end(l *learnt) {
-	d.s.peer.Counters.Ingress.AnnouncesEnded.Add(1)
+	d.s.peer.Admitted.Ingress.AnnouncesEnded.Add(1)
 	if l.source != nil {
 		d.taken--
 		d.n.Withdraw(time.Now(), l.path)

@@ -66,7 +66,7 @@ func (s *Session) serveStream(ctx context.Context, stream core.Stream) error {
 		return nil
 	}
 	stream.SetReadDeadline(time.Time{})
-	s.peer.Counters.Control.Received[q.class].Add(uint64(len(q.body) + 2))
+	s.peer.Counters().Control.Received[q.class].Add(uint64(len(q.body) + 2))
 	return s.serveRequest(ctx, kind, q)
 }
 
@@ -117,7 +117,7 @@ func (s *Session) serveRequest(ctx context.Context, kind lite.BidiStream, q *req
 
 // refuse rejects a request that is invalid. The session continues.
 func (s *Session) refuse(q *request, err error) {
-	s.peer.Counters.StreamsRefused.Add(1)
+	s.peer.Counters().StreamsRefused.Add(1)
 	s.peer.Log.Debug("request refused", "err", err)
 	q.Reset(core.StreamCancelled)
 	q.Stop(core.StreamCancelled)
@@ -125,7 +125,7 @@ func (s *Session) refuse(q *request, err error) {
 
 // limit refuses a request that exceeds a limit.
 func (s *Session) limit(stream core.Stream, l core.Limit) {
-	s.peer.Counters.Limited.Over(l)
+	s.peer.Counters().Limited.Over(l)
 	code := core.StreamNoCapacity
 	if l == core.LimitAll {
 		code = core.StreamOverloaded
@@ -168,7 +168,7 @@ func (s *Session) awaitClose(q *request) error {
 	}
 	switch _, err := q.r.ReadByte(); err {
 	case nil:
-		s.peer.Counters.StreamsRefused.Add(1)
+		s.peer.Counters().StreamsRefused.Add(1)
 		s.peer.Log.Debug("request refused", "err", errTrailing)
 		q.Stop(core.StreamCancelled)
 		return errTrailing
@@ -204,7 +204,7 @@ func (s *Session) takeUni(stream core.ReceiveStream) error {
 	}
 	s.peer.HalfOpen.End()
 	if !peering.IsPing(err) {
-		s.peer.Counters.StreamsRefused.Add(1)
+		s.peer.Counters().StreamsRefused.Add(1)
 	}
 	stream.Stop(core.StreamCancelled)
 	return nil

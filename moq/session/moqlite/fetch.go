@@ -18,7 +18,7 @@ func (s *Session) serveFetch(ctx context.Context, q *request) {
 	defer s.peer.Pending.Add()()
 	ctx, leave := s.untilClosed(ctx, q)
 	defer leave()
-	s.peer.Counters.Egress.Fetches.Add(1)
+	s.peer.Counters().Egress.Fetches.Add(1)
 	if err := s.fetchTo(ctx, q, m); err != nil {
 		q.reject(err)
 		return
@@ -83,7 +83,7 @@ func (s *Session) copyFrames(ctx context.Context, w io.Writer, f *moq.Fetched, m
 			b = lite.AppendFrameHeader(b, s.v, int64(p.Timestamp)-int64(p.Previous), p.Size)
 		}
 		b = append(b, p.Payload...)
-		s.peer.Counters.Egress.Bytes.Add(uint64(len(p.Payload)))
+		s.peer.Counters().Egress.Bytes.Add(uint64(len(p.Payload)))
 		if _, err := w.Write(b); err != nil {
 			return err
 		}

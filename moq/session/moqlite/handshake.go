@@ -93,7 +93,7 @@ func (s *Session) readSetup(stream core.ReceiveStream) (got bool, err error) {
 	t, err := s.v.Encoding().ReadVarint(r)
 	if err != nil || lite.UniStream(t) != lite.StreamSetup {
 		stream.Stop(core.StreamCancelled)
-		s.peer.Counters.StreamsRefused.Add(1)
+		s.peer.Counters().StreamsRefused.Add(1)
 		return false, nil
 	}
 	return true, s.takeSetup(r)
@@ -109,7 +109,7 @@ func (s *Session) takeSetup(r *bufio.Reader) error {
 	if err != nil {
 		return peering.Violated("read setup: %w", err)
 	}
-	s.peer.Counters.Control.Received[core.ClassSession].Add(uint64(len(body) + 2))
+	s.peer.Counters().Control.Received[core.ClassSession].Add(uint64(len(body) + 2))
 	setup, err := lite.DecodeSetup(body, s.v)
 	if err != nil {
 		return peering.Violated("%w", err)

@@ -32,7 +32,7 @@ func (in *ingest) group() {
 	h, err := ingress.Header(&in.Reader, lite.ParseGroupHeader, in.s.v)
 	in.s.peer.HalfOpen.End()
 	if err != nil {
-		in.s.peer.Counters.StreamsRefused.Add(1)
+		in.s.peer.Counters().StreamsRefused.Add(1)
 		in.stream.Stop(core.StreamMalformed)
 		return
 	}
@@ -60,7 +60,7 @@ func (in *ingest) copyGroup(sub *pull, h lite.GroupHeader) (cut bool, err error)
 	if err != nil {
 		return false, err
 	}
-	in.s.peer.Counters.Ingress.Groups.Add(1)
+	in.s.peer.Counters().Ingress.Groups.Add(1)
 	if err = in.frames(w, in.s.v); err == nil {
 		return false, nil
 	}
@@ -88,8 +88,8 @@ func (in *ingest) frames(w *moq.GroupWriter, v lite.Version) error {
 	for {
 		used, err := f.parse(in.Have)
 		in.Have = in.Have[used:]
-		in.s.peer.Counters.Ingress.Bytes.Add(uint64(f.bytes))
-		in.s.peer.Counters.Ingress.Frames.Add(uint64(f.frames))
+		in.s.peer.Counters().Ingress.Bytes.Add(uint64(f.bytes))
+		in.s.peer.Counters().Ingress.Frames.Add(uint64(f.frames))
 		f.bytes, f.frames = 0, 0
 		if err != nil {
 			return err

@@ -61,9 +61,10 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	}
 	c.asked()
 	defer func() { c.in.Stop(err, func(in *ingest) { in.stream.Stop(core.StreamCancelled) }) }()
-	u.s.peer.Counters.Ingress.SubscriptionsOpened.Add(1)
-	defer u.s.peer.Counters.Ingress.SubscriptionsClosed.Add(1)
-	defer u.s.peer.Pulled.Join(u.broadcast(w.Key()), &u.s.peer.Counters.Ingress.Broadcasts, &u.s.peer.Counters.Ingress.BroadcastsClosed)()
+	received := &u.s.peer.Counters().Ingress
+	received.SubscriptionsOpened.Add(1)
+	defer received.SubscriptionsClosed.Add(1)
+	defer u.s.peer.Pulled.Join(u.broadcast(w.Key()), &received.Broadcasts, &received.BroadcastsClosed)()
 
 	answers := make(chan error, 1)
 	u.s.peer.Work.Go(func() { answers <- c.readAnswers() })
@@ -220,8 +221,8 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 			continue
 		}
 		if c := s.subscription(m.Subscribe); c != nil {
-			s.peer.Counters.Ingress.Datagrams.Add(1)
-			s.peer.Counters.Ingress.Bytes.Add(uint64(len(m.Payload)))
+			s.peer.Counters().Ingress.Datagrams.Add(1)
+			s.peer.Counters().Ingress.Bytes.Add(uint64(len(m.Payload)))
 			c.in.Arrived(m.Sequence)
 			if s.v < lite.V07WIP { // which counts only streams
 				c.in.Count(1)

@@ -77,7 +77,7 @@ func (v *served) sendAnswers() bool {
 	if err := v.stream.TryWrite(v.answers); errors.Is(err, core.ErrNoCredit) {
 		return false
 	}
-	v.s.peer.Counters.Control.Sent[core.ClassSubscribe].Add(uint64(len(v.answers)))
+	v.s.peer.Counters().Control.Sent[core.ClassSubscribe].Add(uint64(len(v.answers)))
 	v.answers = nil
 	return true
 }

@@ -34,9 +34,10 @@ func (s *Session) serveSubscribe(ctx context.Context, q *request) {
 		q.reject(err)
 		return
 	}
-	s.peer.Counters.Egress.SubscriptionsOpened.Add(1)
-	defer s.peer.Counters.Egress.SubscriptionsClosed.Add(1)
-	defer s.peer.Viewed.Join(m.Broadcast, &s.peer.Counters.Egress.Broadcasts, &s.peer.Counters.Egress.BroadcastsClosed)()
+	sent := &s.peer.Counters().Egress
+	sent.SubscriptionsOpened.Add(1)
+	defer sent.SubscriptionsClosed.Add(1)
+	defer s.peer.Viewed.Join(m.Broadcast, &sent.Broadcasts, &sent.BroadcastsClosed)()
 	answered := make(chan struct{})
 	s.peer.Work.Go(func() {
 		defer close(answered)
@@ -124,10 +125,10 @@ func (s *Session) readUpdates(q *request, v *egress.Delivery) {
 			return
 		}
 		buf = body
-		s.peer.Counters.Control.Received[core.ClassSubscribe].Add(uint64(len(body) + 1))
+		s.peer.Counters().Control.Received[core.ClassSubscribe].Add(uint64(len(body) + 1))
 		m, err := lite.DecodeSubscribeUpdate(body, s.v)
 		if err != nil {
-			s.peer.Counters.StreamsRefused.Add(1)
+			s.peer.Counters().StreamsRefused.Add(1)
 			q.Reset(core.StreamMalformed)
 			return
 		}

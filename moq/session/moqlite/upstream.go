@@ -222,7 +222,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 		stream.Reset(core.StreamCancelled)
 		stream.Stop(core.StreamCancelled)
 	})()
-	u.s.peer.Counters.Ingress.Fetches.Add(1)
+	u.s.peer.Counters().Ingress.Fetches.Add(1)
 	in := u.s.newIngest(stream)
 	in.watchdog = u.watchdog
 	defer in.Release()

@@ -60,7 +60,7 @@ func (s *Session) Seat(ctx context.Context, e session.Engine, g auth.Grant, role
 		return false
 	}
 	s.ready()
-	s.table.Tiers.Get(g.Tier).opened.Add(1)
+	s.enterTier(g.Tier)
 	s.status.Store(&Status{kind, e, g, role})
 	return true
 }

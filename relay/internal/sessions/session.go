@@ -17,6 +17,8 @@ import (
 
 // Session is a connection that was admitted. Its exported fields do not change.
 type Session struct {
+	Counters atomic.Pointer[session.Counters] // of its tier; set once it is seated
+
 	ID      uint64
 	Conn    session.Conn
 	Request auth.Request // as known before SETUP
@@ -43,9 +45,19 @@ func (s *Session) Status() *Status { return s.status.Load() }
 
 // is sets what the session counts as.
 func (s *Session) is(kind sessionlog.Kind) {
-	next := *s.Status()
-	next.Kind = kind
-	s.status.Store(&next)
+	s.change(func(st *Status) { st.Kind = kind })
+}
+
+// change replaces the status by an edited copy, and returns the one before.
+func (s *Session) change(edit func(*Status)) (before *Status) {
+	for {
+		before = s.status.Load()
+		next := *before
+		edit(&next)
+		if s.status.CompareAndSwap(before, &next) {
+			return before
+		}
+	}
 }
 
 // From returns the remote address, or the transport of a Unix socket.

@@ -65,3 +65,16 @@ func (t *Tiers) Sent() (bytes uint64) {
 	t.Each(func(_ string, c *Tier) { bytes += c.Egress.Bytes.Load() })
 	return bytes
 }
+
+// MoveTo counts a seated session in another tier from now on: as closed in the old one, and as opened in the new one.
+func (s *Session) MoveTo(tier string) {
+	before := s.change(func(st *Status) { st.Grant.Tier = tier })
+	s.enterTier(tier)
+	s.table.Tiers.Get(before.Grant.Tier).closed.Add(1)
+}
+
+func (s *Session) enterTier(name string) {
+	tier := s.table.Tiers.Get(name)
+	s.Counters.Store(&tier.Counters)
+	tier.opened.Add(1)
+}

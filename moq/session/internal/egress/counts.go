@@ -40,6 +40,6 @@ func (d *Sender) timeNext() bool {
 // arrived before the viewer are left out.
 func (v *Delivery) timeGroup(arrived time.Time) {
 	if arrived.After(v.since) {
-		v.sender.counters.Forwarding.Observe(time.Since(arrived))
+		v.sender.counters.Load().Forwarding.Observe(time.Since(arrived))
 	}
 }

@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,7 +12,8 @@ import (
 func TestOnlyGroupsThatArriveWhileViewedAreTimed(t *testing.T) {
 	began := time.Now().Add(-time.Minute)
 	counters := new(core.Counters)
-	d := &Sender{counters: counters}
+	d := &Sender{counters: new(atomic.Pointer[core.Counters])}
+	d.counters.Store(counters)
 	v := &Delivery{sender: d, since: began}
 	timed := func(arrived time.Time) (n uint64) {
 		_, before, _ := counters.Forwarding.Read()

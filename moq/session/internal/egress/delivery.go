@@ -172,11 +172,11 @@ func (v *Delivery) sendDatagrams() {
 			continue
 		}
 		if v.sender.conn.SendDatagram(b) != nil {
-			v.sender.counters.DatagramsLost.Add(1)
+			v.sender.counters.Load().DatagramsLost.Add(1)
 			continue
 		}
-		v.sender.counters.Egress.Datagrams.Add(1)
-		v.sender.counters.Egress.Bytes.Add(uint64(len(g.Payload)))
+		v.sender.counters.Load().Egress.Datagrams.Add(1)
+		v.sender.counters.Load().Egress.Bytes.Add(uint64(len(g.Payload)))
 	}
 }
 

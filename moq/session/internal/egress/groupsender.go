@@ -155,7 +155,7 @@ func (g *groupSender) next() (run []byte, last bool, err error) {
 }
 
 func (g *groupSender) count(bytes int) {
-	egress := &g.v.sender.counters.Egress
+	egress := &g.v.sender.counters.Load().Egress
 	egress.Bytes.Add(uint64(bytes))
 	if n := g.r.Frames(); n != g.frames {
 		egress.Frames.Add(uint64(n - g.frames))

@@ -15,10 +15,10 @@ func (v *Delivery) feed() []*groupSender {
 		switch {
 		case g.push(): // what can be sent at once is sent, even if the group has expired
 		case g.busy.Load() && v.sub.Overdue(&g.r): // otherwise only its end is missing, which may come late
-			reset(v.sender.counters, g.r.Rest())
+			reset(v.sender.counters.Load(), g.r.Rest())
 			g.stream.Reset(core.StreamExpired)
 		case g.r.Err() != nil: // it was removed while its stream was blocked
-			reset(v.sender.counters, g.r.Rest())
+			reset(v.sender.counters.Load(), g.r.Rest())
 			g.stream.Reset(StreamCode(g.r.Err()))
 		default:
 			kept = append(kept, g)
@@ -77,7 +77,7 @@ func (v *Delivery) nextGroup() (r moq.GroupReader, ok bool) {
 		if !v.sub.Stale(waiting) && waiting.Err() == nil {
 			return *waiting, true
 		}
-		skip(v.sender.counters, waiting.Rest())
+		skip(v.sender.counters.Load(), waiting.Rest())
 	}
 	if v.late || slices.ContainsFunc(v.open, func(g *groupSender) bool { return g.busy.Load() }) {
 		r, ok = v.sub.Next()
@@ -101,7 +101,7 @@ func (v *Delivery) postpone(r moq.GroupReader) bool {
 func (v *Delivery) countSkipped() {
 	if v.late {
 		n := v.sub.Skipped()
-		skip(v.sender.counters, n.Less(v.skipped))
+		skip(v.sender.counters.Load(), n.Less(v.skipped))
 		v.skipped = n
 	}
 }
@@ -115,7 +115,7 @@ func (v *Delivery) room() bool {
 		if v.sender.patient || !oldest.stuck() {
 			return false
 		}
-		reset(v.sender.counters, oldest.r.Rest())
+		reset(v.sender.counters.Load(), oldest.r.Rest())
 		oldest.stream.Reset(core.StreamTooFarBehind)
 		v.open = v.open[1:]
 	}
@@ -128,7 +128,7 @@ func (v *Delivery) begin(stream core.SendStream, r moq.GroupReader) {
 	v.started = true
 	v.newest = max(v.newest, r.Sequence())
 	v.streams++
-	v.sender.counters.Egress.Groups.Add(1)
+	v.sender.counters.Load().Egress.Groups.Add(1)
 	g := newGroupSender(v, stream, r)
 	v.open = append(v.open, g)
 	v.order()

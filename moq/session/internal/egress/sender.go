@@ -37,7 +37,7 @@ type Sender struct {
 	conn       core.Conn
 	openGroups int
 	patient    bool // groups are not reset to make room
-	counters   *core.Counters
+	counters   *atomic.Pointer[core.Counters]
 	wakec      chan struct{}  // has a token if dirty is not empty, or one of the next two is set
 	due        atomic.Bool    // it is time to retry
 	cancelled  atomic.Bool    // the context of Run has ended
@@ -57,7 +57,7 @@ type Sender struct {
 }
 
 // NewSender returns a sender for conn. The caller runs it.
-func NewSender(conn core.Conn, limits core.Limits, counters *core.Counters) *Sender {
+func NewSender(conn core.Conn, limits core.Limits, counters *atomic.Pointer[core.Counters]) *Sender {
 	d := &Sender{conn: conn, wakec: make(chan struct{}, 1)}
 	limits = limits.WithDefaults()
 	d.backlog.conn, d.backlog.limit = conn, int64(limits.QueueBytes)
@@ -66,7 +66,7 @@ func NewSender(conn core.Conn, limits core.Limits, counters *core.Counters) *Sen
 }
 
 // Restrict changes the limits except QueueBytes, and the counters. Call it before Run.
-func (d *Sender) Restrict(limits core.Limits, counters *core.Counters) {
+func (d *Sender) Restrict(limits core.Limits, counters *atomic.Pointer[core.Counters]) {
 	limits = limits.WithDefaults()
 	d.openGroups, d.patient, d.rate.limit, d.counters = limits.OpenGroups, limits.Patient, limits.Bandwidth/8, counters
 }

@@ -31,7 +31,7 @@ type Peer struct {
 	Config   core.Config
 	Access   core.Access // set by Serve
 	Limits   core.Limits
-	Counters *core.Counters
+	Admitted *core.Counters // those that the session began with; announcements start and end in them
 	Log      *slog.Logger
 
 	Link     Link
@@ -50,7 +50,8 @@ type Peer struct {
 	Leaving  atomic.Bool // we sent GOAWAY
 	failed   atomic.Bool // Fail has closed the connection
 
-	mu sync.Mutex // guards Counters until Serve has begun
+	mu       sync.Mutex // guards counters until Serve has begun
+	counters *atomic.Pointer[core.Counters]
 
 	warnSilent, warnSurplus sync.Once
 }
@@ -59,11 +60,13 @@ type Peer struct {
 // of it.
 func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	cfg = cfg.WithDefaults()
-	p.Conn, p.Config, p.Limits, p.Counters, p.Log = conn, cfg, cfg.Limits, cfg.Counters, cfg.Log
+	p.Conn, p.Config, p.Limits, p.Admitted, p.Log = conn, cfg, cfg.Limits, cfg.Counters, cfg.Log
+	p.counters = new(atomic.Pointer[core.Counters])
+	p.counters.Store(cfg.Counters)
 	p.Link.Change(func(l *route.Link) { l.ID, l.Capacity = cfg.AssignedID, cfg.Capacity })
 	p.Link.SetCost(cfg.LinkCost)
 	p.Work.conn, p.Work.fail, p.Work.served = conn.Context(), p.Fail, make(chan struct{})
-	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
+	p.Sender = egress.NewSender(sending, cfg.Limits, p.counters)
 	p.Sender.ToRelay = p.Link.toRelay
 }
 
@@ -78,23 +81,29 @@ func (p *Peer) Serve(ctx context.Context, access core.Access, start func()) erro
 	p.Sender.Run(p.Conn.Context()) // returns when the connection ends
 	p.Work.Wait()                  // finished tracks are complete after this
 	cause := context.Cause(p.Conn.Context())
-	p.Counters.Ended[core.EndOf(cause)].Add(1)
+	p.Counters().Ended[core.EndOf(cause)].Add(1)
 	return cause
 }
+
+// Counters returns those in which the session is counted now.
+func (p *Peer) Counters() *core.Counters { return p.counters.Load() }
 
 // admit applies the peer's rights and limits.
 func (p *Peer) admit(access core.Access) {
 	p.Access = access.WithDefaults()
-	if access.Counters != nil {
+	if access.Counting != nil {
 		p.mu.Lock() // a GOAWAY may be sent at the same time
-		p.Counters = access.Counters
+		p.counters = access.Counting
 		p.mu.Unlock()
+	} else if access.Counters != nil {
+		p.counters.Store(access.Counters)
 	}
+	p.Admitted = p.Counters()
 	if access.Limits != nil {
 		p.Limits = access.Limits.WithDefaults()
 	}
 	l := p.Limits
-	p.Sender.Restrict(l, p.Counters)
+	p.Sender.Restrict(l, p.counters)
 	p.Requests.SetMost(int64(l.Requests + l.Subscriptions))
 	p.Watches.SetMost(int64(l.AnnounceRequests))
 	p.HalfOpen = NewHalfOpen(l.Opening)
@@ -116,7 +125,7 @@ func (p *Peer) Fail(err error) {
 	case errors.As(err, &lost):
 		p.Conn.Close(core.CodeInternal, "")
 	case errors.As(err, &v):
-		p.Counters.Violations.Add(1)
+		p.Counters().Violations.Add(1)
 		p.Log.Debug("closing session", "err", v.Err)
 		p.Conn.Close(v.Code, v.Err.Error())
 	case TimedOut(err):
@@ -187,7 +196,7 @@ func (p *Peer) Reader(id uint64, allow func(path string) bool) moq.Reader {
 // CountSent counts bytes of control messages.
 func (p *Peer) CountSent(class core.Class, bytes int) {
 	p.mu.Lock()
-	sent := &p.Counters.Control.Sent[class]
+	sent := &p.Counters().Control.Sent[class]
 	p.mu.Unlock()
 	sent.Add(uint64(bytes))
 }
@@ -195,20 +204,20 @@ func (p *Peer) CountSent(class core.Class, bytes int) {
 // CountTimeout counts err if it is a timeout.
 func (p *Peer) CountTimeout(err error) {
 	if TimedOut(err) {
-		p.Counters.TimedOut.Add(1)
+		p.Counters().TimedOut.Add(1)
 	}
 }
 
 // Silent counts a route on which the peer does not answer, and logs the first.
 func (p *Peer) Silent(path string) {
-	p.Counters.SilentRoutes.Add(1)
+	p.Counters().SilentRoutes.Add(1)
 	p.warnSilent.Do(func() { p.Log.Warn("peer leaves requests unanswered", "broadcast", path) })
 }
 
 // Surplus counts a refused announcement, and logs the first. Most protocols have no way to tell the
 // peer.
 func (p *Peer) Surplus(over core.Limit, why error) {
-	p.Counters.Limited.Over(over)
+	p.Counters().Limited.Over(over)
 	p.warnSurplus.Do(func() { p.Log.Warn("announcements refused", "limit", over.String(), "err", why) })
 }
 

@@ -88,7 +88,7 @@ func (r *prober) probe(ctx context.Context) bool {
 func (r *prober) report(before, health route.Health) {
 	switch {
 	case before == route.Healthy:
-		r.p.Counters.LinkAlarms.Add(1)
+		r.p.Counters().LinkAlarms.Add(1)
 		r.p.Log.Warn("link has failed its probes; other routes are preferred", "health", health.String())
 	case health == route.Healthy:
 		r.p.Log.Info("link is healthy again")

@@ -103,7 +103,7 @@ func Accept[S any](ctx context.Context, p *Peer, accept func(context.Context) (S
 			take(stream)
 			continue
 		}
-		p.Counters.Limited.Over(core.LimitOpening)
+		p.Counters().Limited.Over(core.LimitOpening)
 		refuse(stream)
 	}
 }

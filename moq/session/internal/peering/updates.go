@@ -33,7 +33,7 @@ func (p *Peer) Updates(prefix string, r moq.Reader) *Updates {
 	if p.Access.Peer {
 		often = updatesToRelays
 	}
-	u := &Updates{pace: Pace{rate.NewLimiter(often, updateBurst), &p.Counters.Egress.AnnouncesLate}, rights: p.Access.Widened}
+	u := &Updates{pace: Pace{rate.NewLimiter(often, updateBurst), &p.Admitted.Egress.AnnouncesLate}, rights: p.Access.Widened}
 	if u.rights != nil {
 		u.widened = u.rights() // first, so that no change is missed
 	}
