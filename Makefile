@@ -109,6 +109,9 @@ racecontrol: $(QUIC)
 play: programs ## a page that plays for PLAYTIME: memory, latency, audio in step with video
 	MOQMESH_PLAY=$(PLAYTIME) $(GO) test -count=1 -v -timeout 0 -tags long,timing -run '^TestPlay$$' ./test/timing
 
+bundle: $(QUIC) ## web/bundle and web/types, after a change in web/
+	$(GO) test -count=1 -tags e2e -run '^TestWeb(Bundles|Types)$$' ./test/compat -rewrite
+
 fuzz: $(QUIC) ## each fuzz target for FUZZTIME
 	.ci/fuzz $(FUZZTIME)
 
@@ -141,4 +144,4 @@ release: $(QUIC) ## packages for all systems, into dist/; needs buildah. TARGETS
 ci: ## what must stay green; installs what is missing, on Debian as root
 	.ci/run
 
-.PHONY: help build demo programs linter $(TIERS) bench soak profile dist release ci
+.PHONY: help build bundle demo programs linter $(TIERS) bench soak profile dist release ci

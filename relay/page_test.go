@@ -35,7 +35,7 @@ func browse(t *testing.T, url string) (*http.Response, string) {
 func TestPageAtTheRelaysAddress(t *testing.T) {
 	n := start(t, func(c *conf.Relay) { c.Web.Ingest = []string{"rtmp://in.example/live"} })
 	res, body := browse(t, n.url("http", "/"))
-	if res.StatusCode != http.StatusOK || !strings.Contains(body, "play/home.js") {
+	if res.StatusCode != http.StatusOK || !strings.Contains(body, "play/bundle/home.js") {
 		t.Fatalf("GET / = %s\n%s", res.Status, body)
 	}
 	_, quic, _ := strings.Cut(n.url("https", ""), "//")
@@ -105,6 +105,9 @@ func TestPageFilesAreCompressedAndValidated(t *testing.T) {
 	packed := get("br, GZIP;q=0.5", "")
 	if packed.Header.Get("Content-Encoding") != "gzip" || !strings.HasPrefix(packed.Header.Get("Content-Type"), "text/javascript") {
 		t.Errorf("headers %v, want compressed JavaScript", packed.Header)
+	}
+	if res, _ := browse(t, n.url("http", "/play/bundle/moq-player.js")); res.Header.Get("Cache-Control") != "public, max-age=300" {
+		t.Errorf("the bundle: %s, %v; want one that caches may keep", res.Status, res.Header)
 	}
 	if res := get("gzip", packed.Header.Get("ETag")); res.StatusCode != http.StatusNotModified {
 		t.Errorf("a file that the client has: %s, want 304", res.Status)

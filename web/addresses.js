@@ -61,7 +61,7 @@ export function sharesOf(origin, relay, { certificate }, name, token) {
   const written = Object.entries(attributes).filter(([, value]) => value).map(([key, value]) => ` ${key}="${value}"`).join(""); // URLs, hex: no quotes
   return [
     { label: "Link", text: `${sourceOf(`${origin}/#`, name)}${token ? "?jwt=TOKEN" : ""}` },
-    { label: "Embed code", text: `<script type="module" src="${origin}/play/moq-player.js"></script>\n<moq-player${written}></moq-player>` },
+    { label: "Embed code", text: `<script type="module" src="${origin}/play/bundle/moq-player.js"></script>\n<moq-player${written}></moq-player>` },
   ];
 }
 

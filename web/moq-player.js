@@ -1,7 +1,7 @@
 // <moq-player src="https://relay.example/cam.hang"></moq-player> plays a broadcast. With api and stream instead of src it
 // asks the control API for a seat, and moves to another relay when the nearest fails.
 //
-//   <script type="module" src="https://relay.example/play/moq-player.js"></script>
+//   <script type="module" src="https://relay.example/play/bundle/moq-player.js"></script>
 //   <moq-player src="https://relay.example/cam.hang"></moq-player>
 //
 // It behaves like a media element that plays live. docs/embedding.md lists its attributes, properties and events.

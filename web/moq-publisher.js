@@ -1,6 +1,6 @@
 // <moq-publisher src="https://relay.example/cam.hang"></moq-publisher> publishes the camera or the screen.
 //
-//   <script type="module" src="https://relay.example/play/moq-publisher.js"></script>
+//   <script type="module" src="https://relay.example/play/bundle/moq-publisher.js"></script>
 //   <moq-publisher src="https://relay.example/cam.hang"></moq-publisher>
 //
 // docs/embedding.md lists its attributes, properties and events.

@@ -55,6 +55,7 @@ func TestRelaysPage(t *testing.T) {
 	defer site.Close()
 	embedded := b.OpenURL(t, "embedded", site.URL)
 	embedded.Become(t, player+`.stats?.frames > 0`)
+	expect(t, embedded, `performance.getEntriesByType("resource").map((r) => r.name.split("/play/")[1]).filter((name) => name && !/speaker|soundworker/.test(name)).join()`, "bundle/moq-player.js")
 	embedded.Evaluate(t, player+`.remove()`, nil)
 	p.Evaluate(t, `document.querySelector('[aria-label="Play my film.hang"]').click()`, nil)
 	p.Become(t, player+`?.stats.frames > 20`)

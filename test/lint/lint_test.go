@@ -82,7 +82,9 @@ func hasExtension(extensions ...string) func(string) bool {
 	return func(file string) bool { return slices.Contains(extensions, path.Ext(file)) }
 }
 
-var isJavaScript = hasExtension(".js", ".mjs", ".cjs")
+func isJavaScript(file string) bool {
+	return hasExtension(".js", ".mjs", ".cjs")(file) && path.Dir(file) != "web/bundle" // which is generated
+}
 
 func isJavaScriptSource(file string) bool {
 	return isJavaScript(file) && !slices.ContainsFunc(strings.Split(path.Dir(file), "/"), func(dir string) bool {

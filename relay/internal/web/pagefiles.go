@@ -15,6 +15,10 @@ import (
 	pages "github.com/moqmesh/moqmesh/web"
 )
 
+// bundleCaching lets a CDN answer a crowd for the relay, and still passes an upgrade on within minutes. Single modules are
+// checked each time instead, because a mixture of two releases would not run.
+const bundleCaching = "public, max-age=300"
+
 // pageFile is a file of the page, ready to be served.
 type pageFile struct {
 	plain, packed []byte
@@ -48,7 +52,12 @@ func servePageFile(w http.ResponseWriter, req *http.Request, name string) {
 		content, tag = f.packed, tag+"-gzip" // each representation has its own strong validator (RFC 9110, section 8.8.3.3)
 		h.Set("Content-Encoding", "gzip")
 	}
-	h.Add("Vary", "Accept-Encoding")
+	h.Set("Vary", "Accept-Encoding")
+	if name == "home.html" {
+		h.Add("Vary", "Accept")
+	} else if strings.HasPrefix(name, "bundle/") {
+		h.Set("Cache-Control", bundleCaching)
+	}
 	h.Set("ETag", `"`+tag+`"`)
 	http.ServeContent(w, req, name, time.Time{}, bytes.NewReader(content))
 }
