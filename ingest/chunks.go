@@ -16,7 +16,7 @@ import (
 const (
 	// rtmpHandshake is the size of a client's side of the handshake, and rtmpPlain its first byte.
 	rtmpHandshake, rtmpPlain = 1 + 2*1536, 3
-	// maxCommand bounds messages other than frames. It has room for the longest token twice.
+	// maxCommand bounds messages other than audio and video. It has room for the longest token twice.
 	maxCommand = 40 << 10
 	// maxPrelude bounds all that an encoder sends before it may publish.
 	maxPrelude = 256 << 10
@@ -26,6 +26,9 @@ const (
 	minChunk = 64
 	// extendedTimestamp in a header says that the real one follows it.
 	extendedTimestamp = 0xFFFFFF
+	// opaqueTag is the first byte of raw PCM, which the library hands on unread. All audio and video reaches it as that, and
+	// [readFLV] gets the true byte: the library rejects ModEx and messages of many tracks, and loses parts of configurations.
+	opaqueTag = message.CodecLPCM << 4
 )
 
 // chunkLimiter passes an RTMP connection on to the library, chunk by chunk, within limits. By itself the library allocates what
@@ -45,7 +48,8 @@ type chunkLimiter struct {
 // chunkStream is what later chunks inherit from earlier ones (RTMP, section 5.3.1).
 type chunkStream struct {
 	kind       message.Type
-	size, left int // of the message
+	size, left int  // of the message
+	first      byte // of its body, if it is audio or video
 	extended   bool
 	stamp      [4]byte // the extended timestamp
 }
@@ -106,7 +110,11 @@ func (l *chunkLimiter) next() error {
 		l.incomplete -= s.size
 	}
 	switch {
-	case first && s.size > maxCommand && !isFrame(s.kind, body):
+	case s.isMedia():
+		if first && len(body) > 0 {
+			s.first, body[0] = body[0], opaqueTag
+		}
+	case s.size > maxCommand:
 		return fmt.Errorf("a message of type %d with %d bytes, limit %d", s.kind, s.size, maxCommand)
 	case s.kind == message.TypeSetChunkSize && s.size == 4:
 		if l.chunkSize = int(int32(binary.BigEndian.Uint32(body))); l.chunkSize < minChunk {
@@ -137,6 +145,9 @@ func (l *chunkLimiter) header() (*chunkStream, error) {
 	}
 	if format < 2 {
 		s.size, s.kind = uint24(b[3:]), message.Type(b[6])
+		if s.isMedia() {
+			b[6] = byte(message.TypeAudio)
+		}
 	}
 	if format < 3 {
 		s.extended = uint24(b) == extendedTimestamp
@@ -169,17 +180,6 @@ func (l *chunkLimiter) skippable(err error) bool {
 
 func uint24(b []byte) int { return int(b[0])<<16 | int(b[1])<<8 | int(b[2]) }
 
-// isFrame says by its first two bytes whether a message is a video frame, and not parameters or metadata.
-func isFrame(kind message.Type, body []byte) bool {
-	if kind != message.TypeVideo {
-		return false
-	}
-	if enhanced := body[0]&0x80 != 0; !enhanced {
-		return message.VideoType(body[1]) == message.VideoTypeAU
-	}
-	packet := message.VideoExType(body[0] & 0xF)
-	if packet == message.VideoExTypeMultitrack {
-		packet = message.VideoExType(body[1] & 0xF)
-	}
-	return packet == message.VideoExTypeCodedFrames || packet == message.VideoExTypeFramesX
+func (s *chunkStream) isMedia() bool {
+	return s.kind == message.TypeAudio || s.kind == message.TypeVideo
 }

@@ -33,6 +33,8 @@ func FuzzRTMPMedia(f *testing.F) {
 	f.Add(true, videoConfig, videoFrame+idr(3))
 	f.Add(true, secondConfig, secondFrame+idr(3))
 	f.Add(true, "\x90av01\x81\x00\x0c\x00\x0a\x0a\x00\x00\x00\x02\xaf\xff\x9b\x5f\x20\x08", "\x91av01\x32\x01\x10")
+	f.Add(true, "\x96\x20avc1\x07\x00\x00\x16"+avcC, "\x97\x02abc\x06\x13avc1\x07\x00\x00\x07"+idr(3))
+	f.Add(false, "\x90.mp3", "\x97\x00a\x01.mp3\xff\xfb\x14\x00"+strings.Repeat("\x00", 92))
 	f.Add(false, aac48, aacFrame)
 	f.Add(false, "\x90OpusOpusHead\x01\x02\x00\x00\x80\xbb\x00\x00\x00\x00\x00", "\x91Opus\xfc\xff")
 	f.Fuzz(func(t *testing.T, isVideo bool, config, frame string) {

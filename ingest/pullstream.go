@@ -86,7 +86,7 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 	conn.limiter.publishing = true
 	// Servers agree to play a stream that they do not have, and then hang up.
 	first, firstErr := c.Read()
-	for firstErr == nil && (conn.limiter.whole == nil || conn.limiter.whole.kind != message.TypeAudio && conn.limiter.whole.kind != message.TypeVideo) {
+	for firstErr == nil && (conn.limiter.whole == nil || !conn.limiter.whole.isMedia()) {
 		first, firstErr = c.Read()
 	}
 	if firstErr != nil && conn.limiter.whole == nil {

@@ -14,11 +14,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/abema/go-mp4"
 	"github.com/bluenviron/gortmplib"
 	"github.com/bluenviron/gortmplib/pkg/amf0"
 	"github.com/bluenviron/gortmplib/pkg/message"
-	"github.com/bluenviron/mediacommon/v2/pkg/codecs/mpeg4audio"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/media"
@@ -141,31 +139,29 @@ func (c *rtmpConn) receive(to media.Sink, alive func()) error {
 
 // receiveRTMP delivers the messages of an encoder or server.
 func receiveRTMP(read func() (message.Message, error), l *chunkLimiter, to media.Sink, alive func()) error {
-	in := newRTMP(to)
+	tracks := newRTMPTracks(to)
 	for {
 		alive()
 		msg, err := read()
-		switch {
-		case err == nil:
-			if err := in.take(0, msg); err != nil {
+		if err != nil {
+			if !l.skippable(err) {
 				return err
 			}
-		case err.Error() == multitrackMetadata:
-		case !l.skippable(err):
-			return err
-		case strings.HasPrefix(err.Error(), "unsupported video codec"):
-			warn(to, warnVideoCodec)
-		case strings.HasPrefix(err.Error(), "unsupported audio codec"):
-			warn(to, warnAudioCodec)
-		default:
 			warn(to, warnMessage)
+			continue
+		}
+		switch m := msg.(type) {
+		case *message.CommandAMF0:
+			if m.Name == "deleteStream" {
+				return errFinished
+			}
+		case *message.Audio: // or video: see opaqueTag
+			if err := tracks.take(l.whole.kind == message.TypeVideo, m.DTS, l.whole.first, m.AU); err != nil {
+				return err
+			}
 		}
 	}
 }
-
-// multitrackMetadata is how the library, which has no error values, rejects the colour information of a second video track. It
-// has consumed the message by then.
-const multitrackMetadata = "unsupported video multitrack packet type: 4"
 
 // reject tells an encoder why it may not publish: most show the description.
 func (c *rtmpConn) reject(err error) error {
@@ -202,163 +198,3 @@ func streamKey(u *url.URL) (name, token string) {
 
 // queryToken finds a token under the names that encoders and other servers use.
 func queryToken(q url.Values) string { return cmp.Or(q.Get("token"), q.Get("jwt"), q.Get("pass")) }
-
-var (
-	warnVideoCodec = media.Warning{Kind: media.WarnTrack, Reason: "unsupported video codec", Advice: "use H.264, H.265, AV1 or VP9"}
-	warnAudioCodec = media.Warning{Kind: media.WarnTrack, Reason: "unsupported audio codec or parameters", Advice: "use AAC, Opus or MP3"}
-	warnMessage    = media.Warning{Kind: media.WarnDamaged, Reason: "an RTMP message cannot be read and is skipped", Advice: "if picture or sound suffer, send H.264 and AAC, or use SRT"}
-)
-
-// rtmp is what one encoder sends, by track.
-type rtmp struct {
-	to     media.Sink
-	live   *media.Live
-	video  map[uint8]*media.Stream
-	codecs map[uint8]media.VideoCodec
-	audio  map[uint8]*media.Stream
-}
-
-func newRTMP(to media.Sink) *rtmp {
-	return &rtmp{to, media.NewLive(to), make(map[uint8]*media.Stream), make(map[uint8]media.VideoCodec), make(map[uint8]*media.Stream)}
-}
-
-// at converts to the units in which media takes times.
-func at(d time.Duration) int64 {
-	return int64(d/time.Second)*media.LiveClock + int64(d%time.Second)*media.LiveClock/int64(time.Second)
-}
-
-func (r *rtmp) take(track uint8, msg message.Message) error {
-	switch m := msg.(type) {
-	case *message.CommandAMF0:
-		if m.Name == "deleteStream" {
-			return errFinished
-		}
-	case *message.VideoExMultitrack:
-		return r.take(m.TrackID, m.Wrapped)
-	case *message.AudioExMultitrack:
-		return r.take(m.TrackID, m.Wrapped)
-
-	case *message.Video:
-		switch {
-		case m.Type == message.VideoTypeConfig && m.AVCConfig != nil:
-			return r.avc(track, m.AVCConfig)
-		case m.Type == message.VideoTypeConfig && m.HEVCConfig != nil:
-			return r.hevc(track, m.HEVCConfig)
-		case m.Type == message.VideoTypeAU:
-			return r.frame(track, m.DTS, m.PTSDelta, m.AU)
-		}
-	case *message.VideoExSequenceStart:
-		switch {
-		case m.AVCConfig != nil:
-			return r.avc(track, m.AVCConfig)
-		case m.HEVCConfig != nil:
-			return r.hevc(track, m.HEVCConfig)
-		case m.AV1Config != nil:
-			r.setVideo(track, media.AV1)
-			return r.frame(track, 0, 0, m.AV1Config.ConfigOBUs)
-		case m.VP9Config != nil:
-			r.setVideo(track, media.VP9) // each key frame has the parameters
-			return nil
-		}
-		warn(r.to, warnVideoCodec)
-	case *message.VideoExCodedFrames:
-		return r.frame(track, m.DTS, m.PTSDelta, m.Payload)
-	case *message.VideoExFramesX:
-		return r.frame(track, m.DTS, 0, m.Payload)
-
-	case *message.Audio:
-		switch {
-		case m.Codec == message.CodecMPEG1Audio:
-			r.stream(r.audio, track).SetMP3()
-			return r.packet(track, m.DTS, m.AU)
-		case m.Codec != message.CodecMPEG4Audio:
-			r.checkAudio(track, errors.ErrUnsupported)
-		case m.AACType == message.AudioAACTypeConfig && m.AACConfig != nil:
-			r.aac(track, m.AACConfig)
-		case m.AACType == message.AudioAACTypeAU:
-			return r.packet(track, m.DTS, m.AU)
-		}
-	case *message.AudioExSequenceStart:
-		switch {
-		case m.AACConfig != nil:
-			r.aac(track, m.AACConfig)
-		case m.OpusConfig != nil:
-			r.checkAudio(track, r.stream(r.audio, track).SetOpus(int(m.OpusConfig.ChannelCount)))
-		default:
-			r.checkAudio(track, errors.ErrUnsupported)
-		}
-	case *message.AudioExCodedFrames:
-		return r.packet(track, m.DTS, m.Payload)
-	}
-	return nil
-}
-
-// stream finds or adds a track.
-func (r *rtmp) stream(all map[uint8]*media.Stream, track uint8) *media.Stream {
-	if all[track] == nil {
-		all[track] = r.live.Add()
-	}
-	return all[track]
-}
-
-func (r *rtmp) setVideo(track uint8, codec media.VideoCodec) *media.Stream {
-	s := r.stream(r.video, track)
-	s.SetVideo(codec)
-	r.codecs[track] = codec
-	return s
-}
-
-func (r *rtmp) avc(track uint8, c *mp4.AVCDecoderConfiguration) error {
-	var params [][]byte
-	for _, p := range append(c.SequenceParameterSets, c.PictureParameterSets...) {
-		params = append(params, p.NALUnit)
-	}
-	return r.setVideo(track, media.H264).WriteVideo(0, 0, params)
-}
-
-func (r *rtmp) hevc(track uint8, c *mp4.HvcC) error {
-	var params [][]byte
-	for _, array := range c.NaluArrays {
-		for _, p := range array.Nalus {
-			params = append(params, p.NALUnit)
-		}
-	}
-	return r.setVideo(track, media.H265).WriteVideo(0, 0, params)
-}
-
-func (r *rtmp) frame(track uint8, dts, shift time.Duration, frame []byte) error {
-	s := r.video[track]
-	if s == nil {
-		return nil // before its parameters nobody can decode it
-	}
-	units, err := r.codecs[track].Split(frame)
-	if err != nil {
-		warn(r.to, warnMessage)
-		return nil
-	}
-	return s.WriteVideo(at(dts+shift), at(dts), units)
-}
-
-func (r *rtmp) aac(track uint8, c *mpeg4audio.AudioSpecificConfig) {
-	config, err := c.Marshal()
-	if err == nil {
-		err = r.stream(r.audio, track).SetAAC(config)
-	}
-	r.checkAudio(track, err)
-}
-
-// checkAudio leaves out an audio track whose format has an error, until it gets another.
-func (r *rtmp) checkAudio(track uint8, err error) {
-	if err != nil {
-		warn(r.to, warnAudioCodec)
-		r.live.Remove(r.audio[track])
-		delete(r.audio, track)
-	}
-}
-
-func (r *rtmp) packet(track uint8, dts time.Duration, payload []byte) error {
-	if s := r.audio[track]; s != nil {
-		return s.WriteAudio(at(dts), payload)
-	}
-	return nil
-}

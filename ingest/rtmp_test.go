@@ -130,7 +130,6 @@ func TestRTMPLimits(t *testing.T) {
 	}{
 		"a deeply nested command":     {nested, "limit"},
 		"the same while publishing":   {append(prelude("cam"), nested...), "limit"},
-		"huge parameters":             {append(prelude("cam"), video(0, videoConfig+idr(maxCommand))...), "limit"},
 		"frames without a key":        {video(0, videoFrame+idr(maxPrelude)), "before the publish command"},
 		"a chunk that does not come":  {slices.Concat(prelude("cam"), chunkSize(huge), header(3, message.TypeVideo, 0, huge)), "EOF"},
 		"empty chunks":                {chunkSize(0), "chunk size"},
@@ -157,19 +156,28 @@ func (l *warnedList) Warn(w media.Warning) { l.Add(w) }
 // TestRTMPFaultCostsOneMessage: the pictures around it arrive, and there is one warning.
 func TestRTMPFaultCostsOneMessage(t *testing.T) {
 	late := videoFrame + idr(300)
+	falseSize := media.Warning{
+		Kind: media.WarnDamaged, Reason: "video: a NAL unit is longer than its frame",
+		Advice: "look for loss on the way from the encoder, and with SRT raise the latency; a file is damaged",
+	}
 	for name, tc := range map[string]struct {
 		sent     []byte
 		pictures int
 		want     media.Warning
 	}{
-		"G.711":              {audio(0, "\x72abc"), 2, warnAudioCodec},
-		"Speex":              {audio(0, "\xb2abc"), 2, warnAudioCodec},
-		"VP6":                {video(0, "\x14abcdef"), 2, warnVideoCodec},
-		"audio without body": {audio(0, ""), 2, warnMessage},
-		"ModEx":              {video(0, "\x97\x02abc\x01avc1"), 2, warnMessage},
-		"AMF3 data":          {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnMessage},
-		"a command frame":    {video(0, "\x57\x00"), 2, warnMessage},
-		"a false size":       {video(0, videoFrame+word(-1)), 2, warnMessage},
+		"G.711":                  {audio(0, "\x72abc"), 2, warnAudioCodec},
+		"Speex":                  {audio(0, "\xb2abc"), 2, warnAudioCodec},
+		"VP6":                    {video(0, "\x14abcdef"), 2, warnVideoCodec},
+		"audio without body":     {audio(0, ""), 2, warnMessage},
+		"a ModEx cut off":        {video(0, "\x97\x09abc\x01avc1"), 2, warnMessage},
+		"a track cut off":        {video(0, "\x96\x13avc1\x00\x00\x01\x00abc"), 2, warnMessage},
+		"huge parameters":        {video(0, videoConfig+idr(maxCommand)), 2, warnMessage},
+		"AC-3":                   {audio(0, "\x91ac-3abc"), 2, warnAudioCodec},
+		"a short OpusHead":       {audio(0, "\x90OpusOpusHead\x01\x06"), 2, warnAudioCodec},
+		"AAC without parameters": {audio(0, aacFrame), 2, warnAudioCodec},
+		"AMF3 data":              {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnMessage},
+		"a command frame":        {video(0, "\x57\x00"), 2, warnMessage},
+		"a false size":           {video(0, videoFrame+word(-1)), 2, falseSize},
 		"older librtmp": {append(header(3, message.TypeVideo, extendedTimestamp, len(late)),
 			bytes.Join(slices.Collect(slices.Chunk([]byte(late), 128)), []byte{0xC3})...), 3, media.Warning{}},
 	} {

@@ -24,7 +24,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/media"
 )
 
 func page(t *testing.T, s *Server, path string) string {
@@ -59,14 +58,14 @@ func TestMetrics(t *testing.T) {
 		s := &Server{log: log.Logger(), live: map[string]*broadcast{"cam": b}}
 		e, _ := b.take(t.Context(), func() {})
 		s.publishes(e, "srt", host(1))
-		in := newRTMP(e)
-		_ = in.setVideo(0, media.H264).WriteVideo(0, 0, [][]byte{[]byte(testSPS), []byte(testPPS)})
+		in := newRTMPTracks(e)
+		_ = in.takeVideo(0, flvPacket{codec: "avc1", config: true, data: []byte(avcC)})
 		for n := range 40 {
 			frame := []byte(idr(4996))
 			if n%12 != 0 {
 				frame[4] = 0x41
 			}
-			if err := in.frame(0, time.Duration(n)*time.Second/2, 0, frame); err != nil {
+			if err := in.takeVideo(time.Duration(n)*time.Second/2, flvPacket{codec: "avc1", data: frame}); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second / 2)

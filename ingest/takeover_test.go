@@ -38,8 +38,8 @@ func TestSecondEncoder(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			b, began, replaced := offline(t, slog.New(slog.DiscardHandler)), time.Now(), false
 			first, _ := b.take(t.Context(), func() { replaced = true })
-			video := newRTMP(first)
-			if err := video.setVideo(0, media.H264).WriteVideo(0, 0, [][]byte{[]byte(testSPS), []byte(testPPS)}); err != nil {
+			video := newRTMPTracks(first)
+			if err := video.takeVideo(0, flvPacket{codec: "avc1", config: true, data: []byte(avcC)}); err != nil {
 				t.Fatal(err)
 			}
 			var sending sync.WaitGroup
@@ -47,7 +47,7 @@ func TestSecondEncoder(t *testing.T) {
 			sending.Go(func() {
 				for d := 200 * ms; d <= tc.sends; d += 200 * ms {
 					time.Sleep(200*ms - 1) // never at the instant of a check
-					_ = video.frame(0, d, 0, []byte(idr(1)))
+					_ = video.takeVideo(d, flvPacket{codec: "avc1", data: []byte(idr(1))})
 				}
 			})
 			time.Sleep(tc.comes)

@@ -1,6 +1,7 @@
 package media
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -53,6 +54,7 @@ type Stream struct {
 
 	codec   VideoCodec
 	format  format
+	lengths int // the size of NAL lengths in frames; 0 = 4
 	dts     int64
 	silent  time.Duration // how far other renditions have advanced since dts, together
 	stalled bool
@@ -218,6 +220,34 @@ func (s *Stream) WriteVideo(pts, dts int64, units [][]byte) error {
 	}
 	s.stalled, s.silent, s.dts = false, 0, dts
 	return s.in.write(s, sample)
+}
+
+// WriteConfig takes the content of an avcC, hvcC, av1C or vpcC, as the codec has it, for the frames of [Stream.WriteFrame]. If it
+// is empty, they have the parameters.
+func (s *Stream) WriteConfig(config []byte) error {
+	switch {
+	case s.codec == AV1 && len(config) > av1CFields:
+		return s.WriteFrame(0, 0, config[av1CFields:])
+	case s.codec == AV1, s.codec == VP9:
+		return nil
+	}
+	var units [][]byte
+	if bytes.HasPrefix(config, []byte{0, 0}) { // a record begins with its version, 1; some encoders send annex B instead
+		units, s.lengths = appendUnits(nil, config), 0
+	} else {
+		units, s.lengths = s.codec.parameterSets(config)
+	}
+	return s.WriteVideo(0, 0, units)
+}
+
+// WriteFrame is [Stream.WriteVideo] for a frame as MP4 and RTMP have it.
+func (s *Stream) WriteFrame(pts, dts int64, frame []byte) error {
+	units, err := s.codec.splitSized(frame, cmp.Or(s.lengths, 4))
+	if err != nil {
+		s.damaged(err)
+		return nil
+	}
+	return s.WriteVideo(pts, dts, units)
 }
 
 // advance notes that one rendition has advanced by step, and finds those that have stalled.

@@ -1,6 +1,7 @@
 package media
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"time"
@@ -16,6 +17,16 @@ func (s *Stream) SetAAC(config []byte) error {
 func (s *Stream) SetOpus(channels int) error {
 	s.mp3 = false
 	return s.setAudio(usualOpus(channels))
+}
+
+// SetOpusHead sets the format of an audio stream by its identification header (RFC 7845, section 5.1).
+func (s *Stream) SetOpusHead(head []byte) error {
+	s.mp3 = false
+	head, ok := bytes.CutPrefix(head, []byte(opusMagic))
+	if !ok || len(head) < opusFields {
+		return errors.New("invalid OpusHead")
+	}
+	return s.setAudio(opusFormat(swapOpus(head, 0)))
 }
 
 // SetMP3 sets the codec of an audio stream. Each packet is one or more whole frames, whose headers say the format.

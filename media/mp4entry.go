@@ -140,13 +140,23 @@ func (e *sampleEntry) parseVideo(name string, inside []byte) error {
 
 // parameterSets returns the NAL units of an avcC or hvcC (ISO/IEC 14496-15, sections 5.3.3.1 and 8.3.3.1). It changes the size of
 // their lengths in there to 4, as samples are carried.
-func (e *sampleEntry) parameterSets(config []byte) (units [][]byte) {
-	at := map[VideoCodec]int{H264: 4, H265: 21}[e.codec]
-	if len(config) < at+2 {
-		return nil
+func (e *sampleEntry) parameterSets(config []byte) [][]byte {
+	e.params, e.lengthSize = e.codec.parameterSets(config)
+	if e.lengthSize != 0 {
+		config[e.codec.lengthSizeAt()] |= 3
 	}
-	e.lengthSize = int(config[at]&3) + 1
-	config[at] |= 3
+	return e.params
+}
+
+// lengthSizeAt is the offset of lengthSizeMinusOne in an avcC or hvcC.
+func (c VideoCodec) lengthSizeAt() int { return map[VideoCodec]int{H264: 4, H265: 21}[c] }
+
+// parameterSets reads an avcC or hvcC. lengthSize is 0 if it is too short.
+func (c VideoCodec) parameterSets(config []byte) (units [][]byte, lengthSize int) {
+	at := c.lengthSizeAt()
+	if len(config) < at+2 {
+		return nil, 0
+	}
 	f := fields{b: config[at+1:]}
 	list := func(n uint64) {
 		for ; n > 0 && !f.short; n-- {
@@ -155,7 +165,7 @@ func (e *sampleEntry) parameterSets(config []byte) (units [][]byte) {
 			}
 		}
 	}
-	if e.codec == H264 {
+	if c == H264 {
 		list(f.uint(1) & 0x1F)
 		list(f.uint(1))
 	} else {
@@ -163,8 +173,7 @@ func (e *sampleEntry) parameterSets(config []byte) (units [][]byte) {
 			list(f.uint(3) & 0xFFFF)
 		}
 	}
-	e.params = units
-	return units
+	return units, int(config[at]&3) + 1
 }
 
 // setVideo describes the track. A config that is not nil replaces the one that the library builds of the first parameter sets.
