@@ -17,7 +17,7 @@ import (
 func srtCaller(u *url.URL) (srt.Config, error) {
 	cfg := srt.DefaultConfig()
 	cfg.PeerIdleTimeout = pullTimeout
-	cfg.Logger = shutdowns
+	cfg.Logger = srtEvents
 	query := u.RawQuery
 	if u.Fragment != "" { // a stream id may begin with #
 		query += "%23" + u.EscapedFragment()

@@ -21,7 +21,7 @@ import (
 func listenSRT(addr string) (srt.Listener, error) {
 	cfg := srt.DefaultConfig()
 	cfg.PeerIdleTimeout = handshakeTimeout
-	cfg.Logger = shutdowns
+	cfg.Logger = srtEvents
 	return srt.Listen("srt", addr, cfg)
 }
 
@@ -97,8 +97,10 @@ func receiveSRT(ctx context.Context, conn srt.Conn, to media.Sink) error {
 	watching.Go(func() { cancel(watchSRT(ctx, conn)) })
 	in := &srtReader{conn: conn, to: to, last: time.Now(), idle: time.AfterFunc(idleTimeout, func() { cancel(errIdle) })}
 	defer in.idle.Stop()
-	shutdowns.drains.Store(conn.SocketId(), func() { in.drain(ctx) })
-	defer shutdowns.drains.Delete(conn.SocketId())
+	var stats srt.Statistics
+	conn.Stats(&stats)
+	in.latency = time.Duration(stats.Instantaneous.MsRecvTsbPdDelay) * time.Millisecond
+	defer srtEvents.watch(conn, srtHandlers{drain: func() { in.drain(ctx) }, ackack: in.ackack})()
 	err := media.ReadTS(in, to)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -151,6 +153,9 @@ type srtReader struct {
 	to   media.Sink // is told of losses
 	last time.Time
 	idle *time.Timer
+
+	latency time.Duration // that both sides have agreed on
+	drift   clockDrift    // only ackack uses it
 
 	reads  atomic.Uint64 // odd while it waits for a packet
 	begun  bool

@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	srt "github.com/datarhei/gosrt"
@@ -10,29 +9,11 @@ import (
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// srtShutdowns holds up the end of SRT connections. When a sender shuts down, the library discards the packets that wait for
-// their time. Its only hook before that is its logger, which it calls in a goroutine of that connection.
-type srtShutdowns struct {
-	srt.Logger          // without topics
-	drains     sync.Map // func(), by socket id
-}
-
-// shutdowns serves all connections: their ids are random numbers of 32 bits.
-var shutdowns = &srtShutdowns{Logger: srt.NewLogger(nil)}
-
-func (l *srtShutdowns) Print(topic string, socket uint32, _ int, _ func() string) {
-	if topic != "control:recv:shutdown:dump" {
-		return
-	}
-	if drain, ok := l.drains.Load(socket); ok {
-		drain.(func())()
-	}
-}
-
 // drainCheck is how often a connection that has been shut down is checked for packets.
 const drainCheck = 20 * time.Millisecond
 
-// drain returns when all packets have been read, ctx ends, or idleTimeout has passed.
+// drain holds up a shutdown, at which the library discards the packets that wait for their time.
+// It returns when all packets have been read, ctx ends, or idleTimeout has passed.
 func (r *srtReader) drain(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
 	defer cancel()
