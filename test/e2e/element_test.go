@@ -201,7 +201,7 @@ func TestPlayerSaysWhy(t *testing.T) {
 	addPlayer(t, p, map[string]any{"src": r.URL("https") + "data", "token": all})
 	p.Become(t, player+`.state === "untrusted"`)
 	addPlayer(t, p, nil)
-	expect(t, p, player+`.state`, "unset")
+	expect(t, p, `[`+player+`.state, getComputedStyle(part("#play")).visibility]`, "unset,hidden")
 }
 
 // TestPublisherPreview: a presenter sees the camera and the level of the microphone, and chooses a device, before going live.

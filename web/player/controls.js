@@ -2,7 +2,7 @@
 
 import { make, setText } from "../element.js";
 import { setIcon } from "./icons.js";
-import { isBusy } from "./state.js";
+import { isBusy, isError } from "./state.js";
 import { style } from "./style.js";
 import { fill } from "./words.js";
 
@@ -85,6 +85,7 @@ export class Controls {
     this.#unmute.onclick = () => this.#vanishing(() => actions.setVolume(this.#view?.volume ?? 1));
     this.#details.onclick = () => this.#toggleDetails();
     this.#float.onclick = actions.toggleFloating;
+    this.canvas.onclick = this.video.onclick = () => { if (this.#view?.blocked) actions.setVolume(this.#view.volume); };
     this.#full.onclick = this.canvas.ondblclick = this.video.ondblclick = () => { if (this.#view?.controls) actions.toggleFullScreen(); };
     this.#volume.oninput = () => actions.setVolume(this.#volume.valueAsNumber);
     this.#quality.onchange = () => actions.chooseQuality(this.#quality.selectedIndex - 1);
@@ -100,6 +101,7 @@ export class Controls {
     const { state, words } = this.#view = view, paused = state === "paused";
     this.#stage.dataset.state = state;
     this.#stage.classList.toggle("bare", !view.controls);
+    this.#stage.classList.toggle("stopped", state === "unset" || isError(state) && state !== "unsupported"); // whose audio plays on
     this.#stage.classList.toggle("idle", view.controls && state === "live" && performance.now() - this.#touched > IDLE);
     this.canvas.setAttribute("aria-label", words.picture);
     this.#poster.hidden = !view.poster;

@@ -41,5 +41,6 @@ export const style = styleSheet(`
   select { min-width: 0; max-width: 8em; height: 40px; border: 0; background: none; color: inherit; font: inherit; text-overflow: ellipsis }
   option { color: #000; background: #fff }
   @container (max-width: 480px) { #volume, #details { display: none } }
+  .stopped :is(#play, #sound, #volume) { visibility: hidden }
   .bare :is(#bar, #unmute, #resume) { display: none }
 `);

@@ -117,12 +117,17 @@ export class Studio {
     }
   }
 
-  /** Takes what the page shows of the camera, where it has no other way. */
-  #watch() {
+  /** Takes what the page shows of the camera, where it has no other way. It goes through a canvas, because the encoder of
+   * WebKitGTK 2.50 fails on frames that are made from a video element. */
+  #watch(canvas = document.createElement("canvas")) {
     this.#video.requestVideoFrameCallback((now, { captureTime = now }) => {
       if (this.#over.signal.aborted) return;
-      this.#picture(new VideoFrame(this.#video, { timestamp: 0 }), captureTime * 1000);
-      this.#watch();
+      this.#watch(canvas);
+      const { videoWidth: width, videoHeight: height } = this.#video;
+      if (width === 0) return;
+      if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
+      canvas.getContext("2d", { alpha: false })?.drawImage(this.#video, 0, 0);
+      this.#picture(new VideoFrame(canvas, { timestamp: 0 }), captureTime * 1000);
     });
   }
 
