@@ -18,31 +18,37 @@ import (
 func TestFirefox(t *testing.T) {
 	t.Parallel()
 	chromium := testbrowser.Shared(t)
-	firefox, site, r := testbrowser.Firefox(t), testmedia.PublisherPage(t), testrelay.Start(t, testrelay.Config{})
-	publish := func(t *testing.T, b *testbrowser.Browser) (name string) {
-		name = testproc.Unique("page") + ".hang"
-		attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "height": {"180"}}
-		b.OpenURL(t, "publisher", site+"/?"+attributes.Encode()).Click(t, "moq-publisher #camera")
-		r.AwaitAnnounced(t, name)
-		return name
-	}
-	watch := func(t *testing.T, name string) {
-		p := firefox.Open(t, "film", map[string]string{"src": r.URL("https") + name, "certificate": r.Fingerprint})
-		p.Wait(t, "window.film && window.film().frames > 0", nil)
-		p.Click(t, "moq-player #stage")
-		p.Wait(t, "window.film().frames > 30 && window.film().pictures > 10 && window.film().sounding > 0", nil)
-	}
+	firefox, r := testbrowser.Firefox(t), testrelay.Start(t, testrelay.Config{})
 
 	t.Run("to Chromium", func(t *testing.T) {
-		p := chromium.Open(t, "film", map[string]string{"src": r.URL("https") + publish(t, firefox), "certificate": r.Fingerprint})
+		p := chromium.Open(t, "film", map[string]string{"src": r.URL("https") + publishFromPage(t, firefox, r), "certificate": r.Fingerprint})
 		p.Wait(t, "window.film && window.film().frames > 30 && window.film().sounding > 0", nil)
 		expect(t, p, player+`.shadowRoot.querySelector("canvas").getContext("2d").getImageData(9, 9, 1, 1).data.slice(0, 3).some((v) => v > 50)`, "true")
 	})
-	t.Run("from Chromium", func(t *testing.T) { watch(t, publish(t, chromium)) })
+	t.Run("from Chromium", func(t *testing.T) { seeAndHear(t, firefox, r, publishFromPage(t, chromium, r)) })
 	if testtool.Long {
 		name := publishClip(t, r)
 		for i := range 20 {
-			t.Run(fmt.Sprint("tab ", i), func(t *testing.T) { watch(t, name) })
+			t.Run(fmt.Sprint("tab ", i), func(t *testing.T) { seeAndHear(t, firefox, r, name) })
 		}
 	}
+}
+
+// publishFromPage publishes a browser's fake camera and microphone, and returns the name.
+func publishFromPage(t *testing.T, b *testbrowser.Browser, r *testrelay.Relay) (name string) {
+	t.Helper()
+	name = testproc.Unique("page") + ".hang"
+	attributes := url.Values{"src": {r.URL("https") + name}, "certificate": {r.Fingerprint}, "height": {"180"}}
+	b.OpenURL(t, "publisher", testmedia.PublisherPage(t)+"/?"+attributes.Encode()).Click(t, "moq-publisher #camera")
+	r.AwaitAnnounced(t, name)
+	return name
+}
+
+// seeAndHear plays a broadcast until it has shown moving pictures and, after a click, has been audible.
+func seeAndHear(t *testing.T, b *testbrowser.Browser, r *testrelay.Relay, name string) {
+	t.Helper()
+	p := b.Open(t, "film", map[string]string{"src": r.URL("https") + name, "certificate": r.Fingerprint})
+	p.Wait(t, "window.film && window.film().frames > 0", nil)
+	p.Click(t, "moq-player #stage")
+	p.Wait(t, "window.film().frames > 30 && window.film().pictures > 10 && window.film().sounding > 0", nil)
 }
