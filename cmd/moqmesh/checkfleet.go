@@ -16,9 +16,12 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// checkMain is "moqmesh check": of a fleet file where the name ends in .json, else of a relay's.
+// checkMain is "moqmesh check": of a fleet file where the name ends in .json, else of an ingest's or a relay's.
 func checkMain(ctx context.Context, args []string, std streams) int {
 	if !slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(filepath.Ext(arg), ".json") }) {
+		if slices.ContainsFunc(args, isIngestFile) {
+			return checkIngest(args, std)
+		}
 		return conf.CheckMain(ctx, args, std.out, std.err)
 	}
 	flags := newFlags("moqmesh check", "FILE.json", "Validates a fleet file as moqmesh-control would.\n")

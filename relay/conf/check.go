@@ -18,7 +18,8 @@ const checkUsage = `Usage: moqmesh check [--host] [--json] [--strict] [FILE.toml
        moqmesh check [--json] [--strict] FILE.json   a fleet file
 
 Validates a relay's configuration file as moqmesh-relay does when it starts, and the
-files that it names. Environment variables are ignored. For the control API and the
+files that it names. An ingest's file is known by its keys, and checked as that, without
+--host. Environment variables are ignored. For the control API and the
 agent, use --print-config of moqmesh-control and moqmesh-meter.
 
   --host    also compare the limits of this machine with the configuration;
