@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -52,7 +53,7 @@ var defaultPorts = map[string]string{"rtsp": "554", "rtsps": "322", "rtmp": "193
 // parseSource reads an entry of pull. Its errors quote nothing.
 func parseSource(entry string) (*source, error) {
 	m := sourceForm.FindStringSubmatch(entry)
-	if m == nil {
+	if m == nil || strings.Contains(m[1], "://") { // a URL, with its password, must not pass for a name
 		return nil, errors.New("want NAME=URL, such as door.hang=rtsp://HOST/PATH, with rtsp, rtsps, rtmp, rtmps or srt; write a comma as %2C")
 	}
 	u, err := url.Parse(m[2])
@@ -111,25 +112,35 @@ func (src *source) String() string {
 	return net.JoinHostPort(src.url.Hostname(), cmp.Or(src.url.Port(), defaultPorts[src.url.Scheme]))
 }
 
+// maxReason bounds what a source can write into the log with one error, in bytes.
+const maxReason = 2000
+
 var anyURL = regexp.MustCompile(`[a-zA-Z]+://\S*`)
 
 // redact removes the secrets of the URL from an error. Libraries quote URLs, and servers quote what they were asked for.
 func (src *source) redact(err error) error {
+	if errors.Is(err, errPassword) { // a gap in known words would tell the secret
+		return errPassword
+	}
 	text := anyURL.ReplaceAllString(err.Error(), "(URL)")
 	password, _ := src.url.User.Password()
 	_, escaped, _ := strings.Cut(src.url.User.String(), ":")
 	secrets := []string{password, escaped}
-	rest := strings.Join([]string{src.url.Path, src.url.EscapedPath(), src.url.RawQuery, src.url.Fragment}, "/")
+	rest := strings.Join([]string{src.url.User.Username(), src.url.Path, src.url.EscapedPath(), src.url.RawQuery, src.url.Fragment}, "/")
 	for _, part := range strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune("/?&=:,;", r) }) {
 		if len(part) >= 4 { // what is shorter, such as a channel's number, would spoil the message
 			plain, _ := url.QueryUnescape(part)
 			secrets = append(secrets, part, plain)
 		}
 	}
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may hold another
 	for _, secret := range secrets {
 		if secret != "" {
 			text = strings.ReplaceAll(text, secret, "…")
 		}
+	}
+	if len(text) > maxReason {
+		text = strings.ToValidUTF8(text[:maxReason], "") + "…"
 	}
 	return errors.New(text)
 }

@@ -29,6 +29,7 @@ func TestParseSource(t *testing.T) {
 		"door=srt://cam:9?streamid=#!::r=a":          "door  0 cam:9",
 		"rtsp://u:secret@cam/a?b=c":                  "want NAME=URL",
 		"door=http://u:secret@cam/":                  "want NAME=URL",
+		"rtsp://u:secret@proxy/a?to=rtsp://cam/":     "want NAME=URL",
 		"/=rtsp://u:secret@cam/":                     "want the name",
 		"door=rtsp://secret:12/34@cam/":              "%2F",
 		"door=rtsp://u:a@secret#b@cam/":              "%23",
@@ -165,4 +166,26 @@ func TestPullAbsentStream(t *testing.T) {
 		t.Error("it is announced")
 		return nil, io.EOF
 	})
+}
+
+// TestRedactLeavesNoPart: of a secret that holds another, of a key in the place of the user, or by the gaps in our own words.
+func TestRedactLeavesNoPart(t *testing.T) {
+	for _, tc := range []struct {
+		url  string
+		err  error
+		want string
+	}{
+		{"rtmp://cam/live/live_abcdef", errors.New("no stream live_abcdef"), "no stream …"},
+		{"rtmp://key-as-user@cam/a", errors.New("unknown key-as-user"), "unknown …"},
+		{"rtsp://u:password@cam/", errPassword, errPassword.Error()},
+		{"rtmp://cam/a", errors.New(strings.Repeat("x", maxCommand)), strings.Repeat("x", maxReason) + "…"},
+	} {
+		src, err := parseSource("a=" + tc.url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := src.redact(tc.err).Error(); got != tc.want {
+			t.Errorf("%s: %.60q, want %.60q", tc.url, got, tc.want)
+		}
+	}
 }
