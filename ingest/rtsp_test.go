@@ -30,6 +30,7 @@ type testCamera struct {
 	stream *gortsplib.ServerStream
 	addr   string
 	calls  atomic.Int32
+	boots  atomic.Int32                         // is added to the last byte of each picture
 	conn   atomic.Pointer[gortsplib.ServerConn] // the last that has played
 }
 
@@ -91,7 +92,9 @@ func startCamera(t *testing.T) *testCamera {
 				h := rtp.Header{Version: 2, Marker: true, PayloadType: uint8(96 + i), SequenceNumber: number, Timestamp: timestamp}
 				return c.stream.WritePacketRTP(all[i], &rtp.Packet{Header: h, Payload: payload})
 			}
-			_, _ = send(0, uint32(at(d)), keyFrame()[2]...), send(1, uint32(number)*1024, 0, 16, 0, 8, 0x21) // a viewer may just be leaving
+			picture := keyFrame()[2]
+			picture[len(picture)-1] += byte(c.boots.Load())
+			_, _ = send(0, uint32(at(d)), picture...), send(1, uint32(number)*1024, 0, 16, 0, 8, 0x21) // a viewer may just be leaving
 			return nil
 		})
 	})
