@@ -212,6 +212,7 @@ func (s *Server) pullOnce(ctx context.Context, src *source) error {
 			return nil, err
 		}
 		s.publishes(e, src.Network(), src)
+		watching.Go(func() { cancel(e.awaitIdle(ctx)) })
 		return e, nil
 	})
 	if ctx.Err() != nil {
@@ -231,6 +232,20 @@ func awaitUnwatched(ctx context.Context, watched func() bool) error {
 			last = now
 		} else if now.Sub(last) >= viewerGrace {
 			return errUnwatched
+		}
+	}
+	return nil
+}
+
+// awaitIdle returns errIdle once no frame has come for idleTimeout, or nil when ctx ends. Pings and RTCP alone hold a connection open.
+func (e *encoder) awaitIdle(ctx context.Context) error {
+	began := time.Now() // a source on demand has been open for longer
+	for now := range timing.Ticks(ctx, time.Second) {
+		e.b.mu.Lock()
+		heard := e.heard
+		e.b.mu.Unlock()
+		if min(now.Sub(began), now.Sub(heard)) >= idleTimeout {
+			return errIdle
 		}
 	}
 	return nil

@@ -74,6 +74,18 @@ func TestAwaitUnwatched(t *testing.T) {
 	})
 }
 
+func TestAwaitIdle(t *testing.T) {
+	for heard, want := range map[time.Duration]time.Duration{-time.Hour: idleTimeout, 7 * time.Second: idleTimeout + 7*time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			e := &encoder{b: new(broadcast), heard: began.Add(heard)}
+			if err := e.awaitIdle(t.Context()); !errors.Is(err, errIdle) || time.Since(began) != want {
+				t.Errorf("last frame at %v: %v after %v, want %v", heard, err, time.Since(began), want)
+			}
+		})
+	}
+}
+
 // awaitMedia waits until an ingest has media from a source of a kind, which has connected after a time.
 func awaitMedia(t *testing.T, s *Server, kind string, after time.Time) (got encoderStatus) {
 	t.Helper()
