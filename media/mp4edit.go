@@ -64,7 +64,7 @@ func findCut(t sampleTable, limit int64) (c cut) {
 		case !t.video && end < t.edit.from: // the packet that ends there primes the decoder
 			c.first = t.number + 1
 		case !t.video:
-		case s.Key && s.PTS <= t.edit.from:
+		case (s.Key || t.number == 1) && s.PTS <= t.edit.from: // decoding can begin no earlier than the first
 			key, hidden, shortest = t.number, end <= t.edit.from, max(int64(s.Duration), 1)
 		case s.Key && nextKey == 0 && hidden && t.time(s.PTS-t.edit.from) <= nearKey:
 			nextKey = t.number

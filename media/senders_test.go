@@ -169,3 +169,17 @@ func TestEditList(t *testing.T) {
 		}
 	}
 }
+
+// An edit hides the first pictures also if the table of key frames does not list the first one.
+func TestEditListBeforeTheFirstListedKeyFrame(t *testing.T) {
+	whole := filepath.Join(ffmpeg(t, "-f lavfi -i testsrc2=size=64x48:rate=10:d=2 -c:v libx264 -g 10 -bf 0 -sc_threshold 0 a.mp4"), "a.mp4")
+	cut := load(t, ffmpeg(t, "-ss 0.5 -i "+whole+" -c copy cut.mp4"), "cut.mp4")
+	l := new(listener)
+	if err := Read(bytes.NewReader(setFields(cut, []string{"moov", "trak", "mdia", "minf", "stbl", "stss"}, 4, 1, 11)), l); err != nil {
+		t.Fatal(err)
+	}
+	track := l.tracks[0]
+	if at := track.Time(l.samples[track][0].PTS).Seconds(); at < -0.05 || warned(&l.warnings, WarnEdit, "hides") != 1 {
+		t.Errorf("it begins at %v s with the warnings %v, want 0 s and one about hidden pictures", at, l.warnings.List())
+	}
+}
