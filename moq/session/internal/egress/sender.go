@@ -57,7 +57,7 @@ type Sender struct {
 }
 
 // NewSender returns a sender for conn. The caller runs it.
-func NewSender(conn core.Conn, limits core.Limits, counters *atomic.Pointer[core.Counters]) *Sender {
+func NewSender(conn core.Conn, limits core.Limits, counters *core.Counters) *Sender {
 	d := &Sender{conn: conn, wakec: make(chan struct{}, 1)}
 	limits = limits.WithDefaults()
 	d.backlog.conn, d.backlog.limit = conn, int64(limits.QueueBytes)
@@ -66,10 +66,14 @@ func NewSender(conn core.Conn, limits core.Limits, counters *atomic.Pointer[core
 }
 
 // Restrict changes the limits except QueueBytes, and the counters. Call it before Run.
-func (d *Sender) Restrict(limits core.Limits, counters *atomic.Pointer[core.Counters]) {
+func (d *Sender) Restrict(limits core.Limits, counters *core.Counters) {
 	limits = limits.WithDefaults()
-	d.openGroups, d.patient, d.rate.limit, d.counters = limits.OpenGroups, limits.Patient, limits.Bandwidth/8, counters
+	d.openGroups, d.patient, d.rate.limit, d.counters = limits.OpenGroups, limits.Patient, limits.Bandwidth/8, new(atomic.Pointer[core.Counters])
+	d.counters.Store(counters)
 }
+
+// CountIn makes d count in whatever counters holds at the time. Call it after Restrict, before Run.
+func CountIn(d *Sender, counters *atomic.Pointer[core.Counters]) { d.counters = counters }
 
 // mark records that v may have something to send. It does not block. It returns false if the
 // session has ended.

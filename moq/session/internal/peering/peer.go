@@ -66,7 +66,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Link.Change(func(l *route.Link) { l.ID, l.Capacity = cfg.AssignedID, cfg.Capacity })
 	p.Link.SetCost(cfg.LinkCost)
 	p.Work.conn, p.Work.fail, p.Work.served = conn.Context(), p.Fail, make(chan struct{})
-	p.Sender = egress.NewSender(sending, cfg.Limits, p.counters)
+	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
 	p.Sender.ToRelay = p.Link.toRelay
 }
 
@@ -103,7 +103,8 @@ func (p *Peer) admit(access core.Access) {
 		p.Limits = access.Limits.WithDefaults()
 	}
 	l := p.Limits
-	p.Sender.Restrict(l, p.counters)
+	p.Sender.Restrict(l, p.Admitted)
+	egress.CountIn(p.Sender, p.counters)
 	p.Requests.SetMost(int64(l.Requests + l.Subscriptions))
 	p.Watches.SetMost(int64(l.AnnounceRequests))
 	p.HalfOpen = NewHalfOpen(l.Opening)
