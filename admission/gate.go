@@ -46,7 +46,7 @@ func (g *Gate) Observe(now time.Time, busy float64, r Rule) (changed bool) {
 		g.against = time.Time{}
 		return false
 	}
-	if g.against.IsZero() {
+	if g.against.IsZero() || now.Before(g.against) {
 		g.against = now
 	}
 	if now.Sub(g.against) < long {

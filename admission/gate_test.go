@@ -89,3 +89,12 @@ func TestGateDoesNotFlap(t *testing.T) {
 		}
 	})
 }
+
+// Two goroutines can read the clock in one order and reach the gate in the other.
+func TestGateWithReadingsOutOfOrder(t *testing.T) {
+	var g Gate
+	g.Observe(start.Add(step), 1, rule)
+	if g.Observe(start, 1, Rule{Busy: rule.Busy}); !g.Saturated() {
+		t.Error("not saturated by a rule that takes no time")
+	}
+}
