@@ -29,3 +29,32 @@ func TestPlayerWithBroadcastersStreams(t *testing.T) {
 		})
 	}
 }
+
+// TestPlayerJoinsWithoutIDRPicture joins H.264 whose only IDR picture is gone. WebCodecs plays each kind. Chromium's video
+// element does not, and the player must not claim to be live without a picture.
+func TestPlayerJoinsWithoutIDRPicture(t *testing.T) {
+	t.Parallel()
+	b, r := testbrowser.Shared(t), testrelay.Start(t, testrelay.Config{})
+	for title, stream := range map[string]struct{ params, removed string }{
+		"leading pictures":   {"open-gop=1:keyint=12:bframes=3:b-adapt=0", "5"},
+		"intra refresh":      {"intra-refresh=1:keyint=12:bframes=0", "5"},
+		"no recovery points": {"open-gop=1:keyint=12:bframes=3:b-adapt=0", "5|6"},
+	} {
+		t.Run(title, func(t *testing.T) {
+			name := testproc.Unique("studio") + ".hang"
+			testmedia.Publish(t, r, name, loopClip(t, "-an -s 128x96 -c:v libx264 -preset veryfast -x264-params scenecut=0:"+stream.params+
+				" -bsf:v filter_units=remove_types="+stream.removed))
+			source := map[string]any{"src": r.URL("https") + name, "certificate": r.Fingerprint, "muted": true}
+			t.Run("WebCodecs", func(t *testing.T) {
+				p := strictPage(t, b, r, "MediaSource")
+				addPlayer(t, p, source)
+				p.Become(t, player+`.stats.frames > 30 && `+player+`.state === "live"`)
+			})
+			t.Run("MSE", func(t *testing.T) {
+				p := strictPage(t, b, r, "VideoDecoder")
+				addPlayer(t, p, source)
+				p.Become(t, player+`.stats.frames > 30 || `+player+`.state === "unsupported"`)
+			})
+		})
+	}
+}

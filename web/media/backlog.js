@@ -10,6 +10,7 @@ export class Backlog {
   #samples = /** @type {Waiting[]} */ ([]);
   #bytes = 0;
   #waits = true; // for a key frame
+  #start = -Infinity; // the timestamp of the key frame at which decoding begins, until the next one comes
   /** Pictures that were never decoded. */
   dropped = 0;
 
@@ -24,6 +25,11 @@ export class Backlog {
 
   /** @param {Waiting} sample */
   push(sample) {
+    if (sample.key) this.#start = -Infinity;
+    if (sample.pts < this.#start) {
+      this.dropped++;
+      return;
+    }
     this.#samples.push(sample);
     this.#bytes += sample.data.length;
     if (this.#waits) return this.restart();
@@ -62,8 +68,19 @@ export class Backlog {
   /** Drops all before an index; -1: all, and what follows until a key frame. @param {number} at */
   #skip(at) {
     this.#waits = at < 0;
-    const dropped = this.#samples.splice(0, at < 0 ? this.length : at);
+    const dropped = this.#samples.splice(0, at < 0 ? this.length : at).concat(at < 0 ? [] : this.#takeLeading());
     for (const { data } of dropped) this.#bytes -= data.length;
     this.dropped += dropped.length;
+  }
+
+  /** Removes the pictures that follow the first key frame but are shown before it. In an open GOP they refer to the group before,
+   * and a decoder that has not had that fails at them. */
+  #takeLeading() {
+    const { pts } = this.next, end = this.#samples.findIndex((s, i) => i > 0 && s.key);
+    const leads = (/** @type {Waiting} */ s, /** @type {number} */ i) => (end < 0 || i < end) && s.pts < pts;
+    const leading = this.#samples.filter(leads);
+    this.#samples = this.#samples.filter((s, i) => !leads(s, i));
+    this.#start = end < 0 ? pts : -Infinity;
+    return leading;
   }
 }

@@ -9,8 +9,11 @@ const KEPT = 10;
 /** Fragments that wait for the browser to take them: ten seconds of 60 pictures. */
 const MOST = 600;
 
-/** @typedef {{ buffer: SourceBuffer, queue: (BufferSource | string)[], codec: string, init?: BufferSource, stale?: boolean, waits?: boolean }} Track
- *   queue: a string in it is the type of what follows; waits: for a key frame */
+/** Groups of which a browser keeps nothing, one after the other, until the track is given up. */
+const PATIENCE = 3;
+
+/** @typedef {{ buffer: SourceBuffer, queue: (BufferSource | string)[], codec: string, init?: BufferSource, stale?: boolean, waits?: boolean,
+ *   ignored?: number }} Track queue: a string in it is the type of what follows; waits: for a key frame; ignored: groups in a row */
 
 const Source = globalThis.ManagedMediaSource ?? globalThis.MediaSource;
 
@@ -137,8 +140,18 @@ export class Buffers {
     }
     if (track.waits && !first) return;
     track.waits = false;
+    if (first && rendition.kind === "video") this.#checkKept(track);
     track.queue.push(payload);
     this.#feed(track);
+  }
+
+  /** A SourceBuffer drops frames without an error until it gets a random access point (Media Source Extensions, "Coded Frame
+   * Processing"), and Chromium decides from the pictures themselves what is one. @param {Track} track */
+  #checkKept(track) {
+    const { buffer, queue } = track;
+    if (buffer.updating || queue.length > 0 || this.#source.readyState !== "open") return;
+    track.ignored = buffer.buffered.length > 0 ? 0 : (track.ignored ?? 0) + 1;
+    if (track.ignored > PATIENCE) this.#failed(new Error(`${track.codec} without a key frame to begin at`));
   }
 
   #feed(track) {
@@ -154,6 +167,7 @@ export class Buffers {
       buffer.appendBuffer(queue[0]);
       queue.shift();
     } catch (err) {
+      if (this.#video.error) return this.#failed(new Error(`${track.codec} cannot be decoded`));
       if (err.name !== "QuotaExceededError") return this.#failed(err);
       buffer.remove(0, Math.max(0.1, this.#video.currentTime - 1));
     }

@@ -2,6 +2,7 @@
 
 import { Backlog } from "./backlog.js";
 import { Stopwatch } from "./pace.js";
+import { withRecoveryPoint } from "./recovery.js";
 
 /** Milliseconds by which pictures are ready before they are shown: a decoder stops when more than a few are kept. */
 const EARLY = 150;
@@ -82,11 +83,35 @@ export class Picture {
     const due = position === null ? Infinity : position + this.#stopwatch.takes + EARLY;
     while (backlog.next && (backlog.next.pts / 1000 < due || this.#ready.length === 0)) {
       if (this.#decoder?.decodeQueueSize >= 10) return;
-      const { pts, key, data, config } = backlog.shift();
+      const sample = backlog.shift(), { pts, config } = sample;
       this.#configure(config);
       if (position !== null && pts / 1000 > position) this.#stopwatch.start(performance.now(), pts);
-      this.#decoder.decode(new EncodedVideoChunk({ type: key ? "key" : "delta", timestamp: pts, data }));
+      try {
+        this.#feed(sample);
+      } catch (err) {
+        return this.#recover(err);
+      }
     }
+  }
+
+  /** A decoder that needs a key frame throws at what it does not take for one, and stays usable (WebCodecs, section 4.5).
+   * @param {import("./backlog.js").Waiting} sample */
+  #feed({ pts, key, data, config }) {
+    const decode = (/** @type {Uint8Array} */ bytes) => this.#decoder.decode(new EncodedVideoChunk({ type: key ? "key" : "delta", timestamp: pts, data: bytes }));
+    try {
+      decode(data);
+    } catch (err) {
+      const marked = key && withRecoveryPoint(data, /** @type {{ codec: string, description?: Uint8Array }} */ (config));
+      if (!marked) throw err;
+      decode(marked);
+    }
+  }
+
+  /** Goes on at the next key frame. @param {Error} err */
+  #recover(err) {
+    console.warn("picture:", err);
+    this.#now.backlog.restart();
+    if (++this.#errors >= PATIENCE) this.#failed(err);
   }
 
   /** Has the decoder take what follows. @param {VideoDecoderConfig} config */
@@ -107,11 +132,7 @@ export class Picture {
         if (this.#stopwatch.stop(performance.now(), frame.timestamp)) this.#decoded(frame.timestamp / 1000);
         this.#tidy();
       },
-      error: (err) => { // it is closed
-        console.warn("picture:", err);
-        if (++this.#errors >= PATIENCE) this.#failed(err);
-        else this.#now.backlog.restart();
-      },
+      error: (err) => this.#recover(err), // it is closed
     });
   }
 

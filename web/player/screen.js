@@ -116,7 +116,7 @@ export class Screen {
       if (pts === this.#pts) return;
       this.#pts = pts;
       this.#shownAt = performance.timeOrigin + performance.now();
-      if (byCodecs) this.failures.video = ""; // a decoder has recovered
+      if (byCodecs || video.videoWidth > 0 && !video.error) this.failures.video = ""; // a decoder has recovered
       if (++this.frames === 1) this.#changed();
     };
     const failed = (/** @type {Error} */ err) => this.#failed("video", err.message);

@@ -47,3 +47,14 @@ test("pictures that nobody takes are bounded in number and in bytes", () => {
   endless.push(film(10, 11)[0]);
   assert.equal(endless.length, 1, "begins again with the next key frame");
 });
+
+test("leading pictures are left out where decoding begins, and only there", () => {
+  const group = (key) => [key, key - 2, key - 1, key + 3].map((pts) => ({ pts: pts * 1000, key: pts === key, data: new Uint8Array(1) }));
+  const order = (backlog) => Array.from({ length: backlog.length }, () => backlog.shift().pts / 1000);
+  const samples = [...group(10), ...group(20), ...group(30)];
+  assert.deepEqual(order(holding(samples)), [10, 13, 20, 18, 19, 23, 30, 28, 29, 33]);
+  const late = holding(samples);
+  late.catchUp(25);
+  assert.deepEqual(order(late), [20, 23, 30, 28, 29, 33]);
+  assert.equal(late.dropped, 6);
+});

@@ -43,7 +43,7 @@ export class Buffers {
     #private;
 }
 /**
- * queue: a string in it is the type of what follows; waits: for a key frame
+ * queue: a string in it is the type of what follows; waits: for a key frame; ignored: groups in a row
  */
 export type Track = {
     buffer: SourceBuffer;
@@ -52,4 +52,5 @@ export type Track = {
     init?: BufferSource;
     stale?: boolean;
     waits?: boolean;
+    ignored?: number;
 };
