@@ -36,6 +36,8 @@ func randomAccess(units [][]byte, hevc bool) bool {
 	return false
 }
 
+func isIDR(unit []byte) bool { return h264.NALUType(unit[0]&0x1F) == h264.NALUTypeIDR }
+
 // hasRecoveryPoint looks through the messages of an SEI (H.264, section 7.3.2.3).
 func hasRecoveryPoint(sei []byte) bool {
 	const recoveryPoint = 6

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
@@ -29,6 +31,7 @@ type outgoing struct {
 	continuous bool   // there has been a key frame since the last restart
 	jumped     bool   // the source's time has, since the last frame
 	moved      bool   // the last frame got a later time
+	openGOP    bool   // has been reported
 	duration   uint32 // of the last frame, as the source says
 	step       uint32 // between the last two frames
 	maxPTS     int64
@@ -45,6 +48,18 @@ type outgoing struct {
 // report warns of a sample of the track.
 func (o *outgoing) report(kind, reason, advice string) {
 	o.warn(Warning{kind, o.name + ": " + reason, advice})
+}
+
+// checkKey warns once of a key frame of H.264 that is no IDR picture.
+func (o *outgoing) checkKey(s Sample) {
+	if o.openGOP || !strings.HasPrefix(o.Codec, "avc") {
+		return
+	}
+	if units, err := H264.Split(s.Payload); err == nil && !slices.ContainsFunc(units, isIDR) {
+		o.openGOP = true
+		o.report(WarnOpenGOP, "key frames are not IDR pictures, and some browsers cannot begin there",
+			"have the encoder close its GOPs, and switch off intra refresh")
+	}
 }
 
 // retime makes decode times rise, and starts no group before the end of the last. A frame gets the distance to the one before as

@@ -76,6 +76,18 @@ func TestRecoveryPoints(t *testing.T) {
 	}
 }
 
+// TestOpenGOPIsReported: not every browser can begin at a key frame that is no IDR picture.
+func TestOpenGOPIsReported(t *testing.T) {
+	for params, want := range map[string]uint64{"open-gop=1": 1, "intra-refresh=1": 1, "open-gop=0": 0} {
+		for _, name := range []string{"a.ts", "a.mp4"} {
+			dir := ffmpeg(t, "-f lavfi -i testsrc2=size=64x48:rate=10:d=3 -c:v libx264 -g 6 -x264-params scenecut=0:"+params+" "+name)
+			if _, _, warnings := throughFile(t, dir, name); warned(warnings, WarnOpenGOP, "IDR") != want {
+				t.Errorf("%s in %s: %v, want %d", params, name, warnings.List(), want)
+			}
+		}
+	}
+}
+
 // TestUnusableInput: an input of which nothing can be decoded ends with the reason.
 func TestUnusableInput(t *testing.T) {
 	dir := ffmpeg(t, inputs+x264+"-an -bsf:v filter_units=remove_types=5 a.ts"+x264+"-an -g 10 -movflags frag_keyframe+empty_moov a.mp4")

@@ -19,6 +19,7 @@ const (
 	WarnDamaged   = "damaged_frame" // a frame was lost on the way, or cannot be read
 	WarnNoKey     = "no_key_frame"  // pictures came that no key frame precedes
 	WarnTimestamp = "timestamp"     // a frame got another time, or was dropped for its time
+	WarnOpenGOP   = "open_gop"      // groups of H.264 begin without an IDR picture
 	WarnTooLarge  = "size_limit"    // a frame or group is beyond a limit
 	WarnEdit      = "edit_list"     // an edit list is not followed in full
 	WarnTruncated = "input_cut_off" // a track lists frames that the input does not have

@@ -241,6 +241,7 @@ func (w *Writer) video(o *outgoing, s Sample) error {
 	}
 	s = o.retime(s)
 	if s.Key {
+		o.checkKey(s)
 		next := boundary{o.number + 1, o.Time(s.PTS)}
 		if o.number == 0 { // later no number is left out: subscribers would wait for it
 			if next.number = w.newest.number + 1; (next.pts - w.newest.pts).Abs() <= keySkew {
