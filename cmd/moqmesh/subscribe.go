@@ -31,6 +31,8 @@ they were sent, as those of "publish --synthetic" do.
   moqmesh subscribe URL --name cam.hang --media -o recording.mp4
   moqmesh subscribe URL --name cam.hang --media --max-age 500ms | ffplay -i -
 
+-o overwrites an existing file, but not before there is something to write.
+
 With several relays it moves to the next when its own fails. It continues after the last
 frame or, if a standby replaces the publisher, at the standby's newest group.
 ` + connectAbout + severalAbout
@@ -120,8 +122,8 @@ func (s *subscribe) run(ctx context.Context, std streams) (err error) {
 		return err
 	}
 	if s.output != "" && s.output != "-" {
-		var file *os.File
-		if file, err = os.Create(s.output); err != nil {
+		var file io.WriteCloser
+		if file, err = openOutput(s.output); err != nil {
 			return err
 		}
 		defer func() { err = cmp.Or(err, file.Close()) }()
