@@ -5,12 +5,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/moqmesh/moqmesh/ingest"
@@ -32,21 +30,13 @@ func schema() *config.Schema[ingest.Config] {
 	})
 }
 
-// readFile reads the configuration file. The other commands take the URL of the relay in its place.
-func readFile(name string) ([]byte, error) {
-	if strings.Contains(name, "://") {
-		return nil, errors.New("a URL is no file: give the relay as --connect URL, or a control API as --api URL")
-	}
-	return config.ReadFile(name)
-}
-
 // run is the program: it returns the exit status.
 func run(ctx context.Context, args []string, env func(string) (string, bool), stdout, stderr io.Writer) int {
-	cfg, _, err := schema().Load(config.Sources{Args: args, Env: env, ReadFile: readFile}, func(c *ingest.Config, _ *config.Report) config.Problems {
+	cfg, report, err := schema().Load(config.Sources{Args: args, Env: env, ReadFile: readFile}, func(c *ingest.Config, _ *config.Report) config.Problems {
 		return c.Validate()
 	})
 	if err != nil {
-		return config.Exit(err, stdout, stderr)
+		return config.Exit(explainStrays(err, report, args), stdout, stderr)
 	}
 	log, _ := logging.New(stderr, cfg.Logging)
 	for _, w := range schema().Strays(os.Environ()) {
