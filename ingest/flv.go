@@ -11,6 +11,7 @@ import (
 type flvPacket struct {
 	track  uint8
 	codec  string // its FourCC, also if the message has an older number; "" = none that is known
+	number int    // that older number
 	config bool   // data is the configuration of the codec, and not a frame
 	shift  int    // the composition time, in milliseconds
 	data   []byte
@@ -65,7 +66,10 @@ func (t *flvTag) shift() int { return int(int32(t.uint(3)<<8) >> 8) }
 func readFLV(video bool, first byte, rest []byte, take func(flvPacket) error) error {
 	const enhancedVideo, commandFrame, enhancedAudio = 8, 5, 9
 	t, high, low := &flvTag{rest: rest}, int(first>>4), int(first&0xF)
-	var p flvPacket
+	p := flvPacket{number: high}
+	if video {
+		p.number = low
+	}
 	kind := exCodedFrames // the older types 0 to 2 mean the same
 	switch {
 	case video && high&^enhancedVideo == commandFrame && (high == commandFrame || low != exMetadata && low != exModEx):

@@ -7,11 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/media"
 )
 
-var (
-	warnVideoCodec = media.Warning{Kind: media.WarnTrack, Reason: "unsupported video codec", Advice: "use H.264, H.265, AV1 or VP9"}
-	warnAudioCodec = media.Warning{Kind: media.WarnTrack, Reason: "unsupported audio codec or parameters", Advice: "use AAC, Opus or MP3"}
-	warnMessage    = media.Warning{Kind: media.WarnDamaged, Reason: "an RTMP message cannot be read and is skipped", Advice: "if picture or sound suffer, send H.264 and AAC, or use SRT"}
-)
+var warnMessage = media.Warning{Kind: media.WarnDamaged, Reason: "an RTMP message cannot be read and is skipped", Advice: "if picture or sound suffer, send H.264 and AAC, or use SRT"}
 
 var flvVideoCodecs = map[string]media.VideoCodec{"avc1": media.H264, "hvc1": media.H265, "av01": media.AV1, "vp09": media.VP9}
 
@@ -61,7 +57,7 @@ func (r *rtmpTracks) stream(all map[uint8]*media.Stream, track uint8) *media.Str
 func (r *rtmpTracks) takeVideo(dts time.Duration, p flvPacket) error {
 	codec, ok := flvVideoCodecs[p.codec]
 	if !ok {
-		warn(r.to, warnVideoCodec)
+		warn(r.to, warnVideoCodec(p.codecName(flvVideoNames)))
 		return nil
 	}
 	s := r.stream(r.video, p.track)
@@ -80,7 +76,11 @@ func (r *rtmpTracks) takeAudio(dts time.Duration, p flvPacket) error {
 	s := r.stream(r.audio, p.track)
 	if known := r.audioCodecs[p.track]; p.config || known == "" || known != p.codec {
 		if setAudio(s, p) != nil {
-			warn(r.to, warnAudioCodec)
+			why := warnAudioCodec
+			if p.codec == "mp4a" || p.codec == "Opus" {
+				why = warnAudioConfig
+			}
+			warn(r.to, why(p.codecName(flvAudioNames)))
 			r.live.Remove(s)
 			delete(r.audio, p.track)
 			delete(r.audioCodecs, p.track)
