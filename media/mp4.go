@@ -20,6 +20,7 @@ type mp4Reader struct {
 	origin int64 // of the ftyp
 	used   bool  // an earlier moov had samples
 
+	headless   bool   // a moof has come before any moov
 	complete   bool   // the moov has listed all samples
 	tables     bool   // the moov lists samples, which a pipe brings in the next mdat
 	moof       []byte // waits for its mdat
@@ -28,9 +29,16 @@ type mp4Reader struct {
 
 func (r *mp4Reader) run() error {
 	err := r.boxes()
+	if r.live == nil && err == nil {
+		if r.headless {
+			return fmt.Errorf("fragments without a moov box: put their init segment before them: %w", io.ErrUnexpectedEOF)
+		}
+		err = fmt.Errorf("no moov box: %w", io.ErrUnexpectedEOF)
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = fmt.Errorf("the file was not finished (recording interrupted or copy incomplete): %w", err)
+	}
 	switch {
-	case r.live == nil && err == nil:
-		return fmt.Errorf("no moov box: %w", io.ErrUnexpectedEOF)
 	case r.live == nil:
 		return err
 	case err != nil && !errors.Is(err, io.ErrUnexpectedEOF):
@@ -64,12 +72,13 @@ func (r *mp4Reader) boxes() error {
 // box reads or skips the content of the box that began at start.
 func (r *mp4Reader) box(name string, start, size int64) error {
 	offset := r.offset
+	r.headless = r.headless || name == "moof" && r.live == nil
 	wanted := name == "moov" || name == "moof" && r.live != nil || name == "mdat" && (r.moof != nil || r.tables)
 	switch {
 	case name == "mdat" && r.live == nil && r.file == nil:
 		return ErrNotFragmented
-	case size > toEnd-offset && !wanted:
-		return fmt.Errorf("box %q has no end, and no moov comes before it", name)
+	case size > toEnd-offset && !wanted: // a recorder sets the size of its mdat when it stops
+		return fmt.Errorf("box %q has no end, and no moov comes before it: %w", name, io.ErrUnexpectedEOF)
 	case name == "ftyp" && r.live != nil: // another file follows the first, and counts its offsets from here
 		r.origin = start
 		return r.seek(offset + size)
