@@ -16,6 +16,8 @@ import (
 const (
 	// rtmpHandshake is the size of a client's side of the handshake, and rtmpPlain its first byte.
 	rtmpHandshake, rtmpPlain = 1 + 2*1536, 3
+	// tlsHandshake is the first byte from a client of TLS (RFC 8446, section 5.1).
+	tlsHandshake = 22
 	// maxCommand bounds messages other than audio and video. It has room for the longest token twice.
 	maxCommand = 40 << 10
 	// maxPrelude bounds all that an encoder sends before it may publish.
@@ -62,6 +64,9 @@ func (l *chunkLimiter) Read(p []byte) (n int, err error) {
 	if l.total < rtmpHandshake {
 		n, err = l.r.Read(p[:min(len(p), int(rtmpHandshake-l.total))])
 		if l.total == 0 && n > 0 && p[0] != rtmpPlain {
+			if p[0] == tlsHandshake {
+				return 0, errWantPlain
+			}
 			return 0, errors.New("not plain RTMP")
 		}
 		l.total += int64(n)

@@ -3,6 +3,7 @@ package ingest
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"io"
 	"net"
 	"slices"
@@ -29,6 +30,23 @@ func TestRTMPRefusal(t *testing.T) {
 		if !bytes.Contains(got, []byte("\x14\x01\x00\x00\x00\x02\x00\x08onStatus")) || time.Since(began) != lingerTime {
 			t.Errorf("closed after %v, want %v and onStatus on stream 1 in %q", time.Since(began), lingerTime, got[rtmpHandshake:])
 		}
+	})
+}
+
+// TestRTMPWrongScheme: an encoder at the port of the other scheme is told which one this port takes.
+func TestRTMPWrongScheme(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		check := func(server net.Conn, want string) {
+			if err := new(Server).takeRTMP(t.Context(), server); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%v, want %q", err, want)
+			}
+		}
+		plain, server := net.Pipe()
+		go func() { _, _ = plain.Write(handshake) }()
+		check(tls.Server(server, new(tls.Config)), "use rtmps://")
+		secure, server := net.Pipe()
+		go func() { _ = tls.Client(secure, &tls.Config{ServerName: "localhost"}).Handshake() }()
+		check(server, "use rtmp://")
 	})
 }
 

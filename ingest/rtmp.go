@@ -22,6 +22,12 @@ import (
 	"github.com/moqmesh/moqmesh/media"
 )
 
+// An encoder has come to the port of the other scheme.
+var (
+	errWantTLS   = errors.New("the encoder sends plain RTMP to the port for RTMPS: use rtmps:// in its address")
+	errWantPlain = errors.New("the encoder sends TLS to the port for plain RTMP: use rtmp:// in its address, or the port of --rtmps")
+)
+
 func (s *Server) serveRTMP(ctx context.Context, l net.Listener) error {
 	var conns sync.WaitGroup
 	defer conns.Wait()
@@ -67,6 +73,9 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 	defer context.AfterFunc(ctx, func() { cut(conn) })()
 	conn.SetDeadline(time.Now().Add(2 * handshakeTimeout))
 	c, err := acceptRTMP(conn, conn)
+	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && record.RecordHeader[0] == rtmpPlain {
+		return errWantTLS
+	}
 	if err != nil {
 		return err
 	}
