@@ -351,7 +351,10 @@ func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 }
 
 // leave says that an encoder is gone. Its broadcast waits for it.
-func (s *Server) leave(e *encoder) {
+func (s *Server) leave(e *encoder) { s.leaveFor(e, ReconnectWindow) }
+
+// leaveFor is leave with the time that the broadcast waits.
+func (s *Server) leaveFor(e *encoder, wait time.Duration) {
 	b := e.b
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -360,7 +363,7 @@ func (s *Server) leave(e *encoder) {
 	}
 	b.encoder = nil
 	b.stallLocked()
-	b.wait = time.AfterFunc(ReconnectWindow, func() { s.end(b) })
+	b.wait = time.AfterFunc(wait, func() { s.end(b) })
 }
 
 // finish says that an encoder has finished. Its broadcast is over.

@@ -179,7 +179,11 @@ func (s *Server) pullOnce(ctx context.Context, src *source) error {
 	defer cancel(nil)
 	var e *encoder
 	defer func() {
-		if e != nil {
+		switch {
+		case e == nil:
+		case src.onDemand: // it stays announced through the longest wait for the next call
+			s.leaveFor(e, refusedRetry+ReconnectWindow)
+		default:
 			s.leave(e)
 		}
 	}()
