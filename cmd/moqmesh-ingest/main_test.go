@@ -44,13 +44,13 @@ func TestSlips(t *testing.T) {
 // TestStraySource: the URL of a camera that is not in its place gets the form of --pull, and is not shown.
 func TestStraySource(t *testing.T) {
 	for args, status := range map[string]int{
-		"URL": 1, "d.hang=URL": 1, "--pull d.hang URL": 1, "--pull-on-demand d.hang= URL": 1, "srt://127.0.0.1:1?passphrase=secret": 1,
+		"URL": 1, "d.hang=URL": 1, "--pull d.hang URL": 1, "--pull-on-demand d.hang= URL": 1, "srt://127.0.0.1:1?passphrase=hunter2": 1,
 		"--pull a URL --pull b URL": 2, "--pull a = URL": 2, "URL ../../configs/fleet/ingest.toml": 2, "../../configs/fleet/ingest.toml --pull a URL": 2,
 	} {
 		var out strings.Builder
-		words := strings.Fields("--connect http://127.0.0.1:1/ " + strings.ReplaceAll(args, "URL", "rtsp://u:secret@127.0.0.1:1/a"))
+		words := strings.Fields("--connect http://127.0.0.1:1/ " + strings.ReplaceAll(args, "URL", "rtsp://u:hunter2@127.0.0.1:1/a"))
 		got := run(t.Context(), words, func(string) (string, bool) { return "", false }, &out, &out)
-		if text := out.String(); got != status || strings.Count(text, "--pull NAME=URL") != 1 || strings.Contains(text, "secret") || strings.Contains(text, "--connect") {
+		if text := out.String(); got != status || strings.Count(text, "--pull NAME=URL") != 1 || strings.Contains(text, "hunter2") || strings.Contains(text, "--connect") {
 			t.Errorf("%s: status %d and %q, want %d and the form of --pull", args, got, text, status)
 		}
 	}

@@ -24,17 +24,11 @@ func readFile(name string) ([]byte, error) {
 	return config.ReadFile(name)
 }
 
-// explainStrays rewrites the error for a command line with URLs that belong to no flag. They may hold passwords.
+// explainStrays adds advice to the error for a command line with a source URL that belongs to no flag.
 func explainStrays(err error, r *config.Report, args []string) error {
 	problems, ok := errors.AsType[config.Problems](err)
-	if !ok || !r.Unread {
+	if !ok || !r.Unread || strings.Contains(r.File, "://") { // of that, readFile has said what to do
 		return err
-	}
-	if strings.Contains(r.File, "://") { // readFile has said what to do
-		for i := range problems {
-			problems[i].Text = strings.ReplaceAll(problems[i].Text, r.File+" is given", "a URL is given")
-		}
-		return problems
 	}
 	for i := 1; i < len(args); i++ {
 		if sourceURL.MatchString(args[i]) && !strings.HasPrefix(args[i], "-") && !strings.HasPrefix(args[i-1], "-") {

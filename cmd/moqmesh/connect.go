@@ -92,6 +92,9 @@ func (c *connection) parse(args []string, max int) (rest []string, err error) {
 	}
 	if len(rest) > max {
 		shown, _, _ := strings.Cut(rest[max], "?") // behind it may be a token
+		if strings.Contains(shown, "://") {
+			shown = config.RedactURL(shown)
+		}
 		return nil, c.flags.wrong("unexpected argument %q", shown)
 	}
 	if listOfURLs.MatchString(c.url) {

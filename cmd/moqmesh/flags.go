@@ -155,7 +155,7 @@ func (f *flagSet) parse(args []string, max int) (others []string, err error) {
 		args = f.Args()[1:]
 	}
 	if others = append(others, literal...); len(others) > max {
-		return nil, f.wrong("unexpected argument %q", others[max])
+		return nil, f.wrong("unexpected argument %q", text.FileName(others[max]))
 	}
 	return others, nil
 }

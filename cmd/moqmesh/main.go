@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/manual"
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -140,7 +141,7 @@ func dispatch(ctx context.Context, program string, list []command, args []string
 		for i, c := range list {
 			names[i] = c.name
 		}
-		return report(std, program, &usageError{program, fmt.Errorf("unknown command %q%s", args[0], config.Meant(args[0], names))})
+		return report(std, program, &usageError{program, fmt.Errorf("unknown command %q%s", text.FileName(args[0]), config.Meant(args[0], names))})
 	}
 	return list[i].main(ctx, args[1:], std)
 }

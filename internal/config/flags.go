@@ -3,6 +3,8 @@ package config
 import (
 	"cmp"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // arguments are the parts of the command line that are not settings.
@@ -27,7 +29,7 @@ func (l *loader[T]) readArgs(args []string) (a arguments) {
 		case guessed:
 			guessed = false
 		case a.file != "":
-			l.failUsage("command line", "one configuration file at most, "+a.file+" is given already")
+			l.failUsage("command line", "one configuration file at most, "+text.FileName(a.file)+" is given already")
 			l.unread = true
 		default:
 			a.file = arg

@@ -98,6 +98,7 @@ func TestLoadProblems(t *testing.T) {
 			want: "--big: given more than once\n-x: unknown flag\n--bindd: unknown flag; did you mean --bind?\n" +
 				"--wait: needs a value: a duration such as \"10s\" or \"500ms\"\n--big: found \"x\", want a whole number, 0 or more\n--ratio: found \"q\", want a number"},
 		"two files":         {args: []string{"a.toml", "b.toml"}, want: "command line: one configuration file at most, a.toml is given already"},
+		"URL and file":      {args: []string{"https://u:pw@h/?jwt=x", "b.toml"}, want: "command line: one configuration file at most, (not shown: it reads like a secret and not like the name of a file) is given already"},
 		"key of no release": {file: "network.bind = \":1\"", want: "f.toml:1:9: network.bind: unknown key; did you mean net.bind?"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/hostcheck"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 const checkUsage = `Usage: moqmesh check [--host] [--json] [--strict] [FILE.toml]
@@ -82,7 +83,11 @@ func CheckMain(ctx context.Context, args []string, stdout, stderr io.Writer) int
 	case err != nil:
 		return misused(stderr, err.Error())
 	case fs.NArg() > 1:
-		return misused(stderr, fmt.Sprintf("one file at most, after the options; found %q", fs.Args()))
+		var shown []string
+		for _, arg := range fs.Args() {
+			shown = append(shown, text.FileName(arg))
+		}
+		return misused(stderr, fmt.Sprintf("one file at most, after the options; found %q", shown))
 	case fs.NArg() == 0 && !*host:
 		return misused(stderr, "no FILE to check")
 	}

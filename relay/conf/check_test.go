@@ -195,6 +195,9 @@ func TestCheckUsage(t *testing.T) {
 	if got := runCheck(t, "a.toml", "b.toml"); !strings.Contains(got.stderr, `one file at most, after the options; found ["a.toml" "b.toml"]`) {
 		t.Errorf("check of two files says %q", got.stderr)
 	}
+	if got := runCheck(t, "a.toml", "https://h/?jwt=hush"); got.status != 2 || strings.Contains(got.stderr, "hush") {
+		t.Errorf("check of a file and a URL with a token: %+v", got)
+	}
 	if got := runCheck(t, "-h"); got.status != 0 || !strings.HasPrefix(got.stdout, "Usage: moqmesh check") {
 		t.Errorf("check -h: %+v", got)
 	}
