@@ -145,11 +145,12 @@ func TestCloseOfAStuckPeer(t *testing.T) {
 	})
 	shaken := make(chan error, 1)
 	go func() { shaken <- server.Handshake() }()
-	out := watched{near, make(chan struct{})}
+	out := watched{near, make(chan struct{}, 1)}
 	client := tls.Client(out, &tls.Config{InsecureSkipVerify: true})
 	if err := errors.Join(client.Handshake(), <-shaken); err != nil {
 		t.Fatal(err)
 	}
+	<-out.writing // of the handshake
 	p := &pipe{socket: client, over: make(chan struct{})}
 	wrote := make(chan error, 1)
 	go func() { wrote <- p.WriteMessage([]byte("x")) }()
