@@ -23,6 +23,10 @@ type File struct {
 	NoSpareLinks bool
 	linkCosts    map[[2]string]uint64
 	capacities   map[[2]string]uint64 // in bit/s
+	// Currency is the ISO 4217 code of the prices in money; "" = the file gives none.
+	Currency string
+	tariffs  map[string]tariff // by region
+	regionOf map[string]string // by node
 	// Warnings list what is valid but probably not intended, in no order.
 	Warnings Problems
 }

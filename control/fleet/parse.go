@@ -53,7 +53,7 @@ type parser struct {
 
 func (p *parser) whole(root value) {
 	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs", "link_capacities",
-		"spare_links", "alerts")
+		"spare_links", pricesKey, "alerts")
 	if !ok {
 		return
 	}
@@ -64,6 +64,7 @@ func (p *parser) whole(root value) {
 	p.regions(f)
 	p.home(f)
 	p.links(f)
+	p.prices(f)
 	p.channels(f)
 	p.idle(f)
 }

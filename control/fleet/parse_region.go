@@ -18,9 +18,13 @@ func (p *parser) regions(f fields) {
 	if ok && len(list) == 0 {
 		p.add(f.at("regions"), "no regions")
 	}
+	p.file.regionOf = make(map[string]string)
 	for _, v := range list {
 		if r, ok := p.region(v); ok {
 			p.file.Regions = append(p.file.Regions, r)
+			for _, n := range r.nodes() {
+				p.file.regionOf[n.ID] = r.ID
+			}
 		}
 	}
 }
