@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
 
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq/route"
 )
 
@@ -71,12 +71,7 @@ func costText(c uint64) string {
 
 // Printable is a name as a terminal may show it: quoted where it holds what would
 // not print, since anybody chooses the names of broadcasts.
-func Printable(name string) string {
-	if strings.IndexFunc(name, func(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }) >= 0 {
-		return strconv.Quote(name)
-	}
-	return name
-}
+func Printable(name string) string { return text.Printable(name) }
 
 // LossPercent is the loss with one decimal, "" where nothing was sent.
 func (l Link) LossPercent() string {
