@@ -37,7 +37,7 @@ func (a *acks) of(v fleet.Alert) *time.Time {
 // followAcks reads them until ctx ends.
 func (s *Server) followAcks(ctx context.Context) error {
 	return every(ctx, ackPeriod, func(ctx context.Context) {
-		if len(s.board.ongoing()) == 0 {
+		if len(s.tracker.Ongoing()) == 0 {
 			return
 		}
 		ctx, cancel := context.WithTimeout(ctx, storeTime)
@@ -55,25 +55,14 @@ func (a *acks) read(text string) {
 	}
 }
 
-// ongoing returns the alerts whose state goes on.
-func (b *board) ongoing() []fleet.Alert {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	all := b.store.Ongoing()
-	if b.fleet != nil {
-		all = append(all, b.fleet.Ongoing()...)
-	}
-	return all
-}
-
 // unacknowledged returns those that nobody has acknowledged.
 func (s *Server) unacknowledged() []fleet.Alert {
-	return slices.DeleteFunc(s.board.ongoing(), func(a fleet.Alert) bool { return s.acks.of(a) != nil })
+	return slices.DeleteFunc(s.tracker.Ongoing(), func(a fleet.Alert) bool { return s.acks.of(a) != nil })
 }
 
 // troubles returns what goes on, for the operators' document.
 func (s *Server) troubles() (all []fleet.Trouble) {
-	for _, a := range s.board.ongoing() {
+	for _, a := range s.tracker.Ongoing() {
 		all = append(all, fleet.Trouble{Alert: a, Acknowledged: s.acks.of(a)})
 	}
 	return all
@@ -85,7 +74,7 @@ type ackRequest struct {
 
 // acknowledge records that an operator knows about what goes on.
 func (s *Server) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, error) {
-	going := s.board.ongoing()
+	going := s.tracker.Ongoing()
 	known := slices.DeleteFunc(slices.Clone(going), func(a fleet.Alert) bool { return a.Name() != in.Name })
 	if len(known) == 0 {
 		return nil, problem(http.StatusNotFound, "no alert of that name is active")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -246,13 +247,10 @@ func (s *Server) deliveredAlerts(ctx context.Context) ([]fleet.Alert, error) {
 	return all, nil
 }
 
-// storeSubject is the subject of alerts about the store itself.
-var storeSubject = fleet.Alert{Type: fleet.StoreDown}.Subject()
-
 // restoreState gives the fleet the alerts and figures from before a restart, unless it has raised alerts since.
 func (s *Server) restoreState(ctx context.Context) error {
 	all, err := s.deliveredAlerts(ctx)
-	if err != nil || s.board.fleet == nil {
+	if err != nil || s.tracker.File() == nil {
 		return err
 	}
 	memory, waiting, err := s.loadMemory(ctx, all)
@@ -270,16 +268,7 @@ func (s *Server) restoreState(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.board.mu.Lock()
-	defer s.board.mu.Unlock()
-	now := time.Now()
-	s.board.store.Restored(restored)
-	raised := s.board.fleet.Overview(now).Alerts
-	if !slices.ContainsFunc(raised, func(a fleet.Alert) bool { return a.Subject() != storeSubject }) {
-		s.board.fleet.Restored(restored)
-		s.board.fleet.Remember(memory, slices.Concat(all, waiting, raised))
-	}
-	s.board.fleet.Resume(now, last.At, last.Nodes)
+	s.tracker.Resume(time.Now(), tracker.Checkpoint{Memory: memory, Alerts: slices.Concat(all, waiting), Restored: restored, Published: last.At, Publishers: last.Nodes})
 	if len(waiting) > 0 && s.alerts.channel.Configured() {
 		s.alerts.channel.SendAll(waiting)
 	}

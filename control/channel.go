@@ -15,7 +15,7 @@ import (
 // openAlerts sets up the operator's channels: those of the fleet file, and the webhook of the settings.
 func (s *Server) openAlerts() error {
 	s.alerts = &alerts{
-		log: s.log, term: func() uint64 { return s.store.Term() }, delivered: s.readDelivered, markDelivered: s.board.markDelivered, keep: s.saveAlert,
+		log: s.log, term: func() uint64 { return s.store.Term() }, delivered: s.readDelivered, markDelivered: s.tracker.MarkDelivered, keep: s.saveAlert,
 		others: s.othersSend, ongoing: s.unacknowledged,
 		settled: make(chan fleet.Alert, maxPending),
 		count:   func(v fleet.Alert) { s.metrics.alerts.WithLabelValues(string(v.Type)).Inc() },
@@ -23,7 +23,7 @@ func (s *Server) openAlerts() error {
 	s.channels = alert.NewGroup(alert.Config{Log: s.log, Leads: s.alerts.leads, Yield: func() { s.store.Yield() }, Settled: s.alerts.settle})
 	s.alerts.channel = s.channels
 	s.metrics.deliveries(s.channels.Counts)
-	return s.useChannels(s.board.channels())
+	return s.useChannels(s.fleetChannels())
 }
 
 // settingsChannel is the name of the webhook that the settings name.
@@ -64,14 +64,6 @@ func (s *Server) useChannels(wanted []fleet.Channel) error {
 		return fmt.Errorf("alerts: %w", err)
 	}
 	return nil
-}
-
-// channels returns those of the fleet file.
-func (b *board) channels() []fleet.Channel {
-	if b.file == nil {
-		return nil
-	}
-	return b.file.Get().Channels
 }
 
 // onceSending delays a task until there is a channel for alerts.
@@ -129,4 +121,12 @@ func (s *Server) testAlert(ctx context.Context, _ *nothing) (*channelTest, error
 		return nil, errNoChannel
 	}
 	return out, nil
+}
+
+// fleetChannels returns those of the fleet file.
+func (s *Server) fleetChannels() []fleet.Channel {
+	if s.tracker.File() == nil {
+		return nil
+	}
+	return s.tracker.File().Get().Channels
 }

@@ -99,8 +99,8 @@ func TestAcknowledge(t *testing.T) {
 	cfg.AlertURLFile = write(t, "hook", hook.URL)
 	i := start(t, cfg)
 	eventually(t, "the alert arrives", func() bool {
-		i.s.board.recordStore(time.Now().Add(-time.Minute), io.ErrUnexpectedEOF)
-		i.s.board.recordStore(time.Now(), io.ErrUnexpectedEOF) // unless it was found well in between
+		i.s.recordStore(time.Now().Add(-time.Minute), io.ErrUnexpectedEOF)
+		i.s.recordStore(time.Now(), io.ErrUnexpectedEOF) // unless it was found well in between
 		return in.has("store.down") == 1
 	})
 	ongoing := func() []fleet.Trouble {

@@ -46,7 +46,7 @@ type meshPeer struct {
 
 func (s *Server) connect(_ context.Context, in *connectRequest) (*peerList, error) {
 	mesh := in.Version == peers.Version
-	list, ok := s.board.peers(in.Node, mesh)
+	list, ok := s.tracker.Peers(in.Node, mesh)
 	if !ok {
 		return nil, problem(http.StatusNotFound, fleet.NoSuchRelay)
 	}

@@ -78,7 +78,7 @@ func (s *Server) describe(at selection.Viewer, t store.Token, v store.Stream, fr
 	if err != nil {
 		return nil, err
 	}
-	offer := s.board.offer(at, fresh)
+	offer := s.tracker.Offer(at, fresh)
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.of(offer.Relays...), Degraded: offer.Degraded,

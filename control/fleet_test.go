@@ -315,9 +315,9 @@ func TestCutOffSaysSo(t *testing.T) {
 	i.stop()
 	now := time.Now()
 	for _, off := range []bool{true, false} {
-		i.s.board.isolate(now, off)
-		status, _, _ := i.s.board.statusWithHistory(now)
-		overview, _, _ := i.s.board.overviewWithHistory(now)
+		i.s.tracker.Isolate(now, off)
+		status, _ := i.s.tracker.Status(now)
+		overview, _ := i.s.tracker.Overview(now)
 		if got := status.Headline(); status.CutOff != off || strings.Contains(got, "hears from nobody") != off || overview.Headline() != got {
 			t.Errorf("cut off %v: %q for everybody, %q for operators", off, got, overview.Headline())
 		}
@@ -336,7 +336,7 @@ func TestRefusedFleetFile(t *testing.T) {
 		if err := os.WriteFile(cfg.FleetFile, doc, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		i.s.board.reload(t.Context())
+		i.s.tracker.File().Load(t.Context())
 		return strings.Join(read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).Refused, " ")
 	}
 	if got := shown([]byte("{\n\"home\": 7}")); !strings.Contains(got, cfg.FleetFile+":2:") {

@@ -27,24 +27,26 @@ func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
 	}
 	now, read := time.Now(), s.storeCache.lastRead()
 	t, has := s.storeCache.get(), s.handouts.reported(b, read)
-	reply, upstream, err := s.board.beat(now, b, t.issued(has))
+	out, err := s.tracker.Beat(now, b, t.issued(has))
+	s.alerts.take(out.Alerts)
 	if err != nil {
 		s.warn(now, "agents", err.Error(), "agent refused", "reason", err.Error())
 		return nil, problem(http.StatusBadRequest, err.Error())
 	}
 	s.pins.take(b)
-	if skew := s.board.behind(now, b); skew.Abs() > maxSkew {
+	if skew := out.Behind; skew.Abs() > maxSkew {
 		s.warn(now, "clock of "+b.Node, "", "the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
 	}
+	reply := out.Reply
 	if name := s.storeCache.name.Load(); name != nil {
 		reply.Store = *name
 	}
 	reply.Scope = t.scopeFor(has)
 	if t.foreign(has) {
 		reply.Warning = warnForeign
-		s.board.noteForeign(now)
+		s.tracker.NoteForeign(now)
 	}
-	reply.Routes = t.routesFor(has, upstream)
+	reply.Routes = t.routesFor(has, out.Upstream)
 	s.handouts.limit(now, b, &reply)
 	if reply.Warning != "" {
 		s.warn(now, "relay "+b.Node, reply.Warning, "something is wrong with a relay", "node", b.Node, "reason", reply.Warning)
@@ -55,12 +57,18 @@ func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
 type fleetDocument struct{ Body fleet.Overview }
 
 func (s *Server) overview(context.Context, *nothing) (*fleetDocument, error) {
-	v, ok := s.board.overview(time.Now())
+	v, ok := s.fleetOverview(time.Now())
 	if !ok {
 		return nil, errNoFleet
 	}
-	v.Ongoing = s.troubles()
 	return &fleetDocument{v}, nil
+}
+
+// fleetOverview returns what operators see; false without a fleet file.
+func (s *Server) fleetOverview(now time.Time) (fleet.Overview, bool) {
+	v, ok := s.tracker.Overview(now)
+	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.refused(), s.alerts.webhook(), s.troubles()
+	return v, ok
 }
 
 type statusDocument struct {
@@ -69,7 +77,7 @@ type statusDocument struct {
 }
 
 func (s *Server) status(context.Context, *nothing) (*statusDocument, error) {
-	v, ok := s.board.status(time.Now())
+	v, ok := s.tracker.Status(time.Now())
 	if !ok {
 		return nil, errNoFleet
 	}
@@ -86,7 +94,7 @@ type cordonBody struct {
 }
 
 func (s *Server) cordon(ctx context.Context, in *cordonRequest) (*struct{}, error) {
-	if !s.board.has(in.Node) {
+	if !s.tracker.Has(in.Node) {
 		return nil, problem(http.StatusNotFound, "the fleet has no such node")
 	}
 	on := in.Body == nil || in.Body.On == nil || *in.Body.On

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -15,14 +16,14 @@ const reachTime = 3 * time.Second
 // alerts for all of them.
 func (s *Server) noticeIsolation(ctx context.Context) error {
 	reported, reached := false, false // reached: since the last sign of an agent or the store
-	for range timing.Ticks(ctx, boardPeriod) {
+	for range timing.Ticks(ctx, tracker.Period) {
 		read := s.storeCache.lastRead()
 		if !s.store.Many() { // a local file is readable without a network
 			read = time.Time{}
 		}
-		alone := s.board.cutOff(time.Now(), read)
+		alone := s.tracker.CutOff(time.Now(), read)
 		reached = reached && alone
-		s.board.isolate(time.Now(), alone && !reached)
+		s.tracker.Isolate(time.Now(), alone && !reached)
 		if alone && !reached {
 			reached = s.reachesWebhook(ctx)
 		}
@@ -42,29 +43,4 @@ func (s *Server) reachesWebhook(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, reachTime)
 	defer cancel()
 	return s.alerts.channel.Reach(ctx) == nil
-}
-
-// cutOff reports whether neither an agent nor the store has been heard for longer than the heartbeat interval. read is
-// when the store was last read.
-func (b *board) cutOff(now, read time.Time) bool {
-	if b.file == nil {
-		return false
-	}
-	long := b.file.Get().Heartbeat * 3 / 2
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return now.Sub(b.lastBeat) > long && now.Sub(read) > long
-}
-
-// isolate sets whether this instance is cut off. A heartbeat resets it, too. Afterwards agents get time to report
-// again, unless the webhook was reached before any of them was overdue.
-func (b *board) isolate(now time.Time, on bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.isolated && !on {
-		if due := b.fleet.Next(); !due.IsZero() && !now.Before(due) {
-			b.graceLocked(now)
-		}
-	}
-	b.isolated = on
 }

@@ -57,9 +57,7 @@ func every(ctx context.Context, period time.Duration, do func(context.Context)) 
 }
 
 func (s *Server) memory() (m memory) {
-	s.board.mu.Lock()
-	m.Fleet = s.board.fleet.Memory()
-	s.board.mu.Unlock()
+	m.Fleet = s.tracker.Memory()
 	for _, a := range s.alerts.channel.Waiting() {
 		m.Waiting = append(m.Waiting, a.Keep())
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/build"
 )
 
@@ -61,16 +62,16 @@ func (m *metrics) expose(call string) {
 }
 
 // watch registers gauges for the relays and the store.
-func (m *metrics) watch(b *board, s *storeCache) {
+func (m *metrics) watch(t *tracker.Tracker, s *storeCache) {
 	for _, status := range []fleet.NodeStatus{fleet.Unknown, fleet.Up, fleet.Saturated, fleet.Cordoned, fleet.Down} {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: prefix + "relays", Help: "Relays of the fleet, by status.", ConstLabels: prometheus.Labels{"status": string(status)},
-		}, func() float64 { return float64(b.count(status)) }))
+		}, func() float64 { return countNodes(t, func(n fleet.NodeBrief) bool { return n.Status == status }) }))
 	}
 	for _, reason := range fleet.Reasons {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: prefix + "relays_unfit", Help: "Relays of the fleet that cannot serve new viewers, by reason.", ConstLabels: prometheus.Labels{"reason": strings.ReplaceAll(string(reason), " ", "_")},
-		}, func() float64 { return float64(b.unfit(reason)) }))
+		}, func() float64 { return countNodes(t, func(n fleet.NodeBrief) bool { return n.Reason == reason }) }))
 	}
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: prefix + "store_up", Help: "1 if the store can be read and written; checked every second.",
@@ -89,4 +90,16 @@ func (m *metrics) measure(ctx huma.Context, next func(huma.Context)) {
 	call := ctx.Operation().OperationID
 	m.seconds.WithLabelValues(call).Observe(time.Since(began).Seconds())
 	m.calls.WithLabelValues(call, strconv.Itoa(max(ctx.Status(), 200)/100)+"xx").Inc()
+}
+
+func countNodes(t *tracker.Tracker, of func(fleet.NodeBrief) bool) (n float64) {
+	v, _ := t.Status(time.Now())
+	for _, r := range v.Regions {
+		for _, node := range r.Nodes {
+			if of(node) {
+				n++
+			}
+		}
+	}
+	return n
 }

@@ -28,7 +28,7 @@ func (s *Server) saveNotes(ctx context.Context) error {
 			return
 		}
 		now := time.Now()
-		text, err := json.Marshal(s.board.figures(now))
+		text, err := json.Marshal(s.tracker.Figures(now))
 		if err != nil || string(text) == kept || string(text) == "null" {
 			return
 		}
@@ -54,7 +54,7 @@ func (s *Server) loadFigures(ctx context.Context) error {
 		s.log.Debug("saved measurements are not readable", "err", err)
 		return nil
 	}
-	s.board.restore(time.Now(), all)
+	s.tracker.RestoreFigures(time.Now(), all)
 	return nil
 }
 
@@ -68,7 +68,7 @@ type publishers struct {
 
 // savePublishers saves who publishes, so that a later process notices publishers that left while none was running.
 func (s *Server) savePublishers(ctx context.Context, now time.Time) {
-	text, err := json.Marshal(publishers{now, s.board.publishing()})
+	text, err := json.Marshal(publishers{now, s.tracker.Publishing()})
 	if err == nil {
 		err = s.store.SetNote(ctx, now, publishersNote, string(text))
 	}

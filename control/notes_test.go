@@ -15,7 +15,7 @@ func TestPublishersOutliveARestart(t *testing.T) {
 	i.beat(heartbeat.Beat{Node: "east-origin", Seq: 1, Publishers: map[string]int{"tn_b": 2, "tn_a": 1}})
 	i.stop()
 	want := map[string][]string{"east-origin": {"tn_a", "tn_b"}}
-	if diff := cmp.Diff(want, start(t, cfg).s.board.publishing()); diff != "" {
+	if diff := cmp.Diff(want, start(t, cfg).s.tracker.Publishing()); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -139,8 +139,8 @@ func TestAuditTrail(t *testing.T) {
 	cfg.AlertURLFile = write(t, "hook", hook.URL)
 	i := start(t, cfg)
 	eventually(t, "an alert to acknowledge", func() bool {
-		i.s.board.recordStore(time.Now().Add(-time.Minute), io.ErrUnexpectedEOF)
-		i.s.board.recordStore(time.Now(), io.ErrUnexpectedEOF)
+		i.s.recordStore(time.Now().Add(-time.Minute), io.ErrUnexpectedEOF)
+		i.s.recordStore(time.Now(), io.ErrUnexpectedEOF)
 		return in.has("store.down") > 0
 	})
 	type made struct{ ID, Scope, Key string }

@@ -215,7 +215,7 @@ func TestFullStoreIsAlerted(t *testing.T) {
 	eventually(t, "the operator is told", func() bool { return len(hook.alertIDs()) == 1 })
 	end()
 	eventually(t, "the store works again", func() bool { return i.storeUp() == "1" })
-	i.s.board.recordStore(time.Now().Add(2*time.Minute), nil)
+	i.s.recordStore(time.Now().Add(2*time.Minute), nil)
 	eventually(t, "the operator is told that it is over", func() bool { return len(hook.alertIDs()) == 2 })
 	eventually(t, "both alerts are kept", func() bool { all, err := i.s.store.Alerts(t.Context()); return err == nil && len(all) == 2 })
 	if v := read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)); len(v.Alerts) != 2 || v.Alerts[0].Type != fleet.StoreUp || v.Alerts[1].Reason != store.ErrDisk.Error() {

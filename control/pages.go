@@ -14,7 +14,11 @@ import (
 
 // pages registers the HTML pages.
 func (s *Server) pages(mux *http.ServeMux) {
-	mux.Handle("GET /status", s.limited(web.StatusPage{Name: s.cfg.StatusName, Read: s.board.statusWithHistory}.Shared()))
+	status := func(now time.Time) (fleet.Status, map[string][]fleet.Sample, bool) {
+		v, ok := s.tracker.Status(now)
+		return v, s.tracker.History(), ok
+	}
+	mux.Handle("GET /status", s.limited(web.StatusPage{Name: s.cfg.StatusName, Read: status}.Shared()))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", "status") // relative, because a proxy may serve this below another path
 		w.WriteHeader(http.StatusFound)
@@ -55,9 +59,8 @@ type desk struct{ s *Server }
 func (d desk) Admits(key string) bool { _, ok := d.s.operators.find(key); return ok }
 
 func (d desk) Fleet(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
-	v, history, ok = d.s.board.overviewWithHistory(now)
-	v.Ongoing = d.s.troubles()
-	return v, history, ok
+	v, ok = d.s.fleetOverview(now)
+	return v, d.s.tracker.History(), ok
 }
 
 func (d desk) Acknowledge(ctx context.Context, name string) error {

@@ -29,14 +29,14 @@ func (s *Server) place(addr netip.Addr) (v selection.Viewer) {
 	}
 	v.ASN = s.geo.ASN(addr)
 	if at, ok := s.geo.Locate(addr); ok {
-		v.Metro = s.board.metro(at)
+		v.Metro = s.tracker.Metro(at)
 	}
 	return v
 }
 
 // prober returns the health checker for edges. The fleet's selection rule decides whether it has anything to do.
 func (s *Server) prober() *probe.Prober {
-	p := &probe.Prober{Fleet: s.board, Log: s.log}
+	p := &probe.Prober{Fleet: s.tracker, Log: s.log}
 	if len(s.cfg.RelayCertSHA256) > 0 {
 		p.Known = s.pins.knows
 	}
@@ -64,7 +64,7 @@ func (s *Server) measure(ctx context.Context, in *measurement) (*struct{}, error
 	for _, t := range in.Body.Timings {
 		if t.FirstFrameMs > 0 {
 			first := min(t.FirstFrameMs, maxFirstFrameMs) // a time.Duration holds at most 292 years
-			s.board.report(c.viewer, t.ID, c.tokenID, time.Duration(first*float64(time.Millisecond)))
+			s.tracker.Report(c.viewer, t.ID, c.tokenID, time.Duration(first*float64(time.Millisecond)))
 			break // a player uses one relay; reports about others would take up room
 		}
 	}

@@ -64,7 +64,7 @@ func (s *Server) play(ctx context.Context, in *playRequest) (*seated, error) {
 	}
 	out, err := s.seat(ctx, callerOf(ctx).viewer, v, t, ticket)
 	if err == nil && v.Seats != nil && out.Status == http.StatusOK {
-		s.board.await(out.Body.(Descriptor).TokenID)
+		s.tracker.Await(out.Body.(Descriptor).TokenID)
 	}
 	return out, err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/token"
@@ -194,7 +195,7 @@ func TestNoShow(t *testing.T) {
 	w := read[Waiting](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(202))
 	later := func() answer {
 		t.Helper()
-		if err := i.s.endSeats(t.Context(), time.Now().Add(noShow+time.Second)); err != nil {
+		if err := i.s.endSeats(t.Context(), time.Now().Add(tracker.NoShow+time.Second)); err != nil {
 			t.Fatal(err)
 		}
 		return i.call("POST", "/v1/play/"+stream+"/admit", "", `{"ticket":"`+w.Ticket+`"}`)

@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/geo"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/certs/acme"
@@ -31,7 +32,7 @@ type Server struct {
 
 	operators    operators
 	meters       keyring
-	board        *board
+	tracker      *tracker.Tracker
 	storeCache   *storeCache
 	alerts       *alerts
 	channels     *alert.Group // of alerts
@@ -59,7 +60,10 @@ type Server struct {
 func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, error) {
 	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: pins{configured: cfg.RelayCertSHA256},
 		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}
-	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openAlerts(), s.openCerts(ctx), s.openGeo(ctx))
+	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openCerts(ctx), s.openGeo(ctx))
+	if s.tracker != nil {
+		err = errors.Join(err, s.openAlerts())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -76,12 +80,12 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if s.store, err = store.Open(at); err != nil {
 		return nil, err
 	}
-	s.storeCache = &storeCache{store: s.store, log: log, rotate: cfg.KeyRotation, onClosed: s.board.close, cordoned: s.board.cordon, flush: s.saveRenewals, onPoll: s.recordStore}
+	s.storeCache = &storeCache{store: s.store, log: log, rotate: cfg.KeyRotation, onClosed: s.tracker.CloseTokens, cordoned: s.tracker.Cordon, flush: s.saveRenewals, onPoll: s.recordStore}
 	if err := s.prepareStore(ctx); err != nil {
 		s.store.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
-	s.metrics.watch(s.board, s.storeCache)
+	s.metrics.watch(s.tracker, s.storeCache)
 	s.api = s.handler()
 	return s, nil
 }
@@ -145,11 +149,14 @@ func (s *Server) Addrs() map[string]string {
 // Reload reads the fleet file, the keys and the certificates now. They are also watched. Invalid content is an error,
 // and the last valid version stays in use.
 func (s *Server) Reload(ctx context.Context) error {
-	err := errors.Join(s.board.reload(ctx), s.operators.reload(ctx), s.meters.reload(ctx))
+	err := errors.Join(s.operators.reload(ctx), s.meters.reload(ctx))
+	if file := s.tracker.File(); file != nil {
+		err = errors.Join(file.Load(ctx), err)
+	}
 	if s.certs != nil {
 		err = errors.Join(err, s.certs.Load(ctx))
 	}
-	return errors.Join(err, s.useChannels(s.board.channels()))
+	return errors.Join(err, s.useChannels(s.fleetChannels()))
 }
 
 // Close closes the store of a server that does not run.
@@ -161,7 +168,7 @@ func (s *Server) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
-		s.operators.run, s.meters.run, s.board.run, s.followAcks, s.storeCache.run, s.sweep, s.prober().Run,
+		s.operators.run, s.meters.run, s.watchFleet, s.followAcks, s.storeCache.run, s.sweep, s.prober().Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.
@@ -171,8 +178,8 @@ func (s *Server) Run(ctx context.Context) error {
 	if s.geo != nil {
 		background = append(background, s.geo.Run)
 	}
-	if s.board.file != nil {
-		background = append(background, s.saveNotes, s.saveMemory)
+	if s.tracker.File() != nil {
+		background = append(background, s.tracker.File().Run, s.saveNotes, s.saveMemory)
 	}
 	if s.certs != nil {
 		background = append(background, s.certs.Run)

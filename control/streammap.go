@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/control/web"
 )
 
@@ -16,7 +15,7 @@ const maxShownStreams = 100
 
 // Streams counts the sessions of each stream by the ids of their tokens.
 func (d desk) Streams(id string) (all []web.Stream) {
-	sessions := d.s.board.sessionsByStream()
+	sessions := d.s.tracker.SessionsByStream()
 	t := d.s.storeCache.get()
 	if t == nil {
 		return nil
@@ -37,26 +36,6 @@ func (d desk) Streams(id string) (all []web.Stream) {
 		all[maxShownStreams-1] = all[i]
 	}
 	return all[:min(len(all), maxShownStreams)]
-}
-
-// sessionsByStream returns the number of sessions by stream and node. Tokens of earlier releases do not say their stream.
-func (b *board) sessionsByStream() map[string]map[string]int {
-	all := make(map[string]map[string]int)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.live.Each(func(id string, nodes []string) {
-		stream := store.StreamOfToken(id)
-		if stream == "" {
-			return
-		}
-		if all[stream] == nil {
-			all[stream] = make(map[string]int)
-		}
-		for _, n := range nodes {
-			all[stream][n]++
-		}
-	})
-	return all
 }
 
 // accountNames are the names of accounts by scope, read at most once in namesPeriod.

@@ -14,10 +14,6 @@ const (
 	prunePeriod = time.Minute
 )
 
-// noShow is how long a seat taken without a key is kept for a viewer who does not connect. Otherwise one page could
-// take all seats and leave them empty.
-const noShow = time.Minute
-
 // sweep ends seats and deletes expired rows until ctx ends.
 func (s *Server) sweep(ctx context.Context) error {
 	var clock clockJumps
@@ -32,7 +28,7 @@ func (s *Server) sweep(ctx context.Context) error {
 		if !s.storeCache.ready.Load() || !clock.settled(passed) {
 			continue
 		}
-		if s.board.wasFrozen(now) {
+		if s.tracker.WasFrozen(now) {
 			troubled = now
 			continue
 		}
@@ -66,17 +62,17 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
-	for absent := s.board.absent(now); len(absent) > 0; {
+	for absent := s.tracker.Absent(now); len(absent) > 0; {
 		some := absent[:min(len(absent), store.AbsentBatch)]
-		again, err := s.store.EndAllAbsent(ctx, agreed, some, s.board.isLive)
+		again, err := s.store.EndAllAbsent(ctx, agreed, some, s.tracker.IsLive)
 		if err != nil {
 			for _, id := range absent {
-				s.board.recheck(id, now.Add(-store.Absence))
+				s.tracker.Recheck(id, now.Add(-store.Absence))
 			}
 			return err
 		}
 		for _, id := range again {
-			s.board.recheck(id, now)
+			s.tracker.Recheck(id, now)
 		}
 		absent = absent[len(some):]
 	}

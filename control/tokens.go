@@ -88,7 +88,7 @@ func (s *Server) publish(v store.Stream, t store.Token, save func(store.Token) (
 		return nil, err
 	}
 	out := new(publisherAnswer)
-	one, all := s.board.origins()
+	one, all := s.tracker.Origins()
 	out.Body.Stream, out.Body.Broadcast, out.Body.URL = v.ID, v.Namespace, one.URL+v.Scope
 	for _, r := range all {
 		out.Body.URLs = append(out.Body.URLs, r.URL+v.Scope)
@@ -133,7 +133,7 @@ func (s *Server) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, e
 	out.Body.Tokens = make([]Token, len(all))
 	names := s.storeCache.get().names(all)
 	for i, t := range all {
-		out.Body.Tokens[i] = Token{t.ID, t.Scope, t.Stream, names[t.Stream], t.Subject, t.Publisher, t.Issued, t.Expires, append([]string{}, s.board.places(t.ID)...)}
+		out.Body.Tokens[i] = Token{t.ID, t.Scope, t.Stream, names[t.Stream], t.Subject, t.Publisher, t.Issued, t.Expires, append([]string{}, s.tracker.Places(t.ID)...)}
 	}
 	return out, err
 }

@@ -1,0 +1,87 @@
+package tracker
+
+import (
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/store"
+)
+
+// NoShow is how long a seat taken without a key is kept for a viewer who does not connect. Otherwise one page could
+// take all seats and leave them empty.
+const NoShow = time.Minute
+
+// Absent returns the tokens of viewers who left or never came. There are none while no edge takes viewers or this
+// instance is cut off, nor for store.Absence after that.
+func (t *Tracker) Absent(now time.Time) []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.fleet != nil && (t.isolated || !t.fleet.Open()) && now.After(t.noEdgeAt) {
+		t.noEdgeAt = now
+	}
+	if now.Sub(t.noEdgeAt) < store.Absence {
+		return nil
+	}
+	return append(t.live.Ended(now.Add(-store.Absence)), t.missingLocked(now.Add(-NoShow))...)
+}
+
+// Recheck is live.Sessions.Recheck.
+func (t *Tracker) Recheck(id string, at time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.live.Recheck(id, at)
+}
+
+// IsLive reports whether a token has a session.
+func (t *Tracker) IsLive(id string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.live.Live(id)
+}
+
+// Places returns the nodes on which a token has a session.
+func (t *Tracker) Places(id string) []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.live.Places(id)
+}
+
+// Await expects the session of a viewer who just got a seat.
+func (t *Tracker) Await(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.live.Await(id, time.Now())
+}
+
+// missingLocked returns tokens issued before since that never had a session. There are none while any agent is silent:
+// the viewer may be on its relay.
+func (t *Tracker) missingLocked(since time.Time) []string {
+	if t.fleet == nil {
+		return nil
+	}
+	for id := range t.fleet.Edges() {
+		if !t.fleet.Reports(id) || !t.live.Lists(id) {
+			return nil
+		}
+	}
+	return t.live.Missing(since)
+}
+
+// SessionsByStream returns the number of sessions by stream and node. Tokens of earlier releases do not say their stream.
+func (t *Tracker) SessionsByStream() map[string]map[string]int {
+	all := make(map[string]map[string]int)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.live.Each(func(id string, nodes []string) {
+		stream := store.StreamOfToken(id)
+		if stream == "" {
+			return
+		}
+		if all[stream] == nil {
+			all[stream] = make(map[string]int)
+		}
+		for _, n := range nodes {
+			all[stream][n]++
+		}
+	})
+	return all
+}
