@@ -67,7 +67,7 @@ func TestChannelsOfTheFleetFile(t *testing.T) {
 	if got := read[results](i.call("POST", "/v1/fleet/alerts/test", testOperator, "").want(200)).Channels; len(got) != 2 || got[0] != (ChannelResult{Name: "pager"}) || in.has("alerts.test") != 2 {
 		t.Errorf("the test says %+v; arrived %d times", got, in.has("alerts.test"))
 	}
-	i.s.alerts.take([]fleet.Alert{{Type: fleet.RelayDown, Node: "east-edge1", Region: "east", Role: fleet.Edge, At: time.Now()}, {Type: fleet.RegionDown, Region: "east", At: time.Now()}})
+	i.s.alerts.Raise([]fleet.Alert{{Type: fleet.RelayDown, Node: "east-edge1", Region: "east", Role: fleet.Edge, At: time.Now()}, {Type: fleet.RegionDown, Region: "east", At: time.Now()}})
 	eventually(t, "both have what they take", func() bool { return in.has("/pager") == 2 && in.has("/team") == 3 })
 	if in.has(`/pager {"type":"region.down"`) != 1 {
 		t.Errorf("the pager got %v", in.got)
@@ -106,16 +106,12 @@ func TestAcknowledge(t *testing.T) {
 	ongoing := func() []fleet.Trouble {
 		return read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).Ongoing
 	}
-	if got := ongoing(); len(got) != 1 || got[0].Type != fleet.StoreDown || got[0].Acknowledged != nil || len(i.s.unacknowledged()) != 1 {
+	if got := ongoing(); len(got) != 1 || got[0].Type != fleet.StoreDown || got[0].Acknowledged != nil {
 		t.Fatalf("ongoing: %+v", got)
 	}
 	i.call("POST", "/v1/fleet/alerts/east-edge1/acknowledge", testOperator, "").want(404)
 	i.call("POST", "/v1/fleet/alerts/store/acknowledge", testOperator, "").want(204)
-	if got := ongoing(); len(got) != 1 || got[0].Acknowledged == nil || len(i.s.unacknowledged()) != 0 {
+	if got := ongoing(); len(got) != 1 || got[0].Acknowledged == nil {
 		t.Errorf("once acknowledged: %+v", got)
-	}
-	later := fleet.Alert{Type: fleet.StoreDown, At: time.Now().Add(time.Hour)}
-	if i.s.acks.of(later) != nil {
-		t.Error("what begins later counts as acknowledged")
 	}
 }

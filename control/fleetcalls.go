@@ -28,7 +28,7 @@ func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
 	now, read := time.Now(), s.storeCache.lastRead()
 	t, has := s.storeCache.get(), s.handouts.reported(b, read)
 	out, err := s.tracker.Beat(now, b, t.issued(has))
-	s.alerts.take(out.Alerts)
+	s.alerts.Raise(out.Alerts)
 	if err != nil {
 		s.warn(now, "agents", err.Error(), "agent refused", "reason", err.Error())
 		return nil, problem(http.StatusBadRequest, err.Error())
@@ -67,7 +67,7 @@ func (s *Server) overview(context.Context, *nothing) (*fleetDocument, error) {
 // fleetOverview returns what operators see; false without a fleet file.
 func (s *Server) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v, ok := s.tracker.Overview(now)
-	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.refused(), s.alerts.webhook(), s.troubles()
+	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.refused(), s.alerts.Status(), s.alerts.Active()
 	return v, ok
 }
 

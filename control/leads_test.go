@@ -69,7 +69,7 @@ func TestOneInstanceSendsAlerts(t *testing.T) {
 	}
 	eventually(t, "both alerts arrive", func() bool { return len(hook.alertIDs()) >= 2 })
 	for _, i := range instances {
-		eventually(t, "every instance knows that", func() bool { return !i.s.alerts.channel.Waits() })
+		eventually(t, "every instance knows that", func() bool { return len(i.s.alerts.Waiting()) == 0 })
 	}
 	for _, i := range instances {
 		i.stop()
@@ -134,7 +134,7 @@ func TestAlertsWithoutWebhook(t *testing.T) {
 	sends := silent
 	sends.AlertURLFile = write(t, "hook", hook.URL)
 	away := start(t, sends)
-	eventually(t, "it is known that one sends", func() bool { others, err := away.s.othersSend(t.Context()); return others && err == nil })
+	eventually(t, "it is known that one sends", func() bool { _, err := away.s.store.Note(t.Context(), "sender"); return err == nil })
 	away.stop()
 	i := startHeard(t, silent)
 	i.fill()

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/store"
 )
 
 // TestAlertsOutliveAKill: undelivered alerts are sent once by the next process, with the same ids, and the history is
@@ -34,10 +37,7 @@ func TestAlertsOutliveAKill(t *testing.T) {
 	i := startHeard(t, cfg)
 	i.fill()
 	first := <-tried
-	eventually(t, "both alerts are kept", func() bool {
-		_, waiting, err := i.s.loadMemory(t.Context(), nil)
-		return err == nil && len(waiting) == 2
-	})
+	eventually(t, "both alerts are kept", func() bool { return i.savedWaiting() == 2 })
 	events := func() []fleet.Event { return read[fleet.Status](i.call("GET", "/v1/status", "", "").want(200)).Events }
 	before := events()
 	killed := filepath.Join(t.TempDir(), "store.db")
@@ -59,14 +59,28 @@ func TestAlertsOutliveAKill(t *testing.T) {
 		t.Errorf("events %v, before the restart %v", after, before)
 	}
 	ids := []string{<-alertIDs, <-alertIDs}
-	eventually(t, "nothing waits", func() bool { return len(i.s.alerts.channel.Waiting()) == 0 })
+	eventually(t, "nothing waits", func() bool { return len(i.s.alerts.Waiting()) == 0 })
 	i.stop()
 	if len(alertIDs) > 0 || ids[0] == ids[1] || !slices.Contains(ids, first) {
 		t.Errorf("told %v and %d more; tried before was %s", ids, len(alertIDs), first)
 	}
 	cfg.Store = killed
 	i = start(t, cfg)
-	if _, waiting, err := i.s.loadMemory(t.Context(), nil); err != nil || len(waiting) != 0 {
-		t.Errorf("%v still wait after they were told: %v", waiting, err)
+	if n := i.savedWaiting(); n != 0 {
+		t.Errorf("%d still wait after they were told", n)
 	}
+}
+
+// savedWaiting returns how many undelivered alerts the checkpoint in the store has.
+func (i *instance) savedWaiting() int {
+	i.t.Helper()
+	text, err := i.s.store.Note(i.t.Context(), "memory")
+	if errors.Is(err, store.ErrNotFound) {
+		return 0
+	}
+	var saved struct{ Waiting []fleet.Kept }
+	if err := errors.Join(err, json.Unmarshal([]byte(text), &saved)); err != nil {
+		i.t.Fatal(err)
+	}
+	return len(saved.Waiting)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/build"
@@ -102,4 +103,17 @@ func countNodes(t *tracker.Tracker, of func(fleet.NodeBrief) bool) (n float64) {
 		}
 	}
 	return n
+}
+
+// deliveries registers the metrics of alert delivery.
+func (m *metrics) deliveries(counts func() alert.Counts) {
+	for outcome, n := range map[string]func(alert.Counts) uint64{
+		"sent":    func(c alert.Counts) uint64 { return c.Sent },
+		"retried": func(c alert.Counts) uint64 { return c.Retried },
+		"dropped": func(c alert.Counts) uint64 { return c.Dropped },
+	} {
+		m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: prefix + "alert_deliveries_total", Help: "Deliveries of alerts to the channels, by outcome.", ConstLabels: prometheus.Labels{"outcome": outcome},
+		}, func() float64 { return float64(n(counts())) }))
+	}
 }

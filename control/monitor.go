@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // openFleet reads the fleet file, if one is configured.
@@ -21,7 +22,7 @@ func (s *Server) openFleet(ctx context.Context) (err error) {
 func (s *Server) watchFleet(ctx context.Context) error {
 	tick := time.NewTicker(tracker.Period)
 	defer tick.Stop()
-	s.alerts.take(s.tracker.Advance(time.Now()))
+	s.alerts.Raise(s.tracker.Advance(time.Now()))
 	for {
 		select {
 		case <-ctx.Done():
@@ -29,12 +30,12 @@ func (s *Server) watchFleet(ctx context.Context) error {
 		case <-s.tracker.Changed():
 			f, raised := s.tracker.Replace(time.Now())
 			s.logWarnings(f)
-			if err := s.useChannels(f.Channels); err != nil {
+			if err := s.alerts.UseChannels(); err != nil {
 				s.log.Error("the channels for alerts in the fleet file cannot be used; keeping the last good ones", "err", err)
 			}
-			s.alerts.take(raised)
+			s.alerts.Raise(raised)
 		case <-tick.C:
-			s.alerts.take(s.tracker.Advance(time.Now()))
+			s.alerts.Raise(s.tracker.Advance(time.Now()))
 		}
 	}
 }
@@ -51,5 +52,45 @@ func (s *Server) logWarnings(f *fleet.File) {
 
 // recordStore passes the result of a poll of the store to the tracker.
 func (s *Server) recordStore(now time.Time, err error) {
-	s.alerts.take(s.tracker.RecordStore(now, err, s.storeCache.get().empty()))
+	s.alerts.Raise(s.tracker.RecordStore(now, err, s.storeCache.get().empty()))
+}
+
+// onceSending delays a task until there is a channel for alerts.
+func (s *Server) onceSending(run func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		select {
+		case <-s.alerts.Ready():
+			return run(ctx)
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// noticeIsolation tells a network failure of this instance from a loss of relays. An instance that hears from no agent
+// and reaches neither PostgreSQL nor the operator's webhook is cut off: it stops judging relays, or it would raise
+// alerts for all of them.
+func (s *Server) noticeIsolation(ctx context.Context) error {
+	reported, reached := false, false // reached: since the last sign of an agent or the store
+	for range timing.Ticks(ctx, tracker.Period) {
+		read := s.storeCache.lastRead()
+		if !s.store.Many() { // a local file is readable without a network
+			read = time.Time{}
+		}
+		alone := s.tracker.CutOff(time.Now(), read)
+		reached = reached && alone
+		s.tracker.Isolate(time.Now(), alone && !reached)
+		if alone && !reached {
+			reached = s.alerts.Reachable(ctx)
+		}
+		if isolated := alone && !reached; isolated != reported && ctx.Err() == nil {
+			reported = isolated
+			if isolated {
+				s.log.Warn("cut off: no agent reports and the alert webhook is unreachable; the state of relays is frozen until that changes. Check this machine's network")
+			} else {
+				s.log.Info("no longer cut off")
+			}
+		}
+	}
+	return context.Cause(ctx)
 }

@@ -2,6 +2,8 @@ package control
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -76,7 +78,9 @@ func TestAfterARestore(t *testing.T) {
 func TestAlertsAfterARestore(t *testing.T) {
 	cfg := fleetSettings(t)
 	i := start(t, cfg)
-	if err := i.s.saveAlert(t.Context(), fleet.Alert{Type: fleet.RelayDown, Node: "east-edge1", At: time.Now().Add(-time.Hour)}); err != nil {
+	down := fleet.Alert{Type: fleet.RelayDown, Node: "east-edge1", At: time.Now().Add(-time.Hour)}
+	body, err := json.Marshal(down)
+	if err := errors.Join(err, i.s.store.AddAlert(t.Context(), down.ID(), down.At, body)); err != nil {
 		t.Fatal(err)
 	}
 	var backup bytes.Buffer

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -16,6 +15,8 @@ import (
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/geo"
+	"github.com/moqmesh/moqmesh/control/internal/alerting"
+	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -34,9 +35,8 @@ type Server struct {
 	meters       keyring
 	tracker      *tracker.Tracker
 	storeCache   *storeCache
-	alerts       *alerts
-	channels     *alert.Group // of alerts
-	acks         acks
+	alerts       *alerting.Manager
+	checkpoint   *checkpoint.Saver
 	accountNames accountNames
 	guard        *guard
 	metrics      *metrics
@@ -44,7 +44,6 @@ type Server struct {
 	refused      throttle.Lines // refused credentials, by address
 	handouts     handouts
 	pins         pins
-	restored     atomic.Bool // the state from before a restart was loaded
 	renewals     renewals
 	allowances   allowances
 	certs        *certs.Store  // nil = plain HTTP
@@ -61,9 +60,6 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: pins{configured: cfg.RelayCertSHA256},
 		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}
 	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openCerts(ctx), s.openGeo(ctx))
-	if s.tracker != nil {
-		err = errors.Join(err, s.openAlerts())
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -80,12 +76,22 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if s.store, err = store.Open(at); err != nil {
 		return nil, err
 	}
+	s.alerts = alerting.New(alerting.Config{
+		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log,
+		Webhook: alerting.Webhook{URLFile: cfg.AlertURLFile, SecretFile: cfg.AlertSecretFile, Format: alert.Format(cfg.AlertFormat)},
+	})
+	if err := s.alerts.UseChannels(); err != nil {
+		s.store.Close()
+		return nil, err
+	}
+	s.checkpoint = &checkpoint.Saver{Store: s.store, Tracker: s.tracker, Alerts: s.alerts, Log: log}
 	s.storeCache = &storeCache{store: s.store, log: log, rotate: cfg.KeyRotation, onClosed: s.tracker.CloseTokens, cordoned: s.tracker.Cordon, flush: s.saveRenewals, onPoll: s.recordStore}
 	if err := s.prepareStore(ctx); err != nil {
 		s.store.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
 	s.metrics.watch(s.tracker, s.storeCache)
+	s.metrics.deliveries(s.alerts.Counts)
 	s.api = s.handler()
 	return s, nil
 }
@@ -156,7 +162,7 @@ func (s *Server) Reload(ctx context.Context) error {
 	if s.certs != nil {
 		err = errors.Join(err, s.certs.Load(ctx))
 	}
-	return errors.Join(err, s.useChannels(s.fleetChannels()))
+	return errors.Join(err, s.alerts.UseChannels())
 }
 
 // Close closes the store of a server that does not run.
@@ -168,18 +174,18 @@ func (s *Server) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
-		s.operators.run, s.meters.run, s.watchFleet, s.followAcks, s.storeCache.run, s.sweep, s.prober().Run,
-		func(ctx context.Context) error { defer leave(); return s.alerts.run(ctx) },
+		s.operators.run, s.meters.run, s.watchFleet, s.alerts.FollowAcks, s.storeCache.run, s.sweep, s.prober().Run,
+		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.
-	for _, run := range []func(context.Context) error{func(context.Context) error { return s.store.Lead(lead) }, s.noteSender, s.noticeIsolation} {
+	for _, run := range []func(context.Context) error{func(context.Context) error { return s.store.Lead(lead) }, s.alerts.NoteSender, s.noticeIsolation} {
 		background = append(background, s.onceSending(run))
 	}
 	if s.geo != nil {
 		background = append(background, s.geo.Run)
 	}
 	if s.tracker.File() != nil {
-		background = append(background, s.tracker.File().Run, s.saveNotes, s.saveMemory)
+		background = append(background, s.tracker.File().Run, s.checkpoint.SaveMeasurements, s.checkpoint.SaveMemory)
 	}
 	if s.certs != nil {
 		background = append(background, s.certs.Run)

@@ -42,11 +42,11 @@ func (s *Server) prepareStore(ctx context.Context) error {
 	err := s.storeCache.load(ctx)
 	if store.Unreachable(err) || store.Refuses(err) {
 		s.log.Warn(store.Cause(err)+"; continuing without it", "err", err)
-		s.storeCache.onConnect = s.restoreState
+		s.storeCache.onConnect = s.checkpoint.Restore
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return s.restoreState(ctx)
+	return s.checkpoint.Restore(ctx)
 }

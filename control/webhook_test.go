@@ -31,7 +31,7 @@ func TestWebhookTrouble(t *testing.T) {
 	if got := webhook(); !got.Set || got.Reason != "" || strings.Contains(i.operatorPage(), "do not arrive") {
 		t.Errorf("before the first alert: %+v", got)
 	}
-	i.s.alerts.take([]fleet.Alert{{Type: fleet.RelayDown, Node: "east-edge1", Region: "east", At: time.Now()}})
+	i.s.alerts.Raise([]fleet.Alert{{Type: fleet.RelayDown, Node: "east-edge1", Region: "east", At: time.Now()}})
 	eventually(t, "the document says why", func() bool {
 		got := webhook()
 		return got.Reason == "the webhook answered 502 Bad Gateway" && time.Since(*got.Since) < time.Minute
@@ -70,7 +70,7 @@ func TestAlertsInTheLog(t *testing.T) {
 	cfg := fleetSettings(t)
 	cfg.AlertURLFile = write(t, "hook", hook.URL)
 	i := start(t, cfg)
-	i.s.alerts.take([]fleet.Alert{
+	i.s.alerts.Raise([]fleet.Alert{
 		{Type: fleet.PublisherGone, Node: "east-origin", Region: "east", Scope: "tn_a", At: time.Now()},
 		{Type: fleet.RegionDown, Region: "west", At: time.Now()},
 	})

@@ -34,3 +34,18 @@ func Ticks(ctx context.Context, period time.Duration) iter.Seq[time.Time] {
 		}
 	}
 }
+
+// EveryAndLast calls do once a period until ctx ends, and then a last time.
+func EveryAndLast(ctx context.Context, period time.Duration, do func(context.Context)) error {
+	tick := time.NewTicker(period)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			do(ctx)
+		case <-ctx.Done():
+			do(context.WithoutCancel(ctx))
+			return context.Cause(ctx)
+		}
+	}
+}

@@ -1,16 +1,16 @@
-package control
+package alerting
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
 	"maps"
-	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // acksNote names the note with the acknowledged alerts: the time of the acknowledgement, by subject.
@@ -34,16 +34,16 @@ func (a *acks) of(v fleet.Alert) *time.Time {
 	return nil
 }
 
-// followAcks reads them until ctx ends.
-func (s *Server) followAcks(ctx context.Context) error {
-	return every(ctx, ackPeriod, func(ctx context.Context) {
-		if len(s.tracker.Ongoing()) == 0 {
+// FollowAcks reads them until ctx ends.
+func (m *Manager) FollowAcks(ctx context.Context) error {
+	return timing.EveryAndLast(ctx, ackPeriod, func(ctx context.Context) {
+		if len(m.tracker.Ongoing()) == 0 {
 			return
 		}
 		ctx, cancel := context.WithTimeout(ctx, storeTime)
 		defer cancel()
-		if text, err := s.store.Note(ctx, acksNote); err == nil {
-			s.acks.read(text)
+		if text, err := m.store.Note(ctx, acksNote); err == nil {
+			m.acks.read(text)
 		}
 	})
 }
@@ -55,32 +55,30 @@ func (a *acks) read(text string) {
 	}
 }
 
-// unacknowledged returns those that nobody has acknowledged.
-func (s *Server) unacknowledged() []fleet.Alert {
-	return slices.DeleteFunc(s.tracker.Ongoing(), func(a fleet.Alert) bool { return s.acks.of(a) != nil })
+// unacknowledged returns the active alerts that nobody has acknowledged.
+func (m *Manager) unacknowledged() []fleet.Alert {
+	return slices.DeleteFunc(m.tracker.Ongoing(), func(a fleet.Alert) bool { return m.acks.of(a) != nil })
 }
 
-// troubles returns what goes on, for the operators' document.
-func (s *Server) troubles() (all []fleet.Trouble) {
-	for _, a := range s.tracker.Ongoing() {
-		all = append(all, fleet.Trouble{Alert: a, Acknowledged: s.acks.of(a)})
+// Active returns what goes on, for the operators' document.
+func (m *Manager) Active() (all []fleet.Trouble) {
+	for _, a := range m.tracker.Ongoing() {
+		all = append(all, fleet.Trouble{Alert: a, Acknowledged: m.acks.of(a)})
 	}
 	return all
 }
 
-type ackRequest struct {
-	Name string `path:"name" maxLength:"63" doc:"id of the relay or region, store or fleet"`
-}
+// ErrNotActive means that there is nothing to acknowledge.
+var ErrNotActive = errors.New("no alert of that name is active")
 
-// acknowledge records that an operator knows about what goes on.
-func (s *Server) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, error) {
-	going := s.tracker.Ongoing()
-	known := slices.DeleteFunc(slices.Clone(going), func(a fleet.Alert) bool { return a.Name() != in.Name })
+// Acknowledge records that an operator knows about the active alerts of a relay or region, the store or the fleet.
+func (m *Manager) Acknowledge(ctx context.Context, at time.Time, name string) error {
+	going := m.tracker.Ongoing()
+	known := slices.DeleteFunc(slices.Clone(going), func(a fleet.Alert) bool { return a.Name() != name })
 	if len(known) == 0 {
-		return nil, problem(http.StatusNotFound, "no alert of that name is active")
+		return ErrNotActive
 	}
-	at := now()
-	text, err := s.store.ChangeNote(ctx, at, acksNote, func(text string) (string, error) {
+	text, err := m.store.ChangeNote(ctx, at, acksNote, func(text string) (string, error) {
 		all := make(map[string]time.Time)
 		if text != "" && json.Unmarshal([]byte(text), &all) != nil {
 			return "", errors.New("a newer version has written the acknowledgements")
@@ -90,13 +88,13 @@ func (s *Server) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, er
 		})
 		for _, a := range known {
 			all[a.Subject()] = at
-			s.log.Info("alert acknowledged", "type", string(a.Type), "node", a.Node, "region", a.Region)
+			m.log.Info("alert acknowledged", "type", string(a.Type), "node", a.Node, "region", a.Region)
 		}
 		b, err := json.Marshal(all)
 		return string(b), err
 	})
 	if err == nil {
-		s.acks.read(text)
+		m.acks.read(text)
 	}
-	return nil, err
+	return err
 }

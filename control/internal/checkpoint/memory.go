@@ -1,4 +1,4 @@
-package control
+package checkpoint
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // memoryNote names the note with the history of the relays and the alerts that are not delivered yet.
@@ -22,51 +23,38 @@ type memory struct {
 	Waiting []fleet.Kept `json:"waiting,omitempty"` // not delivered yet
 }
 
-// saveMemory saves it periodically until ctx ends. With several instances only the leader does.
-func (s *Server) saveMemory(ctx context.Context) error {
+// SaveMemory saves it periodically until ctx ends. With several instances only the leader does.
+func (s *Saver) SaveMemory(ctx context.Context) error {
 	var kept string
-	return every(ctx, memoryPeriod, func(ctx context.Context) {
-		if !s.restored.Load() || s.store.Many() && !s.alerts.leads() {
+	return timing.EveryAndLast(ctx, memoryPeriod, func(ctx context.Context) {
+		if !s.restored.Load() || s.Store.Many() && !s.Alerts.Leads() {
 			return
 		}
 		text, err := json.Marshal(s.memory())
 		if err != nil || string(text) == kept {
 			return
 		}
-		if err := s.setNote(ctx, time.Now(), memoryNote, string(text)); err != nil {
-			s.log.Debug("history of the relays not saved", "err", err)
+		ctx, cancel := context.WithTimeout(ctx, storeTime)
+		defer cancel()
+		if err := s.Store.SetNote(ctx, time.Now(), memoryNote, string(text)); err != nil {
+			s.Log.Debug("history of the relays not saved", "err", err)
 			return
 		}
 		kept = string(text)
 	})
 }
 
-// every calls do once a period until ctx ends, and then a last time.
-func every(ctx context.Context, period time.Duration, do func(context.Context)) error {
-	tick := time.NewTicker(period)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			do(ctx)
-		case <-ctx.Done():
-			do(context.WithoutCancel(ctx))
-			return context.Cause(ctx)
-		}
-	}
-}
-
-func (s *Server) memory() (m memory) {
-	m.Fleet = s.tracker.Memory()
-	for _, a := range s.alerts.channel.Waiting() {
+func (s *Saver) memory() (m memory) {
+	m.Fleet = s.Tracker.Memory()
+	for _, a := range s.Alerts.Waiting() {
 		m.Waiting = append(m.Waiting, a.Keep())
 	}
 	return m
 }
 
 // loadMemory reads what was saved before a restart. waiting are the pending alerts, without those delivered since.
-func (s *Server) loadMemory(ctx context.Context, delivered []fleet.Alert) (m fleet.Memory, waiting []fleet.Alert, err error) {
-	text, err := s.store.Note(ctx, memoryNote)
+func (s *Saver) loadMemory(ctx context.Context, delivered []fleet.Alert) (m fleet.Memory, waiting []fleet.Alert, err error) {
+	text, err := s.Store.Note(ctx, memoryNote)
 	if errors.Is(err, store.ErrNotFound) {
 		return m, nil, nil
 	}

@@ -1,18 +1,23 @@
-package control
+package alerting
 
 import (
 	"context"
+	"encoding/json"
+	"log/slog"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 )
 
 // fakeChannel takes every alert at once.
 type fakeChannel struct {
-	alerts *alerts
+	alerts *Manager
 	sent   int
 	last   []fleet.Alert // delivered while it ends
 }
@@ -47,24 +52,15 @@ func (c *fakeChannel) Failing() (time.Time, error) { return time.Time{}, nil }
 func TestStoreThatHangsHoldsUpNoAlert(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		a := &alerts{
-			log: discard, term: func() uint64 { return 1 }, count: func(fleet.Alert) {},
-			delivered: func(ctx context.Context, _ time.Time, v delivered) (delivered, error) {
-				<-ctx.Done()
-				return v, ctx.Err()
-			},
-			ongoing: func() []fleet.Alert { return nil },
-			keep:    func(ctx context.Context, _ fleet.Alert) error { <-ctx.Done(); return ctx.Err() },
-			settled: make(chan fleet.Alert, maxPending),
-		}
+		a := manager(t, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, nil)
 		operator := &fakeChannel{alerts: a}
 		a.channel = operator
-		a.take(make([]fleet.Alert, 10))
+		a.Raise(make([]fleet.Alert, 10))
 		ended := make(chan error)
-		go func() { ended <- a.run(ctx) }()
+		go func() { ended <- a.Run(ctx) }()
 		time.Sleep(storeTime + time.Millisecond)
-		if operator.sent != 10 || !a.leads() {
-			t.Errorf("%d of 10 alerts are sent; leads: %v", operator.sent, a.leads())
+		if operator.sent != 10 || !a.Leads() {
+			t.Errorf("%d of 10 alerts are sent; leads: %v", operator.sent, a.Leads())
 		}
 		cancel()
 		<-ended
@@ -79,25 +75,16 @@ func TestDeliveredAlertsAreKept(t *testing.T) {
 		var kept atomic.Int64
 		var down atomic.Bool
 		down.Store(true)
-		a := &alerts{
-			log: discard, term: func() uint64 { return 1 }, count: func(fleet.Alert) {},
-			delivered: func(_ context.Context, _ time.Time, v delivered) (delivered, error) { return v, nil }, markDelivered: func([]fleet.Alert) {},
-			ongoing: func() []fleet.Alert { return nil },
-			keep: func(ctx context.Context, _ fleet.Alert) error {
-				if down.Load() {
-					return context.DeadlineExceeded
-				}
-				if ctx.Err() == nil {
-					kept.Add(1)
-				}
-				return ctx.Err()
-			},
-			settled: make(chan fleet.Alert, maxPending),
-		}
+		a := manager(t, func(ctx context.Context) error {
+			if down.Load() {
+				return context.DeadlineExceeded
+			}
+			return ctx.Err()
+		}, &kept)
 		a.channel = &fakeChannel{alerts: a, last: make([]fleet.Alert, 10)}
 		ended := make(chan error)
-		go func() { ended <- a.run(ctx) }()
-		a.take(make([]fleet.Alert, 10))
+		go func() { ended <- a.Run(ctx) }()
+		a.Raise(make([]fleet.Alert, 10))
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		down.Store(false)
@@ -111,5 +98,37 @@ func TestDeliveredAlertsAreKept(t *testing.T) {
 		if kept.Load() != 20 {
 			t.Errorf("%d of 20 alerts are kept in the end", kept.Load())
 		}
+	})
+}
+
+// shakyStore leads, and answers each call as fail does.
+type shakyStore struct {
+	Store
+	fail func(context.Context) error
+	kept *atomic.Int64 // counts saved alerts
+}
+
+func (s shakyStore) Term() uint64                                          { return 1 }
+func (s shakyStore) Yield()                                                {}
+func (s shakyStore) Alerts(ctx context.Context) ([]json.RawMessage, error) { return nil, s.fail(ctx) }
+func (s shakyStore) AlertsRevision(ctx context.Context) (uint64, error)    { return 0, s.fail(ctx) }
+
+func (s shakyStore) AddAlert(ctx context.Context, _ string, _ time.Time, _ json.RawMessage) error {
+	err := s.fail(ctx)
+	if err == nil {
+		s.kept.Add(1)
+	}
+	return err
+}
+
+func manager(t *testing.T, fail func(context.Context) error, kept *atomic.Int64) *Manager {
+	t.Helper()
+	tr, err := tracker.Open(t.Context(), tracker.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return New(Config{
+		Store: shakyStore{fail: fail, kept: kept}, Tracker: tr, Log: slog.New(slog.DiscardHandler),
+		Raised: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "alerts_total"}, []string{"type"}),
 	})
 }
