@@ -183,18 +183,21 @@ func (s *Server) encoder(ctx context.Context, key string) (c caller, err error) 
 
 // viewer checks a viewer's token the way a relay does.
 func (s *Server) viewer(key string) (c caller, err error) {
-	t := s.storeCache.get()
+	t := s.docs.Snapshot()
 	if t == nil {
 		return c, errNotReady
 	}
-	claims, scope, err := t.file.Verify(time.Now(), key)
+	claims, scope, err := t.Verify(time.Now(), key)
 	if refused, ok := errors.AsType[*token.Error](err); ok && refused.Code == token.Closed {
 		return c, store.ErrEnded
 	}
 	if err != nil || claims.ID == "" || len(claims.Publish) > 0 { // it is a publisher's token
 		return c, errNoAccess
 	}
-	return caller{scope: scope, tokenID: claims.ID, claims: claims}, t.open(scope)
+	if t.IsSuspended(scope) {
+		return c, errSuspended
+	}
+	return caller{scope: scope, tokenID: claims.ID, claims: claims}, nil
 }
 
 // lacks says what a refused request was missing. Viewers are not listed: their tokens expire all the time.

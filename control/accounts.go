@@ -67,7 +67,7 @@ func (s *Server) addAccount(ctx context.Context, in *newAccount) (*madeAccount, 
 	if err := s.store.AddAccount(ctx, a); err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return out, nil
 }
 
@@ -155,7 +155,7 @@ func (s *Server) changeAccount(ctx context.Context, in *accountChange) (*changed
 	if err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return &changedAccount{showAccount(a)}, nil
 }
 
@@ -163,6 +163,6 @@ func (s *Server) removeAccount(ctx context.Context, in *accountPath) (*struct{},
 	if err := s.store.RemoveAccount(ctx, now(), in.Scope); err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

@@ -81,8 +81,8 @@ func (s *Server) meshOf(list []fleet.Peer) meshDocument {
 	for i, p := range list {
 		doc.Peers[i] = meshPeer{URL: p.URL, Cost: p.Cost, Egress: p.Egress, Upstream: p.Upstream, Capacity: p.Capacity}
 	}
-	if t := s.storeCache.get(); t != nil {
-		doc.Protected = t.protected
+	if t := s.docs.Snapshot(); t != nil {
+		doc.Protected = t.Protected
 	}
 	return doc
 }

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/control/store"
 )
 
 const westEdge = "https://edge1.west.example"
@@ -81,19 +79,6 @@ func TestProtectedStream(t *testing.T) {
 		t.Errorf("the switch: %d %s", w.Code, w.Body)
 	}
 	expect()
-}
-
-func TestProtectedPathsAreBounded(t *testing.T) {
-	for _, length := range []int{1, 1000} {
-		var streams []store.Route
-		for n := range peers.MaxProtected + 1 {
-			streams = append(streams, store.Route{Scope: "tn_a", Namespace: fmt.Sprint(strings.Repeat("x", length), n), Protected: true})
-		}
-		paths, all := protectedPaths(append(streams, store.Route{Scope: "tn_b", Namespace: "cam", Protected: true}))
-		if all || len(paths) > peers.MaxProtected || len(strings.Join(paths, "")) > maxProtectedBytes || !slices.Contains(paths, "tn_b/cam") {
-			t.Errorf("names of %d bytes: %d paths, all = %v; want fewer, with that of the other account", length, len(paths), all)
-		}
-	}
 }
 
 // TestOriginsForPublishers: a publisher is told of all origins that work, home first.

@@ -55,7 +55,7 @@ func tokenTimes(ttl int64, usual time.Duration) (issued, expires time.Time) {
 
 // sign returns the JWT of t for a stream.
 func (s *Server) sign(t store.Token, v store.Stream) (string, error) {
-	snapshot := s.storeCache.get()
+	snapshot := s.docs.Snapshot()
 	if snapshot == nil {
 		return "", errNotReady
 	}
@@ -69,7 +69,7 @@ func (s *Server) sign(t store.Token, v store.Stream) (string, error) {
 	} else {
 		claims.Subscribe = token.Patterns{below}
 	}
-	return snapshot.signer(t.Issued).Sign(claims)
+	return snapshot.Signer(t.Issued).Sign(claims)
 }
 
 // describe returns the descriptor for a viewer who has a seat.
@@ -81,18 +81,18 @@ func (s *Server) describe(at selection.Viewer, t store.Token, v store.Stream, fr
 	offer := s.tracker.Offer(at, fresh)
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(),
-		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.of(offer.Relays...), Degraded: offer.Degraded,
+		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded,
 	}}, nil
 }
 
 // seat gives a viewer a seat, or a place in the waiting room.
 func (s *Server) seat(ctx context.Context, at selection.Viewer, v store.Stream, t store.Token, ticket string) (*seated, error) {
-	known := s.storeCache.get()
+	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
 	}
-	if err := known.open(v.Scope); err != nil {
-		return nil, err
+	if known.IsSuspended(v.Scope) {
+		return nil, errSuspended
 	}
 	settle, err := s.reserve(ctx, v, t.Subject)
 	if err != nil {

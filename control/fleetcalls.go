@@ -1,58 +1,14 @@
 package control
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"net/http"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
 )
-
-type rawBody struct{ RawBody []byte }
-
-type beatReply struct{ Body heartbeat.Reply }
-
-// maxSkew is how far an agent's clock may be off before a warning.
-const maxSkew = time.Second
-
-// heartbeat is answered from memory.
-func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
-	b, err := heartbeat.Decode(bytes.NewReader(in.RawBody))
-	if err != nil {
-		return nil, problem(http.StatusBadRequest, err.Error())
-	}
-	now, read := time.Now(), s.storeCache.lastRead()
-	t, has := s.storeCache.get(), s.handouts.reported(b, read)
-	out, err := s.tracker.Beat(now, b, t.issued(has))
-	s.alerts.Raise(out.Alerts)
-	if err != nil {
-		s.warn(now, "agents", err.Error(), "agent refused", "reason", err.Error())
-		return nil, problem(http.StatusBadRequest, err.Error())
-	}
-	s.pins.take(b)
-	if skew := out.Behind; skew.Abs() > maxSkew {
-		s.warn(now, "clock of "+b.Node, "", "the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
-	}
-	reply := out.Reply
-	if name := s.storeCache.name.Load(); name != nil {
-		reply.Store = *name
-	}
-	reply.Scope = t.scopeFor(has)
-	if t.foreign(has) {
-		reply.Warning = warnForeign
-		s.tracker.NoteForeign(now)
-	}
-	reply.Routes = t.routesFor(has, out.Upstream)
-	s.handouts.limit(now, b, &reply)
-	if reply.Warning != "" {
-		s.warn(now, "relay "+b.Node, reply.Warning, "something is wrong with a relay", "node", b.Node, "reason", reply.Warning)
-	}
-	return &beatReply{reply}, nil
-}
 
 type fleetDocument struct{ Body fleet.Overview }
 
@@ -101,7 +57,7 @@ func (s *Server) cordon(ctx context.Context, in *cordonRequest) (*struct{}, erro
 	if err := s.store.Cordon(ctx, now(), in.Node, on); err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return nil, nil
 }
 

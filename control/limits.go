@@ -78,7 +78,7 @@ func (f *figure) refresh(age time.Duration, count func(now time.Time) (int64, er
 // reserve holds room for a viewer within the limits of a stream's account until settle is called. It returns a
 // [store.LimitError] if there is none.
 func (s *Server) reserve(ctx context.Context, v store.Stream, subject string) (settle func(seated bool), err error) {
-	limits, limited := s.storeCache.get().Limited[v.Scope]
+	limits, limited := s.docs.Snapshot().Limited[v.Scope]
 	if !limited {
 		return func(bool) {}, nil
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/internal/build"
 )
@@ -63,7 +64,7 @@ func (m *metrics) expose(call string) {
 }
 
 // watch registers gauges for the relays and the store.
-func (m *metrics) watch(t *tracker.Tracker, s *storeCache) {
+func (m *metrics) watch(t *tracker.Tracker, docs *agentdocs.Cache) {
 	for _, status := range []fleet.NodeStatus{fleet.Unknown, fleet.Up, fleet.Saturated, fleet.Cordoned, fleet.Down} {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: prefix + "relays", Help: "Relays of the fleet, by status.", ConstLabels: prometheus.Labels{"status": string(status)},
@@ -77,7 +78,7 @@ func (m *metrics) watch(t *tracker.Tracker, s *storeCache) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: prefix + "store_up", Help: "1 if the store can be read and written; checked every second.",
 	}, func() float64 {
-		if s.ready.Load() && !s.failing.Load() {
+		if docs.Up() {
 			return 1
 		}
 		return 0

@@ -50,11 +50,6 @@ func (s *Server) logWarnings(f *fleet.File) {
 	}
 }
 
-// recordStore passes the result of a poll of the store to the tracker.
-func (s *Server) recordStore(now time.Time, err error) {
-	s.alerts.Raise(s.tracker.RecordStore(now, err, s.storeCache.get().empty()))
-}
-
 // onceSending delays a task until there is a channel for alerts.
 func (s *Server) onceSending(run func(context.Context) error) func(context.Context) error {
 	return func(ctx context.Context) error {
@@ -73,7 +68,7 @@ func (s *Server) onceSending(run func(context.Context) error) func(context.Conte
 func (s *Server) noticeIsolation(ctx context.Context) error {
 	reported, reached := false, false // reached: since the last sign of an agent or the store
 	for range timing.Ticks(ctx, tracker.Period) {
-		read := s.storeCache.lastRead()
+		read := s.docs.LastRead()
 		if !s.store.Many() { // a local file is readable without a network
 			read = time.Time{}
 		}

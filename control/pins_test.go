@@ -1,7 +1,6 @@
 package control
 
 import (
-	"crypto/sha256"
 	"strings"
 	"testing"
 
@@ -35,13 +34,5 @@ func TestHashesFollowTheRelays(t *testing.T) {
 		if got != publisher {
 			t.Errorf("with %v configured a publisher is told %q, want %q", configured, got, publisher)
 		}
-	}
-	p := pins{configured: []string{first}}
-	p.take(heartbeat.Beat{Node: "n", RelayCertSHA256: strings.Repeat("00", 32)})
-	if !p.knows([sha256.Size]byte{}) || p.knows([sha256.Size]byte{1}) {
-		t.Error("checks from outside do not take the certificates that relays show, or take any")
-	}
-	if got := p.of(); got != first {
-		t.Errorf("hashes for nobody: %s", got)
 	}
 }

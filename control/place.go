@@ -38,7 +38,7 @@ func (s *Server) place(addr netip.Addr) (v selection.Viewer) {
 func (s *Server) prober() *probe.Prober {
 	p := &probe.Prober{Fleet: s.tracker, Log: s.log}
 	if len(s.cfg.RelayCertSHA256) > 0 {
-		p.Known = s.pins.knows
+		p.Known = s.pins.Knows
 	}
 	return p
 }

@@ -123,7 +123,7 @@ func (s *Server) explain(err error) *Problem {
 	return p
 }
 
-// logFailure logs a failure of the store. An outage is logged once by storeCache. If that still reads the store, as
+// logFailure logs a failure of the store. An outage is logged once by the cache. If that still reads the store, as
 // when another program has it locked, a warning is logged here from time to time.
 func (s *Server) logFailure(err error) {
 	if !store.Unreachable(err) && !errors.Is(err, errNotReady) {
@@ -131,7 +131,7 @@ func (s *Server) logFailure(err error) {
 		return
 	}
 	s.log.Debug("request failed", "err", err)
-	if s.storeCache.ready.Load() && !s.storeCache.failing.Load() {
+	if s.docs.Up() {
 		s.warn(time.Now(), "store", "", "the store is too slow for some calls", "err", err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
-	"github.com/moqmesh/moqmesh/internal/throttle"
 )
 
 // TestStoreTroubleIsLogged: failures of the store are logged, but not for each call.
@@ -19,15 +19,26 @@ func TestStoreTroubleIsLogged(t *testing.T) {
 		ready, failing bool
 		warnings       int // after two calls
 	}{
-		"locked":                     {late, true, false, 1},
-		"away, as storeCache logged": {late, true, true, 0},
-		"away since the start":       {errNotReady, false, true, 0},
-		"broken":                     {errors.New("disk I/O error"), true, false, 2},
+		"locked":                    {late, true, false, 1},
+		"away, as the cache logged": {late, true, true, 0},
+		"away since the start":      {errNotReady, false, true, 0},
+		"broken":                    {errors.New("disk I/O error"), true, false, 2},
 	} {
 		log := new(testlog.Log)
-		s := &Server{log: log.Logger(), metrics: newMetrics(), storeCache: new(storeCache), warnings: throttle.Lines{Every: time.Hour}}
-		s.storeCache.ready.Store(tc.ready)
-		s.storeCache.failing.Store(tc.failing)
+		s, err := New(t.Context(), settings(t), log.Logger())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		s.docs = agentdocs.NewCache(s.store, s.tracker, time.Hour, discard)
+		if tc.ready {
+			if err := s.docs.Load(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if tc.failing {
+			s.docs.Polled(time.Now(), tc.err)
+		}
 		for range 2 {
 			if p := s.explain(tc.err); p.Status != 503 || p.retry == 0 {
 				t.Errorf("%s: answered %+v", name, p)

@@ -9,15 +9,10 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/token"
 )
 
 // maxOffline is how long tokens are renewed without reading the store. Other instances may have closed them since.
 const maxOffline = 24 * time.Hour
-
-// outageGrace is the time after an outage of the store during which seats are not ended for lack of renewal: every
-// instance first saves its renewals.
-const outageGrace = 10 * time.Second
 
 // renewals are the tokens renewed while the store took no changes, with their new expiry. Nobody gets a new seat during
 // that time, so their number is bounded by that of the seats.
@@ -97,8 +92,8 @@ func (s *Server) renew(ctx context.Context, t store.Token) (store.Stream, store.
 // its id, by which other instances can close it.
 func (s *Server) renewOffline(ctx context.Context, t store.Token, failure error) (v store.Stream, _ store.Token, err error) {
 	c := callerOf(ctx)
-	r, ok := s.storeCache.get().stream(c.scope, c.claims.Subscribe)
-	if !ok || t.Issued.Sub(s.storeCache.lastRead()) > maxOffline {
+	r, ok := s.docs.Snapshot().StreamOf(c.scope, c.claims.Subscribe)
+	if !ok || t.Issued.Sub(s.docs.LastRead()) > maxOffline {
 		return v, t, failure
 	}
 	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace}
@@ -114,19 +109,4 @@ func (s *Server) renewOffline(ctx context.Context, t store.Token, failure error)
 	}
 	s.renewals.add(t.ID, t.Expires)
 	return v, t, nil
-}
-
-// stream finds the stream that a viewer's token is for.
-func (t *snapshot) stream(scope string, watches token.Patterns) (store.Route, bool) {
-	i := slices.IndexFunc(t.streams, func(r store.Route) bool {
-		if r.Scope != scope {
-			return false
-		}
-		below, err := token.Below(r.Namespace)
-		return err == nil && slices.Equal(watches, token.Patterns{below})
-	})
-	if i < 0 {
-		return store.Route{}, false
-	}
-	return t.streams[i], true
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -69,7 +70,7 @@ func TestViewersOutliveTheStore(t *testing.T) {
 			end()
 			renewing("the store works again", func() bool { return i.storeUp() == "1" })
 			back := time.Now()
-			renewing("seats are ended again", func() bool { return time.Since(back) > outageGrace+sweepPeriod })
+			renewing("seats are ended again", func() bool { return time.Since(back) > agentdocs.OutageGrace+sweepPeriod })
 			i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(202)
 			i.call("DELETE", "/v1/tokens/"+now.TokenID, key, "").want(204)
 			i.call("POST", "/v1/tokens/refresh", now.Token, "").want(410)

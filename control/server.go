@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/geo"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
@@ -34,7 +35,7 @@ type Server struct {
 	operators    operators
 	meters       keyring
 	tracker      *tracker.Tracker
-	storeCache   *storeCache
+	docs         *agentdocs.Cache
 	alerts       *alerting.Manager
 	checkpoint   *checkpoint.Saver
 	accountNames accountNames
@@ -42,8 +43,9 @@ type Server struct {
 	metrics      *metrics
 	warnings     throttle.Lines // warnings about agents and the store, by subject
 	refused      throttle.Lines // refused credentials, by address
-	handouts     handouts
-	pins         pins
+	handouts     agentdocs.Handouts
+	pins         tracker.Pins
+	restoreDue   bool // the store was down at the start; used only by watchStore
 	renewals     renewals
 	allowances   allowances
 	certs        *certs.Store  // nil = plain HTTP
@@ -57,7 +59,7 @@ type Server struct {
 // New reads the files that cfg names and opens the store. An error means that the program cannot start; PostgreSQL
 // being down is not an error.
 func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, error) {
-	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: pins{configured: cfg.RelayCertSHA256},
+	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: tracker.Pins{Configured: cfg.RelayCertSHA256},
 		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}
 	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openCerts(ctx), s.openGeo(ctx))
 	if err != nil {
@@ -85,12 +87,12 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, err
 	}
 	s.checkpoint = &checkpoint.Saver{Store: s.store, Tracker: s.tracker, Alerts: s.alerts, Log: log}
-	s.storeCache = &storeCache{store: s.store, log: log, rotate: cfg.KeyRotation, onClosed: s.tracker.CloseTokens, cordoned: s.tracker.Cordon, flush: s.saveRenewals, onPoll: s.recordStore}
+	s.docs = agentdocs.NewCache(s.store, s.tracker, cfg.KeyRotation, log)
 	if err := s.prepareStore(ctx); err != nil {
 		s.store.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
-	s.metrics.watch(s.tracker, s.storeCache)
+	s.metrics.watch(s.tracker, s.docs)
 	s.metrics.deliveries(s.alerts.Counts)
 	s.api = s.handler()
 	return s, nil
@@ -174,7 +176,7 @@ func (s *Server) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
-		s.operators.run, s.meters.run, s.watchFleet, s.alerts.FollowAcks, s.storeCache.run, s.sweep, s.prober().Run,
+		s.operators.run, s.meters.run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

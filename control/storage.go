@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // storeTime limits how long a request or a background step may use the store.
@@ -39,14 +41,55 @@ func FindStore(cfg conf.Control) (at, warning string, err error) {
 // prepareStore migrates and reads the store. If PostgreSQL is down or the disk is full, that happens later in the
 // background.
 func (s *Server) prepareStore(ctx context.Context) error {
-	err := s.storeCache.load(ctx)
+	err := s.docs.Load(ctx)
 	if store.Unreachable(err) || store.Refuses(err) {
 		s.log.Warn(store.Cause(err)+"; continuing without it", "err", err)
-		s.storeCache.onConnect = s.checkpoint.Restore
+		s.restoreDue = true
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	return s.checkpoint.Restore(ctx)
+}
+
+// watchStore polls for changes made by other instances, and for whether the store works, until ctx ends.
+func (s *Server) watchStore(ctx context.Context) error {
+	for range timing.Ticks(ctx, agentdocs.PollPeriod) {
+		if err := s.pollStore(ctx); ctx.Err() == nil {
+			now := time.Now()
+			s.docs.Polled(now, err)
+			s.recordStore(now, err)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+func (s *Server) pollStore(ctx context.Context) error {
+	if !s.docs.Ready() {
+		if err := s.docs.Load(ctx); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	if s.restoreDue {
+		err := s.checkpoint.Restore(ctx)
+		s.restoreDue = store.Unreachable(err) || store.Refuses(err)
+		if err != nil {
+			return err
+		}
+	}
+	if err := s.docs.Refresh(ctx); err != nil {
+		return err
+	}
+	if err := s.saveRenewals(ctx); err != nil {
+		return err
+	}
+	return s.docs.CheckWrite(ctx, time.Now())
+}
+
+// recordStore passes the result of a poll of the store to the tracker.
+func (s *Server) recordStore(now time.Time, err error) {
+	s.alerts.Raise(s.tracker.RecordStore(now, err, s.docs.Snapshot().Empty()))
 }

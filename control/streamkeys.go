@@ -81,6 +81,6 @@ func (s *Server) removeStreamKey(ctx context.Context, in *streamKeyPath) (*struc
 	if err := s.store.RemoveStreamKey(ctx, now(), v.Scope, v.ID, in.Key); err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

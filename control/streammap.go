@@ -16,11 +16,11 @@ const maxShownStreams = 100
 // Streams counts the sessions of each stream by the ids of their tokens.
 func (d desk) Streams(id string) (all []web.Stream) {
 	sessions := d.s.tracker.SessionsByStream()
-	t := d.s.storeCache.get()
+	t := d.s.docs.Snapshot()
 	if t == nil {
 		return nil
 	}
-	for _, r := range t.streams {
+	for _, r := range t.Streams {
 		if nodes := sessions[r.Stream]; nodes != nil {
 			all = append(all, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Sessions: nodes, Protected: r.Protected})
 		}

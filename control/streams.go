@@ -78,7 +78,7 @@ func (s *Server) addStream(ctx context.Context, in *newStream) (*oneStream, erro
 	if err := s.store.AddStream(ctx, v); err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return &oneStream{showStream(ctx, v)}, nil
 }
 
@@ -150,7 +150,7 @@ func (s *Server) changeStream(ctx context.Context, in *streamChange) (*oneStream
 		}
 	})
 	if err == nil && in.Body.Protected != nil {
-		s.storeCache.refreshNow(ctx)
+		s.docs.RefreshNow(ctx)
 	}
 	return &oneStream{showStream(ctx, v)}, err
 }
@@ -163,7 +163,7 @@ func (s *Server) removeStream(ctx context.Context, in *streamPath) (*struct{}, e
 	if err := s.store.RemoveStream(ctx, now(), v.Scope, v.ID); err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return nil, nil
 }
 

@@ -25,14 +25,14 @@ func (s *Server) sweep(ctx context.Context) error {
 		if by := clock.observe(now.Round(0).Sub(began.Round(0)), passed); by != 0 { // Round(0) strips the monotonic reading
 			s.log.Warn("the clock of this machine was set", "dur", by.Round(time.Second))
 		}
-		if !s.storeCache.ready.Load() || !clock.settled(passed) {
+		if !s.docs.Ready() || !clock.settled(passed) {
 			continue
 		}
 		if s.tracker.WasFrozen(now) {
 			troubled = now
 			continue
 		}
-		if !s.storeCache.stable(now) {
+		if !s.docs.Stable(now) {
 			troubled = now
 		}
 		if err := s.endSeats(ctx, now); err != nil {
@@ -57,7 +57,7 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	for more := 1; more > 0 && s.storeCache.stable(now); { // the turns of viewers who came together end together
+	for more := 1; more > 0 && s.docs.Stable(now); { // the turns of viewers who came together end together
 		if more, err = s.store.EndTurns(ctx, agreed); err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 func (s *Server) prune(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	if err := s.storeCache.rotateKey(ctx); err != nil {
+	if err := s.docs.RotateKey(ctx); err != nil {
 		return err
 	}
 	agreed, err := s.store.Earlier(ctx, now)

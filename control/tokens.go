@@ -72,12 +72,12 @@ func newPublisher(v store.Stream, ttl int64) store.Token {
 
 // publish saves a publisher's token and returns what its holder needs. save may return another token instead.
 func (s *Server) publish(v store.Stream, t store.Token, save func(store.Token) (store.Token, error)) (*publisherAnswer, error) {
-	known := s.storeCache.get()
+	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
 	}
-	if err := known.open(v.Scope); err != nil {
-		return nil, problem(http.StatusForbidden, err.Error())
+	if known.IsSuspended(v.Scope) {
+		return nil, problem(http.StatusForbidden, errSuspended.Error())
 	}
 	t, err := save(t)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *Server) publish(v store.Stream, t store.Token, save func(store.Token) (
 		out.Body.URLs = append(out.Body.URLs, r.URL+v.Scope)
 	}
 	out.Body.Token, out.Body.TokenID, out.Body.ExpiresAt = signed, t.ID, t.Expires.Unix()
-	out.Body.RelayCertSHA256 = s.pins.of(append([]selection.Relay{one}, all...)...)
+	out.Body.RelayCertSHA256 = s.pins.Of(append([]selection.Relay{one}, all...)...)
 	return out, nil
 }
 
@@ -131,7 +131,7 @@ func (s *Server) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, e
 	all, err := s.store.Tokens(ctx, now(), scope, in.Stream, in.After, pageSize)
 	out := new(tokenList)
 	out.Body.Tokens = make([]Token, len(all))
-	names := s.storeCache.get().names(all)
+	names := s.docs.Snapshot().Namespaces()
 	for i, t := range all {
 		out.Body.Tokens[i] = Token{t.ID, t.Scope, t.Stream, names[t.Stream], t.Subject, t.Publisher, t.Issued, t.Expires, append([]string{}, s.tracker.Places(t.ID)...)}
 	}
@@ -150,6 +150,6 @@ func (s *Server) kick(ctx context.Context, in *tokenPath) (*struct{}, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.storeCache.refreshNow(ctx)
+	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

@@ -84,7 +84,7 @@ func (s *Server) usage(ctx context.Context, in *usageRequest) (*usageDocument, e
 	if len(parts) > maxUsageRows {
 		return nil, problem(http.StatusBadRequest, fmt.Sprintf("more than %d rows: ask for one account, or a shorter time", maxUsageRows))
 	}
-	sum.add(parts, s.storeCache.get().namespaces())
+	sum.add(parts, s.docs.Snapshot().Namespaces())
 	if in.Format == "csv" || in.Format == "" && in.Accept == csvType {
 		name := fmt.Sprintf(`attachment; filename="usage-%s-%s.csv"`, sum.From.UTC().Format(time.DateOnly), sum.To.UTC().Format(time.DateOnly))
 		return &usageDocument{csvType + "; charset=utf-8; header=present", name, sum.csv(in.By == "stream")}, nil
@@ -109,17 +109,6 @@ func (u *UsageDocumentBody) add(parts []store.Part, names map[string]string) {
 		v.SentBytes += more.SentBytes
 		v.ReceivedBytes += more.ReceivedBytes
 	}
-}
-
-// namespaces returns the broadcast names of all streams, by stream id.
-func (t *snapshot) namespaces() map[string]string {
-	names := make(map[string]string)
-	if t != nil {
-		for _, r := range t.streams {
-			names[r.Stream] = r.Namespace
-		}
-	}
-	return names
 }
 
 // csvType is the media type of CSV (RFC 4180).

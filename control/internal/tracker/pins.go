@@ -1,4 +1,4 @@
-package control
+package tracker
 
 import (
 	"crypto/sha256"
@@ -13,20 +13,20 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 )
 
-// pins are the certificate hashes that browsers are to accept: those of the configuration, and those that relays
+// Pins are the certificate hashes that browsers are to accept: those of the configuration, and those that relays
 // currently use, since a relay with a generated certificate replaces it weekly and at every restart. Without configured
 // hashes none are given out, because browsers would then accept nothing else.
-type pins struct {
-	configured []string
+type Pins struct {
+	Configured []string
 
 	mu    sync.Mutex
 	shown map[string]string // by node
 }
 
-// take records the certificate of an agent's relay. The number of agents is bounded.
-func (p *pins) take(b heartbeat.Beat) {
+// Record records the certificate of an agent's relay. The number of agents is bounded.
+func (p *Pins) Record(b heartbeat.Beat) {
 	sum, err := certs.ParseFingerprint(b.RelayCertSHA256)
-	if err != nil || len(p.configured) == 0 {
+	if err != nil || len(p.Configured) == 0 {
 		return
 	}
 	p.mu.Lock()
@@ -37,11 +37,11 @@ func (p *pins) take(b heartbeat.Beat) {
 	p.shown[b.Node] = hex.EncodeToString(sum[:])
 }
 
-// of returns the hashes for the given relays, separated by commas. A relay without an id may be any.
-func (p *pins) of(relays ...selection.Relay) string {
+// Of returns the hashes for the given relays, separated by commas. A relay without an id may be any.
+func (p *Pins) Of(relays ...selection.Relay) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	all := slices.Clone(p.configured)
+	all := slices.Clone(p.Configured)
 	for _, r := range relays {
 		if r.ID == "" {
 			all = slices.AppendSeq(all, maps.Values(p.shown))
@@ -49,7 +49,7 @@ func (p *pins) of(relays ...selection.Relay) string {
 		}
 		all = append(all, p.shown[r.ID])
 	}
-	slices.Sort(all[len(p.configured):])
+	slices.Sort(all[len(p.Configured):])
 	var list []string
 	for _, sum := range all {
 		if sum != "" && !slices.Contains(list, sum) {
@@ -59,10 +59,10 @@ func (p *pins) of(relays ...selection.Relay) string {
 	return strings.Join(list, ",")
 }
 
-// knows reports whether some relay uses the certificate with this hash.
-func (p *pins) knows(sum [sha256.Size]byte) bool {
+// Knows reports whether some relay uses the certificate with this hash.
+func (p *Pins) Knows(sum [sha256.Size]byte) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	text := hex.EncodeToString(sum[:])
-	return slices.Contains(p.configured, text) || slices.Contains(slices.Collect(maps.Values(p.shown)), text)
+	return slices.Contains(p.Configured, text) || slices.Contains(slices.Collect(maps.Values(p.shown)), text)
 }

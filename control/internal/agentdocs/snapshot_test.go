@@ -1,14 +1,10 @@
-package control
+package agentdocs
 
 import (
-	"context"
+	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,10 +20,10 @@ func TestOrdersFitAReply(t *testing.T) {
 	now := time.Now()
 	v := store.Shared{Revisions: store.Revisions{Scope: 1 << 41, Routes: 1 << 41}}
 	for range store.MaxAccounts {
-		v.Scopes = append(v.Scopes, newName("tn_", shortName))
+		v.Scopes = append(v.Scopes, "tn_"+rand.Text()[:16])
 	}
 	for n := range 2 * maxClosed {
-		v.Closed = append(v.Closed, store.Closed{ID: newName("", longName/2), Scope: v.Scopes[n%len(v.Scopes)], Expires: now.Add(time.Duration(n) * time.Second)})
+		v.Closed = append(v.Closed, store.Closed{ID: rand.Text(), Scope: v.Scopes[n%len(v.Scopes)], Expires: now.Add(time.Duration(n) * time.Second)})
 	}
 	newest := v.Closed[len(v.Closed)-1]
 	for n := range 100_000 {
@@ -37,9 +33,9 @@ func TestOrdersFitAReply(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reply := heartbeat.Reply{Scope: snapshot.scopeFor(revisions{}), Routes: snapshot.routesFor(revisions{}, "https://origin.east.example.com/")}
+	reply := heartbeat.Reply{Scope: snapshot.scopeFor(Written{}), Routes: snapshot.routesFor(Written{}, "https://origin.east.example.com/")}
 	for range heartbeat.MaxIDs {
-		reply.Close = append(reply.Close, newName("", longName/2))
+		reply.Close = append(reply.Close, rand.Text())
 	}
 	body, err := json.Marshal(reply)
 	if err != nil || len(body) > heartbeat.MaxReply {
@@ -70,7 +66,7 @@ func TestAccountsDoNotCrowdOthersOut(t *testing.T) {
 	if snapshot.file.Open("tn_modest", "modest") {
 		t.Error("the modest account's token is open")
 	}
-	if routes := snapshot.routesFor(revisions{}, "https://origin.example/"); !strings.Contains(string(routes.Content), "demo/cam") {
+	if routes := snapshot.routesFor(Written{}, "https://origin.example/"); !strings.Contains(string(routes.Content), "demo/cam") {
 		t.Error("the modest account's stream has no route")
 	}
 }
@@ -95,8 +91,8 @@ func TestStrangeStoreEndsNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := snapshot.scopeFor(revisions{scope: tt.has}) != nil; got != tt.sent || snapshot.foreign(revisions{scope: tt.has}) == tt.sent {
-			t.Errorf("%s: sent %v, want %v; foreign %v", tt.name, got, tt.sent, snapshot.foreign(revisions{scope: tt.has}))
+		if got := snapshot.scopeFor(Written{scope: tt.has}) != nil; got != tt.sent || snapshot.Foreign(Written{scope: tt.has}) == tt.sent {
+			t.Errorf("%s: sent %v, want %v; foreign %v", tt.name, got, tt.sent, snapshot.Foreign(Written{scope: tt.has}))
 		}
 	}
 }
@@ -121,94 +117,8 @@ func TestSignerIsKnown(t *testing.T) {
 		t.Errorf("the newest key was made %v ago, want 30s", now.Sub(got))
 	}
 	for after, want := range map[time.Duration]string{0: "k0", 31 * time.Second: "k1"} {
-		if got := snapshot.signer(now.Add(after)).ID(); got != want {
+		if got := snapshot.Signer(now.Add(after)).ID(); got != want {
 			t.Errorf("after %v %s signs, want %s", after, got, want)
 		}
-	}
-}
-
-// TestAlertOutlivesARestart: an undelivered alert is raised again by the next process, a delivered one is not.
-func TestAlertOutlivesARestart(t *testing.T) {
-	var down atomic.Bool
-	var refused, taken atomic.Int32
-	down.Store(true)
-	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if down.Load() {
-			refused.Add(1)
-			w.WriteHeader(http.StatusBadGateway)
-			return
-		}
-		taken.Add(1)
-	}))
-	defer hook.Close()
-	cfg := fleetSettings(t)
-	cfg.AlertURLFile = write(t, "hook", hook.URL)
-	full := heartbeat.Beat{Node: "west-edge1", Seq: 1, Admission: &heartbeat.Admission{Enabled: true, Saturated: true, Busy: 1}}
-	i := start(t, cfg)
-	i.beat(full)
-	eventually(t, "the webhook is tried", func() bool { return refused.Load() > 0 })
-	i.stop()
-
-	down.Store(false)
-	i = start(t, cfg)
-	i.beat(full)
-	eventually(t, "both alerts arrive", func() bool { return taken.Load() >= 2 })
-	eventually(t, "both are kept", func() bool { all, err := i.s.store.Alerts(t.Context()); return err == nil && len(all) >= 2 })
-	i.stop()
-
-	i = start(t, cfg)
-	i.beat(full)
-	i.stop()
-	if log := i.log.String(); strings.Contains(log, "msg=alert ") {
-		t.Errorf("what was told is raised again:\n%s", log)
-	}
-}
-
-// TestAgentThatCannotWrite: a document that an agent cannot write is not sent with every reply.
-func TestAgentThatCannotWrite(t *testing.T) {
-	var h handouts
-	now := time.Now()
-	got := func(instance string, after time.Duration, rev uint64) bool {
-		r := heartbeat.Reply{Routes: &heartbeat.Document{Rev: rev}}
-		h.limit(now.Add(after), heartbeat.Beat{Node: "n", Instance: instance}, &r)
-		return r.Routes != nil
-	}
-	for i, want := range []bool{true, true, true, false, false} {
-		if got("a", time.Duration(i)*time.Second, 1) != want {
-			t.Errorf("beat %d: sent %v, want %v", i, !want, want)
-		}
-	}
-	if !got("a", 5*time.Second, 2) || !got("b", 6*time.Second, 2) || !got("a", 2*handoutPeriod, 2) {
-		t.Error("a new revision, a new agent or one that waited a minute is sent nothing")
-	}
-}
-
-// TestRecallIsTriedAgain: reading the delivered alerts is retried if the store fails again after it came back.
-func TestRecallIsTriedAgain(t *testing.T) {
-	s, err := New(t.Context(), settings(t), discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
-	s.storeCache.ready.Store(false) // as if it had been down at the start
-	failures, recalled := 1, 0
-	s.storeCache.onConnect = func(context.Context) error {
-		if failures > 0 {
-			failures--
-			return context.DeadlineExceeded
-		}
-		recalled++
-		return nil
-	}
-	if err := s.storeCache.poll(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("follow = %v, want the error", err)
-	}
-	for range 2 {
-		if err := s.storeCache.poll(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if recalled != 1 {
-		t.Errorf("recalled %d times, want once", recalled)
 	}
 }

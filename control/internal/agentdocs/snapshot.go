@@ -1,4 +1,4 @@
-package control
+package agentdocs
 
 import (
 	"encoding/json"
@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
@@ -22,15 +23,15 @@ const (
 	maxRouteBytes = 3 << 20
 )
 
-// snapshot holds the documents for agents, made from one state of the store. It is immutable.
-type snapshot struct {
+// Snapshot holds the documents for agents, made from one state of the store. It is immutable.
+type Snapshot struct {
 	store.Shared
 	file  *token.ScopeFile // with private keys, in the order of Keys, and suspended accounts, which relays are not told
 	scope *heartbeat.Document
 
-	streams   []store.Route // including those left out of Routes
+	Streams   []store.Route // including those left out of Routes
 	truncated bool          // Closed, Routes or protected did not fit
-	protected []string      // paths of the broadcasts that relays pull over two routes
+	Protected []string      // paths of the broadcasts that relays pull over two routes
 	routes    sync.Map      // upstream -> *heartbeat.Document, created on first use
 }
 
@@ -38,11 +39,11 @@ type snapshot struct {
 const maxUpstream = 80
 
 // newSnapshot creates the documents for agents.
-func newSnapshot(v store.Shared) (*snapshot, error) {
+func newSnapshot(v store.Shared) (*Snapshot, error) {
 	slices.SortStableFunc(v.Closed, func(a, b store.Closed) int { return b.Expires.Compare(a.Expires) })
 	v.Closed = roundRobin(v.Closed, func(c store.Closed) string { return c.Scope })
 	v.Routes = roundRobin(v.Routes, func(r store.Route) string { return r.Scope })
-	t := &snapshot{Shared: v, streams: v.Routes, file: &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes))}}
+	t := &Snapshot{Shared: v, Streams: v.Routes, file: &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes))}}
 	for _, k := range v.Keys {
 		key, err := token.ParseKey([]byte(k.JWK))
 		if err != nil {
@@ -76,26 +77,9 @@ func newSnapshot(v store.Shared) (*snapshot, error) {
 		}
 	}
 	var all bool
-	t.protected, all = protectedPaths(v.Routes)
+	t.Protected, all = protectedPaths(v.Routes)
 	t.truncated = !all || len(v.Closed) > maxClosed || len(t.Routes) < len(v.Routes)
 	return t, nil
-}
-
-// names returns the broadcast names of the streams that tokens are for, by stream id.
-func (t *snapshot) names(of []store.Token) map[string]string {
-	names := make(map[string]string)
-	if t == nil {
-		return names
-	}
-	for _, token := range of {
-		names[token.Stream] = ""
-	}
-	for _, r := range t.streams {
-		if _, wanted := names[r.Stream]; wanted {
-			names[r.Stream] = r.Namespace
-		}
-	}
-	return names
 }
 
 // roundRobin orders entries so that each account's first comes before any account's second: no account can crowd out
@@ -114,8 +98,8 @@ func roundRobin[T any](all []T, scopeOf func(T) string) []T {
 	return slices.Concat(turns...)
 }
 
-// revisions are those of the documents that an agent has written.
-type revisions struct {
+// Written are the revisions of the documents that an agent has written.
+type Written struct {
 	scope, routes uint64 // 0 = none
 	// settled: the store was read after the agent first reported these revisions. If they are newer than the store's,
 	// they come from another store or from before a restore, and not from another instance that has just made a change.
@@ -123,19 +107,19 @@ type revisions struct {
 }
 
 // behind reports whether an agent with revision has needs the newest one.
-func (h revisions) behind(has, newest uint64) bool { return has < newest || has > newest && h.settled }
+func (h Written) behind(has, newest uint64) bool { return has < newest || has > newest && h.settled }
 
 // scopeFor returns the scope file for an agent; nil = it needs none, or this is not the store that its accounts come
 // from.
-func (t *snapshot) scopeFor(has revisions) *heartbeat.Document {
-	if t == nil || !has.behind(has.scope, t.scope.Rev) || t.foreign(has) {
+func (t *Snapshot) scopeFor(has Written) *heartbeat.Document {
+	if t == nil || !has.behind(has.scope, t.scope.Rev) || t.Foreign(has) {
 		return nil
 	}
 	return t.scope
 }
 
-// issued returns the scope file revision that an agent is to write; 0 = none.
-func (t *snapshot) issued(has revisions) uint64 {
+// Issued returns the scope file revision that an agent is to write; 0 = none.
+func (t *Snapshot) Issued(has Written) uint64 {
 	if d := t.scopeFor(has); d != nil {
 		return d.Rev
 	}
@@ -145,25 +129,17 @@ func (t *snapshot) issued(has revisions) uint64 {
 // warnForeign is the warning to an agent whose accounts come from another store.
 const warnForeign = "the API's store knows no accounts, so the relay keeps those that it was told of before: restore the store from a backup"
 
-// foreign reports whether an agent has a scope file while the store is empty. It is then the wrong store, or a new one
+// Foreign reports whether an agent has a scope file while the store is empty. It is then the wrong store, or a new one
 // after a loss, and its scope file would end every session of the relay.
-func (t *snapshot) foreign(has revisions) bool {
-	return t.empty() && has.scope != 0 && has.behind(has.scope, t.scope.Rev)
+func (t *Snapshot) Foreign(has Written) bool {
+	return t.Empty() && has.scope != 0 && has.behind(has.scope, t.scope.Rev)
 }
 
-func (t *snapshot) empty() bool { return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed) == 0 }
-
-// open returns errSuspended for a suspended account.
-func (t *snapshot) open(scope string) error {
-	if _, suspended := slices.BinarySearch(t.Suspended, scope); suspended {
-		return errSuspended
-	}
-	return nil
-}
+func (t *Snapshot) Empty() bool { return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed) == 0 }
 
 // routesFor returns the routes for the coordinator file of a relay that pulls from upstream; "" = from nobody. The last
 // bits of the revision identify the upstream, which comes from the fleet file and not from the store.
-func (t *snapshot) routesFor(has revisions, upstream string) *heartbeat.Document {
+func (t *Snapshot) routesFor(has Written, upstream string) *heartbeat.Document {
 	const bits = 10
 	if t == nil {
 		return nil
@@ -180,7 +156,7 @@ func (t *snapshot) routesFor(has revisions, upstream string) *heartbeat.Document
 	return d
 }
 
-func (t *snapshot) routesVia(upstream string) json.RawMessage {
+func (t *Snapshot) routesVia(upstream string) json.RawMessage {
 	routes := coordfile.Routes{Namespaces: make(map[string]map[string]string)}
 	for _, r := range t.Routes {
 		if upstream == "" {
@@ -196,4 +172,41 @@ func (t *snapshot) routesVia(upstream string) json.RawMessage {
 		panic(err)
 	}
 	return content
+}
+
+// StreamOf finds the stream that a viewer's token is for.
+func (t *Snapshot) StreamOf(scope string, watches token.Patterns) (store.Route, bool) {
+	i := slices.IndexFunc(t.Streams, func(r store.Route) bool {
+		if r.Scope != scope {
+			return false
+		}
+		below, err := token.Below(r.Namespace)
+		return err == nil && slices.Equal(watches, token.Patterns{below})
+	})
+	if i < 0 {
+		return store.Route{}, false
+	}
+	return t.Streams[i], true
+}
+
+// Namespaces returns the broadcast names of all streams, by stream id.
+func (t *Snapshot) Namespaces() map[string]string {
+	names := make(map[string]string)
+	if t != nil {
+		for _, r := range t.Streams {
+			names[r.Stream] = r.Namespace
+		}
+	}
+	return names
+}
+
+// IsSuspended reports whether an account is suspended.
+func (t *Snapshot) IsSuspended(scope string) bool {
+	_, suspended := slices.BinarySearch(t.Suspended, scope)
+	return suspended
+}
+
+// Verify checks a token the way a relay does, and returns its claims and its account.
+func (t *Snapshot) Verify(now time.Time, jwt string) (token.Claims, string, error) {
+	return t.file.Verify(now, jwt)
 }

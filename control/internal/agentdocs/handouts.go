@@ -1,4 +1,4 @@
-package control
+package agentdocs
 
 import (
 	"sync"
@@ -17,15 +17,15 @@ const (
 // twoAgents is the warning to both.
 const twoAgents = "another agent reports as the same node: one of them has the wrong id in its settings"
 
-// handouts remembers which documents each agent was sent. The number of agents is bounded by the fleet file.
-type handouts struct {
+// Handouts remembers which documents each agent was sent. The number of agents is bounded by the fleet file.
+type Handouts struct {
 	mu    sync.Mutex
 	nodes map[string]*handout
 }
 
 type handout struct {
 	instance      string    // of the agent process
-	has           revisions // what it reports to have
+	has           Written   // what it reports to have
 	since         time.Time // when it first reported that
 	before        string    // the instance before this one
 	overlap       time.Time // when both were last seen at the same time
@@ -38,11 +38,11 @@ type given struct {
 	at    time.Time // last time
 }
 
-// reported returns the revisions that an agent has. read is when the store was last read.
-func (h *handouts) reported(b heartbeat.Beat, read time.Time) revisions {
+// Reported returns the revisions that an agent has. read is when the store was last read.
+func (h *Handouts) Reported(b heartbeat.Beat, read time.Time) Written {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	has := revisions{scope: b.ScopeRev, routes: b.RoutesRev}
+	has := Written{scope: b.ScopeRev, routes: b.RoutesRev}
 	n := h.nodes[b.Node]
 	has.settled = n != nil && n.instance == b.Instance && n.has == has && n.since.Before(read)
 	return has
@@ -50,7 +50,7 @@ func (h *handouts) reported(b heartbeat.Beat, read time.Time) revisions {
 
 // limit removes documents from a reply that the agent was sent often enough. Two agents that report as one node are
 // warned.
-func (h *handouts) limit(now time.Time, b heartbeat.Beat, r *heartbeat.Reply) {
+func (h *Handouts) limit(now time.Time, b heartbeat.Beat, r *heartbeat.Reply) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	n := h.nodes[b.Node]
@@ -68,7 +68,7 @@ func (h *handouts) limit(now time.Time, b heartbeat.Beat, r *heartbeat.Reply) {
 		n = next
 		h.nodes[b.Node] = n
 	}
-	if has := (revisions{scope: b.ScopeRev, routes: b.RoutesRev}); n.has != has || n.since.IsZero() {
+	if has := (Written{scope: b.ScopeRev, routes: b.RoutesRev}); n.has != has || n.since.IsZero() {
 		n.has, n.since = has, now
 	}
 	if now.Sub(n.overlap) < handoutPeriod {
@@ -89,4 +89,13 @@ func (g *given) limit(now time.Time, d *heartbeat.Document) *heartbeat.Document 
 	g.times++
 	g.at = now
 	return d
+}
+
+// Fill adds the documents that an agent lacks to a reply, or the warning that they come from another store.
+func (h *Handouts) Fill(now time.Time, t *Snapshot, b heartbeat.Beat, has Written, upstream string, r *heartbeat.Reply) {
+	r.Scope, r.Routes = t.scopeFor(has), t.routesFor(has, upstream)
+	if t.Foreign(has) {
+		r.Warning = warnForeign
+	}
+	h.limit(now, b, r)
 }

@@ -1,0 +1,47 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/heartbeat"
+)
+
+type rawBody struct{ RawBody []byte }
+
+type beatReply struct{ Body heartbeat.Reply }
+
+// maxSkew is how far an agent's clock may be off before a warning.
+const maxSkew = time.Second
+
+// heartbeat is answered from memory.
+func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
+	b, err := heartbeat.Decode(bytes.NewReader(in.RawBody))
+	if err != nil {
+		return nil, problem(http.StatusBadRequest, err.Error())
+	}
+	now, read := time.Now(), s.docs.LastRead()
+	t, has := s.docs.Snapshot(), s.handouts.Reported(b, read)
+	out, err := s.tracker.Beat(now, b, t.Issued(has))
+	s.alerts.Raise(out.Alerts)
+	if err != nil {
+		s.warn(now, "agents", err.Error(), "agent refused", "reason", err.Error())
+		return nil, problem(http.StatusBadRequest, err.Error())
+	}
+	s.pins.Record(b)
+	if skew := out.Behind; skew.Abs() > maxSkew {
+		s.warn(now, "clock of "+b.Node, "", "the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
+	}
+	reply := out.Reply
+	reply.Store = s.docs.StoreName()
+	if t.Foreign(has) {
+		s.tracker.NoteForeign(now)
+	}
+	s.handouts.Fill(now, t, b, has, out.Upstream, &reply)
+	if reply.Warning != "" {
+		s.warn(now, "relay "+b.Node, reply.Warning, "something is wrong with a relay", "node", b.Node, "reason", reply.Warning)
+	}
+	return &beatReply{reply}, nil
+}

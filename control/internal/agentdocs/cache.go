@@ -1,0 +1,165 @@
+package agentdocs
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/control/store"
+)
+
+// PollPeriod is the interval at which changes by other instances are noticed.
+const PollPeriod = time.Second
+
+// writePeriod is the interval at which a test write is made. While the store fails, it is made every PollPeriod.
+const writePeriod = 5 * time.Second
+
+// Cache holds the latest snapshot of the store, and watches whether the store works.
+type Cache struct {
+	store   *store.Store
+	log     *slog.Logger
+	rotate  time.Duration    // age at which the signing key is replaced
+	tracker *tracker.Tracker // is given the closed tokens and the cordoned relays
+
+	reading sync.Mutex                // held while reading, so that an older state cannot replace a newer one
+	ready   atomic.Bool               // the store has been read at least once
+	failing atomic.Bool               // the last poll failed
+	failed  atomic.Pointer[time.Time] // last failed poll; nil = never
+	written time.Time                 // last successful write; used only by CheckWrite
+	name    atomic.Pointer[string]    // identity of the store; nil = not known yet
+	now     atomic.Pointer[Snapshot]
+	read    atomic.Pointer[time.Time] // when the last successful read began; nil = never
+}
+
+// NewCache returns a cache that is empty until Load. rotate is the age at which the signing key is replaced.
+func NewCache(from *store.Store, t *tracker.Tracker, rotate time.Duration, log *slog.Logger) *Cache {
+	return &Cache{store: from, tracker: t, rotate: rotate, log: log}
+}
+
+// Snapshot returns the latest snapshot; nil = the store has not been read yet.
+func (c *Cache) Snapshot() *Snapshot { return c.now.Load() }
+
+// LastRead returns when the store was last read. A later call of Snapshot returns at least that state.
+func (c *Cache) LastRead() time.Time {
+	if at := c.read.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
+}
+
+// Load migrates the store, creates the first signing key and reads everything.
+func (c *Cache) Load(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	if err := c.store.Migrate(ctx); err != nil {
+		return err
+	}
+	if err := c.RotateKey(ctx); err != nil {
+		return err
+	}
+	name, err := c.store.Identity(ctx)
+	if err != nil {
+		return err
+	}
+	c.name.Store(&name)
+	if err := c.Refresh(ctx); err != nil {
+		return err
+	}
+	c.ready.Store(true)
+	return nil
+}
+
+// Stable reports whether the store has taken changes without failure for OutageGrace.
+func (c *Cache) Stable(now time.Time) bool {
+	at := c.failed.Load()
+	return at == nil || now.Sub(*at) >= OutageGrace
+}
+
+// RefreshNow makes a change available to agents with their next heartbeat. If it fails, the next poll does it a moment later: the
+// change itself has been saved.
+func (c *Cache) RefreshNow(ctx context.Context) {
+	if err := c.Refresh(ctx); err != nil {
+		c.log.Debug("agents will learn of a change later", "err", err)
+	}
+}
+
+// Refresh reads the store if its revisions have changed. Concurrent callers share one read.
+func (c *Cache) Refresh(ctx context.Context) error {
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	began := time.Now()
+	r, err := c.store.Revisions(ctx)
+	if err != nil {
+		return err
+	}
+	if c.Snapshot() != nil && r == c.Snapshot().Revisions {
+		c.read.Store(&began)
+		return nil
+	}
+	v, err := c.store.Shared(ctx)
+	if err != nil {
+		return err
+	}
+	next, err := newSnapshot(v)
+	if err != nil {
+		return err
+	}
+	if before := c.now.Swap(next); next.truncated && (before == nil || !before.truncated) {
+		c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")
+	}
+	ids := make([]string, len(v.Closed))
+	for i, closed := range v.Closed {
+		ids[i] = closed.ID
+	}
+	c.read.Store(&began)
+	c.tracker.CloseTokens(ids)
+	c.tracker.Cordon(v.Cordons)
+	return nil
+}
+
+// CheckWrite makes a test write, if one is due.
+func (c *Cache) CheckWrite(ctx context.Context, now time.Time) error {
+	if !c.failing.Load() && now.Sub(c.written) < writePeriod {
+		return nil
+	}
+	if err := c.store.Write(ctx, now); err != nil {
+		return err
+	}
+	c.written = now
+	return nil
+}
+
+// Polled records the result of a poll, and logs when the store fails or works again.
+func (c *Cache) Polled(now time.Time, err error) {
+	if err != nil {
+		c.failed.Store(&now)
+	}
+	failed := c.failing.Swap(err != nil)
+	if err != nil && !failed {
+		c.log.Warn(store.Cause(err)+"; agents get the last known state", "err", err)
+	}
+	if err == nil && failed {
+		c.log.Info("the store works again")
+	}
+}
+
+// Ready reports whether the store has been read at least once.
+func (c *Cache) Ready() bool { return c.ready.Load() }
+
+// Up reports whether it has, and the last poll succeeded.
+func (c *Cache) Up() bool { return c.ready.Load() && !c.failing.Load() }
+
+// StoreName returns the identity of the store; "" = not known yet.
+func (c *Cache) StoreName() string {
+	if name := c.name.Load(); name != nil {
+		return *name
+	}
+	return ""
+}
+
+// OutageGrace is the time after an outage of the store during which seats are not ended for lack of renewal: every
+// instance first saves its renewals.
+const OutageGrace = 10 * time.Second
