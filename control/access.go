@@ -2,8 +2,8 @@ package control
 
 import (
 	"context"
-	"crypto/subtle"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -12,32 +12,33 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/danielgtaylor/huma/v2/queryparam"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/token"
 )
 
-// access says which credential a call needs.
-type access string
+// credential says which credential a call needs.
+type credential string
 
 const (
-	probes      access = "probe"    // none, and no rate limit
-	everybody   access = ""         // none, within the rate limit of the address
-	viewerToken access = "viewer"   // a viewer's token signed by this API, within the same limit
-	accountKey  access = "account"  // ak_…
-	streamKey   access = "stream"   // sk_…
-	operatorKey access = "operator" // ok_…
-	ownerKey    access = "owner"    // an account key or an operator key
-	accountCall access = "either"   // the same, for calls that once took account keys only; the API document names both
-	meterKey    access = "meter"    // the key shared by the agents
-	relayAccess access = "relay"    // a client certificate or a node token
+	probes      credential = "probe"    // none, and no rate limit
+	everybody   credential = ""         // none, within the rate limit of the address
+	viewerToken credential = "viewer"   // a viewer's token signed by this API, within the same limit
+	accountKey  credential = "account"  // ak_…
+	streamKey   credential = "stream"   // sk_…
+	operatorKey credential = "operator" // ok_…
+	ownerKey    credential = "owner"    // an account key or an operator key
+	accountCall credential = "either"   // the same, for calls that once took account keys only; the API document names both
+	meterKey    credential = "meter"    // the key shared by the agents
+	relayAccess credential = "relay"    // a client certificate or a node token
 )
 
 // caller is what admit found out about who makes a request.
 type caller struct {
-	scope    string    // of the account; "" = an operator
-	operator keyHolder // without a name for everybody else
-	request  *request  // for the audit trail; nil = nothing is recorded
+	scope    string          // of the account; "" = an operator
+	operator access.Operator // without a name for everybody else
+	request  *request        // for the audit trail; nil = nothing is recorded
 	key      store.StreamKey
 	tokenID  string // of a viewer's token
 	claims   token.Claims
@@ -60,9 +61,6 @@ func bearer(r *http.Request) string {
 	return strings.TrimSpace(credential)
 }
 
-// errNoAccess stands for a missing, wrong or unsuitable credential. Callers are not told which.
-var errNoAccess = errors.New("no access")
-
 // admit checks the credential before the rest of the request is read.
 func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
 	who := called.who
@@ -71,7 +69,7 @@ func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
 		c, err := s.identify(r, called)
 		if err == nil {
 			if who == everybody || who == viewerToken {
-				c.viewer = s.place(s.guard.client(r))
+				c.viewer = s.place(s.proxies.Client(r))
 			}
 			if called.changes() {
 				c.request = s.keepRequest(r)
@@ -79,7 +77,7 @@ func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
 			next(huma.WithValue(ctx, callerKey{}, c))
 			return
 		}
-		if errors.Is(err, errNoAccess) {
+		if errors.Is(err, access.ErrDenied) {
 			s.logRefused(r, who)
 		}
 		p := s.explain(err)
@@ -95,7 +93,7 @@ func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
 func (s *Server) identify(r *http.Request, called call) (c caller, err error) {
 	who := called.who
 	if who == everybody || who == viewerToken {
-		if !s.guard.allow(r, time.Now()) {
+		if !s.limiter.Allow(s.proxies.Client(r), time.Now()) {
 			s.metrics.limited.Inc()
 			return c, errTooMany
 		}
@@ -118,12 +116,12 @@ func (s *Server) identify(r *http.Request, called call) (c caller, err error) {
 		}
 		return s.operator(key, called.needs())
 	case meterKey:
-		ok = s.meters.has(key)
+		ok = s.meters.Has(key)
 	case relayAccess:
 		ok = s.isRelay(r, key)
 	}
 	if !ok {
-		return c, errNoAccess
+		return c, access.ErrDenied
 	}
 	return c, nil
 }
@@ -138,47 +136,7 @@ func (s *Server) isRelay(r *http.Request, key string) bool {
 	if key == "" {
 		key = queryparam.Get(q, "token")
 	}
-	return s.meters.ownsToken(queryparam.Get(q, "node"), key)
-}
-
-// account checks an account key.
-func (s *Server) account(ctx context.Context, key string) (c caller, err error) {
-	scope, ok := scopeOfKey(key)
-	if !ok {
-		return c, errNoAccess
-	}
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	a, err := s.store.Account(ctx, scope)
-	if errors.Is(err, store.ErrNotFound) {
-		return c, errNoAccess
-	}
-	if err != nil {
-		return c, err
-	}
-	known := subtle.ConstantTimeCompare([]byte(a.SecretHash), []byte(hash(key))) == 1
-	if !known {
-		known, err = s.store.HasAccountKey(ctx, scope, hash(key))
-	}
-	if err == nil && !known {
-		err = errNoAccess
-	}
-	return caller{scope: scope}, err
-}
-
-// encoder checks a stream key. There is no limit on calls, because one ingest makes them for many encoders, and the keys
-// cannot be guessed.
-func (s *Server) encoder(ctx context.Context, key string) (c caller, err error) {
-	if !strings.HasPrefix(key, "sk_") {
-		return c, errNoAccess
-	}
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	c.key, err = s.store.StreamKey(ctx, hash(key))
-	if errors.Is(err, store.ErrNotFound) {
-		err = errNoAccess
-	}
-	return c, err
+	return s.meters.OwnsToken(queryparam.Get(q, "node"), key)
 }
 
 // viewer checks a viewer's token the way a relay does.
@@ -192,7 +150,7 @@ func (s *Server) viewer(key string) (c caller, err error) {
 		return c, store.ErrEnded
 	}
 	if err != nil || claims.ID == "" || len(claims.Publish) > 0 { // it is a publisher's token
-		return c, errNoAccess
+		return c, access.ErrDenied
 	}
 	if t.IsSuspended(scope) {
 		return c, errSuspended
@@ -201,20 +159,54 @@ func (s *Server) viewer(key string) (c caller, err error) {
 }
 
 // lacks says what a refused request was missing. Viewers are not listed: their tokens expire all the time.
-var lacks = map[access]string{
+var lacks = map[credential]string{
 	meterKey: "no key of meter_key_file", operatorKey: "no key of operator_key_file", accountKey: "no key of an account", streamKey: "no key of a stream",
 	ownerKey: "no key of an account or of operator_key_file", accountCall: "no key of an account or of operator_key_file", relayAccess: "neither the token of this node nor a client certificate",
 }
 
 // logRefused logs a refused credential, once a minute for each address. Requests without a credential, which browsers
 // send, are not logged.
-func (s *Server) logRefused(r *http.Request, who access) {
+func (s *Server) logRefused(r *http.Request, who credential) {
 	reason := lacks[who]
 	if reason == "" || bearer(r) == "" && who != relayAccess {
 		return
 	}
-	from := s.guard.client(r).String()
+	from := s.proxies.Client(r).String()
 	if _, ok := s.refused.Allow(time.Now(), from, ""); ok {
 		s.log.Warn("credential refused", "peer", from, "reason", reason)
 	}
+}
+
+// account checks an account key.
+func (s *Server) account(ctx context.Context, key string) (c caller, err error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	c.scope, err = access.Account(ctx, s.store, key)
+	return c, err
+}
+
+// encoder checks a stream key. There is no limit on calls, because one ingest makes them for many encoders, and the keys
+// cannot be guessed.
+func (s *Server) encoder(ctx context.Context, key string) (c caller, err error) {
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	c.key, err = access.StreamKey(ctx, s.store, key)
+	return c, err
+}
+
+// errRole refuses an operator whose role does not suffice.
+func errRole(o access.Operator, needed Role) error {
+	return problem(http.StatusForbidden, fmt.Sprintf("this takes the role %s; %s has the role %s", needed, o.Name, o.Role))
+}
+
+// operator checks an operator's key and role.
+func (s *Server) operator(key string, needed Role) (c caller, err error) {
+	var ok bool
+	if c.operator, ok = s.operators.Find(key); !ok {
+		return c, access.ErrDenied
+	}
+	if !c.operator.Role.Includes(needed) {
+		return c, errRole(c.operator, needed)
+	}
+	return c, nil
 }

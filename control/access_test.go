@@ -29,3 +29,17 @@ func TestRefusedAgent(t *testing.T) {
 		t.Errorf("the log tells %d times of an agent that no relay has", got)
 	}
 }
+
+// TestLimitIsAnswered: a client over its limit is told when to retry. Health checks are not limited.
+func TestLimitIsAnswered(t *testing.T) {
+	cfg := settings(t)
+	cfg.CallsPerAddress = 0.1
+	i := start(t, cfg)
+	i.call("GET", "/v1/status", "", "").want(404)
+	if a := i.call("GET", "/v1/status", "", "").want(429); a.header.Get("Retry-After") == "" {
+		t.Error("429 without Retry-After")
+	}
+	i.call("GET", "/status", "", "").want(429)
+	i.call("GET", "/health", "", "").want(200)
+	i.call("GET", "/v1/accounts", testOperator, "").want(200)
+}

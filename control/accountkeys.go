@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -25,14 +26,14 @@ type madeAccountKey struct {
 
 func (s *Server) addAccountKey(ctx context.Context, in *newAccountKeyRequest) (*madeAccountKey, error) {
 	out := new(madeAccountKey)
-	out.Body.AccountKey = AccountKey{ID: newName("key_", shortName), Created: now()}
+	out.Body.AccountKey = AccountKey{ID: access.NewID("key_"), Created: now()}
 	if in.Body != nil {
 		out.Body.Name = in.Body.Name
 	}
-	out.Body.Key = newAccountKey(in.Scope)
+	out.Body.Key = access.NewAccountKey(in.Scope)
 	about(ctx, "accounts", in.Scope, "keys", out.Body.ID)
 	err := s.store.AddAccountKey(ctx, store.AccountKey{
-		ID: out.Body.ID, Scope: in.Scope, Name: out.Body.Name, SecretHash: hash(out.Body.Key), Created: out.Body.Created,
+		ID: out.Body.ID, Scope: in.Scope, Name: out.Body.Name, SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
 	})
 	if err != nil {
 		return nil, err

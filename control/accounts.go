@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -55,14 +56,14 @@ type madeAccount struct {
 }
 
 func (s *Server) addAccount(ctx context.Context, in *newAccount) (*madeAccount, error) {
-	a := store.Account{Scope: newName("tn_", shortName), Created: now()}
+	a := store.Account{Scope: access.NewID("tn_"), Created: now()}
 	if in.Body != nil {
 		a.Name = in.Body.Name
 		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes)
 	}
 	out := new(madeAccount)
-	out.Body.Account, out.Body.Key = showAccount(a), newAccountKey(a.Scope)
-	a.SecretHash = hash(out.Body.Key)
+	out.Body.Account, out.Body.Key = showAccount(a), access.NewAccountKey(a.Scope)
+	a.SecretHash = access.Hash(out.Body.Key)
 	about(ctx, "accounts", a.Scope)
 	if err := s.store.AddAccount(ctx, a); err != nil {
 		return nil, err

@@ -21,7 +21,7 @@ const smallBody = 64 << 10
 // call describes one operation of the API.
 type call struct {
 	method, path string
-	who          access
+	who          credential
 	role         Role   // of operators; "" = Read for GET, else Administer
 	name         string // operationId, and its label in metrics
 	summary      string
@@ -184,7 +184,7 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	schemes := map[string]*huma.SecurityScheme{string(relayAccess): {Type: "http", Scheme: "bearer", Description: "a node token; or a client certificate"}}
-	for who, description := range map[access]string{
+	for who, description := range map[credential]string{
 		viewerToken: "the token of a descriptor", accountKey: "ak_…", streamKey: "sk_…", operatorKey: "ok_…", ownerKey: "ak_… or ok_…", meterKey: "the key of the agents",
 	} {
 		schemes[string(who)] = &huma.SecurityScheme{Type: "http", Scheme: "bearer", Description: description}

@@ -28,7 +28,7 @@ type request struct {
 
 // keepRequest prepares a request for the audit trail.
 func (s *Server) keepRequest(r *http.Request) *request {
-	kept := &request{from: s.guard.client(r).String(), target: strings.TrimPrefix(r.URL.Path, "/v1/")}
+	kept := &request{from: s.proxies.Client(r).String(), target: strings.TrimPrefix(r.URL.Path, "/v1/")}
 	r.Body = struct {
 		io.Reader
 		io.Closer
@@ -58,7 +58,7 @@ func (s *Server) recorded(ctx context.Context, call string, run func(context.Con
 	var entry store.Change
 	r := &store.Recording{Change: func() store.Change {
 		entry = store.Change{
-			At: now(), Who: cmp.Or(c.operator.name, c.scope), Operator: c.operator.name != "", Call: call,
+			At: now(), Who: cmp.Or(c.operator.Name, c.scope), Operator: c.operator.Name != "", Call: call,
 			Target: withoutSecrets(c.request.target), From: c.request.from, Details: details(c.request.body.Bytes()),
 		}
 		return entry

@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/access"
 )
 
 // meshType is the media type of a [meshDocument].
@@ -59,7 +60,7 @@ func (s *Server) connect(_ context.Context, in *connectRequest) (*peerList, erro
 	if err != nil {
 		return nil, errors.New("peers are not JSON")
 	}
-	out.ETag = `"` + hash(string(body))[:32] + `"`
+	out.ETag = `"` + access.Hash(string(body))[:32] + `"`
 	if in.IfNoneMatch == out.ETag {
 		out.Status = http.StatusNotModified
 	} else {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/token"
@@ -99,10 +100,10 @@ func (s *Server) seat(ctx context.Context, at selection.Viewer, v store.Stream, 
 		return nil, err
 	}
 	if t.Subject == "" {
-		t.Subject = newName("vw_", shortName)
+		t.Subject = access.NewID("vw_")
 	}
 	if ticket == "" {
-		ticket = newName("tk_", shortName)
+		ticket = access.NewID("tk_")
 	}
 	t.ID, t.Scope, t.Stream = newTokenID(v.ID), v.Scope, v.ID
 	place, err := s.store.Seat(ctx, t, ticket)

@@ -295,7 +295,7 @@ func TestPages(t *testing.T) {
 	if res.StatusCode != 200 {
 		t.Errorf("the operator's page: %s", res.Status)
 	}
-	o, _ := i.s.operators.find(testOperator)
+	o, _ := i.s.operators.Find(testOperator)
 	signedIn := context.WithValue(t.Context(), callerKey{}, caller{operator: o, request: new(request)})
 	if err := (desk{i.s}).Cordon(signedIn, "west-edge1", true); err != nil {
 		t.Error(err)

@@ -23,7 +23,7 @@ func (s *Server) overview(context.Context, *nothing) (*fleetDocument, error) {
 // fleetOverview returns what operators see; false without a fleet file.
 func (s *Server) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v, ok := s.tracker.Overview(now)
-	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.refused(), s.alerts.Status(), s.alerts.Active()
+	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.Refused(), s.alerts.Status(), s.alerts.Active()
 	return v, ok
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/access"
 )
 
 // Keys of operators with each role.
@@ -30,35 +31,6 @@ func withOperators(t *testing.T, cfg conf.Control) conf.Control {
 	return cfg
 }
 
-func TestParseOperators(t *testing.T) {
-	const key = "ok_0123456789abcdef"
-	for _, tc := range []struct{ doc, want string }{
-		{key, "key " + hash(key)[:8] + " administer"},
-		{"an old key with spaces", "key " + hash("an old key with spaces")[:8] + " administer"},
-		{key + " anna read", "anna read"},
-		{"0123456789abcdef dora read # not made by us", "dora read"},
-		{"0123456789abcdef dora reed", "want a name and a role"},
-		{"three-words with spaces", "key " + hash("three-words with spaces")[:8] + " administer"},
-		{key + " # anna", "key " + hash(key)[:8] + " administer"},
-		{key + " anna", "want a name and a role"},
-		{key + " anna admin", "want a name and a role"},
-		{key + " anna read\n" + key + " anna administer", "line 2: an earlier line"},
-		{"ok_short anna read", "a key of 8 bytes"},
-		{"# nothing", "no key"},
-	} {
-		all, err := parseOperators([]byte(tc.doc))
-		var got string
-		if err != nil {
-			got = err.Error()
-		} else {
-			got = all[0].name + " " + string(all[0].role)
-		}
-		if !strings.Contains(got, tc.want) || strings.Contains(got, "0123456789") {
-			t.Errorf("%s: %s, want %s", tc.doc, got, tc.want)
-		}
-	}
-}
-
 // TestRefusedOperatorsFile: whoever withdraws a key learns that the file was not taken, and the key still works.
 func TestRefusedOperatorsFile(t *testing.T) {
 	cfg := withOperators(t, fleetSettings(t))
@@ -67,7 +39,7 @@ func TestRefusedOperatorsFile(t *testing.T) {
 		if err := os.WriteFile(cfg.OperatorKeyFile, []byte(doc), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		i.s.operators.reload(t.Context())
+		i.s.operators.Reload(t.Context())
 		return read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).KeysRefused
 	}
 	if got := shown(testOperator + "\n" + annasKey + " anna reed"); !strings.Contains(got, "line 2") || strings.Contains(got, annasKey) {
@@ -104,6 +76,7 @@ func (i *instance) forOperators() map[[2]string]operation {
 
 // TestRoles: each call is refused without the role that the API document names.
 func TestRoles(t *testing.T) {
+	roles := []Role{Read, Operate, Administer}
 	i := start(t, withOperators(t, fleetSettings(t)))
 	calls := i.forOperators()
 	if len(calls) < 25 {
@@ -116,7 +89,7 @@ func TestRoles(t *testing.T) {
 		}
 		for n, key := range []string{annasKey, bertsKey, carlsKey} {
 			a := i.call(call[0], fill.Replace(call[1]), key, `{"unknown":`)
-			if refused := !roles[n].includes(op.Role); a.status == 401 || (a.status == 403) != refused {
+			if refused := !roles[n].Includes(op.Role); a.status == 401 || (a.status == 403) != refused {
 				t.Errorf("%v with the role %s: %d %s", call, roles[n], a.status, a.body)
 			}
 		}
@@ -210,7 +183,7 @@ func TestAuditTrail(t *testing.T) {
 	if first.Who != "carl" || !first.Operator || first.Call != "add-account" || first.Target != "accounts/"+account.Scope || string(first.Details) != `{"name":"(secret)"}` {
 		t.Errorf("the new account: %+v %s", first, first.Details)
 	}
-	if last.Call != "remove-account" || last.Who != "key "+hash(testOperator)[:8] {
+	if last.Call != "remove-account" || last.Who != "key "+access.Hash(testOperator)[:8] {
 		t.Errorf("the last change: %+v", last)
 	}
 	if i := slices.IndexFunc(trail, func(c Change) bool { return c.Call == "add-stream" }); trail[i].Who != account.Scope || trail[i].Operator {

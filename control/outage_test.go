@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
@@ -42,7 +43,7 @@ func TestInstancesShare(t *testing.T) {
 	})
 	eventually(t, "the other instance knows the cordon", func() bool {
 		b.beatAll(seq + 1)
-		return cmp.Equal(b.offered(key, b.stream(key, `{"namespace":"`+newName("x", 8)+`"}`)), []string{"east-edge1"})
+		return cmp.Equal(b.offered(key, b.stream(key, `{"namespace":"`+access.NewID("x")+`"}`)), []string{"east-edge1"})
 	})
 	if f := b.scopeFile(heartbeat.Beat{Node: "east-origin", Seq: seq + 2}); f.Open(scope, d.TokenID) {
 		t.Error("the other instance's scope file leaves the token open")

@@ -31,7 +31,7 @@ func (s *Server) pages(mux *http.ServeMux) {
 // limited applies the rate limit of calls without a key.
 func (s *Server) limited(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !s.guard.allow(r, time.Now()) {
+		if !s.limiter.Allow(s.proxies.Client(r), time.Now()) {
 			s.metrics.limited.Inc()
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, errTooMany.Error(), http.StatusTooManyRequests)
@@ -45,8 +45,8 @@ func (s *Server) limited(next http.Handler) http.Handler {
 func (s *Server) signedIn(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, key, _ := r.BasicAuth()
-		if o, ok := s.operators.find(key); ok {
-			c := caller{operator: o, request: &request{from: s.guard.client(r).String()}}
+		if o, ok := s.operators.Find(key); ok {
+			c := caller{operator: o, request: &request{from: s.proxies.Client(r).String()}}
 			r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 		}
 		next.ServeHTTP(w, r)
@@ -56,7 +56,7 @@ func (s *Server) signedIn(next http.Handler) http.Handler {
 // desk implements the operator's page.
 type desk struct{ s *Server }
 
-func (d desk) Admits(key string) bool { _, ok := d.s.operators.find(key); return ok }
+func (d desk) Admits(key string) bool { _, ok := d.s.operators.Find(key); return ok }
 
 func (d desk) Fleet(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
 	v, ok = d.s.fleetOverview(now)
@@ -115,7 +115,7 @@ func (d desk) Kick(ctx context.Context, token string) error {
 func (d desk) does(ctx context.Context, call, target string, action func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	if o := callerOf(ctx).operator; !o.role.includes(Operate) {
+	if o := callerOf(ctx).operator; !o.Role.Includes(Operate) {
 		return errRole(o, Operate)
 	}
 	about(ctx, target)

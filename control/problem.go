@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -92,7 +93,7 @@ func (s *Server) explain(err error) *Problem {
 	case errors.Is(err, errSuspended): // a 4xx would make players give up, and they would not be back when the account is
 		p = problem(http.StatusServiceUnavailable, errSuspended.Error())
 		p.retry = 30
-	case errors.Is(err, errNoAccess):
+	case errors.Is(err, access.ErrDenied):
 		p = problem(http.StatusUnauthorized, "the credential for this call is missing or wrong")
 	case errors.Is(err, errTooMany):
 		p = problem(http.StatusTooManyRequests, err.Error())

@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/geo"
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
@@ -32,14 +33,15 @@ type Server struct {
 	log   *slog.Logger
 	store *store.Store
 
-	operators    operators
-	meters       keyring
+	operators    access.Operators
+	meters       access.AgentKeys
 	tracker      *tracker.Tracker
 	docs         *agentdocs.Cache
 	alerts       *alerting.Manager
 	checkpoint   *checkpoint.Saver
 	accountNames accountNames
-	guard        *guard
+	proxies      access.Proxies
+	limiter      *access.AddressLimiter
 	metrics      *metrics
 	warnings     throttle.Lines // warnings about agents and the store, by subject
 	refused      throttle.Lines // refused credentials, by address
@@ -65,9 +67,14 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if err != nil {
 		return nil, err
 	}
-	if s.guard, err = newGuard(cfg); err != nil {
-		return nil, err
+	for _, network := range cfg.TrustedProxies {
+		p, err := conf.ParseNetwork(network)
+		if err != nil {
+			return nil, err
+		}
+		s.proxies = append(s.proxies, p)
 	}
+	s.limiter = access.NewAddressLimiter(cfg.CallsPerAddress)
 	at, warning, err := FindStore(cfg)
 	if err != nil {
 		return nil, err
@@ -99,10 +106,10 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 }
 
 func (s *Server) openKeys(ctx context.Context) error {
-	if err := s.operators.open(ctx, s.cfg.OperatorKeyFile, parseOperators, s.log); err != nil {
+	if err := s.operators.Open(ctx, s.cfg.OperatorKeyFile, s.log); err != nil {
 		return fmt.Errorf("operator keys: %w", err)
 	}
-	if err := s.meters.open(ctx, s.cfg.MeterKeyFile, ParseKeys, s.log); err != nil {
+	if err := s.meters.Open(ctx, s.cfg.MeterKeyFile, s.log); err != nil {
 		return fmt.Errorf("meter keys: %w", err)
 	}
 	return nil
@@ -157,7 +164,7 @@ func (s *Server) Addrs() map[string]string {
 // Reload reads the fleet file, the keys and the certificates now. They are also watched. Invalid content is an error,
 // and the last valid version stays in use.
 func (s *Server) Reload(ctx context.Context) error {
-	err := errors.Join(s.operators.reload(ctx), s.meters.reload(ctx))
+	err := errors.Join(s.operators.Reload(ctx), s.meters.Reload(ctx))
 	if file := s.tracker.File(); file != nil {
 		err = errors.Join(file.Load(ctx), err)
 	}
@@ -176,7 +183,7 @@ func (s *Server) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
-		s.operators.run, s.meters.run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
+		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -34,14 +35,14 @@ func (s *Server) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStrea
 		return nil, err
 	}
 	out := new(madeStreamKey)
-	out.Body.StreamKey = StreamKey{ID: newName("key_", shortName), Created: now()}
+	out.Body.StreamKey = StreamKey{ID: access.NewID("key_"), Created: now()}
 	if in.Body != nil {
 		out.Body.Name = in.Body.Name
 	}
-	out.Body.Key = newName("sk_", typedName)
+	out.Body.Key = access.NewStreamKey()
 	about(ctx, "streams", v.ID, "keys", out.Body.ID)
 	err = s.store.AddStreamKey(ctx, v.Scope, store.StreamKey{
-		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name, SecretHash: hash(out.Body.Key), Created: out.Body.Created,
+		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name, SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
 	})
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -71,7 +72,7 @@ func (s *Server) addStream(ctx context.Context, in *newStream) (*oneStream, erro
 		return nil, problem(http.StatusBadRequest, "scope is missing: an operator names the account that the stream is for")
 	}
 	v := store.Stream{
-		ID: newName("st_", shortName), Scope: scope, Namespace: in.Body.Namespace,
+		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
 		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, Created: now(),
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
 )
@@ -59,7 +60,7 @@ func (s *Server) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer,
 // withdrawn turns the absence of a key's stream, or of the key, into the answer to an unknown key.
 func withdrawn(err error) error {
 	if errors.Is(err, store.ErrNotFound) {
-		return errNoAccess
+		return access.ErrDenied
 	}
 	return err
 }

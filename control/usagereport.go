@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -174,4 +175,4 @@ func wantsCSV(r *http.Request) bool {
 }
 
 // newTokenID returns an id for a token of a stream, which the reports of its sessions repeat.
-func newTokenID(stream string) string { return store.TokenID(stream, newName("", shortName)) }
+func newTokenID(stream string) string { return store.TokenID(stream, access.NewID("")) }

@@ -1,9 +1,8 @@
-package control
+package access
 
 import (
 	"context"
 	"crypto/hmac"
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/hex"
@@ -31,7 +30,8 @@ func (k *keyFile[T]) open(ctx context.Context, name string, parse func([]byte) (
 	return k.file.Load(ctx)
 }
 
-func (k *keyFile[T]) run(ctx context.Context) error {
+// Run watches the file until ctx ends.
+func (k *keyFile[T]) Run(ctx context.Context) error {
 	if k.file == nil {
 		<-ctx.Done()
 		return context.Cause(ctx)
@@ -39,8 +39,8 @@ func (k *keyFile[T]) run(ctx context.Context) error {
 	return k.file.Run(ctx)
 }
 
-// reload reads the file now.
-func (k *keyFile[T]) reload(ctx context.Context) error {
+// Reload reads the file now.
+func (k *keyFile[T]) Reload(ctx context.Context) error {
 	if k.file == nil {
 		return nil
 	}
@@ -54,8 +54,13 @@ func (k *keyFile[T]) keys() []T {
 	return k.file.Get()
 }
 
-// keyring holds the agents' keys.
-type keyring struct{ keyFile[string] }
+// AgentKeys holds the agents' keys.
+type AgentKeys struct{ keyFile[string] }
+
+// Open reads the file for the first time; "" = there is none.
+func (k *AgentKeys) Open(ctx context.Context, name string, log *slog.Logger) error {
+	return k.open(ctx, name, ParseKeys, log)
+}
 
 // ParseKeys reads a file of keys, one on each line, with # for comments. Errors do not contain keys.
 func ParseKeys(doc []byte) ([]string, error) {
@@ -97,17 +102,17 @@ func longEnough(n int, key string) error {
 	return nil
 }
 
-// has compares in constant time.
-func (k *keyring) has(key string) bool {
+// Has compares in constant time.
+func (k *AgentKeys) Has(key string) bool {
 	found := 0
 	for _, known := range k.keys() {
-		found |= subtle.ConstantTimeCompare([]byte(hash(key)), []byte(hash(known)))
+		found |= subtle.ConstantTimeCompare([]byte(Hash(key)), []byte(Hash(known)))
 	}
 	return found == 1
 }
 
-// ownsToken checks a token made by NodeToken.
-func (k *keyring) ownsToken(node, token string) bool {
+// OwnsToken checks a token made by NodeToken.
+func (k *AgentKeys) OwnsToken(node, token string) bool {
 	found := 0
 	for _, known := range k.keys() {
 		found |= subtle.ConstantTimeCompare([]byte(NodeToken(known, node)), []byte(token))
@@ -121,43 +126,4 @@ func NodeToken(meterKey, nodeURL string) string {
 	mac := hmac.New(sha256.New, []byte(meterKey))
 	mac.Write([]byte("connect " + strings.TrimRight(nodeURL, "/")))
 	return "nt_" + hex.EncodeToString(mac.Sum(nil))
-}
-
-// hash is how secrets are stored. They are long and random, so a plain SHA-256 is enough.
-func hash(secret string) string {
-	sum := sha256.Sum256([]byte(secret))
-	return hex.EncodeToString(sum[:])
-}
-
-// newName returns prefix and n random letters and digits, of five bits each.
-func newName(prefix string, n int) string {
-	const alphabet = "abcdefghijklmnopqrstuvwxyz234567"
-	b := make([]byte, n)
-	rand.Read(b)
-	for i := range b {
-		b[i] = alphabet[b[i]%32]
-	}
-	return prefix + string(b)
-}
-
-// Lengths of the random part of a name.
-const (
-	shortName = 16 // for identifiers
-	typedName = 26 // for secrets that are typed into cameras: 130 bits
-	longName  = 52 // for secrets: 260 bits
-)
-
-// NewOperatorKey returns a new key for the file of operator keys.
-func NewOperatorKey() string { return newName("ok_", longName) }
-
-// newAccountKey returns a new key for an account. It contains the account's scope.
-func newAccountKey(scope string) string {
-	return newName("ak_"+strings.TrimPrefix(scope, "tn_")+"_", longName)
-}
-
-// scopeOfKey returns the scope that an account key contains.
-func scopeOfKey(key string) (scope string, ok bool) {
-	rest, ok := strings.CutPrefix(key, "ak_")
-	name, _, found := strings.Cut(rest, "_")
-	return "tn_" + name, ok && found && isText(name)
 }

@@ -1,4 +1,4 @@
-package control
+package access
 
 import (
 	"fmt"
@@ -6,8 +6,6 @@ import (
 	"net/netip"
 	"testing"
 	"time"
-
-	"github.com/moqmesh/moqmesh/control/conf"
 )
 
 func from(addr string, forwarded ...string) *http.Request {
@@ -19,10 +17,7 @@ func from(addr string, forwarded ...string) *http.Request {
 }
 
 func TestClientAddress(t *testing.T) {
-	g, err := newGuard(conf.Control{TrustedProxies: []string{"10.0.0.0/8", "::1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	g := Proxies{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128")}
 	for _, tc := range []struct {
 		r    *http.Request
 		want string
@@ -39,21 +34,18 @@ func TestClientAddress(t *testing.T) {
 		{from("10.0.0.1:1", "198.51.100.1, [2001:db8::1]:443"), "2001:db8::1"},
 		{from("[::ffff:10.0.0.1]:1", "2001:db8::1"), "2001:db8::1"},
 	} {
-		if got := g.client(tc.r); got != netip.MustParseAddr(tc.want) {
+		if got := g.Client(tc.r); got != netip.MustParseAddr(tc.want) {
 			t.Errorf("client of %s, %v = %s, want %s", tc.r.RemoteAddr, tc.r.Header, got, tc.want)
 		}
 	}
 }
 
 func TestAddressesAreLimited(t *testing.T) {
-	g, err := newGuard(conf.Control{CallsPerAddress: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
+	g := NewAddressLimiter(2)
 	now := time.Unix(1e9, 0)
 	allowed := func(addr string, calls int) (n int) {
 		for range calls {
-			if g.allow(from(addr), now) {
+			if g.Allow(Proxies(nil).Client(from(addr)), now) {
 				n++
 			}
 		}
@@ -73,23 +65,9 @@ func TestAddressesAreLimited(t *testing.T) {
 		t.Errorf("%d calls after a second, want 2", n)
 	}
 	for n := range 2 * maxAddresses {
-		g.allow(from(fmt.Sprintf("10.%d.%d.%d:1", n>>16, n>>8&255, n&255)), now)
+		g.Allow(Proxies(nil).Client(from(fmt.Sprintf("10.%d.%d.%d:1", n>>16, n>>8&255, n&255))), now)
 	}
 	if n := len(g.recent) + len(g.older); n > maxAddresses {
 		t.Errorf("%d addresses are remembered, want at most %d", n, maxAddresses)
 	}
-}
-
-// TestLimitIsAnswered: a client over its limit is told when to retry. Health checks are not limited.
-func TestLimitIsAnswered(t *testing.T) {
-	cfg := settings(t)
-	cfg.CallsPerAddress = 0.1
-	i := start(t, cfg)
-	i.call("GET", "/v1/status", "", "").want(404)
-	if a := i.call("GET", "/v1/status", "", "").want(429); a.header.Get("Retry-After") == "" {
-		t.Error("429 without Retry-After")
-	}
-	i.call("GET", "/status", "", "").want(429)
-	i.call("GET", "/health", "", "").want(200)
-	i.call("GET", "/v1/accounts", testOperator, "").want(200)
 }

@@ -1,0 +1,35 @@
+package access
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestParseOperators(t *testing.T) {
+	const key = "ok_0123456789abcdef"
+	for _, tc := range []struct{ doc, want string }{
+		{key, "key " + Hash(key)[:8] + " administer"},
+		{"an old key with spaces", "key " + Hash("an old key with spaces")[:8] + " administer"},
+		{key + " anna read", "anna read"},
+		{"0123456789abcdef dora read # not made by us", "dora read"},
+		{"0123456789abcdef dora reed", "want a name and a role"},
+		{"three-words with spaces", "key " + Hash("three-words with spaces")[:8] + " administer"},
+		{key + " # anna", "key " + Hash(key)[:8] + " administer"},
+		{key + " anna", "want a name and a role"},
+		{key + " anna admin", "want a name and a role"},
+		{key + " anna read\n" + key + " anna administer", "line 2: an earlier line"},
+		{"ok_short anna read", "a key of 8 bytes"},
+		{"# nothing", "no key"},
+	} {
+		all, err := parseOperators([]byte(tc.doc))
+		var got string
+		if err != nil {
+			got = err.Error()
+		} else {
+			got = all[0].Name + " " + string(all[0].Role)
+		}
+		if !strings.Contains(got, tc.want) || strings.Contains(got, "0123456789") {
+			t.Errorf("%s: %s, want %s", tc.doc, got, tc.want)
+		}
+	}
+}
