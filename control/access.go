@@ -61,8 +61,11 @@ func bearer(r *http.Request) string {
 	return strings.TrimSpace(credential)
 }
 
+// gate decides who is let through to a handler.
+type gate struct{ *backend }
+
 // admit checks the credential before the rest of the request is read.
-func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
+func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 	who := called.who
 	return func(ctx huma.Context, next func(huma.Context)) {
 		r, _ := humago.Unwrap(ctx)
@@ -90,7 +93,7 @@ func (s *Server) admit(called call) func(huma.Context, func(huma.Context)) {
 	}
 }
 
-func (s *Server) identify(r *http.Request, called call) (c caller, err error) {
+func (s gate) identify(r *http.Request, called call) (c caller, err error) {
 	who := called.who
 	if who == everybody || who == viewerToken {
 		if !s.limiter.Allow(s.proxies.Client(r), time.Now()) {
@@ -128,7 +131,7 @@ func (s *Server) identify(r *http.Request, called call) (c caller, err error) {
 
 // isRelay accepts a client certificate, which the TLS listener has verified, or the token of the node that the request
 // asks about. The token may be in the URL, for relays that are configured with nothing but a URL.
-func (s *Server) isRelay(r *http.Request, key string) bool {
+func (s gate) isRelay(r *http.Request, key string) bool {
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		return true
 	}
@@ -140,7 +143,7 @@ func (s *Server) isRelay(r *http.Request, key string) bool {
 }
 
 // viewer checks a viewer's token the way a relay does.
-func (s *Server) viewer(key string) (c caller, err error) {
+func (s gate) viewer(key string) (c caller, err error) {
 	t := s.docs.Snapshot()
 	if t == nil {
 		return c, errNotReady
@@ -166,7 +169,7 @@ var lacks = map[credential]string{
 
 // logRefused logs a refused credential, once a minute for each address. Requests without a credential, which browsers
 // send, are not logged.
-func (s *Server) logRefused(r *http.Request, who credential) {
+func (s gate) logRefused(r *http.Request, who credential) {
 	reason := lacks[who]
 	if reason == "" || bearer(r) == "" && who != relayAccess {
 		return
@@ -178,7 +181,7 @@ func (s *Server) logRefused(r *http.Request, who credential) {
 }
 
 // account checks an account key.
-func (s *Server) account(ctx context.Context, key string) (c caller, err error) {
+func (s gate) account(ctx context.Context, key string) (c caller, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	c.scope, err = access.Account(ctx, s.store, key)
@@ -187,7 +190,7 @@ func (s *Server) account(ctx context.Context, key string) (c caller, err error) 
 
 // encoder checks a stream key. There is no limit on calls, because one ingest makes them for many encoders, and the keys
 // cannot be guessed.
-func (s *Server) encoder(ctx context.Context, key string) (c caller, err error) {
+func (s gate) encoder(ctx context.Context, key string) (c caller, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	c.key, err = access.StreamKey(ctx, s.store, key)
@@ -200,7 +203,7 @@ func errRole(o access.Operator, needed Role) error {
 }
 
 // operator checks an operator's key and role.
-func (s *Server) operator(key string, needed Role) (c caller, err error) {
+func (s gate) operator(key string, needed Role) (c caller, err error) {
 	var ok bool
 	if c.operator, ok = s.operators.Find(key); !ok {
 		return c, access.ErrDenied

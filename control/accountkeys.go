@@ -24,7 +24,7 @@ type madeAccountKey struct {
 	}
 }
 
-func (s *Server) addAccountKey(ctx context.Context, in *newAccountKeyRequest) (*madeAccountKey, error) {
+func (s accountAPI) addAccountKey(ctx context.Context, in *newAccountKeyRequest) (*madeAccountKey, error) {
 	out := new(madeAccountKey)
 	out.Body.AccountKey = AccountKey{ID: access.NewID("key_"), Created: now()}
 	if in.Body != nil {
@@ -47,7 +47,7 @@ type accountKeyList struct {
 	}
 }
 
-func (s *Server) listAccountKeys(ctx context.Context, in *accountPath) (*accountKeyList, error) {
+func (s accountAPI) listAccountKeys(ctx context.Context, in *accountPath) (*accountKeyList, error) {
 	all, err := s.store.AccountKeys(ctx, in.Scope)
 	out := new(accountKeyList)
 	out.Body.Keys = make([]AccountKey, len(all))
@@ -62,6 +62,6 @@ type accountKeyPath struct {
 	Key   string `path:"key" maxLength:"200" doc:"key_…, or first for the key that the account was created with"`
 }
 
-func (s *Server) removeAccountKey(ctx context.Context, in *accountKeyPath) (*struct{}, error) {
+func (s accountAPI) removeAccountKey(ctx context.Context, in *accountKeyPath) (*struct{}, error) {
 	return nil, s.store.RemoveAccountKey(ctx, in.Scope, in.Key)
 }

@@ -8,6 +8,9 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
+// accountAPI has the handlers for accounts and their keys.
+type accountAPI struct{ *backend }
+
 // pageSize is the most entries a list returns; "after" continues behind the last one.
 const pageSize = 1000
 
@@ -55,7 +58,7 @@ type madeAccount struct {
 	}
 }
 
-func (s *Server) addAccount(ctx context.Context, in *newAccount) (*madeAccount, error) {
+func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccount, error) {
 	a := store.Account{Scope: access.NewID("tn_"), Created: now()}
 	if in.Body != nil {
 		a.Name = in.Body.Name
@@ -85,7 +88,7 @@ type accountList struct {
 	}
 }
 
-func (s *Server) listAccounts(ctx context.Context, in *page) (*accountList, error) {
+func (s accountAPI) listAccounts(ctx context.Context, in *page) (*accountList, error) {
 	all, err := s.store.Accounts(ctx, in.After, pageSize)
 	out := new(accountList)
 	out.Body.Accounts = make([]Account, len(all))
@@ -108,7 +111,7 @@ type usedAccount struct {
 	}
 }
 
-func (s *Server) oneAccount(ctx context.Context, in *accountPath) (*usedAccount, error) {
+func (s accountAPI) oneAccount(ctx context.Context, in *accountPath) (*usedAccount, error) {
 	a, err := s.store.Account(ctx, in.Scope)
 	if err != nil {
 		return nil, err
@@ -139,7 +142,7 @@ type accountChange struct {
 
 type changedAccount struct{ Body Account }
 
-func (s *Server) changeAccount(ctx context.Context, in *accountChange) (*changedAccount, error) {
+func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*changedAccount, error) {
 	at := now()
 	a, err := s.store.UpdateAccount(ctx, at, in.Scope, func(a *store.Account) {
 		if in.Body.Name != nil {
@@ -160,7 +163,7 @@ func (s *Server) changeAccount(ctx context.Context, in *accountChange) (*changed
 	return &changedAccount{showAccount(a)}, nil
 }
 
-func (s *Server) removeAccount(ctx context.Context, in *accountPath) (*struct{}, error) {
+func (s accountAPI) removeAccount(ctx context.Context, in *accountPath) (*struct{}, error) {
 	if err := s.store.RemoveAccount(ctx, now(), in.Scope); err != nil {
 		return nil, err
 	}

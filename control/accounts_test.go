@@ -144,7 +144,7 @@ func TestViewerLimitInARush(t *testing.T) {
 	var seated atomic.Int64
 	for range 100 {
 		all.Go(func() {
-			if _, err := i.s.play(t.Context(), &playRequest{ID: stream}); err == nil {
+			if _, err := (viewerAPI{i.s.backend}).play(t.Context(), &playRequest{ID: stream}); err == nil {
 				seated.Add(1)
 			}
 		})

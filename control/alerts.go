@@ -25,7 +25,7 @@ type ChannelResult struct {
 var errNoChannel = problem(409, "there is no channel for alerts: name one in the fleet file, under alerts")
 
 // testAlert sends a test alert to every channel, from this instance.
-func (s *Server) testAlert(ctx context.Context, _ *nothing) (*channelTest, error) {
+func (s fleetAPI) testAlert(ctx context.Context, _ *nothing) (*channelTest, error) {
 	out := new(channelTest)
 	out.Body.Channels = []ChannelResult{}
 	for _, r := range s.alerts.Test(ctx, time.Now()) {
@@ -45,7 +45,7 @@ type ackRequest struct {
 	Name string `path:"name" maxLength:"63" doc:"id of the relay or region, store or fleet"`
 }
 
-func (s *Server) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, error) {
+func (s fleetAPI) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, error) {
 	err := s.alerts.Acknowledge(ctx, now(), in.Name)
 	if errors.Is(err, alerting.ErrNotActive) {
 		err = problem(http.StatusNotFound, err.Error())

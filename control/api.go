@@ -70,50 +70,57 @@ var (
 
 // register adds every operation of the API.
 func (s *Server) register(api huma.API) {
-	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Create an account. Its key is in this response only", status: 201}, s.addAccount)
-	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List accounts"}, s.listAccounts)
-	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}", who: operatorKey, name: "account", summary: "Show an account and what it uses"}, s.oneAccount)
-	add(s, api, call{method: "PATCH", path: "/v1/accounts/{scope}", who: operatorKey, name: "change-account", summary: "Change the name or the limits of an account, suspend or resume it; absent fields stay the same"}, s.changeAccount)
-	add(s, api, call{method: "POST", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "add-account-key", summary: "Create another key of an account. It is in this response only", status: 201}, s.addAccountKey)
-	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "list-account-keys", summary: "List the keys of an account"}, s.listAccountKeys)
-	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/keys/{key}", who: operatorKey, name: "remove-account-key", summary: "Withdraw a key of an account; its streams and tokens stay"}, s.removeAccountKey)
-	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}", who: operatorKey, name: "remove-account", summary: "Delete an account with its streams, and close its tokens"}, s.removeAccount)
+	accounts := accountAPI{s.backend}
+	streams := streamAPI{s.backend}
+	tokens := tokenAPI{s.backend}
+	viewers := viewerAPI{s.backend}
+	agents := agentAPI{s.backend}
+	relays := fleetAPI{s.backend}
 
-	add(s, api, call{method: "POST", path: "/v1/streams", who: accountCall, role: Operate, name: "add-stream", summary: "Create a stream", status: 201}, s.addStream)
-	add(s, api, call{method: "GET", path: "/v1/streams", who: accountCall, name: "list-streams", summary: "List streams"}, s.listStreams)
-	add(s, api, call{method: "GET", path: "/v1/streams/{id}", who: accountCall, name: "stream", summary: "Show a stream"}, s.oneStream)
-	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn, access or protection; absent fields stay the same"}, s.changeStream)
-	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, s.removeStream)
+	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Create an account. Its key is in this response only", status: 201}, accounts.addAccount)
+	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List accounts"}, accounts.listAccounts)
+	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}", who: operatorKey, name: "account", summary: "Show an account and what it uses"}, accounts.oneAccount)
+	add(s, api, call{method: "PATCH", path: "/v1/accounts/{scope}", who: operatorKey, name: "change-account", summary: "Change the name or the limits of an account, suspend or resume it; absent fields stay the same"}, accounts.changeAccount)
+	add(s, api, call{method: "POST", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "add-account-key", summary: "Create another key of an account. It is in this response only", status: 201}, accounts.addAccountKey)
+	add(s, api, call{method: "GET", path: "/v1/accounts/{scope}/keys", who: operatorKey, name: "list-account-keys", summary: "List the keys of an account"}, accounts.listAccountKeys)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/keys/{key}", who: operatorKey, name: "remove-account-key", summary: "Withdraw a key of an account; its streams and tokens stay"}, accounts.removeAccountKey)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}", who: operatorKey, name: "remove-account", summary: "Delete an account with its streams, and close its tokens"}, accounts.removeAccount)
 
-	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, s.addStreamKey)
-	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, s.listStreamKeys)
-	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, s.removeStreamKey)
+	add(s, api, call{method: "POST", path: "/v1/streams", who: accountCall, role: Operate, name: "add-stream", summary: "Create a stream", status: 201}, streams.addStream)
+	add(s, api, call{method: "GET", path: "/v1/streams", who: accountCall, name: "list-streams", summary: "List streams"}, streams.listStreams)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}", who: accountCall, name: "stream", summary: "Show a stream"}, streams.oneStream)
+	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn, access or protection; absent fields stay the same"}, streams.changeStream)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, streams.removeStream)
 
-	add(s, api, call{method: "POST", path: "/v1/tokens/publisher", who: accountCall, role: Operate, name: "publisher-token", summary: "Create a token for publishing a stream"}, s.publisherToken)
-	add(s, api, call{method: "POST", path: "/v1/tokens/ingest", who: streamKey, name: "ingest-token", summary: "Create a token for publishing the stream of a stream key"}, s.ingestToken)
-	add(s, api, call{method: "POST", path: "/v1/tokens/viewer", who: accountCall, role: Operate, name: "viewer-token", summary: "Give a viewer a seat", also: reflect.TypeFor[Waiting](), refused: seatRefused}, s.viewerToken)
-	add(s, api, call{method: "POST", path: "/v1/play/{id}/admit", who: everybody, name: "admit", summary: "Take a seat in a public stream", also: reflect.TypeFor[Waiting](), refused: seatRefused}, s.play)
-	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Renew the token of a seat", refused: seatLost}, s.refresh)
-	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, s.listTokens)
-	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, s.kick)
-	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays"}, s.measure)
+	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, streams.addStreamKey)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, streams.listStreamKeys)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, streams.removeStreamKey)
+
+	add(s, api, call{method: "POST", path: "/v1/tokens/publisher", who: accountCall, role: Operate, name: "publisher-token", summary: "Create a token for publishing a stream"}, tokens.publisherToken)
+	add(s, api, call{method: "POST", path: "/v1/tokens/ingest", who: streamKey, name: "ingest-token", summary: "Create a token for publishing the stream of a stream key"}, tokens.ingestToken)
+	add(s, api, call{method: "POST", path: "/v1/tokens/viewer", who: accountCall, role: Operate, name: "viewer-token", summary: "Give a viewer a seat", also: reflect.TypeFor[Waiting](), refused: seatRefused}, viewers.viewerToken)
+	add(s, api, call{method: "POST", path: "/v1/play/{id}/admit", who: everybody, name: "admit", summary: "Take a seat in a public stream", also: reflect.TypeFor[Waiting](), refused: seatRefused}, viewers.play)
+	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Renew the token of a seat", refused: seatLost}, viewers.refresh)
+	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, tokens.listTokens)
+	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
+	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays"}, viewers.measure)
 
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
-		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, s.heartbeat)
+		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
 	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.addUsage)
 	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the sessions of an account that ended within a period, as JSON or CSV",
 		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage)
 	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that a relay pulls from",
-		mesh: reflect.TypeFor[meshDocument]()}, s.connect)
+		mesh: reflect.TypeFor[meshDocument]()}, agents.connect)
 
-	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, s.overview)
-	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, s.cordon)
-	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/test", who: operatorKey, role: Operate, name: "test-alert", summary: "Send a test alert to every channel"}, s.testAlert)
-	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/{name}/acknowledge", who: operatorKey, role: Operate, name: "acknowledge", summary: "Stop the reminders of what goes on"}, s.acknowledge)
+	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, relays.overview)
+	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, relays.cordon)
+	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/test", who: operatorKey, role: Operate, name: "test-alert", summary: "Send a test alert to every channel"}, relays.testAlert)
+	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/{name}/acknowledge", who: operatorKey, role: Operate, name: "acknowledge", summary: "Stop the reminders of what goes on"}, relays.acknowledge)
 	add(s, api, call{method: "GET", path: "/v1/changes", who: operatorKey, name: "changes", summary: "Show the audit trail as JSON lines, oldest first",
-		lines: reflect.TypeFor[Change]()}, s.changes)
-	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show the public status of the fleet"}, s.status)
+		lines: reflect.TypeFor[Change]()}, relays.changes)
+	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show the public status of the fleet"}, relays.status)
 	add(s, api, call{method: "GET", path: "/health", who: probes, name: "health", summary: "Respond while this instance is running"}, s.health)
 }
 
@@ -122,7 +129,7 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	op := huma.Operation{
 		Method: c.method, Path: c.path, OperationID: c.name, Summary: c.summary, DefaultStatus: c.status,
 		MaxBodyBytes: cmp.Or(c.body, smallBody),
-		Middlewares:  huma.Middlewares{s.metrics.measure, s.admit(c)},
+		Middlewares:  huma.Middlewares{s.metrics.measure, gate{s.backend}.admit(c)},
 	}
 	switch c.who {
 	case everybody, probes:

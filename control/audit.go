@@ -27,7 +27,7 @@ type request struct {
 }
 
 // keepRequest prepares a request for the audit trail.
-func (s *Server) keepRequest(r *http.Request) *request {
+func (s gate) keepRequest(r *http.Request) *request {
 	kept := &request{from: s.proxies.Client(r).String(), target: strings.TrimPrefix(r.URL.Path, "/v1/")}
 	r.Body = struct {
 		io.Reader
@@ -50,7 +50,7 @@ func about(ctx context.Context, target ...string) {
 }
 
 // recorded runs a call and records its change in the audit trail and the log. The entry is saved with the change.
-func (s *Server) recorded(ctx context.Context, call string, run func(context.Context) error) error {
+func (s *backend) recorded(ctx context.Context, call string, run func(context.Context) error) error {
 	c := callerOf(ctx)
 	if c.request == nil {
 		return run(ctx)
@@ -123,7 +123,7 @@ type lines struct {
 // linesType is the media type of JSON lines.
 const linesType = "application/x-ndjson"
 
-func (s *Server) changes(ctx context.Context, in *changesRequest) (*lines, error) {
+func (s fleetAPI) changes(ctx context.Context, in *changesRequest) (*lines, error) {
 	all, err := s.store.Changes(ctx, in.After, in.Since, pageSize)
 	if err != nil {
 		return nil, err

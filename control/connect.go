@@ -45,7 +45,7 @@ type meshPeer struct {
 	Capacity uint64 `json:"capacity,omitempty" doc:"of what the caller pulls, in bit/s"`
 }
 
-func (s *Server) connect(_ context.Context, in *connectRequest) (*peerList, error) {
+func (s agentAPI) connect(_ context.Context, in *connectRequest) (*peerList, error) {
 	mesh := in.Version == peers.Version
 	list, ok := s.tracker.Peers(in.Node, mesh)
 	if !ok {
@@ -77,7 +77,7 @@ func urlsOf(list []fleet.Peer) []string {
 	return urls
 }
 
-func (s *Server) meshOf(list []fleet.Peer) meshDocument {
+func (s agentAPI) meshOf(list []fleet.Peer) meshDocument {
 	doc := meshDocument{Version: 2, Peers: make([]meshPeer, len(list))}
 	for i, p := range list {
 		doc.Peers[i] = meshPeer{URL: p.URL, Cost: p.Cost, Egress: p.Egress, Upstream: p.Upstream, Capacity: p.Capacity}

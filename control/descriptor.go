@@ -55,7 +55,7 @@ func tokenTimes(ttl int64, usual time.Duration) (issued, expires time.Time) {
 }
 
 // sign returns the JWT of t for a stream.
-func (s *Server) sign(t store.Token, v store.Stream) (string, error) {
+func (s *backend) sign(t store.Token, v store.Stream) (string, error) {
 	snapshot := s.docs.Snapshot()
 	if snapshot == nil {
 		return "", errNotReady
@@ -74,7 +74,7 @@ func (s *Server) sign(t store.Token, v store.Stream) (string, error) {
 }
 
 // describe returns the descriptor for a viewer who has a seat.
-func (s *Server) describe(at selection.Viewer, t store.Token, v store.Stream, fresh bool) (*seated, error) {
+func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, fresh bool) (*seated, error) {
 	signed, err := s.sign(t, v)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (s *Server) describe(at selection.Viewer, t store.Token, v store.Stream, fr
 }
 
 // seat gives a viewer a seat, or a place in the waiting room.
-func (s *Server) seat(ctx context.Context, at selection.Viewer, v store.Stream, t store.Token, ticket string) (*seated, error) {
+func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream, t store.Token, ticket string) (*seated, error) {
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady

@@ -4,7 +4,7 @@
 // [New] prepares a [Server] from a configuration, [Server.Listen] binds, [Server.Run] serves until its context ends.
 // Handlers are in the files named after their subject; api.go lists every call.
 //
-// What agents and viewers need most is answered from memory: the state of the relays (board), and the documents for
-// agents (storeCache), which are read again when their revision in the store has changed. Heartbeats, lists and status
-// therefore keep working while the store is down; calls that would change the store answer 503.
+// What agents and viewers need most is answered from memory: the state of the relays (internal/tracker), and the
+// documents for agents (internal/agentdocs), which are read again when their revision in the store has changed.
+// Heartbeats, lists and status therefore keep working while the store is down; calls that would change it answer 503.
 package control

@@ -10,9 +10,12 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
+// fleetAPI has the handlers for the state of the fleet, its alerts and the audit trail.
+type fleetAPI struct{ *backend }
+
 type fleetDocument struct{ Body fleet.Overview }
 
-func (s *Server) overview(context.Context, *nothing) (*fleetDocument, error) {
+func (s fleetAPI) overview(context.Context, *nothing) (*fleetDocument, error) {
 	v, ok := s.fleetOverview(time.Now())
 	if !ok {
 		return nil, errNoFleet
@@ -21,7 +24,7 @@ func (s *Server) overview(context.Context, *nothing) (*fleetDocument, error) {
 }
 
 // fleetOverview returns what operators see; false without a fleet file.
-func (s *Server) fleetOverview(now time.Time) (fleet.Overview, bool) {
+func (s *backend) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v, ok := s.tracker.Overview(now)
 	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.Refused(), s.alerts.Status(), s.alerts.Active()
 	return v, ok
@@ -32,7 +35,7 @@ type statusDocument struct {
 	Body         fleet.Status
 }
 
-func (s *Server) status(context.Context, *nothing) (*statusDocument, error) {
+func (s fleetAPI) status(context.Context, *nothing) (*statusDocument, error) {
 	v, ok := s.tracker.Status(time.Now())
 	if !ok {
 		return nil, errNoFleet
@@ -49,7 +52,7 @@ type cordonBody struct {
 	On *bool `json:"on,omitempty" doc:"false reopens the relay"`
 }
 
-func (s *Server) cordon(ctx context.Context, in *cordonRequest) (*struct{}, error) {
+func (s fleetAPI) cordon(ctx context.Context, in *cordonRequest) (*struct{}, error) {
 	if !s.tracker.Has(in.Node) {
 		return nil, problem(http.StatusNotFound, "the fleet has no such node")
 	}

@@ -9,6 +9,9 @@ import (
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 )
 
+// agentAPI has the handlers for what agents and relays call.
+type agentAPI struct{ *backend }
+
 type rawBody struct{ RawBody []byte }
 
 type beatReply struct{ Body heartbeat.Reply }
@@ -17,7 +20,7 @@ type beatReply struct{ Body heartbeat.Reply }
 const maxSkew = time.Second
 
 // heartbeat is answered from memory.
-func (s *Server) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
+func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
 	b, err := heartbeat.Decode(bytes.NewReader(in.RawBody))
 	if err != nil {
 		return nil, problem(http.StatusBadRequest, err.Error())

@@ -77,7 +77,7 @@ func (f *figure) refresh(age time.Duration, count func(now time.Time) (int64, er
 
 // reserve holds room for a viewer within the limits of a stream's account until settle is called. It returns a
 // [store.LimitError] if there is none.
-func (s *Server) reserve(ctx context.Context, v store.Stream, subject string) (settle func(seated bool), err error) {
+func (s *backend) reserve(ctx context.Context, v store.Stream, subject string) (settle func(seated bool), err error) {
 	limits, limited := s.docs.Snapshot().Limited[v.Scope]
 	if !limited {
 		return func(bool) {}, nil
@@ -98,7 +98,7 @@ func (s *Server) reserve(ctx context.Context, v store.Stream, subject string) (s
 }
 
 // admitsLocked returns a [store.LimitError] if an account can have no more viewers. Those who have a seat keep it.
-func (s *Server) admitsLocked(ctx context.Context, a *allowance, limits store.Limits, v store.Stream, subject string) error {
+func (s *backend) admitsLocked(ctx context.Context, a *allowance, limits store.Limits, v store.Stream, subject string) error {
 	var full *store.LimitError
 	if most := limits.Viewers; most != nil {
 		if err := a.viewers.refresh(viewersAge, func(now time.Time) (int64, error) { return s.store.Viewers(ctx, now, v.Scope) }); err != nil {

@@ -14,22 +14,23 @@ import (
 
 // pages registers the HTML pages.
 func (s *Server) pages(mux *http.ServeMux) {
+	g := gate{s.backend}
 	status := func(now time.Time) (fleet.Status, map[string][]fleet.Sample, bool) {
 		v, ok := s.tracker.Status(now)
 		return v, s.tracker.History(), ok
 	}
-	mux.Handle("GET /status", s.limited(web.StatusPage{Name: s.cfg.StatusName, Read: status}.Shared()))
+	mux.Handle("GET /status", g.limited(web.StatusPage{Name: s.cfg.StatusName, Read: status}.Shared()))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", "status") // relative, because a proxy may serve this below another path
 		w.WriteHeader(http.StatusFound)
 	})
-	operator := s.limited(s.signedIn(web.Operator(s.cfg.StatusName, desk{s})))
+	operator := g.limited(g.signedIn(web.Operator(s.cfg.StatusName, desk{s.backend})))
 	mux.Handle("/operator", operator)
 	mux.Handle("/operator/", operator)
 }
 
 // limited applies the rate limit of calls without a key.
-func (s *Server) limited(next http.Handler) http.Handler {
+func (s gate) limited(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.limiter.Allow(s.proxies.Client(r), time.Now()) {
 			s.metrics.limited.Inc()
@@ -42,7 +43,7 @@ func (s *Server) limited(next http.Handler) http.Handler {
 }
 
 // signedIn lets the actions of the operator's page know who takes them.
-func (s *Server) signedIn(next http.Handler) http.Handler {
+func (s gate) signedIn(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, key, _ := r.BasicAuth()
 		if o, ok := s.operators.Find(key); ok {
@@ -54,7 +55,7 @@ func (s *Server) signedIn(next http.Handler) http.Handler {
 }
 
 // desk implements the operator's page.
-type desk struct{ s *Server }
+type desk struct{ s *backend }
 
 func (d desk) Admits(key string) bool { _, ok := d.s.operators.Find(key); return ok }
 
@@ -64,13 +65,16 @@ func (d desk) Fleet(now time.Time) (v fleet.Overview, history map[string][]fleet
 }
 
 func (d desk) Acknowledge(ctx context.Context, name string) error {
-	return d.does(ctx, "acknowledge", "fleet/alerts/"+name, func(ctx context.Context) (err error) { _, err = d.s.acknowledge(ctx, &ackRequest{name}); return err })
+	return d.does(ctx, "acknowledge", "fleet/alerts/"+name, func(ctx context.Context) (err error) {
+		_, err = fleetAPI{d.s}.acknowledge(ctx, &ackRequest{name})
+		return err
+	})
 }
 
 // TestAlerts fails if a channel did not take the alert.
 func (d desk) TestAlerts(ctx context.Context) error {
 	var out *channelTest
-	err := d.does(ctx, "test-alert", "fleet/alerts/test", func(ctx context.Context) (err error) { out, err = d.s.testAlert(ctx, nil); return err })
+	err := d.does(ctx, "test-alert", "fleet/alerts/test", func(ctx context.Context) (err error) { out, err = fleetAPI{d.s}.testAlert(ctx, nil); return err })
 	if err != nil {
 		return err
 	}
@@ -91,7 +95,7 @@ func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more boo
 	} else {
 		filter.Scope = q.Of
 	}
-	list, err := d.s.listTokens(ctx, &filter)
+	list, err := tokenAPI{d.s}.listTokens(ctx, &filter)
 	if err != nil {
 		return nil, false, d.s.explain(err)
 	}
@@ -104,11 +108,11 @@ func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more boo
 
 func (d desk) Cordon(ctx context.Context, node string, on bool) error {
 	in := &cordonRequest{Node: node, Body: &cordonBody{On: &on}}
-	return d.does(ctx, "cordon", fmt.Sprintf("fleet/%s/cordon?on=%v", node, on), func(ctx context.Context) (err error) { _, err = d.s.cordon(ctx, in); return err })
+	return d.does(ctx, "cordon", fmt.Sprintf("fleet/%s/cordon?on=%v", node, on), func(ctx context.Context) (err error) { _, err = fleetAPI{d.s}.cordon(ctx, in); return err })
 }
 
 func (d desk) Kick(ctx context.Context, token string) error {
-	return d.does(ctx, "kick", "tokens/"+token, func(ctx context.Context) (err error) { _, err = d.s.kick(ctx, &tokenPath{token}); return err })
+	return d.does(ctx, "kick", "tokens/"+token, func(ctx context.Context) (err error) { _, err = tokenAPI{d.s}.kick(ctx, &tokenPath{token}); return err })
 }
 
 // does runs an action like a call of the API, for those who may operate.

@@ -23,7 +23,7 @@ func (s *Server) openGeo(ctx context.Context) (err error) {
 }
 
 // place returns where an address is, as far as is known. The address is not stored.
-func (s *Server) place(addr netip.Addr) (v selection.Viewer) {
+func (s *backend) place(addr netip.Addr) (v selection.Viewer) {
 	if s.geo == nil || !addr.IsValid() {
 		return v
 	}
@@ -59,7 +59,7 @@ type measurement struct {
 	}
 }
 
-func (s *Server) measure(ctx context.Context, in *measurement) (*struct{}, error) {
+func (s viewerAPI) measure(ctx context.Context, in *measurement) (*struct{}, error) {
 	c := callerOf(ctx)
 	for _, t := range in.Body.Timings {
 		if t.FirstFrameMs > 0 {

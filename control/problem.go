@@ -80,7 +80,7 @@ func init() {
 }
 
 // explain turns an error into a response. Details that are only for the operator are logged.
-func (s *Server) explain(err error) *Problem {
+func (s *backend) explain(err error) *Problem {
 	var p *Problem
 	var full *store.LimitError
 	switch {
@@ -126,7 +126,7 @@ func (s *Server) explain(err error) *Problem {
 
 // logFailure logs a failure of the store. An outage is logged once by the cache. If that still reads the store, as
 // when another program has it locked, a warning is logged here from time to time.
-func (s *Server) logFailure(err error) {
+func (s *backend) logFailure(err error) {
 	if !store.Unreachable(err) && !errors.Is(err, errNotReady) {
 		s.log.Warn("request failed", "err", err)
 		return
@@ -134,13 +134,5 @@ func (s *Server) logFailure(err error) {
 	s.log.Debug("request failed", "err", err)
 	if s.docs.Up() {
 		s.warn(time.Now(), "store", "", "the store is too slow for some calls", "err", err)
-	}
-}
-
-// warn logs a warning about a subject once an hour, or once a minute if its cause changes: agents may word it
-// differently in each heartbeat.
-func (s *Server) warn(now time.Time, subject, cause, msg string, attrs ...any) {
-	if _, ok := s.warnings.Allow(now, subject, cause); ok {
-		s.log.Warn(msg, attrs...)
 	}
 }

@@ -33,7 +33,7 @@ func (d desk) Protect(ctx context.Context, stream string, on bool) error {
 	in := &streamChange{ID: stream}
 	in.Body.Protected = &on
 	return d.does(ctx, "change-stream", fmt.Sprintf("streams/%s?protected=%v", stream, on), func(ctx context.Context) (err error) {
-		_, err = d.s.changeStream(ctx, in)
+		_, err = streamAPI{d.s}.changeStream(ctx, in)
 		return err
 	})
 }

@@ -57,7 +57,7 @@ func (r *renewals) remove(all []store.Token) {
 }
 
 // saveRenewals saves all renewals once the store takes changes.
-func (s *Server) saveRenewals(ctx context.Context) error {
+func (s *backend) saveRenewals(ctx context.Context) error {
 	for {
 		all := s.renewals.batch(time.Now(), store.HoldBatch)
 		if len(all) == 0 {
@@ -71,7 +71,7 @@ func (s *Server) saveRenewals(ctx context.Context) error {
 }
 
 // renew gives the calling viewer a new token for the same seat.
-func (s *Server) renew(ctx context.Context, t store.Token) (store.Stream, store.Token, error) {
+func (s viewerAPI) renew(ctx context.Context, t store.Token) (store.Stream, store.Token, error) {
 	c := callerOf(ctx)
 	v, fresh, err := s.store.Renew(ctx, c.tokenID, t)
 	if errors.Is(err, store.ErrEnded) { // or it was renewed during an outage and the store does not know
@@ -90,7 +90,7 @@ func (s *Server) renew(ctx context.Context, t store.Token) (store.Stream, store.
 
 // renewOffline renews a token without changing the store, which has failed. The token itself proves the seat. It keeps
 // its id, by which other instances can close it.
-func (s *Server) renewOffline(ctx context.Context, t store.Token, failure error) (v store.Stream, _ store.Token, err error) {
+func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure error) (v store.Stream, _ store.Token, err error) {
 	c := callerOf(ctx)
 	r, ok := s.docs.Snapshot().StreamOf(c.scope, c.claims.Subscribe)
 	if !ok || t.Issued.Sub(s.docs.LastRead()) > maxOffline {

@@ -8,6 +8,9 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
+// viewerAPI has the handlers for viewers: seats, renewals and measurements.
+type viewerAPI struct{ *backend }
+
 type viewerRequest struct {
 	Body struct {
 		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
@@ -18,7 +21,7 @@ type viewerRequest struct {
 	}
 }
 
-func (s *Server) viewerToken(ctx context.Context, in *viewerRequest) (*seated, error) {
+func (s viewerAPI) viewerToken(ctx context.Context, in *viewerRequest) (*seated, error) {
 	v, err := s.ownStream(ctx, in.Body.Stream)
 	if err != nil {
 		return nil, err
@@ -32,15 +35,6 @@ func (s *Server) viewerToken(ctx context.Context, in *viewerRequest) (*seated, e
 	return s.seat(ctx, s.place(addr), v, t, in.Body.Ticket)
 }
 
-// ownStream returns a stream if it belongs to the calling account, or an operator calls.
-func (s *Server) ownStream(ctx context.Context, id string) (store.Stream, error) {
-	v, err := s.store.Stream(ctx, id)
-	if own := callerOf(ctx).scope; err == nil && own != "" && v.Scope != own {
-		err = store.ErrNotFound
-	}
-	return v, err
-}
-
 type playRequest struct {
 	ID   string    `path:"id" maxLength:"200"`
 	Body *struct { // the whole body is optional
@@ -48,7 +42,7 @@ type playRequest struct {
 	}
 }
 
-func (s *Server) play(ctx context.Context, in *playRequest) (*seated, error) {
+func (s viewerAPI) play(ctx context.Context, in *playRequest) (*seated, error) {
 	v, err := s.store.Stream(ctx, in.ID)
 	if err == nil && !v.Public {
 		err = store.ErrNotFound
@@ -73,7 +67,7 @@ type nothing struct{}
 
 type described struct{ Body Descriptor }
 
-func (s *Server) refresh(ctx context.Context, _ *nothing) (*described, error) {
+func (s viewerAPI) refresh(ctx context.Context, _ *nothing) (*described, error) {
 	t := store.Token{ID: newTokenID(store.StreamOfToken(callerOf(ctx).tokenID))}
 	t.Issued, t.Expires = tokenTimes(0, s.cfg.TokenTTL)
 	v, t, err := s.renew(ctx, t)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
-	"github.com/moqmesh/moqmesh/control/geo"
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
@@ -29,30 +28,12 @@ import (
 
 // Server is one instance of the control API.
 type Server struct {
-	cfg   conf.Control
-	log   *slog.Logger
-	store *store.Store
+	*backend
 
-	operators    access.Operators
-	meters       access.AgentKeys
-	tracker      *tracker.Tracker
-	docs         *agentdocs.Cache
-	alerts       *alerting.Manager
-	checkpoint   *checkpoint.Saver
-	accountNames accountNames
-	proxies      access.Proxies
-	limiter      *access.AddressLimiter
-	metrics      *metrics
-	warnings     throttle.Lines // warnings about agents and the store, by subject
-	refused      throttle.Lines // refused credentials, by address
-	handouts     agentdocs.Handouts
-	pins         tracker.Pins
-	restoreDue   bool // the store was down at the start; used only by watchStore
-	renewals     renewals
-	allowances   allowances
-	certs        *certs.Store  // nil = plain HTTP
-	acme         *acme.Manager // nil = all certificates are from files
-	geo          *geo.Locator  // nil = viewers are not located
+	checkpoint *checkpoint.Saver
+	restoreDue bool          // the store was down at the start; used only by watchStore
+	certs      *certs.Store  // nil = plain HTTP
+	acme       *acme.Manager // nil = all certificates are from files
 
 	public, internal net.Listener
 	api              http.Handler
@@ -61,8 +42,8 @@ type Server struct {
 // New reads the files that cfg names and opens the store. An error means that the program cannot start; PostgreSQL
 // being down is not an error.
 func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, error) {
-	s := &Server{cfg: cfg, log: log, metrics: newMetrics(), pins: tracker.Pins{Configured: cfg.RelayCertSHA256},
-		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}
+	s := &Server{backend: &backend{cfg: cfg, log: log, metrics: newMetrics(), pins: tracker.Pins{Configured: cfg.RelayCertSHA256},
+		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}}
 	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openCerts(ctx), s.openGeo(ctx))
 	if err != nil {
 		return nil, err

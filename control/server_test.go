@@ -17,7 +17,7 @@ import (
 // TestPanicIsLogged: a panic ends one call, and is logged with its stack.
 func TestPanicIsLogged(t *testing.T) {
 	log := new(testlog.Log)
-	s := &Server{log: log.Logger()}
+	s := &Server{backend: &backend{log: log.Logger()}}
 	calls := httptest.NewServer(s.logPanics(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("no such number") })))
 	defer calls.Close()
 	if _, err := http.Get(calls.URL); err == nil {

@@ -29,7 +29,7 @@ type madeStreamKey struct {
 	}
 }
 
-func (s *Server) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStreamKey, error) {
+func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStreamKey, error) {
 	v, err := s.ownStream(ctx, in.ID)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ type streamKeyList struct {
 	}
 }
 
-func (s *Server) listStreamKeys(ctx context.Context, in *streamPath) (*streamKeyList, error) {
+func (s streamAPI) listStreamKeys(ctx context.Context, in *streamPath) (*streamKeyList, error) {
 	if _, err := s.ownStream(ctx, in.ID); err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ type streamKeyPath struct {
 	Key string `path:"key" maxLength:"200" doc:"key_…"`
 }
 
-func (s *Server) removeStreamKey(ctx context.Context, in *streamKeyPath) (*struct{}, error) {
+func (s streamAPI) removeStreamKey(ctx context.Context, in *streamKeyPath) (*struct{}, error) {
 	v, err := s.ownStream(ctx, in.ID)
 	if err != nil {
 		return nil, err

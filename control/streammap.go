@@ -64,7 +64,7 @@ func (d desk) Accounts(ctx context.Context) map[string]string {
 	return c.names
 }
 
-func (s *Server) readNames(ctx context.Context) (map[string]string, error) {
+func (s *backend) readNames(ctx context.Context) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	names := make(map[string]string)

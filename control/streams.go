@@ -15,6 +15,9 @@ import (
 	"github.com/moqmesh/moqmesh/token"
 )
 
+// streamAPI has the handlers for streams and their keys.
+type streamAPI struct{ *backend }
+
 // Stream is a stream as its account sees it.
 type Stream struct {
 	ID        string    `json:"id" doc:"st_…"`
@@ -63,7 +66,7 @@ type newStream struct {
 
 type oneStream struct{ Body Stream }
 
-func (s *Server) addStream(ctx context.Context, in *newStream) (*oneStream, error) {
+func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, error) {
 	if err := checkNamespace(in.Body.Namespace); err != nil {
 		return nil, err
 	}
@@ -102,7 +105,7 @@ type streamFilter struct {
 	After string `query:"after" maxLength:"200" doc:"continue behind this id, the last on the previous page"`
 }
 
-func (s *Server) listStreams(ctx context.Context, in *streamFilter) (*streamList, error) {
+func (s streamAPI) listStreams(ctx context.Context, in *streamFilter) (*streamList, error) {
 	all, err := s.store.Streams(ctx, cmp.Or(callerOf(ctx).scope, in.Scope), in.After, pageSize)
 	out := new(streamList)
 	out.Body.Streams = make([]Stream, len(all))
@@ -126,12 +129,12 @@ type streamChange struct {
 	}
 }
 
-func (s *Server) oneStream(ctx context.Context, in *streamPath) (*oneStream, error) {
+func (s streamAPI) oneStream(ctx context.Context, in *streamPath) (*oneStream, error) {
 	v, err := s.ownStream(ctx, in.ID)
 	return &oneStream{showStream(ctx, v)}, err
 }
 
-func (s *Server) changeStream(ctx context.Context, in *streamChange) (*oneStream, error) {
+func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStream, error) {
 	v, err := s.ownStream(ctx, in.ID)
 	if err != nil {
 		return nil, err
@@ -156,7 +159,7 @@ func (s *Server) changeStream(ctx context.Context, in *streamChange) (*oneStream
 	return &oneStream{showStream(ctx, v)}, err
 }
 
-func (s *Server) removeStream(ctx context.Context, in *streamPath) (*struct{}, error) {
+func (s streamAPI) removeStream(ctx context.Context, in *streamPath) (*struct{}, error) {
 	v, err := s.ownStream(ctx, in.ID)
 	if err != nil {
 		return nil, err

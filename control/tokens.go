@@ -11,6 +11,9 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
+// tokenAPI has the handlers for publishers' tokens, and the list of all tokens.
+type tokenAPI struct{ *backend }
+
 type publisherRequest struct {
 	Body struct {
 		Stream string `json:"stream" maxLength:"200" doc:"st_…"`
@@ -34,7 +37,7 @@ type publisherAnswer struct {
 	}
 }
 
-func (s *Server) publisherToken(ctx context.Context, in *publisherRequest) (*publisherAnswer, error) {
+func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*publisherAnswer, error) {
 	v, err := s.ownStream(ctx, in.Body.Stream)
 	if err != nil {
 		return nil, err
@@ -43,7 +46,7 @@ func (s *Server) publisherToken(ctx context.Context, in *publisherRequest) (*pub
 }
 
 // ingestToken is publisherToken for the holder of a stream key.
-func (s *Server) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer, error) {
+func (s tokenAPI) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer, error) {
 	key := callerOf(ctx).key
 	v, err := s.store.Stream(ctx, key.Stream)
 	if err != nil {
@@ -72,7 +75,7 @@ func newPublisher(v store.Stream, ttl int64) store.Token {
 }
 
 // publish saves a publisher's token and returns what its holder needs. save may return another token instead.
-func (s *Server) publish(v store.Stream, t store.Token, save func(store.Token) (store.Token, error)) (*publisherAnswer, error) {
+func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) (store.Token, error)) (*publisherAnswer, error) {
 	known := s.docs.Snapshot()
 	if known == nil {
 		return nil, errNotReady
@@ -124,7 +127,7 @@ type tokenList struct {
 	}
 }
 
-func (s *Server) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, error) {
+func (s tokenAPI) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, error) {
 	scope := in.Scope
 	if own := callerOf(ctx).scope; own != "" {
 		scope = own
@@ -143,7 +146,7 @@ type tokenPath struct {
 	ID string `path:"id" maxLength:"200"`
 }
 
-func (s *Server) kick(ctx context.Context, in *tokenPath) (*struct{}, error) {
+func (s tokenAPI) kick(ctx context.Context, in *tokenPath) (*struct{}, error) {
 	err := s.store.Kick(ctx, now(), callerOf(ctx).scope, in.ID)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, problem(http.StatusNotFound, "no such token, or it holds no more")
