@@ -59,7 +59,7 @@ func (d *Drift) off() string {
 }
 
 // Behind returns how far a node's clock is behind ours, see [Drift.Behind].
-func (s *State) Behind(id string) time.Duration {
+func (s *topology) Behind(id string) time.Duration {
 	if n := s.nodes[id]; n != nil {
 		return n.clock.Behind()
 	}

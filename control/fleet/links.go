@@ -34,7 +34,7 @@ func linksOf(b heartbeat.Beat) map[linkKey]heartbeat.PeerLink {
 
 // link describes the link over which a node pulls from a peer, as both report it. What a lost relay said last is out of
 // date.
-func (s *State) link(n *node, p Peer) Link {
+func (s *topology) link(n *node, p Peer) Link {
 	l := Link{From: n.ID, To: p.ID, Cost: p.Cost, Spare: p.Spare, Capacity: p.Capacity}
 	if pulls, ok := n.reports(p.URL, false); ok {
 		l.Up, l.RTTms, l.Mbps, l.Loss = &pulls.Up, pulls.RTTms, pulls.Mbps, pulls.Loss

@@ -22,7 +22,7 @@ const deputies = 2
 // An edge has a spare link to another origin. An origin has a link to each origin with which link_costs pairs
 // it, and spare links to the deputies, the origins nearest to home. A link between origins carries both directions, and
 // is dialled by the one farther from home. A cordoned origin keeps only its links with home and those of Peers.
-func (s *State) Mesh(url string) ([]Peer, bool) {
+func (s *topology) Mesh(url string) ([]Peer, bool) {
 	n := s.at(url)
 	if n == nil {
 		return nil, false
@@ -31,7 +31,7 @@ func (s *State) Mesh(url string) ([]Peer, bool) {
 }
 
 // others returns the peers of a node besides its upstream.
-func (s *State) others(n *node) []Peer {
+func (s *topology) others(n *node) []Peer {
 	if n.role == Edge {
 		return s.spareOfEdge(n)
 	}
@@ -54,7 +54,7 @@ func (s *State) others(n *node) []Peer {
 
 // spareOfEdge returns the first origin that an edge does not pull from. Home comes first, since any other may pull
 // through the edge's own origin and then be no second route.
-func (s *State) spareOfEdge(n *node) []Peer {
+func (s *topology) spareOfEdge(n *node) []Peer {
 	i := slices.IndexFunc(s.origins, func(to *node) bool { return to != s.upstream(n) && !to.cordoned })
 	if i < 0 || s.file.NoSpareLinks {
 		return nil
@@ -63,7 +63,7 @@ func (s *State) spareOfEdge(n *node) []Peer {
 }
 
 // peer returns the link that a node dials to another.
-func (s *State) peer(n, to *node, spare bool) Peer {
+func (s *topology) peer(n, to *node, spare bool) Peer {
 	between := s.file.LinkCost(n.region.ID, to.region.ID)
 	if spare {
 		between += s.spareCost
@@ -79,7 +79,7 @@ func (s *State) peer(n, to *node, spare bool) Peer {
 }
 
 // rankOrigins orders the origins: home, then by the price of their link with it, then as in the file.
-func (s *State) rankOrigins() {
+func (s *topology) rankOrigins() {
 	s.origins = []*node{s.home}
 	for _, r := range s.regions {
 		if r != s.home.region {

@@ -14,7 +14,7 @@ var ranks = map[NodeStatus]selection.Status{
 }
 
 // Regions returns the input for selection.
-func (s *State) Regions() []selection.Region {
+func (s *offers) Regions() []selection.Region {
 	regions := make([]selection.Region, len(s.regions))
 	source := s.source()
 	for i, r := range s.regions {
@@ -44,7 +44,7 @@ func (n *node) edge() selection.Edge {
 }
 
 // Open reports whether any edge takes new viewers.
-func (s *State) Open() bool {
+func (s *offers) Open() bool {
 	for _, r := range s.regions {
 		for _, n := range r.nodes[1:] {
 			if n.status == Up {
@@ -56,7 +56,7 @@ func (s *State) Open() bool {
 }
 
 // Edges yields the ids of the edges.
-func (s *State) Edges() iter.Seq[string] {
+func (s *offers) Edges() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, r := range s.regions {
 			for _, n := range r.nodes[1:] {
@@ -69,13 +69,13 @@ func (s *State) Edges() iter.Seq[string] {
 }
 
 // Reports reports whether a node's agent reports sessions, even if the relay cannot serve.
-func (s *State) Reports(id string) bool {
+func (s *offers) Reports(id string) bool {
 	n := s.nodes[id]
 	return n != nil && n.condition != Unknown && !n.lost
 }
 
 // Offer returns the list for a viewer at an unknown place.
-func (s *State) Offer(now time.Time) selection.Offer {
+func (s *offers) Offer(now time.Time) selection.Offer {
 	regions := s.Regions()
 	if s.file.Selection == Measured {
 		regions = s.speeds.Reachable(now, regions)
@@ -84,7 +84,7 @@ func (s *State) Offer(now time.Time) selection.Offer {
 }
 
 // OfferTo returns the list for a viewer by the selection rule of the file.
-func (s *State) OfferTo(now time.Time, v selection.Viewer) selection.Offer {
+func (s *offers) OfferTo(now time.Time, v selection.Viewer) selection.Offer {
 	if s.file.Selection != Measured {
 		return s.Offer(now)
 	}
@@ -92,19 +92,19 @@ func (s *State) OfferTo(now time.Time, v selection.Viewer) selection.Offer {
 }
 
 // Metro returns the metro in the file that is nearest to a place; "" if there are none.
-func (s *State) Metro(p selection.Place) string { return selection.Nearest(s.file.Metros, p) }
+func (s *offers) Metro(p selection.Place) string { return selection.Nearest(s.file.Metros, p) }
 
 // Report records how long a viewer waited for the first frame from a node. token is the id of the session's token. A
 // report counts once, and only if the node's agent reports that session, too. It is ignored unless the file selects by
 // measurements.
-func (s *State) Report(now time.Time, v selection.Viewer, node, token string, firstFrame time.Duration) {
+func (s *offers) Report(now time.Time, v selection.Viewer, node, token string, firstFrame time.Duration) {
 	if s.file.Selection == Measured && s.nodes[node] != nil {
 		s.speeds.Report(now, v, node, token, firstFrame)
 	}
 }
 
 // Figures returns the measurements, for Restore after a restart; none unless the file selects by them.
-func (s *State) Figures(now time.Time) []selection.Figure {
+func (s *offers) Figures(now time.Time) []selection.Figure {
 	if s.file.Selection != Measured {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (s *State) Figures(now time.Time) []selection.Figure {
 }
 
 // Restore restores the measurements of edges that are still in the file.
-func (s *State) Restore(now time.Time, all []selection.Figure) {
+func (s *offers) Restore(now time.Time, all []selection.Figure) {
 	if s.file.Selection == Measured {
 		s.speeds.Restore(now, slices.DeleteFunc(all, func(f selection.Figure) bool { return s.nodes[f.Edge] == nil }))
 	}
@@ -120,7 +120,7 @@ func (s *State) Restore(now time.Time, all []selection.Figure) {
 
 // Checks returns the edges whose health check is due, and marks them as checked. Call it every few seconds. There are
 // none unless the file selects by measurements.
-func (s *State) Checks(now time.Time) []selection.Check {
+func (s *offers) Checks(now time.Time) []selection.Check {
 	if s.file.Selection != Measured {
 		return nil
 	}
@@ -128,4 +128,4 @@ func (s *State) Checks(now time.Time) []selection.Check {
 }
 
 // Checked records the result of a health check.
-func (s *State) Checked(node string, ok bool) { s.speeds.Checked(node, ok) }
+func (s *offers) Checked(node string, ok bool) { s.speeds.Checked(node, ok) }

@@ -27,7 +27,7 @@ func (p Peer) String() string { return p.URL + "?cost=" + strconv.FormatUint(p.C
 // not in the file.
 //
 // A silent node stays in the list, because its relay may still work. Its cost is raised, at most once a minute.
-func (s *State) Peers(url string) ([]Peer, bool) {
+func (s *topology) Peers(url string) ([]Peer, bool) {
 	n := s.at(url)
 	if n == nil {
 		return nil, false
@@ -36,7 +36,7 @@ func (s *State) Peers(url string) ([]Peer, bool) {
 }
 
 // at returns the node with a URL, in any spelling; nil = none.
-func (s *State) at(url string) *node {
+func (s *topology) at(url string) *node {
 	e, _, err := peers.Parse(url)
 	if err != nil {
 		return nil
@@ -52,14 +52,14 @@ func sameURL(a, b string) bool {
 }
 
 // upstream returns the node that another one pulls from; itself = none.
-func (s *State) upstream(n *node) *node {
+func (s *topology) upstream(n *node) *node {
 	if own := n.region.nodes[0]; n.role == Edge && (!own.cordoned || s.home.cordoned) {
 		return own
 	}
 	return s.home
 }
 
-func (s *State) peers(n *node) []Peer {
+func (s *topology) peers(n *node) []Peer {
 	up := s.upstream(n)
 	if up == n {
 		return []Peer{}

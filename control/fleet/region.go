@@ -88,7 +88,7 @@ func (r *region) health() (h Health, up int) {
 }
 
 // health returns the health of the fleet: that of its regions if they all have the same.
-func (s *State) health() Health {
+func (s *topology) health() Health {
 	all, _ := s.regions[0].health()
 	for _, r := range s.regions {
 		if h, _ := r.health(); h != all {
@@ -100,7 +100,7 @@ func (s *State) health() Health {
 
 // condition returns the health with its reason. If the regions have different reasons for taking no viewers, a failure
 // comes before saturation, and that before a cordon.
-func (s *State) condition() NodeStatus {
+func (s *topology) condition() NodeStatus {
 	if s.source().lost { // nobody can publish
 		return Down
 	}

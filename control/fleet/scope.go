@@ -23,7 +23,7 @@ type absence struct {
 const BackWithin = time.Hour
 
 // due returns when an alert about a scope is due; zero = never.
-func (s *State) due(a *absence) time.Time {
+func (s *publishers) due(a *absence) time.Time {
 	if !a.left.IsZero() {
 		return later(a.left.Add(s.file.DownAfter), s.grace)
 	}
@@ -31,7 +31,7 @@ func (s *State) due(a *absence) time.Time {
 }
 
 // publish records who publishes at a node.
-func (s *State) publish(now time.Time, n *node, is map[string]int) {
+func (s *publishers) publish(now time.Time, n *node, is map[string]int) {
 	was := n.published
 	n.published = make(map[string]int, len(is))
 	for name, count := range is {
@@ -60,7 +60,7 @@ func (a *absence) awaited(now time.Time) bool {
 }
 
 // recallScope restores the state from an alert sent before a restart.
-func (s *State) recallScope(a Alert) {
+func (s *publishers) recallScope(a Alert) {
 	delete(s.absent, a.Scope)
 	if a.Type == PublisherGone {
 		s.absent[a.Scope] = &absence{gone: a.At, damper: damper{last: a.At, down: a.At}}
@@ -68,7 +68,7 @@ func (s *State) recallScope(a Alert) {
 }
 
 // miss starts the wait for a scope's next publisher.
-func (s *State) miss(now time.Time, n *node, name, why string) {
+func (s *publishers) miss(now time.Time, n *node, name, why string) {
 	a := s.absent[name]
 	if a == nil {
 		a = &absence{}
@@ -78,7 +78,7 @@ func (s *State) miss(now time.Time, n *node, name, why string) {
 }
 
 // leave removes publishing sessions from a scope and reports whether none is left.
-func (s *State) leave(name string, count int) bool {
+func (s *publishers) leave(name string, count int) bool {
 	s.scopes[name] -= count
 	if s.scopes[name] > 0 {
 		return false
@@ -88,7 +88,7 @@ func (s *State) leave(name string, count int) bool {
 }
 
 // lose starts the wait for the publishers of a lost node, who may come back there or elsewhere.
-func (s *State) lose(now time.Time, n *node) {
+func (s *publishers) lose(now time.Time, n *node) {
 	for name, count := range n.published {
 		if s.leave(name, count) {
 			s.miss(now, n, name, s.lossReason(n))
@@ -98,7 +98,7 @@ func (s *State) lose(now time.Time, n *node) {
 }
 
 // pullers returns how many relays pull from a node and report their links, and how many of these have the link.
-func (s *State) pullers(of *node) (all, linked int) {
+func (s *publishers) pullers(of *node) (all, linked int) {
 	for _, n := range s.nodes {
 		if n != of && s.upstream(n) == of && n.beat.RelayOK && !n.lost && n.condition != Unknown && n.beat.RelayLinks != nil {
 			all++
@@ -112,7 +112,7 @@ func (s *State) pullers(of *node) (all, linked int) {
 
 // hasPullers reports whether the relay of a silent agent is up because others pull from it. Its publishers are then
 // still there.
-func (s *State) hasPullers(n *node) bool {
+func (s *publishers) hasPullers(n *node) bool {
 	if !n.silent() {
 		return false
 	}
@@ -121,7 +121,7 @@ func (s *State) hasPullers(n *node) bool {
 }
 
 // lossReason returns what happened to the publishers of a lost relay. A silent agent alone proves nothing about them.
-func (s *State) lossReason(n *node) string {
+func (s *publishers) lossReason(n *node) string {
 	if all, _ := s.pullers(n); n.silent() && all == 0 {
 		return n.reason() + "; it may still be on air"
 	}
@@ -129,7 +129,7 @@ func (s *State) lossReason(n *node) string {
 }
 
 // forget drops the publishers of a node that left the file, since nobody reports about them any more.
-func (s *State) forget(n *node) {
+func (s *publishers) forget(n *node) {
 	for name, count := range n.published {
 		s.leave(name, count)
 	}
@@ -138,7 +138,7 @@ func (s *State) forget(n *node) {
 
 // gone returns alerts for scopes whose publisher did not return within DownAfter. A reconnecting encoder causes no
 // alert.
-func (s *State) gone(now time.Time) (alerts []Alert) {
+func (s *publishers) gone(now time.Time) (alerts []Alert) {
 	for _, name := range slices.Sorted(maps.Keys(s.absent)) {
 		c := s.absent[name]
 		if !c.left.IsZero() && !now.Before(s.due(c)) {
@@ -167,7 +167,7 @@ func (s *State) gone(now time.Time) (alerts []Alert) {
 
 // Publishing returns the scopes published at each node, including those whose publisher is still awaited, for
 // [State.Resume].
-func (s *State) Publishing() map[string][]string {
+func (s *publishers) Publishing() map[string][]string {
 	all := make(map[string][]string)
 	for id, n := range s.nodes {
 		if len(n.published) > 0 {

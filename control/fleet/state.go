@@ -29,26 +29,43 @@ const StartGrace = 30 * time.Second
 //	down       silent for File.DownAfter, or the relay does not answer its agent, or it is
 //	           there and cannot serve new viewers: see [Reason]
 type State struct {
-	file    *File
-	nodes   map[string]*node    // by id
-	dialled map[peers.Key]*node // by URL
-	home    *node               // the origin that publishers are sent to first
-	origins []*node             // home, then the nearest to it
-	regions []*region           // in the file's order
-	scopes  map[string]int      // publishing sessions on all nodes that are not down
-	absent  map[string]*absence // scopes that recently lost their publisher
-	alerts  []Alert             // newest first, at most MaxAlerts
+	topology
+	offers
+	publishers
+
+	alerts  []Alert // newest first, at most MaxAlerts
 	numbers numbers
-	speeds  *selection.Measurements
 	events  []*Event  // newest first, at most MaxEvents
 	issued  uint64    // scope file revision that agents are sent
-	grace   time.Time // until then publishers may return after Slept
 	pending time.Time // since when Advance has work; zero = it has none
-
-	spareCost uint64 // what is added to the price of a spare link
 
 	damper   damper    // of alerts about the whole fleet
 	restored time.Time // when the store was restored from a backup; zero = never
+}
+
+// topology is the part of a State that knows the nodes, and who pulls from whom.
+type topology struct {
+	file      *File
+	nodes     map[string]*node    // by id
+	dialled   map[peers.Key]*node // by URL
+	home      *node               // the origin that publishers are sent to first
+	origins   []*node             // home, then the nearest to it
+	regions   []*region           // in the file's order
+	spareCost uint64              // what is added to the price of a spare link
+}
+
+// offers is the part that chooses edges for viewers.
+type offers struct {
+	*topology
+	speeds *selection.Measurements
+}
+
+// publishers is the part that follows who publishes where.
+type publishers struct {
+	*topology
+	scopes map[string]int      // publishing sessions on all nodes that are not down
+	absent map[string]*absence // scopes that recently lost their publisher
+	grace  time.Time           // until then publishers may return after Slept
 }
 
 // region is a region and its nodes, the origin first.
@@ -61,7 +78,9 @@ type region struct {
 
 // NewState returns the state of a fleet of which nothing is known yet.
 func NewState(now time.Time, f *File) *State {
-	s := &State{numbers: make(numbers), scopes: make(map[string]int), absent: make(map[string]*absence), speeds: selection.NewMeasurements(f.Metros)}
+	s := &State{numbers: make(numbers)}
+	s.offers = offers{&s.topology, selection.NewMeasurements(f.Metros)}
+	s.publishers = publishers{topology: &s.topology, scopes: make(map[string]int), absent: make(map[string]*absence)}
 	s.take(now, f)
 	return s
 }

@@ -11,7 +11,7 @@ const MaxOrigins = 4
 
 // Origins returns the origins that can take a publisher, best first: those that are neither down nor cordoned, home and
 // then the nearest to it. If there is none, or the fleet has no spare links, it returns home.
-func (s *State) Origins() (list []selection.Relay) {
+func (s *topology) Origins() (list []selection.Relay) {
 	for _, n := range s.origins {
 		if n.condition != Down && !n.cordoned && !s.file.NoSpareLinks && len(list) < MaxOrigins {
 			list = append(list, n.relay())
@@ -24,7 +24,7 @@ func (s *State) Origins() (list []selection.Relay) {
 }
 
 // Source returns the origin for a publisher that takes only one: home, or the origin that stands in for it.
-func (s *State) Source() selection.Relay { return s.source().relay() }
+func (s *topology) Source() selection.Relay { return s.source().relay() }
 
 func (n *node) relay() selection.Relay {
 	return selection.Relay{URL: n.URL, Region: n.region.ID, ID: n.ID}
@@ -32,7 +32,7 @@ func (n *node) relay() selection.Relay {
 
 // source returns the origin where broadcasts enter the fleet. That is home, unless it is down and relays have second
 // routes.
-func (s *State) source() *node {
+func (s *topology) source() *node {
 	if s.home.condition != Down || s.file.NoSpareLinks || !s.meshed() {
 		return s.home
 	}
@@ -45,7 +45,7 @@ func (s *State) source() *node {
 }
 
 // standIn returns the id of the region whose origin stands in for home; "" = none does.
-func (s *State) standIn() string {
+func (s *topology) standIn() string {
 	if n := s.source(); n != s.home {
 		return n.region.ID
 	}
@@ -53,7 +53,7 @@ func (s *State) standIn() string {
 }
 
 // meshed reports whether any relay dials more than its upstream. Those of earlier releases do not.
-func (s *State) meshed() bool {
+func (s *topology) meshed() bool {
 	for _, n := range s.nodes {
 		for _, p := range s.others(n) {
 			if _, dials := n.reports(p.URL, false); dials {
@@ -66,7 +66,7 @@ func (s *State) meshed() bool {
 
 // linked reports whether a node has the link that it dials to another, as far as is known. A relay whose agent is silent
 // may still work, so it is taken to have the link to its upstream.
-func (s *State) linked(n, to *node) bool {
+func (s *topology) linked(n, to *node) bool {
 	if l, ok := n.reports(to.URL, false); ok {
 		return l.Up
 	}
@@ -74,7 +74,7 @@ func (s *State) linked(n, to *node) bool {
 }
 
 // supplied reports whether links between origins lead from the source to an origin.
-func (s *State) supplied(origin *node) bool {
+func (s *topology) supplied(origin *node) bool {
 	reached := []*node{s.source()}
 	for i := 0; i < len(reached) && !slices.Contains(reached, origin); i++ {
 		for _, n := range s.origins {
@@ -87,7 +87,7 @@ func (s *State) supplied(origin *node) bool {
 }
 
 // starved reports whether a node has no link over which broadcasts can come.
-func (s *State) starved(n *node) bool {
+func (s *topology) starved(n *node) bool {
 	if n.troubled.IsZero() || n.beat.RelayLinks == nil || n == s.home {
 		return false
 	}

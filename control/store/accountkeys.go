@@ -32,7 +32,7 @@ func scanAccountKey(scan func(...any) error) (k AccountKey, err error) {
 }
 
 // AddAccountKey adds a key to an account. ErrNotFound: there is no such account.
-func (s *Store) AddAccountKey(ctx context.Context, k AccountKey) error {
+func (s accountTables) AddAccountKey(ctx context.Context, k AccountKey) error {
 	return s.change(ctx, "add account key", func(tx *sql.Tx) error {
 		if err := lockAccount(ctx, tx, k.Scope); err != nil {
 			return err
@@ -47,7 +47,7 @@ func (s *Store) AddAccountKey(ctx context.Context, k AccountKey) error {
 }
 
 // AccountKeys returns the keys of an account, oldest first.
-func (s *Store) AccountKeys(ctx context.Context, scope string) ([]AccountKey, error) {
+func (s accountTables) AccountKeys(ctx context.Context, scope string) ([]AccountKey, error) {
 	a, err := s.Account(ctx, scope)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (s *Store) AccountKeys(ctx context.Context, scope string) ([]AccountKey, er
 }
 
 // HasAccountKey reports whether an account has a key, other than its first, with this hash.
-func (s *Store) HasAccountKey(ctx context.Context, scope, secretHash string) (bool, error) {
+func (s accountTables) HasAccountKey(ctx context.Context, scope, secretHash string) (bool, error) {
 	k, err := scanAccountKey(s.read.QueryRowContext(ctx, `SELECT `+accountKeyColumns+` FROM account_keys WHERE secret_hash = $1`, secretHash).Scan)
 	if errors.Is(err, sql.ErrNoRows) {
 		return false, nil
@@ -70,7 +70,7 @@ func (s *Store) HasAccountKey(ctx context.Context, scope, secretHash string) (bo
 }
 
 // RemoveAccountKey deletes a key. What it was used for stays.
-func (s *Store) RemoveAccountKey(ctx context.Context, scope, id string) error {
+func (s accountTables) RemoveAccountKey(ctx context.Context, scope, id string) error {
 	return s.change(ctx, "remove account key", func(tx *sql.Tx) error {
 		if id == FirstKey {
 			return changed(tx.ExecContext(ctx, `UPDATE accounts SET secret_hash = '' WHERE scope = $1 AND secret_hash <> ''`, scope))

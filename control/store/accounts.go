@@ -63,7 +63,7 @@ func scanAccount(scan func(...any) error) (a Account, err error) {
 }
 
 // AddAccount adds an account. ErrExists: the scope is taken.
-func (s *Store) AddAccount(ctx context.Context, a Account) error {
+func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 	return s.change(ctx, "add account", func(tx *sql.Tx) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
@@ -77,7 +77,7 @@ func (s *Store) AddAccount(ctx context.Context, a Account) error {
 }
 
 // Account returns the account of a scope, or ErrNotFound.
-func (s *Store) Account(ctx context.Context, scope string) (Account, error) {
+func (s accountTables) Account(ctx context.Context, scope string) (Account, error) {
 	a, err := account(ctx, s.read, scope)
 	return a, explain("read account", err)
 }
@@ -87,13 +87,13 @@ func account(ctx context.Context, q querier, scope string) (Account, error) {
 }
 
 // Accounts returns up to limit accounts ordered by scope, starting behind after.
-func (s *Store) Accounts(ctx context.Context, after string, limit int) ([]Account, error) {
+func (s accountTables) Accounts(ctx context.Context, after string, limit int) ([]Account, error) {
 	all, err := list(ctx, s.read, scanAccount, `SELECT `+accountColumns+` FROM accounts WHERE scope > $1 ORDER BY scope LIMIT $2`, after, limit)
 	return all, explain("list accounts", err)
 }
 
 // UpdateAccount changes an account with edit and returns the result. Its name, suspension and limits are saved.
-func (s *Store) UpdateAccount(ctx context.Context, now time.Time, scope string, edit func(*Account)) (a Account, err error) {
+func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope string, edit func(*Account)) (a Account, err error) {
 	err = s.change(ctx, "change account", func(tx *sql.Tx) error {
 		if err := lockAccount(ctx, tx, scope); err != nil {
 			return err
@@ -119,7 +119,7 @@ func lockAccount(ctx context.Context, tx *sql.Tx, scope string) error {
 }
 
 // RemoveAccount deletes an account with its streams and seats and closes its tokens.
-func (s *Store) RemoveAccount(ctx context.Context, now time.Time, scope string) error {
+func (s accountTables) RemoveAccount(ctx context.Context, now time.Time, scope string) error {
 	return s.change(ctx, "remove account", func(tx *sql.Tx) error {
 		if err := changed(tx.ExecContext(ctx, `DELETE FROM accounts WHERE scope = $1`, scope)); err != nil {
 			return err
@@ -135,27 +135,27 @@ func (s *Store) RemoveAccount(ctx context.Context, now time.Time, scope string) 
 }
 
 // CountStreams returns how many streams an account has.
-func (s *Store) CountStreams(ctx context.Context, scope string) (n int64, err error) {
+func (s accountTables) CountStreams(ctx context.Context, scope string) (n int64, err error) {
 	err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM streams WHERE scope = $1`, scope).Scan(&n)
 	return n, explain("count streams", err)
 }
 
 // Viewers returns how many seats the viewers of an account have.
-func (s *Store) Viewers(ctx context.Context, now time.Time, scope string) (n int64, err error) {
+func (s accountTables) Viewers(ctx context.Context, now time.Time, scope string) (n int64, err error) {
 	err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM streams JOIN seats ON seats.stream = streams.id WHERE streams.scope = $1 AND seats.expires_ms > $2`,
 		scope, toMs(now)).Scan(&n)
 	return n, explain("count viewers", err)
 }
 
 // Seated reports whether a viewer has a seat.
-func (s *Store) Seated(ctx context.Context, now time.Time, stream, subject string) (bool, error) {
+func (s accountTables) Seated(ctx context.Context, now time.Time, stream, subject string) (bool, error) {
 	n := 0
 	err := s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM seats WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3`, stream, subject, toMs(now)).Scan(&n)
 	return n > 0, explain("read seat", err)
 }
 
 // Sent returns the bytes sent to the viewers of an account in sessions that ended since a time.
-func (s *Store) Sent(ctx context.Context, scope string, since time.Time) (n int64, err error) {
+func (s accountTables) Sent(ctx context.Context, scope string, since time.Time) (n int64, err error) {
 	err = s.read.QueryRowContext(ctx, `SELECT COALESCE(CAST(SUM(sent_bytes) AS BIGINT), 0) FROM usage_records WHERE scope = $1 AND ended_ms >= $2 AND kind = 'viewer'`,
 		scope, toMs(since)).Scan(&n)
 	return n, explain("add up usage", err)

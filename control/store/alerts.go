@@ -13,7 +13,7 @@ import (
 const MaxAlerts = 4000
 
 // AddAlert stores an alert once for each id.
-func (s *Store) AddAlert(ctx context.Context, id string, at time.Time, body json.RawMessage) error {
+func (s journalTables) AddAlert(ctx context.Context, id string, at time.Time, body json.RawMessage) error {
 	return s.change(ctx, "add alert", func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, `INSERT INTO alerts (id, at_ms, body) VALUES ($1, $2, $3)
 			ON CONFLICT (id) DO UPDATE SET body = excluded.body`, id, toMs(at), string(body))
@@ -32,7 +32,7 @@ func (s *Store) AddAlert(ctx context.Context, id string, at time.Time, body json
 }
 
 // AlertsRevision rises with each alert that is stored; 0 = none was.
-func (s *Store) AlertsRevision(ctx context.Context) (rev uint64, err error) {
+func (s journalTables) AlertsRevision(ctx context.Context) (rev uint64, err error) {
 	err = s.read.QueryRowContext(ctx, `SELECT value FROM revisions WHERE name = 'alerts'`).Scan(&rev)
 	if errors.Is(err, sql.ErrNoRows) {
 		return 0, nil
@@ -41,7 +41,7 @@ func (s *Store) AlertsRevision(ctx context.Context) (rev uint64, err error) {
 }
 
 // Alerts returns the stored alerts, oldest first.
-func (s *Store) Alerts(ctx context.Context) ([]json.RawMessage, error) {
+func (s journalTables) Alerts(ctx context.Context) ([]json.RawMessage, error) {
 	all, err := list(ctx, s.read, func(scan func(...any) error) (json.RawMessage, error) {
 		body, err := text(scan)
 		return json.RawMessage(body), err

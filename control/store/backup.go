@@ -51,7 +51,7 @@ var ErrNotEmpty = errors.New("the store is not empty")
 
 // Backup writes a consistent copy of everything as lines of JSON, which can be restored into either database. The store
 // stays in use. The backup contains the signing keys.
-func (s *Store) Backup(ctx context.Context, now time.Time, to io.Writer) error {
+func (s *database) Backup(ctx context.Context, now time.Time, to io.Writer) error {
 	schema, err := s.Schema(ctx)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func dump(ctx context.Context, tx *sql.Tx, table string, out *json.Encoder) (n i
 
 // Restore fills an empty store from a backup, completely or not at all. It creates the schema of the backup, inserts
 // the rows and then migrates, as if the data had been there all the time. A backup of a newer version is refused.
-func (s *Store) Restore(ctx context.Context, now time.Time, from io.Reader) error {
+func (s *database) Restore(ctx context.Context, now time.Time, from io.Reader) error {
 	buffered := bufio.NewReader(from)
 	switch mark, _ := buffered.Peek(3); { // an editor's; reading reports the error again
 	case string(mark) == "\ufeff":
@@ -143,7 +143,7 @@ func (s *Store) Restore(ctx context.Context, now time.Time, from io.Reader) erro
 }
 
 // prepareRestore creates an older schema in an empty store.
-func (s *Store) prepareRestore(ctx context.Context, schema int64) error {
+func (s *database) prepareRestore(ctx context.Context, schema int64) error {
 	p, err := s.provider()
 	if err != nil {
 		return err
@@ -184,7 +184,7 @@ func empty(ctx context.Context, q querier, schema int64) error {
 	return nil
 }
 
-func (s *Store) refill(ctx context.Context, now time.Time, schema int64, in *json.Decoder) error {
+func (s *database) refill(ctx context.Context, now time.Time, schema int64, in *json.Decoder) error {
 	return s.change(ctx, "restore store", func(tx *sql.Tx) error {
 		if err := s.noIdleTimeout(ctx, tx); err != nil {
 			return err

@@ -77,13 +77,13 @@ func nextChangeID(ctx context.Context, tx *sql.Tx, at time.Time) (string, error)
 }
 
 // Record saves the entry of a context that no change of the store was recorded with.
-func (s *Store) Record(ctx context.Context) error {
+func (s journalTables) Record(ctx context.Context) error {
 	return s.change(ctx, "record change", func(*sql.Tx) error { return nil })
 }
 
 // Changes returns up to limit entries of the audit trail, oldest first: those behind the id after and since a time. If
 // neither is given, the newest.
-func (s *Store) Changes(ctx context.Context, after string, since time.Time, limit int) ([]Change, error) {
+func (s journalTables) Changes(ctx context.Context, after string, since time.Time, limit int) ([]Change, error) {
 	if after == "" && !since.IsZero() {
 		after = changeID(since)
 	}

@@ -26,7 +26,7 @@ func signingKeys(ctx context.Context, q querier) ([]SigningKey, error) {
 // AddSigningKey adds k unless there is a key younger than minAge, and reports whether it did: of several instances that
 // rotate at once, one succeeds. Keys from the future do not count. A key is deleted when its successor is older than
 // overlap, by which time the tokens that it signed have expired.
-func (s *Store) AddSigningKey(ctx context.Context, k SigningKey, minAge, overlap time.Duration) (added bool, err error) {
+func (s accountTables) AddSigningKey(ctx context.Context, k SigningKey, minAge, overlap time.Duration) (added bool, err error) {
 	err = s.change(ctx, "add signing key", func(tx *sql.Tx) error {
 		if err := bump(ctx, tx, scopeRevision, k.Created); err != nil { // first, because it locks the row
 			return err

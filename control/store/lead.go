@@ -16,14 +16,14 @@ const lease = 10 * time.Second
 
 // Leads reports whether this instance does what must be done once, such as sending an alert. With an SQLite file it
 // always does. If the store has been unreachable for a while, every instance leads: twice is better than never.
-func (s *Store) Leads() bool { return s.Term() != 0 }
+func (s *database) Leads() bool { return s.Term() != 0 }
 
 // Many reports whether several instances may share the store.
-func (s *Store) Many() bool { return s.postgres }
+func (s *database) Many() bool { return s.postgres }
 
 // Term is 0 while this instance does not lead, and a new number each time it starts to: another instance may have led
 // in between.
-func (s *Store) Term() uint64 {
+func (s *database) Term() uint64 {
 	if !s.postgres {
 		return 1
 	}
@@ -36,7 +36,7 @@ func (s *Store) Term() uint64 {
 }
 
 // Lead requests and renews the lead until ctx ends, then releases it. Run it once.
-func (s *Store) Lead(ctx context.Context) error {
+func (s *database) Lead(ctx context.Context) error {
 	if !s.postgres {
 		<-ctx.Done()
 		return context.Cause(ctx)
@@ -56,21 +56,21 @@ func (s *Store) Lead(ctx context.Context) error {
 }
 
 // Yield lets another instance lead, because this one cannot do its part.
-func (s *Store) Yield() {
+func (s *database) Yield() {
 	s.lead.mu.Lock()
 	defer s.lead.mu.Unlock()
 	s.lead.yielded = time.Now()
 }
 
 // yields reports whether this instance should not request the lead.
-func (s *Store) yields() bool {
+func (s *database) yields() bool {
 	s.lead.mu.Lock()
 	defer s.lead.mu.Unlock()
 	return within(time.Now(), s.lead.yielded)
 }
 
 // askLead requests the lead once and records the result.
-func (s *Store) askLead(ctx context.Context, me string) {
+func (s *database) askLead(ctx context.Context, me string) {
 	if s.yields() {
 		s.leave(ctx, me)
 		return
@@ -88,7 +88,7 @@ func (s *Store) askLead(ctx context.Context, me string) {
 }
 
 // leave releases the lead.
-func (s *Store) leave(ctx context.Context, me string) {
+func (s *database) leave(ctx context.Context, me string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, _ = s.write.ExecContext(ctx, `DELETE FROM notes WHERE name = 'leader' AND value = $1`, me) // otherwise the lease expires

@@ -26,7 +26,7 @@ func (e *NewerError) Error() string {
 
 // Migrate updates the schema. Several instances may call it at once, and older versions may keep running. Each step is
 // atomic, and an interrupted one is repeated. A newer schema is a [*NewerError].
-func (s *Store) Migrate(ctx context.Context) error {
+func (s *database) Migrate(ctx context.Context) error {
 	p, err := s.provider()
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (s *Store) Migrate(ctx context.Context) error {
 }
 
 // Schema returns the version of the schema; 0 = the store is empty.
-func (s *Store) Schema(ctx context.Context) (int64, error) {
+func (s *database) Schema(ctx context.Context) (int64, error) {
 	p, err := s.provider()
 	if err != nil {
 		return 0, err
@@ -58,13 +58,13 @@ func (s *Store) Schema(ctx context.Context) (int64, error) {
 	return s.check(ctx, p)
 }
 
-func (s *Store) check(ctx context.Context, p *goose.Provider) (int64, error) {
+func (s *database) check(ctx context.Context, p *goose.Provider) (int64, error) {
 	found, _, err := s.versions(ctx, p)
 	return found, err
 }
 
 // versions returns the version of the store's schema and the newest known one.
-func (s *Store) versions(ctx context.Context, p *goose.Provider) (found, known int64, err error) {
+func (s *database) versions(ctx context.Context, p *goose.Provider) (found, known int64, err error) {
 	if err := s.checkDirect(ctx); err != nil {
 		return 0, 0, explain("read schema of store", err)
 	}
@@ -98,7 +98,7 @@ func whileLocked(ctx context.Context, do func() error) error {
 // lockedPause is the time between two attempts.
 const lockedPause = 10 * time.Millisecond
 
-func (s *Store) provider() (*goose.Provider, error) {
+func (s *database) provider() (*goose.Provider, error) {
 	files, err := fs.Sub(migrations, "migrations")
 	if err != nil {
 		return nil, err

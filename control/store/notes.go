@@ -11,13 +11,13 @@ import (
 
 // Note returns a text that an instance saved for others and for later processes; ErrNotFound = none. Backups do not
 // contain notes.
-func (s *Store) Note(ctx context.Context, name string) (value string, err error) {
+func (s journalTables) Note(ctx context.Context, name string) (value string, err error) {
 	err = s.read.QueryRowContext(ctx, `SELECT value FROM notes WHERE name = $1`, name).Scan(&value)
 	return value, explain("read note "+name, err)
 }
 
 // SetNote saves a note and replaces an earlier one.
-func (s *Store) SetNote(ctx context.Context, now time.Time, name, value string) error {
+func (s journalTables) SetNote(ctx context.Context, now time.Time, name, value string) error {
 	_, err := s.write.ExecContext(ctx, `INSERT INTO notes (name, value, at_ms) VALUES ($1, $2, $3)
 		ON CONFLICT (name) DO UPDATE SET value = excluded.value, at_ms = excluded.at_ms`, name, value, toMs(now))
 	return explain("write note "+name, err)
@@ -25,7 +25,7 @@ func (s *Store) SetNote(ctx context.Context, now time.Time, name, value string) 
 
 // Identity returns a random id of the store, by which agents know whose revisions they get. It is created by the first
 // call and survives backup and restore.
-func (s *Store) Identity(ctx context.Context) (string, error) {
+func (s journalTables) Identity(ctx context.Context) (string, error) {
 	var id int64
 	read := func(q querier) error {
 		return q.QueryRowContext(ctx, `SELECT value FROM revisions WHERE name = 'store'`).Scan(&id)
@@ -45,7 +45,7 @@ func (s *Store) Identity(ctx context.Context) (string, error) {
 
 // Restored returns when the store was last restored from a backup, in whole seconds; zero = never. What happened
 // between backup and restore is missing.
-func (s *Store) Restored(ctx context.Context) (time.Time, error) {
+func (s journalTables) Restored(ctx context.Context) (time.Time, error) {
 	var at int64
 	err := s.read.QueryRowContext(ctx, `SELECT value FROM revisions WHERE name = 'restored'`).Scan(&at)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -65,7 +65,7 @@ func noteRestore(ctx context.Context, tx *sql.Tx, now time.Time) error {
 
 // ChangeNote replaces a note with what edit makes of it, "" = there was none, and returns that. Changes by several
 // instances follow one another.
-func (s *Store) ChangeNote(ctx context.Context, now time.Time, name string, edit func(string) (string, error)) (value string, err error) {
+func (s journalTables) ChangeNote(ctx context.Context, now time.Time, name string, edit func(string) (string, error)) (value string, err error) {
 	err = s.change(ctx, "change note "+name, func(tx *sql.Tx) error {
 		// This locks the row, also against others that find none.
 		err := tx.QueryRowContext(ctx, `INSERT INTO notes (name, value, at_ms) VALUES ($1, '', $2)

@@ -19,10 +19,30 @@ import (
 
 // Store is an open store. It is safe for concurrent use. Methods return an error when their context ends.
 type Store struct {
+	*database
+	accountTables
+	streamTables
+	journalTables
+
+	seen seenBatches
+}
+
+// The parts of a Store. Seats, tokens and usage are its own.
+type (
+	accountTables struct{ *database } // accounts, their keys, and signing keys
+	streamTables  struct{ *database } // streams and their keys
+	journalTables struct{ *database } // notes, alerts and the audit trail
+)
+
+func newStore(db *database) *Store {
+	return &Store{database: db, accountTables: accountTables{db}, streamTables: streamTables{db}, journalTables: journalTables{db}}
+}
+
+// database has the connections, and what concerns all tables: transactions, the schema, backups, and who leads.
+type database struct {
 	write, read *sql.DB // both are the same with PostgreSQL
 	postgres    bool
 	lead        lead
-	seen        seenBatches
 	fifo        fifo
 }
 
@@ -79,7 +99,7 @@ func openFile(at string) (*Store, error) {
 		write.Close()
 		return nil, err
 	}
-	return &Store{write: write, read: read, fifo: make(fifo, 1)}, nil
+	return newStore(&database{write: write, read: read, fifo: make(fifo, 1)}), nil
 }
 
 // IsPostgres reports whether at is the URL of a PostgreSQL database and not the path of a file.
@@ -105,7 +125,7 @@ func openPostgres(at string) (*Store, error) {
 	db.SetMaxOpenConns(maxConns)
 	db.SetMaxIdleConns(maxConns)
 	db.SetConnMaxIdleTime(maxIdle)
-	return &Store{write: db, read: db, postgres: true}, nil
+	return newStore(&database{write: db, read: db, postgres: true}), nil
 }
 
 // keepAliveAfter is how long a connection may be idle before TCP keep-alive probes are sent, and how long these may go
@@ -132,7 +152,7 @@ func prepare(ctx context.Context, conn *pgx.Conn) error {
 }
 
 // noIdleTimeout lets a transaction wait for this process, such as while it reads a slow file.
-func (s *Store) noIdleTimeout(ctx context.Context, tx *sql.Tx) error {
+func (s *database) noIdleTimeout(ctx context.Context, tx *sql.Tx) error {
 	if !s.postgres {
 		return nil
 	}
@@ -155,7 +175,7 @@ func openSQLite(at, more string, conns int) (*sql.DB, error) {
 }
 
 // Close closes the store.
-func (s *Store) Close() error {
+func (s *database) Close() error {
 	if s.read == s.write {
 		return s.write.Close()
 	}
@@ -163,7 +183,7 @@ func (s *Store) Close() error {
 }
 
 // Ping reports whether the store responds.
-func (s *Store) Ping(ctx context.Context) error {
+func (s *database) Ping(ctx context.Context) error {
 	if err := s.read.PingContext(ctx); err != nil {
 		return fmt.Errorf("reach store: %w", err)
 	}
@@ -172,7 +192,7 @@ func (s *Store) Ping(ctx context.Context) error {
 
 // Write checks that the store takes changes, by making one without effect. A store that can be read may be on a full
 // disk, or a standby.
-func (s *Store) Write(ctx context.Context, now time.Time) error {
+func (s *database) Write(ctx context.Context, now time.Time) error {
 	return s.changeUnsynced(ctx, "write to store", func(tx *sql.Tx) error {
 		_, err := tx.ExecContext(ctx, `INSERT INTO revisions (name, value) VALUES ('written', $1)
 			ON CONFLICT (name) DO UPDATE SET value = excluded.value`, toMs(now))

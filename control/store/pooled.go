@@ -14,7 +14,7 @@ import (
 var ErrPooled = errors.New("this is a connection pool in transaction mode, such as PgBouncer; name the database itself, or a pool in session mode")
 
 // checkDirect returns ErrPooled if there is such a pooler.
-func (s *Store) checkDirect(ctx context.Context) error {
+func (s *database) checkDirect(ctx context.Context) error {
 	if !s.postgres {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (s *Store) checkDirect(ctx context.Context) error {
 }
 
 // checkDedicated returns ErrPooled if a connection has no database process of its own.
-func (s *Store) checkDedicated(ctx context.Context, one, other *sql.Conn, own uint32) error {
+func (s *database) checkDedicated(ctx context.Context, one, other *sql.Conn, own uint32) error {
 	tx, err := other.BeginTx(ctx, nil)
 	if hasCode(err, "08P01") { // processes are assigned even for single statements
 		return ErrPooled

@@ -136,7 +136,7 @@ func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 }
 
 // snapshot begins a transaction that sees one state of the data, as those of SQLite always do.
-func (s *Store) snapshot() *sql.TxOptions {
+func (s *database) snapshot() *sql.TxOptions {
 	if !s.postgres {
 		return nil
 	}

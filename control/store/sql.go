@@ -63,7 +63,7 @@ type querier interface {
 
 // change runs do in one transaction. PostgreSQL resolves deadlocks by aborting one transaction, and do is then called
 // again.
-func (s *Store) change(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
+func (s *database) change(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
 	if err := s.fifo.take(ctx); err != nil {
 		return explain(what, err)
 	}
@@ -125,7 +125,7 @@ func transact(ctx context.Context, at beginner, what string, do func(tx *sql.Tx)
 // changes, but the end of the process does not. It is for seats, which many viewers take at once and can take again.
 // PostgreSQL groups the writes of all connections, and would lose such changes even when it is killed, so it always
 // syncs.
-func (s *Store) changeUnsynced(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
+func (s *database) changeUnsynced(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
 	if s.postgres {
 		return s.change(ctx, what, do)
 	}

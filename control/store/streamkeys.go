@@ -33,7 +33,7 @@ func scanStreamKey(scan func(...any) error) (k StreamKey, err error) {
 }
 
 // AddStreamKey adds a key to a stream of a scope. ErrNotFound: the scope has no such stream.
-func (s *Store) AddStreamKey(ctx context.Context, scope string, k StreamKey) error {
+func (s streamTables) AddStreamKey(ctx context.Context, scope string, k StreamKey) error {
 	return s.change(ctx, "add stream key", func(tx *sql.Tx) error {
 		if err := lockOwnStream(ctx, tx, scope, k.Stream); err != nil {
 			return err
@@ -48,19 +48,19 @@ func (s *Store) AddStreamKey(ctx context.Context, scope string, k StreamKey) err
 }
 
 // StreamKeys returns the keys of a stream, oldest first.
-func (s *Store) StreamKeys(ctx context.Context, stream string) ([]StreamKey, error) {
+func (s streamTables) StreamKeys(ctx context.Context, stream string) ([]StreamKey, error) {
 	all, err := list(ctx, s.read, scanStreamKey, `SELECT `+streamKeyColumns+` FROM stream_keys WHERE stream = $1 ORDER BY created_ms, id`, stream)
 	return all, explain("list stream keys", err)
 }
 
 // StreamKey returns the key with a hash, or ErrNotFound.
-func (s *Store) StreamKey(ctx context.Context, secretHash string) (StreamKey, error) {
+func (s streamTables) StreamKey(ctx context.Context, secretHash string) (StreamKey, error) {
 	k, err := scanStreamKey(s.read.QueryRowContext(ctx, `SELECT `+streamKeyColumns+` FROM stream_keys WHERE secret_hash = $1`, secretHash).Scan)
 	return k, explain("read stream key", err)
 }
 
 // RemoveStreamKey deletes a key and closes the tokens made with it.
-func (s *Store) RemoveStreamKey(ctx context.Context, now time.Time, scope, stream, id string) error {
+func (s streamTables) RemoveStreamKey(ctx context.Context, now time.Time, scope, stream, id string) error {
 	return s.change(ctx, "remove stream key", func(tx *sql.Tx) error {
 		if err := lockOwnStream(ctx, tx, scope, stream); err != nil {
 			return err
@@ -74,7 +74,7 @@ func (s *Store) RemoveStreamKey(ctx context.Context, now time.Time, scope, strea
 
 // AddKeyToken stores t, a publisher's token whose subject is the key that it is made with, and returns it, or the one
 // that this key got within the last minute. ErrNotFound: the key was removed.
-func (s *Store) AddKeyToken(ctx context.Context, t Token) (Token, error) {
+func (s streamTables) AddKeyToken(ctx context.Context, t Token) (Token, error) {
 	err := s.change(ctx, "add token", func(tx *sql.Tx) error {
 		if err := lockStream(ctx, tx, t.Stream); err != nil { // otherwise the token might outlive the key
 			return err

@@ -25,7 +25,7 @@ type Stream struct {
 const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
-func (s *Store) AddStream(ctx context.Context, v Stream) error {
+func (s streamTables) AddStream(ctx context.Context, v Stream) error {
 	return s.change(ctx, "add stream", func(tx *sql.Tx) error {
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
@@ -60,7 +60,7 @@ func roomForStream(ctx context.Context, tx *sql.Tx, scope string) error {
 }
 
 // Stream returns a stream by its id, or ErrNotFound.
-func (s *Store) Stream(ctx context.Context, id string) (Stream, error) {
+func (s streamTables) Stream(ctx context.Context, id string) (Stream, error) {
 	v, err := stream(ctx, s.read, id)
 	return v, explain("read stream", err)
 }
@@ -70,7 +70,7 @@ func stream(ctx context.Context, q querier, id string) (Stream, error) {
 }
 
 // Streams returns up to limit streams ordered by id, starting behind after. An empty scope means all.
-func (s *Store) Streams(ctx context.Context, scope, after string, limit int) ([]Stream, error) {
+func (s streamTables) Streams(ctx context.Context, scope, after string, limit int) ([]Stream, error) {
 	where, args := ``, []any{after, limit}
 	if scope != "" {
 		where, args = ` AND scope = $3`, append(args, scope)
@@ -81,7 +81,7 @@ func (s *Store) Streams(ctx context.Context, scope, after string, limit int) ([]
 
 // UpdateStream changes a stream with edit and returns the result. Only seats, turn, public and protected are saved.
 // Seats in use keep the turn that they were given.
-func (s *Store) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
+func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
 		if err := lockStream(ctx, tx, id); err != nil {
 			return err
@@ -107,7 +107,7 @@ func (s *Store) UpdateStream(ctx context.Context, scope, id string, edit func(*S
 }
 
 // RemoveStream deletes a stream of a scope and closes its tokens.
-func (s *Store) RemoveStream(ctx context.Context, now time.Time, scope, id string) error {
+func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id string) error {
 	return s.change(ctx, "remove stream", func(tx *sql.Tx) error {
 		if err := changed(tx.ExecContext(ctx, `DELETE FROM streams WHERE id = $1 AND scope = $2`, id, scope)); err != nil {
 			return err
