@@ -74,6 +74,8 @@ type Config struct {
 	Log *slog.Logger
 	// OnGoaway is called when the server asks us to leave.
 	OnGoaway func(uri string)
+	// OnPayload is that of [session.Config].
+	OnPayload func(broadcast string, bytes int)
 
 	// Initial, Multiplier, Max and GiveUp control retries in Run: the first wait, its growth, the
 	// longest wait, and how long Run keeps trying. Zero: 1 s, 2, 5 s, forever.
@@ -127,7 +129,7 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup:      lite.Setup{Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
-		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway,
+		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload,
 	})
 	if err != nil {
 		d.Conn.Close(session.CodeVersion, "")

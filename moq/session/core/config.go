@@ -39,6 +39,9 @@ type Config struct {
 	Counters *Counters
 	// OnGoaway is called when the peer sends GOAWAY; it can be nil and must not block.
 	OnGoaway func(uri string)
+	// OnPayload is called when payload of a broadcast arrives in moq-lite, with the peer's path for it. It can be nil,
+	// is called concurrently and must not block.
+	OnPayload func(broadcast string, bytes int)
 }
 
 // WithDefaults replaces zero fields by their defaults.

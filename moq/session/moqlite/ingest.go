@@ -18,9 +18,10 @@ import (
 // ingest reads a stream and splits it into frames as data arrives.
 type ingest struct {
 	ingress.Reader
-	s        *Session
-	stream   core.ReceiveStream
-	watchdog *ingress.Watchdog // of the broadcast; nil: none
+	s         *Session
+	stream    core.ReceiveStream
+	watchdog  *ingress.Watchdog // of the broadcast; nil: none
+	broadcast string            // as the peer names it
 }
 
 func (s *Session) newIngest(stream core.ReceiveStream) *ingest {
@@ -46,7 +47,7 @@ func (in *ingest) group() {
 		in.stream.Stop(core.StreamCancelled) // unsubscribed in the meantime
 		return
 	}
-	in.watchdog = sub.watchdog
+	in.watchdog, in.broadcast = sub.watchdog, sub.broadcast
 	cut, err := in.copyGroup(sub, h)
 	sub.in.End(in, cut)
 	if err != nil {
@@ -88,7 +89,7 @@ func (in *ingest) frames(w *moq.GroupWriter, v lite.Version) error {
 	for {
 		used, err := f.parse(in.Have)
 		in.Have = in.Have[used:]
-		in.s.peer.Counters().Ingress.Bytes.Add(uint64(f.bytes))
+		in.s.peer.Received(in.broadcast, f.bytes)
 		in.s.peer.Counters().Ingress.Frames.Add(uint64(f.frames))
 		f.bytes, f.frames = 0, 0
 		if err != nil {

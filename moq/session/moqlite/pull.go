@@ -22,8 +22,9 @@ type pull struct {
 	stream core.Stream
 	in     *ingress.Intake[*ingest] // what arrives
 
-	watchdog *ingress.Watchdog // of the broadcast; nil: none
-	waited   func()            // ends the wait for an answer; can be called again
+	broadcast string            // as the peer names it
+	watchdog  *ingress.Watchdog // of the broadcast; nil: none
+	waited    func()            // ends the wait for an answer; can be called again
 
 	mu      sync.Mutex  // guards what follows
 	request core.Stream // same as stream; nil until the request was sent, as a group can arrive before
@@ -43,7 +44,7 @@ var errUnserved = errors.New("not served")
 // nobody wants it now.
 func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.Demand) (over bool, err error) {
 	c := &pull{
-		s: u.s, w: w, known: make(chan struct{}),
+		s: u.s, w: w, broadcast: u.broadcast(w.Key()), known: make(chan struct{}),
 		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()),
 	}
 	said := c.preferences(want)
@@ -53,7 +54,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	c.id = u.s.register(c)
 	defer u.s.unregister(c)
 	c.stream, err = u.s.request(ctx, lite.StreamSubscribe, core.ClassSubscribe, func(b []byte) []byte {
-		m := lite.Subscribe{ID: c.id, Broadcast: u.broadcast(w.Key()), Track: w.Key().Name, Preferences: said}
+		m := lite.Subscribe{ID: c.id, Broadcast: c.broadcast, Track: w.Key().Name, Preferences: said}
 		return m.Append(b, u.s.v)
 	})
 	if err != nil {
@@ -64,7 +65,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	received := &u.s.peer.Counters().Ingress
 	received.SubscriptionsOpened.Add(1)
 	defer received.SubscriptionsClosed.Add(1)
-	defer u.s.peer.Pulled.Join(u.broadcast(w.Key()), &received.Broadcasts, &received.BroadcastsClosed)()
+	defer u.s.peer.Pulled.Join(c.broadcast, &received.Broadcasts, &received.BroadcastsClosed)()
 
 	answers := make(chan error, 1)
 	u.s.peer.Work.Go(func() { answers <- c.readAnswers() })
@@ -222,7 +223,7 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 		}
 		if c := s.subscription(m.Subscribe); c != nil {
 			s.peer.Counters().Ingress.Datagrams.Add(1)
-			s.peer.Counters().Ingress.Bytes.Add(uint64(len(m.Payload)))
+			s.peer.Received(c.broadcast, len(m.Payload))
 			c.in.Arrived(m.Sequence)
 			if s.v < lite.V07WIP { // which counts only streams
 				c.in.Count(1)

@@ -224,7 +224,7 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	})()
 	u.s.peer.Counters().Ingress.Fetches.Add(1)
 	in := u.s.newIngest(stream)
-	in.watchdog = u.watchdog
+	in.watchdog, in.broadcast = u.watchdog, u.broadcast(key)
 	defer in.Release()
 	if err = in.first(); err == nil {
 		err = in.frames(g, u.s.v)

@@ -88,6 +88,14 @@ func (p *Peer) Serve(ctx context.Context, access core.Access, start func()) erro
 // Counters returns those in which the session is counted now.
 func (p *Peer) Counters() *core.Counters { return p.counters.Load() }
 
+// Received counts payload of a broadcast.
+func (p *Peer) Received(broadcast string, bytes int) {
+	p.Counters().Ingress.Bytes.Add(uint64(bytes))
+	if p.Config.OnPayload != nil {
+		p.Config.OnPayload(broadcast, bytes)
+	}
+}
+
 // admit applies the peer's rights and limits.
 func (p *Peer) admit(access core.Access) {
 	p.Access = access.WithDefaults()
