@@ -85,15 +85,19 @@ func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dial
 	if err != nil {
 		return cluster.Dialled{}, err
 	}
+	metered := r.usage.Link(string(req.Peer))
 	d, err := cluster.DialClient(client.Config{
-		Dial:     peerDial(c, r.dials.TLS()),
-		Versions: offered,
-		Origin:   r.origin,
-		Limits:   peerLimits(c),
-		Counters: &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
-		Log:      r.log.With("conn", id, "peer", string(req.Peer)),
+		Dial:      peerDial(c, r.dials.TLS()),
+		Versions:  offered,
+		Origin:    r.origin,
+		Limits:    peerLimits(c),
+		Counters:  &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
+		Log:       r.log.With("conn", id, "peer", string(req.Peer)),
+		OnPayload: metered.Received,
 	})(ctx, req)
-	d.Conn = id
+	if d.Conn = id; err == nil {
+		d.Session = meteredLink{d.Session, metered}
+	}
 	return d, err
 }
 

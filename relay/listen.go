@@ -15,7 +15,6 @@ import (
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
 	"github.com/moqmesh/moqmesh/relay/internal/ops"
 	"github.com/moqmesh/moqmesh/relay/internal/web"
-	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // Listen reads the certificates and opens all sockets, or none.
@@ -49,11 +48,8 @@ func (r *Relay) listen(ctx context.Context) error {
 	if err := r.listenSockets(cfg); err != nil {
 		return err
 	}
-	if c := cfg.SessionLog; c.File != "" {
-		var err error
-		if r.sessionLog, err = sessionlog.New(sessionlog.Config{File: c.File, MaxSize: int64(c.MaxSize), Keep: c.Keep, Log: r.log}); err != nil {
-			return err
-		}
+	if err := r.openSessionLog(cfg.SessionLog); err != nil {
+		return err
 	}
 	r.ops = &ops.Relay{
 		Config: r.cfg.Load, Log: r.log, Started: r.started, Draining: r.draining.Load,
@@ -105,7 +101,7 @@ func (r *Relay) public() *web.Relay {
 	return &web.Relay{
 		Config: r.cfg.Load, Log: r.log, Versions: r.versions, Draining: r.draining.Load, Ready: r.serves,
 		QUIC: quic, Certs: r.certs, Authorize: r.authorize, Origin: r.origin, Sessions: r.sessions,
-		Serve: r.serveSession, Handlers: &r.handlers,
+		Usage: r.usage, Serve: r.serveSession, Handlers: &r.handlers,
 	}
 }
 

@@ -31,6 +31,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
 	"github.com/moqmesh/moqmesh/relay/internal/ops"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
+	"github.com/moqmesh/moqmesh/relay/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -81,6 +82,7 @@ type Relay struct {
 	adminKey   *source.Source[string] // nil without an admin port
 	adminCerts *certs.Store           // nil where that is plain
 	sessionLog *sessionlog.Writer     // nil = none
+	usage      *usage.Meter           // likewise
 
 	quic     *transport.Listener
 	http     []*listener.Server
@@ -171,17 +173,6 @@ func (r *Relay) Run(ctx, kill context.Context) error {
 func (r *Relay) Ready() bool { return r.serves() && !r.draining.Load() }
 
 func (r *Relay) serves() bool { return r.ready.Load() && r.certified() }
-
-// writeSessions begins to write the log of sessions; stop waits for what is left to write.
-func (r *Relay) writeSessions() (stop func()) {
-	if r.sessionLog == nil {
-		return func() {}
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	wg.Go(func() { r.sessionLog.Run(ctx) })
-	return func() { cancel(); wg.Wait() }
-}
 
 // task runs for as long as the relay serves. run blocks until its context ends; an error before
 // that ends the relay.

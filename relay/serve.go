@@ -147,10 +147,9 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, e session.E
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)
 	}
+	metered := r.usage.Session(s.Usage)
 	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, setup.Hop))
-	if r.sessionLog != nil {
-		r.sessionLog.Add(s.Record(err))
-	}
+	metered.End(session.EndOf(err), sessions.ReasonOf(err))
 	s.Log.Info("connection closed", "err", err, "dur", time.Since(s.Started).Round(time.Millisecond))
 	return err
 }

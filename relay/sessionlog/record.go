@@ -7,7 +7,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Record describes a session that has ended.
+// Record describes a session that has ended, or in the [OpenFile] a session or link so far.
 type Record struct {
 	// ID is unique among the records of all relays, so that readers can drop duplicates.
 	ID              string    `json:"id"`
@@ -18,12 +18,36 @@ type Record struct {
 	TokenID         string    `json:"token_id,omitempty"` // jti
 	Subject         string    `json:"subject,omitempty"`  // sub: the seat
 	Kind            Kind      `json:"kind"`
-	Transport       string    `json:"transport"`      // quic, webtransport, websocket, tcp, unix
+	Transport       string    `json:"transport"`      // quic, webtransport, websocket, tcp, unix, http
 	Proto           string    `json:"proto"`          // such as moq-lite-05
 	Address         string    `json:"addr,omitempty"` // without port; only when the operator asks for it
 	SentBytes       uint64    `json:"sent_bytes"`     // as the transport counts them
 	ReceivedBytes   uint64    `json:"received_bytes"`
 	Reason          string    `json:"reason"` // why it ended; "" = the client left
+	// Metered is nil in the records of relays that count a session only when it ends.
+	Metered *Metered `json:"metered,omitempty"`
+}
+
+// Metered is what a relay found out while a session or link was open.
+type Metered struct {
+	Hours []Reading `json:"hours,omitempty"` // at the last full hours, oldest first; at most MaxHours
+	Peer  string    `json:"peer,omitempty"`  // of a Link: the URL that the relay dialled
+}
+
+// MaxHours is the most readings in a record.
+const MaxHours = 24
+
+// Reading has the counters of a session at one moment.
+type Reading struct {
+	At              time.Time `json:"at"`
+	DurationSeconds float64   `json:"duration_s"`
+	SentBytes       uint64    `json:"sent_bytes"`
+	ReceivedBytes   uint64    `json:"received_bytes"`
+}
+
+// Reading returns the counters of the record.
+func (r Record) Reading() Reading {
+	return Reading{r.At, r.DurationSeconds, r.SentBytes, r.ReceivedBytes}
 }
 
 // Kind is what a session was for.
@@ -34,6 +58,9 @@ const (
 	Viewer    Kind = "viewer"
 	Publisher Kind = "publisher"
 	Peer      Kind = "peer" // another relay
+	// Link is what the sessions that the relay dialled to one peer have carried for the account in Scope. It is in the
+	// OpenFile only.
+	Link Kind = "link"
 )
 
 // MaxLine is the longest line of a session log, in bytes.
@@ -49,7 +76,7 @@ func (r Record) line() []byte {
 	}
 	b, err := json.Marshal(r)
 	if err != nil { // a time outside of the years 0 to 9999
-		r.At, r.Started, r.DurationSeconds = time.Time{}, time.Time{}, 0
+		r.At, r.Started, r.DurationSeconds, r.Metered = time.Time{}, time.Time{}, 0, nil
 		b, _ = json.Marshal(r)
 	}
 	return append(b, '\n')

@@ -1,5 +1,5 @@
-// Package sessionlog writes one line of JSON for each session of a relay when it ends. The agent beside
-// the relay reads the file and reports usage from it.
+// Package sessionlog writes one line of JSON for each session of a relay when it ends, and lists the open
+// ones in a second file. The agent beside the relay reads both and reports usage from them.
 package sessionlog
 
 import (
@@ -40,13 +40,20 @@ type Writer struct {
 	dropped atomic.Uint64
 }
 
-// New opens the log, which it makes if there is none. Run writes, and closes it.
+// New opens the log, which it makes if there is none, and adds the sessions that a crash left open. Run writes, and
+// closes it.
 func New(cfg Config) (*Writer, error) {
 	f := &file{name: cfg.File, maxSize: cmp.Or(cfg.MaxSize, 64<<20), keep: cfg.Keep}
 	if err := f.open(); err != nil {
 		return nil, err
 	}
-	return &Writer{file: f, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), queue: make(chan *Record, maxQueued)}, nil
+	w := &Writer{file: f, log: cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)), queue: make(chan *Record, maxQueued)}
+	if n, err := f.recoverOpen(); err != nil { // a full disk must not keep the relay from starting
+		w.log.Error("sessions of the last run not logged", "err", err)
+	} else if n > 0 {
+		w.log.Warn("the last run ended abruptly; its open sessions were logged", "sessions", n)
+	}
+	return w, nil
 }
 
 // Add queues a record. It never blocks: if the queue is full, because the disk is full or dead, the

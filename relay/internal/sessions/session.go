@@ -75,20 +75,20 @@ func (s *Session) End() {
 	s.table.remove(s)
 }
 
-// Record returns the log record of a session that has just ended.
-func (s *Session) Record(cause error) sessionlog.Record {
-	st, now, stats := s.Status(), time.Now(), s.Conn.Stats()
-	rec := sessionlog.Record{
+// Usage returns the log record of a session that has a place, as of now, and how many packets it has received.
+func (s *Session) Usage(now time.Time) (rec sessionlog.Record, packets uint64) {
+	st, stats := s.Status(), s.Conn.Stats()
+	rec = sessionlog.Record{
 		ID: s.table.run + "-" + strconv.FormatUint(s.ID, 10), At: now.UTC(), Started: s.Started.UTC(),
 		DurationSeconds: now.Sub(s.Started).Seconds(), // the monotonic clock's: At less Started may be off
 		Scope:           ScopeOf(st.Grant), TokenID: st.Grant.TokenID, Subject: st.Grant.Holder, Kind: st.Kind,
 		Transport: s.Request.Transport, Proto: st.Engine.Protocol(),
-		SentBytes: stats.BytesSent, ReceivedBytes: stats.BytesReceived, Reason: ReasonOf(cause),
+		SentBytes: stats.BytesSent, ReceivedBytes: stats.BytesReceived,
 	}
 	if remote := s.Request.Remote; s.table.cfg().SessionLog.Addresses && remote.IsValid() {
 		rec.Address = remote.Addr().String()
 	}
-	return rec
+	return rec, stats.PacketsReceived
 }
 
 // ScopeOf returns the account of a grant: that of the scope file, or else the first segment

@@ -53,7 +53,9 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 	if !ok {
 		return
 	}
-	ctx, release := r.holding(req.Context(), g)
+	read := r.beginRead(w, req, g)
+	defer read.end()
+	ctx, release := holding(req.Context(), g)
 	defer release()
 	f.broadcast = g.Root // the authorizer may have changed it
 	if !readable(g, g.Root) {
@@ -76,7 +78,7 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 	}
 	defer done()
 	r.Log.Debug("serving group", "group", group.Sequence())
-	streamGroup(ctx, w, group)
+	streamGroup(ctx, read, group)
 }
 
 func fetchFailed(w http.ResponseWriter, err error) {

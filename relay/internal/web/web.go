@@ -26,6 +26,7 @@ import (
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
+	"github.com/moqmesh/moqmesh/relay/internal/usage"
 )
 
 // Relay is the relay behind the handlers.
@@ -40,6 +41,7 @@ type Relay struct {
 	Authorize func(context.Context, auth.Request) (auth.Grant, error)
 	Origin    *moq.Origin
 	Sessions  *sessions.Table
+	Usage     *usage.Meter // nil = none
 
 	// Serve serves a WebSocket session to its end. Handlers counts the requests that may call it.
 	Serve    func(context.Context, sessions.Arrival)
@@ -158,30 +160,6 @@ func (r *Relay) authorise(w http.ResponseWriter, req *http.Request, path, transp
 	return g, false
 }
 
-// holding returns a context that ends with a grant. release gives the grant back.
-func (r *Relay) holding(ctx context.Context, g auth.Grant) (held context.Context, release func()) {
-	switch {
-	case g.Lease != nil:
-		held, cancel := context.WithCancel(ctx)
-		var keeping sync.WaitGroup
-		keeping.Go(func() {
-			g.Lease.Keep(held)
-			cancel()
-		})
-		return held, func() { cancel(); keeping.Wait(); r.giveBack(ctx, g) }
-	case !g.Expires.IsZero():
-		return context.WithDeadline(ctx, g.Expires)
-	}
-	return ctx, func() {}
-}
-
-// giveBack ends the lease of a request. The client does not wait for the service.
-func (r *Relay) giveBack(ctx context.Context, g auth.Grant) {
-	if g.Lease != nil {
-		r.Handlers.Go(func() { g.Lease.End(context.WithoutCancel(ctx), "done", 0, 0) })
-	}
-}
-
 // tryLater refuses a request for want of room.
 func (r *Relay) tryLater(w http.ResponseWriter, reason string) {
 	r.Sessions.Refusals.Add(reason)
@@ -200,13 +178,14 @@ func (r *Relay) serveAnnounced(w http.ResponseWriter, req *http.Request) {
 	if !ok {
 		return
 	}
-	defer r.giveBack(req.Context(), g)
+	read := r.beginRead(w, req, g)
+	defer read.end()
 	reader := moq.Reader{Hidden: g.Peer, Allow: func(path string) bool { return readable(g, path) }}
 	names := r.Origin.Paths(g.Root, reader)
 	for i, path := range names {
 		names[i], _ = wire.TrimPathPrefix(path, g.Root)
 	}
-	text(w, http.StatusOK, strings.Join(names, "\n"))
+	text(read, http.StatusOK, strings.Join(names, "\n"))
 }
 
 // readable reports whether a grant allows reading a path. Reserved paths are for peers only.
