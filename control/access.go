@@ -70,6 +70,9 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 	return func(ctx huma.Context, next func(huma.Context)) {
 		r, _ := humago.Unwrap(ctx)
 		c, err := s.identify(r, called)
+		if err == nil && c.scope != "" && who != viewerToken {
+			err = s.limitAccount(c.scope, called.forToken())
+		}
 		if err == nil {
 			if who == everybody || who == viewerToken {
 				c.viewer = s.place(s.proxies.Client(r))
@@ -82,6 +85,11 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		}
 		if errors.Is(err, access.ErrDenied) {
 			s.logRefused(r, who)
+			// Every key is checked first, so wrong ones lock nobody out. Viewers act on their 401, and have a limit anyway.
+			if who != viewerToken && !s.wrongKeys.Allow(s.proxies.Client(r), time.Now()) {
+				s.metrics.limited.Inc()
+				err = errWrongKeys
+			}
 		}
 		p := s.explain(err)
 		for name, values := range p.GetHeaders() {
@@ -188,8 +196,8 @@ func (s gate) account(ctx context.Context, key string) (c caller, err error) {
 	return c, err
 }
 
-// encoder checks a stream key. There is no limit on calls, because one ingest makes them for many encoders, and the keys
-// cannot be guessed.
+// encoder checks a stream key. Calls are limited by account and not by address, because one ingest makes them for
+// many encoders.
 func (s gate) encoder(ctx context.Context, key string) (c caller, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()

@@ -167,6 +167,7 @@ func (s accountAPI) removeAccount(ctx context.Context, in *accountPath) (*struct
 	if err := s.store.RemoveAccount(ctx, now(), in.Scope); err != nil {
 		return nil, err
 	}
+	s.holdings.Forget(in.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/build"
 )
 
@@ -53,8 +54,11 @@ func (c call) byOperators() bool {
 
 // changes reports whether the audit trail tells of the call. Tokens are not in it: GET /v1/tokens lists them.
 func (c call) changes() bool {
-	return c.byOperators() && c.method != http.MethodGet && c.name != "publisher-token" && c.name != "viewer-token"
+	return c.byOperators() && c.method != http.MethodGet && !c.forToken()
 }
+
+// forToken reports whether accounts get a token with the call.
+func (c call) forToken() bool { return c.name == "publisher-token" || c.name == "viewer-token" }
 
 // refusals are descriptions by status code.
 type refusals map[string]string
@@ -176,7 +180,7 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	}
 	s.metrics.expose(c.name)
 	huma.Register(api, op, func(ctx context.Context, in *I) (*O, error) {
-		ctx, cancel := context.WithTimeout(ctx, storeTime)
+		ctx, cancel := context.WithTimeout(store.WithAccount(ctx, callerOf(ctx).scope), storeTime)
 		defer cancel()
 		var out *O
 		err := s.recorded(ctx, c.name, func(ctx context.Context) (err error) { out, err = handle(ctx, in); return err })

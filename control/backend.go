@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
+	"github.com/moqmesh/moqmesh/control/internal/holdings"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -32,7 +33,12 @@ type backend struct {
 	operators access.Operators
 	meters    access.AgentKeys
 	proxies   access.Proxies
-	limiter   *access.AddressLimiter
+
+	limiter      *access.AddressLimiter // calls without a key
+	wrongKeys    *access.AddressLimiter
+	accountCalls *access.Limiter[string] // by scope
+	tokenCalls   *access.Limiter[string]
+	holdings     holdings.Limiter
 
 	accountNames accountNames
 	renewals     renewals

@@ -106,7 +106,7 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 		ticket = access.NewID("tk_")
 	}
 	t.ID, t.Scope, t.Stream = newTokenID(v.ID), v.Scope, v.ID
-	place, err := s.store.Seat(ctx, t, ticket)
+	place, err := s.saveSeat(ctx, v, t, ticket)
 	settle(err == nil && place.Seated)
 	if err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func settings(t testing.TB) conf.Control {
 	cfg.Store = filepath.Join(t.TempDir(), "store.db")
 	cfg.MeterKeyFile = write(t, "meter.key", testMeter+"\n")
 	cfg.OperatorKeyFile = write(t, "operators", "# ours\n"+testOperator+"\n")
-	cfg.CallsPerAddress = 0
+	cfg.CallsPerAddress, cfg.WrongKeysPerAddress, cfg.Account.Calls = 0, 0, 0
 	return cfg
 }
 

@@ -38,7 +38,7 @@ func newMetrics() *metrics {
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: prefix + "call_seconds", Help: "Duration of calls.", Buckets: prometheus.ExponentialBuckets(0.0005, 4, 8)}, []string{"call"}),
 		alerts:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "alerts_total", Help: "Alerts raised."}, []string{"type"}),
-		limited:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because one address made too many."}),
+		limited:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because one address or account made too many."}),
 		storeErrors: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because of the store."}),
 	}
 	info := prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "build_info", Help: "Version of the program.", ConstLabels: prometheus.Labels{"version": build.Read().Version}})

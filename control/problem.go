@@ -54,9 +54,10 @@ func problem(status int, detail string) *Problem {
 
 // Errors that do not come from the store.
 var (
-	errTooMany  = errors.New("too many calls from this address")
-	errNotReady = errors.New("the store has not been read yet")
-	errNoFleet  = errors.New("there is no fleet file")
+	errTooMany   = errors.New("too many calls from this address")
+	errWrongKeys = errors.New("too many calls with a wrong key from this address")
+	errNotReady  = errors.New("the store has not been read yet")
+	errNoFleet   = errors.New("there is no fleet file")
 )
 
 func init() {
@@ -95,7 +96,7 @@ func (s *backend) explain(err error) *Problem {
 		p.retry = 30
 	case errors.Is(err, access.ErrDenied):
 		p = problem(http.StatusUnauthorized, "the credential for this call is missing or wrong")
-	case errors.Is(err, errTooMany):
+	case errors.Is(err, errTooMany), errors.Is(err, errWrongKeys), errors.Is(err, errAccountCalls):
 		p = problem(http.StatusTooManyRequests, err.Error())
 		p.retry = 1
 	case errors.Is(err, store.ErrNotFound):

@@ -30,7 +30,7 @@ func TestStoreTroubleIsLogged(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		s.docs = agentdocs.NewCache(s.store, s.tracker, time.Hour, discard)
+		s.docs = agentdocs.NewCache(s.store, s.tracker, time.Hour, 0, discard)
 		if tc.ready {
 			if err := s.docs.Load(t.Context()); err != nil {
 				t.Fatal(err)

@@ -55,7 +55,8 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		}
 		s.proxies = append(s.proxies, p)
 	}
-	s.limiter = access.NewAddressLimiter(cfg.CallsPerAddress)
+	s.limiter, s.wrongKeys = access.NewAddressLimiter(cfg.CallsPerAddress), access.NewAddressLimiter(cfg.WrongKeysPerAddress)
+	s.accountCalls, s.tokenCalls = access.NewLimiter[string](cfg.Account.Calls), access.NewLimiter[string](cfg.Account.TokenCalls)
 	at, warning, err := FindStore(cfg)
 	if err != nil {
 		return nil, err
@@ -66,6 +67,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if s.store, err = store.Open(at); err != nil {
 		return nil, err
 	}
+	s.holdings.Store = s.store
 	s.alerts = alerting.New(alerting.Config{
 		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log,
 		Webhook: alerting.Webhook{URLFile: cfg.AlertURLFile, SecretFile: cfg.AlertSecretFile, Format: alert.Format(cfg.AlertFormat)},
@@ -75,7 +77,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, err
 	}
 	s.checkpoint = &checkpoint.Saver{Store: s.store, Tracker: s.tracker, Alerts: s.alerts, Log: log}
-	s.docs = agentdocs.NewCache(s.store, s.tracker, cfg.KeyRotation, log)
+	s.docs = agentdocs.NewCache(s.store, s.tracker, cfg.KeyRotation, cfg.Account.ClosedTokens, log)
 	if err := s.prepareStore(ctx); err != nil {
 		s.store.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)

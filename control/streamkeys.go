@@ -41,8 +41,10 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 	}
 	out.Body.Key = access.NewStreamKey()
 	about(ctx, "streams", v.ID, "keys", out.Body.ID)
-	err = s.store.AddStreamKey(ctx, v.Scope, store.StreamKey{
-		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name, SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
+	err = s.within(ctx, v.Scope, store.HeldStreamKeys, 1, s.cfg.Account.StreamKeys, func() error {
+		return s.store.AddStreamKey(ctx, v.Scope, store.StreamKey{
+			ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name, SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
+		})
 	})
 	if err != nil {
 		return nil, err
@@ -82,6 +84,7 @@ func (s streamAPI) removeStreamKey(ctx context.Context, in *streamKeyPath) (*str
 	if err := s.store.RemoveStreamKey(ctx, now(), v.Scope, v.ID, in.Key); err != nil {
 		return nil, err
 	}
+	s.holdings.Forget(v.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

@@ -79,7 +79,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, Created: now(),
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
-	if err := s.store.AddStream(ctx, v); err != nil {
+	if err := s.saveStream(ctx, v); err != nil {
 		return nil, err
 	}
 	s.docs.RefreshNow(ctx)
@@ -167,6 +167,7 @@ func (s streamAPI) removeStream(ctx context.Context, in *streamPath) (*struct{},
 	if err := s.store.RemoveStream(ctx, now(), v.Scope, v.ID); err != nil {
 		return nil, err
 	}
+	s.holdings.Forget(v.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

@@ -42,7 +42,9 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 	if err != nil {
 		return nil, err
 	}
-	return s.publish(v, newPublisher(v, in.Body.TTL), func(t store.Token) (store.Token, error) { return t, s.store.AddToken(ctx, t) })
+	return s.publish(v, newPublisher(v, in.Body.TTL), func(t store.Token) (store.Token, error) {
+		return t, s.within(ctx, v.Scope, store.HeldPublisherTokens, 1, s.cfg.Account.Tokens, func() error { return s.store.AddToken(ctx, t) })
+	})
 }
 
 // ingestToken is publisherToken for the holder of a stream key.
@@ -52,10 +54,16 @@ func (s tokenAPI) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer
 	if err != nil {
 		return nil, withdrawn(err)
 	}
+	if err := s.limitAccount(v.Scope, true); err != nil {
+		return nil, err
+	}
 	t := newPublisher(v, 0)
 	t.Subject = key.ID
 	return s.publish(v, t, func(t store.Token) (store.Token, error) {
-		t, err := s.store.AddKeyToken(ctx, t)
+		err := s.within(ctx, v.Scope, store.HeldPublisherTokens, 1, s.cfg.Account.Tokens, func() (err error) {
+			t, err = s.store.AddKeyToken(store.WithAccount(ctx, v.Scope), t)
+			return err
+		})
 		return t, withdrawn(err)
 	})
 }

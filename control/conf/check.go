@@ -52,6 +52,16 @@ func (v *Control) problems() config.Problems {
 	}
 	c.fail(v.AlertSecretFile != "" && v.AlertFormat != "json", "operator_alert_secret_file", "signs only the format json")
 	c.fail(v.CallsPerAddress < 0, "calls_per_address", "found %v, want 0 or more", v.CallsPerAddress)
+	c.fail(v.WrongKeysPerAddress < 0, "wrong_keys_per_address", "found %v, want 0 or more", v.WrongKeysPerAddress)
+	c.fail(v.Account.Calls < 0, "account.calls", "found %v, want 0 or more", v.Account.Calls)
+	c.fail(v.Account.TokenCalls < 0, "account.token_calls", "found %v, want 0 or more", v.Account.TokenCalls)
+	c.fail(v.Account.Streams < 0 || v.Account.Streams > 10_000, "account.streams", "found %v, want 0 to 10000", v.Account.Streams)
+	for _, limit := range []struct {
+		key string
+		n   int
+	}{{"name_bytes", v.Account.NameBytes}, {"stream_keys", v.Account.StreamKeys}, {"tokens", v.Account.Tokens}, {"closed_tokens", v.Account.ClosedTokens}, {"waiting", v.Account.Waiting}} {
+		c.fail(limit.n < 0, "account."+limit.key, "found %v, want 0 or more", limit.n)
+	}
 	c.within("token_ttl", v.TokenTTL, time.Minute, 24*time.Hour)
 	c.within("key_rotation", v.KeyRotation, time.Hour, 10*365*24*time.Hour)
 	c.within("usage_keep", v.UsageKeep, time.Hour, 100*365*24*time.Hour)

@@ -33,18 +33,32 @@ type Control struct {
 	MeterKeyFile    string `key:"meter_key_file" help:"file of the keys that agents present, one per line; reloaded when it changes"`
 	OperatorKeyFile string `key:"operator_key_file" help:"file of the operators' keys (ok_…), one per line; reloaded when it changes; empty = operators have no access"`
 
-	TokenTTL         time.Duration   `key:"token_ttl" help:"how long viewers' tokens are valid unless a call asks for something else; 1m to 24h"`
-	TrustedProxies   []string        `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted"`
-	CallsPerAddress  float64         `key:"calls_per_address" help:"calls without a key that one address may make per second, with bursts of ten times as many; 0 = no limit"`
-	StatusName       string          `key:"status_name" help:"name on the status page"`
-	GeoCity          string          `key:"geo_city_mmdb" help:"MaxMind database of cities, needed for selection \"measured\""`
-	GeoASN           string          `key:"geo_asn_mmdb" help:"MaxMind database of networks, needed for selection \"measured\""`
-	AlertURLFile     string          `key:"operator_alert_url_file" help:"file whose first line is the URL of the webhook for alerts; empty = they are only logged"`
-	AlertFormat      AlertFormat     `key:"operator_alert_format" help:"format of the alerts that the webhook gets"`
-	AlertSecretFile  string          `key:"operator_alert_secret_file" help:"file of the secret that signs alerts in json format"`
-	ACME             certs.Authority `key:"acme"`
-	Log              logging.Config  `key:"log"`
-	ShutdownPatience time.Duration   `key:"shutdown_patience" help:"how long running requests may continue after a stop signal"`
+	TokenTTL            time.Duration   `key:"token_ttl" help:"how long viewers' tokens are valid unless a call asks for something else; 1m to 24h"`
+	TrustedProxies      []string        `key:"trusted_proxies" help:"addresses and networks of proxies whose X-Forwarded-For header is trusted"`
+	CallsPerAddress     float64         `key:"calls_per_address" help:"calls without a key that one address may make per second, with bursts of ten times as many; 0 = no limit"`
+	WrongKeysPerAddress float64         `key:"wrong_keys_per_address" help:"calls with a wrong key that one address may make per second before it gets 429 in place of 401, with bursts of ten times as many; 0 = no limit"`
+	Account             AccountLimits   `key:"account"`
+	StatusName          string          `key:"status_name" help:"name on the status page"`
+	GeoCity             string          `key:"geo_city_mmdb" help:"MaxMind database of cities, needed for selection \"measured\""`
+	GeoASN              string          `key:"geo_asn_mmdb" help:"MaxMind database of networks, needed for selection \"measured\""`
+	AlertURLFile        string          `key:"operator_alert_url_file" help:"file whose first line is the URL of the webhook for alerts; empty = they are only logged"`
+	AlertFormat         AlertFormat     `key:"operator_alert_format" help:"format of the alerts that the webhook gets"`
+	AlertSecretFile     string          `key:"operator_alert_secret_file" help:"file of the secret that signs alerts in json format"`
+	ACME                certs.Authority `key:"acme"`
+	Log                 logging.Config  `key:"log"`
+	ShutdownPatience    time.Duration   `key:"shutdown_patience" help:"how long running requests may continue after a stop signal"`
+}
+
+// AccountLimits keep one account from using up what all share. An account that is above one keeps what it has.
+type AccountLimits struct {
+	Calls        float64 `key:"calls" help:"calls with its keys that an account may make per second, except for tokens, with bursts of ten times as many; 0 = no limit"`
+	TokenCalls   float64 `key:"token_calls" help:"calls for tokens that an account and its encoders may make per second, with bursts of ten times as many; 0 = no limit"`
+	Streams      int     `key:"streams" help:"streams of an account that has no max_streams; at most 10000, as with 0"`
+	NameBytes    int     `key:"name_bytes" help:"bytes that the names of an account's streams may have together; 0 = no limit"`
+	StreamKeys   int     `key:"stream_keys" help:"keys of all streams of an account; 0 = no limit"`
+	Tokens       int     `key:"tokens" help:"tokens of an account's viewers that have not expired, and likewise of its publishers; closed ones count for both; renewals are never refused; 0 = no limit"`
+	ClosedTokens int     `key:"closed_tokens" help:"closed tokens of an account that relays refuse at the door; agents end the sessions of the others; 0 = as many as fit"`
+	Waiting      int     `key:"waiting" help:"viewers in all waiting rooms of an account; 0 = no limit"`
 }
 
 // AlertFormat is the form of an alert.
@@ -58,7 +72,10 @@ func Default() Control {
 	return Control{
 		Listen: "127.0.0.1:8080", InternalListen: "127.0.0.1:4490", Store: "moqmesh-control.db",
 		KeyRotation: 30 * 24 * time.Hour, UsageKeep: 90 * 24 * time.Hour, TokenTTL: 10 * time.Minute,
-		CallsPerAddress: 20, StatusName: "moqmesh", AlertFormat: "json",
+		Account: AccountLimits{
+			Calls: 50, TokenCalls: 2000, Streams: 10_000, NameBytes: 1 << 20, StreamKeys: 20_000, Tokens: 200_000, ClosedTokens: 20_000, Waiting: 50_000,
+		},
+		CallsPerAddress: 20, WrongKeysPerAddress: 5, StatusName: "moqmesh", AlertFormat: "json",
 		ACME: certs.DefaultAuthority, Log: logging.Default, ShutdownPatience: 10 * time.Second,
 	}
 }

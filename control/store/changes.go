@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Bounds of the audit trail. Accounts cannot crowd out operators: each kind has room of its own.
+// Bounds of the audit trail. Accounts cannot crowd out operators: each kind has room of its own. Among accounts,
+// those with the most entries lose their oldest.
 const (
 	ChangesKeep = 400 * 24 * time.Hour
 	MaxChanges  = 25_000
@@ -108,12 +109,17 @@ func forgetChanges(ctx context.Context, tx *sql.Tx, now time.Time) error {
 	if _, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE id < $1`, changeID(now.Add(-ChangesKeep))); err != nil {
 		return err
 	}
-	for _, operator := range []bool{false, true} {
-		_, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE operator = $1 AND id <=
-			(SELECT id FROM changes WHERE operator = $1 ORDER BY id DESC LIMIT 1 OFFSET $2)`, flag(operator), MaxChanges)
-		if err != nil {
-			return err
-		}
+	_, err := tx.ExecContext(ctx, `DELETE FROM changes WHERE operator = 1 AND id <=
+		(SELECT id FROM changes WHERE operator = 1 ORDER BY id DESC LIMIT 1 OFFSET $1)`, MaxChanges)
+	if err != nil {
+		return err
 	}
-	return nil
+	var surplus int64
+	if err := tx.QueryRowContext(ctx, `SELECT COUNT(*) - $1 FROM changes WHERE operator = 0`, MaxChanges).Scan(&surplus); err != nil || surplus <= 0 {
+		return err
+	}
+	_, err = tx.ExecContext(ctx, `DELETE FROM changes WHERE id IN (SELECT id FROM
+		(SELECT id, ROW_NUMBER() OVER (PARTITION BY who ORDER BY id DESC) AS age FROM changes WHERE operator = 0) AS aged
+		ORDER BY age DESC, id LIMIT $1)`, surplus)
+	return err
 }

@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -67,10 +68,13 @@ func testChanges(t *testing.T, s *Store) {
 		return err
 	}))
 	must(t, s.Prune(t.Context(), noon, noon))
-	if got := who("", noon.Add(-ChangesKeep), 4); got != "anna crowd crowd crowd " {
-		t.Errorf("left of a crowd: %q", got)
+	if got := who("", noon.Add(-ChangesKeep), 25); got != "anna 0 1 2 "+want+"crowd " {
+		t.Errorf("left beside an account that fills the trail: %q", got)
 	}
-	must(t, s.Prune(t.Context(), noon.Add(ChangesKeep+time.Minute), noon))
+	if n := strings.Count(who("", noon.Add(-ChangesKeep), 2*MaxChanges), " "); n != 1+MaxChanges {
+		t.Errorf("%d entries are left, want the operator's and %d", n, MaxChanges)
+	}
+	must(t, s.Prune(t.Context(), soon.Add(ChangesKeep+time.Minute), noon))
 	if got := who("", noon.Add(-ChangesKeep), 1); got != "crowd " {
 		t.Errorf("left after a year: %q", got)
 	}

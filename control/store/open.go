@@ -44,6 +44,7 @@ type database struct {
 	postgres    bool
 	lead        lead
 	fifo        fifo
+	lines       accountLines
 }
 
 // Connections of an instance to PostgreSQL, and readers of an SQLite file: each has a page cache of its own, which

@@ -36,9 +36,22 @@ type Place struct {
 // Seat gives the viewer t.Subject of stream t.Stream a seat with t as its token, or a place in the waiting room. The
 // ticket keeps that place until Doze after the last call. A viewer who has a seat keeps it. ErrNotFound: there is no
 // such stream. ErrCrowded: the waiting room is full.
-func (s *Store) Seat(ctx context.Context, t Token, ticket string) (p Place, err error) {
+func (s *Store) Seat(ctx context.Context, t Token, ticket string) (Place, error) {
+	p, _, err := s.SeatWithin(ctx, t, ticket, Vacancies{Token: true, Waiting: true})
+	return p, err
+}
+
+// Vacancies say what the limits of an account still allow.
+type Vacancies struct {
+	Token   bool // false: whoever would be seated gets ErrTooMany
+	Waiting bool // false: whoever would join the waiting room gets ErrCrowded
+}
+
+// SeatWithin is Seat for an account that may be at its limits. Viewers who wait keep their places. joined
+// reports whether the waiting room has one more.
+func (s *Store) SeatWithin(ctx context.Context, t Token, ticket string, free Vacancies) (p Place, joined bool, err error) {
 	if p.Position, err = s.stillQueued(ctx, t, ticket); err != nil || p.Position > 0 {
-		return p, explain("take seat", err)
+		return p, false, explain("take seat", err)
 	}
 	err = s.changeUnsynced(ctx, "take seat", func(tx *sql.Tx) error {
 		p = Place{}
@@ -47,15 +60,18 @@ func (s *Store) Seat(ctx context.Context, t Token, ticket string) (p Place, err 
 			return err
 		}
 		if v.Seats != nil {
-			if p.Position, err = queue(ctx, tx, t, ticket); err != nil || p.Position > 0 {
+			if p.Position, joined, err = queue(ctx, tx, t, ticket, free.Waiting); err != nil || p.Position > 0 {
 				return err
 			}
+		}
+		if !free.Token {
+			return ErrTooMany
 		}
 		p.Seated = true
 		p.Expires, err = takeSeat(ctx, tx, t, v)
 		return err
 	})
-	return p, err
+	return p, joined, err
 }
 
 // seenPeriod is the interval at which the last request of a waiting viewer is saved.
@@ -83,9 +99,9 @@ func (s *Store) stillQueued(ctx context.Context, t Token, ticket string) (positi
 }
 
 // queue returns the position in the waiting room, 0 for a free seat.
-func queue(ctx context.Context, tx *sql.Tx, t Token, ticket string) (int, error) {
+func queue(ctx context.Context, tx *sql.Tx, t Token, ticket string, open bool) (position int, joined bool, _ error) {
 	if err := lockStream(ctx, tx, t.Stream); err != nil {
-		return 0, err
+		return 0, false, err
 	}
 	a, err := readAudience(ctx, tx, t, ticket) // and the limit, which may have changed before the lock
 	if err == nil && a.untidy {
@@ -101,16 +117,16 @@ func queue(ctx context.Context, tx *sql.Tx, t Token, ticket string) (int, error)
 	}
 	switch {
 	case err != nil || a.seated || !a.seats.Valid:
-		return 0, err
+		return 0, false, err
 	case a.free():
 		if a.queued() {
 			_, err = tx.ExecContext(ctx, `DELETE FROM waiting WHERE stream = $1 AND ticket = $2`, t.Stream, ticket)
 		}
-		return 0, err
-	case !a.queued() && a.ahead >= MaxWaiting:
-		return 0, ErrCrowded
+		return 0, false, err
+	case !a.queued() && (a.ahead >= MaxWaiting || !open):
+		return 0, false, ErrCrowded
 	case woken:
-		return int(a.ahead) + 1, nil
+		return int(a.ahead) + 1, false, nil
 	}
 	// A slow viewer who asks early is not slow any more.
 	_, err = tx.ExecContext(ctx, `INSERT INTO waiting (stream, ticket, place, seen_ms)
@@ -119,7 +135,7 @@ func queue(ctx context.Context, tx *sql.Tx, t Token, ticket string) (int, error)
 		ON CONFLICT (stream, ticket) DO UPDATE SET
 			seen_ms = excluded.seen_ms + CASE WHEN waiting.seen_ms > excluded.seen_ms THEN 0 ELSE waiting.slow * $4 END,
 			slow = CASE WHEN waiting.seen_ms > excluded.seen_ms THEN 0 ELSE waiting.slow END`, t.Stream, ticket, toMs(t.Issued), slowMs)
-	return int(a.ahead) + 1, err
+	return int(a.ahead) + 1, !a.queued(), err
 }
 
 // takeSeat creates or extends a seat with t as its token.
@@ -152,6 +168,10 @@ func grant(ctx context.Context, tx *sql.Tx, t Token, turnEnds sql.Null[int64]) (
 	return t.Expires, addToken(ctx, tx, t)
 }
 
+// maxSeatTokens is how many valid tokens a seat gets by renewing. Beyond it the renewed token keeps its id, so that a
+// viewer cannot fill the store.
+const maxSeatTokens = 8
+
 // Renew replaces the token of a seat. The caller sets ID, Issued and Expires of t. It returns the stream and the
 // complete token. ErrEnded: the seat is gone or its turn is over. ErrLost: the store has no record of the token, as
 // after it was restored from a backup.
@@ -178,6 +198,16 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 			t.Stream, t.Subject, toMs(t.Issued), toMs(t.Expires)).Scan(&turnEnds)
 		if errors.Is(err, sql.ErrNoRows) {
 			return ErrEnded
+		}
+		if err != nil {
+			return err
+		}
+		err = room(ctx, tx, maxSeatTokens, `SELECT COUNT(*) FROM tokens WHERE stream = $1 AND subject = $2 AND expires_ms + 0 > $3`, t.Stream, t.Subject, toMs(t.Issued))
+		if errors.Is(err, ErrTooMany) {
+			if t.ID = old; t.Expires.Before(was.Expires) { // the id has to stay closable as long as any token with it is valid
+				t.Expires = was.Expires
+			}
+			_, err = tx.ExecContext(ctx, `DELETE FROM tokens WHERE id = $1`, old)
 		}
 		if err != nil {
 			return err

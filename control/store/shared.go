@@ -87,34 +87,39 @@ func bump(ctx context.Context, q querier, which revision, now time.Time) error {
 }
 
 // Shared reads everything that agents are told, in one snapshot.
-func (s *Store) Shared(ctx context.Context) (v Shared, err error) {
+func (s *Store) Shared(ctx context.Context) (Shared, error) { return s.SharedSince(ctx, Shared{}) }
+
+// SharedSince is Shared for a caller that has an earlier result. The parts whose revision is the same are taken from it.
+func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	tx, err := s.read.BeginTx(ctx, s.snapshot())
 	if err != nil {
-		return v, explain("read what is shared", err)
+		return Shared{}, explain("read what is shared", err)
 	}
 	defer tx.Rollback()
-	for _, read := range []func() error{
-		func() error { v.Revisions, err = revisions(ctx, tx); return err },
-		func() error { v.Keys, err = signingKeys(ctx, tx); return err },
-		func() error { return v.readAccounts(ctx, tx) },
-		func() error {
-			v.Closed, err = list(ctx, tx, scanClosed, `SELECT id, scope, expires_ms FROM closed ORDER BY id`)
-			return err
-		},
-		func() error {
-			v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0 FROM streams ORDER BY scope, namespace`)
-			return err
-		},
-		func() error {
-			v.Cordons, err = list(ctx, tx, text, `SELECT node FROM cordons ORDER BY node`)
-			return err
-		},
-	} {
-		if err := read(); err != nil {
-			return v, explain("read what is shared", err)
-		}
+	v := last
+	v.Revisions, err = revisions(ctx, tx)
+	if err == nil && v.Revisions.Scope != last.Revisions.Scope {
+		err = v.readScopes(ctx, tx)
 	}
-	return v, nil
+	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
+		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0 FROM streams ORDER BY scope, namespace`)
+	}
+	if err == nil {
+		v.Cordons, err = list(ctx, tx, text, `SELECT node FROM cordons ORDER BY node`)
+	}
+	return v, explain("read what is shared", err)
+}
+
+// readScopes reads what belongs to the revision of the scopes.
+func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
+	if v.Keys, err = signingKeys(ctx, q); err != nil {
+		return err
+	}
+	if v.Closed, err = list(ctx, q, scanClosed, `SELECT id, scope, expires_ms FROM closed ORDER BY id`); err != nil {
+		return err
+	}
+	v.Scopes, v.Suspended = nil, nil
+	return v.readAccounts(ctx, q)
 }
 
 // readAccounts reads what is shared about accounts.

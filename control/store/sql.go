@@ -64,37 +64,16 @@ type querier interface {
 // change runs do in one transaction. PostgreSQL resolves deadlocks by aborting one transaction, and do is then called
 // again.
 func (s *database) change(ctx context.Context, what string, do func(tx *sql.Tx) error) error {
-	if err := s.fifo.take(ctx); err != nil {
+	leave, err := s.awaitTurn(ctx)
+	if err != nil {
 		return explain(what, err)
 	}
-	defer s.fifo.leave()
-	err := transact(ctx, s.write, what, do)
+	defer leave()
+	err = transact(ctx, s.write, what, do)
 	for hasCode(err, "40P01") && ctx.Err() == nil {
 		err = transact(ctx, s.write, what, do)
 	}
 	return err
-}
-
-// fifo serializes writers to an SQLite file in the order of their arrival. database/sql hands its only connection to
-// any waiting caller, so some would wait until they time out. nil = no limit.
-type fifo chan struct{}
-
-func (t fifo) take(ctx context.Context) error {
-	if t == nil {
-		return nil
-	}
-	select {
-	case t <- struct{}{}: // channels serve waiting senders in order
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (t fifo) leave() {
-	if t != nil {
-		<-t
-	}
 }
 
 // beginner is a database or one connection to it.
@@ -129,10 +108,11 @@ func (s *database) changeUnsynced(ctx context.Context, what string, do func(tx *
 	if s.postgres {
 		return s.change(ctx, what, do)
 	}
-	if err := s.fifo.take(ctx); err != nil {
+	leave, err := s.awaitTurn(ctx)
+	if err != nil {
 		return explain(what, err)
 	}
-	defer s.fifo.leave()
+	defer leave()
 	conn, err := s.write.Conn(ctx) // the only connection
 	if err != nil {
 		return explain(what, err)

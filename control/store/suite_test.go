@@ -21,6 +21,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"account keys":         testAccountKeys,
 	"account limits":       testAccountLimits,
 	"changes":              testChanges,
+	"held":                 testHeld,
 	"signing keys":         testSigningKeys,
 	"revisions":            testRevisions,
 	"cordons":              testCordons,

@@ -64,10 +64,10 @@ func TestAddressesAreLimited(t *testing.T) {
 	if n := allowed("203.0.113.1:1", 100); n != 2 {
 		t.Errorf("%d calls after a second, want 2", n)
 	}
-	for n := range 2 * maxAddresses {
+	for n := range 2 * maxCallers {
 		g.Allow(Proxies(nil).Client(from(fmt.Sprintf("10.%d.%d.%d:1", n>>16, n>>8&255, n&255))), now)
 	}
-	if n := len(g.recent) + len(g.older); n > maxAddresses {
-		t.Errorf("%d addresses are remembered, want at most %d", n, maxAddresses)
+	if n := len(g.recent) + len(g.older); n > maxCallers {
+		t.Errorf("%d addresses are remembered, want at most %d", n, maxCallers)
 	}
 }

@@ -19,12 +19,15 @@ const writePeriod = 5 * time.Second
 
 // Cache holds the latest snapshot of the store, and watches whether the store works.
 type Cache struct {
-	store   *store.Store
-	log     *slog.Logger
-	rotate  time.Duration    // age at which the signing key is replaced
-	tracker *tracker.Tracker // is given the closed tokens and the cordoned relays
+	store       *store.Store
+	log         *slog.Logger
+	rotate      time.Duration // age at which the signing key is replaced
+	closedShare int
+	tracker     *tracker.Tracker // is given the closed tokens and the cordoned relays
 
 	reading sync.Mutex                // held while reading, so that an older state cannot replace a newer one
+	reads   atomic.Uint64             // counts the reads that have begun
+	done    uint64                    // number of the last one that succeeded; guarded by reading
 	ready   atomic.Bool               // the store has been read at least once
 	failing atomic.Bool               // the last poll failed
 	failed  atomic.Pointer[time.Time] // last failed poll; nil = never
@@ -34,9 +37,10 @@ type Cache struct {
 	read    atomic.Pointer[time.Time] // when the last successful read began; nil = never
 }
 
-// NewCache returns a cache that is empty until Load. rotate is the age at which the signing key is replaced.
-func NewCache(from *store.Store, t *tracker.Tracker, rotate time.Duration, log *slog.Logger) *Cache {
-	return &Cache{store: from, tracker: t, rotate: rotate, log: log}
+// NewCache returns a cache that is empty until Load. rotate is the age at which the signing key is replaced. The scope
+// file names up to closedShare closed tokens of each account; 0 = as many as fit.
+func NewCache(from *store.Store, t *tracker.Tracker, rotate time.Duration, closedShare int, log *slog.Logger) *Cache {
+	return &Cache{store: from, tracker: t, rotate: rotate, closedShare: closedShare, log: log}
 }
 
 // Snapshot returns the latest snapshot; nil = the store has not been read yet.
@@ -76,48 +80,6 @@ func (c *Cache) Load(ctx context.Context) error {
 func (c *Cache) Stable(now time.Time) bool {
 	at := c.failed.Load()
 	return at == nil || now.Sub(*at) >= OutageGrace
-}
-
-// RefreshNow makes a change available to agents with their next heartbeat. If it fails, the next poll does it a moment later: the
-// change itself has been saved.
-func (c *Cache) RefreshNow(ctx context.Context) {
-	if err := c.Refresh(ctx); err != nil {
-		c.log.Debug("agents will learn of a change later", "err", err)
-	}
-}
-
-// Refresh reads the store if its revisions have changed. Concurrent callers share one read.
-func (c *Cache) Refresh(ctx context.Context) error {
-	c.reading.Lock()
-	defer c.reading.Unlock()
-	began := time.Now()
-	r, err := c.store.Revisions(ctx)
-	if err != nil {
-		return err
-	}
-	if c.Snapshot() != nil && r == c.Snapshot().Revisions {
-		c.read.Store(&began)
-		return nil
-	}
-	v, err := c.store.Shared(ctx)
-	if err != nil {
-		return err
-	}
-	next, err := newSnapshot(v)
-	if err != nil {
-		return err
-	}
-	if before := c.now.Swap(next); next.truncated && (before == nil || !before.truncated) {
-		c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")
-	}
-	ids := make([]string, len(v.Closed))
-	for i, closed := range v.Closed {
-		ids[i] = closed.ID
-	}
-	c.read.Store(&began)
-	c.tracker.CloseTokens(ids)
-	c.tracker.Cordon(v.Cordons)
-	return nil
 }
 
 // CheckWrite makes a test write, if one is due.
@@ -163,3 +125,61 @@ func (c *Cache) StoreName() string {
 // OutageGrace is the time after an outage of the store during which seats are not ended for lack of renewal: every
 // instance first saves its renewals.
 const OutageGrace = 10 * time.Second
+
+// RefreshNow makes a change available to agents with their next heartbeat. If it fails, the next poll does it a moment
+// later: the change itself has been saved.
+func (c *Cache) RefreshNow(ctx context.Context) {
+	if err := c.Refresh(ctx); err != nil {
+		c.log.Debug("agents will learn of a change later", "err", err)
+	}
+}
+
+// Refresh reads the parts of the store whose revisions have changed. All callers that wait share the next read, so none
+// waits for more than two.
+func (c *Cache) Refresh(ctx context.Context) error {
+	called := c.reads.Load()
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	if c.done > called {
+		return nil
+	}
+	n, began := c.reads.Add(1), time.Now()
+	if err := c.update(ctx); err != nil {
+		return err
+	}
+	c.done = n
+	c.read.Store(&began)
+	return nil
+}
+
+func (c *Cache) update(ctx context.Context) error {
+	before := c.Snapshot()
+	var last store.Shared
+	if before != nil {
+		last = before.Shared
+		if r, err := c.store.Revisions(ctx); err != nil || r == last.Revisions {
+			return err
+		}
+	}
+	v, err := c.store.SharedSince(ctx, last)
+	if err != nil {
+		return err
+	}
+	next, err := newSnapshot(v, before, c.closedShare)
+	if err != nil {
+		return err
+	}
+	c.now.Store(next)
+	if next.truncated() && (before == nil || !before.truncated()) {
+		c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")
+	}
+	if v.Revisions.Scope != last.Revisions.Scope {
+		ids := make([]string, len(v.Closed))
+		for i, closed := range v.Closed {
+			ids[i] = closed.ID
+		}
+		c.tracker.CloseTokens(ids)
+	}
+	c.tracker.Cordon(v.Cordons)
+	return nil
+}

@@ -97,5 +97,22 @@ func (h *Handouts) Fill(now time.Time, t *Snapshot, b heartbeat.Beat, has Writte
 	if t.Foreign(has) {
 		r.Warning = warnForeign
 	}
+	if replySize(r) > heartbeat.MaxReply { // keys and accounts come first; the routes follow with a later reply
+		r.Routes = nil
+	}
 	h.limit(now, b, r)
+}
+
+// replySize returns an upper bound for the length of a reply.
+func replySize(r *heartbeat.Reply) int {
+	size := 64 << 10 // the small fields
+	for _, id := range r.Close {
+		size += jsonLen(id) + 1
+	}
+	for _, d := range []*heartbeat.Document{r.Scope, r.Routes} {
+		if d != nil {
+			size += len(d.Content)
+		}
+	}
+	return size
 }

@@ -11,11 +11,11 @@ import (
 // TestLaggingInstanceTakesNobodyBack: an agent with a newer revision from another instance keeps it until the store was
 // read again, and is only then sent an older one.
 func TestLaggingInstanceTakesNobodyBack(t *testing.T) {
-	snapshot, err := newSnapshot(store.Shared{Revisions: store.Revisions{Scope: 5, Routes: 5}, Scopes: []string{"tn_a"}})
+	snapshot, err := newSnapshot(store.Shared{Revisions: store.Revisions{Scope: 5, Routes: 5}, Scopes: []string{"tn_a"}}, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	newer, err := newSnapshot(store.Shared{Revisions: store.Revisions{Scope: 9, Routes: 9}, Scopes: []string{"tn_a"}})
+	newer, err := newSnapshot(store.Shared{Revisions: store.Revisions{Scope: 9, Routes: 9}, Scopes: []string{"tn_a"}}, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

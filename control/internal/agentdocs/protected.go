@@ -17,13 +17,9 @@ func protectedPaths(streams []store.Route) (paths []string, all bool) {
 			wanted = append(wanted, r)
 		}
 	}
-	size := 0
-	for _, r := range roundRobin(wanted, func(r store.Route) string { return r.Scope }) {
-		path := r.Scope + "/" + r.Namespace
-		if size += len(path); size > maxProtectedBytes || len(paths) == peers.MaxProtected {
-			return paths, false
-		}
-		paths = append(paths, path)
+	fit := fairShare(wanted, maxProtectedBytes, maxProtectedBytes, func(r store.Route) (string, int) { return r.Scope, len(r.Scope) + 1 + len(r.Namespace) })
+	for _, r := range fit[:min(len(fit), peers.MaxProtected)] {
+		paths = append(paths, r.Scope+"/"+r.Namespace)
 	}
-	return paths, true
+	return paths, len(paths) == len(wanted)
 }

@@ -23,27 +23,28 @@ func TestOrdersFitAReply(t *testing.T) {
 		v.Scopes = append(v.Scopes, "tn_"+rand.Text()[:16])
 	}
 	for n := range 2 * maxClosed {
-		v.Closed = append(v.Closed, store.Closed{ID: rand.Text(), Scope: v.Scopes[n%len(v.Scopes)], Expires: now.Add(time.Duration(n) * time.Second)})
+		v.Closed = append(v.Closed, store.Closed{ID: store.TokenID("st_"+rand.Text()[:16], rand.Text()[:16]), Scope: v.Scopes[n%len(v.Scopes)], Expires: now.Add(time.Duration(n) * time.Second)})
 	}
 	newest := v.Closed[len(v.Closed)-1]
 	for n := range 100_000 {
-		v.Routes = append(v.Routes, store.Route{Scope: v.Scopes[n%len(v.Scopes)], Namespace: fmt.Sprintf("stream/%d/%s", n, strings.Repeat("x", n%50))})
+		v.Routes = append(v.Routes, store.Route{Scope: v.Scopes[n%len(v.Scopes)], Namespace: fmt.Sprintf("stream/%d/%s", n, strings.Repeat("&", n%50))})
 	}
-	snapshot, err := newSnapshot(v)
+	snapshot, err := newSnapshot(v, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	reply := heartbeat.Reply{Scope: snapshot.scopeFor(Written{}), Routes: snapshot.routesFor(Written{}, "https://origin.east.example.com/")}
+	var reply heartbeat.Reply
 	for range heartbeat.MaxIDs {
 		reply.Close = append(reply.Close, rand.Text())
 	}
+	new(Handouts).Fill(now, snapshot, heartbeat.Beat{}, Written{}, "https://origin.east.example.com/", &reply)
 	body, err := json.Marshal(reply)
 	if err != nil || len(body) > heartbeat.MaxReply {
 		t.Errorf("a reply of %d bytes, %v, want at most %d", len(body), err, heartbeat.MaxReply)
 	}
 	f, err := token.ParseScopeFile(reply.Scope.Content)
-	if err != nil || f.Open(newest.Scope, newest.ID) || !snapshot.truncated {
-		t.Errorf("the scope file: %v; it has to close what expires last, and %v that not all fits", err, snapshot.truncated)
+	if err != nil || f.Open(newest.Scope, newest.ID) || !snapshot.truncated() {
+		t.Errorf("the scope file: %v; it has to close what expires last, and %v that not all fits", err, snapshot.truncated())
 	}
 }
 
@@ -56,17 +57,21 @@ func TestAccountsDoNotCrowdOthersOut(t *testing.T) {
 		v.Closed = append(v.Closed, store.Closed{ID: fmt.Sprint(n), Scope: "tn_greedy", Expires: now.Add(time.Hour)})
 	}
 	for n := range store.MaxStreams {
-		v.Routes = append(v.Routes, store.Route{Scope: "tn_greedy", Namespace: fmt.Sprint(n, strings.Repeat("x", 1000))})
+		v.Routes = append(v.Routes, store.Route{Scope: "tn_greedy", Namespace: fmt.Sprint(n, strings.Repeat("&", 1000))})
 	}
 	v.Routes = append(v.Routes, store.Route{Scope: "tn_modest", Namespace: "demo/cam"})
-	snapshot, err := newSnapshot(v)
+	snapshot, err := newSnapshot(v, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if snapshot.file.Open("tn_modest", "modest") {
 		t.Error("the modest account's token is open")
 	}
-	if routes := snapshot.routesFor(Written{}, "https://origin.example/"); !strings.Contains(string(routes.Content), "demo/cam") {
+	routes := snapshot.routesFor(Written{}, "https://origin.example/")
+	if len(routes.Content) > routeShare+1000 {
+		t.Errorf("the greedy account has routes of %d bytes, want at most %d", len(routes.Content), routeShare)
+	}
+	if !strings.Contains(string(routes.Content), "demo/cam") {
 		t.Error("the modest account's stream has no route")
 	}
 }
@@ -87,7 +92,7 @@ func TestStrangeStoreEndsNothing(t *testing.T) {
 		{"the last account was removed", store.Shared{Closed: removed}, 5, true},
 	} {
 		tt.knows.Revisions.Scope = 9
-		snapshot, err := newSnapshot(tt.knows)
+		snapshot, err := newSnapshot(tt.knows, nil, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +114,7 @@ func TestSignerIsKnown(t *testing.T) {
 		}
 		v.Keys = append(v.Keys, store.SigningKey{ID: k.ID(), JWK: string(k.JSON()), Created: now.Add(-age)})
 	}
-	snapshot, err := newSnapshot(v)
+	snapshot, err := newSnapshot(v, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,5 +125,22 @@ func TestSignerIsKnown(t *testing.T) {
 		if got := snapshot.Signer(now.Add(after)).ID(); got != want {
 			t.Errorf("after %v %s signs, want %s", after, got, want)
 		}
+	}
+}
+
+// TestScopesDoNotWaitForRoutes: if both documents do not fit into a reply, the routes come with the next one.
+func TestScopesDoNotWaitForRoutes(t *testing.T) {
+	snapshot, err := newSnapshot(store.Shared{Revisions: store.Revisions{Scope: 1, Routes: 1}, Scopes: []string{"tn_a"},
+		Routes: []store.Route{{Scope: "tn_a", Namespace: strings.Repeat("&", 100_000)}}}, nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	snapshot.scope.Content = make([]byte, heartbeat.MaxReply-200_000)
+	var h Handouts
+	var first, second heartbeat.Reply
+	h.Fill(time.Now(), snapshot, heartbeat.Beat{}, Written{}, "https://origin.example/", &first)
+	h.Fill(time.Now(), snapshot, heartbeat.Beat{ScopeRev: 1}, Written{scope: 1}, "https://origin.example/", &second)
+	if first.Scope == nil || first.Routes != nil || second.Routes == nil {
+		t.Errorf("sent scopes: %v, with routes: %v, routes later: %v", first.Scope != nil, first.Routes != nil, second.Routes != nil)
 	}
 }

@@ -1,0 +1,101 @@
+package agentdocs
+
+import (
+	"encoding/json"
+	"hash/crc32"
+	"sync"
+
+	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/relay/coordfile"
+)
+
+// Limits of the routes in bytes of JSON: all of them, and those of one account. Beyond them, a warning is logged and
+// the accounts with the most lose some. Routes only matter for streams that nobody has announced.
+const (
+	maxRouteBytes = 3 << 20
+	routeShare    = 1 << 20
+)
+
+// usualUpstream is the length of a relay's URL that the warning assumes, in bytes.
+const usualUpstream = 48
+
+// streamDocs are made for each revision of the routes.
+type streamDocs struct {
+	Streams   []store.Route // all, also those that relays are not told
+	Protected []string      // paths of the broadcasts that relays pull over two routes
+
+	namespaces func() map[string]string
+	allStreams bool     // no route and no protected stream was left out
+	routes     sync.Map // upstream -> func() json.RawMessage
+}
+
+func newStreamDocs(streams []store.Route) *streamDocs {
+	d := &streamDocs{Streams: streams}
+	d.Protected, d.allStreams = protectedPaths(streams)
+	d.allStreams = d.allStreams && len(d.fitting(usualUpstream)) == len(streams)
+	d.namespaces = sync.OnceValue(func() map[string]string {
+		names := make(map[string]string, len(streams))
+		for _, r := range streams {
+			names[r.Stream] = r.Namespace
+		}
+		return names
+	})
+	return d
+}
+
+// Namespaces returns the broadcast names of all streams, by stream id. The map must not be changed.
+func (t *Snapshot) Namespaces() map[string]string {
+	if t == nil {
+		return nil
+	}
+	return t.namespaces()
+}
+
+// fitting returns the routes that fit, for an upstream of a length in JSON.
+func (d *streamDocs) fitting(upstream int) []store.Route {
+	last := ""
+	return fairShare(d.Streams, routeShare, maxRouteBytes, func(r store.Route) (string, int) {
+		size := jsonLen(r.Namespace) + upstream + len(":,")
+		if r.Scope != last {
+			last, size = r.Scope, size+jsonLen(r.Scope)+len(":{},")
+		}
+		return r.Scope, size
+	})
+}
+
+// routesFor returns the routes for the coordinator file of a relay that pulls from upstream; "" = from nobody. The last
+// bits of the revision identify the upstream, which comes from the fleet file and not from the store.
+func (t *Snapshot) routesFor(has Written, upstream string) *heartbeat.Document {
+	const bits = 10
+	if t == nil {
+		return nil
+	}
+	rev := t.Revisions.Routes<<bits | uint64(crc32.ChecksumIEEE([]byte(upstream)))>>(32-bits)
+	if has.routes == rev || has.routes>>bits != t.Revisions.Routes && !has.behind(has.routes>>bits, t.Revisions.Routes) {
+		return nil
+	}
+	content, ok := t.routes.Load(upstream)
+	if !ok { // many agents ask at once, and one of them encodes
+		docs := t.streamDocs
+		content, _ = t.routes.LoadOrStore(upstream, sync.OnceValue(func() json.RawMessage { return docs.routesVia(upstream) }))
+	}
+	return &heartbeat.Document{Rev: rev, Content: content.(func() json.RawMessage)()}
+}
+
+func (d *streamDocs) routesVia(upstream string) json.RawMessage {
+	routes := coordfile.Routes{Namespaces: make(map[string]map[string]string)}
+	if upstream != "" {
+		for _, r := range d.fitting(jsonLen(upstream)) {
+			if routes.Namespaces[r.Scope] == nil {
+				routes.Namespaces[r.Scope] = make(map[string]string)
+			}
+			routes.Namespaces[r.Scope][r.Namespace] = upstream
+		}
+	}
+	content, err := json.Marshal(routes)
+	if err != nil { // these are maps of strings
+		panic(err)
+	}
+	return content
+}
