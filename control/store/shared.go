@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -87,9 +88,14 @@ func bump(ctx context.Context, q querier, which revision, now time.Time) error {
 }
 
 // Shared reads everything that agents are told, in one snapshot.
-func (s *Store) Shared(ctx context.Context) (Shared, error) { return s.SharedSince(ctx, Shared{}) }
+func (s *Store) Shared(ctx context.Context) (Shared, error) {
+	v, err := s.SharedSince(ctx, Shared{})
+	slices.SortFunc(v.Closed, func(a, b Closed) int { return cmp.Compare(a.ID, b.ID) })
+	return v, err
+}
 
 // SharedSince is Shared for a caller that has an earlier result. The parts whose revision is the same are taken from it.
+// Closed is in no order: the database takes four times as long to return it in one.
 func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	tx, err := s.read.BeginTx(ctx, s.snapshot())
 	if err != nil {
@@ -115,7 +121,7 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 	if v.Keys, err = signingKeys(ctx, q); err != nil {
 		return err
 	}
-	if v.Closed, err = list(ctx, q, scanClosed, `SELECT id, scope, expires_ms FROM closed ORDER BY id`); err != nil {
+	if v.Closed, err = list(ctx, q, scanClosed, `SELECT id, scope, expires_ms FROM closed`); err != nil {
 		return err
 	}
 	v.Scopes, v.Suspended = nil, nil

@@ -17,7 +17,7 @@ func protectedPaths(streams []store.Route) (paths []string, all bool) {
 			wanted = append(wanted, r)
 		}
 	}
-	fit := fairShare(wanted, maxProtectedBytes, maxProtectedBytes, func(r store.Route) (string, int) { return r.Scope, len(r.Scope) + 1 + len(r.Namespace) })
+	fit := fairShare(wanted, maxProtectedBytes, maxProtectedBytes, scopeOfRoute, func(r store.Route) int { return len(r.Scope) + 1 + len(r.Namespace) })
 	for _, r := range fit[:min(len(fit), peers.MaxProtected)] {
 		paths = append(paths, r.Scope+"/"+r.Namespace)
 	}

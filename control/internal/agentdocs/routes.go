@@ -52,15 +52,17 @@ func (t *Snapshot) Namespaces() map[string]string {
 	return t.namespaces()
 }
 
+func scopeOfRoute(r store.Route) string { return r.Scope }
+
 // fitting returns the routes that fit, for an upstream of a length in JSON.
 func (d *streamDocs) fitting(upstream int) []store.Route {
 	last := ""
-	return fairShare(d.Streams, routeShare, maxRouteBytes, func(r store.Route) (string, int) {
+	return fairShare(d.Streams, routeShare, maxRouteBytes, scopeOfRoute, func(r store.Route) int {
 		size := jsonLen(r.Namespace) + upstream + len(":,")
 		if r.Scope != last {
 			last, size = r.Scope, size+jsonLen(r.Scope)+len(":{},")
 		}
-		return r.Scope, size
+		return size
 	})
 }
 

@@ -7,14 +7,18 @@ import (
 )
 
 // fairShare returns the entries that fit into room, and of which those of one account fit into share. The next entry is
-// always that of the account that has taken least, so none can crowd out others. Those of an account keep their order.
-func fairShare[T any](all []T, share, room int, measure func(T) (scope string, size int)) []T {
+// always that of the account that has taken least, so none can crowd out others. Of each it returns the first ones.
+func fairShare[T any](all []T, share, room int, scopeOf func(T) string, sizeOf func(T) int) []T {
 	type entry struct{ index, size, taken int }
 	var entries []entry
 	taken := make(map[string]int)
 	for i, v := range all {
-		if scope, size := measure(v); taken[scope]+size <= share {
-			taken[scope] += size
+		scope := scopeOf(v)
+		if taken[scope] > share {
+			continue
+		}
+		size := sizeOf(v)
+		if taken[scope] += size; taken[scope] <= share {
 			entries = append(entries, entry{i, size, taken[scope]})
 		}
 	}

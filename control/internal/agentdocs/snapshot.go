@@ -62,8 +62,13 @@ func newAccountDocs(v store.Shared, closedShare int) (*accountDocs, error) {
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
 		file.Scopes[scope] = token.Account{Closed: make(map[string]int64)}
 	}
-	slices.SortFunc(v.Closed, func(a, b store.Closed) int { return cmp.Or(b.Expires.Compare(a.Expires), cmp.Compare(a.ID, b.ID)) })
-	closed := fairShare(v.Closed, cmp.Or(closedShare, maxClosed), maxClosed, func(c store.Closed) (string, int) { return c.Scope, 1 })
+	slices.SortFunc(v.Closed, func(a, b store.Closed) int {
+		if order := b.Expires.Compare(a.Expires); order != 0 {
+			return order
+		}
+		return cmp.Compare(a.ID, b.ID)
+	})
+	closed := fairShare(v.Closed, cmp.Or(closedShare, maxClosed), maxClosed, func(c store.Closed) string { return c.Scope }, func(store.Closed) int { return 1 })
 	for _, c := range closed {
 		if account, ok := file.Scopes[c.Scope]; ok {
 			account.Closed[c.ID] = c.Expires.Unix() + 1 // the file has whole seconds
