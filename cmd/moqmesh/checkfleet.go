@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/whatif"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
@@ -35,10 +36,11 @@ func checkMain(ctx context.Context, args []string, std streams) int {
 	if err != nil {
 		return report(std, flags.Name(), err)
 	}
-	res := checkedFleet{File: rest[0], Problems: fleet.Problems{}, Warnings: fleet.Problems{}}
+	res := checkedFleet{File: rest[0], Problems: fleet.Problems{}, Warnings: fleet.Problems{}, SinglePoints: []whatif.SinglePoint{}}
 	f, err := fleet.Parse(text.Decode(doc))
 	if err == nil {
 		res.Warnings = append(res.Warnings, f.Warnings.In(res.File)...)
+		res.SinglePoints = whatif.SinglePoints(f)
 	} else if found, ok := errors.AsType[fleet.Problems](err); ok {
 		res.Problems = found.In(res.File)
 	}
@@ -58,6 +60,8 @@ type checkedFleet struct {
 	Valid    bool           `json:"valid"`
 	Problems fleet.Problems `json:"problems"`
 	Warnings fleet.Problems `json:"warnings"`
+	// SinglePoints do not fail --strict: a small fleet has some by design.
+	SinglePoints []whatif.SinglePoint `json:"single_points_of_failure"`
 }
 
 func (c checkedFleet) print(out io.Writer, asJSON bool) error {
@@ -71,6 +75,11 @@ func (c checkedFleet) print(out io.Writer, asJSON bool) error {
 	}
 	for _, p := range c.Warnings {
 		fmt.Fprintln(out, "warning:", p)
+	}
+	for _, p := range c.SinglePoints {
+		if _, err := fmt.Fprintln(out, "warning:", p); err != nil {
+			return err
+		}
 	}
 	if c.Valid {
 		fmt.Fprintf(out, "%s is valid\n", c.File)

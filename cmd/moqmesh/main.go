@@ -72,6 +72,7 @@ func commands() []command {
 		newCommand("announced", "list the broadcasts of a relay", newAnnounced),
 		newCommand("routes", "show where a relay pulls broadcasts from, and why", newRoutes),
 		{"fleet", "list and manage the relays of a control API", fleetMain},
+		newCommand("what-if", "predict what a failure, a price or a new region does to a fleet", newWhatIf),
 		{"account", "manage the accounts of a control API", accountMain},
 		{"stream", "manage the streams of accounts, and get keys and tokens for them", streamMain},
 		{"apply", "create and update accounts and streams from a file", applyMain},

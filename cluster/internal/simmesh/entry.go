@@ -9,6 +9,13 @@ import (
 // Configure gives the link the settings of a peer entry other than its URL. Call it before Mesh.Start.
 func (l *Link) Configure(e peers.Entry) { l.settings = &e }
 
+// Reconfigure is Configure while the mesh runs.
+func (l *Link) Reconfigure(e peers.Entry) {
+	l.m.t.Helper()
+	l.Configure(e)
+	l.from.follow()
+}
+
 // Impair sets the line of the link, until Mesh.Heal.
 func (l *Link) Impair(line simlink.Line) { l.set(line) }
 

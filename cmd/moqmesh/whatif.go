@@ -1,0 +1,221 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/whatif"
+)
+
+const whatIfAbout = `Runs the routing tables of a fleet in memory, makes a change, and says who is cut off,
+which links gain how much, and what it costs. The real fleet is not touched. Changes
+can be repeated and combined.
+
+With an operator's key, the load is the present one, from the control API. Without a
+key, or with --streams, --mbps or --viewers, every edge has the same load.
+`
+
+// whatIf is the command line of "moqmesh what-if".
+type whatIf struct {
+	*fleetCall
+	file, changed    string
+	streams, viewers int
+	mbps             float64
+	question         whatif.Question
+	lostRegions      []string
+	edits            []func(*whatif.Draft) error
+}
+
+func newWhatIf() *whatIf {
+	c := &whatIf{fleetCall: newCall("moqmesh what-if", "FLEET.json", whatIfAbout)}
+	f, q := c.flags, &c.question
+	f.BoolVar(&c.json, "json", false, "print one JSON object")
+	f.IntVar(&c.streams, "streams", 10, "`NUMBER` of streams")
+	f.Float64Var(&c.mbps, "mbps", 5, "`RATE` of each stream in Mbit/s")
+	f.IntVar(&c.viewers, "viewers", 100, "`NUMBER` of viewers at each edge")
+	f.StringVar(&c.changed, "with", "", "the fleet becomes what this `FILE` says")
+	f.Var(texts{&q.Then.Lost, ","}, "lose", "this `RELAY` fails")
+	f.Var(texts{&c.lostRegions, ","}, "lose-region", "all relays of this `REGION` fail")
+	c.change("cut", "RELAY,RELAY", "the link between two relays fails", func(v []string) error {
+		q.Then.Cut = append(q.Then.Cut, [2]string(v))
+		return nil
+	})
+	c.change("move", "REGION,REGION=PERCENT", "viewers of the first region move to the second", func(v []string) error {
+		percent, err := strconv.ParseFloat(strings.TrimSuffix(v[2], "%"), 64)
+		if err != nil || !(percent > 0 && percent <= 100) {
+			return errors.New("want a percentage above 0, up to 100")
+		}
+		q.Moves = append(q.Moves, whatif.Move{From: v[0], To: v[1], Share: percent / 100})
+		return nil
+	})
+	c.change("add-region", "REGION=EDGES", "a new region with so many edges", func(v []string) error {
+		edges, err := strconv.Atoi(v[1])
+		if err != nil || edges < 1 || edges > 1000 {
+			return errors.New("want 1 to 1000 edges")
+		}
+		c.edits = slices.Insert(c.edits, 0, func(d *whatif.Draft) error { d.AddRegion(v[0], edges); return nil }) // other changes may name it
+		return nil
+	})
+	c.edit("link-cost", "REGION,REGION=COST", "another route cost between two regions", func(d *whatif.Draft, v []string) error {
+		d.SetLinkCost(v[0], v[1], v[2])
+		return nil
+	})
+	c.edit("cost", "RELAY=COST", "another route cost of pulling from a relay", func(d *whatif.Draft, v []string) error { return d.SetRelayCost(v[0], v[1]) })
+	c.edit("price", "REGION,REGION=PRICE", "another price of a gigabyte that the first region sends to the second", func(d *whatif.Draft, v []string) error {
+		d.SetLinkPrice(v[0], v[1], v[2])
+		return nil
+	})
+	c.edit("viewer-price", "REGION=PRICE", "another price of a gigabyte that a region sends to viewers", func(d *whatif.Draft, v []string) error {
+		d.SetViewerPrice(v[0], v[1])
+		return nil
+	})
+	return c
+}
+
+// change adds a flag whose value has the commas and equals signs of form. take gets what is between them.
+func (c *whatIf) change(name, form, help string, take func(parts []string) error) {
+	separator := func(r rune) bool { return r == ',' || r == '=' }
+	shape := func(s string) string {
+		return string(slices.DeleteFunc([]rune(s), func(r rune) bool { return !separator(r) }))
+	}
+	c.flags.Func(name, help+": `"+form+"`", func(value string) error {
+		parts := strings.FieldsFunc(value, separator)
+		if shape(value) != shape(form) || len(parts) != len(shape(form))+1 {
+			return errors.New("want " + form)
+		}
+		for i := range parts {
+			parts[i] = text.Trim(parts[i])
+		}
+		return take(parts)
+	})
+}
+
+// edit adds a flag that changes the fleet file.
+func (c *whatIf) edit(name, form, help string, do func(*whatif.Draft, []string) error) {
+	c.change(name, form, help, func(parts []string) error {
+		c.edits = append(c.edits, func(d *whatif.Draft) error { return do(d, parts) })
+		return nil
+	})
+}
+
+func (c *whatIf) parse(args []string) error {
+	rest, err := c.flags.parse(args, 1)
+	switch {
+	case err != nil:
+		return err
+	case len(rest) == 0:
+		return c.flags.wrong("want %s", c.flags.synopsis)
+	case c.streams < 1 || c.viewers < 0 || !(c.mbps > 0 && c.mbps <= 1e5):
+		return c.flags.wrong("want --streams of 1 or more, --viewers of 0 or more, and --mbps above 0, up to 100000")
+	}
+	c.file = rest[0]
+	return nil
+}
+
+func (c *whatIf) run(ctx context.Context, std streams) error {
+	if err := c.readFiles(); err != nil {
+		return err
+	}
+	load, err := c.load(ctx)
+	if err != nil {
+		return err
+	}
+	answer, err := whatif.Ask(c.question)
+	if err != nil {
+		return c.flags.wrong("%w", err)
+	}
+	res := prediction{Load: load, Trouble: c.question.Now, Answer: answer}
+	if c.json {
+		return json.NewEncoder(std.out).Encode(res)
+	}
+	return res.print(std.out)
+}
+
+func readFleet(name string) ([]byte, *fleet.File, error) {
+	doc, err := config.ReadFile(name)
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := fleet.Parse(doc)
+	if found, ok := errors.AsType[fleet.Problems](err); ok {
+		err = found.In(name)
+	}
+	return doc, f, err
+}
+
+// readFiles puts the fleet into the question, as it is and as it will be.
+func (c *whatIf) readFiles() error {
+	q := &c.question
+	doc, f, err := readFleet(c.file)
+	if q.File = f; err == nil && c.changed != "" {
+		doc, _, err = readFleet(c.changed)
+	}
+	if err != nil {
+		return err
+	}
+	draft, err := whatif.NewDraft(doc)
+	if err != nil {
+		return err
+	}
+	for _, edit := range c.edits {
+		if err := edit(draft); err != nil {
+			return c.flags.wrong("%w", err)
+		}
+	}
+	if q.Changed, err = draft.File(); err != nil {
+		return c.flags.wrong("%w", err)
+	}
+	for _, id := range c.lostRegions {
+		i := slices.IndexFunc(q.Changed.Regions, func(r fleet.Region) bool { return r.ID == id })
+		if i < 0 {
+			return c.flags.wrong("the fleet has no region %q", id)
+		}
+		for _, n := range append([]fleet.Node{q.Changed.Regions[i].Origin}, q.Changed.Regions[i].Edges...) {
+			q.Then.Lost = append(q.Then.Lost, n.ID)
+		}
+	}
+	return nil
+}
+
+// load puts the load into the question, and says in words which it is.
+func (c *whatIf) load(ctx context.Context) (string, error) {
+	q := &c.question
+	q.Load = whatif.EvenLoad(q.File, c.streams, c.mbps, c.viewers)
+	even := fmt.Sprintf("assumed: %d viewers at each edge, %d streams of %g Mbit/s", c.viewers, c.streams, c.mbps)
+	stated := slices.ContainsFunc([]string{"streams", "mbps", "viewers"}, c.flags.given)
+	if !c.flags.given("api") && c.key == "" && (stated || os.Getenv(operatorKeyFile) == "") {
+		return even, nil
+	}
+	api, err := c.open()
+	if err != nil {
+		return "", err
+	}
+	var v fleet.Overview
+	if _, err := api.ask(ctx, http.MethodGet, "/v1/fleet", "", &v); err != nil {
+		return "", err
+	}
+	present, trouble, flows := whatif.Present(v)
+	switch q.Now = trouble; {
+	case stated:
+		return even, nil
+	case !flows:
+		return even + ", as the API reports no traffic on the links of edges", nil
+	}
+	for id, e := range present.Edges {
+		if q.File.RegionOf(id) == "" && e.Viewers > 0 {
+			return "", fmt.Errorf("the API has viewers at %q, which %s lacks: name the file in use, and the new one with --with", id, c.file)
+		}
+	}
+	q.Load = present
+	return "present, from the control API", nil
+}

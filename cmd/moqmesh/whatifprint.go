@@ -1,0 +1,109 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/text"
+	"github.com/moqmesh/moqmesh/internal/whatif"
+)
+
+// prediction is what "moqmesh what-if" prints.
+type prediction struct {
+	Load    string         `json:"load"`    // in words
+	Trouble whatif.Trouble `json:"trouble"` // before the change
+	whatif.Answer
+}
+
+// print leaves out the routes and the rows that stay as they are.
+func (p prediction) print(to io.Writer) error {
+	out := bufio.NewWriter(to) // it keeps the first error for Flush
+	say := func(format string, args ...any) { _, _ = fmt.Fprintf(out, format+"\n", args...) }
+	table := func(head string, rows []string) {
+		if len(rows) > 0 {
+			say("")
+			w := newTable(out, head)
+			_, _ = fmt.Fprintln(w, strings.Join(rows, "\n"))
+			_ = w.Flush()
+		}
+	}
+	list := func(label string, names []string) {
+		if len(names) > 0 {
+			say("%s: %s", label, text.Printable(strings.Join(names, ", ")))
+		}
+	}
+	say("Load: %s", p.Load)
+	list("Down already", p.Trouble.Lost)
+	for _, ends := range p.Trouble.Cut {
+		list("Link down already", ends[:])
+	}
+	list("Cordoned", p.Trouble.Cordoned)
+	list("Cut off already", p.CutOff.Before.Relays)
+	say("\nCut off: %s", cmp.Or(strings.Join(p.CutOff.After.Relays, ", "), "no relay"))
+	list("Regions in which no edge serves", p.CutOff.After.Regions)
+	for _, d := range p.Displaced {
+		say("Viewers of %s (%.1f Mbit/s) go to: %s", d.Edge, d.Mbps, cmp.Or(strings.Join(d.To, ", "), "no edge"))
+	}
+	table("RELAY\tROUTE BEFORE\tROUTE AFTER", p.routeRows())
+	head := "FROM\tTO\tMBIT/S\tAFTER\tGAIN"
+	if p.Currency != "" {
+		head += "\t" + p.Currency + "/DAY\tAFTER"
+	}
+	table(head, p.trafficRows())
+	if cost := p.PerDay; p.Currency != "" {
+		say("\nCost: %.2f %s a day before, %.2f after: %+.2f a day, %+.2f in 30 days", cost.Before, p.Currency, cost.After, cost.After-cost.Before, 30*(cost.After-cost.Before))
+	} else {
+		say("\nCost: unknown, as the fleet file has no prices_per_gb")
+	}
+	if p.Restless {
+		say("Warning: routes were still changing when the simulation ended")
+	}
+	return out.Flush()
+}
+
+func (p prediction) routeRows() (rows []string) {
+	way := func(relays []string) string { return cmp.Or(strings.Join(relays, " > "), "-") }
+	for _, r := range p.Routes {
+		if !slices.Equal(r.Before, r.After) {
+			rows = append(rows, r.Relay+"\t"+way(r.Before)+"\t"+way(r.After))
+		}
+	}
+	return rows
+}
+
+func (p prediction) trafficRows() (rows []string) {
+	add := func(from, to string, mbps, cost whatif.Change[float64], note string) {
+		if mbps.Before == mbps.After && cost.Before == cost.After {
+			return
+		}
+		row := fmt.Sprintf("%s\t%s\t%.1f\t%.1f\t%+.1f", from, to, mbps.Before, mbps.After, mbps.After-mbps.Before)
+		if p.Currency != "" {
+			row += fmt.Sprintf("\t%.2f\t%.2f", cost.Before, cost.After)
+		}
+		if note != "" {
+			row += "\t" + note
+		}
+		rows = append(rows, row)
+	}
+	for _, l := range p.Links {
+		note := ""
+		if l.Capacity > 0 && l.Mbps.After > l.Capacity {
+			note = fmt.Sprintf("over its capacity of %g Mbit/s", l.Capacity)
+		} else if l.Spare {
+			note = "spare link"
+		}
+		add(l.Sender, l.Receiver, l.Mbps, l.PerDay, note)
+	}
+	for _, origin := range slices.Sorted(maps.Keys(p.Publishers)) {
+		add("(publishers)", origin, p.Publishers[origin], whatif.Change[float64]{}, "")
+	}
+	for _, r := range p.Regions {
+		add(r.ID, "(viewers)", r.Mbps, r.PerDay, "")
+	}
+	return rows
+}

@@ -1,0 +1,105 @@
+package whatif
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+)
+
+// Question is a fleet under load, and a change.
+type Question struct {
+	File *fleet.File
+	Load Load
+	Now  Trouble // what is out of order already; it may name relays that File lacks
+
+	Changed *fleet.File // nil = File stays
+	Then    Trouble     // what fails besides; Cordoned is not used
+	Moves   []Move
+
+	// HopIDs has the hop ids of all relays and of the [Publishers]; nil = any. Together with the names of streams they
+	// decide between routes of the same price.
+	HopIDs map[string]uint64
+}
+
+// Ask returns the fleet before and after the change. The error says what the question names that the fleet lacks.
+func Ask(q Question) (Answer, error) {
+	changed := cmp.Or(q.Changed, q.File)
+	if len(q.Load.Streams) == 0 {
+		return Answer{}, errors.New("the load has no stream")
+	}
+	if a, b := q.File.Currency, changed.Currency; a != b && a != "" && b != "" {
+		return Answer{}, fmt.Errorf("prices in %s cannot be compared with prices in %s", a, b)
+	}
+	if err := checkTrouble(changed, q.Now.Cordoned, q.Then); err != nil {
+		return Answer{}, err
+	}
+	was, will := make(audience), make(audience)
+	for _, id := range edgesOf(q.File, "") {
+		was[id], will[id] = q.Load.Edges[id], q.Load.Edges[id]
+	}
+	will.grow(q.File, changed, q.Moves)
+	if err := will.move(changed, maps.Clone(will), q.Moves); err != nil {
+		return Answer{}, err
+	}
+
+	hopIDs := make(map[string]uint64)
+	maps.Copy(hopIDs, q.HopIDs)
+	m := newMesh(q.Load.Streams, hopIDs)
+	before := m.observe(q.File, newNetwork(q.File, q.Now), was)
+	after := m.observe(q.File, newNetwork(changed, q.Now).without(q.Then), will)
+	a := compare(before, after)
+	a.Restless = m.restless
+	return a, nil
+}
+
+// outcome is a mesh that has settled.
+type outcome struct {
+	network
+	ways      map[string][]string   // of the first stream, by relay
+	flows     map[[2]string]float64 // Mbit/s by sender and receiver; the sender can be Publishers
+	viewers   map[string]float64    // Mbit/s by region
+	displaced []Displaced
+}
+
+// observe makes the mesh a network, seats an audience, and returns what then flows.
+func (m *mesh) observe(before *fleet.File, n network, a audience) outcome {
+	m.become(n)
+	o := outcome{network: n, ways: make(map[string][]string), flows: make(map[[2]string]float64), viewers: make(map[string]float64)}
+	o.displaced = a.rehouse(before, n, m.serves)
+	m.watch(a)
+	for _, id := range n.relays {
+		o.ways[id] = m.way(id, 0)
+		o.viewers[n.file.RegionOf(id)] += a[id].Viewers
+	}
+	for stream := range m.streams {
+		flows := make(map[[2]string]float64) // a link carries one copy for all who are behind it
+		for _, id := range n.relays {
+			sender, mbps := Publishers, a[id].pulls(stream)
+			for _, receiver := range m.way(id, stream) {
+				flows[[2]string{sender, receiver}] = max(flows[[2]string{sender, receiver}], mbps)
+				sender = receiver
+			}
+		}
+		for ends, mbps := range flows {
+			o.flows[ends] += mbps
+		}
+	}
+	return o
+}
+
+// cutOff returns the relays that work but have no route, and the regions in which no edge serves.
+func (o outcome) cutOff() CutOff {
+	c := CutOff{Relays: []string{}, Regions: []string{}}
+	serves := func(id string) bool { return o.ways[id] != nil }
+	c.Relays = append(c.Relays, slices.DeleteFunc(slices.Clone(o.relays), serves)...)
+	for _, r := range o.file.Regions {
+		if !slices.ContainsFunc(edgesOf(o.file, r.ID), serves) {
+			c.Regions = append(c.Regions, r.ID)
+		}
+	}
+	return c
+}

@@ -1,0 +1,112 @@
+package whatif
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+)
+
+// Trouble is what is out of order in a fleet.
+type Trouble struct {
+	Lost     []string    `json:"lost,omitempty"`     // relays
+	Cut      [][2]string `json:"cut,omitempty"`      // links, by their relays in any order
+	Cordoned []string    `json:"cordoned,omitempty"` // relays
+}
+
+// link is a connection that one relay dials. Both can pull over it.
+type link struct {
+	dialler string
+	fleet.Peer
+}
+
+// joins reports whether the link is between two relays.
+func (l link) joins(ends [2]string) bool {
+	return ends == [2]string{l.dialler, l.ID} || ends == [2]string{l.ID, l.dialler}
+}
+
+// network is the working part of a fleet.
+type network struct {
+	file     *fleet.File
+	cordoned []string
+	relays   []string // in the order of the file
+	links    []link
+	origins  []string // to which publishers are connected, the first choice first
+}
+
+// epoch is when simulated time begins.
+var epoch = time.Unix(0, 0)
+
+// newNetwork returns a fleet as the control API links it while it has some trouble. Relays that the file lacks are
+// ignored.
+func newNetwork(f *fleet.File, t Trouble) network {
+	n, state := network{file: f, cordoned: t.Cordoned}, stateOf(f, t.Cordoned)
+	for _, r := range f.Regions {
+		for _, node := range append([]fleet.Node{r.Origin}, r.Edges...) {
+			n.relays = append(n.relays, node.ID)
+			peers, _ := state.Mesh(node.URL)
+			for _, p := range peers {
+				if p.ID != node.ID { // two relays with one URL
+					n.links = append(n.links, link{node.ID, p})
+				}
+			}
+		}
+	}
+	return n.without(t)
+}
+
+func stateOf(f *fleet.File, cordoned []string) *fleet.State {
+	state := fleet.NewState(epoch, f)
+	for _, id := range cordoned {
+		_ = state.Cordon(epoch, id, true) // it fails for a relay that the file lacks
+	}
+	return state
+}
+
+// without returns what remains when relays and links fail. Publishers ask the API for other origins only when they have
+// lost all of theirs.
+func (n network) without(t Trouble) network {
+	lost := func(id string) bool { return slices.Contains(t.Lost, id) }
+	n.relays = slices.DeleteFunc(slices.Clone(n.relays), lost)
+	n.links = slices.DeleteFunc(slices.Clone(n.links), func(l link) bool {
+		return lost(l.dialler) || lost(l.ID) || slices.ContainsFunc(t.Cut, l.joins)
+	})
+	if n.origins = slices.DeleteFunc(slices.Clone(n.origins), lost); len(n.origins) > 0 {
+		return n
+	}
+	closed := slices.Clone(n.cordoned) // for publishers, a lost origin is like a cordoned one
+	for _, r := range n.file.Regions {
+		if !n.has(r.Origin.ID) {
+			closed = append(closed, r.Origin.ID)
+		}
+	}
+	for _, o := range stateOf(n.file, closed).Origins() {
+		if n.has(o.ID) {
+			n.origins = append(n.origins, o.ID)
+		}
+	}
+	return n
+}
+
+func (n network) has(relay string) bool { return slices.Contains(n.relays, relay) }
+
+// checkTrouble returns an error for a relay or link that a file does not have.
+func checkTrouble(f *fleet.File, cordoned []string, t Trouble) error {
+	named := slices.Clone(t.Lost)
+	for _, ends := range t.Cut {
+		named = append(named, ends[:]...)
+	}
+	for _, id := range named {
+		if f.RegionOf(id) == "" {
+			return fmt.Errorf("the fleet has no relay %q", id)
+		}
+	}
+	links := newNetwork(f, Trouble{Cordoned: cordoned}).links
+	for _, ends := range t.Cut {
+		if !slices.ContainsFunc(links, func(l link) bool { return l.joins(ends) }) {
+			return fmt.Errorf("the fleet has no link between %s and %s", ends[0], ends[1])
+		}
+	}
+	return nil
+}
