@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // accountMain is "moqmesh account". Without a command it lists the accounts.
@@ -37,8 +39,8 @@ func newAccountCall(name, synopsis, about string) *fleetCall {
 
 func accountListMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("list", "", "Lists the accounts with their limits.\n").withJSON()
-	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
-		all, err := api.accounts(ctx)
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
+		all, err := api.Accounts(ctx)
 		if err != nil || c.json {
 			return c.print(std.out, map[string]any{"accounts": all}, err)
 		}
@@ -47,9 +49,9 @@ func accountListMain(ctx context.Context, args []string, std streams) int {
 }
 
 // accountCall is a command about one account, which does gets by its scope.
-func accountCall(ctx context.Context, c *fleetCall, args []string, std streams, arguments int, do func(api *controlAPI, path string, rest []string) error) int {
-	return c.run(args, std, arguments, func(api *controlAPI, rest []string) error {
-		scope, err := api.scopeOf(ctx, rest[0])
+func accountCall(ctx context.Context, c *fleetCall, args []string, std streams, arguments int, do func(api *controlapi.Client, path string, rest []string) error) int {
+	return c.run(args, std, arguments, func(api *controlapi.Client, rest []string) error {
+		scope, err := api.ScopeOf(ctx, rest[0])
 		if err != nil {
 			return err
 		}
@@ -59,29 +61,29 @@ func accountCall(ctx context.Context, c *fleetCall, args []string, std streams, 
 
 func accountShowMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("show", "ACCOUNT", "Shows the limits of an account, and what it uses of them.\n").withJSON()
-	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		var v usedAccount
-		doc, err := api.ask(ctx, http.MethodGet, path, "", &v)
+	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		var v controlapi.UsedAccount
+		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		return v.print(std.out)
+		return printAccount(std.out, v)
 	})
 }
 
 func accountCreateMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("create", "NAME", "Creates an account and prints its scope and its key, which cannot be shown again.\n").withJSON()
 	body, out := addLimits(c.flags), addKeyOut(c.flags)
-	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		body["name"] = rest[0]
-		all, err := api.accounts(ctx)
+		all, err := api.Accounts(ctx)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(all, func(v shownAccount) bool { return v.Name == rest[0] }); i >= 0 && rest[0] != "" {
+		if i := slices.IndexFunc(all, func(v controlapi.Account) bool { return v.Name == rest[0] }); i >= 0 && rest[0] != "" {
 			return fmt.Errorf("account %s is called %q already", all[i].Scope, rest[0])
 		}
-		return out.create(std.out, c.json, func() ([]byte, error) { return api.send(ctx, http.MethodPost, "/v1/accounts", body) })
+		return out.create(std.out, c.json, func() ([]byte, error) { return api.Send(ctx, http.MethodPost, "/v1/accounts", body) })
 	})
 }
 
@@ -91,14 +93,14 @@ further ones are refused.
 `)
 	body := addLimits(c.flags)
 	name := c.flags.String("name", "", "another `NAME`")
-	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		if c.flags.given("name") {
 			body["name"] = *name
 		}
 		if len(body) == 0 {
 			return c.flags.wrong("nothing to change: name a limit or --name")
 		}
-		_, err := api.send(ctx, http.MethodPatch, path, body)
+		_, err := api.Send(ctx, http.MethodPatch, path, body)
 		return err
 	})
 }
@@ -115,8 +117,8 @@ func accountResumeMain(ctx context.Context, args []string, std streams) int {
 }
 
 func suspend(ctx context.Context, c *fleetCall, args []string, std streams, on bool) int {
-	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		_, err := api.send(ctx, http.MethodPatch, path, map[string]any{"suspended": on})
+	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		_, err := api.Send(ctx, http.MethodPatch, path, map[string]any{"suspended": on})
 		return err
 	})
 }
@@ -124,22 +126,22 @@ func suspend(ctx context.Context, c *fleetCall, args []string, std streams, on b
 func accountDeleteMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("delete", "ACCOUNT", "Deletes an account. Its viewers and publishers are sent away.\n")
 	all := c.flags.Bool("with-streams", false, "delete its streams, too")
-	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		var v usedAccount
-		if _, err := api.ask(ctx, http.MethodGet, path, "", &v); err != nil {
+	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		var v controlapi.UsedAccount
+		if _, err := api.Ask(ctx, http.MethodGet, path, "", &v); err != nil {
 			return err
 		}
 		if v.Streams > 0 && !*all {
 			return fmt.Errorf("the account has streams (%d): --with-streams deletes them, too", v.Streams)
 		}
-		_, err := api.ask(ctx, http.MethodDelete, path, "", nil)
+		_, err := api.Ask(ctx, http.MethodDelete, path, "", nil)
 		return err
 	})
 }
 
 func accountKeysMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("keys", "ACCOUNT", "Lists the keys of an account, without their secrets.\n").withJSON()
-	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		return c.printKeys(ctx, std.out, api, path)
 	})
 }
@@ -149,17 +151,17 @@ func accountAddKeyMain(ctx context.Context, args []string, std streams) int {
 key, create the new one, use it everywhere, then delete the old one.
 `).withJSON()
 	name, out := c.flags.String("name", "", "`NAME` of the key, for people"), addKeyOut(c.flags)
-	return accountCall(ctx, c, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		return out.create(std.out, c.json, func() ([]byte, error) {
-			return api.send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
+			return api.Send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
 		})
 	})
 }
 
 func accountDeleteKeyMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("delete-key", "ACCOUNT KEY_ID", "Withdraws a key of an account. Its streams, tokens and other keys stay.\n")
-	return accountCall(ctx, c, args, std, 2, func(api *controlAPI, path string, rest []string) error {
-		_, err := api.ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
+	return accountCall(ctx, c, args, std, 2, func(api *controlapi.Client, path string, rest []string) error {
+		_, err := api.Ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
 		return err
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 const applyAbout = `Creates and changes accounts and streams until they are what a TOML or JSON file says:
@@ -37,12 +39,12 @@ func applyMain(ctx context.Context, args []string, std streams) int {
 	dry := c.flags.Bool("dry-run", false, "only show what would change")
 	prune := c.flags.Bool("prune", false, "delete accounts, streams and stream keys that the file does not list")
 	dir := c.flags.String("keys-dir", "", "write each new key to a file in `DIR` that only you can read, and do not print it")
-	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		want, err := readWanted(rest[0], std.in)
 		if err != nil {
 			return err
 		}
-		have, err := api.existing(ctx, want)
+		have, err := readExisting(ctx, api, want)
 		if err != nil {
 			return err
 		}
@@ -82,13 +84,13 @@ func applyMain(ctx context.Context, args []string, std streams) int {
 	})
 }
 
-// existing reads what there is: all accounts, and the streams and keys of those in a file.
-func (a *controlAPI) existing(ctx context.Context, want *wanted) ([]existing, error) {
-	accounts, err := a.accounts(ctx)
+// readExisting reads what there is: all accounts, and the streams and keys of those in a file.
+func readExisting(ctx context.Context, a *controlapi.Client, want *wanted) ([]existing, error) {
+	accounts, err := a.Accounts(ctx)
 	if err != nil {
 		return nil, err
 	}
-	streams, err := a.streams(ctx, "")
+	streams, err := a.Streams(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +103,7 @@ func (a *controlAPI) existing(ctx context.Context, want *wanted) ([]existing, er
 	}
 	all, byScope := make([]existing, len(accounts)), make(map[string]*existing, len(accounts))
 	for i, v := range accounts {
-		all[i].shownAccount = v
+		all[i].Account = v
 		byScope[v.Scope] = &all[i]
 	}
 	for _, v := range streams {
@@ -109,10 +111,10 @@ func (a *controlAPI) existing(ctx context.Context, want *wanted) ([]existing, er
 		if of == nil { // created since
 			continue
 		}
-		s := existingStream{shownStream: v}
+		s := existingStream{Stream: v}
 		if named[of.Name][v.Namespace] {
 			var list struct{ Keys []existingKey }
-			if _, err := a.ask(ctx, http.MethodGet, "/v1/streams/"+url.PathEscape(v.ID)+"/keys", "", &list); err != nil {
+			if _, err := a.Ask(ctx, http.MethodGet, "/v1/streams/"+url.PathEscape(v.ID)+"/keys", "", &list); err != nil {
 				return nil, err
 			}
 			s.keys = list.Keys
@@ -136,7 +138,7 @@ func ids(have []existing) map[[2]string]string {
 
 // application makes the calls of a plan.
 type application struct {
-	api *controlAPI
+	api *controlapi.Client
 	out io.Writer
 	dir string // for new keys; "" = they are printed
 	ids map[[2]string]string
@@ -186,7 +188,7 @@ func (a *application) do(ctx context.Context, s step) error {
 
 func (a *application) send(ctx context.Context, s step, path string) ([]byte, error) {
 	if s.body == nil {
-		return a.api.ask(ctx, s.method, path, "", nil)
+		return a.api.Ask(ctx, s.method, path, "", nil)
 	}
-	return a.api.send(ctx, s.method, path, s.body)
+	return a.api.Send(ctx, s.method, path, s.body)
 }

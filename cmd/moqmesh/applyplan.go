@@ -6,16 +6,18 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // existing is what the API has of one account.
 type existing struct {
-	shownAccount
+	controlapi.Account
 	streams []existingStream
 }
 
 type existingStream struct {
-	shownStream
+	controlapi.Stream
 	keys []existingKey
 }
 

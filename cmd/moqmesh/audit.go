@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -21,7 +22,7 @@ func auditMain(ctx context.Context, args []string, std streams) int {
 	var since time.Duration
 	c.flags.DurationVar(&since, "since", 0, "show all changes of the last `DURATION`, such as 7d")
 	after := c.flags.String("after", "", "show all changes after the one with this `ID`")
-	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		q := url.Values{}
 		if since > 0 {
 			q.Set("since", time.Now().Add(-since).UTC().Format(time.RFC3339))
@@ -35,7 +36,7 @@ func auditMain(ctx context.Context, args []string, std streams) int {
 			fmt.Fprintln(w, "TIME\tWHO\tCALL\tTARGET\tFROM\tDETAILS")
 		}
 		for {
-			doc, err := api.ask(ctx, http.MethodGet, "/v1/changes?"+q.Encode(), "", nil)
+			doc, err := api.Ask(ctx, http.MethodGet, "/v1/changes?"+q.Encode(), "", nil)
 			if err != nil {
 				return err
 			}

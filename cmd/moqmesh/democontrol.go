@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
@@ -29,12 +30,12 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 	if err != nil {
 		return "", err
 	}
-	api := controlAPI{base: &url.URL{Scheme: "http", Host: d.api}, key: key}
+	api := controlapi.Client{Base: &url.URL{Scheme: "http", Host: d.api}, Key: key}
 	var account struct{ Scope, Key string }
-	if _, err := api.ask(ctx, "POST", "/v1/accounts", `{"name":"demo"}`, &account); err != nil {
+	if _, err := api.Ask(ctx, "POST", "/v1/accounts", `{"name":"demo"}`, &account); err != nil {
 		return "", fmt.Errorf("open an account: %w", err)
 	}
-	api.key = account.Key
+	api.Key = account.Key
 	film, err := openPublic(ctx, &api, "demo")
 	if err != nil {
 		return "", err
@@ -64,13 +65,13 @@ type place struct {
 }
 
 // openPublic makes a stream for everybody.
-func openPublic(ctx context.Context, api *controlAPI, namespace string) (p place, err error) {
+func openPublic(ctx context.Context, api *controlapi.Client, namespace string) (p place, err error) {
 	var stream struct{ ID string }
-	if _, err := api.ask(ctx, "POST", "/v1/streams", fmt.Sprintf(`{"namespace":%q,"public":true}`, namespace), &stream); err != nil {
+	if _, err := api.Ask(ctx, "POST", "/v1/streams", fmt.Sprintf(`{"namespace":%q,"public":true}`, namespace), &stream); err != nil {
 		return p, fmt.Errorf("open a stream: %w", err)
 	}
 	p.stream = stream.ID
-	if _, err := api.ask(ctx, "POST", "/v1/tokens/publisher", fmt.Sprintf(`{"stream":%q,"ttl_s":604800}`, stream.ID), &p); err != nil {
+	if _, err := api.Ask(ctx, "POST", "/v1/tokens/publisher", fmt.Sprintf(`{"stream":%q,"ttl_s":604800}`, stream.ID), &p); err != nil {
 		return p, fmt.Errorf("get a publisher's token: %w", err)
 	}
 	return p, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -72,7 +73,7 @@ func exitStatus(err error) int {
 	var wrong *usageError
 	var bad *token.Error
 	var closed *session.CloseError
-	var answer problem
+	var answer controlapi.Problem
 	switch {
 	case errors.As(err, &wrong):
 		return exitUsage

@@ -8,6 +8,7 @@ import (
 	"net/url"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // fleetMain is "moqmesh fleet". Without a command it lists the relays.
@@ -31,9 +32,9 @@ It calls the control API with an operator's key: the first one in the file that
 
 func fleetRelaysMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("relays", "", "Lists the relays of the fleet, their state, and which of them viewers are offered.\n")
-	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		var v fleet.Overview
-		doc, err := api.ask(ctx, http.MethodGet, "/v1/fleet", "", &v)
+		doc, err := api.Ask(ctx, http.MethodGet, "/v1/fleet", "", &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -47,12 +48,12 @@ func fleetTokensMain(ctx context.Context, args []string, std streams) int {
 	for name, help := range map[string]string{"scope": "only tokens of this `ACCOUNT`: its scope (tn_…) or its name", "stream": "only tokens of the stream `ID`", "after": "continue the list after the token `ID`"} {
 		c.flags.Func(name, help, func(value string) error { q.Set(name, value); return nil })
 	}
-	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
-		if err := api.resolveScope(ctx, q); err != nil {
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
+		if err := api.ResolveScope(ctx, q); err != nil {
 			return err
 		}
 		var v struct{ Tokens []heldToken }
-		doc, err := api.ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
+		doc, err := api.Ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -69,16 +70,16 @@ func fleetUncordonMain(ctx context.Context, args []string, std streams) int {
 }
 
 func cordon(ctx context.Context, args []string, std streams, c *fleetCall, on bool) int {
-	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
-		_, err := api.ask(ctx, http.MethodPost, "/v1/fleet/"+url.PathEscape(rest[0])+"/cordon", fmt.Sprintf(`{"on":%v}`, on), nil)
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		_, err := api.Ask(ctx, http.MethodPost, "/v1/fleet/"+url.PathEscape(rest[0])+"/cordon", fmt.Sprintf(`{"on":%v}`, on), nil)
 		return err
 	})
 }
 
 func fleetKickMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("kick", "TOKEN_ID", "Closes a token: its sessions end on every relay, it is refused from now on, and a\nviewer's seat becomes free.\n")
-	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
-		_, err := api.ask(ctx, http.MethodDelete, "/v1/tokens/"+url.PathEscape(rest[0]), "", nil)
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		_, err := api.Ask(ctx, http.MethodDelete, "/v1/tokens/"+url.PathEscape(rest[0]), "", nil)
 		return err
 	})
 }
@@ -112,13 +113,13 @@ func (c *fleetCall) withJSON() *fleetCall {
 }
 
 // run parses the command line, which has to have so many arguments, and does the work.
-func (c *fleetCall) run(args []string, std streams, arguments int, do func(*controlAPI, []string) error) int {
+func (c *fleetCall) run(args []string, std streams, arguments int, do func(*controlapi.Client, []string) error) int {
 	rest, err := c.flags.parse(args, arguments)
 	if err == nil && len(rest) < arguments {
 		err = c.flags.wrong("want %s", c.flags.synopsis)
 	}
 	if err == nil {
-		var api *controlAPI
+		var api *controlapi.Client
 		if api, err = c.open(); err == nil {
 			err = do(api, rest)
 		}

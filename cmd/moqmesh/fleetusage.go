@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -25,17 +26,17 @@ func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 		})
 	}
 	table := c.flags.Bool("csv", false, "print CSV for a spreadsheet")
-	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
-		if err := api.resolveScope(ctx, q); err != nil {
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
+		if err := api.ResolveScope(ctx, q); err != nil {
 			return err
 		}
 		if *table {
 			q.Set("format", "csv")
-			doc, err := api.ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", nil)
+			doc, err := api.Ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", nil)
 			return c.dump(std.out, doc, err)
 		}
 		var v struct{ Parts []usedPart }
-		doc, err := api.ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", &v)
+		doc, err := api.Ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}

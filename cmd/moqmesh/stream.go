@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // streamMain is "moqmesh stream". Without a command it lists the streams.
@@ -40,8 +42,8 @@ func newStreamCall(name, synopsis, about string) *streamCommand {
 }
 
 // one runs a command about one stream, which do gets as a path of the API.
-func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(api *controlAPI, path string, rest []string) error) int {
-	return c.run(args, std, arguments, func(api *controlAPI, rest []string) error {
+func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(api *controlapi.Client, path string, rest []string) error) int {
+	return c.run(args, std, arguments, func(api *controlapi.Client, rest []string) error {
 		id := rest[0]
 		if !strings.HasPrefix(id, "st_") {
 			v, err := c.find(ctx, api, id)
@@ -55,7 +57,7 @@ func (c *streamCommand) one(ctx context.Context, args []string, std streams, arg
 }
 
 // find returns the stream with a namespace.
-func (c *streamCommand) find(ctx context.Context, api *controlAPI, namespace string) (v shownStream, err error) {
+func (c *streamCommand) find(ctx context.Context, api *controlapi.Client, namespace string) (v controlapi.Stream, err error) {
 	all, err := c.list(ctx, api)
 	if err != nil {
 		return v, err
@@ -68,7 +70,7 @@ func (c *streamCommand) find(ctx context.Context, api *controlAPI, namespace str
 	}
 	switch found {
 	case 0:
-		return v, problem{http.StatusNotFound, fmt.Sprintf("no stream has the namespace %q", namespace)}
+		return v, controlapi.Problem{Status: http.StatusNotFound, Detail: fmt.Sprintf("no stream has the namespace %q", namespace)}
 	case 1:
 		return v, nil
 	}
@@ -76,21 +78,21 @@ func (c *streamCommand) find(ctx context.Context, api *controlAPI, namespace str
 }
 
 // list returns the streams of the account, or of all.
-func (c *streamCommand) list(ctx context.Context, api *controlAPI) ([]shownStream, error) {
+func (c *streamCommand) list(ctx context.Context, api *controlapi.Client) ([]controlapi.Stream, error) {
 	if c.account == "" {
-		return api.streams(ctx, "")
+		return api.Streams(ctx, "")
 	}
-	scope, err := api.scopeOf(ctx, c.account)
+	scope, err := api.ScopeOf(ctx, c.account)
 	if err != nil {
 		return nil, err
 	}
-	return api.streams(ctx, scope)
+	return api.Streams(ctx, scope)
 }
 
 func streamListMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("list", "", "Lists the streams of an account, or of all accounts.\n")
 	c.withJSON()
-	return c.run(args, std, 0, func(api *controlAPI, _ []string) error {
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		all, err := c.list(ctx, api)
 		if err != nil || c.json {
 			return c.print(std.out, map[string]any{"streams": all}, err)
@@ -102,13 +104,13 @@ func streamListMain(ctx context.Context, args []string, std streams) int {
 func streamShowMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("show", "STREAM", "Shows a stream.\n")
 	c.withJSON()
-	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		var v shownStream
-		doc, err := api.ask(ctx, http.MethodGet, path, "", &v)
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		var v controlapi.Stream
+		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		return printStreams(std.out, []shownStream{v})
+		return printStreams(std.out, []controlapi.Stream{v})
 	})
 }
 
@@ -116,43 +118,43 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("create", "NAMESPACE", "Creates a stream and prints it. NAMESPACE is the name of the broadcast below the\naccount's scope, such as demo/cam.\n")
 	c.withJSON()
 	body := addStreamFlags(c.flags)
-	return c.run(args, std, 1, func(api *controlAPI, rest []string) error {
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		q := url.Values{}
 		if c.account != "" {
-			scope, err := api.scopeOf(ctx, c.account)
+			scope, err := api.ScopeOf(ctx, c.account)
 			if err != nil {
 				return err
 			}
 			q.Set("scope", scope)
-		} else if !strings.HasPrefix(api.key, "ak_") {
+		} else if !strings.HasPrefix(api.Key, "ak_") {
 			return c.flags.wrong("--account is missing")
 		}
 		body["namespace"] = rest[0]
-		var v shownStream
-		doc, err := api.change(ctx, http.MethodPost, "/v1/streams?"+q.Encode(), body, &v)
+		var v controlapi.Stream
+		doc, err := api.Change(ctx, http.MethodPost, "/v1/streams?"+q.Encode(), body, &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		return printStreams(std.out, []shownStream{v})
+		return printStreams(std.out, []controlapi.Stream{v})
 	})
 }
 
 func streamChangeMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it.\n")
 	body := addStreamFlags(c.flags)
-	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		if len(body) == 0 {
 			return c.flags.wrong("nothing to change: name --seats, --turn, --public or --protected")
 		}
-		_, err := api.send(ctx, http.MethodPatch, path, body)
+		_, err := api.Send(ctx, http.MethodPatch, path, body)
 		return err
 	})
 }
 
 func streamDeleteMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away.\n")
-	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
-		_, err := api.ask(ctx, http.MethodDelete, path, "", nil)
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		_, err := api.Ask(ctx, http.MethodDelete, path, "", nil)
 		return err
 	})
 }
@@ -160,12 +162,12 @@ func streamDeleteMain(ctx context.Context, args []string, std streams) int {
 func streamTokenMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
 	c.withJSON()
-	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		var v struct {
 			URL, Broadcast, Token string
 			URLs                  []string
 		}
-		doc, err := api.change(ctx, http.MethodPost, "/v1/tokens/publisher", map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}, &v)
+		doc, err := api.Change(ctx, http.MethodPost, "/v1/tokens/publisher", map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}, &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -181,7 +183,7 @@ func streamTokenMain(ctx context.Context, args []string, std streams) int {
 func streamKeysMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("keys", "STREAM", "Lists the keys of a stream, without their secrets.\n")
 	c.withJSON()
-	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		return c.printKeys(ctx, std.out, api, path)
 	})
 }
@@ -190,17 +192,17 @@ func streamAddKeyMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("add-key", "STREAM", "Creates a stream key for an encoder and prints it; it cannot be shown again.\n")
 	c.withJSON()
 	name, out := c.flags.String("name", "", "`NAME` of the key, such as the encoder's"), addKeyOut(c.flags)
-	return c.one(ctx, args, std, 1, func(api *controlAPI, path string, _ []string) error {
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		return out.create(std.out, c.json, func() ([]byte, error) {
-			return api.send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
+			return api.Send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
 		})
 	})
 }
 
 func streamDeleteKeyMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("delete-key", "STREAM KEY_ID", "Withdraws a stream key: what is published with it ends, and its encoder is refused.\n")
-	return c.one(ctx, args, std, 2, func(api *controlAPI, path string, rest []string) error {
-		_, err := api.ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
+	return c.one(ctx, args, std, 2, func(api *controlapi.Client, path string, rest []string) error {
+		_, err := api.Ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
 		return err
 	})
 }

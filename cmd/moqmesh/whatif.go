@@ -201,7 +201,7 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 		return "", err
 	}
 	var v fleet.Overview
-	if _, err := api.ask(ctx, http.MethodGet, "/v1/fleet", "", &v); err != nil {
+	if _, err := api.Ask(ctx, http.MethodGet, "/v1/fleet", "", &v); err != nil {
 		return "", err
 	}
 	present, trouble, flows := whatif.Present(v)

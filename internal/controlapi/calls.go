@@ -1,0 +1,92 @@
+package controlapi
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// Change makes a call with a body and decodes its answer into v, unless that is nil.
+func (a *Client) Change(ctx context.Context, method, path string, sent any, v any) ([]byte, error) {
+	doc, err := json.Marshal(sent)
+	if err != nil {
+		return nil, err
+	}
+	return a.Ask(ctx, method, path, string(doc), v)
+}
+
+// Send is Change without decoding.
+func (a *Client) Send(ctx context.Context, method, path string, sent any) ([]byte, error) {
+	return a.Change(ctx, method, path, sent, nil)
+}
+
+// pages reads a whole list of the API, page by page. next returns the entries of a page and the id of the last.
+func pages[T any](ctx context.Context, a *Client, path string, q url.Values, field string, id func(T) string) (all []T, err error) {
+	for {
+		var page map[string]json.RawMessage
+		if _, err := a.Ask(ctx, http.MethodGet, path+"?"+q.Encode(), "", &page); err != nil {
+			return nil, err
+		}
+		var some []T
+		if err := json.Unmarshal(page[field], &some); err != nil {
+			return nil, fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
+		}
+		if len(some) == 0 {
+			return all, nil
+		}
+		all = append(all, some...)
+		q.Set("after", id(some[len(some)-1]))
+	}
+}
+
+// Accounts returns all accounts.
+func (a *Client) Accounts(ctx context.Context) ([]Account, error) {
+	return pages(ctx, a, "/v1/accounts", url.Values{}, "accounts", func(v Account) string { return v.Scope })
+}
+
+// Streams returns the streams of a scope; "" = all that the key gives access to.
+func (a *Client) Streams(ctx context.Context, scope string) ([]Stream, error) {
+	q := url.Values{}
+	if scope != "" {
+		q.Set("scope", scope)
+	}
+	return pages(ctx, a, "/v1/streams", q, "streams", func(v Stream) string { return v.ID })
+}
+
+// ScopeOf returns the scope of an account that is given by that or by its name.
+func (a *Client) ScopeOf(ctx context.Context, account string) (string, error) {
+	if strings.HasPrefix(account, "tn_") {
+		return account, nil
+	}
+	all, err := a.Accounts(ctx)
+	if err != nil {
+		return "", err
+	}
+	var scopes []string
+	for _, v := range all {
+		if v.Name == account {
+			scopes = append(scopes, v.Scope)
+		}
+	}
+	switch len(scopes) {
+	case 0:
+		return "", Problem{http.StatusNotFound, fmt.Sprintf("no account is called %q", account)}
+	case 1:
+		return scopes[0], nil
+	}
+	return "", fmt.Errorf("several accounts are called %q: use the scope of one, such as %s", account, scopes[0])
+}
+
+// ResolveScope replaces the name of an account in a query by its scope.
+func (a *Client) ResolveScope(ctx context.Context, q url.Values) error {
+	account := q.Get("scope")
+	if account == "" || account == "*" {
+		return nil
+	}
+	scope, err := a.ScopeOf(ctx, account)
+	q.Set("scope", scope)
+	return err
+}
