@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // accountAPI has the handlers for accounts and their keys.
@@ -15,18 +16,10 @@ type accountAPI struct{ *backend }
 const pageSize = 1000
 
 // Account is an account as operators see it.
-type Account struct {
-	Scope         string     `json:"scope" doc:"root path of its streams, tn_…"`
-	Name          string     `json:"name,omitempty"`
-	Created       time.Time  `json:"created"`
-	Suspended     *time.Time `json:"suspended,omitempty" doc:"since when relays refuse its viewers and publishers; absent = they do not"`
-	MaxStreams    *int64     `json:"max_streams,omitempty" doc:"how many streams it may have; absent = no limit"`
-	MaxViewers    *int64     `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; absent = no limit"`
-	MaxMonthBytes *int64     `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; absent = no limit"`
-}
+type Account = controlapi.Account
 
 func showAccount(a store.Account) Account {
-	return Account{a.Scope, a.Name, a.Created, a.Suspended, a.Streams, a.Viewers, a.MonthBytes}
+	return Account{Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes}
 }
 
 type newAccount struct {

@@ -2,18 +2,14 @@ package control
 
 import (
 	"context"
-	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // StreamKey is a key of a stream without its secret.
-type StreamKey struct {
-	ID      string    `json:"id" doc:"key_…"`
-	Name    string    `json:"name,omitempty"`
-	Created time.Time `json:"created"`
-}
+type StreamKey = controlapi.StreamKey
 
 type newStreamKey struct {
 	ID   string    `path:"id" maxLength:"200"`

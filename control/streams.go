@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -19,16 +20,7 @@ import (
 type streamAPI struct{ *backend }
 
 // Stream is a stream as its account sees it.
-type Stream struct {
-	ID        string    `json:"id" doc:"st_…"`
-	Scope     string    `json:"scope,omitempty" doc:"account that it belongs to, tn_…; only for operators"`
-	Namespace string    `json:"namespace" doc:"path of the broadcast below the account's scope"`
-	Seats     *int64    `json:"seats" doc:"how many may watch at once; null = no limit"`
-	TurnS     *int64    `json:"turn_s" doc:"seconds that one viewer may stay; null = no limit"`
-	Public    bool      `json:"public" doc:"anybody may watch"`
-	Protected bool      `json:"protected" doc:"relays pull it over two routes, at twice the traffic between them"`
-	Created   time.Time `json:"created"`
-}
+type Stream = controlapi.Stream
 
 func showStream(ctx context.Context, v store.Stream) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, Created: v.Created}

@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // tokenAPI has the handlers for publishers' tokens, and the list of all tokens.
@@ -111,17 +112,7 @@ func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) 
 }
 
 // Token is a valid token without its secret.
-type Token struct {
-	ID        string    `json:"id"`
-	Scope     string    `json:"scope"`
-	Stream    string    `json:"stream"`
-	Namespace string    `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope; absent for a very new stream"`
-	Subject   string    `json:"subject,omitempty" doc:"seat of a viewer, or the stream key that a publisher's token was made with"`
-	Publisher bool      `json:"publisher,omitempty"`
-	Issued    time.Time `json:"issued"`
-	Expires   time.Time `json:"expires"`
-	Nodes     []string  `json:"nodes" nullable:"false" doc:"relays where it has a session"`
-}
+type Token = controlapi.Token
 
 type tokenFilter struct {
 	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators"`
@@ -145,7 +136,10 @@ func (s tokenAPI) listTokens(ctx context.Context, in *tokenFilter) (*tokenList, 
 	out.Body.Tokens = make([]Token, len(all))
 	names := s.docs.Snapshot().Namespaces()
 	for i, t := range all {
-		out.Body.Tokens[i] = Token{t.ID, t.Scope, t.Stream, names[t.Stream], t.Subject, t.Publisher, t.Issued, t.Expires, append([]string{}, s.tracker.Places(t.ID)...)}
+		out.Body.Tokens[i] = Token{
+			ID: t.ID, Scope: t.Scope, Stream: t.Stream, Namespace: names[t.Stream], Subject: t.Subject,
+			Publisher: t.Publisher, Issued: t.Issued, Expires: t.Expires, Nodes: append([]string{}, s.tracker.Places(t.ID)...),
+		}
 	}
 	return out, err
 }

@@ -42,7 +42,7 @@ func accountListMain(ctx context.Context, args []string, std streams) int {
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		all, err := api.Accounts(ctx)
 		if err != nil || c.json {
-			return c.print(std.out, map[string]any{"accounts": all}, err)
+			return c.print(std.out, map[string]any{"accounts": withNulls(all)}, err)
 		}
 		return printAccounts(std.out, all)
 	})

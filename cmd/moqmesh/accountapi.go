@@ -117,3 +117,17 @@ func traffic(n *int64) string {
 	}
 	return fmt.Sprintf("%d %s", v, unit)
 }
+
+// withNulls returns accounts for --json, which prints null where the API leaves a field out.
+func withNulls(all []controlapi.Account) (list []any) {
+	for _, a := range all {
+		list = append(list, struct {
+			controlapi.Account
+			Suspended     *time.Time `json:"suspended"`
+			MaxStreams    *int64     `json:"max_streams"`
+			MaxViewers    *int64     `json:"max_viewers"`
+			MaxMonthBytes *int64     `json:"max_month_bytes"`
+		}{a, a.Suspended, a.MaxStreams, a.MaxViewers, a.MaxMonthBytes})
+	}
+	return list
+}

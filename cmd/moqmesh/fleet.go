@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
@@ -33,8 +32,7 @@ It calls the control API with an operator's key: the first one in the file that
 func fleetRelaysMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("relays", "", "Lists the relays of the fleet, their state, and which of them viewers are offered.\n")
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
-		var v fleet.Overview
-		doc, err := api.Ask(ctx, http.MethodGet, "/v1/fleet", "", &v)
+		v, doc, err := api.Fleet(ctx)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -52,12 +50,11 @@ func fleetTokensMain(ctx context.Context, args []string, std streams) int {
 		if err := api.ResolveScope(ctx, q); err != nil {
 			return err
 		}
-		var v struct{ Tokens []heldToken }
-		doc, err := api.Ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
+		tokens, doc, err := api.Tokens(ctx, q)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		return printTokens(std.out, v.Tokens)
+		return printTokens(std.out, tokens)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -98,15 +99,7 @@ func percent(share *float64) string {
 	return fmt.Sprintf("%.0f%%", *share*100)
 }
 
-// heldToken is an entry of GET /v1/tokens.
-type heldToken struct {
-	ID, Scope, Stream, Namespace, Subject string
-	Publisher                             bool
-	Expires                               time.Time
-	Nodes                                 []string
-}
-
-func printTokens(out io.Writer, all []heldToken) error {
+func printTokens(out io.Writer, all []controlapi.Token) error {
 	w := newTable(out, "TOKEN\tACCOUNT\tSTREAM\tBROADCAST\tWHO\tON\tEXPIRES")
 	for _, t := range all {
 		who := topology.Printable(t.Subject)

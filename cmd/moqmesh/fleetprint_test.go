@@ -6,12 +6,13 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/selection"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // Accounts name their broadcasts as they like.
 func TestTokensNameTheirBroadcast(t *testing.T) {
 	var out strings.Builder
-	err := printTokens(&out, []heldToken{{ID: "t1", Scope: "tn_a", Stream: "st_a", Namespace: "demo/\x1b[2Jcam", Publisher: true}})
+	err := printTokens(&out, []controlapi.Token{{ID: "t1", Scope: "tn_a", Stream: "st_a", Namespace: "demo/\x1b[2Jcam", Publisher: true}})
 	if got := out.String(); err != nil || !strings.Contains(got, "BROADCAST") || !strings.Contains(got, "demo/") || strings.Contains(got, "\x1b") {
 		t.Errorf("%q, %v", got, err)
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"slices"
 	"strconv"
@@ -200,8 +199,8 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var v fleet.Overview
-	if _, err := api.Ask(ctx, http.MethodGet, "/v1/fleet", "", &v); err != nil {
+	v, _, err := api.Fleet(ctx)
+	if err != nil {
 		return "", err
 	}
 	present, trouble, flows := whatif.Present(v)

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
 )
 
 // Change makes a call with a body and decodes its answer into v, unless that is nil.
@@ -89,4 +91,17 @@ func (a *Client) ResolveScope(ctx context.Context, q url.Values) error {
 	scope, err := a.ScopeOf(ctx, account)
 	q.Set("scope", scope)
 	return err
+}
+
+// Fleet returns the relays, links and alerts, and the answer as it came.
+func (a *Client) Fleet(ctx context.Context) (v fleet.Overview, doc []byte, err error) {
+	doc, err = a.Ask(ctx, http.MethodGet, "/v1/fleet", "", &v)
+	return v, doc, err
+}
+
+// Tokens returns one page of the valid tokens that match a query, and the answer as it came.
+func (a *Client) Tokens(ctx context.Context, q url.Values) ([]Token, []byte, error) {
+	var v struct{ Tokens []Token }
+	doc, err := a.Ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
+	return v.Tokens, doc, err
 }
