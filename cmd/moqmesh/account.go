@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -80,8 +79,8 @@ func accountCreateMain(ctx context.Context, args []string, std streams) int {
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(all, func(v controlapi.Account) bool { return v.Name == rest[0] }); i >= 0 && rest[0] != "" {
-			return fmt.Errorf("account %s is called %q already", all[i].Scope, rest[0])
+		if scopes := controlapi.ScopesOf(all, rest[0]); len(scopes) > 0 && rest[0] != "" {
+			return fmt.Errorf("account %s is called %q already", strings.Join(scopes, ", "), rest[0])
 		}
 		return out.create(std.out, c.json, func() ([]byte, error) { return api.Send(ctx, http.MethodPost, "/v1/accounts", body) })
 	})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -125,9 +126,9 @@ func (a *announced) print(ev moq.Event, out io.Writer) (err error) {
 		}
 		return json.NewEncoder(out).Encode(line)
 	case a.once:
-		_, err = fmt.Fprintln(out, ev.Path)
+		_, err = fmt.Fprintln(out, text.Printable(ev.Path))
 	default:
-		_, err = fmt.Fprintf(out, "%-8s  %s\n", ev.Change, ev.Path)
+		_, err = fmt.Fprintf(out, "%-8s  %s\n", ev.Change, text.Printable(ev.Path))
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -28,19 +29,19 @@ type wanted struct {
 type wantedAccount struct {
 	Name          string         `toml:"name" json:"name"`           // by which the account is found
 	Suspended     *bool          `toml:"suspended" json:"suspended"` // nil = as it is
-	MaxStreams    *int64         `toml:"max_streams" json:"max_streams"`
-	MaxViewers    *int64         `toml:"max_viewers" json:"max_viewers"`
+	MaxStreams    *countValue    `toml:"max_streams" json:"max_streams"`
+	MaxViewers    *countValue    `toml:"max_viewers" json:"max_viewers"`
 	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
 	Streams       []wantedStream `toml:"streams" json:"streams"`
 }
 
 type wantedStream struct {
-	Namespace string   `toml:"namespace" json:"namespace"`
-	Seats     *int64   `toml:"seats" json:"seats"`
-	TurnS     *int64   `toml:"turn_s" json:"turn_s"`
-	Public    bool     `toml:"public" json:"public"`
-	Protected bool     `toml:"protected" json:"protected"`
-	Keys      []string `toml:"keys" json:"keys"` // names of stream keys
+	Namespace string      `toml:"namespace" json:"namespace"`
+	Seats     *countValue `toml:"seats" json:"seats"`
+	TurnS     *countValue `toml:"turn_s" json:"turn_s"`
+	Public    bool        `toml:"public" json:"public"`
+	Protected bool        `toml:"protected" json:"protected"`
+	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
@@ -66,6 +67,28 @@ func (v *sizeValue) UnmarshalJSON(doc []byte) error {
 		}
 	}
 	return v.UnmarshalText([]byte(written))
+}
+
+// countValue is a whole number, with or without quotes.
+type countValue int64
+
+func (v *countValue) UnmarshalText(written []byte) error {
+	n, err := wholeNumber(string(written))
+	if err != nil {
+		n, err = strconv.ParseInt(string(written), 0, 64) // TOML also has 1_000 and 0x10
+	}
+	if err != nil {
+		return fmt.Errorf("found %.32q, want a whole number", written)
+	}
+	*v = countValue(n)
+	return nil
+}
+
+func (v *countValue) UnmarshalJSON(doc []byte) error {
+	if v.UnmarshalText(bytes.Trim(doc, `"`)) != nil { // the decoder adds the field to this kind of error
+		return &json.UnmarshalTypeError{Value: fmt.Sprintf("value %.32s", text.Printable(string(doc))), Type: reflect.TypeFor[int64]()}
+	}
+	return nil
 }
 
 // readWanted reads a file: JSON if its content begins like that, else TOML.
@@ -106,9 +129,31 @@ func parseTOML(doc []byte, v *wanted) error {
 	if wrong, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, column := wrong.Position()
 		why := text.Odd(doc[text.Offset(doc, line, column):])
-		return at(line, column, cmp.Or(why, strings.TrimPrefix(wrong.Error(), "toml: ")))
+		return at(line, column, cmp.Or(why, withoutGoTypes(strings.TrimPrefix(wrong.Error(), "toml: "))))
 	}
 	return err
+}
+
+var wrongTOML = regexp.MustCompile(`^cannot decode TOML (.+) into .*?(\S+)$`)
+
+// withoutGoTypes rewords the decoder's complaint about a value of the wrong type.
+func withoutGoTypes(complaint string) string {
+	m := wrongTOML.FindStringSubmatch(complaint)
+	if m == nil {
+		return complaint
+	}
+	want := "a table"
+	switch goType := strings.TrimPrefix(m[2], "*"); {
+	case strings.HasPrefix(goType, "[]"):
+		want = "a list"
+	case strings.HasSuffix(goType, "Value"):
+		want = "a whole number"
+	case goType == "bool":
+		want = "true or false"
+	case goType == "string":
+		want = "text in quotes"
+	}
+	return fmt.Sprintf("found a TOML %s, want %s", m[1], want)
 }
 
 var unknownJSON = regexp.MustCompile(`unknown field ("(?:[^"\\]|\\.)*")`)
@@ -123,6 +168,13 @@ func parseJSON(doc []byte, v *wanted) error {
 	d.DisallowUnknownFields()
 	err = d.Decode(v)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		if wrong.Offset == 0 { // from countValue, which does not know its place
+			key := wrong.Field[strings.LastIndex(wrong.Field, ".")+1:]
+			value := strings.TrimPrefix(wrong.Value, "value ")
+			if found := regexp.MustCompile(regexp.QuoteMeta(key) + `"\s*:\s*` + regexp.QuoteMeta(value)).FindIndex(doc); found != nil {
+				wrong.Offset = int64(found[1])
+			}
+		}
 		line, column := text.Place(doc, max(0, int(wrong.Offset)-1))
 		return at(line, column, fmt.Sprintf("%s: found a JSON %s, want %s", wrong.Field, wrong.Value, kindOf(wrong)))
 	}
@@ -185,17 +237,17 @@ func (v *wanted) check() error {
 			wrong("account %q: listed twice", a.Name)
 		}
 		names = append(names, a.Name)
-		for field, n := range map[string]*int64{"max_streams": a.MaxStreams, "max_viewers": a.MaxViewers, "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
+		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
 			if n != nil && *n < 0 {
 				wrong("account %q: %s is negative", a.Name, field)
 			}
 		}
-		for field, n := range map[string]*int64{"max_streams": a.MaxStreams, "max_viewers": a.MaxViewers} {
+		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers)} {
 			if n != nil && *n > maxCount {
 				wrong("account %q: %s is more than %d; leave it out for no limit", a.Name, field, maxCount)
 			}
 		}
-		if a.MaxStreams != nil && int64(len(a.Streams)) > max(*a.MaxStreams, 0) {
+		if a.MaxStreams != nil && countValue(len(a.Streams)) > max(*a.MaxStreams, 0) {
 			wrong("account %q: %d streams are more than its max_streams", a.Name, len(a.Streams))
 		}
 		var taken []string

@@ -58,14 +58,14 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 	}
 	for _, a := range want.Accounts {
 		var had *existing
+		var scopes []string
 		for i := range have {
-			if have[i].Name != a.Name {
-				continue
+			if have[i].Name == a.Name {
+				had, scopes = &have[i], append(scopes, have[i].Scope)
 			}
-			if had != nil {
-				return nil, nil, fmt.Errorf("several accounts are called %q: rename all but one with \"moqmesh account change\"", a.Name)
-			}
-			had = &have[i]
+		}
+		if len(scopes) > 1 {
+			return nil, nil, fmt.Errorf("several accounts are called %q: rename all but one of %s with \"moqmesh account change\"", a.Name, strings.Join(scopes, ", "))
 		}
 		steps = append(steps, a.steps(had)...)
 		if had == nil {
@@ -132,8 +132,8 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 		s.secret = ""
 	}
 	d := difference{body: body{}}
-	d.limit("max_streams", had.MaxStreams, a.MaxStreams)
-	d.limit("max_viewers", had.MaxViewers, a.MaxViewers)
+	d.limit("max_streams", had.MaxStreams, (*int64)(a.MaxStreams))
+	d.limit("max_viewers", had.MaxViewers, (*int64)(a.MaxViewers))
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
 	if a.Suspended != nil {
 		d.flag("suspended", had.Suspended != nil, *a.Suspended)
@@ -159,8 +159,8 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	} else {
 		s.sign, s.method, s.path = "~", http.MethodPatch, "/v1/streams/{stream}"
 	}
-	d.limit("seats", had.Seats, w.Seats)
-	d.limit("turn_s", had.TurnS, w.TurnS)
+	d.limit("seats", had.Seats, (*int64)(w.Seats))
+	d.limit("turn_s", had.TurnS, (*int64)(w.TurnS))
 	d.flag("public", had.Public, w.Public)
 	d.flag("protected", had.Protected, w.Protected)
 	if len(d.body) > 0 {

@@ -63,7 +63,7 @@ func printChanges(w, out io.Writer, doc []byte, asJSON bool) (last string, err e
 		}
 		last = v.ID
 		if !asJSON {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", v.At.Format(time.RFC3339), topology.Printable(v.Who), v.Call, topology.Printable(v.Target), v.From, topology.Printable(string(v.Details)))
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", v.At.Format(time.RFC3339), topology.Printable(v.Who), topology.Printable(v.Call), topology.Printable(v.Target), topology.Printable(v.From), topology.Printable(string(v.Details)))
 		}
 	}
 	if asJSON {

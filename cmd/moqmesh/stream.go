@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // streamMain is "moqmesh stream". Without a command it lists the streams.
@@ -171,11 +172,11 @@ func streamTokenMain(ctx context.Context, args []string, std streams) int {
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		text := fmt.Sprintf("relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, v.Broadcast, v.Token)
+		lines := fmt.Sprintf("relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, text.Printable(v.Broadcast), v.Token)
 		if len(v.URLs) > 1 {
-			text += "origins    " + strings.Join(v.URLs, " ") + "\n"
+			lines += "origins    " + strings.Join(v.URLs, " ") + "\n"
 		}
-		_, err = fmt.Fprint(std.out, text)
+		_, err = fmt.Fprint(std.out, lines)
 		return err
 	})
 }

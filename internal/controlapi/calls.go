@@ -67,19 +67,14 @@ func (a *Client) ScopeOf(ctx context.Context, account string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var scopes []string
-	for _, v := range all {
-		if v.Name == account {
-			scopes = append(scopes, v.Scope)
-		}
-	}
+	scopes := ScopesOf(all, account)
 	switch len(scopes) {
 	case 0:
 		return "", Problem{http.StatusNotFound, fmt.Sprintf("no account is called %q", account)}
 	case 1:
 		return scopes[0], nil
 	}
-	return "", fmt.Errorf("several accounts are called %q: use the scope of one, such as %s", account, scopes[0])
+	return "", fmt.Errorf("several accounts are called %q: use the scope of one: %s", account, strings.Join(scopes, ", "))
 }
 
 // ResolveScope replaces the name of an account in a query by its scope.
@@ -104,4 +99,14 @@ func (a *Client) Tokens(ctx context.Context, q url.Values) ([]Token, []byte, err
 	var v struct{ Tokens []Token }
 	doc, err := a.Ask(ctx, http.MethodGet, "/v1/tokens?"+q.Encode(), "", &v)
 	return v.Tokens, doc, err
+}
+
+// ScopesOf returns the scopes of the accounts with a name.
+func ScopesOf(all []Account, name string) (scopes []string) {
+	for _, v := range all {
+		if v.Name == name {
+			scopes = append(scopes, v.Scope)
+		}
+	}
+	return scopes
 }
