@@ -6,7 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 )
 
 // accountAPI has the handlers for accounts and their keys.
@@ -16,7 +16,7 @@ type accountAPI struct{ *backend }
 const pageSize = 1000
 
 // Account is an account as operators see it.
-type Account = controlapi.Account
+type Account = apitypes.Account
 
 func showAccount(a store.Account) Account {
 	return Account{Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes}

@@ -5,11 +5,11 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 )
 
 // StreamKey is a key of a stream without its secret.
-type StreamKey = controlapi.StreamKey
+type StreamKey = apitypes.StreamKey
 
 type newStreamKey struct {
 	ID   string    `path:"id" maxLength:"200"`

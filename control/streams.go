@@ -12,7 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -20,7 +20,7 @@ import (
 type streamAPI struct{ *backend }
 
 // Stream is a stream as its account sees it.
-type Stream = controlapi.Stream
+type Stream = apitypes.Stream
 
 func showStream(ctx context.Context, v store.Stream) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, Created: v.Created}

@@ -9,7 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 )
 
 // tokenAPI has the handlers for publishers' tokens, and the list of all tokens.
@@ -112,7 +112,7 @@ func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) 
 }
 
 // Token is a valid token without its secret.
-type Token = controlapi.Token
+type Token = apitypes.Token
 
 type tokenFilter struct {
 	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators"`

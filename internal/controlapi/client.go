@@ -77,7 +77,7 @@ func decodeProblem(status int, doc []byte) error {
 		Detail string
 		Errors []string
 	}
-	json.Unmarshal(doc, &v) // a proxy may answer anything
+	_ = json.Unmarshal(doc, &v) // a proxy may answer anything
 	p := Problem{status, cmp.Or(v.Detail, http.StatusText(status))}
 	if len(v.Errors) > 0 {
 		p.Detail += ": " + strings.Join(v.Errors, "; ")

@@ -29,7 +29,7 @@ type mesh struct {
 	relays   []*relay
 	byID     map[string]*relay
 	sessions map[[2]string]*session // the dialler's end, by dialler and peer
-	lost     []uint64 // hop ids
+	lost     []uint64               // hop ids
 	inFlight []message
 	peers    route.Peer // the last one given out
 	restless bool       // it did not become quiet in time
