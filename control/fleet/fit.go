@@ -123,6 +123,9 @@ func covers(names []string, relay string) bool {
 // NoSuchRelay is the response to a relay that asks for its peers with a URL that is not in the file.
 const NoSuchRelay = "the fleet has no relay with this URL"
 
+// tokenRefused is what such a relay reports if it has a node token, which is valid for one URL only.
+const tokenRefused = "no list of peers: server answered 401"
+
 // askAgain is the longest interval at which relays ask for their peers.
 const askAgain = 2 * time.Minute
 
@@ -135,7 +138,7 @@ func (s *State) misnamed(now time.Time, n *node) string {
 		return "it takes itself for " + other.ID + " and pulls what that one should; set its cluster.node to " + n.URL
 	case other != nil, own == "":
 		return ""
-	case strings.Contains(n.beat.RelayTrouble, NoSuchRelay), now.Sub(n.renamed) < askAgain:
+	case strings.Contains(n.beat.RelayTrouble, NoSuchRelay), strings.Contains(n.beat.RelayTrouble, tokenRefused), now.Sub(n.renamed) < askAgain:
 		return "it takes itself for " + own + ", and the fleet file has " + n.URL + ": one of them is wrong"
 	}
 	return ""

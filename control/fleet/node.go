@@ -42,6 +42,10 @@ type node struct {
 	// published counts the publishing sessions by scope, as included in State.scopes.
 	published map[string]int
 
+	// probation is until when a node that was unfit before a restart does not count as recovered: most faults take
+	// DownAfter to be noticed again.
+	probation time.Time
+
 	fitness verdict // as of its last heartbeat, if it is up
 	verdict
 	turned   time.Time // last change of its verdict or cordon, by the agent's clock
@@ -104,7 +108,7 @@ func (n *node) applyLoadRule() bool {
 // known returns the state for alerts. A node whose loss follows from that of another relay is not reported, and after a
 // pause of this process nothing is known until the next heartbeat.
 func (n *node) known() NodeStatus {
-	if n.explained || n.graceGiven && n.condition != Down {
+	if n.explained || (n.graceGiven || n.heard.Before(n.probation)) && n.condition != Down {
 		return Unknown
 	}
 	if n.unfit() {

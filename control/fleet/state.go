@@ -205,6 +205,9 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 		return nil, err
 	}
 	s.wake(now)
+	if n.heard.IsZero() && n.damper.state() == impaired { // since before a restart
+		n.probation = now.Add(2 * s.file.DownAfter)
+	}
 	if n.take(now, now.Add(s.file.DownAfter), b) {
 		n.scopeSync.take(now, s.file.DownAfter, s.issued, b)
 		n.clock.Take(now, b.At, s.file.DownAfter/2)

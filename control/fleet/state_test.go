@@ -206,7 +206,10 @@ func set(t *testing.T, a *agent, words []string) {
 			n := int(v)
 			b.RelayLinks = &n
 		case "list":
-			b.RelayTrouble = map[string]string{"unknown": "no list of peers: server answered 404 Not Found: " + NoSuchRelay}[text]
+			b.RelayTrouble = map[string]string{
+				"unknown": "no list of peers: server answered 404 Not Found: " + NoSuchRelay,
+				"denied":  "no list of peers: server answered 401 Unauthorized: the credential for this call is missing or wrong",
+			}[text]
 		case "clock":
 			a.skew, _ = time.ParseDuration(text)
 		case "certificate":
