@@ -15,3 +15,8 @@ const KeyLead = agentdocs.KeyLead
 func AddSigningKey(ctx context.Context, to *store.Store, now time.Time, age time.Duration) error {
 	return agentdocs.AddSigningKey(ctx, to, now, age)
 }
+
+// RevokeSigningKeys replaces all signing keys with a new one. Every token that was issued so far becomes invalid.
+func RevokeSigningKeys(ctx context.Context, in *store.Store, now time.Time) error {
+	return agentdocs.RevokeSigningKeys(ctx, in, now)
+}

@@ -122,10 +122,10 @@ func (s *scopes) follow(ctx context.Context, open *sessions.Table) {
 	}
 }
 
-// closed reports whether the scope file has closed a token.
-func (s *scopes) closed(scope, tokenID string) bool {
+// closed reports whether the scope file has closed the token of a grant, or no longer has the key that signed it.
+func (s *scopes) closed(g auth.Grant) bool {
 	file := s.get()
-	return scope != "" && file != nil && !file.Open(scope, tokenID)
+	return g.Scope != "" && file != nil && (!file.Open(g.Scope, g.TokenID) || g.KeyID != "" && !file.Knows(g.KeyID))
 }
 
 // keepLease renews the lease of a session, and closes the session when the lease ends. stop ends that.

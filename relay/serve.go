@@ -133,7 +133,7 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, e session.E
 	}
 	s.Log.Info("session accepted", "transport", s.Request.Transport, "proto", e.Protocol(),
 		"tier", g.Tier, "root", g.Root, "subject", g.Subject)
-	if r.scopes.closed(g.Scope, g.TokenID) { // since it was authorised
+	if r.scopes.closed(g) { // since it was authorised
 		e.Close(session.CodeUnauthorized, string(token.Closed))
 	}
 	leave, err := r.joinCluster(s, e, g, setup)

@@ -52,7 +52,8 @@ func commands() []command {
 		{"migrate", "", "update the store to this program's schema", migrate},
 		{"backup", "FILE", "write the whole store, secrets included, to a new file; - = standard output", backup},
 		{"restore", "FILE", "fill an empty store from a backup, - = standard input", restore},
-		{"rotate-key", "", "create a new key to sign tokens; it is used after a minute", rotateKey},
+		{"rotate-key", "", "create a new key to sign tokens; it is used after a minute, and earlier ones stay valid for 7 days", rotateKey},
+		{"revoke-keys", "", "after a leak: replace all keys that sign tokens at once, which ends every session", revokeKeys},
 		{"operator-key", "", "print a new key to add to the file of operators' keys", operatorKey},
 		{"node-token", "URL", "print the token with which the relay at URL reads its peers", nodeToken},
 	}

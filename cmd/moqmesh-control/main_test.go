@@ -55,10 +55,11 @@ func TestCommands(t *testing.T) {
 		{"migrate --store " + at("a"), 0, "schema ", ""},
 		{"rotate-key --store sqlite:" + at("a"), 0, "", ""}, // the same one
 		{"migrate --store mysql://127.0.0.1/x", 1, "", "store: want the path of an SQLite file or a postgres:// URL"},
-		{"rotate-key --store " + at("a"), 0, "Tokens are signed with it in 1m0s", ""},
+		{"rotate-key --store " + at("a"), 0, "Tokens are signed with it in 1m0s. Earlier keys stay valid for 7 days", ""},
+		{"revoke-keys --store " + at("a"), 0, "", ""},
 		{"backup " + at("copy") + " --store " + at("a"), 0, "", ""},
 		{"backup " + at("copy") + " --store " + at("a"), 1, "", at("copy") + " exists, and no backup is overwritten"},
-		{"restore " + at("copy") + " --store " + at("b"), 0, "", ""},
+		{"restore " + at("copy") + " --store " + at("b"), 0, "keys that were withdrawn since then work again", ""},
 		{"restore " + at("copy") + " --store " + at("b"), 1, "", "not empty"},
 		{"restore " + at("key") + " --store " + at("c"), 1, "", "not a backup"},
 		{"restore " + at("utf16") + " --store " + at("c"), 1, "", "saved as UTF-16"},
@@ -76,6 +77,9 @@ func TestCommands(t *testing.T) {
 	_, copied, _ := invoke(t, "", "backup", "-", "--store", at("b"))
 	if n := strings.Count(copied, `"rotate-key"`); n != 2 {
 		t.Errorf("the audit trail has %d new signing keys, want 2", n)
+	}
+	if n := strings.Count(copied, `"table":"signing_keys"`); n != 1 || !strings.Contains(copied, `"revoke-keys"`) {
+		t.Errorf("%d signing keys are left after revoke-keys, want 1, and an entry in the audit trail", n)
 	}
 	if status, _, err := invoke(t, copied, "restore", "-", "--store", at("d")); status != 0 {
 		t.Errorf("through pipes: %s", err)

@@ -104,22 +104,51 @@ func restore(ctx context.Context, p program, file string, flags []string) error 
 		defer f.Close()
 		in = f
 	}
-	return withStore(p, flags, store.Open, func(s *store.Store) error { return s.Restore(ctx, time.Now(), in) })
+	err := withStore(p, flags, store.Open, func(s *store.Store) error { return s.Restore(ctx, time.Now(), in) })
+	if err == nil {
+		fmt.Fprint(p.out, restored)
+	}
+	return err
 }
 
+const restored = `The store is as it was when the backup was made. Later changes are undone:
+- account, stream and signing keys that were withdrawn since then work again, and so do kicked tokens
+- accounts that were suspended or deleted since then are active again; limits and private streams are as they were
+- accounts, streams, keys and usage that were added since then are gone
+Make these changes again: the API's log has a line "change" for each, except for revoke-keys.
+`
+
 func rotateKey(ctx context.Context, p program, _ string, flags []string) error {
+	err := p.changeKeys(ctx, flags, "rotate-key", func(ctx context.Context, s *store.Store, now time.Time) error {
+		return control.AddSigningKey(ctx, s, now, 0)
+	})
+	if err == nil {
+		fmt.Fprintf(p.out, "There is a new key. Tokens are signed with it in %v. Earlier keys stay valid for 7 days: after a leak, use revoke-keys.\n", control.KeyLead)
+	}
+	return err
+}
+
+func revokeKeys(ctx context.Context, p program, _ string, flags []string) error {
+	err := p.changeKeys(ctx, flags, "revoke-keys", control.RevokeSigningKeys)
+	if err == nil {
+		fmt.Fprint(p.out, revoked)
+	}
+	return err
+}
+
+const revoked = `There is a new key, and no other. Within seconds relays end the sessions of all tokens issued so far.
+Make a new backup: restoring an earlier one brings the revoked keys back.
+`
+
+// changeKeys changes the signing keys, with an entry in the audit trail.
+func (p program) changeKeys(ctx context.Context, flags []string, call string, change func(context.Context, *store.Store, time.Time) error) error {
 	return withStore(p, flags, existing, func(s *store.Store) error {
 		if err := s.Migrate(ctx); err != nil {
 			return err
 		}
-		recorded := store.WithRecording(ctx, &store.Recording{Change: func() store.Change {
-			return store.Change{At: time.Now(), Who: p.user(), Operator: true, Call: "rotate-key", Target: "signing keys", From: "command line"}
-		}})
-		if err := control.AddSigningKey(recorded, s, time.Now(), 0); err != nil {
-			return err
-		}
-		fmt.Fprintf(p.out, "There is a new key. Tokens are signed with it in %v, when relays know it.\n", control.KeyLead)
-		return nil
+		return change(store.WithRecording(ctx, &store.Recording{Change: func() store.Change {
+			return store.Change{At: time.Now(), Who: p.user(), Operator: true, Call: call, Target: "signing keys", From: "command line"}
+		}}), s, time.Now())
 	})
 }
 

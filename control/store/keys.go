@@ -50,5 +50,19 @@ func (s accountTables) AddSigningKey(ctx context.Context, k SigningKey, minAge, 
 	return err == nil, err
 }
 
+// ReplaceSigningKeys deletes all signing keys, and adds k in their place.
+func (s accountTables) ReplaceSigningKeys(ctx context.Context, k SigningKey) error {
+	return s.change(ctx, "replace signing keys", func(tx *sql.Tx) error {
+		if err := bump(ctx, tx, scopeRevision, k.Created); err != nil { // first, because it locks the row
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, `DELETE FROM signing_keys`); err != nil {
+			return err
+		}
+		_, err := tx.ExecContext(ctx, `INSERT INTO signing_keys (kid, jwk, created_ms) VALUES ($1, $2, $3)`, k.ID, k.JWK, toMs(k.Created))
+		return err
+	})
+}
+
 // errUnneeded rolls back a change that turned out to be unnecessary.
 var errUnneeded = errors.New("nothing to change")

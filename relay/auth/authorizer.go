@@ -136,6 +136,9 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	g.Expires = claims.Expires
 	g.Peer = claims.Cluster || a.isClusterToken(tok)
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
+	if scope != "" {
+		g.KeyID = kid
+	}
 	return g, nil
 }
 

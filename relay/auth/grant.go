@@ -20,6 +20,7 @@ type Grant struct {
 	Public    bool           // granted by public rules alone
 	Scope     string         // the token's account in the scope file; "" = decided without that
 	Lease     *Lease         // by which the service at auth.url may change the grant; nil = it stays as it is
+	KeyID     string         // kid of the key in the scope file that signed the token; "" = decided without that
 }
 
 var everything = token.Scope{

@@ -49,10 +49,26 @@ func (t *Snapshot) newestKey(now time.Time) (made time.Time) {
 
 // AddSigningKey adds a signing key unless there is one younger than age.
 func AddSigningKey(ctx context.Context, to *store.Store, now time.Time, age time.Duration) error {
-	key, err := token.GenerateKey(keyAlgorithm, "", nil)
+	key, err := newSigningKey(now)
+	if err == nil {
+		_, err = to.AddSigningKey(ctx, key, age, maxTokenLife+KeyLead)
+	}
+	return err
+}
+
+// RevokeSigningKeys replaces all signing keys with a new one, which is used at once.
+func RevokeSigningKeys(ctx context.Context, in *store.Store, now time.Time) error {
+	key, err := newSigningKey(now)
 	if err != nil {
 		return err
 	}
-	_, err = to.AddSigningKey(ctx, store.SigningKey{ID: key.ID(), JWK: string(key.JSON()), Created: now}, age, maxTokenLife+KeyLead)
-	return err
+	return in.ReplaceSigningKeys(ctx, key)
+}
+
+func newSigningKey(now time.Time) (store.SigningKey, error) {
+	key, err := token.GenerateKey(keyAlgorithm, "", nil)
+	if err != nil {
+		return store.SigningKey{}, err
+	}
+	return store.SigningKey{ID: key.ID(), JWK: string(key.JSON()), Created: now}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/relay/admin"
+	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -169,7 +170,7 @@ func (r *Relay) CloseTokens(ids []string) (closed int) {
 	for _, id := range ids {
 		wanted[id] = id != ""
 	}
-	return r.Sessions.CloseTokens(func(_, id string) bool { return wanted[id] })
+	return r.Sessions.CloseTokens(func(g auth.Grant) bool { return wanted[g.TokenID] })
 }
 
 // Cordon refuses new viewers while it is on.

@@ -22,6 +22,7 @@ import (
 	"github.com/moqmesh/moqmesh/admission"
 	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -142,11 +143,10 @@ func (t *Table) OverUDP() bool {
 	})
 }
 
-// CloseTokens ends the sessions whose token closed reports as closed, given its account in the
-// scope file and its id. It returns how many there were.
-func (t *Table) CloseTokens(closed func(scope, id string) bool) (n int) {
+// CloseTokens ends the sessions whose token closed reports as closed. It returns how many there were.
+func (t *Table) CloseTokens(closed func(auth.Grant) bool) (n int) {
 	for _, s := range t.List() {
-		if st := s.Status(); st.Engine != nil && closed(st.Grant.Scope, st.Grant.TokenID) {
+		if st := s.Status(); st.Engine != nil && closed(st.Grant) {
 			st.Engine.Close(session.CodeUnauthorized, string(token.Closed))
 			n++
 		}
