@@ -96,6 +96,9 @@ func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure erro
 	if !ok || t.Issued.Sub(s.docs.LastRead()) > maxOffline {
 		return v, t, failure
 	}
+	if store.Anonymous(c.claims.Subject) && !r.Public {
+		return v, t, store.ErrEnded
+	}
 	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace}
 	t.ID, t.Scope, t.Stream, t.Subject = c.tokenID, r.Scope, r.Stream, c.claims.Subject
 	ends, err := s.store.TurnEnds(ctx, t.Stream, t.Subject)

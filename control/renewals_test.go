@@ -96,3 +96,22 @@ func standby(t *testing.T, at string) (end func()) {
 	set(`SET default_transaction_read_only = on`)
 	return func() { set(`RESET default_transaction_read_only`) }
 }
+
+// TestPrivateStreamRenewsNobodyAnonymous: the viewers whom the account has seated stay.
+func TestPrivateStreamRenewsNobodyAnonymous(t *testing.T) {
+	i := start(t, settings(t))
+	_, key := i.account()
+	stream := i.stream(key, `{"namespace":"demo/cam","public":true}`)
+	anonymous := read[Descriptor](i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200))
+	anonymous = read[Descriptor](i.call("POST", "/v1/tokens/refresh", anonymous.Token, "").want(200))
+	invited := read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`"}`).want(200))
+	i.call("PATCH", "/v1/streams/"+stream, key, `{"public":false}`).want(200)
+	expect := func() {
+		t.Helper()
+		i.call("POST", "/v1/tokens/refresh", anonymous.Token, "").want(410)
+		i.call("POST", "/v1/tokens/refresh", invited.Token, "").want(200)
+	}
+	expect()
+	i.s.store.Close() // tokens are renewed from memory now
+	expect()
+}

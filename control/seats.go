@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 
+	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -50,7 +51,7 @@ func (s viewerAPI) play(ctx context.Context, in *playRequest) (*seated, error) {
 	if err != nil {
 		return nil, err
 	}
-	var t store.Token
+	t := store.Token{Subject: access.NewID(store.AnonymousPrefix)}
 	t.Issued, t.Expires = tokenTimes(0, s.cfg.TokenTTL)
 	ticket := ""
 	if in.Body != nil {

@@ -145,7 +145,7 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 			v.Protected = *in.Body.Protected
 		}
 	})
-	if err == nil && in.Body.Protected != nil {
+	if err == nil {
 		s.docs.RefreshNow(ctx)
 	}
 	return &oneStream{showStream(ctx, v)}, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"strings"
 	"time"
 )
 
@@ -25,6 +26,12 @@ var (
 	ErrEnded   = errors.New("the seat has ended")
 	ErrLost    = errors.New("the store does not know this token")
 )
+
+// AnonymousPrefix begins the subjects of viewers who took a seat without a key.
+const AnonymousPrefix = "vw_public_"
+
+// Anonymous reports whether the viewer with a subject took a seat without a key.
+func Anonymous(subject string) bool { return strings.HasPrefix(subject, AnonymousPrefix) }
 
 // Place is the result of a request for a seat.
 type Place struct {
@@ -173,8 +180,8 @@ func grant(ctx context.Context, tx *sql.Tx, t Token, turnEnds sql.Null[int64]) (
 const maxSeatTokens = 8
 
 // Renew replaces the token of a seat. The caller sets ID, Issued and Expires of t. It returns the stream and the
-// complete token. ErrEnded: the seat is gone or its turn is over. ErrLost: the store has no record of the token, as
-// after it was restored from a backup.
+// complete token. ErrEnded: the seat is gone, its turn is over, or its viewer is [Anonymous] and the stream no longer
+// public. ErrLost: the store has no record of the token, as after it was restored from a backup.
 func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Token, err error) {
 	err = s.changeUnsynced(ctx, "renew token", func(tx *sql.Tx) error {
 		was, err := tokenByID(ctx, tx, old)
@@ -189,6 +196,9 @@ func (s *Store) Renew(ctx context.Context, old string, t Token) (v Stream, _ Tok
 		}
 		if v, err = stream(ctx, tx, was.Stream); err != nil {
 			return err
+		}
+		if Anonymous(was.Subject) && !v.Public {
+			return ErrEnded
 		}
 		t.Scope, t.Stream, t.Subject = was.Scope, was.Stream, was.Subject
 		// Whoever ends the seat at the same time waits, or is waited for: an ended seat does not come back.

@@ -92,9 +92,9 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		if v.Scope != scope {
 			return ErrNotFound
 		}
-		turns, protected := v.Turn != nil, v.Protected
+		was := v
 		edit(&v)
-		if turns != (v.Turn != nil) || protected != v.Protected {
+		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}
