@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -31,6 +32,7 @@ type Server struct {
 	*backend
 
 	checkpoint *checkpoint.Saver
+	lock       *os.File      // on an SQLite store; nil = none
 	restoreDue bool          // the store was down at the start; used only by watchStore
 	certs      *certs.Store  // nil = plain HTTP
 	acme       *acme.Manager // nil = all certificates are from files
@@ -67,19 +69,23 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	if s.store, err = store.Open(at); err != nil {
 		return nil, err
 	}
+	if err := s.lockStore(ctx, at); err != nil {
+		s.Close()
+		return nil, fmt.Errorf("store %s: %w", at, err)
+	}
 	s.holdings.Store = s.store
 	s.alerts = alerting.New(alerting.Config{
 		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log,
 		Webhook: alerting.Webhook{URLFile: cfg.AlertURLFile, SecretFile: cfg.AlertSecretFile, Format: alert.Format(cfg.AlertFormat)},
 	})
 	if err := s.alerts.UseChannels(); err != nil {
-		s.store.Close()
+		s.Close()
 		return nil, err
 	}
 	s.checkpoint = &checkpoint.Saver{Store: s.store, Tracker: s.tracker, Alerts: s.alerts, Log: log}
 	s.docs = agentdocs.NewCache(s.store, s.tracker, cfg.KeyRotation, cfg.Account.ClosedTokens, log)
 	if err := s.prepareStore(ctx); err != nil {
-		s.store.Close()
+		s.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
 	s.metrics.watch(s.tracker, s.docs)
@@ -158,11 +164,16 @@ func (s *Server) Reload(ctx context.Context) error {
 }
 
 // Close closes the store of a server that does not run.
-func (s *Server) Close() error { return s.store.Close() }
+func (s *Server) Close() error {
+	if s.lock != nil {
+		defer s.lock.Close()
+	}
+	return s.store.Close()
+}
 
 // Run serves until ctx ends, finishes requests in progress and closes the store.
 func (s *Server) Run(ctx context.Context) error {
-	defer s.store.Close()
+	defer s.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{

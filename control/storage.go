@@ -2,11 +2,13 @@ package control
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/storelock"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -92,4 +94,18 @@ func (s *Server) pollStore(ctx context.Context) error {
 // recordStore passes the result of a poll of the store to the tracker.
 func (s *Server) recordStore(now time.Time, err error) {
 	s.alerts.Raise(s.tracker.RecordStore(now, err, s.docs.Snapshot().Empty()))
+}
+
+// lockStore refuses to serve an SQLite file beside another API. A folder that takes no lock, as on a full disk, is no
+// reason not to start.
+func (s *Server) lockStore(ctx context.Context, at string) (err error) {
+	if store.IsPostgres(at) {
+		return nil
+	}
+	s.lock, err = storelock.Take(ctx, at)
+	if err == nil || errors.Is(err, storelock.ErrInUse) || ctx.Err() != nil {
+		return err
+	}
+	s.log.Warn("the store is not locked: a second API on it would not be noticed", "err", err)
+	return nil
 }

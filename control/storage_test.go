@@ -3,14 +3,20 @@ package control
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/store"
 )
 
 // TestAlertOutlivesARestart: an undelivered alert is raised again by the next process, a delivered one is not.
@@ -66,4 +72,41 @@ func TestRecallIsTriedAgain(t *testing.T) {
 	if err := s.pollStore(t.Context()); err != nil || s.restoreDue {
 		t.Errorf("pollStore = %v, to be tried again: %v", err, s.restoreDue)
 	}
+}
+
+// TestOneAPIForAFile: a second API on an SQLite file is refused, by whatever name it opens it, unless the first one stops
+// within moments. Other programs can use the store.
+func TestOneAPIForAFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := settings(t)
+		first, err := New(t.Context(), cfg, discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		link := filepath.Join(t.TempDir(), "link.db")
+		if err := os.Symlink(cfg.Store, link); err != nil {
+			t.Fatal(err)
+		}
+		cfg.Store = link
+		second, err := New(t.Context(), cfg, discard)
+		if err == nil {
+			second.Close()
+		}
+		if want := fmt.Sprintf("process %d ", os.Getpid()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("a second API: %v, want an error that names %s", err, want)
+		}
+		beside, err := store.Open(link)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(AddSigningKey(t.Context(), beside, time.Now(), 0), beside.Backup(t.Context(), time.Now(), io.Discard), beside.Close()); err != nil {
+			t.Error(err)
+		}
+		time.AfterFunc(2*time.Second, func() { first.Close() })
+		if second, err = New(t.Context(), cfg, discard); err != nil {
+			t.Fatalf("after one that was stopping: %v", err)
+		}
+		second.Close()
+		time.Sleep(2 * time.Second)
+	})
 }
