@@ -30,6 +30,9 @@ func (s accountAPI) addAccountKey(ctx context.Context, in *newAccountKeyRequest)
 	if in.Body != nil {
 		out.Body.Name = in.Body.Name
 	}
+	if err := checkName("name", out.Body.Name); err != nil {
+		return nil, err
+	}
 	out.Body.Key = access.NewAccountKey(in.Scope)
 	about(ctx, "accounts", in.Scope, "keys", out.Body.ID)
 	err := s.store.AddAccountKey(ctx, store.AccountKey{

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -56,6 +57,9 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 	if in.Body != nil {
 		a.Name = in.Body.Name
 		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes)
+	}
+	if err := checkName("name", a.Name); err != nil {
+		return nil, err
 	}
 	out := new(madeAccount)
 	out.Body.Account, out.Body.Key = showAccount(a), access.NewAccountKey(a.Scope)
@@ -136,6 +140,13 @@ type accountChange struct {
 type changedAccount struct{ Body Account }
 
 func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*changedAccount, error) {
+	if name := in.Body.Name; name != nil {
+		if refused := checkName("name", *name); refused != nil { // unless it is the name that the account has
+			if a, err := s.store.Account(ctx, in.Scope); err != nil || a.Name != *name {
+				return nil, cmp.Or(err, refused)
+			}
+		}
+	}
 	at := now()
 	a, err := s.store.UpdateAccount(ctx, at, in.Scope, func(a *store.Account) {
 		if in.Body.Name != nil {

@@ -95,7 +95,7 @@ func details(body []byte) string {
 	if err != nil {
 		return ""
 	}
-	return withoutSecrets(string(line))
+	return withoutSecrets(escapeJSON(string(line)))
 }
 
 type changesRequest struct {

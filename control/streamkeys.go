@@ -35,6 +35,9 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 	if in.Body != nil {
 		out.Body.Name = in.Body.Name
 	}
+	if err := checkName("name", out.Body.Name); err != nil {
+		return nil, err
+	}
 	out.Body.Key = access.NewStreamKey()
 	about(ctx, "streams", v.ID, "keys", out.Body.ID)
 	err = s.within(ctx, v.Scope, store.HeldStreamKeys, 1, s.cfg.Account.StreamKeys, func() error {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -83,7 +84,12 @@ func checkNamespace(path string) error {
 	if _, err := token.Below(path); err != nil || path != token.Clean(path) {
 		return problem(http.StatusBadRequest, "namespace is not a path such as demo/cam, without *")
 	}
-	return nil
+	for part := range strings.SplitSeq(path, "/") {
+		if part == "." || part == ".." { // URLs resolve them (RFC 3986, 5.2.4)
+			return problem(http.StatusBadRequest, "namespace has . or .. between its slashes")
+		}
+	}
+	return checkName("namespace", path)
 }
 
 type streamList struct {

@@ -3,10 +3,12 @@ package control
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -62,3 +64,31 @@ func readable(r *http.Request) bool {
 }
 
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
+
+// misleads reports whether a character can move a terminal's cursor, end a line, or turn text around.
+func misleads(r rune) bool {
+	return unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
+}
+
+// checkName refuses a new name that could mislead those who read it. Names in the store may have anything.
+func checkName(field, name string) error {
+	for _, r := range name {
+		if misleads(r) {
+			return problem(http.StatusBadRequest, fmt.Sprintf("%s has the character %U: control and direction characters are not allowed", field, r))
+		}
+	}
+	return nil
+}
+
+// escapeJSON returns a line of JSON with the same meaning, in which no character misleads.
+func escapeJSON(line string) string {
+	var b strings.Builder
+	for _, r := range line {
+		if misleads(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
