@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 )
 
@@ -51,4 +53,12 @@ func (s fleetAPI) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, e
 		err = problem(http.StatusNotFound, err.Error())
 	}
 	return nil, err
+}
+
+// raise passes on the tracker's alerts, with names for those about accounts.
+func (s *backend) raise(all []fleet.Alert) {
+	if t := s.docs.Snapshot(); t != nil && slices.ContainsFunc(all, func(a fleet.Alert) bool { return a.Scope != "" }) {
+		alerting.Name(all, t.Shared, s.tracker.Published())
+	}
+	s.alerts.Raise(all)
 }

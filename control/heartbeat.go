@@ -28,7 +28,7 @@ func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) 
 	now, read := time.Now(), s.docs.LastRead()
 	t, has := s.docs.Snapshot(), s.handouts.Reported(b, read)
 	out, err := s.tracker.Beat(now, b, t.Issued(has))
-	s.alerts.Raise(out.Alerts)
+	s.raise(out.Alerts)
 	if err != nil {
 		s.warn(now, "agents", err.Error(), "agent refused", "reason", err.Error())
 		return nil, problem(http.StatusBadRequest, err.Error())

@@ -22,7 +22,7 @@ func (s *Server) openFleet(ctx context.Context) (err error) {
 func (s *Server) watchFleet(ctx context.Context) error {
 	tick := time.NewTicker(tracker.Period)
 	defer tick.Stop()
-	s.alerts.Raise(s.tracker.Advance(time.Now()))
+	s.raise(s.tracker.Advance(time.Now()))
 	for {
 		select {
 		case <-ctx.Done():
@@ -33,9 +33,9 @@ func (s *Server) watchFleet(ctx context.Context) error {
 			if err := s.alerts.UseChannels(); err != nil {
 				s.log.Error("the channels for alerts in the fleet file cannot be used; keeping the last good ones", "err", err)
 			}
-			s.alerts.Raise(raised)
+			s.raise(raised)
 		case <-tick.C:
-			s.alerts.Raise(s.tracker.Advance(time.Now()))
+			s.raise(s.tracker.Advance(time.Now()))
 		}
 	}
 }

@@ -2,9 +2,13 @@ package control
 
 import (
 	"errors"
+	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -37,4 +41,24 @@ func TestNamesAreText(t *testing.T) {
 	if trail := i.call("GET", "/v1/changes", testOperator, "").want(200).body; strings.Contains(trail, stored) || !strings.Contains(trail, `old\u202e`) {
 		t.Errorf("the audit trail, and so the log, has the name unescaped: %q", trail)
 	}
+}
+
+// TestLostPublisherIsNamed: the alert has the account's name, and the stream that was published and not the one watched.
+func TestLostPublisherIsNamed(t *testing.T) {
+	in := new(inbox)
+	hook := httptest.NewServer(in)
+	defer hook.Close()
+	cfg := fleetSettings(t)
+	cfg.AlertURLFile = write(t, "hook", hook.URL)
+	i := start(t, cfg)
+	account := read[struct{ Scope, Key string }](i.call("POST", "/v1/accounts", testOperator, `{"name":"Example TV"}`).want(201))
+	token := func(kind, name string) string {
+		stream := i.stream(account.Key, `{"namespace":"`+name+`"}`)
+		return read[Descriptor](i.call("POST", "/v1/tokens/"+kind, account.Key, `{"stream":"`+stream+`"}`).want(200)).TokenID
+	}
+	ids := []string{token("publisher", "demo/cam"), token("viewer", "other")}
+	i.beat(heartbeat.Beat{Node: "east-origin", Seq: 1, Publishers: map[string]int{account.Scope: 1}, Live: &heartbeat.Live{Added: ids}})
+	i.beat(heartbeat.Beat{Node: "east-origin", Seq: 2, Live: &heartbeat.Live{Base: 1, Removed: ids[:1]}})
+	i.s.raise([]fleet.Alert{{Type: fleet.PublisherGone, Scope: account.Scope, Node: "east-origin", At: time.Now()}})
+	eventually(t, "the alert arrives with names", func() bool { return in.has(`"account":"Example TV","streams":"demo/cam"}`) == 1 })
 }

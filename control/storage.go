@@ -93,7 +93,7 @@ func (s *Server) pollStore(ctx context.Context) error {
 
 // recordStore passes the result of a poll of the store to the tracker.
 func (s *Server) recordStore(now time.Time, err error) {
-	s.alerts.Raise(s.tracker.RecordStore(now, err, s.docs.Snapshot().Empty()))
+	s.raise(s.tracker.RecordStore(now, err, s.docs.Snapshot().Empty()))
 }
 
 // lockStore refuses to serve an SQLite file beside another API. A folder that takes no lock, as on a full disk, is no

@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 // tokenAPI has the handlers for publishers' tokens, and the list of all tokens.
@@ -78,7 +79,7 @@ func withdrawn(err error) error {
 }
 
 func newPublisher(v store.Stream, ttl int64) store.Token {
-	t := store.Token{ID: newTokenID(v.ID), Scope: v.Scope, Stream: v.ID, Publisher: true}
+	t := store.Token{ID: store.TokenID(v.ID, tokenid.ForPublisher(access.NewID(""))), Scope: v.Scope, Stream: v.ID, Publisher: true}
 	t.Issued, t.Expires = tokenTimes(ttl, publisherLife)
 	return t
 }

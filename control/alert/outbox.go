@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // MaxApart is how many messages with a single alert are sent within a minute. After that, one message each gather
@@ -153,7 +154,7 @@ func sumUp(now time.Time, all []message) message {
 		if names[m.Type] == nil {
 			kinds = append(kinds, m.Type)
 		}
-		names[m.Type] = append(names[m.Type], cmp.Or(m.Scope, m.Node, m.Region))
+		names[m.Type] = append(names[m.Type], text.Printable(cmp.Or(m.Scope, m.Node, m.Region)))
 		fmt.Fprintln(ids, m.id)
 		sum.of = append(sum.of, m.of...)
 		sum.Count += max(m.Count, 1)

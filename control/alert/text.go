@@ -1,11 +1,14 @@
 package alert
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
+	"unicode"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // encode returns the body of a message.
@@ -40,9 +43,9 @@ func sentence(a fleet.Alert, bold string) string {
 		b.WriteString(" of the control API: viewers are seated again")
 	case a.Type == fleet.FleetDown, a.Type == fleet.FleetUp, a.Type == fleet.AlertsTest: // the reason says it, if there is one
 	case a.Type == fleet.PublisherBack:
-		fmt.Fprintf(&b, " `%s`, now at %s", strings.ReplaceAll(a.Scope, "`", "'"), a.Node)
+		fmt.Fprintf(&b, " %s, now at %s", publisher(a), a.Node)
 	case a.Scope != "":
-		fmt.Fprintf(&b, " `%s`, last at %s", strings.ReplaceAll(a.Scope, "`", "'"), a.Node)
+		fmt.Fprintf(&b, " %s, last at %s", publisher(a), a.Node)
 	case a.Node != "":
 		fmt.Fprintf(&b, " %s (%s of %s)", a.Node, a.Role, a.Region)
 	default:
@@ -66,4 +69,24 @@ func sentence(a fleet.Alert, bold string) string {
 		b.WriteString("\n" + advice)
 	}
 	return b.String()
+}
+
+// publisher names who an alert is about.
+func publisher(a fleet.Alert) string {
+	if a.Streams == "" {
+		return code(cmp.Or(a.Account, a.Scope))
+	}
+	return code(a.Streams) + " of " + code(cmp.Or(a.Account, a.Scope))
+}
+
+// code keeps a name from being taken for markup or a link. One with letters that run from right to left is isolated
+// (Unicode UAX #9, 2.4), or it would draw the numbers and punctuation around it to its other side.
+func code(name string) string {
+	name = "`" + strings.ReplaceAll(text.Printable(name), "`", "'") + "`"
+	if strings.ContainsFunc(name, func(r rune) bool {
+		return unicode.In(r, unicode.Hebrew, unicode.Arabic, unicode.Syriac, unicode.Thaana, unicode.Nko)
+	}) {
+		return "\u2068" + name + "\u2069"
+	}
+	return name
 }

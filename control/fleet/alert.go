@@ -57,6 +57,9 @@ type Alert struct {
 	Reminder int `json:"reminder,omitempty"`
 	// Since is when the reported state began, by the agent's clock if it reported one; zero = At.
 	Since time.Time `json:"-"`
+	// Account is the name of Scope, Streams those of the streams that it published lately, for people; "" = unknown.
+	Account string `json:"account,omitempty"`
+	Streams string `json:"streams,omitempty"`
 }
 
 // ID identifies the event: it is the same for every delivery and for every instance of the API that reports it.

@@ -5,6 +5,7 @@
 package live
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -164,6 +165,18 @@ func (s *Sessions) Places(id string) []string { return slices.Sorted(slices.Valu
 func (s *Sessions) Each(do func(id string, nodes []string)) {
 	for id, nodes := range s.places {
 		do(id, nodes)
+	}
+}
+
+// Recent yields the tokens that have a session, and those that Ended has yet to return, in no order.
+func (s *Sessions) Recent() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for id := range s.places {
+			if !yield(id) {
+				return
+			}
+		}
+		maps.Keys(s.ended)(yield)
 	}
 }
 

@@ -34,7 +34,8 @@ type Shared struct {
 	Limited   map[string]Limits // of accounts whose viewers are limited, by scope
 	Closed    []Closed          // ids of tokens that are refused before they expire
 	Routes    []Route
-	Cordons   []string // nodes
+	Cordons   []string          // nodes
+	Names     map[string]string // of accounts that have one, by scope
 }
 
 // Closed is a token that must not be accepted any more.
@@ -132,8 +133,11 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 // readAccounts reads what is shared about accounts.
 func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 	all, err := list(ctx, q, scanAccount, `SELECT `+accountColumns+` FROM accounts ORDER BY scope`)
-	v.Limited = make(map[string]Limits)
+	v.Limited, v.Names = make(map[string]Limits), make(map[string]string)
 	for _, a := range all {
+		if a.Name != "" {
+			v.Names[a.Scope] = a.Name
+		}
 		if a.Suspended == nil {
 			v.Scopes = append(v.Scopes, a.Scope)
 		} else {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 // NoShow is how long a seat taken without a key is kept for a viewer who does not connect. Otherwise one page could
@@ -84,4 +85,17 @@ func (t *Tracker) SessionsByStream() map[string]map[string]int {
 		}
 	})
 	return all
+}
+
+// Published returns the streams whose publishers have a session, or had one within about store.Absence.
+func (t *Tracker) Published() map[string]bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	streams := make(map[string]bool)
+	for id := range t.live.Recent() {
+		if tokenid.IsPublisher(id) {
+			streams[store.StreamOfToken(id)] = true
+		}
+	}
+	return streams
 }
