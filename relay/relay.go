@@ -190,6 +190,7 @@ func (r *Relay) tasks() []task {
 		{"certificates of the authority", r.acme.Run},
 		{"cache", r.keepCache},
 		{"admission", r.sessions.WatchLoad},
+		{"seats", r.sessions.WatchSeats},
 		{"routes", func(ctx context.Context) error { session.Keep(ctx, r.origin); return nil }},
 		{"cluster", r.cluster.Run},
 		{"demand", r.demand.keep},

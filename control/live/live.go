@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 // MaxIDs limits the token ids kept for each node; others are ignored.
@@ -31,6 +32,7 @@ type node struct {
 	ack      uint64 // the newest heartbeat included in ids; 0 = none
 	ids      map[string]struct{}
 	closing  map[string]struct{} // to be closed there, not acknowledged yet
+	surplus  map[string]struct{} // seats for one viewer that another node has listed later; closed as long as both list them
 }
 
 // New returns Sessions without any.
@@ -46,7 +48,7 @@ func New() *Sessions {
 func (s *Sessions) Beat(now time.Time, b heartbeat.Beat) (ack uint64, resync bool, closing []string) {
 	n := s.nodes[b.Node]
 	if n == nil {
-		n = &node{name: b.Node, ids: make(map[string]struct{}), closing: maps.Clone(s.closed)}
+		n = &node{name: b.Node, ids: make(map[string]struct{}), closing: maps.Clone(s.closed), surplus: make(map[string]struct{})}
 		s.nodes[b.Node] = n
 	}
 	if b.Instance != n.instance {
@@ -101,6 +103,9 @@ func (s *Sessions) add(n *node, id string) {
 		return
 	}
 	n.ids[id] = struct{}{}
+	if earlier := s.places[id]; len(earlier) > 0 && tokenid.IsSeat(id) {
+		s.nodes[earlier[len(earlier)-1]].surplus[id] = struct{}{}
+	}
 	s.places[id] = append(s.places[id], n.name)
 	delete(s.ended, id)
 	delete(s.due, id)
@@ -121,15 +126,20 @@ func (s *Sessions) remove(now time.Time, n *node, id string) {
 	delete(n.ids, id)
 	delete(n.closing, id)
 	s.places[id] = slices.DeleteFunc(s.places[id], func(name string) bool { return name == n.name })
-	if len(s.places[id]) == 0 {
-		delete(s.places, id)
+	delete(n.surplus, id)
+	if rest := s.places[id]; len(rest) > 0 {
+		delete(s.nodes[rest[len(rest)-1]].surplus, id)
+		return
+	}
+	delete(s.places, id)
+	if !tokenid.IsSeat(id) {
 		s.ended[id] = now
 	}
 }
 
 // due returns the ids to close, in order, as many as fit into a reply.
 func (n *node) due() []string {
-	all := slices.Sorted(maps.Keys(n.closing))
+	all := append(slices.Sorted(maps.Keys(n.closing)), slices.Sorted(maps.Keys(n.surplus))...)
 	return all[:min(len(all), heartbeat.MaxIDs)]
 }
 

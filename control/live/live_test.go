@@ -2,6 +2,7 @@ package live
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -117,5 +118,32 @@ func TestEnded(t *testing.T) {
 	s.Forget(noon, func(node string) bool { return node == "n" })
 	if got := s.Ended(noon); !cmp.Equal(got, []string{"a", "b"}) {
 		t.Errorf("ended = %v, want a again, and b with its node", got)
+	}
+}
+
+// TestSeatAtSeveralRelays: the relay that has listed a seat last keeps its viewer. A token may be anywhere.
+func TestSeatAtSeveralRelays(t *testing.T) {
+	s, seq := New(), uint64(0)
+	expect := func(node, listed, want string) {
+		t.Helper()
+		seq++
+		_, _, closing := s.Beat(time.Time{}, heartbeat.Beat{Node: node, Seq: seq, Live: &heartbeat.Live{Added: strings.Fields(listed)}})
+		if got := strings.Join(closing, " "); got != want {
+			t.Errorf("beat %d: %s is to close %q, want %q", seq, node, got, want)
+		}
+	}
+	expect("a", "token seat:1", "")
+	expect("b", "token seat:1", "")
+	expect("a", "token seat:1", "seat:1")
+	s.Close(nil)
+	expect("a", "token seat:1", "seat:1") // its viewer has come back at once
+	expect("c", "seat:1", "")
+	expect("b", "token seat:1", "seat:1")
+	expect("c", "", "")
+	expect("b", "token seat:1", "")
+	expect("a", "token", "")
+	expect("b", "token", "")
+	if ended := s.Ended(time.Time{}); len(ended) > 0 {
+		t.Errorf("%v count as tokens that ended", ended)
 	}
 }

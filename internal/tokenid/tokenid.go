@@ -5,6 +5,8 @@
 package tokenid
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"strings"
 )
 
@@ -15,3 +17,28 @@ func ForPublisher(random string) string { return publisherMark + random }
 
 // IsPublisher reports whether an id has that mark. Those of earlier releases do not.
 func IsPublisher(id string) bool { return strings.Contains(id, "."+publisherMark) }
+
+// Tokens of a seat for one viewer end with seatMark and the key of the seat. A seat's id is seatPrefix and that key.
+const (
+	seatMark   = "~"
+	seatPrefix = "seat:"
+	keyBytes   = 8
+)
+
+// ForOneViewer marks an id as that of a seat from which only one viewer may watch. All its tokens get the same mark.
+func ForOneViewer(id, stream, subject string) string {
+	sum := sha256.Sum256([]byte(stream + " " + subject))
+	return id + seatMark + hex.EncodeToString(sum[:keyBytes])
+}
+
+// Seat returns the id of the seat of a token with that mark; "" = it has none. A relay lists it among the ids of tokens
+// while somebody watches from the seat, and closing it ends those sessions. Agents pass it on like any other.
+func Seat(id string) string {
+	if _, key, _ := strings.Cut(id, seatMark); len(key) == 2*keyBytes {
+		return seatPrefix + key
+	}
+	return ""
+}
+
+// IsSeat reports whether an id is that of a seat, and not of a token.
+func IsSeat(id string) bool { return strings.HasPrefix(id, seatPrefix) }

@@ -23,7 +23,8 @@ type State struct {
 	Viewers  int `json:"viewers"`
 	// Publishers counts the sessions that announce something, by account.
 	Publishers map[string]int `json:"publishers"`
-	// Live holds the token ids of open sessions, sorted, each once.
+	// Live holds the token ids of open sessions, sorted, each once. A seat for one viewer is listed as "seat:…"
+	// while somebody watches from it, and can be closed like a token.
 	Live      []string  `json:"live"`
 	SentBytes uint64    `json:"sent_bytes"` // to all sessions since Started
 	Admission Admission `json:"admission"`

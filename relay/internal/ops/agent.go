@@ -50,6 +50,7 @@ func (r *Relay) State() admin.State {
 			s.Live = append(s.Live, id)
 		}
 	}
+	s.Live = append(s.Live, r.Sessions.TakenSeats()...)
 	slices.Sort(s.Live)
 	s.Live = slices.Compact(s.Live)
 	s.SentBytes = r.Sessions.Tiers.Sent()
@@ -164,13 +165,13 @@ func (r *Relay) refuses() string {
 	return ""
 }
 
-// CloseTokens ends the sessions that use the tokens with these ids.
+// CloseTokens ends the sessions that use the tokens with these ids, or watch from the seats with them.
 func (r *Relay) CloseTokens(ids []string) (closed int) {
 	wanted := make(map[string]bool, len(ids))
 	for _, id := range ids {
 		wanted[id] = id != ""
 	}
-	return r.Sessions.CloseTokens(func(g auth.Grant) bool { return wanted[g.TokenID] })
+	return r.Sessions.VacateSeats(ids) + r.Sessions.CloseTokens(func(g auth.Grant) bool { return wanted[g.TokenID] })
 }
 
 // Cordon refuses new viewers while it is on.

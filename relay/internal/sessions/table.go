@@ -44,6 +44,7 @@ type Table struct {
 	cfg      func() *conf.Relay
 	log      *slog.Logger
 	admitter admitter
+	seats    seatRule
 	run      string // random prefix of the ids of this run's session records
 	lastID   atomic.Uint64
 
