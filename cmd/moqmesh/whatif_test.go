@@ -1,0 +1,49 @@
+package main
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/control/conf"
+)
+
+// TestWhatIfAsksTheAPI: cordons and rates come from the API; without traffic the load is assumed, and that is said.
+func TestWhatIfAsksTheAPI(t *testing.T) {
+	var file string
+	api, key := startControl(t, func(cfg *conf.Control) { file = cfg.FleetFile })
+	c := controlTool{t, api, key}
+	c.do("fleet|cordon|east-edge2")
+	if out := c.do("what-if|" + file); !strings.Contains(out, "the API reports no traffic") || !strings.Contains(out, "Cordoned: east-edge2") {
+		t.Errorf("an idle fleet:\n%s", out)
+	}
+
+	// A fixed answer, since a live API takes relays for lost when the test stalls.
+	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write([]byte(`{"regions":[{"id":"east","nodes":[{"id":"east-origin","role":"origin","status":"up"},
+			{"id":"east-edge1","role":"edge","status":"up","send_mbps":300},{"id":"east-edge2","role":"edge","status":"up"}]}],
+			"links":[{"from":"east-edge1","to":"east-origin","up":true,"mbps":12}],"later":1}`))
+	}))
+	defer busy.Close()
+	c.api = busy.URL
+	var p prediction
+	if err := json.Unmarshal([]byte(c.do("what-if|--json|--lose|east-edge1|"+file)), &p); err != nil {
+		t.Fatal(err)
+	}
+	if len(p.Links) != 2 || p.Links[0].Receiver != "east-edge2" || p.Links[0].Mbps.After != 12 || p.Regions[0].Mbps.After != 300 {
+		t.Errorf("a busy fleet: %+v", p)
+	}
+
+	other := filepath.Join(t.TempDir(), "other.json")
+	doc, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(other, []byte(strings.Replace(string(doc), "east-edge1", "renamed", 1)), 0o600)
+	}
+	if status, _, stderr := c.run("what-if|" + other); err != nil || status != exitFailed || !strings.Contains(stderr, "--with") {
+		t.Errorf("another fleet's file: %d, %s, %v", status, stderr, err)
+	}
+}
