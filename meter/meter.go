@@ -34,7 +34,8 @@ type Meter struct {
 	watch   *watcher
 	beats   []*beater // one for each API; none without a node id
 	apply   *applier
-	usage   *reporter // nil without a session log
+	usage   *reporter        // nil without a session log
+	running *runningReporter // likewise
 	version string
 }
 
@@ -58,9 +59,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	}
 	m.apply = &applier{orders: orders, relay: relay(), scopeFile: cfg.ScopeFile, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
-	var to []*endpoint
 	for i, at := range cfg.API {
-		to = append(to, newEndpoint(at, apiKey, opts.Transport))
 		if cfg.Node != "" {
 			m.beats = append(m.beats, &beater{
 				api: i, to: newEndpoint(at, apiKey, opts.Transport), watch: m.watch, orders: orders, failures: failures, builder: m.newBuilder(),
@@ -68,7 +67,10 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 		}
 	}
 	if cfg.Log != "" {
-		m.usage = &reporter{node: cfg.RelayID, to: to, tail: tail{name: cfg.Log}, offsetFile: cfg.OffsetFile, failures: failures, log: log}
+		m.usage = &reporter{
+			uploader: newUploader(cfg, apiKey, opts.Transport), tail: tail{name: cfg.Log}, offsetFile: cfg.OffsetFile, failures: failures, log: log,
+		}
+		m.running = &runningReporter{uploader: newUploader(cfg, apiKey, opts.Transport), log: cfg.Log, failures: failures}
 	}
 	return m, nil
 }
@@ -110,6 +112,7 @@ func (m *Meter) Run(ctx context.Context) error {
 	}
 	if m.usage != nil {
 		g.Go(func() error { return m.usage.run(ctx) })
+		g.Go(func() error { return m.running.run(ctx) })
 	}
 	return g.Wait()
 }

@@ -4,24 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
-	"time"
 
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
-
-// usageTime limits one report.
-const usageTime = 30 * time.Second
 
 // reporter uploads the session log: each record at least once, to one of the APIs, which share their store.
 type reporter struct {
-	node       string
-	to         []*endpoint
-	next       int // index in to of the API to try first
+	uploader
 	tail       tail
 	offsetFile string
 	failures   *failureLog
@@ -76,7 +68,7 @@ func (r *reporter) round(ctx context.Context) (more bool, err error) {
 		r.log.Warn("skipped invalid lines of the session log", "source", r.tail.name, "skipped", b.skipped)
 	}
 	if len(b.records) > 0 {
-		if err := r.post(ctx, b.records); err != nil {
+		if err := r.post(ctx, "v1/usage", b.records); err != nil {
 			return r.refused(b, err)
 		}
 		r.limit = min(2*r.limit, maxRecords)
@@ -112,30 +104,4 @@ func (r *reporter) advance(to position) error {
 	}
 	r.failures.note("offset not written", r.offsetFile, err)
 	return nil
-}
-
-type report struct {
-	Node    string              `json:"node"`
-	Records []sessionlog.Record `json:"records"`
-}
-
-// post tries one API after the other, starting with the last that responded.
-func (r *reporter) post(ctx context.Context, records []sessionlog.Record) (err error) {
-	body, err := json.Marshal(report{r.node, records})
-	if err != nil {
-		return fmt.Errorf("encode usage: %w", err)
-	}
-	for range r.to {
-		to := r.to[r.next]
-		_, postErr := to.post(ctx, "v1/usage", body, usageTime)
-		if postErr == nil {
-			return nil
-		}
-		err = fmt.Errorf("%s: %w", to.url, postErr)
-		if status := (*statusError)(nil); errors.As(postErr, &status) && status.status == http.StatusBadRequest {
-			return err
-		}
-		r.next = (r.next + 1) % len(r.to)
-	}
-	return err
 }

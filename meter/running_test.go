@@ -1,0 +1,78 @@
+package meter
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
+)
+
+// report is the body of an upload.
+type report struct {
+	Node    string              `json:"node"`
+	Records []sessionlog.Record `json:"records"`
+}
+
+// The agent sends what is new in the list of open sessions, and all of it again after a failure.
+func TestOpenSessionsAreUploaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var (
+			mu     sync.Mutex
+			status = http.StatusNotFound // an older API
+			got    []sessionlog.Record
+		)
+		api := &fakeAPI{}
+		api.fault = func(w http.ResponseWriter, req *http.Request) {
+			if req.URL.Path != "/v1/usage/running" {
+				api.take(w, req)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			var in report
+			if err := json.NewDecoder(req.Body).Decode(&in); err != nil {
+				t.Error(err)
+			}
+			if w.WriteHeader(status); status == http.StatusOK {
+				got = append(got, in.Records...)
+			}
+		}
+		f := newFolder(t)
+		cfg := f.config("api")
+		cfg.Log = f.path("sessions.jsonl")
+		defer start(t, &host{relay: &fakeRelay{}, apis: map[string]*fakeAPI{"api": api}}, cfg)()
+		list := func(records ...sessionlog.Record) (uploaded []sessionlog.Record) {
+			var lines strings.Builder
+			for _, r := range records {
+				if err := json.NewEncoder(&lines).Encode(r); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if err := writeFile(sessionlog.OpenFile(cfg.Log), []byte(lines.String()), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute)
+			mu.Lock()
+			defer mu.Unlock()
+			uploaded, got, status = got, nil, http.StatusOK
+			return uploaded
+		}
+		hour := time.Now().UTC()
+		link := sessionlog.Record{ID: "l-1", At: hour, Kind: sessionlog.Link}
+		viewer := sessionlog.Record{ID: "r-1", At: hour.Add(time.Second), Address: "192.0.2.1", Metered: &sessionlog.Metered{Hours: []sessionlog.Reading{{At: hour}}}}
+		list(link, viewer)
+		time.Sleep(time.Minute) // the API has been upgraded
+		if first := list(link, viewer); len(first) != 2 || first[1].Address != "" || len(first[1].Metered.Hours) != 1 {
+			t.Fatalf("uploaded %+v, want both records once, without the address", first)
+		}
+		viewer.At = hour.Add(5 * time.Second)
+		if next := list(link, viewer); len(next) != 1 || next[0].ID != "r-1" || len(next[0].Metered.Hours) != 0 {
+			t.Fatalf("uploaded %+v, want the viewer's new totals alone", next)
+		}
+	})
+}
