@@ -20,7 +20,10 @@ const pageSize = 1000
 type Account = apitypes.Account
 
 func showAccount(a store.Account) Account {
-	return Account{Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes}
+	return Account{
+		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes,
+		OverLimit: a.OverLimit,
+	}
 }
 
 type newAccount struct {
@@ -29,11 +32,13 @@ type newAccount struct {
 		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
+		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 	}
 }
 
 // setLimits sets the limits that were sent.
-func setLimits(v *store.Limits, streams, viewers limit[seats], bytes limit[traffic]) {
+func setLimits(v *store.Limits, streams, viewers limit[seats], bytes limit[traffic], overLimit string) {
+	v.OverLimit = cmp.Or(overLimit, v.OverLimit)
 	if streams.sent {
 		v.Streams = streams.value
 	}
@@ -56,7 +61,7 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 	a := store.Account{Scope: access.NewID("tn_"), Created: now()}
 	if in.Body != nil {
 		a.Name = in.Body.Name
-		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes)
+		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
 	}
 	if err := checkName("name", a.Name); err != nil {
 		return nil, err
@@ -104,7 +109,7 @@ type usedAccount struct {
 		Account
 		Streams    int64 `json:"streams" doc:"how many streams it has"`
 		Viewers    int64 `json:"viewers" doc:"how many viewers have a seat"`
-		MonthBytes int64 `json:"month_bytes" doc:"bytes sent to viewers whose sessions ended this month (UTC)"`
+		MonthBytes int64 `json:"month_bytes" doc:"bytes sent to viewers this month (UTC)"`
 	}
 }
 
@@ -122,7 +127,8 @@ func (s accountAPI) oneAccount(ctx context.Context, in *accountPath) (*usedAccou
 	if out.Body.Viewers, err = s.store.Viewers(ctx, at, a.Scope); err != nil {
 		return nil, err
 	}
-	out.Body.MonthBytes, err = s.store.Sent(ctx, a.Scope, month(at))
+	sent, err := s.store.Ledger().MonthBytes(ctx, at, a.Scope)
+	out.Body.MonthBytes = sent[a.Scope]
 	return out, err
 }
 
@@ -134,6 +140,7 @@ type accountChange struct {
 		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
+		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 	}
 }
 
@@ -158,7 +165,7 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 				a.Suspended = &at
 			}
 		}
-		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes)
+		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
 	})
 	if err != nil {
 		return nil, err

@@ -112,9 +112,11 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
 	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
-		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.addUsage)
-	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the sessions of an account that ended within a period, as JSON or CSV",
-		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage)
+		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.usage.addUsage)
+	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",
+		body: maxRunningBody, sent: reflect.TypeFor[runningReport]()}, s.usage.addRunning)
+	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the usage of an account within a period, as JSON or CSV",
+		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage.report)
 	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that a relay pulls from",
 		mesh: reflect.TypeFor[meshDocument]()}, agents.connect)
 
@@ -209,7 +211,7 @@ func (s *Server) handler() http.Handler {
 	})
 	s.register(api)
 	// Types that handlers decode themselves have more optional fields than their Go type says.
-	for name, needed := range map[string][]string{"Beat": {"node", "seq", "relay_ok"}, "Live": nil, "UsageReport": {"records"}, "Record": {"id"}} {
+	for name, needed := range map[string][]string{"Beat": {"node", "seq", "relay_ok"}, "Live": nil, "UsageReport": {"records"}, "RunningReport": {"records"}, "Record": {"id"}} {
 		api.OpenAPI().Components.Schemas.Map()[name].Required = needed
 	}
 	document, err := json.Marshal(api.OpenAPI())

@@ -47,6 +47,7 @@ func TestAccess(t *testing.T) {
 		{"POST", "/v1/measurements", []string{"viewer"}},
 		{"POST", "/v1/fleet/heartbeat", []string{"meter"}},
 		{"POST", "/v1/usage", []string{"meter"}},
+		{"POST", "/v1/usage/running", []string{"meter"}},
 		{"GET", "/v1/usage", []string{"account", "operator"}},
 		{"GET", "/v1/fleet", []string{"operator"}},
 		{"GET", "/v1/changes", []string{"operator"}},
@@ -197,6 +198,7 @@ func TestOpenAPI(t *testing.T) {
 		"POST /v1/tokens/refresh",
 		"POST /v1/tokens/viewer",
 		"POST /v1/usage",
+		"POST /v1/usage/running",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("calls in the document (-want +got):\n%s", diff)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/quota"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -16,15 +17,9 @@ var errSuspended = errors.New("the account is suspended")
 // it is done less often there: countShare of the time at most.
 const (
 	viewersAge = time.Second
-	bytesAge   = time.Minute
+	bytesAge   = time.Second
 	countShare = 20
 )
-
-// month returns the beginning of a calendar month.
-func month(now time.Time) time.Time {
-	y, m, _ := now.UTC().Date()
-	return time.Date(y, m, 1, 0, 0, 0, 0, time.UTC)
-}
 
 // allowances know how much of their limits accounts use. There is one for each account with a limit that viewers have
 // asked for.
@@ -79,7 +74,7 @@ func (f *figure) refresh(age time.Duration, count func(now time.Time) (int64, er
 // [store.LimitError] if there is none.
 func (s *backend) reserve(ctx context.Context, v store.Stream, subject string) (settle func(seated bool), err error) {
 	limits, limited := s.docs.Snapshot().Limited[v.Scope]
-	if !limited {
+	if !limited || quota.Action(limits.OverLimit) == quota.Warn {
 		return func(bool) {}, nil
 	}
 	a := s.allowances.of(v.Scope)
@@ -109,7 +104,10 @@ func (s *backend) admitsLocked(ctx context.Context, a *allowance, limits store.L
 		}
 	}
 	if most := limits.MonthBytes; most != nil && full == nil {
-		if err := a.bytes.refresh(bytesAge, func(now time.Time) (int64, error) { return s.store.Sent(ctx, v.Scope, month(now)) }); err != nil {
+		if err := a.bytes.refresh(bytesAge, func(now time.Time) (int64, error) {
+			sent, err := s.store.Ledger().MonthBytes(ctx, now, v.Scope)
+			return sent[v.Scope], err
+		}); err != nil {
 			return err
 		}
 		if a.bytes.n >= *most {

@@ -22,12 +22,13 @@ const prefix = "moqmesh_control_"
 
 // metrics are the Prometheus metrics of the API.
 type metrics struct {
-	registry    *prometheus.Registry
-	calls       *prometheus.CounterVec
-	seconds     *prometheus.HistogramVec
-	alerts      *prometheus.CounterVec
-	limited     prometheus.Counter
-	storeErrors prometheus.Counter
+	registry     *prometheus.Registry
+	calls        *prometheus.CounterVec
+	seconds      *prometheus.HistogramVec
+	alerts       *prometheus.CounterVec
+	limited      prometheus.Counter
+	storeErrors  prometheus.Counter
+	usageIgnored prometheus.Counter
 }
 
 func newMetrics() *metrics {
@@ -40,13 +41,15 @@ func newMetrics() *metrics {
 		alerts:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "alerts_total", Help: "Alerts raised."}, []string{"type"}),
 		limited:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because one address or account made too many."}),
 		storeErrors: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because of the store."}),
+		usageIgnored: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: prefix + "usage_ignored_total", Help: "Reports of sessions that were not counted: older than usage_keep, or beyond the open sessions of one relay."}),
 	}
 	info := prometheus.NewGauge(prometheus.GaugeOpts{Name: prefix + "build_info", Help: "Version of the program.", ConstLabels: prometheus.Labels{"version": build.Read().Version}})
 	info.Set(1)
 	for _, t := range fleet.AlertTypes {
 		m.alerts.WithLabelValues(string(t))
 	}
-	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, info,
+	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, info,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }

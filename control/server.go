@@ -31,6 +31,7 @@ import (
 type Server struct {
 	*backend
 
+	usage      *usageAPI
 	checkpoint *checkpoint.Saver
 	lock       *os.File      // on an SQLite store; nil = none
 	restoreDue bool          // the store was down at the start; used only by watchStore
@@ -90,6 +91,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 	}
 	s.metrics.watch(s.tracker, s.docs)
 	s.metrics.deliveries(s.alerts.Counts)
+	s.usage = newUsageAPI(s.backend)
 	s.api = s.handler()
 	return s, nil
 }
@@ -178,6 +180,7 @@ func (s *Server) Run(ctx context.Context) error {
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
+		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

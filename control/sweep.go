@@ -92,6 +92,9 @@ func (s *Server) prune(ctx context.Context, now time.Time) error {
 	if ahead := now.Sub(agreed); ahead > maxSkew {
 		s.warn(now, "clock", "", "the clock of this machine is ahead of the database's; all instances need the same time", "dur", ahead.Round(time.Second))
 	}
+	if err := s.store.Ledger().RollUp(ctx, agreed.Add(-s.cfg.UsageHoursKeep)); err != nil {
+		return err
+	}
 	return s.store.Prune(ctx, agreed, agreed.Add(-s.cfg.UsageKeep))
 }
 

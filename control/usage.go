@@ -1,28 +1,60 @@
 package control
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"math"
 	"net/http"
+	"strings"
+	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // Limits of a report.
 const (
-	maxUsageBody = 1 << 20
-	maxRecords   = 1000
-	// maxBytes is more than any session carries, and small enough that sums do not overflow.
-	maxBytes = 1 << 50
+	maxUsageBody      = 1 << 20
+	maxRecords        = 1000
+	maxRunningBody    = 8 << 20
+	maxRunningRecords = 50_000
+	maxRecordText     = 256 // bytes of an id or name, as in the session log
+	// reportTime is how long a report may wait to be stored; agents wait twice as long.
+	reportTime = 15 * time.Second
 )
+
+// usageAPI has the handlers that take usage from agents and report it.
+type usageAPI struct {
+	*backend
+	writer *ledger.Writer
+	places atomic.Pointer[places]
+}
+
+func newUsageAPI(b *backend) *usageAPI {
+	s := &usageAPI{backend: b}
+	s.writer = ledger.NewWriter(b.store.Ledger(), s.booked)
+	return s
+}
 
 // usageReport is what an agent uploads: lines of its relay's session log.
 type usageReport struct {
-	Node    string              `json:"node"`
-	Records []sessionlog.Record `json:"records" maxItems:"1000"`
+	Node      string              `json:"node"`
+	FleetNode string              `json:"fleet_node,omitempty" doc:"id of the relay in the fleet file, if node is another name"`
+	Records   []sessionlog.Record `json:"records" maxItems:"1000"`
+}
+
+// runningReport is the same for its list of open sessions and links.
+type runningReport struct {
+	Node      string              `json:"node"`
+	FleetNode string              `json:"fleet_node,omitempty" doc:"id of the relay in the fleet file, if node is another name"`
+	Records   []sessionlog.Record `json:"records" maxItems:"50000" doc:"with the totals of each session since its start"`
 }
 
 type usageTaken struct {
@@ -31,30 +63,115 @@ type usageTaken struct {
 	}
 }
 
-// addUsage ignores unknown fields, because relays may log more than this version knows.
-func (s *Server) addUsage(ctx context.Context, in *rawBody) (*usageTaken, error) {
+func (s *usageAPI) addUsage(ctx context.Context, in *rawBody) (*usageTaken, error) {
+	return s.take(ctx, in.RawBody, maxRecords, true)
+}
+
+func (s *usageAPI) addRunning(ctx context.Context, in *rawBody) (*usageTaken, error) {
+	return s.take(ctx, in.RawBody, maxRunningRecords, false)
+}
+
+// take responds once a report is stored. It ignores unknown fields, because relays may log more than this version knows.
+func (s *usageAPI) take(ctx context.Context, body []byte, limit int, ended bool) (*usageTaken, error) {
 	var report usageReport
-	if err := unmarshal(in.RawBody, &report); err != nil {
+	if err := unmarshal(body, &report); err != nil {
 		return nil, problem(http.StatusBadRequest, "not a report of usage: "+err.Error())
 	}
-	if len(report.Records) > maxRecords {
-		return nil, problem(http.StatusBadRequest, fmt.Sprintf("%d records, at most %d", len(report.Records), maxRecords))
+	if len(report.Records) > limit {
+		return nil, problem(http.StatusBadRequest, fmt.Sprintf("%d records, at most %d", len(report.Records), limit))
 	}
-	records := make([]store.Usage, len(report.Records))
+	cut := func(text string) string { return wire.CutText(text, maxRecordText) }
+	at, now, node := s.placesNow(), time.Now(), cut(cmp.Or(report.FleetNode, report.Node, "unknown"))
+	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
-		if r.ID == "" {
-			return nil, problem(http.StatusBadRequest, fmt.Sprintf("record %d has no id", i+1))
+		if r.ID == "" || len(r.ID) > maxRecordText {
+			return nil, problem(http.StatusBadRequest, fmt.Sprintf("record %d has no id, or one of more than %d bytes", i+1, maxRecordText))
 		}
-		records[i] = store.Usage{
-			ID: r.ID, Node: report.Node, Scope: r.Scope, Ended: r.At, Duration: time.Duration(max(0, min(r.DurationSeconds, math.MaxInt32)) * float64(time.Second)),
-			TokenID: r.TokenID, Subject: r.Subject, Kind: string(r.Kind), Transport: r.Transport,
-			SentBytes: int64(min(r.SentBytes, maxBytes)), ReceivedBytes: int64(min(r.ReceivedBytes, maxBytes)), Reason: r.Reason,
+		v := ledger.SessionOf(r, now)
+		v.Key = ledger.Key{Scope: cut(r.Scope), Stream: cut(store.StreamOfToken(r.TokenID)), Region: at.regions[node], Kind: cut(string(r.Kind))}
+		if ended {
+			v.Record = &ledger.Record{Node: report.Node, TokenID: r.TokenID, Subject: r.Subject, Transport: r.Transport, Reason: r.Reason}
+		} else if r.Kind == sessionlog.Link && r.Metered != nil {
+			v.Key = ledger.Key{Scope: v.Scope, Node: node, Peer: cut(at.nodeAt(r.Metered.Peer))}
 		}
+		sessions[i] = v
 	}
-	if _, err := s.store.AddUsage(ctx, records); err != nil {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)
+	defer cancel()
+	if err := s.writer.Write(ctx, sessions); errors.Is(err, ledger.ErrBusy) {
+		return nil, problem(http.StatusServiceUnavailable, err.Error())
+	} else if err != nil {
 		return nil, err
 	}
 	out := new(usageTaken)
-	out.Body.Accepted = len(records)
+	out.Body.Accepted = len(sessions)
 	return out, nil
+}
+
+// booked tells of reports that were ignored.
+func (s *usageAPI) booked(o ledger.Outcome) {
+	s.metrics.usageIgnored.Add(float64(o.TooOld + o.Full))
+	if o.TooOld > 0 {
+		s.warn(time.Now(), "old usage", "", "reports older than usage_keep ignored, since they may have been counted", "skipped", o.TooOld)
+	}
+	if o.Full > 0 {
+		s.warn(time.Now(), "open usage", "", "a relay has too many open sessions; the rest are billed when they end", "skipped", o.Full)
+	}
+}
+
+// settle counts the records that older instances store, until ctx ends.
+func (s *usageAPI) settle(ctx context.Context) error {
+	for now := range timing.Ticks(ctx, time.Second) {
+		for n := 1; n > 0 && s.docs.Up(); {
+			settling, cancel := context.WithTimeout(ctx, storeTime)
+			at := s.placesNow()
+			var err error
+			if n, err = s.store.Ledger().Settle(settling, func(node string) string { return at.regions[node] }); err != nil && ctx.Err() == nil {
+				n = 0
+				s.warn(now, "settle", "", "records of an older instance not counted yet", "err", err)
+			}
+			cancel()
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// places is an index of a fleet file.
+type places struct {
+	file    *fleet.File
+	regions map[string]string // by node
+	nodes   map[string]string // by the address in their URL
+}
+
+// placesNow returns the index of the fleet file in force, which is empty without one.
+func (s *usageAPI) placesNow() *places {
+	var file *fleet.File
+	if source := s.tracker.File(); source != nil {
+		file = source.Get()
+	}
+	if p := s.places.Load(); p != nil && p.file == file {
+		return p
+	}
+	p := &places{file: file, regions: make(map[string]string), nodes: make(map[string]string)}
+	for _, region := range cmp.Or(file, new(fleet.File)).Regions {
+		for _, n := range append([]fleet.Node{region.Origin}, region.Edges...) {
+			p.regions[n.ID], p.nodes[addressOf(n.URL)] = region.ID, n.ID
+		}
+	}
+	s.places.Store(p)
+	return p
+}
+
+// nodeAt returns the id of the relay at a URL, or else the address.
+func (p *places) nodeAt(url string) string {
+	address := addressOf(url)
+	return cmp.Or(p.nodes[address], address)
+}
+
+// addressOf returns the host, port and path of a relay's URL. Relays may dial each other with another scheme than
+// viewers use.
+func addressOf(url string) string {
+	e, _, _ := peers.Parse(url) // an invalid URL has no address
+	_, address, _ := strings.Cut(string(e.Key), "://")
+	return address
 }

@@ -1,20 +1,19 @@
 package control
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/csv"
+	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // maxUsageRows limits the rows of a report.
@@ -24,33 +23,42 @@ const maxUsageRows = 100_000
 const allScopes = "*"
 
 type usageRequest struct {
-	Scope  string    `query:"scope" maxLength:"200" doc:"account to ask about, for operators; * = all"`
-	From   time.Time `query:"from" doc:"default: 30 days ago"`
-	To     time.Time `query:"to" doc:"default: now"`
-	By     string    `query:"by" enum:"account,stream" doc:"also return the sums of each account or stream"`
-	Format string    `query:"format" enum:"json,csv" doc:"default: csv if the Accept header names text/csv, otherwise json"`
-	Accept string    `header:"Accept" hidden:"true"`
+	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; * = all"`
+	From   string `query:"from" doc:"a time (RFC 3339), or in UTC a date or month, such as 2026-12-01; default: 30 days before to"`
+	To     string `query:"to" doc:"the end, which is not included, in the same forms; default: now"`
+	By     string `query:"by" doc:"also return the sums of each account, stream, region, and hour or day; several with commas"`
+	Format string `query:"format" enum:"json,csv" doc:"default: csv if the Accept header names text/csv, otherwise json"`
+	Accept string `header:"Accept" hidden:"true"`
 }
 
 // Usage is the total of all sessions of one kind.
 type Usage struct {
 	Kind          string  `json:"kind" doc:"viewer, publisher or peer"`
-	Sessions      int64   `json:"sessions"`
+	Sessions      int64   `json:"sessions" doc:"how many ended; seconds and bytes include those that are still open"`
 	Seconds       float64 `json:"duration_s"`
 	SentBytes     int64   `json:"sent_bytes"`
 	ReceivedBytes int64   `json:"received_bytes"`
 }
 
-func usageOf(t store.Total) Usage {
-	return Usage{t.Kind, t.Sessions, t.Duration.Seconds(), t.SentBytes, t.ReceivedBytes}
+func usageOf(kind string, c ledger.Counts) Usage {
+	return Usage{kind, c.Sessions, float64(c.Millis) / 1000, c.Sent, c.Received}
 }
 
-// UsagePart is the usage of one account or stream.
+// UsagePart is the usage of one account, or of what else was asked for with by.
 type UsagePart struct {
 	Scope     string `json:"scope"`
 	Stream    string `json:"stream,omitempty" doc:"absent for sessions that began before an upgrade, or with a token that is not this API's"`
-	Namespace string `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope; absent if the stream was deleted"`
+	Namespace string `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope, also if the stream was deleted"`
 	Usage
+	Name   string    `json:"name,omitempty" doc:"of the account, also if it was deleted"`
+	Region string    `json:"region,omitempty" doc:"absent for relays that are not in the fleet file, and for records from before an upgrade"`
+	Start  time.Time `json:"start,omitzero" doc:"of the hour or day (UTC)"`
+}
+
+// UsagePeriod is the time from From until before To.
+type UsagePeriod struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
 }
 
 // UsageDocumentBody is the answer as JSON. /v1/openapi.json has had this name from the first release on.
@@ -60,35 +68,48 @@ type UsageDocumentBody struct {
 	To    time.Time   `json:"to"`
 	Usage []Usage     `json:"usage" nullable:"false"`
 	Parts []UsagePart `json:"parts,omitempty" doc:"as asked for with by"`
+
+	Name      string       `json:"name,omitempty" doc:"of the account"`
+	Rounded   *UsagePeriod `json:"rounded,omitempty" doc:"the period that was added up, if from or to had to be rounded to a whole hour, or an old one to a day"`
+	KeptFrom  time.Time    `json:"kept_from,omitzero" doc:"present if from is earlier: the store has no usage from before this time"`
+	HoursFrom time.Time    `json:"hours_from,omitzero" doc:"present if by has hour and from is earlier: before this time, a part is a whole day"`
 }
 
 type usageDocument struct {
 	ContentType string `header:"Content-Type" hidden:"true"`
 	Disposition string `header:"Content-Disposition" hidden:"true"`
+	Rounded     string `header:"Moqmesh-Rounded" doc:"rounded, as from/to, for CSV"`
+	KeptFrom    string `header:"Moqmesh-Kept-From" doc:"kept_from, for CSV"`
 	Body        any    // UsageDocumentBody, or CSV as []byte
 }
 
-func (s *Server) usage(ctx context.Context, in *usageRequest) (*usageDocument, error) {
-	sum := UsageDocumentBody{Scope: cmp.Or(callerOf(ctx).scope, in.Scope), From: in.From, To: in.To, Usage: []Usage{}}
-	if sum.To.IsZero() {
-		sum.To = now()
+func (s *usageAPI) report(ctx context.Context, in *usageRequest) (*usageDocument, error) {
+	at := now()
+	q, err := in.query(callerOf(ctx).scope, at)
+	if err != nil {
+		return nil, problem(http.StatusBadRequest, err.Error())
 	}
-	if sum.From.IsZero() {
-		sum.From = sum.To.AddDate(0, 0, -30)
+	r, err := s.store.Ledger().Report(ctx, at, q, maxUsageRows)
+	if errors.Is(err, store.ErrTooMany) {
+		return nil, problem(http.StatusBadRequest, fmt.Sprintf("more than %d rows: ask for one account, or a shorter time", maxUsageRows))
+	} else if err != nil {
+		return nil, err
 	}
-	parts, err := s.store.Breakdown(ctx, store.UsageQuery{
-		Scope: sum.Scope, All: sum.Scope == allScopes && callerOf(ctx).scope == "", From: sum.From, To: sum.To, Streams: in.By == "stream",
-	}, maxUsageRows+1)
+	ids := []string{q.Scope}
+	for _, row := range r.Rows {
+		ids = append(ids, row.Scope, row.Stream)
+	}
+	slices.Sort(ids)
+	names, err := s.store.Ledger().Names(ctx, slices.Compact(ids))
 	if err != nil {
 		return nil, err
 	}
-	if len(parts) > maxUsageRows {
-		return nil, problem(http.StatusBadRequest, fmt.Sprintf("more than %d rows: ask for one account, or a shorter time", maxUsageRows))
+	if _, known := names[q.Scope]; !known && len(r.Rows) == 0 && !q.All && q.Scope != "" && !strings.HasPrefix(q.Scope, "tn_") {
+		return nil, problem(http.StatusBadRequest, fmt.Sprintf("scope: found %q, want the scope of an account (tn_…, see GET /v1/accounts), not its name; or *", q.Scope))
 	}
-	sum.add(parts, s.docs.Snapshot().Namespaces())
+	sum := usageBodyOf(q, r, names)
 	if in.Format == "csv" || in.Format == "" && in.Accept == csvType {
-		name := fmt.Sprintf(`attachment; filename="usage-%s-%s.csv"`, sum.From.UTC().Format(time.DateOnly), sum.To.UTC().Format(time.DateOnly))
-		return &usageDocument{csvType + "; charset=utf-8; header=present", name, sum.csv(in.By == "stream")}, nil
+		return sum.sheet(q), nil
 	}
 	if in.By == "" {
 		sum.Parts = nil
@@ -96,82 +117,90 @@ func (s *Server) usage(ctx context.Context, in *usageRequest) (*usageDocument, e
 	return &usageDocument{ContentType: "application/json", Body: sum}, nil
 }
 
-// add fills in the sums. names are those of the streams.
-func (u *UsageDocumentBody) add(parts []store.Part, names map[string]string) {
-	for _, p := range parts {
-		u.Parts = append(u.Parts, UsagePart{p.Scope, p.Stream, names[p.Stream], usageOf(p.Total)})
-		i, known := slices.BinarySearchFunc(u.Usage, p.Kind, func(v Usage, kind string) int { return cmp.Compare(v.Kind, kind) })
-		if !known {
-			u.Usage = slices.Insert(u.Usage, i, Usage{Kind: p.Kind})
-		}
-		v, more := &u.Usage[i], usageOf(p.Total)
-		v.Sessions += more.Sessions
-		v.Seconds += more.Seconds
-		v.SentBytes += more.SentBytes
-		v.ReceivedBytes += more.ReceivedBytes
+// query checks a request. own is the scope of the account that asks; "" = an operator.
+func (in *usageRequest) query(own string, now time.Time) (q ledger.Query, err error) {
+	q.Scope = cmp.Or(own, in.Scope)
+	q.All = q.Scope == allScopes && own == ""
+	if q.From, q.To, err = parsePeriod(in.From, in.To, now); err != nil {
+		return q, err
 	}
+	for by := range strings.SplitSeq(in.By, ",") {
+		switch by = strings.TrimSpace(by); {
+		case by == "stream":
+			q.Streams = true
+		case by == "region":
+			q.Regions = true
+		case by == "hour" && q.Period != ledger.Day:
+			q.Period = ledger.Hour
+		case by == "day" && q.Period != ledger.Hour:
+			q.Period = ledger.Day
+		case by != "account" && in.By != "":
+			return q, fmt.Errorf("by: found %q, want account, stream, region, and hour or day, or several of them with commas", in.By)
+		}
+	}
+	return q, nil
 }
 
-// csvType is the media type of CSV (RFC 4180).
-const csvType = "text/csv"
-
-// csv writes the parts for spreadsheets: Excel takes a file for UTF-8 only if it begins with a byte order mark.
-func (u *UsageDocumentBody) csv(streams bool) []byte {
-	b := bytes.NewBufferString("\ufeff")
-	w := csv.NewWriter(b)
-	w.UseCRLF = true
-	row := func(scope, stream, namespace string, rest ...string) {
-		if streams {
-			rest = append([]string{scope, stream, namespace}, rest...)
-		} else {
-			rest = append([]string{scope}, rest...)
+// parsePeriod reads the parameters from and to. By default the period is the last 30 days.
+func parsePeriod(fromText, toText string, now time.Time) (from, to time.Time, err error) {
+	if to = now; toText != "" {
+		if to, err = text.ParseTime(toText); err != nil {
+			return from, to, fmt.Errorf("to: %w", err)
 		}
-		_ = w.Write(rest) // a buffer takes everything
 	}
-	row("scope", "stream", "namespace", "kind", "sessions", "duration_s", "sent_bytes", "received_bytes")
-	for _, p := range u.Parts {
-		row(plainCell(p.Scope), plainCell(p.Stream), plainCell(p.Namespace), plainCell(p.Kind),
-			strconv.FormatInt(p.Sessions, 10), strconv.FormatFloat(p.Seconds, 'f', 3, 64), strconv.FormatInt(p.SentBytes, 10), strconv.FormatInt(p.ReceivedBytes, 10))
+	if from = to.AddDate(0, 0, -30); fromText != "" {
+		if from, err = text.ParseTime(fromText); err != nil {
+			return from, to, fmt.Errorf("from: %w", err)
+		}
 	}
-	w.Flush()
-	return b.Bytes()
+	if from.After(to) {
+		err = fmt.Errorf("from (%s) is after to (%s)", from.Format(time.RFC3339), to.Format(time.RFC3339))
+	}
+	return from, to, err
 }
 
-var figures = regexp.MustCompile(`^ *\.?\d[\d ./:,eE%-]*$`)
-
-// plainCell returns a text that stays text in a spreadsheet: an apostrophe stands before anything that could begin a
-// formula. Cells may also begin behind a semicolon, where the comma is the decimal separator, and Japanese spreadsheets
-// accept wide characters. One also stands before what could be read as a number, a date or a time, such as 007.
-func plainCell(text string) string {
-	var b strings.Builder
-	if figures.MatchString(text) {
-		b.WriteByte('\'')
+// usageBodyOf makes the answer. names are those of accounts and streams.
+func usageBodyOf(q ledger.Query, r ledger.Report, names map[string]string) UsageDocumentBody {
+	utc := func(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
+	u := UsageDocumentBody{Scope: q.Scope, Name: names[q.Scope], From: q.From, To: q.To, Usage: []Usage{}}
+	if r.Rounded {
+		u.Rounded = &UsagePeriod{utc(r.From), utc(r.To)}
 	}
-	begins := true // a cell, as somebody may read it
-	for _, c := range text {
-		if begins && strings.ContainsRune("=+-@＝＋－＠\t\r\n", c) {
-			b.WriteByte('\'')
+	if r.KeptFrom > max(0, q.From.UnixMilli()) {
+		u.KeptFrom = utc(r.KeptFrom)
+	}
+	if q.Period == ledger.Hour && r.HoursFrom > max(0, q.From.UnixMilli()) {
+		u.HoursFrom = utc(r.HoursFrom)
+	}
+	kinds := make(ledger.Book)
+	for _, row := range r.Rows {
+		p := UsagePart{Scope: row.Scope, Name: names[row.Scope], Stream: row.Stream, Namespace: names[row.Stream], Region: row.Region, Usage: usageOf(row.Kind, row.Counts)}
+		if q.Period != 0 {
+			p.Start = utc(row.Start)
 		}
-		b.WriteRune(c)
-		begins = strings.ContainsRune(",;|\t\r\n", c) || begins && strings.ContainsRune(" \"'", c)
+		u.Parts = append(u.Parts, p)
+		kind := ledger.Entry{Key: ledger.Key{Kind: row.Kind}}
+		kinds[kind] = kinds[kind].Plus(row.Counts)
 	}
-	return b.String()
+	for _, row := range kinds.Rows() {
+		u.Usage = append(u.Usage, usageOf(row.Kind, row.Counts))
+	}
+	return u
 }
 
-// wantsCSV reports whether the client accepts CSV and does not put JSON first.
-func wantsCSV(r *http.Request) bool {
-	for _, accepted := range r.Header.Values("Accept") {
-		for kind := range strings.SplitSeq(accepted, ",") {
-			kind, _, _ = strings.Cut(kind, ";")
-			switch kind = strings.ToLower(strings.TrimSpace(kind)); kind {
-			case csvType:
-				return true
-			case "application/json":
-				return false
-			}
-		}
+// sheet returns the answer as CSV. What has no column goes into headers.
+func (u *UsageDocumentBody) sheet(q ledger.Query) *usageDocument {
+	out := &usageDocument{
+		ContentType: csvType + "; charset=utf-8; header=present", Body: u.csv(q),
+		Disposition: fmt.Sprintf(`attachment; filename="usage-%s-%s.csv"`, u.From.UTC().Format(time.DateOnly), u.To.UTC().Format(time.DateOnly)),
 	}
-	return false
+	if u.Rounded != nil {
+		out.Rounded = u.Rounded.From.Format(time.RFC3339) + "/" + u.Rounded.To.Format(time.RFC3339)
+	}
+	if !u.KeptFrom.IsZero() {
+		out.KeptFrom = u.KeptFrom.Format(time.RFC3339)
+	}
+	return out
 }
 
 // newTokenID returns an id for a token of a stream, which the reports of its sessions repeat.

@@ -62,7 +62,8 @@ func TestUsageByStream(t *testing.T) {
 
 	got := read[UsageDocumentBody](i.call("GET", "/v1/usage?by=stream&"+until, key, "").want(200))
 	want := []UsagePart{
-		{scope, cam, `=cam;"1"`, Usage{"viewer", 2, 3, 20, 0}}, {scope, gone, "", Usage{"publisher", 1, 1.5, 10, 0}},
+		{Scope: scope, Stream: cam, Namespace: `=cam;"1"`, Usage: Usage{"viewer", 2, 3, 20, 0}},
+		{Scope: scope, Stream: gone, Namespace: "gone", Usage: Usage{"publisher", 1, 1.5, 10, 0}},
 	}
 	if gone < cam {
 		want[0], want[1] = want[1], want[0]
@@ -93,7 +94,7 @@ func TestUsageByStream(t *testing.T) {
 	if row[1] != cam {
 		row = rows[2]
 	}
-	if diff := cmp.Diff([]string{scope, cam, `'=cam;"1"`, "viewer", "2", "3.000", "20", "0"}, row); diff != "" {
+	if diff := cmp.Diff([]string{scope, cam, `'=cam;"1"`, "viewer", "2", "3.000", "20", "0", ""}, row); diff != "" {
 		t.Errorf("row (-want +got):\n%s", diff)
 	}
 	if again := i.call("GET", "/v1/usage?by=stream&format=csv&"+until, key, "").want(200); again.body != sheet.body {

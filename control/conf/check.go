@@ -64,6 +64,7 @@ func (v *Control) problems() config.Problems {
 	}
 	c.within("token_ttl", v.TokenTTL, time.Minute, 24*time.Hour)
 	c.within("key_rotation", v.KeyRotation, time.Hour, 10*365*24*time.Hour)
+	c.within("usage_hours_keep", v.UsageHoursKeep, 0, 100*365*24*time.Hour)
 	c.within("usage_keep", v.UsageKeep, time.Hour, 100*365*24*time.Hour)
 	c.within("shutdown_patience", v.ShutdownPatience, 0, time.Hour)
 	return c.problems

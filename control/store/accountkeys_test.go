@@ -45,7 +45,7 @@ func testAccountLimits(t *testing.T, s *Store) {
 	before, err := s.Revisions(t.Context())
 	must(t, err)
 	at := noon.Add(time.Hour)
-	want := Account{Scope: "tn_a", Name: "A", SecretHash: "h", Created: noon, Suspended: &at, Limits: Limits{ptr(int64(2)), ptr(int64(3)), nil}}
+	want := Account{Scope: "tn_a", Name: "A", SecretHash: "h", Created: noon, Suspended: &at, Limits: Limits{Streams: ptr(int64(2)), Viewers: ptr(int64(3)), MonthBytes: nil}}
 	_, err = s.UpdateAccount(t.Context(), at, "tn_a", func(a *Account) { a.Name, a.Suspended, a.Limits = want.Name, want.Suspended, want.Limits })
 	must(t, err)
 	if got, err := s.Account(t.Context(), "tn_a"); err != nil || !cmp.Equal(got, want) {

@@ -25,6 +25,7 @@ type Limits struct {
 	Streams    *int64
 	Viewers    *int64 // at once, of all its streams
 	MonthBytes *int64 // sent to viewers in a calendar month (UTC)
+	OverLimit  string // what happens at a limit: "refuse", "warn" or "cut_off"; "" = "refuse"
 }
 
 // StreamsLimit is the limit on the streams of an account in a [LimitError].
@@ -40,21 +41,23 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("the account has reached its limit of %d %s", e.Most, e.What)
 }
 
-const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes`
+const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit`
 
 func (a Account) values() []any {
 	var suspended sql.Null[int64]
 	if a.Suspended != nil {
 		suspended = sql.Null[int64]{V: toMs(*a.Suspended), Valid: true}
 	}
-	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes)}
+	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes),
+		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}}
 }
 
 func scanAccount(scan func(...any) error) (a Account, err error) {
 	var created int64
 	var suspended, streams, viewers, bytes sql.Null[int64]
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes)
-	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes)}
+	var over sql.Null[string]
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over)
+	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V}
 	if suspended.Valid {
 		at := fromMs(suspended.V)
 		a.Suspended = &at
@@ -68,7 +71,7 @@ func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)`, a.values()...)
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -103,8 +106,9 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 		}
 		edit(&a)
 		v := a.values()
-		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5 WHERE scope = $6`,
-			v[1], v[4], v[5], v[6], v[7], scope)
+		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6
+			WHERE scope = $7`,
+			v[1], v[4], v[5], v[6], v[7], v[8], scope)
 		if err != nil {
 			return err
 		}

@@ -53,6 +53,18 @@ func (s *Store) EndTurns(ctx context.Context, now time.Time) (int, error) {
 	return len(all), err
 }
 
+// EndViewers ends seats of an account and closes their tokens. It returns how many; there may be more. It writes only
+// if there are any.
+func (s *Store) EndViewers(ctx context.Context, now time.Time, scope string) (int, error) {
+	some, err := list(ctx, s.read, scanSeat, `SELECT stream, subject FROM streams JOIN seats ON seats.stream = streams.id
+		WHERE streams.scope = $1 LIMIT $2`, scope, sweepBatch)
+	if err != nil || len(some) == 0 {
+		return 0, explain("end seats", err)
+	}
+	slices.SortFunc(some, func(a, b seat) int { return cmp.Or(cmp.Compare(a.stream, b.stream), cmp.Compare(a.subject, b.subject)) })
+	return len(some), s.change(ctx, "end seats", func(tx *sql.Tx) error { return endSeats(ctx, tx, now, some...) })
+}
+
 // EndAllAbsent ends the seats of tokens whose sessions ended at least Absence ago, unless another token of the seat has
 // a session or is younger than Absence. It returns the tokens whose seats remain and have to be checked again. Seats of
 // streams without a limit stay until their tokens expire, because nobody waits for them. Pass at most AbsentBatch ids,
@@ -148,25 +160,18 @@ func presence(ctx context.Context, tx *sql.Tx, t Token, live func(id string) boo
 	return fromMs(last), slices.ContainsFunc(ids, live), err
 }
 
-// Prune deletes expired tokens and closed ids, usage that ended before a time, and the end of the audit trail.
+// Prune deletes expired tokens and closed ids, the records of sessions that ended before a time, and
+// the end of the audit trail.
 func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
-	return s.change(ctx, "prune store", func(tx *sql.Tx) error {
+	err := s.change(ctx, "prune store", func(tx *sql.Tx) error {
 		if err := forgetWaiting(ctx, tx, now); err != nil {
 			return err
 		}
 		if err := forgetChanges(ctx, tx, now); err != nil {
 			return err
 		}
-		for _, q := range []struct {
-			query string
-			at    time.Time
-		}{
-			{`DELETE FROM tokens WHERE expires_ms <= $1`, now},
-			{`DELETE FROM usage_records WHERE ended_ms < $1`, usage},
-		} {
-			if _, err := tx.ExecContext(ctx, q.query, toMs(q.at)); err != nil {
-				return err
-			}
+		if _, err := tx.ExecContext(ctx, `DELETE FROM tokens WHERE expires_ms <= $1`, toMs(now)); err != nil {
+			return err
 		}
 		n, err := affected(tx.ExecContext(ctx, `DELETE FROM closed WHERE expires_ms <= $1`, toMs(now)))
 		if err != nil || n == 0 {
@@ -174,6 +179,10 @@ func (s *Store) Prune(ctx context.Context, now, usage time.Time) error {
 		}
 		return bump(ctx, tx, scopeRevision, now)
 	})
+	if err != nil {
+		return err
+	}
+	return s.Ledger().prune(ctx, now, usage)
 }
 
 // forgetWaiting empties waiting rooms in which nobody asks any more.

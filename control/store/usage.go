@@ -2,10 +2,11 @@ package store
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/ledger"
 )
 
 // Usage is a session that has ended.
@@ -24,28 +25,19 @@ type Usage struct {
 	Reason        string
 }
 
-// AddUsage stores records and returns how many were new. Records with a known id are ignored.
+// AddUsage stores records and returns how many were new. Records with a known id are ignored, and so are those that
+// are older than one that Prune has deleted.
 func (s *Store) AddUsage(ctx context.Context, records []Usage) (added int, err error) {
-	err = s.change(ctx, "add usage", func(tx *sql.Tx) error {
-		insert, err := tx.PrepareContext(ctx, `INSERT INTO usage_records
-			(id, node, scope, ended_ms, duration_ms, token_id, subject, kind, transport, sent_bytes, received_bytes, reason)
-			VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12) ON CONFLICT (id) DO NOTHING`)
-		if err != nil {
-			return err
+	sessions := make([]ledger.Session, len(records))
+	for i, u := range records {
+		sessions[i] = ledger.Session{
+			ID: u.ID, Key: ledger.Key{Scope: u.Scope, Stream: StreamOfToken(u.TokenID), Kind: u.Kind},
+			Readings: []ledger.Reading{{At: toMs(u.Ended), Millis: u.Duration.Milliseconds(), Sent: u.SentBytes, Received: u.ReceivedBytes}},
+			Record:   &ledger.Record{Node: u.Node, TokenID: u.TokenID, Subject: u.Subject, Transport: u.Transport, Reason: u.Reason},
 		}
-		defer insert.Close()
-		added = 0
-		for _, u := range records {
-			n, err := affected(insert.ExecContext(ctx, u.ID, u.Node, u.Scope, toMs(u.Ended), u.Duration.Milliseconds(), u.TokenID, u.Subject,
-				u.Kind, u.Transport, u.SentBytes, u.ReceivedBytes, u.Reason))
-			if err != nil {
-				return err
-			}
-			added += int(n)
-		}
-		return nil
-	})
-	return added, err
+	}
+	outcome, err := s.Ledger().Book(ctx, sessions)
+	return outcome.Added, err
 }
 
 // Total is the sum of all sessions of one kind.
@@ -105,8 +97,8 @@ func StreamOfToken(id string) string {
 // Breakdown returns up to limit sums, ordered by scope, stream and kind. A negative limit means all.
 func (s *Store) Breakdown(ctx context.Context, q UsageQuery, limit int) ([]Part, error) {
 	stream, where := `CAST('' AS TEXT)`, ``
-	if q.Streams { // as StreamOfToken
-		stream = fmt.Sprintf(`CASE WHEN SUBSTR(token_id, %d, 1) = '.' THEN 'st_' || SUBSTR(token_id, 1, %d) ELSE '' END`, tokenStream+1, tokenStream)
+	if q.Streams {
+		stream = streamOfRecord
 	}
 	args := []any{toMs(q.From), toMs(q.To)}
 	if !q.All {

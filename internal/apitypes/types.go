@@ -15,6 +15,7 @@ type Account struct {
 	MaxStreams    *int64     `json:"max_streams,omitempty" doc:"how many streams it may have; absent = no limit"`
 	MaxViewers    *int64     `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; absent = no limit"`
 	MaxMonthBytes *int64     `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; absent = no limit"`
+	OverLimit     string     `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 }
 
 // Stream is a stream as its account sees it.
