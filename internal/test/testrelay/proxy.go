@@ -17,10 +17,12 @@ import (
 type Proxy struct {
 	Front  *net.UDPConn // the dialler's other end
 	target *net.UDPAddr // the relay that is dialled
+	source string       // the address that it sees
 
-	Delay   atomic.Int64 // nanoseconds, each way
-	Rate    atomic.Int64 // bytes a second, each way; 0 = no limit
-	Carried atomic.Int64 // bytes of packets that went through, both ways together
+	Delay    atomic.Int64 // nanoseconds, each way
+	Rate     atomic.Int64 // bytes a second, each way; 0 = no limit
+	Carried  atomic.Int64 // bytes of packets that went through, both ways together
+	Returned atomic.Int64 // bytes of packets that the relay sent
 
 	mu      sync.Mutex // guards the rest
 	flows   map[netip.AddrPort]*net.UDPConn
@@ -44,7 +46,18 @@ func StartProxiedMesh(t *testing.T, plans map[string]Plan, pairs ...string) (Mes
 // NewProxy begins to pass packets on to a relay, until the test ends.
 func NewProxy(t *testing.T, relay string) *Proxy {
 	t.Helper()
-	w := &Proxy{flows: map[netip.AddrPort]*net.UDPConn{}}
+	return newProxy(t, relay, SourceAddr)
+}
+
+// NewViewerProxy is NewProxy for clients that the relay must not take for relays.
+func NewViewerProxy(t *testing.T, relay string) *Proxy {
+	t.Helper()
+	return newProxy(t, relay, "127.0.0.1")
+}
+
+func newProxy(t *testing.T, relay, source string) *Proxy {
+	t.Helper()
+	w := &Proxy{source: source, flows: map[netip.AddrPort]*net.UDPConn{}}
 	var err error
 	if w.target, err = net.ResolveUDPAddr("udp", relay); err != nil {
 		t.Fatal(err)
@@ -102,7 +115,7 @@ func (w *Proxy) open(from netip.AddrPort) *net.UDPConn {
 	if w.closed {
 		return nil
 	}
-	back, err := net.DialUDP("udp", &net.UDPAddr{IP: net.ParseIP(SourceAddr)}, w.target)
+	back, err := net.DialUDP("udp", &net.UDPAddr{IP: net.ParseIP(w.source)}, w.target)
 	if err != nil {
 		return nil
 	}
@@ -120,6 +133,7 @@ func (w *Proxy) backward(back *net.UDPConn, to netip.AddrPort) {
 	for {
 		n, err := back.Read(buf)
 		if err == nil {
+			w.Returned.Add(int64(n))
 			w.pass(p, buf[:n])
 			continue
 		}
