@@ -21,7 +21,7 @@ type Account = apitypes.Account
 
 func showAccount(a store.Account) Account {
 	return Account{
-		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes,
+		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes, OneViewer: a.OneViewer,
 		OverLimit: a.OverLimit,
 	}
 }
@@ -29,6 +29,7 @@ func showAccount(a store.Account) Account {
 type newAccount struct {
 	Body *struct { // the whole body is optional
 		Name          string         `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		OneViewer     bool           `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
 		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
@@ -60,7 +61,7 @@ type madeAccount struct {
 func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccount, error) {
 	a := store.Account{Scope: access.NewID("tn_"), Created: now()}
 	if in.Body != nil {
-		a.Name = in.Body.Name
+		a.Name, a.OneViewer = in.Body.Name, in.Body.OneViewer
 		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
 	}
 	if err := checkName("name", a.Name); err != nil {
@@ -136,6 +137,7 @@ type accountChange struct {
 	Scope string `path:"scope" maxLength:"200"`
 	Body  struct {
 		Name          *string        `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+		OneViewer     *bool          `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
 		Suspended     *bool          `json:"suspended,omitempty" doc:"true: relays refuse its viewers and publishers until this is false again"`
 		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
@@ -158,6 +160,9 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 	a, err := s.store.UpdateAccount(ctx, at, in.Scope, func(a *store.Account) {
 		if in.Body.Name != nil {
 			a.Name = *in.Body.Name
+		}
+		if in.Body.OneViewer != nil {
+			a.OneViewer = *in.Body.OneViewer
 		}
 		if want := in.Body.Suspended; want != nil && *want != (a.Suspended != nil) {
 			a.Suspended = nil

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -52,6 +54,14 @@ func tokenTimes(ttl int64, usual time.Duration) (issued, expires time.Time) {
 	}
 	issued = now()
 	return issued, issued.Add(life)
+}
+
+// viewerTokenID returns a new id for a token of a seat.
+func viewerTokenID(known *agentdocs.Snapshot, stream, subject string) string {
+	if known.OneViewer(stream) {
+		return tokenid.ForOneViewer(newTokenID(stream), stream, subject)
+	}
+	return newTokenID(stream)
 }
 
 // sign returns the JWT of t for a stream.
@@ -105,7 +115,7 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if ticket == "" {
 		ticket = access.NewID("tk_")
 	}
-	t.ID, t.Scope, t.Stream = newTokenID(v.ID), v.Scope, v.ID
+	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject), v.Scope, v.ID
 	place, err := s.saveSeat(ctx, v, t, ticket)
 	settle(err == nil && place.Seated)
 	if err != nil {

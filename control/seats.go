@@ -69,7 +69,8 @@ type nothing struct{}
 type described struct{ Body Descriptor }
 
 func (s viewerAPI) refresh(ctx context.Context, _ *nothing) (*described, error) {
-	t := store.Token{ID: newTokenID(store.StreamOfToken(callerOf(ctx).tokenID))}
+	c := callerOf(ctx)
+	t := store.Token{ID: viewerTokenID(s.docs.Snapshot(), store.StreamOfToken(c.tokenID), c.claims.Subject)}
 	t.Issued, t.Expires = tokenTimes(0, s.cfg.TokenTTL)
 	v, t, err := s.renew(ctx, t)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -301,5 +302,29 @@ func TestTurnsEndTogether(t *testing.T) {
 	left := 0
 	if err := db.QueryRow(`SELECT COUNT(*) FROM seats`).Scan(&left); err != nil || left > 0 {
 		t.Errorf("%d seats are left, %v", left, err)
+	}
+}
+
+// TestTokensForOneViewer: with the switch of the stream or of its account, all tokens of a seat name it, and no others do.
+func TestTokensForOneViewer(t *testing.T) {
+	i := start(t, settings(t))
+	scope, key := i.account()
+	stream := i.stream(key, `{"namespace":"a"}`)
+	seat := func(subject string) Descriptor {
+		return read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`","subject":"`+subject+`"}`).want(200))
+	}
+	last := seat("anna")
+	for _, path := range []string{"/v1/streams/" + stream, "/v1/accounts/" + scope} {
+		for _, on := range []bool{true, false} {
+			i.call("PATCH", path, testOperator, fmt.Sprintf(`{"one_viewer_per_seat":%v}`, on)).want(200)
+			if shown := i.call("GET", path, testOperator, "").want(200).body; strings.Contains(shown, `"one_viewer_per_seat":true`) != on {
+				t.Errorf("switched to %v: %s", on, shown)
+			}
+			last = read[Descriptor](i.call("POST", "/v1/tokens/refresh", last.Token, "").want(200))
+			renewed, again, other := tokenid.Seat(last.TokenID), tokenid.Seat(seat("anna").TokenID), tokenid.Seat(seat("bert").TokenID)
+			if renewed != again || (renewed != "") != on || (renewed != other) != on {
+				t.Errorf("%s switched to %v: anna has the seats %q and %q, bert %q", path, on, renewed, again, other)
+			}
+		}
 	}
 }

@@ -24,7 +24,7 @@ type streamAPI struct{ *backend }
 type Stream = apitypes.Stream
 
 func showStream(ctx context.Context, v store.Stream) Stream {
-	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, Created: v.Created}
+	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
 	}
@@ -54,6 +54,7 @@ type newStream struct {
 		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay; null = no limit"`
 		Public    bool         `json:"public,omitempty" doc:"anybody may watch"`
 		Protected bool         `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
+		OneViewer bool         `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 	}
 }
 
@@ -69,7 +70,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	}
 	v := store.Stream{
 		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
-		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, Created: now(),
+		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
 	if err := s.saveStream(ctx, v); err != nil {
@@ -124,6 +125,7 @@ type streamChange struct {
 		TurnS     limit[turns] `json:"turn_s,omitempty" doc:"seconds that one viewer may stay, for new seats; null = no limit"`
 		Public    *bool        `json:"public,omitempty" doc:"anybody may watch"`
 		Protected *bool        `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
+		OneViewer *bool        `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 	}
 }
 
@@ -149,6 +151,9 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 		}
 		if in.Body.Protected != nil {
 			v.Protected = *in.Body.Protected
+		}
+		if in.Body.OneViewer != nil {
+			v.OneViewer = *in.Body.OneViewer
 		}
 	})
 	if err == nil {

@@ -66,6 +66,9 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 	} {
 		fmt.Fprintf(w, "%s\t%s\n", line[0], line[1])
 	}
+	if a.OneViewer {
+		fmt.Fprint(w, "viewers per seat\t1\n")
+	}
 	return w.Flush()
 }
 
@@ -89,6 +92,9 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		}
 		if v.Protected {
 			access += ", protected"
+		}
+		if v.OneViewer {
+			access += ", one viewer per seat"
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", v.ID, v.Scope, topology.Printable(v.Namespace), number(v.Seats), turn, access, v.Created.Format(time.RFC3339))
 	}

@@ -59,6 +59,7 @@ func addLimits(flags *flagSet) body {
 	flags.Var(limitFlag{sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
 	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
 	flags.Var(limitFlag{sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
+	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "in all its streams: of viewers who share a seat, only the newest stays")
 	return sent
 }
 
@@ -68,6 +69,7 @@ func addStreamFlags(flags *flagSet) body {
 	flags.Var(limitFlag{sent, "turn_s", seconds, `a duration such as "30m"`}, "turn", "`DURATION` that one viewer may stay, such as 30m, or none for no limit")
 	flags.Var(switchFlag{sent, "public"}, "public", "anybody may watch")
 	flags.Var(switchFlag{sent, "protected"}, "protected", "relays of a fleet pull it over two routes, at twice the traffic between them")
+	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "of viewers who share a seat, only the newest stays")
 	return sent
 }
 

@@ -32,6 +32,7 @@ type wantedAccount struct {
 	MaxStreams    *countValue    `toml:"max_streams" json:"max_streams"`
 	MaxViewers    *countValue    `toml:"max_viewers" json:"max_viewers"`
 	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
+	OneViewer     bool           `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
 	Streams       []wantedStream `toml:"streams" json:"streams"`
 }
 
@@ -41,11 +42,12 @@ type wantedStream struct {
 	TurnS     *countValue `toml:"turn_s" json:"turn_s"`
 	Public    bool        `toml:"public" json:"public"`
 	Protected bool        `toml:"protected" json:"protected"`
+	OneViewer bool        `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
 	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
-var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "streams", "namespace", "seats", "turn_s", "public", "protected", "keys"}
+var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64

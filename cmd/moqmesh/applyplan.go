@@ -135,6 +135,7 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_streams", had.MaxStreams, (*int64)(a.MaxStreams))
 	d.limit("max_viewers", had.MaxViewers, (*int64)(a.MaxViewers))
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
+	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
 	if a.Suspended != nil {
 		d.flag("suspended", had.Suspended != nil, *a.Suspended)
 	}
@@ -163,6 +164,7 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.limit("turn_s", had.TurnS, (*int64)(w.TurnS))
 	d.flag("public", had.Public, w.Public)
 	d.flag("protected", had.Protected, w.Protected)
+	d.flag("one_viewer_per_seat", had.OneViewer, w.OneViewer)
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
 		steps = append(steps, s)

@@ -145,7 +145,7 @@ func streamChangeMain(ctx context.Context, args []string, std streams) int {
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.wrong("nothing to change: name --seats, --turn, --public or --protected")
+			return c.flags.wrong("nothing to change: name --seats, --turn, --public, --protected or --one-viewer-per-seat")
 		}
 		_, err := api.Send(ctx, http.MethodPatch, path, body)
 		return err

@@ -18,6 +18,7 @@ type Account struct {
 	Created    time.Time
 	Suspended  *time.Time // since when relays refuse its tokens; nil = they do not
 	Limits
+	OneViewer bool // only one viewer may watch from each seat of its streams
 }
 
 // Limits are what an account may use; nil = no limit.
@@ -41,7 +42,7 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("the account has reached its limit of %d %s", e.Most, e.What)
 }
 
-const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit`
+const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer`
 
 func (a Account) values() []any {
 	var suspended sql.Null[int64]
@@ -49,14 +50,16 @@ func (a Account) values() []any {
 		suspended = sql.Null[int64]{V: toMs(*a.Suspended), Valid: true}
 	}
 	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes),
-		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}}
+		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer)}
 }
 
 func scanAccount(scan func(...any) error) (a Account, err error) {
 	var created int64
 	var suspended, streams, viewers, bytes sql.Null[int64]
 	var over sql.Null[string]
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over)
+	var oneViewer sql.Null[int64]
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer)
+	a.OneViewer = oneViewer.V != 0
 	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V}
 	if suspended.Valid {
 		at := fromMs(suspended.V)
@@ -71,7 +74,7 @@ func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)`, a.values()...)
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -95,7 +98,7 @@ func (s accountTables) Accounts(ctx context.Context, after string, limit int) ([
 	return all, explain("list accounts", err)
 }
 
-// UpdateAccount changes an account with edit and returns the result. Its name, suspension and limits are saved.
+// UpdateAccount changes an account with edit and returns the result. Its scope, key and creation stay.
 func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope string, edit func(*Account)) (a Account, err error) {
 	err = s.change(ctx, "change account", func(tx *sql.Tx) error {
 		if err := lockAccount(ctx, tx, scope); err != nil {
@@ -104,15 +107,19 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 		if a, err = account(ctx, tx, scope); err != nil {
 			return err
 		}
+		was := a
 		edit(&a)
 		v := a.values()
-		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6
-			WHERE scope = $7`,
-			v[1], v[4], v[5], v[6], v[7], v[8], scope)
+		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6, one_viewer = $7
+			WHERE scope = $8`,
+			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), scope)
 		if err != nil {
 			return err
 		}
-		return bump(ctx, tx, scopeRevision, now)
+		if err := bump(ctx, tx, scopeRevision, now); err != nil || was.OneViewer == a.OneViewer {
+			return err
+		}
+		return bump(ctx, tx, routesRevision, now)
 	})
 	return a, err
 }

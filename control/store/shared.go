@@ -51,6 +51,7 @@ type Route struct {
 	Turns            bool   // the length of a viewer's turn is limited
 	Protected        bool   // relays pull it over two routes
 	Public           bool   // viewers need no key
+	OneViewer        bool   // for each seat, as the stream or its account says
 }
 
 // Revisions returns the current revisions with one small query.
@@ -110,7 +111,8 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 		err = v.readScopes(ctx, tx)
 	}
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
-		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0 FROM streams ORDER BY scope, namespace`)
+		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
+			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0) FROM streams ORDER BY scope, namespace`)
 	}
 	if err == nil {
 		v.Cordons, err = list(ctx, tx, text, `SELECT node FROM cordons ORDER BY node`)
@@ -167,7 +169,7 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 }
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer)
 	return r, err
 }
 

@@ -20,9 +20,10 @@ type Stream struct {
 	Public    bool           // viewers need no key
 	Created   time.Time
 	Protected bool // relays pull it over two routes
+	OneViewer bool // only one viewer may watch from each seat
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -30,8 +31,8 @@ func (s streamTables) AddStream(ctx context.Context, v Stream) error {
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8)`,
-			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected))
+		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)`,
+			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer))
 		if err != nil {
 			return err
 		}
@@ -79,8 +80,8 @@ func (s streamTables) Streams(ctx context.Context, scope, after string, limit in
 	return all, explain("list streams", err)
 }
 
-// UpdateStream changes a stream with edit and returns the result. Only seats, turn, public and protected are saved.
-// Seats in use keep the turn that they were given.
+// UpdateStream changes a stream with edit and returns the result. Only seats, turn, public, protected and one viewer
+// are saved. Seats in use keep the turn that they were given.
 func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
 		if err := lockStream(ctx, tx, id); err != nil {
@@ -94,13 +95,13 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		}
 		was := v
 		edit(&v)
-		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public {
+		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}
 		}
-		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4 WHERE id = $5`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), id)
+		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5 WHERE id = $6`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), id)
 		return err
 	})
 	return v, err
@@ -126,10 +127,10 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn, protected sql.Null[int64]
+	var seats, turn, protected, oneViewer sql.Null[int64]
 	var public, created int64
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected)
-	v.Protected = protected.V != 0
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer)
+	v.Protected, v.OneViewer = protected.V != 0, oneViewer.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)
 	if turn.Valid {
 		d := time.Duration(turn.V) * time.Millisecond

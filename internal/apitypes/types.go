@@ -15,6 +15,7 @@ type Account struct {
 	MaxStreams    *int64     `json:"max_streams,omitempty" doc:"how many streams it may have; absent = no limit"`
 	MaxViewers    *int64     `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; absent = no limit"`
 	MaxMonthBytes *int64     `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; absent = no limit"`
+	OneViewer     bool       `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
 	OverLimit     string     `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 }
 
@@ -27,6 +28,7 @@ type Stream struct {
 	TurnS     *int64    `json:"turn_s" doc:"seconds that one viewer may stay; null = no limit"`
 	Public    bool      `json:"public" doc:"anybody may watch"`
 	Protected bool      `json:"protected" doc:"relays pull it over two routes, at twice the traffic between them"`
+	OneViewer bool      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 	Created   time.Time `json:"created"`
 }
 

@@ -26,12 +26,18 @@ type streamDocs struct {
 	Protected []string      // paths of the broadcasts that relays pull over two routes
 
 	namespaces func() map[string]string
-	allStreams bool     // no route and no protected stream was left out
-	routes     sync.Map // upstream -> func() json.RawMessage
+	oneViewer  map[string]bool // ids of the streams whose seats are for one viewer each
+	allStreams bool            // no route and no protected stream was left out
+	routes     sync.Map        // upstream -> func() json.RawMessage
 }
 
 func newStreamDocs(streams []store.Route) *streamDocs {
-	d := &streamDocs{Streams: streams}
+	d := &streamDocs{Streams: streams, oneViewer: make(map[string]bool)}
+	for _, r := range streams {
+		if r.OneViewer {
+			d.oneViewer[r.Stream] = true
+		}
+	}
 	d.Protected, d.allStreams = protectedPaths(streams)
 	d.allStreams = d.allStreams && len(d.fitting(usualUpstream)) == len(streams)
 	d.namespaces = sync.OnceValue(func() map[string]string {
@@ -51,6 +57,9 @@ func (t *Snapshot) Namespaces() map[string]string {
 	}
 	return t.namespaces()
 }
+
+// OneViewer reports whether only one viewer may watch from each seat of a stream.
+func (t *Snapshot) OneViewer(stream string) bool { return t.oneViewer[stream] }
 
 func scopeOfRoute(r store.Route) string { return r.Scope }
 

@@ -1,0 +1,62 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestOneViewerPerSeat: of three who share a token at two edges, one goes on watching. Those who share a token from before
+// the switch all do.
+func TestOneViewerPerSeat(t *testing.T) {
+	t.Parallel()
+	f := testfleet.NewSite(t)
+	f.Start(t)
+	stream := f.OpenStream(t)
+	f.PublishAt(t, stream, testfleet.Hosts[1])
+	f.AwaitPublisher(t, "east-origin")
+	share := func(name string) (viewers []*testproc.Process) {
+		var seat struct{ Broadcast, Token string }
+		if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
+			t.Fatal(err)
+		}
+		for n, host := range []string{testfleet.Hosts[2], testfleet.Hosts[2], testfleet.Hosts[4]} {
+			cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", "https://"+f.Addr[host]+"/"+f.Scope, "--name", seat.Broadcast, "--json",
+				"--tls-root", f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
+			cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
+			viewers = append(viewers, testproc.Start(t, fmt.Sprint(name, n), cmd))
+		}
+		return viewers
+	}
+	before := share("before")
+	if err := f.Ask("PATCH", "/v1/streams/"+stream, f.Account, map[string]any{"one_viewer_per_seat": true}, nil); err != nil {
+		t.Fatal(err)
+	}
+	after := share("after")
+	testproc.EventuallyWithin(t, 2*time.Minute, "two are evicted", func() error {
+		evicted := 0
+		for _, v := range after {
+			if !v.Running() && bytes.Contains(v.Tail(), []byte("seat-in-use")) {
+				evicted++
+			}
+		}
+		if evicted != 2 {
+			return fmt.Errorf("%d are", evicted)
+		}
+		return nil
+	})
+	for _, v := range before {
+		if !v.Running() {
+			t.Errorf("a viewer without the switch has ended: %s", v.Tail())
+		}
+	}
+}
