@@ -95,6 +95,8 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}", who: accountCall, name: "stream", summary: "Show a stream"}, streams.oneStream)
 	add(s, api, call{method: "PATCH", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "change-stream", summary: "Change seats, turn, access or protection; absent fields stay the same"}, streams.changeStream)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}", who: accountCall, role: Operate, name: "remove-stream", summary: "Delete a stream, and close its tokens"}, streams.removeStream)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/status", who: accountCall, name: "stream-status", summary: "Show whether a stream is live, its viewers and its bitrate"}, streams.streamStatus)
+	add(s, api, call{method: "GET", path: "/v1/streams/{id}/audience", who: accountCall, name: "stream-audience", summary: "Show the viewers of a stream over time"}, streams.streamAudience)
 
 	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, streams.addStreamKey)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, streams.listStreamKeys)

@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/holdings"
+	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -29,6 +30,10 @@ type backend struct {
 	handouts agentdocs.Handouts
 	alerts   *alerting.Manager
 	geo      *geo.Locator // nil = viewers are not located
+
+	watch  *store.Watch
+	agents *onair.Agents
+	rates  onair.Rates
 
 	operators access.Operators
 	meters    access.AgentKeys

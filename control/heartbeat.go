@@ -34,6 +34,7 @@ func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) 
 		return nil, problem(http.StatusBadRequest, err.Error())
 	}
 	s.pins.Record(b)
+	s.agents.Heard(now, b.Node, b.RelayOK)
 	if skew := out.Behind; skew.Abs() > maxSkew {
 		s.warn(now, "clock of "+b.Node, "", "the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
+	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/certs"
@@ -75,6 +76,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, fmt.Errorf("store %s: %w", at, err)
 	}
 	s.holdings.Store = s.store
+	s.watch, s.agents = s.store.NewWatch(), onair.NewAgents(time.Now())
 	s.alerts = alerting.New(alerting.Config{
 		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log,
 		Webhook: alerting.Webhook{URLFile: cfg.AlertURLFile, SecretFile: cfg.AlertSecretFile, Format: alert.Format(cfg.AlertFormat)},
@@ -180,7 +182,7 @@ func (s *Server) Run(ctx context.Context) error {
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
-		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run,
+		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run, (&streamWatcher{backend: s.backend}).run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.
@@ -209,7 +211,11 @@ func (s *Server) Run(ctx context.Context) error {
 	for kind, addr := range s.Addrs() {
 		s.log.Info("listening", "kind", kind, "addr", addr)
 	}
-	return g.Wait()
+	err := g.Wait()
+	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	s.watch.Leave(leaving)
+	return err
 }
 
 // ended drops the error of a task that ran until ctx ended.

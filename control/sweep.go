@@ -95,6 +95,9 @@ func (s *Server) prune(ctx context.Context, now time.Time) error {
 	if err := s.store.Ledger().RollUp(ctx, agreed.Add(-s.cfg.UsageHoursKeep)); err != nil {
 		return err
 	}
+	if err := s.store.OnAir().Prune(ctx, agreed); err != nil {
+		return err
+	}
 	return s.store.Prune(ctx, agreed, agreed.Add(-s.cfg.UsageKeep))
 }
 

@@ -18,8 +18,9 @@ type tokenAPI struct{ *backend }
 
 type publisherRequest struct {
 	Body struct {
-		Stream string `json:"stream" maxLength:"200" doc:"st_…"`
-		TTL    int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
+		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
+		TTL     int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
+		Encoder string `json:"encoder,omitempty" maxLength:"100" doc:"a name for the encoder, the same when its token is renewed; the status of the stream and webhooks tell encoders apart by it"`
 	}
 }
 
@@ -44,7 +45,14 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 	if err != nil {
 		return nil, err
 	}
-	return s.publish(v, newPublisher(v, in.Body.TTL), func(t store.Token) (store.Token, error) {
+	if err := checkName("encoder", in.Body.Encoder); err != nil {
+		return nil, err
+	}
+	t := newPublisher(v, in.Body.TTL)
+	if in.Body.Encoder != "" {
+		t.Subject = encoderMark + in.Body.Encoder
+	}
+	return s.publish(v, t, func(t store.Token) (store.Token, error) {
 		return t, s.within(ctx, v.Scope, store.HeldPublisherTokens, 1, s.cfg.Account.Tokens, func() error { return s.store.AddToken(ctx, t) })
 	})
 }

@@ -94,6 +94,9 @@ func (s *usageAPI) take(ctx context.Context, body []byte, limit int, ended bool)
 		} else if r.Kind == sessionlog.Link && r.Metered != nil {
 			v.Key = ledger.Key{Scope: v.Scope, Node: node, Peer: cut(at.nodeAt(r.Metered.Peer))}
 		}
+		if !ended && r.Kind == sessionlog.Publisher {
+			s.rates.Add(now, r.ID, cut(r.TokenID), v.Last().Millis, v.Last().Received)
+		}
 		sessions[i] = v
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)

@@ -16,6 +16,8 @@ func streamMain(ctx context.Context, args []string, std streams) int {
 	list := []command{
 		{"list", "list streams; the default command", streamListMain},
 		{"show", "show a stream", streamShowMain},
+		{"status", "show whether a stream is live, and how many watch", streamStatusMain},
+		{"audience", "list the viewers of a stream over time", streamAudienceMain},
 		{"create", "create a stream", streamCreateMain},
 		{"change", "change seats, turn or access of a stream", streamChangeMain},
 		{"delete", "delete a stream and close its tokens", streamDeleteMain},

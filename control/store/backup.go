@@ -17,12 +17,13 @@ import (
 // tables are in an order in which they can be filled.
 var tables = []string{
 	"revisions", "signing_keys", "accounts", "account_keys", "streams", "stream_keys", "seats", "waiting", "tokens", "closed", "cordons", "alerts", "usage_records", "changes",
-	"usage_sums", "link_sums", "usage_checkpoints", "usage_names",
+	"usage_sums", "link_sums", "usage_checkpoints", "usage_names", "stream_status", "stream_history",
 }
 
 // since names the schema that brought a table, for those that the first one lacks.
 var since = map[string]int64{
 	"stream_keys": 7, "account_keys": 8, "changes": 9, "usage_sums": 11, "link_sums": 11, "usage_checkpoints": 11, "usage_names": 11,
+	"stream_status": 15, "stream_history": 15,
 }
 
 // tablesOf returns the tables of a schema.

@@ -44,6 +44,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"roll-up":              testRollUp,
 	"usage of links":       testLinkUsage,
 	"names of the deleted": testNamesOfTheDeleted,
+	"status of streams":    testStreamStatus,
 	"crowd":                testCrowd,
 	"removal closes":       testRemovalCloses,
 	"kick against renewal": testKickAgainstRenewal,
@@ -65,6 +66,7 @@ func TestPostgres(t *testing.T) {
 		t.Run(name, func(t *testing.T) { whole(t, test, open(t, server.Copy(migrated))) })
 	}
 	t.Run("one leads", func(t *testing.T) { testLead(t, server) })
+	t.Run("one watches", func(t *testing.T) { testWatch(t, open(t, server.Copy(migrated))) })
 	t.Run("frozen", func(t *testing.T) { testFrozen(t, server.Database()) })
 	t.Run("pools", func(t *testing.T) { testPools(t, server) })
 	t.Run("circle", func(t *testing.T) { testCircle(t, open(t, server.Database())) })

@@ -45,7 +45,7 @@ type Token struct {
 	Scope     string    `json:"scope"`
 	Stream    string    `json:"stream"`
 	Namespace string    `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope; absent for a very new stream"`
-	Subject   string    `json:"subject,omitempty" doc:"seat of a viewer, or the stream key that a publisher's token was made with"`
+	Subject   string    `json:"subject,omitempty" doc:"seat of a viewer, or the stream key or encoder:NAME that a publisher's token was made with"`
 	Publisher bool      `json:"publisher,omitempty"`
 	Issued    time.Time `json:"issued"`
 	Expires   time.Time `json:"expires"`

@@ -67,6 +67,13 @@ func (t *Tracker) missingLocked(since time.Time) []string {
 	return t.live.Missing(since)
 }
 
+// EachSession is live.Sessions.Each. do must not call the tracker.
+func (t *Tracker) EachSession(do func(id string, nodes []string)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.live.Each(do)
+}
+
 // SessionsByStream returns the number of sessions by stream and node. Tokens of earlier releases do not say their stream.
 func (t *Tracker) SessionsByStream() map[string]map[string]int {
 	all := make(map[string]map[string]int)

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+func streamStatusMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("status", "STREAM", "Shows whether a stream is live and since when, its viewers, and the encoder's bitrate.\n")
+	c.withJSON()
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		var v apitypes.StreamStatus
+		doc, err := api.Ask(ctx, http.MethodGet, path+"/status", "", &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		state := "idle"
+		if v.Live {
+			state = "live"
+		}
+		if !v.Since.IsZero() {
+			state += " since " + v.Since.Format(time.RFC3339)
+		}
+		lines := fmt.Sprintf("state    %s\nviewers  %d\npeak     %d\nbitrate  %s\n", state, v.Viewers, v.PeakViewers, kilobits(v.Bitrate))
+		if v.Encoder != "" {
+			lines += "encoder  " + text.Printable(v.Encoder) + "\n"
+		}
+		_, err = io.WriteString(std.out, lines)
+		return err
+	})
+}
+
+func streamAudienceMain(ctx context.Context, args []string, std streams) int {
+	c := newStreamCall("audience", "STREAM", "Lists the most viewers and the highest bitrate in each minute of the last 24 hours.\n")
+	c.withJSON()
+	hours := c.flags.Bool("hours", false, "list the hours of the last 31 days")
+	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+		if path += "/audience"; *hours {
+			path += "?by=hour"
+		}
+		var v apitypes.Audience
+		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		var lines strings.Builder
+		fmt.Fprintf(&lines, "%-20s  %7s  BITRATE\n", "START", "VIEWERS")
+		for _, p := range v.Points {
+			fmt.Fprintf(&lines, "%-20s  %7d  %s\n", p.Start.Format(time.RFC3339), p.Viewers, kilobits(p.Bitrate))
+		}
+		_, err = io.WriteString(std.out, lines.String())
+		return err
+	})
+}
+
+func kilobits(bitrate *int64) string {
+	if bitrate == nil {
+		return "unknown"
+	}
+	return fmt.Sprintf("%d kbit/s", *bitrate/1000)
+}

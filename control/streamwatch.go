@@ -1,0 +1,209 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
+)
+
+const (
+	// watchPeriod is how often the status of streams is worked out, and the watch renewed.
+	watchPeriod = 2 * time.Second
+	// Tokens of publishers that older programs have issued are read every unmarkedPeriod, up to maxUnmarked.
+	unmarkedPeriod = time.Minute
+	maxUnmarked    = 100_000
+)
+
+// streamWatcher keeps the status of streams up to date while this instance holds the watch.
+type streamWatcher struct {
+	*backend
+	board *onair.Board // nil = it has to be read from the store
+
+	publishers map[string]store.Token // that have a session, by id; zero = the store has none
+	unmarked   map[string]store.Token
+	unmarkedAt time.Time
+	routes     map[string]store.Route // by stream
+	routesRev  uint64
+}
+
+// run watches until ctx ends.
+func (s *streamWatcher) run(ctx context.Context) error {
+	for range timing.Ticks(ctx, watchPeriod) {
+		now := time.Now()
+		if err := s.round(ctx, now); err != nil && ctx.Err() == nil {
+			s.board = nil
+			s.warn(now, "stream status", "", "status of streams not saved", "err", err)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+func (s *streamWatcher) round(ctx context.Context, now time.Time) error {
+	var heartbeat time.Duration
+	if file := s.tracker.File(); file != nil {
+		heartbeat = file.Get().Heartbeat
+	}
+	view, rates := s.agents.View(now, heartbeat), s.rates.ByToken(now)
+	if !s.docs.Up() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	kept, err := s.watch.Claim(ctx, view.Deaf)
+	if err != nil {
+		return err
+	}
+	if !kept {
+		s.board = nil
+	}
+	if !s.watch.Held() {
+		if len(rates) == 0 {
+			return nil
+		}
+		return s.watch.OfferRates(ctx, rates)
+	}
+	if err := s.watch.TakeRates(ctx, rates); err != nil {
+		return err
+	}
+	sights, bitrates, err := s.look(ctx, now, view, rates)
+	if err != nil {
+		return err
+	}
+	if err := s.load(ctx, sights); err != nil {
+		return err
+	}
+	updates := s.board.Round(now, sights, bitrates, view.Partial)
+	if len(updates) == 0 {
+		return nil
+	}
+	return s.watch.Save(ctx, updates)
+}
+
+// look returns what relays report, and the bitrates, by stream. rates has them by token.
+func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View, rates map[string]int64) (map[string]*onair.Sight, map[string]int64, error) {
+	if err := s.readUnmarked(ctx, now); err != nil {
+		return nil, nil, err
+	}
+	sights := make(map[string]*onair.Sight)
+	of := func(stream string) *onair.Sight {
+		if sights[stream] == nil {
+			sights[stream] = new(onair.Sight)
+		}
+		return sights[stream]
+	}
+	counts := func(node string) bool { _, recent := view.Nodes[node]; return recent }
+	var publishing []string
+	s.tracker.EachSession(func(id string, nodes []string) {
+		if !slices.ContainsFunc(nodes, counts) {
+			return
+		}
+		if _, old := s.unmarked[id]; old || tokenid.IsPublisher(id) {
+			publishing = append(publishing, id)
+		} else if stream := store.StreamOfToken(id); stream != "" {
+			of(stream).Viewers++
+		}
+	})
+	if err := s.readPublishers(ctx, publishing); err != nil {
+		return nil, nil, err
+	}
+	bitrates := make(map[string]int64)
+	for id, t := range s.publishers {
+		if t.ID == "" {
+			t.Stream = store.StreamOfToken(id)
+			of(t.Stream).Nameless = true
+		} else {
+			of(t.Stream).Encoders = append(of(t.Stream).Encoders, encoderOf(t))
+		}
+		if rate, measured := rates[id]; measured {
+			bitrates[t.Stream] = max(bitrates[t.Stream], rate)
+		}
+	}
+	return sights, bitrates, nil
+}
+
+func (s *streamWatcher) readUnmarked(ctx context.Context, now time.Time) error {
+	if now.Sub(s.unmarkedAt) < unmarkedPeriod {
+		return nil
+	}
+	all, err := s.store.OnAir().UnmarkedPublishers(ctx, maxUnmarked)
+	if err != nil {
+		return err
+	}
+	s.unmarked, s.unmarkedAt = make(map[string]store.Token, len(all)), now
+	for _, t := range all {
+		s.unmarked[t.ID] = t
+	}
+	return nil
+}
+
+// readPublishers makes s.publishers those with these ids. Each is read once.
+func (s *streamWatcher) readPublishers(ctx context.Context, ids []string) error {
+	all := make(map[string]store.Token, len(ids))
+	var unread []string
+	for _, id := range ids {
+		t, known := s.publishers[id]
+		if all[id] = t; !known {
+			unread = append(unread, id)
+		}
+	}
+	if len(unread) > 0 {
+		found, err := s.store.OnAir().Publishers(ctx, unread)
+		if err != nil {
+			return err
+		}
+		for _, t := range found {
+			all[t.ID] = t
+		}
+	}
+	s.publishers = all
+	return nil
+}
+
+// load puts on the board the streams that the store has as active, and those that have been seen.
+func (s *streamWatcher) load(ctx context.Context, sights map[string]*onair.Sight) error {
+	if s.board == nil {
+		active, err := s.store.OnAir().Active(ctx)
+		if err != nil {
+			return err
+		}
+		s.board = onair.NewBoard()
+		for _, status := range active {
+			s.board.Add(status)
+		}
+	}
+	var missing []string
+	for id := range sights {
+		if !s.board.Has(id) && s.route(id).Stream != "" {
+			missing = append(missing, id)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	saved, err := s.store.OnAir().Statuses(ctx, missing...)
+	if err != nil {
+		return err
+	}
+	for _, id := range missing {
+		status, r := saved[id], s.route(id)
+		status.Stream, status.Scope, status.Namespace = id, r.Scope, r.Namespace
+		s.board.Add(status)
+	}
+	return nil
+}
+
+// route returns a stream by its id; zero = there is none.
+func (s *streamWatcher) route(id string) store.Route {
+	if known := s.docs.Snapshot(); s.routes == nil || s.routesRev != known.Revisions.Routes {
+		s.routes, s.routesRev = make(map[string]store.Route, len(known.Streams)), known.Revisions.Routes
+		for _, r := range known.Streams {
+			s.routes[r.Stream] = r
+		}
+	}
+	return s.routes[id]
+}

@@ -1,0 +1,30 @@
+package apitypes
+
+import "time"
+
+// StreamStatus says whether a stream is live, and how many watch it.
+type StreamStatus struct {
+	Stream      string    `json:"stream" doc:"st_…"`
+	Namespace   string    `json:"namespace"`
+	Live        bool      `json:"live" doc:"a publisher is connected, or was a moment ago"`
+	Since       time.Time `json:"since,omitzero" required:"false" doc:"when it went live or idle; absent = it was never live"`
+	Encoder     string    `json:"encoder,omitempty" doc:"id of the stream key, or name in the token, of the present or last publisher"`
+	Viewers     int64     `json:"viewers" doc:"connected now"`
+	PeakViewers int64     `json:"peak_viewers" doc:"most at once since it last went live"`
+	PeakAt      time.Time `json:"peak_at,omitzero" required:"false"`
+	Bitrate     *int64    `json:"bitrate" doc:"bits per second that the relay gets from the encoder; null = not measured"`
+}
+
+// Audience is the viewers of a stream over time.
+type Audience struct {
+	Stream string          `json:"stream"`
+	StepS  int64           `json:"step_s" doc:"seconds that a point stands for"`
+	Points []AudiencePoint `json:"points" nullable:"false" doc:"oldest first; there is none for a time in which the stream was idle and had no viewers"`
+}
+
+// AudiencePoint has the highest figures of a minute or an hour.
+type AudiencePoint struct {
+	Start   time.Time `json:"start"`
+	Viewers int64     `json:"viewers" doc:"most at once"`
+	Bitrate *int64    `json:"bitrate" doc:"highest, in bits per second; null = not measured"`
+}
