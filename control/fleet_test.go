@@ -336,7 +336,7 @@ func TestRefusedFleetFile(t *testing.T) {
 		if err := os.WriteFile(cfg.FleetFile, doc, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		i.s.tracker.File().Load(t.Context())
+		_ = i.s.tracker.File().Load(t.Context())
 		return strings.Join(read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).Refused, " ")
 	}
 	if got := shown([]byte("{\n\"home\": 7}")); !strings.Contains(got, cfg.FleetFile+":2:") {

@@ -39,7 +39,7 @@ func TestRefusedOperatorsFile(t *testing.T) {
 		if err := os.WriteFile(cfg.OperatorKeyFile, []byte(doc), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		i.s.operators.Reload(t.Context())
+		_ = i.s.operators.Reload(t.Context())
 		return read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).KeysRefused
 	}
 	if got := shown(testOperator + "\n" + annasKey + " anna reed"); !strings.Contains(got, "line 2") || strings.Contains(got, annasKey) {

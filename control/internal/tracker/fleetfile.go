@@ -73,7 +73,7 @@ func (t *Tracker) Replace(now time.Time) (*fleet.File, []fleet.Alert) {
 	t.name(f)
 	t.live.Forget(now, func(node string) bool { return t.urls[node] != "" })
 	for _, node := range t.cordoned { // the node may be new in the file
-		t.fleet.Cordon(now, node, true)
+		_ = t.fleet.Cordon(now, node, true)
 	}
 	return f, all
 }

@@ -77,12 +77,12 @@ func (t *Tracker) Cordon(nodes []string) {
 	now := time.Now()
 	for _, node := range nodes {
 		if !slices.Contains(t.cordoned, node) {
-			t.fleet.Cordon(now, node, true) // an unknown node has left the file
+			_ = t.fleet.Cordon(now, node, true) // an unknown node has left the file
 		}
 	}
 	for _, node := range t.cordoned {
 		if !slices.Contains(nodes, node) {
-			t.fleet.Cordon(now, node, false)
+			_ = t.fleet.Cordon(now, node, false)
 		}
 	}
 	t.cordoned = nodes
