@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/control/internal/delivery"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -26,14 +26,8 @@ const MaxQueue = 4000
 // Patience is how long an instance that does not lead keeps an alert. It is longer than the leader tries to deliver it.
 const Patience = 20 * time.Minute
 
-// Retries of a delivery.
-const (
-	MaxTries   = 20 // about a quarter of an hour
-	firstWait  = time.Second
-	lastWait   = time.Minute
-	longestAsk = time.Hour // longest wait that Retry-After may request
-	timeout    = 10 * time.Second
-)
+// MaxTries is how often a delivery is tried: for about a quarter of an hour.
+const MaxTries = delivery.MaxTries
 
 // An instance that cannot reach the webhook for yieldAfter lets another one lead, but not again within yieldPeriod,
 // because the webhook may be down for all.
@@ -120,13 +114,7 @@ func New(cfg Config) (*Channel, error) {
 		cfg.Leads = func() bool { return true }
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	return &Channel{
-		cfg: cfg, target: u, wake: make(chan struct{}, 1),
-		client: &http.Client{
-			Transport: transport, Timeout: timeout,
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
-	}, nil
+	return &Channel{cfg: cfg, target: u, wake: make(chan struct{}, 1), client: delivery.NewClient(transport)}, nil
 }
 
 // Counts returns the totals so far.
@@ -226,7 +214,7 @@ func (c *Channel) Reach(ctx context.Context) error {
 	case errors.Is(err, syscall.ECONNREFUSED): // a refused connection proves it, too
 		return nil
 	}
-	return c.scrub(err)
+	return delivery.Scrub(c.cfg.URL, err)
 }
 
 // Failing returns why deliveries fail, and since when; nil = the last one succeeded, there was none, or another
@@ -345,25 +333,34 @@ func (c *Channel) deliver(ctx context.Context, m *message) error {
 			return nil
 		}
 		m.tries++
-		var refused *refusal
-		if errors.As(err, &refused) && refused.final || m.tries == MaxTries {
+		pause, again := delivery.Pause(m.tries, err)
+		if !again {
 			return err
-		}
-		pause := backoff.After(m.tries, firstWait, lastWait)
-		if refused != nil && refused.after > 0 {
-			pause = min(refused.after, longestAsk)
 		}
 		if m.tries == 1 {
 			c.cfg.Log.Warn("alert delivery failed; trying again", "type", string(m.Type), "node", m.Node, "region", m.Region, "root", m.Scope, "wait", pause, "err", err)
 		}
 		c.counts.retried.Add(1)
-		if refused == nil && time.Since(began) >= yieldAfter && c.yield(time.Now()) {
+		if !delivery.Answered(err) && time.Since(began) >= yieldAfter && c.yield(time.Now()) {
 			continue
 		}
 		if err := timing.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}
+}
+
+// post makes one attempt.
+func (c *Channel) post(ctx context.Context, m message) error {
+	body, err := encode(c.cfg.Format, m.Alert)
+	if err != nil {
+		return err
+	}
+	out := delivery.Message{URL: c.cfg.URL, Body: body}
+	if c.cfg.Format == JSON {
+		out.ID, out.Secret = m.id, c.cfg.Secret
+	}
+	return delivery.Post(ctx, c.client, out)
 }
 
 // yield lets another instance lead, at most once in yieldPeriod.
