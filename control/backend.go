@@ -45,6 +45,7 @@ type backend struct {
 	tokenCalls   *access.Limiter[string]
 	holdings     holdings.Limiter
 
+	recentCosts  recentCosts
 	accountNames accountNames
 	renewals     renewals
 	allowances   allowances

@@ -176,5 +176,5 @@ func (p *places) nodeAt(url string) string {
 func addressOf(url string) string {
 	e, _, _ := peers.Parse(url) // an invalid URL has no address
 	_, address, _ := strings.Cut(string(e.Key), "://")
-	return address
+	return strings.Replace(address, ":443/", "/", 1) // Parse drops it only from https
 }

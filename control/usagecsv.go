@@ -16,9 +16,9 @@ import (
 // csvType is the media type of CSV (RFC 4180).
 const csvType = "text/csv"
 
-// csv writes the parts for spreadsheets: Excel takes a file for UTF-8 only if it begins with a byte order mark. New
+// usageCSV writes the parts for spreadsheets: Excel takes a file for UTF-8 only if it begins with a byte order mark. New
 // columns go last, for programs that read them by position.
-func (u *UsageDocumentBody) csv(q ledger.Query) []byte {
+func usageCSV(parts []UsagePart, q ledger.Query) []byte {
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	columns := []struct {
 		name  string
@@ -40,13 +40,13 @@ func (u *UsageDocumentBody) csv(q ledger.Query) []byte {
 	b := bytes.NewBufferString("\ufeff")
 	w := csv.NewWriter(b)
 	w.UseCRLF = true
-	for i := -1; i < len(u.Parts); i++ {
+	for i := -1; i < len(parts); i++ {
 		var row []string
 		for _, c := range columns {
 			if c.shown && i < 0 {
 				row = append(row, c.name)
 			} else if c.shown {
-				row = append(row, c.cell(u.Parts[i]))
+				row = append(row, c.cell(parts[i]))
 			}
 		}
 		_ = w.Write(row) // a buffer takes everything

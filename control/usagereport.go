@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -31,48 +32,15 @@ type usageRequest struct {
 	Accept string `header:"Accept" hidden:"true"`
 }
 
-// Usage is the total of all sessions of one kind.
-type Usage struct {
-	Kind          string  `json:"kind" doc:"viewer, publisher or peer"`
-	Sessions      int64   `json:"sessions" doc:"how many ended; seconds and bytes include those that are still open"`
-	Seconds       float64 `json:"duration_s"`
-	SentBytes     int64   `json:"sent_bytes"`
-	ReceivedBytes int64   `json:"received_bytes"`
-}
+// The parts of a report of usage.
+type (
+	Usage             = apitypes.Usage
+	UsagePart         = apitypes.UsagePart
+	UsageDocumentBody = apitypes.UsageDocumentBody
+)
 
 func usageOf(kind string, c ledger.Counts) Usage {
-	return Usage{kind, c.Sessions, float64(c.Millis) / 1000, c.Sent, c.Received}
-}
-
-// UsagePart is the usage of one account, or of what else was asked for with by.
-type UsagePart struct {
-	Scope     string `json:"scope"`
-	Stream    string `json:"stream,omitempty" doc:"absent for sessions that began before an upgrade, or with a token that is not this API's"`
-	Namespace string `json:"namespace,omitempty" doc:"path of the broadcast below the account's scope, also if the stream was deleted"`
-	Usage
-	Name   string    `json:"name,omitempty" doc:"of the account, also if it was deleted"`
-	Region string    `json:"region,omitempty" doc:"absent for relays that are not in the fleet file, and for records from before an upgrade"`
-	Start  time.Time `json:"start,omitzero" doc:"of the hour or day (UTC)"`
-}
-
-// UsagePeriod is the time from From until before To.
-type UsagePeriod struct {
-	From time.Time `json:"from"`
-	To   time.Time `json:"to"`
-}
-
-// UsageDocumentBody is the answer as JSON. /v1/openapi.json has had this name from the first release on.
-type UsageDocumentBody struct {
-	Scope string      `json:"scope"`
-	From  time.Time   `json:"from"`
-	To    time.Time   `json:"to"`
-	Usage []Usage     `json:"usage" nullable:"false"`
-	Parts []UsagePart `json:"parts,omitempty" doc:"as asked for with by"`
-
-	Name      string       `json:"name,omitempty" doc:"of the account"`
-	Rounded   *UsagePeriod `json:"rounded,omitempty" doc:"the period that was added up, if from or to had to be rounded to a whole hour, or an old one to a day"`
-	KeptFrom  time.Time    `json:"kept_from,omitzero" doc:"present if from is earlier: the store has no usage from before this time"`
-	HoursFrom time.Time    `json:"hours_from,omitzero" doc:"present if by has hour and from is earlier: before this time, a part is a whole day"`
+	return Usage{Kind: kind, Sessions: c.Sessions, Seconds: float64(c.Millis) / 1000, SentBytes: c.Sent, ReceivedBytes: c.Received}
 }
 
 type usageDocument struct {
@@ -105,11 +73,11 @@ func (s *usageAPI) report(ctx context.Context, in *usageRequest) (*usageDocument
 		return nil, err
 	}
 	if _, known := names[q.Scope]; !known && len(r.Rows) == 0 && !q.All && q.Scope != "" && !strings.HasPrefix(q.Scope, "tn_") {
-		return nil, problem(http.StatusBadRequest, fmt.Sprintf("scope: found %q, want the scope of an account (tn_…, see GET /v1/accounts), not its name; or *", q.Scope))
+		return nil, problem(http.StatusBadRequest, fmt.Sprintf("query.scope: found %q, want the scope of an account (tn_…, see GET /v1/accounts), not its name; or *", q.Scope))
 	}
 	sum := usageBodyOf(q, r, names)
 	if in.Format == "csv" || in.Format == "" && in.Accept == csvType {
-		return sum.sheet(q), nil
+		return usageSheet(sum, q), nil
 	}
 	if in.By == "" {
 		sum.Parts = nil
@@ -135,7 +103,7 @@ func (in *usageRequest) query(own string, now time.Time) (q ledger.Query, err er
 		case by == "day" && q.Period != ledger.Hour:
 			q.Period = ledger.Day
 		case by != "account" && in.By != "":
-			return q, fmt.Errorf("by: found %q, want account, stream, region, and hour or day, or several of them with commas", in.By)
+			return q, fmt.Errorf("query.by: found %q, want account, stream, region, and hour or day, or several of them with commas", in.By)
 		}
 	}
 	return q, nil
@@ -145,12 +113,12 @@ func (in *usageRequest) query(own string, now time.Time) (q ledger.Query, err er
 func parsePeriod(fromText, toText string, now time.Time) (from, to time.Time, err error) {
 	if to = now; toText != "" {
 		if to, err = text.ParseTime(toText); err != nil {
-			return from, to, fmt.Errorf("to: %w", err)
+			return from, to, fmt.Errorf("query.to: %w", err)
 		}
 	}
 	if from = to.AddDate(0, 0, -30); fromText != "" {
 		if from, err = text.ParseTime(fromText); err != nil {
-			return from, to, fmt.Errorf("from: %w", err)
+			return from, to, fmt.Errorf("query.from: %w", err)
 		}
 	}
 	if from.After(to) {
@@ -164,7 +132,7 @@ func usageBodyOf(q ledger.Query, r ledger.Report, names map[string]string) Usage
 	utc := func(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
 	u := UsageDocumentBody{Scope: q.Scope, Name: names[q.Scope], From: q.From, To: q.To, Usage: []Usage{}}
 	if r.Rounded {
-		u.Rounded = &UsagePeriod{utc(r.From), utc(r.To)}
+		u.Rounded = &apitypes.UsagePeriod{From: utc(r.From), To: utc(r.To)}
 	}
 	if r.KeptFrom > max(0, q.From.UnixMilli()) {
 		u.KeptFrom = utc(r.KeptFrom)
@@ -188,10 +156,10 @@ func usageBodyOf(q ledger.Query, r ledger.Report, names map[string]string) Usage
 	return u
 }
 
-// sheet returns the answer as CSV. What has no column goes into headers.
-func (u *UsageDocumentBody) sheet(q ledger.Query) *usageDocument {
+// usageSheet returns the answer as CSV. What has no column goes into headers.
+func usageSheet(u UsageDocumentBody, q ledger.Query) *usageDocument {
 	out := &usageDocument{
-		ContentType: csvType + "; charset=utf-8; header=present", Body: u.csv(q),
+		ContentType: csvType + "; charset=utf-8; header=present", Body: usageCSV(u.Parts, q),
 		Disposition: fmt.Sprintf(`attachment; filename="usage-%s-%s.csv"`, u.From.UTC().Format(time.DateOnly), u.To.UTC().Format(time.DateOnly)),
 	}
 	if u.Rounded != nil {

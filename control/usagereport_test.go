@@ -62,8 +62,8 @@ func TestUsageByStream(t *testing.T) {
 
 	got := read[UsageDocumentBody](i.call("GET", "/v1/usage?by=stream&"+until, key, "").want(200))
 	want := []UsagePart{
-		{Scope: scope, Stream: cam, Namespace: `=cam;"1"`, Usage: Usage{"viewer", 2, 3, 20, 0}},
-		{Scope: scope, Stream: gone, Namespace: "gone", Usage: Usage{"publisher", 1, 1.5, 10, 0}},
+		{Scope: scope, Stream: cam, Namespace: `=cam;"1"`, Usage: Usage{Kind: "viewer", Sessions: 2, Seconds: 3, SentBytes: 20}},
+		{Scope: scope, Stream: gone, Namespace: "gone", Usage: Usage{Kind: "publisher", Sessions: 1, Seconds: 1.5, SentBytes: 10}},
 	}
 	if gone < cam {
 		want[0], want[1] = want[1], want[0]
@@ -71,7 +71,7 @@ func TestUsageByStream(t *testing.T) {
 	if diff := cmp.Diff(want, got.Parts); diff != "" {
 		t.Errorf("by stream (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff([]Usage{{"publisher", 1, 1.5, 10, 0}, {"viewer", 2, 3, 20, 0}}, got.Usage); diff != "" {
+	if diff := cmp.Diff([]Usage{{Kind: "publisher", Sessions: 1, Seconds: 1.5, SentBytes: 10}, {Kind: "viewer", Sessions: 2, Seconds: 3, SentBytes: 20}}, got.Usage); diff != "" {
 		t.Errorf("in all (-want +got):\n%s", diff)
 	}
 	if all := read[UsageDocumentBody](i.call("GET", "/v1/usage?by=account&scope=*&"+until, testOperator, "").want(200)); len(all.Parts) != 3 {

@@ -62,7 +62,7 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 	for _, line := range [][2]string{
 		{"account", a.Scope}, {"name", cmp.Or(topology.Printable(a.Name), "-")}, {"state", stateOf(a.Account)}, {"created", a.Created.Format(time.RFC3339)},
 		{"streams", of(strconv.FormatInt(a.Streams, 10), number(a.MaxStreams))}, {"viewers", of(strconv.FormatInt(a.Viewers, 10), number(a.MaxViewers))},
-		{"sent this month", of(traffic(&a.MonthBytes), traffic(a.MaxMonthBytes))},
+		{"sent this month", of(traffic(&a.MonthBytes), traffic(a.MaxMonthBytes))}, {"over limit", cmp.Or(topology.Printable(a.OverLimit), "refuse")},
 	} {
 		fmt.Fprintf(w, "%s\t%s\n", line[0], line[1])
 	}

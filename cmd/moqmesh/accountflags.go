@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
@@ -53,6 +54,14 @@ func seconds(s string) (int64, error) {
 	return int64(d.Seconds()), err
 }
 
+func parseOverLimit(written string) (string, error) {
+	action := strings.NewReplacer("-", "_", " ", "_").Replace(strings.ToLower(text.Trim(written)))
+	if action != "refuse" && action != "warn" && action != "cut_off" {
+		return "", errors.New("want refuse, warn or cut_off")
+	}
+	return action, nil
+}
+
 // addLimits and addStreamFlags add flags, and return the request in which those that are given end up.
 func addLimits(flags *flagSet) body {
 	sent := body{}
@@ -60,6 +69,10 @@ func addLimits(flags *flagSet) body {
 	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
 	flags.Var(limitFlag{sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
 	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "in all its streams: of viewers who share a seat, only the newest stays")
+	flags.Func("over-limit", "`ACTION` at a limit: refuse new viewers (the default), only warn, or also cut_off its viewers once the traffic is used up", func(written string) (err error) {
+		sent["over_limit"], err = parseOverLimit(written)
+		return err
+	})
 	return sent
 }
 

@@ -12,6 +12,7 @@ const applied = `# ours
 name = "Example TV"
 max_viewers = 50
 max_month_bytes = "5TB"
+over_limit = "Cut-off"
 
 [[accounts.streams]]
 namespace = "demo/cam"
@@ -71,7 +72,7 @@ func TestApply(t *testing.T) {
 	c.do("account|resume|Example TV")
 
 	json := filepath.Join(dir, "accounts.json")
-	if err := os.WriteFile(json, []byte(`{"accounts":[{"name":"Example TV","max_viewers":60,"max_month_bytes":5000000000000,
+	if err := os.WriteFile(json, []byte(`{"accounts":[{"name":"Example TV","max_viewers":60,"max_month_bytes":5000000000000,"over_limit":"cut_off",
 		"streams":[{"namespace":"demo/cam","seats":10,"public":true,"protected":true,"keys":["camera 2"]}]}]}`), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -33,6 +33,7 @@ type wantedAccount struct {
 	MaxViewers    *countValue    `toml:"max_viewers" json:"max_viewers"`
 	MaxMonthBytes *sizeValue     `toml:"max_month_bytes" json:"max_month_bytes"`
 	OneViewer     bool           `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
+	OverLimit     string         `toml:"over_limit" json:"over_limit"` // "" = refuse
 	Streams       []wantedStream `toml:"streams" json:"streams"`
 }
 
@@ -47,7 +48,7 @@ type wantedStream struct {
 }
 
 // wantedFields are all names in such a file.
-var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys"}
+var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64
@@ -239,6 +240,11 @@ func (v *wanted) check() error {
 			wrong("account %q: listed twice", a.Name)
 		}
 		names = append(names, a.Name)
+		action, err := parseOverLimit(cmp.Or(a.OverLimit, "refuse"))
+		if err != nil {
+			wrong("account %q: over_limit: found %q, %v", a.Name, a.OverLimit, err)
+		}
+		a.OverLimit = action
 		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
 			if n != nil && *n < 0 {
 				wrong("account %q: %s is negative", a.Name, field)

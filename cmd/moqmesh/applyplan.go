@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -122,6 +123,13 @@ func (d *difference) flag(field string, had, want bool) {
 	}
 }
 
+func (d *difference) choice(field, had, want string) {
+	if had != want {
+		d.body[field] = want
+		d.from = append(d.from, fmt.Sprintf("%s %s -> %s", field, had, want))
+	}
+}
+
 func (a wantedAccount) steps(had *existing) (steps []step) {
 	s := step{what: fmt.Sprintf("account %q", a.Name), account: a.Name}
 	if had == nil {
@@ -136,6 +144,7 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_viewers", had.MaxViewers, (*int64)(a.MaxViewers))
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
+	d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), a.OverLimit)
 	if a.Suspended != nil {
 		d.flag("suspended", had.Suspended != nil, *a.Suspended)
 	}

@@ -20,6 +20,7 @@ func fleetMain(ctx context.Context, args []string, std streams) int {
 		{"kick", "end the sessions of a token and free its seat", fleetKickMain},
 		{"alert", "test alert channels and acknowledge active alerts", fleetAlertMain},
 		{"usage", "add up the sessions of accounts and streams, also as CSV", fleetUsageMain},
+		{"costs", "show what regions and links have cost, by day and account", fleetCostsMain},
 	}
 	return dispatchOrFirst(ctx, "moqmesh fleet", list, args, std)
 }

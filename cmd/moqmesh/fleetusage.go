@@ -7,24 +7,21 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
-	"github.com/moqmesh/moqmesh/relay/topology"
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 func fleetUsageMain(ctx context.Context, args []string, std streams) int {
-	c := newFleetCall("usage", "", "Adds up the sessions that have ended, by account or stream: how many, how long, and\nthe bytes that relays sent.\n")
+	c := newFleetCall("usage", "", "Adds up the usage of accounts: how many sessions ended, and the time and bytes of\nall sessions, open ones too.\n")
 	q := url.Values{"scope": {"*"}, "by": {"account"}}
 	c.flags.Func("scope", "only this `ACCOUNT`: its scope (tn_…) or its name", func(value string) error { q.Set("scope", value); return nil })
-	c.flags.Func("by", "one line for each `KIND`: account or stream (default account)", func(value string) error { q.Set("by", value); return nil })
-	for name, help := range map[string]string{"from": "sessions that ended at this `TIME` or later, such as 2026-12-01; default: 30 days ago", "to": "sessions that ended before this `TIME`; default: now"} {
-		c.flags.Func(name, help, func(value string) error {
-			at, err := parseDay(value)
-			q.Set(name, at.Format(time.RFC3339))
-			return err
-		})
-	}
+	c.flags.Func("by", "one line for each `KIND`: account, stream, region, hour or day; several with commas (default account)",
+		func(value string) error { q.Set("by", value); return nil })
+	addPeriod(c.flags, q, "usage from this `TIME` on, such as 2026-12-01; default: 30 days ago", "usage before this `TIME`; default: now")
 	table := c.flags.Bool("csv", false, "print CSV for a spreadsheet")
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		if err := api.ResolveScope(ctx, q); err != nil {
@@ -35,41 +32,49 @@ func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 			doc, err := api.Ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", nil)
 			return c.dump(std.out, doc, err)
 		}
-		var v struct{ Parts []usedPart }
-		doc, err := api.Ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", &v)
+		v, doc, err := api.Usage(ctx, q)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
-		return printUsage(std.out, v.Parts)
+		return printUsage(std.out, v, q.Get("by"))
 	})
 }
 
-// parseDay reads a date, which begins at midnight UTC, or a time.
-func parseDay(s string) (time.Time, error) {
-	at, err := time.Parse(time.DateOnly, s)
-	if err != nil {
-		at, err = time.Parse(time.RFC3339, s)
+// addPeriod adds the flags --from and --to, which set q in the form that every release of the API reads.
+func addPeriod(flags *flagSet, q url.Values, fromHelp, toHelp string) {
+	for name, help := range map[string]string{"from": fromHelp, "to": toHelp} {
+		flags.Func(name, help, func(value string) error {
+			at, err := text.ParseTime(value)
+			q.Set(name, at.Format(time.RFC3339))
+			return err
+		})
 	}
-	if err != nil {
-		err = fmt.Errorf("want a date such as 2026-12-01, or a time such as 2026-12-01T18:00:00Z")
-	}
-	return at, err
 }
 
-// usedPart is an entry of GET /v1/usage.
-type usedPart struct {
-	Scope, Stream, Namespace, Kind string
-	Sessions                       int64
-	Seconds                        float64 `json:"duration_s"`
-	Sent                           float64 `json:"sent_bytes"`
-	Received                       float64 `json:"received_bytes"`
-}
-
-func printUsage(out io.Writer, all []usedPart) error {
-	w := newTable(out, "ACCOUNT\tSTREAM\tBROADCAST\tKIND\tSESSIONS\tHOURS\tSENT GB\tRECEIVED GB")
-	for _, p := range all {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%.1f\t%.3f\t%.3f\n", cmp.Or(topology.Printable(p.Scope), "-"), cmp.Or(p.Stream, "-"), cmp.Or(topology.Printable(p.Namespace), "-"),
-			topology.Printable(p.Kind), p.Sessions, p.Seconds/3600, p.Sent/1e9, p.Received/1e9)
+// printUsage prints a line for each part. New columns go last, for scripts that read them by position.
+func printUsage(out io.Writer, v apitypes.UsageDocumentBody, by string) error {
+	cell := func(s string) string { return cmp.Or(text.Printable(s), "-") }
+	regions, periods := strings.Contains(by, "region"), strings.Contains(by, "hour") || strings.Contains(by, "day")
+	last := func(region, start, name string) string {
+		if periods {
+			name = start + "\t" + name
+		}
+		if regions {
+			name = region + "\t" + name
+		}
+		return name
 	}
-	return w.Flush()
+	w := newTable(out, "ACCOUNT\tSTREAM\tBROADCAST\tKIND\tSESSIONS\tHOURS\tSENT GB\tRECEIVED GB\t"+last("REGION", "START", "NAME"))
+	for _, p := range v.Parts {
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%.1f\t%.3f\t%.3f\t%s\n", cell(p.Scope), cell(p.Stream), cell(p.Namespace), cell(p.Kind), // Flush reports errors
+			p.Sessions, p.Seconds/3600, float64(p.SentBytes)/1e9, float64(p.ReceivedBytes)/1e9, last(cell(p.Region), p.Start.Format(time.RFC3339), cell(p.Name)))
+	}
+	err := w.Flush()
+	if r := v.Rounded; r != nil && err == nil {
+		_, err = fmt.Fprintf(out, "\nThe period was rounded: %s to %s.\n", r.From.Format(time.RFC3339), r.To.Format(time.RFC3339))
+	}
+	if !v.KeptFrom.IsZero() && err == nil {
+		_, err = fmt.Fprintf(out, "\nThe store has no usage from before %s.\n", v.KeptFrom.Format(time.DateOnly))
+	}
+	return err
 }

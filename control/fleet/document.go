@@ -112,6 +112,7 @@ type Overview struct {
 	// ViewerRelays is the list that a viewer would get now, without the scope.
 	ViewerRelays []selection.Relay `json:"viewer_relays"`
 	Degraded     bool              `json:"degraded,omitempty"` // no edge is known to work
+	Currency     string            `json:"currency,omitempty"` // of cost_per_hour; absent = the fleet file has no prices
 }
 
 // Webhook is the state of this API instance's alert webhook.
@@ -131,6 +132,8 @@ type RegionFull struct {
 	Edges     int        `json:"edges"`
 	EdgesUp   int        `json:"edges_up"`
 	Nodes     []NodeFull `json:"nodes"`
+	// CostPerHour is the price of what it sends to viewers, at the present rate.
+	CostPerHour *float64 `json:"cost_per_hour,omitempty"`
 }
 
 // NodeFull is everything known about a node.
@@ -159,4 +162,6 @@ type Link struct {
 	RTTms float64  `json:"rtt_ms,omitempty"`
 	Mbps  *float64 `json:"mbps,omitempty"` // what the pulling relay receives
 	Loss  *float64 `json:"loss,omitempty"` // share of the packets towards it, 0 to 1
+	// CostPerHour is the price of Mbps in money; absent = one of them is unknown.
+	CostPerHour *float64 `json:"cost_per_hour,omitempty"`
 }

@@ -80,6 +80,7 @@ func (s *State) Overview(now time.Time) Overview {
 		}
 		doc.Regions = append(doc.Regions, full)
 	}
+	s.file.addCosts(&doc)
 	return doc
 }
 

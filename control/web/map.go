@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	words "github.com/moqmesh/moqmesh/internal/text"
 )
 
 var mapPage = newPage("map", "map.css")
@@ -33,10 +34,11 @@ type mapView struct {
 	accounts
 	Audited bool // there is an audit trail
 	Roots   []branch
-	Idle    []branch // links that the tree does not show
-	Streams []Stream // the most watched first
-	Shown   *Stream  // whose way is shown; nil = none
-	Asked   string   // id of a stream that has no sessions; "" = none
+	Idle    []branch   // links that the tree does not show
+	Streams []Stream   // the most watched first
+	Shown   *Stream    // whose way is shown; nil = none
+	Asked   string     // id of a stream that has no sessions; "" = none
+	Costs   *costTable // nil = the fleet file has no prices
 }
 
 func (v mapView) Tone() fleet.NodeStatus { return tone(v.Condition, v.Relays(), v.Store) }
@@ -47,11 +49,12 @@ func (v mapView) Title(s Stream) string { return cmp.Or(s.Namespace, s.ID) + ", 
 // branch is a relay on the map, with those that pull from it.
 type branch struct {
 	fleet.NodeFull
-	Region string
-	Home   bool
-	Page   template.URL // address of its own page; "" = none
-	Link   *fleet.Link  // over which it pulls; nil = it pulls from nobody
-	Below  []branch
+	Region   string
+	Home     bool
+	Page     template.URL // address of its own page; "" = none
+	Link     *fleet.Link  // over which it pulls; nil = it pulls from nobody
+	Below    []branch
+	currency string
 
 	// Carries is true if the broadcast that is shown passes the relay. Here is the number of its sessions there, and
 	// Source is true if it is published there.
@@ -83,6 +86,10 @@ func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
 		if used[l.From].To != l.To {
 			v.Idle = append(v.Idle, branch{Link: &l})
 		}
+	}
+	if desk, ok := o.desk.(costDesk); ok && v.Currency != "" {
+		past, err := desk.Costs(r.Context(), costDays)
+		v.Costs = costTableOf(v.Overview, past, err)
 	}
 	mapPage.serve(w, v)
 }
@@ -118,7 +125,7 @@ func grow(v fleet.Overview, shown *Stream) []branch {
 	links, below := inUse(v), make(map[string][]branch)
 	for _, r := range v.Regions {
 		for _, n := range r.Nodes {
-			b := branch{NodeFull: n, Region: r.Name, Home: r.ID == cmp.Or(v.StandIn, v.Home) && n.Role == fleet.Origin, Link: links[n.ID], Page: pageOf(n, shown)}
+			b := branch{NodeFull: n, Region: r.Name, Home: r.ID == cmp.Or(v.StandIn, v.Home) && n.Role == fleet.Origin, Link: links[n.ID], Page: pageOf(n, shown), currency: v.Currency}
 			if shown != nil {
 				b.Here = shown.Sessions[n.ID]
 				b.Source = b.Here > 0 && n.Publishers[shown.Scope] > 0
@@ -175,6 +182,14 @@ func (b branch) Terms() string {
 		return price
 	}
 	return short(*b.Link.Loss*100) + " % lost, " + price
+}
+
+// Spending is what the link costs in money at its present rate; "" = unknown.
+func (b branch) Spending() string {
+	if b.Link.CostPerHour == nil {
+		return ""
+	}
+	return words.Money(*b.Link.CostPerHour) + " " + b.currency + " an hour"
 }
 
 // Weight is the width of the link's line: 0 = it is down, 1 = idle or unknown, and one more for each power of ten of

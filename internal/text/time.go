@@ -18,5 +18,5 @@ func ParseTime(s string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("found %.64q, want a month, a date or a time, such as 2026-12, 2026-12-01, 2026-12-01 18:30 or 2026-12-01T18:30:00+01:00", s)
+	return time.Time{}, fmt.Errorf("found %.64q, want a date, a month or a time, such as 2026-12-01, 2026-12, 2026-12-01 18:30 or 2026-12-01T18:30:00+01:00", s)
 }

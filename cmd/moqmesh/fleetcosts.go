@@ -1,0 +1,86 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+func fleetCostsMain(ctx context.Context, args []string, std streams) int {
+	c := newFleetCall("costs", "", "Shows what the traffic of each region and link has cost, at the prices in the fleet\nfile. \"moqmesh fleet\" shows what it costs now.\n")
+	q := url.Values{}
+	c.flags.Func("by", "divide by `KIND`: day, account, or both with a comma", func(value string) error { q.Set("by", value); return nil })
+	addPeriod(c.flags, q, "the first `DAY` (UTC), such as 2026-12-01; default: 30 days ago", "the `DAY` after the last; default: tomorrow")
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
+		v, doc, err := api.Costs(ctx, q)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		return printCosts(std.out, v)
+	})
+}
+
+// trafficName names a region's traffic to viewers, or the link over which from pulls.
+func trafficName(region, from, to string) string {
+	if from != "" {
+		return text.Printable(to) + " to " + text.Printable(from)
+	}
+	return "viewers in " + cmp.Or(text.Printable(region), "an unknown region")
+}
+
+func printCosts(out io.Writer, v apitypes.Costs) error {
+	currency := text.Printable(v.Currency)
+	w := newTable(out, "DAY\tTRAFFIC\tACCOUNT\tSHARE\tGB\t"+currency)
+	for _, item := range v.Items {
+		day := "-"
+		if !item.Day.IsZero() {
+			day = item.Day.Format(time.DateOnly)
+		}
+		line := func(account string, share float64, bytes int64, cost float64) {
+			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.3f\t%s\n", // Flush reports errors
+				day, trafficName(item.Region, item.From, item.To), account, percent(&share), float64(bytes)/fleet.Gigabyte, text.Money(cost))
+		}
+		line("all", 1, item.Bytes, item.Cost)
+		for _, a := range item.Accounts {
+			line(text.Printable(cmp.Or(a.Name, a.Scope, "none")), a.Share, a.Bytes, a.Cost)
+		}
+	}
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(out, "\n%s %s from %s to %s\n", text.Money(v.Cost), currency, v.From.Format(time.DateOnly), v.To.AddDate(0, 0, -1).Format(time.DateOnly))
+	return err
+}
+
+// printPresentCosts prints what each region, and each link that carries something, costs at its present rate.
+func printPresentCosts(out io.Writer, v fleet.Overview) error {
+	if v.Currency == "" {
+		return nil
+	}
+	if _, err := fmt.Fprintln(out); err != nil {
+		return err
+	}
+	w := newTable(out, "TRAFFIC\t"+text.Printable(v.Currency)+" AN HOUR")
+	line := func(name string, cost float64) { _, _ = fmt.Fprintf(w, "%s\t%s\n", name, text.Money(cost)) } // Flush reports errors
+	for _, r := range v.Regions {
+		if r.CostPerHour != nil {
+			line(trafficName(r.ID, "", ""), *r.CostPerHour)
+		}
+	}
+	for _, l := range slices.Concat(v.Links, v.OtherLinks) {
+		if l.CostPerHour != nil && *l.CostPerHour > 0 {
+			line(trafficName("", l.From, l.To), *l.CostPerHour)
+		}
+	}
+	line("all", v.CostPerHour())
+	return w.Flush()
+}

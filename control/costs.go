@@ -1,0 +1,125 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/costs"
+	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+)
+
+// maxCostRows limits the sums that are read for the costs of regions, and likewise of links.
+const maxCostRows = 500_000
+
+var errNoPrices = problem(http.StatusNotFound, "the fleet file has no prices_per_gb")
+
+type costsRequest struct {
+	From string `query:"from" doc:"the first day (UTC), such as 2026-12-01, or a month; default: 30 days before to"`
+	To   string `query:"to" doc:"the day after the last; default: the days up to today"`
+	By   string `query:"by" doc:"day, account, or both with a comma"`
+}
+
+type costsDocument struct{ Body apitypes.Costs }
+
+func (s fleetAPI) costs(ctx context.Context, in *costsRequest) (*costsDocument, error) {
+	from, to, err := parsePeriod(in.From, in.To, now())
+	if err != nil {
+		return nil, problem(http.StatusBadRequest, err.Error())
+	}
+	var split costs.Split
+	for by := range strings.SplitSeq(in.By, ",") {
+		switch by = strings.TrimSpace(by); {
+		case by == "day":
+			split.Days = true
+		case by == "account":
+			split.Accounts = true
+		case in.By != "":
+			return nil, problem(http.StatusBadRequest, fmt.Sprintf("query.by: found %q, want day, account, or both with a comma", in.By))
+		}
+	}
+	v, err := s.readCosts(ctx, from, to, split)
+	if errors.Is(err, store.ErrTooMany) {
+		err = problem(http.StatusBadRequest, fmt.Sprintf("more than %d rows: ask for a shorter time", maxCostRows))
+	}
+	return &costsDocument{v}, err
+}
+
+// readCosts returns the costs of the days that [from, to) touches.
+func (s *backend) readCosts(ctx context.Context, from, to time.Time, split costs.Split) (v apitypes.Costs, err error) {
+	if s.tracker.File() == nil {
+		return v, errNoFleet
+	}
+	file := s.tracker.File().Get()
+	if file.Currency == "" {
+		return v, errNoPrices
+	}
+	const day = 24 * time.Hour
+	v = apitypes.Costs{Currency: file.Currency, From: from.UTC().Truncate(day), To: to.UTC().Add(day - 1).Truncate(day)}
+	q := ledger.Query{All: true, From: v.From, To: v.To, Regions: true}
+	if split.Days {
+		q.Period = ledger.Day
+	}
+	usage, err := s.store.Ledger().Report(ctx, now(), q, maxCostRows)
+	if err != nil {
+		return v, err
+	}
+	links, err := s.store.Ledger().Links(ctx, v.From, v.To, maxCostRows)
+	if err != nil {
+		return v, err
+	}
+	v.Items, v.Cost = costs.Items(file, usage.Rows, links, split)
+	return v, s.nameShares(ctx, v.Items)
+}
+
+func (s *backend) nameShares(ctx context.Context, items []apitypes.CostItem) error {
+	var scopes []string
+	seen := make(map[string]bool)
+	for _, item := range items {
+		for _, a := range item.Accounts {
+			if !seen[a.Scope] {
+				seen[a.Scope], scopes = true, append(scopes, a.Scope)
+			}
+		}
+	}
+	names, err := s.store.Ledger().Names(ctx, scopes)
+	for _, item := range items {
+		for i, a := range item.Accounts {
+			item.Accounts[i].Name = names[a.Scope]
+		}
+	}
+	return err
+}
+
+// recentCosts are those that the map shows, read at most once in recentCostsAge: the page updates itself every few
+// seconds.
+type recentCosts struct {
+	mu    sync.Mutex // guards the following fields; held while reading
+	read  time.Time
+	costs apitypes.Costs
+	err   error
+}
+
+const recentCostsAge = 30 * time.Second
+
+// Costs returns those of today and the days before it, by day and account.
+func (d desk) Costs(ctx context.Context, days int) (apitypes.Costs, error) {
+	c := &d.s.recentCosts
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if at := time.Now(); at.Sub(c.read) >= recentCostsAge {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTime) // others get the result, too
+		defer cancel()
+		c.read = at
+		if c.costs, c.err = d.s.readCosts(ctx, at.UTC().AddDate(0, 0, 1-days), at, costs.Split{Days: true, Accounts: true}); c.err != nil {
+			c.err = d.s.explain(c.err)
+		}
+	}
+	return c.costs, c.err
+}

@@ -1,0 +1,50 @@
+package fleet
+
+import "math"
+
+// gigabytesAnHour is what 1 Mbit/s amounts to.
+const gigabytesAnHour = 1e6 / 8 * 3600 / Gigabyte
+
+// addCosts adds what links and regions cost at their present rates, if the file has prices.
+func (f *File) addCosts(doc *Overview) {
+	if doc.Currency = f.Currency; doc.Currency == "" {
+		return
+	}
+	perHour := func(mbps, price float64) *float64 { return new(math.Round(mbps*gigabytesAnHour*price*1e6) / 1e6) }
+	toRelays := make(map[string]float64) // by node
+	for _, links := range [][]Link{doc.Links, doc.OtherLinks} {
+		for i := range links {
+			if l := &links[i]; l.Mbps != nil {
+				l.CostPerHour = perHour(*l.Mbps, f.LinkPrice(l.To, l.From))
+				toRelays[l.To] += *l.Mbps
+			}
+		}
+	}
+	for i := range doc.Regions {
+		r, toViewers := &doc.Regions[i], 0.0
+		for _, n := range r.Nodes {
+			if !n.Brief().Lost() {
+				toViewers += max(0, n.SendMbps-toRelays[n.ID])
+			}
+		}
+		r.CostPerHour = perHour(toViewers, f.ViewerPrice(r.ID))
+	}
+}
+
+// CostPerHour returns what the traffic of all links and regions costs at its present rates.
+func (v Overview) CostPerHour() (sum float64) {
+	add := func(cost *float64) {
+		if cost != nil {
+			sum += *cost
+		}
+	}
+	for _, r := range v.Regions {
+		add(r.CostPerHour)
+	}
+	for _, links := range [][]Link{v.Links, v.OtherLinks} {
+		for _, l := range links {
+			add(l.CostPerHour)
+		}
+	}
+	return sum
+}

@@ -1,0 +1,14 @@
+package text
+
+import "strconv"
+
+// Money formats an amount without its currency: with cents, and with more digits where it would else read as nothing.
+func Money(amount float64) string {
+	switch {
+	case amount <= 0 || amount >= 0.1:
+		return strconv.FormatFloat(amount, 'f', 2, 64)
+	case amount < 0.0001:
+		return "< 0.0001"
+	}
+	return strconv.FormatFloat(amount, 'f', 4, 64)
+}
