@@ -185,6 +185,14 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	}
 	s.metrics.expose(c.name)
 	huma.Register(api, op, func(ctx context.Context, in *I) (*O, error) {
+		if scope := callerOf(ctx).scope; scope != "" && c.who != viewerToken { // renewals must go on while the store hangs
+			leave, ok := s.running.Enter(ctx, scope)
+			if !ok {
+				s.metrics.limited.Inc()
+				return nil, s.explain(errAccountCalls)
+			}
+			defer leave()
+		}
 		ctx, cancel := context.WithTimeout(store.WithAccount(ctx, callerOf(ctx).scope), storeTime)
 		defer cancel()
 		var out *O

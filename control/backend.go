@@ -43,6 +43,7 @@ type backend struct {
 	wrongKeys    *access.AddressLimiter
 	accountCalls *access.Limiter[string] // by scope
 	tokenCalls   *access.Limiter[string]
+	running      access.Concurrency
 	holdings     holdings.Limiter
 
 	recentCosts  recentCosts
