@@ -75,6 +75,14 @@ func ourClientCell(t *testing.T, r *testrelay.Relay, scheme, version string) {
 	if err != nil {
 		t.Fatalf("announcement of %s: %v", name, err)
 	}
+	// moq-relay 0.14.12 passes an announcement on before it can serve its tracks, and answers "not found" in between
+	// (start_announce in moq-net's lite/subscriber.rs). It takes announcements one by one, so the next shows that it is done.
+	pub.Publish(name+"-next", model.NewBroadcast(pub.Cache(), nil))
+	next := sub.Watch(name+"-next", model.Reader{})
+	defer next.Close()
+	if _, err := next.Wait(ctx); err != nil {
+		t.Fatalf("second announcement: %v", err)
+	}
 	if err := track.WriteGroup(0, model.Frame{Timestamp: 5, Payload: []byte("first")}); err != nil {
 		t.Fatal(err)
 	}
