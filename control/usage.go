@@ -92,7 +92,7 @@ func (s *usageAPI) take(ctx context.Context, body []byte, limit int, ended bool)
 		if ended {
 			v.Record = &ledger.Record{Node: report.Node, TokenID: r.TokenID, Subject: r.Subject, Transport: r.Transport, Reason: r.Reason}
 		} else if r.Kind == sessionlog.Link && r.Metered != nil {
-			v.Key = ledger.Key{Scope: v.Scope, Node: node, Peer: cut(at.nodeAt(r.Metered.Peer))}
+			v.Key = ledger.Key{Scope: v.Scope, Region: v.Region, Node: node, Peer: cut(at.nodeAt(r.Metered.Peer))}
 		}
 		if !ended && r.Kind == sessionlog.Publisher {
 			s.rates.Add(now, r.ID, cut(r.TokenID), v.Last().Millis, v.Last().Received)

@@ -105,7 +105,7 @@ func TestReportsShareTransactions(t *testing.T) {
 		if !reflect.DeepEqual(store.sizes, []int{1, 49}) {
 			t.Errorf("transactions of %v sessions, want the first at once and the rest together", store.sizes)
 		}
-		if err := w.Write(t.Context(), nil); !errors.Is(err, context.Canceled) {
+		if err := w.Write(t.Context(), make([]Session, 1)); !errors.Is(err, context.Canceled) {
 			t.Errorf("after the end: %v", err)
 		}
 	})

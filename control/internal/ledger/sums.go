@@ -27,7 +27,7 @@ func (b Book) Sums() (byGrain [DailyAccount + 1][]Row, links []Row) {
 	for e, c := range b {
 		day := Floor(e.Start, Day)
 		if e.Node != "" {
-			linkDays.add(day, e.Key, c)
+			linkDays.add(day, Key{Scope: e.Scope, Node: e.Node, Peer: e.Peer}, c)
 			continue
 		}
 		hours[e] = c

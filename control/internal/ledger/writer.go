@@ -3,6 +3,8 @@ package ledger
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -29,8 +31,8 @@ const (
 	maxRest    = 3 * time.Second
 	// batchSize is how many sessions a transaction takes before the next one is begun: other writers wait for it.
 	batchSize = 10_000
-	// maxBatches bounds those that wait. Agents send again what is refused.
-	maxBatches = 100
+	// maxWaiting bounds the sessions that wait. Agents send again what is refused.
+	maxWaiting = 1_000_000
 	// bookTime limits a transaction.
 	bookTime = 10 * time.Second
 )
@@ -44,15 +46,16 @@ type Writer struct {
 	booked func(Outcome)
 	wake   chan struct{}
 
-	mu      sync.Mutex // guards what follows
-	waiting []*batch
-	stopped error
+	mu       sync.Mutex // guards what follows
+	waiting  []report
+	sessions int // in waiting
+	stopped  error
 }
 
-type batch struct {
+// report has the sessions of one relay; at least one.
+type report struct {
 	sessions []Session
-	done     chan struct{}
-	err      error
+	done     chan<- error // has room for the result
 }
 
 // NewWriter returns a writer that calls booked after each transaction, once it runs.
@@ -60,10 +63,13 @@ func NewWriter(s Store, booked func(Outcome)) *Writer {
 	return &Writer{store: s, booked: booked, wake: make(chan struct{}, 1)}
 }
 
-// Write returns when the reports are saved, or have failed. If ctx ends first, they may still be saved.
+// Write returns when a relay's sessions are saved, or have failed. If ctx ends first, they may still be saved.
 func (w *Writer) Write(ctx context.Context, sessions []Session) error {
-	b, err := w.join(sessions)
-	if err != nil {
+	if len(sessions) == 0 {
+		return nil
+	}
+	done := make(chan error, 1)
+	if err := w.add(report{sessions, done}); err != nil {
 		return err
 	}
 	select {
@@ -71,35 +77,31 @@ func (w *Writer) Write(ctx context.Context, sessions []Session) error {
 	default:
 	}
 	select {
-	case <-b.done:
-		return b.err
+	case err := <-done:
+		return err
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (w *Writer) join(sessions []Session) (*batch, error) {
+func (w *Writer) add(r report) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stopped != nil {
-		return nil, w.stopped
+		return w.stopped
 	}
-	if n := len(w.waiting); n == 0 || len(w.waiting[n-1].sessions) >= batchSize {
-		if n == maxBatches {
-			return nil, ErrBusy
-		}
-		w.waiting = append(w.waiting, &batch{done: make(chan struct{})})
+	if w.sessions+len(r.sessions) > maxWaiting {
+		return ErrBusy
 	}
-	b := w.waiting[len(w.waiting)-1]
-	b.sessions = append(b.sessions, sessions...)
-	return b, nil
+	w.waiting, w.sessions = append(w.waiting, r), w.sessions+len(r.sessions)
+	return nil
 }
 
-// take returns the batches that wait. If stopped is not nil, there will be no more.
-func (w *Writer) take(stopped error) (all []*batch) {
+// take returns the reports that wait. If stopped is not nil, there will be no more.
+func (w *Writer) take(stopped error) (all []report) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	all, w.waiting, w.stopped = w.waiting, nil, stopped
+	all, w.waiting, w.sessions, w.stopped = w.waiting, nil, 0, stopped
 	return all
 }
 
@@ -111,25 +113,35 @@ func (w *Writer) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			continue
 		}
-		began := time.Now()
-		for _, b := range w.take(nil) {
-			w.book(ctx, b)
+		began, reports := time.Now(), w.take(nil)
+		// The relays of a region add to the same sums, so each sum is written once if they share a transaction.
+		slices.SortStableFunc(reports, func(a, b report) int { return strings.Compare(a.sessions[0].Region, b.sessions[0].Region) })
+		for len(reports) > 0 {
+			reports = w.book(ctx, reports)
 		}
 		_ = timing.Sleep(ctx, min(restFactor*time.Since(began), maxRest)) // the loop looks at ctx
 	}
-	for _, b := range w.take(ctx.Err()) {
-		b.err = ctx.Err()
-		close(b.done)
+	for _, r := range w.take(ctx.Err()) {
+		r.done <- ctx.Err()
 	}
 	return context.Cause(ctx)
 }
 
-func (w *Writer) book(ctx context.Context, b *batch) {
-	defer close(b.done)
+// book saves the first reports in one transaction, and returns the others.
+func (w *Writer) book(ctx context.Context, reports []report) []report {
+	var sessions []Session
+	n := 0
+	for ; n < len(reports) && len(sessions) < batchSize; n++ {
+		sessions = append(sessions, reports[n].sessions...)
+	}
 	ctx, cancel := context.WithTimeout(ctx, bookTime)
 	defer cancel()
-	var outcome Outcome
-	if outcome, b.err = w.store.Book(ctx, b.sessions); b.err == nil {
+	outcome, err := w.store.Book(ctx, sessions)
+	if err == nil {
 		w.booked(outcome)
 	}
+	for _, r := range reports[:n] {
+		r.done <- err
+	}
+	return reports[n:]
 }
