@@ -154,6 +154,19 @@ func (s *Server) Run() {
 		"--options", fmt.Sprintf("-c listen_addresses='%s' -k %s -c fsync=off -c max_connections=100", listen, s.dir))
 }
 
+// PID returns the id of the process that all others of the server descend from.
+func (s *Server) PID() (pid int) {
+	s.t.Helper()
+	file, err := os.ReadFile(filepath.Join(s.data(), "postmaster.pid"))
+	if err == nil {
+		_, err = fmt.Sscan(string(file), &pid)
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return pid
+}
+
 // Kill ends the server at once, as a crash does. It may be down already.
 func (s *Server) Kill() {
 	s.command("pg_ctl", "stop", "--wait", "--mode", "immediate", "--silent", "--pgdata", s.data()).Run()

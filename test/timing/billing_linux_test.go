@@ -1,0 +1,253 @@
+//go:build timing && long
+
+package timing
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control"
+	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
+)
+
+// largeFleet is an API for 1,000 relays in 10 regions, and 1,000 accounts with a stream each.
+type largeFleet struct {
+	t       *testing.T
+	url     string
+	pid     int
+	client  *http.Client
+	nodes   []string
+	streams []control.Stream
+}
+
+// onBothStores runs a test against SQLite and PostgreSQL. database returns the CPU time of the database server.
+func onBothStores(t *testing.T, test func(f *largeFleet, database func() time.Duration)) {
+	t.Run("sqlite", func(t *testing.T) { test(startLargeFleet(t, "store.db"), func() time.Duration { return 0 }) })
+	t.Run("postgres", func(t *testing.T) {
+		server := testpostgres.Start(t)
+		test(startLargeFleet(t, server.Database()), func() time.Duration { return treeTime(t, server.PID()) })
+	})
+}
+
+func startLargeFleet(t *testing.T, at string) *largeFleet {
+	dir, addr := t.TempDir(), testproc.FreeAddr(t)
+	f := &largeFleet{t: t, url: "http://" + addr, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 3000}}}
+	t.Cleanup(f.client.CloseIdleConnections)
+	var regions []string
+	for r := range 10 {
+		var nodes []string
+		for n := range 100 {
+			f.nodes = append(f.nodes, fmt.Sprintf("r%d-n%d", r, n))
+			nodes = append(nodes, fmt.Sprintf(`{"id":%q,"url":"https://%[1]s.example/"}`, f.nodes[len(f.nodes)-1]))
+		}
+		regions = append(regions, fmt.Sprintf(`{"id":"r%d","origin":%s,"edges":[%s]}`, r, nodes[0], strings.Join(nodes[1:], ",")))
+	}
+	for name, content := range map[string]string{
+		"fleet.json": `{"home":"r0","regions":[` + strings.Join(regions, ",") + `]}`, "meter.key": testfleet.MeterKey, "operators": testfleet.OperatorKey,
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.Command(testproc.Program(t, "moqmesh-control"))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "MOQMESH_API_LISTEN="+addr, "MOQMESH_API_INTERNAL_LISTEN=", "MOQMESH_API_STORE="+at,
+		"MOQMESH_API_FLEET_FILE=fleet.json", "MOQMESH_API_METER_KEY_FILE=meter.key", "MOQMESH_API_OPERATOR_KEY_FILE=operators")
+	testproc.Start(t, "control", cmd).AwaitLog(t, "listening")
+	f.pid = cmd.Process.Pid
+	for n := range 1000 {
+		var account control.Account
+		var stream control.Stream
+		f.call("POST", "/v1/accounts", map[string]any{"name": fmt.Sprint("Account ", n), "max_month_bytes": int64(1e15)}, &account)
+		f.call("POST", "/v1/streams?scope="+account.Scope, map[string]any{"namespace": "cam"}, &stream)
+		stream.Scope = account.Scope
+		f.streams = append(f.streams, stream)
+	}
+	return f
+}
+
+// call makes a call that must succeed, as an agent or an operator.
+func (f *largeFleet) call(method, path string, body, into any) {
+	key := testfleet.OperatorKey
+	if method == "POST" && (strings.HasPrefix(path, "/v1/usage") || path == "/v1/fleet/heartbeat") {
+		key = testfleet.MeterKey
+	}
+	sent, _ := json.Marshal(body)
+	req, _ := http.NewRequest(method, f.url+path, bytes.NewReader(sent))
+	req.Header.Set("Authorization", "Bearer "+key)
+	res, err := f.client.Do(req)
+	if err != nil {
+		f.t.Error(err)
+		return
+	}
+	defer func() { _ = res.Body.Close() }()
+	answer, err := io.ReadAll(res.Body)
+	if err == nil && into != nil {
+		err = json.Unmarshal(answer, into)
+	}
+	if err != nil || res.StatusCode/100 != 2 {
+		f.t.Errorf("%s %s: %s %.200s %v", method, path, res.Status, answer, err)
+	}
+}
+
+// session is the record of a node's nth session, which receives 100 kB a second. Every stream is watched in every region.
+func (f *largeFleet) session(node, n int, started, now time.Time) sessionlog.Record {
+	stream, seconds := f.streams[(node*100+n)%len(f.streams)], now.Sub(started).Seconds()
+	return sessionlog.Record{
+		ID: fmt.Sprintf("3w5e11264s%d-%d", node, n), At: now, Started: started, DurationSeconds: seconds, Scope: stream.Scope,
+		TokenID: store.TokenID(stream.ID, fmt.Sprintf("%08d%08d", node, n)), Subject: fmt.Sprintf("%016d", n), Kind: sessionlog.Viewer,
+		Transport: "webtransport", Proto: "moq-lite-05", SentBytes: uint64(seconds * 100_000), ReceivedBytes: uint64(seconds * 1000), Metered: new(sessionlog.Metered),
+	}
+}
+
+// agent acts as a node's agent until ctx ends: heartbeats every 2 s, and 100 open sessions every 4 s. A session lasts ten
+// minutes, as a token does.
+func (f *largeFleet) agent(ctx context.Context, node int) {
+	if timing.Sleep(ctx, time.Duration(node*337%1000)*4*time.Millisecond) != nil { // in no order of regions
+		return
+	}
+	began, id := time.Now().UTC(), f.nodes[node]
+	start := func(n int) time.Time { return began.Add(time.Duration(n-100) * 6 * time.Second) }
+	oldest := func(now time.Time) int { return int(now.Sub(began) / (6 * time.Second)) }
+	sessions := func(from, to int, now time.Time) (all []sessionlog.Record) {
+		for n := from; n < to; n++ {
+			all = append(all, f.session(node, n, start(n), now.UTC()))
+		}
+		return all
+	}
+	tokens := func(from, to int) (ids []string) {
+		for _, r := range sessions(from, to, began) {
+			ids = append(ids, r.TokenID)
+		}
+		return ids
+	}
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() {
+		for range timing.Ticks(ctx, 4*time.Second) {
+			now := time.Now()
+			f.call("POST", "/v1/usage/running", map[string]any{"node": id, "records": sessions(oldest(now), oldest(now)+100, now)}, nil)
+		}
+	})
+	wg.Go(func() {
+		logged := 0
+		for now := range timing.Ticks(ctx, 2*time.Second) {
+			if n := oldest(now); n > logged {
+				f.call("POST", "/v1/usage", map[string]any{"node": id, "records": sessions(logged, n, time.Now())}, nil)
+				logged = n
+			}
+		}
+	})
+	b, told := heartbeat.Beat{Node: id, RelayOK: true, Sessions: 100, SendMbps: 80, CPU: new(0.25), Mem: new(0.25)}, 0
+	for now := range timing.Ticks(ctx, 2*time.Second) {
+		n := oldest(now)
+		if b.Live = (&heartbeat.Live{Base: b.Seq, Added: tokens(told+100, n+100), Removed: tokens(told, n)}); b.Seq == 0 {
+			b.Live = &heartbeat.Live{Added: tokens(n, n+100)}
+		}
+		b.Seq, told = b.Seq+1, n
+		var reply heartbeat.Reply
+		if f.call("POST", "/v1/fleet/heartbeat", b, &reply); reply.Scope != nil {
+			b.ScopeRev = reply.Scope.Rev
+		}
+		if reply.Routes != nil {
+			b.RoutesRev = reply.Routes.Rev
+		}
+	}
+}
+
+// treeTime returns the CPU time of a process and its children, by proc_pid_stat(5), whose ticks are 10 ms.
+func treeTime(t *testing.T, pid int) (sum time.Duration) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return 0 // it has ended, and counts for its parent
+	}
+	for _, field := range strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))[11:15] {
+		ticks, _ := strconv.Atoi(field)
+		sum += time.Duration(ticks) * 10 * time.Millisecond
+	}
+	stats, _ := filepath.Glob("/proc/[0-9]*/stat")
+	for _, name := range stats {
+		if other, err := os.ReadFile(name); err == nil && strings.Fields(string(other[bytes.LastIndexByte(other, ')')+1:]))[1] == strconv.Itoa(pid) {
+			child, _ := strconv.Atoi(filepath.Base(filepath.Dir(name)))
+			sum += treeTime(t, child)
+		}
+	}
+	return sum
+}
+
+// TestMeterOfALargeFleet measures the API and its database under 1,000 agents with 100 open sessions each.
+func TestMeterOfALargeFleet(t *testing.T) {
+	onBothStores(t, func(f *largeFleet, database func() time.Duration) {
+		ctx, stop := context.WithCancel(f.t.Context())
+		var agents sync.WaitGroup
+		for node := range f.nodes {
+			agents.Go(func() { f.agent(ctx, node) })
+		}
+		time.Sleep(20 * time.Second) // every agent has its files, and every session a checkpoint
+		const window = 12 * time.Second
+		var api, all []float64
+		for range 5 {
+			own, other := treeTime(f.t, f.pid), database()
+			time.Sleep(window)
+			own, other = treeTime(f.t, f.pid)-own, database()-other
+			api, all = append(api, own.Seconds()/window.Seconds()), append(all, (own+other).Seconds()/window.Seconds())
+		}
+		stop()
+		agents.Wait()
+		slices.Sort(api)
+		slices.Sort(all)
+		var report control.UsageDocumentBody
+		f.call("GET", "/v1/usage?scope=*", nil, &report)
+		f.t.Logf("median: %.2f cores for the API, %.2f with its database; booked %+v", api[2], all[2], report.Usage)
+		if all[2] >= 0.5 || len(report.Usage) != 1 || report.Usage[0].Seconds < 100_000*360 {
+			f.t.Error("want less than half a core, and six minutes of each session")
+		}
+	})
+}
+
+// TestReportOfAMonth measures reports of 1,000 accounts that had viewers in three regions in every hour of a month.
+func TestReportOfAMonth(t *testing.T) {
+	onBothStores(t, func(f *largeFleet, _ func() time.Duration) {
+		now := time.Now().UTC()
+		from := now.AddDate(0, 0, -30).Add(-time.Hour)
+		for node := 0; node < 300; node += 100 {
+			for n := 0; n < len(f.streams); n += 20 {
+				var records []sessionlog.Record
+				for i := range 20 {
+					records = append(records, f.session(node, n+i, from, now))
+				}
+				f.call("POST", "/v1/usage", map[string]any{"node": f.nodes[node], "records": records}, nil)
+			}
+		}
+		for _, query := range []string{"by=account", "by=stream&format=csv", "by=account,region"} {
+			var took []time.Duration
+			for range 5 {
+				began := time.Now()
+				f.call("GET", "/v1/usage?scope=*&"+query, nil, nil)
+				took = append(took, time.Since(began))
+			}
+			slices.Sort(took)
+			if f.t.Logf("%s: median %v", query, took[2].Round(time.Millisecond)); took[2] >= time.Second {
+				f.t.Error("want less than a second")
+			}
+		}
+	})
+}
