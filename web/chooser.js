@@ -25,6 +25,10 @@ import { BEAT, Probe } from "./chooser/probe.js";
 import { Pulse, TICK } from "./chooser/pulse.js";
 import { Relays } from "./chooser/relays.js";
 
+/** How long to wait for a relay's close code after the player has failed, in milliseconds. Chromium fails the streams of a
+ * closed session before it reports the code, which is lost if the page closes the session in between. */
+const CLOSE_GRACE = 200;
+
 /** How long relays are timed, in milliseconds. */
 const PROBE = 1500;
 
@@ -221,7 +225,8 @@ export class Chooser extends EventTarget {
     this.#links.push(link);
     this.#pulse.restart(this.#now());
     this.#liveness = new Probe(this.#relays.rtt[link.relay.url] ?? 0);
-    Promise.resolve(link).then(this.#options.play).catch((err) => {
+    Promise.resolve(link).then(this.#options.play).catch(async (err) => {
+      await this.#options.clock.sleep(CLOSE_GRACE, link.signal);
       if (link.signal.aborted) return; // it was over
       console.warn("the player gave its session up:", err);
       link.close();

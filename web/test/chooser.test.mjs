@@ -316,6 +316,25 @@ test("a player that fails gets another session, not at once for ever", async () 
   assert.ok(played >= 4 && played <= 6, `played ${played} times`);
 });
 
+test("a full relay is known as such although its streams fail before its close code arrives", async () => {
+  const v = new Viewer({ near: { rtt: 0 } });
+  let resolve;
+  const closed = new Promise((r) => { resolve = r; });
+  const chooser = new Chooser(v.descriptor(1), {
+    clock: v.clock, network: { probe: null, open: async () => ({ closed, close: resolve }), authorize() {} },
+    play() {
+      v.clock.sleep(5).then(() => resolve({ closeCode: 567, reason: "full; retry-ms=2000" }));
+      throw new Error("The stream was aborted by the remote server");
+    },
+  });
+  const waits = [];
+  chooser.addEventListener("waiting", ({ detail }) => waits.push(detail.full));
+  chooser.run();
+  await v.clock.pass(100);
+  assert.deepEqual(waits, [true]);
+  chooser.close();
+});
+
 test("close ends sessions and waits", async () => {
   const v = new Viewer({ near: { rtt: 20 } });
   await v.watch(1000);
