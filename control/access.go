@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -43,6 +44,7 @@ type caller struct {
 	tokenID  string // of a viewer's token
 	claims   token.Claims
 	viewer   selection.Viewer
+	address  netip.Addr // of a viewer
 }
 
 type callerKey struct{}
@@ -75,7 +77,8 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		}
 		if err == nil {
 			if who == everybody || who == viewerToken {
-				c.viewer = s.place(s.proxies.Client(r))
+				c.address = s.proxies.Client(r)
+				c.viewer = s.place(c.address)
 			}
 			if called.changes() {
 				c.request = s.keepRequest(r)

@@ -109,7 +109,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Renew the token of a seat", refused: seatLost}, viewers.refresh)
 	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, tokens.listTokens)
 	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
-	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays"}, viewers.measure)
+	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, viewers.measure)
 
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
@@ -124,6 +124,7 @@ func (s *Server) register(api huma.API) {
 
 	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, relays.overview)
 	add(s, api, call{method: "GET", path: "/v1/costs", who: operatorKey, name: "costs", summary: "Show what the traffic of regions and links has cost, and each account's share"}, relays.costs)
+	add(s, api, call{method: "GET", path: "/v1/playback", who: operatorKey, name: "playback", summary: "Show what players report in each region: time to the first frame, and stalls"}, relays.playbackFigures)
 	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, relays.cordon)
 	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/test", who: operatorKey, role: Operate, name: "test-alert", summary: "Send a test alert to every channel"}, relays.testAlert)
 	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/{name}/acknowledge", who: operatorKey, role: Operate, name: "acknowledge", summary: "Stop the reminders of what goes on"}, relays.acknowledge)

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/holdings"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/playback"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -34,6 +35,8 @@ type backend struct {
 	watch  *store.Watch
 	agents *onair.Agents
 	rates  onair.Rates
+
+	playback playback.Reports
 
 	operators access.Operators
 	meters    access.AgentKeys

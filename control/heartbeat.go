@@ -35,6 +35,9 @@ func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) 
 	}
 	s.pins.Record(b)
 	s.agents.Heard(now, b.Node, b.RelayOK)
+	if b.Live != nil {
+		s.playback.Listed(now, b.Node, b.Live.Added)
+	}
 	if skew := out.Behind; skew.Abs() > maxSkew {
 		s.warn(now, "clock of "+b.Node, "", "the clock of an agent is off", "node", b.Node, "dur", skew.Round(time.Millisecond))
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/geo"
+	"github.com/moqmesh/moqmesh/control/internal/playback"
 	"github.com/moqmesh/moqmesh/control/probe"
 	"github.com/moqmesh/moqmesh/control/selection"
 )
@@ -55,7 +56,8 @@ type Timing struct {
 
 type measurement struct {
 	Body struct {
-		Timings []Timing `json:"timings" maxItems:"16"`
+		Timings []Timing       `json:"timings" maxItems:"16"`
+		Period  *watchedPeriod `json:"period,omitempty" doc:"stalls since the last report of them"`
 	}
 }
 
@@ -64,9 +66,16 @@ func (s viewerAPI) measure(ctx context.Context, in *measurement) (*struct{}, err
 	for _, t := range in.Body.Timings {
 		if t.FirstFrameMs > 0 {
 			first := min(t.FirstFrameMs, maxFirstFrameMs) // a time.Duration holds at most 292 years
-			s.tracker.Report(c.viewer, t.ID, c.tokenID, time.Duration(first*float64(time.Millisecond)))
+			took := time.Duration(first * float64(time.Millisecond))
+			s.tracker.Report(c.viewer, t.ID, c.tokenID, took)
+			s.notePlayback(c, playback.Report{Node: t.ID, FirstFrame: took})
 			break // a player uses one relay; reports about others would take up room
 		}
+	}
+	if p := in.Body.Period; p != nil {
+		s.notePlayback(c, playback.Report{
+			Node: p.ID, Watched: time.Duration(p.WatchedMs) * time.Millisecond, Stalls: p.Stalls, Stalled: time.Duration(p.StalledMs) * time.Millisecond,
+		})
 	}
 	return nil, nil
 }

@@ -56,6 +56,12 @@ export class API {
     await this.#post("v1/measurements", { token, body: { timings } });
   }
 
+  /** Says how often frames have stopped. An API that does not know this refuses it. @param {string} token
+   * @param {{ id: string } & import("./chooser/stalls.js").Period} period id: of the relay in use */
+  async reportStalls(token, period) {
+    await this.#post("v1/measurements", { token, body: { timings: [], period } });
+  }
+
   async #post(path, { token, body, signal }) {
     const late = AbortSignal.timeout(PATIENCE);
     const response = await fetch(new URL(path, this.#url), {

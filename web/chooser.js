@@ -24,6 +24,7 @@ import { Link } from "./chooser/link.js";
 import { BEAT, Probe } from "./chooser/probe.js";
 import { Pulse, TICK } from "./chooser/pulse.js";
 import { Relays } from "./chooser/relays.js";
+import { Stalls } from "./chooser/stalls.js";
 
 /** How long to wait for a relay's close code after the player has failed, in milliseconds. Chromium fails the streams of a
  * closed session before it reports the code, which is lost if the page closes the session in between. */
@@ -48,6 +49,9 @@ const SPREAD = 0.2;
 /** Answers of the API that mean that the viewer has no seat any more: the token is not valid, the seat has ended. */
 const INVALID = 401, ENDED = 410, GONE = [INVALID, 403, 404, ENDED];
 
+/** Answers of an API that takes no reports of stalls: it does not know their field. */
+const UNKNOWN_FIELD = [400, 422];
+
 /** The API gives away the seats of those who have been gone for so long, in milliseconds. Who waits for a relay shows by
  * its renewals that it is there. */
 const ABSENCE = 30_000;
@@ -65,6 +69,7 @@ const ABSENCE = 30_000;
  * @property {(link: Link) => unknown} play plays over a link until its signal aborts; a promise that rejects gives
  *   the link up. A second call can come while the first still plays: show the frames that are newer
  * @property {{ refresh(token: string): Promise<Descriptor>, report(token: string, timings: object[]): Promise<void>,
+ *   reportStalls?(token: string, period: object): Promise<void>,
  *   admit?(stream: string, options: object): Promise<Descriptor> }} [api] where tokens are renewed and timings sent; none = neither
  * @property {() => Promise<Descriptor>} [seat] gets another seat for a page that has lost its own while it slept or was
  *   cut off. By default the API admits it to the same stream, if that is public
@@ -76,6 +81,7 @@ export class Chooser extends EventTarget {
   #descriptor = /** @type {Descriptor} */ ({ relays: [] });
   #relays = new Relays([]);
   #pulse = new Pulse();
+  #stalls = /** @type {Stalls | null} */ (new Stalls()); // null = the API takes no reports of them
   #liveness = new Probe(0); // of the newest link
   #renewAt = Infinity;
   #listedAt = -Infinity; // when the API said which relays there are
@@ -224,6 +230,7 @@ export class Chooser extends EventTarget {
     if (this.#quit.signal.aborted) return link.close();
     this.#links.push(link);
     this.#pulse.restart(this.#now());
+    this.#stalls?.waited(this.#now());
     this.#liveness = new Probe(this.#relays.rtt[link.relay.url] ?? 0);
     Promise.resolve(link).then(this.#options.play).catch(async (err) => {
       await this.#options.clock.sleep(CLOSE_GRACE, link.signal);
@@ -249,6 +256,8 @@ export class Chooser extends EventTarget {
     this.#seen = now;
     if (now >= this.#renewAt) this.#renew();
     if (now - link.began >= SETTLED) this.#served(link);
+    this.#stalls?.tick(now);
+    this.#reportStalls(link);
     if (this.#pulse.stopped(now)) return { why: "stalled" };
     if (this.#probes(link) && this.#silent(link)) return { why: "silent" };
     return link.token === this.#descriptor.token ? null : { why: "renewed" };
@@ -283,6 +292,7 @@ export class Chooser extends EventTarget {
   /** @param {Link} link @param {boolean} live */
   #heard(link, live) {
     if (link === this.#links.at(-1)) this.#liveness[live ? "frame" : "idle"]();
+    this.#stalls?.[live ? "frame" : "idle"](this.#now());
     if (!live) return this.#pulse.idle();
     const now = this.#now();
     this.#pulse.frame(now);
@@ -311,6 +321,17 @@ export class Chooser extends EventTarget {
       { id, rtt_ms: rtt[url], ...(url === relay.url && { first_frame_ms: firstFrame }) }
     ));
     if (timings.length > 0) await this.#options.api?.report(token, timings).catch(() => {}); // a courtesy
+  }
+
+  /** Sends the API the stalls of the last period, if it is over. They go in a request of their own, because an API
+   * that does not know them refuses all of it. @param {Link} link */
+  async #reportStalls({ relay: { id }, token, began }) {
+    const period = id && this.#now() - began >= SETTLED && this.#stalls?.take(); // by then the API has heard of the session
+    try {
+      if (period) await this.#options.api?.reportStalls?.(token, { id, ...period });
+    } catch (err) {
+      if (UNKNOWN_FIELD.includes(err.status)) this.#stalls = null;
+    }
   }
 
   /** Whether the viewer has just been gone for so long that its seat may be: the machine slept, or no relay could be

@@ -303,6 +303,34 @@ test("timings are sent once relays are timed", async () => {
   assert.deepEqual(reports, [[token(1), [{ id: "near", rtt_ms: 20, first_frame_ms: 40 }, { id: "far", rtt_ms: 100 }]]]);
 });
 
+test("stalls are reported apart from timings, also across a failover", async () => {
+  const periods = [];
+  const v = new Viewer({ near: { rtt: 20 }, far: { rtt: 100 } }, { report: async () => {}, reportStalls: async (...r) => periods.push(r) });
+  await v.watch(5000);
+  v.relays.near.silent = true;
+  await v.watch(800);
+  v.relays.near.silent = false;
+  await v.watch(5000);
+  v.kill("near");
+  await v.watch(10_000);
+  assert.equal(periods.length, 1);
+  const [[shown, { id, stalls, stalled_ms, watched_ms }]] = periods;
+  assert.deepEqual([shown, id, stalls], [token(1), "far", 2]);
+  assert.ok(stalled_ms > 840 + 1500 && stalled_ms < 3000 && watched_ms >= 20_000 && watched_ms < 20_500, `${stalled_ms} of ${watched_ms}`);
+});
+
+test("an API that refuses stalls is not sent them again, one that is away is", async () => {
+  for (const [status, want] of [[400, 1], [422, 1], [503, 3]]) {
+    let asked = 0, timed = 0;
+    const v = new Viewer({ near: { rtt: 20 } }, {
+      refresh: async () => v.descriptor(2), report: async () => { timed++; },
+      reportStalls: async () => { asked++; throw Object.assign(new Error("no"), { status }); },
+    });
+    await v.watch(150_000);
+    assert.deepEqual([asked, timed], [want, 2], `status ${status}`);
+  }
+});
+
 test("a player that fails gets another session, not at once for ever", async () => {
   const v = new Viewer({ near: { rtt: 0 } });
   await v.watch(40);

@@ -1,0 +1,56 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+)
+
+// watchedPeriod is what a player says about the time since its last such report. APIs of earlier releases refuse the
+// field, so players send it in a request of its own.
+type watchedPeriod struct {
+	ID        string `json:"id" maxLength:"63" doc:"id of the relay in use"`
+	WatchedMs int64  `json:"watched_ms" minimum:"1" maximum:"86400000" doc:"how long frames were due"`
+	Stalls    int    `json:"stalls" minimum:"0" doc:"how often they stopped"`
+	StalledMs int64  `json:"stalled_ms" minimum:"0" maximum:"86400000" doc:"for how long in all"`
+}
+
+// notePlayback adds a viewer's report about a relay to the figures of its region.
+func (s *backend) notePlayback(c caller, v playback.Report) {
+	if s.tracker.File() == nil {
+		return
+	}
+	if v.Region = s.tracker.File().Get().RegionOf(v.Node); v.Region == "" {
+		return
+	}
+	v.Scope, v.Token, v.Address = c.scope, c.tokenID, c.address
+	v.Seat = store.StreamOfToken(c.tokenID) + " " + cmp.Or(c.claims.Subject, c.tokenID)
+	s.playback.Add(time.Now(), v, func() bool { return slices.Contains(s.tracker.Places(v.Token), v.Node) })
+}
+
+type playbackDocument struct{ Body apitypes.Playback }
+
+func (s fleetAPI) playbackFigures(context.Context, *struct{}) (*playbackDocument, error) {
+	v, ok := desk{s.backend}.Playback()
+	if !ok {
+		return nil, errNoFleet
+	}
+	return &playbackDocument{v}, nil
+}
+
+// Playback returns what players report; false without a fleet file.
+func (d desk) Playback() (v apitypes.Playback, ok bool) {
+	if d.s.tracker.File() == nil {
+		return v, false
+	}
+	var regions []apitypes.RegionPlayback
+	for _, r := range d.s.tracker.File().Get().Regions {
+		regions = append(regions, apitypes.RegionPlayback{ID: r.ID, Name: cmp.Or(r.Name, r.ID)})
+	}
+	return d.s.playback.Figures(time.Now(), regions), true
+}
