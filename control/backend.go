@@ -50,7 +50,7 @@ type backend struct {
 	holdings     holdings.Limiter
 
 	recentCosts  recentCosts
-	accountNames accountNames
+	accountPages accountPages
 	renewals     renewals
 	allowances   allowances
 

@@ -59,6 +59,10 @@ type desk struct{ s *backend }
 
 func (d desk) Admits(key string) bool { _, ok := d.s.operators.Find(key); return ok }
 
+func (d desk) MayOperate(ctx context.Context) bool {
+	return callerOf(ctx).operator.Role.Includes(Operate)
+}
+
 func (d desk) Fleet(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
 	v, ok = d.s.fleetOverview(now)
 	return v, d.s.tracker.History(), ok

@@ -35,6 +35,7 @@ func TestPlayback(t *testing.T) {
 				if v := all[0]; v.FirstFrames != 1 || *v.FirstFrameMedianMs != 304 || v.WatchedS != 60 || *v.StallsPerHour != 120 || *v.StalledShare != 0.05 || v.Ignored != 1 {
 					t.Errorf("%+v", v)
 				}
+				i.open(testOperator, "/players").reads("304 ms 304 ms 1 1", "– – 0 0", "120 5.0 % 1 min 1")
 				if v := all[1]; v.FirstFrames != 0 || v.StallsPerHour != nil {
 					t.Errorf("another region: %+v", v)
 				}

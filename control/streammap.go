@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/moqmesh/moqmesh/control/web"
 )
@@ -38,50 +36,10 @@ func (d desk) Streams(id string) (all []web.Stream) {
 	return all[:min(len(all), maxShownStreams)]
 }
 
-// accountNames are the names of accounts by scope, read at most once in namesPeriod.
-type accountNames struct {
-	mu    sync.Mutex // guards the following fields; held while reading
-	read  time.Time  // zero = never
-	names map[string]string
-}
-
-const (
-	namesPeriod = 30 * time.Second
-	maxNames    = 10_000 // accounts beyond it are shown by their scope
-)
-
-// Accounts is called for each page, and pages update themselves every few seconds.
-func (d desk) Accounts(ctx context.Context) map[string]string {
-	c := &d.s.accountNames
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now := time.Now(); c.read.IsZero() || now.Sub(c.read) >= namesPeriod {
-		c.read = now
-		if names, err := d.s.readNames(ctx); err == nil { // otherwise the last ones do
-			c.names = names
-		}
+// Accounts returns the names of accounts by scope.
+func (d desk) Accounts(context.Context) map[string]string {
+	if t := d.s.docs.Snapshot(); t != nil {
+		return t.Names
 	}
-	return c.names
-}
-
-func (s *backend) readNames(ctx context.Context) (map[string]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, storeTime)
-	defer cancel()
-	names := make(map[string]string)
-	for after, n := "", 0; n < maxNames; {
-		all, err := s.store.Accounts(ctx, after, pageSize)
-		if err != nil {
-			return nil, err
-		}
-		for _, a := range all {
-			if a.Name != "" {
-				names[a.Scope] = a.Name
-			}
-			after = a.Scope
-		}
-		if n += len(all); len(all) < pageSize {
-			break
-		}
-	}
-	return names, nil
+	return nil
 }

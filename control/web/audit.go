@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	words "github.com/moqmesh/moqmesh/internal/text"
 )
 
 var auditPage = newPage("audit", "audit.css")
@@ -34,23 +36,23 @@ type AuditDesk interface {
 type auditView struct {
 	frame
 	accounts
-	Name           string
-	At             time.Time
-	Changes        []Change
-	Mapped, Failed bool
+	Name    string
+	At      time.Time
+	Changes []Change
+	Failed  bool
 }
 
 // Changed returns the name of the account that was changed; "" = it has none, or something else was.
 func (v auditView) Changed(c Change) string {
 	scope, _, _ := strings.Cut(strings.TrimPrefix(c.Target, "accounts/"), "/")
-	return v.accounts[scope]
+	return words.Printable(v.accounts[scope])
 }
 
 // showAudit serves the audit trail. Unlike the other pages it needs no fleet.
 func (o *operator) showAudit(w http.ResponseWriter, r *http.Request) {
 	changes, err := o.audit.Changes(r.Context(), shownChanges)
-	v := auditView{frame: auditPage.frame(), Name: o.name, At: time.Now(), Changes: changes, Mapped: o.maps != nil, Failed: err != nil}
-	if v.Mapped {
+	v := auditView{frame: auditPage.frameWith(o.nav("audit")), Name: o.name, At: time.Now(), Changes: changes, Failed: err != nil}
+	if o.maps != nil {
 		v.accounts = o.maps.Accounts(r.Context())
 	}
 	auditPage.serve(w, v)

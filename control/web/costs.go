@@ -3,9 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -93,13 +91,15 @@ func (r costRow) Now() string {
 // Day is the cost of the day that was so many days ago.
 func (r costRow) Day(age int) string { return words.Money(r.days[age]) }
 
+// costShare is an account's part of a row.
+type costShare struct{ Account, Percent string }
+
 // Shares names the accounts that cost most today.
-func (r costRow) Shares() string {
-	var all []string
+func (r costRow) Shares() (all []costShare) {
 	for _, s := range r.shares {
 		if s.Scope != "" && len(all) < costShares {
-			all = append(all, fmt.Sprintf("%s %s", words.Printable(cmp.Or(s.Name, s.Scope)), percent(&s.Share)))
+			all = append(all, costShare{words.Printable(cmp.Or(s.Name, s.Scope)), percent(&s.Share)})
 		}
 	}
-	return strings.Join(all, ", ")
+	return all
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	words "github.com/moqmesh/moqmesh/internal/text"
 )
 
 // unknown is shown in place of a missing figure.
@@ -15,6 +16,7 @@ const unknown = "–"
 var functions = template.FuncMap{
 	"span": span, "clock": clock, "stamp": stamp, "busy": busy, "ago": ago,
 	"state": state, "condition": condition, "briefNotices": briefNotices, "fullNotices": fullNotices, "happened": happened, "report": report, "host": host, "action": action, "sentence": sentence,
+	"name": words.Printable, "number": number, "count": func(n int) string { return number(int64(n)) }, "size": size, "bitrate": bitrate, "hours": hours, "gauges": gauges,
 }
 
 func percent(share *float64) string {
@@ -61,4 +63,43 @@ func busy(a *heartbeat.Admission) string {
 		return "off"
 	}
 	return percent(&a.Busy)
+}
+
+// number formats a count with separators of thousands.
+func number(n int64) string {
+	if n < 1000 {
+		return strconv.FormatInt(n, 10)
+	}
+	return fmt.Sprintf("%s,%03d", number(n/1000), n%1000)
+}
+
+// size formats bytes in powers of 1000, as prices and limits count them.
+func size(bytes int64) string {
+	if bytes < 1000 {
+		return strconv.FormatInt(bytes, 10) + " B"
+	}
+	v, unit := float64(bytes)/1000, 0
+	for ; v >= 999.5; unit++ {
+		v /= 1000
+	}
+	return fmt.Sprintf("%s %cB", short(v), "kMGTPE"[unit])
+}
+
+// bitrate formats bits per second; an unknown one is negative.
+func bitrate(bits int64) string {
+	switch {
+	case bits < 0:
+		return unknown
+	case bits < 999_500:
+		return short(float64(bits)/1e3) + " kbit/s"
+	}
+	return rate(float64(bits) / 1e6)
+}
+
+// hours formats the milliseconds that viewers have watched.
+func hours(ms int64) string {
+	if minutes := (ms + 30_000) / 60_000; minutes < 120 {
+		return number(minutes) + " min"
+	}
+	return number((ms+1_800_000)/3_600_000) + " h"
 }

@@ -32,7 +32,6 @@ type mapView struct {
 	Name string
 	fleet.Overview
 	accounts
-	Audited bool // there is an audit trail
 	Roots   []branch
 	Idle    []branch   // links that the tree does not show
 	Streams []Stream   // the most watched first
@@ -44,7 +43,9 @@ type mapView struct {
 func (v mapView) Tone() fleet.NodeStatus { return tone(v.Condition, v.Relays(), v.Store) }
 
 // Title names a stream for people.
-func (v mapView) Title(s Stream) string { return cmp.Or(s.Namespace, s.ID) + ", " + v.Account(s.Scope) }
+func (v mapView) Title(s Stream) string {
+	return words.Printable(cmp.Or(s.Namespace, s.ID)) + ", " + v.Account(s.Scope)
+}
 
 // branch is a relay on the map, with those that pull from it.
 type branch struct {
@@ -64,12 +65,13 @@ type branch struct {
 
 // showMap serves the map.
 func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
-	v := mapView{frame: mapPage.frame(), Name: o.name, Audited: o.audit != nil, accounts: o.maps.Accounts(r.Context())}
+	v := mapView{frame: mapPage.frameWith(o.nav("map")), Name: o.name, accounts: o.maps.Accounts(r.Context())}
 	var ok bool
 	if v.Overview, _, ok = o.desk.Fleet(time.Now()); !ok {
 		http.Error(w, "There is no fleet to show: this control API has no fleet file (fleet_file).", http.StatusNotFound)
 		return
 	}
+	v.Links, v.OtherLinks = severed(v.Overview, v.Links), severed(v.Overview, v.OtherLinks)
 	asked := strings.TrimSpace(r.FormValue("stream"))
 	v.Streams = o.maps.Streams(asked)
 	for i, s := range v.Streams {
@@ -92,6 +94,22 @@ func (o *operator) showMap(w http.ResponseWriter, r *http.Request) {
 		v.Costs = costTableOf(v.Overview, past, err)
 	}
 	mapPage.serve(w, v)
+}
+
+// severed returns links with those marked as down that have a lost relay at one end, unless the other end still has a
+// session with it: then only its agent is lost.
+func severed(v fleet.Overview, links []fleet.Link) []fleet.Link {
+	lost := make(map[string]bool)
+	for _, n := range v.Relays() {
+		lost[n.ID] = n.Lost()
+	}
+	links = slices.Clone(links)
+	for i, l := range links {
+		if l.Up == nil && (lost[l.From] || lost[l.To]) {
+			links[i].Up = new(false)
+		}
+	}
+	return links
 }
 
 // leastMbps is the rate up to which a link may carry nothing but announcements and acknowledgements.
@@ -240,4 +258,6 @@ func counted(n int, thing string) string {
 type accounts map[string]string
 
 // Account names an account for people.
-func (a accounts) Account(scope string) string { return cmp.Or(a[scope], scope, "the root") }
+func (a accounts) Account(scope string) string {
+	return words.Printable(cmp.Or(a[scope], scope, "the root"))
+}

@@ -91,7 +91,7 @@ type firstDesk struct{ Desk }
 func TestFirstDesk(t *testing.T) {
 	h := Operator("mesh", firstDesk{&fakeDesk{}})
 	w := get(t, h, request("GET", "/operator", ""))
-	holds(t, w, ">17<", "<b>The fleet</b> takes no new viewers")
+	holds(t, w, ">17<", "<b>The fleet</b> took no new viewers")
 	for _, text := range []string{"operator/map", "operator/acknowledge", "operator/test-alert"} {
 		if strings.Contains(w.Body.String(), text) {
 			t.Errorf("the page leads to %s", text)

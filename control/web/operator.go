@@ -74,6 +74,11 @@ type ProtectDesk interface {
 	Protect(ctx context.Context, stream string, on bool) error
 }
 
+// roleDesk is implemented by a [Desk] of which some operators may only read.
+type roleDesk interface {
+	MayOperate(ctx context.Context) bool
+}
+
 // Operator serves the operators' page and its actions at /operator and below. It expects the operator key as the
 // password of HTTP Basic authentication, with any user name, and accepts actions only from its own page.
 func Operator(name string, d Desk) http.Handler {
@@ -82,6 +87,8 @@ func Operator(name string, d Desk) http.Handler {
 	o.maps, _ = d.(MapDesk)
 	o.audit, _ = d.(AuditDesk)
 	o.protect, _ = d.(ProtectDesk)
+	o.usage, _ = d.(usageDesk)
+	o.players, _ = d.(playerDesk)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /operator", o.show)
 	if o.maps != nil {
@@ -89,6 +96,13 @@ func Operator(name string, d Desk) http.Handler {
 	}
 	if o.audit != nil {
 		mux.HandleFunc("GET /operator/audit", o.showAudit)
+	}
+	if o.usage != nil {
+		mux.HandleFunc("GET /operator/accounts", o.showAccounts)
+		mux.HandleFunc("GET /operator/streams", o.showStreams)
+	}
+	if o.players != nil {
+		mux.HandleFunc("GET /operator/players", o.showPlayers)
 	}
 	mux.HandleFunc("POST /operator/cordon", o.act(func(ctx context.Context, f url.Values) error {
 		return d.Cordon(ctx, f.Get("node"), f.Get("on") == "true")
@@ -117,6 +131,8 @@ type operator struct {
 	maps    MapDesk     // nil = there is no map
 	audit   AuditDesk   // nil = there is no audit trail
 	protect ProtectDesk // nil = streams have no switch
+	usage   usageDesk   // nil = there are no pages of accounts and streams
+	players playerDesk  // nil = there is no page of players
 }
 
 func (o *operator) guard(next http.Handler) http.Handler {
@@ -139,7 +155,8 @@ type operatorView struct {
 	fleet.Overview
 	accounts
 	Mapped, Alerting bool // there is a map, and there are actions on alerts
-	Audited          bool // there is an audit trail
+	Acts             bool // the operator may take actions
+	Detailed         bool // accounts and streams have pages
 	history          map[string][]fleet.Sample
 	Search           Search
 	Viewers          []Token
@@ -152,9 +169,13 @@ func (v operatorView) Tone() fleet.NodeStatus            { return tone(v.Conditi
 func (v operatorView) Figures(n fleet.NodeBrief) figures { return newFigures(v.At, n, v.history[n.ID]) }
 func (v operatorView) Subject(a fleet.Alert) string      { return subject(a, v.accounts) }
 func (v operatorView) Sent() []sentAlert                 { return newSentAlerts(v.Overview) }
+func (v operatorView) Recovered(a fleet.Alert) string    { return recovered(v.Overview, a) }
 
 func (o *operator) show(w http.ResponseWriter, r *http.Request) {
-	v := operatorView{frame: operatorPage.frame(), Name: o.name, Mapped: o.maps != nil, Alerting: o.alerts != nil, Audited: o.audit != nil}
+	v := operatorView{frame: operatorPage.frameWith(o.nav("")), Name: o.name, Mapped: o.maps != nil, Detailed: o.usage != nil}
+	roles, limited := o.desk.(roleDesk)
+	v.Acts = !limited || roles.MayOperate(r.Context())
+	v.Alerting = v.Acts && o.alerts != nil
 	if o.maps != nil {
 		v.accounts = o.maps.Accounts(r.Context())
 	}

@@ -52,9 +52,14 @@ func hash(text string) string {
 type frame struct {
 	Style  template.CSS
 	Script template.JS
+	Nav    []link // of the operators' pages
 }
 
-func (p *page) frame() frame { return frame{template.CSS(p.style), template.JS(p.script)} }
+func (p *page) frame() frame { return p.frameWith(nil) }
+
+func (p *page) frameWith(nav []link) frame {
+	return frame{template.CSS(p.style), template.JS(p.script), nav}
+}
 
 // headers sets the headers of a page.
 func (p *page) headers(h http.Header) {
@@ -79,5 +84,5 @@ func (p *page) serve(w http.ResponseWriter, view any) {
 func (p *page) write(view any) ([]byte, error) {
 	var b bytes.Buffer
 	err := p.template.Execute(&b, view)
-	return b.Bytes(), err
+	return escapeControls(b.Bytes()), err
 }

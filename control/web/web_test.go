@@ -297,7 +297,7 @@ func TestOperatorPage(t *testing.T) {
 	if d.search != (Search{Of: "tn_x", After: "t0"}) {
 		t.Errorf("searched %+v", d.search)
 	}
-	holds(t, w, "<b>The fleet</b> takes no new viewers in any region", "acknowledged at", `name="name" value="east-edge1"`, ">Send a test alert</button>", `value="east-origin"><input type="hidden" name="on" value="true">`)
+	holds(t, w, "<b>The fleet</b> took no new viewers in any region", "acknowledged at", `name="name" value="east-edge1"`, ">Send a test alert</button>", `value="east-origin"><input type="hidden" name="on" value="true">`)
 	// Who steers by voice says what the button shows.
 	buttons := regexp.MustCompile(`<button [^>]*aria-label="([^"]*)">([^<]*)<`).FindAllStringSubmatch(w.Body.String(), -1)
 	for _, b := range buttons {

@@ -166,6 +166,20 @@ var alerts = map[fleet.AlertType]string{
 	fleet.StoreDown: "seats nobody new", fleet.StoreUp: "seats viewers again",
 }
 
+// pastAlerts describe the alerts that stay active for a while after their cause has gone.
+var pastAlerts = map[fleet.AlertType]string{
+	fleet.RelayDown: "was down", fleet.RelaySaturated: "was full", fleet.RegionDown: "took no new viewers",
+	fleet.FleetDown: "took no new viewers in any region", fleet.PublisherGone: "had no publisher", fleet.StoreDown: "seated nobody new",
+}
+
+// recovered is [report] for an active alert whose cause has gone; "" = it has not.
+func recovered(v fleet.Overview, a fleet.Alert) string {
+	if pastAlerts[a.Type] == "" || current(v, a) {
+		return ""
+	}
+	return pastAlerts[a.Type] + strings.TrimPrefix(report(a), alerts[a.Type])
+}
+
 // subject names what an alert is about.
 func subject(a fleet.Alert, names accounts) string {
 	if a.Subject() == "store" {

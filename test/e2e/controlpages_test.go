@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -30,6 +31,7 @@ type deskFleet struct {
 	severed string      // the relay without a link; "" = none
 	busy    string      // the relay that is full; "" = none
 	asked   []time.Time // when the status page was fetched
+	name    string      // of the account and its stream; "" = short ones
 	rotated bool        // the operator's key was replaced
 	refuses bool        // the status page, as to an address that asks too often
 	api     *httptest.Server
@@ -108,7 +110,7 @@ func (d *deskFleet) read(time.Time) (fleet.Status, map[string][]fleet.Sample, bo
 func (d *deskFleet) Tokens(context.Context, web.Search) ([]web.Token, bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	all := []web.Token{{ID: "pub", Scope: "tn_4f1c22", Stream: "st_keynote", Publisher: true, Nodes: []string{"east-origin"}, Expires: d.now.Add(time.Hour)}}
+	all := []web.Token{{ID: "pub", Scope: "tn_4f1c22", Stream: "st_keynote", Namespace: d.name, Publisher: true, Nodes: []string{"east-origin"}, Expires: d.now.Add(time.Hour)}}
 	if !d.kicked {
 		all = append(all, web.Token{ID: "v1", Scope: "tn_4f1c22", Stream: "st_keynote", Subject: "vw_1f00a2", Nodes: []string{"west-edge1"}, Expires: d.now.Add(time.Minute)})
 	}
@@ -127,7 +129,7 @@ func (d *deskFleet) Streams(string) []web.Stream {
 }
 
 func (d *deskFleet) Accounts(context.Context) map[string]string {
-	return map[string]string{"tn_4f1c22": "Studio Nord"}
+	return map[string]string{"tn_4f1c22": cmp.Or(d.name, "Studio Nord")}
 }
 
 func (d *deskFleet) Kick(context.Context, string) error {
@@ -169,15 +171,36 @@ func looks(t *testing.T, b *testbrowser.Browser, p testbrowser.Page, name string
 	for _, look := range []struct {
 		scheme string
 		width  int64
-	}{{"light", 1200}, {"dark", 1200}, {"light", 360}, {"dark", 360}} {
+	}{{"light", 1280}, {"dark", 1280}, {"light", 360}, {"dark", 360}} {
 		p.Emulate(t, look.scheme, look.width)
-		var wide int64
-		if p.Evaluate(t, "document.documentElement.scrollWidth", &wide); wide > look.width {
-			t.Errorf("%s is %d pixels wide on a screen of %d", name, wide, look.width)
-		}
+		fits(t, p, name, look.width)
 		p.Screenshot(t, fmt.Sprintf("%s-%s-%d", name, look.scheme, look.width))
 	}
 }
+
+// fits checks that nothing sticks out of a page or its cells.
+func fits(t *testing.T, p testbrowser.Page, name string, width int64) {
+	t.Helper()
+	var wide int64
+	if p.Evaluate(t, "document.documentElement.scrollWidth", &wide); wide > width {
+		t.Errorf("%s is %d pixels wide on a screen of %d", name, wide, width)
+	}
+	var faults []string
+	if p.Evaluate(t, layoutFaults, &faults); len(faults) > 0 {
+		t.Errorf("%s on a screen of %d: %q", name, width, faults)
+	}
+}
+
+// layoutFaults finds the buttons that break a word, and the cells whose text runs out of them.
+const layoutFaults = `[
+	...[...document.querySelectorAll("button")].filter((button) => [...button.textContent.matchAll(/\S+/g)].some(({ index, 0: word }) => {
+		const range = new Range();
+		range.setStart(button.firstChild, index);
+		range.setEnd(button.firstChild, index + word.length);
+		return range.getClientRects().length > 1;
+	})).map((button) => "broken: " + button.textContent),
+	...[...document.querySelectorAll("tbody th, td, .relay")].filter((cell) => cell.scrollWidth > cell.clientWidth + 1).map((cell) => "runs over: " + cell.innerText),
+]`
 
 // textOf is the page as people read it.
 const textOf = `document.querySelector("main").innerText`

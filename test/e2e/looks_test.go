@@ -59,6 +59,7 @@ func TestPagesInEveryState(t *testing.T) {
 		{"no-report", func(t *testing.T, d *deskFleet) { d.begin(t) }, "Waiting for the relays to report", ""},
 		{"long-names", func(t *testing.T, d *deskFleet) {
 			long := strings.Repeat("a-long-name-", 5) + "x"
+			d.name = strings.Repeat("Longname", 25)
 			d.silent["west-edge1"] = true // it is called otherwise now
 			d.begin(t, "west-edge1", long, `"West"`, `"`+strings.Repeat("Westernmost", 9)+`"`)
 			d.pass(t, 40*time.Second)

@@ -1,0 +1,146 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/accountuse"
+	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/store"
+)
+
+// How much the pages of accounts and streams read and show.
+const (
+	shownDays      = 31
+	maxPageRows    = 100_000 // sums of usage
+	maxPageStreams = 10_000  // of one account, among which the busiest are found
+)
+
+// accountPages has the data of the pages of accounts and streams.
+type accountPages struct {
+	list     pageCache[*accountuse.List]
+	details  pageCache[*accountuse.Detail]
+	onAir    pageCache[*accountuse.OnAir]
+	audience pageCache[*accountuse.Audience]
+}
+
+// AccountList returns all accounts with what they use.
+func (d desk) AccountList(ctx context.Context) (*accountuse.List, error) {
+	return d.s.accountPages.list.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.List, error) {
+		var all []*accountuse.Account
+		var scopes []string
+		accounts, err := d.s.store.Accounts(ctx, "", store.MaxAccounts)
+		if err != nil {
+			return nil, err
+		}
+		streams, viewers, err := d.s.store.AccountCounts(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range accounts {
+			all = append(all, &accountuse.Account{Account: showAccount(a), Streams: streams[a.Scope], Viewers: viewers[a.Scope]})
+			scopes = append(scopes, a.Scope)
+		}
+		sent, err := d.s.store.Ledger().MonthBytes(ctx, at, scopes...)
+		for _, a := range all {
+			a.MonthBytes = sent[a.Scope]
+		}
+		return accountuse.NewList(at, all), err
+	})
+}
+
+// AccountDetail returns an account with its days and streams; nil = there is no such account.
+func (d desk) AccountDetail(ctx context.Context, scope string) (*accountuse.Detail, error) {
+	return d.s.accountPages.details.get(ctx, scope, func(ctx context.Context, at time.Time) (*accountuse.Detail, error) {
+		a, err := accountAPI{d.s}.oneAccount(ctx, &accountPath{scope})
+		if err != nil {
+			return nil, unlessMissing(err)
+		}
+		v := &accountuse.Detail{At: at, Account: accountuse.Account{Account: a.Body.Account, Streams: a.Body.Streams, Viewers: a.Body.Viewers, MonthBytes: a.Body.MonthBytes}}
+		tomorrow := at.Truncate(24*time.Hour).AddDate(0, 0, 1)
+		days, err := d.s.store.Ledger().Report(ctx, at, ledger.Query{Scope: scope, From: tomorrow.AddDate(0, 0, -shownDays), To: tomorrow, Period: ledger.Day}, maxPageRows)
+		if err != nil {
+			return nil, err
+		}
+		v.Days = accountuse.Days(days.Rows)
+		v.Busiest, err = d.busiestOf(ctx, at, ledger.Query{Scope: scope, From: ledger.Month(at), To: tomorrow, Streams: true})
+		return v, err
+	})
+}
+
+// busiestOf returns the busiest streams of the account of a query, with their usage.
+func (d desk) busiestOf(ctx context.Context, at time.Time, q ledger.Query) ([]accountuse.Stream, error) {
+	streams, err := d.s.store.Streams(ctx, q.Scope, "", maxPageStreams)
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]string, len(streams))
+	for i, s := range streams {
+		ids[i] = s.ID
+	}
+	statuses, err := d.s.store.OnAir().Statuses(ctx, ids...)
+	if err != nil {
+		return nil, err
+	}
+	all, byID := make([]accountuse.Stream, len(streams)), make(map[string]*accountuse.Stream)
+	for i, s := range streams {
+		all[i].Status, byID[s.ID] = statusOf(s, statuses), &all[i]
+	}
+	usage, err := d.s.store.Ledger().Report(ctx, at, q, maxPageRows)
+	for _, r := range usage.Rows {
+		if s := byID[r.Stream]; s != nil {
+			s.Add(r)
+		}
+	}
+	return accountuse.Busiest(all, maxShownStreams), err
+}
+
+// statusOf returns the status of a stream, also of one that has none saved.
+func statusOf(s store.Stream, saved map[string]onair.Status) onair.Status {
+	v := saved[s.ID]
+	v.Stream, v.Scope, v.Namespace = s.ID, s.Scope, s.Namespace
+	return v
+}
+
+// OnAir returns the streams that are live or watched.
+func (d desk) OnAir(ctx context.Context) (*accountuse.OnAir, error) {
+	return d.s.accountPages.onAir.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.OnAir, error) {
+		active, err := d.s.store.OnAir().Active(ctx)
+		var all []accountuse.Stream
+		for _, s := range active {
+			if s.Live || s.Viewers > 0 {
+				all = append(all, accountuse.Stream{Status: s})
+			}
+		}
+		return &accountuse.OnAir{At: at, Count: len(all), Busiest: accountuse.Busiest(all, maxShownStreams)}, err
+	})
+}
+
+// Audience returns a stream with its history; nil = there is no such stream.
+func (d desk) Audience(ctx context.Context, id string) (*accountuse.Audience, error) {
+	return d.s.accountPages.audience.get(ctx, id, func(ctx context.Context, at time.Time) (*accountuse.Audience, error) {
+		s, err := d.s.store.Stream(ctx, id)
+		if err != nil {
+			return nil, unlessMissing(err)
+		}
+		saved, err := d.s.store.OnAir().Statuses(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		v := &accountuse.Audience{Status: statusOf(s, saved), At: at}
+		if v.Minutes, err = d.s.store.OnAir().History(ctx, at, id, onair.Minutes); err != nil {
+			return nil, err
+		}
+		v.Hours, err = d.s.store.OnAir().History(ctx, at, id, onair.Hours)
+		return v, err
+	})
+}
+
+func unlessMissing(err error) error {
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	return err
+}

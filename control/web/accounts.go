@@ -1,0 +1,151 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/accountuse"
+	"github.com/moqmesh/moqmesh/control/internal/quota"
+)
+
+var accountsPage, accountPage = newPage("accounts", "usage.css"), newPage("account", "usage.css")
+
+// shownAccounts is how many accounts a page lists.
+const shownAccounts = 100
+
+// usageDesk is implemented by a [Desk] that knows accounts and streams. What does not exist is nil.
+type usageDesk interface {
+	AccountList(ctx context.Context) (*accountuse.List, error)
+	AccountDetail(ctx context.Context, scope string) (*accountuse.Detail, error)
+	OnAir(ctx context.Context) (*accountuse.OnAir, error)
+	Audience(ctx context.Context, stream string) (*accountuse.Audience, error)
+}
+
+// heading is the data of the header of a page that needs no fleet.
+type heading struct {
+	frame
+	Name   string
+	At     time.Time // of the figures
+	Failed bool      // they could not be read
+}
+
+func (o *operator) heading(p *page, path string, err error) heading {
+	return heading{frame: p.frameWith(o.nav(path)), Name: o.name, At: time.Now(), Failed: err != nil}
+}
+
+// accountsView is the data of the list of accounts.
+type accountsView struct {
+	heading
+	List   *accountuse.List
+	Search accountuse.Search
+	Rows   []*accountuse.Account
+	Found  int
+}
+
+// Previous and Next are the addresses of other pages of the list; "" = none.
+func (v accountsView) Previous() string {
+	if v.Search.Skip == 0 {
+		return ""
+	}
+	return v.from(max(min(v.Search.Skip, v.Found)-shownAccounts, 0))
+}
+
+func (v accountsView) Next() string {
+	if v.Last() >= v.Found {
+		return ""
+	}
+	return v.from(v.Last())
+}
+
+// First and Last are the positions of the rows among all that were found, from 1.
+func (v accountsView) First() int { return v.Search.Skip + 1 }
+func (v accountsView) Last() int  { return v.Search.Skip + len(v.Rows) }
+
+func (v accountsView) from(skip int) string {
+	q := url.Values{"q": {v.Search.Text}, "skip": {strconv.Itoa(skip)}}
+	if v.Search.Tight {
+		q.Set("near", "on")
+	}
+	return "accounts?" + q.Encode()
+}
+
+// showAccounts serves the list of accounts, or one of them.
+func (o *operator) showAccounts(w http.ResponseWriter, r *http.Request) {
+	if scope := r.FormValue("scope"); scope != "" {
+		o.showAccount(w, r, scope)
+		return
+	}
+	list, err := o.usage.AccountList(r.Context())
+	skip, _ := strconv.Atoi(r.FormValue("skip")) // anything else is the first page
+	v := accountsView{heading: o.heading(accountsPage, "accounts", err), List: list}
+	v.Search = accountuse.Search{Text: strings.TrimSpace(r.FormValue("q")), Tight: r.FormValue("near") != "", Skip: max(skip, 0), Limit: shownAccounts}
+	if err == nil {
+		v.At = list.At
+		v.Rows, v.Found = list.Find(v.Search)
+	}
+	accountsPage.serve(w, v)
+}
+
+// accountView is the data of the page of one account.
+type accountView struct {
+	heading
+	Account *accountuse.Detail
+}
+
+func (o *operator) showAccount(w http.ResponseWriter, r *http.Request, scope string) {
+	a, err := o.usage.AccountDetail(r.Context(), scope)
+	v := accountView{heading: o.heading(accountPage, "accounts", err)}
+	if err == nil && a == nil {
+		http.Error(w, "There is no such account.", http.StatusNotFound)
+		return
+	}
+	if err == nil {
+		v.At, v.Account = a.At, a
+	}
+	accountPage.serve(w, v)
+}
+
+// AtLimit says what happens when the account reaches a limit on viewers or traffic.
+func (v accountView) AtLimit() string {
+	switch quota.Action(v.Account.OverLimit) {
+	case quota.Warn:
+		return "it is only warned"
+	case quota.CutOff:
+		return "new viewers are refused, and at the limit on traffic its viewers are cut off"
+	}
+	return "new viewers are refused"
+}
+
+// gauge is what an account uses of one limit.
+type gauge struct {
+	Label, Used, Limit string  // Limit "" = none
+	Share              float64 // of the limit, up to 1
+	State, Remark      string  // "" while it is far from the limit
+}
+
+// gauges returns those of streams, viewers and traffic.
+func gauges(a accountuse.Account) []gauge {
+	one := func(label string, used int64, limit *int64, write func(int64) string) gauge {
+		g := gauge{Label: label, Used: write(used)}
+		if limit != nil {
+			g.Limit, g.Share = write(*limit), 1
+			if used < *limit {
+				g.Share = float64(used) / float64(*limit)
+			}
+		}
+		switch accountuse.LevelOf(used, limit) {
+		case quota.Near:
+			g.State, g.Remark = "degraded", "near the limit"
+		case quota.Reached:
+			g.State, g.Remark = "down", "at the limit"
+		}
+		return g
+	}
+	return []gauge{
+		one("Streams", a.Streams, a.MaxStreams, number), one("Viewers", a.Viewers, a.MaxViewers, number), one("Traffic this month", a.MonthBytes, a.MaxMonthBytes, size),
+	}
+}
