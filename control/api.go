@@ -77,6 +77,7 @@ func (s *Server) register(api huma.API) {
 	accounts := accountAPI{s.backend}
 	streams := streamAPI{s.backend}
 	tokens := tokenAPI{s.backend}
+	hooks := webhookAPI{s.backend}
 	viewers := viewerAPI{s.backend}
 	agents := agentAPI{s.backend}
 	relays := fleetAPI{s.backend}
@@ -101,6 +102,11 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/streams/{id}/keys", who: accountCall, role: Operate, name: "add-stream-key", summary: "Create a key with which an encoder publishes the stream. It is in this response only", status: 201}, streams.addStreamKey)
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, streams.listStreamKeys)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, streams.removeStreamKey)
+
+	add(s, api, call{method: "POST", path: "/v1/webhooks", who: accountCall, name: "add-webhook", summary: "Create a webhook for the events of an account. Its secret is in this response only", status: 201}, hooks.addWebhook)
+	add(s, api, call{method: "GET", path: "/v1/webhooks", who: accountCall, name: "list-webhooks", summary: "List the webhooks of an account, and what became of their events"}, hooks.listWebhooks)
+	add(s, api, call{method: "POST", path: "/v1/webhooks/{id}/test", who: accountCall, role: Operate, name: "test-webhook", summary: "Queue a test event for a webhook"}, hooks.testWebhook)
+	add(s, api, call{method: "DELETE", path: "/v1/webhooks/{id}", who: accountCall, name: "remove-webhook", summary: "Delete a webhook and the events that wait for it"}, hooks.removeWebhook)
 
 	add(s, api, call{method: "POST", path: "/v1/tokens/publisher", who: accountCall, role: Operate, name: "publisher-token", summary: "Create a token for publishing a stream"}, tokens.publisherToken)
 	add(s, api, call{method: "POST", path: "/v1/tokens/ingest", who: streamKey, name: "ingest-token", summary: "Create a token for publishing the stream of a stream key"}, tokens.ingestToken)

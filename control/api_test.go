@@ -40,6 +40,10 @@ func TestAccess(t *testing.T) {
 		{"GET", "/v1/streams/x/status", []string{"account", "operator"}},
 		{"GET", "/v1/streams/x/audience", []string{"account", "operator"}},
 		{"DELETE", "/v1/streams/x/keys/y", []string{"account", "operator"}},
+		{"POST", "/v1/webhooks", []string{"account", "operator"}},
+		{"GET", "/v1/webhooks", []string{"account", "operator"}},
+		{"POST", "/v1/webhooks/x/test", []string{"account", "operator"}},
+		{"DELETE", "/v1/webhooks/x", []string{"account", "operator"}},
 		{"POST", "/v1/tokens/publisher", []string{"account", "operator"}},
 		{"POST", "/v1/tokens/ingest", []string{"encoder"}},
 		{"POST", "/v1/tokens/viewer", []string{"account", "operator"}},
@@ -172,6 +176,7 @@ func TestOpenAPI(t *testing.T) {
 		"DELETE /v1/streams/{id}",
 		"DELETE /v1/streams/{id}/keys/{key}",
 		"DELETE /v1/tokens/{id}",
+		"DELETE /v1/webhooks/{id}",
 		"GET /health",
 		"GET /v1/accounts",
 		"GET /v1/accounts/{scope}",
@@ -189,6 +194,7 @@ func TestOpenAPI(t *testing.T) {
 		"GET /v1/streams/{id}/status",
 		"GET /v1/tokens",
 		"GET /v1/usage",
+		"GET /v1/webhooks",
 		"PATCH /v1/accounts/{scope}",
 		"PATCH /v1/streams/{id}",
 		"POST /v1/accounts",
@@ -207,6 +213,8 @@ func TestOpenAPI(t *testing.T) {
 		"POST /v1/tokens/viewer",
 		"POST /v1/usage",
 		"POST /v1/usage/running",
+		"POST /v1/webhooks",
+		"POST /v1/webhooks/{id}/test",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("calls in the document (-want +got):\n%s", diff)

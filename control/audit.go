@@ -49,6 +49,13 @@ func about(ctx context.Context, target ...string) {
 	}
 }
 
+// withoutDetails keeps the body of a request out of the audit trail and the log.
+func withoutDetails(ctx context.Context) {
+	if r := callerOf(ctx).request; r != nil {
+		r.body.Reset()
+	}
+}
+
 // recorded runs a call and records its change in the audit trail and the log. The entry is saved with the change.
 func (s *backend) recorded(ctx context.Context, call string, run func(context.Context) error) error {
 	c := callerOf(ctx)

@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 )
@@ -34,6 +35,7 @@ type backend struct {
 
 	watch  *store.Watch
 	agents *onair.Agents
+	guard  webhook.Guard
 	rates  onair.Rates
 
 	playback playback.Reports

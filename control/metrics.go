@@ -29,6 +29,8 @@ type metrics struct {
 	limited      prometheus.Counter
 	storeErrors  prometheus.Counter
 	usageIgnored prometheus.Counter
+
+	webhookAttempts, webhookFailures prometheus.Counter
 }
 
 func newMetrics() *metrics {
@@ -38,9 +40,11 @@ func newMetrics() *metrics {
 			Name: prefix + "calls_total", Help: "Calls answered, by operation and status class."}, []string{"call", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: prefix + "call_seconds", Help: "Duration of calls.", Buckets: prometheus.ExponentialBuckets(0.0005, 4, 8)}, []string{"call"}),
-		alerts:      prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "alerts_total", Help: "Alerts raised."}, []string{"type"}),
-		limited:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because one address or account made too many."}),
-		storeErrors: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because of the store."}),
+		alerts:          prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + "alerts_total", Help: "Alerts raised."}, []string{"type"}),
+		limited:         prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "calls_limited_total", Help: "Calls refused because one address or account made too many."}),
+		storeErrors:     prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "store_errors_total", Help: "Calls that failed because of the store."}),
+		webhookAttempts: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_attempts_total", Help: "Attempts to deliver an event to the webhook of an account."}),
+		webhookFailures: prometheus.NewCounter(prometheus.CounterOpts{Name: prefix + "webhook_failures_total", Help: "Attempts to deliver an event to the webhook of an account that failed."}),
 		usageIgnored: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: prefix + "usage_ignored_total", Help: "Reports of sessions that were not counted: older than usage_keep, or beyond the open sessions of one relay."}),
 	}
@@ -49,7 +53,7 @@ func newMetrics() *metrics {
 	for _, t := range fleet.AlertTypes {
 		m.alerts.WithLabelValues(string(t))
 	}
-	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, info,
+	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.webhookAttempts, m.webhookFailures, info,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }

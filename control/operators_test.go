@@ -109,7 +109,7 @@ func TestAuditTrail(t *testing.T) {
 	hook := httptest.NewServer(in)
 	defer hook.Close()
 	cfg := withOperators(t, fleetSettings(t))
-	cfg.AlertURLFile = write(t, "hook", hook.URL)
+	cfg.AlertURLFile, cfg.WebhookNetworks = write(t, "hook", hook.URL), []string{"127.0.0.1"}
 	i := start(t, cfg)
 	eventually(t, "an alert to acknowledge", func() bool {
 		i.s.recordStore(time.Now().Add(-time.Minute), io.ErrUnexpectedEOF)
@@ -145,6 +145,9 @@ func TestAuditTrail(t *testing.T) {
 	token := read[published](i.call("POST", "/v1/tokens/publisher", account.Key, `{"stream":"`+strings.TrimPrefix(stream, "/v1/streams/")+`"}`).want(200))
 	do("DELETE", "/v1/tokens/"+token.TokenID, bertsKey, "")
 	do("POST", "/v1/fleet/east-edge1/cordon", bertsKey, `{"on":true}`)
+	own := "/v1/webhooks/" + do("POST", "/v1/webhooks", account.Key, `{"url":"`+startReceiver(t).URL+`/typed_here"}`).ID
+	do("POST", own+"/test", bertsKey, "")
+	do("DELETE", own, account.Key, "")
 	do("DELETE", stream, bertsKey, "")
 	do("DELETE", at, testOperator, "")
 	i.call("DELETE", at, carlsKey, "").want(404) // no change

@@ -59,6 +59,9 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		}
 		s.proxies = append(s.proxies, p)
 	}
+	if s.guard, err = newGuard(cfg); err != nil {
+		return nil, err
+	}
 	s.limiter, s.wrongKeys = access.NewAddressLimiter(cfg.CallsPerAddress), access.NewAddressLimiter(cfg.WrongKeysPerAddress)
 	s.accountCalls, s.tokenCalls = access.NewLimiter[string](cfg.Account.Calls), access.NewLimiter[string](cfg.Account.TokenCalls)
 	at, warning, err := FindStore(cfg)
@@ -182,7 +185,8 @@ func (s *Server) Run(ctx context.Context) error {
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
-		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run, (&streamWatcher{backend: s.backend}).run,
+		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run,
+		(&streamWatcher{backend: s.backend}).run, (&limitWatcher{backend: s.backend}).run, webhookAPI{s.backend}.sendEvents,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

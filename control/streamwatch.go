@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
@@ -81,8 +83,16 @@ func (s *streamWatcher) round(ctx context.Context, now time.Time) error {
 	if len(updates) == 0 {
 		return nil
 	}
-	return s.watch.Save(ctx, updates)
+	var events []webhook.Event
+	for _, u := range updates {
+		if u.Change != onair.None {
+			events = append(events, newEvent(apitypes.Event{Type: eventTypes[u.Change], At: now, Scope: u.Scope, Status: new(showStatus(u.Status)), PreviousEncoder: u.Previous}))
+		}
+	}
+	return s.watch.Save(ctx, updates, events...)
 }
+
+var eventTypes = map[onair.Change]string{onair.WentLive: apitypes.StreamLive, onair.WentIdle: apitypes.StreamIdle, onair.EncoderChanged: apitypes.EncoderChanged}
 
 // look returns what relays report, and the bitrates, by stream. rates has them by token.
 func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View, rates map[string]int64) (map[string]*onair.Sight, map[string]int64, error) {

@@ -75,6 +75,7 @@ func commands() []command {
 		newCommand("what-if", "predict what a failure, a price or a new region does to a fleet", newWhatIf),
 		{"account", "manage the accounts of a control API", accountMain},
 		{"stream", "manage the streams of accounts, and get keys and tokens for them", streamMain},
+		{"webhook", "manage the webhooks of accounts", webhookMain},
 		{"apply", "create and update accounts and streams from a file", applyMain},
 		{"audit", "show who changed what at a control API", auditMain},
 		newCommand("fetch", "print one group of a track", newFetch),

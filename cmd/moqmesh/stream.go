@@ -165,12 +165,17 @@ func streamDeleteMain(ctx context.Context, args []string, std streams) int {
 func streamTokenMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
 	c.withJSON()
+	encoder := c.flags.String("encoder", "", "`NAME` of the encoder, for the status of the stream and for webhooks")
 	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
 		var v struct {
 			URL, Broadcast, Token string
 			URLs                  []string
 		}
-		doc, err := api.Change(ctx, http.MethodPost, "/v1/tokens/publisher", map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}, &v)
+		body := map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}
+		if *encoder != "" { // older APIs refuse the field
+			body["encoder"] = *encoder
+		}
+		doc, err := api.Change(ctx, http.MethodPost, "/v1/tokens/publisher", body, &v)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}

@@ -50,6 +50,10 @@ func (v *Control) problems() config.Problems {
 		_, err := ParseNetwork(proxy)
 		c.fail(err != nil, "trusted_proxies", "found %.80q, want an address or a network such as 10.0.0.0/8", proxy)
 	}
+	for _, network := range v.WebhookNetworks {
+		_, err := ParseNetwork(network)
+		c.fail(err != nil, "webhook_networks", "found %.80q, want an address or a network such as 10.0.0.0/8", network)
+	}
 	c.fail(v.AlertSecretFile != "" && v.AlertFormat != "json", "operator_alert_secret_file", "signs only the format json")
 	c.fail(v.CallsPerAddress < 0, "calls_per_address", "found %v, want 0 or more", v.CallsPerAddress)
 	c.fail(v.WrongKeysPerAddress < 0, "wrong_keys_per_address", "found %v, want 0 or more", v.WrongKeysPerAddress)

@@ -39,6 +39,7 @@ type Control struct {
 	CallsPerAddress     float64         `key:"calls_per_address" help:"calls without a key that one address may make per second, with bursts of ten times as many; 0 = no limit"`
 	WrongKeysPerAddress float64         `key:"wrong_keys_per_address" help:"calls with a wrong key that one address may make per second before it gets 429 in place of 401, with bursts of ten times as many; 0 = no limit"`
 	Account             AccountLimits   `key:"account"`
+	WebhookNetworks     []string        `key:"webhook_networks" help:"private or loopback addresses and networks that the webhooks of all accounts may lead to; empty = only the public internet"`
 	StatusName          string          `key:"status_name" help:"name on the status page"`
 	GeoCity             string          `key:"geo_city_mmdb" help:"MaxMind database of cities, needed for selection \"measured\""`
 	GeoASN              string          `key:"geo_asn_mmdb" help:"MaxMind database of networks, needed for selection \"measured\""`

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/webhook"
 )
 
 // OnAir is the part of a store that has the status of streams and their audience over time. It is for the control API.
@@ -84,8 +85,8 @@ func (o OnAir) UnmarkedPublishers(ctx context.Context, limit int) ([]Token, erro
 	return all, explain("read tokens", err)
 }
 
-// Save stores what a round has found.
-func (w *Watch) Save(ctx context.Context, updates []onair.Update) error {
+// Save stores what a round has found, and queues the events that tell of it.
+func (w *Watch) Save(ctx context.Context, updates []onair.Update, events ...webhook.Event) error {
 	var statuses, points [][]any
 	for _, u := range updates {
 		live := int64(0)
@@ -107,6 +108,9 @@ func (w *Watch) Save(ctx context.Context, updates []onair.Update) error {
 		err := w.db.insertAll(ctx, tx, `stream_status (`+statusColumns+`)`, `ON CONFLICT (stream) DO UPDATE SET live = excluded.live,
 			since_ms = excluded.since_ms, encoder = excluded.encoder, viewers = excluded.viewers, peak = excluded.peak, peak_ms = excluded.peak_ms,
 			bitrate = excluded.bitrate, open_ms = excluded.open_ms, open_viewers = excluded.open_viewers, open_bitrate = excluded.open_bitrate`, statuses)
+		if err == nil {
+			err = Webhooks{w.db}.publish(ctx, tx, events)
+		}
 		if err != nil {
 			return err
 		}

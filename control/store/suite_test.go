@@ -45,6 +45,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"usage of links":       testLinkUsage,
 	"names of the deleted": testNamesOfTheDeleted,
 	"status of streams":    testStreamStatus,
+	"webhooks":             testWebhooks,
 	"crowd":                testCrowd,
 	"removal closes":       testRemovalCloses,
 	"kick against renewal": testKickAgainstRenewal,

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+// webhookMain is "moqmesh webhook". Without a command it lists the webhooks.
+func webhookMain(ctx context.Context, args []string, std streams) int {
+	list := []command{
+		{"list", "list webhooks and their last failures; the default command", webhookListMain},
+		{"create", "create a webhook and print its secret", webhookCreateMain},
+		{"test", "send a test event", webhookTestMain},
+		{"delete", "delete a webhook", webhookDeleteMain},
+	}
+	return dispatchOrFirst(ctx, "moqmesh webhook", list, args, std)
+}
+
+// addWebhookAccount adds --account. The result returns the path of that account's webhooks.
+func addWebhookAccount(c *fleetCall) func(context.Context, *controlapi.Client) (string, error) {
+	account := c.flags.String("account", "", "`ACCOUNT` of the webhook, for operators: its scope (tn_…) or its name")
+	return func(ctx context.Context, api *controlapi.Client) (string, error) {
+		if strings.HasPrefix(api.Key, "ak_") {
+			return "/v1/webhooks", nil
+		}
+		if *account == "" {
+			return "", c.flags.wrong("--account is missing")
+		}
+		scope, err := api.ScopeOf(ctx, *account)
+		return "/v1/webhooks?scope=" + url.QueryEscape(scope), err
+	}
+}
+
+func webhookListMain(ctx context.Context, args []string, std streams) int {
+	c := newCall("moqmesh webhook list", "", "Lists the webhooks of an account, what became of their events, and the last failure of each.\n").withJSON()
+	pathOf := addWebhookAccount(c)
+	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
+		path, err := pathOf(ctx, api)
+		if err != nil {
+			return err
+		}
+		var v apitypes.WebhookList
+		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		w := newTable(std.out, "WEBHOOK\tNAME\tHOST\tWAITING\tSENT\tDROPPED\tLAST FAILURE")
+		for _, h := range v.Webhooks {
+			failure := "-"
+			if f := h.LastFailure; f != nil {
+				failure = f.At.Format(time.RFC3339) + " " + text.Printable(f.Reason)
+			}
+			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%d\t%d\t%s\n", // Flush reports errors
+				h.ID, cmp.Or(text.Printable(h.Name), "-"), text.Printable(h.Host), h.Waiting, h.Sent, h.Dropped, failure)
+		}
+		return w.Flush()
+	})
+}
+
+func webhookCreateMain(ctx context.Context, args []string, std streams) int {
+	c := newCall("moqmesh webhook create", "URL", "Creates a webhook and prints the secret that signs its events; it cannot be shown again.\n").withJSON()
+	pathOf, name := addWebhookAccount(c), c.flags.String("name", "", "`NAME` of the webhook")
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		path, err := pathOf(ctx, api)
+		if err != nil {
+			return err
+		}
+		var v apitypes.NewWebhook
+		doc, err := api.Change(ctx, http.MethodPost, path, map[string]any{"url": rest[0], "name": *name}, &v)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		_, err = fmt.Fprintf(std.out, "webhook  %s\nsecret   %s\n", v.ID, v.Secret)
+		return err
+	})
+}
+
+func webhookTestMain(ctx context.Context, args []string, std streams) int {
+	c := newCall("moqmesh webhook test", "WEBHOOK", "Queues a test event for a webhook (wh_…). \"moqmesh webhook list\" shows whether it arrived.\n")
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		_, err := api.Ask(ctx, http.MethodPost, "/v1/webhooks/"+url.PathEscape(rest[0])+"/test", "", nil)
+		return err
+	})
+}
+
+func webhookDeleteMain(ctx context.Context, args []string, std streams) int {
+	c := newCall("moqmesh webhook delete", "WEBHOOK", "Deletes a webhook (wh_…) and the events that wait for it.\n")
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		_, err := api.Ask(ctx, http.MethodDelete, "/v1/webhooks/"+url.PathEscape(rest[0]), "", nil)
+		return err
+	})
+}

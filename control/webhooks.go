@@ -1,0 +1,162 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/webhook"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+// webhookAPI has the handlers for the webhooks of accounts.
+type webhookAPI struct{ *backend }
+
+// newGuard returns the guard that the settings ask for.
+func newGuard(cfg conf.Control) (g webhook.Guard, err error) {
+	for _, network := range cfg.WebhookNetworks {
+		p, err := conf.ParseNetwork(network)
+		if err != nil {
+			return g, err
+		}
+		g.Allowed = append(g.Allowed, p)
+	}
+	return g, nil
+}
+
+// sendEvents delivers the events of accounts until ctx ends, whenever this instance holds the watch.
+func (s webhookAPI) sendEvents(ctx context.Context) error {
+	return webhook.NewSender(webhook.Config{
+		Store: s.store.Webhooks(), Client: s.guard.Client(), Log: s.log,
+		Sends: func() bool { return s.docs.Up() && s.watch.Held() },
+		Tried: func(delivered bool) {
+			if s.metrics.webhookAttempts.Inc(); !delivered {
+				s.metrics.webhookFailures.Inc()
+			}
+		},
+	}).Run(ctx)
+}
+
+// newEvent encodes an event and gives it an id.
+func newEvent(e apitypes.Event) webhook.Event {
+	e.At = e.At.UTC().Truncate(time.Second)
+	body, _ := json.Marshal(e) // it has only texts, numbers and times of this clock
+	return webhook.Event{Scope: e.Scope, ID: "msg_" + rand.Text(), Body: string(body)}
+}
+
+func showWebhook(h webhook.Hook) apitypes.AccountWebhook {
+	out := apitypes.AccountWebhook{ID: h.ID, Name: h.Name, Created: h.Created, Waiting: h.Queued - h.Settled, Sent: h.Sent, Dropped: h.Dropped, LastSent: h.SentAt}
+	if u, err := url.Parse(h.URL); err == nil {
+		out.Host = u.Host
+	}
+	if h.Failure != "" {
+		out.LastFailure = &apitypes.WebhookFailure{At: h.FailedAt, Reason: h.Failure}
+	}
+	return out
+}
+
+// webhookOwner returns the calling account, or the one that an operator names.
+func webhookOwner(ctx context.Context, named string) (string, error) {
+	scope := cmp.Or(callerOf(ctx).scope, named)
+	if scope == "" {
+		return "", problem(http.StatusBadRequest, "scope is missing: an operator names the account")
+	}
+	return scope, nil
+}
+
+type webhookRequest struct {
+	Scope string `query:"scope" maxLength:"200" doc:"account that the webhook is for, for operators"`
+	Body  struct {
+		URL  string `json:"url" maxLength:"2000" doc:"https:// or http://, on the public internet; only its host is shown again"`
+		Name string `json:"name,omitempty" maxLength:"200" doc:"a name for people"`
+	}
+}
+
+type madeWebhook struct{ Body apitypes.NewWebhook }
+
+func (s webhookAPI) addWebhook(ctx context.Context, in *webhookRequest) (*madeWebhook, error) {
+	withoutDetails(ctx)
+	scope, err := webhookOwner(ctx, in.Scope)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkName("name", in.Body.Name); err != nil {
+		return nil, err
+	}
+	u, err := text.WebURL(in.Body.URL)
+	if err != nil {
+		return nil, problem(http.StatusBadRequest, "url is "+err.Error())
+	}
+	if addr, err := netip.ParseAddr(u.Hostname()); err == nil && !s.guard.Permits(addr) { // names are checked at each connection
+		return nil, problem(http.StatusBadRequest, webhook.ErrForbidden.Error())
+	}
+	h := webhook.Hook{ID: access.NewID("wh_"), Scope: scope, Name: in.Body.Name, URL: u.String(), Secret: make([]byte, 32), Created: now()}
+	_, _ = rand.Read(h.Secret) // it never fails
+	about(ctx, "accounts", scope, "webhooks", h.ID)
+	if err := s.store.Webhooks().Add(ctx, h); errors.Is(err, store.ErrTooMany) {
+		return nil, problem(http.StatusConflict, fmt.Sprintf("an account can have %d webhooks", webhook.MaxPerAccount))
+	} else if err != nil {
+		return nil, err
+	}
+	return &madeWebhook{apitypes.NewWebhook{AccountWebhook: showWebhook(h), Secret: "whsec_" + base64.StdEncoding.EncodeToString(h.Secret)}}, nil
+}
+
+type webhookFilter struct {
+	Scope string `query:"scope" maxLength:"200" doc:"account to ask about, for operators"`
+}
+
+type listedWebhooks struct{ Body apitypes.WebhookList }
+
+func (s webhookAPI) listWebhooks(ctx context.Context, in *webhookFilter) (*listedWebhooks, error) {
+	scope, err := webhookOwner(ctx, in.Scope)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.store.Webhooks().Of(ctx, scope)
+	out := apitypes.WebhookList{Webhooks: make([]apitypes.AccountWebhook, len(all))}
+	for i, h := range all {
+		out.Webhooks[i] = showWebhook(h)
+	}
+	return &listedWebhooks{out}, err
+}
+
+type webhookPath struct {
+	ID string `path:"id" maxLength:"200" doc:"wh_…"`
+}
+
+// ownWebhook returns a webhook if it belongs to the calling account, or an operator calls.
+func (s webhookAPI) ownWebhook(ctx context.Context, id string) (webhook.Hook, error) {
+	h, err := s.store.Webhooks().One(ctx, id)
+	if own := callerOf(ctx).scope; err == nil && own != "" && h.Scope != own {
+		err = store.ErrNotFound
+	}
+	return h, err
+}
+
+func (s webhookAPI) removeWebhook(ctx context.Context, in *webhookPath) (*struct{}, error) {
+	h, err := s.ownWebhook(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.store.Webhooks().Remove(ctx, h.ID)
+}
+
+func (s webhookAPI) testWebhook(ctx context.Context, in *webhookPath) (*struct{}, error) {
+	h, err := s.ownWebhook(ctx, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.store.Webhooks().Send(ctx, h.ID, newEvent(apitypes.Event{Type: apitypes.WebhookTest, At: now(), Scope: h.Scope}))
+}
