@@ -27,7 +27,7 @@ type steppedAPI struct {
 	seq     uint64
 }
 
-func startStepped(t *testing.T, cfg conf.Control) *steppedAPI {
+func startStepped(t testing.TB, cfg conf.Control) *steppedAPI {
 	said := new(testlog.Log)
 	s, err := New(t.Context(), cfg, slog.New(slog.NewTextHandler(said, nil)))
 	if err != nil {

@@ -49,6 +49,13 @@ type meteredFleet struct {
 }
 
 func startMeteredFleet(t *testing.T, programs string, env ...string) *meteredFleet {
+	f := startIdleFleet(t, programs, env...)
+	f.publishing = f.publish(t.Context(), "")
+	return f
+}
+
+// startIdleFleet is startMeteredFleet without the publisher.
+func startIdleFleet(t *testing.T, programs string, env ...string) *meteredFleet {
 	f := &meteredFleet{
 		t: t, dir: t.TempDir(), api: testproc.FreeAddr(t), running: map[string]*testproc.Process{}, doors: map[string]*testrelay.Proxy{},
 		addrs: map[string]string{"origin": testproc.FreeAddr(t), "edge": testproc.FreeAddr(t)},
@@ -91,16 +98,20 @@ func startMeteredFleet(t *testing.T, programs string, env ...string) *meteredFle
 		testproc.Eventually(t, "the agent writes the scope file", func() error { _, err := os.Stat(filepath.Join(f.dir, node+".scope")); return err })
 		f.start(node)
 	}
+	return f
+}
+
+// publish has an encoder, which may have no name, publish the stream until ctx ends. The result ends with its session.
+func (f *meteredFleet) publish(ctx context.Context, encoder string) context.Context {
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 	b := moq.NewBroadcast(origin.Cache(), nil)
 	origin.Publish("cam", b)
 	var wg sync.WaitGroup
-	t.Cleanup(wg.Wait)
+	f.t.Cleanup(wg.Wait)
 	wg.Go(func() {
-		_ = synthetic.Publish(t.Context(), b, synthetic.Config{Rate: 10, FrameSize: 2000, GroupSize: 10})
-	}) // until the test ends
-	f.publishing = f.connect(t.Context(), &wg, f.addrs["origin"], "publisher", lite.RolePublisher, origin)
-	return f
+		_ = synthetic.Publish(ctx, b, synthetic.Config{Rate: 10, FrameSize: 2000, GroupSize: 10})
+	}) // until ctx ends
+	return f.dial(ctx, &wg, f.addrs["origin"], f.token("publisher", encoder), lite.RolePublisher, origin)
 }
 
 // start runs a process, and waits until an API or relay serves.
@@ -147,9 +158,23 @@ func (f *meteredFleet) must(method, path, key, body string, into any) {
 
 // connect runs a session with a new token until ctx ends. The result ends with the session.
 func (f *meteredFleet) connect(ctx context.Context, wg *sync.WaitGroup, addr, kind string, role lite.Role, origin *moq.Origin) context.Context {
+	return f.dial(ctx, wg, addr, f.token(kind, ""), role, origin)
+}
+
+// token returns a new token for the stream; encoder may name a publisher.
+func (f *meteredFleet) token(kind, encoder string) string {
+	body := fmt.Sprintf(`{"stream":%q`, f.stream)
+	if encoder != "" {
+		body += fmt.Sprintf(`,"encoder":%q`, encoder)
+	}
 	var issued struct{ Token string }
-	f.must("POST", "/v1/tokens/"+kind, f.key, `{"stream":"`+f.stream+`"}`, &issued)
-	c, err := client.Dial(ctx, "moqt://"+addr+"/"+f.scope+"?jwt="+issued.Token, client.Config{
+	f.must("POST", "/v1/tokens/"+kind, f.key, body+"}", &issued)
+	return issued.Token
+}
+
+// dial is connect with a given token.
+func (f *meteredFleet) dial(ctx context.Context, wg *sync.WaitGroup, addr, token string, role lite.Role, origin *moq.Origin) context.Context {
+	c, err := client.Dial(ctx, "moqt://"+addr+"/"+f.scope+"?jwt="+token, client.Config{
 		Dial: transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, Timeout: testproc.Timeout}, Origin: origin, Role: role,
 	})
 	if err != nil {

@@ -1,0 +1,96 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"sync"
+	"testing"
+
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// A publisher comes, is replaced and goes, while the API is killed once. The status and signed webhooks say so.
+func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
+	t.Parallel()
+	f := startIdleFleet(t, testproc.Program(t, ""), "MOQMESH_API_WEBHOOK_NETWORKS=127.0.0.1")
+	var (
+		mu       sync.Mutex
+		verifier *standardwebhooks.Webhook
+		ids, got []string
+	)
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil { // the API was killed, and will send it again
+			return
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		var e apitypes.Event
+		if err := errors.Join(verifier.Verify(body, r.Header), json.Unmarshal(body, &e)); err != nil || e.Status == nil || e.Status.Stream != f.stream {
+			t.Errorf("%s: %v", body, err)
+		} else if id := r.Header.Get("Webhook-Id"); !slices.Contains(ids, id) {
+			ids, got = append(ids, id), append(got, fmt.Sprint(e.Type, " ", e.PreviousEncoder, ">", e.Status.Encoder))
+		}
+	}))
+	t.Cleanup(receiver.Close)
+	var hook apitypes.NewWebhook
+	f.must("POST", "/v1/webhooks", f.key, `{"url":"`+receiver.URL+`"}`, &hook)
+	signed, err := standardwebhooks.NewWebhook(hook.Secret)
+	if err != nil {
+		t.Fatal(err)
+	}
+	mu.Lock()
+	verifier = signed
+	mu.Unlock()
+
+	var want []string
+	await := func(event string, so func(apitypes.StreamStatus) bool) (s apitypes.StreamStatus) {
+		t.Helper()
+		want = append(want, event)
+		testproc.Eventually(t, event, func() error {
+			s = apitypes.StreamStatus{}
+			err := f.ask("GET", "/v1/streams/"+f.stream+"/status", f.key, "", &s)
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil && (!so(s) || !slices.Equal(got, want)) {
+				err = fmt.Errorf("status %+v, events %q", s, got)
+			}
+			return err
+		})
+		return s
+	}
+
+	van, stopVan := context.WithCancel(t.Context())
+	defer stopVan()
+	f.publish(van, "van")
+	_, leave := f.watch("edge", 3)
+	live := await("stream.live >van", func(s apitypes.StreamStatus) bool {
+		return s.Live && s.Encoder == "van" && s.Viewers == 3 && s.Bitrate != nil && *s.Bitrate > 0
+	})
+	t.Logf("%d bit/s, of which 160000 are frames", *live.Bitrate)
+	leave()
+
+	f.kill("api")
+	f.start("api")
+	studio, stopStudio := context.WithCancel(t.Context())
+	defer stopStudio()
+	f.publish(studio, "studio")
+	stopVan()
+	await("stream.encoder_changed van>studio", func(s apitypes.StreamStatus) bool {
+		return s.Live && s.Encoder == "studio" && s.Since.Equal(live.Since)
+	})
+
+	stopStudio()
+	await("stream.idle >studio", func(s apitypes.StreamStatus) bool { return !s.Live && s.Viewers == 0 && s.PeakViewers == 3 })
+}
