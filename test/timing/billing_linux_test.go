@@ -229,9 +229,9 @@ func TestReportOfAMonth(t *testing.T) {
 		now := time.Now().UTC()
 		from := now.AddDate(0, 0, -30).Add(-time.Hour)
 		for node := 0; node < 300; node += 100 {
-			for n := 0; n < len(f.streams); n += 20 {
+			for n := 0; n < len(f.streams); n += 100 {
 				var records []sessionlog.Record
-				for i := range 20 {
+				for i := range 100 {
 					records = append(records, f.session(node, n+i, from, now))
 				}
 				f.call("POST", "/v1/usage", map[string]any{"node": f.nodes[node], "records": records}, nil)

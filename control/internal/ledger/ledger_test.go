@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"reflect"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -107,6 +108,18 @@ func TestReportsShareTransactions(t *testing.T) {
 		}
 		if err := w.Write(t.Context(), make([]Session, 1)); !errors.Is(err, context.Canceled) {
 			t.Errorf("after the end: %v", err)
+		}
+	})
+}
+
+func TestALateReportIsDivided(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := new(slowStore)
+		w := NewWriter(store, func(Outcome) {})
+		go func() { _ = w.Run(t.Context()) }()
+		err := w.Write(t.Context(), slices.Repeat([]Session{{Readings: make([]Reading, 25)}}, 1000))
+		if err != nil || !slices.Equal(store.sizes, []int{400, 400, 200}) {
+			t.Errorf("transactions of %v sessions, %v", store.sizes, err)
 		}
 	})
 }

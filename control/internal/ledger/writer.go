@@ -29,7 +29,7 @@ const (
 	// for most of the time.
 	restFactor = 10
 	maxRest    = 3 * time.Second
-	// batchSize is how many sessions a transaction takes before the next one is begun: other writers wait for it.
+	// batchSize is about how many readings a transaction takes: other writers wait for it.
 	batchSize = 10_000
 	// maxWaiting bounds the sessions that wait. Agents send again what is refused.
 	maxWaiting = 1_000_000
@@ -55,7 +55,8 @@ type Writer struct {
 // report has the sessions of one relay; at least one.
 type report struct {
 	sessions []Session
-	done     chan<- error // has room for the result
+	readings int        // of them all
+	done     chan error // has room for the result
 }
 
 // NewWriter returns a writer that calls booked after each transaction, once it runs.
@@ -65,35 +66,44 @@ func NewWriter(s Store, booked func(Outcome)) *Writer {
 
 // Write returns when a relay's sessions are saved, or have failed. If ctx ends first, they may still be saved.
 func (w *Writer) Write(ctx context.Context, sessions []Session) error {
-	if len(sessions) == 0 {
-		return nil
+	var pieces []report // after an outage a report has readings for many hours, too many for one transaction
+	for rest := sessions; len(rest) > 0; {
+		n, readings := 0, 0
+		for ; n < len(rest) && readings < batchSize; n++ {
+			readings += len(rest[n].Readings)
+		}
+		pieces, rest = append(pieces, report{rest[:n], readings, make(chan error, 1)}), rest[n:]
 	}
-	done := make(chan error, 1)
-	if err := w.add(report{sessions, done}); err != nil {
+	if err := w.add(pieces, len(sessions)); err != nil {
 		return err
 	}
 	select {
 	case w.wake <- struct{}{}:
 	default:
 	}
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
+	for _, p := range pieces {
+		select {
+		case err := <-p.done:
+			if err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
+	return nil
 }
 
-func (w *Writer) add(r report) error {
+func (w *Writer) add(reports []report, sessions int) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stopped != nil {
 		return w.stopped
 	}
-	if w.sessions+len(r.sessions) > maxWaiting {
+	if w.sessions+sessions > maxWaiting {
 		return ErrBusy
 	}
-	w.waiting, w.sessions = append(w.waiting, r), w.sessions+len(r.sessions)
+	w.waiting, w.sessions = append(w.waiting, reports...), w.sessions+sessions
 	return nil
 }
 
@@ -131,8 +141,8 @@ func (w *Writer) Run(ctx context.Context) error {
 func (w *Writer) book(ctx context.Context, reports []report) []report {
 	var sessions []Session
 	n := 0
-	for ; n < len(reports) && len(sessions) < batchSize; n++ {
-		sessions = append(sessions, reports[n].sessions...)
+	for readings := 0; n < len(reports) && readings < batchSize; n++ {
+		sessions, readings = append(sessions, reports[n].sessions...), readings+reports[n].readings
 	}
 	ctx, cancel := context.WithTimeout(ctx, bookTime)
 	defer cancel()
