@@ -19,11 +19,18 @@ const MaxIDs = 200_000
 
 // Sessions maps tokens to nodes. Create it with New. It is not safe for concurrent use.
 type Sessions struct {
-	nodes  map[string]*node
-	places map[string][]string  // token id -> the nodes where it has a session
-	ended  map[string]time.Time // token id -> end of its last session
-	closed map[string]struct{}  // ids of tokens that must have no session
-	due    map[string]time.Time // token id -> since when its first session is expected
+	nodes   map[string]*node
+	places  map[string][]string  // token id -> the nodes where it has a session
+	ended   map[string]time.Time // token id -> end of its last session
+	closed  map[string]struct{}  // ids of tokens that must have no session
+	due     map[string]expected  // by token id
+	awaited map[string]int       // scope -> how many of due are the account's
+}
+
+// expected is a token whose first session has yet to come.
+type expected struct {
+	scope string
+	since time.Time
 }
 
 type node struct {
@@ -39,7 +46,7 @@ type node struct {
 func New() *Sessions {
 	return &Sessions{
 		nodes: make(map[string]*node), places: make(map[string][]string),
-		ended: make(map[string]time.Time), closed: make(map[string]struct{}), due: make(map[string]time.Time),
+		ended: make(map[string]time.Time), closed: make(map[string]struct{}), due: make(map[string]expected), awaited: make(map[string]int),
 	}
 }
 
@@ -108,7 +115,7 @@ func (s *Sessions) add(n *node, id string) {
 	}
 	s.places[id] = append(s.places[id], n.name)
 	delete(s.ended, id)
-	delete(s.due, id)
+	s.stopAwaiting(id)
 	s.again(n, id)
 }
 
@@ -200,16 +207,46 @@ func (s *Sessions) Recheck(id string, ended time.Time) {
 	}
 }
 
-// Await expects a session for a new token. At most MaxIDs are expected at a time.
-func (s *Sessions) Await(id string, now time.Time) {
-	if len(s.due) < MaxIDs && !s.Live(id) {
-		s.due[id] = now
+// Await expects a session for a new token of no account in particular. At most MaxIDs are expected at a time.
+func (s *Sessions) Await(id string, now time.Time) { s.AwaitOf("", id, now) }
+
+// AwaitOf is Await for a token of an account, and returns false if there is no room for it. An account has no more places
+// than are still free, so it can take half of what the others have left.
+func (s *Sessions) AwaitOf(scope, id string, now time.Time) bool {
+	if s.stopAwaiting(id); s.Live(id) {
+		return true
+	}
+	if free := MaxIDs - len(s.due); free == 0 || scope != "" && s.awaited[scope] >= free {
+		return false
+	}
+	s.due[id] = expected{scope, now}
+	s.awaited[scope]++
+	return true
+}
+
+func (s *Sessions) stopAwaiting(id string) {
+	e, ok := s.due[id]
+	if !ok {
+		return
+	}
+	delete(s.due, id)
+	if s.awaited[e.scope]--; s.awaited[e.scope] == 0 {
+		delete(s.awaited, e.scope)
 	}
 }
 
 // Missing returns and drops the tokens whose first session has been expected since a time or longer. The result is only
 // useful while all agents report.
-func (s *Sessions) Missing(since time.Time) (ids []string) { return takeUntil(s.due, since) }
+func (s *Sessions) Missing(since time.Time) (ids []string) {
+	for id, e := range s.due {
+		if !e.since.After(since) {
+			ids = append(ids, id)
+			s.stopAwaiting(id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
 
 // takeUntil removes the ids whose time is at or before last, and returns them in order.
 func takeUntil(times map[string]time.Time, last time.Time) (ids []string) {

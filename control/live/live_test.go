@@ -2,6 +2,7 @@ package live
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -99,6 +100,24 @@ func TestMissing(t *testing.T) {
 	}
 	if got := s.Missing(noon.Add(time.Second)); !cmp.Equal(got, []string{"later"}) {
 		t.Errorf("missing a second later = %v", got)
+	}
+}
+
+// One account's tokens leave room for those of others.
+func TestAwaitingIsShared(t *testing.T) {
+	s, taken := New(), 0
+	for n := range MaxIDs {
+		if s.AwaitOf("tn_greedy", strconv.Itoa(n), noon) {
+			taken++
+		}
+	}
+	if taken != MaxIDs/2 || !s.AwaitOf("tn_other", "other", noon) {
+		t.Errorf("one account has %d of %d places, or the next has none", taken, MaxIDs)
+	}
+	tell(t, s, heartbeat.Beat{Seq: 1, Live: whole("0")}, 1, false)
+	s.AwaitOf("tn_other", "other", noon) // again
+	if got := s.Missing(noon); len(got) != taken || len(s.awaited) != 0 {
+		t.Errorf("%d are missing, want %d; still counted: %v", len(got), taken, s.awaited)
 	}
 }
 

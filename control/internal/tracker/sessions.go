@@ -46,11 +46,11 @@ func (t *Tracker) Places(id string) []string {
 	return t.live.Places(id)
 }
 
-// Await expects the session of a viewer who just got a seat.
-func (t *Tracker) Await(id string) {
+// Await expects the session of a viewer who just got a seat; false = its account awaits too many.
+func (t *Tracker) Await(scope, id string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.live.Await(id, time.Now())
+	return t.live.AwaitOf(scope, id, time.Now())
 }
 
 // missingLocked returns tokens issued before since that never had a session. There are none while any agent is silent:
