@@ -39,11 +39,13 @@ func upgradeFrom(t *testing.T, release string) {
 	} {
 		cell(name, func(t *testing.T) {
 			u := startUpgrade(t, source, bin)
+			u.checkReports(t, "400 taken")
 			u.Bin = testproc.Program(t, "")
 			for _, step := range steps {
 				step(u, t)
 				u.checkKept(t)
 			}
+			u.checkReports(t, "taken taken")
 			for _, v := range u.viewers {
 				t.Logf("longest silence %v", v.Came.Silence().Round(time.Millisecond))
 			}
@@ -87,6 +89,24 @@ func startUpgrade(t *testing.T, source, bin string) *upgrade {
 	}
 	u.checkKept(t)
 	return u
+}
+
+// playerReports sends what our player reports, and prints how the API takes each.
+const playerReports = `
+const { API } = await import(process.env.MODULE), api = new API(process.env.API), token = process.env.TOKEN, id = "edge";
+const outcome = (call) => call.then(() => "taken", (err) => err.status ?? err.cause);
+console.log(await outcome(api.reportStalls(token, { id, watched_ms: 20000, stalls: 1, stalled_ms: 700 })),
+	await outcome(api.report(token, [{ id, rtt_ms: 20, first_frame_ms: 140 }])));`
+
+// checkReports checks what the API does with the reports of today's player: stalls, and then a first frame.
+func (u *upgrade) checkReports(t *testing.T, want string) {
+	t.Helper()
+	cmd := exec.Command(testtool.Node(t), "--no-warnings", "--input-type=module", "--eval", playerReports)
+	cmd.Env = append(os.Environ(), "MODULE="+testtool.Root("web/api.js"), "API="+u.API, "TOKEN="+u.seat.Token,
+		"NODE_EXTRA_CA_CERTS="+u.Path(testfleet.Hosts[0], "etc/moqmesh/tls/relays-ca.pem"))
+	if got := string(testproc.Run(t, "player", cmd)); got != want+"\n" {
+		t.Errorf("the player's reports: %q, want %q", got, want)
+	}
 }
 
 func (u *upgrade) must(t *testing.T, method, path, key string, body, into any) {
