@@ -66,10 +66,13 @@ func TestPagesOfAccounts(t *testing.T) {
 		i.open(testOperator, "/accounts?scope=tn_gone").want(404)
 		i.open(big.Key, "/accounts").want(401)
 
-		add("")
+		for range 100 {
+			add("")
+		}
 		i.open(testOperator, "/accounts").reads("3 in all")
 		time.Sleep(pageAge)
-		i.open(testOperator, "/accounts").reads("4 in all")
+		i.open(testOperator, "/accounts").reads("103 in all", "1 to 100 of 103 Next")
+		i.open(testOperator, "/accounts?skip=100").reads("101 to 103 of 103 Previous")
 	})
 }
 
