@@ -76,6 +76,9 @@ func testAccountLimits(t *testing.T, s *Store) {
 	if n, err := s.CountStreams(t.Context(), "tn_a"); n != 2 || err != nil {
 		t.Errorf("%d streams, %v, want 2", n, err)
 	}
+	if streams, viewers, err := s.AccountCounts(t.Context(), noon); streams["tn_a"] != 2 || viewers["tn_a"] != 2 || err != nil {
+		t.Errorf("all accounts have the streams %v and the viewers %v, %v", streams, viewers, err)
+	}
 	for who, want := range map[string]bool{"a": true, "c": false} {
 		if seated, err := s.Seated(t.Context(), noon, "st_a", who); seated != want || err != nil {
 			t.Errorf("%s has a seat: %v, %v", who, seated, err)
