@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -53,5 +54,21 @@ func TestOpenSessionsAreMetered(t *testing.T) {
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// The service that lets an HTTP read in is told what it came to.
+func TestLeaseOfAReadHasItsBytes(t *testing.T) {
+	o := newOperator(t, `"publish":["**"],"subscribe":["**"]`, nil)
+	n := start(t, withService(o.URL))
+	write(t, dial(t, n.url("moqt", "/")).publish(t, "cam", "video"), 0, "hello")
+	if status, body := get(t, n.url("http", "/fetch/cam/video")); status != 200 || body != "hello" {
+		t.Fatalf("fetch: %d %q", status, body)
+	}
+	eventually(t, "the read has ended", func() bool { return strings.HasSuffix(o.saw("cam"), "end ") || strings.HasSuffix(o.saw("/cam"), "end ") })
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if told, _ := json.Marshal(o.request); !strings.Contains(string(told), `"sent":5`) {
+		t.Errorf("the service was told %s", told)
 	}
 }

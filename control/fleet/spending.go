@@ -32,16 +32,16 @@ func (f *File) addCosts(doc *Overview) {
 }
 
 // CostPerHour returns what the traffic of all links and regions costs at its present rates.
-func (v Overview) CostPerHour() (sum float64) {
+func (o Overview) CostPerHour() (sum float64) {
 	add := func(cost *float64) {
 		if cost != nil {
 			sum += *cost
 		}
 	}
-	for _, r := range v.Regions {
+	for _, r := range o.Regions {
 		add(r.CostPerHour)
 	}
-	for _, links := range [][]Link{v.Links, v.OtherLinks} {
+	for _, links := range [][]Link{o.Links, o.OtherLinks} {
 		for _, l := range links {
 			add(l.CostPerHour)
 		}
