@@ -105,14 +105,7 @@ type accountPath struct {
 	Scope string `path:"scope" maxLength:"200"`
 }
 
-type usedAccount struct {
-	Body struct {
-		Account
-		Streams    int64 `json:"streams" doc:"how many streams it has"`
-		Viewers    int64 `json:"viewers" doc:"how many viewers have a seat"`
-		MonthBytes int64 `json:"month_bytes" doc:"bytes sent to viewers this month (UTC)"`
-	}
-}
+type usedAccount struct{ Body apitypes.UsedAccountBody }
 
 func (s accountAPI) oneAccount(ctx context.Context, in *accountPath) (*usedAccount, error) {
 	a, err := s.store.Account(ctx, in.Scope)

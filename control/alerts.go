@@ -9,19 +9,13 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 )
 
-type channelTest struct {
-	Body struct {
-		Channels []ChannelResult `json:"channels" nullable:"false"`
-	}
-}
+type channelTest struct{ Body apitypes.ChannelTestBody }
 
 // ChannelResult is what became of a test alert.
-type ChannelResult struct {
-	Name  string `json:"name" doc:"as in the fleet file; webhook = the one of the settings"`
-	Error string `json:"error,omitempty" doc:"why it did not arrive; absent = it did"`
-}
+type ChannelResult = apitypes.ChannelResult
 
 // errNoChannel is returned to who wants to test what is not there.
 var errNoChannel = problem(409, "there is no channel for alerts: name one in the fleet file, under alerts")

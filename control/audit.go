@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/control/web"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 )
 
 // maxDetails bounds what of a request is kept in the audit trail, in bytes. What the calls accept is shorter.
@@ -111,16 +112,7 @@ type changesRequest struct {
 }
 
 // Change is a line of the audit trail.
-type Change struct {
-	ID       string          `json:"id" doc:"rises with time"`
-	At       time.Time       `json:"at"`
-	Who      string          `json:"who" doc:"name of an operator, or scope of an account"`
-	Operator bool            `json:"operator" doc:"false: an account"`
-	Call     string          `json:"call" doc:"operationId of the call"`
-	Target   string          `json:"target" doc:"what was changed, such as accounts/tn_…"`
-	From     string          `json:"from" doc:"address of the caller"`
-	Details  json.RawMessage `json:"details,omitempty" doc:"what was sent"`
-}
+type Change = apitypes.Change
 
 type lines struct {
 	ContentType string `header:"Content-Type"`
@@ -138,7 +130,9 @@ func (s fleetAPI) changes(ctx context.Context, in *changesRequest) (*lines, erro
 	var b bytes.Buffer
 	out := json.NewEncoder(&b)
 	for _, c := range all {
-		if err := out.Encode(Change{c.ID, c.At, c.Who, c.Operator, c.Call, c.Target, c.From, json.RawMessage(c.Details)}); err != nil {
+		if err := out.Encode(Change{
+			ID: c.ID, At: c.At, Who: c.Who, Operator: c.Operator, Call: c.Call, Target: c.Target, From: c.From, Details: json.RawMessage(c.Details),
+		}); err != nil {
 			return nil, err
 		}
 	}

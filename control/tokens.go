@@ -27,18 +27,7 @@ type publisherRequest struct {
 // publisherLife is the default lifetime of a publisher's token.
 const publisherLife = 24 * time.Hour
 
-type publisherAnswer struct {
-	Body struct {
-		Stream          string   `json:"stream"`
-		Broadcast       string   `json:"broadcast" doc:"path to publish at, below the URL"`
-		URL             string   `json:"url" doc:"relay to connect to, for a publisher that takes only one"`
-		URLs            []string `json:"urls" nullable:"false" doc:"origins that can take the broadcast, best first; the token is valid at each"`
-		Token           string   `json:"token" doc:"JWT for the relay"`
-		TokenID         string   `json:"token_id"`
-		ExpiresAt       int64    `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
-		RelayCertSHA256 string   `json:"relay_cert_sha256,omitempty"`
-	}
-}
+type publisherAnswer struct{ Body apitypes.PublisherAnswerBody }
 
 func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*publisherAnswer, error) {
 	v, err := s.ownStream(ctx, in.Body.Stream)

@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -47,22 +45,21 @@ func accountListMain(ctx context.Context, args []string, std streams) int {
 	})
 }
 
-// accountCall is a command about one account, which does gets by its scope.
-func accountCall(ctx context.Context, c *fleetCall, args []string, std streams, arguments int, do func(api *controlapi.Client, path string, rest []string) error) int {
+// accountCall is a command about one account.
+func accountCall(ctx context.Context, c *fleetCall, args []string, std streams, arguments int, do func(account controlapi.AccountResource, rest []string) error) int {
 	return c.run(args, std, arguments, func(api *controlapi.Client, rest []string) error {
 		scope, err := api.ScopeOf(ctx, rest[0])
 		if err != nil {
 			return err
 		}
-		return do(api, "/v1/accounts/"+url.PathEscape(scope), rest[1:])
+		return do(api.Account(scope), rest[1:])
 	})
 }
 
 func accountShowMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("show", "ACCOUNT", "Shows the limits of an account, and what it uses of them.\n").withJSON()
-	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		var v controlapi.UsedAccount
-		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
+	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
+		v, doc, err := account.Get(ctx)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -82,7 +79,10 @@ func accountCreateMain(ctx context.Context, args []string, std streams) int {
 		if scopes := controlapi.ScopesOf(all, rest[0]); len(scopes) > 0 && rest[0] != "" {
 			return fmt.Errorf("account %s is called %q already", strings.Join(scopes, ", "), rest[0])
 		}
-		return out.create(std.out, c.json, func() ([]byte, error) { return api.Send(ctx, http.MethodPost, "/v1/accounts", body) })
+		return out.create(std.out, c.json, func() ([]byte, error) {
+			_, doc, err := api.AddAccount(ctx, body)
+			return doc, err
+		})
 	})
 }
 
@@ -92,15 +92,14 @@ further ones are refused.
 `)
 	body := addLimits(c.flags)
 	name := c.flags.String("name", "", "another `NAME`")
-	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
 		if c.flags.given("name") {
 			body["name"] = *name
 		}
 		if len(body) == 0 {
 			return c.flags.wrong("nothing to change: name a limit or --name")
 		}
-		_, err := api.Send(ctx, http.MethodPatch, path, body)
-		return err
+		return account.Change(ctx, body)
 	})
 }
 
@@ -116,32 +115,34 @@ func accountResumeMain(ctx context.Context, args []string, std streams) int {
 }
 
 func suspend(ctx context.Context, c *fleetCall, args []string, std streams, on bool) int {
-	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		_, err := api.Send(ctx, http.MethodPatch, path, map[string]any{"suspended": on})
-		return err
+	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
+		return account.Change(ctx, body{"suspended": on})
 	})
 }
 
 func accountDeleteMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("delete", "ACCOUNT", "Deletes an account. Its viewers and publishers are sent away.\n")
 	all := c.flags.Bool("with-streams", false, "delete its streams, too")
-	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		var v controlapi.UsedAccount
-		if _, err := api.Ask(ctx, http.MethodGet, path, "", &v); err != nil {
+	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
+		v, _, err := account.Get(ctx)
+		if err != nil {
 			return err
 		}
 		if v.Streams > 0 && !*all {
 			return fmt.Errorf("the account has streams (%d): --with-streams deletes them, too", v.Streams)
 		}
-		_, err := api.Ask(ctx, http.MethodDelete, path, "", nil)
-		return err
+		return account.Delete(ctx)
 	})
 }
 
 func accountKeysMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("keys", "ACCOUNT", "Lists the keys of an account, without their secrets.\n").withJSON()
-	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		return c.printKeys(ctx, std.out, api, path)
+	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
+		keys, doc, err := account.Keys(ctx)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		return printKeys(std.out, keys)
 	})
 }
 
@@ -150,17 +151,14 @@ func accountAddKeyMain(ctx context.Context, args []string, std streams) int {
 key, create the new one, use it everywhere, then delete the old one.
 `).withJSON()
 	name, out := c.flags.String("name", "", "`NAME` of the key, for people"), addKeyOut(c.flags)
-	return accountCall(ctx, c, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		return out.create(std.out, c.json, func() ([]byte, error) {
-			return api.Send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
-		})
+	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
+		return out.create(std.out, c.json, func() ([]byte, error) { return account.AddKey(ctx, *name) })
 	})
 }
 
 func accountDeleteKeyMain(ctx context.Context, args []string, std streams) int {
 	c := newAccountCall("delete-key", "ACCOUNT KEY_ID", "Withdraws a key of an account. Its streams, tokens and other keys stay.\n")
-	return accountCall(ctx, c, args, std, 2, func(api *controlapi.Client, path string, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
-		return err
+	return accountCall(ctx, c, args, std, 2, func(account controlapi.AccountResource, rest []string) error {
+		return account.DeleteKey(ctx, rest[0])
 	})
 }

@@ -2,15 +2,14 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"strconv"
 	"text/tabwriter"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
@@ -23,19 +22,9 @@ func (c *fleetCall) print(out io.Writer, v any, err error) error {
 	return json.NewEncoder(out).Encode(v)
 }
 
-func (c *fleetCall) printKeys(ctx context.Context, out io.Writer, api *controlapi.Client, path string) error {
-	var v struct {
-		Keys []struct {
-			ID, Name string
-			Created  time.Time
-		}
-	}
-	doc, err := api.Ask(ctx, http.MethodGet, path+"/keys", "", &v)
-	if err != nil || c.json {
-		return c.dump(out, doc, err)
-	}
+func printKeys(out io.Writer, keys []apitypes.StreamKey) error {
 	w := newTable(out, "KEY\tNAME\tCREATED")
-	for _, k := range v.Keys {
+	for _, k := range keys {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", k.ID, cmp.Or(topology.Printable(k.Name), "-"), k.Created.Format(time.RFC3339))
 	}
 	return w.Flush()

@@ -1,16 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"text/tabwriter"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
@@ -36,38 +34,28 @@ func auditMain(ctx context.Context, args []string, std streams) int {
 			fmt.Fprintln(w, "TIME\tWHO\tCALL\tTARGET\tFROM\tDETAILS")
 		}
 		for {
-			doc, err := api.Ask(ctx, http.MethodGet, "/v1/changes?"+q.Encode(), "", nil)
+			changes, doc, err := api.Changes(ctx, q)
 			if err != nil {
 				return err
 			}
-			last, err := printChanges(w, std.out, doc, c.json)
-			if err != nil || last == "" || !all {
+			if c.json {
+				_, err = std.out.Write(doc)
+			} else {
+				printChanges(w, changes)
+			}
+			if err != nil || len(changes) == 0 || !all {
 				w.Flush()
 				return err
 			}
-			q = url.Values{"after": {last}}
+			q = url.Values{"after": {changes[len(changes)-1].ID}}
 		}
 	})
 }
 
-// printChanges prints JSON lines as they are or as a table, and returns the id of the last.
-func printChanges(w, out io.Writer, doc []byte, asJSON bool) (last string, err error) {
-	for d := json.NewDecoder(bytes.NewReader(doc)); d.More(); {
-		var v struct {
-			ID, Who, Call, Target, From string
-			At                          time.Time
-			Details                     json.RawMessage
-		}
-		if err := d.Decode(&v); err != nil {
-			return last, fmt.Errorf("read the audit trail: %w", err)
-		}
-		last = v.ID
-		if !asJSON {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", v.At.Format(time.RFC3339), topology.Printable(v.Who), topology.Printable(v.Call), topology.Printable(v.Target), topology.Printable(v.From), topology.Printable(string(v.Details)))
-		}
+// printChanges writes lines of a table, whose Flush reports errors.
+func printChanges(w io.Writer, changes []apitypes.Change) {
+	for _, v := range changes {
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", v.At.Format(time.RFC3339),
+			topology.Printable(v.Who), topology.Printable(v.Call), topology.Printable(v.Target), topology.Printable(v.From), topology.Printable(string(v.Details)))
 	}
-	if asJSON {
-		_, err = out.Write(doc)
-	}
-	return last, err
 }

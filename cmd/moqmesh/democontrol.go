@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/relay/admin"
@@ -31,8 +32,8 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	api := controlapi.Client{Base: &url.URL{Scheme: "http", Host: d.api}, Key: key}
-	var account struct{ Scope, Key string }
-	if _, err := api.Ask(ctx, "POST", "/v1/accounts", `{"name":"demo"}`, &account); err != nil {
+	account, _, err := api.AddAccount(ctx, body{"name": "demo"})
+	if err != nil {
 		return "", fmt.Errorf("open an account: %w", err)
 	}
 	api.Key = account.Key
@@ -45,7 +46,7 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 	if err := d.keep("publisher.jwt", film.Token); err != nil {
 		return "", err
 	}
-	if err := d.write("publisher.toml", demoPublisherConfig, film.URL, spare, film.Broadcast, film.Certificate); err != nil {
+	if err := d.write("publisher.toml", demoPublisherConfig, film.URL, spare, film.Broadcast, film.RelayCertSHA256); err != nil {
 		return "", err
 	}
 	camera, err := openPublic(ctx, &api, "camera")
@@ -53,25 +54,24 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	at := strings.TrimSuffix(camera.URL, "/") + "/" + camera.Broadcast
-	d.camera = &demo.Camera{Stream: camera.stream, URL: at, Also: spare + "/" + camera.Broadcast, Token: camera.Token, Certificate: camera.Certificate, Share: d.address(true)}
+	d.camera = &demo.Camera{Stream: camera.stream, URL: at, Also: spare + "/" + camera.Broadcast, Token: camera.Token, Certificate: camera.RelayCertSHA256, Share: d.address(true)}
 	return film.stream, d.awaitAccount(ctx, account.Scope)
 }
 
 // place is where a stream is published, and with which token.
 type place struct {
-	stream                string // id
-	URL, Broadcast, Token string
-	Certificate           string `json:"relay_cert_sha256"`
+	stream string // id
+	apitypes.PublisherAnswerBody
 }
 
 // openPublic makes a stream for everybody.
 func openPublic(ctx context.Context, api *controlapi.Client, namespace string) (p place, err error) {
-	var stream struct{ ID string }
-	if _, err := api.Ask(ctx, "POST", "/v1/streams", fmt.Sprintf(`{"namespace":%q,"public":true}`, namespace), &stream); err != nil {
+	stream, _, err := api.AddStream(ctx, "", body{"namespace": namespace, "public": true})
+	if err != nil {
 		return p, fmt.Errorf("open a stream: %w", err)
 	}
 	p.stream = stream.ID
-	if _, err := api.Ask(ctx, "POST", "/v1/tokens/publisher", fmt.Sprintf(`{"stream":%q,"ttl_s":604800}`, stream.ID), &p); err != nil {
+	if p.PublisherAnswerBody, _, err = api.Stream(stream.ID).PublisherToken(ctx, body{"ttl_s": 604800}); err != nil {
 		return p, fmt.Errorf("get a publisher's token: %w", err)
 	}
 	return p, nil

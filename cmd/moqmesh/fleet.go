@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -69,16 +67,14 @@ func fleetUncordonMain(ctx context.Context, args []string, std streams) int {
 
 func cordon(ctx context.Context, args []string, std streams, c *fleetCall, on bool) int {
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodPost, "/v1/fleet/"+url.PathEscape(rest[0])+"/cordon", fmt.Sprintf(`{"on":%v}`, on), nil)
-		return err
+		return api.Cordon(ctx, rest[0], on)
 	})
 }
 
 func fleetKickMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("kick", "TOKEN_ID", "Closes a token: its sessions end on every relay, it is refused from now on, and a\nviewer's seat becomes free.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodDelete, "/v1/tokens/"+url.PathEscape(rest[0]), "", nil)
-		return err
+		return api.Kick(ctx, rest[0])
 	})
 }
 

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
@@ -23,10 +21,7 @@ func fleetAlertMain(ctx context.Context, args []string, std streams) int {
 func fleetAlertTestMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("alert test", "", "Sends a test alert to every channel, regardless of its filters, and reports which\nchannels accepted it.\n")
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
-		var v struct {
-			Channels []struct{ Name, Error string }
-		}
-		doc, err := api.Ask(ctx, http.MethodPost, "/v1/fleet/alerts/test", "", &v)
+		v, doc, err := api.TestAlerts(ctx)
 		if c.json {
 			err = c.dump(std.out, doc, err)
 		}
@@ -48,7 +43,6 @@ func fleetAlertTestMain(ctx context.Context, args []string, std streams) int {
 func fleetAlertAckMain(ctx context.Context, args []string, std streams) int {
 	c := newFleetCall("alert ack", "NAME", "Acknowledges an active alert and stops its reminders. NAME is the id of a relay or region,\n\"store\" or \"fleet\".\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodPost, "/v1/fleet/alerts/"+url.PathEscape(rest[0])+"/acknowledge", "", nil)
-		return err
+		return api.Acknowledge(ctx, rest[0])
 	})
 }

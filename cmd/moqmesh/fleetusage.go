@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -28,8 +27,7 @@ func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 			return err
 		}
 		if *table {
-			q.Set("format", "csv")
-			doc, err := api.Ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", nil)
+			doc, err := api.UsageCSV(ctx, q)
 			return c.dump(std.out, doc, err)
 		}
 		v, doc, err := api.Usage(ctx, q)

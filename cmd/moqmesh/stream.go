@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -44,8 +43,8 @@ func newStreamCall(name, synopsis, about string) *streamCommand {
 	return c
 }
 
-// one runs a command about one stream, which do gets as a path of the API.
-func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(api *controlapi.Client, path string, rest []string) error) int {
+// one runs a command about one stream.
+func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(stream controlapi.StreamResource, rest []string) error) int {
 	return c.run(args, std, arguments, func(api *controlapi.Client, rest []string) error {
 		id := rest[0]
 		if !strings.HasPrefix(id, "st_") {
@@ -55,7 +54,7 @@ func (c *streamCommand) one(ctx context.Context, args []string, std streams, arg
 			}
 			id = v.ID
 		}
-		return do(api, "/v1/streams/"+url.PathEscape(id), rest[1:])
+		return do(api.Stream(id), rest[1:])
 	})
 }
 
@@ -107,9 +106,8 @@ func streamListMain(ctx context.Context, args []string, std streams) int {
 func streamShowMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("show", "STREAM", "Shows a stream.\n")
 	c.withJSON()
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		var v controlapi.Stream
-		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		v, doc, err := stream.Get(ctx)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -122,19 +120,17 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 	c.withJSON()
 	body := addStreamFlags(c.flags)
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		q := url.Values{}
+		scope := ""
 		if c.account != "" {
-			scope, err := api.ScopeOf(ctx, c.account)
-			if err != nil {
+			var err error
+			if scope, err = api.ScopeOf(ctx, c.account); err != nil {
 				return err
 			}
-			q.Set("scope", scope)
 		} else if !strings.HasPrefix(api.Key, "ak_") {
 			return c.flags.wrong("--account is missing")
 		}
 		body["namespace"] = rest[0]
-		var v controlapi.Stream
-		doc, err := api.Change(ctx, http.MethodPost, "/v1/streams?"+q.Encode(), body, &v)
+		v, doc, err := api.AddStream(ctx, scope, body)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -145,20 +141,18 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 func streamChangeMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it.\n")
 	body := addStreamFlags(c.flags)
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
 			return c.flags.wrong("nothing to change: name --seats, --turn, --public, --protected or --one-viewer-per-seat")
 		}
-		_, err := api.Send(ctx, http.MethodPatch, path, body)
-		return err
+		return stream.Change(ctx, body)
 	})
 }
 
 func streamDeleteMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away.\n")
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		_, err := api.Ask(ctx, http.MethodDelete, path, "", nil)
-		return err
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		return stream.Delete(ctx)
 	})
 }
 
@@ -166,16 +160,12 @@ func streamTokenMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
 	c.withJSON()
 	encoder := c.flags.String("encoder", "", "`NAME` of the encoder, for the status of the stream and for webhooks")
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		var v struct {
-			URL, Broadcast, Token string
-			URLs                  []string
-		}
-		body := map[string]any{"stream": strings.TrimPrefix(path, "/v1/streams/")}
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		body := body{}
 		if *encoder != "" { // older APIs refuse the field
 			body["encoder"] = *encoder
 		}
-		doc, err := api.Change(ctx, http.MethodPost, "/v1/tokens/publisher", body, &v)
+		v, doc, err := stream.PublisherToken(ctx, body)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -191,8 +181,12 @@ func streamTokenMain(ctx context.Context, args []string, std streams) int {
 func streamKeysMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("keys", "STREAM", "Lists the keys of a stream, without their secrets.\n")
 	c.withJSON()
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		return c.printKeys(ctx, std.out, api, path)
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		keys, doc, err := stream.Keys(ctx)
+		if err != nil || c.json {
+			return c.dump(std.out, doc, err)
+		}
+		return printKeys(std.out, keys)
 	})
 }
 
@@ -200,17 +194,14 @@ func streamAddKeyMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("add-key", "STREAM", "Creates a stream key for an encoder and prints it; it cannot be shown again.\n")
 	c.withJSON()
 	name, out := c.flags.String("name", "", "`NAME` of the key, such as the encoder's"), addKeyOut(c.flags)
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		return out.create(std.out, c.json, func() ([]byte, error) {
-			return api.Send(ctx, http.MethodPost, path+"/keys", map[string]any{"name": *name})
-		})
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		return out.create(std.out, c.json, func() ([]byte, error) { return stream.AddKey(ctx, *name) })
 	})
 }
 
 func streamDeleteKeyMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("delete-key", "STREAM KEY_ID", "Withdraws a stream key: what is published with it ends, and its encoder is refused.\n")
-	return c.one(ctx, args, std, 2, func(api *controlapi.Client, path string, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodDelete, path+"/keys/"+url.PathEscape(rest[0]), "", nil)
-		return err
+	return c.one(ctx, args, std, 2, func(stream controlapi.StreamResource, rest []string) error {
+		return stream.DeleteKey(ctx, rest[0])
 	})
 }

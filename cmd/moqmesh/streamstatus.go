@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
@@ -16,9 +14,8 @@ import (
 func streamStatusMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("status", "STREAM", "Shows whether a stream is live and since when, its viewers, and the encoder's bitrate.\n")
 	c.withJSON()
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		var v apitypes.StreamStatus
-		doc, err := api.Ask(ctx, http.MethodGet, path+"/status", "", &v)
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		v, doc, err := stream.Status(ctx)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -42,12 +39,8 @@ func streamAudienceMain(ctx context.Context, args []string, std streams) int {
 	c := newStreamCall("audience", "STREAM", "Lists the most viewers and the highest bitrate in each minute of the last 24 hours.\n")
 	c.withJSON()
 	hours := c.flags.Bool("hours", false, "list the hours of the last 31 days")
-	return c.one(ctx, args, std, 1, func(api *controlapi.Client, path string, _ []string) error {
-		if path += "/audience"; *hours {
-			path += "?by=hour"
-		}
-		var v apitypes.Audience
-		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
+	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
+		v, doc, err := stream.Audience(ctx, *hours)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}

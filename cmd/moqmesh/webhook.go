@@ -4,12 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
@@ -25,31 +22,29 @@ func webhookMain(ctx context.Context, args []string, std streams) int {
 	return dispatchOrFirst(ctx, "moqmesh webhook", list, args, std)
 }
 
-// addWebhookAccount adds --account. The result returns the path of that account's webhooks.
+// addWebhookAccount adds the flag --account, and returns a function that finds its scope; "" = the key is an account's.
 func addWebhookAccount(c *fleetCall) func(context.Context, *controlapi.Client) (string, error) {
 	account := c.flags.String("account", "", "`ACCOUNT` of the webhook, for operators: its scope (tn_…) or its name")
 	return func(ctx context.Context, api *controlapi.Client) (string, error) {
 		if strings.HasPrefix(api.Key, "ak_") {
-			return "/v1/webhooks", nil
+			return "", nil
 		}
 		if *account == "" {
 			return "", c.flags.wrong("--account is missing")
 		}
-		scope, err := api.ScopeOf(ctx, *account)
-		return "/v1/webhooks?scope=" + url.QueryEscape(scope), err
+		return api.ScopeOf(ctx, *account)
 	}
 }
 
 func webhookListMain(ctx context.Context, args []string, std streams) int {
 	c := newCall("moqmesh webhook list", "", "Lists the webhooks of an account, what became of their events, and the last failure of each.\n").withJSON()
-	pathOf := addWebhookAccount(c)
+	scopeOf := addWebhookAccount(c)
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
-		path, err := pathOf(ctx, api)
+		scope, err := scopeOf(ctx, api)
 		if err != nil {
 			return err
 		}
-		var v apitypes.WebhookList
-		doc, err := api.Ask(ctx, http.MethodGet, path, "", &v)
+		v, doc, err := api.Webhooks(ctx, scope)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -68,14 +63,13 @@ func webhookListMain(ctx context.Context, args []string, std streams) int {
 
 func webhookCreateMain(ctx context.Context, args []string, std streams) int {
 	c := newCall("moqmesh webhook create", "URL", "Creates a webhook and prints the secret that signs its events; it cannot be shown again.\n").withJSON()
-	pathOf, name := addWebhookAccount(c), c.flags.String("name", "", "`NAME` of the webhook")
+	scopeOf, name := addWebhookAccount(c), c.flags.String("name", "", "`NAME` of the webhook")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		path, err := pathOf(ctx, api)
+		scope, err := scopeOf(ctx, api)
 		if err != nil {
 			return err
 		}
-		var v apitypes.NewWebhook
-		doc, err := api.Change(ctx, http.MethodPost, path, map[string]any{"url": rest[0], "name": *name}, &v)
+		v, doc, err := api.AddWebhook(ctx, scope, rest[0], *name)
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
@@ -87,15 +81,13 @@ func webhookCreateMain(ctx context.Context, args []string, std streams) int {
 func webhookTestMain(ctx context.Context, args []string, std streams) int {
 	c := newCall("moqmesh webhook test", "WEBHOOK", "Queues a test event for a webhook (wh_…). \"moqmesh webhook list\" shows whether it arrived.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodPost, "/v1/webhooks/"+url.PathEscape(rest[0])+"/test", "", nil)
-		return err
+		return api.TestWebhook(ctx, rest[0])
 	})
 }
 
 func webhookDeleteMain(ctx context.Context, args []string, std streams) int {
 	c := newCall("moqmesh webhook delete", "WEBHOOK", "Deletes a webhook (wh_…) and the events that wait for it.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		_, err := api.Ask(ctx, http.MethodDelete, "/v1/webhooks/"+url.PathEscape(rest[0]), "", nil)
-		return err
+		return api.DeleteWebhook(ctx, rest[0])
 	})
 }

@@ -1,7 +1,10 @@
 // Package apitypes has the documents that the control API and its client share.
 package apitypes
 
-import "time"
+import (
+	"encoding/json"
+	"time"
+)
 
 // Package control answers with these types. Their names are those of the schemas in /v1/openapi.json, and the doc tags
 // their descriptions.
@@ -52,10 +55,47 @@ type Token struct {
 	Nodes     []string  `json:"nodes" nullable:"false" doc:"relays where it has a session"`
 }
 
-// UsedAccount is the answer to GET /v1/accounts/{scope}.
-type UsedAccount struct {
+// The names of types that end in Body are those that /v1/openapi.json has had from the first release on.
+
+// UsedAccountBody is an account with what it uses.
+type UsedAccountBody struct {
 	Account
-	Streams    int64 `json:"streams"`
-	Viewers    int64 `json:"viewers"`
-	MonthBytes int64 `json:"month_bytes"`
+	Streams    int64 `json:"streams" doc:"how many streams it has"`
+	Viewers    int64 `json:"viewers" doc:"how many viewers have a seat"`
+	MonthBytes int64 `json:"month_bytes" doc:"bytes sent to viewers this month (UTC)"`
+}
+
+// PublisherAnswerBody is a token for publishing, and where to use it.
+type PublisherAnswerBody struct {
+	Stream          string   `json:"stream"`
+	Broadcast       string   `json:"broadcast" doc:"path to publish at, below the URL"`
+	URL             string   `json:"url" doc:"relay to connect to, for a publisher that takes only one"`
+	URLs            []string `json:"urls" nullable:"false" doc:"origins that can take the broadcast, best first; the token is valid at each"`
+	Token           string   `json:"token" doc:"JWT for the relay"`
+	TokenID         string   `json:"token_id"`
+	ExpiresAt       int64    `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
+	RelayCertSHA256 string   `json:"relay_cert_sha256,omitempty"`
+}
+
+// ChannelTestBody is what became of a test alert at each channel.
+type ChannelTestBody struct {
+	Channels []ChannelResult `json:"channels" nullable:"false"`
+}
+
+// ChannelResult is what became of a test alert.
+type ChannelResult struct {
+	Name  string `json:"name" doc:"as in the fleet file; webhook = the one of the settings"`
+	Error string `json:"error,omitempty" doc:"why it did not arrive; absent = it did"`
+}
+
+// Change is a line of the audit trail.
+type Change struct {
+	ID       string          `json:"id" doc:"rises with time"`
+	At       time.Time       `json:"at"`
+	Who      string          `json:"who" doc:"name of an operator, or scope of an account"`
+	Operator bool            `json:"operator" doc:"false: an account"`
+	Call     string          `json:"call" doc:"operationId of the call"`
+	Target   string          `json:"target" doc:"what was changed, such as accounts/tn_…"`
+	From     string          `json:"from" doc:"address of the caller"`
+	Details  json.RawMessage `json:"details,omitempty" doc:"what was sent"`
 }

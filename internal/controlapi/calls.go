@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
 )
 
 // Change makes a call with a body and decodes its answer into v, unless that is nil.
@@ -110,16 +109,4 @@ func ScopesOf(all []Account, name string) (scopes []string) {
 		}
 	}
 	return scopes
-}
-
-// Usage adds up usage; q has the parameters of GET /v1/usage. doc is the answer as it came.
-func (a *Client) Usage(ctx context.Context, q url.Values) (v apitypes.UsageDocumentBody, doc []byte, err error) {
-	doc, err = a.Ask(ctx, http.MethodGet, "/v1/usage?"+q.Encode(), "", &v)
-	return v, doc, err
-}
-
-// Costs is the same for GET /v1/costs.
-func (a *Client) Costs(ctx context.Context, q url.Values) (v apitypes.Costs, doc []byte, err error) {
-	doc, err = a.Ask(ctx, http.MethodGet, "/v1/costs?"+q.Encode(), "", &v)
-	return v, doc, err
 }

@@ -5,7 +5,7 @@ import "github.com/moqmesh/moqmesh/internal/apitypes"
 // The documents of the API, as its server declares them.
 type (
 	Account     = apitypes.Account
-	UsedAccount = apitypes.UsedAccount
+	UsedAccount = apitypes.UsedAccountBody
 	Stream      = apitypes.Stream
 	Token       = apitypes.Token
 )
