@@ -20,6 +20,8 @@ const (
 	runningPeriod = 500 * time.Millisecond
 	// maxRunningBody is the size at which a report of open sessions is split; the API takes 8 MiB.
 	maxRunningBody = 4 << 20
+	// smallRunningBody takes its place once a proxy has refused a report: by default nginx takes 1 MiB.
+	smallRunningBody = maxRead
 )
 
 // errNoRunningMeter is the answer of an API that is older than the running meter.
@@ -32,6 +34,7 @@ type runningReporter struct {
 	log      string // name of the session log
 	failures *failureLog
 
+	small  bool                 // reports are split at smallRunningBody
 	file   fs.FileInfo          // the version that was uploaded last
 	stored map[string]time.Time // up to when the API has each record, by id
 }
@@ -83,7 +86,10 @@ func (r *runningReporter) round(ctx context.Context) error {
 // upload sends what the API does not have yet, in as many reports as it takes.
 func (r *runningReporter) upload(ctx context.Context, records []sessionlog.Record) error {
 	var batch []json.RawMessage
-	size := 0
+	size, limit := 0, maxRunningBody
+	if r.small {
+		limit = smallRunningBody
+	}
 	for i, rec := range records {
 		if stored := r.stored[rec.ID]; !rec.At.Equal(stored) {
 			line, err := json.Marshal(unstored(rec, stored))
@@ -92,13 +98,17 @@ func (r *runningReporter) upload(ctx context.Context, records []sessionlog.Recor
 			}
 			batch, size = append(batch, line), size+len(line)
 		}
-		if size < maxRunningBody && i < len(records)-1 || size == 0 {
+		if size < limit && i < len(records)-1 || size == 0 {
 			continue
 		}
 		err := r.post(ctx, "v1/usage/running", batch)
-		if status, ok := errors.AsType[*statusError](err); ok && status.status == http.StatusNotFound {
-			return errNoRunningMeter
-		} else if err != nil {
+		if status, ok := errors.AsType[*statusError](err); ok {
+			if status.status == http.StatusNotFound {
+				return errNoRunningMeter
+			}
+			r.small = r.small || status.status == http.StatusRequestEntityTooLarge
+		}
+		if err != nil {
 			return err
 		}
 		batch, size = nil, 0

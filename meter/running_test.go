@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -73,6 +74,28 @@ func TestOpenSessionsAreUploaded(t *testing.T) {
 		viewer.At = hour.Add(5 * time.Second)
 		if next := list(link, viewer); len(next) != 1 || next[0].ID != "r-1" || len(next[0].Metered.Hours) != 0 {
 			t.Fatalf("uploaded %+v, want the viewer's new totals alone", next)
+		}
+	})
+}
+
+func TestManyOpenSessionsPassAProxy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var got atomic.Int64
+		api := &fakeAPI{fault: func(w http.ResponseWriter, req *http.Request) {
+			var in report
+			if req.ContentLength > 1<<20 {
+				w.WriteHeader(http.StatusRequestEntityTooLarge)
+			} else if json.NewDecoder(req.Body).Decode(&in) == nil {
+				got.Add(int64(len(in.Records)))
+			}
+		}}
+		f := newFolder(t)
+		cfg := f.config("api")
+		cfg.Node, cfg.RelayID, cfg.Log = "", "edge", f.path("sessions.jsonl")
+		f.write(sessionlog.OpenFile("sessions.jsonl"), strings.Repeat(`{"id":"r-1","at":"2026-12-01T00:00:00Z"}`+"\n", 10_000))
+		defer start(t, &host{apis: map[string]*fakeAPI{"api": api}}, cfg)()
+		if time.Sleep(time.Minute); got.Load() != 10_000 {
+			t.Errorf("%d of 10,000 records arrived", got.Load())
 		}
 	})
 }
