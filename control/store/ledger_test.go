@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -211,5 +212,20 @@ func testNamesOfTheDeleted(t *testing.T, s *Store) {
 	got, err := s.Ledger().Names(t.Context(), []string{"tn_before", "tn_after", "tn_never"})
 	if want := map[string]string{"tn_before": "Name of tn_before", "tn_after": "Name of tn_after"}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("Names = %v, %v", got, err)
+	}
+}
+
+// testReportsLeaveRoom: a report waits while others have their share of the connections, and other reads do not.
+func testReportsLeaveRoom(t *testing.T, s *Store) {
+	for range cap(s.reports) {
+		must(t, s.reports.take(t.Context()))
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if _, err := s.Ledger().Report(ctx, noon, ledger.Query{From: noon, To: noon}, 1); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("one report too many: %v", err)
+	}
+	if _, err := s.Ledger().MonthBytes(t.Context(), noon, "tn_a"); err != nil || cap(s.reports) >= s.read.Stats().MaxOpenConnections {
+		t.Errorf("reports have %d connections; a quota's read: %v", cap(s.reports), err)
 	}
 }

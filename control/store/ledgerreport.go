@@ -69,6 +69,11 @@ func (s source) addTo(ctx context.Context, tx *sql.Tx, sums ledger.Book, q ledge
 
 // Report adds up usage. ErrTooMany: it has more than limit rows.
 func (l Ledger) Report(ctx context.Context, now time.Time, q ledger.Query, limit int) (r ledger.Report, err error) {
+	leave, err := l.db.reportLines.await(ctx, 1, l.db.reports)
+	if err != nil {
+		return r, explain("add up usage", err)
+	}
+	defer leave()
 	err = l.view(ctx, "add up usage", func(tx *sql.Tx) error {
 		hours, err := readMark(ctx, tx, hoursFrom)
 		if err != nil {

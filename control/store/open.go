@@ -45,6 +45,10 @@ type database struct {
 	lead        lead
 	fifo        fifo
 	lines       accountLines
+
+	// Reports of usage can take long, so they get only some of the connections, and an account only one.
+	reports     fifo
+	reportLines accountLines
 }
 
 // Connections of an instance to PostgreSQL, and readers of an SQLite file: each has a page cache of its own, which
@@ -100,7 +104,7 @@ func openFile(at string) (*Store, error) {
 		write.Close()
 		return nil, err
 	}
-	return newStore(&database{write: write, read: read, fifo: make(fifo, 1)}), nil
+	return newStore(&database{write: write, read: read, fifo: make(fifo, 1), reports: make(fifo, maxReaders/2)}), nil
 }
 
 // IsPostgres reports whether at is the URL of a PostgreSQL database and not the path of a file.
@@ -126,7 +130,7 @@ func openPostgres(at string) (*Store, error) {
 	db.SetMaxOpenConns(maxConns)
 	db.SetMaxIdleConns(maxConns)
 	db.SetConnMaxIdleTime(maxIdle)
-	return newStore(&database{write: db, read: db, postgres: true}), nil
+	return newStore(&database{write: db, read: db, postgres: true, reports: make(fifo, maxConns/4)}), nil
 }
 
 // keepAliveAfter is how long a connection may be idle before TCP keep-alive probes are sent, and how long these may go

@@ -41,6 +41,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"usage":                testUsage,
 	"every byte once":      testEveryByteCountsOnce,
 	"end of a month":       testEndOfAMonth,
+	"reports leave room":   testReportsLeaveRoom,
 	"roll-up":              testRollUp,
 	"usage of links":       testLinkUsage,
 	"names of the deleted": testNamesOfTheDeleted,

@@ -16,25 +16,29 @@ func WithAccount(ctx context.Context, scope string) context.Context {
 // awaitTurn waits until a writer may begin. An account has one place in the line for an SQLite file, and half the
 // connections to PostgreSQL.
 func (s *database) awaitTurn(ctx context.Context) (leave func(), err error) {
+	if s.postgres {
+		return s.lines.await(ctx, maxConns/2, s.fifo)
+	}
+	return s.lines.await(ctx, 1, s.fifo)
+}
+
+// await waits for one of the places in the line of the context's account, if it has one, and then for a shared place.
+func (a *accountLines) await(ctx context.Context, places int, shared fifo) (leave func(), err error) {
 	var own fifo
 	done := func() {}
 	if scope, _ := ctx.Value(accountKey{}).(string); scope != "" {
-		places := 1
-		if s.postgres {
-			places = maxConns / 2
-		}
-		own, done = s.lines.join(scope, places)
+		own, done = a.join(scope, places)
 	}
 	if err := own.take(ctx); err != nil {
 		done()
 		return nil, err
 	}
-	if err := s.fifo.take(ctx); err != nil {
+	if err := shared.take(ctx); err != nil {
 		own.leave()
 		done()
 		return nil, err
 	}
-	return func() { s.fifo.leave(); own.leave(); done() }, nil
+	return func() { shared.leave(); own.leave(); done() }, nil
 }
 
 // accountLines has a line for each account that has writers.
