@@ -99,7 +99,7 @@ func TestBillSurvivesKills(t *testing.T) {
 	f.kill("api")
 	until(0)
 	firstMonth := f.wire()
-	until(15 * time.Second)
+	until(18 * time.Second)
 	f.kill("edge")
 	tenSeconds := f.doors["edge"].Returned.Load() * int64(10*time.Second) / int64(time.Since(began))
 	leaveEdge()
