@@ -88,7 +88,7 @@ func (d *demand) request(ctx context.Context, peer peers.Key, path string, reade
 		if found {
 			return true
 		}
-		with, ok := d.cluster.Serving(peer).(upstream)
+		with, ok := unmetered(d.cluster.Serving(peer)).(upstream)
 		if asked || !ok {
 			continue
 		}

@@ -49,3 +49,11 @@ func (l meteredLink) Run(ctx context.Context) error {
 	defer l.usage.Begin(l.Stats)()
 	return l.Session.Run(ctx)
 }
+
+// unmetered returns the session inside a meteredLink, which has more methods than [cluster.Session].
+func unmetered(s cluster.Session) cluster.Session {
+	if l, ok := s.(meteredLink); ok {
+		return l.Session
+	}
+	return s
+}
