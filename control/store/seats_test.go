@@ -346,3 +346,17 @@ func testCrowd(t *testing.T, s *Store) {
 		t.Errorf("%d seated and %d places in the waiting room, want %d and %d", seated, len(positions), seats, crowd-seats)
 	}
 }
+
+// testAbsenceUnderAnAccountsLimit: a stream without a limit frees the seats of viewers who left if its account has one.
+func testAbsenceUnderAnAccountsLimit(t *testing.T, s *Store) {
+	addStream(t, s, nil, nil)
+	left := viewer("a1", "a", noon)
+	ask(t, s, left, "")
+	_, err := s.UpdateAccount(t.Context(), noon, left.Scope, func(a *Account) { a.Viewers = ptr(int64(1)) })
+	must(t, err)
+	_, err = s.EndAllAbsent(t.Context(), noon.Add(time.Minute), []string{left.ID}, func(string) bool { return false })
+	must(t, err)
+	if n, err := s.Viewers(t.Context(), noon.Add(time.Minute), left.Scope); n != 0 || err != nil {
+		t.Errorf("the account has %d viewers (%v), want none", n, err)
+	}
+}

@@ -66,15 +66,15 @@ func (s *Store) EndViewers(ctx context.Context, now time.Time, scope string) (in
 }
 
 // EndAllAbsent ends the seats of tokens whose sessions ended at least Absence ago, unless another token of the seat has
-// a session or is younger than Absence. It returns the tokens whose seats remain and have to be checked again. Seats of
-// streams without a limit stay until their tokens expire, because nobody waits for them. Pass at most AbsentBatch ids,
-// because requests for seats wait meanwhile.
+// a session or is younger than Absence. It returns the tokens whose seats remain and have to be checked again. If neither
+// the stream nor its account limits viewers, a seat stays until its token expires, because nobody waits for it. Pass at
+// most AbsentBatch ids, because requests for seats wait meanwhile.
 func (s *Store) EndAllAbsent(ctx context.Context, now time.Time, ids []string, live func(id string) bool) (again []string, err error) {
 	var wanted []string
 	for _, id := range ids {
 		n := 0
-		err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM tokens JOIN streams ON streams.id = tokens.stream
-			WHERE tokens.id = $1 AND tokens.publisher = 0 AND streams.seats IS NOT NULL`, id).Scan(&n)
+		err = s.read.QueryRowContext(ctx, `SELECT COUNT(*) FROM tokens JOIN streams ON streams.id = tokens.stream JOIN accounts ON accounts.scope = streams.scope
+			WHERE tokens.id = $1 AND tokens.publisher = 0 AND (streams.seats IS NOT NULL OR accounts.max_viewers IS NOT NULL)`, id).Scan(&n)
 		if err != nil {
 			return nil, explain("end seats", err)
 		}
