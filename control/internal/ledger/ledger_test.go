@@ -62,7 +62,8 @@ func TestPlan(t *testing.T) {
 		"days":                    {24, 72, Query{}, []Span{{DailyAccount, at(24), at(72)}}, 0},
 		"hours at both ends":      {30.5, 75.5, Query{Streams: true}, []Span{{Hourly, at(30), at(48)}, {Daily, at(48), at(72)}, {Hourly, at(72), at(75)}}, 2},
 		"the present hour":        {99, 100.5, Query{}, []Span{{Hourly, at(99), at(101)}}, 0},
-		"a part of this hour":     {99, 100.2, Query{}, []Span{{Hourly, at(99), at(101)}}, 1},
+		"a part of this hour":     {99, 100.2, Query{}, []Span{{Hourly, at(99), at(100)}}, 1},
+		"a moment ago":            {99, 100.499, Query{}, []Span{{Hourly, at(99), at(101)}}, 1},
 		"hours that are gone":     {5, 30, Query{Period: Hour}, []Span{{DailyAccount, at(0), at(24)}, {Hourly, at(24), at(30)}}, 1},
 		"days divided into hours": {24, 72, Query{Period: Hour}, []Span{{Hourly, at(24), at(72)}}, 0},
 	} {

@@ -55,8 +55,12 @@ type Plan struct {
 	Edges []Span
 }
 
+// present is how long ago a time may be that a caller means as now.
+const present = time.Minute
+
 // PlanOf rounds the bounds of a query to whole hours, or before hoursFrom to whole days. An hour counts for the period
-// in which it ends, so that consecutive periods have no byte in common; the present hour ends now.
+// in which it ends, so that consecutive periods have no byte in common; the present hour counts for every period
+// that reaches the present.
 func PlanOf(q Query, now time.Time, hoursFrom int64) (p Plan) {
 	edge := func(at int64) Span {
 		if at < hoursFrom {
@@ -73,7 +77,7 @@ func PlanOf(q Query, now time.Time, hoursFrom int64) (p Plan) {
 	if to != last.From && to < now.UnixMilli() {
 		p.Edges = append(p.Edges, last)
 	}
-	if to != last.From && last.To > now.UnixMilli() {
+	if to != last.From && last.To > now.UnixMilli() && q.To.After(now.Add(-present)) {
 		p.To = last.To
 	}
 	p.Spans = spans(q, p.From, p.To, hoursFrom)
