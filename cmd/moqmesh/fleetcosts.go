@@ -57,7 +57,7 @@ func printCosts(out io.Writer, v apitypes.Costs) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(out, "\n%s %s from %s to %s\n", text.Money(v.Cost), currency, v.From.Format(time.DateOnly), v.To.AddDate(0, 0, -1).Format(time.DateOnly))
+	_, err := fmt.Fprintf(out, "\n%s %s from %s until before %s\n", text.Money(v.Cost), currency, v.From.Format(time.DateOnly), v.To.Format(time.DateOnly))
 	return err
 }
 

@@ -22,7 +22,7 @@ func TestPrintCosts(t *testing.T) {
 		})
 	}
 	const want = `DAY TRAFFIC ACCOUNT SHARE GB EUR 2026-12-01 viewers in us all 100% 40.000 4.00 2026-12-01 viewers in us "Acme\x1b" 100% 40.000 4.00` +
-		` - eu-origin to us-origin all 100% 1.000 0.0200 4.02 EUR from 2026-12-01 to 2026-12-31 TRAFFIC EUR AN HOUR viewers in us 45.00 b to a 0.90 all 45.90`
+		` - eu-origin to us-origin all 100% 1.000 0.0200 4.02 EUR from 2026-12-01 until before 2027-01-01 TRAFFIC EUR AN HOUR viewers in us 45.00 b to a 0.90 all 45.90`
 	if got := strings.Join(strings.Fields(out.String()), " "); err != nil || got != want {
 		t.Errorf("printed (%v):\n%s", err, &out)
 	}

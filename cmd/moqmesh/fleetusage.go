@@ -34,6 +34,9 @@ func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 		if err != nil || c.json {
 			return c.dump(std.out, doc, err)
 		}
+		if !q.Has("from") { // nobody has asked for what is not kept
+			v.KeptFrom = time.Time{}
+		}
 		return printUsage(std.out, v, q.Get("by"))
 	})
 }

@@ -82,5 +82,8 @@ func decodeProblem(status int, doc []byte) error {
 	if len(v.Errors) > 0 {
 		p.Detail += ": " + strings.Join(v.Errors, "; ")
 	}
+	if status == http.StatusNotFound && p.Detail == "no such call" || strings.Contains(p.Detail, "unexpected property") {
+		p.Detail += " (the API may be older than this program)"
+	}
 	return p
 }
