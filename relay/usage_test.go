@@ -65,7 +65,9 @@ func TestLeaseOfAReadHasItsBytes(t *testing.T) {
 	if status, body := get(t, n.url("http", "/fetch/cam/video")); status != 200 || body != "hello" {
 		t.Fatalf("fetch: %d %q", status, body)
 	}
-	eventually(t, "the read has ended", func() bool { return strings.HasSuffix(o.saw("cam"), "end ") || strings.HasSuffix(o.saw("/cam"), "end ") })
+	eventually(t, "the read has ended", func() bool {
+		return strings.HasSuffix(o.saw("cam"), "end ") || strings.HasSuffix(o.saw("/cam"), "end ")
+	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if told, _ := json.Marshal(o.request); !strings.Contains(string(told), `"sent":5`) {
