@@ -9,6 +9,9 @@ import (
 // receive heartbeats either.
 const stalled = time.Second
 
+// judgeAllEvery is how often heartbeats have all nodes judged, which also takes the samples of their history.
+const judgeAllEvery = 100 * time.Millisecond
+
 // Forgiven is how long agents may take to report again after the API was suspended: they retry less often the longer it
 // does not answer.
 const Forgiven = 15 * time.Second
@@ -48,11 +51,13 @@ func (s *State) Next() time.Time {
 	return next
 }
 
-// wake detects that the caller was suspended.
-func (s *State) wake(now time.Time) {
-	if due := s.Next(); !due.IsZero() && now.Sub(due) > stalled {
+// wake detects that the caller was suspended. It reports whether anything is due.
+func (s *State) wake(now time.Time) bool {
+	due := s.Next()
+	if !due.IsZero() && now.Sub(due) > stalled {
 		s.Slept(now)
 	}
+	return !due.IsZero() && !now.Before(due)
 }
 
 // Slept says that the caller was suspended until now and could neither receive nor answer heartbeats. Nodes get
@@ -82,10 +87,19 @@ func later(a, b time.Time) time.Time {
 }
 
 // settle judges everything anew and returns the alerts, in the order of the file.
-func (s *State) settle(now time.Time) (alerts []Alert) {
-	s.pending = time.Time{}
+func (s *State) settle(now time.Time) []Alert { return s.settleAfter(now, nil) }
+
+// settleAfter is settle after a heartbeat of one node, while nothing is due. Only that node and those that are lost can
+// have changed then, so a heartbeat need not pay for judging a large fleet. With nil it judges all.
+func (s *State) settleAfter(now time.Time, heard *node) (alerts []Alert) {
+	if s.pending = (time.Time{}); heard == nil {
+		s.judged = now
+	}
 	for _, r := range s.regions {
 		for _, n := range r.nodes {
+			if heard != nil && n != heard && !n.lost {
+				continue
+			}
 			was := n.verdict
 			n.verdict = n.judge(now)
 			if n.condition != was.condition || n.lost != was.lost {

@@ -38,6 +38,7 @@ type State struct {
 	events  []*Event  // newest first, at most MaxEvents
 	issued  uint64    // scope file revision that agents are sent
 	pending time.Time // since when Advance has work; zero = it has none
+	judged  time.Time // when all nodes were last judged
 
 	damper   damper    // of alerts about the whole fleet
 	restored time.Time // when the store was restored from a backup; zero = never
@@ -204,7 +205,7 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.wake(now)
+	due := s.wake(now)
 	if n.heard.IsZero() && n.damper.state() == impaired { // since before a restart
 		n.probation = now.Add(2 * s.file.DownAfter)
 	}
@@ -220,7 +221,10 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 	if b.Live != nil && s.file.Selection == Measured {
 		s.speeds.Seen(now, n.ID, b.Live.Added)
 	}
-	return s.settle(now), nil
+	if due || now.Sub(s.judged) >= judgeAllEvery {
+		return s.settle(now), nil
+	}
+	return s.settleAfter(now, n), nil
 }
 
 func (s *State) node(id string) (*node, error) {
