@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/usagewire"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
@@ -24,7 +25,7 @@ const (
 	maxUsageBody      = 1 << 20
 	maxRecords        = 1000
 	maxRunningBody    = 8 << 20
-	maxRunningRecords = 50_000
+	maxRunningRecords = 100_000
 	maxRecordText     = 256 // bytes of an id or name, as in the session log
 	// reportTime is how long a report may wait to be stored; agents wait twice as long.
 	reportTime = 15 * time.Second
@@ -52,9 +53,9 @@ type usageReport struct {
 
 // runningReport is the same for its list of open sessions and links.
 type runningReport struct {
-	Node      string              `json:"node"`
-	FleetNode string              `json:"fleet_node,omitempty" doc:"id of the relay in the fleet file, if node is another name"`
-	Records   []sessionlog.Record `json:"records" maxItems:"50000" doc:"with the totals of each session since its start"`
+	Node      string                  `json:"node"`
+	FleetNode string                  `json:"fleet_node,omitempty" doc:"id of the relay in the fleet file, if node is another name"`
+	Records   []usagewire.OpenSession `json:"records" maxItems:"100000"`
 }
 
 type usageTaken struct {
@@ -63,41 +64,65 @@ type usageTaken struct {
 	}
 }
 
+// addUsage ignores unknown fields, because relays may log more than this version knows.
 func (s *usageAPI) addUsage(ctx context.Context, in *rawBody) (*usageTaken, error) {
-	return s.take(ctx, in.RawBody, maxRecords, true)
+	var report usageReport
+	if err := decodeReport(in.RawBody, &report, &report.Records, maxRecords); err != nil {
+		return nil, err
+	}
+	now, region := time.Now(), s.placesNow().regions[cmp.Or(report.FleetNode, report.Node)]
+	sessions := make([]ledger.Session, len(report.Records))
+	for i, r := range report.Records {
+		sessions[i] = ledger.OfRecord(r, now)
+		sessions[i].Key = usageKey(r.Scope, r.TokenID, region, r.Kind)
+		sessions[i].Record = &ledger.Record{Node: report.Node, TokenID: r.TokenID, Subject: r.Subject, Transport: r.Transport, Reason: r.Reason}
+	}
+	return s.take(ctx, sessions)
 }
 
 func (s *usageAPI) addRunning(ctx context.Context, in *rawBody) (*usageTaken, error) {
-	return s.take(ctx, in.RawBody, maxRunningRecords, false)
-}
-
-// take responds once a report is stored. It ignores unknown fields, because relays may log more than this version knows.
-func (s *usageAPI) take(ctx context.Context, body []byte, limit int, ended bool) (*usageTaken, error) {
-	var report usageReport
-	if err := unmarshal(body, &report); err != nil {
-		return nil, problem(http.StatusBadRequest, "not a report of usage: "+err.Error())
+	var report runningReport
+	if err := decodeReport(in.RawBody, &report, &report.Records, maxRunningRecords); err != nil {
+		return nil, err
 	}
-	if len(report.Records) > limit {
-		return nil, problem(http.StatusBadRequest, fmt.Sprintf("%d records, at most %d", len(report.Records), limit))
-	}
-	cut := func(text string) string { return wire.CutText(text, maxRecordText) }
-	at, now, node := s.placesNow(), time.Now(), cut(cmp.Or(report.FleetNode, report.Node, "unknown"))
+	now, at, node := time.Now(), s.placesNow(), cutText(cmp.Or(report.FleetNode, report.Node, "unknown"))
 	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
-		if r.ID == "" || len(r.ID) > maxRecordText {
-			return nil, problem(http.StatusBadRequest, fmt.Sprintf("record %d has no id, or one of more than %d bytes", i+1, maxRecordText))
-		}
-		v := ledger.SessionOf(r, now)
-		v.Key = ledger.Key{Scope: cut(r.Scope), Stream: cut(store.StreamOfToken(r.TokenID)), Region: at.regions[node], Kind: cut(string(r.Kind))}
-		if ended {
-			v.Record = &ledger.Record{Node: report.Node, TokenID: r.TokenID, Subject: r.Subject, Transport: r.Transport, Reason: r.Reason}
-		} else if r.Kind == sessionlog.Link && r.Metered != nil {
-			v.Key = ledger.Key{Scope: v.Scope, Region: v.Region, Node: node, Peer: cut(at.nodeAt(r.Metered.Peer))}
-		}
-		if !ended && r.Kind == sessionlog.Publisher {
-			s.rates.Add(now, r.ID, cut(r.TokenID), v.Last().Millis, v.Last().Received)
+		v, kind := ledger.OfOpen(r, now), cmp.Or(sessionlog.Kind(r.Kind), sessionlog.Viewer)
+		switch v.Key = usageKey(r.Scope, r.TokenID, at.regions[node], kind); kind {
+		case sessionlog.Link:
+			v.Node, v.Peer = node, cutText(at.nodeAt(r.Peer))
+		case sessionlog.Publisher:
+			s.rates.Add(now, cutText(r.ID), cutText(r.TokenID), v.Last().Millis, v.Last().Received)
 		}
 		sessions[i] = v
+	}
+	return s.take(ctx, sessions)
+}
+
+// decodeReport decodes a report, whose list of records may be limit long.
+func decodeReport[T any](body []byte, report any, records *[]T, limit int) error {
+	if err := unmarshal(body, report); err != nil {
+		return problem(http.StatusBadRequest, "not a report of usage: "+err.Error())
+	}
+	if len(*records) > limit {
+		return problem(http.StatusBadRequest, fmt.Sprintf("%d records, at most %d", len(*records), limit))
+	}
+	return nil
+}
+
+func usageKey(scope, tokenID, region string, kind sessionlog.Kind) ledger.Key {
+	return ledger.Key{Scope: cutText(scope), Stream: cutText(store.StreamOfToken(tokenID)), Region: region, Kind: cutText(string(kind))}
+}
+
+func cutText(text string) string { return wire.CutText(text, maxRecordText) }
+
+// take responds once the sessions of a report are stored.
+func (s *usageAPI) take(ctx context.Context, sessions []ledger.Session) (*usageTaken, error) {
+	for i, v := range sessions {
+		if v.ID == "" || len(v.ID) > maxRecordText {
+			return nil, problem(http.StatusBadRequest, fmt.Sprintf("record %d has no id, or one of more than %d bytes", i+1, maxRecordText))
+		}
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)
 	defer cancel()

@@ -8,13 +8,22 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // upload sends records as an agent does.
 func (i *instance) upload(path, node string, records ...sessionlog.Record) {
 	i.t.Helper()
-	body, err := json.Marshal(usageReport{Node: node, Records: records})
+	var report any = usageReport{Node: node, Records: records}
+	if path == "/v1/usage/running" {
+		running := runningReport{Node: node}
+		for _, r := range records {
+			running.Records = append(running.Records, usagewire.OpenSessionOf(r, time.Time{}))
+		}
+		report = running
+	}
+	body, err := json.Marshal(report)
 	if err != nil {
 		i.t.Fatal(err)
 	}

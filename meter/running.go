@@ -8,10 +8,10 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -92,7 +92,7 @@ func (r *runningReporter) upload(ctx context.Context, records []sessionlog.Recor
 	}
 	for i, rec := range records {
 		if stored := r.stored[rec.ID]; !rec.At.Equal(stored) {
-			line, err := json.Marshal(unstored(rec, stored))
+			line, err := json.Marshal(usagewire.OpenSessionOf(rec, stored))
 			if err != nil {
 				return fmt.Errorf("encode usage: %w", err)
 			}
@@ -114,13 +114,4 @@ func (r *runningReporter) upload(ctx context.Context, records []sessionlog.Recor
 		batch, size = nil, 0
 	}
 	return nil
-}
-
-// unstored returns a record without the readings up to stored, and without the address, which does not leave the host.
-func unstored(rec sessionlog.Record, stored time.Time) sessionlog.Record {
-	rec.Address = ""
-	if rec.Metered != nil {
-		rec.Metered.Hours = slices.DeleteFunc(rec.Metered.Hours, func(h sessionlog.Reading) bool { return !h.At.After(stored) })
-	}
-	return rec
 }

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -25,7 +26,7 @@ func TestOpenSessionsAreUploaded(t *testing.T) {
 		var (
 			mu     sync.Mutex
 			status = http.StatusNotFound // an older API
-			got    []sessionlog.Record
+			got    []usagewire.OpenSession
 		)
 		api := &fakeAPI{}
 		api.fault = func(w http.ResponseWriter, req *http.Request) {
@@ -35,7 +36,7 @@ func TestOpenSessionsAreUploaded(t *testing.T) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			var in report
+			var in struct{ Records []usagewire.OpenSession }
 			if err := json.NewDecoder(req.Body).Decode(&in); err != nil {
 				t.Error(err)
 			}
@@ -47,7 +48,7 @@ func TestOpenSessionsAreUploaded(t *testing.T) {
 		cfg := f.config("api")
 		cfg.Log = f.path("sessions.jsonl")
 		defer start(t, &host{relay: &fakeRelay{}, apis: map[string]*fakeAPI{"api": api}}, cfg)()
-		list := func(records ...sessionlog.Record) (uploaded []sessionlog.Record) {
+		list := func(records ...sessionlog.Record) (uploaded []usagewire.OpenSession) {
 			var lines strings.Builder
 			for _, r := range records {
 				if err := json.NewEncoder(&lines).Encode(r); err != nil {
@@ -65,14 +66,14 @@ func TestOpenSessionsAreUploaded(t *testing.T) {
 		}
 		hour := time.Now().UTC()
 		link := sessionlog.Record{ID: "l-1", At: hour, Kind: sessionlog.Link}
-		viewer := sessionlog.Record{ID: "r-1", At: hour.Add(time.Second), Address: "192.0.2.1", Metered: &sessionlog.Metered{Hours: []sessionlog.Reading{{At: hour}}}}
+		viewer := sessionlog.Record{ID: "r-1", At: hour.Add(time.Second), Metered: &sessionlog.Metered{Hours: []sessionlog.Reading{{At: hour}}}}
 		list(link, viewer)
 		time.Sleep(time.Minute) // the API has been upgraded
-		if first := list(link, viewer); len(first) != 2 || first[1].Address != "" || len(first[1].Metered.Hours) != 1 {
-			t.Fatalf("uploaded %+v, want both records once, without the address", first)
+		if first := list(link, viewer); len(first) != 2 || len(first[1].Hours) != 1 {
+			t.Fatalf("uploaded %+v, want both records once", first)
 		}
 		viewer.At = hour.Add(5 * time.Second)
-		if next := list(link, viewer); len(next) != 1 || next[0].ID != "r-1" || len(next[0].Metered.Hours) != 0 {
+		if next := list(link, viewer); len(next) != 1 || next[0].ID != "r-1" || len(next[0].Hours) != 0 {
 			t.Fatalf("uploaded %+v, want the viewer's new totals alone", next)
 		}
 	})
@@ -82,7 +83,7 @@ func TestManyOpenSessionsPassAProxy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got atomic.Int64
 		api := &fakeAPI{fault: func(w http.ResponseWriter, req *http.Request) {
-			var in report
+			var in struct{ Records []usagewire.OpenSession }
 			if req.ContentLength > 1<<20 {
 				w.WriteHeader(http.StatusRequestEntityTooLarge)
 			} else if json.NewDecoder(req.Body).Decode(&in) == nil {
@@ -92,10 +93,10 @@ func TestManyOpenSessionsPassAProxy(t *testing.T) {
 		f := newFolder(t)
 		cfg := f.config("api")
 		cfg.Node, cfg.RelayID, cfg.Log = "", "edge", f.path("sessions.jsonl")
-		f.write(sessionlog.OpenFile("sessions.jsonl"), strings.Repeat(`{"id":"r-1","at":"2026-12-01T00:00:00Z"}`+"\n", 10_000))
+		f.write(sessionlog.OpenFile("sessions.jsonl"), strings.Repeat(`{"id":"r-1","at":"2026-12-01T00:00:00Z"}`+"\n", 20_000))
 		defer start(t, &host{apis: map[string]*fakeAPI{"api": api}}, cfg)()
-		if time.Sleep(time.Minute); got.Load() != 10_000 {
-			t.Errorf("%d of 10,000 records arrived", got.Load())
+		if time.Sleep(time.Minute); got.Load() != 20_000 {
+			t.Errorf("%d of 20,000 records arrived", got.Load())
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -15,17 +16,14 @@ func (s *database) insertAll(ctx context.Context, tx *sql.Tx, into, conflict str
 	if len(rows) == 0 {
 		return nil
 	}
-	marks := make([]string, len(rows[0]))
-	for i := range marks {
-		marks[i] = fmt.Sprintf("$%d", i+1)
-	}
+	marks := slices.Repeat([]string{"?"}, len(rows[0])) // SQLite's driver binds these faster than $1, which it compares by name
 	if s.postgres {
 		columns := make([]any, len(marks))
 		for i, v := range rows[0] {
 			if _, ok := v.(string); ok {
-				marks[i], columns[i] = marks[i]+"::TEXT[]", column[string](rows, i)
+				marks[i], columns[i] = fmt.Sprintf("$%d::TEXT[]", i+1), column[string](rows, i)
 			} else {
-				marks[i], columns[i] = marks[i]+"::BIGINT[]", column[int64](rows, i)
+				marks[i], columns[i] = fmt.Sprintf("$%d::BIGINT[]", i+1), column[int64](rows, i)
 			}
 		}
 		_, err := tx.ExecContext(ctx, `INSERT INTO `+into+` SELECT `+strings.Join(append([]string{"*"}, constants...), ", ")+

@@ -26,6 +26,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -144,7 +145,11 @@ func (f *largeFleet) agent(ctx context.Context, node int) {
 	wg.Go(func() {
 		for range timing.Ticks(ctx, 4*time.Second) {
 			now := time.Now()
-			f.call("POST", "/v1/usage/running", map[string]any{"node": id, "records": sessions(oldest(now), oldest(now)+100, now)}, nil)
+			var open []usagewire.OpenSession
+			for _, r := range sessions(oldest(now), oldest(now)+100, now) {
+				open = append(open, usagewire.OpenSessionOf(r, now))
+			}
+			f.call("POST", "/v1/usage/running", map[string]any{"node": id, "records": open}, nil)
 		}
 	})
 	wg.Go(func() {
