@@ -147,7 +147,7 @@ func (s *usageAPI) booked(o ledger.Outcome) {
 	}
 }
 
-// settle counts the records that older instances store, until ctx ends.
+// settle counts the records that older instances store, and adds hours that have ended to their days, until ctx ends.
 func (s *usageAPI) settle(ctx context.Context) error {
 	for now := range timing.Ticks(ctx, time.Second) {
 		for n := 1; n > 0 && s.docs.Up(); {
@@ -157,6 +157,9 @@ func (s *usageAPI) settle(ctx context.Context) error {
 			if n, err = s.store.Ledger().Settle(settling, func(node string) string { return at.regions[node] }); err != nil && ctx.Err() == nil {
 				n = 0
 				s.warn(now, "settle", "", "records of an older instance not counted yet", "err", err)
+			}
+			if err := s.store.Ledger().Fold(settling, now.Add(-reportTime)); err != nil {
+				s.log.Debug("hours not added to their days yet; reports take longer", "err", err)
 			}
 			cancel()
 		}

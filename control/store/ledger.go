@@ -32,6 +32,8 @@ const (
 	forgottenUntil = "usage forgotten until"
 	// hoursFrom is the day before which hours have been rolled up.
 	hoursFrom = "usage hours from"
+	// foldedUntil is the hour from which on usage is not in the sums of days yet.
+	foldedUntil = "usage folded until"
 )
 
 // change runs do in a transaction that no other change of the ledger runs beside.
@@ -214,7 +216,11 @@ func plus(table, column string) string {
 }
 
 func (b *booking) save(ctx context.Context, tx *sql.Tx) error {
-	byGrain, links := b.book.Sums()
+	folded, err := readMark(ctx, tx, foldedUntil)
+	if err != nil {
+		return err
+	}
+	byGrain, links := b.book.Sums(folded.V)
 	var sumRows, linkRows, nameRows [][]any
 	for grain, sums := range byGrain {
 		for _, r := range sums {
@@ -227,7 +233,7 @@ func (b *booking) save(ctx context.Context, tx *sql.Tx) error {
 	for _, id := range slices.Sorted(maps.Keys(b.named)) {
 		nameRows = append(nameRows, []any{id, ""})
 	}
-	err := b.db.insertAll(ctx, tx, sumColumns, addToSum, sumRows)
+	err = b.db.insertAll(ctx, tx, sumColumns, addToSum, sumRows)
 	if err == nil {
 		err = b.db.insertAll(ctx, tx, `link_sums (start_ms, node, peer, scope, sent_bytes, received_bytes)`,
 			`ON CONFLICT (start_ms, node, peer, scope) DO UPDATE SET `+plus("link_sums", "sent_bytes")+`, `+plus("link_sums", "received_bytes"), linkRows)

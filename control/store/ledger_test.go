@@ -93,7 +93,13 @@ func testEveryByteCountsOnce(t *testing.T, s *Store) {
 			t.Error(err)
 		}
 	}
-	steps = append(steps, settle, settle, settle, settle)
+	for hour := range 4 {
+		steps = append(steps, settle, func() {
+			if err := s.Ledger().Fold(t.Context(), noon.Add(time.Duration(hour)*time.Hour)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
 	random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 	var agents sync.WaitGroup
 	for some := range slices.Chunk(steps, len(steps)/3+1) {
@@ -113,6 +119,9 @@ func testEveryByteCountsOnce(t *testing.T, s *Store) {
 		if got, _ := total(t, s, day, day.AddDate(0, 0, 1)); got != want {
 			t.Errorf("seed %d, %s: %+v, want %+v", seed, stage, got, want)
 		}
+		if sent, err := s.Ledger().MonthBytes(t.Context(), noon, "tn_a"); err != nil || sent["tn_a"] != want.Sent {
+			t.Errorf("seed %d, %s: the quota sees %v (%v), want %d", seed, stage, sent, err, want.Sent)
+		}
 	}
 	check("settled")
 	if err := s.Prune(t.Context(), noon.AddDate(1, 0, 0), noon.AddDate(0, 1, 0)); err != nil {
@@ -123,6 +132,8 @@ func testEveryByteCountsOnce(t *testing.T, s *Store) {
 		step()
 	}
 	check("sent again")
+	must(t, s.Ledger().Fold(t.Context(), noon.AddDate(0, 0, 1)))
+	check("folded")
 }
 
 func testEndOfAMonth(t *testing.T, s *Store) {

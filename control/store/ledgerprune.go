@@ -33,18 +33,23 @@ func (l Ledger) prune(ctx context.Context, now, before time.Time) error {
 }
 
 func forget(ctx context.Context, tx *sql.Tx, now, until int64) error {
+	folded, err := readMark(ctx, tx, foldedUntil)
+	if err != nil {
+		return err
+	}
 	for _, sum := range []struct {
 		grain  ledger.Grain
 		period int64
 		key    string
+		until  int64
 	}{
-		{ledger.Hourly, ledger.Hour, wholeRecords.stream + `, ` + wholeRecords.region},
-		{ledger.Daily, ledger.Day, wholeRecords.stream + `, ` + wholeRecords.region},
-		{ledger.DailyAccount, ledger.Day, `CAST('' AS TEXT), CAST('' AS TEXT)`},
+		{ledger.Hourly, ledger.Hour, wholeRecords.stream + `, ` + wholeRecords.region, until},
+		{ledger.Daily, ledger.Day, wholeRecords.stream + `, ` + wholeRecords.region, min(until, folded.V)},
+		{ledger.DailyAccount, ledger.Day, noStreamOrRegion, min(until, folded.V)},
 	} {
 		_, err := tx.ExecContext(ctx, fmt.Sprintf(`INSERT INTO %s SELECT %d, ended_ms / %d * %[3]d, scope, %s, kind,
 			COUNT(*), SUM(duration_ms), SUM(sent_bytes), SUM(received_bytes) FROM %s AND ended_ms < $1 GROUP BY 2, 3, 4, 5, 6 %s`,
-			sumColumns, sum.grain, sum.period, sum.key, wholeRecords.rows, addToSum), until)
+			sumColumns, sum.grain, sum.period, sum.key, wholeRecords.rows, addToSum), sum.until)
 		if err != nil {
 			return err
 		}
@@ -61,13 +66,16 @@ func forget(ctx context.Context, tx *sql.Tx, now, until int64) error {
 			return err
 		}
 	}
-	_, err := tx.ExecContext(ctx, `DELETE FROM usage_names WHERE expires_ms < $1`, now)
+	_, err = tx.ExecContext(ctx, `DELETE FROM usage_names WHERE expires_ms < $1`, now)
 	return err
 }
 
 // RollUp leaves only the days of the usage from before the day of a time. It deletes a few hours at each call.
 func (l Ledger) RollUp(ctx context.Context, before time.Time) error {
 	day := ledger.Floor(toMs(before), ledger.Day)
+	if err := l.Fold(ctx, fromMs(day)); err != nil {
+		return err
+	}
 	hours := sumsOf(ledger.Hourly).rows
 	var oldest int64
 	err := l.db.read.QueryRowContext(ctx, `SELECT start_ms FROM `+hours+` AND start_ms < $1 ORDER BY 1 LIMIT 1`, day).Scan(&oldest)

@@ -79,10 +79,14 @@ func (l Ledger) Report(ctx context.Context, now time.Time, q ledger.Query, limit
 		if err != nil {
 			return err
 		}
+		folded, err := readMark(ctx, tx, foldedUntil)
+		if err != nil {
+			return err
+		}
 		plan := ledger.PlanOf(q, now, hours.V)
 		r = ledger.Report{From: plan.From, To: plan.To, HoursFrom: hours.V}
 		sums := make(ledger.Book)
-		for _, span := range plan.Spans {
+		for _, span := range ledger.WithUnfolded(plan.Spans, folded.V) {
 			if err := sumsOf(span.Grain).addTo(ctx, tx, sums, q, span.From, span.To, limit); err != nil {
 				return err
 			}
@@ -105,14 +109,14 @@ func (l Ledger) Report(ctx context.Context, now time.Time, q ledger.Query, limit
 	return r, err
 }
 
-// keptFrom returns the time of the oldest usage; 0 = there is none.
+// keptFrom returns the day of the oldest usage; 0 = there is none.
 func keptFrom(ctx context.Context, tx *sql.Tx) (int64, error) {
 	oldest := int64(math.MaxInt64)
-	for _, s := range []source{sumsOf(ledger.DailyAccount), wholeRecords} {
+	for _, s := range []source{sumsOf(ledger.DailyAccount), sumsOf(ledger.Hourly), wholeRecords} {
 		var at int64
 		err := tx.QueryRowContext(ctx, `SELECT `+s.at+` FROM `+s.rows+` ORDER BY 1 LIMIT 1`).Scan(&at)
 		if err == nil {
-			oldest = min(oldest, at)
+			oldest = min(oldest, ledger.Floor(at, ledger.Day))
 		} else if !errors.Is(err, sql.ErrNoRows) {
 			return 0, err
 		}
@@ -128,14 +132,19 @@ func (l Ledger) MonthBytes(ctx context.Context, now time.Time, scopes ...string)
 	sent := make(map[string]int64, len(scopes))
 	among, arg := l.db.among("scope", scopes)
 	return sent, l.view(ctx, "add up usage", func(tx *sql.Tx) error {
-		for _, s := range []source{sumsOf(ledger.DailyAccount), wholeRecords} {
+		folded, err := readMark(ctx, tx, foldedUntil)
+		if err != nil {
+			return err
+		}
+		month := toMs(ledger.Month(now))
+		for s, from := range map[source]int64{sumsOf(ledger.DailyAccount): month, sumsOf(ledger.Hourly): max(month, folded.V), wholeRecords: month} {
 			_, err := list(ctx, tx, func(scan func(...any) error) (scope string, err error) {
 				var n int64
 				err = scan(&scope, &n)
 				sent[scope] += n
 				return scope, err
 			}, `SELECT scope, CAST(SUM(sent_bytes) AS BIGINT) FROM `+s.rows+` AND `+among+` AND `+s.at+` >= $2 AND kind = 'viewer' GROUP BY scope`,
-				arg, toMs(ledger.Month(now)))
+				arg, from)
 			if err != nil {
 				return err
 			}

@@ -2,8 +2,9 @@ package ledger
 
 import "time"
 
-// Grain is how finely a sum is divided. Every booking goes into sums of all three, so that a report reads the coarsest
-// that answer it, and rolling up old hours only has to delete them. The numbers are stored.
+// Grain is how finely a sum is divided. An hour that has ended is folded into the sums of its day, and so is what is
+// booked for it later. So a report reads the coarsest sums that answer it, and rolling up old hours only has to delete
+// them. The numbers are stored.
 type Grain int
 
 // The grains.
@@ -35,7 +36,7 @@ type Report struct {
 	// Rounded is set if From and To, in milliseconds, differ from those of the query in a way that matters.
 	Rounded  bool
 	From, To int64
-	// KeptFrom is the time of the oldest usage in the store, or of its day; 0 = there is none.
+	// KeptFrom is the day of the oldest usage in the store; 0 = there is none.
 	KeptFrom int64
 	// HoursFrom is the time before which hours have been rolled up into days.
 	HoursFrom int64
@@ -106,6 +107,16 @@ func spans(q Query, from, to, hoursFrom int64) (all []Span) {
 	add(days)
 	add(Span{Hourly, days.To, to})
 	return all
+}
+
+// WithUnfolded adds to spans of days the hours that those lack: the ones from foldedUntil on.
+func WithUnfolded(spans []Span, foldedUntil int64) []Span {
+	for _, s := range spans {
+		if s.Grain != Hourly && s.To > foldedUntil {
+			spans = append(spans, Span{Hourly, max(s.From, foldedUntil), s.To})
+		}
+	}
+	return spans
 }
 
 // LinkDay is what a link carried on one day for one account; Scope "" = for none in particular.

@@ -21,18 +21,20 @@ func (b Book) Rows() []Row {
 	return rows
 }
 
-// Sums returns what a book adds to the sums of each [Grain], and to the days of links.
-func (b Book) Sums() (byGrain [DailyAccount + 1][]Row, links []Row) {
-	hours, days, accounts, linkDays := make(Book, len(b)), make(Book, len(b)), make(Book), make(Book)
+// Sums returns what a book adds to the sums of each [Grain], and to the days of links. Hours from foldedUntil on are
+// left out of the days, to which they are added when they have ended.
+func (b Book) Sums(foldedUntil int64) (byGrain [DailyAccount + 1][]Row, links []Row) {
+	hours, days, accounts, linkDays := make(Book, len(b)), make(Book), make(Book), make(Book)
 	for e, c := range b {
 		day := Floor(e.Start, Day)
 		if e.Node != "" {
 			linkDays.add(day, Key{Scope: e.Scope, Node: e.Node, Peer: e.Peer}, c)
 			continue
 		}
-		hours[e] = c
-		days.add(day, e.Key, c)
-		accounts.add(day, Key{Scope: e.Scope, Kind: e.Kind}, c)
+		if hours[e] = c; e.Start < foldedUntil {
+			days.add(day, e.Key, c)
+			accounts.add(day, Key{Scope: e.Scope, Kind: e.Kind}, c)
+		}
 	}
 	return [...][]Row{Hourly: hours.Rows(), Daily: days.Rows(), DailyAccount: accounts.Rows()}, linkDays.Rows()
 }
