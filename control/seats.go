@@ -58,8 +58,11 @@ func (s viewerAPI) play(ctx context.Context, in *playRequest) (*seated, error) {
 		ticket = in.Body.Ticket
 	}
 	out, err := s.seat(ctx, callerOf(ctx).viewer, v, t, ticket)
+	if err != nil || out.Status != http.StatusOK {
+		return out, err
+	}
 	limited := v.Seats != nil || s.docs.Snapshot().Limited[v.Scope].Viewers != nil
-	if err == nil && limited && out.Status == http.StatusOK && !s.tracker.Await(v.Scope, out.Body.(Descriptor).TokenID) {
+	if limited && !s.tracker.Await(v.Scope, out.Body.(Descriptor).TokenID) {
 		s.warn(now(), "no-shows of "+v.Scope, "", "too many viewers of an account have not connected; further seats stay taken until their tokens expire", "scope", v.Scope)
 	}
 	return out, err
