@@ -101,7 +101,7 @@ func (c CapacityConfig) step(ctx context.Context, relay Relay, viewers int) (ste
 	}}
 	c.Load.Viewers, step.Viewers = viewers, viewers
 	err = one.withRelays(ctx, func(up []*running) error {
-		got, err := one.fanout(ctx, up[0], cell{c.Load, c.Protocol, c.Scheme})
+		got, err := one.fanout(ctx, up[0], cell{load: c.Load, protocol: c.Protocol, scheme: c.Scheme})
 		if err != nil {
 			step.Error = err.Error()
 			return ctx.Err()

@@ -41,6 +41,24 @@ func listenCoalesced(network string) (net.PacketConn, error) {
 	if err != nil {
 		return nil, err
 	}
+	c, err := coalesce(conn)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// packetsOf returns what waits for the next packet of a socket. The packet is valid until the next call.
+func packetsOf(conn *net.UDPConn) (next func() ([]byte, error), err error) {
+	c, err := coalesce(conn)
+	if err != nil {
+		return nil, err
+	}
+	return c.next, nil
+}
+
+// coalesce closes the socket if it fails.
+func coalesce(conn *net.UDPConn) (*coalesced, error) {
 	raw, err := conn.SyscallConn()
 	if err == nil {
 		controlErr := raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_GRO, 1) })
@@ -58,16 +76,25 @@ func listenCoalesced(network string) (net.PacketConn, error) {
 // ReadBatch fills the first message. quic-go finds it by its name and calls it instead of reading the socket. It
 // replaces the buffers that were filled, so the others would have waited since the last frame and left the cache.
 func (c *coalesced) ReadBatch(list []ipv4.Message, _ int) (n int, err error) {
-	if len(c.rest) == 0 {
-		if err := c.read(); err != nil {
-			return 0, err
-		}
+	packet, err := c.next()
+	if err != nil {
+		return 0, err
 	}
 	m := &list[0]
-	packet := c.rest[:min(c.size, len(c.rest))]
-	c.rest = c.rest[len(packet):]
 	m.N, m.NN, m.Addr = copy(m.Buffers[0], packet), copy(m.OOB, c.control), c.from
 	return 1, nil
+}
+
+// next waits for a packet.
+func (c *coalesced) next() ([]byte, error) {
+	if len(c.rest) == 0 {
+		if err := c.read(); err != nil {
+			return nil, err
+		}
+	}
+	packet := c.rest[:min(c.size, len(c.rest))]
+	c.rest = c.rest[len(packet):]
+	return packet, nil
 }
 
 // read waits for the next piece.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -39,12 +40,19 @@ type CompareConfig struct {
 	MoqLoad string
 	// Deprecated: use MoqLoad. This program, which takes the same arguments, runs where that is empty.
 	MoqBench string
+	// Generators are "fanout" and "moq-load", which runs over the first protocol and scheme only; none = all that have
+	// a program.
+	Generators []string
+	// FirstFrame also measures how long our client waits for its first frame, in the protocol that it prefers.
+	FirstFrame bool
+	// Idle is a number of idle sessions whose memory is measured in builds of our relay; 0 = none.
+	Idle int
 	// Progress gets a line for each measurement; nil discards them.
 	Progress io.Writer
 }
 
 // Compare measures all relays. On an error the report holds what was measured
-// until then.
+// until then. Paths run in this process, so a load that has them moves it to LoadCPUs.
 func Compare(ctx context.Context, cfg CompareConfig) (*Report, error) {
 	if len(cfg.Relays) == 0 || len(cfg.Fanout) == 0 || len(cfg.Protocols) == 0 || len(cfg.Schemes) == 0 {
 		return nil, errors.New("compare: no relays, no command to measure with, or nothing to speak to them")
@@ -52,13 +60,27 @@ func Compare(ctx context.Context, cfg CompareConfig) (*Report, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = io.Discard
 	}
+	if len(cfg.Generators) == 0 {
+		if cfg.Generators = []string{ownGenerator}; cfg.secondProgram() != "" {
+			cfg.Generators = append(cfg.Generators, otherGenerator)
+		}
+	}
 	c := &comparison{cfg: cfg, report: newReport(ctx, cfg)}
+	if slices.ContainsFunc(cfg.Loads, func(l Load) bool { return l.Paths }) {
+		if err := pinSelf(ctx, cfg.LoadCPUs); err != nil {
+			return nil, err
+		}
+	}
 	for round := 1; round <= cfg.Rounds; round++ {
 		if err := c.withRelays(ctx, func(relays []*running) error { return c.round(ctx, round, relays) }); err != nil {
 			return c.report, fmt.Errorf("round %d: %w", round, err)
 		}
 	}
-	return c.report, c.withRelays(ctx, func(relays []*running) error { return c.extras(ctx, relays) })
+	c.report.agree()
+	if cfg.Saturate.Rate == 0 {
+		return c.report, nil
+	}
+	return c.report, c.withRelays(ctx, func(relays []*running) error { return c.saturateAll(ctx, relays) })
 }
 
 // secondProgram is the second generator; empty = none.
@@ -95,31 +117,51 @@ func (c *comparison) round(ctx context.Context, round int, relays []*running) er
 	for _, at := range c.report.cells() {
 		for i := range relays {
 			r := relays[(turn+i)%len(relays)]
-			result, err := c.fanout(ctx, r, at)
+			if !at.has(r.ours()) {
+				continue
+			}
+			measure := c.fanout
+			if at.generator == otherGenerator {
+				measure = c.moqLoad
+			}
+			result, err := measure(ctx, r, at)
 			if err != nil {
 				return fmt.Errorf("%s over %s on %s: %w", at.load.Name, at.protocol, r.Name, err)
 			}
-			m := Measurement{Round: round, Relay: r.Name, Scheme: at.scheme, FanoutResult: *result}
+			m := Measurement{Round: round, Relay: r.Name, Scheme: at.scheme, Generator: at.generator, FanoutResult: *result}
 			c.report.Measurements = append(c.report.Measurements, m)
 			fmt.Fprintln(c.cfg.Progress, m)
 		}
 		turn++
 	}
-	return nil
+	return c.sessions(ctx, round, relays)
 }
 
 // first is where one load is measured that is not part of the rounds.
-func (c *comparison) first(load Load) cell { return cell{load, c.cfg.Protocols[0], c.cfg.Schemes[0]} }
+func (c *comparison) first(load Load) cell {
+	return cell{load: load, protocol: c.cfg.Protocols[0], scheme: c.cfg.Schemes[0]}
+}
 
 // fanout runs one measurement in a process of its own.
-func (c *comparison) fanout(ctx context.Context, r *running, at cell) (*FanoutResult, error) {
+func (c *comparison) fanout(ctx context.Context, r *running, at cell) (result *FanoutResult, err error) {
+	err = c.withStage(ctx, r, at.load, func(ctx context.Context, s stage) (err error) {
+		result, err = c.fanoutOn(ctx, s, at)
+		return err
+	})
+	return result, err
+}
+
+func (c *comparison) fanoutOn(ctx context.Context, s stage, at cell) (*FanoutResult, error) {
 	load := at.load
 	args := append(c.cfg.Fanout[1:len(c.cfg.Fanout):len(c.cfg.Fanout)],
-		"--relay", r.url(at.scheme), "--pid", strconv.Itoa(r.pid()), "--protocol", at.protocol,
+		"--relay", urlOf(at.scheme, s.viewers), "--pid", strconv.Itoa(s.pid), "--protocol", at.protocol,
 		"--rate", strconv.FormatFloat(load.Rate, 'g', -1, 64), "--frame-size", strconv.Itoa(load.FrameBytes),
 		"--group-size", strconv.Itoa(load.GroupFrames), "--viewers", strconv.Itoa(load.Viewers),
 		"--duration", c.cfg.Window.String(), "--warmup", c.cfg.Warmup.String(),
-		"--ramp", c.cfg.Ramp.String(), "--grace", c.cfg.Grace.String(), "--tls-insecure", "--json")
+		"--ramp", c.cfg.Ramp.String(), "--grace", c.grace(load).String(), "--tls-insecure", "--json")
+	if s.publisher != s.viewers {
+		args = append(args, "--ingest", urlOf(at.scheme, s.publisher))
+	}
 	cmd := pinned(ctx, c.cfg.LoadCPUs, c.cfg.Fanout[0], args...)
 	var out bytes.Buffer
 	stderr := &tail{}
@@ -131,25 +173,23 @@ func (c *comparison) fanout(ctx context.Context, r *running, at cell) (*FanoutRe
 	if err := json.Unmarshal(out.Bytes(), &result); err != nil {
 		return nil, fmt.Errorf("read the measurement: %w", err)
 	}
-	result.Load.Name = load.Name
+	result.Load = load
 	return &result, nil
 }
 
-// extras runs the saturation ramp and the second generator.
-func (c *comparison) extras(ctx context.Context, relays []*running) error {
-	if c.cfg.Saturate.Rate > 0 {
-		for _, r := range relays {
-			if err := c.saturate(ctx, r); err != nil {
-				return fmt.Errorf("saturate %s: %w", r.Name, err)
-			}
-		}
+// grace is how long late frames are waited for.
+func (c *comparison) grace(load Load) time.Duration {
+	if load.Paths {
+		return c.cfg.Grace + time.Duration(load.Upstream+2)*pathRTT
 	}
-	if c.cfg.secondProgram() == "" {
-		return nil
-	}
+	return c.cfg.Grace
+}
+
+// saturateAll runs the saturation ramp on each relay.
+func (c *comparison) saturateAll(ctx context.Context, relays []*running) error {
 	for _, r := range relays {
-		if err := c.second(ctx, r); err != nil {
-			return fmt.Errorf("second generator on %s: %w", r.Name, err)
+		if err := c.saturate(ctx, r); err != nil {
+			return fmt.Errorf("saturate %s: %w", r.Name, err)
 		}
 	}
 	return nil

@@ -9,7 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -24,6 +26,9 @@ type Relay struct {
 	Name    string
 	Program string                   // path of the executable
 	Config  func(addr string) string // text of the file that makes it serve everybody on addr, UDP and TCP
+
+	args, env   []string // further arguments, and variables
+	certificate bool     // it is given a certificate in files
 }
 
 // OurConfig is that of our relay. It takes whoever comes: what is measured is where it
@@ -44,7 +49,7 @@ func OlderConfig(addr string) string {
 
 // about names the program.
 func (r Relay) about(ctx context.Context) RelayAbout {
-	a := RelayAbout{Name: r.Name, Version: r.version(ctx), Variables: settings(os.Environ())}
+	a := RelayAbout{Name: r.Name, Version: r.version(ctx), Variables: settings(os.Environ()), Arguments: strings.Join(r.args, " ")}
 	if info, err := buildinfo.ReadFile(r.Program); err == nil {
 		a.Commit = build.Commit(info.Settings)
 	}
@@ -92,8 +97,17 @@ func (r Relay) start(ctx context.Context, dir, cpus string) (*running, error) {
 	if err := os.WriteFile(file, []byte(r.Config(addr)), 0o600); err != nil {
 		return nil, err
 	}
+	args := append([]string{file}, r.args...)
+	if r.certificate {
+		files, err := writeCertificate(dir, r.Name)
+		if err != nil {
+			return nil, err
+		}
+		args = append(args, files...)
+	}
 	run := &running{Relay: r, addr: addr, log: &tail{}}
-	run.cmd = pinned(ctx, cpus, r.Program, file)
+	run.cmd = pinned(ctx, cpus, r.Program, args...)
+	run.cmd.Env = append(os.Environ(), r.env...)
 	run.cmd.Stdout, run.cmd.Stderr = run.log, run.log
 	if err := run.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", r.Name, err)
@@ -113,8 +127,17 @@ func (r *running) await(ctx context.Context) error {
 		if r.healthy(ctx) {
 			return nil
 		}
+		if r.exited() {
+			return errors.New("it has exited")
+		}
 	}
 	return context.Cause(ctx)
+}
+
+// exited reports whether the process waits to be collected, where the system tells.
+func (r *running) exited() bool {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", r.pid()))
+	return strings.Contains(string(stat), ") Z ")
 }
 
 func (r *running) healthy(ctx context.Context) bool {
@@ -131,7 +154,9 @@ func (r *running) healthy(ctx context.Context) bool {
 }
 
 func (r *running) pid() int                 { return r.cmd.Process.Pid }
-func (r *running) url(scheme string) string { return scheme + "://" + r.addr + "/" }
+func (r *running) url(scheme string) string { return urlOf(scheme, r.addr) }
+
+func urlOf(scheme, addr string) string { return scheme + "://" + addr + "/" }
 
 // stop ends the relay and waits for it.
 func (r *running) stop() {
@@ -150,6 +175,18 @@ func pinned(ctx context.Context, cpus, program string, args ...string) *exec.Cmd
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.WaitDelay = 3 * time.Second
 	return cmd
+}
+
+// pinSelf keeps this process on some processors from now on; empty = where it is.
+func pinSelf(ctx context.Context, cpus string) error {
+	if cpus == "" {
+		return nil
+	}
+	if out, err := exec.CommandContext(ctx, "taskset", "-a", "-p", "-c", cpus, strconv.Itoa(os.Getpid())).CombinedOutput(); err != nil {
+		return fmt.Errorf("taskset: %w: %s", err, out)
+	}
+	runtime.SetDefaultGOMAXPROCS()
+	return nil
 }
 
 // tailBytes is what a tail keeps.

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -24,10 +25,14 @@ type Report struct {
 	Schemes   []string     `json:"schemes"`
 	Loads     []Load       `json:"loads"`
 	Pinning   string       `json:"pinning"`
+	// Generators are "fanout" and "moq-load"; none = the first.
+	Generators []string `json:"generators,omitempty"`
 
 	Measurements []Measurement `json:"measurements"`
 	Saturation   []Saturation  `json:"saturation,omitempty"`
 	Agreement    []Agreement   `json:"agreement,omitempty"`
+	FirstFrames  []FirstFrame  `json:"first_frames,omitempty"`
+	Idle         []IdleMemory  `json:"idle,omitempty"`
 }
 
 // RelayAbout names a relay of a report.
@@ -39,6 +44,8 @@ type RelayAbout struct {
 	Commit string `json:"commit,omitempty"`
 	// Variables names the settings that it inherited from the environment, separated by commas. Their values may be secret.
 	Variables string `json:"variables,omitempty"`
+	// Arguments are the settings in which it differs from its defaults.
+	Arguments string `json:"arguments,omitempty"`
 }
 
 // String is a line of a table's head.
@@ -46,6 +53,9 @@ func (a RelayAbout) String() string {
 	s := a.Name + ": " + a.Version
 	if a.Commit != "" {
 		s += ", commit " + a.Commit
+	}
+	if a.Arguments != "" {
+		s += ", run with " + a.Arguments
 	}
 	if a.Variables != "" {
 		s += ", started with " + a.Variables
@@ -58,20 +68,22 @@ type Measurement struct {
 	Round  int    `json:"round"` // from 1; 0 = of a saturation ramp
 	Relay  string `json:"relay"`
 	Scheme string `json:"scheme"`
+	// Generator is "moq-load", which fills in only a part of the result; empty = fanout.
+	Generator string `json:"generator,omitempty"`
 	FanoutResult
 }
 
 // String is a line of progress.
 func (m Measurement) String() string {
-	return fmt.Sprintf("%d %-5s %s %-5s %4d viewers  %-18s %6.1f µs a frame, %7.3f %% delivered, p99 %v, load %.0f %% of its core, others %.2f cores",
-		m.Round, m.Load.Name, m.Version, m.Scheme, m.Load.Viewers, m.Relay, m.FrameCPU, 100*m.Share,
-		time.Duration(m.Latency.P99)*time.Microsecond, 100*m.Self.Share(), m.Others)
+	return fmt.Sprintf("%d %-8s %-8s %s %-5s %4d viewers  %-20s %6.1f µs a frame, %7.3f %% delivered, p50 %v, p99 %v, load %.0f %% of its core, others %.2f cores",
+		m.Round, m.Load.Name, cmp.Or(m.Generator, ownGenerator), m.Version, m.Scheme, m.Load.Viewers, m.Relay, m.FrameCPU, 100*m.Share,
+		micros(m.Latency.P50), micros(m.Latency.P99), 100*m.Self.Share(), m.Others)
 }
 
 func newReport(ctx context.Context, cfg CompareConfig) *Report {
 	r := &Report{
 		Date: time.Now().UTC().Truncate(time.Second), Machine: thisMachine(), Command: command(os.Args),
-		Protocols: cfg.Protocols, Schemes: cfg.Schemes, Loads: cfg.Loads,
+		Protocols: cfg.Protocols, Schemes: cfg.Schemes, Loads: cfg.Loads, Generators: cfg.Generators,
 		Pinning: fmt.Sprintf("relays on processor %q, load on %q", cfg.RelayCPUs, cfg.LoadCPUs),
 	}
 	for _, relay := range cfg.Relays {
@@ -103,15 +115,24 @@ func command(args []string) []string {
 type cell struct {
 	load             Load
 	protocol, scheme string
+	generator        string // as in Measurement
 }
+
+// has reports whether a relay, one of ours or not, is measured in the row.
+func (c cell) has(ours bool) bool { return ours || c.load.Upstream == 0 }
 
 // cells are all rows, in their order.
 func (r *Report) cells() (all []cell) {
 	for _, load := range r.Loads {
 		for _, protocol := range r.Protocols {
 			for _, scheme := range r.Schemes {
-				all = append(all, cell{load, protocol, scheme})
+				if len(r.Generators) == 0 || slices.Contains(r.Generators, ownGenerator) {
+					all = append(all, cell{load, protocol, scheme, ""})
+				}
 			}
+		}
+		if slices.Contains(r.Generators, otherGenerator) {
+			all = append(all, cell{load, r.Protocols[0], r.Schemes[0], otherGenerator})
 		}
 	}
 	return all
@@ -121,7 +142,7 @@ func (r *Report) cells() (all []cell) {
 func (r *Report) values(relay string, at cell, figure func(Measurement) float64) map[int]float64 {
 	out := make(map[int]float64)
 	for _, m := range r.Measurements {
-		if m.Relay == relay && m.Load.Name == at.load.Name && m.Version == at.protocol && m.Scheme == at.scheme {
+		if m.Relay == relay && m.Load.Name == at.load.Name && m.Version == at.protocol && m.Scheme == at.scheme && m.Generator == at.generator {
 			out[m.Round] = figure(m)
 		}
 	}
@@ -146,6 +167,7 @@ func (r *Report) ratio(other string, at cell, figure func(Measurement) float64) 
 }
 
 func frameCPU(m Measurement) float64  { return m.FrameCPU }
+func p50ms(m Measurement) float64     { return float64(m.Latency.P50) / 1000 }
 func p99(m Measurement) float64       { return float64(m.Latency.P99) }
 func delivered(m Measurement) float64 { return m.Share }
 func others(m Measurement) float64    { return m.Others }

@@ -38,8 +38,8 @@ func sample() *Report {
 func TestTable(t *testing.T) {
 	table := sample().Table()
 	for _, want := range []string{
-		"| chat | moq-lite-05 | moqt | ours | 70.0 (60.0–80.0) | 7ms | 100.000 % | 0.25 |",
-		"| chat | moq-lite-05 | moqt | other<2> | 110.0 (100.0–120.0) | 11ms | 100.000 % | 0.25 |",
+		"| chat | moq-lite-05 | moqt | ours | 70.0 (60.0–80.0) | 0.0 | 7ms | 100.000 % | 0.25 |",
+		"| chat | moq-lite-05 | moqt | other<2> | 110.0 (100.0–120.0) | 0.0 | 11ms | 100.000 % | 0.25 |",
 		"| chat | moq-lite-05 | moqt | 0.65 (0.50–0.80) | 0.65 (0.50–0.80) |",
 		"| ours | chat | 200 | load generator | 100: 50.0 |",
 		"| ours | chat | 95.0 (90.0–99.0) | 100.0 | 0.95 | 8.0 | 7.0 |",
@@ -140,31 +140,6 @@ func TestOlderAgreement(t *testing.T) {
 	}
 	if got := a.Ratio(); got != 0.9 {
 		t.Errorf("Ratio = %v, want 0.9", got)
-	}
-}
-
-func TestMeasureLines(t *testing.T) {
-	const begun = `{"subscriptions":1,"frames_recv":5,"latency_ms":null}
-{"subscriptions":2,"frames_recv":100,"latency_ms":{"p50":1,"p99":90}}
-`
-	self := func() *meter { return &meter{pid: os.Getpid()} }
-	for name, lines := range map[string]string{
-		"the window did not end": begun,
-		"a line is not JSON":     "nonsense\n",
-		"no frame came":          begun + `{"subscriptions":2,"frames_recv":100,"latency_ms":null}` + "\n",
-	} {
-		if _, err := measureLines(strings.NewReader(lines), self(), 2); err == nil {
-			t.Errorf("no error although %s", name)
-		}
-	}
-	for window, p99 := range map[string]float64{
-		`{"subscriptions":2,"frames_recv":200,"latency_ms":{"p50":1,"p99":2.5}}`: 2.5,
-		`{"subscriptions":2,"frames_recv":200}`:                                  0,
-	} {
-		f, err := measureLines(strings.NewReader(begun+window+"\n"), self(), 2)
-		if err != nil || f.p99 != p99 {
-			t.Errorf("measureLines(%s) = %+v, %v, want a p99 of %v", window, f, err, p99)
-		}
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 // Sizes of the plot, in pixels.
 const (
-	plotLabels = 200 // column of labels
+	plotLabels = 260 // column of labels
 	plotBars   = 560 // longest bar
 	plotRight  = 70  // for the figures behind the bars
 	plotBar    = 14
@@ -28,9 +28,11 @@ func (r *Report) SVG() []byte {
 		p.legend(i, a.Name)
 	}
 	for _, at := range r.cells() {
-		p.label(at.load.Name+" "+at.protocol+" "+at.scheme, float64(len(r.Relays)*plotBar)/2)
+		p.label(at.name()+" "+at.protocol+" "+at.scheme, float64(len(r.Relays)*plotBar)/2)
 		for i, a := range r.Relays {
-			p.bar(i, r.spread(a.Name, at, frameCPU))
+			if at.has(Relay{Name: a.Name}.ours()) {
+				p.bar(i, r.spread(a.Name, at, frameCPU))
+			}
 		}
 		p.y += plotGap
 	}
@@ -53,7 +55,7 @@ type plot struct {
 }
 
 func (p *plot) legend(i int, name string) {
-	x := plotLabels + 180*i
+	x := plotLabels + 150*i
 	fmt.Fprintf(&p.body, `<rect x="%d" y="26" width="12" height="12" fill="%s"/>`, x, colour(i))
 	fmt.Fprintf(&p.body, `<text x="%d" y="36">%s</text>`+"\n", x+18, escape(name))
 }

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 )
@@ -15,8 +16,13 @@ func (r *Report) Table() string {
 	for _, a := range r.Relays {
 		fmt.Fprintf(&b, "- %s\n", a)
 	}
-	r.figures(&b)
-	r.ratios(&b)
+	if len(r.Loads) > 0 {
+		r.summary(&b)
+		r.figures(&b)
+		r.ratios(&b)
+	}
+	r.firstFrames(&b)
+	r.idle(&b)
 	r.saturation(&b)
 	r.agreement(&b)
 	return b.String()
@@ -24,18 +30,57 @@ func (r *Report) Table() string {
 
 // String is what a row begins with.
 func (c cell) String() string {
-	return fmt.Sprintf("| %s | %s | %s |", c.load.Name, c.protocol, c.scheme)
+	return fmt.Sprintf("| %s | %s | %s |", c.name(), c.protocol, c.scheme)
+}
+
+func (c cell) name() string {
+	if c.generator != "" {
+		return c.load.Name + " by " + c.generator
+	}
+	return c.load.Name
+}
+
+// summary holds the first relay against moq-relay at its best, and against the former build.
+func (r *Report) summary(b *strings.Builder) {
+	first := r.Relays[0].Name
+	fmt.Fprintf(b, "\n## %s\n\n| load | protocol | scheme | µs of CPU a frame | share of moq-relay's best | which is | median latency, ms | more than the former build |\n|---|---|---|---|---|---|---|---|\n", first)
+	for _, at := range r.cells() {
+		best := r.best(at)
+		var more []float64
+		own := r.values(first, at, p50ms)
+		for round, former := range r.values("moqmesh-relay-former", at, p50ms) {
+			if ms, ok := own[round]; ok {
+				more = append(more, ms-former)
+			}
+		}
+		fmt.Fprintf(b, "%s %s | %s | %s | %s | %s |\n", at, r.spread(first, at, frameCPU).format("%.1f"),
+			r.ratio(best, at, frameCPU).known("%.2f"), best, r.spread(first, at, p50ms).format("%.1f"), spreadOf(more).known("%+.1f"))
+	}
+}
+
+// best is the setting of moq-relay with the least median of CPU a frame in a row; empty = none was measured.
+func (r *Report) best(at cell) (name string) {
+	least := math.Inf(1)
+	for _, candidate := range tunedNames {
+		if us := r.spread(candidate, at, frameCPU).Median; us > 0 && us < least {
+			name, least = candidate, us
+		}
+	}
+	return name
 }
 
 func (r *Report) figures(b *strings.Builder) {
-	b.WriteString("\n## Figures\n\n| load | protocol | scheme | relay | µs of CPU a frame | p99 latency | delivered, least | others, cores |\n|---|---|---|---|---|---|---|---|\n")
+	b.WriteString("\n## Figures\n\n| load | protocol | scheme | relay | µs of CPU a frame | median latency, ms | p99 latency | delivered, least | others, cores |\n|---|---|---|---|---|---|---|---|---|\n")
 	for _, at := range r.cells() {
 		for _, a := range r.Relays {
-			fmt.Fprintf(b, "%s %s | %s | %v | %.3f %% | %s |\n", at, a.Name,
-				r.spread(a.Name, at, frameCPU).format("%.1f"),
+			if !at.has(Relay{Name: a.Name}.ours()) {
+				continue
+			}
+			fmt.Fprintf(b, "%s %s | %s | %s | %v | %.3f %% | %s |\n", at, a.Name,
+				r.spread(a.Name, at, frameCPU).format("%.1f"), r.spread(a.Name, at, p50ms).format("%.1f"),
 				time.Duration(r.spread(a.Name, at, p99).Median)*time.Microsecond,
 				100*r.spread(a.Name, at, delivered).Min,
-				r.spread(a.Name, at, others).format("%.2f"))
+				r.spread(a.Name, at, others).known("%.2f"))
 		}
 	}
 }
@@ -49,7 +94,7 @@ func (r *Report) ratios(b *strings.Builder) {
 	for _, at := range r.cells() {
 		b.WriteString(at.String())
 		for _, a := range r.Relays[1:] {
-			fmt.Fprintf(b, " %s | %s |", r.ratio(a.Name, at, frameCPU).format("%.2f"), r.ratio(a.Name, at, p99).format("%.2f"))
+			fmt.Fprintf(b, " %s | %s |", r.ratio(a.Name, at, frameCPU).known("%.2f"), r.ratio(a.Name, at, p99).known("%.2f"))
 		}
 		b.WriteString("\n")
 	}
@@ -79,6 +124,14 @@ func (r *Report) agreement(b *strings.Builder) {
 			spreadOf(a.Ours).format("%.1f"), spreadOf(a.theirs()).format("%.1f"), a.Ratio(),
 			spreadOf(a.OursP99).format("%.1f"), spreadOf(a.MoqLoadP99).format("%.1f"))
 	}
+}
+
+// known is format, but empty if there were no values.
+func (s Spread) known(verb string) string {
+	if s == (Spread{}) {
+		return ""
+	}
+	return s.format(verb)
 }
 
 // format prints the median, and the rest where it differs.

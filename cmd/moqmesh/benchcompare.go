@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +16,8 @@ import (
 )
 
 const benchCompareAbout = `Compares relays under the same loads, in several rounds: the moqmesh-relay beside this
-program, and moq-relay and moq-relay-0.14.12 if the folder of --peers has them. Writes
+program, and moq-relay and moq-relay-0.14.12 if the folder of --peers has them. moq-relay
+also runs at its best settings, as moq-relay-tuned and moq-relay-uring. Writes
 the report as JSON, Markdown and SVG, and prints the table. Needs taskset.
 bench/README.md explains the figures.
 `
@@ -28,15 +30,17 @@ func benchCompareMain(ctx context.Context, args []string, std streams) int {
 func benchCompare(ctx context.Context, args []string, std streams) error {
 	cfg := bench.CompareConfig{Progress: std.err, Ramp: 300 * time.Millisecond, Grace: 200 * time.Millisecond}
 	var loads, relays []string
-	peers, former, out, quick := os.Getenv("MOQ_PEERS"), "", "", false
+	where, out, quick := programs{peers: os.Getenv("MOQ_PEERS")}, "", false
 	f := newFlags("moqmesh bench compare", "", benchCompareAbout)
-	f.StringVar(&peers, "peers", peers, "`FOLDER` of the other relays and of moq-load (MOQ_PEERS)")
-	f.StringVar(&former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
+	f.StringVar(&where.peers, "peers", where.peers, "`FOLDER` of the other relays and of moq-load (MOQ_PEERS)")
+	f.StringVar(&where.former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
+	f.StringVar(&where.uring, "uring", "", "`FILE` of a moq-relay that was built with io_uring (default: that of --peers, if it was)")
 	f.StringVar(&out, "out", "bench/results", "`FOLDER` for the report")
 	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
 	f.Var(texts{&cfg.Protocols, ","}, "protocols", "protocol `VERSIONS`, separated by commas (default moq-lite-05)")
-	f.Var(texts{&loads, ","}, "loads", "`NAMES` of loads, separated by commas (default chat,audio,sd,hd)")
+	f.Var(texts{&loads, ","}, "loads", "`NAMES` of loads, separated by commas (default hd-path,hd-chain,chat,audio,sd,hd,first-frame,idle)")
 	f.Var(texts{&cfg.Schemes, ","}, "schemes", "`SCHEMES` of URLs, which choose the transports (default moqt,https)")
+	f.Var(texts{&cfg.Generators, ","}, "generators", "`NAMES` of load generators: fanout, moq-load (default: both; fanout with --quick)")
 	f.IntVar(&cfg.Rounds, "rounds", 5, "`NUMBER` of times to measure everything")
 	f.DurationVar(&cfg.Window, "duration", 12*time.Second, "`TIME` of each measurement; 4s with --quick")
 	f.DurationVar(&cfg.Warmup, "warmup", 500*time.Millisecond, "`TIME` that frames flow before the measurement")
@@ -58,10 +62,21 @@ func benchCompare(ctx context.Context, args []string, std streams) error {
 	if err := chooseRows(f, &cfg, loads); err != nil {
 		return err
 	}
-	if err := findPrograms(f, &cfg, peers, former, relays, quick, std); err != nil {
+	if err := findPrograms(ctx, f, &cfg, where, relays, quick, std); err != nil {
 		return err
 	}
 	return compareAndWrite(ctx, cfg, out, std)
+}
+
+// idleSessions is the number of sessions of the load "idle".
+const idleSessions = 500
+
+// compareLoads are all values of --loads.
+func compareLoads() (names []string) {
+	for _, l := range bench.Compared {
+		names = append(names, l.Name)
+	}
+	return append(names, "first-frame", "idle")
 }
 
 // chooseRows fills in what is measured on each relay.
@@ -75,8 +90,20 @@ func chooseRows(f *flagSet, cfg *bench.CompareConfig, loads []string) (err error
 	if len(cfg.Protocols) == 0 {
 		cfg.Protocols = []string{usual}
 	}
-	if cfg.Loads, err = bench.LoadsNamed(loads); err != nil {
-		return f.wrong("--loads: %w", err)
+	for _, name := range cfg.Generators {
+		if name != "fanout" && name != "moq-load" {
+			return f.wrong("--generators: unknown generator %q, want fanout or moq-load", name)
+		}
+	}
+	if len(loads) == 0 {
+		loads = compareLoads()
+	}
+	if cfg.FirstFrame = slices.Contains(loads, "first-frame"); slices.Contains(loads, "idle") {
+		cfg.Idle = idleSessions
+	}
+	loads = slices.DeleteFunc(loads, func(name string) bool { return name == "first-frame" || name == "idle" })
+	if cfg.Loads, err = bench.ComparedNamed(loads); err != nil {
+		return f.wrong("--loads: %w, or first-frame or idle", err)
 	}
 	return nil
 }
@@ -84,7 +111,7 @@ func chooseRows(f *flagSet, cfg *bench.CompareConfig, loads []string) (err error
 // compareAndWrite keeps what was measured also when the comparison ends early.
 func compareAndWrite(ctx context.Context, cfg bench.CompareConfig, out string, std streams) error {
 	result, err := bench.Compare(ctx, cfg)
-	if result == nil || len(result.Measurements) == 0 {
+	if result == nil || len(result.Measurements)+len(result.FirstFrames)+len(result.Idle) == 0 {
 		return err
 	}
 	writeErr := writeReport(result.Write, out, std)
@@ -92,26 +119,48 @@ func compareAndWrite(ctx context.Context, cfg bench.CompareConfig, out string, s
 	return errors.Join(err, writeErr)
 }
 
+// programs says where the programs of a comparison are; "" = there is none.
+type programs struct {
+	peers  string // the folder of other relays and of moq-load
+	former string // another build of our relay
+	uring  string // a build of moq-relay with io_uring
+}
+
 // findPrograms fills in what is run: this program, the relay beside it, and what
-// of the peers is there. former is another build of our relay; "" = none. names choose among
-// the relays; none = all.
-func findPrograms(f *flagSet, cfg *bench.CompareConfig, peers, former string, names []string, quick bool, std streams) error {
+// of the others is there. names choose among the relays; none = all.
+func findPrograms(ctx context.Context, f *flagSet, cfg *bench.CompareConfig, where programs, names []string, quick bool, std streams) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	cfg.Fanout = []string{self, "bench", "fanout"}
-	if cfg.Relays, err = findRelays(f, peers, former, names, std); err != nil {
+	theirs := filepath.Join(where.peers, "moq-relay")
+	tuned, uring := bench.Tuned(theirs, false), bench.Tuned(cmp.Or(where.uring, theirs), true)
+	if cfg.Relays, err = findRelays(f, where.peers, where.former, names, std, tuned, uring); err != nil {
 		return err
 	}
-	if !quick {
-		cfg.MoqLoad = secondGenerator(peers, std)
+	cfg.Relays = slices.DeleteFunc(cfg.Relays, func(r bench.Relay) bool {
+		if r.Name != tuned.Name && r.Name != uring.Name {
+			return false
+		}
+		err := r.Probe(ctx)
+		if err != nil {
+			why, _, _ := strings.Cut(err.Error(), "\n")
+			fmt.Fprintln(std.err, "left out:", why)
+		}
+		return err != nil
+	})
+	asked := slices.Contains(cfg.Generators, "moq-load")
+	if asked || !quick && len(cfg.Generators) == 0 {
+		if cfg.MoqLoad = secondGenerator(where.peers, std); asked && cfg.MoqLoad == "" {
+			return errors.New("--generators: moq-load is not in the folder of --peers")
+		}
 	}
 	return nil
 }
 
 // findRelays are the relay beside this program, and what is there of the others.
-func findRelays(f *flagSet, peers, former string, names []string, std streams) ([]bench.Relay, error) {
+func findRelays(f *flagSet, peers, former string, names []string, std streams, more ...bench.Relay) ([]bench.Relay, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -121,6 +170,7 @@ func findRelays(f *flagSet, peers, former string, names []string, std streams) (
 		{Name: "moq-relay", Program: filepath.Join(peers, "moq-relay"), Config: bench.NewerConfig},
 		{Name: "moq-relay-0.14.12", Program: filepath.Join(peers, "moq-relay-0.14.12"), Config: bench.OlderConfig},
 	}
+	relays = append(relays, more...)
 	if former != "" {
 		relays = append(relays, bench.Relay{Name: "moqmesh-relay-former", Program: former, Config: bench.OurConfig})
 	}

@@ -17,7 +17,7 @@ func TestFormerBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	var cfg bench.CompareConfig
-	err := findPrograms(newFlags("", "", ""), &cfg, t.TempDir(), former, []string{"moqmesh-relay-former"}, true, streams{err: io.Discard})
+	err := findPrograms(t.Context(), newFlags("", "", ""), &cfg, programs{peers: t.TempDir(), former: former}, []string{"moqmesh-relay-former"}, true, streams{err: io.Discard})
 	if err != nil || len(cfg.Relays) != 1 || cfg.Relays[0].Program != former {
 		t.Errorf("relays %+v, %v; want %s alone", cfg.Relays, err, former)
 	}

@@ -75,7 +75,9 @@ func fixed(name string) (all []string) {
 		return conf.Version("").Choices()
 	case "scheme", "schemes":
 		return []string{"moqt", "https"}
-	case "load", "loads":
+	case "loads":
+		return compareLoads()
+	case "load":
 		for _, l := range bench.Shapes {
 			all = append(all, l.Name)
 		}

@@ -1,0 +1,100 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// The paths of a load that has them.
+const (
+	pathRTT                             = 20 * time.Millisecond
+	publisherMbps, viewerMbps, peerMbps = 20, 50, 1000
+)
+
+// Compared are all loads of a comparison. The first is the real case: video from an uplink to viewers at home.
+var Compared = append([]Load{
+	{Name: "hd-path", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 24, Paths: true},
+	{Name: "hd-chain", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 24, Paths: true, Upstream: 2},
+}, Shapes...)
+
+// ComparedNamed picks from Compared.
+func ComparedNamed(names []string) (picked []Load, err error) {
+	for _, name := range names {
+		i := slices.IndexFunc(Compared, func(l Load) bool { return l.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd or hd", name)
+		}
+		picked = append(picked, Compared[i])
+	}
+	return picked, nil
+}
+
+// ours reports whether the relay is a build of moqmesh-relay.
+func (r Relay) ours() bool { return strings.HasPrefix(r.Name, "moqmesh-relay") }
+
+// stage is where a generator finds the relays.
+type stage struct {
+	publisher, viewers string // addresses to dial
+	pid                int    // of the relay that serves the viewers
+}
+
+// withStage runs f with the paths and further relays that a load needs around r.
+func (c *comparison) withStage(ctx context.Context, r *running, load Load, f func(context.Context, stage) error) (err error) {
+	if !load.Paths {
+		return f(ctx, stage{r.addr, r.addr, r.pid()})
+	}
+	ctx, stop := context.WithCancel(ctx)
+	g, ctx := errgroup.WithContext(ctx)
+	defer func() { stop(); err = errors.Join(err, g.Wait()) }()
+	first, last := r, r
+	if load.Upstream > 0 {
+		if first, last, err = c.startChain(ctx, g, r.Relay, load.Upstream+1); err != nil {
+			return err
+		}
+	}
+	s := stage{pid: last.pid()}
+	if s.publisher, err = openAccess(ctx, g, "127.0.0.1", first.addr, shapeOf(publisherMbps, pathRTT)); err != nil {
+		return err
+	}
+	if s.viewers, err = openAccess(ctx, g, "127.0.0.1", last.addr, shapeOf(viewerMbps, pathRTT)); err != nil {
+		return err
+	}
+	return f(ctx, s)
+}
+
+// startChain runs n relays until ctx ends. Each dials the one before it over a path.
+func (c *comparison) startChain(ctx context.Context, g *errgroup.Group, r Relay, n int) (first, last *running, err error) {
+	dir, err := os.MkdirTemp("", "moqmesh-bench-")
+	if err != nil {
+		return nil, nil, err
+	}
+	g.Go(func() error { <-ctx.Done(); return os.RemoveAll(dir) })
+	for i := range n {
+		cluster := fmt.Sprintf("[connect]\ntls.insecure = true\n[cluster]\nid = %d\ninternal_peers = [%q]\n", firstHopID+i, peerSource)
+		if last != nil {
+			addr, err := openAccess(ctx, g, peerSource, last.addr, shapeOf(peerMbps, pathRTT))
+			if err != nil {
+				return nil, nil, err
+			}
+			cluster += fmt.Sprintf("connect = [%q]\n", urlOf("moqt", addr))
+		}
+		link := r
+		link.Name, link.Config = fmt.Sprintf("%s-%d", r.Name, i+1), func(addr string) string { return r.Config(addr) + cluster }
+		run, err := link.start(ctx, dir, c.cfg.RelayCPUs)
+		if err != nil {
+			return nil, nil, err
+		}
+		g.Go(func() error { <-ctx.Done(); run.stop(); return nil })
+		if last = run; first == nil {
+			first = run
+		}
+	}
+	return first, last, nil
+}
