@@ -113,7 +113,7 @@ func (t *Track) retire(due func() bool) bool {
 // replaceableLocked reports whether to request the track again: it has ended, and the publisher may
 // have created another one, or now have one that it lacked. But not if somebody has yet to read it.
 func (t *Track) replaceableLocked() bool {
-	return t.complete && !t.unread && t.holders == len(t.subs) || t.fromOtherLocked() && t.holders+t.feeding == 0
+	return t.complete && !t.unread && t.holders == t.readersLocked() || t.fromOtherLocked() && t.holders+t.feeding == 0
 }
 
 // absence returns why a track cannot be opened without a source.

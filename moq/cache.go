@@ -23,6 +23,8 @@ type Cache struct {
 	expired  atomic.Int64 // groups dropped because of their age
 	head     int          // bytes of each payload that are stored; 0 = all
 
+	spawn func(job func()) // see Origin.WakeWith; nil = none
+
 	mu    sync.Mutex
 	began time.Time  // of the first Advance
 	now   time.Time  // as of the last Advance

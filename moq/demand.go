@@ -83,10 +83,10 @@ func (t *Track) updateDemandLocked() {
 		d.Start = d.Start.widen(o.Start)
 		d.End = d.End.widen(o.End)
 	}
-	if len(t.subs) == 0 && t.feeding > 0 {
+	if t.readersLocked() == 0 && t.feeding > 0 {
 		d = t.wanted // a fetch continues with the previous demand
 	}
-	d.Subscribers, d.Holders = len(t.subs)+t.feeding, t.holders+t.feeding
+	d.Subscribers, d.Holders = t.readersLocked()+t.feeding, t.holders+t.feeding
 	if d == t.wanted {
 		return
 	}

@@ -52,10 +52,21 @@ func (s *Subscription) earlyLocked(g *Group) bool {
 	return g.arrivedAt.IsZero() || g.arrivedAt.Sub(s.since) < overlap
 }
 
+// isNewest reports, without the track's lock, that no group is above g, so that g cannot have expired. It leaves
+// the first check of a reader to earlyLocked, which notes its time.
+func (s *Subscription) isNewest(g *Group) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.t.published.Load().reached == g.Sequence+1 && (!s.t.b.sourced || !s.since.IsZero())
+}
+
 // Stale reports whether the group of r has expired.
 func (s *Subscription) Stale(r *GroupReader) bool {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
+	if s.isNewest(r.g) {
+		return false
+	}
+	s.lock()
+	defer s.unlock()
 	return r.g.err == nil && s.staleLocked(r.g)
 }
 
@@ -66,14 +77,20 @@ const finishGrace = 500 * time.Millisecond
 // Overdue is Stale for a group that the reader has started to receive. Without the grace, readers of the live edge alone
 // would lose whatever is in flight each time the next group starts.
 func (s *Subscription) Overdue(r *GroupReader) bool {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
+	if s.isNewest(r.g) {
+		return false
+	}
+	s.lock()
+	defer s.unlock()
 	return r.g.err == nil && s.behindLocked(r.g, max(s.opts.MaxAge, finishGrace))
 }
 
 // Behind reports whether the group of r would have expired with another maximum age.
 func (s *Subscription) Behind(r *GroupReader, age time.Duration) bool {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
+	if s.isNewest(r.g) {
+		return false
+	}
+	s.lock()
+	defer s.unlock()
 	return r.g.err == nil && s.behindLocked(r.g, age)
 }

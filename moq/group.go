@@ -3,6 +3,7 @@ package moq
 import (
 	"slices"
 	"sort"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -15,22 +16,24 @@ type Group struct {
 	// Sequence is the group's number in its track. Gaps are normal.
 	Sequence uint64
 	track    *Track
+	first    int // index of the first available frame; above 0 if the start is missing
+
+	published atomic.Pointer[groupSnapshot] // nil before the first flush
 
 	// Guarded by track.mu:
-	first     int            // index of the first available frame; above 0 if the start is missing
-	frames    []frameMark    // frames started
-	chunks    [][]byte       // encoded frames; a chunk never grows beyond its capacity
-	size      int            // bytes in chunks
-	pending   uint64         // missing payload bytes of the last frame
-	finished  bool           // no more frames will follow
-	err       error          // why it ended early; chunks are gone
-	notes     map[int][]byte // what protocols keep with frames, by index into frames
-	noted     int            // bytes in notes, with their overhead
-	writers   []*feed        // feeds that write it; two while a route changes
-	backfill  bool           // fetched: never the live edge
-	framed    bool           // it is in track.framed
-	arrival   uint64         // position in the track's arrival order
-	arrivedAt time.Time      // when it started to arrive; zero = unknown
+	frames    []frameMark // frames started
+	chunks    [][]byte    // encoded frames; a chunk never grows beyond its capacity
+	size      int         // bytes in chunks
+	pending   uint64      // missing payload bytes of the last frame
+	finished  bool        // no more frames will follow
+	err       error       // why it ended early; chunks are gone
+	notes     []frameNote // what protocols keep with frames, in their order
+	noted     int         // bytes in notes, with their overhead
+	writers   []*feed     // feeds that write it; two while a route changes
+	backfill  bool        // fetched: never the live edge
+	framed    bool        // it is in track.framed
+	arrival   uint64      // position in the track's arrival order
+	arrivedAt time.Time   // when it started to arrive; zero = unknown
 
 	entry cacheEntry
 }
@@ -136,15 +139,18 @@ func (g *Group) appendLocked(p []byte, expected int) {
 	g.chunks = append(g.chunks, chunk)
 }
 
+// frameNote is a note, and the index of its frame in Group.frames.
+type frameNote struct {
+	frame int
+	data  []byte
+}
+
 // noteSlot is the memory of a note besides its bytes.
 const noteSlot = 64
 
 // noteLocked stores a note with the last frame.
 func (g *Group) noteLocked(note []byte) {
-	if g.notes == nil {
-		g.notes = make(map[int][]byte)
-	}
-	g.notes[len(g.frames)-1] = note
+	g.notes = append(g.notes, frameNote{len(g.frames) - 1, note})
 	g.noted += len(note) + noteSlot
 }
 
@@ -164,6 +170,7 @@ func (g *Group) endLocked(err error) {
 	}
 	g.err = err
 	g.chunks, g.frames, g.notes = nil, nil, nil
+	g.publishLocked()
 }
 
 // indexOf returns the position of a group with that sequence, or where it would be.

@@ -50,21 +50,19 @@ const (
 // nothing new. After state Done nothing follows. Raw works only for cursors that start at the first
 // available frame.
 func (r *GroupReader) Raw() (run []byte, state State, err error) {
-	r.g.track.mu.Lock()
-	defer r.g.track.mu.Unlock()
-	g := r.g
+	g := r.g.snapshot()
 	if g.err != nil {
 		return nil, Aborted, g.err
 	}
-	run = r.runLocked(uint32(g.size))
+	run = r.run(g, g.size)
 	r.pos += uint32(len(run))
 	for r.frame < len(g.frames) && g.frames[r.frame].start < r.pos {
 		r.frame++
 	}
-	if r.pos < uint32(g.size) {
+	if r.pos < g.size {
 		return run, Open, nil
 	}
-	return run, r.restStateLocked(), nil
+	return run, g.restState(), nil
 }
 
 // Frames is the number of frames started so far, including those before the cursor's start.
@@ -76,33 +74,25 @@ func (r *GroupReader) First() int { return r.g.first }
 // Indivisible reports whether the group has one frame and will not get more, so that a part of it
 // is useless.
 func (r *GroupReader) Indivisible() bool {
-	r.g.track.mu.Lock()
-	defer r.g.track.mu.Unlock()
-	return r.g.finished && r.g.first+len(r.g.frames) == 1
+	g := r.g.snapshot()
+	return g.finished && r.g.first+len(g.frames) == 1
 }
 
-func (r *GroupReader) restStateLocked() State {
-	if r.g.finished {
-		return Done
-	}
-	return Open
-}
-
-// runLocked returns the contiguous bytes from pos, up to limit.
-func (r *GroupReader) runLocked(limit uint32) []byte {
-	for r.chunk < len(r.g.chunks) {
-		c := r.g.chunks[r.chunk]
-		if at := int(r.pos - r.base); at < len(c) {
-			end := min(len(c), int(limit-r.base))
-			return c[at:end:end]
-		}
-		if r.chunk == len(r.g.chunks)-1 {
-			return nil // the last chunk may grow
-		}
-		r.base += uint32(len(c))
+// run returns the contiguous bytes of g from pos, up to limit.
+func (r *GroupReader) run(g *groupSnapshot, limit uint32) []byte {
+	for r.chunk < len(g.sealed) && int(r.pos-r.base) >= len(g.sealed[r.chunk]) {
+		r.base += uint32(len(g.sealed[r.chunk]))
 		r.chunk++
 	}
-	return nil
+	c := g.tail
+	if r.chunk < len(g.sealed) {
+		c = g.sealed[r.chunk]
+	}
+	at, end := int(r.pos-r.base), min(len(c), int(limit-r.base))
+	if at >= len(c) {
+		return nil
+	}
+	return c[at:end:end]
 }
 
 // Part is a piece of a group for protocols with another encoding: the header fields of a frame, if
@@ -122,49 +112,43 @@ type Part struct {
 // Next returns the next part. ok is false if there is nothing new. After state Done nothing
 // follows.
 func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
-	r.g.track.mu.Lock()
-	defer r.g.track.mu.Unlock()
-	g := r.g
+	g := r.g.snapshot()
 	if g.err != nil {
 		return p, Aborted, false, g.err
 	}
 	if r.frame >= len(g.frames) {
-		return p, r.restStateLocked(), false, nil
+		return p, g.restState(), false, nil
 	}
 	f := g.frames[r.frame]
-	p.Index = g.first + r.frame
+	p.Index = r.g.first + r.frame
 	if r.pos < f.body {
 		p.Start, p.Timestamp, p.Size = true, f.timestamp, uint64(f.size)
-		p.Note = g.notes[r.frame]
+		p.Note = g.note(r.frame)
 		if r.pos > 0 {
 			p.Previous = g.frames[r.frame-1].timestamp
 		}
 		r.pos = f.body
 	}
 	end := f.body + f.size
-	p.Payload = r.runLocked(min(uint32(g.size), end))
+	p.Payload = r.run(g, min(g.size, end))
 	r.pos += uint32(len(p.Payload))
 	if r.pos == end {
 		r.frame++
 	}
 	if r.frame == len(g.frames) {
-		state = r.restStateLocked()
+		state = g.restState()
 	}
 	return p, state, p.Start || len(p.Payload) > 0, nil
 }
 
 // Err returns why the group ended early, or nil.
-func (r *GroupReader) Err() error {
-	r.g.track.mu.Lock()
-	defer r.g.track.mu.Unlock()
-	return r.g.err
-}
+func (r *GroupReader) Err() error { return r.g.snapshot().err }
 
 // Wait blocks until there may be something new to read.
 func (r *GroupReader) Wait(ctx context.Context) error {
 	return r.g.track.wait(ctx, func() bool {
-		g := r.g
-		return g.err != nil || g.finished || r.pos < uint32(g.size) && (r.pos > 0 || r.frame < len(g.frames))
+		g := r.g.snapshot()
+		return g.err != nil || g.finished || r.pos < g.size && (r.pos > 0 || r.frame < len(g.frames))
 	})
 }
 
@@ -175,37 +159,34 @@ func (r *GroupReader) ReadFrame(ctx context.Context) (f Frame, ok bool, err erro
 		if state != Open || f.Payload != nil || err != nil {
 			return f, f.Payload != nil, err
 		}
-		if err := r.g.track.wait(ctx, r.frameReadyLocked); err != nil {
+		if err := r.g.track.wait(ctx, r.frameReady); err != nil {
 			return Frame{}, false, err
 		}
 	}
 }
 
-// frameReadyLocked reports whether frameNow has a result.
-func (r *GroupReader) frameReadyLocked() bool {
-	g := r.g
-	return g.err != nil || g.finished || r.frame+1 < len(g.frames) ||
-		r.frame < len(g.frames) && g.pending == 0
+// frameReady reports whether frameNow has a result.
+func (r *GroupReader) frameReady() bool {
+	g := r.g.snapshot()
+	return g.err != nil || g.finished || r.frame < g.whole
 }
 
 // frameNow returns the next frame if it is complete; then Payload is not nil.
 func (r *GroupReader) frameNow() (f Frame, state State, err error) {
-	r.g.track.mu.Lock()
-	defer r.g.track.mu.Unlock()
-	g := r.g
+	g := r.g.snapshot()
 	switch {
 	case g.err != nil:
 		return f, Aborted, g.err
 	case r.frame >= len(g.frames):
-		return f, r.restStateLocked(), nil
-	case r.frame == len(g.frames)-1 && g.pending > 0:
+		return f, g.restState(), nil
+	case r.frame >= g.whole:
 		return f, Open, nil
 	}
 	mark := g.frames[r.frame]
 	f = Frame{Timestamp: mark.timestamp, Payload: make([]byte, 0, mark.size)}
 	r.pos = mark.body
 	for end := mark.body + mark.size; r.pos < end; {
-		run := r.runLocked(end)
+		run := r.run(g, end)
 		f.Payload = append(f.Payload, run...)
 		r.pos += uint32(len(run))
 	}

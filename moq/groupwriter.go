@@ -102,8 +102,15 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 	return g.writeLocked(fresh)
 }
 
-// Flush makes new data visible to readers.
-func (w *GroupWriter) Flush() { w.g.track.groupChanged(w.g) }
+// Flush makes new data visible to readers. Unlike the other methods, it can be called by any
+// goroutine at any time.
+func (w *GroupWriter) Flush() { w.g.track.groupChanged(w.g, false) }
+
+// Forward is Flush for a writer that gets its frames packet by packet. Other relays are woken at
+// once, so that delays do not add up along a route. Viewers, if there are more than a few, are
+// woken only if a frame has become whole. Otherwise Forward returns true, and the writer owes them
+// a Flush if the rest of the frame is slow to come.
+func (w *GroupWriter) Forward() (owed bool) { return w.g.track.groupChanged(w.g, true) }
 
 // WriteFrame appends a whole frame and flushes.
 func (w *GroupWriter) WriteFrame(f Frame) error {

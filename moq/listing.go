@@ -86,7 +86,7 @@ func (b *Broadcast) unread() (names []string) {
 	defer b.mu.Unlock()
 	for key, t := range b.tracks {
 		t.mu.Lock()
-		if len(t.subs) > 0 {
+		if t.readersLocked() > 0 {
 			names = append(names, key.Name)
 		}
 		t.mu.Unlock()

@@ -147,8 +147,8 @@ func (s *Subscription) Joined(ctx context.Context) (sequence uint64, frame int, 
 // false until that is known or a group is available.
 func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 	t := s.t
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	s.lock()
+	defer s.unlock()
 	first, owed := s.lowest, max(s.floor, t.start.gone)
 	for _, g := range t.groups[indexOf(t.groups, s.floor):] {
 		if !s.staleLocked(g) {

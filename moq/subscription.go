@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -46,13 +47,15 @@ type Subscription struct {
 	t      *Track
 	wake   func()
 	viewer bool // it is not relayed
+	batch  *batch
 
 	// The newest frame when the reader subscribed; valid if met.
 	group uint64
 	frame int
 	met   bool
 
-	// Guarded by t.mu:
+	// mu guards what follows, and is taken after t.mu. Methods that end in Locked need both.
+	mu            sync.Mutex
 	opts          SubscribeOptions
 	next          uint64    // next arrival to look at
 	floor         uint64    // lowest group wanted
@@ -71,6 +74,17 @@ type Subscription struct {
 	err           error     // why it ended while the track continues
 }
 
+// lock takes the track's mutex and the subscription's.
+func (s *Subscription) lock() {
+	s.t.mu.Lock()
+	s.mu.Lock()
+}
+
+func (s *Subscription) unlock() {
+	s.mu.Unlock()
+	s.t.mu.Unlock()
+}
+
 // subscribeLocked adds a reader.
 func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscription {
 	s := &Subscription{t: t, wake: wake, viewer: !opts.Relayed, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
@@ -82,7 +96,7 @@ func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscriptio
 		s.joined = 0
 	}
 	t.unread = false
-	t.subs = append(t.subs, s)
+	t.audienceOf(s).add(s)
 	t.countOptionsLocked(opts, 1)
 	t.holders++
 	t.updateDemandLocked()
@@ -93,8 +107,8 @@ func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscriptio
 // that are wanted now are, if they are available.
 func (s *Subscription) Update(opts SubscribeOptions) {
 	t := s.t
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	s.lock()
+	defer s.unlock()
 	old, floor := s.opts, s.floor
 	s.opts, s.recall = opts, true
 	if opts.Start != old.Start {
@@ -108,9 +122,7 @@ func (s *Subscription) Update(opts SubscribeOptions) {
 	t.countOptionsLocked(opts, 1)
 	t.updateDemandLocked()
 	t.changed.Open()
-	if s.wake != nil {
-		s.wake()
-	}
+	s.batch.wakeOne(s)
 }
 
 // returnLocked parks groups below upTo that the cursor has passed and that are wanted now.
@@ -136,14 +148,13 @@ func (s *Subscription) Close() {
 // detach removes the reader from the track. It returns false if that was done before.
 func (s *Subscription) detach() bool {
 	t := s.t
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	s.lock()
+	defer s.unlock()
 	if s.closed {
 		return false
 	}
 	s.closed = true
-	i := slices.Index(t.subs, s)
-	t.subs = slices.Delete(t.subs, i, i+1)
+	t.audienceOf(s).remove(s)
 	t.countOptionsLocked(s.opts, -1)
 	s.parked = nil
 	t.holders--
@@ -157,25 +168,29 @@ func (s *Subscription) Track() *Track { return s.t }
 // Skipped returns how much was skipped because it had expired. For groups that were removed before
 // their turn only the number is known.
 func (s *Subscription) Skipped() Amount {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return s.skipped
 }
 
 // Next returns a cursor in the next group, in order of arrival. ok is false if there is none yet.
-func (s *Subscription) Next() (r GroupReader, ok bool) {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
-	return s.nextLocked()
-}
+func (s *Subscription) Next() (r GroupReader, ok bool) { return s.nextGroup(false) }
 
 // NextInTime is like Next, for a reader that has kept up. Groups that arrived after it subscribed
 // do not expire just because others followed before it looked, so a reader that waits for a
 // publisher gets everything, however fast it writes.
-func (s *Subscription) NextInTime() (r GroupReader, ok bool) {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
-	s.inTime = true
+func (s *Subscription) NextInTime() (r GroupReader, ok bool) { return s.nextGroup(true) }
+
+func (s *Subscription) nextGroup(inTime bool) (r GroupReader, ok bool) {
+	s.mu.Lock()
+	r, ok, known := s.nextPublished(inTime)
+	s.mu.Unlock()
+	if known {
+		return r, ok
+	}
+	s.lock()
+	defer s.unlock()
+	s.inTime = inTime
 	r, ok = s.nextLocked()
 	s.inTime = false
 	return r, ok
@@ -277,8 +292,14 @@ func (s *Subscription) aheadLocked(g *Group) {
 
 // NextDatagram returns the next available datagram.
 func (s *Subscription) NextDatagram() (d Datagram, ok bool) {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
+	s.mu.Lock()
+	seen := s.datagramsSeen
+	s.mu.Unlock()
+	if seen >= s.t.published.Load().datagrams {
+		return d, false
+	}
+	s.lock()
+	defer s.unlock()
 	d, s.datagramsSeen, ok = s.t.datagrams.after(s.datagramsSeen)
 	return d, ok
 }
@@ -287,8 +308,14 @@ func (s *Subscription) NextDatagram() (d Datagram, ok bool) {
 // one past the last group. complete: Next has returned everything. err: the track ended early.
 func (s *Subscription) End() (end uint64, known, complete bool, err error) {
 	t := s.t
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	s.mu.Lock()
+	failed := s.err != nil
+	s.mu.Unlock()
+	if at := t.published.Load(); !at.over && !failed {
+		return at.end, at.ended, false, nil
+	}
+	s.lock()
+	defer s.unlock()
 	if err := cmp.Or(t.err, s.err); err != nil {
 		return 0, false, false, err
 	}
@@ -301,6 +328,8 @@ func (s *Subscription) End() (end uint64, known, complete bool, err error) {
 func (s *Subscription) NextGroup(ctx context.Context) (r GroupReader, ok bool, err error) {
 	over := false
 	err = s.t.wait(ctx, func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		if r, ok = s.nextLocked(); ok {
 			return true
 		}
@@ -314,7 +343,7 @@ func (s *Subscription) NextGroup(ctx context.Context) (r GroupReader, ok bool, e
 }
 
 func (s *Subscription) endErr() error {
-	s.t.mu.Lock()
-	defer s.t.mu.Unlock()
+	s.lock()
+	defer s.unlock()
 	return cmp.Or(s.t.err, s.err, ErrCancelled)
 }

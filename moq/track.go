@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
@@ -15,6 +16,8 @@ type Track struct {
 	key   TrackKey
 	b     *Broadcast
 	cache *Cache
+
+	published atomic.Pointer[trackSnapshot]
 
 	mu        sync.Mutex
 	info      *TrackInfo // nil until known
@@ -28,8 +31,9 @@ type Track struct {
 	ended     bool       // the publisher has announced the end
 	complete  bool       // all groups have arrived
 	err       error      // why it ended early
-	subs      []*Subscription
-	options   map[SubscribeOptions]int // how many subs have these options
+	viewers   audience
+	relays    audience
+	options   map[SubscribeOptions]int // how many readers have these options
 	feeds     []*feed                  // the newest last; none after the end
 	twin      *feed                    // runs beside them while the broadcast is protected; nil: none
 	meter     meter
@@ -55,6 +59,7 @@ type TrackKey struct {
 
 func newTrack(key TrackKey, b *Broadcast, s Source) (*Track, *TrackWriter) {
 	t := &Track{key: key, b: b, cache: b.cache, feeds: []*feed{newFeed(s)}, options: make(map[SubscribeOptions]int)}
+	t.published.Store(&emptyTrack)
 	return t, &TrackWriter{t, t.feeds[0]}
 }
 
@@ -89,12 +94,10 @@ func (t *Track) wait(ctx context.Context, ready func() bool) error {
 
 // notifyLocked wakes all readers.
 func (t *Track) notifyLocked() {
+	t.publishLocked()
 	t.changed.Open()
-	for _, s := range t.subs {
-		if s.wake != nil {
-			s.wake()
-		}
-	}
+	t.relays.wake(t.cache.spawn)
+	t.viewers.wake(t.cache.spawn)
 }
 
 // wakeReadersLocked wakes the readers of g. A fetched group is in no subscription and must not wake
@@ -107,20 +110,32 @@ func (t *Track) wakeReadersLocked(g *Group) {
 	}
 }
 
-// groupChanged makes new data of g visible and updates its memory.
-func (t *Track) groupChanged(g *Group) {
+// fewViewers is how many viewers are woken for each piece of a frame. Each costs about as much as
+// receiving the piece did.
+const fewViewers = 2
+
+// groupChanged makes new data of g visible and updates its memory. With gather, many viewers are not
+// woken unless a frame has become whole; then it returns true.
+func (t *Track) groupChanged(g *Group, gather bool) (deferred bool) {
 	t.mu.Lock()
 	if g.err != nil {
 		t.mu.Unlock()
-		return
+		return false
 	}
+	whole := g.snapshot().whole
+	g.publishLocked()
 	t.frameLocked(g)
 	t.cache.charge(g, g.memoryLocked())
 	t.expireLocked()
 	t.abandonLocked()
-	t.wakeReadersLocked(g)
+	if deferred = gather && !g.backfill && t.viewers.size > fewViewers && g.snapshot().whole == whole; deferred {
+		t.relays.wake(t.cache.spawn)
+	} else {
+		t.wakeReadersLocked(g)
+	}
 	t.mu.Unlock()
 	t.cache.enforce()
+	return deferred
 }
 
 // frameLocked handles a group's first frame, which can make it the live edge.
@@ -149,6 +164,7 @@ func (t *Track) insertLocked(g *Group) {
 	t.arrived++
 	t.reached = max(t.reached, g.Sequence+1)
 	t.arrivals = append(t.arrivals, g)
+	t.publishLocked()
 }
 
 // arrivalOf returns the position in arrivals of the group that arrived as number n, or of the next

@@ -193,7 +193,7 @@ func (w *TrackWriter) Idle() {
 		return
 	}
 	t.dropOpenLocked(ErrCancelled)
-	for len(t.groups) > 0 && len(t.subs) == 0 { // a reader that has returned has already seen them
+	for len(t.groups) > 0 && t.readersLocked() == 0 { // a reader that has returned has already seen them
 		t.keepFetchableLocked(t.groups[len(t.groups)-1])
 	}
 	if len(t.groups) == 0 {

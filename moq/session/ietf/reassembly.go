@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 )
 
 // reassembly combines the streams of a group's subgroups. Objects become frames in the order of
@@ -26,6 +27,7 @@ type reassembly struct {
 	whole   bool                // a stream has reported the end of the group
 	err     error               // why the group ended early
 	changed gate.Gate
+	flusher ingress.Flusher
 }
 
 const (
@@ -211,6 +213,7 @@ func (g *reassembly) closeLocked() {
 	if g.w != nil && g.err == nil {
 		g.w.Close()
 	}
+	g.flusher.Stop()
 	g.forget()
 }
 
@@ -242,6 +245,6 @@ func (g *reassembly) flush() {
 
 func (g *reassembly) flushLocked() {
 	if g.w != nil && g.err == nil {
-		g.w.Flush()
+		g.flusher.Flush(g.w)
 	}
 }

@@ -76,7 +76,7 @@ type objects struct {
 // empty reports whether the stream only reports the end of its group.
 func (o *objects) empty() bool { return o.h.EndOfGroup && o.next == 0 && !o.over }
 
-// read copies objects until the stream ends. Readers see the data of each read at once.
+// read copies objects until the stream ends.
 func (o *objects) read() error {
 	for {
 		used, err := o.parse(o.in.Have)

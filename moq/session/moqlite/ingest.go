@@ -82,10 +82,11 @@ func (in *ingest) first() error {
 	}
 }
 
-// frames copies frames into w until the stream ends, then closes the group. Readers see the data of
-// each read at once.
+// frames copies frames into w until the stream ends, then closes the group.
 func (in *ingest) frames(w *moq.GroupWriter, v lite.Version) error {
 	f := frameParser{w: w, v: v}
+	var flusher ingress.Flusher
+	defer flusher.Stop()
 	for {
 		used, err := f.parse(in.Have)
 		in.Have = in.Have[used:]
@@ -99,7 +100,7 @@ func (in *ingest) frames(w *moq.GroupWriter, v lite.Version) error {
 			return in.end(&f)
 		}
 		if used > 0 {
-			w.Flush()
+			flusher.Flush(w)
 		}
 		if err := in.More(); err != nil && !in.EOF {
 			return err
