@@ -158,7 +158,7 @@ func (s *Sender) CanSend(inFlight int) bool {
 // Paced reports whether the next packet can be sent. A caller that then sends nothing has run out
 // of data.
 func (s *Sender) Paced(now time.Duration) bool {
-	if now < s.pausedUntil || s.tokens(now) < float64(s.packet) {
+	if now < s.pausedUntil || !s.allows(now) {
 		s.ready = false
 		return false
 	}

@@ -5,9 +5,13 @@ import "time"
 const (
 	burst     = 10                   // packets that can be sent at once
 	sendEvery = 2 * time.Millisecond // the practical resolution of a timer of one millisecond
+
+	// batchFor is how much budget a batch of packets waits for, as time at the pacing rate (the send quantum of
+	// draft-ietf-ccwg-bbr). Otherwise each acknowledgement would release a packet or two, at a system call each.
+	batchFor = 2 * time.Millisecond
 )
 
-// pacer spreads packets over time: a token bucket that fills at the pacing rate.
+// pacer spreads packets over time: a token bucket that fills at the pacing rate. The packets of a batch have the same time.
 type pacer struct {
 	packet int           // size of a full packet in bytes
 	rate   float64       // bytes per second
@@ -16,8 +20,21 @@ type pacer struct {
 }
 
 func (p *pacer) tokens(now time.Duration) float64 {
-	most := max(float64(burst*p.packet), p.rate*sendEvery.Seconds())
+	most := max(float64(burst*p.packet), p.batch()-float64(p.packet)+p.rate*sendEvery.Seconds())
 	return min(most, p.budget+p.rate*(now-p.last).Seconds())
+}
+
+// batch is the budget that the first packet of a batch needs: whole packets, so slow paths get them one by one.
+func (p *pacer) batch() float64 {
+	return float64(max(1, int(p.rate*batchFor.Seconds())/p.packet) * p.packet)
+}
+
+// allows reports whether a full packet can be sent.
+func (p *pacer) allows(now time.Duration) bool {
+	if now == p.last {
+		return p.budget >= float64(p.packet)
+	}
+	return p.tokens(now) >= p.batch()
 }
 
 func (p *pacer) spend(now time.Duration, size int) {
@@ -25,9 +42,9 @@ func (p *pacer) spend(now time.Duration, size int) {
 	p.last = now
 }
 
-// next returns when a full packet can be sent; zero = now.
+// next returns when the next batch can begin; zero = now.
 func (p *pacer) next() time.Duration {
-	lacking := float64(p.packet) - p.budget
+	lacking := p.batch() - p.budget
 	if lacking <= 0 {
 		return 0
 	}

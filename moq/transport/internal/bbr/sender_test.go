@@ -77,16 +77,34 @@ func TestFlights(t *testing.T) {
 func TestPacer(t *testing.T) {
 	p := pacer{packet: 1000, rate: 1e6, budget: burst * 1000}
 	n := 0
-	for ; p.tokens(0) >= 1000; n++ {
+	for ; p.allows(0); n++ {
 		p.spend(0, 1000)
 	}
 	if n != burst {
 		t.Errorf("%d packets left at once, want %d", n, burst)
 	}
-	if at := p.next(); at != ms+1 {
-		t.Errorf("the next may leave after %v, want 1 ms", at)
+	if at := p.next(); at != batchFor+1 {
+		t.Errorf("the next may leave after %v, want %v", at, batchFor)
 	}
 	if p.tokens(time.Second) != burst*1000 {
 		t.Errorf("after a second %v bytes may leave at once, want %d", p.tokens(time.Second), burst*1000)
+	}
+}
+
+// TestPacerBatches: acknowledgements that come every 100 µs do not cut a frame into single packets, and waiting for a
+// batch costs no rate.
+func TestPacerBatches(t *testing.T) {
+	p := pacer{packet: 1000, rate: 6e6}
+	packets, batches := 0, 0
+	for now := time.Duration(0); now <= 100*ms; now += ms / 10 {
+		if p.allows(now) {
+			batches++
+		}
+		for ; p.allows(now); packets++ {
+			p.spend(now, 1000)
+		}
+	}
+	if batches > 50 || packets < 588 || packets > 600 {
+		t.Errorf("%d packets left in %d batches, want 600 in 50", packets, batches)
 	}
 }
