@@ -94,3 +94,10 @@ func join(t *testing.T, scheme string, line simlink.Line, conf *quic.Config) *pa
 	})
 	return p
 }
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}

@@ -210,25 +210,31 @@ func (l *Listener) acceptLoop(ctx context.Context) error {
 	}
 }
 
-// take waits for the handshake, then serves HTTP/3 or passes the connection on.
+// take serves HTTP/3, or passes the connection on. It begins when the ClientHello has chosen the protocol.
 func (l *Listener) take(ctx context.Context, c *quic.Conn) {
-	select {
-	case <-c.HandshakeComplete():
-	case <-c.Context().Done():
-		return
-	case <-ctx.Done(): // nobody else knows about it, and the client may never send more
-		c.CloseWithError(0, "")
-		return
-	}
-	completed(c)
-	control(c, l.cfg.Congestion)
-	state := c.ConnectionState()
-	if state.TLS.NegotiatedProtocol == http3.NextProtoH3 {
+	if c.ConnectionState().TLS.NegotiatedProtocol == http3.NextProtoH3 {
 		l.serveH3(ctx, c)
 		return
 	}
-	in := &Incoming{Conn: newQUICConn(c), Transport: "quic", ALPN: state.TLS.NegotiatedProtocol, TLS: state.TLS}
-	l.pass(ctx, in)
+	if l.awaitHandshake(ctx, c) {
+		state := c.ConnectionState().TLS
+		l.pass(ctx, &Incoming{Conn: newQUICConn(c), Transport: "quic", ALPN: state.NegotiatedProtocol, TLS: state})
+	}
+}
+
+// awaitHandshake reports whether the handshake was completed. Nothing that the client sends may be read before.
+func (l *Listener) awaitHandshake(ctx context.Context, c *quic.Conn) bool {
+	select {
+	case <-c.HandshakeComplete():
+	case <-c.Context().Done():
+		return false
+	case <-ctx.Done(): // nobody else knows about it, and the client may never send more
+		c.CloseWithError(0, "")
+		return false
+	}
+	completed(c)
+	control(c, l.cfg.Congestion)
+	return true
 }
 
 func (l *Listener) pass(ctx context.Context, in *Incoming) bool {

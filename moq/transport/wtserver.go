@@ -30,9 +30,14 @@ func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	h := &h3Conn{l: l, c: c, streams: newH3Streams(c)}
 	server := &http3.Server{Handler: h, MaxHeaderBytes: 32 << 10}
 	webtransport.ConfigureHTTP3Server(server) // sets the settings that current browsers require
+	// This sends SETTINGS with the first flight (RFC 9114 §7.2.4.2), since a client has to wait for them before its CONNECT.
 	raw, err := server.NewRawServerConn(c)
 	if err != nil {
 		l.cfg.Log.Debug("HTTP/3 connection", "err", err)
+		c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeStreamCreationError), "")
+		return
+	}
+	if !l.awaitHandshake(ctx, c) {
 		return
 	}
 	h.idle = time.AfterFunc(l.cfg.Handshake, func() {
