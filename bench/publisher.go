@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -119,5 +121,28 @@ func readStamp(frame []byte) stamp {
 	return stamp{
 		number: binary.BigEndian.Uint64(frame),
 		due:    time.Duration(binary.BigEndian.Uint64(frame[8:])),
+	}
+}
+
+// endless is a publisher for viewers in any process: its due times count from 1970.
+type endless struct {
+	publisher
+	written atomic.Uint64 // frames
+}
+
+// run writes frames until ctx ends.
+func (p *endless) run(ctx context.Context) (err error) {
+	var group *moq.GroupWriter
+	frame, began := make([]byte, p.load.FrameBytes), time.Now()
+	for n := uint64(0); ; n++ {
+		due := began.Add(p.load.due(n))
+		if err := timing.Sleep(ctx, time.Until(due)); err != nil {
+			return err
+		}
+		stamp{number: n, due: time.Duration(due.UnixNano())}.put(frame)
+		if group, err = p.write(group, n, moq.Frame{Timestamp: uint64(p.load.due(n).Microseconds()), Payload: frame}); err != nil {
+			return fmt.Errorf("write frame %d: %w", n, err)
+		}
+		p.written.Add(1)
 	}
 }

@@ -14,7 +14,8 @@ type viewer struct {
 	win     window
 	clock   *clock // of stamps
 	latency phases
-	served  func() // called when the first group arrives; can be nil
+	served  func()      // called when the first group arrives; can be nil
+	got     func(stamp) // called for each whole frame; can be nil
 
 	tally tally
 	open  []*reading
@@ -101,6 +102,9 @@ func (v *viewer) frame(g *reading) {
 	g.frames++
 	s := readStamp(g.head[:])
 	g.number = s.number
+	if v.got != nil {
+		v.got(s)
+	}
 	now := v.clock.now()
 	if now >= v.load.due(v.win.first) && now < v.load.due(v.win.end) {
 		v.tally.arrived++

@@ -25,6 +25,8 @@ func benchMain(ctx context.Context, args []string, std streams) int {
 		{"capacity", "find how many viewers a relay serves on one core", benchCapacityMain},
 		{"path", "compare relays by a live stream over bad networks", benchPathMain},
 		{"failover", "break meshes, and measure what a viewer sees", benchFailoverMain},
+		{"storm", "let thousands of viewers arrive at once, or more than a relay can serve", benchStormMain},
+		{"arrive", "be the viewers of a storm, who try again when refused", benchArriveMain},
 		{"hold", "keep many sessions open, idle or watching", benchHoldMain},
 		{"soak", "fill a relay with sessions, some of which stop reading", benchSoakMain},
 	}
