@@ -20,7 +20,7 @@ GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 LINTER   := bin/tools/golangci-lint
 
 # Every tier but race compiles as a release does, without the relay's profile, so they share one build in Go's cache.
-TIERS    := test full plain lint race racecontrol e2e interop timing long play cover fuzz
+TIERS    := test full plain lint race racecontrol quicgo e2e interop timing long play cover fuzz
 $(TIERS) programs: export GOFLAGS := $(shell GOWORK=off $(GO) env GOFLAGS) -pgo=off -trimpath
 $(filter-out race,$(TIERS)) programs: export CGO_ENABLED := 0
 $(TIERS): export MOQMESH_PROGRAMS := $(CURDIR)/bin/test
@@ -47,7 +47,7 @@ WITH_CC   = export CGO_ENABLED=1; type -P "$$($(GO) env CC)" >/dev/null || \
 help: ## list the targets
 	@sed -n 's/^\([a-z0-9]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
 
-$(CURDIR)/.quic/go.work: go.mod $(wildcard build/quic/*.go build/quic/additions/*)
+$(CURDIR)/.quic/go.work: go.mod $(wildcard build/quic/*.go build/quic/_additions/*.go build/quic/_additions/internal/*/*.go)
 	@GOWORK=off $(GO) run ./build/quic .quic
 
 build: $(QUIC) ## programs for this machine, into bin/
@@ -80,6 +80,7 @@ lint: $(QUIC) linter ## static checks: .golangci.yml for all Go, more for code t
 	$(LINTER) run --allow-parallel-runners ./...
 	@if git cat-file -e 991beaa 2>/dev/null; then \
 		$(LINTER) run --allow-parallel-runners --enable-only errcheck --new-from-rev 991beaa ./...; fi # else test/lint says so
+	$(if $(QUIC),cd .quic/quic-go && GOWORK=off $(CURDIR)/$(LINTER) run --allow-parallel-runners -c $(CURDIR)/build/quic/golangci.yml . ./internal/ackhandler ./internal/congestion ./internal/udp)
 	@$(TEST) -tags lint ./test/lint $(REPORT)
 
 race: $(QUIC) ## the concurrent tests of "make test" with the race detector; needs a C compiler
@@ -100,7 +101,12 @@ long: programs ## the long forms of e2e, interop and timing; race without -short
 	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./ingest ./test/e2e ./interop ./test/timing $(REPORT) || failed=1; \
 	$(MAKE) --no-print-directory race SHORT= || failed=1; \
 	$(MAKE) --no-print-directory racecontrol || failed=1; \
+	$(MAKE) --no-print-directory quicgo || failed=1; \
 	exit $$failed
+
+quicgo: ## quic-go's own tests, on our copy of it; PACKAGES=. picks some
+	@GOWORK=off $(GO) run ./build/quic -tests .quic/tested
+	cd .quic/tested/quic-go && GOWORK=off TIMESCALE_FACTOR=10 $(GO) test -count=1 -timeout 30m $(if $(RUN),-run '$(RUN)') $(or $(PACKAGES),./...)
 
 racecontrol: $(QUIC)
 	@$(WITH_CC); $(GO) build -race -o bin/race/ ./cmd/moqmesh-control && \

@@ -1,15 +1,15 @@
 // Command quic makes the copy of quic-go that our own builds use: the version in go.mod, as
-// go.sum has verified it, with what stands in additions. It lets a connection take a congestion
+// go.sum has verified it, with what stands in _additions. It lets a connection take a congestion
 // controller, which quic-go does not. Beside the copy it writes a workspace file that uses it;
 // GOWORK names that to the go command.
 //
-//	go run ./build/quic FOLDER
+//	go run ./build/quic [-tests] FOLDER
 package main
 
 import (
-	"embed"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -24,40 +24,22 @@ import (
 
 const module = "github.com/quic-go/quic-go"
 
-//go:embed additions
-var additions embed.FS
-
-// files are new in the copy.
-var files = map[string]string{
-	"congestion_control.go":              "quic.txt",
-	"ping.go":                            "ping.txt",
-	"missed.go":                          "missed.txt",
-	"shared.go":                          "shared.txt",
-	"shared_runs.go":                     "runs.txt",
-	"send_now.go":                        "sendnow.txt",
-	"internal/ackhandler/acked.go":       "acked.txt",
-	"internal/ackhandler/controllers.go": "ackhandler.txt",
-	"internal/ackhandler/prefetch.go":    "prefetch.txt",
-	"internal/congestion/external.go":    "congestion.txt",
-}
+// additions holds the files that are new in the copy, in the folders of their packages. The underscore keeps the go
+// command from compiling them as part of this module.
+const additions = "build/quic/_additions"
 
 // lines are added at the beginning of a type or function.
 var lines = []struct{ file, in, line string }{
 	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers; acked ackedSoFar"},
 	{"internal/ackhandler/sent_packet_handler.go", "SendMode", "if !h.controllers.done { h.useController(now) }"},
 	{"internal/ackhandler/sent_packet_handler.go", "MigratedPath", "h.controllers.done = false"},
-	{"internal/ackhandler/sent_packet_handler.go", "SentPacket", "h.prefetch(t)"},
 	{"internal/ackhandler/sent_packet_handler.go", "ReceivedAck", "h.noteAck(ack, encLevel)"},
 	{"send_stream.go", "SendStream", "shared func() // is told when nextFrame's data, which are somebody else's, are sent"},
 	{"send_stream.go", "returnFramesToPool", "s.endShared()"},
 	{"send_stream.go", "popNewStreamFrame", "if f, more, ok := s.popShared(maxDataLen); ok { return f, more }"},
-	{"packet_packer.go", "packetPacker", "run sharedRun"},
-	{"packet_packer.go", "appendPacket", "p.run.inBatch = buf.Len() > 0 && !onlyAck"},
-	{"packet_packer.go", "maybeGetAppDataPacket", "if pl, ok := p.continueRun(maxPayloadSize, v); ok { return pl }"},
 	{"connection.go", "Conn", "arrivals arrivals"},
 	{"connection.go", "handleUnpackedShortHeaderPacket", "c.arrivals.add(pn)"},
-	{"send_queue.go", "sendQueue", "failed bool"},
-	{"send_queue.go", "Send", "if h.sendNow(p, gsoSize, ecn) { return }"},
+	{"connection.go", "run", "c.sendInline()"},
 }
 
 // constants have another value in the copy.
@@ -68,18 +50,19 @@ var constants = []struct{ file, name, value string }{
 }
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./build/quic FOLDER")
+	tests := flag.Bool("tests", false, "copy quic-go's tests, too")
+	if flag.Parse(); flag.NArg() != 1 {
+		fmt.Fprintln(os.Stderr, "usage: go run ./build/quic [-tests] FOLDER")
 		os.Exit(2)
 	}
-	if err := run(os.Args[1]); err != nil {
+	if err := run(flag.Arg(0), *tests); err != nil {
 		fmt.Fprintln(os.Stderr, "quic:", err)
 		os.Exit(1)
 	}
 }
 
 // run makes the copy and the workspace file in dir.
-func run(dir string) error {
+func run(dir string, tests bool) error {
 	from, err := source()
 	if err != nil {
 		return err
@@ -88,7 +71,7 @@ func run(dir string) error {
 	if err := os.RemoveAll(to); err != nil {
 		return err
 	}
-	if err := copyTree(from, to); err != nil {
+	if err := copyTree(from, to, tests); err != nil {
 		return err
 	}
 	if err := extend(to); err != nil {
@@ -138,8 +121,8 @@ func goCommand(args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// copyTree copies all but tests.
-func copyTree(from, to string) error {
+// copyTree copies what a build needs, or with tests everything.
+func copyTree(from, to string, tests bool) error {
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -149,12 +132,13 @@ func copyTree(from, to string) error {
 			return err
 		}
 		if d.IsDir() {
-			if d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") && name != "." {
+			if !tests && d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") && name != "." {
 				return fs.SkipDir
 			}
 			return os.MkdirAll(filepath.Join(to, name), 0o755)
 		}
-		if strings.HasSuffix(name, "_test.go") || !strings.HasSuffix(name, ".go") && name != "go.mod" && name != "go.sum" && name != "LICENSE" {
+		code := strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go")
+		if !tests && !code && name != "go.mod" && name != "go.sum" && name != "LICENSE" {
 			return nil
 		}
 		data, err := os.ReadFile(path)
@@ -167,14 +151,8 @@ func copyTree(from, to string) error {
 
 // extend adds files and lines to the copy in dir.
 func extend(dir string) error {
-	for name, addition := range files {
-		data, err := additions.ReadFile("additions/" + addition)
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o644); err != nil {
-			return err
-		}
+	if err := os.CopyFS(dir, os.DirFS(additions)); err != nil { // fails if quic-go has such a file
+		return err
 	}
 	for _, l := range lines {
 		err := edit(filepath.Join(dir, l.file), func(f *ast.File) (from, to token.Pos, text string) {

@@ -21,6 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/address"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
+	"github.com/moqmesh/moqmesh/moq/transport/internal/udp"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 )
@@ -259,7 +260,7 @@ func dialAddr(ctx context.Context, u *url.URL, addr *net.UDPAddr, cfg DialConfig
 	if u.Scheme == "https" {
 		tlsConf.NextProtos = []string{http3.NextProtoH3}
 	}
-	tr := &quic.Transport{Conn: pc}
+	tr := &quic.Transport{Conn: udp.Direct(pc)}
 	c, err := tr.Dial(ctx, addr, tlsConf, cfg.QUIC)
 	if err != nil {
 		tr.Close()

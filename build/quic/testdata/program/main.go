@@ -14,8 +14,6 @@ import (
 	"io"
 	"math/big"
 	"net"
-	"runtime"
-	"runtime/pprof"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -55,18 +53,9 @@ func (l *lossy) ReadFrom(p []byte) (int, net.Addr, error) {
 	return l.PacketConn.ReadFrom(p)
 }
 
-// packedRuns reports whether a run has filled packets, which shows in its allocations. Only Linux sends batches.
-func packedRuns() bool {
-	var profile bytes.Buffer
-	runtime.GC()
-	pprof.Lookup("allocs").WriteTo(&profile, 1)
-	return runtime.GOOS != "linux" || bytes.Contains(profile.Bytes(), []byte("(*sharedRun).next"))
-}
-
 const streams = 3
 
 func main() {
-	runtime.MemProfileRate = 1
 	data := make([]byte, 1_000_000)
 	rand.Read(data)
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
@@ -118,14 +107,10 @@ func main() {
 			}
 			s.Close()
 		})
-		if i == 0 { // runs need a stream that is alone
-			writers.Wait()
-		}
 	}
 	writers.Wait()
 	<-ctx.Done()
-	fmt.Println("in use", shared.Load() > 0 && sent.Load() == shared.Load() && conn.CongestionControl() == any(&c) && c.made.Load() == 1 && c.sent.Load() > 500 && c.acked.Load() > 400 && c.asked.Load() > 400 && packedRuns())
-	fmt.Println("faults", quic.RunFaults())
+	fmt.Println("in use", shared.Load() > 0 && sent.Load() == shared.Load() && conn.CongestionControl() == any(&c) && c.made.Load() == 1 && c.sent.Load() > 500 && c.acked.Load() > 400 && c.asked.Load() > 400)
 }
 
 func must[T any](v T, err error) T {

@@ -85,13 +85,15 @@ var outgoings = sync.Pool{New: func() any {
 // WriteMsgUDP leaves all that is unusual to package net: zones, waiting for room, and the errors,
 // by which quic-go learns what the path and the driver cannot do.
 func (c *conn) WriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (n, oobn int, err error) {
-	if c.send(b, oob, addr) {
+	if c.TryWriteMsgUDP(b, oob, addr) {
 		return len(b), len(oob), nil
 	}
 	return c.UDPConn.WriteMsgUDP(b, oob, addr)
 }
 
-func (c *conn) send(b, oob []byte, addr *net.UDPAddr) (sent bool) {
+// TryWriteMsgUDP sends b if that takes no waiting and nothing is unusual. The quic-go that build/quic makes calls it
+// from the goroutine of a connection.
+func (c *conn) TryWriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (sent bool) {
 	to := addr.AddrPort()
 	ip := to.Addr().Unmap()
 	if !ip.IsValid() || addr.Zone != "" || c.family == unix.AF_INET && !ip.Is4() {

@@ -81,7 +81,7 @@ func TestLikePackageNet(t *testing.T) {
 			if !reflect.DeepEqual(got, want) || got.NN == 0 {
 				t.Errorf("read %d and %d bytes from %#v, want %d and %d from %#v", got.N, got.NN, got.Addr, want.N, want.NN, want.Addr)
 			}
-			if !server.send([]byte("answerAGAIN"), segments(6), got.Addr.(*net.UDPAddr)) {
+			if !server.TryWriteMsgUDP([]byte("answerAGAIN"), segments(6), got.Addr.(*net.UDPAddr)) {
 				t.Fatal("the answer was left to package net")
 			}
 			b := make([]byte, 100)
