@@ -31,8 +31,8 @@ type access struct {
 	shape    netpath.Shape
 }
 
-// openAccess leads to the relay at addr, which sees packets come from the IP address source, until ctx ends. It returns
-// the address to dial.
+// openAccess leads to the relay at addr, which sees packets come from the IP address source (empty = any), until ctx
+// ends. It returns the address to dial.
 func openAccess(ctx context.Context, g *errgroup.Group, source, addr string, s netpath.Shape) (string, error) {
 	to, err := net.ResolveUDPAddr("udp", addr)
 	if err != nil {

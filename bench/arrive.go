@@ -46,6 +46,7 @@ type Arrivals struct {
 
 const (
 	arrivalReports = 250 * time.Millisecond
+	codeFull       = 567 // closes a session that a relay has no room for
 	servedFor      = 3 * time.Second
 )
 
@@ -131,8 +132,11 @@ func (a *audience) insist(ctx context.Context, s *seat) {
 func judgeFailure(err error, failures int, random float64) (kind string, wait time.Duration) {
 	wait = backoff.Spread(backoff.After(failures, time.Second, 5*time.Second), random)
 	if closed, ok := errors.AsType[*session.CloseError](err); ok && closed.Remote {
-		text, full := strings.CutPrefix(closed.Reason, "full; retry-ms=")
-		if ms, err := strconv.Atoi(text); full && err == nil {
+		if closed.Code == codeFull {
+			ms, err := strconv.Atoi(strings.TrimPrefix(closed.Reason, "full; retry-ms="))
+			if err != nil {
+				ms = 2000 // as the player does
+			}
 			return "full", time.Duration(float64(min(max(ms, 100), 60_000)) * (1 + random/4) * float64(time.Millisecond))
 		}
 		return fmt.Sprintf("code %d", closed.Code), wait

@@ -103,6 +103,9 @@ func Fanout(ctx context.Context, cfg FanoutConfig) (*FanoutResult, error) {
 	if cfg.Path == "" {
 		cfg.Path = newPath()
 	}
+	if cfg.Load.Paths {
+		return fanoutBehindPaths(ctx, cfg)
+	}
 	win := cfg.Load.window(cfg.Warmup, cfg.Window)
 	f := &fanout{cfg: cfg, clock: newClock(), win: win, latency: newPhases(win, cfg.Phases), late: newLatencies()}
 	f.served, f.finished = newCountdown(cfg.Load.Viewers), newCountdown(cfg.Load.Viewers)

@@ -13,7 +13,7 @@ type Load struct {
 	FrameBytes  int     `json:"frame_bytes"`  // payload of one frame
 	GroupFrames int     `json:"group_frames"` // frames of one group
 	Viewers     int     `json:"viewers"`
-	// Paths makes Compare put the publisher and each viewer behind a network path of its own.
+	// Paths puts the publisher and each viewer behind a network path of its own.
 	Paths bool `json:"paths,omitempty"`
 	// Upstream is the number of further relays between the publisher and that of the viewers. It needs Paths, and
 	// only our relay is measured so.

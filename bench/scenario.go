@@ -1,15 +1,19 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/internal/config"
 )
 
 // The paths of a load that has them.
@@ -67,6 +71,33 @@ func (c *comparison) withStage(ctx context.Context, r *running, load Load, f fun
 		return err
 	}
 	return f(ctx, s)
+}
+
+// fanoutBehindPaths is Fanout with paths in its own process.
+func fanoutBehindPaths(ctx context.Context, cfg FanoutConfig) (r *FanoutResult, err error) {
+	ctx, stop := context.WithCancel(ctx)
+	g, ctx := errgroup.WithContext(ctx)
+	defer func() { stop(); err = errors.Join(err, g.Wait()) }()
+	behind := func(relay string, mbps float64) (string, error) {
+		u, err := url.Parse(relay)
+		if err != nil || u.Scheme != "moqt" && u.Scheme != "https" || u.Port() == "" {
+			return "", errors.New("paths need a URL with moqt:// or https:// and a port")
+		}
+		u.Host, err = openAccess(ctx, g, "", u.Host, shapeOf(mbps, pathRTT))
+		return u.String(), err
+	}
+	far := cfg
+	far.Load.Paths = false
+	if far.Ingest, err = behind(cmp.Or(cfg.Ingest, cfg.URL), publisherMbps); err != nil {
+		return nil, err
+	}
+	if far.URL, err = behind(cfg.URL, viewerMbps); err != nil {
+		return nil, err
+	}
+	if r, err = Fanout(ctx, far); err == nil {
+		r.URL, r.Ingest, r.Load = config.RedactURL(cfg.URL), config.RedactURL(cfg.Ingest), cfg.Load
+	}
+	return r, err
 }
 
 // startChain runs n relays until ctx ends. Each dials the one before it over a path.

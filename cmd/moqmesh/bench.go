@@ -65,6 +65,7 @@ func benchFanout(ctx context.Context, args []string, std streams) error {
 	f.sizeVar(&cfg.Load.FrameBytes, "frame-size", 300, "`BYTES` of a frame's payload")
 	f.IntVar(&cfg.Load.GroupFrames, "group-size", 1, "`FRAMES` in a group")
 	f.IntVar(&cfg.Load.Viewers, "viewers", 100, "`NUMBER` of viewers")
+	f.BoolVar(&cfg.Load.Paths, "paths", false, "put the publisher behind 20 Mbit/s and each viewer behind 50, with 20 ms of round trip each")
 	f.DurationVar(&cfg.Window, "duration", 10*time.Second, "`TIME` to measure")
 	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before the measurement")
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "connect the viewers over this `TIME`")
