@@ -20,7 +20,7 @@ GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 LINTER   := bin/tools/golangci-lint
 
 # Every tier but race compiles as a release does, without the relay's profile, so they share one build in Go's cache.
-TIERS    := test full plain lint race racecontrol quicgo e2e interop timing long play cover fuzz
+TIERS    := test full plain lint race racecontrol e2e interop timing long play cover fuzz
 $(TIERS) programs: export GOFLAGS := $(shell GOWORK=off $(GO) env GOFLAGS) -pgo=off -trimpath
 $(filter-out race,$(TIERS)) programs: export CGO_ENABLED := 0
 $(TIERS): export MOQMESH_PROGRAMS := $(CURDIR)/bin/test
@@ -106,7 +106,7 @@ long: programs ## the long forms of e2e, interop and timing; race without -short
 
 quicgo: ## quic-go's own tests, on our copy of it; PACKAGES=. picks some
 	@GOWORK=off $(GO) run ./build/quic -tests .quic/tested
-	cd .quic/tested/quic-go && GOWORK=off TIMESCALE_FACTOR=10 $(GO) test -count=1 -timeout 30m $(if $(RUN),-run '$(RUN)') $(or $(PACKAGES),./...)
+	cd .quic/tested/quic-go && GOWORK=off GOFLAGS=-trimpath=false TIMESCALE_FACTOR=10 $(GO) test -count=1 -timeout 30m $(if $(RUN),-run '$(RUN)') $(or $(PACKAGES),./...)
 
 racecontrol: $(QUIC)
 	@$(WITH_CC); $(GO) build -race -o bin/race/ ./cmd/moqmesh-control && \
@@ -150,4 +150,4 @@ release: $(QUIC) ## packages for all systems, into dist/; needs buildah. TARGETS
 ci: ## what must stay green; installs what is missing, on Debian as root
 	.ci/run
 
-.PHONY: help build bundle demo programs linter $(TIERS) bench soak profile dist release ci
+.PHONY: help quicgo build bundle demo programs linter $(TIERS) bench soak profile dist release ci

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"runtime"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/qlog"
@@ -33,13 +34,26 @@ func (r *Relay) takeQUIC(pc net.PacketConn, cfg *conf.Relay) (err error) {
 		Handshake: cmp.Or(cfg.Listen.Timeout, forever), Refuse: r.sessions.RefuseEarly, Unproven: r.sessions.Unproven,
 		Crowded:  func() { r.sessions.Refusals.Add(sessions.RefusedFlood) },
 		ResetKey: resetKey(r.certs, pc.LocalAddr()), Log: r.log,
+		Sockets: udpSockets(cfg.QUIC, runtime.GOOS, runtime.GOMAXPROCS(0)),
 	})
 	if err != nil {
 		return err
 	}
-	r.log.Info("listening", "addr", r.quic.Addr().String(), "kind", "quic")
+	r.log.Info("listening", "addr", r.quic.Addr().String(), "kind", "quic", "sockets", r.quic.Sockets())
 	logCongestion(r.log, cfg.QUIC)
 	return nil
+}
+
+// Receiving takes up to a tenth of a relay's CPU time, so the goroutine of a socket that serves four cores is less than
+// half busy. The sockets count among the file descriptors that the relay reserves.
+const coresPerSocket, maxUsualSockets = 4, 32
+
+// udpSockets converts the setting quic.sockets.
+func udpSockets(c conf.QUIC, system string, cores int) int {
+	if c.Sockets > 0 || system != "linux" {
+		return max(1, int(c.Sockets))
+	}
+	return min(max(1, cores/coresPerSocket), maxUsualSockets)
 }
 
 // resetKey makes stateless resets work across a restart, so that publishers notice a killed relay at

@@ -20,8 +20,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/moq/address"
 	"github.com/moqmesh/moqmesh/moq/session/core"
-	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/internal/udp"
+	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 )

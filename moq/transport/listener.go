@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
-	"github.com/moqmesh/moqmesh/moq/transport/internal/udp"
 )
 
 // ListenConfig configures a Listener.
@@ -49,6 +47,10 @@ type ListenConfig struct {
 	// gone, as soon as they send a packet of some size (stateless resets, RFC 9000 §10.3). The key
 	// must stay the same. nil: peers notice after the idle timeout.
 	ResetKey *quic.StatelessResetKey
+	// Sockets is how many UDP sockets share the port and the work of receiving; zero: one. More need Linux and a
+	// *net.UDPConn without SO_REUSEPORT, whose other options they do not inherit. Otherwise the listener logs a warning and
+	// uses one.
+	Sockets int
 	// Log receives errors that occur before there is a session; nil discards them.
 	Log *slog.Logger
 }
@@ -85,15 +87,13 @@ type Incoming struct {
 
 // Listener accepts raw QUIC and WebTransport on one UDP port.
 type Listener struct {
-	cfg  ListenConfig
-	pc   net.PacketConn
-	tr   *quic.Transport
-	ln   *quic.EarlyListener
-	out  chan *Incoming
-	errs chan error // from the acceptors
-	wg   sync.WaitGroup
-	stop context.CancelFunc
-	ctx  context.Context
+	cfg     ListenConfig
+	sockets []listenSocket
+	out     chan *Incoming
+	errs    chan error // the first from an acceptor
+	wg      sync.WaitGroup
+	stop    context.CancelFunc
+	ctx     context.Context
 }
 
 // Listen starts to accept connections on pc, which the listener then owns. They wait until Serve is
@@ -107,20 +107,12 @@ func Listen(pc net.PacketConn, cfg ListenConfig) (*Listener, error) {
 	}
 	cfg.Handshake = cmp.Or(cfg.Handshake, 10*time.Second)
 	cfg.MaxHandshakes = cmp.Or(cfg.MaxHandshakes, usualHandshakes)
-	arrivals := &arrivals{cfg: &cfg}
-	l := &Listener{cfg: cfg, pc: pc, out: make(chan *Incoming), errs: make(chan error, acceptors), tr: &quic.Transport{
-		Conn: udp.Direct(pc), StatelessResetKey: cfg.ResetKey, VerifySourceAddress: arrivals.unproven, ConnContext: arrivals.begin,
-	}}
-	l.ctx, l.stop = context.WithCancel(context.Background())
-	tlsConf := withProtocols(cfg.TLS, append(slices.Clone(cfg.ALPNs), http3.NextProtoH3))
-	quicConf := cfg.QUIC.Clone()
-	quicConf.HandshakeIdleTimeout = cfg.Handshake
-	ln, err := l.tr.ListenEarly(tlsConf, quicConf)
+	sockets, err := openSockets(pc, &cfg)
 	if err != nil {
-		pc.Close()
 		return nil, fmt.Errorf("listen on %s: %w", pc.LocalAddr(), err)
 	}
-	l.ln = ln
+	l := &Listener{cfg: cfg, sockets: sockets, out: make(chan *Incoming), errs: make(chan error, 1)}
+	l.ctx, l.stop = context.WithCancel(context.Background())
 	l.accept()
 	return l, nil
 }
@@ -129,12 +121,18 @@ func Listen(pc net.PacketConn, cfg ListenConfig) (*Listener, error) {
 // soon as its port is open.
 func (l *Listener) accept() {
 	var began sync.WaitGroup
-	began.Add(acceptors)
-	for range acceptors {
-		l.wg.Go(func() {
-			began.Done()
-			l.errs <- l.acceptLoop(l.ctx)
-		})
+	for _, s := range l.sockets {
+		for range max(acceptors/len(l.sockets), minAcceptors) {
+			began.Add(1)
+			l.wg.Go(func() {
+				began.Done()
+				err := l.acceptLoop(l.ctx, s.ln)
+				select {
+				case l.errs <- err:
+				default:
+				}
+			})
+		}
 	}
 	began.Wait()
 }
@@ -161,25 +159,32 @@ func withProtocols(c *tls.Config, names []string) *tls.Config {
 }
 
 // Addr returns the UDP address.
-func (l *Listener) Addr() net.Addr { return l.pc.LocalAddr() }
+func (l *Listener) Addr() net.Addr { return l.sockets[0].pc.LocalAddr() }
 
-// Transport returns the QUIC transport, for outgoing connections from the same port.
-func (l *Listener) Transport() *quic.Transport { return l.tr }
+// Transport returns the QUIC transport, for outgoing connections from the same port. With n sockets, these
+// see only one in n of their peers' stateless resets, which carry no connection id.
+func (l *Listener) Transport() *quic.Transport { return l.sockets[0].tr }
+
+// Sockets returns how many sockets are in use.
+func (l *Listener) Sockets() int { return len(l.sockets) }
 
 // Serve passes each connection to handle on its own goroutine, until ctx ends. It returns when all
 // of these have returned and the port is free. The handlers have to close their connections.
 func (l *Listener) Serve(ctx context.Context, handle func(context.Context, *Incoming)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	l.wg.Go(func() { l.dispatch(ctx, handle) })
+	for range l.sockets {
+		l.wg.Go(func() { l.dispatch(ctx, handle) })
+	}
 	defer context.AfterFunc(ctx, l.stop)()
 	err := <-l.errs
 	cancel()
 	l.stop()
-	l.ln.Close()
+	for _, s := range l.sockets {
+		s.ln.Close()
+	}
 	l.wg.Wait()
-	l.tr.Close()
-	l.pc.Close()
+	closeSockets(l.sockets)
 	return err
 }
 
@@ -196,13 +201,13 @@ func (l *Listener) dispatch(ctx context.Context, handle func(context.Context, *I
 }
 
 // acceptors is how many goroutines wait for new connections. quic-go queues only 32 more and
-// refuses the rest of a burst. Each goroutine takes 3 kB.
-const acceptors = 512
+// refuses the rest of a burst. Each goroutine takes 3 kB. Sockets share them, as they share the burst.
+const acceptors, minAcceptors = 512, 64
 
 // acceptLoop hands each connection to another goroutine.
-func (l *Listener) acceptLoop(ctx context.Context) error {
+func (l *Listener) acceptLoop(ctx context.Context, ln *quic.EarlyListener) error {
 	for {
-		c, err := l.ln.Accept(ctx)
+		c, err := ln.Accept(ctx)
 		if err != nil {
 			return fmt.Errorf("accept: %w", err)
 		}

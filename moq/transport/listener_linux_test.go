@@ -19,10 +19,10 @@ func TestListenerReadsBatches(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := l.tr.Conn.(interface {
+	if _, ok := l.Transport().Conn.(interface {
 		ReadBatch([]ipv4.Message, int) (int, error)
 	}); !ok {
-		t.Errorf("quic-go is given a %T", l.tr.Conn)
+		t.Errorf("quic-go is given a %T", l.Transport().Conn)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	stop()

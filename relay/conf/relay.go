@@ -134,6 +134,7 @@ type WebSocket struct {
 type QUIC struct {
 	MaxStreams    uint64        `key:"max_streams" help:"streams of each kind that one connection may have open; each group takes one"`
 	GSO           bool          `key:"gso" help:"let the kernel split large writes into packets (GSO); turn it off if a network card corrupts them"`
+	Sockets       uint64        `key:"sockets" help:"UDP sockets that share listen.bind and the work of receiving, on Linux; 0 = one for every 4 usable cores, at most 32"`
 	IdleTimeout   time.Duration `key:"idle_timeout" help:"close a silent connection after this long; 0 = never"`
 	KeepAlive     time.Duration `key:"keep_alive" help:"ping interval of an idle connection; 0 = off"`
 	MTUDiscovery  bool          `key:"mtu_discovery" help:"use packets larger than 1200 bytes where the path allows it"`

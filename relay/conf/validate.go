@@ -97,6 +97,7 @@ func (c *checker) backoff(b Backoff) {
 
 func (c *checker) quic(q QUIC) {
 	c.fail(q.MaxStreams == 0 || q.MaxStreams > 1<<60, "quic.max_streams", "must be from 1 to 2^60")
+	c.fail(q.Sockets > 64, "quic.sockets", "must be from 1 to 64, or 0 for a number that fits the cores")
 	c.fail(q.IdleTimeout > 0 && q.KeepAlive >= q.IdleTimeout, "quic.keep_alive",
 		"must be below quic.idle_timeout, or idle connections die in between")
 	c.fail(q.ReceiveWindow > 0 && q.StreamReceiveWindow > q.ReceiveWindow, "quic.stream_receive_window",

@@ -21,7 +21,7 @@ func packages(t *testing.T) []string {
 		switch base := path.Base(name); {
 		case err != nil:
 			return err
-		case d.IsDir() && name != "." && (base == "node_modules" || base == "testdata" || base[0] == '.'):
+		case d.IsDir() && name != "." && (base == "node_modules" || base == "testdata" || base[0] == '.' || base[0] == '_'):
 			return fs.SkipDir
 		case path.Ext(name) == ".go" && !seen[path.Dir(name)]:
 			seen[path.Dir(name)] = true

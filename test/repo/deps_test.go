@@ -171,7 +171,7 @@ func TestEveryPackageSaysWhatItIs(t *testing.T) {
 		if err != nil || !d.IsDir() {
 			return err
 		}
-		if name := d.Name(); path != "." && (name[0] == '.' || name == "testdata" || name == "node_modules" || name == "bin" || name == "dist") {
+		if name := d.Name(); path != "." && (name[0] == '.' || name[0] == '_' || name == "testdata" || name == "node_modules" || name == "bin" || name == "dist") {
 			return fs.SkipDir
 		}
 		if names, _ := filepath.Glob(filepath.Join(path, "*.go")); !slices.ContainsFunc(names, func(n string) bool { return !strings.HasSuffix(n, "_test.go") }) {
