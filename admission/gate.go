@@ -2,8 +2,8 @@
 // admitted nevertheless. It is state and rules, without a clock, a lock, a goroutine or a socket.
 //
 // [Load] turns readings of CPU time, waits and traffic into one figure, busy, from 0 to 1.
-// [Gate] turns busy into a verdict with hysteresis. [Pace] limits the rate of new viewers until a
-// verdict can show their load. [Places] remembers who has a place; they are always admitted.
+// [Gate] turns busy into a verdict with hysteresis. [Places] remembers who has a place; they are
+// always admitted.
 package admission
 
 import "time"
@@ -66,6 +66,8 @@ const (
 
 // Pace limits the rate of new viewers while the relay fills up, because their load shows only
 // after a while. The zero value is ready.
+//
+// Deprecated: it takes the cost of joining for load that stays, and the relay no longer uses it.
 type Pace struct {
 	left float64 // viewers that may come now: a token bucket
 	at   time.Time

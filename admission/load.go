@@ -53,18 +53,29 @@ func (l *Load) Observe(u Usage) (busy float64, cause Cause) {
 	for n := len(l.readings); n > 2 && (u.At.Sub(l.readings[1].At) >= window || n > maxReadings); n-- {
 		l.readings = append(l.readings[:0], l.readings[1:]...)
 	}
-	return between(l.readings[0], u)
+	return between(l.readings[0], u, l.waitedThroughout())
 }
 
-// between returns the value for the time from a to b.
-func between(a, b Usage) (busy float64, cause Cause) {
+// waitedThroughout reports whether there were long waits between all readings that had any waits. One
+// frame for thousands of viewers causes long waits too, but they end before the next frame.
+func (l *Load) waitedThroughout() bool {
+	for i, b := range l.readings[1:] {
+		if a := l.readings[i]; b.Waits > a.Waits && b.LongWaits == a.LongWaits {
+			return false
+		}
+	}
+	return true
+}
+
+// between returns the value for the time from a to b. standing: long waits went on all that time.
+func between(a, b Usage, standing bool) (busy float64, cause Cause) {
 	passed := b.At.Sub(a.At)
 	if passed <= 0 {
 		return 0, CPU
 	}
 	long, waits := b.LongWaits-a.LongWaits, b.Waits-a.Waits
 	switch {
-	case long > fewWaits && long*100 > waits: // the 99th percentile is a long wait
+	case standing && long > fewWaits && long*100 > waits: // the 99th percentile is a long wait
 		return 1, Waiting
 	case (b.Throttled-a.Throttled)*10 > b.Periods-a.Periods:
 		return 1, Throttled

@@ -104,3 +104,24 @@ func TestBusyIsAlwaysAShare(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitsCountOnlyWhileTheyLast(t *testing.T) {
+	for _, tt := range []struct {
+		slow int // of ten readings have long waits
+		want Cause
+	}{{4, CPU}, {9, CPU}, {10, Waiting}} {
+		var l Load
+		u := Usage{At: start, CPUs: 1, Idle: time.Hour}
+		var cause Cause
+		for i := range 30 {
+			u.At, u.Idle, u.Waits = u.At.Add(step), u.Idle+step, u.Waits+100
+			if i%10 < tt.slow {
+				u.LongWaits += 90
+			}
+			_, cause = l.Observe(u)
+		}
+		if cause != tt.want {
+			t.Errorf("long waits in %d of ten readings: the cause is %s, want %s", tt.slow, cause, tt.want)
+		}
+	}
+}

@@ -26,6 +26,7 @@ import (
 // judging lets a relay judge how busy it is, but change its mind only when a test says so.
 func judging(c *conf.Relay) {
 	c.Admission.Enabled = true
+	c.Admission.Busy = 1 // so that joins are not paced, however busy the machine is
 	c.Admission.BusyFor, c.Admission.ClearFor = time.Hour, time.Hour
 }
 

@@ -40,6 +40,9 @@ var lines = []struct{ file, in, line string }{
 	{"connection.go", "Conn", "arrivals arrivals"},
 	{"connection.go", "handleUnpackedShortHeaderPacket", "c.arrivals.add(pn)"},
 	{"connection.go", "run", "c.sendInline()"},
+	{"server.go", "baseServer", "refusals refusals"},
+	{"server.go", "handleInitialImpl", "s.watchRefusals()"},
+	{"server.go", "refuseNewConn", "if s.refuseWithReason(p, hdr) { return }"},
 }
 
 // constants have another value in the copy.

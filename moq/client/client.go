@@ -24,6 +24,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync"
@@ -175,8 +176,8 @@ func (c *Client) Run(ctx context.Context) error {
 // stable is how long a session must have lived to reset the wait between attempts.
 const stable = 10 * time.Second
 
-// Run keeps a session to url open until ctx ends, with a random wait between attempts. up is called
-// for each new session; it can be nil. Run returns the cause of ctx, or nil after
+// Run keeps a session to url open until ctx ends, with a random wait between attempts, or the one
+// that a full relay asks for. up is called for each new session; it can be nil. Run returns the cause of ctx, or nil after
 // [Client.Shutdown]. It returns the last error if the server refuses us, if the same violation ends
 // every session, or after GiveUp.
 func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
@@ -208,12 +209,27 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 		if time.Since(began) >= stable {
 			wait = cfg.Initial
 		}
-		cfg.Log.Warn("session ended; will retry", "err", err, "wait", wait)
-		if err := timing.Sleep(ctx, backoff.Jitter(wait)); err != nil {
+		pause := retryWait(err, wait)
+		cfg.Log.Warn("session ended; will retry", "err", err, "wait", pause.Round(time.Millisecond))
+		if err := timing.Sleep(ctx, pause); err != nil {
 			return err
 		}
 		wait = min(time.Duration(float64(wait)*cfg.Multiplier), cfg.Max)
 	}
+}
+
+// minRetry is the shortest wait that a full relay can ask for.
+const minRetry = 100 * time.Millisecond
+
+// retryWait returns how long to wait after err: as long as a full relay has asked for and up to a tenth
+// more, or else up to usual.
+func retryWait(err error, usual time.Duration) time.Duration {
+	told, full := transport.RetryAfter(err)
+	if !full {
+		return backoff.Jitter(usual)
+	}
+	told = max(told, minRetry)
+	return told + rand.N(told/10)
 }
 
 func once(ctx context.Context, url string, cfg Config, up func(*Client)) error {

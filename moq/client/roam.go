@@ -214,7 +214,7 @@ func (r *roamer) ended(now time.Time, v *visit, err error) error {
 	if v.client != nil && lived >= stable {
 		c.wait = r.cfg.Initial
 	}
-	c.notBefore = now.Add(backoff.Jitter(c.wait))
+	c.notBefore = now.Add(retryWait(err, c.wait))
 	c.wait = min(time.Duration(float64(c.wait)*r.cfg.Multiplier), r.cfg.Max)
 	if !v.retired.IsZero() {
 		return nil

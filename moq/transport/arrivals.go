@@ -43,6 +43,11 @@ func (a *arrivals) begin(ctx context.Context, info *quic.ClientInfo) (context.Co
 	if a.cfg.Refuse != nil && a.cfg.Refuse(info.RemoteAddr) {
 		return nil, errors.New("refused by limits")
 	}
+	if a.cfg.Postpone != nil {
+		if wait := a.cfg.Postpone(info.RemoteAddr); wait > 0 {
+			return nil, postponed(wait)
+		}
+	}
 	if a.n.Add(1) > int64(a.cfg.MaxHandshakes) {
 		a.n.Add(-1)
 		if a.cfg.Crowded != nil {

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -137,9 +138,20 @@ func dialBoth(ctx context.Context, u *url.URL, fallback string, cfg DialConfig) 
 	}
 	ws := *u
 	ws.Scheme = fallback
-	return race(ctx, cfg.WebSocketDelay,
-		func(ctx context.Context) (*Dialled, error) { return dialQUIC(ctx, u, cfg) },
-		func(ctx context.Context) (*Dialled, error) { return dialWebSocket(ctx, &ws, cfg) })
+	// A relay that is full can be reached over UDP. A WebSocket would add to its load, and leave the
+	// client with the worse transport.
+	var full atomic.Bool
+	return race(ctx, cfg.WebSocketDelay, func(ctx context.Context) (*Dialled, error) {
+		d, err := dialQUIC(ctx, u, cfg)
+		_, postponed := RetryAfter(err)
+		full.Store(postponed)
+		return d, err
+	}, func(ctx context.Context) (*Dialled, error) {
+		if full.Load() {
+			return nil, errors.New("WebSocket was not tried")
+		}
+		return dialWebSocket(ctx, &ws, cfg)
+	})
 }
 
 // dialSocket connects without TLS and negotiates the version in band.

@@ -35,6 +35,9 @@ type ListenConfig struct {
 	CheckOrigin func(*http.Request) bool
 	// Refuse reports whether to refuse an address before the TLS handshake; nil refuses none.
 	Refuse func(net.Addr) bool
+	// Postpone is asked next, and can refuse a client for now. It returns when the client should try
+	// again, see [RetryAfter]; 0 accepts it. nil accepts all.
+	Postpone func(net.Addr) time.Duration
 	// Unproven reports whether an address has to be verified with a round trip first (QUIC Retry);
 	// nil means none.
 	Unproven func(net.Addr) bool

@@ -33,7 +33,7 @@ type Listener struct {
 	Name string
 	// Refuse, if not nil, is asked about each connection; if it returns true the connection is closed.
 	// Set it before the first Accept.
-	Refuse func() bool
+	Refuse func(client net.Addr) bool
 
 	log *slog.Logger
 	// files is how many descriptors clients may use. A connection beyond them counts as a failure, so
@@ -69,7 +69,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 			if l.stalled.Swap(nil) != nil {
 				l.log.Info("listener is accepting again", "listener", l.Name)
 			}
-			if l.Refuse != nil && l.Refuse() {
+			if l.Refuse != nil && l.Refuse(c.RemoteAddr()) {
 				c.Close()
 				continue
 			}

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"math"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/admission"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/joins"
 )
 
 // admitter keeps new viewers out while the relay is too busy or cordoned. It is the lock around the
@@ -18,11 +20,15 @@ type admitter struct {
 	mu         sync.Mutex    // guards what follows
 	handshakes *rate.Limiter // bounds handshakes while the relay is saturated; nil = no limit
 	verdict    admission.Gate
-	busy       float64        // the last reading
-	rule       admission.Rule // that busy was last held to
-	pace       admission.Pace
+	busy       float64 // the last reading
+	pace       joins.Pacer
+	feeders    feeders
 	places     admission.Places
 	cordoned   bool
+	postponed  struct { // the last client that was told when to return
+		from  netip.AddrPort
+		until time.Time
+	}
 
 	saturations, kept, retries uint64 // see State
 	refused                    uint64 // viewers, since it last became saturated
@@ -41,7 +47,6 @@ func (g *admitter) configure(c conf.Admission) {
 func (g *admitter) observe(now time.Time, busy float64, rule admission.Rule) (changed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.rule = rule
 	g.busy = math.Round(1000*busy) / 1000
 	changed = g.verdict.Observe(now, busy, rule)
 	if changed && g.verdict.Saturated() {
@@ -51,11 +56,19 @@ func (g *admitter) observe(now time.Time, busy float64, rule admission.Rule) (ch
 	return changed
 }
 
+// paceBy sets the pace of joins by a reading, to which it adds the verdict and the viewers.
+func (g *admitter) paceBy(r joins.Reading) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	r.Saturated, r.Viewers = g.verdict.Saturated(), g.places.Taken()
+	g.pace.Observe(r)
+}
+
 // reset resets the verdict, while admission.enabled is off.
 func (g *admitter) reset() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.verdict, g.busy, g.rule = admission.Gate{}, 0, admission.Rule{}
+	g.verdict, g.busy, g.pace = admission.Gate{}, 0, joins.Pacer{}
 }
 
 func (g *admitter) fullLocked() bool { return g.cordoned || g.verdict.Saturated() }
@@ -83,7 +96,7 @@ func (g *admitter) enter(now time.Time, v admission.Viewer, session uint64, over
 	switch {
 	case g.fullLocked():
 		reason = refusedFull
-	case !g.pace.Allow(now, g.busy, g.places.Taken(), g.rule):
+	case !g.pace.Seat(now, g.places.Taken()):
 		reason = refusedCrowd
 	}
 	in, guest := g.places.Enter(now, v, session, reason != "")

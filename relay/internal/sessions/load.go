@@ -10,6 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/joins"
 )
 
 // busyInterval is the time between two readings of the load.
@@ -26,8 +27,10 @@ func (t *Table) WatchLoad(ctx context.Context) error {
 			load = admission.Load{}
 			continue
 		}
-		busy, cause := load.Observe(t.usage(cpus, c))
+		usage := t.usage(cpus, c)
+		busy, cause := load.Observe(usage)
 		t.ObserveLoad(time.Now(), busy, cause, c)
+		t.admitter.paceBy(joins.Reading{Usage: usage, Busy: busy, Cause: cause, Rule: ruleOf(c)})
 	}
 	return nil
 }
@@ -35,8 +38,7 @@ func (t *Table) WatchLoad(ctx context.Context) error {
 // ObserveLoad takes a reading of busy, and logs when that saturates the relay or ends it.
 func (t *Table) ObserveLoad(now time.Time, busy float64, cause admission.Cause, c *conf.Admission) {
 	before := t.admitter.state(now)
-	rule := admission.Rule{Busy: c.Busy, BusyFor: c.BusyFor, Clear: c.Clear, ClearFor: c.ClearFor}
-	if !t.admitter.observe(now, busy, rule) {
+	if !t.admitter.observe(now, busy, ruleOf(c)) {
 		return
 	}
 	if before.Saturated {
@@ -45,6 +47,10 @@ func (t *Table) ObserveLoad(now time.Time, busy float64, cause admission.Cause, 
 		return
 	}
 	t.log.Warn("relay is too busy: new viewers are refused, those that it has stay", "busy", t.admitter.state(now).Busy, "reason", cause)
+}
+
+func ruleOf(c *conf.Admission) admission.Rule {
+	return admission.Rule{Busy: c.Busy, BusyFor: c.BusyFor, Clear: c.Clear, ClearFor: c.ClearFor}
 }
 
 // usage reads what the relay has used so far.

@@ -15,7 +15,7 @@ import (
 const (
 	refusedSessions  = "limit_sessions"
 	refusedAddress   = "limit_sessions_per_address"
-	RefusedFlood     = "limit_handshakes" // before its TLS handshake, by a full relay
+	RefusedFlood     = "limit_handshakes" // before its TLS handshake, for want of time
 	RefusedPending   = "limit_greeting"   // too many sessions or requests are not authorised yet
 	refusedFetches   = "limit_fetches"    // too many requests wait for a group
 	RefusedSetup     = "setup"            // it failed before or during SETUP

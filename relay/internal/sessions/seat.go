@@ -59,6 +59,9 @@ func (s *Session) Seat(ctx context.Context, e session.Engine, g auth.Grant, role
 		s.turnAway(ctx, e, reason)
 		return false
 	}
+	if kind == sessionlog.Peer || kind == sessionlog.Publisher && (!g.Public || role == lite.RolePublisher) {
+		s.table.admitter.addFeeder(s.Request.Remote.Addr())
+	}
 	s.ready()
 	s.enterTier(g.Tier)
 	s.status.Store(&Status{kind, e, g, role})

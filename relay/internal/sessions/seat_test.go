@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -41,13 +42,13 @@ func TestHandshakeLimit(t *testing.T) {
 		g.configure(conf.Admission{Handshakes: c.limit})
 		g.observe(now, 1, admission.Rule{Busy: 0.85})
 		free := uint64(0)
-		for free < 1000 && !g.unproven(now) && !g.flooded(now) {
+		for free < 1000 && !g.unproven(now) && !g.flooded(now, netip.Addr{}) {
 			free++
 		}
 		if free != c.before {
 			t.Errorf("limit %d: %d clients came without a proof, want %d", c.limit, free, c.before)
 		}
-		if c.limit == 10 && g.flooded(now) {
+		if c.limit == 10 && g.flooded(now, netip.Addr{}) {
 			t.Error("who has proven its address is turned away")
 		}
 	}

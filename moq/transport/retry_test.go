@@ -1,0 +1,69 @@
+package transport
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quic-go/quic-go"
+
+	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/moq/session/core"
+)
+
+func TestRetryAfter(t *testing.T) {
+	closed := func(reason string) error { return &core.CloseError{Code: 567, Reason: reason, Remote: true} }
+	for _, tt := range []struct {
+		err  error
+		want time.Duration // negative: the relay is not full
+	}{
+		{fmt.Errorf("handshake: %w", closed("full; retry-ms=2000")), 2 * time.Second},
+		{closed("full; retry-ms=4000000000"), maxRetry},
+		{closed("full; retry-ms=-1"), -1},
+		{closed("full; retry-ms="), -1},
+		{closed("2000"), -1},
+		{&core.CloseError{Code: 567, Reason: "full; retry-ms=2000"}, -1},
+		{&quic.TransportError{Remote: true, ErrorCode: quic.ConnectionRefused, ErrorMessage: "full; retry-ms=250"}, 250 * time.Millisecond},
+		{&quic.TransportError{Remote: true, ErrorCode: quic.ConnectionRefused}, -1},
+		{errors.New("full; retry-ms=2000"), -1},
+		{nil, -1},
+	} {
+		if got, ok := RetryAfter(tt.err); ok != (tt.want >= 0) || ok && got != tt.want {
+			t.Errorf("RetryAfter(%v) = %v, %v, want %v", tt.err, got, ok, tt.want)
+		}
+	}
+}
+
+func TestPostponedClientsLearnWhenToReturn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const delay, wait = 50 * time.Millisecond, 1500 * time.Millisecond
+		n := simlink.New(t, 1)
+		serve(t, n, "127.0.0.1:1", ListenConfig{Postpone: func(net.Addr) time.Duration { return wait }})
+		var crowd sync.WaitGroup
+		for i := range 20 {
+			cfg := from(n.Host(fmt.Sprintf("10.0.1.%d:1", i+1), simlink.Line{Delay: delay}))
+			if DelayBased() { // built with our copy of quic-go; without it there is no reason, and the fallback is tried
+				cfg.WebSocketDelay = time.Minute
+			}
+			crowd.Go(func() {
+				began := time.Now()
+				_, err := Dial(t.Context(), []string{"moqt", "https"}[i%2]+"://127.0.0.1:1/", cfg)
+				if refused, ok := errors.AsType[*quic.TransportError](err); !ok || refused.ErrorCode != quic.ConnectionRefused {
+					t.Errorf("dial: %v, want a refusal", err)
+					return
+				}
+				got, _ := RetryAfter(err)
+				if took := time.Since(began); DelayBased() && (got != wait || took >= 3*delay || !strings.Contains(err.Error(), "WebSocket was not tried")) {
+					t.Errorf("after %v: %v; want to be told %v after one round trip", took, err, wait)
+				}
+			})
+		}
+		crowd.Wait()
+		time.Sleep(time.Minute)
+	})
+}

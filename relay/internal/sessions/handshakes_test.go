@@ -1,0 +1,68 @@
+package sessions
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/admission"
+	"github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/relay/internal/joins"
+)
+
+// stormed returns an admitter that a crowd has left no time for handshakes.
+func stormed(t *testing.T, now time.Time) *admitter {
+	t.Helper()
+	g, c := new(admitter), conf.Default().Admission
+	g.paceBy(joins.Reading{Usage: admission.Usage{At: now, CPUs: 1}, Cause: admission.CPU, Rule: ruleOf(&c)})
+	for range 1000 {
+		if g.flooded(now, netip.Addr{}) {
+			return g
+		}
+	}
+	t.Fatal("1,000 handshakes at once were accepted")
+	return nil
+}
+
+func TestPublisherGetsThroughAStorm(t *testing.T) {
+	now, encoder := time.Now(), netip.MustParseAddr("192.0.2.1")
+	g := stormed(t, now)
+	if !g.flooded(now, encoder) {
+		t.Error("an unknown address got a handshake")
+	}
+	g.addFeeder(encoder)
+	got := 0
+	for got < 1000 && !g.flooded(now, encoder) {
+		got++
+	}
+	if got != feederHandshakes {
+		t.Errorf("a publisher's address got %d handshakes, want %d", got, feederHandshakes)
+	}
+}
+
+func TestFeedersAreBounded(t *testing.T) {
+	var f feeders
+	addr := netip.MustParseAddr("10.0.0.0")
+	for range maxFeeders + 100 {
+		addr = addr.Next()
+		f.add(addr)
+	}
+	if len(f.addrs) != maxFeeders || !f.allow(time.Now(), addr) {
+		t.Errorf("%d addresses are kept, want %d with the newest", len(f.addrs), maxFeeders)
+	}
+}
+
+func TestWaitOfARefusedClient(t *testing.T) {
+	const retry = 2 * time.Second
+	now := time.Now()
+	g := stormed(t, now)
+	a, b := netip.MustParseAddrPort("192.0.2.1:1"), netip.MustParseAddrPort("192.0.2.1:2")
+	first, again, second := g.wait(now, a, retry), g.wait(now, a, retry), g.wait(now, b, retry)
+	if again != first || second <= first || second >= retry {
+		t.Errorf("waits of %v and %v for two packets of one client, and %v for the next client", first, again, second)
+	}
+	g.cordoned = true
+	if wait := g.wait(now, a, retry); wait != retry {
+		t.Errorf("a wait of %v at a full relay, want admission.retry_ms", wait)
+	}
+}
