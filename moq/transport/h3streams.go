@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"io"
 	"time"
 
@@ -17,38 +16,34 @@ const unsortedStays = 10 * time.Second
 // session, the others belong to HTTP/3.
 type h3Streams struct {
 	*openStreams
-	bidis chan *quic.Stream
-	unis  chan *quic.ReceiveStream
+	bidis sorter[*quic.Stream]
+	unis  sorter[*quic.ReceiveStream]
 }
 
 func newH3Streams(c *quic.Conn) *h3Streams {
-	return &h3Streams{
-		openStreams: newOpenStreams(c),
-		bidis:       make(chan *quic.Stream), unis: make(chan *quic.ReceiveStream),
-	}
+	return &h3Streams{openStreams: newOpenStreams(c)}
 }
 
-// sort sorts streams in the background until the connection ends. bidi and uni receive those of
-// HTTP/3.
+// sort begins to sort streams. bidi and uni receive those of HTTP/3.
 func (s *h3Streams) sort(bidi func(*quic.Stream), uni func(*quic.ReceiveStream)) {
 	ctx := s.c.Context()
-	go sortLoop(ctx, s.acceptBidi, func(stream *quic.Stream) {
+	s.bidis.start(ctx, s.acceptBidi, func(stream *quic.Stream) {
 		switch kind, err := readHeader(stream, bidiStreamType); {
 		case err != nil:
 			stream.CancelRead(rejected)
 			stream.CancelWrite(rejected)
 		case kind == bidiStreamType:
-			hand(ctx, s.bidis, stream)
+			s.bidis.hand(stream)
 		default:
 			bidi(stream)
 		}
 	})
-	go sortLoop(ctx, s.acceptUni, func(stream *quic.ReceiveStream) {
+	s.unis.start(ctx, s.acceptUni, func(stream *quic.ReceiveStream) {
 		switch kind, err := readHeader(stream, uniStreamType); {
 		case err != nil:
 			stream.CancelRead(rejected)
 		case kind == uniStreamType:
-			hand(ctx, s.unis, stream)
+			s.unis.hand(stream)
 		default:
 			uni(stream)
 		}
@@ -57,18 +52,6 @@ func (s *h3Streams) sort(bidi func(*quic.Stream), uni func(*quic.ReceiveStream))
 
 // rejected is the code for streams with an invalid header.
 const rejected = quic.StreamErrorCode(http3.ErrCodeGeneralProtocolError)
-
-// sortLoop calls sort for each stream on its own goroutine. The peer's stream limit also limits
-// these.
-func sortLoop[T any](ctx context.Context, accept func(context.Context) (T, error), sort func(T)) {
-	for {
-		stream, err := accept(ctx)
-		if err != nil {
-			return
-		}
-		go sort(stream)
-	}
-}
 
 // peeker is a stream that can be read without consuming data.
 type peeker interface {
@@ -95,11 +78,4 @@ func readHeader(s peeker, want uint64) (kind uint64, err error) {
 		_, err = quicvarint.Read(r)
 	}
 	return kind, err
-}
-
-func hand[T any](ctx context.Context, to chan<- T, v T) {
-	select {
-	case to <- v:
-	case <-ctx.Done():
-	}
 }

@@ -133,7 +133,7 @@ func (w *wtConn) OpenUniStream() (core.SendStream, error) {
 }
 
 func (w *wtConn) AcceptStream(ctx context.Context) (core.Stream, error) {
-	s, err := take(ctx, w.ctx, w.bidis)
+	s, err := w.bidis.take(ctx, w.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -142,23 +142,12 @@ func (w *wtConn) AcceptStream(ctx context.Context) (core.Stream, error) {
 }
 
 func (w *wtConn) AcceptUniStream(ctx context.Context) (core.ReceiveStream, error) {
-	s, err := take(ctx, w.ctx, w.unis)
+	s, err := w.unis.take(ctx, w.ctx)
 	if err != nil {
 		return nil, err
 	}
 	w.settledAt()
 	return wtReceive{receiveStream{s: s}, w.ctx}, nil
-}
-
-func take[T any](ctx, conn context.Context, from <-chan T) (v T, err error) {
-	select {
-	case v = <-from:
-		return v, nil
-	case <-conn.Done():
-		return v, context.Cause(conn)
-	case <-ctx.Done():
-		return v, context.Cause(ctx)
-	}
 }
 
 func (w *wtConn) SendDatagram(p []byte) error { return w.datagrams.send(p) }

@@ -24,8 +24,8 @@ type h3Conn struct {
 	taken   atomic.Bool // a session was requested
 }
 
-// serveH3 serves an HTTP/3 connection until it ends. When ctx ends, the session has time to close
-// with its own code.
+// serveH3 begins to serve an HTTP/3 connection, for whose end Serve then waits. When ctx ends, the session has time to
+// close with its own code.
 func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	h := &h3Conn{l: l, c: c, streams: newH3Streams(c)}
 	server := &http3.Server{Handler: h, MaxHeaderBytes: 32 << 10}
@@ -43,12 +43,16 @@ func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	h.idle = time.AfterFunc(l.cfg.Handshake, func() {
 		c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "no session")
 	})
-	defer h.idle.Stop()
-	defer context.AfterFunc(ctx, func() {
+	stop := context.AfterFunc(ctx, func() {
 		time.AfterFunc(2*flushTime, func() { c.CloseWithError(0, "") })
-	})()
+	})
+	l.wg.Add(1)
+	context.AfterFunc(c.Context(), func() {
+		h.idle.Stop()
+		stop()
+		l.wg.Done()
+	})
 	h.streams.sort(raw.HandleRequestStream, raw.HandleUnidirectionalStream)
-	<-c.Context().Done()
 }
 
 // ServeHTTP answers CONNECT with 200, even if the peer will be refused: browsers only report the

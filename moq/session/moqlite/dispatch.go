@@ -164,7 +164,9 @@ func (s *Session) untilClosed(ctx context.Context, q *request) (_ context.Contex
 // awaitClose waits until the peer closes its half, and returns what ended it.
 func (s *Session) awaitClose(q *request) error {
 	if q.class == core.ClassProbe {
-		io.Copy(io.Discard, q.r) // targets, which we ignore
+		for err := error(nil); err == nil; { // io.Copy would hold 8 kB for as long as the stream is open
+			_, err = q.r.Discard(q.r.Size()) // targets, which we ignore
+		}
 	}
 	switch _, err := q.r.ReadByte(); err {
 	case nil:

@@ -24,16 +24,17 @@ type flights struct {
 }
 
 const (
-	minFlights = 1 << 6
-	maxFlights = 1 << 15 // more than QUIC libraries track
+	idleFlights = 1 << 2  // enough for a connection that sends no media
+	minFlights  = 1 << 6  // from here on, packets that were overtaken are forgotten to make room
+	maxFlights  = 1 << 15 // more than QUIC libraries track
 )
 
-func newFlights() flights { return flights{ring: make([]flight, minFlights), largest: -1} }
+func newFlights() flights { return flights{ring: make([]flight, idleFlights), largest: -1} }
 
 func (f *flights) slot(number int64) *flight { return &f.ring[number&int64(len(f.ring)-1)] }
 
 func (f *flights) put(p flight) {
-	for old := f.slot(p.number); old.size > 0 && old.number > f.largest && len(f.ring) < maxFlights; old = f.slot(p.number) {
+	for old := f.slot(p.number); old.size > 0 && f.keeps(old); old = f.slot(p.number) {
 		small := f.ring
 		f.ring = make([]flight, 2*len(small))
 		for _, p := range small {
@@ -43,6 +44,11 @@ func (f *flights) put(p flight) {
 		}
 	}
 	*f.slot(p.number), f.newest = p, p.number
+}
+
+// keeps reports whether the ring grows rather than forget p.
+func (f *flights) keeps(p *flight) bool {
+	return len(f.ring) < minFlights || p.number > f.largest && len(f.ring) < maxFlights
 }
 
 // arrived notes that a packet has arrived, and its round-trip time in those that it has overtaken.
