@@ -66,7 +66,7 @@ func (s *Session) discover(ctx context.Context) error {
 		}
 		s.learnSetup(s.peerSetup)
 	}
-	err = d.read(bufio.NewReaderSize(countReads{stream, s, core.ClassAnnounce}, 1024))
+	err = d.read(bufio.NewReaderSize(countReads{stream, s, core.ClassAnnounce}, 256))
 	stream.Reset(core.StreamCancelled)
 	if err == io.EOF { // the peer has nothing more to announce
 		for _, l := range d.bySuffix {

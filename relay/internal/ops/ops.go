@@ -60,6 +60,7 @@ func (r *Relay) Handle(mux *http.ServeMux) {
 	mux.HandleFunc("POST /sessions/revalidate", r.serveRevalidate)
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	mux.HandleFunc("GET /debug/pprof/cmdline", serveProgramName)
+	mux.Handle("GET /debug/pprof/mutex", new(mutexProfile))
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
