@@ -42,7 +42,7 @@ func TestIdleSession(t *testing.T) {
 			ctx, stop := context.WithCancel(t.Context())
 			defer stop()
 			dial := transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1}
-			hold := bench.HoldConfig{URL: c.scheme + "://" + config.Addr + "/", Dial: dial, Sessions: sessions, Ramp: 5 * time.Second}
+			hold := bench.HoldConfig{URL: c.scheme + "://" + config.Addr + "/", Dial: dial, Protocol: "moq-lite-05", Sessions: sessions, Ramp: 5 * time.Second}
 			_, err := bench.Hold(ctx, hold, func(bench.Held) {
 				defer stop()
 				time.Sleep(time.Second) // they idle
