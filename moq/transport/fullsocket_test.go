@@ -52,7 +52,7 @@ func TestFullSocket(t *testing.T) {
 			TLS:   &tls.Config{Certificates: []tls.Certificate{testcert.NewCA(t, "ca").Server(t, "localhost").TLS}},
 		}))
 		conns := make(chan core.Conn)
-		go l.Serve(t.Context(), func(_ context.Context, in *Incoming) { conns <- in.Conn })
+		go func() { _ = l.Serve(t.Context(), func(_ context.Context, in *Incoming) { conns <- in.Conn }) }()
 		client := must(Dial(t.Context(), "moqt://10.0.0.1/", from(n.Host("10.0.0.2:1", simlink.Line{Delay: time.Millisecond})))).Conn
 		defer client.Close(core.CodeNoError, "")
 		server := <-conns

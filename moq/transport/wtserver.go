@@ -34,7 +34,7 @@ func (l *Listener) serveH3(ctx context.Context, c *quic.Conn) {
 	raw, err := server.NewRawServerConn(c)
 	if err != nil {
 		l.cfg.Log.Debug("HTTP/3 connection", "err", err)
-		c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeStreamCreationError), "")
+		_ = c.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeStreamCreationError), "")
 		return
 	}
 	if !l.awaitHandshake(ctx, c) {
