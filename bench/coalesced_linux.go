@@ -85,6 +85,18 @@ func (c *coalesced) ReadBatch(list []ipv4.Message, _ int) (n int, err error) {
 	return 1, nil
 }
 
+// TryWriteMsgUDP sends b to an IPv4 address if that takes no waiting. The quic-go that build/quic makes finds it by its
+// name, and saves waking a goroutine for each acknowledgement.
+func (c *coalesced) TryWriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (sent bool) {
+	ip := addr.IP.To4()
+	if ip == nil {
+		return false
+	}
+	to := &syscall.SockaddrInet4{Addr: [4]byte(ip), Port: addr.Port}
+	err := c.raw.Control(func(fd uintptr) { sent = syscall.Sendmsg(int(fd), b, oob, to, 0) == nil })
+	return err == nil && sent
+}
+
 // next waits for a packet.
 func (c *coalesced) next() ([]byte, error) {
 	if len(c.rest) == 0 {
