@@ -3,6 +3,7 @@ package egress
 import (
 	"bytes"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,12 +26,13 @@ type groupSender struct {
 	v       *Delivery
 	stream  core.SendStream
 	r       moq.GroupReader
-	rest    []byte // read from r but not written yet
-	last    bool   // rest ends the group
-	mixed   bool   // frames are re-encoded for this peer
-	until   int    // last frame wanted; only if mixed
-	piece   []byte // a re-encoded chunk
-	frames  int    // counted so far
+	moving  sync.Mutex // held while drain advances r
+	rest    []byte     // read from r but not written yet
+	last    bool       // rest ends the group
+	mixed   bool       // frames are re-encoded for this peer
+	until   int        // last frame wanted; only if mixed
+	piece   []byte     // a re-encoded chunk
+	frames  int        // counted so far
 	urgency int8
 
 	begun    bool // some of the group has been read
@@ -57,6 +59,13 @@ func (g *groupSender) moves() { g.moved.Store(int64(time.Since(g.v.since))) }
 // behind other data, it also has to be as far behind by its timestamps: those of a burst are not.
 func (g *groupSender) stuck() bool {
 	return time.Since(g.v.since)-time.Duration(g.moved.Load()) >= stall && (g.v.sub.Behind(&g.r, stall) || g.v.sender.backlog.idle())
+}
+
+// unread returns what has not been taken from the group. It may be called while the group is busy.
+func (g *groupSender) unread() moq.Amount {
+	g.moving.Lock()
+	defer g.moving.Unlock()
+	return g.r.Rest()
 }
 
 func (g *groupSender) setUrgency(urgency int8) {
@@ -255,7 +264,10 @@ func (g *groupSender) drain() {
 		}
 		g.rest = nil
 		g.moves()
-		if _, err := g.fill(nil); err != nil {
+		g.moving.Lock()
+		_, err := g.fill(nil)
+		g.moving.Unlock()
+		if err != nil {
 			break // push gets the same error and resets the stream
 		}
 	}

@@ -15,10 +15,10 @@ func (v *Delivery) feed() []*groupSender {
 		switch {
 		case g.push(): // what can be sent at once is sent, even if the group has expired
 		case g.busy.Load() && v.sub.Overdue(&g.r): // otherwise only its end is missing, which may come late
-			reset(v.sender.counters.Load(), g.r.Rest())
+			reset(v.sender.counters.Load(), g.unread())
 			g.stream.Reset(core.StreamExpired)
 		case g.r.Err() != nil: // it was removed while its stream was blocked
-			reset(v.sender.counters.Load(), g.r.Rest())
+			reset(v.sender.counters.Load(), g.unread())
 			g.stream.Reset(StreamCode(g.r.Err()))
 		default:
 			kept = append(kept, g)
@@ -115,7 +115,7 @@ func (v *Delivery) room() bool {
 		if v.sender.patient || !oldest.stuck() {
 			return false
 		}
-		reset(v.sender.counters.Load(), oldest.r.Rest())
+		reset(v.sender.counters.Load(), oldest.unread())
 		oldest.stream.Reset(core.StreamTooFarBehind)
 		v.open = v.open[1:]
 	}
