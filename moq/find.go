@@ -2,6 +2,7 @@ package moq
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/moq/route"
@@ -127,17 +128,7 @@ func (o *Origin) Len() int {
 func (o *Origin) Paths(prefix string, r Reader) []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.pathsLocked(prefix, r)
-}
-
-func (o *Origin) pathsLocked(prefix string, r Reader) []string {
-	var paths []string
-	for path := range o.paths.beginning(prefix) {
-		if o.names[path].b != nil && visible(path, prefix, r) {
-			paths = append(paths, path)
-		}
-	}
-	return paths
+	return slices.Collect(o.availableLocked(prefix, r))
 }
 
 // visible reports whether a reader that watches prefix may see path.

@@ -15,6 +15,7 @@ type Neighbour struct {
 	relay atomic.Bool         // the peer has announced broadcasts of others
 	paths map[string]struct{} // announced paths; guarded by o.mu
 	pulls map[string]int      // how often it pulls each announced path from us; guarded by o.mu
+	left  bool                // its supplies are removed as their paths are settled; guarded by o.mu
 
 	trusted atomic.Bool  // the peer belongs to the cluster
 	flows   atomic.Int64 // monitored broadcasts that are pulled from it
@@ -133,9 +134,7 @@ func (n *Neighbour) Offers() int {
 // Leave removes the connection and all its announcements.
 func (n *Neighbour) Leave(now time.Time) {
 	n.o.update(now, func(now time.Time) []route.Change {
-		for path := range n.paths {
-			n.dropLocked(path)
-		}
+		n.left, n.paths = true, make(map[string]struct{})
 		return n.o.table.Lose(now, n.id)
 	})
 }

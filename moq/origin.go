@@ -2,7 +2,7 @@ package moq
 
 import (
 	"context"
-	"maps"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -68,7 +68,7 @@ type supply struct {
 
 func (n *name) supply(p route.Peer) (s supply, ok bool) {
 	for _, s := range n.supplies {
-		if s.peer == p {
+		if s.peer == p && !s.from.left {
 			return s, true
 		}
 	}
@@ -87,6 +87,7 @@ func NewOrigin(id uint64, cache *Cache) *Origin {
 
 // NewRoutedOrigin is like NewOrigin, with limits for routes.
 func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
+	cfg.Batch = pathBatch
 	return &Origin{
 		id: cfg.Self, cache: cache, table: route.New(cfg), names: make(map[string]*name), watchers: make(map[string]map[*Watcher]struct{}),
 		carries: make(map[string]struct{}), now: time.Unix(0, 0), duec: make(chan struct{}, 1), keeper: make(chan struct{}, 1),
@@ -101,24 +102,35 @@ func (o *Origin) ID() uint64 { return o.id }
 func (o *Origin) Cache() *Cache { return o.cache }
 
 // update runs f on the table and applies the changes: it notifies watchers and switches broadcasts
-// to other routes.
+// to other routes. If f changes more than a batch of paths, update goes on until all are done.
 func (o *Origin) update(now time.Time, f func(now time.Time) []route.Change) {
+	if before, after := o.updateBatch(now, f); after > before {
+		for after > 0 {
+			runtime.Gosched()
+			_, after = o.updateBatch(now, o.table.Advance)
+		}
+	}
+}
+
+// updateBatch is one step of update. It returns the table's backlog before and after f.
+func (o *Origin) updateBatch(now time.Time, f func(now time.Time) []route.Change) (before, after int) {
 	o.mu.Lock()
 	if now.After(o.now) {
 		o.now = now
 	}
-	due := o.table.Next()
+	due, before := o.table.Next(), o.table.Backlog()
 	for _, c := range f(o.now) {
 		o.settleLocked(c.Name)
 	}
 	if !o.table.Next().Equal(due) {
 		o.signalLocked()
 	}
-	moving := len(o.moves) > 0
+	moving, after := len(o.moves) > 0, o.table.Backlog()
 	o.mu.Unlock()
 	if moving {
 		o.move()
 	}
+	return before, after
 }
 
 // move applies pending switches in order.
@@ -145,6 +157,7 @@ func (o *Origin) signalLocked() {
 func (o *Origin) settleLocked(path string) {
 	n := o.names[path]
 	if n != nil {
+		n.supplies = slices.DeleteFunc(n.supplies, func(s supply) bool { return s.from.left })
 		serving, b := n.serving, n.b
 		o.serveLocked(path, n)
 		o.secondLocked(path, n, serving != n.serving || b != n.b)
@@ -244,15 +257,35 @@ func (o *Origin) Claim(ctx context.Context) (release func(), ok bool) {
 
 // Advance does what is due at now.
 func (o *Origin) Advance(now time.Time) {
-	o.update(now, func(now time.Time) []route.Change {
-		changes := o.table.Advance(now)
-		for _, path := range slices.Sorted(maps.Keys(o.carries)) {
-			changes = append(changes, o.reportCarryLocked(path)...)
+	for more := true; more; {
+		o.updateBatch(now, func(now time.Time) []route.Change {
+			changes := o.table.Advance(now)
+			next := o.table.Next()
+			changes = append(changes, o.reportCarriesLocked()...)
+			more = len(o.carries) > 0 || !next.IsZero() && !next.After(now)
+			return changes
+		})
+		if more {
+			runtime.Gosched()
 		}
-		clear(o.carries)
-		return changes
-	})
+	}
 	o.sample(now)
+}
+
+// reportCarriesLocked reports a batch of the paths that have gained or lost readers.
+func (o *Origin) reportCarriesLocked() (changes []route.Change) {
+	var paths []string
+	for path := range o.carries {
+		if paths = append(paths, path); len(paths) == pathBatch {
+			break
+		}
+	}
+	slices.Sort(paths)
+	for _, path := range paths {
+		delete(o.carries, path)
+		changes = append(changes, o.reportCarryLocked(path)...)
+	}
+	return changes
 }
 
 // Due returns when Advance has to be called next; zero = not yet. changed receives a token when

@@ -49,9 +49,12 @@ func (l *pathList) remove(path string) {
 
 // beginning yields the paths that start with a string, in order. The list must not change
 // meanwhile.
-func (l *pathList) beginning(start string) iter.Seq[string] {
+func (l *pathList) beginning(start string) iter.Seq[string] { return l.beginningFrom(start, start) }
+
+// beginningFrom is beginning without the paths that sort before from.
+func (l *pathList) beginningFrom(start, from string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		r, i := l.find(start)
+		r, i := l.find(from)
 		for ; r < len(l.runs); r, i = r+1, 0 {
 			for _, path := range l.runs[r][i:] {
 				if !strings.HasPrefix(path, start) || !yield(path) {

@@ -70,12 +70,12 @@ func (o *Origin) Watch(prefix string, r Reader) *Watcher {
 		o: o, prefix: prefix, reader: r, wakec: make(chan struct{}, 1),
 		reported: make(map[string]*report), dirty: make(map[string]struct{}),
 	}
-	w.markAllLocked()
 	if o.watchers[prefix] == nil {
 		o.watchers[prefix] = make(map[*Watcher]struct{})
 		o.watched.add(prefix)
 	}
 	o.watchers[prefix][w] = struct{}{}
+	w.markAllLocked()
 	return w
 }
 
@@ -86,12 +86,12 @@ func (w *Watcher) Recheck() {
 	w.markAllLocked()
 }
 
-// markAllLocked marks everything that the reader may see.
+// markAllLocked marks everything that the reader may see. It releases the lock in between.
 func (w *Watcher) markAllLocked() {
 	if t, _ := w.o.coverLocked(w.prefix, w.reader); t != nil && w.mayCover() {
 		w.markLocked(w.prefix)
 	}
-	for _, path := range w.o.pathsLocked(w.prefix, w.reader) {
+	for path := range w.o.availableLocked(w.prefix, w.reader) {
 		w.markLocked(path)
 	}
 }
@@ -142,7 +142,10 @@ func (w *Watcher) Changed() <-chan struct{} { return w.wakec }
 func (w *Watcher) Next() (ev Event, ok bool) {
 	w.o.mu.Lock()
 	defer w.o.mu.Unlock()
-	for len(w.queue) > 0 {
+	for n := 1; len(w.queue) > 0; n++ {
+		if n%pathBatch == 0 { // none of them was for this reader
+			w.o.yieldLocked()
+		}
 		path := w.queue[0]
 		w.queue = w.queue[1:]
 		delete(w.dirty, path)

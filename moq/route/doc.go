@@ -114,4 +114,5 @@
 // and each takes about 100 bytes here. Everything else that is remembered for a name is limited
 // (64 withdrawals, 8 sources, 16 silent neighbours) and expires. A call takes time proportional to
 // the routes of the name, or to the names of the connection; a change of health, to the carried names.
+// Config.Batch spreads that over several calls.
 package route

@@ -23,6 +23,7 @@ type entry struct {
 	loyalty     loyalty
 	cause       Cause // why the last source was left
 	listed      bool  // it is in Table.carried
+	queued      bool  // it is in Table.backlog
 
 	protect, viewers bool  // see Protect
 	second           *link // of the route that is pulled besides the serving one; nil: none

@@ -30,6 +30,9 @@ type Config struct {
 	MaxHops int
 	// Linger is how long the routes of a lost connection remain announced; 0 = not at all.
 	Linger time.Duration
+	// Batch bounds how many names one call reviews; 0 = no bound. The others are due immediately, see
+	// [Table.Next].
+	Batch int
 }
 
 // Table has the routes that a relay knows, and chooses one for each name and reader. It has no
@@ -46,6 +49,7 @@ type Table struct {
 	chains    chains
 	relays    relayIDs
 	agenda    agenda
+	backlog   []*entry // names that wait to be reviewed, the next ones last
 	carried   entrySet // names that are pulled through us
 	limited   []*link  // links with a capacity
 	unhealthy map[*link]struct{}
@@ -88,15 +92,6 @@ func (t *Table) SetLink(now time.Time, p Peer, l Link) []Change {
 	t.relays.update(k)
 	t.listLimited(k)
 	return t.reviewAll(k.entries, at)
-}
-
-// reviewAll reviews names whose routes have changed.
-func (t *Table) reviewAll(names []*entry, at instant) []Change {
-	changes := make([]Change, 0, len(names))
-	for _, e := range names {
-		changes = t.review(changes, e, at, true)
-	}
-	return sorted(changes)
 }
 
 // Learn adds or updates an announcement. An error means that the hop list is refused and the peer
@@ -221,12 +216,9 @@ func (t *Table) Lose(now time.Time, p Peer) []Change {
 	t.relays.update(k)
 	t.listLimited(k)
 	t.listHealth(k)
-	touched := t.dropDownstream(k)
-	if t.cfg.Linger > 0 && !p.IsLocal() {
+	touched := append(t.dropDownstream(k), k.entries...)
+	if k.until = at; !p.IsLocal() { // a review removes the routes whose time is over
 		k.until = at.add(t.cfg.Linger)
-		touched = append(touched, k.entries...)
-	} else {
-		touched = append(touched, t.dropRoutes(k)...)
 	}
 	if len(k.entries) == 0 {
 		delete(t.links, p)
@@ -239,16 +231,6 @@ func (t *Table) dropDownstream(k *link) (names []*entry) {
 	for len(k.pulls) > 0 {
 		e := k.pulls[len(k.pulls)-1]
 		e.setDownstream(k, false)
-		names = append(names, e)
-	}
-	return names
-}
-
-// dropRoutes removes all routes of a link and returns their names.
-func (t *Table) dropRoutes(k *link) (names []*entry) {
-	for len(k.entries) > 0 {
-		e := k.entries[len(k.entries)-1]
-		t.remove(e, k)
 		names = append(names, e)
 	}
 	return names
@@ -282,15 +264,20 @@ func (t *Table) Feed(now time.Time, name string, p Peer, on bool) []Change {
 // Advance does what is due. Call it at the time that Next returns; other calls do no harm.
 func (t *Table) Advance(now time.Time) []Change {
 	at := t.epoch.at(now)
-	var changes []Change
-	for t.agenda.next().past(at) {
+	changes := t.reviewBacklog(nil, at)
+	for n := 0; t.agenda.next().past(at) && (t.cfg.Batch == 0 || n < t.cfg.Batch); n++ {
 		changes = t.review(changes, t.agenda[0], at, false)
 	}
 	return sorted(changes)
 }
 
 // Next returns when to call Advance; zero = not for now.
-func (t *Table) Next() time.Time { return t.epoch.time(t.agenda.next()) }
+func (t *Table) Next() time.Time {
+	if len(t.backlog) > 0 {
+		return t.epoch.time(t.epoch.last)
+	}
+	return t.epoch.time(t.agenda.next())
+}
 
 // review decides about a name and appends its changes. touched: its routes have changed.
 func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []Change {

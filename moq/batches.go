@@ -1,0 +1,40 @@
+package moq
+
+import (
+	"iter"
+	"runtime"
+)
+
+// pathBatch is how many paths are handled while Origin.mu is held. A link may have 100,000, and every
+// new subscription needs the lock.
+const pathBatch = 128
+
+// yieldLocked lets others take the lock. Whatever it guards may have changed afterwards.
+func (o *Origin) yieldLocked() {
+	o.mu.Unlock()
+	runtime.Gosched()
+	o.mu.Lock()
+}
+
+// availableLocked yields the available paths at or below prefix that r may see, sorted. It releases
+// the lock between batches, so a path that comes or goes meanwhile may or may not be among them.
+func (o *Origin) availableLocked(prefix string, r Reader) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		seen := 0
+		for from, more := prefix, true; more; {
+			more = false
+			for path := range o.paths.beginningFrom(prefix, from) {
+				if seen++; seen%pathBatch == 0 {
+					from, more = path, true
+					break
+				}
+				if o.names[path].b != nil && visible(path, prefix, r) && !yield(path) {
+					return
+				}
+			}
+			if more {
+				o.yieldLocked()
+			}
+		}
+	}
+}

@@ -1,0 +1,98 @@
+//go:build timing
+
+package timing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/session"
+)
+
+// silentSource never answers.
+type silentSource struct{ moq.Source }
+
+// TestSubscribeWhileLinkChanges prints the longest time that a subscription takes while a link with 100,000 broadcasts
+// comes, and is lost. A second link has half of them too, and a peer is told of all changes.
+func TestSubscribeWhileLinkChanges(t *testing.T) {
+	const broadcasts, target = 100_000, 50 * time.Millisecond
+	origin := moq.NewOrigin(99, moq.NewCache(0))
+	ctx, stop := context.WithCancel(t.Context())
+	var background sync.WaitGroup
+	defer background.Wait()
+	defer stop()
+	background.Go(func() { session.Keep(ctx, origin) })
+	background.Go(func() {
+		w := origin.Watch("", moq.Reader{ID: 3})
+		defer w.Close()
+		for _, err := w.Wait(ctx); err == nil; _, err = w.Wait(ctx) {
+		}
+	})
+	own := moq.NewBroadcast(origin.Cache(), nil)
+	if _, err := own.Create("video", moq.TrackInfo{}); err != nil {
+		t.Fatal(err)
+	}
+	origin.Publish("own", own)
+
+	connect := func(id uint64, paths int, publisher uint64) *moq.Neighbour {
+		n := origin.Join(time.Now(), route.Link{ID: id, Trusted: true, Own: route.PriceOf(id)})
+		for i := range paths {
+			n.Announce(time.Now(), fmt.Sprintf("live/%d", i), silentSource{}, route.Route{Hops: []uint64{publisher, id}})
+		}
+		return n
+	}
+	connect(2, broadcasts/2, 7)
+	var comes, lost []time.Duration
+	for range 5 {
+		var link *moq.Neighbour
+		comes = append(comes, longestSubscription(t, origin, func() {
+			link = connect(1, broadcasts, 7)
+			origin.Watch("", moq.Reader{ID: 1}).Close()
+		}))
+		lost = append(lost, longestSubscription(t, origin, func() {
+			link.Leave(time.Now())
+			origin.Advance(time.Now().Add(time.Duration(len(comes)) * time.Minute)) // what the loss has left to do
+		}))
+		if n := origin.Len(); n != 1+broadcasts/2 {
+			t.Fatalf("%d broadcasts are left, want %d", n, 1+broadcasts/2)
+		}
+	}
+	for name, rounds := range map[string][]time.Duration{"comes": comes, "is lost": lost} {
+		slices.Sort(rounds)
+		t.Logf("while the link %s: %v", name, rounds)
+		if median := rounds[len(rounds)/2]; median > target {
+			t.Errorf("a subscription took %v while the link %s, want at most %v", median, name, target)
+		}
+	}
+}
+
+// longestSubscription subscribes every millisecond while change runs, and returns the longest time from when one was due.
+func longestSubscription(t *testing.T, origin *moq.Origin, change func()) (longest time.Duration) {
+	t.Helper()
+	done := make(chan struct{})
+	go func() { change(); close(done) }()
+	for {
+		due := time.Now().Add(time.Millisecond)
+		select {
+		case <-done:
+			return longest
+		case <-time.After(time.Until(due)):
+		}
+		b, _, err := origin.Find("own", moq.Reader{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sub, err := b.Subscribe(moq.TrackKey{Name: "video"}, moq.SubscribeOptions{}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		longest = max(longest, time.Since(due))
+		sub.Close()
+	}
+}
