@@ -2,8 +2,10 @@ package quic
 
 import (
 	"context"
+	"time"
 
 	"github.com/quic-go/quic-go/internal/handshake"
+	"github.com/quic-go/quic-go/internal/monotime"
 	"github.com/quic-go/quic-go/internal/protocol"
 	"github.com/quic-go/quic-go/internal/udp"
 	"github.com/quic-go/quic-go/internal/wire"
@@ -12,12 +14,18 @@ import (
 // maxRefusalReason keeps a refusal far smaller than the Initial packet that it answers.
 const maxRefusalReason = 64
 
+// sameFlight is the time within which two Initial packets belong to one ClientHello, and need only one answer.
+const sameFlight = 10 * time.Millisecond
+
 // refusals lets an error of Transport.ConnContext give the reason phrase of CONNECTION_REFUSED, with a method
 // RefusalReason() string. It belongs to the goroutine of its server.
 type refusals struct {
 	watching bool
 	write    udp.WriteFunc // nil if the socket cannot send without waiting
 	reason   string        // of the error that ConnContext has just returned
+
+	last   protocol.ConnectionID // of the last client that was refused
+	lastAt monotime.Time
 }
 
 // watchRefusals is called before ConnContext is.
@@ -46,18 +54,25 @@ func (s *baseServer) refuseWithReason(p receivedPacket, hdr *wire.Header) bool {
 	if reason == "" || len(reason) > maxRefusalReason || s.refusals.write == nil {
 		return false
 	}
+	if hdr.DestConnectionID != s.refusals.last || p.rcvTime.Sub(s.refusals.lastAt) > sameFlight {
+		if s.sendRefusal(p, hdr, reason) != nil {
+			return false
+		}
+		s.refusals.last, s.refusals.lastAt = hdr.DestConnectionID, p.rcvTime
+	}
+	delete(s.zeroRTTQueues, hdr.DestConnectionID)
+	p.buffer.Release()
+	return true
+}
+
+func (s *baseServer) sendRefusal(p receivedPacket, hdr *wire.Header, reason string) error {
 	b := udp.GetPacketBuffer()
 	defer b.Release()
 	data, err := appendRefusal(b.Data, hdr, reason)
 	if err == nil {
 		_, err = s.refusals.write(data, p.remoteAddr, p.info.OOB(), 0, protocol.ECNUnsupported)
 	}
-	if err != nil {
-		return false
-	}
-	delete(s.zeroRTTQueues, hdr.DestConnectionID)
-	p.buffer.Release()
-	return true
+	return err
 }
 
 // appendRefusal appends a protected Initial packet (RFC 9001 §5) that refuses the client who sent hdr.

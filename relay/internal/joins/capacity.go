@@ -11,8 +11,10 @@ const (
 	guessedViewers = 64
 	// maxGrowth bounds how far the cost of the present viewers is taken to hold for others.
 	maxGrowth = 4
-	// quietShare is the part of the load below which joins do not distort it.
-	quietShare = 0.1
+	// Handshakes and refusals are taken to cost at most costMargin times what they are charged.
+	costMargin = 2
+	// leastLoad is the step in which the kernel reports the load of a window.
+	leastLoad = 0.01
 	// Beyond the estimate the audience grows by creepShare a second, and by at least one viewer, until
 	// the relay is saturated.
 	creepShare = 0.02
@@ -22,47 +24,49 @@ const (
 // after a window, and a crowd that got in before that would overload the relay.
 type capacity struct {
 	viewers int
-	samples []sample // of the last window, oldest first
-	total   int      // handshakes so far
+	cost    float64       // the load of one viewer; 0 = unknown
+	samples []sample      // of the last window, oldest first
+	charged time.Duration // for all handshakes and refusals so far
 	creepAt time.Time
 }
 
 type sample struct {
-	at                  time.Time
-	viewers, handshakes int
-	sent                uint64
+	at      time.Time
+	viewers int
+	charged time.Duration
+	sent    uint64
 }
 
-// observe takes a reading, and the number of handshakes since the last.
-func (c *capacity) observe(r *Reading, handshakes int) {
-	c.total += handshakes
-	now := sample{r.Usage.At, r.Viewers, c.total, r.Usage.Sent}
+// observe takes a reading, and the CPU time that handshakes and refusals were charged since the last.
+func (c *capacity) observe(r *Reading, charged time.Duration) {
+	c.charged += charged
+	now := sample{r.Usage.At, r.Viewers, c.charged, r.Usage.Sent}
 	c.samples = append(c.samples, now)
 	for len(c.samples) > 2 && now.at.Sub(c.samples[1].at) >= window {
 		c.samples = append(c.samples[:0], c.samples[1:]...)
 	}
-	then := c.samples[0]
+	then, cpus := c.samples[0], r.Usage.CPUs
 	passed := max(now.at.Sub(then.at), window).Seconds()
-	ceiling, load := ceilingShare*r.Rule.Busy, r.Busy
-	if most := r.Usage.MaxSend; most > 0 {
-		load = max(load, ceiling*float64(now.sent-then.sent)/passed/float64(most))
-	}
-	// Joins add to the load, so an estimate made among them is too low. It can only raise the one before.
-	estimate := project(min(then.viewers, now.viewers), load, ceiling, r.Usage.CPUs)
-	joining := float64(now.handshakes-then.handshakes) * joinCost.Seconds() / passed / r.Usage.CPUs
-	if joining <= quietShare*load || estimate > c.viewers {
-		c.viewers = estimate
-	}
-}
+	ceiling := ceilingShare * r.Rule.Busy
 
-// project returns how many viewers fit below the ceiling, if these cause that load.
-func project(viewers int, load, ceiling, cpus float64) int {
-	n := float64(viewers)
-	room := (ceiling - load) * cpus * guessedViewers
-	if n >= fewViewers*cpus && load > 0 {
-		room = min(n*(ceiling-load)/load, (maxGrowth-1)*n+max(room, 0))
+	// Viewers cause at most all of the load, and at least what joins cannot explain.
+	most := max(r.Busy, leastLoad)
+	least := most - costMargin*(now.charged-then.charged).Seconds()/passed/cpus
+	if limit := r.Usage.MaxSend; limit > 0 {
+		sending := ceiling * float64(now.sent-then.sent) / passed / float64(limit)
+		least, most = max(least, sending), max(most, sending)
 	}
-	return int(n + room)
+	n := float64(min(then.viewers, now.viewers))
+	guessed := (ceiling - max(least, 0)) * cpus * guessedViewers
+	if n < fewViewers*cpus {
+		c.cost, c.viewers = 0, int(n+guessed)
+		return
+	}
+	if c.cost == 0 {
+		c.cost = most / n
+	}
+	c.cost = min(max(c.cost, least/float64(max(then.viewers, now.viewers))), most/n)
+	c.viewers = int(min(ceiling/c.cost, maxGrowth*n+max(guessed, 0)))
 }
 
 // creep reports whether it is time for one more viewer than the estimate, and counts it.

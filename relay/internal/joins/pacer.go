@@ -19,6 +19,8 @@ import (
 const (
 	// joinCost is the CPU time that a handshake is charged until the next reading shows what it took.
 	joinCost = 2 * time.Millisecond
+	// refusalCost is the same for a client that is refused one.
+	refusalCost = 100 * time.Microsecond
 	// ceilingShare is the ceiling as a part of the threshold: 0.80 for 0.85.
 	ceilingShare = 0.94
 	// fullShare is the share of CPU time between two readings above which work is taken to be waiting.
@@ -64,6 +66,7 @@ type Pacer struct {
 	behind   bool          // work was waiting then
 	begun    int           // handshakes since then
 	before   int           // and between the two readings before
+	refused  int           // clients since the last reading
 	floor    *rate.Limiter // of minHandshakes; nil before the first reading
 	queueEnd time.Time     // when the last client that was refused will return
 	capacity capacity
@@ -84,8 +87,8 @@ func (p *Pacer) Observe(r Reading) {
 		p.credit = min(max(p.credit, -scale(maxDebt, cpus)), scale(maxCredit, cpus))
 		p.behind = share > fullShare || r.Cause != admission.CPU
 	}
-	p.capacity.observe(&r, p.begun)
-	p.last, p.before, p.begun = r, p.begun, 0
+	p.capacity.observe(&r, time.Duration(p.begun)*joinCost+time.Duration(p.refused)*refusalCost)
+	p.last, p.before, p.begun, p.refused = r, p.begun, 0, 0
 }
 
 func scale(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
@@ -104,14 +107,18 @@ func (p *Pacer) Handshake(now time.Time) bool {
 		return true
 	}
 	// Handshakes for viewers that will get no place would only hide what those who have one cost.
-	wanted := p.last.Saturated || p.last.Viewers+p.before+p.begun < p.capacity.viewers
+	wanted := p.last.Saturated || p.hasRoom()
 	affordable := !p.behind && p.credit > time.Duration(p.begun)*joinCost
 	if (!wanted || !affordable) && !p.floor.AllowN(now, 1) {
+		p.refused++
 		return false
 	}
 	p.begun++
 	return true
 }
+
+// hasRoom reports whether a viewer would fit besides those that have a place or are on their way to one.
+func (p *Pacer) hasRoom() bool { return p.last.Viewers+p.before+p.begun < p.capacity.viewers }
 
 // Scarce reports that half of the handshakes that are always allowed have been used.
 func (p *Pacer) Scarce(now time.Time) bool {
@@ -122,12 +129,15 @@ func (p *Pacer) Scarce(now time.Time) bool {
 // than the one before, so a crowd that comes at once returns as a queue. The queue moves as fast as
 // an idle relay could take it, since a client that is early costs only another refusal.
 func (p *Pacer) Wait(now time.Time) time.Duration {
-	step := scale(joinCost, 1/p.last.Usage.CPUs)
-	if p.floor == nil || p.last.Saturated {
-		step = time.Second / minHandshakes
+	step := time.Second / minHandshakes
+	if p.floor != nil && !p.last.Saturated {
+		step = scale(joinCost, 1/p.last.Usage.CPUs)
 	}
 	wait := min(max(p.queueEnd.Sub(now)+step, minWait), maxWait)
 	p.queueEnd = now.Add(wait)
+	if p.floor != nil && !p.hasRoom() { // the estimate takes a window to change
+		return max(wait, window)
+	}
 	return wait
 }
 

@@ -13,9 +13,8 @@ import (
 var rule = admission.Rule{Busy: 0.85, BusyFor: 2 * time.Second, Clear: 0.70, ClearFor: 10 * time.Second}
 
 const (
-	step        = 10 * time.Millisecond
-	refusalCost = 60 * time.Microsecond
-	joinTime    = 150 * time.Millisecond // from a handshake to its request for a place
+	step     = 10 * time.Millisecond
+	joinTime = 150 * time.Millisecond // from a handshake to its request for a place
 )
 
 // model is a relay whose CPUs work off what viewers, handshakes and refusals cost.
@@ -103,7 +102,7 @@ func (m *model) arrive(c client) {
 		m.backlog += m.joinCost
 		heap.Push(&m.clients, client{now.Add(joinTime), true})
 	default:
-		m.backlog += refusalCost
+		m.backlog += m.joinCost / 25
 		if wait := m.pacer.Wait(now); m.obeys {
 			m.comeBack(wait/10, wait)
 		} else {

@@ -2,7 +2,6 @@ package sessions
 
 import (
 	"math"
-	"net/netip"
 	"sync"
 	"time"
 
@@ -25,10 +24,7 @@ type admitter struct {
 	feeders    feeders
 	places     admission.Places
 	cordoned   bool
-	postponed  struct { // the last client that was told when to return
-		from  netip.AddrPort
-		until time.Time
-	}
+	postponed  [2048]postponement // the latest clients, by the hash of their address
 
 	saturations, kept, retries uint64 // see State
 	refused                    uint64 // viewers, since it last became saturated

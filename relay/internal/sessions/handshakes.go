@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"hash/maphash"
 	"net"
 	"net/netip"
 	"time"
@@ -17,11 +18,12 @@ func (t *Table) Flooded(client net.Addr) bool {
 
 // Postpone is Flooded for a QUIC client, which can be told when to return; 0 = it may come in.
 func (t *Table) Postpone(client net.Addr) time.Duration {
-	if !t.Flooded(client) {
-		return 0
-	}
 	retry := min(t.cfg().Admission.RetryMS, uint64(time.Hour/time.Millisecond))
-	return t.admitter.wait(time.Now(), AddrPort(client), time.Duration(retry)*time.Millisecond)
+	wait, again := t.admitter.postpone(time.Now(), AddrPort(client), time.Duration(retry)*time.Millisecond)
+	if wait > 0 && !again {
+		t.Refusals.Add(RefusedFlood)
+	}
+	return wait
 }
 
 // RefuseEarly reports whether to refuse a QUIC client before its handshake because its address holds
@@ -56,6 +58,10 @@ func (g *admitter) unproven(now time.Time) bool {
 func (g *admitter) flooded(now time.Time, from netip.Addr) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	return g.floodedLocked(now, from)
+}
+
+func (g *admitter) floodedLocked(now time.Time, from netip.Addr) bool {
 	limited := g.verdict.Saturated() && g.handshakes != nil
 	if limited && g.handshakes.TokensAt(now) < 1 || !g.pace.Handshake(now) {
 		return !g.feeders.allow(now, from)
@@ -63,17 +69,34 @@ func (g *admitter) flooded(now time.Time, from netip.Addr) bool {
 	return limited && !g.handshakes.AllowN(now, 1)
 }
 
-// wait returns when a refused client should return: by its place in the queue, and at a full relay not
-// before retry.
-func (g *admitter) wait(now time.Time, from netip.AddrPort, retry time.Duration) time.Duration {
+// postpone returns when a client should return: by its place in the queue, and at a full relay not
+// before retry; 0 = it may come in. again: it has just been refused already.
+func (g *admitter) postpone(now time.Time, from netip.AddrPort, retry time.Duration) (wait time.Duration, again bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	// A ClientHello with a post-quantum key takes two packets, and each is refused.
-	if from != g.postponed.from || !now.Before(g.postponed.until) {
-		g.postponed.from, g.postponed.until = from, now.Add(g.pace.Wait(now))
+	last := &g.postponed[maphash.Comparable(postponedSeed, from)%uint64(len(g.postponed))]
+	if last.from == from && now.Sub(last.at) < sameHello {
+		return last.wait, true
 	}
-	if g.fullLocked() {
-		return max(g.postponed.until.Sub(now), retry)
+	if !g.floodedLocked(now, from.Addr()) {
+		return 0, false
 	}
-	return g.postponed.until.Sub(now)
+	if wait = g.pace.Wait(now); g.fullLocked() {
+		wait = max(wait, retry)
+	}
+	*last = postponement{from, now, wait}
+	return wait, false
 }
+
+// sameHello is how long packets from a refused address get the same answer. A ClientHello with a post-quantum key
+// takes two, and the client may repeat them before the refusal arrives. A handshake begun for one of those is wasted.
+const sameHello = time.Second
+
+// postponement is a client that was told when to return.
+type postponement struct {
+	from netip.AddrPort
+	at   time.Time
+	wait time.Duration
+}
+
+var postponedSeed = maphash.MakeSeed()

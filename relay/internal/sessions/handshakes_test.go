@@ -57,12 +57,18 @@ func TestWaitOfARefusedClient(t *testing.T) {
 	now := time.Now()
 	g := stormed(t, now)
 	a, b := netip.MustParseAddrPort("192.0.2.1:1"), netip.MustParseAddrPort("192.0.2.1:2")
-	first, again, second := g.wait(now, a, retry), g.wait(now, a, retry), g.wait(now, b, retry)
-	if again != first || second <= first || second >= retry {
-		t.Errorf("waits of %v and %v for two packets of one client, and %v for the next client", first, again, second)
+	first, _ := g.postpone(now, a, retry)
+	if wait, again := g.postpone(now, a, retry); wait != first || !again {
+		t.Errorf("waits of %v and %v for two packets of one client; the second counts again: %v", first, wait, !again)
+	}
+	if next, _ := g.postpone(now, b, retry); next < first || next >= retry {
+		t.Errorf("a wait of %v for the client after one with %v", next, first)
 	}
 	g.cordoned = true
-	if wait := g.wait(now, a, retry); wait != retry {
+	if wait, _ := g.postpone(now, netip.MustParseAddrPort("192.0.2.1:3"), retry); wait != retry {
 		t.Errorf("a wait of %v at a full relay, want admission.retry_ms", wait)
+	}
+	if wait, _ := g.postpone(now.Add(sameHello), b, retry); wait != 0 {
+		t.Errorf("a wait of %v for a client that returns when there is time", wait)
 	}
 }
