@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"strconv"
-	"strings"
+	"runtime"
 	"sync"
 	"time"
 
@@ -48,6 +47,10 @@ const (
 	arrivalReports = 250 * time.Millisecond
 	codeFull       = 567 // closes a session that a relay has no room for
 	servedFor      = 3 * time.Second
+	// Each processor dials for dialsAtOnce viewers at a time. With more, answers would lie unread until the viewers sent
+	// their packets again, which viewers on machines of their own do not. A slow answer holds up others for dialTurn at most.
+	dialsAtOnce = 32
+	dialTurn    = 100 * time.Millisecond
 )
 
 // Arrive lets viewers of a storm's broadcast (cfg.Watch) arrive over the ramp, and keeps them until ctx ends. Those who are
@@ -70,6 +73,7 @@ func Arrive(ctx context.Context, cfg HoldConfig, tell func(Arrivals)) error {
 type audience struct {
 	cfg   HoldConfig
 	began time.Time
+	turns chan struct{} // has a token for each dial that is under way
 
 	mu    sync.Mutex // guards what follows
 	count Arrivals
@@ -86,7 +90,10 @@ func newAudience(cfg HoldConfig) *audience {
 	if cfg.Dial.Listen == nil {
 		cfg.Dial.Listen = listenCoalesced
 	}
-	return &audience{cfg: cfg, began: time.Now(), count: Arrivals{Failures: make(map[string]int)}, seats: make([]seat, cfg.Sessions)}
+	return &audience{
+		cfg: cfg, began: time.Now(), turns: make(chan struct{}, dialsAtOnce*runtime.GOMAXPROCS(0)),
+		count: Arrivals{Failures: make(map[string]int)}, seats: make([]seat, cfg.Sessions),
+	}
 }
 
 // run returns when ctx has ended, and all viewers have left.
@@ -104,6 +111,11 @@ func (a *audience) run(ctx context.Context) {
 // insist is one viewer.
 func (a *audience) insist(ctx context.Context, s *seat) {
 	for failures := 1; ; failures++ {
+		select {
+		case a.turns <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
 		a.mu.Lock()
 		if a.count.Attempts++; failures == 1 {
 			a.count.Begun, a.count.LastBegun = a.count.Begun+1, time.Since(a.began)
@@ -114,7 +126,7 @@ func (a *audience) insist(ctx context.Context, s *seat) {
 		if ctx.Err() != nil {
 			return
 		}
-		kind, wait := judgeFailure(err, failures, rand.Float64())
+		kind, wait := judgeFailure(err, failures, a.cfg.Browsers, rand.Float64())
 		a.mu.Lock()
 		if s.frames > had {
 			kind = "dropped"
@@ -128,16 +140,17 @@ func (a *audience) insist(ctx context.Context, s *seat) {
 }
 
 // judgeFailure names the end of an attempt, and says how long to wait: what a full relay asks for and up to a quarter
-// more, or else up to 1, 2, 4, then 5 s. random is from 0 to 1.
-func judgeFailure(err error, failures int, random float64) (kind string, wait time.Duration) {
+// more, or else up to 1, 2, 4, then 5 s. A browser cannot read why its handshake was refused. random is from 0 to 1.
+func judgeFailure(err error, failures int, browser bool, random float64) (kind string, wait time.Duration) {
 	wait = backoff.Spread(backoff.After(failures, time.Second, 5*time.Second), random)
+	asked, told := transport.RetryAfter(err)
+	if !told {
+		asked = 2 * time.Second // as the player does
+	}
+	asked = time.Duration(float64(max(asked, 100*time.Millisecond)) * (1 + random/4))
 	if closed, ok := errors.AsType[*session.CloseError](err); ok && closed.Remote {
 		if closed.Code == codeFull {
-			ms, err := strconv.Atoi(strings.TrimPrefix(closed.Reason, "full; retry-ms="))
-			if err != nil {
-				ms = 2000 // as the player does
-			}
-			return "full", time.Duration(float64(min(max(ms, 100), 60_000)) * (1 + random/4) * float64(time.Millisecond))
+			return "full", asked
 		}
 		return fmt.Sprintf("code %d", closed.Code), wait
 	}
@@ -145,6 +158,9 @@ func judgeFailure(err error, failures int, random float64) (kind string, wait ti
 		return fmt.Sprintf("HTTP %d", status.Status), wait
 	}
 	if refusal, ok := errors.AsType[*quic.TransportError](err); ok && refusal.ErrorCode == quic.ConnectionRefused {
+		if told && !browser {
+			return "refused", asked
+		}
 		return "refused", wait
 	}
 	var late interface{ Timeout() bool }
@@ -154,10 +170,14 @@ func judgeFailure(err error, failures int, random float64) (kind string, wait ti
 	return "other", wait
 }
 
-// attempt is one session, from its dial to its end.
+// attempt is one session, from its dial to its end. It gives back the caller's turn.
 func (a *audience) attempt(ctx context.Context, s *seat) error {
 	origin := moq.NewOrigin(session.RandomID(), moq.NewHeadCache(viewerCache, viewerHead))
+	turn := time.AfterFunc(dialTurn, func() { <-a.turns })
 	c, err := dial(ctx, a.cfg.URL, a.cfg.Dial, a.cfg.Protocol, origin)
+	if turn.Stop() {
+		<-a.turns
+	}
 	if err != nil {
 		return err
 	}

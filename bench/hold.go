@@ -26,6 +26,8 @@ type HoldConfig struct {
 	// Watch is a broadcast of Fanout's that each session reads from when it is
 	// announced on; empty = the sessions stay idle.
 	Watch string
+	// Browsers makes the viewers of [Arrive] ignore the wait that comes with a refused handshake.
+	Browsers bool
 }
 
 // Held says how the sessions fared.

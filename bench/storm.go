@@ -38,6 +38,8 @@ type StormConfig struct {
 	// Viewers arrive over Ramp. With Overload, 0 = so many that there are twice as many as the relay can serve.
 	Viewers int
 	Ramp    time.Duration
+	// Browsers is that of HoldConfig.
+	Browsers bool
 	// Limit is how long a round lasts at most.
 	Limit time.Duration
 	// Overload slows the relay down, measures its capacity first, and makes each round last until Limit.
@@ -192,7 +194,7 @@ func await(ctx context.Context, longest time.Duration, done func() bool) bool {
 func (c StormConfig) crowd(ctx context.Context, g *errgroup.Group, to HoldConfig, relay int) (r StormRound, err error) {
 	cmd := pinned(ctx, "", "nice", slices.Concat([]string{"-n", "10"}, c.Tool, []string{
 		"arrive", to.URL, "--protocol", to.Protocol, "--watch", to.Watch, "--tls-insecure",
-		"--viewers", strconv.Itoa(c.Viewers), "--ramp", c.Ramp.String(),
+		"--viewers", strconv.Itoa(c.Viewers), "--ramp", c.Ramp.String(), "--browsers=" + strconv.FormatBool(c.Browsers),
 	})...)
 	stderr := &tail{}
 	cmd.Stderr = stderr

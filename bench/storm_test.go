@@ -21,6 +21,7 @@ import (
 )
 
 func TestJudgeFailure(t *testing.T) {
+	postponed := &quic.TransportError{Remote: true, ErrorCode: quic.ConnectionRefused, ErrorMessage: "full; retry-ms=8000"}
 	for _, c := range []struct {
 		err      error
 		failures int
@@ -31,13 +32,17 @@ func TestJudgeFailure(t *testing.T) {
 		{&session.CloseError{Remote: true, Code: codeFull}, 9, "full", 2500 * time.Millisecond},
 		{&session.CloseError{Remote: true, Code: 17}, 1, "code 17", time.Second},
 		{&quic.TransportError{ErrorCode: quic.ConnectionRefused}, 2, "refused", 2 * time.Second},
+		{postponed, 2, "refused", 10 * time.Second},
 		{&quic.HandshakeTimeoutError{}, 3, "timeout", 4 * time.Second},
 		{&transport.StatusError{Status: 503}, 4, "HTTP 503", 5 * time.Second},
 		{errors.New("no socket"), 99, "other", 5 * time.Second},
 	} {
-		if kind, wait := judgeFailure(fmt.Errorf("dial: %w", c.err), c.failures, 1); kind != c.kind || wait != c.wait {
+		if kind, wait := judgeFailure(fmt.Errorf("dial: %w", c.err), c.failures, false, 1); kind != c.kind || wait != c.wait {
 			t.Errorf("%v as failure %d: %q and %v, want %q and %v", c.err, c.failures, kind, wait, c.kind, c.wait)
 		}
+	}
+	if _, wait := judgeFailure(postponed, 2, true, 1); wait != 2*time.Second {
+		t.Errorf("a browser waits %v after a refused handshake, want its own 2s", wait)
 	}
 }
 

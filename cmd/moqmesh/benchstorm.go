@@ -18,6 +18,8 @@ crowd is in, and what the first viewers noticed. Needs taskset and nice.
 bench/README.md explains the figures.
 `
 
+const browsersHelp = "viewers cannot read when to return after a refused handshake, as in browsers"
+
 // benchStormMain is "moqmesh bench storm".
 func benchStormMain(ctx context.Context, args []string, std streams) int {
 	defer collectLate(loadMemory)()
@@ -38,6 +40,7 @@ func benchStorm(ctx context.Context, args []string, std streams) error {
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "the viewers arrive over this `TIME`")
 	f.DurationVar(&cfg.Limit, "duration", 45*time.Second, "longest `TIME` of a round")
 	f.BoolVar(&cfg.Overload, "overload", false, "play hd to more viewers than the relay can serve, which is slowed down for this")
+	f.BoolVar(&cfg.Browsers, "browsers", false, browsersHelp)
 	f.IntVar(&cfg.Rounds, "rounds", 1, "`NUMBER` of storms, each on a fresh relay")
 	f.StringVar(&cfg.Scheme, "scheme", "https", "`SCHEME` of the viewers' URL: moqt or https")
 	f.StringVar(&program, "program", "", "`FILE` of another build of moqmesh-relay to measure instead")
@@ -86,6 +89,7 @@ func benchArrive(ctx context.Context, args []string, std streams) error {
 	conn := addConnection(f)
 	f.IntVar(&cfg.Sessions, "viewers", 100, "`NUMBER` of viewers")
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "they arrive over this `TIME`")
+	f.BoolVar(&cfg.Browsers, "browsers", false, browsersHelp)
 	f.StringVar(&cfg.Watch, "watch", "", "`PATH` of the broadcast")
 	t, err := parseTarget(ctx, f, conn, args)
 	if err != nil {
