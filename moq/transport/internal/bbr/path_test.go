@@ -1,13 +1,12 @@
 package bbr
 
 import (
-	"container/heap"
 	"math/rand/v2"
 	"slices"
 	"time"
 )
 
-// controller controls a simulated sender: ours, or Reno for comparison.
+// controller controls a simulated sender: ours, or a competitor.
 type controller interface {
 	Sent(now time.Duration, number int64, size int)
 	Acked(now time.Duration, number int64, size, inFlight int, rtt time.Duration)
@@ -32,8 +31,7 @@ type path struct {
 	late   time.Duration
 	latest time.Duration // arrival
 
-	now     time.Duration
-	events  events
+	clock
 	rand    *rand.Rand
 	free    time.Duration // when the bottleneck has sent its queue
 	dropped int
@@ -41,49 +39,10 @@ type path struct {
 	looked  int
 }
 
-type event struct {
-	at  time.Duration
-	seq int
-	do  func()
-}
-
-type events struct {
-	list []event
-	seq  int
-}
-
-func (e *events) Len() int { return len(e.list) }
-func (e *events) Less(i, j int) bool {
-	a, b := e.list[i], e.list[j]
-	return a.at < b.at || a.at == b.at && a.seq < b.seq
-}
-func (e *events) Swap(i, j int) { e.list[i], e.list[j] = e.list[j], e.list[i] }
-func (e *events) Push(x any)    { e.list = append(e.list, x.(event)) }
-func (e *events) Pop() any {
-	last := e.list[len(e.list)-1]
-	e.list = e.list[:len(e.list)-1]
-	return last
-}
-
 func newPath(rtt time.Duration, mbit float64, queue time.Duration, loss float64) *path {
 	p := &path{rate: mbit * 1e6 / 8, oneWay: rtt / 2, loss: loss, rand: rand.New(rand.NewPCG(1, 2))}
 	p.queue = int(p.rate * queue.Seconds())
 	return p
-}
-
-func (p *path) after(d time.Duration, do func()) {
-	p.events.seq++
-	heap.Push(&p.events, event{p.now + max(0, d), p.events.seq, do})
-}
-
-// run simulates until the given time.
-func (p *path) run(until time.Duration) {
-	for len(p.events.list) > 0 && p.events.list[0].at <= until {
-		e := heap.Pop(&p.events).(event)
-		p.now = e.at
-		e.do()
-	}
-	p.now = until
 }
 
 // waiting returns how long a packet that arrives now waits.
@@ -176,15 +135,20 @@ type flow struct {
 	received int // by the peer
 	asleep   time.Duration
 	loss     time.Duration // when the timer for loss is due
-	probe    int           // number of the timer for probes
+	probe    timer
+	lost     int // packets
 	backoff  int
 
-	heard      []int64 // packets that wait for an acknowledgement
-	heardAt    time.Duration
-	acksQueued int
+	heard    []int64 // packets that wait for an acknowledgement
+	heardAt  time.Duration
+	ackTimer timer
 }
 
-func newFlow(p *path, c controller) *flow { return &flow{p: p, c: c, largest: -1} }
+func newFlow(p *path, c controller) *flow {
+	f := &flow{p: p, c: c, largest: -1}
+	f.probe, f.ackTimer = timer{clock: &p.clock, do: f.sendProbe}, timer{clock: &p.clock, do: f.ack}
+	return f
+}
 
 // live sends a video stream of the given bitrate: groups of 15 frames, the first four times as
 // large as the others.
@@ -269,28 +233,24 @@ func (f *flow) put(fr *frame, size int) {
 	f.inFlight += size
 	f.out = append(f.out, s)
 	f.c.Sent(f.p.now, s.number, size)
-	f.p.carry(size, func() { f.arrive(s) })
+	number := s.number
+	f.p.carry(size, func() { f.arrive(number, size, fr) })
 	f.arm()
 }
 
-func (f *flow) arrive(s sentPacket) {
-	f.received += s.size
-	if s.frame != nil {
-		if s.frame.missing -= s.size; s.frame.missing == 0 {
-			s.frame.arrived = f.p.now
+func (f *flow) arrive(number int64, size int, fr *frame) {
+	f.received += size
+	if fr != nil {
+		if fr.missing -= size; fr.missing == 0 {
+			fr.arrived = f.p.now
 		}
 	}
 	f.heardAt = f.p.now // RFC 9000 §13.2.5 counts the delay from the newest packet
 	if len(f.heard) == 0 {
-		queued := f.acksQueued
-		f.p.after(ackDelay, func() {
-			if f.acksQueued == queued {
-				f.ack()
-			}
-		})
+		f.ackTimer.reset(ackDelay)
 	}
-	gap := len(f.heard) > 0 && s.number != f.heard[len(f.heard)-1]+1
-	if f.heard = append(f.heard, s.number); len(f.heard) >= 2 || gap {
+	gap := len(f.heard) > 0 && number != f.heard[len(f.heard)-1]+1
+	if f.heard = append(f.heard, number); len(f.heard) >= 2 || gap {
 		f.ack()
 	}
 }
@@ -299,16 +259,16 @@ func (f *flow) ack() {
 	if len(f.heard) == 0 {
 		return
 	}
-	f.acksQueued++
+	f.ackTimer.stop()
 	numbers, delay := f.heard, f.p.now-f.heardAt
-	f.heard = nil
+	f.heard = make([]int64, 0, 2)
 	f.p.after(f.p.oneWay, func() { f.acked(numbers, delay) })
 }
 
 func (f *flow) acked(numbers []int64, delay time.Duration) {
 	prior := f.inFlight
 	latest := time.Duration(0)
-	var fresh []sentPacket
+	fresh := make([]sentPacket, 0, 2)
 	for _, n := range numbers {
 		i := slices.IndexFunc(f.out, func(s sentPacket) bool { return s.number == n })
 		if i < 0 {
@@ -375,6 +335,7 @@ func (f *flow) detect() {
 			return false
 		}
 		f.inFlight -= s.size
+		f.lost++
 		f.c.Lost(s.number)
 		f.again = append(f.again, s)
 		return true
@@ -383,24 +344,26 @@ func (f *flow) detect() {
 
 // arm sets the timer for the next probe.
 func (f *flow) arm() {
-	f.probe++
+	switch {
+	case len(f.out) == 0:
+		f.probe.stop()
+	case f.srtt == 0:
+		f.probe.reset(200 * time.Millisecond)
+	default:
+		f.probe.reset((f.srtt*3/2 + ackDelay + 10*time.Millisecond) << f.backoff)
+	}
+}
+
+// sendProbe sends the oldest packet again, as quic-go does, without reporting it as lost.
+func (f *flow) sendProbe() {
 	if len(f.out) == 0 {
 		return
 	}
-	mine, wait := f.probe, (f.srtt*3/2+ackDelay+10*time.Millisecond)<<f.backoff
-	if f.srtt == 0 {
-		wait = 200 * time.Millisecond
-	}
-	f.p.after(wait, func() {
-		if f.probe != mine || len(f.out) == 0 {
-			return
-		}
-		f.backoff++
-		s := f.out[0] // the oldest is sent again, as in quic-go, without notifying the controller
-		f.out = f.out[1:]
-		f.inFlight -= s.size
-		f.put(s.frame, s.size)
-	})
+	f.backoff++
+	s := f.out[0]
+	f.out = f.out[1:]
+	f.inFlight -= s.size
+	f.put(s.frame, s.size)
 }
 
 // latencies returns those of all frames except in the first second; a lost frame counts as a
