@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
@@ -229,6 +230,32 @@ func TestSessionsShowTheirPath(t *testing.T) {
 		s := answer.Sessions
 		return len(s) == 1 && s[0].RTT > 0 && s[0].Rate > 100_000 && s[0].Loss != nil && *s[0].Loss < 1
 	})
+}
+
+// TestSessionsShowTheCongestionPhase: only QUIC sessions with our controller have one. Those that have sent no media
+// have not filled their path, and are still in startup.
+func TestSessionsShowTheCongestionPhase(t *testing.T) {
+	for _, kind := range []conf.Congestion{"delay", "loss"} {
+		n := start(t, func(c *conf.Relay) { c.QUIC.Congestion = kind })
+		for _, scheme := range []string{"moqt", "https", "ws", "tcp"} {
+			dial(t, n.url(scheme, "/"+scheme))
+		}
+		n.settled(t, 4)
+		eventually(t, "the phases with "+string(kind), func() bool {
+			_, body := get(t, n.url("internal", "/sessions"))
+			var answer struct{ Sessions []map[string]any }
+			if err := json.Unmarshal([]byte(body), &answer); err != nil {
+				t.Fatal(err)
+			}
+			return len(answer.Sessions) == 4 && !slices.ContainsFunc(answer.Sessions, func(s map[string]any) bool {
+				var want any
+				if kind == "delay" && transport.DelayBased() && (s["path"] == "moqt" || s["path"] == "https") {
+					want = "startup"
+				}
+				return s["congestion_phase"] != want
+			})
+		})
+	}
 }
 
 func TestSessionsFilters(t *testing.T) {

@@ -40,16 +40,16 @@ func control(c *quic.Conn, with Congestion) {
 	}
 }
 
-// sendRate returns the estimated capacity of the path in bit/s; zero if unknown. For Reno that is
-// what its window allows.
-func sendRate(c *quic.Conn, window int, rtt time.Duration) uint64 {
+// congestionState returns the estimated capacity of the path in bit/s, zero if unknown, and the controller's phase.
+// For Reno the capacity is what its window allows, and there is no phase.
+func congestionState(c *quic.Conn, window int, rtt time.Duration) (rate uint64, phase string) {
 	if c, ok := any(c).(controllable); ok {
 		if s, ok := c.CongestionControl().(*bbr.Sender); ok {
-			return 8 * s.Estimate()
+			return 8 * s.Estimate(), s.Phase().String()
 		}
 	}
 	if rtt <= 0 {
-		return 0
+		return 0, ""
 	}
-	return uint64(float64(window) * 8 / rtt.Seconds())
+	return uint64(float64(window) * 8 / rtt.Seconds()), ""
 }

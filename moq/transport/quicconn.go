@@ -137,8 +137,9 @@ func (c *quicConn) Stats() core.Stats        { return quicStats(c.c) }
 func quicStats(c *quic.Conn) core.Stats {
 	q := c.ConnectionStats()
 	gaps, counted := missed(c, q.PacketsReceived)
+	rate, phase := congestionState(c, int(q.CongestionWindow), q.SmoothedRTT)
 	return core.Stats{
-		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: sendRate(c, int(q.CongestionWindow), q.SmoothedRTT),
+		RTT: q.SmoothedRTT, MinRTT: q.MinRTT, SendRate: rate, CongestionPhase: phase,
 		BytesSent: q.BytesSent, BytesLost: q.BytesLost, BytesReceived: q.BytesReceived,
 		PacketsSent: q.PacketsSent, PacketsLost: q.PacketsLost, PacketsReceived: q.PacketsReceived,
 		PacketsMissed: gaps, CountsMissed: counted, Acked: acked(c),

@@ -37,6 +37,8 @@ type SessionInfo struct {
 	Lost     uint64 `json:"packets_lost,omitempty"`
 	// Loss is the share of the sent packets that were lost, 0 to 1; nil = nothing was sent.
 	Loss *float64 `json:"loss,omitempty"`
+	// CongestionPhase is absent unless the session has the delay-based controller.
+	CongestionPhase string `json:"congestion_phase,omitempty"`
 	// AuthID is the session's id at the service of auth.url.
 	AuthID string `json:"auth_id,omitempty"`
 
@@ -52,7 +54,7 @@ func infoOf(e *sessions.Session) SessionInfo {
 		ServerName: e.Request.ServerName, Role: roleNames[st.Role], Tier: st.Grant.Tier, Subject: st.Grant.Subject,
 		Path: st.Grant.Root, Started: e.Started.Unix(), RTTms: float64(stats.RTT.Microseconds()) / 1000,
 		SendRate: stats.SendRate, Loss: topology.Loss(stats), Sent: stats.BytesSent, Received: stats.BytesReceived, Lost: stats.PacketsLost,
-		AuthID: st.Grant.Lease.ID(), lease: st.Grant.Lease,
+		CongestionPhase: stats.CongestionPhase, AuthID: st.Grant.Lease.ID(), lease: st.Grant.Lease,
 	}
 	if a := e.Conn.LocalAddr(); a != nil {
 		i.Local = a.String()

@@ -16,7 +16,10 @@
 // one path and one goroutine.
 package bbr
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // Phase is what a sender is currently doing.
 type Phase uint8
@@ -29,6 +32,14 @@ const (
 	Down                 // empties a queue
 	Compete              // shares a queue that others keep full
 )
+
+var phaseNames = [...]string{Startup: "startup", Drain: "drain", Cruise: "cruise", Up: "up", Down: "down", Compete: "compete"}
+
+// String returns the name that operators see.
+func (p Phase) String() string { return phaseNames[p] }
+
+// Phase returns the current phase. Any goroutine can call it.
+func (s *Sender) Phase() Phase { return Phase(s.sharedPhase.Load()) }
 
 // gains are the pacing rates of the phases relative to the bandwidth.
 var gains = [...]float64{Startup: 2.77, Drain: 0.5, Cruise: 1, Up: 1.25, Down: 0.75}
@@ -80,6 +91,7 @@ type Sender struct {
 	estimate
 
 	phase           Phase
+	sharedPhase     atomic.Uint32 // a copy for other goroutines
 	phaseSince      time.Duration
 	phaseRound      int           // its first round
 	slowBurstsUntil time.Duration // until then bursts are sent slowly

@@ -385,8 +385,8 @@ func TestPhases(t *testing.T) {
 	greedy(p, s, 0)
 	var seen []Phase
 	for p.now < 4*time.Second && len(seen) < 7 {
-		if p.run(p.now + ms); len(seen) == 0 || seen[len(seen)-1] != s.phase {
-			seen = append(seen, s.phase)
+		if p.run(p.now + ms); len(seen) == 0 || seen[len(seen)-1] != s.Phase() {
+			seen = append(seen, s.Phase())
 		}
 	}
 	if want := []Phase{Startup, Down, Cruise, Up, Down, Cruise, Up}; !slices.Equal(seen, want) {

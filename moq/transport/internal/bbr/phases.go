@@ -4,6 +4,7 @@ import "time"
 
 func (s *Sender) enter(p Phase, now time.Duration) {
 	s.phase, s.phaseSince, s.phaseRound = p, now, s.count
+	s.sharedPhase.Store(uint32(p))
 }
 
 // rounds returns the number of rounds in this phase.
