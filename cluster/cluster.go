@@ -19,11 +19,12 @@ type Cluster struct {
 	api    *source.Source[*peers.Document]
 	cached peers.Document // stands in for api until that has a value
 	wake   chan struct{}  // the static list has changed; holds one signal
+	dns    dnsState
 
 	leaving chan struct{} // closed by leave
 	leave   func()
 
-	running sync.WaitGroup // links, and the source of the peer list
+	running sync.WaitGroup // links, and the sources of peers
 
 	mu         sync.Mutex // guards the following fields
 	static     []peers.Entry
@@ -50,8 +51,8 @@ func New(cfg Config) (*Cluster, error) {
 	}
 	c := &Cluster{
 		cfg: cfg, own: own, static: cfg.Static,
-		wake: make(chan struct{}, 1),
-		set:  peers.NewSet(own), adverts: peers.NewAdverts(),
+		wake: make(chan struct{}, 1), dns: dnsState{changed: make(chan struct{}, 1)},
+		set: peers.NewSet(own), adverts: peers.NewAdverts(),
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
 		leaving: make(chan struct{}), gossipLimits: newGossipLimits(), refusedAdverts: throttle.Lines{Every: time.Minute},
 	}
@@ -98,6 +99,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 		look = every.C
 		c.running.Go(func() { c.api.Run(ctx) })
 	}
+	if c.cfg.DNS != nil {
+		c.running.Go(func() { c.pollDNS(ctx) })
+	}
 	c.follow(ctx, peers.Static)
 	if c.api != nil {
 		c.followList(ctx)
@@ -113,6 +117,8 @@ func (c *Cluster) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-c.wake:
 			c.follow(ctx, peers.Static)
+		case <-c.dns.changed:
+			c.follow(ctx, peers.DNS)
 		case <-listed:
 			listed = c.api.Changed()
 			c.followList(ctx)
@@ -141,7 +147,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 }
 
 func (c *Cluster) begin() {
-	if len(c.cfg.Static) == 0 && c.api == nil && !c.cfg.Mesh {
+	if len(c.cfg.Static) == 0 && c.api == nil && c.cfg.DNS == nil && !c.cfg.Mesh {
 		c.cfg.Log.Info("no cluster peers configured; running standalone")
 	}
 	c.mu.Lock()
@@ -176,6 +182,8 @@ func (c *Cluster) wishes(owner peers.Owner) (actions []peers.Action) {
 		actions = c.set.Replace(peers.Static, c.static)
 	case peers.API:
 		actions = c.set.Replace(peers.API, c.listed().Peers)
+	case peers.DNS:
+		actions = c.set.Replace(peers.DNS, c.dns.list())
 	}
 	return append(actions, c.set.Replace(peers.Gossip, c.discoveredLocked())...)
 }
@@ -209,6 +217,8 @@ func (c *Cluster) announceAction(a peers.Action) {
 	switch {
 	case a.Kind == peers.Dial && a.Owner == peers.API:
 		log.Info("cluster.connect_api peer; dialing")
+	case a.Kind == peers.Dial && a.Owner == peers.DNS:
+		log.Info("cluster.dns peer; dialing")
 	case a.Kind == peers.Dial && a.Owner == peers.Gossip:
 		log.Info("discovered cluster peer; dialing")
 	case a.Kind == peers.Redial && a.Handed:

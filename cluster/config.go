@@ -36,6 +36,9 @@ type Config struct {
 	ConnectAPI string
 	// ConnectAPICache is a file that keeps the last list of ConnectAPI, for a start while that cannot be read; "" = none.
 	ConnectAPICache string
+	// DNS finds further peers by a host name; nil = none. It excludes Mesh, which would dial the same relays again by
+	// other URLs.
+	DNS *DNS
 	// Protect is called with the path prefixes that ConnectAPI wants protected, whenever its list changes; nil = nobody
 	// is told.
 	Protect func(prefixes []string)
@@ -98,6 +101,11 @@ func (c Config) withDefaults() Config {
 	if c.Certificate == nil {
 		c.Certificate = func() string { return "" }
 	}
+	if c.DNS != nil {
+		dns := *c.DNS
+		dns.Interval = cmp.Or(dns.Interval, defaultDNSInterval)
+		c.DNS = &dns
+	}
 	if c.random == nil {
 		c.random = rand.Float64
 	}
@@ -120,7 +128,9 @@ func (c Config) check() (own peers.Key, err error) {
 		own = e.Key
 	}
 	fail(c.Mesh && c.Node == "", "--cluster-mesh needs --cluster-node")
-	fail(c.Dial == nil && (len(c.Static) > 0 || c.ConnectAPI != ""), "cluster peers without a way to dial them")
+	fail(c.Dial == nil && (len(c.Static) > 0 || c.ConnectAPI != "" || c.DNS != nil), "cluster peers without a way to dial them")
+	fail(c.Mesh && c.DNS != nil, "cluster.dns cannot be combined with cluster.mesh")
+	fail(c.DNS != nil && (c.DNS.Name.Host == "" || c.DNS.Interval < 0), "cluster.dns needs a name and a positive interval")
 	fail(c.Origin == nil, "cluster without an origin")
 	_, err = peers.Unique(c.Static, own)
 	return own, errors.Join(append(errs, err)...)

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -15,6 +17,8 @@ type Request struct {
 	URL string
 	// Peer identifies the peer in logs.
 	Peer peers.Key
+	// ServerName is that of [peers.Entry].
+	ServerName string
 	// LinkCost is the cost of what we pull over the link; absent = as declared by the peer, else 1.
 	LinkCost lite.Optional
 	// Declare is the cost that we declare to the peer for pulling from us; absent = none.
@@ -68,6 +72,10 @@ func DialClient(base client.Config) Dial {
 		cfg.Cost, cfg.LinkCost, cfg.ServerID, cfg.OnGoaway = r.Declare, r.LinkCost, r.PeerID, r.OnGoaway
 		cfg.Capacity, cfg.Upstream = r.Capacity, r.Upstream
 		cfg.Dial = cfg.Dial.Again(r.Reached)
+		if r.ServerName != "" {
+			cfg.Dial.TLS = cmp.Or(cfg.Dial.TLS.Clone(), new(tls.Config))
+			cfg.Dial.TLS.ServerName = r.ServerName
+		}
 		c, err := client.Dial(ctx, r.URL, cfg)
 		if err != nil {
 			return Dialled{}, err

@@ -155,7 +155,7 @@ func (l *link) dial(ctx context.Context) {
 
 func (l *link) request(e peers.Entry, token string, goaway chan<- string) Request {
 	return Request{
-		URL: e.DialURL(token), Peer: e.Key, PeerID: e.ID, Reached: l.reached,
+		URL: e.DialURL(token), Peer: e.Key, ServerName: e.ServerName, PeerID: e.ID, Reached: l.reached,
 		LinkCost: l.price(), Declare: l.declared(e), Capacity: l.entry.Capacity, Upstream: l.entry.Upstream,
 		OnGoaway: func(uri string) {
 			select {

@@ -28,6 +28,10 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 	if err != nil {
 		return err
 	}
+	dns, err := dnsPeers(cfg)
+	if err != nil {
+		return err
+	}
 	if cfg.Cluster.Token != "" {
 		if r.clusterToken, err = cluster.OpenToken(cfg.Cluster.Token, r.log); err != nil {
 			return err
@@ -38,7 +42,7 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 	}
 	r.cluster, err = cluster.New(cluster.Config{
 		Static: static, Token: r.sharedToken, Certificate: r.dials.Fingerprint,
-		Node: cfg.Cluster.NodeURL(), Mesh: cfg.Cluster.Mesh.On,
+		Node: cfg.Cluster.NodeURL(), Mesh: cfg.Cluster.Mesh.On, DNS: dns,
 		ConnectAPI: cfg.Cluster.ConnectAPI, ConnectAPICache: cfg.Cluster.ConnectAPICache, Client: r.dials.HTTPClient(),
 		Dial: r.dialPeer, Origin: r.origin, Protect: r.protection.follow,
 		Redirect: redirects[cfg.Connect.Goaway.Redirect], Handover: cfg.Connect.Goaway.Handover,

@@ -25,6 +25,8 @@ type Entry struct {
 	// Upstream: we pull from the peer, and never announce to it what we learnt from other relays.
 	Upstream bool
 	Capacity uint64 // of what we pull over the link, in bit/s; 0 = not stated
+	// ServerName is sent and verified in TLS in place of the host of Key; "" = that host.
+	ServerName string
 }
 
 // Price is the cost of a link. The zero value means not set.

@@ -13,10 +13,11 @@ const (
 	Static Owner = iota // configuration
 	API                 // list of cluster.connect_api
 	Gossip              // announcement of the peer itself
+	DNS                 // address of the name of cluster.dns
 	owners
 )
 
-func (o Owner) String() string { return [...]string{"connect", "connect_api", "gossip"}[o] }
+func (o Owner) String() string { return [...]string{"connect", "connect_api", "gossip", "dns"}[o] }
 
 // ActionKind is what to do about a link.
 type ActionKind uint8

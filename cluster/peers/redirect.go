@@ -35,6 +35,9 @@ func Redirected(from Entry, uri string, policy RedirectPolicy) (Entry, error) {
 	if to.Token == "" && same {
 		to.Token = from.Token
 	}
+	if same {
+		to.ServerName = from.ServerName
+	}
 	to.Cost, to.Egress, to.Upstream, to.Capacity = from.Cost, from.Egress, from.Upstream, from.Capacity
 	return to, nil
 }

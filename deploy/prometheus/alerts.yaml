@@ -15,7 +15,7 @@ groups:
         expr: increase(moqmesh_relay_cluster_rejections_total[10m]) > 0
         annotations: { summary: "a peer refuses {{ $labels.instance }}: look at its certificate or token" }
       - alert: RelayPeerListStale
-        expr: moqmesh_relay_cluster_list_failing_seconds > 300
+        expr: moqmesh_relay_cluster_list_failing_seconds > 300 or moqmesh_relay_cluster_dns_failing_seconds > 300
         annotations: { summary: "{{ $labels.instance }} cannot read its peers and keeps the last ones" }
       - alert: RelayFull
         expr: moqmesh_relay_saturated == 1

@@ -32,6 +32,16 @@ type Cluster struct {
 	Tier          string         `key:"tier" help:"tier label in metrics for traffic between relays"`
 	InternalPeers []AddressRange `key:"internal_peers" flag:"internal-peer" reload:"live" help:"addresses or CIDR ranges of cluster peers that need no credential"`
 	Protect       []PathPattern  `key:"protect" reload:"live" help:"patterns of broadcasts, such as \"live/final/**\", to pull over two routes while they have viewers here"`
+
+	DNS ClusterDNS `key:"dns"`
+}
+
+// ClusterDNS finds peers by the addresses of a host name.
+type ClusterDNS struct {
+	URL      string          `key:"url" secret:"url" help:"URL whose host name has an address for each relay; all but this one are dialled; cannot be combined with mesh"`
+	TLSName  string          `key:"tls_name" help:"server name to send to those relays and to verify; default: the URL's host"`
+	Server   config.HostPort `key:"server" help:"IP address and port of the name server to ask; empty = those of the system"`
+	Interval time.Duration   `key:"interval" help:"time between two lookups, at least 100ms"`
 }
 
 // Mesh turns gossip discovery on. The released form gives the node's URL

@@ -270,7 +270,7 @@ func Default() Relay {
 			MaxStreams: 10000, GSO: true, MTUDiscovery: true, IdleTimeout: 10 * time.Second, KeepAlive: 3 * time.Second,
 			Congestion: "delay", ReceiveWindow: 64 << 20,
 		},
-		Cluster: Cluster{MaxHops: 32, Probes: true},
+		Cluster: Cluster{MaxHops: 32, Probes: true, DNS: ClusterDNS{Interval: 5 * time.Second}},
 		Web:     Web{WS: true, Page: true}, SessionLog: SessionLog{MaxSize: 64 << 20, Keep: 5},
 		Limits: Limits{
 			Subscriptions: 1_000_000, SubscriptionsPerSession: 1000, AnnouncementsPerSession: 1000,

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"net/netip"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
@@ -127,6 +129,22 @@ func (c *checker) cluster(l Cluster) {
 		c.fail(true, "cluster.connect", "%v", err)
 	}
 	c.notNegative("cluster.linger", l.Linger)
+	c.clusterDNS(l)
+}
+
+func (c *checker) clusterDNS(l Cluster) {
+	d := l.DNS
+	if d.URL == "" {
+		c.fail(d.TLSName != "" || d.Server != "", "cluster.dns.url", "is needed for cluster.dns.tls_name and cluster.dns.server")
+		return
+	}
+	_, err := peers.ParseDNSName(d.URL, d.TLSName)
+	c.fail(err != nil, "cluster.dns.url", "%v", err)
+	c.fail(l.Mesh.On, "cluster.dns.url", "cannot be combined with cluster.mesh, which would dial the same relays again")
+	c.fail(strings.ContainsAny(d.TLSName, ":/* "), "cluster.dns.tls_name", "want a host name such as relay.example")
+	_, err = netip.ParseAddrPort(string(d.Server))
+	c.fail(d.Server != "" && err != nil, "cluster.dns.server", "found %q, want an IP address and a port such as 10.96.0.10:53", d.Server)
+	c.fail(d.Interval < 100*time.Millisecond, "cluster.dns.interval", "must be at least 100ms")
 }
 
 // acme looks at the names and the authority of certificates that renew themselves.

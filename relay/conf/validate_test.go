@@ -29,7 +29,17 @@ func TestValidate(t *testing.T) {
 			[]string{"cluster.id: --cluster-id must be non-zero"}},
 		"id at the limit": {func(r *Relay) { r.Cluster.ID = ptr[uint64](1 << 62) },
 			[]string{"cluster.id: --cluster-id must be below 2^62 (wire varint limit), got 4611686018427387904"}},
-		"largest id":   {func(r *Relay) { r.Cluster.ID = ptr[uint64](1<<62 - 1) }, nil},
+		"largest id":        {func(r *Relay) { r.Cluster.ID = ptr[uint64](1<<62 - 1) }, nil},
+		"DNS":               {func(r *Relay) { r.Cluster.DNS.URL, r.Cluster.DNS.Server = "https://relays.example/", "[::1]:53" }, nil},
+		"DNS without a URL": {func(r *Relay) { r.Cluster.DNS.TLSName = "a.example" }, []string{"cluster.dns.url: is needed"}},
+		"DNS and gossip": {func(r *Relay) {
+			r.Cluster.DNS.URL, r.Cluster.Node, r.Cluster.Mesh.On = "https://relays.example/", "https://a.example/", true
+		}, []string{"cluster.dns.url: cannot be combined with cluster.mesh"}},
+		"DNS all wrong": {func(r *Relay) {
+			r.Cluster.DNS = ClusterDNS{URL: "https://10.0.0.1/", TLSName: "*.example", Server: "dns.example:53"}
+		},
+			[]string{"cluster.dns.url: want a URL with a host name", "cluster.dns.tls_name: want a host name",
+				"cluster.dns.server: found", "cluster.dns.interval: must be at least"}},
 		"no hops":      {func(r *Relay) { r.Cluster.MaxHops = 0 }, []string{"cluster.max_hops: --cluster-max-hops must be from 1 to 32"}},
 		"many hops":    {func(r *Relay) { r.Cluster.MaxHops = 33 }, []string{"cluster.max_hops: --cluster-max-hops must be from 1 to 32"}},
 		"most hops":    {func(r *Relay) { r.Cluster.MaxHops = 32 }, nil},

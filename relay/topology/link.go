@@ -15,7 +15,7 @@ type Link struct {
 	Peer      string   `json:"peer"`
 	Direction string   `json:"direction"`              // inbound or outbound
 	ID        uint64   `json:"id,omitempty"`           // of its session in logs and in /sessions; 0 = none now
-	Owners    []string `json:"owners,omitempty"`       // why it is dialled, the deciding one first: connect, connect_api, gossip
+	Owners    []string `json:"owners,omitempty"`       // why it is dialled, the deciding one first: connect, connect_api, gossip, dns
 	State     string   `json:"state"`                  // connecting, connected, leaving, waiting or rejected
 	Health    string   `json:"health,omitempty"`       // down or suspect, if it has a session that failed its probes
 	Capacity  uint64   `json:"capacity_bps,omitempty"` // stated for what we pull over it

@@ -112,7 +112,7 @@ func (r *Relay) linkCount() *int {
 		dialled += inbound
 	}
 	configured, _, _ := cfg.Entries()
-	switch dials := len(configured) > 0 || cfg.ConnectAPI != ""; {
+	switch dials := len(configured) > 0 || cfg.ConnectAPI != "" || cfg.DNS.URL != ""; {
 	case dials || dialled > 0:
 		return &dialled
 	case cfg.CoordinatorFile != "" && inbound == 0:

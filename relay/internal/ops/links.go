@@ -24,6 +24,8 @@ var (
 	clusterAdvertsDesc   = series("cluster_adverts_refused_total", "Refused announcements of other relays.", "reason")
 	clusterListDesc      = series("cluster_list_confirmed_timestamp_seconds", "Unix time at which the list of cluster.connect_api was last read successfully; 0 = never, or not configured.")
 	clusterListErrorDesc = series("cluster_list_failing_seconds", "How long reading the list of cluster.connect_api has been failing; 0 = it works, or is not configured.")
+	clusterDNSDesc       = series("cluster_dns_confirmed_timestamp_seconds", "Unix time of the last good answer for the name of cluster.dns; 0 = never, or not configured.")
+	clusterDNSErrorDesc  = series("cluster_dns_failing_seconds", "How long lookups of the name of cluster.dns have been failing; 0 = they work, or are not configured.")
 )
 
 // clusterCounts have no labels: they are for all links together.
@@ -70,11 +72,18 @@ func (c linkCollector) Collect(ch chan<- prometheus.Metric) {
 	ch <- gauge(clusterAloneDesc, c.Cluster.Alone(now).Seconds())
 	list := c.Cluster.List()
 	ch <- gauge(clusterListDesc, unixSeconds(list.Confirmed))
-	failing := time.Duration(0)
-	if !list.FailingSince.IsZero() {
-		failing = max(now.Sub(list.FailingSince), 0)
+	ch <- gauge(clusterListErrorDesc, secondsSince(list.FailingSince, now))
+	dns := c.Cluster.DNS()
+	ch <- gauge(clusterDNSDesc, unixSeconds(dns.Confirmed))
+	ch <- gauge(clusterDNSErrorDesc, secondsSince(dns.FailingSince, now))
+}
+
+// secondsSince returns 0 for the zero time.
+func secondsSince(t, now time.Time) float64 {
+	if t.IsZero() {
+		return 0
 	}
-	ch <- gauge(clusterListErrorDesc, failing.Seconds())
+	return max(now.Sub(t), 0).Seconds()
 }
 
 func unixSeconds(t time.Time) float64 {

@@ -16,7 +16,7 @@ const maxPeerLabels = 64
 // announce themselves or dial us are summed up.
 const (
 	otherPeers      = "other"      // configured hosts beyond maxPeerLabels
-	discoveredPeers = "discovered" // dialled because they announce themselves
+	discoveredPeers = "discovered" // dialled because they announce themselves, or are in DNS
 	inboundPeers    = ""           // those that dialled us
 )
 
