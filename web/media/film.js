@@ -20,6 +20,11 @@ const RESUME = 3000, CATCH_UP = 500;
 /** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void,
  *   came: number, resumed: number }} Playing came: when its last frame did; resumed: when a subscription began to bring what it had missed */
 
+/** @param {import("../moq.js").Session} session @param {string} broadcast */
+function subscribeToCatalog(session, broadcast) {
+  return session.subscribe(broadcast, "catalog.json", { priority: 255 });
+}
+
 export class Film extends EventTarget {
   #engine;
   #link = /** @type {import("../chooser/link.js").Link | null} */ (null); // the newest
@@ -116,6 +121,9 @@ export class Film extends EventTarget {
     for (const playing of this.#playing) this.#subscribe(playing); // again, over the new session
     let stop = () => {};
     link.signal.addEventListener("abort", () => stop());
+    // The broadcast is usually live, so asking for its catalog now saves a round trip. It is read only after the announcement,
+    // which says whose catalog it is.
+    let early = /** @type {Promise<import("../moq.js").Track | null> | null} */ (subscribeToCatalog(session, broadcast).catch(() => null));
     for await (const { name, live, publisher = "" } of session.announced(broadcast, { publishers: true })) {
       if (name !== "") continue;
       stop(); // another publisher, perhaps
@@ -124,7 +132,9 @@ export class Film extends EventTarget {
       this.#publisher = publisher;
       this.announced = live ? this.announced ?? performance.now() : null;
       this.ended = !live;
-      stop = live ? this.#read(link, session, broadcast) : () => {};
+      stop = live ? this.#read(link, session, broadcast, early) : () => {};
+      if (!live) early?.then((track) => track?.close());
+      early = null;
       this.#arrival.ring();
       if (live) continue;
       link.idle();
@@ -142,12 +152,18 @@ export class Film extends EventTarget {
     this.#engine.restart();
   }
 
-  /** Follows the catalog until the function that it returns is called. */
-  #read(link, session, broadcast) {
+  /** Follows the catalog until the function that it returns is called.
+   * @param {import("../chooser/link.js").Link} link @param {import("../moq.js").Session} session @param {string} broadcast
+   * @param {Promise<import("../moq.js").Track | null> | null} early a subscription to begin with, unless it was refused */
+  #read(link, session, broadcast, early) {
     const quit = new AbortController();
     (async () => {
-      while (!quit.signal.aborted) {
-        await this.#catalogs(session, broadcast, quit.signal).catch(() => {}); // not there yet, or no more
+      for (let track = await early; track || !quit.signal.aborted; track = null) {
+        try {
+          await this.#catalogs(track ?? await subscribeToCatalog(session, broadcast), quit.signal);
+        } catch {
+          // not there yet, or no more
+        }
         if (quit.signal.aborted) return;
         link.idle();
         await new Promise((wake) => { setTimeout(wake, PAUSE); });
@@ -156,8 +172,8 @@ export class Film extends EventTarget {
     return () => quit.abort();
   }
 
-  async #catalogs(session, broadcast, signal) {
-    const track = await session.subscribe(broadcast, "catalog.json", { priority: 255 });
+  /** @param {import("../moq.js").Track} track @param {AbortSignal} signal */
+  async #catalogs(track, signal) {
     if (signal.aborted) return track.close();
     signal.addEventListener("abort", () => track.close());
     const isNewest = newestOnly();

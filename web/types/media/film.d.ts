@@ -1,7 +1,3 @@
-/** What shows a broadcast: WebCodecs or Media Source Extensions.
- * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void,
- *   came: number, resumed: number }} Playing came: when its last frame did; resumed: when a subscription began to bring what it had missed */
 export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
