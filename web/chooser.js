@@ -43,7 +43,7 @@ const SETTLED = 3000;
  * between two tokens. */
 const RETRY = 5000, SOONEST = 1000;
 
-/** The share by which waits may be longer: whoever was refused together does not come back together. */
+/** The share by which waits for full relays may be longer: whoever was refused together does not come back together. */
 const SPREAD = 0.2;
 
 /** Answers of the API that mean that the viewer has no seat any more: the token is not valid, the seat has ended. */
@@ -187,7 +187,7 @@ export class Chooser extends EventTarget {
         await (this.#renewing ?? clock.sleep(this.#renewAt - this.#now(), quit));
         continue;
       }
-      const choice = this.#first ?? this.#relays.next(this.#now());
+      const choice = this.#first ?? this.#relays.next(this.#now(), clock.random());
       if ("relay" in choice) {
         const link = await this.#open(choice.relay);
         if (link) return link;
@@ -195,7 +195,7 @@ export class Chooser extends EventTarget {
       } else {
         if (this.#links.length === 0) this.#tell("waiting", choice);
         this.#relist();
-        await clock.sleep(choice.waitMs * (1 + SPREAD * clock.random()), quit);
+        await clock.sleep(choice.waitMs * (choice.full ? 1 + SPREAD * clock.random() : 1), quit);
       }
     }
     return null;

@@ -74,12 +74,16 @@ export class Relays {
 
   /** The best relay that may be asked now, or how long to wait until one may.
    * @param {number} now
+   * @param {number} [random] from 0 to 1: makes the wait for relays that cannot be reached half as long, up to half as long again.
+   *   To a browser, a relay that refuses handshakes in a storm is such a relay, and it would idle between the waves of a crowd
+   *   that all wait alike
    * @returns {{ relay: Relay } | { full: boolean, waitMs: number }} full: at least one was reached, and is */
-  next(now) {
+  next(now, random = 0.5) {
     const best = this.#order(now).find((e) => e.until <= now);
     if (best) return { relay: best.relay };
     const full = this.#all.some((e) => e.full);
-    const waitMs = Math.min((full ? this.#retry : UNREACHABLE) * 2 ** this.#rounds++, LONGEST);
+    const doubled = Math.min((full ? this.#retry : UNREACHABLE) * 2 ** this.#rounds++, LONGEST);
+    const waitMs = full ? doubled : Math.min(Math.round(doubled * (0.5 + random)), LONGEST);
     for (const e of this.#all) e.until = now + waitMs;
     return { full, waitMs };
   }

@@ -6,7 +6,7 @@ import { Chooser } from "../chooser.js";
 import { sources } from "../sources.js";
 import { askDenial, tokenDenial } from "./denial.js";
 
-/** Milliseconds until a seat is asked for again, and between two questions why a relay keeps the player out. */
+/** Milliseconds until a seat is asked for again, on average, and between two questions why a relay keeps the player out. */
 const AGAIN = 3000, BETWEEN = 30_000;
 
 /** @typedef {import("../chooser/link.js").Link} Link */
@@ -66,7 +66,7 @@ export class Seat {
         this.obstacle = "refused";
         this.reason = /** @type {Error} */ (err).message;
         this.#options.tell("refused", err);
-        await new Promise((wake) => { setTimeout(wake, AGAIN); });
+        await new Promise((wake) => { setTimeout(wake, AGAIN * (0.5 + Math.random())); }); // a crowd does not return at once
       }
     }
   }

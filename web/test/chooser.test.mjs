@@ -389,3 +389,34 @@ test("all full for ten minutes: keeps the seat, hears of other relays, and plays
   v.relays.other = { rtt: 30 };
   assert.match(await v.watch(20_000), /on other 30 ms failover full$/);
 });
+
+test("a storm: the crowd that a relay turns away returns as a steady stream, not in waves", async (t) => {
+  // A tenth of 5,000 viewers who arrive within a second, at a relay that accepts a tenth of 330 handshakes a second.
+  const VIEWERS = 500, RATE = 33 / 1000, BURST = 4, clock = new FakeClock(), times = [];
+  let seed = 1, tokens = BURST, refilled = 0;
+  clock.random = () => (seed = (seed * 48271) % 0x7fffffff) / 0x7fffffff;
+  async function open() {
+    tokens = Math.min(BURST, tokens + (clock.now() - refilled) * RATE);
+    refilled = clock.now();
+    if (tokens < 1) throw new Error("refused"); // a browser cannot read when to return
+    tokens--;
+    return { closed: new Promise(() => {}), close() {} };
+  }
+  for (let i = 0; i < VIEWERS; i++) {
+    const chooser = new Chooser({ relays: [{ url: url("only") }] }, {
+      clock,
+      network: { open, authorize() {} },
+      play() {
+        times.push(clock.now());
+        chooser.close();
+      },
+    });
+    clock.sleep(1000 * clock.random()).then(() => chooser.run());
+  }
+  await clock.pass(120_000);
+  assert.equal(times.length, VIEWERS);
+  t.diagnostic(`half are in after ${Math.round(times[VIEWERS / 2])} ms, all after ${Math.round(times.at(-1))} ms`);
+  const least = VIEWERS / RATE; // what the relay needs if it never idles
+  assert.ok(times[VIEWERS / 2] < 0.6 * least);
+  assert.ok(times[0.95 * VIEWERS] < 1.5 * least);
+});
