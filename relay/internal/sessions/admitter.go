@@ -24,7 +24,9 @@ type admitter struct {
 	feeders    feeders
 	places     admission.Places
 	cordoned   bool
-	postponed  [2048]postponement // the latest clients, by the hash of their address
+
+	postponed      postponements // by address and port
+	postponedHosts postponements // by address alone
 
 	saturations, kept, retries uint64 // see State
 	refused                    uint64 // viewers, since it last became saturated

@@ -58,6 +58,10 @@ func (g *admitter) unproven(now time.Time) bool {
 func (g *admitter) flooded(now time.Time, from netip.Addr) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	// A browser tries a WebSocket as soon as WebTransport fails. If that got in, the viewer would stay on TCP.
+	if last := g.postponedHosts[postponedSlot(from)]; last.from.Addr() == from && now.Sub(last.at) < sameHello {
+		return !g.feeders.allow(now, from)
+	}
 	return g.floodedLocked(now, from)
 }
 
@@ -74,7 +78,7 @@ func (g *admitter) floodedLocked(now time.Time, from netip.Addr) bool {
 func (g *admitter) postpone(now time.Time, from netip.AddrPort, retry time.Duration) (wait time.Duration, again bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	last := &g.postponed[maphash.Comparable(postponedSeed, from)%uint64(len(g.postponed))]
+	last := &g.postponed[postponedSlot(from)]
 	if last.from == from && now.Sub(last.at) < sameHello {
 		return last.wait, true
 	}
@@ -85,6 +89,7 @@ func (g *admitter) postpone(now time.Time, from netip.AddrPort, retry time.Durat
 		wait = max(wait, retry)
 	}
 	*last = postponement{from, now, wait}
+	g.postponedHosts[postponedSlot(from.Addr())] = *last
 	return wait, false
 }
 
@@ -99,4 +104,11 @@ type postponement struct {
 	wait time.Duration
 }
 
+// postponements are the latest clients, by the hash of their address. One overwrites another with the same hash.
+type postponements [2048]postponement
+
 var postponedSeed = maphash.MakeSeed()
+
+func postponedSlot[Address comparable](a Address) uint64 {
+	return maphash.Comparable(postponedSeed, a) % uint64(len(postponements{}))
+}

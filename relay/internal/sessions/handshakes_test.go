@@ -72,3 +72,29 @@ func TestWaitOfARefusedClient(t *testing.T) {
 		t.Errorf("a wait of %v for a client that returns when there is time", wait)
 	}
 }
+
+// TestRefusedBrowserDoesNotFallBack: the WebSocket that follows a refused QUIC handshake is refused too, although there
+// is time for a handshake by then.
+func TestRefusedBrowserDoesNotFallBack(t *testing.T) {
+	now := time.Now()
+	g := stormed(t, now)
+	browser, encoder := netip.MustParseAddrPort("192.0.2.1:1"), netip.MustParseAddr("192.0.2.1")
+	if wait, _ := g.postpone(now, browser, 0); wait == 0 {
+		t.Fatal("not refused in a storm")
+	}
+	soon := now.Add(sameHello / 2)
+	if !g.flooded(soon, browser.Addr()) {
+		t.Error("the refused browser got in over TCP")
+	}
+	if g.flooded(soon, netip.MustParseAddr("192.0.2.2")) {
+		t.Error("a client that has no UDP is refused, although there is time")
+	}
+	if g.flooded(now.Add(sameHello), browser.Addr()) {
+		t.Error("the address is still refused after a second")
+	}
+	g = stormed(t, now)
+	g.postpone(now, browser, 0)
+	if g.addFeeder(encoder); g.flooded(soon, encoder) {
+		t.Error("a publisher at the browser's address is refused")
+	}
+}
