@@ -11,15 +11,19 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// TestScale measures meshes of many relays: a ring with chords over a quarter of it. All times are simulated; each link
+// TestScale measures meshes of many relays; the largest only in the long form. All times are simulated; each link
 // takes 20 ms. bench/README.md sums up what it prints.
 func TestScale(t *testing.T) {
 	sizes := []struct {
 		relays int
 		hops   int // from one relay to the farthest, at most
 		churn  int // broadcasts that come and go
-	}{{3, 1, 1000}, {20, 5, 1000}, {50, 8, 100}, {200, 16, 20}}
+		layout func(relays int) (links []string)
+	}{{3, 1, 1000, chorded}, {20, 5, 1000, chorded}, {50, 8, 100, chorded}, {200, 16, 20, chorded}, {1000, 3, 20, tiered}}
 	for _, size := range sizes {
+		if size.relays > 200 && !testtool.Long {
+			continue
+		}
 		t.Run(fmt.Sprint(size.relays), func(t *testing.T) {
 			if size.relays > 20 {
 				testtool.Slow(t)
@@ -28,7 +32,7 @@ func TestScale(t *testing.T) {
 				testtool.SlowWithRace(t)
 			}
 			inBubble(t, func(t *testing.T) {
-				s := &scale{t: t, m: simmesh.Prepare(t, latency, chorded(size.relays)...), rng: rand.New(rand.NewPCG(1, 2))}
+				s := &scale{t: t, m: simmesh.Prepare(t, latency, size.layout(size.relays)...), rng: rand.New(rand.NewPCG(1, 2))}
 				s.travel = time.Duration(size.hops) * latency
 				s.simultaneousStart()
 				s.publishAndWithdraw()
@@ -46,6 +50,21 @@ func chorded(relays int) (links []string) {
 		links = append(links, fmt.Sprintf("r%d-r%d", i, (i+1)%relays))
 		if step := relays / 4; i%4 == 0 && step > 1 {
 			links = append(links, fmt.Sprintf("r%d-r%d", i, (i+step)%relays))
+		}
+	}
+	return links
+}
+
+// tiered are the links of regions of 100 relays, as docs/routes.md lays out a large mesh: two relays in each region are
+// linked to all such relays, and the others to those two alone.
+func tiered(relays int) (links []string) {
+	const region = 100
+	isCore := func(n int) bool { return n%region == region/2 || n%region == region/2+1 }
+	for core := range relays {
+		for n := range relays {
+			if isCore(core) && (isCore(n) && n < core || !isCore(n) && n/region == core/region) {
+				links = append(links, fmt.Sprintf("r%d-r%d", n, core))
+			}
 		}
 	}
 	return links
