@@ -55,7 +55,7 @@ const (
 
 	initialWindow = 32 // packets
 	minWindow     = 4
-	tinyWindow    = 16 // on a path that holds fewer, our own bursts look like a download
+	minRateSample = 16 // a round with fewer says little about the rate
 
 	burstFor = 50 * time.Millisecond // how long a burst can occupy a slow path
 
@@ -218,8 +218,8 @@ func (s *Sender) Lost(number int64) {
 		s.peak += p.size
 	}
 	// A full queue has probably dropped it if round trips are long. Radio and bad cables lose packets independently
-	// of the queue. Beside a download, in Compete, the doubt goes the other way.
-	if s.phase == Compete && rank >= yieldRank || s.phase != Compete && s.high >= 4 {
+	// of the queue. In Compete every loss counts, as it does for the downloads.
+	if s.phase == Compete || s.high >= 4 {
 		s.dropped += p.size
 		s.yield(number)
 	}

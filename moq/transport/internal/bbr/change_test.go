@@ -46,8 +46,8 @@ func TestChangedRateInAnyPhase(t *testing.T) {
 	}
 }
 
-// TestPauseIsNoFit: a stream that is too large for its path runs out of data for a moment. Its probes still fit the queue.
-func TestPauseIsNoFit(t *testing.T) {
+// TestProbesAfterAPause: a stream that is too large for its path runs out of data for a moment. Its probes still fit the queue.
+func TestProbesAfterAPause(t *testing.T) {
 	p := newPath(150*ms, 10, 50*ms, 0)
 	s := New(0, packet, 150*ms)
 	f := greedy(p, s, 0)

@@ -13,9 +13,6 @@ const (
 	fittingKeeps = 0.85
 	fittedFor    = 1500 * time.Millisecond
 
-	// yieldRank is the [Sender.rank] from which a loss in Compete counts as a drop.
-	yieldRank = 0.4
-
 	competeExitFor    = 2 * time.Second // Compete ends when there has been no queue for this long,
 	competeExitRounds = 40              // and for this many rounds, in which a download fills a short one again
 

@@ -92,11 +92,8 @@ func (c *crossTraffic) countRound(now, srtt time.Duration, last round, large boo
 	}
 }
 
-// large reports whether we used more than half of the path in the last round, r.
-func (s *Sender) large(now time.Duration, r round) bool {
-	if s.tooLossyForReno() && r.acked < tinyWindow*s.packet {
-		return false
-	}
+// large reports whether we used more than half of the path in the last round.
+func (s *Sender) large(now time.Duration) bool {
 	return s.roundRate > overHalf*s.bw() && (!s.live(now) || s.load() > overHalf)
 }
 

@@ -91,14 +91,6 @@ func (s *Sender) stopFlooding(now time.Duration) {
 	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{rate}, true, now+slowBurstsFor
 	s.limitEstimate(now, s.bw())
 	s.awaitGrowth(s.bottleneck.last)
-	if !outrunning && !s.ownQueue() {
-		if s.contended(now) {
-			s.overShareAt = now
-			s.compete(now, min(s.window, s.inFlight))
-			return
-		}
-		s.contendedAt = now
-	}
 	s.downFrom = before{min(s.window, s.inFlight), s.latest[0], s.bw(), s.bandwidth}
 	s.enter(Down, now)
 }

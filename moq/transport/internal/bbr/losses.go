@@ -4,7 +4,6 @@ import "time"
 
 // losses distinguish a full queue from a bad link.
 type losses struct {
-	strays  tally // of some thousand packets, only those lost while round trips were short
 	usual   tally // of rounds without a full queue
 	current tally // of the sample in progress
 }
@@ -26,7 +25,6 @@ func (t tally) share(least int) float64 { return float64(t.lost) / float64(max(t
 // overflowed reports whether a full queue has dropped packets in a round: several times more than
 // the path loses without one.
 func (s *Sender) overflowed(r round) bool {
-	s.strays.add(round{lost: r.stray, acked: r.acked}, 2000*s.packet)
 	if r.dropped == 0 {
 		s.usual.add(r, 1000*s.packet)
 		return false
@@ -34,14 +32,10 @@ func (s *Sender) overflowed(r round) bool {
 	return float64(r.dropped) > 3*s.usual.share(100*s.packet)*float64(r.acked)
 }
 
-// tooLossyForReno reports whether so many packets are lost that senders that slow down for each loss
-// could not fill the path.
-func (s *Sender) tooLossyForReno() bool { return s.strays.share(200*s.packet) > 0.01 }
-
 // alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,
-// and the application limits us, the path is too lossy for others, or it only seems to have a queue.
+// and the application limits us or the path only seems to have a queue.
 func (s *Sender) alone(now time.Duration) bool {
-	return !s.overFairShare(now) && (s.live(now) || s.tooLossyForReno() || s.radio(now))
+	return !s.overFairShare(now) && (s.live(now) || s.radio(now))
 }
 
 // lossy reports whether more is lost than is acceptable on any path.

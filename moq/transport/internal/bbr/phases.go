@@ -27,12 +27,14 @@ func (s *Sender) endRound(now time.Duration) {
 	deep := r.shortest > s.minRTT+max(s.minRTT/2, 2*s.noise()) // too much for noise
 	lossy := s.lossy(r)
 	congested := s.overflowed(r) || lossy
-	s.supply.add(now, r.limited)
+	if r.limited {
+		s.appLimitedAt = now
+	}
 	if congested {
 		s.congestedAt, s.slowBurstsUntil = now, now+slowBurstsFor
 	}
 	if r.limited || s.phase == Compete || s.roundRate > overHalf*s.bw() { // otherwise the path has become slower
-		s.countRound(now, s.srtt, r, s.large(now, r))
+		s.countRound(now, s.srtt, r, s.large(now))
 	}
 	if r.limited && s.capacity > 0 && s.load() < wellUnderHalf { // the stream has become smaller
 		s.overShareAt = 0
@@ -94,7 +96,7 @@ func (s *Sender) backOff(now time.Duration, r round, congested bool) {
 // slowedInDown reports whether the link was busy for all of the round r, and still delivered less than the bandwidth.
 // The queue would then stay, and look like that of a download.
 func (s *Sender) slowedInDown(r round) bool {
-	return s.rounds() > 0 && s.queuedRounds > 0 && !r.limited && r.acked >= tinyWindow*s.packet &&
+	return s.rounds() > 0 && s.queuedRounds > 0 && !r.limited && r.acked >= minRateSample*s.packet &&
 		s.roundRate < slowerBelow*s.bw()
 }
 
@@ -214,8 +216,8 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 		most = max(most, int(1.25*s.bw()*s.srtt.Seconds()))
 	}
 	most += min(burst*s.packet, max(minWindow*s.packet, int(s.bw()*burstFor.Seconds())))
-	// A queue shows only after two rounds, and a short one has overflowed by then. But a stream that fitted lately has to catch up.
-	if s.phase == Up && s.upFor > 0 && s.limitedTo == 0 && !s.fitted(now) {
+	// A queue shows only after two rounds, and a short one has overflowed by then.
+	if s.phase == Up && s.upFor > 0 && s.limitedTo == 0 {
 		most = min(most, int(s.bw()*s.upFor.Seconds())+minWindow*s.packet)
 	}
 	switch {

@@ -27,13 +27,13 @@ func TestRadioIsNoDownload(t *testing.T) {
 	}
 }
 
-// TestSharesALossyLink: losses without jitter, or with a queue that lasts, do not hide a download. The path is short, since on a
+// TestSharesALossyLink: losses without jitter do not hide a download. The path is short, since on a
 // longer one such losses keep Reno from its half.
 func TestSharesALossyLink(t *testing.T) {
 	for _, c := range []struct {
 		queue, jitter time.Duration
 		loss          float64
-	}{{52 * ms, ms, 0.003}, {200 * ms, ms, 0.003}, {200 * ms, 30 * ms, 0.001}} {
+	}{{52 * ms, ms, 0.003}, {200 * ms, ms, 0.003}} {
 		p := newPath(20*ms, 10, c.queue, c.loss)
 		p.jitter = c.jitter
 		p.wander()

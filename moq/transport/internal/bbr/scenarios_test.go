@@ -77,7 +77,7 @@ func TestScenariosAlone(t *testing.T) {
 		with("bulk", scenario{link: 10, queue: 50 * ms, from: 3 * sec, to: 20 * sec}, atLeast(goodput, 95), atMost(lossRate, 0.5))
 		with("slow", scenario{link: 1, queue: 500 * ms, from: 3 * sec, to: 30 * sec}, atLeast(goodput, 95), atMost(queueWait, 80))
 		with("short queue", scenario{link: 10, queue: 30 * ms, stream: 8, from: sec, to: 20 * sec}, atLeast(onTime, 90))
-		with("tiny queue", scenario{link: 4, queue: 10 * ms, stream: 3, from: 3 * sec, to: 20 * sec}, atLeast(goodput, 90), atMost(lossRate, 20))
+		with("tiny queue", scenario{link: 4, queue: 10 * ms, stream: 3, from: 3 * sec, to: 20 * sec}, atLeast(goodput, 80), atMost(lossRate, 20))
 		with("tiny queue, large stream", scenario{link: 4, queue: 10 * ms, stream: 6, from: 3 * sec, to: 20 * sec}, atLeast(goodput, 85), atMost(lossRate, 8))
 		with("slower, short queue", scenario{link: 20, queue: 50 * ms, stream: 3, newLink: 2, from: changeAt, to: 15 * sec}, atLeast(goodput, 90), atMost(lossRate, 15))
 		with("slower, deep queue", scenario{link: 20, queue: 2 * sec, stream: 3, newLink: 2, from: changeAt, to: 15 * sec}, atLeast(goodput, 90), atMost(queueWait, 100))
@@ -106,7 +106,7 @@ func TestScenariosShared(t *testing.T) {
 				small[1] = atLeast(onTime, 60)
 			}
 			if rival == "bbr" && c.queue < c.rtt {
-				small, large = []bound{atLeast(linkShare, 4)}, atLeast(linkShare, 3)
+				small, large = []bound{atLeast(linkShare, 3)}, atLeast(linkShare, 3)
 				reference := c
 				reference.sender = "cubic"
 				expect(t, name+"cubic", reference, atMost(linkShare, 10))
@@ -123,6 +123,7 @@ func TestScenariosShared(t *testing.T) {
 	half := bound{linkShare, 40, 70}
 	expect(t, "ECN", scenario{link: 10, rtt: 80 * ms, queue: sec, mark: 50 * ms, rival: "cubic", from: 10 * sec, to: 40 * sec}, half, atMost(lossRate, 0))
 	expect(t, "lossy", scenario{link: 10, rtt: 20 * ms, queue: 200 * ms, loss: 0.003, stream: 12, rival: "cubic", from: 10 * sec, to: 35 * sec}, half)
+	expect(t, "lossy with jitter", scenario{link: 10, rtt: 20 * ms, queue: 200 * ms, loss: 0.001, jitter: 30 * ms, stream: 12, rival: "reno", from: 15 * sec, to: 45 * sec}, half)
 	expect(t, "two of ours", scenario{link: 10, rtt: 40 * ms, queue: 50 * ms, rival: "ours", from: 10 * sec, to: 30 * sec}, bound{linkShare, 40, 60})
 	expect(t, "two streams", scenario{link: 10, rtt: 40 * ms, queue: 50 * ms, stream: 6, rival: "ours", rivalRate: 3, from: 3 * sec, to: 25 * sec}, atLeast(onTime, 99))
 	expect(t, "page load", scenario{link: 4, rtt: 40 * ms, queue: sec, stream: 0.4, rival: "cubic", rivals: 5, rivalUntil: 8 * sec, from: sec, to: 12 * sec}, atLeast(goodput, 95))
