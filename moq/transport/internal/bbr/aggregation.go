@@ -31,6 +31,9 @@ func (a *aggregation) observe(now time.Duration, size int, bandwidth float64, wi
 // batched returns the bytes that the window needs on top of the path's. The smallest window covers ordinary
 // delayed acknowledgements, and on a path of maxNoise or longer the window's second round trip covers batches.
 func (s *Sender) batched() int {
+	if !s.uses(detectAggregation) {
+		return 0
+	}
 	most := int(2 * s.bw() * (maxNoise - s.minRTT).Seconds())
 	return max(0, min(max(s.excess[0], s.excess[1])-minWindow*s.packet, most))
 }

@@ -90,6 +90,8 @@ type Sender struct {
 	shortfall
 	estimate
 
+	disabled uint32 // a bit for each [detector]
+
 	phase           Phase
 	sharedPhase     atomic.Uint32 // a copy for other goroutines
 	phaseSince      time.Duration
@@ -197,7 +199,7 @@ func (s *Sender) Sent(now time.Duration, number int64, size int) {
 	s.mostInFlight = max(s.mostInFlight, s.inFlight)
 	s.put(flight{
 		number: number, size: size, sentAt: now, firstSentAt: s.firstSentAt, deliveredAt: s.deliveredAt, delivered: s.delivered,
-		limited: s.limitedTo > 0, pushed: s.pushing(now),
+		limited: s.limitedTo > 0, pushed: s.uses(detectOwnDrops) && s.pushing(now),
 	})
 }
 

@@ -35,7 +35,7 @@ func (s *Sender) yield(number int64) {
 		return
 	}
 	keep := max(minWindow*s.packet, int(competeKeeps*float64(s.window)))
-	if s.deliveredAt-s.appLimitedAt < fittedFor && s.deliveredAt-s.cutAt < 2*fittedFor {
+	if s.uses(detectFittingStream) && s.deliveredAt-s.appLimitedAt < fittedFor && s.deliveredAt-s.cutAt < 2*fittedFor {
 		keep = max(keep, int(fittingKeeps*s.roundRate*s.srtt.Seconds()))
 	}
 	s.window = min(s.window, keep)
@@ -62,6 +62,7 @@ func (s *Sender) leaveCompete(now time.Duration) {
 	case s.alone(now) || now-s.contendedAt > max(competeExitFor, competeExitRounds*s.srtt):
 		s.bandwidth = [2]float64{s.roundRate}
 		s.enter(Cruise, now)
+	case !s.uses(detectCompetitorGone):
 	case lasted > competeForAtMost, lasted > competeFor && (now-s.drainedAt > competeFor || s.live(now) && s.ownQueue()):
 		s.bandwidth = [2]float64{s.roundRate}
 		s.downFrom = before{s.window, s.lastShortest, s.roundRate, s.bandwidth}

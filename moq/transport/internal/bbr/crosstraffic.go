@@ -94,12 +94,13 @@ func (c *crossTraffic) countRound(now, srtt time.Duration, last round, large boo
 
 // large reports whether we used more than half of the path in the last round.
 func (s *Sender) large(now time.Duration) bool {
-	return s.roundRate > overHalf*s.bw() && (!s.live(now) || s.load() > overHalf)
+	return s.roundRate > overHalf*s.bw() && (!s.uses(detectLinkShare) || !s.live(now) || s.load() > overHalf)
 }
 
 // overFairShare reports whether we keep others from getting their half.
 func (s *Sender) overFairShare(now time.Duration) bool {
-	return s.overShareAt > 0 && now-s.overShareAt < max(crossTrafficFor, min(crossTrafficRounds*s.srtt, 2*crossTrafficFor))
+	return s.uses(detectCrossTraffic) && s.overShareAt > 0 &&
+		now-s.overShareAt < max(crossTrafficFor, min(crossTrafficRounds*s.srtt, 2*crossTrafficFor))
 }
 
 // pushing reports whether we send faster than the path is known to deliver. Such packets overflow a queue

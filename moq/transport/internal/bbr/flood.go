@@ -32,7 +32,7 @@ type trial struct {
 // slower than the stream.
 func (s *Sender) outrunning(now time.Duration) bool {
 	from, to := s.began, s.previous
-	if !from.bloated || !to.bloated && s.trialWindow == 0 {
+	if !s.uses(detectOveruse) || !from.bloated || !to.bloated && s.trialWindow == 0 {
 		s.shortfall = shortfall{began: to}
 		return false
 	}
@@ -53,6 +53,9 @@ func (s *Sender) outrunning(now time.Duration) bool {
 	}
 	s.began, s.carried = to, s.carried.with(delivered, took, shortfallFor)
 	if s.intervals++; s.intervals == shortfalls {
+		if !s.uses(detectSharedOveruse) {
+			return true
+		}
 		s.trial = trial{now, now + min(pauseFor, to.queue), s.inFlight, to}
 	}
 	return false
@@ -85,7 +88,7 @@ func (s *Sender) stopFlooding(now time.Duration) {
 		s.limitEstimate(now, s.carried.rate()) // no more has arrived lately, whatever the cause
 		s.limitedTo = s.delivered + s.inFlight // and the path is not what holds us back
 	}
-	if !outrunning && (s.limitedTo == 0 || s.fitAt < s.phaseSince || !s.flooding()) {
+	if !outrunning && (s.limitedTo == 0 || s.fitAt < s.phaseSince || !s.flooding() || !s.uses(detectQueueGrowth)) {
 		return
 	}
 	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{rate}, true, now+slowBurstsFor

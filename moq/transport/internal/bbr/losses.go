@@ -29,7 +29,7 @@ func (s *Sender) overflowed(r round) bool {
 		s.usual.add(r, 1000*s.packet)
 		return false
 	}
-	return float64(r.dropped) > 3*s.usual.share(100*s.packet)*float64(r.acked)
+	return !s.uses(detectRandomLoss) || float64(r.dropped) > 3*s.usual.share(100*s.packet)*float64(r.acked)
 }
 
 // alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,

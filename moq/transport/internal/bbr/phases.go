@@ -13,7 +13,7 @@ func (s *Sender) rounds() int { return s.count - s.phaseRound }
 // endRound evaluates a round and starts the next one.
 func (s *Sender) endRound(now time.Duration) {
 	r := s.round
-	if s.full && s.bw() > 0 {
+	if s.uses(detectSerialization) && s.full && s.bw() > 0 {
 		s.threePackets = time.Duration(min(3*float64(s.packet)/s.bw(), maxThreePackets.Seconds()) * 1e9)
 	}
 	if s.queue(r.shortest) {
@@ -25,7 +25,7 @@ func (s *Sender) endRound(now time.Duration) {
 	s.roundRate = float64(r.acked) / max(now-r.since, time.Millisecond).Seconds()
 	standing := s.standing()
 	deep := r.shortest > s.minRTT+max(s.minRTT/2, 2*s.noise()) // too much for noise
-	lossy := s.lossy(r)
+	lossy := s.uses(detectHeavyLoss) && s.lossy(r)
 	congested := s.overflowed(r) || lossy
 	if r.limited {
 		s.appLimitedAt = now
@@ -36,7 +36,7 @@ func (s *Sender) endRound(now time.Duration) {
 	if r.limited || s.phase == Compete || s.roundRate > overHalf*s.bw() { // otherwise the path has become slower
 		s.countRound(now, s.srtt, r, s.large(now))
 	}
-	if r.limited && s.capacity > 0 && s.load() < wellUnderHalf { // the stream has become smaller
+	if s.uses(detectLinkShare) && r.limited && s.capacity > 0 && s.load() < wellUnderHalf { // the stream has become smaller
 		s.overShareAt = 0
 	}
 	overFairShare := s.overFairShare(now)
@@ -57,7 +57,7 @@ func (s *Sender) endRound(now time.Duration) {
 		s.downFrom.bandwidth = s.bandwidth
 	case s.phase == Down, s.phase == Drain, s.trialWindow > 0:
 	case r.limited && !lossy && !overFairShare: // a sender with little data has not caused the queue; stopFlooding handles the exception
-	case congested && s.phase == Cruise && s.rounds() > 1 && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
+	case s.uses(detectContention) && congested && s.phase == Cruise && s.rounds() > 1 && (s.contended(now) || now < s.holdUntil) && !s.alone(now):
 		s.compete(now, int(competeKeeps*float64(min(s.window, s.inFlight))))
 	case congested, s.queuedRounds > 1 && (deep || standing && !s.alone(now)):
 		if s.phase == Cruise {
@@ -96,8 +96,8 @@ func (s *Sender) backOff(now time.Duration, r round, congested bool) {
 // slowedInDown reports whether the link was busy for all of the round r, and still delivered less than the bandwidth.
 // The queue would then stay, and look like that of a download.
 func (s *Sender) slowedInDown(r round) bool {
-	return s.rounds() > 0 && s.queuedRounds > 0 && !r.limited && r.acked >= minRateSample*s.packet &&
-		s.roundRate < slowerBelow*s.bw()
+	return s.uses(detectSlowerInDown) && s.rounds() > 0 && s.queuedRounds > 0 && !r.limited &&
+		r.acked >= minRateSample*s.packet && s.roundRate < slowerBelow*s.bw()
 }
 
 // cruiseTime returns how long to wait before the next probe. On a long path that is less, as the probe takes longer.
@@ -124,7 +124,7 @@ func (s *Sender) inUse() int {
 // longerPath reports whether round trips take as long as before Down, although much less is in flight and no queue has
 // overflowed. Then the path itself has become longer. But others may cause most of a queue.
 func (s *Sender) longerPath(rtt time.Duration) bool {
-	if s.rounds() <= 1 || s.queuedRounds == 0 || s.congestedAt >= s.phaseSince {
+	if !s.uses(detectLongerPath) || s.rounds() <= 1 || s.queuedRounds == 0 || s.congestedAt >= s.phaseSince {
 		return false
 	}
 	less := time.Duration(float64(s.downFrom.window-s.inFlight) / max(1, s.downFrom.rate) * 1e9)
@@ -198,17 +198,17 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 		s.growLikeReno(acked, inFlight)
 		return
 	}
-	gain := gains[s.phase]
+	gain, slowBursts := gains[s.phase], s.uses(detectBurstLoss) && now < s.slowBurstsUntil
 	if s.limitedTo > 0 && gain >= 1 {
 		gain = max(gain, mediaGain)
-		if now < s.slowBurstsUntil {
+		if slowBursts {
 			gain = gains[Up]
-			if s.drops > 0 && s.ownQueue() { // the queue is too short for our bursts
+			if s.uses(detectShallowQueue) && s.drops > 0 && s.ownQueue() { // the queue is too short for our bursts
 				gain = min(gain, max(1, s.capacity/s.bw()))
 			}
 		}
 	}
-	if rate := gain * margin * s.bw(); rate > 0 && (s.full || rate > s.rate || now < s.slowBurstsUntil) {
+	if rate := gain * margin * s.bw(); rate > 0 && (s.full || rate > s.rate || slowBursts) {
 		s.rate = max(rate, float64(minWindow*s.packet)/max(s.minRTT, time.Millisecond).Seconds())
 	}
 	most := max(s.bdp(2), s.bdp(1)+s.batched())
@@ -217,7 +217,7 @@ func (s *Sender) grow(now time.Duration, acked, inFlight int) {
 	}
 	most += min(burst*s.packet, max(minWindow*s.packet, int(s.bw()*burstFor.Seconds())))
 	// A queue shows only after two rounds, and a short one has overflowed by then.
-	if s.phase == Up && s.upFor > 0 && s.limitedTo == 0 {
+	if s.uses(detectProbeRoom) && s.phase == Up && s.upFor > 0 && s.limitedTo == 0 {
 		most = min(most, int(s.bw()*s.upFor.Seconds())+minWindow*s.packet)
 	}
 	switch {

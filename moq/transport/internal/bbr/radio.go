@@ -25,5 +25,5 @@ func (j *jitter) observe(now, rtt, step time.Duration) {
 // radio reports whether the link itself delays and loses packets, and has no lasting queue. Such a link often resembles a
 // short queue filled by a download.
 func (s *Sender) radio(now time.Duration) bool {
-	return s.jumps > radioJitter && s.drops <= -radioStrays && now-s.drainedAt < time.Second
+	return s.uses(detectWireless) && s.jumps > radioJitter && s.drops <= -radioStrays && now-s.drainedAt < time.Second
 }

@@ -14,9 +14,10 @@ type scenario struct {
 	jitter, batch time.Duration
 	mark          time.Duration // packets that wait longer get an ECN mark
 
-	sender string  // a competitor in our place, for comparison
-	stream float64 // 0: a bulk transfer
-	even   bool    // no key frames, as in audio
+	sender   string  // a competitor in our place, for comparison
+	disabled uint32  // detectors
+	stream   float64 // 0: a bulk transfer
+	even     bool    // no key frames, as in audio
 
 	rival      string  // reno, cubic, bbr, or ours
 	rivals     int     // how many, 300 ms apart; at least one
@@ -94,6 +95,9 @@ func (c scenario) simulate(seed uint64) outcome {
 	p.watch()
 
 	start := func(with controller, at time.Duration, mbit float64) *flow {
+		if s, ok := with.(*Sender); ok {
+			s.disabled = c.disabled
+		}
 		if mbit == 0 {
 			return greedy(p, with, at)
 		}
