@@ -265,8 +265,11 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	if p.delivered >= s.round.end {
 		s.endRound(now)
 	}
-	s.stopFlooding(now)
-	s.step(now)
+	s.transition(now, s.overuseEvent(now))
+	if s.phase == Compete {
+		s.competedAt = now
+	}
+	s.transition(now, s.progressEvent(now))
 	s.grow(now, size, inFlight)
 }
 

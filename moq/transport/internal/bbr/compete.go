@@ -22,11 +22,10 @@ const (
 	competeForAtMost = time.Minute
 )
 
-// compete enters Compete with the given window.
-func (s *Sender) compete(now time.Duration, window int) {
+// startCompeting sets the window that Compete begins with.
+func (s *Sender) startCompeting(now time.Duration, window int) {
 	s.full, s.contendedAt = true, now
 	s.window, s.cut, s.credit = max(window, minWindow*s.packet), s.newest, 0
-	s.enter(Compete, now)
 }
 
 // yield reduces the window in Compete for a packet that was dropped or marked, once for all that were in flight with it.
@@ -54,19 +53,12 @@ func (s *Sender) growLikeReno(acked, inFlight int) {
 	s.rate = 1.25 * float64(s.window) / max(s.srtt, time.Millisecond).Seconds()
 }
 
-// leaveCompete ends Compete if the others have gone, and now and then to see whether they have.
-func (s *Sender) leaveCompete(now time.Duration) {
-	s.competedAt = now
-	lasted := now - s.phaseSince
-	switch {
-	case s.alone(now) || now-s.contendedAt > max(competeExitFor, competeExitRounds*s.srtt):
-		s.bandwidth = [2]float64{s.roundRate}
-		s.enter(Cruise, now)
-	case !s.uses(detectCompetitorGone):
-	case lasted > competeForAtMost, lasted > competeFor && (now-s.drainedAt > competeFor || s.live(now) && s.ownQueue()):
-		s.bandwidth = [2]float64{s.roundRate}
-		s.downFrom = before{s.window, s.lastShortest, s.roundRate, s.bandwidth}
-		s.holdUntil = now + competeExitRounds*s.srtt
-		s.enter(Down, now)
+// endCompeteRound notes whether others still fill the queue, and yields to heavy loss.
+func (s *Sender) endCompeteRound(now time.Duration) {
+	if s.standing() || s.overFairShare(now) && s.round.congested {
+		s.contendedAt = now
+	}
+	if s.round.heavyLoss {
+		s.yield(s.largest)
 	}
 }

@@ -28,13 +28,13 @@ func (e *estimate) limitEstimate(now time.Duration, rate float64) {
 // updateEstimate updates the estimate after a round. If the application sends less than the path can carry,
 // only that is measured. Then twice as much should be possible, unless its bursts arrived more
 // slowly than they were sent.
-func (s *Sender) updateEstimate(now time.Duration, r round, congested bool) {
+func (s *Sender) updateEstimate(now time.Duration, r round) {
 	rate := s.bw()
 	if s.phase == Compete {
 		rate = s.roundRate
 	}
 	switch {
-	case congested || s.queuedRounds > 0 || r.held && r.fastest > 0.9*rate:
+	case r.congested || s.queuedRounds > 0 || r.held && r.fastest > 0.9*rate:
 		s.most, s.until = max(rate, s.roundRate), now+knownFor
 	case rate > 1.1*s.most:
 		s.until = 0

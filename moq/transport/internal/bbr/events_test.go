@@ -2,27 +2,27 @@ package bbr
 
 import "time"
 
-// event is something that happens in a simulation. Those of the same time happen in the order of seq.
-type event struct {
+// action is something that happens in a simulation. Those of the same time happen in the order of seq.
+type action struct {
 	at  time.Duration
 	seq int
 	do  func()
 }
 
-func (e *event) before(other *event) bool {
+func (e *action) before(other *action) bool {
 	return e.at < other.at || e.at == other.at && e.seq < other.seq
 }
 
 // clock runs events in simulated time. It has its own binary heap, as container/heap allocates for each event.
 type clock struct {
 	now  time.Duration
-	heap []event
+	heap []action
 	seq  int
 }
 
 func (c *clock) after(d time.Duration, do func()) {
 	c.seq++
-	c.push(event{c.now + max(0, d), c.seq, do})
+	c.push(action{c.now + max(0, d), c.seq, do})
 }
 
 // run simulates until the given time.
@@ -35,7 +35,7 @@ func (c *clock) run(until time.Duration) {
 	c.now = until
 }
 
-func (c *clock) push(e event) {
+func (c *clock) push(e action) {
 	i := len(c.heap)
 	c.heap = append(c.heap, e)
 	for ; i > 0 && e.before(&c.heap[(i-1)/2]); i = (i - 1) / 2 {
@@ -44,7 +44,7 @@ func (c *clock) push(e event) {
 	c.heap[i] = e
 }
 
-func (c *clock) pop() event {
+func (c *clock) pop() action {
 	n := len(c.heap) - 1
 	first, last, i := c.heap[0], c.heap[n], 0
 	for child := 1; child < n; i, child = child, 2*child+1 {
@@ -65,14 +65,14 @@ func (c *clock) pop() event {
 type timer struct {
 	clock       *clock
 	do          func()
-	due, queued event // seq is zero if there is none
+	due, queued action // seq is zero if there is none
 }
 
 func (t *timer) stop() { t.due.seq = 0 }
 
 func (t *timer) reset(d time.Duration) {
 	t.clock.seq++
-	t.due = event{at: t.clock.now + d, seq: t.clock.seq}
+	t.due = action{at: t.clock.now + d, seq: t.clock.seq}
 	if t.queued.seq == 0 || t.due.before(&t.queued) {
 		t.enqueue()
 	}
@@ -81,7 +81,7 @@ func (t *timer) reset(d time.Duration) {
 func (t *timer) enqueue() {
 	t.queued = t.due
 	seq := t.due.seq
-	t.clock.push(event{t.due.at, seq, func() {
+	t.clock.push(action{t.due.at, seq, func() {
 		if t.queued.seq != seq {
 			return
 		}

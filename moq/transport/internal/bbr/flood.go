@@ -73,12 +73,12 @@ func (s *Sender) passed(a ack) bool {
 	return paced > 3*pause/2
 }
 
-// stopFlooding slows down a live stream that fills a deep queue. Such a stream still runs out of data, and loses
-// nothing for seconds. This does not wait for the end of the round, which grows with the queue.
-func (s *Sender) stopFlooding(now time.Duration) {
+// overuseEvent detects a live stream that fills a deep queue, and lowers the bandwidth to what arrives. Such a stream still
+// runs out of data, and loses nothing for seconds. This does not wait for the end of the round, which grows with the queue.
+func (s *Sender) overuseEvent(now time.Duration) event {
 	if s.limitedTo == 0 && !s.live(now) || s.phase == Down || s.phase == Compete {
 		s.shortfall = shortfall{}
-		return
+		return noEvent
 	}
 	outrunning, rate := s.outrunning(now), s.served.rate()
 	switch {
@@ -89,11 +89,10 @@ func (s *Sender) stopFlooding(now time.Duration) {
 		s.limitedTo = s.delivered + s.inFlight // and the path is not what holds us back
 	}
 	if !outrunning && (s.limitedTo == 0 || s.fitAt < s.phaseSince || !s.flooding() || !s.uses(detectQueueGrowth)) {
-		return
+		return noEvent
 	}
-	s.bandwidth, s.full, s.slowBurstsUntil = [2]float64{rate}, true, now+slowBurstsFor
+	s.bandwidth, s.slowBurstsUntil = [2]float64{rate}, now+slowBurstsFor
 	s.limitEstimate(now, s.bw())
 	s.awaitGrowth(s.bottleneck.last)
-	s.downFrom = before{min(s.window, s.inFlight), s.latest[0], s.bw(), s.bandwidth}
-	s.enter(Down, now)
+	return overused
 }

@@ -98,4 +98,8 @@ type round struct {
 	fastest      float64       // highest delivery rate
 	held         bool          // those packets arrived more slowly than they were sent
 	shortest     time.Duration // shortest round-trip time
+
+	// Set when it ends.
+	heavyLoss bool // more than maxLoss was lost
+	congested bool // that, or a queue has overflowed
 }

@@ -11,7 +11,7 @@ func in(p Phase) *Sender {
 	s := New(0, packet, 40*ms)
 	s.bandwidth[0], s.fullRate, s.full = 1e6, 1e6, p != Startup
 	s.window, s.inFlight, s.rate = 60_000, 60_000, 0
-	s.enter(p, 0)
+	s.phase = p
 	return s
 }
 
@@ -51,7 +51,7 @@ func TestPhaseEnds(t *testing.T) {
 		if s.count = c.rounds; c.state != nil {
 			c.state(s)
 		}
-		if s.step(c.now); s.phase != c.want {
+		if s.transition(c.now, s.progressEvent(c.now)); s.phase != c.want {
 			t.Errorf("phase %d, %s: phase %d follows, want %d", c.from, c.name, s.phase, c.want)
 		}
 	}
@@ -77,6 +77,16 @@ func TestPhaseRates(t *testing.T) {
 			if s.grow(ms, packet, s.window); math.Abs(s.rate/1e6-want) > 0.01 || s.window != c.window {
 				t.Errorf("phase %d, limited %d: rate %.3f and window %d, want %v and %d", c.phase, limited, s.rate/1e6, s.window, want, c.window)
 			}
+		}
+	}
+}
+
+// TestEventInAnotherPhase: an event that does not apply to the phase changes nothing.
+func TestEventInAnotherPhase(t *testing.T) {
+	for p, e := range map[Phase]event{Startup: noEvent, Drain: congestion, Down: overused, Up: contention, Compete: overShare} {
+		s := in(p)
+		if s.transition(time.Second, e); s.phase != p || s.phaseSince != 0 || s.window != 60_000 || s.downFrom != (before{}) {
+			t.Errorf("event %d in %v: %v since %v, with a window of %d", e, p, s.phase, s.phaseSince, s.window)
 		}
 	}
 }
