@@ -5,10 +5,10 @@ import "time"
 // aggregationFor is how long a batch is remembered at least.
 const aggregationFor = 2 * time.Second
 
-// aggregation measures how much is acknowledged at once, beyond what the bandwidth explains (extra_acked in
+// ackAggregation measures how much is acknowledged at once, beyond what the bandwidth explains (extra_acked in
 // draft-ietf-ccwg-bbr). Wi-Fi and busy hosts hold packets back and pass them on together. On a short path that
 // takes many round trips, and the window has to last for the wait.
-type aggregation struct {
+type ackAggregation struct {
 	batch     int           // bytes acknowledged since batchFrom
 	batchFrom time.Duration // when deliveries were last no faster than the bandwidth
 	excess    [2]int        // the most above that, in this period and the previous one
@@ -16,7 +16,7 @@ type aggregation struct {
 }
 
 // observe is called for each packet that has arrived.
-func (a *aggregation) observe(now time.Duration, size int, bandwidth float64, window int) {
+func (a *ackAggregation) observe(now time.Duration, size int, bandwidth float64, window int) {
 	expected := int(bandwidth * (now - a.batchFrom).Seconds())
 	if a.batch <= expected {
 		a.batch, a.batchFrom, expected = 0, now, 0
@@ -28,9 +28,9 @@ func (a *aggregation) observe(now time.Duration, size int, bandwidth float64, wi
 	a.excess[0] = max(a.excess[0], min(a.batch-expected, window))
 }
 
-// batched returns the bytes that the window needs on top of the path's. The smallest window covers ordinary
+// extraAcked returns the bytes that the window needs on top of the path's. The smallest window covers ordinary
 // delayed acknowledgements, and on a path of maxNoise or longer the window's second round trip covers batches.
-func (s *Sender) batched() int {
+func (s *Sender) extraAcked() int {
 	if !s.uses(detectAggregation) {
 		return 0
 	}

@@ -12,6 +12,9 @@
 //   - A queue that stays although it holds back is kept full by others, such as downloads with
 //     Reno or CUBIC. It then grows and yields as they do ([Compete]), until the queue is gone.
 //
+// Estimators and detectors turn acknowledgements into events, and [Sender.transition] turns those into phases.
+// docs/congestion-control.md describes both, with what each detector gains and the known limits.
+//
 // The package knows no QUIC library. Times are since any moment up to [New]. A Sender serves
 // one path and one goroutine.
 package bbr
@@ -78,17 +81,17 @@ const (
 // Sender is the congestion control of one path.
 type Sender struct {
 	pacer
-	flights
-	model
+	sentPackets
+	pathModel
 	round
-	losses
-	crossTraffic
-	jitter
-	aggregation
-	supply
-	bottleneck
-	shortfall
-	estimate
+	lossEstimator
+	crossTrafficDetector
+	jitterEstimator
+	ackAggregation
+	appLimited
+	bottleneckEstimator
+	overuseDetector
+	capacityEstimate
 
 	disabled uint32 // a bit for each [detector]
 
@@ -108,7 +111,7 @@ type Sender struct {
 	lastShortest    time.Duration // round-trip time of the last round
 
 	window      int
-	downFrom    before
+	downFrom    checkpoint
 	credit      int           // acknowledged bytes that have not grown the window yet, in Compete
 	cut         int64         // packets up to this number belong to a window that has been reduced since
 	cutAt       time.Duration // when it was reduced
@@ -118,18 +121,18 @@ type Sender struct {
 	deliveredAt time.Duration // when that last increased
 	firstSentAt time.Duration // when the packet was sent that increased it
 
-	ready     bool // a packet could have been sent at readyAt
-	readyAt   time.Duration
-	limitedTo int // deliveries up to here were limited by the application
+	ready        bool // a packet could have been sent at readyAt
+	readyAt      time.Duration
+	appLimitedTo int // deliveries up to here were limited by the application
 
 	queuedRounds, drainedRounds int     // consecutive rounds with and without a queue
-	full                        bool    // the path delivers no more
+	filledPipe                  bool    // the path delivers no more
 	fullRate                    float64 // the rate when it last grew
 	fullRounds                  int     // rounds since then
 }
 
-// before is the state when Down began.
-type before struct {
+// checkpoint is the state when Down began.
+type checkpoint struct {
 	window    int // how much of the window was in use
 	rtt       time.Duration
 	rate      float64
@@ -140,8 +143,8 @@ type before struct {
 // is unknown.
 func New(now time.Duration, size int, rtt time.Duration) *Sender {
 	s := &Sender{
-		pacer:   pacer{packet: size, budget: float64(burst * size), last: now},
-		flights: newFlights(), model: model{minRTT: rtt, srtt: rtt, rttWindow: [2]span{{rtt, rtt}}, rttWindowAt: now, floorAt: now},
+		pacer:       pacer{packet: size, budget: float64(burst * size), last: now},
+		sentPackets: newSentPackets(), pathModel: pathModel{minRTT: rtt, srtt: rtt, rttWindow: [2]span{{rtt, rtt}}, rttWindowAt: now, floorAt: now},
 		phaseSince: now, window: initialWindow * size, deliveredAt: now, firstSentAt: now,
 	}
 	s.rate = gains[Startup] * float64(s.window) / max(rtt, time.Millisecond).Seconds()
@@ -153,8 +156,8 @@ func (s *Sender) SetPacketSize(size int) { s.packet = size }
 
 // Window returns how many bytes can be in flight.
 func (s *Sender) Window() int {
-	if s.trialWindow > 0 {
-		return min(s.window, max(s.trialWindow, minWindow*s.packet))
+	if s.pauseWindow > 0 {
+		return min(s.window, max(s.pauseWindow, minWindow*s.packet))
 	}
 	return s.window
 }
@@ -191,15 +194,15 @@ func (s *Sender) Sent(now time.Duration, number int64, size int) {
 		s.firstSentAt, s.deliveredAt = now, now
 	}
 	if s.ready && now-s.readyAt > time.Millisecond {
-		s.limitedTo = max(1, s.delivered+s.inFlight)
+		s.appLimitedTo = max(1, s.delivered+s.inFlight)
 	}
 	s.ready = false
 	s.spend(now, size)
 	s.inFlight += size
 	s.mostInFlight = max(s.mostInFlight, s.inFlight)
-	s.put(flight{
+	s.put(packetState{
 		number: number, size: size, sentAt: now, firstSentAt: s.firstSentAt, deliveredAt: s.deliveredAt, delivered: s.delivered,
-		limited: s.limitedTo > 0, pushed: s.uses(detectOwnDrops) && s.pushing(now),
+		limited: s.appLimitedTo > 0, pushed: s.uses(detectOwnDrops) && s.pushing(now),
 	})
 }
 
@@ -214,8 +217,8 @@ func (s *Sender) Lost(number int64) {
 	s.totalLost += p.size
 	rank := s.rank(p)
 	switch {
-	case rank < strayRank:
-		s.stray += p.size
+	case rank < randomLossRank:
+		s.randomLoss += p.size
 	case rank >= dropRank && !p.pushed:
 		s.peak += p.size
 	}
@@ -245,14 +248,14 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 	s.delivered += size
 	s.acked += size
 	s.deliveredAt, s.firstSentAt = now, p.sentAt
-	if s.delivered > s.limitedTo {
-		s.limitedTo = 0
+	if s.delivered > s.appLimitedTo {
+		s.appLimitedTo = 0
 	}
 	if rtt > 0 {
-		s.model.observe(now, rtt)
-		s.crossTraffic.observe(rtt)
-		s.jitter.observe(now, rtt, max(minWait, s.threePackets))
-		s.bottleneck.observe(ack{
+		s.pathModel.observe(now, rtt)
+		s.crossTrafficDetector.observe(rtt)
+		s.jitterEstimator.observe(now, rtt, max(minWait, s.serialization))
+		s.bottleneckEstimator.observe(ack{
 			at: now, sentAt: p.sentAt, rtt: rtt, queue: rtt - s.minRTT, delivered: s.delivered, lost: s.totalLost,
 			bloated: s.bloated(rtt), free: p.limited && s.phase != Compete,
 		})
@@ -261,7 +264,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 		}
 	}
 	s.sample(now, p)
-	s.aggregation.observe(now, size, s.bw(), s.window)
+	s.ackAggregation.observe(now, size, s.bw(), s.window)
 	if p.delivered >= s.round.end {
 		s.endRound(now)
 	}
@@ -275,7 +278,7 @@ func (s *Sender) Acked(now time.Duration, number int64, size, inFlight int, rtt 
 
 // sample updates the bandwidth with what was delivered since p was sent, if that is meaningful
 // (draft-ietf-ccwg-bbr, section 4.1).
-func (s *Sender) sample(now time.Duration, p flight) {
+func (s *Sender) sample(now time.Duration, p packetState) {
 	s.round.limited = s.round.limited || p.limited
 	span := max(p.sentAt-p.firstSentAt, now-p.deliveredAt)
 	if span <= 0 || span < s.minRTT {

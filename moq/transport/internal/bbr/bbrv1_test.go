@@ -34,7 +34,7 @@ type bbrV1 struct {
 	largest                  int64
 	inFlight, delivered      int
 	deliveredAt, firstSentAt time.Duration
-	limitedTo                int // samples up to here are application-limited, which ProbeRTT causes
+	appLimitedTo             int // samples up to here are application-limited, which ProbeRTT causes
 
 	rates           [10]float64 // the highest of each of the last rounds
 	round, roundEnd int
@@ -97,7 +97,7 @@ func (b *bbrV1) Sent(now time.Duration, number int64, size int) {
 	if b.inFlight == 0 {
 		b.firstSentAt, b.deliveredAt = now, now
 	}
-	b.sent[number] = v1Packet{now, b.firstSentAt, b.deliveredAt, b.delivered, b.delivered < b.limitedTo}
+	b.sent[number] = v1Packet{now, b.firstSentAt, b.deliveredAt, b.delivered, b.delivered < b.appLimitedTo}
 	b.largest, b.inFlight = number, b.inFlight+size
 	b.sendAt = max(b.sendAt, now) + time.Duration(float64(size)/b.rate*1e9)
 }
@@ -162,7 +162,7 @@ func (b *bbrV1) checkProbeRTT(now time.Duration, expired, newRound bool) {
 	if b.state != v1ProbeRTT {
 		return
 	}
-	b.limitedTo = b.delivered + b.inFlight
+	b.appLimitedTo = b.delivered + b.inFlight
 	if b.probeRTTEnd == 0 {
 		if b.inFlight <= v1MinWindow {
 			b.probeRTTEnd, b.probeRTTDone, b.roundEnd = now+v1ProbeRTTFor, false, b.delivered

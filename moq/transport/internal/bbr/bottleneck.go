@@ -18,14 +18,14 @@ const (
 	ownDrain = 0.88
 )
 
-// bottleneck is what the bursts and pauses of a live stream show about the slowest link. While packets
+// bottleneckEstimator is what the bursts and pauses of a live stream show about the slowest link. While packets
 // wait there, each of ours lengthens the round trip by the time that the link takes for it, and in a pause the
 // queue drains as fast as others leave room. So from one acknowledgement to the next
 //
 //	longer = bytes/capacity - drainShare*pause
 //
 // which is fitted by least squares. Jitter does not follow the pauses, and cancels out.
-type bottleneck struct {
+type bottleneckEstimator struct {
 	capacity   float64       // bytes per second
 	drainShare float64       // 1 if nobody else sends; our share of a link that is full
 	fitAt      time.Duration // when these were last updated
@@ -74,7 +74,7 @@ func (d delivery) rate() float64 { return d.bytes / max(d.seconds, 1e-3) }
 func fade(over, memory time.Duration) float64 { return memory.Seconds() / (memory + over).Seconds() }
 
 // observe is called for each packet. Those of one acknowledgement have the same time.
-func (b *bottleneck) observe(a ack) {
+func (b *bottleneckEstimator) observe(a ack) {
 	if a.at != b.last.at {
 		b.add(b.previous, b.last)
 		b.previous = b.last
@@ -82,7 +82,7 @@ func (b *bottleneck) observe(a ack) {
 	b.last = a
 }
 
-func (b *bottleneck) add(from, to ack) {
+func (b *bottleneckEstimator) add(from, to ack) {
 	bytes, took := float64(to.delivered-from.delivered), to.at-from.at
 	b.mean = b.mean.with(bytes, took, meanFor)
 	if to.at-b.bloatedAt < settleFor {
@@ -116,11 +116,11 @@ func (b *bottleneck) add(from, to ack) {
 	b.capacity, b.drainShare, b.fitAt = 1/perByte, (b.bl*b.bp-b.pl*b.bb)/det, to.at
 }
 
-// awaitGrowth makes flooding false until the queue is longer than at a.
-func (b *bottleneck) awaitGrowth(a ack) { b.lowest, b.lowAt = a.rtt, a.at }
+// awaitGrowth makes queueGrowing false until the queue is longer than at a.
+func (b *bottleneckEstimator) awaitGrowth(a ack) { b.lowest, b.lowAt = a.rtt, a.at }
 
 // load returns our mean rate as a share of the capacity; zero if that is unknown.
-func (b *bottleneck) load() float64 {
+func (b *bottleneckEstimator) load() float64 {
 	if b.capacity == 0 {
 		return 0
 	}
@@ -128,9 +128,9 @@ func (b *bottleneck) load() float64 {
 }
 
 // ownQueue reports whether only our own bursts wait at the bottleneck.
-func (b *bottleneck) ownQueue() bool { return b.drainShare >= ownDrain }
+func (b *bottleneckEstimator) ownQueue() bool { return b.drainShare >= ownDrain }
 
-// flooding reports whether a long queue has grown and stayed for a while, and most of it is ours.
-func (b *bottleneck) flooding() bool {
+// queueGrowing reports whether a long queue has grown and stayed for a while, and most of it is ours.
+func (b *bottleneckEstimator) queueGrowing() bool {
 	return b.capacity > 0 && b.fitAt >= b.lowAt+2*standFor && min(b.drainShare, b.served.rate()/b.capacity) >= overHalf
 }

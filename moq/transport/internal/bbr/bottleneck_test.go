@@ -38,8 +38,8 @@ func TestLongerPathIsNoFlood(t *testing.T) {
 	newFlow(p, s).live(3, time.Minute)
 	p.after(3*time.Second, func() { p.oneWay = 50 * ms })
 	for bloated := false; p.now < 10*time.Second; p.run(p.now + 10*ms) {
-		bloated = bloated || s.bottleneck.last.bloated
-		if s.flooding() || p.now > 4*time.Second && !bloated {
+		bloated = bloated || s.bottleneckEstimator.last.bloated
+		if s.queueGrowing() || p.now > 4*time.Second && !bloated {
 			t.Fatalf("after %v: long round trips seen: %v; a load of %.2f and a drain of %.2f", p.now, bloated, s.load(), s.drainShare)
 		}
 	}

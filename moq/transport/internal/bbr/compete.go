@@ -24,7 +24,7 @@ const (
 
 // startCompeting sets the window that Compete begins with.
 func (s *Sender) startCompeting(now time.Duration, window int) {
-	s.full, s.contendedAt = true, now
+	s.filledPipe, s.contendedAt = true, now
 	s.window, s.cut, s.credit = max(window, minWindow*s.packet), s.newest, 0
 }
 

@@ -3,10 +3,10 @@ package bbr
 import "time"
 
 const (
-	// A loss is taken for a drop if the packets next to it waited as long as almost any, and for a stray one if they
+	// A loss is taken for a drop if the packets next to it waited as long as almost any, and for a random one if they
 	// clearly did not. See [Sender.rank].
-	dropRank  = 0.92
-	strayRank = 0.7
+	dropRank       = 0.92
+	randomLossRank = 0.7
 
 	// Waits that differ by an eighth are equally long, within these limits: busy hosts add a few milliseconds.
 	minSameWait, maxSameWait = 2 * time.Millisecond, 7 * time.Millisecond
@@ -14,29 +14,29 @@ const (
 	minWait   = 4 * time.Millisecond // a shorter wait may be noise
 	keepEvery = 31                   // packets; a prime, so as not to follow the rhythm of frames
 
-	minDrops  = 3 // evidence of others
-	maxDrops  = 6
-	maxStrays = 12              // and against them, which a path that loses packets anyway builds up
-	straysFor = 4 * time.Second // such a path has one within this time
+	minDrops        = 3 // evidence of others
+	maxDrops        = 6
+	maxRandomLosses = 12              // and against them, which a path that loses packets anyway builds up
+	randomLossFor   = 4 * time.Second // such a path has one within this time
 
 	crossTrafficFor    = 10 * time.Second // how long the evidence holds after the last drop,
 	crossTrafficRounds = 100              // or up to twice that for so many rounds: a download may overflow the queue that rarely
 )
 
-// crossTraffic detects downloads beside us. A download fills the queue until packets are dropped, so those
+// crossTrafficDetector detects downloads beside us. A download fills the queue until packets are dropped, so those
 // are lost when round trips are longest. Radio loses packets at any time.
-type crossTraffic struct {
-	latest      [2]time.Duration  // round-trip times, the newest first
-	history     [64]time.Duration // the longer of them, for some thousand packets
-	packets     int
-	drops       int           // overflows, minus twice the rounds with stray losses
-	dropAt      time.Duration // the last of the former
-	strayAt     time.Duration // and of the latter
-	overShareAt time.Duration // when we last took more than half beside a download
+type crossTrafficDetector struct {
+	latest       [2]time.Duration  // round-trip times, the newest first
+	history      [64]time.Duration // the longer of them, for some thousand packets
+	packets      int
+	drops        int           // overflows, minus twice the rounds with random losses
+	dropAt       time.Duration // the last of the former
+	randomLossAt time.Duration // and of the latter
+	overShareAt  time.Duration // when we last took more than half beside a download
 }
 
 // observe is called for each packet that has arrived.
-func (c *crossTraffic) observe(rtt time.Duration) {
+func (c *crossTrafficDetector) observe(rtt time.Duration) {
 	if rtt != c.latest[0] || c.packets%4 == 0 { // the packets of one acknowledgement have the same
 		c.latest = [2]time.Duration{rtt, c.latest[0]}
 	}
@@ -48,7 +48,7 @@ func (c *crossTraffic) observe(rtt time.Duration) {
 
 // rank returns the share of recent packets that waited no longer than those next to the lost packet p; zero if these
 // did not wait.
-func (s *Sender) rank(p flight) float64 {
+func (s *Sender) rank(p packetState) float64 {
 	rtt, floor := p.near, min(s.floor[0], s.floor[1])
 	if rtt == 0 { // the acknowledgement that shows the loss is the first to pass it
 		rtt = max(s.latest[0], s.latest[1])
@@ -70,20 +70,20 @@ func (s *Sender) rank(p flight) float64 {
 }
 
 // countRound evaluates a round. large: we use more than half of the path.
-func (c *crossTraffic) countRound(now, srtt time.Duration, last round, large bool) {
+func (c *crossTrafficDetector) countRound(now, srtt time.Duration, last round, large bool) {
 	switch {
-	case last.peak > 2*last.stray && now-c.dropAt < 3*srtt: // one overflow lasts for a few rounds
-	case last.peak > 2*last.stray:
+	case last.peak > 2*last.randomLoss && now-c.dropAt < 3*srtt: // one overflow lasts for a few rounds
+	case last.peak > 2*last.randomLoss:
 		if now-c.dropAt > 2*crossTrafficFor {
 			c.drops = min(c.drops, 1)
 		}
-		if now-c.strayAt > straysFor {
+		if now-c.randomLossAt > randomLossFor {
 			c.drops = max(c.drops, 0)
 		}
 		c.drops, c.dropAt = min(c.drops+1, maxDrops), now
-	case last.lost > 0 && 3*last.stray >= last.lost:
-		c.strayAt = now
-		if c.drops = max(c.drops-2, -maxStrays); c.drops <= 0 {
+	case last.lost > 0 && 3*last.randomLoss >= last.lost:
+		c.randomLossAt = now
+		if c.drops = max(c.drops-2, -maxRandomLosses); c.drops <= 0 {
 			c.overShareAt = 0
 		}
 	}
@@ -109,7 +109,7 @@ func (s *Sender) pushing(now time.Duration) bool {
 	switch {
 	case s.phase == Compete:
 		return false
-	case s.limitedTo > 0:
+	case s.appLimitedTo > 0:
 		return s.ownQueue() && now >= s.slowBurstsUntil
 	}
 	return s.phase == Up || s.phase == Startup

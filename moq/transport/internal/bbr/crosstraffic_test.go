@@ -10,18 +10,18 @@ import (
 func TestRank(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		lost   flight
+		lost   packetState
 		latest time.Duration // round-trip time
 		floor  time.Duration // the shortest lately
 		want   float64
 	}{
-		{"no queue", flight{near: 42 * ms}, 103 * ms, 40 * ms, 0},
-		{"half a queue", flight{near: 69 * ms}, 103 * ms, 40 * ms, 34.0 / 65},
-		{"a full queue", flight{near: 103 * ms}, 40 * ms, 40 * ms, 1},
-		{"almost full counts as full", flight{near: 96 * ms}, 40 * ms, 40 * ms, 1},
-		{"no later packet has arrived", flight{}, 103 * ms, 40 * ms, 1},
-		{"the path has become longer", flight{near: 101 * ms, limited: true}, 0, 100 * ms, 0},
-		{"a sender without pauses keeps the queue full", flight{near: 101 * ms}, 0, 100 * ms, 1},
+		{"no queue", packetState{near: 42 * ms}, 103 * ms, 40 * ms, 0},
+		{"half a queue", packetState{near: 69 * ms}, 103 * ms, 40 * ms, 34.0 / 65},
+		{"a full queue", packetState{near: 103 * ms}, 40 * ms, 40 * ms, 1},
+		{"almost full counts as full", packetState{near: 96 * ms}, 40 * ms, 40 * ms, 1},
+		{"no later packet has arrived", packetState{}, 103 * ms, 40 * ms, 1},
+		{"the path has become longer", packetState{near: 101 * ms, limited: true}, 0, 100 * ms, 0},
+		{"a sender without pauses keeps the queue full", packetState{near: 101 * ms}, 0, 100 * ms, 1},
 	} {
 		s := New(0, packet, 40*ms)
 		for i := range s.history {

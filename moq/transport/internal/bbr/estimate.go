@@ -8,8 +8,8 @@ import (
 // knownFor is how long a queue proves that the path has no more capacity.
 const knownFor = 30 * time.Second
 
-// estimate is the estimated capacity of the path. Applications choose a quality by it.
-type estimate struct {
+// capacityEstimate is the estimated capacity of the path. Applications choose a quality by it.
+type capacityEstimate struct {
 	bytes atomic.Uint64 // per second
 	most  float64       // rate at which packets had to wait
 	until time.Duration // how long that is valid
@@ -17,10 +17,10 @@ type estimate struct {
 
 // Estimate returns the estimated capacity in bytes per second; zero: not known yet. Any goroutine
 // can call it.
-func (e *estimate) Estimate() uint64 { return e.bytes.Load() }
+func (e *capacityEstimate) Estimate() uint64 { return e.bytes.Load() }
 
 // limitEstimate notes that the path carries no more than rate.
-func (e *estimate) limitEstimate(now time.Duration, rate float64) {
+func (e *capacityEstimate) limitEstimate(now time.Duration, rate float64) {
 	e.most, e.until = rate, now+knownFor
 	e.bytes.Store(uint64(rate))
 }

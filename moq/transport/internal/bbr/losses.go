@@ -2,17 +2,17 @@ package bbr
 
 import "time"
 
-// losses distinguish a full queue from a bad link.
-type losses struct {
-	usual   tally // of rounds without a full queue
-	current tally // of the sample in progress
+// lossEstimator distinguishes a full queue from a bad link.
+type lossEstimator struct {
+	usual   lossCount // of rounds without a full queue
+	current lossCount // of the sample in progress
 }
 
-// tally counts sent and lost bytes.
-type tally struct{ lost, sent int }
+// lossCount counts sent and lost bytes.
+type lossCount struct{ lost, sent int }
 
 // add adds a round. Data older than the newest bytes counts less and less.
-func (t *tally) add(r round, newest int) {
+func (t *lossCount) add(r round, newest int) {
 	t.lost += r.lost
 	if t.sent += r.lost + r.acked; t.sent > newest {
 		t.lost, t.sent = t.lost/2, t.sent/2
@@ -20,7 +20,7 @@ func (t *tally) add(r round, newest int) {
 }
 
 // share returns the share of lost bytes, assuming that at least this many were sent.
-func (t tally) share(least int) float64 { return float64(t.lost) / float64(max(t.sent, least)) }
+func (t lossCount) share(least int) float64 { return float64(t.lost) / float64(max(t.sent, least)) }
 
 // overflowed reports whether a full queue has dropped packets in a round: several times more than
 // the path loses without one.
@@ -35,11 +35,11 @@ func (s *Sender) overflowed(r round) bool {
 // alone reports whether nobody else can be keeping the queue full: we keep nobody from their half,
 // and the application limits us or the path only seems to have a queue.
 func (s *Sender) alone(now time.Duration) bool {
-	return !s.overFairShare(now) && (s.live(now) || s.radio(now))
+	return !s.overFairShare(now) && (s.live(now) || s.wireless(now))
 }
 
-// lossy reports whether more is lost than is acceptable on any path.
-func (s *Sender) lossy(r round) bool {
+// heavyLoss reports whether more is lost than is acceptable on any path.
+func (s *Sender) heavyLoss(r round) bool {
 	if r.lost >= r.acked && r.lost > minWindow*s.packet {
 		return true
 	}
@@ -49,6 +49,6 @@ func (s *Sender) lossy(r round) bool {
 		return false
 	}
 	too := s.current.share(1) > maxLoss
-	s.current = tally{}
+	s.current = lossCount{}
 	return too
 }

@@ -2,17 +2,17 @@ package bbr
 
 import "time"
 
-// model is what is known about the path.
-type model struct {
-	bandwidth    [2]float64    // highest delivery rate in bytes per second: since the last probe, and before
-	minRTT       time.Duration // shortest round-trip time of both periods
-	srtt         time.Duration
-	rttWindow    [2]span          // round-trip times in this period and the previous one
-	rttWindowAt  time.Duration    // when this one began
-	floor        [2]time.Duration // shortest round-trip time in this interval and the previous one
-	floorAt      time.Duration
-	high         int           // consecutive round-trip times near the longest
-	threePackets time.Duration // how long the link takes for them; an acknowledgement waits for two
+// pathModel is what is known about the path.
+type pathModel struct {
+	bandwidth     [2]float64    // highest delivery rate in bytes per second: since the last probe, and before
+	minRTT        time.Duration // shortest round-trip time of both periods
+	srtt          time.Duration
+	rttWindow     [2]span          // round-trip times in this period and the previous one
+	rttWindowAt   time.Duration    // when this one began
+	floor         [2]time.Duration // shortest round-trip time in this interval and the previous one
+	floorAt       time.Duration
+	high          int           // consecutive round-trip times near the longest
+	serialization time.Duration // how long the link takes for them; an acknowledgement waits for two
 }
 
 // span has the shortest and the longest of some round-trip times; zero = there are none.
@@ -29,37 +29,37 @@ func (s *span) add(rtt time.Duration) {
 const rttWindowFor = 10 * time.Second
 
 const (
-	maxNoise        = 20 * time.Millisecond
-	maxThreePackets = 60 * time.Millisecond
-	standFor        = 200 * time.Millisecond // interval in which the queue has to be empty once
+	maxNoise         = 20 * time.Millisecond
+	maxSerialization = 60 * time.Millisecond
+	standFor         = 200 * time.Millisecond // interval in which the queue has to be empty once
 )
 
-func (m *model) bw() float64 { return max(m.bandwidth[0], m.bandwidth[1]) }
+func (m *pathModel) bw() float64 { return max(m.bandwidth[0], m.bandwidth[1]) }
 
 // bdp returns the bytes that fill the path without a queue, times gain.
-func (m *model) bdp(gain float64) int { return int(gain * m.bw() * m.minRTT.Seconds()) }
+func (m *pathModel) bdp(gain float64) int { return int(gain * m.bw() * m.minRTT.Seconds()) }
 
-func (m *model) longest() time.Duration { return max(m.rttWindow[0].max, m.rttWindow[1].max) }
+func (m *pathModel) longest() time.Duration { return max(m.rttWindow[0].max, m.rttWindow[1].max) }
 
 // noise returns how much a round-trip time can exceed the shortest without a queue, because of
 // timers, radio and the time that a slow link takes for a packet. If it varies a lot, a quarter of that counts as noise, up to a limit.
-func (m *model) noise() time.Duration {
+func (m *pathModel) noise() time.Duration {
 	least := min(max(m.minRTT/8, 4*time.Millisecond), 8*time.Millisecond)
-	return max(least, m.threePackets, min((m.longest()-m.minRTT)/4, maxNoise))
+	return max(least, m.serialization, min((m.longest()-m.minRTT)/4, maxNoise))
 }
 
 // queue reports whether packets have waited in a round trip of this length.
-func (m *model) queue(rtt time.Duration) bool { return rtt > m.minRTT+m.noise() }
+func (m *pathModel) queue(rtt time.Duration) bool { return rtt > m.minRTT+m.noise() }
 
 // bloated reports whether they have waited for longer than jitter explains.
-func (m *model) bloated(rtt time.Duration) bool {
-	return rtt > m.minRTT+2*max(maxNoise, m.threePackets)
+func (m *pathModel) bloated(rtt time.Duration) bool {
+	return rtt > m.minRTT+2*max(maxNoise, m.serialization)
 }
 
 // standing reports whether there has been a queue for a while.
-func (m *model) standing() bool { return m.floor[1] > 0 && m.queue(min(m.floor[0], m.floor[1])) }
+func (m *pathModel) standing() bool { return m.floor[1] > 0 && m.queue(min(m.floor[0], m.floor[1])) }
 
-func (m *model) observe(now, rtt time.Duration) {
+func (m *pathModel) observe(now, rtt time.Duration) {
 	m.srtt += (rtt - m.srtt) / 8
 	if now-m.rttWindowAt > rttWindowFor {
 		m.rttWindow, m.rttWindowAt = [2]span{{}, m.rttWindow[0]}, now
@@ -80,7 +80,7 @@ func (m *model) observe(now, rtt time.Duration) {
 }
 
 // forget starts again with a round-trip time that is known to be without a queue.
-func (m *model) forget(now, rtt time.Duration) {
+func (m *pathModel) forget(now, rtt time.Duration) {
 	m.minRTT, m.rttWindow, m.rttWindowAt = rtt, [2]span{{rtt, rtt}}, now
 }
 
@@ -92,7 +92,7 @@ type round struct {
 	acked, lost  int           // bytes
 	dropped      int           // lost bytes that a full queue probably dropped
 	peak         int           // bytes lost while round trips were longest, although we did not push
-	stray        int           // bytes lost while they were short
+	randomLoss   int           // bytes lost while they were short
 	mostInFlight int
 	limited      bool          // the application ran out of data
 	fastest      float64       // highest delivery rate

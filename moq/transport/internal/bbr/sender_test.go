@@ -51,10 +51,10 @@ func TestAnyEvents(t *testing.T) {
 	}
 }
 
-func TestFlights(t *testing.T) {
-	f := newFlights()
+func TestSentPackets(t *testing.T) {
+	f := newSentPackets()
 	for n := range int64(1000) { // more than it has room for at first
-		f.put(flight{number: n, size: 1})
+		f.put(packetState{number: n, size: 1})
 	}
 	for n := range int64(1000) {
 		if p, ok := f.take(n); !ok || p.number != n {
@@ -67,7 +67,7 @@ func TestFlights(t *testing.T) {
 	room := len(f.ring)
 	f.largest = 5000
 	for n := int64(1000); n < 5000; n++ { // these are never acknowledged or reported lost
-		f.put(flight{number: n, size: 1})
+		f.put(packetState{number: n, size: 1})
 	}
 	if len(f.ring) != room {
 		t.Errorf("room for %d packets became %d for old ones", room, len(f.ring))

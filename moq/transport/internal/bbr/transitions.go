@@ -56,13 +56,13 @@ func (s *Sender) transition(now time.Duration, e event) {
 	case probeDue:
 		s.fullRate, s.upFor = s.bw(), s.roomToProbe()
 	case bandwidthGrew:
-		s.full, s.fullRate, s.fullRounds = false, s.bw(), 0
+		s.filledPipe, s.fullRate, s.fullRounds = false, s.bw(), 0
 	case probeDone:
 		if !s.round.limited {
 			s.bandwidth = [2]float64{0, s.bandwidth[0]}
 		}
 		if s.bw() > max(s.downFrom.bandwidth[0], s.downFrom.bandwidth[1]) { // the last back-off, if any, was at a lower rate
-			s.downFrom = before{inFlight, s.lastShortest, s.roundRate, s.bandwidth}
+			s.downFrom = checkpoint{inFlight, s.lastShortest, s.roundRate, s.bandwidth}
 		}
 	case congestion:
 		if s.phase == Cruise {
@@ -74,9 +74,9 @@ func (s *Sender) transition(now time.Duration, e event) {
 		if s.phase == Startup && !s.live(now) { // the queue has filled within the round, so Down must not end at once
 			s.drainedRounds = 0
 		}
-		s.full, s.downFrom = true, before{inFlight, s.lastShortest, s.roundRate, s.bandwidth}
+		s.filledPipe, s.downFrom = true, checkpoint{inFlight, s.lastShortest, s.roundRate, s.bandwidth}
 	case overused:
-		s.full, s.downFrom = true, before{inFlight, s.latest[0], s.bw(), s.bandwidth}
+		s.filledPipe, s.downFrom = true, checkpoint{inFlight, s.latest[0], s.bw(), s.bandwidth}
 	case pathLonger:
 		s.forget(now, s.lastShortest)
 		s.drops, s.bandwidth = min(s.drops, 0), s.downFrom.bandwidth
@@ -90,7 +90,7 @@ func (s *Sender) transition(now time.Duration, e event) {
 		s.bandwidth = [2]float64{s.roundRate}
 	case recheckDue:
 		s.bandwidth = [2]float64{s.roundRate}
-		s.downFrom = before{s.window, s.lastShortest, s.roundRate, s.bandwidth}
+		s.downFrom = checkpoint{s.window, s.lastShortest, s.roundRate, s.bandwidth}
 		s.holdUntil = now + competeExitRounds*s.srtt
 	}
 	s.phase, s.phaseSince, s.phaseRound = transitions[e].to, now, s.count
@@ -106,7 +106,7 @@ func (s *Sender) roundEvent(now time.Duration) event {
 		return overShare
 	case s.phase == Down && !overFairShare && s.longerPath(r.shortest):
 		return pathLonger
-	case s.trialWindow > 0: // the pause distorts the round
+	case s.pauseWindow > 0: // the pause distorts the round
 		return noEvent
 	case r.limited && !r.heavyLoss && !overFairShare: // a sender with little data has not caused the queue, but see overuseEvent
 		return noEvent
@@ -124,7 +124,7 @@ func (s *Sender) progressEvent(now time.Duration) event {
 	lasted, rounds := now-s.phaseSince, s.rounds()
 	switch s.phase {
 	case Startup:
-		if s.full {
+		if s.filledPipe {
 			return pipeFilled
 		}
 	case Drain:
@@ -132,7 +132,7 @@ func (s *Sender) progressEvent(now time.Duration) event {
 			return queueDrained
 		}
 	case Cruise:
-		if lasted > s.cruiseTime(now) && now > s.holdUntil && !s.round.limited && s.limitedTo == 0 {
+		if lasted > s.cruiseTime(now) && now > s.holdUntil && !s.round.limited && s.appLimitedTo == 0 {
 			return probeDue
 		}
 	case Up:
@@ -144,7 +144,7 @@ func (s *Sender) progressEvent(now time.Duration) event {
 		}
 	case Down:
 		switch {
-		case rounds > 0 && (s.drainedRounds > 0 || s.limitedTo > 0):
+		case rounds > 0 && (s.drainedRounds > 0 || s.appLimitedTo > 0):
 			return queueDrained
 		case rounds > 4 && (s.alone(now) || s.window <= minWindow*s.packet && s.roundRate > 0.9*s.bw()): // or the smallest window fills the path
 			return pathLonger

@@ -149,7 +149,7 @@ func TestEvenStreamBesideADownload(t *testing.T) {
 				greedy(p, newReno(), from)
 				for p.now < 30*time.Second {
 					p.run(p.now + 10*ms)
-					if f.held() > most || s.phase == Down || most == 0 && s.trialWindow > 0 {
+					if f.held() > most || s.phase == Down || most == 0 && s.pauseWindow > 0 {
 						t.Errorf("%v Mbit/s, %v, a download from %v on: the stream seems too fast at %v", mbit, rtt, from, p.now)
 						break
 					}

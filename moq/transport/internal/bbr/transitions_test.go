@@ -9,7 +9,7 @@ import (
 // in returns a sender that entered a phase at time zero, on a path of 1 MB/s and 40 ms, with 60 kB in flight.
 func in(p Phase) *Sender {
 	s := New(0, packet, 40*ms)
-	s.bandwidth[0], s.fullRate, s.full = 1e6, 1e6, p != Startup
+	s.bandwidth[0], s.fullRate, s.filledPipe = 1e6, 1e6, p != Startup
 	s.window, s.inFlight, s.rate = 60_000, 60_000, 0
 	s.phase = p
 	return s
@@ -25,13 +25,13 @@ func TestPhaseEnds(t *testing.T) {
 		want   Phase
 	}{
 		{"the rate still grows", Startup, 9, time.Second, nil, Startup},
-		{"the path delivers no more", Startup, 4, time.Second, func(s *Sender) { s.full = true }, Drain},
+		{"the path delivers no more", Startup, 4, time.Second, func(s *Sender) { s.filledPipe = true }, Drain},
 		{"the queue is still there", Drain, 1, 40 * ms, nil, Drain},
 		{"the queue is empty", Drain, 1, 40 * ms, func(s *Sender) { s.inFlight = 40_000 }, Cruise},
 		{"the queue does not empty", Drain, 5, 200 * ms, nil, Cruise},
 		{"too early to probe", Cruise, 9, 900 * ms, nil, Cruise},
 		{"time to probe", Cruise, 30, 1100 * ms, nil, Up},
-		{"no data to probe with", Cruise, 30, 1100 * ms, func(s *Sender) { s.limitedTo = 1 }, Cruise},
+		{"no data to probe with", Cruise, 30, 1100 * ms, func(s *Sender) { s.appLimitedTo = 1 }, Cruise},
 		{"no result yet", Up, 1, 40 * ms, nil, Up},
 		{"the path delivers more", Up, 2, 80 * ms, func(s *Sender) { s.bandwidth[0] = 1.25e6 }, Startup},
 		{"a queue builds up", Up, 1, 40 * ms, func(s *Sender) { s.queuedRounds = 1 }, Down},
@@ -73,7 +73,7 @@ func TestPhaseRates(t *testing.T) {
 	} {
 		for limited, want := range []float64{c.greedy, c.media} {
 			s := in(c.phase)
-			s.limitedTo = limited
+			s.appLimitedTo = limited
 			if s.grow(ms, packet, s.window); math.Abs(s.rate/1e6-want) > 0.01 || s.window != c.window {
 				t.Errorf("phase %d, limited %d: rate %.3f and window %d, want %v and %d", c.phase, limited, s.rate/1e6, s.window, want, c.window)
 			}
@@ -85,7 +85,7 @@ func TestPhaseRates(t *testing.T) {
 func TestEventInAnotherPhase(t *testing.T) {
 	for p, e := range map[Phase]event{Startup: noEvent, Drain: congestion, Down: overused, Up: contention, Compete: overShare} {
 		s := in(p)
-		if s.transition(time.Second, e); s.phase != p || s.phaseSince != 0 || s.window != 60_000 || s.downFrom != (before{}) {
+		if s.transition(time.Second, e); s.phase != p || s.phaseSince != 0 || s.window != 60_000 || s.downFrom != (checkpoint{}) {
 			t.Errorf("event %d in %v: %v since %v, with a window of %d", e, p, s.phase, s.phaseSince, s.window)
 		}
 	}

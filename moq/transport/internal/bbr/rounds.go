@@ -8,8 +8,8 @@ func (s *Sender) rounds() int { return s.count - s.phaseRound }
 // endRound evaluates a round and starts the next one.
 func (s *Sender) endRound(now time.Duration) {
 	r := &s.round
-	if s.uses(detectSerialization) && s.full && s.bw() > 0 {
-		s.threePackets = time.Duration(min(3*float64(s.packet)/s.bw(), maxThreePackets.Seconds()) * 1e9)
+	if s.uses(detectSerialization) && s.filledPipe && s.bw() > 0 {
+		s.serialization = time.Duration(min(3*float64(s.packet)/s.bw(), maxSerialization.Seconds()) * 1e9)
 	}
 	if s.queue(r.shortest) {
 		s.queuedRounds, s.drainedRounds = s.queuedRounds+1, 0
@@ -18,7 +18,7 @@ func (s *Sender) endRound(now time.Duration) {
 	}
 	s.lastShortest, s.lastInFlight = r.shortest, r.mostInFlight
 	s.roundRate = float64(r.acked) / max(now-r.since, time.Millisecond).Seconds()
-	r.heavyLoss = s.uses(detectHeavyLoss) && s.lossy(*r)
+	r.heavyLoss = s.uses(detectHeavyLoss) && s.heavyLoss(*r)
 	r.congested = s.overflowed(*r) || r.heavyLoss
 	if r.limited {
 		s.appLimitedAt = now
@@ -40,11 +40,11 @@ func (s *Sender) endRound(now time.Duration) {
 		s.bandwidth = [2]float64{s.roundRate}
 		s.downFrom.bandwidth = s.bandwidth
 	}
-	if !s.full && !r.limited && r.fastest > 0 {
+	if !s.filledPipe && !r.limited && r.fastest > 0 {
 		if s.fullRounds++; r.fastest >= fullGrow*s.fullRate {
 			s.fullRate, s.fullRounds = r.fastest, 0
 		}
-		s.full = s.fullRounds > 2
+		s.filledPipe = s.fullRounds > 2
 	}
 	s.updateEstimate(now, *r)
 	s.round = round{count: r.count + 1, since: now, end: s.delivered}
@@ -82,14 +82,6 @@ func (s *Sender) contended(now time.Duration) bool {
 	return s.contendedAt > 0 && now-s.contendedAt < contendedFor
 }
 
-// inUse returns how much of the window was needed lately.
-func (s *Sender) inUse() int {
-	if s.phase == Down {
-		return s.downFrom.window
-	}
-	return min(s.window, max(s.inFlight, int(s.roundRate*s.srtt.Seconds())))
-}
-
 // longerPath reports whether round trips take as long as before Down, although much less is in flight and no queue has
 // overflowed. Then the path itself has become longer. But others may cause most of a queue.
 func (s *Sender) longerPath(rtt time.Duration) bool {
@@ -98,51 +90,4 @@ func (s *Sender) longerPath(rtt time.Duration) bool {
 	}
 	less := time.Duration(float64(s.downFrom.window-s.inFlight) / max(1, s.downFrom.rate) * 1e9)
 	return less > 2*s.noise() && s.downFrom.rtt-rtt < less/8
-}
-
-// roomToProbe returns how much may be in flight during Up, as time at the bandwidth: a quarter more than the path has
-// needed lately. That includes delays of acknowledgements, but not a queue that is there already.
-func (s *Sender) roomToProbe() time.Duration {
-	used := time.Duration(float64(max(s.lastInFlight, s.mostInFlight)) / max(1, s.bw()) * 1e9)
-	needed := max(s.minRTT, used-max(0, s.lastShortest-s.minRTT))
-	return max(used, time.Duration(gains[Up]*float64(needed)))
-}
-
-// grow updates window and pacing rate after an acknowledgement.
-func (s *Sender) grow(now time.Duration, acked, inFlight int) {
-	if s.phase == Compete {
-		s.growLikeReno(acked, inFlight)
-		return
-	}
-	gain, slowBursts := gains[s.phase], s.uses(detectBurstLoss) && now < s.slowBurstsUntil
-	if s.limitedTo > 0 && gain >= 1 {
-		gain = max(gain, mediaGain)
-		if slowBursts {
-			gain = gains[Up]
-			if s.uses(detectShallowQueue) && s.drops > 0 && s.ownQueue() { // the queue is too short for our bursts
-				gain = min(gain, max(1, s.capacity/s.bw()))
-			}
-		}
-	}
-	if rate := gain * margin * s.bw(); rate > 0 && (s.full || rate > s.rate || slowBursts) {
-		s.rate = max(rate, float64(minWindow*s.packet)/max(s.minRTT, time.Millisecond).Seconds())
-	}
-	most := max(s.bdp(2), s.bdp(1)+s.batched())
-	if s.limitedTo > 0 || !s.full { // others may have filled the queue
-		most = max(most, int(1.25*s.bw()*s.srtt.Seconds()))
-	}
-	most += min(burst*s.packet, max(minWindow*s.packet, int(s.bw()*burstFor.Seconds())))
-	// A queue shows only after two rounds, and a short one has overflowed by then.
-	if s.uses(detectProbeRoom) && s.phase == Up && s.upFor > 0 && s.limitedTo == 0 {
-		most = min(most, int(s.bw()*s.upFor.Seconds())+minWindow*s.packet)
-	}
-	switch {
-	case s.phase == Down:
-		s.window = min(s.window, s.bdp(1)+s.batched())
-	case s.full:
-		s.window = min(s.window+acked, most)
-	case s.window < most:
-		s.window += acked
-	}
-	s.window = max(s.window, minWindow*s.packet)
 }

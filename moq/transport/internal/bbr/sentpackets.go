@@ -2,8 +2,8 @@ package bbr
 
 import "time"
 
-// flight is a packet in flight, with the state of delivery when it was sent.
-type flight struct {
+// packetState is a packet in flight, with the state of delivery when it was sent.
+type packetState struct {
 	number      int64
 	size        int           // 0: the slot is free
 	sentAt      time.Duration // when it was sent
@@ -15,28 +15,30 @@ type flight struct {
 	pushed      bool          // see [Sender.pushing]
 }
 
-// flights are the packets in flight, in a ring by number. The library may forget packets without
+// sentPackets are the packets in flight, in a ring by number. The library may forget packets without
 // reporting them; their slots are reused.
-type flights struct {
-	ring    []flight // its length is a power of two
-	newest  int64    // highest number
-	largest int64    // highest acknowledged number
+type sentPackets struct {
+	ring    []packetState // its length is a power of two
+	newest  int64         // highest number
+	largest int64         // highest acknowledged number
 }
 
 const (
-	idleFlights = 1 << 2  // enough for a connection that sends no media
-	minFlights  = 1 << 6  // from here on, packets that were overtaken are forgotten to make room
-	maxFlights  = 1 << 15 // more than QUIC libraries track
+	idleRing = 1 << 2  // enough for a connection that sends no media
+	minRing  = 1 << 6  // from here on, packets that were overtaken are forgotten to make room
+	maxRing  = 1 << 15 // more than QUIC libraries track
 )
 
-func newFlights() flights { return flights{ring: make([]flight, idleFlights), largest: -1} }
+func newSentPackets() sentPackets {
+	return sentPackets{ring: make([]packetState, idleRing), largest: -1}
+}
 
-func (f *flights) slot(number int64) *flight { return &f.ring[number&int64(len(f.ring)-1)] }
+func (f *sentPackets) slot(number int64) *packetState { return &f.ring[number&int64(len(f.ring)-1)] }
 
-func (f *flights) put(p flight) {
+func (f *sentPackets) put(p packetState) {
 	for old := f.slot(p.number); old.size > 0 && f.keeps(old); old = f.slot(p.number) {
 		small := f.ring
-		f.ring = make([]flight, 2*len(small))
+		f.ring = make([]packetState, 2*len(small))
 		for _, p := range small {
 			if p.size > 0 {
 				*f.slot(p.number) = p
@@ -47,12 +49,12 @@ func (f *flights) put(p flight) {
 }
 
 // keeps reports whether the ring grows rather than forget p.
-func (f *flights) keeps(p *flight) bool {
-	return len(f.ring) < minFlights || p.number > f.largest && len(f.ring) < maxFlights
+func (f *sentPackets) keeps(p *packetState) bool {
+	return len(f.ring) < minRing || p.number > f.largest && len(f.ring) < maxRing
 }
 
 // arrived notes that a packet has arrived, and its round-trip time in those that it has overtaken.
-func (f *flights) arrived(number int64, rtt time.Duration) {
+func (f *sentPackets) arrived(number int64, rtt time.Duration) {
 	for n := max(f.largest+1, number-int64(len(f.ring))); n < number; n++ {
 		if p := f.slot(n); p.number == n {
 			p.near = rtt
@@ -62,7 +64,7 @@ func (f *flights) arrived(number int64, rtt time.Duration) {
 }
 
 // take removes a packet; ok is false if it is unknown.
-func (f *flights) take(number int64) (p flight, ok bool) {
+func (f *sentPackets) take(number int64) (p packetState, ok bool) {
 	slot := f.slot(number)
 	if slot.size == 0 || slot.number != number {
 		return p, false
