@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -375,4 +376,31 @@ func TestOnceAndDryRun(t *testing.T) {
 			t.Errorf("Once refused: %v", err)
 		}
 	})
+}
+
+// A relay's last sessions end just before its agent stops, and in a container the log is deleted with them.
+func TestMeterUploadsUsageWhenItStops(t *testing.T) {
+	for _, hangs := range []bool{false, true} {
+		bubble(t, func(t *testing.T, f folder, h *host, api *fakeAPI) {
+			c := f.config("api")
+			c.Log, c.Node, c.RelayID = f.path("sessions.jsonl"), "", "edge1"
+			stop := start(t, h, c)
+			pass(period / 2)
+			var lines strings.Builder
+			for i := range maxRecords + 1 {
+				lines.WriteString(line(strconv.Itoa(i)))
+			}
+			f.write("sessions.jsonl", lines.String())
+			wantRecords, wantTime := maxRecords+1, time.Duration(0)
+			if hangs {
+				api.set(func(a *fakeAPI) { a.fault = func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() } })
+				wantRecords, wantTime = 0, flushTimeout
+			}
+			began := time.Now()
+			stop()
+			if took := time.Since(began); len(api.usage) != wantRecords || took != wantTime {
+				t.Errorf("API hangs = %v: %d records in %v, want %d in %v", hangs, len(api.usage), took, wantRecords, wantTime)
+			}
+		})
+	}
 }

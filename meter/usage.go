@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -24,10 +25,14 @@ type reporter struct {
 	failed int // consecutive failures
 }
 
-// run uploads records until ctx ends.
+// flushTimeout limits the last upload of an agent that stops.
+const flushTimeout = 3 * time.Second
+
+// run uploads records until ctx ends, and then those that are left.
 func (r *reporter) run(ctx context.Context) error {
 	r.recall()
 	defer r.tail.close()
+	defer r.flush(ctx)
 	for {
 		wait := period
 		more, err := r.round(ctx)
@@ -42,6 +47,19 @@ func (r *reporter) run(ctx context.Context) error {
 		}
 		if !more && timing.Sleep(ctx, wait) != nil {
 			return context.Cause(ctx)
+		}
+	}
+}
+
+// flush uploads the rest of the log, which in a container may not outlive the agent.
+func (r *reporter) flush(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	defer cancel()
+	for more := true; more; {
+		var err error
+		if more, err = r.round(ctx); err != nil {
+			r.log.Warn("usage not uploaded before the stop", "source", r.tail.name, "err", err)
+			return
 		}
 	}
 }
