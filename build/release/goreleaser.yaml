@@ -45,6 +45,7 @@ archives:
       - { src: configs/*.toml, info: *info }
       - { src: configs/fleet/*, info: *info }
       - { src: deploy/compose.yaml, info: *info }
+      - { src: deploy/helm/**/*, info: *info }
       - { src: deploy/systemd/*, info: *info }
       - { src: deploy/prometheus/alerts.yaml, info: *info }
       - { src: deploy/grafana/*, info: *info }

@@ -21,3 +21,12 @@ func TestIngestDocument(t *testing.T) {
 	}
 	golden.Table(t, "../../docs/ingest.md", "keys", table.String())
 }
+
+// The Helm chart refuses settings that are not in its list.
+func TestChartListsEveryKey(t *testing.T) {
+	var names strings.Builder
+	for _, k := range schema().Keys() {
+		names.WriteString(k.Name + "\n")
+	}
+	golden.File(t, "../../deploy/helm/moqmesh/settings/ingest.txt", names.String())
+}

@@ -153,3 +153,12 @@ func TestStore(t *testing.T) {
 		}
 	}
 }
+
+// The Helm chart refuses settings that are not in its list.
+func TestChartListsEveryKey(t *testing.T) {
+	var names strings.Builder
+	for _, k := range Keys() {
+		names.WriteString(k.Name + "\n")
+	}
+	golden.File(t, "../../deploy/helm/moqmesh/settings/control.txt", names.String())
+}

@@ -1,0 +1,162 @@
+{{/* Templates that take a list expect the root context first. */}}
+
+{{- define "moqmesh.selector" -}}
+app.kubernetes.io/name: moqmesh
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* moqmesh.metadata takes the component, and the object's name without that of the release. */}}
+{{- define "moqmesh.metadata" -}}
+{{- $root := first . -}}
+name: {{ $root.Release.Name }}-{{ last . }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels:
+  {{- include "moqmesh.selector" (initial .) | nindent 2 }}
+  app.kubernetes.io/managed-by: {{ $root.Release.Service }}
+{{- end }}
+
+{{/* moqmesh.host is the DNS name of one of the release's Services. */}}
+{{- define "moqmesh.host" -}}
+{{- $root := first . -}}
+{{ $root.Release.Name }}-{{ last . }}.{{ $root.Release.Namespace }}.svc.{{ $root.Values.clusterDomain }}
+{{- end }}
+
+{{- define "moqmesh.controlURL" -}}
+https://{{ include "moqmesh.host" (list . "control") }}:{{ int .Values.control.port }}/
+{{- end }}
+
+{{/* moqmesh.relayURL is the public URL of the fleet's relay with an id. */}}
+{{- define "moqmesh.relayURL" -}}
+{{- $values := (first .).Values -}}
+https://{{ last . }}.{{ $values.fleet.domain }}{{ if ne (int $values.relay.port) 443 }}:{{ int $values.relay.port }}{{ end }}/
+{{- end }}
+
+{{/* moqmesh.probeHost is the address of a relay's internal listener; empty = the pod's. The kubelet probes from the
+node's network, so it reaches the loopback of a pod with hostNetwork. */}}
+{{- define "moqmesh.probeHost" -}}
+{{ if and (eq .Values.relay.kind "DaemonSet") (not .Values.relay.exposeInternal) }}127.0.0.1{{ end }}
+{{- end }}
+
+{{/* moqmesh.pod is the start of a pod template, up to the common fields of its spec. .stopSeconds is how long the
+program may take after SIGTERM. A change of .config replaces the pods. */}}
+{{- define "moqmesh.pod" -}}
+{{- $v := get .root.Values .component -}}
+metadata:
+  labels:
+    {{- include "moqmesh.selector" (list .root .component) | nindent 4 }}
+  annotations:
+    {{- merge (dict "checksum/config" (sha256sum .config)) $v.podAnnotations | toYaml | nindent 4 }}
+spec:
+  terminationGracePeriodSeconds: {{ add .root.Values.preStopSeconds .stopSeconds 10 }}
+  automountServiceAccountToken: false
+  {{- /* Links to a Service named moq-relay would be variables such as MOQ_RELAY_PORT, which look like settings. */}}
+  enableServiceLinks: false
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    seccompProfile: { type: RuntimeDefault }
+    {{- if not .hostNetwork }}
+    sysctls: [{ name: net.ipv4.ip_unprivileged_port_start, value: "0" }]
+    {{- end }}
+  {{- if .hostNetwork }}
+  hostNetwork: true
+  dnsPolicy: ClusterFirstWithHostNet
+  nodeSelector: {{ $v.nodeSelector | default (dict "moqmesh/relay" "true") | toJson }}
+  {{- else }}
+  nodeSelector: {{ toJson $v.nodeSelector }}
+  topologySpreadConstraints:
+    - maxSkew: 1
+      topologyKey: kubernetes.io/hostname
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels:
+          {{- include "moqmesh.selector" (list .root .component) | nindent 10 }}
+  {{- end }}
+  tolerations: {{ toJson $v.tolerations }}
+  {{- with .root.Values.image.pullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - name: {{ quote . }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{/* moqmesh.container has the fields that all containers share. It takes the component. */}}
+{{- define "moqmesh.container" -}}
+{{- $values := (first .).Values }}
+{{- $v := get $values (last .) -}}
+name: {{ last . }}
+image: {{ printf "%s:%s" $values.image.repository $values.image.tag | quote }}
+imagePullPolicy: {{ $values.image.pullPolicy }}
+resources: {{ toJson $v.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- with $v.envFromSecrets }}
+envFrom:
+  {{- range . }}
+  - secretRef: { name: {{ quote . }} }
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* moqmesh.lifecycle has the probes at the port named internal, and the preStop hook, which needs no shell. It takes
+the host to probe. The kernel completes a TCP handshake however busy the program is, so load never fails liveness. */}}
+{{- define "moqmesh.lifecycle" -}}
+{{- $at := dict "port" "internal" }}
+{{- with last . }}{{ $_ := set $at "host" . }}{{ end -}}
+startupProbe: { tcpSocket: {{ toJson $at }}, periodSeconds: 2, failureThreshold: 150 }
+livenessProbe: { tcpSocket: {{ toJson $at }}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+readinessProbe: { httpGet: {{ merge (dict "path" "/ready") $at | toJson }}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3 }
+lifecycle:
+  preStop: { sleep: { seconds: {{ int (first .).Values.preStopSeconds }} } }
+{{- end }}
+
+{{/* moqmesh.secretVolume takes the volume's name, the Secret, and the keys to show; none = all. Volumes are mounted
+whole, because the kubelet never updates a subPath. */}}
+{{- define "moqmesh.secretVolume" -}}
+- name: {{ first . }}
+  secret:
+    secretName: {{ index . 1 | quote }}
+    defaultMode: 288 # 0440
+    {{- with slice . 2 }}
+    items:
+      {{- range . }}
+      - { key: {{ . }}, path: {{ . }} }
+      {{- end }}
+    {{- end }}
+{{- end }}
+
+{{/* moqmesh.volumes and moqmesh.mounts provide a component's ConfigMap and the Secrets of its values. */}}
+{{- define "moqmesh.volumes" -}}
+- name: config
+  configMap: { name: {{ (first .).Release.Name }}-{{ last . }} }
+{{- range $i, $name := (get (first .).Values (last .)).secrets }}
+{{ include "moqmesh.secretVolume" (list (print "secret-" $i) $name) }}
+{{- end }}
+{{- end }}
+
+{{- define "moqmesh.mounts" -}}
+- { name: config, mountPath: /etc/moqmesh/config, readOnly: true }
+{{- range $i, $name := (get (first .).Values (last .)).secrets }}
+- { name: secret-{{ $i }}, mountPath: /etc/moqmesh/secrets/{{ $name }}, readOnly: true }
+{{- end }}
+{{- end }}
+
+{{/* moqmesh.budget is a PodDisruptionBudget. It takes the component and the rule. */}}
+{{- define "moqmesh.budget" -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "moqmesh.metadata" (append (initial .) (index . 1)) | nindent 2 }}
+spec:
+  {{ last . }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "moqmesh.selector" (initial .) | nindent 6 }}
+{{- end }}

@@ -1,0 +1,98 @@
+//go:build e2e && linux
+
+package kubernetes
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+var chart = testtool.Root("deploy", "helm", "moqmesh")
+
+// relayValues are those of relays alone, with an ingest.
+func relayValues(kind string) object {
+	return object{
+		"image":          object{"repository": "registry.example/moqmesh", "tag": "1"},
+		"tls":            object{"publicSecret": "public", "internalSecret": "internal"},
+		"preStopSeconds": 1,
+		"relay": object{
+			"kind": kind, "drainSeconds": 100, "secrets": []string{"tokens"},
+			"service": object{"annotations": object{"example.com/host": "$(POD_NAME).relays.test"}},
+			"config": object{
+				"cluster":   object{"probes": false}, // a stall of the busy machine would move routes
+				"admission": object{"busy": 1},       // never; without a rule, the control API would go by the machine's load
+				"limits":    object{"sessions": 2000000},
+				"listen":    object{"tls": object{"scopes": object{"encoder.test": []string{"live/**"}}}},
+			},
+		},
+		"ingest": object{"enabled": true, "replicas": 1, "envFromSecrets": []string{"ingest"}},
+	}
+}
+
+// fleetValues are those of a fleet with two relays.
+func fleetValues(kind string) object {
+	v := relayValues(kind)
+	origin, edge := relayIDs(kind)
+	v["control"] = object{"port": 8443}
+	v["fleet"] = object{"enabled": true, "domain": "relays.test", "secret": "keys", "file": object{
+		"home": "east", "regions": []object{{"id": "east", "origin": object{"id": origin}, "edges": []object{{"id": edge}}}},
+	}}
+	return v
+}
+
+func relayIDs(kind string) (origin, edge string) {
+	if kind == "DaemonSet" {
+		return nodes[0], nodes[1]
+	}
+	return "live-relay-0", "live-relay-1"
+}
+
+// TestValuesOfTheManual lints the chart with each example.
+func TestValuesOfTheManual(t *testing.T) {
+	t.Parallel()
+	for _, values := range examples(t, "(?s)```yaml\n(.*?)```") {
+		file := filepath.Join(t.TempDir(), "values.yaml")
+		must(t, os.WriteFile(file, []byte(values), 0o600))
+		// lint reports what the templates refuse as a mere note.
+		for _, command := range [][]string{{"lint", "--strict"}, {"template", "live"}} {
+			if out, err := helm(t, os.DevNull, append(command, chart, "--values", file)...); err != nil {
+				t.Errorf("helm %s: %v\n%s\n%s", command[0], err, values, out)
+			}
+		}
+	}
+}
+
+func TestBadValues(t *testing.T) {
+	t.Parallel()
+	values := writeJSON(t, fleetValues("StatefulSet"))
+	// Helm reports all violations of the schema at once; the templates stop at their first.
+	for _, tc := range []struct {
+		set  string
+		want []string
+	}{
+		{"relays.port=1,relay.replica=3,relay.kind=Deployment,relay.port=70000,relay.drainSeconds=20s,tls.publicSecret=,image.tag=,fleet.domain=,control.replicas=0",
+			[]string{"'relays' not allowed", "'replica' not allowed", "'DaemonSet', 'StatefulSet'", "/relay/port", "/relay/drainSeconds",
+				"/tls/publicSecret", "/image/tag", "/fleet/domain", "/control/replicas"}},
+		{"relay.config.limits.session=5", []string{"relay.config: unknown setting limits.session"}},
+		{"relay.config.drain_timeout=1h", []string{"drain_timeout is set by the chart"}},
+		{"relay.config.cluster.connect[0]=https://a.example/?jwt=hunter2", []string{"cluster.connect holds a credential"}},
+		{"relay.config.cluster.connect[0].token=hunter2", []string{"cluster.connect holds a credential"}},
+		{"ingest.config.pull[0]=door=rtsp://me:hunter2@camera.example/", []string{"ingest.config: pull holds a credential"}},
+		{"ingest.config.srt_passphrase=hunter2", []string{"srt_passphrase holds a credential"}},
+		{"relay.internalPort=4443", []string{"must differ"}},
+		{"relay.replicas=3", []string{"no relay has the id live-relay-2"}},
+		{"fleet.file.regions[0].origin.url=https://a.example/", []string{"must be https://live-relay-0.relays.test:4443/"}},
+		{"ingest.rtmpPort=0,ingest.rtmpsPort=0,ingest.srtPort=0", []string{"set at least one of"}},
+	} {
+		out, err := helm(t, os.DevNull, "template", "live", chart, "--values", values, "--set", tc.set)
+		for _, want := range tc.want {
+			if err == nil || !strings.Contains(out, want) || strings.Contains(out, "hunter2") {
+				t.Errorf("%s: %v, want an error with %q and no credential:\n%.1000s", tc.set, err, want, out)
+			}
+		}
+	}
+}
