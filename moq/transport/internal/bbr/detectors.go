@@ -16,6 +16,7 @@ const (
 	detectSharedOveruse                  // a pause shows whether downloads cause that
 	detectRandomLoss                     // a lossy link's usual losses are no overflow
 	detectHeavyLoss                      // but more than maxLoss is
+	detectLossyLink                      // no download can fill a link that loses over 1 %
 	detectWireless                       // jitter with random loss is no download
 	detectAggregation                    // acknowledgements that come in batches need more window
 	detectSerialization                  // the time that a slow link takes for packets is no queue

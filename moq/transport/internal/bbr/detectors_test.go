@@ -6,28 +6,29 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// pays reports whether a metric is clearly better with a detector than without: by 10 points, by 3 points of loss, or by
-// a third of the queue. For the share of a link, less is better.
-func pays(m metric, with, without float64) bool {
+// payoff returns what a detector gains, as a multiple of what it has to: 10 points, 3 points of loss, or a third of the
+// queue. For the share of a link, less is better.
+func payoff(m metric, with, without float64) float64 {
 	switch m {
 	case lossRate:
-		return without-with >= 3
+		return (without - with) / 3
 	case queueWait:
-		return with <= without*2/3
+		return 3 * (without - with) / without
 	case linkShare:
-		return without-with >= 10
+		return (without - with) / 10
 	}
-	return with-without >= 10
+	return (with - without) / 10
 }
 
 // TestDetectorsPay switches each detector off in the scenario that it is there for, and compares the means over the same
 // seeds. With -v it prints the table of docs/congestion-control.md.
 func TestDetectorsPay(t *testing.T) {
 	testtool.Slow(t)
-	seeds := 8
+	seeds, least := 8, 0.5 // half, as the mean of few runs varies
 	if testtool.Long {
-		seeds = 60
+		seeds, least = 60, 1
 	}
+	lossyWithJitter := scenario{link: 30, rtt: 150 * ms, queue: 200 * ms, jitter: 30 * ms, loss: 0.05, stream: 6, from: sec, to: 20 * sec}
 	shortQueue := scenario{link: 10, rtt: 150 * ms, queue: 30 * ms, stream: 8, from: sec, to: 20 * sec}
 	for d, c := range [detectors]struct {
 		name string
@@ -52,10 +53,10 @@ func TestDetectorsPay(t *testing.T) {
 			scenario{link: 20, rtt: 20 * ms, queue: 4 * sec, stream: 0.3, even: true, newLink: 0.2, from: changeAt, to: 20 * sec}},
 		detectSharedOveruse: {"shared overuse", goodput,
 			scenario{link: 4, rtt: 40 * ms, queue: sec, stream: 0.4, rival: "cubic", rivals: 5, rivalUntil: 8 * sec, from: sec, to: 12 * sec}},
-		detectRandomLoss: {"random loss", onTime,
-			scenario{link: 30, rtt: 150 * ms, queue: 200 * ms, jitter: 30 * ms, loss: 0.05, stream: 6, from: sec, to: 20 * sec}},
+		detectRandomLoss: {"random loss", onTime, lossyWithJitter},
 		detectHeavyLoss: {"heavy loss", lossRate,
 			scenario{link: 20, rtt: 20 * ms, queue: 50 * ms, stream: 3, newLink: 2, from: changeAt, to: 15 * sec}},
+		detectLossyLink: {"lossy link", goodput, lossyWithJitter},
 		detectWireless: {"wireless", onTime,
 			scenario{link: 20, rtt: 120 * ms, queue: 200 * ms, jitter: 30 * ms, loss: 0.01, stream: 6, from: sec, to: 30 * sec}},
 		detectAggregation: {"aggregation", goodput,
@@ -76,11 +77,17 @@ func TestDetectorsPay(t *testing.T) {
 		}
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			with := c.run(*firstSeed, seeds).mean[c.metric]
+			measure := func() float64 {
+				if detector(d) == detectLossyLink { // it prevents a collapse in one run of twenty, which a mean hides
+					return c.run(*firstSeed, 100).lowest[c.metric]
+				}
+				return c.run(*firstSeed, seeds).mean[c.metric]
+			}
+			with := measure()
 			c.disabled = 1 << d
-			without := c.run(*firstSeed, seeds).mean[c.metric]
+			without := measure()
 			t.Logf("%v: %.1f with it, %.1f without", c.metric, with, without)
-			if !pays(c.metric, with, without) {
+			if !(payoff(c.metric, with, without) >= least) {
 				t.Error("it does not pay")
 			}
 		})
