@@ -13,16 +13,18 @@ import (
 // tunedNames are moq-relay 0.17 at all settings that are tried. Its best is the cheapest of them for a load.
 var tunedNames = []string{"moq-relay", "moq-relay-tuned", "moq-relay-uring"}
 
-// Tuned is moq-relay 0.17 with one worker and MTU discovery, with or without io_uring.
+// Tuned is moq-relay 0.17 with one worker, and with io_uring or MTU discovery. It refuses to start with both.
 func Tuned(program string, uring bool) Relay {
 	r := Relay{
 		Name: tunedNames[1], Program: program, certificate: true,
 		Config: func(addr string) string { return strings.Replace(NewerConfig(addr), generated, "", 1) },
 		// Its worker stays where taskset puts it.
-		args: []string{"--runtime-workers", "1", "--runtime-pin=false", "--quic-mtu-discovery=true"},
+		args: []string{"--runtime-workers", "1", "--runtime-pin=false"},
 	}
 	if uring {
 		r.Name, r.args = tunedNames[2], append(r.args, "--runtime-io-uring")
+	} else {
+		r.args = append(r.args, "--quic-mtu-discovery=true")
 	}
 	return r
 }
