@@ -41,7 +41,7 @@ var lines = []struct{ file, in, line string }{
 	{"connection.go", "handleUnpackedShortHeaderPacket", "c.arrivals.add(pn)"},
 	{"connection.go", "run", "c.sendInline()"},
 	{"server.go", "baseServer", "refusals refusals"},
-	{"server.go", "handleInitialImpl", "s.watchRefusals()"},
+	{"server.go", "handleInitialImpl", "s.watchRefusals(p, hdr)"},
 	{"server.go", "refuseNewConn", "if s.refuseWithReason(p, hdr) { return }"},
 }
 

@@ -1,11 +1,13 @@
 package transport
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,6 +66,27 @@ func TestPostponedClientsLearnWhenToReturn(t *testing.T) {
 			})
 		}
 		crowd.Wait()
+		time.Sleep(time.Minute)
+	})
+}
+
+// TestEachConnectionIsJudgedOnce: a ClientHello takes two packets, and one socket may dial many connections, as the Rust
+// client does.
+func TestEachConnectionIsJudgedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const dials = 20
+		n := simlink.New(t, 1)
+		var asked atomic.Int64
+		serve(t, n, "127.0.0.1:1", ListenConfig{Postpone: func(net.Addr) time.Duration { return time.Duration(asked.Add(1)) * time.Second }})
+		socket := &quic.Transport{Conn: n.Host("10.0.1.1:1", simlink.Line{Delay: 150 * time.Millisecond})} // slow enough for repeats
+		defer socket.Close()
+		for i := range dials {
+			_, err := socket.Dial(t.Context(), &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1}, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h3"}}, nil)
+			// quic-go as it is asks for each packet, and gives no reason.
+			if wait, _ := RetryAfter(err); err == nil || DelayBased() && wait != time.Duration(i+1)*time.Second {
+				t.Fatalf("dial %d: %v, want to be told %d s", i+1, err, i+1)
+			}
+		}
 		time.Sleep(time.Minute)
 	})
 }

@@ -2,6 +2,8 @@ package quic
 
 import (
 	"context"
+	"errors"
+	"hash/maphash"
 	"time"
 
 	"github.com/quic-go/quic-go/internal/handshake"
@@ -14,51 +16,84 @@ import (
 // maxRefusalReason keeps a refusal far smaller than the Initial packet that it answers.
 const maxRefusalReason = 64
 
-// sameFlight is the time within which two Initial packets belong to one ClientHello, and need only one answer.
-const sameFlight = 10 * time.Millisecond
+const (
+	// sameFlight is the time within which two Initial packets belong to one ClientHello, and need only one answer.
+	sameFlight = 10 * time.Millisecond
+	// sameHello is how long packets with the connection id of a refused client get the same answer. A ClientHello with a
+	// post-quantum key takes two, and the client may repeat them before the refusal arrives. A handshake begun for one
+	// of those would be wasted. The address does not tell: one socket may dial many connections.
+	sameHello = time.Second
+	// maxRefused clients are remembered. One replaces another whose connection id has the same hash.
+	maxRefused = 2048
+)
 
 // refusals lets an error of Transport.ConnContext give the reason phrase of CONNECTION_REFUSED, with a method
 // RefusalReason() string. It belongs to the goroutine of its server.
 type refusals struct {
-	watching bool
-	write    udp.WriteFunc // nil if the socket cannot send without waiting
-	reason   string        // of the error that ConnContext has just returned
+	write udp.WriteFunc // nil if the socket cannot send without waiting
+	seed  maphash.Seed
+	known []refused // nil before the first Initial packet
 
-	last   protocol.ConnectionID // of the last client that was refused
-	lastAt monotime.Time
+	// The Initial packet that is being handled.
+	id protocol.ConnectionID
+	at monotime.Time
 }
 
-// watchRefusals is called before ConnContext is.
-func (s *baseServer) watchRefusals() {
-	begin := s.connContext
-	if s.refusals.watching || begin == nil {
+// refused is a client that was given a reason.
+type refused struct {
+	id           protocol.ConnectionID
+	at, answered monotime.Time
+	err          reasoned
+}
+
+type reasoned interface {
+	error
+	RefusalReason() string
+}
+
+// slot is where the client of the current packet is remembered. ok: it is, and was refused a moment ago.
+func (r *refusals) slot() (client *refused, ok bool) {
+	client = &r.known[maphash.Comparable(r.seed, r.id)%maxRefused]
+	return client, client.err != nil && client.id == r.id && r.at.Sub(client.at) < sameHello
+}
+
+// watchRefusals is called for each Initial packet, before ConnContext is.
+func (s *baseServer) watchRefusals(p receivedPacket, hdr *wire.Header) {
+	r, begin := &s.refusals, s.connContext
+	r.id, r.at = hdr.DestConnectionID, p.rcvTime
+	if r.known != nil || begin == nil {
 		return
 	}
-	s.refusals.watching = true
+	r.write, r.seed, r.known = udp.WriteNoWait(s.conn), maphash.MakeSeed(), make([]refused, maxRefused)
 	s.connContext = func(ctx context.Context, info *ClientInfo) (context.Context, error) {
+		client, again := r.slot()
+		if again {
+			return nil, client.err
+		}
 		ctx, err := begin(ctx, info)
-		if e, ok := err.(interface{ RefusalReason() string }); ok {
-			s.refusals.reason = e.RefusalReason()
+		if e, ok := errors.AsType[reasoned](err); ok {
+			*client = refused{id: r.id, at: r.at, err: e}
 		}
 		return ctx, err
 	}
-	s.refusals.write = udp.WriteNoWait(s.conn)
 }
 
 // refuseWithReason answers an Initial packet with CONNECTION_CLOSE (RFC 9000 §10.2.3), and releases it. It returns
 // false if there is no reason, or the socket is full. quic-go's own refusals pass a queue of four, which drops most of
 // a burst.
 func (s *baseServer) refuseWithReason(p receivedPacket, hdr *wire.Header) bool {
-	reason := s.refusals.reason
-	s.refusals.reason = ""
-	if reason == "" || len(reason) > maxRefusalReason || s.refusals.write == nil {
+	if s.refusals.write == nil {
 		return false
 	}
-	if hdr.DestConnectionID != s.refusals.last || p.rcvTime.Sub(s.refusals.lastAt) > sameFlight {
-		if s.sendRefusal(p, hdr, reason) != nil {
+	client, ok := s.refusals.slot()
+	if !ok {
+		return false
+	}
+	if client.answered.IsZero() || p.rcvTime.Sub(client.answered) > sameFlight {
+		if reason := client.err.RefusalReason(); len(reason) > maxRefusalReason || s.sendRefusal(p, hdr, reason) != nil {
 			return false
 		}
-		s.refusals.last, s.refusals.lastAt = hdr.DestConnectionID, p.rcvTime
+		client.answered = p.rcvTime
 	}
 	delete(s.zeroRTTQueues, hdr.DestConnectionID)
 	p.buffer.Release()

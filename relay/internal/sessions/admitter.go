@@ -24,9 +24,7 @@ type admitter struct {
 	feeders    feeders
 	places     admission.Places
 	cordoned   bool
-
-	postponed      postponements // by address and port
-	postponedHosts postponements // by address alone
+	postponed  postponements
 
 	saturations, kept, retries uint64 // see State
 	refused                    uint64 // viewers, since it last became saturated

@@ -12,18 +12,26 @@ func (t *Table) Flooded(client net.Addr) bool {
 	if !t.admitter.flooded(time.Now(), AddrPort(client).Addr()) {
 		return false
 	}
-	t.Refusals.Add(RefusedFlood)
+	t.refusedHandshake()
 	return true
 }
 
 // Postpone is Flooded for a QUIC client, which can be told when to return; 0 = it may come in.
 func (t *Table) Postpone(client net.Addr) time.Duration {
 	retry := min(t.cfg().Admission.RetryMS, uint64(time.Hour/time.Millisecond))
-	wait, again := t.admitter.postpone(time.Now(), AddrPort(client), time.Duration(retry)*time.Millisecond)
-	if wait > 0 && !again {
-		t.Refusals.Add(RefusedFlood)
+	wait := t.admitter.postpone(time.Now(), AddrPort(client).Addr(), time.Duration(retry)*time.Millisecond)
+	if wait > 0 {
+		t.refusedHandshake()
 	}
 	return wait
+}
+
+// refusedHandshake counts a client for which there was no time, and says so in the log once a minute.
+func (t *Table) refusedHandshake() {
+	t.Refusals.Add(RefusedFlood)
+	if n, ok := t.storms.Allow(time.Now(), "", ""); ok {
+		t.log.Warn("clients arrive faster than the relay can let them in; some have to try again", "repeats", n)
+	}
 }
 
 // RefuseEarly reports whether to refuse a QUIC client before its handshake because its address holds
@@ -59,7 +67,7 @@ func (g *admitter) flooded(now time.Time, from netip.Addr) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	// A browser tries a WebSocket as soon as WebTransport fails. If that got in, the viewer would stay on TCP.
-	if last := g.postponedHosts[postponedSlot(from)]; last.from.Addr() == from && now.Sub(last.at) < sameHello {
+	if last := g.postponed.slot(from); last.from == from && now.Sub(last.at) < fallbackTime {
 		return !g.feeders.allow(now, from)
 	}
 	return g.floodedLocked(now, from)
@@ -74,41 +82,34 @@ func (g *admitter) floodedLocked(now time.Time, from netip.Addr) bool {
 }
 
 // postpone returns when a client should return: by its place in the queue, and at a full relay not
-// before retry; 0 = it may come in. again: it has just been refused already.
-func (g *admitter) postpone(now time.Time, from netip.AddrPort, retry time.Duration) (wait time.Duration, again bool) {
+// before retry; 0 = it may come in.
+func (g *admitter) postpone(now time.Time, from netip.Addr, retry time.Duration) time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	last := &g.postponed[postponedSlot(from)]
-	if last.from == from && now.Sub(last.at) < sameHello {
-		return last.wait, true
+	if !g.floodedLocked(now, from) {
+		return 0
 	}
-	if !g.floodedLocked(now, from.Addr()) {
-		return 0, false
+	*g.postponed.slot(from) = postponement{from, now}
+	if g.fullLocked() {
+		return max(g.pace.Wait(now), retry)
 	}
-	if wait = g.pace.Wait(now); g.fullLocked() {
-		wait = max(wait, retry)
-	}
-	*last = postponement{from, now, wait}
-	g.postponedHosts[postponedSlot(from.Addr())] = *last
-	return wait, false
+	return g.pace.Wait(now)
 }
 
-// sameHello is how long packets from a refused address get the same answer. A ClientHello with a post-quantum key
-// takes two, and the client may repeat them before the refusal arrives. A handshake begun for one of those is wasted.
-const sameHello = time.Second
+// fallbackTime is how soon after a refused QUIC handshake a browser's WebSocket arrives.
+const fallbackTime = time.Second
 
-// postponement is a client that was told when to return.
+// postponement is an address that was told when to return.
 type postponement struct {
-	from netip.AddrPort
+	from netip.Addr
 	at   time.Time
-	wait time.Duration
 }
 
-// postponements are the latest clients, by the hash of their address. One overwrites another with the same hash.
+// postponements are the latest, by the hash of their address. One overwrites another with the same hash.
 type postponements [2048]postponement
 
 var postponedSeed = maphash.MakeSeed()
 
-func postponedSlot[Address comparable](a Address) uint64 {
-	return maphash.Comparable(postponedSeed, a) % uint64(len(postponements{}))
+func (p *postponements) slot(from netip.Addr) *postponement {
+	return &p[maphash.Comparable(postponedSeed, from)%uint64(len(p))]
 }

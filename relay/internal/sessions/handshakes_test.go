@@ -56,20 +56,17 @@ func TestWaitOfARefusedClient(t *testing.T) {
 	const retry = 2 * time.Second
 	now := time.Now()
 	g := stormed(t, now)
-	a, b := netip.MustParseAddrPort("192.0.2.1:1"), netip.MustParseAddrPort("192.0.2.1:2")
-	first, _ := g.postpone(now, a, retry)
-	if wait, again := g.postpone(now, a, retry); wait != first || !again {
-		t.Errorf("waits of %v and %v for two packets of one client; the second counts again: %v", first, wait, !again)
-	}
-	if next, _ := g.postpone(now, b, retry); next < first || next >= retry {
+	from := netip.MustParseAddr("192.0.2.1")
+	first := g.postpone(now, from, retry)
+	if next := g.postpone(now, from, retry); next < first || next >= retry {
 		t.Errorf("a wait of %v for the client after one with %v", next, first)
 	}
 	g.cordoned = true
-	if wait, _ := g.postpone(now, netip.MustParseAddrPort("192.0.2.1:3"), retry); wait != retry {
+	if wait := g.postpone(now, from, retry); wait != retry {
 		t.Errorf("a wait of %v at a full relay, want admission.retry_ms", wait)
 	}
-	if wait, _ := g.postpone(now.Add(sameHello), b, retry); wait != 0 {
-		t.Errorf("a wait of %v for a client that returns when there is time", wait)
+	if wait := g.postpone(now.Add(200*time.Millisecond), from, retry); wait != 0 {
+		t.Errorf("a wait of %v for another client at that address when there is time", wait)
 	}
 }
 
@@ -78,23 +75,23 @@ func TestWaitOfARefusedClient(t *testing.T) {
 func TestRefusedBrowserDoesNotFallBack(t *testing.T) {
 	now := time.Now()
 	g := stormed(t, now)
-	browser, encoder := netip.MustParseAddrPort("192.0.2.1:1"), netip.MustParseAddr("192.0.2.1")
-	if wait, _ := g.postpone(now, browser, 0); wait == 0 {
+	browser := netip.MustParseAddr("192.0.2.1")
+	if wait := g.postpone(now, browser, 0); wait == 0 {
 		t.Fatal("not refused in a storm")
 	}
-	soon := now.Add(sameHello / 2)
-	if !g.flooded(soon, browser.Addr()) {
+	soon := now.Add(fallbackTime / 2)
+	if !g.flooded(soon, browser) {
 		t.Error("the refused browser got in over TCP")
 	}
 	if g.flooded(soon, netip.MustParseAddr("192.0.2.2")) {
 		t.Error("a client that has no UDP is refused, although there is time")
 	}
-	if g.flooded(now.Add(sameHello), browser.Addr()) {
+	if g.flooded(now.Add(fallbackTime), browser) {
 		t.Error("the address is still refused after a second")
 	}
 	g = stormed(t, now)
 	g.postpone(now, browser, 0)
-	if g.addFeeder(encoder); g.flooded(soon, encoder) {
+	if g.addFeeder(browser); g.flooded(soon, browser) {
 		t.Error("a publisher at the browser's address is refused")
 	}
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/admission"
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -44,6 +45,7 @@ type Table struct {
 	cfg      func() *conf.Relay
 	log      *slog.Logger
 	admitter admitter
+	storms   throttle.Lines // about refused handshakes
 	seats    seatRule
 	run      string // random prefix of the ids of this run's session records
 	lastID   atomic.Uint64
@@ -63,6 +65,7 @@ func New(cfg func() *conf.Relay, log *slog.Logger) *Table {
 		Tiers: newTiers(), Arrivals: newArrivals(cfg()), Refusals: newRefusals(),
 		Setups: newPending(), Requests: newPending(), Fetches: newPending(),
 		Overlap: admission.Overlap,
+		storms:  throttle.Lines{Every: time.Minute},
 		cfg:     cfg, log: log, run: strconv.FormatUint(rand.Uint64(), 36),
 		all: make(map[uint64]*Session), byAddr: make(map[netip.Addr]int), clientsByAddr: make(map[netip.Addr]int),
 	}
