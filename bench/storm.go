@@ -59,8 +59,12 @@ func (c StormConfig) Check() error {
 		return fmt.Errorf("viewers %d: want 1 to 100000", c.Viewers)
 	case c.Rounds < 1 || c.Rounds > 100:
 		return fmt.Errorf("rounds %d: want 1 to 100", c.Rounds)
-	case c.Ramp < 0 || c.Limit <= 0:
-		return errors.New("the ramp must not be negative, and the limit must be above zero")
+	case c.Load.Viewers < 1 || c.Load.Viewers > 100_000:
+		return fmt.Errorf("watchers %d: want 1 to 100000", c.Load.Viewers)
+	case c.Ramp < 0:
+		return fmt.Errorf("ramp %v: want 0 or more", c.Ramp)
+	case c.Limit <= 0:
+		return fmt.Errorf("duration %v: want more than 0", c.Limit)
 	case c.Scheme != "moqt" && c.Scheme != "https":
 		return fmt.Errorf("scheme %q: want moqt or https", c.Scheme)
 	case len(c.Tool) == 0:

@@ -35,14 +35,18 @@ func newStormReport(ctx context.Context, cfg StormConfig) *StormReport {
 
 // String is a line of progress.
 func (r StormRound) String() string {
-	return fmt.Sprintf("%d in after %.1f s, %d attempts, failed %v; the watchers lost %d frames; relay %.2f cores, generator %.2f",
-		r.Crowd.In, r.Crowd.Elapsed.Seconds(), r.Crowd.Attempts, r.Crowd.Failures, r.Watchers.Lost, r.Relay.Share(), r.Generator)
+	failed := 0
+	for _, n := range r.Crowd.Failures {
+		failed += n
+	}
+	return fmt.Sprintf("%d in after %.1f s, %d attempts, %d failed; the watchers lost %d frames; relay %.2f cores, generator %.2f",
+		r.Crowd.In, r.Crowd.Elapsed.Seconds(), r.Crowd.Attempts, failed, r.Watchers.Lost, r.Relay.Share(), r.Generator)
 }
 
 // Table is the report in Markdown: the median, and in brackets the least and most of the rounds.
 func (r *StormReport) Table() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "# %s on %s\n\n%s; %s.\n\n%d viewers watch %v frames of %d bytes a second over %s, and %d arrive.\n",
+	fmt.Fprintf(&b, "# %s on %s\n\n%s; %s.\n\n%d viewers watch %v × %d bytes a second over %s, and %d arrive.\n",
 		r.Date.Format("2006-01-02"), r.Machine.Host, r.Machine, r.Relay, r.Load.Viewers, r.Load.Rate, r.Load.FrameBytes, r.Scheme, r.Viewers)
 	if r.Capacity > 0 {
 		fmt.Fprintf(&b, "The relay is slowed down by %s, and %d viewers would take all of its core.\n", r.Slowed, r.Capacity)

@@ -27,7 +27,7 @@
   {{- else if kindIs "map" $value }}
     {{- include "moqmesh.flatten" (dict "into" $.into "prefix" (print $key ".") "table" $value "known" $.known "where" $.where) }}
   {{- else }}
-    {{- fail (printf "%s: unknown setting %s; the chart's folder settings lists those that exist" $.where $key) }}
+    {{- fail (printf "%s: unknown setting %s; see settings/*.txt in the chart" $.where $key) }}
   {{- end }}
 {{- end }}
 {{- end }}
