@@ -23,7 +23,7 @@ func TestChart(t *testing.T) {
 		long              bool
 	}{
 		{"relays", "DaemonSet", "privileged", relayValues, runRelays, false},
-		{"fleet", "StatefulSet", "restricted", fleetValues, runFleet, false},
+		{"fleet", "StatefulSet", "restricted", fleetValues, runFleet, true},
 		{"relays", "StatefulSet", "restricted", relayValues, runRelays, true},
 		{"fleet", "DaemonSet", "privileged", fleetValues, runFleet, true},
 	} {
