@@ -7,46 +7,13 @@ import (
 	"io"
 	"iter"
 	"math"
-	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
-// boxes yields the type and content of the MP4 boxes in b. It stops at the first that is truncated.
-func boxes(b []byte) iter.Seq2[string, []byte] {
-	return func(yield func(string, []byte) bool) {
-		for len(b) >= 8 {
-			size, header := uint64(binary.BigEndian.Uint32(b)), uint64(8)
-			if size == 0 { // the rest
-				size = uint64(len(b))
-			} else if size == 1 && len(b) >= 16 {
-				size, header = binary.BigEndian.Uint64(b[8:]), 16
-			}
-			if size < header || size > uint64(len(b)) || !yield(string(b[4:8]), b[header:size]) {
-				return
-			}
-			b = b[size:]
-		}
-	}
-}
-
-// child returns the content of the first box at a path, or nil.
-func child(b []byte, path ...string) []byte {
-	if len(path) == 0 {
-		return b
-	}
-	for name, content := range boxes(b) {
-		if name == path[0] {
-			return child(content, path[1:]...)
-		}
-	}
-	return nil
-}
-
-// box encodes a box.
-func box(name string, content ...[]byte) []byte {
-	b := slices.Concat(make([]byte, 4), []byte(name), slices.Concat(content...))
-	binary.BigEndian.PutUint32(b, uint32(len(b)))
-	return b
-}
+func boxes(b []byte) iter.Seq2[string, []byte]  { return cmaf.Boxes(b) }
+func child(b []byte, path ...string) []byte     { return cmaf.Child(b, path...) }
+func box(name string, content ...[]byte) []byte { return cmaf.Box(name, content...) }
 
 // fields reads big-endian numbers. Past the end they are 0, and short is set.
 type fields struct {
@@ -72,14 +39,6 @@ func (f *fields) uint(size int) (v uint64) {
 }
 
 func (f *fields) uint32() uint32 { return uint32(f.uint(4)) }
-
-// optional reads a field that is there if flag is not 0.
-func (f *fields) optional(flag, otherwise uint32) uint32 {
-	if flag == 0 {
-		return otherwise
-	}
-	return f.uint32()
-}
 
 // fullBox starts to read a box with a version and flags. The version decides the size of its times, in bytes.
 func fullBox(b []byte) (f fields, timeSize int, flags uint32) {

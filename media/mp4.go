@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
 // maxBox bounds a box that is held in memory: the moov of a film of a day, or a fragment of 10 s at 200 Mbit/s.
@@ -111,7 +113,7 @@ func (r *mp4Reader) box(name string, start, size int64) error {
 		return r.fragment(content, offset-r.origin)
 	}
 	r.tables = false
-	return r.readTables(int64(len(content)), (&mediaData{b: content, offset: offset - r.origin}).sample)
+	return r.readTables(int64(len(content)), (&cmaf.MediaData{Bytes: content, Offset: offset - r.origin}).Sample)
 }
 
 // begin takes the tracks of a moov. In a file it also reads the samples that the moov lists.
@@ -159,7 +161,7 @@ func (r *mp4Reader) begin(moov []byte) error {
 	left := end
 	err = r.readTables(end, func(offset, size int64) ([]byte, error) {
 		if offset < 0 || offset > end-r.origin-size || left < max(size, 1) { // tables may name the same bytes again and again
-			return nil, errOutside
+			return nil, cmaf.ErrOutside
 		}
 		if left -= max(size, 1); size > MaxFrame {
 			r.live.tooLarge()
@@ -192,9 +194,9 @@ func (r *mp4Reader) readTables(size int64, read func(offset, size int64) ([]byte
 		}
 		t := slices.MinFunc(tables, earlier)
 		s, err := t.next(read)
-		t.dts = t.at
+		t.fragments.DTS = t.at
 		switch {
-		case err == errOutside, err == errTables:
+		case err == cmaf.ErrOutside, err == errTables:
 			r.live.drop(WarnTruncated, "copy the file anew, or let its writer finish", "track %d ends after %d of %d frames: %v", t.id, max(t.number, 1)-1, t.count, err)
 			t.count, err = 0, nil
 		case err == nil && len(s.Payload) > 0 && t.number >= t.cut.first && (t.number <= t.cut.last || !r.complete):
@@ -224,7 +226,7 @@ func (r *mp4Reader) explainEdit(t *sampleTable) {
 
 // fragment delivers the samples of an mdat in decode order.
 func (r *mp4Reader) fragment(mdat []byte, offset int64) error {
-	all, err := parseFragment(r.moof, r.moofOffset, &mediaData{b: mdat, offset: offset}, r.movie.tracks)
+	all, err := parseFragment(r.moof, r.moofOffset, &cmaf.MediaData{Bytes: mdat, Offset: offset}, r.movie.tracks)
 	if err != nil {
 		r.live.drop(WarnDamaged, adviceRemux, "the rest of a fragment is left out: %v", err)
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
 // mp4Track is a track of an MP4 as it is read.
@@ -14,9 +16,8 @@ type mp4Track struct {
 	timescale uint32
 	entries   []*sampleEntry // at least one
 	stbl      []byte
-	defaults  sampleDefaults
+	fragments cmaf.Track
 	edit      edit
-	dts       int64   // of the next sample, unless its fragment says otherwise
 	out       *Stream // nil in a recorder
 
 	started  bool
@@ -57,7 +58,7 @@ func parseMovie(moov []byte) (m movie, err error) {
 		t.edit = parseEdit(child(trak, "edts", "elst"), movieScale, t.timescale)
 		for name, trex := range boxes(child(moov, "mvex")) {
 			if f, _, _ := fullBox(trex); name == "trex" && f.uint32() == t.id {
-				t.defaults = sampleDefaults{f.uint32(), f.uint32(), f.uint32(), f.uint32()}
+				t.fragments.Defaults = cmaf.Defaults{Description: f.uint32(), Duration: f.uint32(), Size: f.uint32(), Flags: f.uint32()}
 			}
 		}
 		m.tracks = append(m.tracks, t)

@@ -11,6 +11,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
 // Recorder writes tracks of a broadcast as one fragmented MP4, which ffmpeg and players read while it grows. It begins at time 0,
@@ -220,9 +222,9 @@ func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
 
 // parse returns the samples of a frame, or those before an error.
 func (t *recorded) parse(frame []byte) (samples []Sample, err error) {
-	data, offset := &mediaData{b: frame}, 0
+	data, offset := &cmaf.MediaData{Bytes: frame}, 0
 	for kind, content := range boxes(frame) {
-		if kind == "moof" && len(samples) < maxFragmentSamples {
+		if kind == "moof" && len(samples) < cmaf.MaxSamples {
 			all, err := parseFragment(content, int64(offset), data, []*mp4Track{t.source})
 			for _, s := range all {
 				if err := t.source.entries[0].normalize(&s.Sample); err != nil {
