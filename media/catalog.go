@@ -21,6 +21,7 @@ type (
 		Video *hangVideo `json:"video,omitempty"`
 		Audio *hangAudio `json:"audio,omitempty"`
 		Clock *hangClock `json:"clock,omitempty"`
+		Run   string     `json:"run,omitempty"` // ours: tells this publisher's group numbers from those of an earlier one
 	}
 	hangVideo struct {
 		Renditions map[string]hangVideoRendition `json:"renditions"`
@@ -59,8 +60,8 @@ type (
 	}
 )
 
-func hangCatalog(tracks []*outgoing, clock *hangClock) []byte {
-	root := hangRoot{Clock: clock}
+func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
+	root := hangRoot{Clock: clock, Run: run}
 	for _, t := range tracks {
 		container := hangContainer{Kind: "cmaf", Init: base64.StdEncoding.EncodeToString(t.Init)}
 		if t.Video {
@@ -90,6 +91,7 @@ type (
 		Version  int        `json:"version"`
 		Complete bool       `json:"isComplete,omitempty"`
 		Tracks   []msfTrack `json:"tracks"`
+		Run      string     `json:"run,omitempty"` // as in the hang catalog
 	}
 	msfTrack struct {
 		Name        string  `json:"name"`
@@ -111,8 +113,8 @@ type (
 	}
 )
 
-func msfCatalog(tracks []*outgoing, complete bool) []byte {
-	root := msfRoot{Version: 1, Complete: complete, Tracks: []msfTrack{}}
+func msfCatalog(tracks []*outgoing, complete bool, run string) []byte {
+	root := msfRoot{Version: 1, Complete: complete, Tracks: []msfTrack{}, Run: run}
 	if complete {
 		return encode(root)
 	}

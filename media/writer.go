@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -40,6 +41,7 @@ type Writer struct {
 	Warn func(Warning)
 
 	b         *moq.Broadcast
+	run       string // set by the first call of Tracks
 	hang, msf catalogTrack
 	tracks    []*outgoing
 	retired   []*outgoing // replaced by others that have not started yet
@@ -96,6 +98,9 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 	if err := w.strays.Flush(); err != nil {
 		return err
 	}
+	if w.run == "" {
+		w.run = replay.NewRun(now)
+	}
 	w.retire()
 	var next []*outgoing
 	for _, t := range all {
@@ -151,10 +156,10 @@ func (w *Writer) name(t *Track) string {
 
 // publish writes both catalogs.
 func (w *Writer) publish(now time.Time) error {
-	if err := w.hang.write(now, hangCatalog(w.tracks, w.clock.hang())); err != nil {
+	if err := w.hang.write(now, hangCatalog(w.tracks, w.clock.hang(), w.run)); err != nil {
 		return err
 	}
-	return w.msf.write(now, msfCatalog(w.tracks, false))
+	return w.msf.write(now, msfCatalog(w.tracks, false, w.run))
 }
 
 // Restart says that the source starts anew, as an encoder does that reconnects. The broadcast's time continues after the real gap.
@@ -209,7 +214,7 @@ func (w *Writer) place(now time.Time, t *Track, s Sample) error {
 	if changed {
 		err = w.publish(now)
 	} else if now.Sub(w.msf.written) >= msfInterval {
-		err = w.msf.write(now, msfCatalog(w.tracks, false))
+		err = w.msf.write(now, msfCatalog(w.tracks, false, w.run))
 	}
 	switch {
 	case err != nil:
@@ -321,7 +326,7 @@ func (w *Writer) Close() error {
 		o.end()
 	}
 	w.retire()
-	err := w.msf.write(time.Time{}, msfCatalog(nil, true))
+	err := w.msf.write(time.Time{}, msfCatalog(nil, true, w.run))
 	w.hang.Finish()
 	w.msf.Finish()
 	return cmp.Or(held, err)

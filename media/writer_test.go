@@ -134,3 +134,25 @@ func TestWriterBoundsTracks(t *testing.T) {
 		t.Error("too many tracks are accepted")
 	}
 }
+
+// TestWriterNamesItsRun: both catalogs carry one id for the Writer's life, and the next Writer has another.
+func TestWriterNamesItsRun(t *testing.T) {
+	runs := make(map[string]bool)
+	for range 2 {
+		b := newBench(t)
+		b.play(1500, 0)
+		b.w.Restart()
+		b.check(b.w.Tracks(b.now, []*Track{b.video}))
+		b.check(b.w.Close())
+		for _, name := range []string{HangCatalog, MSFCatalog} {
+			for _, frames := range groups(t, b.b, name) {
+				var root struct{ Run string }
+				b.check(json.Unmarshal(frames[0], &root))
+				runs[root.Run] = true
+			}
+		}
+	}
+	if len(runs) != 2 || runs[""] {
+		t.Errorf("runs %v, want one for each of two Writers", runs)
+	}
+}
