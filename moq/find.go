@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -31,7 +32,7 @@ func (r Reader) route() route.Reader {
 
 // Find returns the broadcast for a request: that of the deepest announced path that is path or one
 // of its parents. suffix is the rest of path. It returns ErrUnroutable if there is none, or only
-// through the reader.
+// through the reader. A path with the segment ".rewind" is a recording, for which no parent above that segment answers.
 func (o *Origin) Find(path string, r Reader) (b *Broadcast, suffix string, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -94,7 +95,7 @@ func (o *Origin) findLocked(path string, r Reader) (b *Broadcast, suffix string,
 			_, ok := o.table.Source(at, r.route())
 			standby = standby || ok
 		}
-		if at == "" {
+		if isTop(at) {
 			return nil, "", standby
 		}
 	}
@@ -107,10 +108,15 @@ func (o *Origin) announcedLocked(path string) string {
 		if o.names[at] != nil {
 			return at
 		}
-		if at == "" {
+		if isTop(at) {
 			return path
 		}
 	}
+}
+
+// isTop reports whether no parent of a path can serve it. The right to publish a broadcast does not include its replays.
+func isTop(path string) bool {
+	return path == "" || path[strings.LastIndexByte(path, '/')+1:] == replay.Segment
 }
 
 func parent(path string) string {

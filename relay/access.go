@@ -12,7 +12,7 @@ import (
 func (r *Relay) access(g auth.Grant, setup lite.Setup) session.Access {
 	a := session.Access{
 		Origin: r.origin, Root: g.Root,
-		Publish: g.Publish.Match, Subscribe: g.Subscribe.Match,
+		Publish: g.MayPublish, Subscribe: g.MaySubscribe,
 		NoPublish:     len(g.Publish) == 0 || setup.Role == lite.RoleSubscriber,
 		NoSubscribe:   len(g.Subscribe) == 0 || setup.Role == lite.RolePublisher,
 		Peer:          g.Peer,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -27,8 +28,8 @@ func tokenMain(ctx context.Context, args []string, std streams) int {
 
 // scopeFlags are the rights on a command line.
 type scopeFlags struct {
-	root               string
-	publish, subscribe []string
+	root                       string
+	publish, subscribe, rewind []string
 }
 
 const patternAbout = `
@@ -41,6 +42,7 @@ func addScope(f *flagSet, whose string) *scopeFlags {
 	f.StringVar(&s.root, "root", "", "`PATH` that the patterns are relative to")
 	f.Var(texts{&s.publish, ""}, "publish", "`PATTERN` of what "+whose+" may publish; repeat for several")
 	f.Var(texts{&s.subscribe, ""}, "subscribe", "`PATTERN` of what "+whose+" may subscribe to; repeat for several")
+	f.Var(texts{&s.rewind, ""}, "rewind", "`PATTERN` of broadcasts whose recordings "+whose+" may watch; short for --subscribe 'PATTERN/.rewind/*'")
 	return s
 }
 
@@ -51,6 +53,17 @@ func (s *scopeFlags) scope() (scope token.Scope, err error) {
 	}
 	if scope.Subscribe, err = token.ParsePatterns(s.subscribe); err != nil {
 		return scope, fmt.Errorf("--subscribe: %w", err)
+	}
+	recorded, err := token.ParsePatterns(s.rewind)
+	if err != nil {
+		return scope, fmt.Errorf("--rewind: %w", err)
+	}
+	for _, broadcasts := range recorded {
+		replays, err := rights.Rewind(broadcasts)
+		if err != nil {
+			return scope, fmt.Errorf("--rewind: %w", err)
+		}
+		scope.Subscribe = append(scope.Subscribe, replays)
 	}
 	return scope, nil
 }

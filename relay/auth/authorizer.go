@@ -85,9 +85,7 @@ func (a *Authorizer) decide(ctx context.Context, now time.Time, r Request) (Gran
 		return Grant{}, refuse(CodePath, "the dialled path %q is not UTF-8", path)
 	}
 	if a.internal(r.Remote) {
-		g, err := grantAt(everything, path, "internal peer")
-		g.Peer = true
-		return g, err
+		return peerGrantAt(everything, path, "internal peer")
 	}
 	if a.service != nil {
 		return a.decideByService(ctx, now, r, path)
@@ -129,12 +127,15 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	if err != nil {
 		return Grant{}, err
 	}
-	g, err := grantAt(claims.Scope, path, "token of "+cmp.Or(claims.Subject, kid, "a nameless key"))
+	grant := grantAt
+	if claims.Cluster || a.isClusterToken(tok) {
+		grant = peerGrantAt
+	}
+	g, err := grant(claims.Scope, path, "token of "+cmp.Or(claims.Subject, kid, "a nameless key"))
 	if err != nil {
 		return Grant{}, err
 	}
 	g.Expires = claims.Expires
-	g.Peer = claims.Cluster || a.isClusterToken(tok)
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
 	if scope != "" {
 		g.KeyID = kid

@@ -50,11 +50,10 @@ func (a *Authorizer) certificateGrant(now time.Time, leaf *x509.Certificate, pat
 	if !narrowed {
 		scope = everything
 	}
-	g, err := grantAt(scope, path, "certificate "+name)
+	g, err := peerGrantAt(scope, path, "certificate "+name)
 	if err != nil {
 		return Grant{}, err
 	}
-	g.Peer = true
 	g.Expires = leaf.NotAfter
 	return g, nil
 }

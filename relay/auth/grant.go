@@ -3,6 +3,8 @@ package auth
 import (
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -21,6 +23,32 @@ type Grant struct {
 	Scope     string         // the token's account in the scope file; "" = decided without that
 	Lease     *Lease         // by which the service at auth.url may change the grant; nil = it stays as it is
 	KeyID     string         // kid of the key in the scope file that signed the token; "" = decided without that
+	Rewind    bool           // the patterns cover replays without naming the segment ".rewind", as those of a Peer do
+}
+
+// MayPublish reports whether the grant allows announcing a path, which is relative to Root.
+func (g Grant) MayPublish(path string) bool { return g.covers(g.Publish, path) }
+
+// MaySubscribe reports whether the grant allows seeing and reading a path, which is relative to Root. Unlike Subscribe.Match,
+// it knows that a path with the segment ".rewind" needs a pattern that names this segment.
+func (g Grant) MaySubscribe(path string) bool { return g.covers(g.Subscribe, path) }
+
+func (g Grant) covers(patterns token.Patterns, path string) bool {
+	if g.Peer || g.Rewind {
+		return patterns.Match(path)
+	}
+	return !replay.Within(g.Root) && rights.Allows(patterns, path)
+}
+
+// replays returns those of the grant's patterns that can cover a replay.
+func (g Grant) replays(patterns token.Patterns) token.Patterns {
+	switch {
+	case g.Peer || g.Rewind:
+		return patterns
+	case replay.Within(g.Root):
+		return nil
+	}
+	return rights.Replays(patterns)
 }
 
 var everything = token.Scope{
@@ -28,17 +56,24 @@ var everything = token.Scope{
 	Subscribe: token.Patterns{token.Everything},
 }
 
-// grantAt returns the grant of a scope at the dialled path. subject is for logs.
+// grantAt returns the grant of a client's scope at the dialled path. subject is for logs.
 func grantAt(s token.Scope, path, subject string) (Grant, error) {
-	return grantOf(s.At(path), s.Root, path, subject)
+	return grantOf(rights.At(s, path), s.Root, path, subject)
 }
 
-// grantOf does the same for a scope that is already relative to the path.
+// peerGrantAt does the same for a member of the cluster.
+func peerGrantAt(s token.Scope, path, subject string) (Grant, error) {
+	g, err := grantOf(s.At(path), s.Root, path, subject)
+	g.Peer = err == nil
+	return g, err
+}
+
+// grantOf does the same for a scope that [rights.At] has made relative to the path.
 func grantOf(at token.Scope, root, path, subject string) (Grant, error) {
 	if at.Empty() {
 		return Grant{}, refuse(CodePath, "%s with root %q: nothing is granted at %q", subject, root, path)
 	}
-	return Grant{Root: at.Root, Publish: at.Publish, Subscribe: at.Subscribe, Subject: subject}, nil
+	return Grant{Root: at.Root, Publish: at.Publish, Subscribe: at.Subscribe, Subject: subject, Rewind: replay.Within(at.Root)}, nil
 }
 
 // allows returns a refusal if the grant does not cover the role.

@@ -156,10 +156,10 @@ func (l *Lease) Renews() bool {
 }
 
 // MayPublish reports whether the session may publish a path now. It is relative to the session's root.
-func (l *Lease) MayPublish(path string) bool { return l.grant.Load().Publish.Match(path) }
+func (l *Lease) MayPublish(path string) bool { return l.grant.Load().MayPublish(path) }
 
 // MaySubscribe reports whether the session may read a path now. It is relative to the session's root.
-func (l *Lease) MaySubscribe(path string) bool { return l.grant.Load().Subscribe.Match(path) }
+func (l *Lease) MaySubscribe(path string) bool { return l.grant.Load().MaySubscribe(path) }
 
 // Widened returns a channel that is closed when the session next gets further rights.
 func (l *Lease) Widened() <-chan struct{} {
@@ -283,7 +283,8 @@ func (l *Lease) revalidate(ctx context.Context) LeaseEnd {
 
 // continues reports whether a session with the rights of before may go on with those of g.
 func (g Grant) continues(before Grant) bool {
-	return g.Root == before.Root && g.Peer == before.Peer && g.Publish.Covers(before.Publish) && g.Subscribe.Covers(before.Subscribe)
+	return g.Root == before.Root && g.Peer == before.Peer && g.Publish.Covers(before.Publish) && g.Subscribe.Covers(before.Subscribe) &&
+		g.replays(g.Publish).Covers(before.replays(before.Publish)) && g.replays(g.Subscribe).Covers(before.replays(before.Subscribe))
 }
 
 // End tells the service that the session is over, once. It waits for that, a few seconds at most and less after ctx has

@@ -147,6 +147,7 @@ type reply struct {
 	Revalidate *uint64           `json:"revalidate"`
 	Tier       string            `json:"tier"`
 	Peer       bool              `json:"peer"`
+	Rewind     bool              `json:"rewind"` // the patterns cover replays without naming them
 	Label      string            `json:"label"` // not used
 }
 
@@ -169,6 +170,7 @@ func (r reply) grant(path string) (g Grant, every time.Duration, err error) {
 		return g, 0, fmt.Errorf("%w: nothing is granted at %q", errRefused, path)
 	}
 	g.Root, g.Tier, g.Peer, g.Subject = path, r.Tier, r.Peer, "service"
+	g.Rewind = r.Rewind
 	if r.Root != nil {
 		g.Root = token.Clean(*r.Root)
 	}

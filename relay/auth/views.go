@@ -3,6 +3,7 @@ package auth
 import (
 	"sync"
 
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -29,7 +30,7 @@ func (v *views) relativeTo(path string) token.Scope {
 	if known, ok := v.at[path]; ok {
 		return known
 	}
-	s := v.of.At(path)
+	s := rights.At(v.of, path)
 	size := 1 + len(s.Publish) + len(s.Subscribe)
 	if v.patterns+size > maxViewed {
 		clear(v.at)

@@ -191,7 +191,7 @@ func (r *Relay) serveAnnounced(w http.ResponseWriter, req *http.Request) {
 // readable reports whether a grant allows reading a path. Reserved paths are for peers only.
 func readable(g auth.Grant, path string) bool {
 	rel, ok := wire.TrimPathPrefix(path, g.Root)
-	return ok && g.Subscribe.Match(rel) && (g.Peer || !wire.HasPathPrefix(path, peers.Reserved))
+	return ok && g.MaySubscribe(rel) && (g.Peer || !wire.HasPathPrefix(path, peers.Reserved))
 }
 
 // landing answers requests for nothing in particular.
