@@ -21,6 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs/acme"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -31,7 +32,6 @@ import (
 	"github.com/moqmesh/moqmesh/relay/internal/listener"
 	"github.com/moqmesh/moqmesh/relay/internal/ops"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
-	"github.com/moqmesh/moqmesh/relay/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/moqmesh/moqmesh/cluster"
+	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/conf"
-	"github.com/moqmesh/moqmesh/relay/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 

@@ -148,7 +148,7 @@ type reply struct {
 	Tier       string            `json:"tier"`
 	Peer       bool              `json:"peer"`
 	Rewind     bool              `json:"rewind"` // the patterns cover replays without naming them
-	Label      string            `json:"label"` // not used
+	Label      string            `json:"label"`  // not used
 }
 
 // mostSeconds keeps times and durations in range.

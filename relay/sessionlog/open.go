@@ -24,7 +24,7 @@ const Crashed = "relay_crashed"
 func (w *Writer) WriteOpen(records []Record) error {
 	var lines []byte
 	for _, r := range records {
-		lines = append(lines, r.line()...)
+		lines = append(lines, lineOf(r)...)
 	}
 	name := OpenFile(w.file.name)
 	err := os.WriteFile(name+".new", lines, mode)
@@ -71,7 +71,7 @@ func (f *file) recoverOpen() (int, error) {
 	}
 	for _, r := range open {
 		if r.Reason = Crashed; unlogged[r.ID] {
-			if err := f.append(r.line()); err != nil {
+			if err := f.append(lineOf(r)); err != nil {
 				return 0, err
 			}
 		}

@@ -100,7 +100,7 @@ func (w *Writer) finish(ctx context.Context) {
 
 // write retries one record until it is written, because the next would fail, too.
 func (w *Writer) write(ctx context.Context, r *Record) {
-	line := r.line()
+	line := lineOf(*r)
 	for tries := 0; ; tries++ {
 		err := w.file.append(line)
 		if err == nil {

@@ -62,7 +62,7 @@ func TestWriterWritesWhatWaitsAtItsEnd(t *testing.T) {
 
 func TestWriterRotates(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "sessions.jsonl")
-	two := 2*len(Record{ID: "0"}.line()) + 1
+	two := 2*len(lineOf(Record{ID: "0"})) + 1
 	w, stop := start(t, Config{File: name, MaxSize: int64(two), Keep: 2})
 	for i := range 9 {
 		w.Add(Record{ID: fmt.Sprint(i)})
@@ -89,7 +89,7 @@ func TestWriterFollowsItsName(t *testing.T) {
 	f := &file{name: name, maxSize: 1 << 20}
 	put := func(id string) {
 		t.Helper()
-		if err := f.append(Record{ID: id}.line()); err != nil {
+		if err := f.append(lineOf(Record{ID: id})); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -137,7 +137,7 @@ func TestWriterFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, stop := start(t, Config{File: name})
 		defer stop()
-		lift := testdisk.Limit(t, uint64(len(before)+len(Record{ID: "0"}.line())+10))
+		lift := testdisk.Limit(t, uint64(len(before)+len(lineOf(Record{ID: "0"}))+10))
 		defer lift()
 		for i := range 3 {
 			w.Add(Record{ID: fmt.Sprint(i)})
@@ -191,7 +191,7 @@ func TestLineIsBounded(t *testing.T) {
 	long := strings.Repeat("\x01", 20<<10)
 	r := Record{ID: long, Scope: long, TokenID: long, Subject: long, Transport: long, Proto: long, Address: long, Reason: long}
 	r.At = time.Unix(math.MaxInt32*1000, 0)
-	if line := r.line(); len(line) > MaxLine || !json.Valid(line) {
+	if line := lineOf(r); len(line) > MaxLine || !json.Valid(line) {
 		t.Errorf("a line of %d bytes: %.80q", len(line), line)
 	}
 }

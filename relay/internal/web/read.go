@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
-	"github.com/moqmesh/moqmesh/relay/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
@@ -26,7 +27,6 @@ import (
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/internal/sessions"
-	"github.com/moqmesh/moqmesh/relay/internal/usage"
 )
 
 // Relay is the relay behind the handlers.

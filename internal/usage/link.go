@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/usagerecord"
 	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // Bounds of the totals of links, which stay for the whole run. Beyond them, bytes count for no account.
@@ -26,7 +26,7 @@ type links struct {
 type linkKey struct{ peer, scope string }
 
 type linkTotal struct {
-	record  sessionlog.Record // At is when it last changed
+	record  usagerecord.Record // At is when it last changed
 	history history
 }
 
@@ -118,8 +118,8 @@ func (m *Meter) addLinkLocked(now time.Time, key linkKey, sent, received uint64)
 	}
 	t := m.links.totals[key]
 	if t == nil {
-		t = &linkTotal{record: sessionlog.Record{
-			ID: m.newIDLocked(), Started: now.UTC(), Scope: strings.Clone(key.scope), Kind: sessionlog.Link, Metered: &sessionlog.Metered{Peer: key.peer},
+		t = &linkTotal{record: usagerecord.Record{
+			ID: m.newIDLocked(), Started: now.UTC(), Scope: strings.Clone(key.scope), Kind: usagerecord.Link, Metered: &usagerecord.Metered{Peer: key.peer},
 		}}
 		key.scope = t.record.Scope // not a part of a long path
 		m.links.totals[key] = t

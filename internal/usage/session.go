@@ -3,12 +3,12 @@ package usage
 import (
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/usagerecord"
 	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // Source describes a session as it is now. packets increases whenever the client is heard.
-type Source func(now time.Time) (r sessionlog.Record, packets uint64)
+type Source func(now time.Time) (r usagerecord.Record, packets uint64)
 
 // Session is a session that is being metered.
 type Session struct {
@@ -33,7 +33,7 @@ func (m *Meter) Session(source Source) *Session {
 }
 
 // read returns the record of the session so far. Its seconds end with the client's last packet.
-func (s *Session) read(now time.Time) sessionlog.Record {
+func (s *Session) read(now time.Time) usagerecord.Record {
 	r, packets := s.source(now)
 	if packets != s.packets {
 		s.packets, s.seconds = packets, r.DurationSeconds

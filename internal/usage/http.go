@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/relay/sessionlog"
+	"github.com/moqmesh/moqmesh/internal/usagerecord"
 )
 
 // HTTP requests with the same token count as one session, so that a client that asks for every group does not cause a
@@ -19,21 +19,21 @@ const (
 // Client is who makes an HTTP request.
 type Client struct {
 	Scope, TokenID, Subject string
-	Kind                    sessionlog.Kind
+	Kind                    usagerecord.Kind
 	Address                 string // "" = not logged
 }
 
 // reader is the session of a client that reads over HTTP.
 type reader struct {
-	record   sessionlog.Record // its seconds are those in which a request was open
-	requests int               // open
-	since    time.Time         // when the seconds were last updated, or the last request ended
+	record   usagerecord.Record // its seconds are those in which a request was open
+	requests int                // open
+	since    time.Time          // when the seconds were last updated, or the last request ended
 	sent     atomic.Uint64
 	history  history
 }
 
 // read returns the record of the reader so far.
-func (r *reader) read(now time.Time) sessionlog.Record {
+func (r *reader) read(now time.Time) usagerecord.Record {
 	if r.requests > 0 {
 		r.record.DurationSeconds += now.Sub(r.since).Seconds()
 		r.record.At, r.record.SentBytes, r.since = now.UTC(), r.sent.Load(), now
@@ -58,7 +58,7 @@ func (m *Meter) Request(c Client) *Request {
 	defer m.mu.Unlock()
 	q := &Request{meter: m, reader: m.readers[c]}
 	if q.reader == nil {
-		q.reader = &reader{record: sessionlog.Record{
+		q.reader = &reader{record: usagerecord.Record{
 			ID: m.newIDLocked(), At: now.UTC(), Started: now.UTC(), Scope: c.Scope, TokenID: c.TokenID, Subject: c.Subject, Kind: c.Kind,
 			Transport: "http", Address: c.Address,
 		}}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/relay/sessionlog"
+	"github.com/moqmesh/moqmesh/internal/usagerecord"
 )
 
 const (
@@ -23,10 +23,10 @@ const (
 	readsPerWrite = 4
 )
 
-// Log takes the records; it is a [sessionlog.Writer].
+// Log takes the records; it is a Writer of package sessionlog.
 type Log interface {
-	Add(ended sessionlog.Record)
-	WriteOpen(open []sessionlog.Record) error
+	Add(ended usagerecord.Record)
+	WriteOpen(open []usagerecord.Record) error
 }
 
 // Meter meters one run of a relay. A nil Meter meters nothing.
@@ -54,7 +54,7 @@ func New(out Log, log *slog.Logger) *Meter {
 // Run meters until ctx ends. End it after the last session, so that the file lists none.
 func (m *Meter) Run(ctx context.Context) {
 	reads, failing, wasEmpty := 0, false, false
-	write := func(open []sessionlog.Record) {
+	write := func(open []usagerecord.Record) {
 		if len(open) == 0 && wasEmpty {
 			return
 		}
@@ -77,13 +77,13 @@ func (m *Meter) Run(ctx context.Context) {
 }
 
 // read reads all counters. If list is set, it returns the records of all that is open, and never nil.
-func (m *Meter) read(now time.Time, list bool) (open []sessionlog.Record) {
+func (m *Meter) read(now time.Time, list bool) (open []usagerecord.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if list {
-		open = make([]sessionlog.Record, 0, len(m.sessions)+len(m.readers)+len(m.links.totals))
+		open = make([]usagerecord.Record, 0, len(m.sessions)+len(m.readers)+len(m.links.totals))
 	}
-	add := func(r sessionlog.Record, h *history) {
+	add := func(r usagerecord.Record, h *history) {
 		if h.observe(now, r); list {
 			open = append(open, h.attach(r))
 		}
@@ -113,11 +113,11 @@ func (m *Meter) newIDLocked() string {
 // were sent.
 type history struct {
 	hour     time.Time // of the last observation
-	readings []sessionlog.Reading
+	readings []usagerecord.Reading
 }
 
 // observe keeps the first reading in each hour after the first.
-func (h *history) observe(now time.Time, r sessionlog.Record) {
+func (h *history) observe(now time.Time, r usagerecord.Record) {
 	if h.hour.IsZero() {
 		h.hour = r.Started.Truncate(time.Hour)
 	}
@@ -129,13 +129,13 @@ func (h *history) observe(now time.Time, r sessionlog.Record) {
 	if n := len(h.readings); n > 0 && !r.At.After(h.readings[n-1].At) { // a link that has carried nothing since
 		return
 	}
-	kept := h.readings[max(0, len(h.readings)+1-sessionlog.MaxHours):]
+	kept := h.readings[max(0, len(h.readings)+1-usagerecord.MaxHours):]
 	h.readings = append(slices.Clip(kept), r.Reading()) // a copy: records that wait for the disk share the old slice
 }
 
 // attach adds the readings to a record.
-func (h *history) attach(r sessionlog.Record) sessionlog.Record {
-	metered := sessionlog.Metered{Hours: h.readings}
+func (h *history) attach(r usagerecord.Record) usagerecord.Record {
+	metered := usagerecord.Metered{Hours: h.readings}
 	if r.Metered != nil {
 		metered.Peer = r.Metered.Peer
 	}
