@@ -1,0 +1,176 @@
+// Package httpgate authorises and meters the HTTP requests of a service beside a relay. It accepts the tokens that the relay
+// accepts, and writes a session log that the relay's agent can upload.
+package httpgate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/internal/usage"
+	"github.com/moqmesh/moqmesh/relay/auth"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+const (
+	// A signature costs more than the rest of a request, so a token is verified once in this time for each path. A key that is
+	// removed from auth.key works that much longer. Expiry and the scope file are checked at each request.
+	reverify = 5 * time.Second
+	// maxCached bounds the bytes of the tokens and paths whose grants are kept.
+	maxCached = 16 << 20
+)
+
+// Gate decides about requests, and meters their responses. It is safe for concurrent use.
+type Gate struct {
+	log        *slog.Logger
+	refusals   throttle.Lines
+	authorizer *auth.Authorizer                 // nil = nobody gets in
+	scopes     *source.Source[*token.ScopeFile] // nil = none
+	records    *sessionlog.Writer               // nil = none
+	meter      *usage.Meter                     // nil = none
+	addresses  bool
+
+	mu     sync.Mutex // guards the cache, which is emptied every reverify
+	grants map[question]auth.Grant
+	bytes  int
+	since  time.Time
+}
+
+type question struct{ token, path string }
+
+// New reads the keys and the scope file of valid settings, and opens the session log.
+func New(ctx context.Context, a Auth, l SessionLog, log *slog.Logger) (*Gate, error) {
+	g := &Gate{log: log, refusals: throttle.Lines{Every: time.Minute}, addresses: l.Addresses, grants: make(map[question]auth.Grant)}
+	var err error
+	if a.ScopeFile != "" {
+		g.scopes, err = source.New(source.Config[*token.ScopeFile]{
+			Locations: []string{a.ScopeFile}, Parse: source.One(token.ParseScopeFile), MaxBytes: token.MaxScopeFile, Log: log,
+		})
+		if err == nil {
+			err = g.scopes.Load(ctx)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("auth.scope_file: %w", err)
+		}
+	}
+	if !a.Empty() {
+		access := a.access(func() *token.ScopeFile { return g.scopes.Get() })
+		access.Log = log
+		if g.authorizer, err = auth.New(access); err != nil {
+			return nil, err
+		}
+	}
+	if l.File != "" {
+		if g.records, err = sessionlog.New(sessionlog.Config{File: l.File, MaxSize: int64(l.MaxSize), Keep: l.Keep, Log: log}); err != nil {
+			return nil, fmt.Errorf("session_log.file: %w", err)
+		}
+		g.meter = usage.New(g.records, log)
+	}
+	return g, nil
+}
+
+// Run follows the scope file and writes the session log until ctx ends. End it after the last response, which is then in the log.
+func (g *Gate) Run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	if g.scopes != nil {
+		work.Go(func() { _ = g.scopes.Run(ctx) }) // until ctx ends
+	}
+	if g.meter != nil {
+		writing, stop := context.WithCancel(context.WithoutCancel(ctx))
+		defer stop() // after the meter has added its last records
+		work.Go(func() { g.records.Run(writing) })
+		g.meter.Run(ctx)
+	}
+}
+
+// Token returns the token of a request, from "Authorization: Bearer" or else from ?jwt=; "" = it has none.
+func Token(r *http.Request) string {
+	if scheme, value, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
+		return strings.TrimSpace(value)
+	}
+	return r.URL.Query().Get("jwt")
+}
+
+// Watch decides whether a token, or nobody's for "", may read the broadcast at a clean path. For the path of a replay that takes
+// the right to rewind. The error is an [*auth.Refusal].
+func (g *Gate) Watch(ctx context.Context, jwt, path string) (auth.Grant, error) {
+	now, q := time.Now(), question{jwt, path}
+	if grant, ok := g.cached(now, q); ok && g.Holds(now, grant) {
+		return grant, nil
+	}
+	if g.authorizer == nil {
+		return auth.Grant{}, &auth.Refusal{Status: http.StatusUnauthorized, Code: auth.CodeNoCredential, Err: errors.New("no key and no public rule is configured")}
+	}
+	grant, err := g.authorizer.Authorize(ctx, now, auth.Request{Path: path, Token: jwt, Transport: "http", Role: auth.Subscriber})
+	if err != nil {
+		return auth.Grant{}, err
+	}
+	if !grant.MaySubscribe("") { // it covers only what is below
+		return auth.Grant{}, &auth.Refusal{Status: http.StatusForbidden, Code: auth.CodePath, Err: fmt.Errorf("%s does not cover %q", grant.Subject, path)}
+	}
+	g.remember(q, grant)
+	return grant, nil
+}
+
+// Rewind decides whether a token may read a recorded run of a broadcast. Without a run it asks about all of them.
+func (g *Gate) Rewind(ctx context.Context, jwt, broadcast, run string) (auth.Grant, error) {
+	if run == "" {
+		run = "any run" // no id has a space, so only a wildcard matches it
+	}
+	return g.Watch(ctx, jwt, replay.Path(broadcast, run))
+}
+
+// Holds reports whether a grant is still valid: its token has not expired or been revoked, and its account is not suspended.
+func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
+	if !grant.Expires.IsZero() && !now.Before(grant.Expires) {
+		return false
+	}
+	if grant.Scope == "" {
+		return true
+	}
+	file := g.scopes.Get()
+	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID)
+}
+
+func (g *Gate) cached(now time.Time, q question) (auth.Grant, bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if now.Sub(g.since) >= reverify {
+		clear(g.grants)
+		g.bytes, g.since = 0, now
+	}
+	grant, ok := g.grants[q]
+	return grant, ok
+}
+
+func (g *Gate) remember(q question, grant auth.Grant) {
+	const overhead = 256
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if size := len(q.token) + len(q.path) + overhead; g.bytes+size <= maxCached {
+		g.grants[q], g.bytes = grant, g.bytes+size
+	}
+}
+
+// Refuse answers with the status and code of an error of Watch or Rewind. No cache keeps the answer.
+func (g *Gate) Refuse(w http.ResponseWriter, err error) {
+	no, ok := errors.AsType[*auth.Refusal](err)
+	if !ok {
+		no = &auth.Refusal{Status: http.StatusBadGateway, Code: auth.CodeUpstream, Err: err}
+	}
+	if skipped, ok := g.refusals.Allow(time.Now(), no.Code, ""); ok {
+		g.log.Info("request refused", "reason", no.Code, "err", no.Err, "repeats", skipped)
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	http.Error(w, no.Code, no.Status)
+}
