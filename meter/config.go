@@ -65,7 +65,7 @@ func (c Config) Validate() config.Problems {
 		fail(!plainURL(a), "api", "want an http or https URL without user, query or fragment")
 	}
 	fail(len(c.API) > 0 && c.KeyFile == "" && !c.DryRun, "key_file", "missing: the API asks for its meter key")
-	fail(c.Node == "" && c.Log == "", "node", "missing: without node and log there is nothing to do")
+	fail(c.Node == "" && c.Log == "" && c.ScopeFile == "", "node", "missing: without node, log and scope_file there is nothing to do")
 	fail(c.Node != "" && !nodeID.MatchString(c.Node), "node", "found %.80q, want a-z, 0-9 and -, at most 63 of them", c.Node)
 	fail(c.Node == "" && (c.Once || c.DryRun), "node", "missing: there is no heartbeat without it")
 	fail(c.Node != "" && c.AdminURL == "", "admin_url", "missing: heartbeats say how the relay is")

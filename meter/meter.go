@@ -34,6 +34,7 @@ type Meter struct {
 	watch   *watcher
 	beats   []*beater // one for each API; none without a node id
 	apply   *applier
+	scopes  *scopePoller     // nil with a node id, or without a scope file
 	usage   *reporter        // nil without a session log
 	running *runningReporter // likewise
 	version string
@@ -65,6 +66,9 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 				api: i, to: newEndpoint(at, apiKey, opts.Transport), watch: m.watch, orders: orders, failures: failures, builder: m.newBuilder(),
 			})
 		}
+	}
+	if cfg.Node == "" && cfg.ScopeFile != "" {
+		m.scopes = newScopePoller(cfg, apiKey, opts.Transport, m.apply)
 	}
 	if cfg.Log != "" {
 		m.usage = &reporter{
@@ -109,6 +113,9 @@ func (m *Meter) Run(ctx context.Context) error {
 	}
 	for _, b := range m.beats {
 		g.Go(func() error { return b.run(ctx) })
+	}
+	if m.scopes != nil {
+		g.Go(func() error { return m.scopes.run(ctx) })
 	}
 	if m.usage != nil {
 		g.Go(func() error { return m.usage.run(ctx) })

@@ -36,7 +36,7 @@ func TestFaults(t *testing.T) {
 		status int
 		want   string
 	}{
-		{nil, 1, "api: missing: want the URL of the control API\nnode: missing: without node and log there is nothing to do\n"},
+		{nil, 1, "api: missing: want the URL of the control API\nnode: missing: without node, log and scope_file there is nothing to do\n"},
 		{[]string{"--nod=a"}, 2, "--nod: unknown flag; did you mean --node?"},
 		{[]string{"--node=A!", "--api=ftp://x/", "--admin-url=relay:1", "--cpu-cores=-1"}, 1, `--api: want an http or https URL without user, query or fragment
 key_file: missing: the API asks for its meter key

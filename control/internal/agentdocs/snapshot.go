@@ -106,6 +106,15 @@ func (t *Snapshot) scopeFor(has Written) *heartbeat.Document {
 	return t.scope
 }
 
+// ScopeFile returns the scope file for an agent that sends no heartbeats, and has the revision rev. If that is the newest, the
+// document has no content. It is nil if this is not the store that the agent's accounts come from.
+func (t *Snapshot) ScopeFile(rev uint64) *heartbeat.Document {
+	if t != nil && t.scope.Rev == rev {
+		return &heartbeat.Document{Rev: rev}
+	}
+	return t.scopeFor(Written{scope: rev, settled: true})
+}
+
 // Issued returns the scope file revision that an agent is to write; 0 = none.
 func (t *Snapshot) Issued(has Written) uint64 {
 	if d := t.scopeFor(has); d != nil {

@@ -1,0 +1,76 @@
+package meter
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+
+	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/timing"
+)
+
+// scopePoller keeps the scope file of a program that is no relay, whose agent sends no heartbeats.
+type scopePoller struct {
+	apis  []*endpoint
+	apply *applier
+}
+
+func newScopePoller(cfg Config, key func() string, transport http.RoundTripper, apply *applier) *scopePoller {
+	p := &scopePoller{apply: apply}
+	for _, at := range cfg.API {
+		p.apis = append(p.apis, newEndpoint(at, key, transport))
+	}
+	return p
+}
+
+// run asks every period until ctx ends. While no API answers, the file stays.
+func (p *scopePoller) run(ctx context.Context) error {
+	file, _ := p.apply.orders.wanted()
+	for {
+		newest, err := p.ask(ctx, file.want.Rev)
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		p.apply.failures.note("no scope file from the API", p.apply.scopeFile, err)
+		if err == nil && newest.Rev != file.want.Rev {
+			file.want = newest
+		}
+		if err = p.apply.keepScopes(file); err == nil {
+			file.written = file.want.Rev
+		}
+		p.apply.failures.note("scope file not written", p.apply.scopeFile, err)
+		if err := timing.Sleep(ctx, period); err != nil {
+			return err
+		}
+	}
+}
+
+// ask returns the highest revision that an API has, since an instance may lag behind the others. It fails if none answers.
+func (p *scopePoller) ask(ctx context.Context, have uint64) (newest heartbeat.Document, err error) {
+	answers, errs := make([]heartbeat.Document, len(p.apis)), make([]error, len(p.apis))
+	var asking sync.WaitGroup
+	for i, api := range p.apis {
+		asking.Go(func() {
+			body, err := api.post(ctx, "v1/fleet/scope-file", fmt.Appendf(nil, `{"rev":%d}`, have), beatTime)
+			if err == nil {
+				err = json.Unmarshal(body, &answers[i])
+			}
+			if err != nil {
+				errs[i] = fmt.Errorf("%s: %w", api.url, err)
+			}
+		})
+	}
+	asking.Wait()
+	for i, d := range answers {
+		if errs[i] == nil && d.Rev > newest.Rev {
+			newest = d
+		}
+	}
+	if newest.Rev == 0 {
+		return newest, errors.Join(append(errs, errors.New("no revision"))...)
+	}
+	return newest, nil
+}
