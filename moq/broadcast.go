@@ -3,6 +3,7 @@ package moq
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -27,6 +28,7 @@ type Broadcast struct {
 	carried carry // called when the first reader comes and the last one leaves
 	trial   trial // for the current source and those on the way to it
 	listing listing
+	replay  atomic.Bool // see IsReplay
 
 	others  func() []Source // other publishers of the name; nil: none
 	standby func() bool     // whether one of them is ready to take over; nil: no
@@ -45,6 +47,10 @@ type Broadcast struct {
 func NewBroadcast(cache *Cache, source Source) *Broadcast {
 	return &Broadcast{cache: cache, source: source, sourced: source != nil, tracks: make(map[TrackKey]*Track)}
 }
+
+// IsReplay reports whether an origin has the broadcast at a path with the segment ".rewind". Its source is then expected to
+// fetch groups of any age, and those yield to live ones in the cache and on links.
+func (b *Broadcast) IsReplay() bool { return b.replay.Load() }
 
 // Create adds a track. It returns ErrDuplicate if an active track has that name. A track that has
 // ended is replaced: its readers still get the rest of it, new ones get the new track.
@@ -112,7 +118,11 @@ func (t *Track) retire(due func() bool) bool {
 
 // replaceableLocked reports whether to request the track again: it has ended, and the publisher may
 // have created another one, or now have one that it lacked. But not if somebody has yet to read it.
+// The readers of a replay's track share what they fetch, and a recording does not start a track again.
 func (t *Track) replaceableLocked() bool {
+	if t.complete && t.b.IsReplay() {
+		return false
+	}
 	return t.complete && !t.unread && t.holders == t.readersLocked() || t.fromOtherLocked() && t.holders+t.feeding == 0
 }
 

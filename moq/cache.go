@@ -13,7 +13,7 @@ const CacheExpiry = 30 * time.Second
 
 // Cache limits the memory for all groups of an Origin, bookkeeping included. When it is full, it
 // drops the groups that were written or fetched least recently, but never the newest group of a
-// live track.
+// live track. Groups of replays go first, as long as they take more than an eighth of it.
 type Cache struct {
 	capacity atomic.Int64 // bytes; 0 = no limit
 	maxAge   atomic.Int64 // nanoseconds; 0 = no limit
@@ -29,7 +29,14 @@ type Cache struct {
 	began time.Time  // of the first Advance
 	now   time.Time  // as of the last Advance
 	first cacheEntry // head of a ring of groups that can be dropped, least recently used first
+
+	replays     cacheEntry // the same for groups of replays
+	replayBytes int64      // their part of used
 }
+
+// replayShare is the part of a full cache, as a divisor, that replays can keep. A busy relay's cache is always full, so without
+// it every fetched group would be dropped as it arrives.
+const replayShare = 8
 
 // cacheEntry is a group's place in the ring. Groups that must stay are not in it. Guarded by
 // Cache.mu.
@@ -38,12 +45,14 @@ type cacheEntry struct {
 	group      *Group
 	touched    time.Time
 	counted    int64 // bytes counted for the group; 0 = not in the cache
+	replay     bool
 }
 
 // NewCache returns a cache of capacity bytes; 0 means unlimited.
 func NewCache(capacity int64) *Cache {
 	c := &Cache{}
 	c.first.prev, c.first.next = &c.first, &c.first
+	c.replays.prev, c.replays.next = &c.replays, &c.replays
 	c.capacity.Store(capacity)
 	return c
 }
@@ -105,14 +114,31 @@ func (c *Cache) charge(g *Group, bytes int64) {
 	c.mu.Lock()
 	e := &g.entry
 	if e.group == nil {
-		e.group = g
+		e.group, e.replay = g, g.track.b.IsReplay()
 		c.groups.Add(1)
 	}
 	e.unlink()
-	c.used.Add(bytes - e.counted)
-	e.counted, e.touched = bytes, c.now
-	e.link(&c.first)
+	c.countLocked(e, bytes)
+	e.touched = c.now
+	e.link(c.ring(e))
 	c.mu.Unlock()
+}
+
+// countLocked sets the bytes of an entry.
+func (c *Cache) countLocked(e *cacheEntry, bytes int64) {
+	c.used.Add(bytes - e.counted)
+	if e.replay {
+		c.replayBytes += bytes - e.counted
+	}
+	e.counted = bytes
+}
+
+// ring returns the head of the ring for an entry.
+func (c *Cache) ring(e *cacheEntry) *cacheEntry {
+	if e.replay {
+		return &c.replays
+	}
+	return &c.first
 }
 
 // touch makes g the most recently used.
@@ -121,7 +147,7 @@ func (c *Cache) touch(g *Group) {
 	if e := &g.entry; e.counted > 0 {
 		e.unlink()
 		e.touched = c.now
-		e.link(&c.first)
+		e.link(c.ring(e))
 	}
 	c.mu.Unlock()
 }
@@ -137,7 +163,7 @@ func (c *Cache) keep(g *Group) {
 func (c *Cache) free(g *Group) {
 	c.mu.Lock()
 	if e := &g.entry; e.counted > 0 && e.next == nil {
-		e.link(c.first.next)
+		e.link(c.ring(e).next)
 	}
 	c.mu.Unlock()
 }
@@ -147,9 +173,8 @@ func (c *Cache) release(g *Group) {
 	c.mu.Lock()
 	if e := &g.entry; e.counted > 0 {
 		e.unlink()
-		c.used.Add(-e.counted)
+		c.countLocked(e, 0)
 		c.groups.Add(-1)
-		e.counted = 0
 	}
 	c.mu.Unlock()
 }
@@ -202,8 +227,14 @@ func (c *Cache) drop(counter *atomic.Int64, reason error, due func(*cacheEntry) 
 func (c *Cache) victim(due func(*cacheEntry) bool) *Group {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.first.next; e != &c.first && due(e) {
-		return e.group
+	rings := [...]*cacheEntry{&c.first, &c.replays}
+	if c.replayBytes > c.capacity.Load()/replayShare {
+		rings[0], rings[1] = rings[1], rings[0]
+	}
+	for _, head := range rings {
+		if e := head.next; e != head && due(e) {
+			return e.group
+		}
 	}
 	return nil
 }

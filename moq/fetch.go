@@ -35,6 +35,9 @@ func (t *Track) Fetch(ctx context.Context, sequence, frame uint64, priority uint
 			t.armFetch(f.f, cancel)
 			return f, nil
 		}
+	} else if t.IsReplay() { // ErrNotFound would make its readers skip the group
+		t.dropGroup(g, ErrUnroutable)
+		return nil, ErrUnroutable
 	}
 	t.dropGroup(g, ErrNotFound)
 	return t.awaitLive(ctx, sequence, frame)

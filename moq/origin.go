@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq/route"
 )
 
@@ -201,6 +202,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	default:
 		b := NewBroadcast(o.cache, s.source)
 		b.moves = true
+		b.replay.Store(replay.Within(path))
 		b.others = func() []Source { return o.others(path) }
 		b.standby = func() bool { return o.hasStandby(path) }
 		o.replaceLocked(n, b)
@@ -351,6 +353,9 @@ func (o *Origin) Publish(path string, b *Broadcast) *Announcement { return o.Pub
 // PublishAt announces a standby: a broadcast with a price that applies while it has no readers. It
 // is chosen only if there is nothing cheaper.
 func (o *Origin) PublishAt(path string, b *Broadcast, cost uint64) *Announcement {
+	if replay.Within(path) {
+		b.replay.Store(true)
+	}
 	a := &Announcement{o.join(route.Own), path, b}
 	a.SetCost(cost)
 	return a

@@ -66,6 +66,9 @@ func newTrack(key TrackKey, b *Broadcast, s Source) (*Track, *TrackWriter) {
 // Key identifies the track in its broadcast.
 func (t *Track) Key() TrackKey { return t.key }
 
+// IsReplay is [Broadcast.IsReplay] of its broadcast.
+func (t *Track) IsReplay() bool { return t.b.IsReplay() }
+
 // Info waits until the publisher has described the track.
 func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
 	err := t.wait(ctx, func() bool { return t.info != nil || t.err != nil })

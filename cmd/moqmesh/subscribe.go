@@ -31,6 +31,8 @@ they were sent, as those of "publish --synthetic" do.
   moqmesh subscribe URL --name cam.hang --media -o recording.mp4
   moqmesh subscribe URL --name cam.hang --media --max-age 500ms | ffplay -i -
 
+A recording is read from its beginning with --name NAME/.rewind/RUN.hang --start 0.
+
 -o overwrites an existing file, but not before there is something to write.
 
 With several relays it moves to the next when its own fails. It continues after the last

@@ -19,7 +19,8 @@ type Frame struct {
 }
 
 // Frames subscribes to a track of b and yields its frames in order until the track ends, followed by the error
-// if it ended early. It waits for groups that arrive out of order, and skips those that are too old.
+// if it ended early. It waits for groups that arrive out of order, and skips those that are too old. Of a replay it reads
+// every group from opts.Start on, if that names one, as fast as the caller takes them.
 func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
 		err := read(ctx, b, key, opts, false, func(f Frame) error {
@@ -78,6 +79,9 @@ const (
 // ends, frame fails or ctx ends.
 func read(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, unordered bool,
 	frame func(Frame) error) error {
+	if opts.Start.Kind == moq.StartAt && b.IsReplay() {
+		return readReplay(ctx, b, key, opts, frame)
+	}
 	r := &reading{wakec: make(chan struct{}, 1), gapTimeout: min(opts.MaxAge, reorderWait), from: opts.Start, unordered: unordered, frame: frame}
 	var err error
 	if r.sub, err = b.Subscribe(key, opts, r.wake); err != nil {

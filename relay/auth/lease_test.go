@@ -247,6 +247,35 @@ func TestLeaseGrows(t *testing.T) {
 	})
 }
 
+// A service grants replays by naming them, or with "rewind". To take that back changes the rights, although ** remains.
+func TestLeaseOfReplays(t *testing.T) {
+	const all, named, rewind = `"subscribe":["**"]`, `"subscribe":["**","**/.rewind/*"]`, `"subscribe":["**"],"rewind":true`
+	for _, tt := range []struct {
+		dialled, path, rights string
+		may                   bool
+	}{
+		{"cam", ".rewind/r", all, false},
+		{"cam", ".rewind/r", named, true},
+		{"cam", ".rewind/r", rewind, true},
+		{"cam/.rewind", "r", named, false},
+		{"cam/.rewind", "r", rewind, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := served(t, &operator{answers: []string{lasting(tt.rights, 30), lasting(all, 600)}})
+			g, err := a.Authorize(t.Context(), time.Now(), Request{Path: tt.dialled})
+			if err != nil {
+				t.Fatal(err)
+			}
+			may := g.Lease.MaySubscribe(tt.path)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if why := g.Lease.Keep(ctx); may != tt.may || (why == LeaseChanged) != tt.may {
+				t.Errorf("%+v: allowed %v, and ended with %q", tt, may, why)
+			}
+		})
+	}
+}
+
 // However many come, the service gets a bounded number of questions at a time; who is in does not wait for who comes.
 func TestLeaseCallsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

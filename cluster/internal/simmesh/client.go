@@ -20,6 +20,7 @@ type member struct {
 	origin *moq.Origin
 	served session.Counters // of the relay's end of the session
 	socket *simlink.Host
+	client *client.Client
 	leave  func() // closes the session and waits for its end
 }
 
@@ -41,6 +42,7 @@ func (m *Mesh) attach(to *Relay, o *moq.Origin, role lite.Role) *member {
 	if err != nil {
 		m.t.Fatal(err)
 	}
+	c.client = s
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -50,6 +52,13 @@ func (m *Mesh) attach(to *Relay, o *moq.Origin, role lite.Role) *member {
 	c.leave = func() { stop(); <-done }
 	m.t.Cleanup(c.leave)
 	return c
+}
+
+// Client connects a client to a relay, for a test that publishes or reads by itself.
+func (m *Mesh) Client(at string, role lite.Role) (*moq.Origin, *client.Client) {
+	m.t.Helper()
+	c := m.attach(m.Relay(at), moq.NewOrigin(1<<52+uint64(m.clients), moq.NewCache(0)), role)
+	return c.origin, c.client
 }
 
 // Ask has a client subscribe to a track, and returns how the subscription ended and after what

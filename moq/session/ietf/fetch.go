@@ -53,20 +53,21 @@ func (s *Session) locate(ctx context.Context, m moqt.Fetch, p *fetchReply) (drop
 	if err != nil {
 		return nil, err
 	}
-	if p.t, err = b.Hold(moq.TrackKey{Suffix: suffix, Name: m.Track.Name}); err != nil {
+	single := m.Range.Kind == moqt.FilterAbsolute && m.Range.EndGroup == moqt.Some(m.Range.Start.Group)
+	if p.t, drop, err = s.hold(ctx, b, moq.TrackKey{Suffix: suffix, Name: m.Track.Name}, !single); err != nil {
 		return nil, err
 	}
 	info, err := s.infoOf(ctx, p.t)
 	if err != nil {
-		p.t.Drop()
+		drop()
 		return nil, err
 	}
 	p.priority = 255 - info.Priority
 	if p.span, err = s.spanOf(m.Range, placeOf(p.t)); err != nil {
-		p.t.Drop()
+		drop()
 		return nil, err
 	}
-	return p.t.Drop, nil
+	return drop, nil
 }
 
 // joined finds the subscription that a fetch refers to, and the range before it.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -47,10 +48,18 @@ func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, pri
 
 // fetch reads a group into g, starting at a frame.
 func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) error {
+	path, _ := u.track(key).Namespace.Path()
+	done, err := u.s.peer.BeginFetch(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer done()
 	only := moqt.Filter{
 		Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: g.Sequence(), Object: frame}, EndGroup: moqt.Some(g.Sequence()),
 	}
+	// Groups of a replay are also fetched while no subscription runs. Archives and relays always stamp them, from draft 17 on.
 	_, stamped := u.stamped.Load(key)
+	stamped = stamped || replay.Within(path) && u.s.v >= moqt.Draft17
 	f := &fetching{g: g, next: frame, stamped: stamped, result: make(chan error, 1)}
 	if err := u.s.fetch(ctx, u.track(key), only, priority, f); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"time"
 
@@ -23,6 +24,7 @@ type fetchReply struct {
 	backward bool  // newest group first
 
 	stream  core.SendStream
+	w       io.Writer // writes to stream
 	objects moqt.FetchObjects
 	b       []byte
 }
@@ -45,6 +47,9 @@ func (p *fetchReply) groups() []uint64 {
 // run sends the groups. It calls ready when the first one is available, and stops if that returns
 // an error.
 func (p *fetchReply) run(ctx context.Context, ready func() error) error {
+	if p.t.IsReplay() && p.span.from.Group != p.span.to.Group {
+		return p.runReplay(ctx, ready)
+	}
 	groups := p.groups()
 	if len(groups) == 0 {
 		return errRange
@@ -127,6 +132,9 @@ func (p *fetchReply) begin(ctx context.Context, ready func() error) (err error) 
 	if err != nil {
 		return err
 	}
+	if p.w = p.stream; p.t.IsReplay() {
+		p.w = p.s.peer.Sender.Yielding(ctx, p.stream)
+	}
 	p.objects = moqt.FetchObjects{Version: p.s.v, Descending: p.backward}
 	p.b = moqt.FetchHeader{RequestID: p.id}.Append(nil, p.s.v)
 	return nil
@@ -188,7 +196,7 @@ func (p *fetchReply) flush() error {
 	if len(p.b) == 0 {
 		return nil
 	}
-	_, err := p.stream.Write(p.b)
+	_, err := p.w.Write(p.b)
 	p.b = p.b[:0]
 	if err != nil {
 		return fmt.Errorf("send past objects: %w", err)

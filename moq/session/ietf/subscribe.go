@@ -110,7 +110,7 @@ func (u *subscription) begin(ctx context.Context) error {
 	}
 	key := moq.TrackKey{Suffix: suffix, Name: u.m.Track.Name}
 	u.out = u.s.served(u.x.id())
-	t, drop, err := u.open(b, key)
+	t, drop, err := u.open(ctx, b, key)
 	if err != nil {
 		return err
 	}
@@ -157,17 +157,14 @@ func (s *Session) infoOf(ctx context.Context, t *moq.Track) (moq.TrackInfo, erro
 
 // open opens the track, immediately with a reader if the start is already known, because that
 // determines our own subscription to the publisher.
-func (u *subscription) open(b *moq.Broadcast, key moq.TrackKey) (t *moq.Track, drop func(), err error) {
+func (u *subscription) open(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) (t *moq.Track, drop func(), err error) {
 	if !relative(u.m.Params.Filter.V) {
 		if err := u.deliver(b, key); err != nil {
 			return nil, nil, err
 		}
 		return u.v.Track(), func() {}, nil
 	}
-	if t, err = b.Hold(key); err != nil {
-		return nil, nil, err
-	}
-	return t, t.Drop, nil
+	return u.s.hold(ctx, b, key, u.m.Params.Filter.V.Kind == moqt.FilterRelative)
 }
 
 // deliver starts to read the track, but sends nothing yet.

@@ -37,6 +37,9 @@ func (s *Session) fetchTo(ctx context.Context, q *request, m lite.Fetch) error {
 		return err
 	}
 	defer f.Close()
+	if t.IsReplay() {
+		return s.copyFrames(ctx, s.peer.Sender.Yielding(ctx, q.Stream), f, m)
+	}
 	return s.copyFrames(ctx, q, f, m)
 }
 

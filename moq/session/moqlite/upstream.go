@@ -211,6 +211,11 @@ func (u *upstream) broadcast(key moq.TrackKey) string {
 
 // fetch reads a group into g.
 func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) error {
+	done, err := u.s.peer.BeginFetch(ctx, u.broadcast(key))
+	if err != nil {
+		return err
+	}
+	defer done()
 	stream, err := u.s.request(ctx, lite.StreamFetch, core.ClassFetch, func(b []byte) []byte {
 		m := lite.Fetch{Broadcast: u.broadcast(key), Track: key.Name, Priority: priority, Group: g.Sequence(), FrameStart: frame}
 		return m.Append(b, u.s.v)

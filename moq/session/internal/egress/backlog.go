@@ -1,6 +1,7 @@
 package egress
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -103,7 +104,9 @@ func (b *backlog) full() bool {
 type rateLimit struct {
 	limit int64 // bytes per second; 0 = no limit
 	debt  atomic.Int64
-	paid  time.Time // when debt was last reduced
+
+	mu   sync.Mutex // guards paid
+	paid time.Time  // when debt was last reduced
 }
 
 func (h *rateLimit) add(n int) {
@@ -115,10 +118,31 @@ func (h *rateLimit) add(n int) {
 // exceeded reports whether the peer has to wait. Call it only if there is a limit. Unused capacity
 // is kept for as long as the sender may have overslept.
 func (h *rateLimit) exceeded(now time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.payLocked(now) > 0
+}
+
+// spare takes n bytes for a replay, if live groups have left some capacity unused.
+func (h *rateLimit) spare(now time.Time, n int) bool {
+	if h.limit == 0 {
+		return true
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.payLocked(now) >= -int64(retryFirst.Seconds()*float64(h.limit)) {
+		return false
+	}
+	h.add(n)
+	return true
+}
+
+// payLocked reduces the debt by the time that has passed, and returns it.
+func (h *rateLimit) payLocked(now time.Time) int64 {
 	owed := h.debt.Add(-int64(now.Sub(h.paid).Seconds() * float64(h.limit)))
 	if left := -int64(retryLast.Seconds() * float64(h.limit)); owed < left {
 		h.debt.Store(left)
 	}
 	h.paid = now
-	return owed > 0
+	return owed
 }

@@ -56,6 +56,9 @@ type Delivery struct {
 	peer   Subscriber
 	sub    *moq.Subscription
 
+	replay   bool      // of a recording, so it yields to the others
+	rewinder *rewinder // serves it in place of the sender; usually nil
+
 	queued bool                                 // guarded by Sender.mu
 	update atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
 	paused atomic.Bool                          // no new groups, and datagrams are skipped
@@ -84,10 +87,13 @@ type Delivery struct {
 func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions, peer Subscriber, paused bool) (*Delivery, error) {
 	v := &Delivery{
 		sender: d, peer: peer, opts: opts, priority: opts.Priority, urgency: groupUrgency,
-		donec: make(chan struct{}), since: time.Now(),
+		donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(),
 	}
 	v.paused.Store(paused)
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
+	if v.replay && opts.Start.Kind == moq.StartAt {
+		return d.rewind(v, b, key, opts)
+	}
 	// The track may call this before Subscribe returns.
 	var known atomic.Bool
 	sub, err := b.Subscribe(key, opts, func() {
@@ -110,7 +116,7 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 // Update changes the options.
 func (v *Delivery) Update(opts moq.SubscribeOptions) {
 	v.update.Store(&opts)
-	v.sender.mark(v)
+	v.changed()
 }
 
 // Pause stops sending new groups and datagrams until Resume is called. Groups already started
@@ -120,13 +126,22 @@ func (v *Delivery) Pause() { v.paused.Store(true) }
 // Resume continues with groups that have not expired.
 func (v *Delivery) Resume() {
 	v.paused.Store(false)
-	v.sender.mark(v)
+	v.changed()
 }
 
 // Leave ends the subscription on behalf of the peer.
 func (v *Delivery) Leave() {
 	v.left.Store(true)
-	v.sender.mark(v)
+	v.changed()
+}
+
+// changed has whoever serves v look at it again.
+func (v *Delivery) changed() {
+	if v.rewinder != nil {
+		v.rewinder.changed()
+	} else {
+		v.sender.mark(v)
+	}
 }
 
 // Track returns the track that is read.

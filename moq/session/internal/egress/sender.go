@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 )
 
@@ -41,7 +42,7 @@ type Sender struct {
 	wakec      chan struct{}  // has a token if dirty is not empty, or one of the next two is set
 	due        atomic.Bool    // it is time to retry
 	cancelled  atomic.Bool    // the context of Run has ended
-	draining   sync.WaitGroup // goroutines that wait for credit
+	draining   sync.WaitGroup // goroutines that wait for credit, and rewinders
 
 	mu    sync.Mutex // guards what follows, and the queued flags
 	dirty []*Delivery
@@ -178,6 +179,9 @@ func (d *Sender) pump(v *Delivery) {
 	}
 	d.admit(v)
 	if opts := v.update.Swap(nil); opts != nil {
+		if v.replay && opts.Start.Kind == moq.StartAt { // it would lower the start of the feed that all share
+			opts.Start = v.opts.Start
+		}
 		v.opts, v.priority = *opts, opts.Priority
 		v.sub.Update(v.opts)
 		d.rank()
@@ -206,14 +210,20 @@ func (d *Sender) remove(v *Delivery) {
 }
 
 // rank maps the priorities of the subscriptions to the few that transports have: the highest gets
-// groupUrgency, each lower one a step less.
+// groupUrgency, each lower one a step less. Replays get the last step.
 func (d *Sender) rank() {
 	slices.SortStableFunc(d.all, func(a, b *Delivery) int { return int(b.priority) - int(a.priority) })
 	urgency := groupUrgency
-	for i, v := range d.all {
-		if i > 0 && v.priority != d.all[i-1].priority && urgency < lowestUrgency-1 {
+	var above *Delivery
+	for _, v := range d.all {
+		if v.replay {
+			v.setUrgency(lowestUrgency - 1)
+			continue
+		}
+		if above != nil && v.priority != above.priority && urgency < lowestUrgency-1 {
 			urgency++
 		}
+		above = v
 		v.setUrgency(urgency)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -53,6 +54,8 @@ type Peer struct {
 	mu       sync.Mutex // guards counters until Serve has begun
 	counters *atomic.Pointer[core.Counters]
 
+	replayFetches chan struct{} // a token for each fetch of a replay that we have open
+
 	warnSilent, warnSurplus sync.Once
 }
 
@@ -67,6 +70,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Link.SetCost(cfg.LinkCost)
 	p.Work.conn, p.Work.fail, p.Work.served = conn.Context(), p.Fail, make(chan struct{})
 	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
+	p.replayFetches = make(chan struct{}, maxReplayFetches)
 	p.Sender.ToRelay = p.Link.toRelay
 }
 
@@ -166,6 +170,23 @@ func (p *Peer) Pull(w *moq.TrackWriter, run func(context.Context, *moq.TrackWrit
 	})
 	if !ok {
 		w.Lose(moq.ErrClosed)
+	}
+}
+
+// maxReplayFetches is how many groups of replays we fetch from a peer at a time. However many viewers rewind, streams and
+// requests are left for live broadcasts.
+const maxReplayFetches = 256
+
+// BeginFetch waits until a group of a path may be fetched from the peer. The caller calls done when the fetch has ended.
+func (p *Peer) BeginFetch(ctx context.Context, path string) (done func(), err error) {
+	if !replay.Within(path) {
+		return func() {}, nil
+	}
+	select {
+	case p.replayFetches <- struct{}{}:
+		return func() { <-p.replayFetches }, nil
+	case <-ctx.Done():
+		return nil, moq.ErrCancelled
 	}
 }
 
