@@ -1,0 +1,12 @@
+//go:build !unix
+
+package store
+
+import (
+	"errors"
+	"os"
+)
+
+func tryLock(*os.File) (bool, error) { return false, errors.ErrUnsupported }
+
+func diskSpace(*os.File) (free, total int64, err error) { return 0, 0, errors.ErrUnsupported }

@@ -1,0 +1,226 @@
+package store
+
+import (
+	"cmp"
+	"container/list"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+)
+
+// A page is closed after this time, or when its index has this many spans.
+const pageTime, pageSpans = time.Hour, 16384
+
+// Extent says how much is recorded, and from when to when.
+type Extent struct {
+	Bytes   int64  `json:"bytes"`
+	Groups  int    `json:"groups"`   // that begin here; 0 = the timestamps mean nothing
+	MinTime uint64 `json:"min_time"` // in units of the track's timescale
+	MaxTime uint64 `json:"max_time"`
+	First   int64  `json:"first"` // arrival, in milliseconds since 1970
+	Last    int64  `json:"last"`
+}
+
+func (e *Extent) add(o Extent) {
+	if o.Bytes == 0 {
+		return
+	}
+	if e.Bytes == 0 || o.First < e.First {
+		e.First = o.First
+	}
+	if o.Groups > 0 && (e.Groups == 0 || o.MinTime < e.MinTime) {
+		e.MinTime = o.MinTime
+	}
+	e.Bytes, e.Groups, e.MaxTime, e.Last = e.Bytes+o.Bytes, e.Groups+o.Groups, max(e.MaxTime, o.MaxTime), max(e.Last, o.Last)
+}
+
+func extentOf(chunks []chunk.Summary) (sum Extent) {
+	for _, c := range chunks {
+		e := Extent{Bytes: int64(c.Size), First: c.Spans[0].Arrival, Last: c.Last}
+		for _, s := range c.Spans {
+			if e.MaxTime = max(e.MaxTime, s.Latest); !begins(s) {
+				continue
+			}
+			if e.Groups++; e.Groups == 1 || s.Timestamp < e.MinTime {
+				e.MinTime = s.Timestamp
+			}
+		}
+		sum.add(e)
+	}
+	return sum
+}
+
+// begins reports whether a span has the first frame of its group.
+func begins(s chunk.Span) bool { return s.First == 0 && s.Frames > 0 }
+
+// page is consecutive chunks of a track, in one folder with their index. The track's mutex guards it.
+type page struct {
+	Number int64 `json:"number"` // names the folder: the second of its start, or one more than the page before
+	Extent       // of the chunks that are listed
+
+	MinGroup uint64 `json:"min_group"` // of all chunks
+	MaxGroup uint64 `json:"max_group"`
+	Chunks   int    `json:"chunks"`
+	Unlisted int    `json:"unlisted,omitempty"` // how many chunks, from the first on, retention has taken off the list
+	Deleted  int    `json:"deleted,omitempty"`  // and how many of those it has deleted
+	Open     bool   `json:"open,omitempty"`     // chunks are being added
+	Local    bool   `json:"local,omitempty"`    // not all of its files are in a bucket
+
+	chunks    []chunk.Summary // nil once the page is closed and its index is saved
+	writing   bool            // the last chunk is not sealed
+	uploading int             // files in the queue
+	doomed    []deadline      // the oldest first
+}
+
+// deadline says when the first chunks of a page are to be deleted.
+type deadline struct {
+	chunks int
+	bytes  int64 // of those that no earlier deadline has
+	at     time.Time
+}
+
+// summarise sets the totals of the page.
+func (p *page) summarise(chunks []chunk.Summary) {
+	p.Chunks, p.MinGroup, p.MaxGroup = len(chunks), 1<<64-1, 0
+	p.Unlisted = min(max(p.Unlisted, 0), p.Chunks)
+	p.Deleted = min(max(p.Deleted, 0), p.Unlisted)
+	p.Extent = extentOf(chunks[p.Unlisted:])
+	for _, c := range chunks {
+		for _, s := range c.Spans {
+			p.MinGroup, p.MaxGroup = min(p.MinGroup, s.Group), max(p.MaxGroup, s.Group)
+		}
+	}
+}
+
+func (t *Track) pageKey(p *page) string { return fmt.Sprintf("%s/%010d", t.key, p.Number) }
+
+// withChunks calls use with the chunks of a page, and with the track's mutex held. It reads the index if it has to.
+func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summary)) error {
+	t.mu.Lock()
+	if p.chunks != nil {
+		defer t.mu.Unlock()
+		use(p.chunks)
+		return nil
+	}
+	t.mu.Unlock()
+	s := t.run.store
+	chunks := s.indexes.get(p)
+	if chunks == nil {
+		var err error
+		if chunks, err = t.readIndex(ctx, p); err != nil {
+			return s.readFailed(ctx, err)
+		}
+		s.indexes.put(p, chunks)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(chunks) != p.Chunks { // it was rebuilt from the chunks that were not deleted
+		p.Unlisted, p.Deleted, p.doomed = p.Unlisted-p.Deleted, 0, nil
+		p.summarise(chunks)
+		t.file.dirty.Store(true)
+	}
+	use(chunks)
+	return nil
+}
+
+// readIndex reads the index of a closed page, and rebuilds one that is missing or damaged.
+func (t *Track) readIndex(ctx context.Context, p *page) ([]chunk.Summary, error) {
+	s, key := t.run.store, t.pageKey(p)
+	s.Counters.IndexReads.Add(1)
+	data, err := s.files.read(ctx, key+"/"+indexFile, 0, maxManifest)
+	if err == nil {
+		var chunks []chunk.Summary
+		if chunks, err = chunk.DecodeIndex(data); err == nil {
+			return chunks, nil
+		}
+	}
+	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, chunk.ErrDamaged) {
+		return nil, fmt.Errorf("%s/%s: %w", key, indexFile, err)
+	}
+	chunks, rebuildErr := s.rebuild(ctx, key)
+	if rebuildErr == nil && len(chunks) > 0 { // else retention has just deleted the page
+		s.log.Warn("index rebuilt", "file", key+"/"+indexFile, "err", err)
+		_ = s.writeFailed(s.saveIndex(key, chunks)) // it is rebuilt again when it is needed
+	}
+	return chunks, rebuildErr
+}
+
+// rebuild summarises the chunks in the folder of a page.
+func (s *Store) rebuild(ctx context.Context, key string) (chunks []chunk.Summary, err error) {
+	entries, err := s.files.allChunks(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		c, _, err := s.files.summarise(ctx, key+"/"+e.Name, e.Size)
+		if err != nil {
+			return nil, err
+		}
+		if len(c.Spans) > 0 && c.Name() == e.Name {
+			chunks = append(chunks, c)
+		}
+	}
+	sortChunks(chunks)
+	return chunks, nil
+}
+
+// sortChunks restores the order in which chunks were written.
+func sortChunks(chunks []chunk.Summary) {
+	slices.SortStableFunc(chunks, func(a, b chunk.Summary) int {
+		return cmp.Or(cmp.Compare(a.Spans[0].Arrival, b.Spans[0].Arrival), cmp.Compare(a.Name(), b.Name()))
+	})
+}
+
+func (s *Store) saveIndex(pageKey string, chunks []chunk.Summary) error {
+	if err := s.files.makeFolder(pageKey); err != nil {
+		return err
+	}
+	return s.files.replace(pageKey+"/"+indexFile, chunk.EncodeIndex(chunks))
+}
+
+// cachedPages bounds the indexes in memory: about 25 MB with groups of two seconds, and 300 MB at most.
+const cachedPages = 256
+
+// indexCache keeps the indexes that were used last. The zero value is ready.
+type indexCache struct {
+	mu     sync.Mutex
+	byPage map[*page]*list.Element
+	order  list.List // of cachedIndex, the newest first
+}
+
+type cachedIndex struct {
+	page   *page
+	chunks []chunk.Summary
+}
+
+func (c *indexCache) get(p *page) []chunk.Summary {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.byPage[p]
+	if e == nil {
+		return nil
+	}
+	c.order.MoveToFront(e)
+	return e.Value.(cachedIndex).chunks
+}
+
+func (c *indexCache) put(p *page, chunks []chunk.Summary) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.byPage == nil {
+		c.byPage = make(map[*page]*list.Element)
+	}
+	if e := c.byPage[p]; e != nil {
+		c.order.Remove(e)
+	}
+	c.byPage[p] = c.order.PushFront(cachedIndex{p, chunks})
+	if c.order.Len() > cachedPages {
+		delete(c.byPage, c.order.Remove(c.order.Back()).(cachedIndex).page)
+	}
+}

@@ -1,0 +1,203 @@
+package store
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// MaxTracks bounds the tracks of a run. Each change of format adds one or two, until retention removes the old ones.
+const MaxTracks = 4096
+
+// ErrOtherTrack means that a run has a track of that name with another timescale, which cannot be continued.
+var ErrOtherTrack = errors.New("the track has changed its timescale")
+
+// Run is the recording of a broadcast from one publisher.
+type Run struct {
+	Broadcast, ID string
+
+	store   *Store
+	key     string
+	started int64
+	file    manifest
+
+	mu       sync.Mutex // guards what follows
+	state    runManifest
+	tracks   map[string]*Track
+	changed  gate.Gate
+	opened   time.Time // monotonic; zero = this process has not recorded the run
+	openedAt int64     // the run's clock then
+}
+
+func (s *Store) newRun(key, broadcast, id string, state runManifest) *Run {
+	state.Broadcast = escape(broadcast)
+	return &Run{
+		Broadcast: broadcast, ID: id, store: s, key: key, started: state.Started, state: state,
+		file: manifest{key: key + "/" + runFile, saving: newLock()}, tracks: make(map[string]*Track),
+	}
+}
+
+// update changes the run under its mutex, and tells those who wait.
+func (r *Run) update(change func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change()
+	r.file.dirty.Store(true)
+	r.changed.Open()
+}
+
+func (r *Run) reopen() {
+	now := max(r.store.clock().UnixMilli(), r.Extent().Last)
+	r.update(func() {
+		if r.state.Ended || r.opened.IsZero() {
+			r.opened, r.openedAt = time.Now(), now
+		}
+		r.state.Ended = false
+	})
+}
+
+// now is the run's clock, in milliseconds since 1970. While the run is recorded it advances steadily from the time of day at
+// its start, so setting the system's clock neither tears the recording nor makes it expire.
+func (r *Run) now() int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.opened.IsZero() || r.state.Ended {
+		return r.store.clock().UnixMilli()
+	}
+	return r.openedAt + time.Since(r.opened).Milliseconds()
+}
+
+// Changed returns a channel that is closed when the run's catalogs, its tracks or their formats change, or a track begins or ends.
+func (r *Run) Changed() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.changed.Next()
+}
+
+func (r *Run) notify() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.changed.Open()
+}
+
+func (r *Run) snapshot() runManifest {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.state
+}
+
+// Ended reports whether the publisher has gone.
+func (r *Run) Ended() bool { return r.snapshot().Ended }
+
+// Catalogs returns the newest catalogs, which must not be changed.
+func (r *Run) Catalogs() Catalogs { return r.snapshot().Catalogs }
+
+// SetCatalogs replaces the catalogs with valid JSON. Save stores them.
+func (r *Run) SetCatalogs(c Catalogs) { r.update(func() { r.state.Catalogs = c }) }
+
+// Publisher returns what SetPublisher was given.
+func (r *Run) Publisher() uint64 { return r.snapshot().Publisher }
+
+// SetPublisher notes the publisher's hop id. Save stores it.
+func (r *Run) SetPublisher(id uint64) { r.update(func() { r.state.Publisher = id }) }
+
+// Save stores what has changed about the run itself.
+func (r *Run) Save() error {
+	return r.file.save(r.store, func() ([]byte, error) { return json.Marshal(r.snapshot()) })
+}
+
+// End ends the run and its tracks. Close their writers first.
+func (r *Run) End() error {
+	var err error
+	for _, t := range r.Tracks() {
+		err = errors.Join(err, t.End())
+	}
+	r.update(func() { r.state.Ended = true })
+	return errors.Join(err, r.Save())
+}
+
+// Track returns a track; nil = the run has none of that name.
+func (r *Run) Track(name string) *Track {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.tracks[name]
+}
+
+// Tracks returns all tracks, by name.
+func (r *Run) Tracks() []*Track {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.SortedFunc(maps.Values(r.tracks), func(a, b *Track) int { return strings.Compare(a.Name, b.Name) })
+}
+
+// Extent adds up the tracks. Only its bytes and arrivals mean something.
+func (r *Run) Extent() (sum Extent) {
+	for _, t := range r.Tracks() {
+		sum.add(t.Extent())
+	}
+	return sum
+}
+
+// Span returns the first and the last timestamp of the audio and video that is listed; ok is false if there is none.
+func (r *Run) Span() (from, to time.Duration, ok bool) {
+	from = moq.Unlimited
+	for _, t := range r.Tracks() {
+		if e := t.Extent(); e.Groups > 0 && t.Format().Kind != "" {
+			from, to, ok = min(from, t.Time(e.MinTime)), max(to, t.Time(e.MaxTime)), true
+		}
+	}
+	return min(from, to), to, ok
+}
+
+// Zero is the timestamp at which the recording began, from which positions count. Retention does not move it.
+func (r *Run) Zero() time.Duration {
+	if zero := r.snapshot().Zero; zero != nil {
+		return *zero
+	}
+	from, _, _ := r.Span()
+	return from
+}
+
+// pinZero keeps Zero as it is, before the chunks go that it follows from.
+func (r *Run) pinZero() {
+	if r.snapshot().Zero != nil {
+		return
+	}
+	if from, _, ok := r.Span(); ok {
+		r.update(func() { r.state.Zero = &from })
+	}
+}
+
+// Record returns the writer of a track, which it creates or continues. A track has one writer at a time.
+func (r *Run) Record(name string, info moq.TrackInfo) (*Writer, error) {
+	r.store.layout.acquire()
+	defer r.store.layout.release()
+	t := r.Track(name)
+	switch {
+	case t != nil && t.Info.Timescale != info.Timescale:
+		return nil, ErrOtherTrack
+	case t != nil:
+		t.update(func() { t.state.Ended = false })
+	case len(r.Tracks()) >= MaxTracks:
+		return nil, fmt.Errorf("the run has %d tracks already", MaxTracks)
+	default:
+		t = r.newTrack(r.key+"/"+folder(name), name, trackManifest{Priority: info.Priority, MaxAge: int64(info.MaxAge), Timescale: info.Timescale})
+		t.file.dirty.Store(true)
+		if err := r.store.files.makeFolder(t.key); err != nil {
+			return nil, r.store.writeFailed(err)
+		}
+		if err := t.save(); err != nil {
+			return nil, err
+		}
+	}
+	r.update(func() { r.tracks[name] = t })
+	return &Writer{Track: t, lock: newLock(), unfinished: make(map[uint64]int)}, nil
+}

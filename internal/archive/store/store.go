@@ -1,0 +1,243 @@
+// Package store keeps recordings in a folder, and optionally moves them on to a bucket. docs/archive-format.md describes the
+// files.
+//
+// A Store has runs, a Run has tracks, and a Track has pages: about an hour of chunks each, with an index. Only the totals of
+// pages stay in memory, so neither a start, a listing nor retention visits every chunk.
+//
+// Locks are taken in this order: Store.layout, Writer.lock, manifest.saving, Store.mu, Run.mu, Track.mu. The first three are
+// held during IO, the mutexes never.
+package store
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/moq/wire"
+)
+
+// format is the content of formatFile.
+const format = "moqmesh archive 1\n"
+
+// ErrNotFound is the error for a group that was never stored, or has been deleted.
+var ErrNotFound = errors.New("not recorded")
+
+// Options configure a store. Only Log is required.
+type Options struct {
+	// Bucket takes sealed chunks; nil = they stay on the disk.
+	Bucket Bucket
+	Log    *slog.Logger
+	// Clock returns the time of day; nil = time.Now.
+	Clock func() time.Time
+	// Sync makes a file durable; nil = [os.File.Sync].
+	Sync func(*os.File) error
+}
+
+// Counters count what a store has done since it was opened.
+type Counters struct {
+	Frames, Bytes    atomic.Uint64 // written
+	Lost             atomic.Uint64 // groups that are missing or cut
+	Reads, ReadBytes atomic.Uint64 // of chunks
+	IndexReads       atomic.Uint64
+	DeletedBytes     atomic.Uint64
+	Uploads          atomic.Uint64
+
+	WriteErrors, ReadErrors, UploadErrors, DeleteErrors atomic.Uint64
+}
+
+// Store is an archive's folder. It is safe for concurrent use.
+type Store struct {
+	Counters Counters
+
+	files   files
+	lock    *os.File
+	log     *slog.Logger
+	clock   func() time.Time
+	indexes indexCache
+	uploads uploadQueue
+	repeats throttle.Lines
+	layout  semaphore // held while runs and tracks are created, reopened or removed
+
+	mu   sync.Mutex
+	runs map[string][]*Run // by broadcast, the oldest first
+}
+
+// Open opens the archive in dir, or creates one. It repairs what a crash has left. A new folder takes over what the bucket has.
+func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	s := &Store{
+		files: files{root, opts.Bucket, opts.Sync}, log: opts.Log, clock: opts.Clock,
+		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), runs: make(map[string][]*Run),
+	}
+	if s.clock == nil {
+		s.clock = time.Now
+	}
+	if s.files.sync == nil {
+		s.files.sync = (*os.File).Sync
+	}
+	if err = s.takeLock(); err == nil {
+		err = s.prepare(ctx)
+	}
+	if err == nil {
+		err = s.load(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("open archive %s: %w", dir, err), s.Close())
+	}
+	return s, nil
+}
+
+func (s *Store) takeLock() error {
+	lock, err := s.files.root.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o640)
+	if err != nil {
+		return err
+	}
+	s.lock = lock
+	locked, err := tryLock(lock)
+	if err == nil && !locked {
+		err = errors.New("another archive uses this folder: stop it, or give each its own")
+	}
+	return err
+}
+
+// prepare checks the format of the folder, or makes it an archive.
+func (s *Store) prepare(ctx context.Context) error {
+	found, err := s.files.readLocal(formatFile, 0, 100)
+	switch {
+	case err == nil && string(found) != format:
+		return fmt.Errorf("%s says %q, and this release reads %q", formatFile, strings.TrimSpace(string(found)), strings.TrimSpace(format))
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case s.files.bucket != nil:
+		if err := s.restore(ctx); err != nil {
+			return fmt.Errorf("a new folder needs the bucket, to take over its recordings: %w", err)
+		}
+	}
+	return s.files.replace(formatFile, []byte(format))
+}
+
+// Close releases the folder. Close all writers first.
+func (s *Store) Close() error {
+	var err error
+	if s.lock != nil {
+		err = s.lock.Close()
+	}
+	return errors.Join(err, s.files.root.Close())
+}
+
+// Space returns the free bytes of the disk, and its size.
+func (s *Store) Space() (free, total int64, err error) { return diskSpace(s.lock) }
+
+// Runs returns those of a broadcast, the oldest first.
+func (s *Store) Runs(broadcast string) []*Run {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.runs[broadcast])
+}
+
+// Run returns a run of a broadcast, the newest if id is ""; nil = there is none.
+func (s *Store) Run(broadcast, id string) *Run {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range slices.Backward(s.runs[broadcast]) {
+		if id == "" || r.ID == id {
+			return r
+		}
+	}
+	return nil
+}
+
+// Below returns the runs of the broadcasts at and below a path, by broadcast and then the oldest first.
+func (s *Store) Below(prefix string) (all []*Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var names []string
+	for name := range s.runs {
+		if wire.HasPathPrefix(name, prefix) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		all = append(all, s.runs[name]...)
+	}
+	return all
+}
+
+// All returns all runs, in the order of Below.
+func (s *Store) All() []*Run { return s.Below("") }
+
+// Begin starts a run, or continues one that the store has, even if it had ended.
+func (s *Store) Begin(broadcast, id string) (*Run, error) {
+	if !replay.ValidRun(id) {
+		return nil, fmt.Errorf("%q is not the id of a run", id)
+	}
+	s.layout.acquire()
+	defer s.layout.release()
+	if r := s.Run(broadcast, id); r != nil {
+		r.reopen()
+		return r, nil
+	}
+	started := s.clock().UnixMilli()
+	if newest := s.Run(broadcast, ""); newest != nil {
+		started = max(started, newest.started+1) // the clock may have been set back
+	}
+	r := s.newRun(folder(broadcast)+"/"+id, broadcast, id, runManifest{Started: started})
+	r.reopen()
+	if err := s.files.makeFolder(r.key); err != nil {
+		return nil, s.writeFailed(err)
+	}
+	if err := r.Save(); err != nil {
+		return nil, err
+	}
+	s.add(r)
+	return r, nil
+}
+
+func (s *Store) add(r *Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	runs := s.runs[r.Broadcast]
+	i, _ := slices.BinarySearchFunc(runs, r, func(a, b *Run) int { return cmp.Compare(a.started, b.started) })
+	s.runs[r.Broadcast] = slices.Insert(runs, i, r)
+}
+
+// failed counts an error, and logs one of its kind a minute.
+func (s *Store) failed(counter *atomic.Uint64, message string, err error) error {
+	counter.Add(1)
+	if skipped, ok := s.repeats.Allow(time.Now(), message, ""); ok {
+		s.log.Warn(message, "err", err, "skipped", skipped)
+	}
+	return err
+}
+
+func (s *Store) writeFailed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return s.failed(&s.Counters.WriteErrors, "archive cannot write", err)
+}
+
+func (s *Store) readFailed(ctx context.Context, err error) error {
+	if ctx.Err() != nil { // the reader has left
+		return context.Cause(ctx)
+	}
+	return s.failed(&s.Counters.ReadErrors, "archive cannot read", err)
+}

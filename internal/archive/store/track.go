@@ -1,0 +1,196 @@
+package store
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// maxFormats and maxGaps bound what a track remembers; the oldest are forgotten.
+	maxFormats, maxGaps = 1000, 1000
+	// maxBegun is how far a reader of new groups can fall behind.
+	maxBegun = 4096
+)
+
+// Track is a recorded track.
+type Track struct {
+	Name string
+	Info moq.TrackInfo
+
+	run  *Run
+	key  string
+	file manifest
+
+	mu      sync.Mutex // guards what follows
+	state   trackManifest
+	pending map[uint64]struct{} // groups that may get more frames
+	begun   []Group             // the latest to begin in this process, in that order
+	serial  uint64              // how many have
+	changed gate.Gate           // opens after each record
+}
+
+func (r *Run) newTrack(key, name string, state trackManifest) *Track {
+	state.Name = escape(name)
+	return &Track{
+		Name: name, Info: moq.TrackInfo{Priority: state.Priority, MaxAge: time.Duration(state.MaxAge), Timescale: max(state.Timescale, 1)},
+		run: r, key: key, file: manifest{key: key + "/" + trackFile, saving: newLock()}, state: state, pending: make(map[uint64]struct{}),
+	}
+}
+
+// update changes the manifest under the track's mutex, and tells those who wait.
+func (t *Track) update(change func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	change()
+	t.file.dirty.Store(true)
+	t.changed.Open()
+}
+
+func (t *Track) save() error {
+	return t.file.save(t.run.store, func() ([]byte, error) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		return json.Marshal(t.state)
+	})
+}
+
+// End says that no more groups will come. Close the writer first.
+func (t *Track) End() error {
+	if !t.Ended() {
+		for _, group := range t.Pending() {
+			t.Lose(Gap{group, group})
+		}
+		t.update(func() {
+			t.state.Ended = true
+			clear(t.pending)
+		})
+		t.run.notify()
+	}
+	return t.save()
+}
+
+// Ended reports whether End was called.
+func (t *Track) Ended() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.state.Ended
+}
+
+// Extent adds up what is listed.
+func (t *Track) Extent() (sum Extent) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, p := range t.state.Pages {
+		sum.add(p.Extent)
+	}
+	return sum
+}
+
+// Time converts a timestamp of the track.
+func (t *Track) Time(timestamp uint64) time.Duration {
+	seconds := float64(timestamp) / float64(t.Info.Timescale)
+	if seconds >= float64(moq.Unlimited/time.Second) {
+		return moq.Unlimited
+	}
+	fraction := float64(timestamp%t.Info.Timescale) / float64(t.Info.Timescale)
+	return time.Duration(timestamp/t.Info.Timescale)*time.Second + time.Duration(fraction*float64(time.Second)+0.5)
+}
+
+// Highest returns the highest group that is stored; ok is false if there is none.
+func (t *Track) Highest() (group uint64, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.highestLocked()
+}
+
+func (t *Track) highestLocked() (group uint64, ok bool) {
+	for _, p := range t.state.Pages {
+		group, ok = max(group, p.MaxGroup), ok || p.Chunks > 0
+	}
+	return group, ok
+}
+
+// Pending returns the groups that have begun and not ended, sorted. After a restart they are those of the last minutes.
+func (t *Track) Pending() []uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Sorted(maps.Keys(t.pending))
+}
+
+// Formats returns what the catalogs said about the track, the oldest first.
+func (t *Track) Formats() []Format {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.state.Formats)
+}
+
+// Format returns the newest of Formats, or the zero value.
+func (t *Track) Format() Format {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := len(t.state.Formats); n > 0 {
+		return t.state.Formats[n-1]
+	}
+	return Format{}
+}
+
+// Describe notes what the catalogs say now. If decoders have to be set up anew for it, it applies to the groups that follow;
+// otherwise it replaces the newest format. f.From is ignored.
+func (t *Track) Describe(f Format, anew bool) {
+	t.update(func() {
+		formats := t.state.Formats
+		f.From = 0
+		if highest, ok := t.highestLocked(); ok && len(formats) > 0 {
+			f.From = highest + 1
+		}
+		if n := len(formats); n > 0 && (!anew || formats[n-1].From == f.From) {
+			f.From, formats = formats[n-1].From, formats[:n-1]
+		}
+		t.state.Formats = append(formats[max(len(formats)+1-maxFormats, 0):], f)
+	})
+	t.run.notify()
+}
+
+// Lose notes groups that stay missing or cut.
+func (t *Track) Lose(g Gap) {
+	t.run.store.Counters.Lost.Add(g.To - g.From + 1)
+	t.update(func() {
+		gaps := t.state.Gaps
+		if n := len(gaps); n > 0 && (gaps[n-1].To+1 == g.From || g.To+1 == gaps[n-1].From) {
+			gaps[n-1] = Gap{min(gaps[n-1].From, g.From), max(gaps[n-1].To, g.To)}
+			return
+		}
+		t.state.Gaps = append(gaps[max(len(gaps)+1-maxGaps, 0):], g)
+	})
+}
+
+// Gaps returns the latest of what Lose was told.
+func (t *Track) Gaps() []Gap {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.state.Gaps)
+}
+
+// News is what has happened to a track since a reader last looked.
+type News struct {
+	Groups  []Group // that have begun, in that order
+	Serial  uint64  // for the next call of Since
+	Missed  bool    // the reader is so far behind that Groups lacks some
+	Ended   bool
+	Changed <-chan struct{} // is closed when there may be more
+}
+
+// Since returns the groups that have begun since the call that returned serial. Begin with any serial, and ignore those groups.
+func (t *Track) Since(serial uint64) News {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	fresh := t.serial - min(serial, t.serial)
+	kept := int(min(fresh, uint64(len(t.begun))))
+	return News{slices.Clone(t.begun[len(t.begun)-kept:]), t.serial, uint64(kept) < fresh, t.state.Ended, t.changed.Next()}
+}
