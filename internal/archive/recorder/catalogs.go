@@ -1,0 +1,115 @@
+package recorder
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/catalog"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+)
+
+// versionsSuffix makes the name of the track that has each version of a catalog. A replay has catalogs of its own under the
+// plain names.
+const versionsSuffix = ".recorded"
+
+var catalogTracks = []string{media.HangCatalog, media.MSFCatalog}
+
+func isCatalog(name string) bool {
+	for _, c := range catalogTracks {
+		if name == c || name == c+versionsSuffix {
+			return true
+		}
+	}
+	return false
+}
+
+// catalogNews is a version of a catalog. Without doc the track has failed, or has ended if err is nil, too.
+type catalogNews struct {
+	track string
+	doc   json.RawMessage
+	err   error
+}
+
+// readCatalog sends the versions of a catalog until its track or ctx ends.
+func (r *recording) readCatalog(ctx context.Context, track string, out chan<- catalogNews) {
+	send := func(news catalogNews) {
+		select {
+		case out <- news:
+		case <-ctx.Done():
+		}
+	}
+	var doc json.RawMessage
+	for failures := 1; ctx.Err() == nil; failures++ {
+		var failed error
+		for f, err := range client.Frames(ctx, r.source.broadcast, moq.TrackKey{Name: track}, moq.SubscribeOptions{Priority: 255}) {
+			if failed = err; err != nil {
+				break
+			}
+			if f.Index > 0 && track == media.MSFCatalog {
+				r.warn("catalog not understood", track, errors.New("delta updates of MSF are not read"))
+				continue
+			}
+			next, err := catalog.Apply(doc, f.Index, f.Payload)
+			if err != nil {
+				r.warn("catalog not understood", track, err)
+			} else if !bytes.Equal(next, doc) {
+				doc = next
+				send(catalogNews{track: track, doc: doc})
+			}
+		}
+		if send(catalogNews{track: track, err: failed}); failed == nil {
+			return
+		}
+		_ = timing.Sleep(ctx, backoff.After(failures, minRetry, maxRetry)) // the loop looks at ctx
+	}
+}
+
+// with returns the catalogs after a new version of one.
+func (n catalogNews) with(c store.Catalogs) store.Catalogs {
+	if n.track == media.HangCatalog {
+		c.Hang = n.doc
+	} else {
+		c.MSF = n.doc
+	}
+	return c
+}
+
+// versions keeps each version of a catalog as a group of a track.
+type versions struct {
+	w    *store.Writer
+	last json.RawMessage
+}
+
+func (v *versions) add(ctx context.Context, run *store.Run, track string, doc json.RawMessage) (err error) {
+	if doc == nil || bytes.Equal(doc, v.last) {
+		return nil
+	}
+	if v.w == nil {
+		if v.w, err = run.Record(track+versionsSuffix, moq.TrackInfo{Timescale: 1000}); err != nil {
+			return err
+		}
+	}
+	group, stored := v.w.Highest()
+	if stored {
+		group++
+	}
+	if _, _, err := v.w.Resume(ctx, group); err != nil {
+		return err
+	}
+	defer v.w.Leave(group)
+	if err := v.w.Append(group, moq.Frame{Timestamp: uint64(time.Now().UnixMilli()), Payload: doc}); err != nil {
+		return err
+	}
+	if v.last, err = doc, v.w.Finish(group, true); err != nil {
+		v.w.Abandon(group)
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package recorder
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/gate"
+)
+
+// Patience is how long a run stays open after its publisher has vanished without ending its tracks. Ours keep that much media.
+const Patience = 30 * time.Second
+
+// follower records one name, whoever publishes it.
+type follower struct {
+	*Recorder
+	name string
+	log  *slog.Logger
+
+	source  source // guarded by Recorder.mu
+	changed gate.Gate
+}
+
+// current returns the source, and a channel that is closed when it has another broadcast.
+func (f *follower) current() (source, <-chan struct{}) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.source, f.changed.Next()
+}
+
+// follow records until the name is off the air and its run has ended, or ctx ends.
+func (f *follower) follow(ctx context.Context) {
+	for failures, renumbered := 0, false; ctx.Err() == nil; {
+		s, changed := f.current()
+		if s.broadcast == nil {
+			if f.awaitReturn(ctx, changed) {
+				continue
+			}
+			if f.endRuns(nil); f.retire() {
+				return
+			}
+			continue
+		}
+		began := time.Now()
+		err := (&recording{follower: f, source: s, renumbered: renumbered}).run(ctx, changed)
+		if renumbered = errors.Is(err, errRenumbered); time.Since(began) > Patience {
+			failures = 0
+		}
+		var retry <-chan time.Time
+		switch {
+		case err == nil:
+			f.endRuns(nil)
+		case ctx.Err() == nil && !errors.Is(err, errMoved):
+			failures++
+			retry = time.After(backoff.After(failures, 100*time.Millisecond, 5*time.Second))
+			f.warn("recording interrupted; will retry", "", err)
+		}
+		select {
+		case <-changed:
+		case <-retry:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// awaitReturn gives the publisher of an open run time to come back. It reports false if the run is to end.
+func (f *follower) awaitReturn(ctx context.Context, changed <-chan struct{}) bool {
+	if run := f.cfg.Store.Run(f.name, ""); run == nil || run.Ended() {
+		return false
+	}
+	const step = time.Second
+	for waited := time.Duration(0); waited < Patience; waited += step {
+		select {
+		case <-changed:
+			return true
+		case <-ctx.Done():
+			return true
+		case <-time.After(step):
+		}
+		if !f.cfg.Informed() {
+			waited = -step
+		}
+	}
+	return false
+}
+
+// endRuns ends the runs of the name, except one.
+func (f *follower) endRuns(except *store.Run) {
+	for _, run := range f.cfg.Store.Runs(f.name) {
+		if run != except && !run.Ended() {
+			_ = run.End() // the store has logged it, and saves it with the next pass of retention
+			f.log.Info("recording ended", "run", run.ID, "bytes", run.Extent().Bytes)
+		}
+	}
+}
+
+// retire removes the follower, unless the name is on the air again.
+func (f *follower) retire() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.source.broadcast == nil {
+		delete(f.followers, f.name)
+	}
+	return f.source.broadcast == nil
+}
+
+// warn logs a problem of the broadcast or one of its tracks, without repeating itself.
+func (f *follower) warn(message, track string, err error) {
+	if _, ok := f.repeats.Allow(time.Now(), f.name+"\x00"+track, err.Error()); !ok {
+		return
+	}
+	if track == "" {
+		f.log.Warn(message, "err", err)
+	} else {
+		f.log.Warn(message, "track", track, "err", err)
+	}
+}

@@ -1,0 +1,138 @@
+package recorder
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// healPriority puts fetches behind the live groups of every track.
+	healPriority = 0
+	// A group is fetched this often, for this long each time, and with this wait in between.
+	fetchAttempts, fetchTimeout, fetchWait = 3, time.Minute, 2 * time.Second
+	// writeWait is the wait before a failed write is repeated, as on a full disk while retention makes room.
+	writeWait = 250 * time.Millisecond
+)
+
+// errUnwritten means that the store has refused a record for too long.
+var errUnwritten = errors.New("the group could not be written")
+
+// frameReader is what a copy needs of a [moq.GroupReader].
+type frameReader interface {
+	ReadFrame(context.Context) (f moq.Frame, ok bool, err error)
+	First() int
+}
+
+// datagram reads as a group of one frame.
+type datagram struct {
+	frame moq.Frame
+	read  bool
+}
+
+func (d *datagram) ReadFrame(context.Context) (moq.Frame, bool, error) {
+	first := !d.read
+	d.read = true
+	return d.frame, first, nil
+}
+
+func (*datagram) First() int { return 0 }
+
+// groupCopy stores the frames of a group that the store lacks.
+type groupCopy struct {
+	track  *moq.Track
+	w      *store.Writer
+	group  uint64
+	stored int // frames
+}
+
+// copy reads live, if that is not nil, and fetches the rest. It reports whether the group is whole. One that stays incomplete is
+// noted as lost, unless the track or ctx has ended: then the next copy can continue it.
+func (g *groupCopy) copy(ctx context.Context, live frameReader) bool {
+	stored, whole, err := g.w.Resume(ctx, g.group)
+	if whole {
+		return true
+	}
+	defer g.w.Leave(g.group)
+	if g.stored = stored; err == nil {
+		err = g.complete(ctx, live)
+	}
+	if err == nil {
+		return true
+	}
+	if g.track.Err() != nil || ctx.Err() != nil && context.Cause(ctx) != errTooManyGroups {
+		return false
+	}
+	g.w.Lose(store.Gap{From: g.group, To: g.group})
+	if g.stored > 0 && g.w.Finish(g.group, false) != nil {
+		g.w.Abandon(g.group)
+	}
+	return false
+}
+
+func (g *groupCopy) complete(ctx context.Context, live frameReader) (err error) {
+	if live != nil {
+		if err = g.read(ctx, live); err == nil || err == errUnwritten {
+			return err
+		}
+	}
+	for attempt := 1; ; attempt++ {
+		err = g.fetch(ctx)
+		if err == nil || err == errUnwritten || errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrExpired) || attempt == fetchAttempts {
+			return err
+		}
+		if err := timing.Sleep(ctx, fetchWait); err != nil {
+			return err
+		}
+	}
+}
+
+// fetch asks for the group from its first frame, which every version of the protocols can.
+func (g *groupCopy) fetch(ctx context.Context) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	fetched, err := g.track.Fetch(ctx, g.group, 0, healPriority)
+	if err != nil {
+		return err
+	}
+	defer fetched.Close()
+	return g.read(ctx, fetched)
+}
+
+func (g *groupCopy) read(ctx context.Context, r frameReader) error {
+	if r.First() > g.stored {
+		return errors.New("the group lacks its first frames")
+	}
+	for index := r.First(); ; index++ {
+		f, ok, err := r.ReadFrame(ctx)
+		switch {
+		case err != nil:
+			return err
+		case !ok:
+			return persist(ctx, func() error { return g.w.Finish(g.group, true) })
+		case index < g.stored:
+			continue
+		}
+		if err := persist(ctx, func() error { return g.w.Append(g.group, f) }); err != nil {
+			return err
+		}
+		g.stored++
+	}
+}
+
+// persist repeats a write for as long as publishers keep a group. The store logs and counts the failures.
+func persist(ctx context.Context, write func() error) error {
+	for began := time.Now(); write() != nil; {
+		if timing.Sleep(ctx, writeWait) != nil || time.Since(began) >= Patience {
+			return errUnwritten
+		}
+	}
+	return nil
+}

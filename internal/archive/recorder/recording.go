@@ -1,0 +1,305 @@
+package recorder
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/catalog"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// catalogTimeout is how long a recording waits for catalogs before it begins without.
+	catalogTimeout = 3 * time.Second
+	// drainTimeout is how long tracks can still deliver after their broadcast was withdrawn, or the catalogs dropped them.
+	drainTimeout = 5 * time.Second
+	// minRetry and maxRetry bound the wait before a track is requested again.
+	minRetry, maxRetry = 250 * time.Millisecond, 10 * time.Second
+	// maxTracks bounds the tracks of a broadcast that are recorded at a time.
+	maxTracks = 4 * media.MaxTracks
+)
+
+// errMoved ends a recording whose name has another source now, or none.
+var errMoved = errors.New("the broadcast has moved")
+
+// recording copies a broadcast from one source into one run. One goroutine owns its fields.
+type recording struct {
+	*follower
+	source     source
+	renumbered bool // the recording before has found that the newest run is not this publisher's
+
+	catalogs store.Catalogs
+	answered map[string]error // the catalog tracks that have no more versions for now; nil = that one has ended
+	versions map[string]*versions
+	formats  map[string]store.Format // by the run's catalogs
+	target   *store.Run
+	tracks   map[string]*trackState
+
+	work    sync.WaitGroup
+	newsc   chan catalogNews
+	resultc chan trackResult
+}
+
+// trackState is a track that the catalogs name, or that is still being copied.
+type trackState struct {
+	stop     context.CancelFunc // nil = the copy is over
+	dropped  time.Time          // by the catalogs; zero = it is listed
+	finished bool               // by the publisher
+}
+
+type trackResult struct {
+	name string
+	err  error
+}
+
+// run records until the publisher has ended its tracks, and then returns nil. changed is closed when the name has another source.
+func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
+	r.answered, r.versions, r.tracks = make(map[string]error), make(map[string]*versions), make(map[string]*trackState)
+	r.newsc, r.resultc = make(chan catalogNews), make(chan trackResult)
+	ctx, cancel := context.WithCancel(ctx)
+	defer r.close(cancel)
+	for _, track := range catalogTracks {
+		r.versions[track] = new(versions)
+		r.work.Go(func() { r.readCatalog(ctx, track, r.newsc) })
+	}
+	if err := r.begin(ctx, changed); err != nil {
+		return err
+	}
+	r.follower.recording.Add(1)
+	defer r.follower.recording.Add(-1)
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	var drained <-chan time.Time
+	for !r.complete(changed == nil) {
+		select {
+		case news := <-r.newsc:
+			r.note(news)
+			if id := catalog.Run(r.catalogs); id != "" && id != r.target.ID {
+				return errors.New("the catalog names another run")
+			}
+			r.applyCatalogs(ctx)
+		case result := <-r.resultc:
+			if err := r.settle(ctx, result); err != nil {
+				return err
+			}
+		case now := <-tick.C:
+			r.advance(now)
+		case <-changed:
+			if next, _ := r.current(); next.broadcast != nil || r.source.broadcast.Err() != nil && !r.anyFinished() {
+				return errMoved
+			}
+			changed, drained = nil, time.After(drainTimeout)
+		case <-drained:
+			return errMoved
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// begin waits for the catalogs, and opens the run.
+func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
+	heard := make(map[string]bool)
+	for timeout := time.After(catalogTimeout); len(heard) < len(catalogTracks) && catalog.Run(r.catalogs) == "" && timeout != nil; {
+		select {
+		case news := <-r.newsc:
+			r.note(news)
+			heard[news.track] = true
+		case <-timeout:
+			timeout = nil
+		case <-changed:
+			return errMoved
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	id := r.identify(ctx)
+	if next, _ := r.current(); ctx.Err() != nil || r.source.broadcast.Err() != nil || next.broadcast != r.source.broadcast {
+		return errMoved // so the publisher had no chance to prove who it is
+	}
+	var err error
+	if r.target, err = r.cfg.Store.Begin(r.name, id); err != nil {
+		return err
+	}
+	r.target.SetPublisher(r.source.publisher)
+	r.endRuns(r.target)
+	r.log.Info("recording", "run", id)
+	for _, t := range r.target.Tracks() { // the catalogs may have dropped it while we were away
+		if !t.Ended() && !isCatalog(t.Name) {
+			r.start(ctx, t.Name)
+		}
+	}
+	r.applyCatalogs(ctx)
+	if len(r.tracks) == 0 && r.catalogs.Hang == nil && r.catalogs.MSF == nil {
+		r.warn("nothing to record", "", errors.New("the broadcast has no catalog: name its tracks in record.tracks"))
+	}
+	r.cfg.Begun(r.target)
+	return nil
+}
+
+func (r *recording) note(news catalogNews) {
+	if news.doc == nil {
+		r.answered[news.track] = news.err
+		return
+	}
+	delete(r.answered, news.track)
+	r.catalogs = news.with(r.catalogs)
+}
+
+// applyCatalogs stores the catalogs, and starts the tracks that they name.
+func (r *recording) applyCatalogs(ctx context.Context) {
+	kept := r.target.Catalogs()
+	for _, track := range catalogTracks {
+		news := catalogNews{track: track, doc: r.catalogs.Hang}
+		if track == media.MSFCatalog {
+			news.doc = r.catalogs.MSF
+		}
+		if err := r.versions[track].add(ctx, r.target, track, news.doc); err != nil {
+			r.warn("catalog not recorded", track, err)
+		}
+		if len(catalog.Tracks(news.with(store.Catalogs{}))) > 0 { // the last one may be empty, to say goodbye
+			kept = news.with(kept)
+		}
+	}
+	r.target.SetCatalogs(kept)
+	r.formats = catalog.Tracks(kept)
+	listed := catalog.Tracks(r.catalogs)
+	for _, name := range r.cfg.Tracks {
+		listed[name] = store.Format{}
+	}
+	for name, t := range r.tracks {
+		if _, ok := listed[name]; !ok && t.stop == nil {
+			delete(r.tracks, name)
+		} else if !ok && t.dropped.IsZero() {
+			t.dropped = time.Now()
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(listed)) {
+		if t := r.tracks[name]; t != nil {
+			t.dropped = time.Time{}
+			r.describe(name)
+		} else if !isCatalog(name) {
+			r.start(ctx, name)
+		}
+	}
+}
+
+// describe gives a recorded track the format that the run's catalogs have for it.
+func (r *recording) describe(name string) {
+	t := r.target.Track(name)
+	if t == nil {
+		return
+	}
+	f, listed := r.formats[name]
+	if old := t.Format(); listed && (old.Kind != f.Kind || !bytes.Equal(old.Hang, f.Hang) || !bytes.Equal(old.MSF, f.MSF)) {
+		t.Describe(f, !catalog.SameDecoder(old, f))
+	}
+}
+
+// start copies a track until it ends or is stopped, and requests it again after errors.
+func (r *recording) start(ctx context.Context, name string) {
+	if len(r.tracks) >= maxTracks {
+		r.warn("track not recorded", "", fmt.Errorf("the broadcast has more than %d tracks", maxTracks))
+		return
+	}
+	copying, stop := context.WithCancel(ctx)
+	r.tracks[name] = &trackState{stop: stop}
+	format, invented := r.formats[name], catalog.Run(r.catalogs) == ""
+	r.work.Go(func() {
+		defer stop()
+		var err error
+		for failures := 1; ; failures++ {
+			c := trackCopy{broadcast: r.source.broadcast, run: r.target, name: name, format: format, prove: invented && failures > 1}
+			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
+				break
+			}
+			if r.source.broadcast.Err() == nil && !errors.Is(err, moq.ErrNotFound) && !errors.Is(err, moq.ErrUnroutable) {
+				r.warn("track interrupted; will retry", name, err)
+			}
+			_ = timing.Sleep(copying, backoff.After(failures, minRetry, maxRetry)) // copy looks at its context
+		}
+		select {
+		case r.resultc <- trackResult{name, err}:
+		case <-ctx.Done():
+		}
+	})
+}
+
+// settle takes note that the copy of a track is over.
+func (r *recording) settle(ctx context.Context, result trackResult) error {
+	if errors.Is(result.err, errRenumbered) {
+		return result.err
+	}
+	t := r.tracks[result.name]
+	if t.stop, t.finished = nil, result.err == nil; !t.finished && t.dropped.IsZero() { // it was listed again as it was stopped
+		delete(r.tracks, result.name)
+		r.start(ctx, result.name)
+	} else if recorded := r.target.Track(result.name); recorded != nil && ctx.Err() == nil {
+		_ = recorded.End() // the store has logged it, and saves it with the next pass of retention
+	}
+	return nil
+}
+
+// advance does what is due once a second.
+func (r *recording) advance(now time.Time) {
+	for name, t := range r.tracks {
+		r.describe(name) // the catalogs may have changed before the track was opened
+		if t.stop != nil && !t.dropped.IsZero() && now.Sub(t.dropped) >= drainTimeout {
+			t.stop()
+		}
+	}
+	for _, v := range r.versions {
+		if v.w != nil {
+			_ = v.w.Advance() // the store logs its errors
+		}
+	}
+	_ = r.target.Save()
+}
+
+func (r *recording) anyFinished() bool {
+	for _, t := range r.tracks {
+		if t.finished {
+			return true
+		}
+	}
+	return false
+}
+
+// complete reports whether the publisher has ended the broadcast: all tracks that had content have ended, and so has a catalog or
+// the announcement.
+func (r *recording) complete(withdrawn bool) bool {
+	for name, t := range r.tracks {
+		if t.stop != nil && r.target.Track(name) != nil {
+			return false
+		}
+	}
+	for _, err := range r.answered {
+		withdrawn = withdrawn || err == nil
+	}
+	return withdrawn && r.anyFinished()
+}
+
+// close stops all copies, and seals what they have written.
+func (r *recording) close(cancel context.CancelFunc) {
+	cancel()
+	r.work.Wait()
+	for _, v := range r.versions {
+		if v.w != nil {
+			_ = v.w.Close() // the store logs its errors
+		}
+	}
+	if r.target != nil {
+		_ = r.target.Save()
+	}
+}

@@ -1,0 +1,163 @@
+// Package replays publishes the runs of a store as broadcasts, from which viewers fetch any group.
+package replays
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// OpenFor is how long a run stays announced after it was opened, or last read.
+	OpenFor = time.Hour
+	// MaxEnded bounds the ended runs that are announced because they were opened, and likewise those that are the newest of their
+	// broadcast. Each announcement burdens every relay.
+	MaxEnded = 1000
+	// maxReads is how many fetches read the store at a time; others wait.
+	maxReads = 256
+)
+
+// ErrTooMany is the error of Open at MaxEnded.
+var ErrTooMany = errors.New("too many recordings are open")
+
+// Publisher announces the runs that are live, the newest of each broadcast for a while, and those that were opened.
+type Publisher struct {
+	origin *moq.Origin
+	store  *store.Store
+	linger time.Duration
+	reads  chan struct{} // a token for each fetch that reads
+
+	// Fetches counts the groups that were asked for.
+	Fetches atomic.Uint64
+
+	mu      sync.Mutex // guards what follows, and the start of goroutines
+	work    sync.WaitGroup
+	replays map[*store.Run]*source
+	stopped bool
+}
+
+// New returns a publisher. linger is how long the newest run of a broadcast stays announced after its end.
+func New(origin *moq.Origin, s *store.Store, linger time.Duration) *Publisher {
+	return &Publisher{origin: origin, store: s, linger: linger, reads: make(chan struct{}, maxReads), replays: make(map[*store.Run]*source)}
+}
+
+// Run withdraws runs when their time is over, until ctx ends; then it withdraws all.
+func (p *Publisher) Run(ctx context.Context) {
+	for _, run := range p.lingering(time.Now(), p.store.All()) {
+		p.Announce(run)
+	}
+	for now := range timing.Ticks(ctx, time.Second) {
+		p.review(now)
+	}
+	p.mu.Lock()
+	p.stopped = true
+	for _, s := range p.replays {
+		p.withdrawLocked(s)
+	}
+	p.mu.Unlock()
+	p.work.Wait()
+}
+
+// lingering returns the runs that are announced without having been opened.
+func (p *Publisher) lingering(now time.Time, runs []*store.Run) (chosen []*store.Run) {
+	type endedRun struct {
+		run  *store.Run
+		last int64
+	}
+	var ended []endedRun
+	for _, run := range runs {
+		if !run.Ended() {
+			chosen = append(chosen, run)
+		} else if p.store.Run(run.Broadcast, "") == run {
+			if last := run.Extent().Last; now.Sub(time.UnixMilli(last)) < p.linger {
+				ended = append(ended, endedRun{run, last})
+			}
+		}
+	}
+	slices.SortFunc(ended, func(a, b endedRun) int { return cmp.Compare(b.last, a.last) })
+	for _, e := range ended[:min(len(ended), MaxEnded)] {
+		chosen = append(chosen, e.run)
+	}
+	return chosen
+}
+
+func (p *Publisher) review(now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	runs := make([]*store.Run, 0, len(p.replays))
+	for run := range p.replays {
+		runs = append(runs, run)
+	}
+	stay := make(map[*store.Run]bool)
+	for _, run := range p.lingering(now, runs) {
+		stay[run] = true
+	}
+	for run, s := range p.replays {
+		if s.busy.Load() > 0 {
+			s.until = now.Add(OpenFor)
+		}
+		if p.store.Run(run.Broadcast, run.ID) != run || !stay[run] && !now.Before(s.until) {
+			p.withdrawLocked(s)
+		}
+	}
+}
+
+func (p *Publisher) withdrawLocked(s *source) {
+	delete(p.replays, s.run)
+	s.announcement.Withdraw()
+	s.broadcast.Close(moq.ErrClosed)
+	s.stop()
+}
+
+// Announce announces a run that is being recorded.
+func (p *Publisher) Announce(run *store.Run) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.announceLocked(run)
+}
+
+// Open announces a run for at least OpenFor, and returns its path.
+func (p *Publisher) Open(run *store.Run) (path string, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now, opened := time.Now(), 0
+	for _, s := range p.replays {
+		if now.Before(s.until) && s.run.Ended() {
+			opened++
+		}
+	}
+	if p.replays[run] == nil && opened >= MaxEnded {
+		return "", ErrTooMany
+	}
+	if s := p.announceLocked(run); s != nil {
+		s.until = now.Add(OpenFor)
+	}
+	return replay.Path(run.Broadcast, run.ID), nil
+}
+
+func (p *Publisher) announceLocked(run *store.Run) *source {
+	if p.replays[run] == nil && !p.stopped {
+		s := &source{Publisher: p, run: run, nextGroup: make(map[string]uint64)}
+		s.ctx, s.stop = context.WithCancel(context.Background())
+		s.broadcast = moq.NewBroadcast(p.origin.Cache(), s)
+		s.announcement = p.origin.Publish(replay.Path(run.Broadcast, run.ID), s.broadcast)
+		p.replays[run] = s
+	}
+	return p.replays[run]
+}
+
+// Announced is the number of runs that are announced.
+func (p *Publisher) Announced() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.replays)
+}
