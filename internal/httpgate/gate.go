@@ -108,10 +108,7 @@ func (g *Gate) Watch(ctx context.Context, jwt, path string) (auth.Grant, error) 
 	if grant, ok := g.cached(now, q); ok && g.Holds(now, grant) {
 		return grant, nil
 	}
-	if g.authorizer == nil {
-		return auth.Grant{}, &auth.Refusal{Status: http.StatusUnauthorized, Code: auth.CodeNoCredential, Err: errors.New("no key and no public rule is configured")}
-	}
-	grant, err := g.authorizer.Authorize(ctx, now, auth.Request{Path: path, Token: jwt, Transport: "http", Role: auth.Subscriber})
+	grant, err := g.Below(ctx, jwt, path)
 	if err != nil {
 		return auth.Grant{}, err
 	}
@@ -120,6 +117,14 @@ func (g *Gate) Watch(ctx context.Context, jwt, path string) (auth.Grant, error) 
 	}
 	g.remember(q, grant)
 	return grant, nil
+}
+
+// Below returns what a token may read at and below a clean path, for listings. The error is an [*auth.Refusal].
+func (g *Gate) Below(ctx context.Context, jwt, path string) (auth.Grant, error) {
+	if g.authorizer == nil {
+		return auth.Grant{}, &auth.Refusal{Status: http.StatusUnauthorized, Code: auth.CodeNoCredential, Err: errors.New("no key and no public rule is configured")}
+	}
+	return g.authorizer.Authorize(ctx, time.Now(), auth.Request{Path: path, Token: jwt, Transport: "http", Role: auth.Subscriber})
 }
 
 // Rewind decides whether a token may read a recorded run of a broadcast. Without a run it asks about all of them.

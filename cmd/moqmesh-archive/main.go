@@ -1,0 +1,97 @@
+// Command moqmesh-archive records broadcasts, replays them through the relays, cuts clips and restreams.
+//
+//	moqmesh-archive --connect https://relay.example/ --connect-token-file cluster.jwt --folder /var/lib/moqmesh/archive --record '**'
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+
+	"github.com/moqmesh/moqmesh/internal/archive"
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/notify"
+)
+
+func main() {
+	reloads := make(chan os.Signal, 1)
+	signal.Notify(reloads, syscall.SIGHUP)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop) // a second signal ends the program at once
+	os.Exit(run(ctx, os.Args[1:], reloads, os.Stdout, os.Stderr))
+}
+
+func load(args []string) (conf.Config, *config.Report, error) {
+	return conf.Schema().Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile},
+		func(c *conf.Config, _ *config.Report) config.Problems { return c.Validate() })
+}
+
+// run is the program: it returns the exit status.
+func run(ctx context.Context, args []string, reloads <-chan os.Signal, stdout, stderr io.Writer) int {
+	cfg, report, err := load(args)
+	if err != nil {
+		return config.Exit(err, stdout, stderr)
+	}
+	log, level := logging.New(stderr, cfg.Logging)
+	for _, w := range append(report.Warnings, conf.Schema().Strays(os.Environ())...) {
+		log.Warn("configuration", "warning", w)
+	}
+	s, err := archive.New(ctx, cfg, log)
+	if err == nil {
+		var following sync.WaitGroup
+		serving, stop := context.WithCancel(ctx)
+		following.Go(func() { reloader{s, cfg, args, log, level}.follow(serving, reloads) })
+		notify.Tell(notify.Ready)
+		err = s.Run(serving)
+		stop()
+		following.Wait()
+	}
+	if err != nil && ctx.Err() == nil {
+		_, _ = fmt.Fprintln(stderr, "moqmesh-archive:", err)
+		return 1
+	}
+	return 0
+}
+
+// reloader applies changes of the configuration to a running archive.
+type reloader struct {
+	server  *archive.Server
+	started conf.Config
+	args    []string
+	log     *slog.Logger
+	level   *slog.LevelVar
+}
+
+// follow reloads at each signal until ctx ends. A configuration that is wrong is logged, and the running one stays.
+func (r reloader) follow(ctx context.Context, signals <-chan os.Signal) {
+	for {
+		select {
+		case <-signals:
+		case <-ctx.Done():
+			notify.Tell(notify.Stopping)
+			return
+		}
+		next, _, err := load(r.args)
+		if err == nil {
+			err = r.server.Reload(next)
+		}
+		if err != nil {
+			r.log.Error("configuration refused; keeping the running one", "err", err)
+			continue
+		}
+		r.level.Set(next.Logging.Level.Level())
+		for _, change := range conf.Schema().Changes(r.started, next) {
+			if !change.Live {
+				r.log.Warn("setting needs a restart", "key", change.Key)
+			}
+		}
+		r.log.Info("configuration reloaded")
+	}
+}

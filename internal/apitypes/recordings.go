@@ -1,0 +1,43 @@
+package apitypes
+
+import "time"
+
+// Recordings is a page of the list that an archive has.
+type Recordings struct {
+	Recordings []Recording `json:"recordings"`
+	// Next is the parameter "after" for the next page; "" = this is the last.
+	Next string `json:"next,omitempty"`
+}
+
+// Recording is one run of a broadcast.
+type Recording struct {
+	Broadcast string `json:"broadcast"`
+	Run       string `json:"run"`
+	// Path is the name of its replay at the relays.
+	Path string `json:"path"`
+	Live bool   `json:"live"`
+	// First and Last are when the oldest and the newest frame that are kept arrived.
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+	// From and To are the positions of audio and video that are kept, in seconds since the recording began.
+	From   float64         `json:"from_s"`
+	To     float64         `json:"to_s"`
+	Bytes  int64           `json:"bytes"`
+	Tracks []RecordedTrack `json:"tracks"`
+}
+
+// RecordedTrack is a track of a recording.
+type RecordedTrack struct {
+	Name   string `json:"name"`
+	Kind   string `json:"kind,omitempty"` // "video" or "audio"
+	Groups int    `json:"groups"`
+	Bytes  int64  `json:"bytes"`
+	// Gaps are the latest ranges of groups that are missing or cut, both ends included.
+	Gaps [][2]uint64 `json:"gaps,omitempty"`
+}
+
+// OpenRecording is the answer to a request to announce a recording.
+type OpenRecording struct {
+	Path string `json:"path"`
+	Run  string `json:"run"`
+}

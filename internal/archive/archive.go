@@ -1,0 +1,135 @@
+// Package archive is the service behind moqmesh-archive. It joins a store, a recorder and the replays to the relays, and answers
+// HTTP requests for lists of recordings and for clips.
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/bucket"
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/archive/recorder"
+	"github.com/moqmesh/moqmesh/internal/archive/replays"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/relaylink"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// drainTimeout is how long a stop waits for the bucket. What is left goes up after the next start.
+const drainTimeout = 10 * time.Second
+
+// Server is an archive.
+type Server struct {
+	log       *slog.Logger
+	settings  atomic.Pointer[settings]
+	link      *relaylink.Link
+	gate      *httpgate.Gate
+	store     *store.Store
+	recorder  *recorder.Recorder
+	replays   *replays.Publisher
+	listeners listeners
+	counts    counts
+	reloadc   chan struct{} // wakes retention
+}
+
+// settings is the configuration in force.
+type settings struct {
+	conf.Config
+	patterns token.Patterns
+}
+
+// New opens the folder and the listeners of a valid configuration. The caller must call Run, which closes them.
+func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (_ *Server, err error) {
+	s := &Server{log: log, reloadc: make(chan struct{}, 1)}
+	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: int64(cfg.Cache), Log: log}); err != nil {
+		return nil, err
+	}
+	opts := store.Options{Log: log}
+	if cfg.S3.URL != "" {
+		if opts.Bucket, err = bucket.New(ctx, cfg.S3); err != nil {
+			return nil, err
+		}
+	}
+	if s.store, err = store.Open(ctx, cfg.Folder, opts); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.close())
+		}
+	}()
+	s.replays = replays.New(s.link.Origin, s.store, cfg.Linger)
+	s.recorder = recorder.New(recorder.Config{
+		Origin: s.link.Origin, Store: s.store, Wanted: s.wanted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
+		Informed: func() bool { return s.link.Ready() == nil }, Begun: s.replays.Announce, Log: log,
+	})
+	if err := s.Reload(cfg); err != nil {
+		return nil, err
+	}
+	if err := s.listen(ctx, cfg); err != nil {
+		return nil, err
+	}
+	if s.gate, err = httpgate.New(ctx, cfg.Auth, cfg.SessionLog, log); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Server) close() error {
+	s.listeners.close()
+	return s.store.Close()
+}
+
+// Reload applies those settings of a valid configuration that can change while the archive runs.
+func (s *Server) Reload(cfg conf.Config) error {
+	patterns, err := token.ParsePatterns(cfg.Record.Broadcasts)
+	if err != nil {
+		return fmt.Errorf("record.broadcasts: %w", err)
+	}
+	s.settings.Store(&settings{cfg, patterns})
+	s.rulesChanged()
+	return nil
+}
+
+func (s *Server) rulesChanged() {
+	s.recorder.Recheck()
+	select {
+	case s.reloadc <- struct{}{}:
+	default:
+	}
+}
+
+func (s *Server) wanted(broadcast string) bool { return s.settings.Load().patterns.Match(broadcast) }
+
+// Run serves until ctx ends. Then it seals what it was recording, which the next start continues.
+func (s *Server) Run(ctx context.Context) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	// Sessions, uploads and the session log outlast those who need them.
+	lasting, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var support, work sync.WaitGroup
+	support.Go(func() { s.link.Run(lasting) })
+	support.Go(func() { s.store.Upload(lasting) })
+	support.Go(func() { s.gate.Run(lasting) })
+	work.Go(func() { s.recorder.Run(ctx) })
+	work.Go(func() { s.replays.Run(ctx) })
+	work.Go(func() { s.retain(ctx) })
+	err := s.serve(ctx)
+	fail(err)
+	work.Wait()
+
+	draining, cancel := context.WithTimeout(lasting, drainTimeout)
+	defer cancel()
+	if s.store.Drain(draining) != nil {
+		s.log.Warn("stopping before all is uploaded", "files", s.store.Backlog(), "cure", "start the archive again with the same folder")
+	}
+	stop()
+	support.Wait()
+	return errors.Join(err, s.close())
+}

@@ -1,0 +1,92 @@
+package archive
+
+import (
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/moqmesh/moqmesh/internal/build"
+)
+
+// counts are the counters of the HTTP listener.
+type counts struct {
+	refused atomic.Uint64
+}
+
+// Metric is a series of /metrics.
+type Metric struct {
+	Name, Help string
+	Counter    bool
+	Labels     []string
+
+	read func(s *Server, put func(value float64, labels ...string))
+}
+
+type putFunc = func(value float64, labels ...string)
+
+func gauge(name, help string, read func(*Server) int64) Metric {
+	return Metric{Name: "moqmesh_archive_" + name, Help: help, read: func(s *Server, put putFunc) { put(float64(read(s))) }}
+}
+
+func counter(name, help string, of func(*Server) *atomic.Uint64) Metric {
+	return Metric{Name: "moqmesh_archive_" + name, Help: help, Counter: true, read: func(s *Server, put putFunc) { put(float64(of(s).Load())) }}
+}
+
+// Metrics lists the series of an archive.
+var Metrics = []Metric{
+	{
+		Name: "moqmesh_archive_build_info", Help: "Version of the program.", Labels: []string{"version"},
+		read: func(_ *Server, put putFunc) { put(1, build.Read().Version) },
+	},
+	gauge("relays", "Relays that are connected.", func(s *Server) int64 { return int64(s.link.Sessions()) }),
+	gauge("recording", "Broadcasts that are being recorded.", func(s *Server) int64 { return int64(s.recorder.Recording()) }),
+	gauge("not_recording", "Broadcasts that are not recorded because of record.max_broadcasts.", func(s *Server) int64 { return int64(s.recorder.Refused()) }),
+	counter("frames_total", "Frames that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Frames }),
+	counter("written_bytes_total", "Bytes of records that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Bytes }),
+	counter("lost_groups_total", "Groups that stay missing or cut.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Lost }),
+	gauge("stored_bytes", "Size of all recordings, on the disk and in the bucket.", func(s *Server) (bytes int64) {
+		for _, run := range s.store.All() {
+			bytes += run.Extent().Bytes
+		}
+		return bytes
+	}),
+	gauge("disk_free_bytes", "Free space on the disk of the folder.", func(s *Server) int64 {
+		free, _, _ := s.store.Space() // 0 if it is unknown
+		return free
+	}),
+	counter("deleted_bytes_total", "Bytes that retention has deleted.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.DeletedBytes }),
+	counter("uploads_total", "Files that were sent to the bucket.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Uploads }),
+	gauge("upload_backlog", "Files that wait for the bucket.", func(s *Server) int64 { return int64(s.store.Backlog()) }),
+	{
+		Name: "moqmesh_archive_storage_errors_total", Help: "Failures of the disk or the bucket.", Counter: true, Labels: []string{"operation"},
+		read: func(s *Server, put putFunc) {
+			c := &s.store.Counters
+			for operation, n := range map[string]*atomic.Uint64{"write": &c.WriteErrors, "read": &c.ReadErrors, "upload": &c.UploadErrors, "delete": &c.DeleteErrors} {
+				put(float64(n.Load()), operation)
+			}
+		},
+	},
+	gauge("replays", "Recordings that are announced at the relays.", func(s *Server) int64 { return int64(s.replays.Announced()) }),
+	counter("fetches_total", "Groups that relays have asked for.", func(s *Server) *atomic.Uint64 { return &s.replays.Fetches }),
+	counter("read_bytes_total", "Bytes that were read from chunks.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.ReadBytes }),
+	counter("requests_refused_total", "HTTP requests that were answered with an error.", func(s *Server) *atomic.Uint64 { return &s.counts.refused }),
+}
+
+func (s *Server) registry() *prometheus.Registry {
+	r := prometheus.NewRegistry()
+	r.MustRegister(prometheus.CollectorFunc(s.collect), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return r
+}
+
+func (s *Server) collect(out chan<- prometheus.Metric) {
+	for _, m := range Metrics {
+		desc, kind := prometheus.NewDesc(m.Name, m.Help, m.Labels, nil), prometheus.GaugeValue
+		if m.Counter {
+			kind = prometheus.CounterValue
+		}
+		m.read(s, func(value float64, labels ...string) {
+			out <- prometheus.MustNewConstMetric(desc, kind, value, labels...)
+		})
+	}
+}

@@ -1,0 +1,165 @@
+package archive
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+const (
+	// pageSize is how many recordings a response lists.
+	pageSize = 1000
+	// listedGaps is how many gaps of each track it shows.
+	listedGaps = 20
+)
+
+func (s *Server) publicHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /recordings", s.list)
+	mux.HandleFunc("GET /recordings/{name...}", s.list)
+	mux.HandleFunc("POST /open/{name...}", s.open)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		if !httpgate.CORS(w, r, "GET, HEAD, POST") {
+			mux.ServeHTTP(w, r)
+		}
+	})
+}
+
+// refuse answers with an error of the request, and counts it.
+func (s *Server) refuse(w http.ResponseWriter, status int, text string) {
+	s.counts.refused.Add(1)
+	if status == http.StatusServiceUnavailable {
+		w.Header().Set("Retry-After", "5")
+	}
+	http.Error(w, text, status)
+}
+
+func answer(w http.ResponseWriter, document any) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(document) // it fails if the client has gone
+}
+
+// name returns the broadcast or prefix in the path of a request, or answers that there is none.
+func (s *Server) name(w http.ResponseWriter, r *http.Request) (name string, ok bool) {
+	name, err := wire.ParsePath(r.PathValue("name"))
+	switch {
+	case err != nil:
+		s.refuse(w, http.StatusBadRequest, "name: "+err.Error())
+	case replay.Within(name):
+		s.refuse(w, http.StatusBadRequest, "name: want that of the live broadcast, and the run as the parameter run")
+	default:
+		return name, true
+	}
+	return "", false
+}
+
+// list answers with the recordings at and below a name that the caller may rewind.
+func (s *Server) list(w http.ResponseWriter, r *http.Request) {
+	prefix, ok := s.name(w, r)
+	if !ok {
+		return
+	}
+	grant, err := s.gate.Below(r.Context(), httpgate.Token(r), prefix)
+	if err != nil {
+		s.counts.refused.Add(1)
+		s.gate.Refuse(w, err)
+		return
+	}
+	runs := after(s.store.Below(prefix), r.URL.Query().Get("after"))
+	page := apitypes.Recordings{Recordings: []apitypes.Recording{}}
+	for _, run := range runs {
+		relative, _ := wire.TrimPathPrefix(replay.Path(run.Broadcast, run.ID), prefix)
+		if !grant.MaySubscribe(relative) {
+			continue
+		}
+		if len(page.Recordings) == pageSize {
+			page.Next = page.Recordings[pageSize-1].Path
+			break
+		}
+		if entry := describe(run); entry.Bytes > 0 {
+			page.Recordings = append(page.Recordings, entry)
+		}
+	}
+	answer(w, page)
+}
+
+// after returns the runs that follow the one with a path. If that has been deleted, so have the older ones of its broadcast.
+func after(runs []*store.Run, path string) []*store.Run {
+	broadcast, id, ok := replay.Split(path)
+	if !ok {
+		return runs
+	}
+	first, _ := slices.BinarySearchFunc(runs, broadcast, func(r *store.Run, name string) int { return strings.Compare(r.Broadcast, name) })
+	runs = runs[first:]
+	return runs[1+slices.IndexFunc(runs, func(r *store.Run) bool { return r.Broadcast == broadcast && r.ID == id }):]
+}
+
+func describe(run *store.Run) apitypes.Recording {
+	e := run.Extent()
+	entry := apitypes.Recording{
+		Broadcast: run.Broadcast, Run: run.ID, Path: replay.Path(run.Broadcast, run.ID), Live: !run.Ended(),
+		First: time.UnixMilli(e.First).UTC(), Last: time.UnixMilli(e.Last).UTC(), Bytes: e.Bytes,
+	}
+	if from, to, ok := run.Span(); ok {
+		zero := run.Zero()
+		entry.From, entry.To = (from - zero).Round(time.Millisecond).Seconds(), (to - zero).Round(time.Millisecond).Seconds()
+	}
+	for _, t := range run.Tracks() {
+		e, gaps := t.Extent(), t.Gaps()
+		track := apitypes.RecordedTrack{Name: t.Name, Kind: t.Format().Kind, Groups: e.Groups, Bytes: e.Bytes}
+		for _, g := range gaps[max(len(gaps)-listedGaps, 0):] {
+			track.Gaps = append(track.Gaps, [2]uint64{g.From, g.To})
+		}
+		entry.Tracks = append(entry.Tracks, track)
+	}
+	return entry
+}
+
+// authorise returns the broadcast that a request names, if the caller may rewind its run, or all runs if it names none.
+// Otherwise it answers.
+func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast string, grant auth.Grant, ok bool) {
+	if broadcast, ok = s.name(w, r); !ok {
+		return "", grant, false
+	}
+	id := r.URL.Query().Get("run")
+	if id != "" && !replay.ValidRun(id) {
+		s.refuse(w, http.StatusBadRequest, "run: want an id from the list of recordings")
+		return "", grant, false
+	}
+	grant, err := s.gate.Rewind(r.Context(), httpgate.Token(r), broadcast, id)
+	if err != nil {
+		s.counts.refused.Add(1)
+		s.gate.Refuse(w, err)
+	}
+	return broadcast, grant, err == nil
+}
+
+// open has a run announced at the relays.
+func (s *Server) open(w http.ResponseWriter, r *http.Request) {
+	broadcast, _, ok := s.authorise(w, r)
+	if !ok {
+		return
+	}
+	run := s.store.Run(broadcast, r.URL.Query().Get("run"))
+	if run == nil {
+		s.refuse(w, http.StatusNotFound, "no such recording")
+		return
+	}
+	path, err := s.replays.Open(run)
+	if err != nil {
+		s.refuse(w, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	answer(w, apitypes.OpenRecording{Path: path, Run: run.ID})
+}
