@@ -22,7 +22,7 @@ type Account = apitypes.Account
 func showAccount(a store.Account) Account {
 	return Account{
 		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes, OneViewer: a.OneViewer,
-		OverLimit: a.OverLimit,
+		OverLimit: a.OverLimit, MaxRecordingBytes: a.Retention.Bytes, MaxRecordingAgeS: a.Retention.AgeSeconds,
 	}
 }
 
@@ -34,6 +34,9 @@ type newAccount struct {
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
 		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
+
+		MaxRecordingBytes limit[recordingBytes] `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; null = as the archive is set"`
+		MaxRecordingAgeS  limit[recordingAge]   `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; null = as the archive is set"`
 	}
 }
 
@@ -63,6 +66,7 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 	if in.Body != nil {
 		a.Name, a.OneViewer = in.Body.Name, in.Body.OneViewer
 		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
+		setRetention(&a.Retention, in.Body.MaxRecordingBytes, in.Body.MaxRecordingAgeS)
 	}
 	if err := checkName("name", a.Name); err != nil {
 		return nil, err
@@ -136,6 +140,9 @@ type accountChange struct {
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
 		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
+
+		MaxRecordingBytes limit[recordingBytes] `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; null = as the archive is set"`
+		MaxRecordingAgeS  limit[recordingAge]   `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; null = as the archive is set"`
 	}
 }
 
@@ -164,6 +171,7 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 			}
 		}
 		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
+		setRetention(&a.Retention, in.Body.MaxRecordingBytes, in.Body.MaxRecordingAgeS)
 	})
 	if err != nil {
 		return nil, err

@@ -120,6 +120,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
 	add(s, api, call{method: "POST", path: "/v1/fleet/scope-file", who: meterKey, name: "scope-file", summary: "Get the scope file, for an agent without a relay"}, agents.scopeFile)
+	add(s, api, call{method: "GET", path: "/v1/fleet/recordings", who: meterKey, name: "recording-rules", summary: "Get the streams to record and the limits of accounts, for an archive"}, agents.recordingRules)
 	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.usage.addUsage)
 	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",

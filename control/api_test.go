@@ -185,7 +185,7 @@ func TestOpenAPI(t *testing.T) {
 		"GET /v1/changes",
 		"GET /v1/cluster/connect",
 		"GET /v1/costs",
-		"GET /v1/fleet",
+		"GET /v1/fleet", "GET /v1/fleet/recordings",
 		"GET /v1/playback",
 		"GET /v1/status",
 		"GET /v1/streams",

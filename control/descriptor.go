@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -79,6 +80,9 @@ func (s *backend) sign(t store.Token, v store.Stream) (string, error) {
 		claims.Publish = token.Patterns{below}
 	} else {
 		claims.Subscribe = token.Patterns{below}
+		if recordings, err := rights.Rewind(below); v.Rewind && err == nil { // else the name is too deep to have any
+			claims.Subscribe = append(claims.Subscribe, recordings)
+		}
 	}
 	return snapshot.Signer(t.Issued).Sign(claims)
 }

@@ -99,7 +99,7 @@ func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure erro
 	if store.Anonymous(c.claims.Subject) && !r.Public {
 		return v, t, store.ErrEnded
 	}
-	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace}
+	v = store.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace, Rewind: r.Rewind}
 	t.ID, t.Scope, t.Stream, t.Subject = c.tokenID, r.Scope, r.Stream, c.claims.Subject
 	ends, err := s.store.TurnEnds(ctx, t.Stream, t.Subject)
 	switch {

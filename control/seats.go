@@ -19,6 +19,7 @@ type viewerRequest struct {
 		TTL     int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"86400" doc:"lifetime of the token in seconds"`
 		Ticket  string `json:"ticket,omitempty" maxLength:"64" doc:"from the last response, if that was to wait"`
 		Address string `json:"address,omitempty" maxLength:"64" doc:"IP address of the viewer, to choose relays nearby; not stored"`
+		Rewind  bool   `json:"rewind,omitempty" doc:"this token covers the stream's recordings even if others do not; its renewals do not"`
 	}
 }
 
@@ -27,6 +28,7 @@ func (s viewerAPI) viewerToken(ctx context.Context, in *viewerRequest) (*seated,
 	if err != nil {
 		return nil, err
 	}
+	v.Rewind = v.Rewind || in.Body.Rewind
 	t := store.Token{Subject: in.Body.Subject}
 	t.Issued, t.Expires = tokenTimes(in.Body.TTL, s.cfg.TokenTTL)
 	addr, err := netip.ParseAddr(in.Body.Address)

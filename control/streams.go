@@ -25,6 +25,7 @@ type Stream = apitypes.Stream
 
 func showStream(ctx context.Context, v store.Stream) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
+	out.Record, out.Rewind = v.Record, v.Rewind
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
 	}
@@ -55,6 +56,8 @@ type newStream struct {
 		Public    bool         `json:"public,omitempty" doc:"anybody may watch"`
 		Protected bool         `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
 		OneViewer bool         `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+		Record    bool         `json:"record,omitempty" doc:"archives record it"`
+		Rewind    bool         `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 	}
 }
 
@@ -71,6 +74,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	v := store.Stream{
 		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
 		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
+		Record: in.Body.Record, Rewind: in.Body.Rewind,
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
 	if err := s.saveStream(ctx, v); err != nil {
@@ -126,6 +130,8 @@ type streamChange struct {
 		Public    *bool        `json:"public,omitempty" doc:"anybody may watch"`
 		Protected *bool        `json:"protected,omitempty" doc:"relays pull it over two routes, at twice the traffic between them"`
 		OneViewer *bool        `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+		Record    *bool        `json:"record,omitempty" doc:"archives record it"`
+		Rewind    *bool        `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 	}
 }
 
@@ -154,6 +160,12 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 		}
 		if in.Body.OneViewer != nil {
 			v.OneViewer = *in.Body.OneViewer
+		}
+		if in.Body.Record != nil {
+			v.Record = *in.Body.Record
+		}
+		if in.Body.Rewind != nil {
+			v.Rewind = *in.Body.Rewind
 		}
 	})
 	if err == nil {

@@ -58,6 +58,12 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 	if a.OneViewer {
 		fmt.Fprint(w, "viewers per seat\t1\n")
 	}
+	if a.MaxRecordingBytes != nil {
+		_, _ = fmt.Fprintf(w, "recordings up to\t%s\n", traffic(a.MaxRecordingBytes)) // Flush reports errors
+	}
+	if a.MaxRecordingAgeS != nil {
+		_, _ = fmt.Fprintf(w, "recordings for\t%v\n", time.Duration(*a.MaxRecordingAgeS)*time.Second)
+	}
 	return w.Flush()
 }
 
@@ -84,6 +90,12 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		}
 		if v.OneViewer {
 			access += ", one viewer per seat"
+		}
+		if v.Record {
+			access += ", recorded"
+		}
+		if v.Rewind {
+			access += ", rewind"
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", v.ID, v.Scope, topology.Printable(v.Namespace), number(v.Seats), turn, access, v.Created.Format(time.RFC3339))
 	}

@@ -68,6 +68,8 @@ func addLimits(flags *flagSet) body {
 	flags.Var(limitFlag{sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
 	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
 	flags.Var(limitFlag{sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
+	flags.Var(limitFlag{sent, "max_recording_bytes", byteCount, `bytes such as "500GB"`}, "max-recording-bytes", "`SIZE` of the recordings that each archive keeps, or none for the archive's own limit")
+	flags.Var(limitFlag{sent, "max_recording_age_s", seconds, `a duration such as "30d"`}, "max-recording-age", "`DURATION` for which archives keep its recordings, or none for their own limit")
 	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "in all its streams: of viewers who share a seat, only the newest stays")
 	flags.Func("over-limit", "`ACTION` at a limit: refuse new viewers (the default), only warn, or also cut_off its viewers once the traffic is used up", func(written string) (err error) {
 		sent["over_limit"], err = parseOverLimit(written)
@@ -83,6 +85,8 @@ func addStreamFlags(flags *flagSet) body {
 	flags.Var(switchFlag{sent, "public"}, "public", "anybody may watch")
 	flags.Var(switchFlag{sent, "protected"}, "protected", "relays of a fleet pull it over two routes, at twice the traffic between them")
 	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "of viewers who share a seat, only the newest stays")
+	flags.Var(switchFlag{sent, "record"}, "record", "archives record it")
+	flags.Var(switchFlag{sent, "rewind"}, "rewind", "its viewers may rewind, and download clips")
 	return sent
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/token"
@@ -35,6 +36,9 @@ type wantedAccount struct {
 	OneViewer     bool           `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
 	OverLimit     string         `toml:"over_limit" json:"over_limit"` // "" = refuse
 	Streams       []wantedStream `toml:"streams" json:"streams"`
+
+	MaxRecordingBytes *sizeValue  `toml:"max_recording_bytes" json:"max_recording_bytes"`
+	MaxRecordingAgeS  *countValue `toml:"max_recording_age_s" json:"max_recording_age_s"`
 }
 
 type wantedStream struct {
@@ -44,11 +48,14 @@ type wantedStream struct {
 	Public    bool        `toml:"public" json:"public"`
 	Protected bool        `toml:"protected" json:"protected"`
 	OneViewer bool        `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
+	Record    bool        `toml:"record" json:"record"`
+	Rewind    bool        `toml:"rewind" json:"rewind"`
 	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
-var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys"}
+var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys",
+	"record", "rewind", "max_recording_bytes", "max_recording_age_s"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64
@@ -254,6 +261,12 @@ func (v *wanted) check() error {
 			if n != nil && *n > maxCount {
 				wrong("account %q: %s is more than %d; leave it out for no limit", a.Name, field, maxCount)
 			}
+		}
+		if n := a.MaxRecordingBytes; n != nil && *n < 1 {
+			wrong("account %q: max_recording_bytes is less than 1", a.Name)
+		}
+		if n := a.MaxRecordingAgeS; n != nil && (*n < apitypes.MinRecordingAge || *n > apitypes.MaxRecordingAge) {
+			wrong("account %q: max_recording_age_s is less than a minute, or more than a hundred years", a.Name)
 		}
 		if a.MaxStreams != nil && countValue(len(a.Streams)) > max(*a.MaxStreams, 0) {
 			wrong("account %q: %d streams are more than its max_streams", a.Name, len(a.Streams))

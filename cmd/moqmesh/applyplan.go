@@ -143,6 +143,8 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_streams", had.MaxStreams, (*int64)(a.MaxStreams))
 	d.limit("max_viewers", had.MaxViewers, (*int64)(a.MaxViewers))
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
+	d.limit("max_recording_bytes", had.MaxRecordingBytes, (*int64)(a.MaxRecordingBytes))
+	d.limit("max_recording_age_s", had.MaxRecordingAgeS, (*int64)(a.MaxRecordingAgeS))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
 	d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), a.OverLimit)
 	if a.Suspended != nil {
@@ -174,6 +176,8 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.flag("public", had.Public, w.Public)
 	d.flag("protected", had.Protected, w.Protected)
 	d.flag("one_viewer_per_seat", had.OneViewer, w.OneViewer)
+	d.flag("record", had.Record, w.Record)
+	d.flag("rewind", had.Rewind, w.Rewind)
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
 		steps = append(steps, s)

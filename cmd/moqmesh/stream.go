@@ -143,7 +143,7 @@ func streamChangeMain(ctx context.Context, args []string, std streams) int {
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.wrong("nothing to change: name --seats, --turn, --public, --protected or --one-viewer-per-seat")
+			return c.flags.wrong("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record or --rewind")
 		}
 		return stream.Change(ctx, body)
 	})

@@ -19,6 +19,12 @@ type Account struct {
 	Suspended  *time.Time // since when relays refuse its tokens; nil = they do not
 	Limits
 	OneViewer bool // only one viewer may watch from each seat of its streams
+	Retention Retention
+}
+
+// Retention is how much archives keep of an account's recordings; nil = as the archive is set.
+type Retention struct {
+	Bytes, AgeSeconds *int64
 }
 
 // Limits are what an account may use; nil = no limit.
@@ -42,7 +48,8 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("the account has reached its limit of %d %s", e.Most, e.What)
 }
 
-const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer`
+const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer,
+	max_recording_bytes, max_recording_age_s`
 
 func (a Account) values() []any {
 	var suspended sql.Null[int64]
@@ -50,16 +57,16 @@ func (a Account) values() []any {
 		suspended = sql.Null[int64]{V: toMs(*a.Suspended), Valid: true}
 	}
 	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes),
-		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer)}
+		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer), nullable(a.Retention.Bytes), nullable(a.Retention.AgeSeconds)}
 }
 
 func scanAccount(scan func(...any) error) (a Account, err error) {
 	var created int64
 	var suspended, streams, viewers, bytes sql.Null[int64]
 	var over sql.Null[string]
-	var oneViewer sql.Null[int64]
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer)
-	a.OneViewer = oneViewer.V != 0
+	var oneViewer, keptBytes, keptAge sql.Null[int64]
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge)
+	a.OneViewer, a.Retention = oneViewer.V != 0, Retention{pointer(keptBytes), pointer(keptAge)}
 	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V}
 	if suspended.Valid {
 		at := fromMs(suspended.V)
@@ -74,7 +81,7 @@ func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`, a.values()...)
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -110,9 +117,9 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 		was := a
 		edit(&a)
 		v := a.values()
-		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6, one_viewer = $7
-			WHERE scope = $8`,
-			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), scope)
+		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6, one_viewer = $7,
+			max_recording_bytes = $8, max_recording_age_s = $9 WHERE scope = $10`,
+			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], scope)
 		if err != nil {
 			return err
 		}

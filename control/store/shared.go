@@ -34,8 +34,9 @@ type Shared struct {
 	Limited   map[string]Limits // of accounts whose viewers are limited, by scope
 	Closed    []Closed          // ids of tokens that are refused before they expire
 	Routes    []Route
-	Cordons   []string          // nodes
-	Names     map[string]string // of accounts that have one, by scope
+	Cordons   []string             // nodes
+	Names     map[string]string    // of accounts that have one, by scope
+	Retention map[string]Retention // of accounts that have their own, by scope; nil = none has
 }
 
 // Closed is a token that must not be accepted any more.
@@ -52,6 +53,7 @@ type Route struct {
 	Protected        bool   // relays pull it over two routes
 	Public           bool   // viewers need no key
 	OneViewer        bool   // for each seat, as the stream or its account says
+	Record, Rewind   bool   // see [Stream]
 }
 
 // Revisions returns the current revisions with one small query.
@@ -112,7 +114,8 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	}
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
-			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0) FROM streams ORDER BY scope, namespace`)
+			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
+			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0 FROM streams ORDER BY scope, namespace`)
 	}
 	if err == nil {
 		v.Cordons, err = list(ctx, tx, text, `SELECT node FROM cordons ORDER BY node`)
@@ -135,7 +138,7 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 // readAccounts reads what is shared about accounts.
 func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 	all, err := list(ctx, q, scanAccount, `SELECT `+accountColumns+` FROM accounts ORDER BY scope`)
-	v.Limited, v.Names = make(map[string]Limits), make(map[string]string)
+	v.Limited, v.Names, v.Retention = make(map[string]Limits), make(map[string]string), nil
 	for _, a := range all {
 		if a.Name != "" {
 			v.Names[a.Scope] = a.Name
@@ -147,6 +150,12 @@ func (v *Shared) readAccounts(ctx context.Context, q querier) error {
 		}
 		if a.Viewers != nil || a.MonthBytes != nil {
 			v.Limited[a.Scope] = a.Limits
+		}
+		if a.Retention != (Retention{}) {
+			if v.Retention == nil {
+				v.Retention = make(map[string]Retention)
+			}
+			v.Retention[a.Scope] = a.Retention
 		}
 	}
 	slices.Sort(v.Suspended) // PostgreSQL may order text by other rules
@@ -169,7 +178,7 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 }
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind)
 	return r, err
 }
 

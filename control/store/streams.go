@@ -21,9 +21,11 @@ type Stream struct {
 	Created   time.Time
 	Protected bool // relays pull it over two routes
 	OneViewer bool // only one viewer may watch from each seat
+	Record    bool // archives record it
+	Rewind    bool // the tokens of its viewers cover its recordings
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -31,8 +33,9 @@ func (s streamTables) AddStream(ctx context.Context, v Stream) error {
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)`,
-			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer))
+		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)`,
+			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
+			flag(v.Record), flag(v.Rewind))
 		if err != nil {
 			return err
 		}
@@ -80,8 +83,8 @@ func (s streamTables) Streams(ctx context.Context, scope, after string, limit in
 	return all, explain("list streams", err)
 }
 
-// UpdateStream changes a stream with edit and returns the result. Only seats, turn, public, protected and one viewer
-// are saved. Seats in use keep the turn that they were given.
+// UpdateStream changes a stream with edit and returns the result. Its id, scope, namespace and creation
+// stay. Seats in use keep the turn that they were given.
 func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
 		if err := lockStream(ctx, tx, id); err != nil {
@@ -95,13 +98,14 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		}
 		was := v
 		edit(&v)
-		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer {
+		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
+			was.Record != v.Record || was.Rewind != v.Rewind {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}
 		}
-		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5 WHERE id = $6`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), id)
+		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7 WHERE id = $8`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), id)
 		return err
 	})
 	return v, err
@@ -127,10 +131,10 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn, protected, oneViewer sql.Null[int64]
+	var seats, turn, protected, oneViewer, record, rewind sql.Null[int64]
 	var public, created int64
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer)
-	v.Protected, v.OneViewer = protected.V != 0, oneViewer.V != 0
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind)
+	v.Protected, v.OneViewer, v.Record, v.Rewind = protected.V != 0, oneViewer.V != 0, record.V != 0, rewind.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)
 	if turn.Valid {
 		d := time.Duration(turn.V) * time.Millisecond

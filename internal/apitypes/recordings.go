@@ -41,3 +41,19 @@ type OpenRecording struct {
 	Path string `json:"path"`
 	Run  string `json:"run"`
 }
+
+// The bounds of an account's max_recording_age_s: a minute, and a hundred years.
+const MinRecordingAge, MaxRecordingAge = 60, 100 * 365 * 24 * 3600
+
+// RecordingRules is what the control API tells archives.
+type RecordingRules struct {
+	Rev      string               `json:"rev"`
+	Streams  []string             `json:"streams,omitempty" doc:"paths of the streams to record, each with the broadcasts below it"`
+	Accounts map[string]Retention `json:"accounts,omitempty" doc:"limits of the accounts that have their own, by scope"`
+}
+
+// Retention is how much archives keep of an account.
+type Retention struct {
+	MaxBytes *int64 `json:"max_bytes,omitempty" doc:"absent = as the archive is set"`
+	MaxAgeS  *int64 `json:"max_age_s,omitempty" doc:"absent = as the archive is set"`
+}

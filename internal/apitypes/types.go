@@ -20,6 +20,9 @@ type Account struct {
 	MaxMonthBytes *int64     `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; absent = no limit"`
 	OneViewer     bool       `json:"one_viewer_per_seat,omitempty" doc:"in all its streams: of sessions that watch from one seat, only the newest stays"`
 	OverLimit     string     `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
+
+	MaxRecordingBytes *int64 `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; absent = as the archive is set"`
+	MaxRecordingAgeS  *int64 `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; absent = as the archive is set"`
 }
 
 // Stream is a stream as its account sees it.
@@ -32,6 +35,8 @@ type Stream struct {
 	Public    bool      `json:"public" doc:"anybody may watch"`
 	Protected bool      `json:"protected" doc:"relays pull it over two routes, at twice the traffic between them"`
 	OneViewer bool      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
+	Record    bool      `json:"record,omitempty" doc:"archives record it"`
+	Rewind    bool      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 	Created   time.Time `json:"created"`
 }
 

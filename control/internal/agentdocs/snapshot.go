@@ -141,7 +141,7 @@ func (t *Snapshot) StreamOf(scope string, watches token.Patterns) (store.Route, 
 			return false
 		}
 		below, err := token.Below(r.Namespace)
-		return err == nil && slices.Equal(watches, token.Patterns{below})
+		return err == nil && slices.Contains(watches, below) // another pattern may cover its recordings
 	})
 	if i < 0 {
 		return store.Route{}, false
