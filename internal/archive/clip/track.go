@@ -1,0 +1,190 @@
+package clip
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/cmaf"
+)
+
+const (
+	// MaxSamples bounds the samples of a track in a clip: 12 hours at 60 frames a second. Each takes about 50 bytes of memory.
+	MaxSamples = 12 * 3600 * 60
+	// preRoll is how much audio precedes the start of a clip, for decoders to settle. Opus needs 80 ms (RFC 7845, section 4.6).
+	preRoll = 100 * time.Millisecond
+	// longestGroup is how far before the start of a clip its first group is looked for.
+	longestGroup = 5 * time.Minute
+)
+
+// sample is what the tables of an MP4 say about a frame or packet.
+type sample struct {
+	dts    int64
+	offset int32 // of its presentation time
+	size   uint32
+	key    bool
+}
+
+// piece is the samples of one group that a clip has. In the MP4 it is a chunk.
+type piece struct {
+	track  *track
+	group  uint64
+	picked []int32 // indexes of its samples in the group
+	time   time.Duration
+	size   int64
+	at     int64 // in the media data
+}
+
+// track is one track of a clip.
+type track struct {
+	source *store.Track
+	init   *cmaf.Init
+	groups []store.Group
+
+	samples      []sample
+	lastDuration uint32
+	pieces       []piece
+}
+
+// openTrack finds the groups of a track from the last that begins at or before from, up to to. If their format changes,
+// until is the start of the first that differs. t is nil if there is no such group.
+func openTrack(ctx context.Context, source *store.Track, from, to time.Duration) (t *track, until time.Duration, err error) {
+	groups, err := source.Groups(ctx, store.Query{Pages: func(e store.Extent) bool {
+		return source.Time(e.MaxTime) >= from-longestGroup && source.Time(e.MinTime) < to
+	}})
+	if err != nil {
+		return nil, 0, err
+	}
+	groups = slices.DeleteFunc(groups, func(g store.Group) bool { return source.Time(g.Timestamp) >= to })
+	if len(groups) == 0 {
+		return nil, to, nil
+	}
+	first := 0
+	for first+1 < len(groups) && source.Time(groups[first+1].Timestamp).Truncate(time.Millisecond) <= from {
+		first++
+	}
+	segment, next, changes := formatOf(source, groups[first].Number)
+	t = &track{source: source}
+	if t.init, err = cmaf.ParseInit(segment); err != nil {
+		return nil, 0, fmt.Errorf("track %q: %w", source.Name, ErrContainer)
+	}
+	if earlier := first - 1; !t.init.Video && earlier >= 0 { // for the pre-roll
+		if other, _, _ := formatOf(source, groups[earlier].Number); slices.Equal(other, segment) {
+			first = earlier
+		}
+	}
+	t.groups = groups[first:]
+	if i := slices.IndexFunc(t.groups, func(g store.Group) bool { return changes && g.Number >= next }); i >= 0 {
+		t.groups, to = t.groups[:i], source.Time(t.groups[i].Timestamp)
+	}
+	return t, to, nil
+}
+
+// read returns the samples of a group. Frames that cannot be parsed have none.
+func (t *track) read(ctx context.Context, group uint64) (samples []cmaf.Sample, err error) {
+	for f, err := range t.source.Stored(ctx, group) {
+		if errors.Is(err, store.ErrNotFound) {
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		if samples, _ = t.init.Samples(samples, f.Payload); len(samples) > MaxSamples {
+			return nil, ErrTooLong
+		}
+	}
+	return samples, nil
+}
+
+func (t *track) time(units int64) time.Duration {
+	scale := int64(t.init.Timescale)
+	return time.Duration(units/scale)*time.Second + time.Duration(units%scale)*time.Second/time.Duration(scale)
+}
+
+func (t *track) units(d time.Duration) int64 {
+	scale := int64(t.init.Timescale)
+	return int64(d/time.Second)*scale + (int64(d%time.Second)*scale+int64(time.Second/2))/int64(time.Second)
+}
+
+// skew returns by how much the times within the track's frames are ahead of the frames' timestamps. That is zero for our
+// publishers, but older protocols carry no timestamps, and relays then give frames their time of arrival.
+func (t *track) skew(ctx context.Context) (time.Duration, error) {
+	samples, err := t.read(ctx, t.groups[0].Number)
+	if len(samples) == 0 {
+		return 0, err
+	}
+	return (t.time(samples[0].PTS) - t.source.Time(t.groups[0].Timestamp)).Round(time.Millisecond), nil
+}
+
+// collect reads the groups, and keeps the samples that are needed to present the times between from and to.
+func (t *track) collect(ctx context.Context, from, to time.Duration) error {
+	for _, g := range t.groups {
+		samples, err := t.read(ctx, g.Number)
+		if err != nil {
+			return err
+		}
+		p := piece{track: t, group: g.Number}
+		for i, s := range samples[:t.needed(samples, to)] {
+			if t.takes(s, from, len(p.picked) == 0) {
+				if len(p.picked) == 0 {
+					p.time = t.time(s.DTS)
+				}
+				p.picked, p.size = append(p.picked, int32(i)), p.size+int64(len(s.Payload))
+				t.add(s)
+			}
+		}
+		if len(t.samples) > MaxSamples {
+			return ErrTooLong
+		}
+		if len(p.picked) > 0 {
+			t.pieces = append(t.pieces, p)
+		}
+	}
+	if _, end := t.presented(); end <= from {
+		t.samples, t.pieces = nil, nil
+	}
+	return nil
+}
+
+// needed returns how many samples of a group have to be decoded to present all that comes before to.
+func (t *track) needed(samples []cmaf.Sample, to time.Duration) int {
+	n := len(samples)
+	for n > 0 && t.time(samples[n-1].PTS) >= to {
+		n--
+	}
+	return n
+}
+
+// takes reports whether a sample belongs in the clip. first: none of its group does so far.
+func (t *track) takes(s cmaf.Sample, from time.Duration, first bool) bool {
+	if t.init.Video {
+		return s.Key || !first || len(t.samples) > 0
+	}
+	overlaps := len(t.samples) > 0 && s.DTS <= t.samples[len(t.samples)-1].dts
+	return !overlaps && t.time(s.DTS+int64(s.Duration)) > from-preRoll
+}
+
+// add appends a sample. Decode times have to rise, by no more than a duration can say; a gap lengthens the sample before it.
+func (t *track) add(s cmaf.Sample) {
+	dts := s.DTS
+	if n := len(t.samples); n > 0 {
+		dts = min(max(dts, t.samples[n-1].dts+1), t.samples[n-1].dts+math.MaxInt32)
+	}
+	offset := int32(min(max(s.PTS-s.DTS, math.MinInt32), math.MaxInt32))
+	t.samples, t.lastDuration = append(t.samples, sample{dts, offset, uint32(len(s.Payload)), s.Key}), max(s.Duration, 1)
+}
+
+// presented returns the time from the first sample that is shown to the end of the last.
+func (t *track) presented() (start, end time.Duration) {
+	if len(t.samples) == 0 {
+		return 0, math.MinInt64
+	}
+	first, last := t.samples[0].dts+int64(t.samples[0].offset), int64(math.MinInt64)
+	for _, s := range t.samples {
+		last = max(last, s.dts+int64(s.offset))
+	}
+	return t.time(first), t.time(last + int64(t.lastDuration))
+}
