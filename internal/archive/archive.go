@@ -1,5 +1,5 @@
-// Package archive is the service behind moqmesh-archive. It joins a store, a recorder and the replays to the relays, and answers
-// HTTP requests for lists of recordings and for clips.
+// Package archive is the service behind moqmesh-archive. It joins a store, a recorder, the replays and restreaming to the relays,
+// and answers HTTP requests for lists of recordings and for clips.
 package archive
 
 import (
@@ -13,6 +13,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/bucket"
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/archive/push"
 	"github.com/moqmesh/moqmesh/internal/archive/recorder"
 	"github.com/moqmesh/moqmesh/internal/archive/replays"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
@@ -28,12 +29,15 @@ const drainTimeout = 10 * time.Second
 type Server struct {
 	log       *slog.Logger
 	settings  atomic.Pointer[settings]
+	rules     atomic.Pointer[rules]
 	link      *relaylink.Link
 	gate      *httpgate.Gate
 	store     *store.Store
 	recorder  *recorder.Recorder
 	replays   *replays.Publisher
+	pusher    *push.Pusher
 	listeners listeners
+	clips     clipCache
 	counts    counts
 	reloadc   chan struct{} // wakes retention
 }
@@ -50,6 +54,11 @@ func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (_ *Server, err
 	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: int64(cfg.Cache), Log: log}); err != nil {
 		return nil, err
 	}
+	trust, err := conf.Trust(ctx, cfg.Push.Root)
+	if err != nil {
+		return nil, fmt.Errorf("push.root: %w", err)
+	}
+	s.pusher = push.New(s.link.Origin, trust, log)
 	opts := store.Options{Log: log}
 	if cfg.S3.URL != "" {
 		if opts.Bucket, err = bucket.New(ctx, cfg.S3); err != nil {
@@ -67,8 +76,11 @@ func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (_ *Server, err
 	s.replays = replays.New(s.link.Origin, s.store, cfg.Linger)
 	s.recorder = recorder.New(recorder.Config{
 		Origin: s.link.Origin, Store: s.store, Wanted: s.wanted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
-		Informed: func() bool { return s.link.Ready() == nil }, Begun: s.replays.Announce, Log: log,
+		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.replays.Announce, Log: log,
 	})
+	if err := s.loadRules(cfg.API); err != nil {
+		return nil, err
+	}
 	if err := s.Reload(cfg); err != nil {
 		return nil, err
 	}
@@ -92,6 +104,11 @@ func (s *Server) Reload(cfg conf.Config) error {
 	if err != nil {
 		return fmt.Errorf("record.broadcasts: %w", err)
 	}
+	destinations, err := cfg.Push.Destinations()
+	if err != nil {
+		return fmt.Errorf("push.to: %w", err)
+	}
+	s.pusher.Set(destinations)
 	s.settings.Store(&settings{cfg, patterns})
 	s.rulesChanged()
 	return nil
@@ -105,7 +122,9 @@ func (s *Server) rulesChanged() {
 	}
 }
 
-func (s *Server) wanted(broadcast string) bool { return s.settings.Load().patterns.Match(broadcast) }
+func (s *Server) wanted(broadcast string) bool {
+	return s.settings.Load().patterns.Match(broadcast) || s.rules.Load().records(broadcast)
+}
 
 // Run serves until ctx ends. Then it seals what it was recording, which the next start continues.
 func (s *Server) Run(ctx context.Context) error {
@@ -119,7 +138,10 @@ func (s *Server) Run(ctx context.Context) error {
 	support.Go(func() { s.gate.Run(lasting) })
 	work.Go(func() { s.recorder.Run(ctx) })
 	work.Go(func() { s.replays.Run(ctx) })
+	work.Go(func() { s.pusher.Run(ctx) })
 	work.Go(func() { s.retain(ctx) })
+	api := s.settings.Load().API
+	work.Go(func() { s.followRules(ctx, api) })
 	err := s.serve(ctx)
 	fail(err)
 	work.Wait()

@@ -1,17 +1,21 @@
 package archive
 
 import (
+	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"github.com/moqmesh/moqmesh/internal/archive/push"
 	"github.com/moqmesh/moqmesh/internal/build"
 )
 
-// counts are the counters of the HTTP listener.
+// counts are the counters that no other package has.
 type counts struct {
-	refused atomic.Uint64
+	refused, clips, apiFailures atomic.Uint64
+	downloads                   atomic.Int64
 }
 
 // Metric is a series of /metrics.
@@ -31,6 +35,15 @@ func gauge(name, help string, read func(*Server) int64) Metric {
 
 func counter(name, help string, of func(*Server) *atomic.Uint64) Metric {
 	return Metric{Name: "moqmesh_archive_" + name, Help: help, Counter: true, read: func(s *Server, put putFunc) { put(float64(of(s).Load())) }}
+}
+
+// perDestination is a series with a value for each entry of push.to. Their numbers tell entries with the same host apart.
+func perDestination(name, help string, isCounter bool, of func(push.Status) uint64) Metric {
+	return Metric{"moqmesh_archive_push_" + name, help, isCounter, []string{"entry", "broadcast", "host"}, func(s *Server, put putFunc) {
+		for i, d := range s.pusher.Status() {
+			put(float64(of(d)), strconv.Itoa(i+1), d.Broadcast, strings.ToValidUTF8(d.Host, "?"))
+		}
+	}}
 }
 
 // Metrics lists the series of an archive.
@@ -70,6 +83,16 @@ var Metrics = []Metric{
 	gauge("replays", "Recordings that are announced at the relays.", func(s *Server) int64 { return int64(s.replays.Announced()) }),
 	counter("fetches_total", "Groups that relays have asked for.", func(s *Server) *atomic.Uint64 { return &s.replays.Fetches }),
 	counter("read_bytes_total", "Bytes that were read from chunks.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.ReadBytes }),
+	counter("clip_requests_total", "Requests for clips, or ranges of them, that were served.", func(s *Server) *atomic.Uint64 { return &s.counts.clips }),
+	perDestination("sending", "1 while a destination gets its broadcast.", false, func(d push.Status) uint64 {
+		if d.Sending {
+			return 1
+		}
+		return 0
+	}),
+	perDestination("bytes_total", "Bytes of media that were sent to a destination.", true, func(d push.Status) uint64 { return d.Bytes }),
+	perDestination("failures_total", "Connections to a destination that failed.", true, func(d push.Status) uint64 { return d.Failures }),
+	counter("api_failures_total", "Requests to the control API that failed.", func(s *Server) *atomic.Uint64 { return &s.counts.apiFailures }),
 	counter("requests_refused_total", "HTTP requests that were answered with an error.", func(s *Server) *atomic.Uint64 { return &s.counts.refused }),
 }
 

@@ -27,6 +27,7 @@ func (s *Server) publicHandler() http.Handler {
 	mux.HandleFunc("GET /recordings", s.list)
 	mux.HandleFunc("GET /recordings/{name...}", s.list)
 	mux.HandleFunc("POST /open/{name...}", s.open)
+	mux.HandleFunc("GET /clip/{name...}", s.clip)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Content-Type-Options", "nosniff")

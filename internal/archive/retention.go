@@ -35,9 +35,11 @@ func (s *Server) retain(ctx context.Context) {
 // policy returns the limits for a disk of a size.
 func (s *Server) policy(disk int64) store.Policy {
 	r := s.settings.Load().Retention
-	return store.Policy{
-		Limits:  store.Limits{Age: r.Age, Bytes: int64(r.Bytes)},
-		MinFree: r.MinFree.Of(disk),
-		Account: func(string) store.Limits { return store.Limits{Age: r.AccountAge, Bytes: int64(r.AccountBytes)} },
+	p := store.Policy{Limits: store.Limits{Age: r.Age, Bytes: int64(r.Bytes)}, MinFree: r.MinFree.Of(disk)}
+	if known := s.rules.Load(); known != nil { // until then an account may have a higher limit of its own
+		p.Account = func(account string) store.Limits {
+			return known.limits(account, store.Limits{Age: r.AccountAge, Bytes: int64(r.AccountBytes)})
+		}
 	}
+	return p
 }

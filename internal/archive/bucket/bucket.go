@@ -20,7 +20,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/chunk"
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/certs"
 )
 
 const (
@@ -51,10 +50,8 @@ func New(ctx context.Context, c conf.S3) (*Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.Root != "" {
-		if transport.TLSClientConfig, err = certs.ClientTLS(ctx, certs.ClientConfig{Roots: []string{c.Root}}); err != nil {
-			return nil, fmt.Errorf("s3.root: %w", err)
-		}
+	if transport.TLSClientConfig, err = conf.Trust(ctx, c.Root); err != nil {
+		return nil, fmt.Errorf("s3.root: %w", err)
 	}
 	keys := credentials.NewStaticV4(c.AccessKey, secret, "")
 	if c.Role {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/build"
+	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/internal/logging"
@@ -22,9 +23,12 @@ type Config struct {
 	Connect relaylink.Config `key:"connect"`
 	Folder  string           `key:"folder" help:"folder of the recordings, on a local disk; one for each archive"`
 	Record  Record           `key:"record"`
+	API     API              `key:"api"`
 
 	Retention Retention `key:"retention" reload:"live"`
 	S3        S3        `key:"s3"`
+
+	Push Push `key:"push"`
 
 	Linger time.Duration `key:"linger" help:"how long the newest recording of a broadcast stays announced after its end; others are announced when they are opened"`
 	Cache  config.Bytes  `key:"cache" help:"memory for groups on their way to the disk or to viewers; at least four seconds of all that is recorded"`
@@ -44,6 +48,15 @@ type Record struct {
 	Tracks        []string `key:"tracks" help:"tracks to record beside those that a broadcast's catalogs name, such as chat"`
 	MaxBroadcasts int      `key:"max_broadcasts" help:"how many broadcasts are recorded at a time"`
 }
+
+// API names a control API.
+type API struct {
+	URL     string `key:"url" secret:"url" help:"URL of a control API, such as https://api.example/, whose streams are recorded if they ask for it"`
+	KeyFile string `key:"key_file" help:"file with the key of the agents; read again for each request"`
+}
+
+// Key returns the key for the API.
+func (a API) Key() (string, error) { return readKey(a.KeyFile) }
 
 // Retention says how much is kept.
 type Retention struct {
@@ -102,6 +115,12 @@ func (c Config) Validate() config.Problems {
 	if _, err := token.ParsePatterns(c.Record.Broadcasts); err != nil {
 		fail(true, "record.broadcasts", err.Error())
 	}
+	api, err := url.Parse(c.API.URL)
+	fail(c.API.URL != "" && (err != nil || api.Host == "" || api.Scheme != "https" && api.Scheme != "http"), "api.url", "want a URL such as https://api.example/")
+	fail((c.API.URL == "") != (c.API.KeyFile == ""), "api.key_file", "needs api.url, and the other way round")
+	if _, err := c.Push.Destinations(); err != nil {
+		fail(true, "push.to", err.Error())
+	}
 	fail(c.Record.MaxBroadcasts < 1, "record.max_broadcasts", "want 1 or more")
 	for key, age := range map[string]time.Duration{"retention.age": c.Retention.Age, "retention.account_age": c.Retention.AccountAge} {
 		fail(age != 0 && age < time.Minute, key, "want at least 1m, or 0 for no limit")
@@ -127,6 +146,14 @@ func (c Config) CheckFiles(ctx context.Context) config.Problems {
 	if c.TLS.Cert != "" {
 		_, err := tls.LoadX509KeyPair(c.TLS.Cert, c.TLS.Key)
 		note("tls.cert", err)
+	}
+	if c.API.KeyFile != "" {
+		_, err := c.API.Key()
+		note("api.key_file", err)
+	}
+	for key, file := range map[string]string{"push.root": c.Push.Root, "s3.root": c.S3.Root} {
+		_, err := Trust(ctx, file)
+		note(key, err)
 	}
 	_, err := c.S3.Secret()
 	note("s3.secret_key_file", err)
@@ -159,6 +186,14 @@ func (s S3) Secret() (string, error) {
 		return s.SecretKey, nil
 	}
 	return readKey(s.SecretKeyFile)
+}
+
+// Trust returns the TLS settings that trust the authorities in a file, or for "" those of the system.
+func Trust(ctx context.Context, file string) (*tls.Config, error) {
+	if file == "" {
+		return new(tls.Config), nil
+	}
+	return certs.ClientTLS(ctx, certs.ClientConfig{Roots: []string{file}})
 }
 
 // readKey returns the first line of a file that is not empty.

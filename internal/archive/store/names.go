@@ -11,6 +11,7 @@ import (
 const (
 	formatFile = "archive.format"
 	lockFile   = "archive.lock"
+	rulesFile  = "archive.rules"
 	runFile    = "run.json"
 	trackFile  = "track.json"
 	indexFile  = "chunks.index"

@@ -145,6 +145,12 @@ func (s *Store) Close() error {
 // Space returns the free bytes of the disk, and its size.
 func (s *Store) Space() (free, total int64, err error) { return diskSpace(s.lock) }
 
+// SaveRules keeps what the control API has said, for a start at which it does not answer.
+func (s *Store) SaveRules(doc []byte) error { return s.writeFailed(s.files.replace(rulesFile, doc)) }
+
+// Rules returns what SaveRules was given last, or fs.ErrNotExist.
+func (s *Store) Rules() ([]byte, error) { return s.files.readLocal(rulesFile, 0, maxManifest) }
+
 // Runs returns those of a broadcast, the oldest first.
 func (s *Store) Runs(broadcast string) []*Run {
 	s.mu.Lock()

@@ -1,0 +1,151 @@
+// Package push restreams broadcasts to RTMP servers.
+//
+// Each destination has a goroutine, a connection and cursors of its own in the shared cache. One that is slow loses groups,
+// and one that is dead is dialled again; neither affects another.
+package push
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+)
+
+// minRetry and maxRetry bound the wait before a destination is dialled again.
+const minRetry, maxRetry = 500 * time.Millisecond, 15 * time.Second
+
+// Pusher keeps a list of destinations supplied.
+type Pusher struct {
+	origin   *moq.Origin
+	trust    *tls.Config
+	log      *slog.Logger
+	changedc chan struct{}
+
+	mu      sync.Mutex // guards targets
+	targets []*target
+}
+
+// target is a destination with its state.
+type target struct {
+	conf.Destination
+	stop context.CancelFunc // nil = not started; only Run uses it
+
+	sending         atomic.Bool
+	bytes, failures atomic.Uint64
+}
+
+// New returns a pusher without destinations. trust is for RTMPS.
+func New(origin *moq.Origin, trust *tls.Config, log *slog.Logger) *Pusher {
+	return &Pusher{origin: origin, trust: trust, log: log, changedc: make(chan struct{}, 1)}
+}
+
+// Set replaces the destinations. Those that stay keep their connections.
+func (p *Pusher) Set(destinations []conf.Destination) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	targets := make([]*target, len(destinations))
+	for i, d := range destinations {
+		targets[i] = &target{Destination: d}
+		if old := slices.IndexFunc(p.targets, func(t *target) bool { return t.Destination == d }); old >= 0 {
+			targets[i] = p.targets[old]
+		}
+	}
+	p.targets = targets
+	select {
+	case p.changedc <- struct{}{}:
+	default:
+	}
+}
+
+func (p *Pusher) list() []*target {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.targets
+}
+
+// Status is the state of a destination.
+type Status struct {
+	Broadcast, Host string
+	Sending         bool
+	Bytes, Failures uint64
+}
+
+// Status returns the state of each destination, in the order of the list.
+func (p *Pusher) Status() (all []Status) {
+	for _, t := range p.list() {
+		all = append(all, Status{t.Broadcast, t.Host, t.sending.Load(), t.bytes.Load(), t.failures.Load()})
+	}
+	return all
+}
+
+// Run restreams until ctx ends.
+func (p *Pusher) Run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	for running := []*target(nil); ; {
+		wanted := p.list()
+		for _, t := range running {
+			if !slices.Contains(wanted, t) {
+				t.stop()
+			}
+		}
+		for _, t := range wanted {
+			if t.stop == nil {
+				supplying, stop := context.WithCancel(ctx)
+				t.stop = stop
+				work.Go(func() { p.supply(supplying, t) })
+			}
+		}
+		select {
+		case <-p.changedc:
+			running = wanted
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// supply sends a broadcast to a destination whenever it is on the air, until ctx ends.
+func (p *Pusher) supply(ctx context.Context, t *target) {
+	log := p.log.With("broadcast", t.Broadcast, "peer", t.Host)
+	repeats := throttle.Lines{Every: time.Minute}
+	for failures := 0; ; {
+		b, suffix, err := client.Find(ctx, p.origin, t.Broadcast)
+		if err != nil {
+			return
+		}
+		began := time.Now()
+		err = (&stream{target: t, broadcast: b, suffix: suffix, trust: p.trust, log: log}).run(ctx)
+		was := t.sending.Swap(false)
+		if time.Since(began) > maxRetry {
+			failures = 0
+		}
+		failures++
+		wait := backoff.Jitter(backoff.After(failures, minRetry, maxRetry))
+		if ctx.Err() != nil || errors.Is(err, errEnded) {
+			if wait = minRetry; was {
+				log.Info("restream ended")
+			}
+		} else {
+			t.failures.Add(1)
+			if _, ok := repeats.Allow(time.Now(), "", logging.Steady(err.Error())); ok || was {
+				log.Warn("restream failed; will retry", "err", err, "wait", wait)
+			}
+		}
+		if timing.Sleep(ctx, wait) != nil {
+			return
+		}
+	}
+}

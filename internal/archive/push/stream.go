@@ -1,0 +1,210 @@
+package push
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+)
+
+const (
+	// maxAge is how far a destination can fall behind before it loses groups.
+	maxAge = 10 * time.Second
+	// maxWait is how long a sample waits for an earlier one of the other track.
+	maxWait = 500 * time.Millisecond
+)
+
+// errEnded means that the broadcast or its tracks have ended, or have been replaced.
+var errEnded = errors.New("the broadcast has ended")
+
+// stream is one connection to a destination. It ends when a format changes: RTMP servers expect one from start to end.
+type stream struct {
+	*target
+	broadcast *moq.Broadcast
+	suffix    string
+	trust     *tls.Config
+	log       *slog.Logger
+}
+
+// run returns why the stream has ended.
+func (s *stream) run(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
+	chosen := make(chan []*track, 1)
+	g.Go(func() error { return s.followCatalog(ctx, chosen) })
+	g.Go(func() error {
+		select {
+		case tracks := <-chosen:
+			return s.send(ctx, g, tracks)
+		case <-ctx.Done():
+			return nil
+		}
+	})
+	return g.Wait()
+}
+
+// followCatalog chooses the tracks from the first catalog that has any. It returns when a later one calls for others.
+func (s *stream) followCatalog(ctx context.Context, chosen chan<- []*track) error {
+	var tracks []*track
+	for f, err := range client.Frames(ctx, s.broadcast, moq.TrackKey{Suffix: s.suffix, Name: media.HangCatalog}, moq.SubscribeOptions{Priority: 255}) {
+		if err != nil {
+			return s.sourceError(media.HangCatalog, err)
+		}
+		if f.Index > 0 { // a merge patch; no publisher changes its tracks that way
+			continue
+		}
+		inits, err := media.Playable(f.Payload)
+		if err != nil {
+			return err
+		}
+		if len(inits) == 0 {
+			continue
+		}
+		next, skipped := choose(inits)
+		switch {
+		case tracks != nil && !sameTracks(tracks, next):
+			return errEnded
+		case tracks != nil:
+		case len(next) == 0:
+			return errors.Join(skipped...)
+		default:
+			for _, err := range skipped {
+				s.log.Warn("track skipped", "err", err)
+			}
+			tracks = next
+			chosen <- tracks
+		}
+	}
+	if tracks == nil {
+		return errEnded
+	}
+	return nil // the tracks deliver their rest
+}
+
+// sourceError tells the end of a broadcast from a failure.
+func (s *stream) sourceError(track string, err error) error {
+	if s.broadcast.Err() != nil || errors.Is(err, moq.ErrClosed) || errors.Is(err, moq.ErrUnroutable) {
+		return errEnded
+	}
+	return fmt.Errorf("read track %q: %w", track, err)
+}
+
+// read sends the samples of a track to out, from its newest group on, and closes out after the last.
+func (s *stream) read(ctx context.Context, t *track, out chan<- cmaf.Sample) error {
+	opts := moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}
+	for f, err := range client.Frames(ctx, s.broadcast, moq.TrackKey{Suffix: s.suffix, Name: t.name}, opts) {
+		if err != nil {
+			return s.sourceError(t.name, err)
+		}
+		samples, err := t.init.Samples(nil, f.Payload)
+		if err != nil {
+			return fmt.Errorf("track %q, group %d: %w", t.name, f.Group, err)
+		}
+		for _, sample := range samples {
+			select {
+			case out <- sample:
+			case <-ctx.Done():
+				return nil
+			}
+		}
+	}
+	close(out)
+	return nil
+}
+
+// send connects to the destination, and passes it the samples of the tracks in the order of their decode times.
+func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) error {
+	conn, err := dial(ctx, s.Destination, s.trust)
+	if err != nil {
+		return err
+	}
+	defer conn.close()
+	g.Go(conn.drain)
+	var inputs [2]input
+	for i, t := range tracks {
+		samples := make(chan cmaf.Sample, 64)
+		inputs[i] = input{track: t, samples: samples}
+		g.Go(func() error { return s.read(ctx, t, samples) })
+	}
+	m := muxer{tracks: tracks}
+	for {
+		in, err := earliest(ctx, &inputs)
+		if err != nil {
+			return err
+		}
+		for _, message := range m.messages(in.track, in.head) {
+			if err := conn.write(message); err != nil {
+				return err
+			}
+		}
+		if in.held = false; !m.begun {
+			continue
+		}
+		if s.bytes.Add(uint64(len(in.head.Payload))); !s.sending.Swap(true) {
+			s.log.Info("restreaming")
+		}
+	}
+}
+
+// input is a track with its next sample.
+type input struct {
+	track   *track
+	samples <-chan cmaf.Sample // nil = there are no more
+	head    cmaf.Sample
+	held    bool
+	silent  bool // it has been waited for in vain, and is not again until it delivers
+}
+
+func (in *input) take(s cmaf.Sample, ok bool) {
+	if in.head, in.held, in.silent = s, ok, false; !ok {
+		in.samples = nil
+	}
+}
+
+// source returns the channel from which the input lacks a sample; nil = it lacks none.
+func (in *input) source() <-chan cmaf.Sample {
+	if in.held {
+		return nil
+	}
+	return in.samples
+}
+
+// earliest returns the input whose sample is next, or errEnded after the last.
+func earliest(ctx context.Context, inputs *[2]input) (*input, error) {
+	a, b := &inputs[0], &inputs[1]
+	for {
+		switch {
+		case a.held && b.held && b.track.Time(b.head.DTS) < a.track.Time(a.head.DTS), b.held && !a.held && a.idle():
+			return b, nil
+		case a.held && (b.held || b.idle()):
+			return a, nil
+		case !a.held && !b.held && a.samples == nil && b.samples == nil:
+			return nil, errEnded
+		}
+		var late <-chan time.Time
+		if a.held || b.held {
+			late = time.After(maxWait)
+		}
+		select {
+		case s, ok := <-a.source():
+			a.take(s, ok)
+		case s, ok := <-b.source():
+			b.take(s, ok)
+		case <-late:
+			a.silent, b.silent = !a.held, !b.held
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// idle reports whether no sample is to be expected soon.
+func (in *input) idle() bool { return in.samples == nil || in.silent && len(in.samples) == 0 }
