@@ -79,6 +79,8 @@ func commands() []command {
 		{"apply", "create and update accounts and streams from a file", applyMain},
 		{"audit", "show who changed what at a control API", auditMain},
 		newCommand("fetch", "print one group of a track", newFetch),
+		newCommand("recordings", "list the recordings of an archive", newRecordings),
+		newCommand("clip", "save a span of a recording as an MP4 file", newClip),
 		{"token", "create keys, sign and verify tokens", tokenMain},
 		{"bench", "measure relays under load", benchMain},
 		{"demo", "run a small fleet on this machine, and a page to watch it", demoMain},

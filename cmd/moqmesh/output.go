@@ -5,7 +5,16 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
+	"strings"
 )
+
+// addShortOutput adds -o for --output, but only if args have it: the help would list it as --o.
+func addShortOutput(f *flagSet, args []string, output *string) {
+	if slices.ContainsFunc(args, func(arg string) bool { return arg == "-o" || strings.HasPrefix(arg, "-o=") }) {
+		f.StringVar(output, "o", "", "short for --output")
+	}
+}
 
 // openOutput checks that a file can be written. It is created, or replaced, only when there is something to write.
 func openOutput(name string) (io.WriteCloser, error) {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -79,9 +78,7 @@ func newSubscribe() *subscribe {
 }
 
 func (s *subscribe) parse(args []string) error {
-	if slices.ContainsFunc(args, func(arg string) bool { return arg == "-o" || strings.HasPrefix(arg, "-o=") }) {
-		s.flags.StringVar(&s.output, "o", "", "short for --output") // only now, or the help would list it as --o
-	}
+	addShortOutput(s.flags, args, &s.output)
 	_, err := s.conn.parse(args, 0)
 	if err == nil && s.name == "" {
 		s.name, err = s.conn.takeName()

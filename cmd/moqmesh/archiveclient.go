@@ -1,0 +1,99 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/moq/wire"
+)
+
+const archiveAbout = `
+URL is the address at which an archive listens, such as https://archive.example/. You can
+set it in MOQMESH_ARCHIVE instead, and a token with the right to rewind in MOQ_JWT.
+`
+
+// archiveClient is how a command reaches an archive.
+type archiveClient struct {
+	flags *flagSet
+	base  *url.URL
+	name  string
+	jwt   string
+	tls   certs.ClientConfig
+	http  *http.Client
+}
+
+func addArchive(f *flagSet, nameUsage string) *archiveClient {
+	a := &archiveClient{flags: f}
+	f.StringVar(&a.name, "name", "", nameUsage)
+	f.StringVar(&a.jwt, "jwt", "", "`TOKEN` to present (MOQ_JWT)")
+	f.Var(texts{&a.tls.Roots, ""}, "tls-root", "PEM `FILE` of CAs to trust; repeat for several")
+	f.BoolVar(&a.tls.Insecure, "tls-insecure", false, "trust every certificate")
+	return a
+}
+
+// parse reads a command line whose only argument is the URL.
+func (a *archiveClient) parse(args []string) error {
+	rest, err := a.flags.parse(args, 1)
+	if err != nil {
+		return err
+	}
+	address, name := cutName(append(rest, config.Unwrap(os.Getenv("MOQMESH_ARCHIVE")))[0])
+	if a.base, err = url.Parse(address); err != nil || a.base.Host == "" || a.base.Scheme != "http" && a.base.Scheme != "https" {
+		return a.flags.wrong("no URL of an archive: want one that begins with https:// or http://")
+	}
+	a.jwt = strings.TrimSpace(cmp.Or(a.jwt, a.base.Query().Get("jwt"), config.Unwrap(os.Getenv("MOQ_JWT"))))
+	if a.name, err = wire.ParsePath(cmp.Or(a.name, name)); err != nil {
+		return a.flags.wrong("--name: %w", err)
+	}
+	return nil
+}
+
+// address returns the URL of a route for the name.
+func (a *archiveClient) address(route string, query url.Values) *url.URL {
+	u := *a.base
+	u.Path, u.RawPath, u.RawQuery = strings.TrimSuffix(u.Path, "/")+"/"+route+"/"+a.name, "", query.Encode()
+	return &u
+}
+
+// call makes a request. The caller closes the body of the response, whose status is 200.
+func (a *archiveClient) call(ctx context.Context, method string, u *url.URL) (*http.Response, error) {
+	if a.http == nil {
+		trust, err := certs.ClientTLS(ctx, a.tls)
+		if err != nil {
+			return nil, fmt.Errorf("TLS: %w", err)
+		}
+		transport := http.DefaultTransport.(*http.Transport).Clone()
+		transport.TLSClientConfig = trust
+		a.http = &http.Client{Transport: transport}
+	}
+	r, err := http.NewRequestWithContext(ctx, method, u.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+	if a.jwt != "" {
+		r.Header.Set("Authorization", "Bearer "+a.jwt)
+	}
+	res, err := a.http.Do(r)
+	if about, ok := errors.AsType[*url.Error](err); ok { // without the URL, which may hold user info
+		return nil, fmt.Errorf("ask %s: %w", u.Host, about.Err)
+	} else if err != nil || res.StatusCode == http.StatusOK {
+		return res, err
+	}
+	defer func() { _ = res.Body.Close() }()
+	reason, _ := io.ReadAll(io.LimitReader(res.Body, 300)) // the status says enough without
+	detail := cmp.Or(strings.TrimSpace(string(reason)), res.Status)
+	if res.StatusCode == http.StatusUnauthorized || res.StatusCode == http.StatusForbidden {
+		detail = "refused (" + detail + `): this needs a token with the right to rewind, as from "moqmesh token sign --rewind"`
+	}
+	return nil, controlapi.Problem{Status: res.StatusCode, Detail: detail}
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+const clipAbout = `Saves a span of a recording as an MP4 file. Where the format changes or another publisher
+takes over, the span continues in further files: clip.mp4, clip-2.mp4 and so on.
+
+A POSITION counts from the start of the recording (90, 1m30s, 1:30), from its end (-5m), or
+is a time (2026-12-29T18:30:00Z; UTC unless it says otherwise).
+` + archiveAbout
+
+// clip is the command line of "moqmesh clip".
+type clip struct {
+	flags   *flagSet
+	archive *archiveClient
+	query   url.Values
+	output  string
+}
+
+func newClip() *clip {
+	f := newFlags("moqmesh clip", "URL", clipAbout)
+	c := &clip{flags: f, archive: addArchive(f, "`PATH` of the broadcast"), query: url.Values{}}
+	for name, usage := range map[string]string{
+		"from":  "`POSITION` at which the clip begins; default: the oldest frame",
+		"to":    "`POSITION` at which it ends; default: the newest frame",
+		"run":   "`ID` of the run; default: the newest, or the one at the time of --from",
+		"video": "`NAME` of the video track, or none; default: the best",
+		"audio": "`NAME` of the audio track, or none; default: the best",
+	} {
+		f.Func(name, usage, func(value string) error {
+			c.query.Set(name, value)
+			return nil
+		})
+	}
+	f.StringVar(&c.output, "output", "", "write to `FILE`, or with - to standard output; -o for short")
+	return c
+}
+
+func (c *clip) parse(args []string) error {
+	addShortOutput(c.flags, args, &c.output)
+	switch err := c.archive.parse(args); {
+	case err != nil:
+		return err
+	case c.archive.name == "":
+		return c.flags.wrong("--name is missing")
+	case c.output == "":
+		return c.flags.wrong("--output is missing")
+	}
+	return nil
+}
+
+func (c *clip) run(ctx context.Context, std streams) error {
+	for part, next := 1, c.archive.address("clip", c.query); next != nil; part++ {
+		name := c.output
+		if part > 1 {
+			if name == "-" {
+				return errors.New("the span continues in another format or run, which needs another file: give --output a name")
+			}
+			name = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, filepath.Ext(name)), part, filepath.Ext(name))
+		}
+		var err error
+		if next, err = c.save(ctx, next, name, std); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// save downloads a clip, and returns the address of the next part; nil = there is none.
+func (c *clip) save(ctx context.Context, from *url.URL, name string, std streams) (next *url.URL, err error) {
+	out := std.out
+	if name != "-" {
+		file, err := openOutput(name)
+		if err != nil {
+			return nil, fmt.Errorf("--output: %w", text.FileError(err))
+		}
+		defer func() { _ = file.Close() }() // after an error
+		out = file
+	}
+	res, err := c.archive.call(ctx, http.MethodGet, from)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = res.Body.Close() }()
+	size, err := io.Copy(out, res.Body)
+	if file, ok := out.(io.Closer); ok && name != "-" {
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is incomplete: %w", name, err)
+	}
+	_, _ = fmt.Fprintln(std.err, text.Printable(fmt.Sprintf("%s: %s, run %s from %s s to %s s",
+		name, traffic(&size), res.Header.Get("Moqmesh-Run"), res.Header.Get("Moqmesh-From"), res.Header.Get("Moqmesh-To"))))
+	query, _, ok := strings.Cut(strings.TrimPrefix(res.Header.Get("Link"), "<?"), `>; rel="next"`)
+	if !ok || query == from.RawQuery {
+		return nil, nil
+	}
+	next = new(*from)
+	next.RawQuery = query
+	return next, nil
+}

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+const recordingsAbout = `Lists the recordings of an archive that the token may rewind, one for each run of a
+broadcast. With --open it has one announced at the relays, and prints its name there.
+` + archiveAbout
+
+// recordings is the command line of "moqmesh recordings".
+type recordings struct {
+	flags      *flagSet
+	archive    *archiveClient
+	json, open bool
+	runID      string
+}
+
+func newRecordings() *recordings {
+	f := newFlags("moqmesh recordings", "URL", recordingsAbout)
+	c := &recordings{flags: f, archive: addArchive(f, "only the broadcasts at and below this `PATH`")}
+	f.BoolVar(&c.json, "json", false, "print a JSON object for each recording")
+	f.BoolVar(&c.open, "open", false, "announce a recording of the broadcast that --name names")
+	f.StringVar(&c.runID, "run", "", "with --open, the `ID` of the run; default: the newest")
+	return c
+}
+
+func (c *recordings) parse(args []string) error {
+	switch err := c.archive.parse(args); {
+	case err != nil:
+		return err
+	case c.open && c.archive.name == "":
+		return c.flags.wrong("--open needs --name")
+	case !c.open && c.runID != "":
+		return c.flags.wrong("--run needs --open")
+	}
+	return nil
+}
+
+func (c *recordings) run(ctx context.Context, std streams) error {
+	if c.open {
+		var opened apitypes.OpenRecording
+		if err := c.ask(ctx, http.MethodPost, "open", url.Values{"run": {c.runID}}, &opened); err != nil {
+			return err
+		}
+		if c.json {
+			return json.NewEncoder(std.out).Encode(opened)
+		}
+		_, err := fmt.Fprintln(std.out, text.Printable(opened.Path))
+		return err
+	}
+	var all []apitypes.Recording
+	for after := ""; ; {
+		var page apitypes.Recordings
+		if err := c.ask(ctx, http.MethodGet, "recordings", url.Values{"after": {after}}, &page); err != nil {
+			return err
+		}
+		if all = append(all, page.Recordings...); page.Next == "" || page.Next == after {
+			return c.print(std.out, all)
+		}
+		after = page.Next
+	}
+}
+
+func (c *recordings) ask(ctx context.Context, method, route string, query url.Values, into any) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	res, err := c.archive.call(ctx, method, c.archive.address(route, query))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = res.Body.Close() }()
+	if err := json.NewDecoder(io.LimitReader(res.Body, 256<<20)).Decode(into); err != nil {
+		return fmt.Errorf("read the answer of %s: %w", c.archive.base.Host, err)
+	}
+	return nil
+}
+
+func (c *recordings) print(out io.Writer, all []apitypes.Recording) error {
+	if c.json {
+		for _, r := range all {
+			if err := json.NewEncoder(out).Encode(r); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	w := newTable(out, "BROADCAST\tRUN\tSTATE\tSINCE\tFROM\tTO\tSIZE\tGAPS")
+	position := func(seconds float64) time.Duration { return time.Duration(seconds) * time.Second }
+	for _, r := range all {
+		state, gaps := "ended", 0
+		if r.Live {
+			state = "live"
+		}
+		for _, t := range r.Tracks {
+			gaps += len(t.Gaps)
+		}
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%v\t%v\t%s\t%d\n", // Flush reports errors
+			text.Printable(r.Broadcast), text.Printable(r.Run), state, r.First.Format(time.RFC3339), position(r.From), position(r.To), traffic(&r.Bytes), gaps)
+	}
+	return w.Flush()
+}
