@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/internal/relaylink"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -30,7 +31,7 @@ type Server struct {
 	log       *slog.Logger
 	settings  atomic.Pointer[settings]
 	rules     atomic.Pointer[rules]
-	link      *relaylink.Link
+	link      link
 	gate      *httpgate.Gate
 	store     *store.Store
 	recorder  *recorder.Recorder
@@ -48,23 +49,35 @@ type settings struct {
 	patterns token.Patterns
 }
 
+// link is the sessions with the relays.
+type link interface {
+	Run(context.Context)
+	Ready() error
+	Sessions() int
+}
+
 // New opens the folder and the listeners of a valid configuration. The caller must call Run, which closes them.
-func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (_ *Server, err error) {
-	s := &Server{log: log, reloadc: make(chan struct{}, 1)}
-	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: int64(cfg.Cache), Log: log}); err != nil {
+func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (*Server, error) {
+	l, err := relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: int64(cfg.Cache), Log: log})
+	if err != nil {
 		return nil, err
 	}
-	trust, err := conf.Trust(ctx, cfg.Push.Root)
-	if err != nil {
-		return nil, fmt.Errorf("push.root: %w", err)
-	}
-	s.pusher = push.New(s.link.Origin, trust, log)
 	opts := store.Options{Log: log}
 	if cfg.S3.URL != "" {
 		if opts.Bucket, err = bucket.New(ctx, cfg.S3); err != nil {
 			return nil, err
 		}
 	}
+	return newServer(ctx, cfg, l, l.Origin, opts)
+}
+
+func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin, opts store.Options) (_ *Server, err error) {
+	log := opts.Log
+	trust, err := conf.Trust(ctx, cfg.Push.Root)
+	if err != nil {
+		return nil, fmt.Errorf("push.root: %w", err)
+	}
+	s := &Server{log: log, link: l, pusher: push.New(origin, trust, log), reloadc: make(chan struct{}, 1)}
 	if s.store, err = store.Open(ctx, cfg.Folder, opts); err != nil {
 		return nil, err
 	}
@@ -73,9 +86,9 @@ func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (_ *Server, err
 			err = errors.Join(err, s.close())
 		}
 	}()
-	s.replays = replays.New(s.link.Origin, s.store, cfg.Linger)
+	s.replays = replays.New(origin, s.store, cfg.Linger)
 	s.recorder = recorder.New(recorder.Config{
-		Origin: s.link.Origin, Store: s.store, Wanted: s.wanted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
+		Origin: origin, Store: s.store, Wanted: s.wanted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
 		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.replays.Announce, Log: log,
 	})
 	if err := s.loadRules(cfg.API); err != nil {

@@ -50,28 +50,39 @@ type groupCopy struct {
 	stored int // frames
 }
 
-// copy reads live, if that is not nil, and fetches the rest. It reports whether the group is whole. One that stays incomplete is
-// noted as lost, unless the track or ctx has ended: then the next copy can continue it.
-func (g *groupCopy) copy(ctx context.Context, live frameReader) bool {
-	stored, whole, err := g.w.Resume(ctx, g.group)
-	if whole {
-		return true
+// outcome is how the copy of a group has ended.
+type outcome int
+
+const (
+	whole       outcome = iota
+	cut                 // its rest is lost
+	absent              // no frame of it could be had
+	interrupted         // by the end of the track or the context; the next copy can continue it
+)
+
+// copy reads live, if that is not nil, and fetches the rest.
+func (g *groupCopy) copy(ctx context.Context, live frameReader) outcome {
+	stored, isWhole, err := g.w.Resume(ctx, g.group)
+	if isWhole {
+		return whole
 	}
 	defer g.w.Leave(g.group)
 	if g.stored = stored; err == nil {
 		err = g.complete(ctx, live)
 	}
-	if err == nil {
-		return true
-	}
-	if g.track.Err() != nil || ctx.Err() != nil && context.Cause(ctx) != errTooManyGroups {
-		return false
+	switch {
+	case err == nil:
+		return whole
+	case g.track.Err() != nil || ctx.Err() != nil && context.Cause(ctx) != errTooManyGroups:
+		return interrupted
+	case g.stored == 0:
+		return absent
 	}
 	g.w.Lose(store.Gap{From: g.group, To: g.group})
-	if g.stored > 0 && g.w.Finish(g.group, false) != nil {
+	if g.w.Finish(g.group, false) != nil {
 		g.w.Abandon(g.group)
 	}
-	return false
+	return cut
 }
 
 func (g *groupCopy) complete(ctx context.Context, live frameReader) (err error) {

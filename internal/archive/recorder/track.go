@@ -44,8 +44,9 @@ type trackCopy struct {
 }
 
 type groupResult struct {
-	group          uint64
-	fetched, found bool
+	group   uint64
+	fetched bool
+	outcome outcome
 }
 
 // copy returns nil once the track has ended and all that can be had of it is stored.
@@ -98,7 +99,7 @@ func (c *trackCopy) recall(ctx context.Context) {
 	groups, _ := c.w.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }}) // the store logs its errors
 	for _, g := range groups {
 		if g.Date >= since {
-			c.lose(c.holes.saw(time.Now(), g.Number))
+			c.holes.saw(time.Now(), g.Number)
 		}
 	}
 	c.holes.forget(c.w.Gaps())
@@ -108,6 +109,7 @@ func (c *trackCopy) recall(ctx context.Context) {
 func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) error {
 	c.copying, c.donec = make(map[uint64]context.CancelCauseFunc), make(chan groupResult, maxGroups)
 	ctx, cancel := context.WithCancel(ctx)
+	defer c.noteLost(true)
 	defer c.work.Wait()
 	defer cancel()
 	tick := time.NewTicker(time.Second)
@@ -119,7 +121,7 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 			return err
 		}
 		if complete {
-			c.lose(c.holes.saw(time.Now(), end)) // as if the group after the last had come
+			c.holes.saw(time.Now(), end) // as if the group after the last had come
 		}
 		c.heal(ctx, complete, complete || time.Since(began) >= reorderWait)
 		if complete && len(c.copying) == 0 {
@@ -131,6 +133,7 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 			c.settle(result)
 			blocked = false
 		case <-tick.C:
+			c.noteLost(false)
 			_ = c.w.Advance() // the store logs its errors
 			if blocked {      // by groups that never end
 				c.copying[slices.Min(slices.Collect(maps.Keys(c.copying)))](errTooManyGroups)
@@ -146,10 +149,10 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 func (c *trackCopy) takeNew(ctx context.Context, sub *moq.Subscription) {
 	for len(c.copying) < maxGroups {
 		if r, ok := sub.Next(); ok {
-			c.lose(c.holes.saw(time.Now(), r.Sequence()))
+			c.holes.saw(time.Now(), r.Sequence())
 			c.start(ctx, r.Sequence(), &r)
 		} else if d, ok := sub.NextDatagram(); ok {
-			c.lose(c.holes.saw(time.Now(), d.Sequence))
+			c.holes.saw(time.Now(), d.Sequence)
 			c.start(ctx, d.Sequence, &datagram{frame: moq.Frame{Timestamp: d.Timestamp, Payload: d.Payload}})
 		} else {
 			return
@@ -190,14 +193,18 @@ func (c *trackCopy) start(ctx context.Context, group uint64, live frameReader) {
 func (c *trackCopy) settle(result groupResult) {
 	if delete(c.copying, result.group); result.fetched {
 		c.fetching--
-		if c.track.Err() == nil { // else the next copy finds the holes again
-			c.lose(c.holes.answered(result.group, result.found))
-		}
+	}
+	switch {
+	case result.outcome == absent:
+		c.holes.lacks(time.Now(), result.group)
+	case result.outcome == whole && result.fetched:
+		c.holes.found()
 	}
 }
 
-func (c *trackCopy) lose(gaps []store.Gap) {
-	for _, g := range gaps {
+// noteLost stores the gaps that are final, or with all set, all that the publisher has refused.
+func (c *trackCopy) noteLost(all bool) {
+	for _, g := range c.holes.lost(time.Now(), all) {
 		c.w.Lose(g)
 	}
 }

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -161,16 +162,20 @@ func (t *Track) Describe(f Format, anew bool) {
 func (t *Track) Lose(g Gap) {
 	t.run.store.Counters.Lost.Add(g.To - g.From + 1)
 	t.update(func() {
-		gaps := t.state.Gaps
-		if n := len(gaps); n > 0 && (gaps[n-1].To+1 == g.From || g.To+1 == gaps[n-1].From) {
-			gaps[n-1] = Gap{min(gaps[n-1].From, g.From), max(gaps[n-1].To, g.To)}
-			return
-		}
-		t.state.Gaps = append(gaps[max(len(gaps)+1-maxGaps, 0):], g)
+		gaps := slices.DeleteFunc(t.state.Gaps, func(o Gap) bool {
+			touches := o.From <= g.To+1 && g.From <= o.To+1
+			if touches {
+				g = Gap{min(g.From, o.From), max(g.To, o.To)}
+			}
+			return touches
+		})
+		i, _ := slices.BinarySearchFunc(gaps, g, func(a, b Gap) int { return cmp.Compare(a.From, b.From) })
+		gaps = slices.Insert(gaps, i, g)
+		t.state.Gaps = gaps[max(len(gaps)-maxGaps, 0):]
 	})
 }
 
-// Gaps returns the latest of what Lose was told.
+// Gaps returns the latest of what Lose was told, sorted.
 func (t *Track) Gaps() []Gap {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -35,11 +35,18 @@ func Limit(t *testing.T, n uint64) (lift func()) {
 // Limits of a few kilobytes need it: "go test" keeps a list of the files that a process opens, which ends there, too.
 func Alone(t *testing.T) bool {
 	t.Helper()
+	return rerun(t)
+}
+
+// rerun is Alone behind a command that prepares the process.
+func rerun(t *testing.T, command ...string) bool {
+	t.Helper()
 	const name = "MOQMESH_TEST_ALONE"
 	if os.Getenv(name) != "" {
 		return true
 	}
-	alone := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=5m")
+	command = append(command, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=5m")
+	alone := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	alone.Env = append(os.Environ(), name+"=1")
 	if out, err := alone.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
