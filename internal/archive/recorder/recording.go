@@ -202,7 +202,15 @@ func (r *recording) describe(name string) {
 		return
 	}
 	f, listed := r.formats[name]
-	if old := t.Format(); listed && (old.Kind != f.Kind || !bytes.Equal(old.Hang, f.Hang) || !bytes.Equal(old.MSF, f.MSF)) {
+	old := t.Format()
+	// The two catalogs drop a track one after the other, and what the first said is still needed to play it.
+	if f.Hang == nil {
+		f.Hang = old.Hang
+	}
+	if f.MSF == nil {
+		f.MSF = old.MSF
+	}
+	if listed && (old.Kind != f.Kind || !bytes.Equal(old.Hang, f.Hang) || !bytes.Equal(old.MSF, f.MSF)) {
 		t.Describe(f, !catalog.SameDecoder(old, f))
 	}
 }
