@@ -15,11 +15,13 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 const archiveAbout = `
-URL is the address at which an archive listens, such as https://archive.example/. You can
-set it in MOQMESH_ARCHIVE instead, and a token with the right to rewind in MOQ_JWT.
+URL is the address at which an archive listens, such as https://archive.example/. Names
+of broadcasts are relative to its path. You can set it in MOQMESH_ARCHIVE instead, and a
+token with the right to rewind in MOQ_JWT.
 `
 
 // archiveClient is how a command reaches an archive.
@@ -61,7 +63,7 @@ func (a *archiveClient) parse(args []string) error {
 // address returns the URL of a route for the name.
 func (a *archiveClient) address(route string, query url.Values) *url.URL {
 	u := *a.base
-	u.Path, u.RawPath, u.RawQuery = strings.TrimSuffix(u.Path, "/")+"/"+route+"/"+a.name, "", query.Encode()
+	u.Path, u.RawPath, u.RawQuery = "/"+route+"/"+token.Join(u.Path, a.name), "", query.Encode()
 	return &u
 }
 

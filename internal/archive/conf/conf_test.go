@@ -11,7 +11,7 @@ func TestDestinations(t *testing.T) {
 	for entry, want := range map[string]Destination{
 		"cam.hang=rtmp://a.example/live2/KEY":       {"cam.hang", "rtmp://a.example/live2", "KEY", "a.example"},
 		" /a/cam = rtmps://a:443/x/y/KEY?s=1/2&t=3": {"a/cam", "rtmps://a:443/x/y", "KEY?s=1/2&t=3", "a:443"},
-		"cam=rtmp://user:KEY@a/live#b/KEY":          {"cam", "rtmp://user:KEY@a/live", "b/KEY", "a"},
+		"cam=rtmp://a/live#b/KEY":                   {"cam", "rtmp://a/live", "b/KEY", "a"},
 		"cam=rtmp://a/cam?token=KEY":                {"cam", "rtmp://a/cam?token=KEY", "", "a"},
 	} {
 		if got, err := (Push{To: []string{entry}}).Destinations(); err != nil || got[0] != want {
@@ -26,6 +26,7 @@ func TestProblemsNameTheKeyAndNoSecret(t *testing.T) {
 		"--push cam=https://a/live/SECRET":                                 "--push",
 		"--push cam=rtmp://a:SECRET/live/x":                                "--push",
 		"--push a=rtmp://a/live/SECRET --push b=rtmp://a/live/SECRET":      "--push",
+		"--push cam=rtmp://user:SECRET@a/live/x":                           "not supported",
 		"--record a/**/**":                                                 "--record",
 		"--retention-age 5s":                                               "--retention-age",
 		"--s3-url https://k:SECRET@a/b --s3-role":                          "--s3-url",

@@ -63,6 +63,9 @@ func parseDestination(entry string) (d Destination, err error) {
 	if err != nil || u.Scheme != "rtmp" && u.Scheme != "rtmps" || u.Hostname() == "" || strings.Trim(u.Path, "/") == "" {
 		return Destination{}, malformed
 	}
+	if u.User != nil {
+		return Destination{}, errors.New("logins with a user and a password are not supported: use the server's stream key")
+	}
 	d.Host = u.Host
 	return d, nil
 }

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
@@ -10,38 +11,41 @@ import (
 	"net"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/bluenviron/gortmplib"
+	"github.com/bluenviron/gortmplib/pkg/amf0"
+	"github.com/bluenviron/gortmplib/pkg/bytecounter"
+	"github.com/bluenviron/gortmplib/pkg/handshake"
+	"github.com/bluenviron/gortmplib/pkg/rawmessage"
 
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
 )
 
+// The commands are sent here, not by gortmplib.Client: that fails at the onFCPublish of ffmpeg, and cannot answer pings beside a
+// writer.
+
 const (
 	// timeout is how long a server may take to accept a stream, and to take a message.
 	timeout = 10 * time.Second
-	// maxPrelude bounds what a server may send before it accepts a stream. The library parses commands recursively.
-	maxPrelude = 64 << 10
-	// chunkSize is that of OBS, which every server takes.
-	chunkSize = 4096
-	// max24 is the most that a field of 24 bits holds. As a timestamp it says that the real one follows the header.
-	max24 = 1<<24 - 1
+	// maxMessage bounds the bytes that a server may send for one message. The library parses commands recursively.
+	maxMessage = 64 << 10
+
+	pingRequest, pingResponse = 6, 7
 )
 
-// conn is a connection to an RTMP server that has accepted a stream.
+var errClosed = errors.New("the server has closed the connection")
+
+// conn is a connection to an RTMP server. One goroutine reads it.
 type conn struct {
-	client *gortmplib.Client
-	socket *limitedConn
-	stop   func() bool
-	buffer []byte
+	socket  net.Conn
+	stop    func() bool
+	limit   io.LimitedReader
+	in      *rawmessage.Reader
+	stream  uint32 // that the server has made for the media
+	writing sync.Mutex
+	buffer  []byte // guarded by writing
 }
-
-type limitedConn struct {
-	net.Conn
-	limited io.Reader
-}
-
-func (c *limitedConn) Read(p []byte) (int, error) { return c.limited.Read(p) }
 
 // dial publishes at a destination. The connection is closed when ctx ends.
 func dial(ctx context.Context, d conf.Destination, trust *tls.Config) (*conn, error) {
@@ -49,52 +53,156 @@ func dial(ctx context.Context, d conf.Destination, trust *tls.Config) (*conn, er
 	if err != nil {
 		return nil, errors.New("the URL cannot be read")
 	}
-	u.Fragment = d.Key // where the library takes the name of the stream from
-	c := &conn{client: &gortmplib.Client{URL: u, Publish: true}}
-	port := "1935"
-	dialer := new(net.Dialer).DialContext
+	limited := &net.Dialer{Timeout: timeout}
+	port, connect := "1935", limited.DialContext
 	if u.Scheme == "rtmps" {
-		port, dialer = "443", (&tls.Dialer{Config: trust}).DialContext
+		port, connect = "443", (&tls.Dialer{NetDialer: limited, Config: trust}).DialContext
 	}
-	if u.Port() != "" {
-		port = u.Port()
+	socket, err := connect(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+	if err != nil {
+		return nil, err
 	}
-	c.client.DialTLSContext = func(ctx context.Context, network, _ string) (net.Conn, error) { // used for both schemes if it is set
-		socket, err := dialer(ctx, network, net.JoinHostPort(u.Hostname(), port))
-		if err != nil {
-			return nil, err
+	c := &conn{socket: socket, limit: io.LimitedReader{R: socket}}
+	c.stop = context.AfterFunc(ctx, func() { _ = socket.Close() })
+	if err := c.publish(strings.TrimPrefix(u.RequestURI(), "/"), d.Server, d.Key); err != nil {
+		if c.close(); errors.Is(err, errClosed) {
+			err = errors.New("the server refuses the stream: check the key, and that nobody else sends with it")
 		}
-		c.socket = &limitedConn{socket, io.LimitReader(socket, maxPrelude)}
-		return c.socket, nil
-	}
-	opening, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if err := c.client.Initialize(opening); err != nil {
-		return nil, explain(opening, err)
-	}
-	c.stop = context.AfterFunc(ctx, c.client.Close)
-	if err := c.write(message{kind: chunkSizeMessage, payload: binary.BigEndian.AppendUint32(nil, chunkSize)}); err != nil {
-		c.close()
 		return nil, err
 	}
 	return c, nil
 }
 
-// explain leaves out what a server has answered, which may repeat the key.
-func explain(ctx context.Context, err error) error {
-	switch {
-	case ctx.Err() != nil:
-		return fmt.Errorf("the server has not accepted the stream within %v", timeout)
-	case strings.HasPrefix(err.Error(), "bad result"), errors.Is(err, io.EOF): // the library has no error values
-		return errors.New("the server refuses the stream: check the key, and that nobody else sends with it")
+// publish has the server accept a stream, with the commands that OBS sends.
+func (c *conn) publish(app, server, key string) error {
+	if err := c.socket.SetDeadline(time.Now().Add(timeout)); err != nil {
+		return err
 	}
-	return err
+	if _, _, err := handshake.DoClient(c.socket, false, false); err != nil {
+		return fmt.Errorf("handshake: %w", err)
+	}
+	counted := bytecounter.NewReader(&c.limit)
+	c.in = rawmessage.NewReader(counted, counted, func(received uint32) error { return c.control(ackMessage, received) })
+	if err := c.control(chunkSizeMessage, chunkSize); err != nil {
+		return err
+	}
+	if _, err := c.call(1, "connect", amf0.Object{
+		{Key: "app", Value: app}, {Key: "type", Value: "nonprivate"}, {Key: "flashVer", Value: "FMLE/3.0 (compatible; moqmesh)"}, {Key: "tcUrl", Value: server},
+	}); err != nil {
+		return err
+	}
+	if err := errors.Join(c.command(2, "releaseStream", nil, key), c.command(3, "FCPublish", nil, key)); err != nil {
+		return err
+	}
+	created, err := c.call(4, "createStream", nil)
+	if err != nil {
+		return err
+	}
+	id, _ := created[len(created)-1].(float64)
+	c.stream = uint32(id)
+	if err := c.command(5, "publish", nil, key, "live"); err != nil {
+		return err
+	}
+	for {
+		reply, err := c.next()
+		if err != nil {
+			return err
+		}
+		if code, err := status(reply); err != nil || code == "NetStream.Publish.Start" {
+			return errors.Join(err, c.socket.SetReadDeadline(time.Time{}))
+		}
+	}
+}
+
+// call sends a command, and returns the answer with its transaction id.
+func (c *conn) call(id float64, name string, args ...any) (reply amf0.Data, err error) {
+	for err = c.command(id, name, args...); err == nil; {
+		if reply, err = c.next(); err != nil || len(reply) < 2 || reply[1] != any(id) {
+			continue
+		}
+		if reply[0] != "_result" {
+			return nil, errClosed
+		}
+		return reply, nil
+	}
+	return nil, err
+}
+
+// status returns the code of an onStatus. Its description stays out of the error, because it may repeat the key.
+func status(reply amf0.Data) (code string, err error) {
+	if len(reply) < 4 || reply[0] != "onStatus" {
+		return "", nil
+	}
+	info, _ := reply[3].(amf0.Object)
+	if array, ok := reply[3].(amf0.ECMAArray); ok {
+		info = amf0.Object(array)
+	}
+	code, _ = info.GetString("code")
+	if level, _ := info.GetString("level"); level == "error" {
+		return code, fmt.Errorf("the server refuses the stream: %.60q", code)
+	}
+	return code, nil
+}
+
+// next returns the server's next command, and does what its control messages ask for.
+func (c *conn) next() (command amf0.Data, err error) {
+	for err == nil {
+		c.limit.N = maxMessage
+		m, readErr := c.in.Read()
+		switch {
+		case errors.Is(readErr, io.EOF), errors.Is(readErr, io.ErrUnexpectedEOF):
+			return nil, errClosed
+		case readErr != nil:
+			return nil, readErr
+		case m.Type == commandMessage:
+			if command, err := amf0.Unmarshal(m.Body); err == nil { // else it is none of those that we wait for
+				return command, nil
+			}
+		case len(m.Body) < 4:
+		case m.Type == chunkSizeMessage:
+			err = c.in.SetChunkSize(binary.BigEndian.Uint32(m.Body))
+		case m.Type == windowMessage:
+			c.in.SetWindowAckSize(binary.BigEndian.Uint32(m.Body))
+		case m.Type == userControlMessage && binary.BigEndian.Uint16(m.Body) == pingRequest:
+			err = c.write(message{kind: userControlMessage, header: []byte{0, pingResponse}, payload: m.Body[2:]})
+		}
+	}
+	return nil, err
+}
+
+// listen answers the server until it ends the stream, or we do.
+func (c *conn) listen() error {
+	for {
+		reply, err := c.next()
+		if err == nil {
+			_, err = status(reply)
+		}
+		if errors.Is(err, net.ErrClosed) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+func (c *conn) control(kind byte, value uint32) error {
+	return c.write(message{kind: kind, payload: binary.BigEndian.AppendUint32(nil, value)})
+}
+
+func (c *conn) command(id float64, name string, args ...any) error {
+	payload, err := append(amf0.Data{name, id}, args...).Marshal()
+	if err != nil {
+		return err
+	}
+	return c.write(message{kind: commandMessage, stream: c.stream, payload: payload})
 }
 
 func (c *conn) write(m message) error {
 	if size := len(m.header) + len(m.payload); size > max24 {
 		return fmt.Errorf("a frame of %d bytes is too large for RTMP", size)
 	}
+	c.writing.Lock()
+	defer c.writing.Unlock()
 	if err := c.socket.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
@@ -103,38 +211,7 @@ func (c *conn) write(m message) error {
 	return err
 }
 
-// appendChunks encodes a message with a full header, which depends on no message before it (RTMP, section 5.3.1).
-func (m message) appendChunks(b []byte) []byte {
-	chunkStream, stream := byte(4), uint32(1) // the library accepts no other message stream from createStream
-	if m.kind == chunkSizeMessage {
-		chunkStream, stream = 2, 0
-	}
-	var extended []byte
-	if m.time >= max24 {
-		extended = binary.BigEndian.AppendUint32(nil, m.time)
-	}
-	b = binary.BigEndian.AppendUint32(b, uint32(chunkStream)<<24|min(m.time, max24))
-	b = binary.BigEndian.AppendUint32(b, uint32(len(m.header)+len(m.payload))<<8|uint32(m.kind))
-	b = append(append(binary.LittleEndian.AppendUint32(b, stream), extended...), m.header...)
-	for rest, room := m.payload, chunkSize-len(m.header); ; room = chunkSize {
-		n := min(room, len(rest))
-		if b, rest = append(b, rest[:n]...), rest[n:]; len(rest) == 0 {
-			return b
-		}
-		b = append(append(b, 0xc0|chunkStream), extended...)
-	}
-}
-
-// drain discards what the server sends, and returns an error when it hangs up. Pings stay unanswered: servers send them to
-// connections that are idle.
-func (c *conn) drain() error {
-	if _, err := io.Copy(io.Discard, c.socket.Conn); errors.Is(err, net.ErrClosed) {
-		return nil // by us
-	}
-	return errors.New("the server has closed the connection")
-}
-
 func (c *conn) close() {
 	c.stop()
-	c.client.Close()
+	_ = c.socket.Close() // nothing waits to be sent
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/bytecounter"
 	"github.com/bluenviron/gortmplib/pkg/rawmessage"
 
-	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
 // After 4 hours and 40 minutes a timestamp no longer fits its field.
@@ -18,7 +18,7 @@ func TestChunksOfALongStream(t *testing.T) {
 	times := []uint32{0, max24 - 1, max24, max24 + 40}
 	payload := bytes.Repeat([]byte("0123456789"), chunkSize/4)
 	for _, at := range times {
-		stream = message{videoMessage, at, []byte("head"), payload}.appendChunks(stream)
+		stream = message{videoMessage, 1, at, []byte("head"), payload}.appendChunks(stream)
 	}
 	in := bytecounter.NewReader(bytes.NewReader(stream))
 	r := rawmessage.NewReader(in, in, func(uint32) error { return nil })
@@ -51,7 +51,7 @@ func TestTags(t *testing.T) {
 		{false, true, "", codedFrames, "\xaf\x01"},
 		{false, true, "Opus", sequenceStart, "\x90Opus"},
 	} {
-		track := track{Track: &media.Track{Video: c.video}, codec: codec{fourCC: c.fourCC}}
+		track := track{init: &cmaf.Init{Video: c.video}, codec: codec{fourCC: c.fourCC}}
 		if got := track.tag(c.packet, c.key, -2, nil).header; string(got) != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}

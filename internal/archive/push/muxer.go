@@ -2,12 +2,14 @@ package push
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/bluenviron/gortmplib/pkg/amf0"
+	"github.com/bluenviron/mediacommon/v2/pkg/codecs/mpeg4audio"
 
 	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
@@ -15,14 +17,6 @@ import (
 // The tags of FLV and of enhanced RTMP (version 2) are made here, since gortmplib's writer marks no key frame of the enhanced
 // codecs, keeps one parameter set of each kind, and panics on those that it cannot parse. Samples and configurations of MP4 go
 // into them unchanged.
-
-// The types of RTMP messages.
-const (
-	chunkSizeMessage = 1
-	audioMessage     = 8
-	videoMessage     = 9
-	dataMessage      = 18
-)
 
 // The bits of a tag's first byte.
 const (
@@ -37,14 +31,6 @@ const (
 // The packet types, which both kinds of tags share.
 const sequenceStart, codedFrames = 0, 1
 
-// message is a message of RTMP.
-type message struct {
-	kind    byte
-	time    uint32 // in milliseconds; it wraps around
-	header  []byte
-	payload []byte
-}
-
 // codec says how a track is sent.
 type codec struct {
 	fourCC string // of enhanced RTMP; "" = H.264 or AAC, in the form that every server takes
@@ -54,6 +40,7 @@ type codec struct {
 func codecOf(t *track) (c codec, err error) {
 	// The boxes of a visual sample entry follow 78 bytes of fields (ISO/IEC 14496-12, section 12.1.3).
 	box := func(name string) []byte { return cmaf.Child(t.init.Entry[min(8+78, len(t.init.Entry)):], name) }
+	description, _ := hex.DecodeString(t.Description) // what is not hex counts as missing
 	switch kind, _, _ := strings.Cut(t.Codec, "."); {
 	case kind == "avc1" || kind == "avc3":
 		c = codec{"", box("avcC")}
@@ -61,13 +48,18 @@ func codecOf(t *track) (c codec, err error) {
 		c = codec{"hvc1", box("hvcC")}
 	case kind == "av01":
 		c = codec{"av01", box("av1C")}
+	case t.Codec == "mp4a.40.2" && len(description) == 0: // AAC-LC needs no more than the catalog says
+		config := mpeg4audio.AudioSpecificConfig{Type: mpeg4audio.ObjectTypeAACLC, SampleRate: t.SampleRate, ChannelConfig: uint8(min(t.Channels, 7))}
+		c.config, _ = config.Marshal() // nil after an error
 	case strings.HasPrefix(t.Codec, "mp4a.40."):
-		c = codec{"", t.Description}
+		c = codec{"", description}
+	case kind == "opus" && len(description) == 0 && t.Channels <= 2: // the header of RFC 7845, section 5.1, at 48 kHz
+		c = codec{"Opus", append([]byte("OpusHead\x01"), byte(t.Channels), 0, 0, 0x80, 0xbb, 0, 0, 0, 0, 0)}
 	case kind == "opus":
-		c = codec{"Opus", t.Description}
+		c = codec{"Opus", description}
 	}
 	if len(c.config) == 0 {
-		return c, fmt.Errorf("%s is not restreamed: want H.264, H.265 or AV1, and AAC or Opus", t.Codec)
+		return c, fmt.Errorf("%q is not restreamed: want H.264, H.265 or AV1, and AAC or Opus, with their configuration", t.Codec)
 	}
 	return c, nil
 }
@@ -82,9 +74,9 @@ func (t *track) tag(packet byte, key bool, offset int32, payload []byte) message
 	composition := binary.BigEndian.AppendUint32(nil, uint32(offset))[1:]
 	m := message{kind: videoMessage, payload: payload}
 	switch {
-	case !t.Video && len(fourCC) == 0:
+	case !t.init.Video && len(fourCC) == 0:
 		m.kind, m.header = audioMessage, []byte{aacTag, packet}
-	case !t.Video:
+	case !t.init.Video:
 		m.kind, m.header = audioMessage, append([]byte{enhancedAudio | packet}, fourCC...)
 	case len(fourCC) == 0:
 		m.header = append([]byte{frame | flvH264, packet}, composition...)
@@ -105,7 +97,7 @@ type muxer struct {
 
 // messages returns what to send for a sample; nothing for one from before the start.
 func (m *muxer) messages(t *track, s cmaf.Sample) (out []message) {
-	dts := t.Time(s.DTS)
+	dts := t.time(s.DTS)
 	if !m.begun && t == m.tracks[0] && s.Key {
 		m.begun, m.zero = true, dts
 		out = append(out, m.metadata())
@@ -117,7 +109,7 @@ func (m *muxer) messages(t *track, s cmaf.Sample) (out []message) {
 		return nil
 	}
 	milliseconds := func(at time.Duration) int64 { return (at - m.zero).Round(time.Millisecond).Milliseconds() }
-	sample := t.tag(codedFrames, s.Key, int32(milliseconds(t.Time(s.PTS))-milliseconds(dts)), s.Payload)
+	sample := t.tag(codedFrames, s.Key, int32(milliseconds(t.time(s.PTS))-milliseconds(dts)), s.Payload)
 	sample.time = uint32(milliseconds(dts))
 	return append(out, sample)
 }
@@ -136,7 +128,7 @@ func (m *muxer) metadata() message {
 			}
 			return float64(binary.BigEndian.Uint32([]byte(t.codec.fourCC)))
 		}
-		if t.Video {
+		if t.init.Video {
 			add("videocodecid", id(flvH264))
 			add("width", float64(t.Width))
 			add("height", float64(t.Height))

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/archive/catalog"
 	"github.com/moqmesh/moqmesh/internal/cmaf"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -53,23 +54,18 @@ func (s *stream) run(ctx context.Context) error {
 
 // followCatalog chooses the tracks from the first catalog that has any. It returns when a later one calls for others.
 func (s *stream) followCatalog(ctx context.Context, chosen chan<- []*track) error {
+	var doc []byte
 	var tracks []*track
 	for f, err := range client.Frames(ctx, s.broadcast, moq.TrackKey{Suffix: s.suffix, Name: media.HangCatalog}, moq.SubscribeOptions{Priority: 255}) {
 		if err != nil {
 			return s.sourceError(media.HangCatalog, err)
 		}
-		if f.Index > 0 { // a merge patch; no publisher changes its tracks that way
-			continue
+		if doc, err = catalog.Apply(doc, f.Index, f.Payload); err != nil {
+			return fmt.Errorf("the catalog: %w", err)
 		}
-		inits, err := media.Playable(f.Payload)
-		if err != nil {
-			return err
-		}
-		if len(inits) == 0 {
-			continue
-		}
-		next, skipped := choose(inits)
+		next, skipped := choose(doc)
 		switch {
+		case len(next)+len(skipped) == 0: // publishers begin and end with empty catalogs
 		case tracks != nil && !sameTracks(tracks, next):
 			return errEnded
 		case tracks != nil:
@@ -127,7 +123,7 @@ func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) e
 		return err
 	}
 	defer conn.close()
-	g.Go(conn.drain)
+	g.Go(conn.listen)
 	var inputs [2]input
 	for i, t := range tracks {
 		samples := make(chan cmaf.Sample, 64)
@@ -141,6 +137,7 @@ func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) e
 			return err
 		}
 		for _, message := range m.messages(in.track, in.head) {
+			message.stream = conn.stream
 			if err := conn.write(message); err != nil {
 				return err
 			}
@@ -182,7 +179,7 @@ func earliest(ctx context.Context, inputs *[2]input) (*input, error) {
 	a, b := &inputs[0], &inputs[1]
 	for {
 		switch {
-		case a.held && b.held && b.track.Time(b.head.DTS) < a.track.Time(a.head.DTS), b.held && !a.held && a.idle():
+		case a.held && b.held && b.track.time(b.head.DTS) < a.track.time(a.head.DTS), b.held && !a.held && a.idle():
 			return b, nil
 		case a.held && (b.held || b.idle()):
 			return a, nil
