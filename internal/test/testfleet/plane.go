@@ -27,6 +27,8 @@ type Plane struct {
 	Addr string // of the API
 	api  *testproc.Process
 	Hook *AlertHook
+	// RelayEnv are further variables of the relays that are started from now on.
+	RelayEnv []string
 }
 
 // StartPlane runs a control API for a fleet of two regions. The relays of the west are
@@ -137,6 +139,7 @@ file = %[8]q
 `, addr, testrelay.SourceAddr, p.Addr, peerToken, p.path(node+".scope"), admin, p.path("admin.key"), p.path(node+".jsonl")))
 	cmd := exec.Command(testproc.Program(p.t, "moqmesh-relay"), p.path(node+".toml"))
 	cmd.Env = append(os.Environ(), "MOQ_ADMISSION=false") // other tests keep this machine busy
+	cmd.Env = append(cmd.Env, p.RelayEnv...)
 	r := testproc.Start(p.t, node, cmd)
 	p.write(node+".pid", fmt.Sprint(cmd.Process.Pid))
 	testproc.Eventually(p.t, node+" serves", func() error {

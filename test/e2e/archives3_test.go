@@ -1,0 +1,144 @@
+//go:build e2e && long
+
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/bucket"
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// seaweed is an S3 server on loopback that checks signatures.
+type seaweed struct {
+	t        *testing.T
+	args     []string
+	settings conf.S3
+	*testproc.Process
+}
+
+func startSeaweed(t *testing.T) *seaweed {
+	dir := t.TempDir()
+	identities := filepath.Join(dir, "s3.json")
+	const doc = `{"identities":[{"name":"archive","credentials":[{"accessKey":"id","secretKey":"secret"}],"actions":["Admin","Read","List","Write"]}]}`
+	if err := os.WriteFile(identities, []byte(doc), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := &seaweed{t: t, settings: conf.S3{Region: "us-east-1", AccessKey: "id", SecretKey: "secret"}, args: []string{
+		"server", "-dir", dir, "-s3", "-s3.config", identities, "-ip", "127.0.0.1", "-ip.bind", "127.0.0.1", "-s3.port.iceberg", "0",
+		"-master.telemetry=false", "-master.volumeSizeLimitMB", "64", "-volume.max", "100",
+	}}
+	var filer string
+	for _, flag := range []string{"-master.port", "-volume.port", "-filer.port", "-s3.port"} {
+		addr := testproc.FreeAddr(t)
+		_, port, _ := net.SplitHostPort(addr)
+		_, grpc, _ := net.SplitHostPort(testproc.FreeAddr(t))
+		s.args, s.settings.URL = append(s.args, flag, port, flag+".grpc", grpc), "http://"+addr+"/recordings/site/1"
+		if flag == "-filer.port" {
+			filer = addr
+		}
+	}
+	s.start()
+	testproc.Eventually(t, "the bucket is made", func() error {
+		res, err := http.Post("http://"+filer+"/buckets/recordings/", "", nil)
+		if err == nil {
+			err = res.Body.Close()
+		}
+		return errors.Join(err, s.bucket().Put(t.Context(), "probe", content("x"), true))
+	})
+	return s
+}
+
+func (s *seaweed) start() {
+	cmd := exec.Command(testtool.Find(s.t, "weed", "micromamba install -c conda-forge seaweedfs"), s.args...)
+	cmd.Dir = s.t.TempDir()
+	s.Process = testproc.Start(s.t, "weed", cmd)
+}
+
+func (s *seaweed) bucket() *bucket.Bucket {
+	b, err := bucket.New(s.t.Context(), s.settings)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return b
+}
+
+func content(text string) *io.SectionReader {
+	return io.NewSectionReader(strings.NewReader(text), 0, int64(len(text)))
+}
+
+// TestBucketRules holds a real server to what the store expects of its Bucket.
+func TestBucketRules(t *testing.T) {
+	weed := startSeaweed(t)
+	b, ctx := weed.bucket(), t.Context()
+	const key = "a%2Fb~/run/chunk"
+	get := func(offset, length int64) string {
+		data, err := b.Get(ctx, key, offset, length)
+		return fmt.Sprint(string(data), " ", err)
+	}
+	_, missing := b.Get(ctx, key, 0, 1)
+	first, again, other := b.Put(ctx, key, content("0123456789"), false), b.Put(ctx, key, content("0123456789"), false), b.Put(ctx, key, content("other"), false)
+	if !errors.Is(missing, fs.ErrNotExist) || first != nil || again != nil || !errors.Is(other, fs.ErrExist) {
+		t.Errorf("missing: %v; first: %v; again: %v; other: %v", missing, first, again, other)
+	}
+	if got, want := []string{get(0, 1), get(2, 3), get(8, 100), get(10, 5)}, []string{"0 <nil>", "234 <nil>", "89 <nil>", " <nil>"}; !slices.Equal(got, want) {
+		t.Errorf("ranges: %q", got)
+	}
+	if err := b.Put(ctx, key, content("new"), true); err != nil || get(0, 100) != "new <nil>" {
+		t.Errorf("replaced: %v, %s", err, get(0, 100))
+	}
+	for folder, want := range map[string][]store.Entry{"a%2Fb~": {{Name: "run", Folder: true}}, "a%2Fb~/run": {{Name: "chunk", Size: 3}}, "none": nil} {
+		if got, err := b.List(ctx, folder); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s has %+v, %v", folder, got, err)
+		}
+	}
+	if err := errors.Join(b.Delete(ctx, key), b.Delete(ctx, key)); err != nil || !strings.Contains(get(0, 1), fs.ErrNotExist.Error()) {
+		t.Errorf("deleted: %v, %s", err, get(0, 1))
+	}
+	weed.settings.SecretKey = "wrong"
+	if _, err := weed.bucket().List(ctx, ""); err == nil || strings.Contains(err.Error(), "wrong") {
+		t.Errorf("with a wrong key: %v", err)
+	}
+}
+
+// TestArchiveOnS3 stops the server for five minutes. Afterwards a new machine replays every frame from the bucket alone.
+func TestArchiveOnS3(t *testing.T) {
+	t.Parallel()
+	weed, s := startSeaweed(t), newArchiveSite(t)
+	origin, _ := s.relay()
+	edge, _ := s.relay(origin)
+	args := append(s.recordsNoise(), "--connect", "https://"+origin+"/", "--s3-url", weed.settings.URL, "--s3-access-key", "id", "--s3-secret-key", "secret")
+	archive, metrics := s.archive(args...), "http://"+s.internal+"/metrics"
+	n := publishNoise(t, origin)
+	n.during(t, func() {
+		s.awaitGroups(350)
+		weed.Stop()
+		time.Sleep(5 * time.Minute)
+		archive.AwaitLog(t, "archive cannot upload")
+		weed.start()
+	})
+	recording := n.end(s)
+	s.await(metrics, "moqmesh_archive_upload_backlog 0\n")
+	testproc.Terminate(t, archive)
+	if err := os.RemoveAll(filepath.Join(s.dir, "recordings")); err != nil {
+		t.Fatal(err)
+	}
+	s.archive(args...)
+	s.await("http://"+edge+"/announced/cam/.rewind", recording.Run)
+	n.expectReplay(t, edge, recording.Path)
+}

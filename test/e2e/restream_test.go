@@ -1,0 +1,91 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestRestream sends a broadcast to ffmpeg while other destinations hang, refuse, come and go, and other codecs to our ingest.
+func TestRestream(t *testing.T) {
+	t.Parallel()
+	s := newArchiveSite(t)
+	relay, _ := s.relay()
+	ffmpeg := testproc.Tool(t, "ffmpeg")
+	film := func(name string, codecs ...string) {
+		args := []string{"-v", "error", "-f", "lavfi", "-i", "testsrc2=size=128x72:rate=10", "-f", "lavfi", "-i", "sine=r=48000", "-t", "2", "-g", "5"}
+		testproc.Run(t, "ffmpeg", exec.Command(ffmpeg, append(append(args, codecs...), filepath.Join(s.dir, name+".mp4"))...))
+		testproc.Start(t, name, s.command("moqmesh", "publish", "http://"+relay+"/"+name+".hang", "--media", "--loop", name+".mp4"))
+	}
+	film("usual", "-c:v", "libx264", "-preset", "veryfast", "-c:a", "aac")
+	film("enhanced", "-c:v", "libx265", "-preset", "ultrafast", "-x265-params", "log-level=error:open-gop=0", "-c:a", "libopus")
+
+	hanging, err := net.Listen("tcp", "127.0.0.1:0") // its backlog accepts, and nobody answers
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = hanging.Close() }()
+	server, secure := testproc.FreeAddr(t), testproc.FreeAddr(t)
+	received := filepath.Join(s.dir, "received.flv")
+	receiver := testproc.Start(t, "ffmpeg", exec.Command(ffmpeg, "-v", "warning", "-listen", "1", "-i", "rtmp://"+server+"/live/SECRET1", "-c", "copy", "-flush_packets", "1", received))
+	ca := testcert.NewCA(t, "ca")
+	cert, key := ca.Server(t, "127.0.0.1").Write(t, s.dir, "ingest")
+	testproc.Start(t, "ingest", s.command("moqmesh-ingest", "--connect", "http://"+relay+"/", "--rtmps", secure, "--tls-cert", cert, "--tls-key", key))
+	configure := func(others ...string) {
+		to := append([]string{"usual.hang=rtmp://" + server + "/live/SECRET1"}, others...)
+		s.write("archive.toml", fmt.Sprintf("[push]\nroot = %q\nto = [\"%s\"]\n", ca.Write(t, s.dir, "ca"), strings.Join(to, `", "`)))
+	}
+	configure("usual.hang=rtmp://"+hanging.Addr().String()+"/live/SECRET2", "usual.hang=rtmps://"+secure+"/live/refused?token=SECRET3")
+	archive := s.archive("--connect", "https://"+relay+"/", "archive.toml")
+	s.await("http://"+s.internal+"/metrics", `push_sending{broadcast="usual.hang",entry="1",host="`+server+`"} 1`)
+	archive.AwaitLog(t, "the server refuses the stream")
+
+	configure("enhanced.hang=rtmps://" + secure + "/live/copy.hang")
+	archive.Signal(syscall.SIGHUP)
+	s.await("http://"+relay+"/announced", "copy.hang")
+	s.run("subscribe", "http://"+relay+"/copy.hang", "--media", "--count", "60", "-o", "copy.mp4")
+	if got, err := testmedia.Probe(t, filepath.Join(s.dir, "copy.mp4")); err != nil || got.Video != "hevc" || got.Audio != "opus" || got.Packets["video"] == 0 {
+		t.Errorf("through the ingest: %+v, %v", got, err)
+	}
+	testproc.Eventually(t, "ffmpeg has three seconds", func() error {
+		if got, err := testmedia.Probe(t, received); err != nil || got.Packets["video"] < 30 {
+			return errors.Join(err, testproc.ErrNotYet)
+		}
+		return nil
+	})
+	if !receiver.Running() { // it takes one connection
+		t.Errorf("the connection to ffmpeg has not lasted:\n%s", receiver.Tail())
+	}
+	testproc.Terminate(t, archive)
+	<-receiver.Exited
+
+	if out, err := exec.Command(ffmpeg, "-v", "warning", "-i", received, "-f", "null", "-").CombinedOutput(); err != nil || len(out) > 0 {
+		t.Errorf("decoding: %v\n%s", err, out)
+	}
+	packets := testproc.Run(t, "ffprobe", exec.Command(testproc.Tool(t, "ffprobe"), "-v", "error", "-select_streams", "v", "-show_entries", "packet=dts,flags", "-of", "csv=p=0", received))
+	last := 0
+	for i, line := range strings.Fields(string(packets)) {
+		text, flags, _ := strings.Cut(line, ",")
+		dts, _ := strconv.Atoi(text)
+		if i == 0 && !strings.HasPrefix(flags, "K") || dts-last > 200 {
+			t.Fatalf("picture %d is %s, after one at %d ms", i, line, last)
+		}
+		last = dts
+	}
+	if bytes.Contains(archive.Tail(), []byte("SECRET")) || bytes.Contains(receiver.Tail(), []byte("Unexpected stream")) {
+		t.Errorf("a key is in the log, or ffmpeg got another:\n%s\n%s", archive.Tail(), receiver.Tail())
+	}
+}
