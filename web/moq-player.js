@@ -4,15 +4,16 @@
 //   <script type="module" src="https://relay.example/play/bundle/moq-player.js"></script>
 //   <moq-player src="https://relay.example/cam.hang"></moq-player>
 //
-// It behaves like a media element that plays live. docs/embedding.md lists its attributes, properties and events.
+// It behaves like a media element, and can seek where an archive records the broadcast. docs/embedding.md lists its attributes, properties and events.
 
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
 import { Awake } from "./player/awake.js";
 import { Controls } from "./player/controls.js";
 import { factsOf } from "./player/facts.js";
-import { Screen } from "./player/screen.js";
+import { NativeHLS, needsHLS, playsHLS } from "./player/hls.js";
+import { decodes, Screen } from "./player/screen.js";
 import { Seat } from "./player/seat.js";
-import { isError, stateOf } from "./player/state.js";
+import { isError, isPlaying, stateOf } from "./player/state.js";
 import { fill, WORDS } from "./player/words.js";
 import { Connection } from "./qmux/connection.js";
 
@@ -20,13 +21,18 @@ import { Connection } from "./qmux/connection.js";
 const REFRESH = 250;
 
 /** Attributes that say what to play: a change starts anew. */
-const SOURCE = ["src", "also", "api", "stream", "token", "certificate", "websocket"];
+const SOURCE = ["src", "also", "api", "stream", "token", "certificate", "websocket", "run", "hls"];
+
+/** Milliseconds until everything is tried again when HLS has failed, too. */
+const AGAIN = 5000;
 
 export class MoqPlayer extends BaseElement {
   static observedAttributes = ["muted", "volume", "poster", "controls", ...SOURCE];
   #controls = /** @type {Controls | null} */ (null);
   #screen = /** @type {Screen | null} */ (null);
   #seat = /** @type {Seat | null} */ (null);
+  #hls = /** @type {NativeHLS | null} */ (null); // plays in place of the screen, which is closed then
+  #failing = /** @type {number | null} */ (null); // since when nothing answers
   #awake = new Awake();
   #over = new AbortController();
   #stale = false;
@@ -39,6 +45,9 @@ export class MoqPlayer extends BaseElement {
   #size = "0,0";
   #began = /** @type {number | null} */ (null); // when media first came
   #time = 0;
+  #duration = NaN;
+  #seeking = false;
+  #start = 0; // a time that was set before there was anything to seek in
 
   constructor() {
     super();
@@ -48,7 +57,7 @@ export class MoqPlayer extends BaseElement {
   connectedCallback() {
     const controls = this.#controls ??= this.#makeControls();
     const { signal } = this.#over = new AbortController();
-    const screen = this.#screen = new Screen(controls, () => queueMicrotask(() => this.#refresh()));
+    const screen = this.#screen = new Screen(controls, () => queueMicrotask(() => this.#refresh()), this.run);
     const seat = this.#seat = new Seat({
       attribute: (name) => this.getAttribute(name), webSocket: () => this.#webSocket, play: (link, name) => screen.film.play(link, name),
       tell: (type, detail) => {
@@ -56,10 +65,13 @@ export class MoqPlayer extends BaseElement {
         this.dispatchEvent(new CustomEvent(type, { detail }));
       },
     });
-    screen.film.paused = this.#paused;
+    screen.rewind.paused = this.#paused;
+    screen.rewind.seek(this.#start);
     screen.film.audioTrack = this.#audioTrack;
-    this.#began = null;
-    this.#time = 0;
+    this.#began = this.#failing = null;
+    this.#time = this.#start = 0;
+    this.#duration = NaN;
+    this.#seeking = false;
     this.#setVolume();
     document.addEventListener("visibilitychange", () => {
       screen.film.hidden = document.hidden;
@@ -78,7 +90,9 @@ export class MoqPlayer extends BaseElement {
   disconnectedCallback() {
     this.#over.abort();
     this.#seat?.close();
-    this.#screen?.close();
+    if (this.#hls) this.#hls.close();
+    else this.#screen?.close();
+    this.#hls = null;
     this.#awake.wanted = false;
   }
 
@@ -89,7 +103,11 @@ export class MoqPlayer extends BaseElement {
       this.#setVolume();
       this.#tell("volumechange");
     }
-    if (!SOURCE.includes(name)) return this.#refresh();
+    if (SOURCE.includes(name)) this.#restart();
+    else this.#refresh();
+  }
+
+  #restart() {
     if (this.#stale) return;
     this.#stale = true; // frameworks set several, one after the other
     queueMicrotask(() => {
@@ -115,6 +133,10 @@ export class MoqPlayer extends BaseElement {
   set certificate(value) { reflect(this, "certificate", value); }
   get websocket() { return this.getAttribute("websocket") ?? ""; }
   set websocket(value) { reflect(this, "websocket", value); }
+  get run() { return this.getAttribute("run") ?? ""; }
+  set run(value) { reflect(this, "run", value); }
+  get hls() { return this.getAttribute("hls") ?? ""; }
+  set hls(value) { reflect(this, "hls", value); }
   get poster() { return this.getAttribute("poster") ?? ""; }
   set poster(value) { reflect(this, "poster", value); }
   get muted() { return this.hasAttribute("muted"); }
@@ -144,8 +166,16 @@ export class MoqPlayer extends BaseElement {
     this.#refresh();
   }
 
-  /** Resumes at the live edge. It does not wait for media: the event playing tells of that. */
+  /** Resumes where it was paused or, without a recording, at the live edge. After the end it plays the recording from its start.
+   * It does not wait for media: the event playing tells of that. */
   async play() {
+    if (this.ended && this.seekable.length > 0) this.currentTime = this.seekable.start(0);
+    this.#setPaused(false);
+  }
+
+  /** Leaves the recording, and plays the live broadcast. */
+  seekToLive() {
+    this.#sought(this.#deck?.seekToLive());
     this.#setPaused(false);
   }
 
@@ -166,20 +196,36 @@ export class MoqPlayer extends BaseElement {
   get error() { return isError(this.#state) ? { state: this.#state, message: this.#text } : null; }
   get paused() { return this.#paused; }
   get ended() { return this.#state === "ended"; }
-  get duration() { return this.#began === null ? NaN : Infinity; }
-  /** Seconds since it began to play. There is no seeking. */
-  get currentTime() { return this.#time; }
-  set currentTime(_) {}
+  /** Infinity, unless it plays a recording that has ended. */
+  get duration() { return this.#duration; }
+  /** Seconds from the start of the recording. Without one it counts from when the player began, and cannot be set. */
+  get currentTime() { return this.#deck?.currentTime ?? this.#time; }
+  set currentTime(seconds) {
+    if (!Number.isFinite(Number(seconds))) return;
+    if (!this.#deck || this.#stale) this.#start = Number(seconds);
+    else this.#sought(this.#deck.seek(Number(seconds)));
+  }
+  /** What is recorded: one range, or none. @returns {TimeRanges} */
+  get seekable() {
+    const range = this.#deck?.seekable, at = (/** @type {number} */ side) => (/** @type {number} */ index) => {
+      if (!range || index !== 0) throw new DOMException(`There is no range ${index}`, "IndexSizeError");
+      return range[side];
+    };
+    return { length: range ? 1 : 0, start: at(0), end: at(1) };
+  }
+  get seeking() { return this.#seeking; }
+  /** The ids of the recordings that the relay announces, the oldest first. @returns {string[]} */
+  get runs() { return this.#screen?.rewind.runs ?? []; }
   /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
-  get readyState() { return this.#state === "live" ? 4 : this.#began === null ? 0 : 2; }
-  get streamType() { return "live"; }
-  get videoWidth() { return this.#screen?.size[0] ?? 0; }
-  get videoHeight() { return this.#screen?.size[1] ?? 0; }
+  get readyState() { return isPlaying(this.#state) ? 4 : this.#began === null ? 0 : 2; }
+  get streamType() { return Number.isFinite(this.#duration) ? "on-demand" : "live"; }
+  get videoWidth() { return this.#output?.size[0] ?? 0; }
+  get videoHeight() { return this.#output?.size[1] ?? 0; }
 
   /** The names of the audio tracks to choose from. @returns {string[]} */
-  get audioTrackNames() { return this.#screen?.film.audioTracks.list.map((r) => r.name) ?? []; }
+  get audioTrackNames() { return this.#screen?.audioTracks.list.map((r) => r.name) ?? []; }
   /** The name of the audio track that plays; "" = none. @returns {string} */
-  get audioTrack() { return this.audioTrackNames[this.#screen?.film.audioTracks.now ?? -1] ?? ""; }
+  get audioTrack() { return this.audioTrackNames[this.#screen?.audioTracks.now ?? -1] ?? ""; }
   set audioTrack(name) {
     this.#audioTrack = name;
     if (this.#screen && !this.#over.signal.aborted) this.#screen.film.audioTrack = name;
@@ -194,10 +240,14 @@ export class MoqPlayer extends BaseElement {
    * transport ("": none), bits a second. */
   get stats() {
     const screen = this.#screen, transport = this.#seat?.session?.transport;
+    if (this.#hls) {
+      const { frames, size: [, quality] } = this.#hls;
+      return { latency: null, behind: 0, frames, relay: "", transport: "HLS", bitrate: 0, playing: isPlaying(this.#state), sound: this.#audible, quality };
+    }
     return {
       latency: screen?.latency ?? null, behind: screen?.behind ?? 0, frames: screen?.frames ?? 0, relay: this.#seat?.relay ?? "",
       transport: !transport ? "" : transport instanceof Connection ? "WebSocket" : "WebTransport", bitrate: screen?.bitrate ?? 0,
-      playing: screen?.film.flows ?? false, sound: this.#audible, quality: this.#rendition?.height ?? 0,
+      playing: screen?.flows ?? false, sound: this.#audible, quality: this.#rendition?.height ?? 0,
     };
   }
 
@@ -206,16 +256,29 @@ export class MoqPlayer extends BaseElement {
   }
 
   get #rendition() {
-    return this.#screen?.film.qualities.list[this.#screen.film.qualities.now];
+    return this.#hls ? undefined : this.#screen?.qualities.list[this.#screen.qualities.now];
+  }
+
+  /** What shows pictures and plays sound. */
+  get #output() {
+    return this.#hls ?? this.#screen;
+  }
+
+  /** What pauses and seeks; nothing while the element is not connected. */
+  get #deck() {
+    return this.#over.signal.aborted ? undefined : this.#hls ?? this.#screen?.rewind;
   }
 
   get #audible() {
-    return !this.muted && this.volume > 0 && (this.#screen?.audible ?? false);
+    return !this.muted && this.volume > 0 && (this.#output?.audible ?? false);
   }
 
   #makeControls() {
     const controls = new Controls(this, {
-      togglePlay: () => this.#setPaused(!this.#paused),
+      togglePlay: () => (this.#state === "paused" || this.ended && this.seekable.length > 0 ? this.play() : this.pause()),
+      seek: (seconds) => { this.currentTime = seconds; },
+      prepareSeek: () => this.#deck?.prepare(),
+      seekToLive: () => this.seekToLive(),
       toggleSound: () => (this.#audible ? this.muted = true : this.#hear(this.volume || 1)),
       toggleFullScreen: () => (this.matches(":fullscreen") ? document.exitFullscreen() : this.requestFullscreen?.())?.catch(console.warn),
       toggleFloating: () => (this.shadowRoot.pictureInPictureElement ? document.exitPictureInPicture() : this.requestPictureInPicture()).catch(console.warn),
@@ -238,15 +301,24 @@ export class MoqPlayer extends BaseElement {
   }
 
   #setVolume() {
-    this.#screen.volume = this.muted ? 0 : this.volume;
+    this.#output.volume = this.muted ? 0 : this.volume;
   }
 
   /** @param {boolean} paused */
   #setPaused(paused) {
+    if (this.#hls) this.#hls.paused = paused; // the browser may have paused it by itself
     if (paused === this.#paused) return;
     this.#paused = paused;
-    if (this.#screen && !this.#over.signal.aborted) this.#screen.film.paused = paused;
+    if (this.#deck) this.#deck.paused = paused;
     this.#tell(paused ? "pause" : "play");
+    this.#refresh();
+  }
+
+  /** @param {boolean | undefined} begun whether a seek has begun */
+  #sought(begun) {
+    if (!begun) return;
+    this.#seeking = true;
+    this.#tell("seeking");
     this.#refresh();
   }
 
@@ -255,45 +327,83 @@ export class MoqPlayer extends BaseElement {
     for (const type of types) this.dispatchEvent(new Event(type));
   }
 
+  /** The state of Media over QUIC. @param {number} now */
+  #stateOf(now) {
+    const screen = this.#screen, seat = this.#seat, { film } = screen;
+    if (screen.flows) seat.denial = seat.obstacle = null;
+    return stateOf(now, {
+      chosen: this.#chosen, paused: this.#paused, unsupported: screen.failures.video !== "", flows: screen.flows, played: this.#began !== null,
+      ended: film.ended, tracks: film.qualities.list.length + film.audioTracks.list.length > 0, linked: seat.session?.since ?? null,
+      announced: film.announced, recording: screen.rewind.state, obstacle: seat.obstacle, denial: seat.denial,
+    });
+  }
+
+  /** Returns the state, after it has changed to HLS or back if that is due. @param {number} now */
+  #chooseWay(now) {
+    const state = this.#hls?.state ?? this.#stateOf(now);
+    this.#failing = state === "unreachable" ? this.#failing ?? now : null;
+    const unreachable = now - (this.#failing ?? now);
+    if (this.#hls && unreachable > AGAIN) this.#restart();
+    if (this.#hls || !this.hls || !this.#chosen || !needsHLS({ decodes, state, unreachable }) || !playsHLS(this.#controls.video)) return state;
+    this.#seat.close();
+    this.#screen.close();
+    this.#hls = new NativeHLS(this.#controls, this.hls, () => this.#refresh());
+    this.#failing = null;
+    this.#setVolume();
+    this.#hls.paused = this.#paused;
+    return this.#hls.state;
+  }
+
+  /** What the controls show of tracks and their faults. A browser that plays HLS chooses by itself. */
+  get #tracks() {
+    const screen = this.#screen, mayHear = !this.muted && this.volume > 0;
+    if (this.#hls) return { blocked: mayHear && !this.#hls.audible, silent: "", qualities: [], quality: -1, audioTracks: [], audioTrack: -1, floats: false };
+    const { qualities, audioTracks, failures: { audio } } = screen;
+    return {
+      blocked: mayHear && !screen.audible && audioTracks.now >= 0 && !audio, silent: audio, floats: screen.floats,
+      qualities: qualities.list.map((r) => r.label || `${r.height}p`), quality: screen.film.quality.fixed,
+      audioTracks: audioTracks.list.map((r) => r.label || r.name), audioTrack: audioTracks.now,
+    };
+  }
+
   /** Brings the state, the controls and the page's listeners up to date. */
   #refresh() {
     const screen = this.#screen, seat = this.#seat, now = performance.now();
     if (!screen || this.#over.signal.aborted) return;
-    const { film } = screen, { audio, video } = screen.failures, hasVideo = film.qualities.list.length > 0;
-    if (film.flows) seat.denial = seat.obstacle = null;
-    const before = this.#state, state = this.#state = stateOf(now, {
-      chosen: this.#chosen, paused: this.#paused, unsupported: video !== "", flows: film.flows, played: this.#began !== null, ended: film.ended,
-      tracks: hasVideo || film.audioTracks.list.length > 0, linked: seat.session?.since ?? null, announced: film.announced,
-      obstacle: seat.obstacle, denial: seat.denial,
-    });
-    const first = state === "live" && this.#began === null, size = String(screen.size), resized = size !== this.#size;
+    const before = this.#state, state = this.#state = this.#chooseWay(now), playing = isPlaying(state);
+    const output = this.#output, { seekable, complete, behindLive, seeking } = this.#deck, tracks = this.#tracks;
+    const first = playing && this.#began === null, size = String(output.size), resized = size !== this.#size;
     if (first) this.#began = now;
-    if (state === "live") this.#time = (now - this.#began) / 1000;
+    if (playing) this.#time = (now - this.#began) / 1000;
+    const duration = complete && seekable ? seekable[1] : this.#began === null ? NaN : Infinity, lengthened = !Object.is(duration, this.#duration);
+    const sought = this.#seeking && !seeking;
+    [this.#size, this.#duration, this.#seeking] = [size, duration, this.#seeking && seeking];
     if (state === "offline" && before !== state) seat.explain(); // a relay announces nothing that the token may not read
-    this.#size = size;
-    this.#text = fill(this.#words[state], { name: seat.name, position: seat.position, reason: state === "unsupported" ? video : seat.reason });
-    this.#awake.wanted = state === "live" && hasVideo && !document.hidden;
+    this.#text = fill(this.#words[state], { name: seat.name, position: seat.position, reason: state === "unsupported" ? screen.failures.video : seat.reason });
+    this.#awake.wanted = playing && (this.#hls ? output.size[0] > 0 : tracks.qualities.length > 0) && !document.hidden;
+    const over = state === "ended" || !this.#hls && screen.film.ended && !screen.rewind.playback;
     this.#controls.show({
-      state, text: this.#text, words: this.#words, controls: this.controls, poster: screen.frames === 0 || film.ended ? this.poster : "",
-      audible: this.#audible, blocked: !this.muted && this.volume > 0 && !screen.audible && film.audioTracks.now >= 0 && !audio, silent: audio,
-      volume: this.volume, qualities: film.qualities.list.map((r) => r.label || `${r.height}p`), quality: film.quality.fixed,
-      audioTracks: film.audioTracks.list.map((r) => r.label || r.name), audioTrack: film.audioTracks.now,
-      floats: screen.floats, fullScreen: document.fullscreenEnabled && this.matches(":fullscreen"), facts: factsOf(this.stats, this.#rendition),
+      ...tracks, state, text: this.#text, words: this.#words, controls: this.controls, poster: over || output.frames === 0 && !this.#hls?.size[0] ? this.poster : "",
+      position: seekable && { start: seekable[0], end: seekable[1], time: this.currentTime, complete, rewound: complete || behindLive || state !== "live" },
+      behindLive, audible: this.#audible, volume: this.volume,
+      fullScreen: document.fullscreenEnabled && this.matches(":fullscreen"), facts: factsOf(this.stats, this.#rendition),
     });
 
-    if (first) this.#tell("durationchange", "loadedmetadata", "loadeddata", "canplay");
+    if (lengthened) this.#tell("durationchange");
+    if (first) this.#tell("loadedmetadata", "loadeddata", "canplay");
     if (resized) this.#tell("resize");
+    if (sought) this.#tell("timeupdate", "seeked");
     if (state !== before) this.#entered(state, before);
-    if (state === "live") this.#tell("timeupdate");
+    if (playing) this.#tell("timeupdate");
   }
 
   /** @param {import("./player/state.js").State} state @param {import("./player/state.js").State} before */
   #entered(state, before) {
     this.dispatchEvent(new CustomEvent("state", { detail: { state, message: this.#text } }));
-    if (state === "live") this.#tell("playing");
+    if (isPlaying(state)) this.#tell("playing");
     else if (state === "ended") this.#tell("ended");
     else if (isError(state)) this.#tell("error");
-    else if (before === "live" && state !== "paused") this.#tell("stalled");
+    else if (isPlaying(before) && state !== "paused" && !this.#seeking) this.#tell("stalled");
   }
 }
 

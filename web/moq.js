@@ -11,11 +11,14 @@ import { Connection, dial } from "./qmux/connection.js";
 import { openEither, VERSION } from "./transport.js";
 
 // Stream types (moq-lite, section 4).
-const ANNOUNCE = 1, SUBSCRIBE = 2, GOAWAY = 5, TRACK = 6; // bidirectional
+const ANNOUNCE = 1, SUBSCRIBE = 2, FETCH = 3, GOAWAY = 5, TRACK = 6; // bidirectional
 const GROUP = 0, SETUP = 1; // unidirectional
 
 // SETUP's parameters (section 5), and the roles of those who only publish and only read.
 const ROLE = 3, HOP = 5, PUBLISHER = 1, SUBSCRIBER = 2;
+
+/** The code with which a relay resets a request for what does not exist (section 13). */
+const NOT_FOUND = 0x33;
 
 /** The largest frame taken, in bytes: as large as relays pass on. */
 const MAX_FRAME = 32 << 20;
@@ -35,9 +38,11 @@ export class Group {
   over = false;
   #reader;
   #due = Infinity; // when it is too old
+  #finish;
 
-  /** @param {Reader} reader @param {number} sequence */
-  constructor(reader, sequence) {
+  /** @param {Reader} reader @param {number} sequence @param {() => void} [finish] ends the request that has fetched it */
+  constructor(reader, sequence, finish = () => {}) {
+    this.#finish = finish;
     this.#reader = reader;
     this.sequence = sequence;
   }
@@ -62,6 +67,7 @@ export class Group {
 
   /** Takes no more of it. */
   close() {
+    if (!this.over) this.#finish();
     this.over = true;
     this.#reader.cancel();
   }
@@ -259,7 +265,7 @@ export class Session {
       asked.then(({ finish }) => finish(), () => {});
     }, maxAge);
     this.#tracks.set(id, track); // before a group can come
-    const timescale = this.#timescale(broadcast, name); // both requests travel together, which saves a round trip on each hop
+    const timescale = this.timescale(broadcast, name); // both requests travel together, which saves a round trip on each hop
     const asked = this.#ask(new Writer().varint(SUBSCRIBE).message((m) => {
       m.varint(id).string(broadcast).string(name).u8(priority).u8(0).varint(maxAge).varint(start + 1).varint(0);
     }));
@@ -275,8 +281,36 @@ export class Session {
     }
   }
 
-  /** Asks what a track is, for the one thing that its frames cannot be read without. */
-  async #timescale(broadcast, name) {
+  /** Fetches one group: of a live track a recent one, of a replay any. It resolves when the group begins to arrive, and throws an
+   * error with the name NotFoundError if the group does not exist.
+   * @param {string} broadcast @param {string} name @param {number} sequence
+   * @param {{ priority?: number, signal?: AbortSignal }} [options] signal: cancels it, also while it is read; its loop then throws
+   * @returns {Promise<Group>} */
+  async fetch(broadcast, name, sequence, { priority = 128, signal } = {}) {
+    const { reader, finish } = await this.#ask(new Writer().varint(FETCH).message((m) => m.string(broadcast).string(name).u8(priority).varint(sequence)));
+    const cancel = () => {
+      group.late = true;
+      group.close();
+    };
+    const group = new Group(reader, sequence, () => {
+      signal?.removeEventListener("abort", cancel);
+      finish();
+    });
+    signal?.addEventListener("abort", cancel);
+    try {
+      if (!signal?.aborted) await reader.more();
+      if (signal?.aborted) throw signal.reason;
+      return group;
+    } catch (cause) {
+      group.close();
+      if (cause?.streamErrorCode !== NOT_FOUND) throw cause;
+      throw Object.assign(new Error(`the relay has no group ${sequence} of track "${name}" of "${broadcast}"`, { cause }), { name: "NotFoundError" });
+    }
+  }
+
+  /** Asks how many units a second has in the timestamps of a track.
+   * @param {string} broadcast @param {string} name @returns {Promise<number>} */
+  async timescale(broadcast, name) {
     const { reader, finish } = await this.#ask(new Writer().varint(TRACK).message((m) => m.string(broadcast).string(name)));
     try {
       const info = await reader.message();

@@ -3,6 +3,9 @@
 /** Seconds behind the newest frame: where it plays, from where on it hurries, and from where on it jumps. */
 const BEHIND = 0.4, HURRY = 0.8, JUMP = 1.5;
 
+/** Seconds by which it may differ from the clock of a recording: while that runs, and while it stands. */
+const ADRIFT = 1, ASIDE = 0.25;
+
 /** Seconds of what was played that are kept. */
 const KEPT = 10;
 
@@ -29,6 +32,20 @@ const playable = (rendition) => rendition.container === "cmaf" && Source.isTypeS
 /** What has to stay in a queue whose media is dropped. @param {Track} track */
 const setupOf = ({ queue, init }) => queue.filter((waiting) => waiting === init || typeof waiting === "string");
 
+/** Makes one of the fragments at the head of a queue. After a seek many wait, and each append takes a turn of the event loop.
+ * @param {Track} track */
+function joinFragments({ queue, init }) {
+  const other = queue.findIndex((waiting) => waiting === init || typeof waiting === "string"), count = other < 0 ? queue.length : other;
+  if (count < 2) return;
+  const parts = /** @type {Uint8Array[]} */ (queue.slice(0, count)), joined = new Uint8Array(parts.reduce((size, part) => size + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    joined.set(part, at);
+    at += part.length;
+  }
+  queue.splice(0, count, joined);
+}
+
 export class Buffers {
   #video;
   #source = /** @type {MediaSource} */ (null);
@@ -40,6 +57,8 @@ export class Buffers {
   #shown;
   #failed;
   #over = false;
+  #clock = /** @type {import("./playback.js").PlaybackClock | null} */ (null); // null: it plays live
+  #sought = false; // it has yet to go to the position of that clock
   /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
   needsVideo = true;
 
@@ -49,7 +68,7 @@ export class Buffers {
     this.#shown = shown;
     this.#failed = failed;
     video.disableRemotePlayback = true; // ManagedMediaSource wants that
-    this.#timer = setInterval(() => this.#steer(), 100);
+    this.#timer = setInterval(() => this.steer(), 100);
     this.#watch();
   }
 
@@ -79,7 +98,7 @@ export class Buffers {
 
   get behind() {
     const { buffered, currentTime } = this.#video;
-    return buffered.length > 0 ? Math.max(0, buffered.end(buffered.length - 1) - currentTime) * 1000 : 0;
+    return buffered.length > 0 && !this.#clock ? Math.max(0, buffered.end(buffered.length - 1) - currentTime) * 1000 : 0;
   }
 
   get audible() {
@@ -102,7 +121,11 @@ export class Buffers {
     if (!track) {
       track = { buffer: this.#source.addSourceBuffer(type), queue: [], codec };
       this.#tracks.set(kind, track);
-      track.buffer.addEventListener("updateend", () => { if (source === this.#source) this.#feed(track); });
+      track.buffer.addEventListener("updateend", () => {
+        if (source !== this.#source) return;
+        this.#feed(track);
+        if (this.#clock && this.#sought) this.steer();
+      });
       track.buffer.addEventListener("error", () => this.#failed(new Error(`${codec} cannot be played`)));
     } else if (track.codec !== codec) {
       track.queue.push(type); // changeType throws while the buffer is updating
@@ -164,6 +187,7 @@ export class Buffers {
     try {
       while (typeof queue[0] === "string") buffer.changeType(/** @type {string} */ (queue.shift()));
       if (queue.length === 0) return;
+      if (this.#clock) joinFragments(track);
       buffer.appendBuffer(queue[0]);
       queue.shift();
     } catch (err) {
@@ -182,13 +206,47 @@ export class Buffers {
     });
   }
 
-  #steer() {
+  /** Forgets what it has, and plays by a clock from now on; null: live. @param {import("./playback.js").PlaybackClock | null} clock */
+  follow(clock) {
+    this.#clock = clock;
+    this.#sought = true;
+    this.#video.pause();
+    this.restart();
+  }
+
+  /** Whether it has reached the position of its clock, which waits for that after a seek. */
+  get settled() {
+    return !this.#sought && !this.#video.seeking;
+  }
+
+  /** Stays just behind the newest frame. */
+  #followLive() {
     const video = this.#video, { buffered } = video;
-    if (buffered.length === 0 || this.#paused) return;
     const end = buffered.end(buffered.length - 1), start = buffered.start(buffered.length - 1);
     const behind = end - video.currentTime;
     if (behind > JUMP || behind < 0 || video.currentTime < start) video.currentTime = Math.max(start, end - BEHIND);
     video.playbackRate = behind > HURRY ? 1.1 : 1;
+    return true;
+  }
+
+  /** Stays near a clock, and returns whether to play. An element cannot seek beyond what it has, and stops at a gap in any track.
+   * @param {import("./playback.js").PlaybackClock} clock */
+  #followClock({ position, running }) {
+    const video = this.#video, { buffered } = video, wanted = position / 1000;
+    const range = Array.from({ length: buffered.length }, (_, i) => i).find((i) => buffered.end(i) > wanted && buffered.start(i) < wanted + ADRIFT);
+    if (range === undefined || [...this.#tracks.values()].some((track) => track.stale)) return false;
+    const to = Math.max(wanted, buffered.start(range)), stuck = video.currentTime < buffered.start(range);
+    if (this.#sought || stuck || Math.abs(to - video.currentTime) > (running ? ADRIFT : ASIDE)) video.currentTime = to;
+    this.#sought = false;
+    video.playbackRate = 1;
+    return running;
+  }
+
+  /** Keeps the element at the position. Call it when the clock starts or stops. */
+  steer() {
+    const video = this.#video;
+    if (video.buffered.length === 0 || this.#paused) return;
+    if (!(this.#clock ? this.#followClock(this.#clock) : this.#followLive())) return video.pause();
     if (video.paused) video.play().catch(({ name }) => { if (name === "NotAllowedError") video.muted = true; }); // browsers want a click before sound
     if (!video.requestVideoFrameCallback) this.#shown(video.currentTime * 1000);
     for (const { buffer } of this.#tracks.values()) {

@@ -13,6 +13,7 @@ export class Codecs {
   #picture;
   #sound;
   #timer;
+  #clock = /** @type {import("./playback.js").PlaybackClock | null} */ (null); // null: it plays live
   /** Sound plays on without pictures. */
   needsVideo = false;
 
@@ -21,21 +22,42 @@ export class Codecs {
     const decoded = (/** @type {string} */ kind) => (/** @type {number} */ pts) => this.#pace.decoded(performance.now(), pts, kind);
     this.#sound = new Sound(sounds, decoded("sound"));
     this.#picture = new Picture(canvas, () => this.position, shown, failed, decoded("picture"));
-    this.#timer = setInterval(() => {
-      const live = this.#pace.position(performance.now());
-      if (live !== null) this.#sound.follow(live);
-    }, 100);
+    this.#timer = setInterval(() => this.steer(), 100);
+  }
+
+  /** The timestamp that belongs to now. */
+  get #wanted() {
+    return this.#clock ? this.#clock.position : this.#pace.position(performance.now());
+  }
+
+  /** Forgets what it has, and plays by a clock from now on; null: live. @param {import("./playback.js").PlaybackClock | null} clock */
+  follow(clock) {
+    this.#clock = clock;
+    this.#picture.clear(clock !== null);
+    this.restart();
+    this.steer();
+  }
+
+  /** Whether it has reached the position of its clock, which waits for that after a seek. A hidden page draws nothing. */
+  get settled() {
+    return !this.#picture.seeking || document.hidden;
+  }
+
+  /** Keeps the sound at the position. Call it when the clock starts or stops. */
+  steer() {
+    const wanted = this.#wanted;
+    if (wanted !== null) this.#sound.follow(wanted, this.#clock?.running === false);
   }
 
   /** The timestamp that is on, in milliseconds; null: nothing is. Pictures keep to the sound, which cannot jump unheard. */
   get position() {
-    const live = this.#pace.position(performance.now()), heard = this.#sound.position;
+    const live = this.#wanted, heard = this.#clock?.running === false ? null : this.#sound.position;
     return live !== null && heard !== null && Math.abs(heard - live) < 500 ? heard : live;
   }
 
   /** How far behind the newest frame we play, in milliseconds. */
   get behind() {
-    return this.#pace.target(performance.now());
+    return this.#clock ? 0 : this.#pace.target(performance.now());
   }
 
   /** Whether the page may sound. */
@@ -68,7 +90,7 @@ export class Codecs {
    * @param {boolean} first @param {unknown} way the subscription that brought it */
   open(rendition, payload, first, way) {
     const samples = samplesOf(rendition, payload, first);
-    if (samples.length > 0) this.#pace.came(performance.now(), samples[0].pts / 1000, way);
+    if (samples.length > 0 && !this.#clock) this.#pace.came(performance.now(), samples[0].pts / 1000, way);
     return samples;
   }
 

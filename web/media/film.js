@@ -14,6 +14,9 @@ const MAX_AGE = 2000, PAUSE = 500, TICK = 100;
  * may then take, since relays send the newest first. */
 const RESUME = 3000, CATCH_UP = 500;
 
+/** Milliseconds by which two timestamps of one clock differ at most. */
+const SAME_CLOCK = 10_000;
+
 /** What shows a broadcast: WebCodecs or Media Source Extensions.
  * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
 
@@ -36,6 +39,8 @@ export class Film extends EventTarget {
   #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
   #hidden = document.hidden;
   #paused = false;
+  #suspended = false;
+  #stamp = /** @type {number | null} */ (null); // of the newest frame, in milliseconds
   #rejected = /** @type {Set<string>} */ (new Set()); // codecs of this publisher that the browser does not decode
   #audio = ""; // the name of the track that the viewer has chosen
   #came = -Infinity; // when the last frame did
@@ -65,6 +70,11 @@ export class Film extends EventTarget {
     return { list: audio, now: Math.max(audio.findIndex((r) => r.name === this.#audio), audio.length > 0 ? 0 : -1) };
   }
 
+  /** The name of the audio track that the viewer has chosen; "" = none. */
+  get audioTrack() {
+    return this.#audio;
+  }
+
   /** Chooses an audio track, also one that is not there yet. @param {string} name */
   set audioTrack(name) {
     this.#audio = name;
@@ -76,7 +86,7 @@ export class Film extends EventTarget {
     this.#leave(() => false);
     this.#rejected.clear();
     this.#engine = engine;
-    engine.paused = this.#paused;
+    if (!this.#suspended) engine.paused = this.#paused;
     this.#choose();
   }
 
@@ -85,6 +95,30 @@ export class Film extends EventTarget {
     this.#engine.paused = this.#paused = paused;
     this.#choose();
     if (paused) this.#link?.idle();
+  }
+
+  /** A film that is suspended receives nothing, and leaves the engine to a recording. @param {boolean} suspended */
+  set suspended(suspended) {
+    this.#suspended = suspended;
+    this.#stamp = null;
+    this.#choose();
+    if (suspended) this.#link?.idle();
+  }
+
+  /** The id under which an archive records it; "" = the publisher does not say. */
+  get run() {
+    return this.#catalog.run ?? "";
+  }
+
+  /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
+  get edge() {
+    return this.flows ? this.#stamp : null;
+  }
+
+  /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */
+  get position() {
+    const { edge } = this, { position } = this.#engine;
+    return edge !== null && position !== null && Math.abs(edge - position) < SAME_CLOCK ? position : edge;
   }
 
   /** Whether anything comes. */
@@ -118,6 +152,7 @@ export class Film extends EventTarget {
     this.#session = session;
     this.#broadcast = broadcast;
     this.announced = null;
+    this.#say("session", { session, link, broadcast });
     for (const playing of this.#playing) this.#subscribe(playing); // again, over the new session
     let stop = () => {};
     link.signal.addEventListener("abort", () => stop());
@@ -149,7 +184,8 @@ export class Film extends EventTarget {
     this.#leave(() => false);
     this.#catalog = { video: [], audio: [], wall: null };
     this.#rejected.clear();
-    this.#engine.restart();
+    this.#stamp = null;
+    if (!this.#suspended) this.#engine.restart();
   }
 
   /** Follows the catalog until the function that it returns is called.
@@ -188,7 +224,7 @@ export class Film extends EventTarget {
 
   /** Plays what is best now of each kind. */
   #choose() {
-    if (this.#paused) return this.#leave(() => false);
+    if (this.#paused || this.#suspended) return this.#leave(() => false);
     const { video, audio } = this.#catalog, unseen = this.#hidden && !this.#engine.needsVideo;
     const sound = audio[this.audioTracks.now], picture = unseen ? undefined : video[this.quality.choose(performance.now(), Math.max(1, video.length))];
     if (this.#engine.expect([sound, picture].filter(Boolean))) this.#leave(() => false);
@@ -270,9 +306,9 @@ export class Film extends EventTarget {
     const { rendition, sequence } = playing;
     if (this.#playing.includes(playing) && sequence.foreign(performance.now(), group.sequence)) {
       group.close();
-      const { video, audio, wall } = this.#catalog;
+      const catalog = this.#catalog;
       this.#renew();
-      this.#catalog = { video, audio, wall };
+      this.#catalog = catalog;
       return this.#choose();
     }
     const put = sequence.begin(group.sequence, () => group.close());
@@ -280,10 +316,11 @@ export class Film extends EventTarget {
     let first = true;
     try {
       for await (const { payload, timestamp } of group) {
-        if (this.#paused) return;
+        if (this.#paused || this.#suspended) return;
         link.frame();
         this.#say("came", payload.length);
         this.#came = playing.came = performance.now();
+        this.#stamp = Math.max(this.#stamp ?? 0, (timestamp / track.timescale) * 1000);
         put(this.#engine.open(rendition, payload, first, track));
         first = false;
         if (rendition.kind === "video" && playing.lag.arrived(this.#came, (timestamp / track.timescale) * 1000)) this.#congested(playing, track);

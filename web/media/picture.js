@@ -26,6 +26,7 @@ export class Picture {
   #now = /** @type {Stream | null} */ (null);
   #next = /** @type {Stream | null} */ (null); // takes over when it has reached what is shown
   #ready = /** @type {VideoFrame[]} */ ([]);
+  #sought = /** @type {{ pts: number, known: boolean } | null} */ (null); // the picture to show first; known: no later one belongs there
   #errors = 0;
   #timer = 0;
 
@@ -52,6 +53,19 @@ export class Picture {
     this.#next = { rendition, config, backlog: new Backlog() };
   }
 
+  /** Forgets all pictures; the canvas keeps the last.
+   * @param {boolean} exact those that lead from a key frame up to the position are not shown */
+  clear(exact) {
+    this.#stop();
+    this.#now = this.#next = null;
+    this.#sought = exact ? { pts: -Infinity, known: false } : null;
+  }
+
+  /** Whether the picture that was sought is still to be shown. */
+  get seeking() {
+    return this.#sought !== null && this.#now !== null;
+  }
+
   /** Whether a rendition is what is shown. @param {import("./catalog.js").Rendition} rendition */
   plays(rendition) {
     return this.#now?.rendition === rendition;
@@ -61,6 +75,10 @@ export class Picture {
   put(rendition, sample) {
     const stream = [this.#next, this.#now].find((s) => s?.rendition === rendition);
     if (!stream) return; // of one that was replaced
+    if (this.#sought?.known === false) {
+      if (sample.pts / 1000 > this.#position()) this.#sought.known = true;
+      else this.#sought.pts = Math.max(this.#sought.pts, sample.pts);
+    }
     stream.backlog.push({ ...sample, config: stream.config });
     if (stream === this.#next) this.#change(sample.pts);
     this.#decode();
@@ -149,6 +167,8 @@ export class Picture {
     this.#timer = requestAnimationFrame(() => this.#tick());
     this.#decode();
     if (this.#position() === null || !this.#tidy()) return;
+    if (this.#sought && (!this.#sought.known || this.#ready[0].timestamp < this.#sought.pts)) return;
+    this.#sought = null;
     const frame = this.#ready.shift(), { timestamp } = frame;
     this.#draw(frame, this.#now.rendition);
     frame.close();
@@ -166,6 +186,10 @@ export class Picture {
 
   close() {
     cancelAnimationFrame(this.#timer);
+    this.#stop();
+  }
+
+  #stop() {
     for (const frame of this.#ready.splice(0)) frame.close();
     if (this.#decoder && this.#decoder.state !== "closed") this.#decoder.close();
   }

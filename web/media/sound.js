@@ -49,6 +49,7 @@ export class Sound {
   #decoder = /** @type {Awaited<ReturnType<typeof startDecoder>> | null} */ (null);
   #speaker = /** @type {AudioWorkletNode | null} */ (null);
   #heard = /** @type {{ position: number, at: number } | null} */ (null);
+  #held = false;
   #over = new AbortController();
   #started = 0; // the context's time when it last began to run
   #ready;
@@ -111,10 +112,13 @@ export class Sound {
     this.#decoder?.put({ ...sample, data: sample.data.slice() }); // a message would copy the whole buffer behind a view
   }
 
-  /** Tells which timestamp belongs to now. @param {number} position in milliseconds */
-  follow(position) {
+  /** Tells which timestamp belongs to now. @param {number} position in milliseconds
+   * @param {boolean} [held] time stands still there: what waits is kept, and nothing sounds */
+  follow(position, held = false) {
+    if (held || this.#held) this.#heard = null;
+    this.#held = held;
     this.#decoder?.follow(position);
-    this.#speaker?.port.postMessage({ aim: position * 1000 });
+    this.#speaker?.port.postMessage({ aim: position * 1000, held });
   }
 
   /** The timestamp that is heard now, in milliseconds; null: none is. */

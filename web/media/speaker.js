@@ -17,13 +17,13 @@ const MOST = 500;
 class Speaker extends AudioWorkletProcessor {
   #blocks = []; // { pts, rate, channels }
   #head = null; // timestamp reached
-  #aim = { position: 0, at: 0 };
+  #aim = { position: 0, at: 0, held: false };
   #reported = 0;
 
   constructor() {
     super();
     this.port.onmessage = ({ data }) => {
-      if (data.aim !== undefined) this.#aim = { position: data.aim, at: currentTime };
+      if (data.aim !== undefined) this.#aim = { position: data.aim, at: currentTime, held: data.held };
       else if (data.decoder) data.decoder.onmessage = this.port.onmessage; // its blocks bypass the page's main thread
       else if (data.clear) this.#blocks = [];
       else this.#put(data);
@@ -44,7 +44,8 @@ class Speaker extends AudioWorkletProcessor {
   }
 
   process(_, [out]) {
-    if (this.#aim.at === 0) return true;
+    if (this.#aim.held) this.#head = null;
+    if (this.#aim.at === 0 || this.#aim.held) return true;
     const wanted = this.#wanted;
     const behind = this.#head === null ? Infinity : wanted - this.#head;
     if (Math.abs(behind) > FAR) this.#head = wanted;

@@ -2,7 +2,8 @@
 
 import { make, setText } from "../element.js";
 import { setIcon } from "./icons.js";
-import { isBusy, isError } from "./state.js";
+import { SeekBar, SKIP } from "./seekbar.js";
+import { isBusy, isError, isPlaying } from "./state.js";
 import { style } from "./style.js";
 import { fill } from "./words.js";
 
@@ -18,6 +19,9 @@ const STEP = 0.1;
  * @property {() => void} toggleSound
  * @property {() => void} toggleFullScreen
  * @property {() => void} toggleFloating
+ * @property {(seconds: number) => void} seek
+ * @property {() => void} prepareSeek
+ * @property {() => void} seekToLive
  * @property {(volume: number) => void} setVolume
  * @property {(index: number) => void} chooseQuality -1 = automatic
  * @property {(index: number) => void} chooseAudio */
@@ -29,6 +33,8 @@ const STEP = 0.1;
  * @property {import("./words.js").Words} words
  * @property {boolean} controls
  * @property {string} poster its URL; "" = none now
+ * @property {import("./seekbar.js").Position | null} position null: it cannot seek
+ * @property {boolean} behindLive it can go back to the live broadcast
  * @property {boolean} audible
  * @property {boolean} blocked the browser wants a click before it plays sound
  * @property {string} silent why the audio cannot be played; "" = it can
@@ -57,6 +63,8 @@ export class Controls {
   #play = button("play");
   #sound = button("sound");
   #volume = make("input", { id: "volume", type: "range", min: "0", max: "1", step: "0.05", part: "volume" });
+  #seekBar = new SeekBar((seconds) => this.#actions.seek(seconds), () => this.#actions.prepareSeek());
+  #goLive = button("golive");
   #badge = make("span", { id: "badge", "aria-hidden": "true", part: "live" });
   #audio = make("select", { id: "audio", part: "audio" });
   #quality = make("select", { id: "quality", part: "quality" });
@@ -67,7 +75,8 @@ export class Controls {
     this.canvas, this.video, this.#poster,
     make("div", { id: "middle", part: "middle" }, this.#spinner, this.#resume, this.#state),
     this.#unmute, this.#note, this.#facts,
-    make("div", { id: "bar", part: "bar" }, this.#play, this.#sound, this.#volume, this.#badge, this.#audio, this.#quality, this.#details, this.#float, this.#full));
+    make("div", { id: "bar", part: "bar" }, this.#seekBar.slider, this.#play, this.#sound, this.#volume, this.#seekBar.time, this.#goLive,
+      this.#badge, this.#audio, this.#quality, this.#details, this.#float, this.#full));
   #actions;
   #view = /** @type {View | null} */ (null);
   #touched = performance.now();
@@ -83,6 +92,7 @@ export class Controls {
     this.#sound.onclick = actions.toggleSound;
     this.#resume.onclick = () => this.#vanishing(actions.togglePlay);
     this.#unmute.onclick = () => this.#vanishing(() => actions.setVolume(this.#view?.volume ?? 1));
+    this.#goLive.onclick = () => this.#vanishing(actions.seekToLive);
     this.#details.onclick = () => this.#toggleDetails();
     this.#float.onclick = actions.toggleFloating;
     this.canvas.onclick = this.video.onclick = () => { if (this.#view?.blocked) actions.setVolume(this.#view.volume); };
@@ -98,31 +108,34 @@ export class Controls {
 
   /** @param {View} view */
   show(view) {
-    const { state, words } = this.#view = view, paused = state === "paused";
+    const { state, words } = this.#view = view, stopped = state === "paused" || state === "ended" && view.position !== null;
     this.#stage.dataset.state = state;
     this.#stage.classList.toggle("bare", !view.controls);
     this.#stage.classList.toggle("stopped", state === "unset" || isError(state) && state !== "unsupported"); // whose audio plays on
-    this.#stage.classList.toggle("idle", view.controls && state === "live" && performance.now() - this.#touched > IDLE);
+    this.#stage.classList.toggle("idle", view.controls && isPlaying(state) && performance.now() - this.#touched > IDLE);
     this.canvas.setAttribute("aria-label", words.picture);
     this.#poster.hidden = !view.poster;
     if (view.poster && this.#poster.getAttribute("src") !== view.poster) this.#poster.src = view.poster;
 
     setText(this.#state, view.text);
     this.#spinner.hidden = !isBusy(state);
-    this.#resume.hidden = !paused;
+    this.#resume.hidden = !stopped;
     label(this.#resume, "play", words.play);
-    this.#unmute.hidden = !view.blocked || state !== "live";
+    this.#unmute.hidden = !view.blocked || !isPlaying(state);
     label(this.#unmute, "mute", words.unmute);
     setText(/** @type {Node} */ (this.#unmute.lastChild), words.unmute);
     this.#note.hidden = !view.silent;
     setText(this.#note, view.silent && fill(words.silent, { reason: view.silent }));
     setText(this.#facts, view.facts);
-    this.#showBar(view);
+    this.#showBar(view, stopped);
   }
 
-  /** @param {View} view */
-  #showBar({ state, words, audible, ...view }) {
-    if (state === "paused") label(this.#play, "play", words.play);
+  /** @param {View} view @param {boolean} stopped a click would start it */
+  #showBar({ words, audible, ...view }, stopped) {
+    this.#seekBar.show(view.position, words);
+    this.#goLive.hidden = !view.behindLive;
+    setText(this.#goLive, words.backToLive);
+    if (stopped) label(this.#play, "play", words.play);
     else label(this.#play, "pause", words.pause);
     if (audible) label(this.#sound, "sound", words.soundOff);
     else label(this.#sound, "mute", words.soundOn);
@@ -157,7 +170,7 @@ export class Controls {
 
   /** @param {KeyboardEvent} event */
   #key(event) {
-    const view = this.#view, { togglePlay, toggleSound, toggleFullScreen, setVolume } = this.#actions;
+    const view = this.#view, { togglePlay, toggleSound, toggleFullScreen, setVolume, seek, seekToLive } = this.#actions;
     if (!view?.controls || event.ctrlKey || event.metaKey || event.altKey) return;
     this.#wake();
     const [target] = event.composedPath(), letter = event.key.length === 1 && event.key !== " ";
@@ -167,6 +180,8 @@ export class Controls {
       " ": togglePlay, k: togglePlay, m: toggleSound, f: toggleFullScreen, i: () => this.#toggleDetails(),
       arrowup: () => setVolume(view.volume + STEP), arrowdown: () => setVolume(view.volume - STEP),
     };
+    const { position } = view;
+    if (position) Object.assign(keys, { arrowleft: () => seek(position.time - SKIP), arrowright: () => seek(position.time + SKIP), l: seekToLive });
     const action = keys[event.key.toLowerCase()];
     if (!action) return;
     action();

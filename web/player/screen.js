@@ -1,13 +1,21 @@
 // Decodes a broadcast onto the player's canvas by WebCodecs, or into its video element by Media Source Extensions.
 
+import { clock } from "../chooser/clock.js";
 import * as buffers from "../media/buffers.js";
 import * as codecs from "../media/codecs.js";
 import { Film } from "../media/film.js";
 import { Meter } from "../meter.js";
+import { Rewind } from "./rewind.js";
 
 /** Milliseconds that the video element has to show a picture before picture-in-picture is given up. Browsers allow it for
  * about five seconds after a click. */
 const FLOAT = 4000;
+
+/** Milliseconds between two looks at a recording. */
+const TICK = 50;
+
+/** Whether the browser can decode what relays send. */
+export const decodes = codecs.works || buffers.works;
 
 export class Screen {
   /** Pictures that were shown. */
@@ -15,6 +23,7 @@ export class Screen {
   /** Why the browser cannot play a kind; "" = it can. */
   failures = { video: "", audio: "" };
   film;
+  rewind;
   #canvas;
   #video;
   #changed;
@@ -27,8 +36,9 @@ export class Screen {
   #shownAt = 0; // in milliseconds since 1970
   #over = new AbortController();
 
-  /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {() => void} changed */
-  constructor({ canvas, video }, changed) {
+  /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {() => void} changed
+   * @param {string} [run] the recording to play in place of the live broadcast */
+  constructor({ canvas, video }, changed, run = "") {
     this.#canvas = canvas;
     this.#video = video;
     this.#changed = changed;
@@ -45,12 +55,37 @@ export class Screen {
       this.failures = { video: "", audio: "" };
       changed();
     });
+    this.rewind = new Rewind(this.film, this.#engine, {
+      run, changed, clock: { now: () => performance.now(), sleep: clock.sleep }, quality: this.film.quality, audioTrack: () => this.film.audioTrack,
+      came: (bytes) => this.#meter.came(performance.now(), bytes), failed: ({ kind, codec }) => this.#failed(kind, codec),
+    });
+    this.film.addEventListener("session", (event) => {
+      const { broadcast, ...connection } = /** @type {CustomEvent} */ (event).detail;
+      this.rewind.watch(connection, broadcast);
+    });
+    const timer = setInterval(() => this.rewind.tick(), TICK);
+    this.#over.signal.addEventListener("abort", () => clearInterval(timer));
     video.addEventListener("leavepictureinpicture", () => this.#use(this.#decodable), { signal: this.#over.signal });
+  }
+
+  /** The qualities of what plays, the best first, and the index of the one that is on. */
+  get qualities() {
+    return this.rewind.playback?.choices("video") ?? this.film.qualities;
+  }
+
+  /** The same for its audio tracks. */
+  get audioTracks() {
+    return this.rewind.playback?.choices("audio") ?? this.film.audioTracks;
+  }
+
+  /** Whether anything plays. */
+  get flows() {
+    return this.rewind.playback?.running ?? this.film.flows;
   }
 
   /** Milliseconds from the source to the screen; null: unknown. */
   get latency() {
-    const taken = this.frames > 0 ? this.film.taken(this.#pts) : null;
+    const taken = this.frames > 0 && !this.rewind.playback ? this.film.taken(this.#pts) : null;
     return taken === null ? null : this.#shownAt - taken;
   }
 
@@ -81,7 +116,7 @@ export class Screen {
 
   /** Whether picture-in-picture is possible. It takes the video element, which plays only CMAF. */
   get floats() {
-    const { list, now } = this.film.qualities;
+    const { list, now } = this.qualities;
     return Boolean(document.pictureInPictureEnabled) && buffers.works && list[now]?.container === "cmaf" && !this.failures.video;
   }
 
@@ -106,6 +141,7 @@ export class Screen {
 
   close() {
     this.#over.abort();
+    this.rewind.close();
     this.film.close();
   }
 
@@ -131,12 +167,12 @@ export class Screen {
   #use(byCodecs) {
     if (byCodecs === this.#engine instanceof codecs.Codecs || this.#over.signal.aborted) return;
     this.#engine.close();
-    this.film.engine = this.#engine = this.#open(byCodecs);
+    this.rewind.engine = this.film.engine = this.#engine = this.#open(byCodecs);
   }
 
   /** @param {"video" | "audio"} kind @param {string} reason */
   #failed(kind, reason) {
-    const { list, now } = kind === "video" ? this.film.qualities : this.film.audioTracks;
+    const { list, now } = kind === "video" ? this.qualities : this.audioTracks;
     if (this.#engine instanceof codecs.Codecs && buffers.works && list[now]?.container === "cmaf") { // the browser's own player may know more
       this.#decodable = false;
       this.#use(false);

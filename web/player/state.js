@@ -7,8 +7,10 @@ const ANNOUNCE = 1000, CATALOG = 3000;
 
 /** Why the player has no session. @typedef {"queued" | "full" | "unreachable" | "refused"} Obstacle */
 
-/** @typedef {Denial | Obstacle | "unset" | "connecting" | "reconnecting" | "buffering" | "live" | "paused" | "offline" | "empty" |
- *   "ended" | "unsupported"} State */
+/** @typedef {Denial | Obstacle | "unset" | "connecting" | "reconnecting" | "buffering" | "live" | "replay" | "paused" | "offline" | "empty" |
+ *   "unrecorded" | "ended" | "unsupported"} State */
+
+/** What a recording does that plays in place of the live broadcast. @typedef {"absent" | "waiting" | "running" | "finished"} Recording */
 
 /** @typedef {object} Facts
  * @property {boolean} chosen whether the page names a broadcast
@@ -20,21 +22,29 @@ const ANNOUNCE = 1000, CATALOG = 3000;
  * @property {boolean} tracks it has video or audio
  * @property {number | null} linked when the session began; null: there is none
  * @property {number | null} announced when the relay announced the broadcast; null: it is not live
+ * @property {Recording | null} [recording] null: none plays
  * @property {Obstacle | null} obstacle the last one
  * @property {Denial | null} denial */
 
 /** @param {number} now in milliseconds @param {Facts} facts @returns {State} */
 export function stateOf(now, facts) {
-  const { linked, announced, obstacle, denial } = facts;
+  const { linked, announced, obstacle, denial, recording } = facts;
   if (!facts.chosen) return "unset";
   if (facts.paused) return "paused";
   if (facts.unsupported) return "unsupported";
-  if (facts.flows) return "live";
+  if (facts.flows) return recording ? "replay" : "live";
+  if (recording === "finished") return "ended";
   if (denial) return denial;
   // A relay that refuses a viewer does so in the first moments of a session.
-  if (linked === null || now - linked < ANNOUNCE) return obstacle ?? (facts.ended ? "ended" : facts.played ? "reconnecting" : "connecting");
+  if (linked === null || now - linked < ANNOUNCE) return obstacle ?? (recording === "waiting" && linked !== null ? "buffering" : facts.ended && !recording ? "ended" : facts.played ? "reconnecting" : "connecting");
+  if (recording) return recording === "absent" ? "unrecorded" : "buffering";
   if (announced === null) return facts.ended ? "ended" : "offline";
   return facts.tracks || now - announced < CATALOG ? "buffering" : "empty";
+}
+
+/** @param {State} state */
+export function isPlaying(state) {
+  return state === "live" || state === "replay";
 }
 
 /** Whether a state passes by itself, soon. @param {State} state */

@@ -11,8 +11,8 @@ export const style = styleSheet(`
 
   #middle { position: absolute; inset: 0; display: grid; place-content: center; justify-items: center; gap: 12px; padding: 16px; text-align: center; background: #0007; pointer-events: none }
   #state { margin: 0; font-size: 1.15em; overflow-wrap: anywhere; text-shadow: 0 1px 3px #000 }
-  :is([data-state=live], [data-state=paused]) #middle { background: none }
-  :is([data-state=live], [data-state=paused]:not(.bare)) #state { position: absolute; clip-path: inset(50%) }
+  :is([data-state=live], [data-state=replay], [data-state=paused]) #middle { background: none }
+  :is([data-state=live], [data-state=replay], [data-state=paused]:not(.bare)) #state { position: absolute; clip-path: inset(50%) }
   #spinner { width: 32px; height: 32px; border: 3px solid #fff4; border-top-color: currentColor; border-radius: 50%; animation: turn 1s linear infinite }
   @keyframes turn { to { rotate: 1turn } }
   @media (prefers-reduced-motion) { #spinner { animation: none } }
@@ -38,6 +38,12 @@ export const style = styleSheet(`
   #badge { flex: 1; padding-inline: 8px; white-space: nowrap; visibility: hidden }
   #badge::before { content: ""; display: inline-block; width: 8px; height: 8px; margin-inline-end: 6px; border-radius: 50%; background: #f33 }
   [data-state=live] #badge { visibility: visible }
+  #bar:has(#seek:not([hidden])) { padding-top: 40px }
+  #seek { position: absolute; inset: auto 12px 42px; width: calc(100% - 24px); height: 24px; margin: 0; accent-color: var(--moq-accent, #6cf); cursor: pointer }
+  #time { padding-inline: 6px; white-space: nowrap; font-variant-numeric: tabular-nums }
+  #time:empty { display: none }
+  #golive { padding: 0 10px; white-space: nowrap }
+  :not([data-state=live]) > #bar #badge { min-width: 0; padding: 0; overflow: hidden }
   select { min-width: 0; max-width: 8em; height: 40px; border: 0; background: none; color: inherit; font: inherit; text-overflow: ellipsis }
   option { color: #000; background: #fff }
   @container (max-width: 480px) { #volume, #details { display: none } }

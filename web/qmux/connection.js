@@ -165,7 +165,7 @@ export class Connection {
     switch (frame.type) {
       case "parameters": return this.#begin(frame);
       case "stream": return this.#data(frame);
-      case "reset": return this.#incomingOf(frame.id)?.fail(new Error(`reset by the peer (${frame.code})`));
+      case "reset": return this.#incomingOf(frame.id)?.fail(Object.assign(new Error(`reset by the peer (${frame.code})`), { streamErrorCode: frame.code }));
       case "stop": return this.#writing.get(frame.id)?.stop(frame.code);
       case "max data": return this.#raise(() => { this.#credit = Math.max(this.#credit, frame.bytes); });
       case "max stream data": return this.#raise(() => this.#writing.get(frame.id)?.allow(frame.bytes));

@@ -10,7 +10,7 @@ type Strings<Name extends string> = Partial<Record<Name, string>>;
 declare module "react" {
   namespace JSX {
     interface IntrinsicElements {
-      "moq-player": Props<MoqPlayer> & Strings<"api" | "stream" | "poster"> & {
+      "moq-player": Props<MoqPlayer> & Strings<"api" | "stream" | "poster" | "run" | "hls"> & {
         volume?: number;
         controls?: "none";
         words?: Partial<MoqPlayer["words"]>;

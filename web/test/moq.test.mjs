@@ -56,7 +56,7 @@ class FakeTransport {
   async request() {
     while (this.requests.length === 0) await new Promise((done) => { setImmediate(done); });
     const { reader, writer } = this.requests.shift();
-    return { text: hex((await reader.read()).value), reader, answer: (text) => writer.write(unhex(text)), end: () => writer.close() };
+    return { text: hex((await reader.read()).value), reader, answer: (text) => writer.write(unhex(text)), end: () => writer.close(), reset: (err) => writer.abort(err) };
   }
 }
 
@@ -275,4 +275,36 @@ test("a relay that asks for announcements gets none, and is not refused", async 
   ok.end();
   const ended = await Promise.race([answer.more(), new Promise((later) => { setImmediate(later, "open"); })]);
   assert.equal(ended, "open");
+});
+
+test("a group is fetched", async () => {
+  const transport = new FakeTransport(), fetching = new Session(transport).fetch("a", "v", 7, { priority: 5 });
+  const request = await transport.request();
+  assert.equal(request.text, "0306016101760507"); // FETCH
+  request.answer("0402aabb").then(request.end);
+  const frames = [];
+  for await (const { timestamp, payload } of await fetching) frames.push([timestamp, hex(payload)]);
+  assert.deepEqual(frames, [[2, "aabb"]]);
+  assert.equal((await request.reader.read()).done, true);
+});
+
+test("a fetch tells a group that does not exist from other failures", async () => {
+  for (const [streamErrorCode, name] of [[0x33, "NotFoundError"], [0, "Error"]]) {
+    const transport = new FakeTransport(), fetching = new Session(transport).fetch("a", "v", 7);
+    (await transport.request()).reset(Object.assign(new Error("reset"), { streamErrorCode }));
+    await assert.rejects(fetching, { name });
+  }
+});
+
+test("a fetch that is cancelled does not look complete", async () => {
+  for (const begun of [false, true]) {
+    const transport = new FakeTransport(), over = new AbortController();
+    const reading = (async () => { for await (const _ of await new Session(transport).fetch("a", "v", 7, { signal: over.signal })); })();
+    const request = await transport.request();
+    if (begun) request.answer("0402aabb");
+    await calm();
+    over.abort();
+    await assert.rejects(reading);
+    assert.equal((await request.reader.read()).done, true);
+  }
 });

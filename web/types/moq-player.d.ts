@@ -18,6 +18,10 @@ export class MoqPlayer extends HTMLElement {
     get certificate(): string;
     set websocket(value: string);
     get websocket(): string;
+    set run(value: string);
+    get run(): string;
+    set hls(value: string);
+    get hls(): string;
     set poster(value: string);
     get poster(): string;
     set muted(value: boolean);
@@ -36,8 +40,14 @@ export class MoqPlayer extends HTMLElement {
     set words(value: Partial<import("./player/words.js").Words>);
     /** What the player says. Set some or all, to translate them. @returns {import("./player/words.js").Words} */
     get words(): import("./player/words.js").Words;
-    /** Resumes at the live edge. It does not wait for media: the event playing tells of that. */
+    /** Resumes where it was paused or, without a recording, at the live edge. After the end it plays the recording from its start.
+     * It does not wait for media: the event playing tells of that. */
     play(): Promise<void>;
+    set currentTime(seconds: number);
+    /** Seconds from the start of the recording. Without one it counts from when the player began, and cannot be set. */
+    get currentTime(): number;
+    /** Leaves the recording, and plays the live broadcast. */
+    seekToLive(): void;
     /** Stops receiving media. The player keeps its session and its seat. */
     pause(): void;
     /** Call it in answer to a click. @returns {Promise<PictureInPictureWindow>} */
@@ -51,13 +61,16 @@ export class MoqPlayer extends HTMLElement {
     };
     get paused(): boolean;
     get ended(): boolean;
+    /** Infinity, unless it plays a recording that has ended. */
     get duration(): number;
-    set currentTime(_: number);
-    /** Seconds since it began to play. There is no seeking. */
-    get currentTime(): number;
+    /** What is recorded: one range, or none. @returns {TimeRanges} */
+    get seekable(): TimeRanges;
+    get seeking(): boolean;
+    /** The ids of the recordings that the relay announces, the oldest first. @returns {string[]} */
+    get runs(): string[];
     /** As a media element's: 0 = nothing, 2 = a still picture, 4 = playing. */
     get readyState(): 0 | 2 | 4;
-    get streamType(): string;
+    get streamType(): "live" | "on-demand";
     get videoWidth(): number;
     get videoHeight(): number;
     /** The names of the audio tracks to choose from. @returns {string[]} */

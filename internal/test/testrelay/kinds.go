@@ -31,6 +31,7 @@ type Config struct {
 	Drain    string   // how long sessions may stay at shutdown; nothing = the default
 	Full     bool     // our relay takes no viewers
 	Addr     string   // UDP and TCP, chosen by Start
+	rewind   bool     // anybody may read replays
 	tcp      string   // plain qmux over TCP, chosen by Start
 	unix     string   // the same over a Unix socket, chosen by Start
 }
@@ -109,6 +110,9 @@ func NewerConfig(c Config) string {
 		public = c.Public
 	}
 	fmt.Fprintf(&b, "[web.http]\nlisten = %q\n[auth]\npublic = %q\n", c.Addr, public)
+	if c.rewind {
+		b.WriteString("public_subscribe = \"**/.rewind/*\"\n")
+	}
 	if c.Full { // by the least that it does, and for good
 		b.WriteString("[admission]\nbusy = 1e-9\nbusy_for = \"0s\"\nclear = 1e-12\nclear_for = \"1h\"\n")
 	}

@@ -29,6 +29,7 @@ type Plan struct {
 	Dials    []string // names of members, with "?cost=N" where the link is priced here, for ours also "&egress=N"
 	Versions []string // offered and accepted between relays and to clients; nothing = the default
 	Speaks   string   // the one version in which it dials; nothing = those of versions
+	Rewind   bool     // anybody may read replays
 	Node     bool     // it knows its own URL and gossips
 	Drain    string   // how long sessions may stay when it is asked to end; nothing = not at all
 	Linger   string   // how long it keeps broadcasts whose way is lost; nothing = not at all
@@ -108,7 +109,7 @@ func (m Mesh) Sorted() []*Node {
 // config is the relay's settings: those of a relay alone, and its links.
 func (m Mesh) config(t *testing.T, r *Node) string {
 	t.Helper()
-	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: cmp.Or(r.Plan.Drain, "0s")})
+	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: cmp.Or(r.Plan.Drain, "0s"), rewind: r.Plan.Rewind})
 	if r.Plan.Leaf != "" {
 		return alone
 	}

@@ -19,6 +19,7 @@ window.state = () => ({
 });
 
 const player = new shaka.Player();
+Object.assign(window, { player, video });
 player.addEventListener("error", ({ detail }) => (window.failure ??= `error ${detail.code}: ${detail.data}`));
 player.configure({
 	manifest: {

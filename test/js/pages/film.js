@@ -46,7 +46,7 @@ setInterval(() => {
 window.sizes = [];
 window.film = () => ({ ...player.stats, pictures, sounding, quiet, state: player.shadowRoot.getElementById("state").textContent });
 
-const BITS = 40, FULL = 2 ** BITS, LONGEST = 60_000; // milliseconds
+const BITS = 40, FULL = 2 ** BITS, LONGEST = 600_000; // milliseconds
 const row = new OffscreenCanvas(BITS, 1).getContext("2d", { willReadFrequently: true });
 let seen = [], heard = [], unread = 0, stamp = 0, tone = -Infinity;
 
@@ -90,6 +90,16 @@ window.clock = () => {
 	heard = [];
 	unread = 0;
 	return all;
+};
+
+/** Seeks backwards. Resolves with the milliseconds until a picture from there is on the screen, and by how many that is off. */
+window.seek = async (seconds) => {
+	const began = now(), wanted = stamp + (seconds - player.currentTime) * 1000, before = stamp;
+	player.currentTime = seconds;
+	while (stamp > before - 1000) await new Promise(requestAnimationFrame);
+	const result = { took: now() - began, off: stamp - wanted };
+	await new Promise((wake) => { setTimeout(wake, 1000); });
+	return result;
 };
 
 if (query.passage) {

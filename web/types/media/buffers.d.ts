@@ -37,6 +37,12 @@ export class Buffers {
         payload: Uint8Array;
         first: boolean;
     }): void;
+    /** Forgets what it has, and plays by a clock from now on; null: live. @param {import("./playback.js").PlaybackClock | null} clock */
+    follow(clock: import("./playback.js").PlaybackClock | null): void;
+    /** Whether it has reached the position of its clock, which waits for that after a seek. */
+    get settled(): boolean;
+    /** Keeps the element at the position. Call it when the clock starts or stops. */
+    steer(): void;
     /** Another publisher, whose times begin anew. */
     restart(): void;
     close(): void;

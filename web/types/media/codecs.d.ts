@@ -10,6 +10,12 @@ export class Codecs {
     });
     /** Sound plays on without pictures. */
     needsVideo: boolean;
+    /** Forgets what it has, and plays by a clock from now on; null: live. @param {import("./playback.js").PlaybackClock | null} clock */
+    follow(clock: import("./playback.js").PlaybackClock | null): void;
+    /** Whether it has reached the position of its clock, which waits for that after a seek. A hidden page draws nothing. */
+    get settled(): boolean;
+    /** Keeps the sound at the position. Call it when the clock starts or stops. */
+    steer(): void;
     /** The timestamp that is on, in milliseconds; null: nothing is. Pictures keep to the sound, which cannot jump unheard. */
     get position(): number;
     /** How far behind the newest frame we play, in milliseconds. */

@@ -18,10 +18,20 @@ export class Film extends EventTarget {
     };
     /** Chooses an audio track, also one that is not there yet. @param {string} name */
     set audioTrack(name: string);
+    /** The name of the audio track that the viewer has chosen; "" = none. */
+    get audioTrack(): string;
     /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
     set engine(engine: Engine);
     /** A film that is paused receives nothing, and resumes with the newest group. @param {boolean} paused */
     set paused(paused: boolean);
+    /** A film that is suspended receives nothing, and leaves the engine to a recording. @param {boolean} suspended */
+    set suspended(suspended: boolean);
+    /** The id under which an archive records it; "" = the publisher does not say. */
+    get run(): string;
+    /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
+    get edge(): number;
+    /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */
+    get position(): number;
     /** Whether anything comes. */
     get flows(): boolean;
     /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.

@@ -8,6 +8,11 @@ export class Picture {
     constructor(canvas: HTMLCanvasElement, position: () => number | null, shown: (pts: number) => void, failed: (err: Error) => void, decoded: (pts: number) => void);
     /** Prepares for a rendition. What is on goes on until that has caught up. @param {import("./catalog.js").Rendition} rendition */
     begin(rendition: import("./catalog.js").Rendition): Promise<void>;
+    /** Forgets all pictures; the canvas keeps the last.
+     * @param {boolean} exact those that lead from a key frame up to the position are not shown */
+    clear(exact: boolean): void;
+    /** Whether the picture that was sought is still to be shown. */
+    get seeking(): boolean;
     /** Whether a rendition is what is shown. @param {import("./catalog.js").Rendition} rendition */
     plays(rendition: import("./catalog.js").Rendition): boolean;
     /** @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample} sample */

@@ -15,6 +15,9 @@ export type Actions = {
     toggleSound: () => void;
     toggleFullScreen: () => void;
     toggleFloating: () => void;
+    seek: (seconds: number) => void;
+    prepareSeek: () => void;
+    seekToLive: () => void;
     setVolume: (volume: number) => void;
     /**
      * -1 = automatic
@@ -37,6 +40,14 @@ export type View = {
      * its URL; "" = none now
      */
     poster: string;
+    /**
+     * null: it cannot seek
+     */
+    position: import("./seekbar.js").Position | null;
+    /**
+     * it can go back to the live broadcast
+     */
+    behindLive: boolean;
     audible: boolean;
     /**
      * the browser wants a click before it plays sound

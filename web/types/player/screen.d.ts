@@ -1,9 +1,12 @@
+/** Whether the browser can decode what relays send. */
+export const decodes: boolean;
 export class Screen {
-    /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {() => void} changed */
+    /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {() => void} changed
+     * @param {string} [run] the recording to play in place of the live broadcast */
     constructor({ canvas, video }: {
         canvas: HTMLCanvasElement;
         video: HTMLVideoElement;
-    }, changed: () => void);
+    }, changed: () => void, run?: string);
     /** Pictures that were shown. */
     frames: number;
     /** Why the browser cannot play a kind; "" = it can. */
@@ -12,6 +15,19 @@ export class Screen {
         audio: string;
     };
     film: Film;
+    rewind: Rewind;
+    /** The qualities of what plays, the best first, and the index of the one that is on. */
+    get qualities(): {
+        list: import("../media/catalog.js").Rendition[];
+        now: number;
+    };
+    /** The same for its audio tracks. */
+    get audioTracks(): {
+        list: import("../media/catalog.js").Rendition[];
+        now: number;
+    };
+    /** Whether anything plays. */
+    get flows(): boolean;
     /** Milliseconds from the source to the screen; null: unknown. */
     get latency(): number;
     get behind(): number;
@@ -31,3 +47,4 @@ export class Screen {
     #private;
 }
 import { Film } from "../media/film.js";
+import { Rewind } from "./rewind.js";

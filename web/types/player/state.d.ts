@@ -1,7 +1,8 @@
 /** Why a relay keeps the player out. @typedef {"untrusted" | "unauthorized" | "rejected" | "expired" | "forbidden"} Denial */
 /** Why the player has no session. @typedef {"queued" | "full" | "unreachable" | "refused"} Obstacle */
-/** @typedef {Denial | Obstacle | "unset" | "connecting" | "reconnecting" | "buffering" | "live" | "paused" | "offline" | "empty" |
- *   "ended" | "unsupported"} State */
+/** @typedef {Denial | Obstacle | "unset" | "connecting" | "reconnecting" | "buffering" | "live" | "replay" | "paused" | "offline" | "empty" |
+ *   "unrecorded" | "ended" | "unsupported"} State */
+/** What a recording does that plays in place of the live broadcast. @typedef {"absent" | "waiting" | "running" | "finished"} Recording */
 /** @typedef {object} Facts
  * @property {boolean} chosen whether the page names a broadcast
  * @property {boolean} paused
@@ -12,10 +13,13 @@
  * @property {boolean} tracks it has video or audio
  * @property {number | null} linked when the session began; null: there is none
  * @property {number | null} announced when the relay announced the broadcast; null: it is not live
+ * @property {Recording | null} [recording] null: none plays
  * @property {Obstacle | null} obstacle the last one
  * @property {Denial | null} denial */
 /** @param {number} now in milliseconds @param {Facts} facts @returns {State} */
 export function stateOf(now: number, facts: Facts): State;
+/** @param {State} state */
+export function isPlaying(state: State): state is "live" | "replay";
 /** Whether a state passes by itself, soon. @param {State} state */
 export function isBusy(state: State): boolean;
 /** Whether a state lasts until the page or the viewer changes something. @param {State} state */
@@ -28,7 +32,11 @@ export type Denial = "untrusted" | "unauthorized" | "rejected" | "expired" | "fo
  * Why the player has no session.
  */
 export type Obstacle = "queued" | "full" | "unreachable" | "refused";
-export type State = Denial | Obstacle | "unset" | "connecting" | "reconnecting" | "buffering" | "live" | "paused" | "offline" | "empty" | "ended" | "unsupported";
+export type State = Denial | Obstacle | "unset" | "connecting" | "reconnecting" | "buffering" | "live" | "replay" | "paused" | "offline" | "empty" | "unrecorded" | "ended" | "unsupported";
+/**
+ * What a recording does that plays in place of the live broadcast.
+ */
+export type Recording = "absent" | "waiting" | "running" | "finished";
 export type Facts = {
     /**
      * whether the page names a broadcast
@@ -63,6 +71,10 @@ export type Facts = {
      * when the relay announced the broadcast; null: it is not live
      */
     announced: number | null;
+    /**
+     * null: none plays
+     */
+    recording?: Recording | null;
     /**
      * the last one
      */

@@ -7,9 +7,11 @@ export namespace WORDS {
     let reconnecting: string;
     let buffering: string;
     let live: string;
+    let replay: string;
     let paused: string;
     let offline: string;
     let empty: string;
+    let unrecorded: string;
     let ended: string;
     let queued: string;
     let full: string;
@@ -24,6 +26,10 @@ export namespace WORDS {
     let picture: string;
     let play: string;
     let pause: string;
+    let seek: string;
+    let position: string;
+    let behindLive: string;
+    let backToLive: string;
     let soundOn: string;
     let soundOff: string;
     let unmute: string;

@@ -1,0 +1,38 @@
+//go:build interop && long
+
+package interop
+
+import (
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestShakaRewinds: through two relays, Shaka Player seeks by a replay's media timeline to a time before it joined, and back to live.
+func TestShakaRewinds(t *testing.T) {
+	t.Parallel()
+	origin, edge := testmedia.StartRecorded(t)
+	name := testproc.Unique("shaka") + ".hang"
+	testmedia.Publish(t, origin, name, testmedia.LoopedSource(t)("-f", "mpegts", "-"))
+	path := testmedia.AwaitReplay(t, edge, name)
+	testproc.Run(t, "twenty seconds", edge.Ours(t, "subscribe", "--name", name, "--track", "video", "--json", "--count", "600"))
+	p := testbrowser.Shared(t).Open(t, "shaka", map[string]string{"url": edge.URL("https"), "http": edge.URL("http"), "name": path, "version": "auto"})
+	for _, step := range []struct{ do, until string }{
+		{"true", "window.frames() >= 30 && (window.joined = player.seekRange().start)"},
+		// Shaka 5.3.8 begins its seek range at the first segment that it has received (getSafeSeekRangeStart), whatever the timeline says.
+		{"player.getManifest().presentationTimeline.notifyMinSegmentStartTime(0)", "player.seekRange().start < joined - 12"},
+		{"window.from = video.currentTime = player.seekRange().start + 3", "video.currentTime > from + 2 && video.currentTime < joined"},
+		{"window.from = video.currentTime = player.seekRange().end", "video.currentTime > from + 2 && video.currentTime > player.seekRange().end - 5"},
+	} {
+		p.Wait(t, "Boolean(window.player)", nil)
+		p.Evaluate(t, step.do, nil)
+		p.Wait(t, "Boolean(window.failure) || "+step.until, nil)
+		var state map[string]any
+		p.Evaluate(t, "({ ...window.state(), range: player.seekRange(), frames: window.frames() })", &state)
+		if t.Log(state); state["failure"] != nil {
+			t.FailNow()
+		}
+	}
+}

@@ -1,0 +1,250 @@
+// Plays a replay: keeps a clock, chooses the tracks that the recording has at that time, and feeds an engine a little ahead.
+// Times are in milliseconds, as the replay's timelines count them.
+
+import { TrackReader } from "./trackreader.js";
+
+/** How far ahead of the clock an engine is fed, and how much has to be there for the clock to start. */
+const FEED = 1000, START = 250;
+
+/** How long the clock waits for an engine that has its frames to reach the position. It may never, in a gap of one track. */
+const SETTLE = 1000;
+
+/** A longer gap in all tracks is jumped over. A track is chosen so long before it begins if there is no other, and kept so long after its end. */
+const GAP = 3000;
+
+/** How much audio before the position a decoder gets, to settle. */
+const PREROLL = 100;
+
+/** Frames whose timestamps are further from the timeline's are on another clock: the publisher's protocol carried no timestamps. */
+const FOREIGN = 10_000;
+
+const KINDS = /** @type {const} */ (["audio", "video"]);
+
+/** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
+
+/** What is fed of a kind. begun: the engine is ready for it; fed: the highest time that it has had.
+ * @typedef {{ reader: TrackReader, begun: boolean, fed: number }} Lane */
+
+/** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
+
+/** @typedef {object} Options
+ * @property {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
+ * @property {import("./quality.js").Quality} quality
+ * @property {() => string} audioTrack the name of the one that the viewer has chosen
+ * @property {(bytes: number) => void} came
+ * @property {(rendition: import("./catalog.js").Rendition) => void} failed no track of its kind can be decoded
+ * @property {() => void} changed is called when the clock starts or stops, or a seek is done */
+
+export class Playback {
+  /** Whether the media at the position that was sought is still on its way. */
+  seeking = true;
+  /** Whether it has played to the end of a run that is over. */
+  finished = false;
+  #at = 0; // the position, at #since if it runs
+  #since = /** @type {number | null} */ (null);
+  #paused = false;
+  #skew = /** @type {number | null} */ (null); // what the engine's timestamps are ahead; null = not known yet
+  #lanes = /** @type {Map<string, Lane>} */ (new Map()); // by kind
+  #coming = /** @type {Map<RecordedTrack, TrackReader>} */ (new Map()); // tracks that are about to take over
+  #rejected = /** @type {Set<string>} */ (new Set()); // codecs
+  #loaded = /** @type {number | null} */ (null); // when the frames for a seek were there
+  #closed = false;
+  #replay;
+  #engine;
+  #options;
+
+  /** Call seek to start it. @param {import("./replay.js").Replay} replay @param {import("./film.js").Engine} engine @param {Options} options */
+  constructor(replay, engine, options) {
+    this.#replay = replay;
+    this.#engine = engine;
+    this.#options = options;
+  }
+
+  /** @returns {number} */
+  get position() {
+    return this.#since === null ? this.#at : this.#at + this.#options.clock.now() - this.#since;
+  }
+
+  get running() {
+    return this.#since !== null;
+  }
+
+  /** @param {boolean} paused */
+  set paused(paused) {
+    this.#paused = paused;
+    this.tick();
+  }
+
+  /** @param {import("./film.js").Engine} engine that replaces one that is closed */
+  set engine(engine) {
+    this.#engine = engine;
+    this.#rejected.clear();
+    this.seek(this.position);
+  }
+
+  /** The renditions of a kind to choose from at the position, and the index of the one that plays. @param {"video" | "audio"} kind */
+  choices(kind) {
+    const tracks = this.#candidates(kind, this.position);
+    return { list: tracks.map((t) => t.rendition), now: tracks.findIndex((t) => t === this.#lanes.get(kind)?.reader.track) };
+  }
+
+  /** @param {number} time @param {boolean} [paused] */
+  seek(time, paused = this.#paused) {
+    const playback = this;
+    this.#paused = paused;
+    this.#stopReading();
+    [this.#at, this.#since, this.#skew, this.#loaded, this.seeking, this.finished] = [time, null, null, null, true, false];
+    this.#engine.follow({ get position() { return playback.position + (playback.#skew ?? 0); }, get running() { return playback.running; } });
+    this.tick();
+  }
+
+  /** Does what is due. Call it about twenty times a second. */
+  tick() {
+    if (this.#closed || this.finished) return;
+    this.#choose();
+    const lanes = [...this.#lanes.values()];
+    for (const { reader } of lanes) reader.peek();
+    const skew = lanes.find(({ reader }) => reader.skew !== null)?.reader.skew ?? null;
+    if (skew !== null) this.#skew ??= Math.abs(skew) > FOREIGN ? skew : 0;
+    if (this.#jump(lanes)) return;
+    for (const lane of lanes) this.#feed(lane);
+    this.#pace(lanes);
+  }
+
+  close() {
+    this.#closed = true;
+    this.#stopReading();
+  }
+
+  #stopReading() {
+    for (const reader of [...this.#coming.values(), ...[...this.#lanes.values()].map((lane) => lane.reader)]) reader.close();
+    this.#coming.clear();
+    this.#lanes.clear();
+  }
+
+  /** The tracks of a kind that can play at a time. @param {"video" | "audio"} kind @param {number} time */
+  #candidates(kind, time) {
+    const tracks = this.#replay.tracks.filter(({ rendition }) => rendition.kind === kind && !this.#rejected.has(rendition.codec));
+    const within = (/** @type {number} */ before, /** @type {number} */ after) => tracks.filter((t) => t.start - before <= time && time <= t.end + after);
+    return [within(0, 0), within(GAP, 0), within(0, GAP)].find((list) => list.length > 0) ?? [];
+  }
+
+  /** @param {"video" | "audio"} kind @param {number} time @returns {RecordedTrack | undefined} */
+  #best(kind, time) {
+    const tracks = this.#candidates(kind, time), { quality, clock, audioTrack } = this.#options;
+    if (kind === "audio") return tracks.find((t) => t.rendition.name === audioTrack()) ?? tracks[0];
+    return tracks[tracks.length > 1 ? quality.choose(clock.now(), tracks.length) : 0];
+  }
+
+  /** Reads the best track of each kind, and begins to fetch those that follow a change of format. */
+  #choose() {
+    const { position } = this, chosen = KINDS.map((kind) => this.#best(kind, position));
+    if (this.#engine.expect(chosen.flatMap((track) => track?.rendition ?? []))) this.#stopReading();
+    KINDS.forEach((kind, i) => {
+      const track = chosen[i], lane = this.#lanes.get(kind), next = this.#best(kind, position + GAP);
+      if (lane?.reader.track !== track) {
+        lane?.reader.close();
+        this.#lanes.delete(kind);
+        if (track) this.#begin(track);
+      }
+      if (next && next !== track && next.start > position && !this.#coming.has(next)) this.#coming.set(next, this.#read(next, next.start));
+    });
+    for (const [track, reader] of this.#coming) {
+      if (position < track.start + GAP) reader.peek();
+      else if (this.#coming.delete(track)) reader.close(); // another quality was chosen
+    }
+  }
+
+  /** @param {RecordedTrack} track @param {number} time */
+  #read(track, time) {
+    return new TrackReader(this.#replay, track, time, this.#options.clock, (bytes) => {
+      this.#options.came(bytes);
+      if (!this.running) this.tick();
+    });
+  }
+
+  /** @param {RecordedTrack} track */
+  async #begin(track) {
+    const { rendition } = track, lane = { reader: this.#coming.get(track) ?? this.#read(track, this.position), begun: false, fed: -Infinity };
+    this.#coming.delete(track);
+    this.#lanes.set(rendition.kind, lane);
+    try {
+      await this.#engine.begin(rendition);
+      lane.begun = true;
+    } catch {
+      if (this.#lanes.get(rendition.kind) !== lane) return;
+      const others = this.#candidates(rendition.kind, this.position).some((t) => t.rendition.codec !== rendition.codec), engine = this.#engine;
+      if (!others) this.#options.failed(rendition); // which may bring another engine
+      if (engine === this.#engine) this.#rejected.add(rendition.codec);
+    }
+    this.tick();
+  }
+
+  /** When a lane's next frame plays; undefined: it is not there. @param {Lane} lane */
+  #nextOf({ reader }) {
+    const frame = reader.peek();
+    return frame && frame.from - (this.#skew ?? 0);
+  }
+
+  /** Moves on where nothing was recorded, and ends at the end. Returns whether there is nothing more to do. @param {Lane[]} lanes */
+  #jump(lanes) {
+    const { position } = this;
+    if (lanes.some((lane) => lane.fed > position || !(lane.reader.peek() || lane.reader.done))) return false;
+    const next = Math.min(...lanes.map((lane) => this.#nextOf(lane) ?? Infinity));
+    const later = Math.min(...this.#replay.tracks.map((t) => t.start).filter((start) => start > position));
+    const target = Math.min(next, later);
+    if (target === Infinity) {
+      this.finished = this.#replay.ended;
+      this.seeking &&= !this.finished;
+      this.#run(false);
+      if (this.finished) this.#options.changed();
+      return true;
+    }
+    if (target <= position + (this.seeking && lanes.every((lane) => lane.fed === -Infinity) ? 0 : GAP)) return false;
+    if (later < next && later > position + GAP) {
+      this.seek(later);
+      return true;
+    }
+    this.#run(false);
+    this.#at = target;
+    return false;
+  }
+
+  /** @param {Lane} lane */
+  #feed(lane) {
+    const { reader } = lane, { rendition } = reader.track, position = this.position, skew = this.#skew;
+    if (skew === null || !lane.begun) return;
+    for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED; frame = reader.peek()) {
+      reader.take();
+      lane.fed = Math.max(lane.fed, frame.to - skew);
+      if (rendition.kind === "audio" && frame.to - skew < position - PREROLL) continue;
+      this.#engine.put(rendition, /** @type {any} */ (this.#engine.open(rendition, frame.payload, frame.first, this)));
+    }
+  }
+
+  /** Stops the clock while a track has nothing to play, and starts it when all have enough. @param {Lane[]} lanes */
+  #pace(lanes) {
+    const { position, running } = this, needed = position + (running ? 0 : START);
+    const starved = lanes.filter((lane) => (lane.begun || !running) && !(lane.fed >= needed || lane.reader.done || lane.begun && lane.reader.peek()));
+    const ready = lanes.length > 0 && starved.length === 0, now = this.#options.clock.now();
+    if (ready) this.#loaded ??= now;
+    const sought = this.seeking && ready && (this.#engine.settled || now - Number(this.#loaded) >= SETTLE);
+    if (sought) this.seeking = false;
+    this.#run(ready && !this.seeking && !this.#paused);
+    if (running && starved.length > 0) {
+      const fed = starved.map((lane) => lane.fed).filter(Number.isFinite);
+      this.#at = Math.min(this.#at, ...fed); // a page that was asleep has missed nothing
+      if (fed.length > 0) this.#options.quality.congested(now);
+    }
+    if (sought) this.#options.changed();
+  }
+
+  /** @param {boolean} running */
+  #run(running) {
+    if (running === this.running) return;
+    this.#at = this.position;
+    this.#since = running ? this.#options.clock.now() : null;
+    this.#engine.steer();
+    this.#options.changed();
+  }
+}

@@ -1,0 +1,165 @@
+// The recording of one run of a broadcast, which an archive publishes as NAME/.rewind/RUN.hang: its catalog, its timelines
+// and its groups. Times are in milliseconds.
+
+import { alike, read } from "./catalog.js";
+import { Timeline } from "./timeline.js";
+
+/** Milliseconds for which a track that is not there is left alone. */
+const PAUSE = 500;
+
+/** Recorded tracks that are read. Each change of format adds one. */
+const MOST = 1024;
+
+/** @typedef {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link }} Connection */
+
+/** @typedef {object} RecordedTrack
+ * @property {import("./catalog.js").Rendition} rendition
+ * @property {string} timeline the name of that track
+ * @property {number} start
+ * @property {number} end Infinity until it has ended */
+
+export class Replay {
+  /** The best pictures first. @type {RecordedTrack[]} */
+  tracks = [];
+  /** Whether the run is over. */
+  ended = false;
+  #connection = /** @type {Connection | null} */ (null);
+  #over = new AbortController(); // of the connection
+  #timelines = /** @type {Map<string, Timeline>} */ (new Map());
+  #fetches = 0; // that are open
+  #path;
+  #clock;
+  #changed;
+
+  /** @param {string} path @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
+  constructor(path, clock, changed) {
+    this.#path = path;
+    this.#clock = clock;
+    this.#changed = changed;
+  }
+
+  /** Where it is announced; null: nowhere at the moment. */
+  get connection() {
+    return this.#connection;
+  }
+
+  set connection(connection) {
+    if (connection === this.#connection) return;
+    this.#over.abort();
+    this.#over = new AbortController();
+    this.#connection = connection;
+    this.#follow("catalog.json", (catalog) => this.#describe(catalog));
+    for (const [name, timeline] of this.#timelines) this.#follow(name, (records, whole) => timeline.add(records, whole));
+  }
+
+  /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
+  get newest() {
+    return Math.max(...[...this.#timelines.values()].map((timeline) => timeline.last?.time ?? -Infinity));
+  }
+
+  /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
+   * @param {RecordedTrack} track */
+  timeline({ timeline: name }) {
+    const known = this.#timelines.get(name), timeline = known ?? new Timeline();
+    this.#timelines.set(name, timeline);
+    if (!known) this.#follow(name, (records, whole) => timeline.add(records, whole));
+    return timeline;
+  }
+
+  /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
+   * @param {RecordedTrack} track @param {number} sequence @param {AbortSignal} signal */
+  async *fetch({ rendition }, sequence, signal) {
+    const { session, link } = this.#connected;
+    if (this.#fetches++ === 0 && link.served) link.frame(); // from now on the chooser expects frames
+    const { signal: over, release } = either(signal, this.#over.signal);
+    try {
+      const options = { priority: rendition.kind === "audio" ? 200 : 128, signal: over };
+      for await (const { payload } of await session.fetch(this.#path, rendition.name, sequence, options)) {
+        link.frame();
+        yield payload;
+      }
+    } finally {
+      release();
+      if (--this.#fetches === 0) link.idle();
+    }
+  }
+
+  /** Asks the relay for the first group that the recording has from one on.
+   * @param {RecordedTrack} track @param {number} start @param {AbortSignal} signal */
+  async firstFrom({ rendition }, start, signal) {
+    const { signal: over, release } = either(signal, this.#over.signal);
+    try {
+      const groups = await this.#connected.session.subscribe(this.#path, rendition.name, { start });
+      if (over.aborted) groups.close();
+      over.addEventListener("abort", () => groups.close());
+      for await (const group of groups) {
+        group.close();
+        return group.sequence;
+      }
+      throw new Error(`no group of "${rendition.name}" from ${start} on`);
+    } finally {
+      release();
+    }
+  }
+
+  get #connected() {
+    if (!this.#connection) throw new Error(`"${this.#path}" is not announced`);
+    return this.#connection;
+  }
+
+  /** @param {any} catalog */
+  #describe(catalog) {
+    const { rotation, flip } = catalog.video ?? {};
+    this.ended = catalog.replay?.ended === true;
+    this.tracks = Object.entries(catalog.replay?.tracks ?? {}).slice(0, MOST).flatMap(([name, { kind, timeline, rendition, startMs, endMs }]) => {
+      if (!rendition) return []; // only the MSF catalog has it
+      const { video, audio } = read({ [kind]: { renditions: { [name]: rendition }, rotation, flip } }), [now] = [...video, ...audio];
+      if (!now || typeof timeline !== "string" || !Number.isFinite(startMs)) return [];
+      const track = this.tracks.find((t) => alike(t.rendition, now)) ?? { rendition: now }; // readers keep theirs
+      return [Object.assign(track, { timeline, start: startMs, end: Number.isFinite(endMs) ? endMs : Infinity })];
+    }).sort((a, b) => b.rendition.height - a.rendition.height);
+  }
+
+  /** Hands on the frames of the newest group of a track of JSON, for as long as the connection lasts.
+   * @param {string} name @param {(value: any, first: boolean) => void} take */
+  async #follow(name, take) {
+    const { signal } = this.#over, session = this.#connection?.session;
+    while (session && !signal.aborted) {
+      let newest = /** @type {import("../moq.js").Group | null} */ (null);
+      try {
+        const track = await session.subscribe(this.#path, name, { priority: 100 }), stop = () => { newest?.close(); track.close(); };
+        if (signal.aborted) stop();
+        signal.addEventListener("abort", stop);
+        for await (const group of track) {
+          const late = newest !== null && group.sequence < newest.sequence;
+          (late ? group : newest)?.close();
+          if (!late) this.#read(newest = group, take).catch(() => { if (group === newest) stop(); }); // additions would be missing
+        }
+        signal.removeEventListener("abort", stop);
+      } catch {
+        // not there yet, or no more
+      }
+      await this.#clock.sleep(PAUSE, signal);
+    }
+  }
+
+  /** @param {import("../moq.js").Group} group @param {(value: any, first: boolean) => void} take */
+  async #read(group, take) {
+    let first = true;
+    for await (const { payload } of group) {
+      if (group.over) return; // a newer one has come
+      take(JSON.parse(new TextDecoder().decode(payload)), first);
+      first = false;
+      this.#changed();
+    }
+  }
+}
+
+/** A signal that aborts with either of two, until it is released. Safari has AbortSignal.any only from 17.4 on.
+ * @param {...AbortSignal} signals */
+function either(...signals) {
+  const both = new AbortController(), abort = () => both.abort();
+  for (const signal of signals) signal.addEventListener("abort", abort);
+  if (signals.some(({ aborted }) => aborted)) abort();
+  return { signal: both.signal, release: () => signals.forEach((signal) => signal.removeEventListener("abort", abort)) };
+}

@@ -1,0 +1,133 @@
+// Fetches the groups of a recorded track from a time on, a few seconds ahead, and hands out their frames in order. Times are
+// in milliseconds.
+
+import { samplesOf } from "./samples.js";
+
+/** How far it fetches ahead, and as how many groups at least and at most. */
+const AHEAD = 6000, FEWEST = 2, MOST = 128;
+
+/** A first group that lasts so long is fetched alone, so that its picture comes sooner. */
+const ALONE = 200;
+
+/** The pause after a fetch that has failed, and how often one may fail on one connection until its group is left out. */
+const PAUSE = 500, ATTEMPTS = 6;
+
+/** @typedef {{ payload: Uint8Array, first: boolean, from: number, to: number }} RecordedFrame first: of its group; from, to: the
+ *   timestamps of its first and last sample */
+
+/** @typedef {{ sequence: number, frames: RecordedFrame[], state: "open" | "done" | "missing" }} FetchedGroup */
+
+export class TrackReader {
+  /** By how much the timestamps in the frames are ahead of the timeline's; null: no frame has come. @type {number | null} */
+  skew = null;
+  #groups = /** @type {FetchedGroup[]} */ ([]);
+  #next = /** @type {number | null} */ (null); // the group to fetch next; null = not looked up yet
+  #searching = false;
+  #begun = false; // a group has arrived whole
+  #over = new AbortController(); // of the groups
+  #closed = false;
+  #replay;
+  #timeline;
+  #time;
+  #clock;
+  #came;
+
+  /** @param {import("./replay.js").Replay} replay @param {import("./replay.js").RecordedTrack} track @param {number} time
+   * @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock
+   * @param {(bytes: number) => void} came is called when there is something new */
+  constructor(replay, track, time, clock, came) {
+    this.track = track;
+    this.#replay = replay;
+    this.#timeline = replay.timeline(track);
+    this.#time = time;
+    this.#clock = clock;
+    this.#came = came;
+  }
+
+  /** Whether the track has ended, and all of it was taken. */
+  get done() {
+    const { last } = this.#timeline;
+    return !this.peek() && this.#groups.length === 0 && this.track.end < Infinity && last !== undefined && Number(this.#next) > last.group;
+  }
+
+  /** The next frame; undefined: it is not there yet. It also starts the fetches that are due. */
+  peek() {
+    while (this.#groups[0]?.frames.length === 0 && this.#groups[0].state !== "open") {
+      const { sequence, state } = /** @type {FetchedGroup} */ (this.#groups.shift());
+      if (state === "missing") this.#skip(sequence);
+    }
+    this.#fill();
+    return /** @type {RecordedFrame | undefined} */ (this.#groups[0]?.frames[0]);
+  }
+
+  /** Removes the frame that peek has returned. */
+  take() {
+    this.#groups[0].frames.shift();
+  }
+
+  close() {
+    this.#closed = true;
+    this.#over.abort();
+  }
+
+  #fill() {
+    const { last, step } = this.#timeline;
+    if (!last || this.#searching || this.#closed) return;
+    this.#next ??= this.#timeline.groupAt(this.#time);
+    const most = !this.#begun && step >= ALONE ? 1 : Math.min(Math.max(Math.ceil(AHEAD / step), FEWEST), MOST);
+    while (this.#groups.length < most && this.#next <= last.group) {
+      const group = /** @type {FetchedGroup} */ ({ sequence: this.#next++, frames: [], state: "open" });
+      this.#groups.push(group);
+      this.#fetch(group, this.#over.signal);
+    }
+  }
+
+  /** Goes on after a group that the recording lacks. If the timeline lists it, retention has deleted it since, and perhaps
+   * many more: the relay finds the oldest that is left. @param {number} sequence */
+  async #skip(sequence) {
+    if (!this.#timeline.lists(sequence)) {
+      this.#next = Math.max(Number(this.#next), this.#timeline.after(sequence) ?? 0);
+      return;
+    }
+    if (sequence === this.#timeline.last?.group) return;
+    this.#over.abort();
+    this.#over = new AbortController();
+    this.#groups = [];
+    this.#searching = true;
+    this.#next = sequence + 1;
+    this.#next = await this.#replay.firstFrom(this.track, this.#next, this.#over.signal).catch(() => this.#next);
+    this.#searching = false;
+    if (!this.#closed) this.#came(0);
+  }
+
+  /** Fetches a group. If that breaks off, it is fetched again, and continues with the frames that are new.
+   * @param {FetchedGroup} group @param {AbortSignal} signal */
+  async #fetch(group, signal) {
+    for (let had = 0, failures = 0; group.state === "open" && !signal.aborted;) {
+      const { connection } = this.#replay;
+      try {
+        let index = 0;
+        for await (const payload of this.#replay.fetch(this.track, group.sequence, signal)) {
+          if (index++ === had) this.#add(group, payload, had++ === 0);
+        }
+        group.state = "done";
+        this.#begun = true;
+      } catch (err) {
+        const moved = connection !== this.#replay.connection;
+        failures = moved || !connection || connection.link.signal.aborted ? 0 : failures + 1;
+        if (/** @type {Error} */ (err).name === "NotFoundError" || failures >= ATTEMPTS) group.state = "missing";
+        else if (!moved) await this.#clock.sleep(PAUSE, signal);
+      }
+    }
+    if (!signal.aborted) this.#came(0);
+  }
+
+  /** @param {FetchedGroup} group @param {Uint8Array} payload @param {boolean} first */
+  #add(group, payload, first) {
+    const times = samplesOf(this.track.rendition, payload, first).map(({ pts }) => pts / 1000);
+    if (times.length === 0) return;
+    this.skew ??= times[0] - this.#timeline.timeOf(group.sequence);
+    group.frames.push({ payload, first, from: times[0], to: times.reduce((a, b) => Math.max(a, b)) });
+    this.#came(payload.length);
+  }
+}

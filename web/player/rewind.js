@@ -1,0 +1,225 @@
+// Decides whether the player shows the live broadcast or a recording of it, and which. To the page, times are in seconds from
+// the start that the recording had when the player found it; inside they are milliseconds, as its timelines count them.
+
+import { Playback } from "../media/playback.js";
+import { Replay } from "../media/replay.js";
+
+/** Milliseconds: a seek that ends closer to live goes to the live broadcast; by how much the live edge is believed over the
+ * timelines; and how long a recording that plays may be gone, as while its archive restarts. */
+const NEAR = 1500, DRIFT = 5000, ABSENT = 30_000;
+
+/** Runs that are remembered of a broadcast. */
+const MOST = 2000;
+
+/** What it needs of the live broadcast.
+ * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "suspended" | "paused">} Live */
+
+/** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
+
+export class Rewind {
+  /** What plays in place of the live broadcast. @type {Playback | null} */
+  playback = null;
+  #runs = /** @type {Set<string>} */ (new Set()); // that are announced
+  #connection = /** @type {import("../media/replay.js").Connection | null} */ (null);
+  #prefix = "";
+  #run = "";
+  #replay = /** @type {Replay | null} */ (null);
+  #origin = /** @type {number | null} */ (null); // where the page's time begins
+  #edge = /** @type {{ time: number, at: number } | null} */ (null); // of a run that goes on
+  #listed = -Infinity; // the newest time of the timelines
+  #seen = 0; // when the replay was last announced
+  #pinned; // the run that the page has asked for, until the viewer goes live
+  #fresh = true; // nothing has played yet
+  #start = 0; // where a recording begins that plays by itself
+  #paused = false;
+  #live;
+  #engine;
+  #options;
+
+  /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
+  constructor(live, engine, options) {
+    this.#live = live;
+    this.#engine = engine;
+    this.#options = options;
+    this.#pinned = options.run;
+    live.suspended = this.#pinned !== "";
+  }
+
+  /** The ids of the runs that are announced, the oldest first. */
+  get runs() {
+    return [...this.#runs].sort();
+  }
+
+  /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */
+  get seekable() {
+    const span = this.#span;
+    return span && [this.#seconds(span[0]), this.#seconds(span[1])];
+  }
+
+  /** null: there is no recording to tell it by. */
+  get currentTime() {
+    const span = this.#span;
+    if (!span) return null;
+    const time = this.playback?.position ?? (this.#live.announced === null ? span[1] : this.#live.position ?? span[1]);
+    return this.#seconds(Math.min(Math.max(time, span[0]), span[1]));
+  }
+
+  /** Whether the recording has an end. */
+  get complete() {
+    return this.#span !== null && this.#replay?.ended === true;
+  }
+
+  get seeking() {
+    return this.playback?.seeking ?? false;
+  }
+
+  /** Whether it plays a recording, and could show the live broadcast instead. */
+  get behindLive() {
+    return this.playback !== null && this.#live.announced !== null;
+  }
+
+  /** @returns {import("./state.js").Recording | null} null: it shows the live broadcast, if there is one */
+  get state() {
+    if (!this.playback) return this.#pinned ? "absent" : null;
+    return this.playback.finished ? "finished" : this.playback.running ? "running" : "waiting";
+  }
+
+  /** A pause keeps the position, if there is a recording. @param {boolean} paused */
+  set paused(paused) {
+    const { position } = this.#live;
+    this.#paused = paused;
+    if (paused && !this.playback && this.#span && position !== null) this.#play(position);
+    else if (this.playback) this.playback.paused = paused;
+    else this.#live.paused = paused;
+  }
+
+  /** @param {import("../media/film.js").Engine} engine */
+  set engine(engine) {
+    this.#engine = engine;
+    if (this.playback) this.playback.engine = engine;
+  }
+
+  /** Follows the runs that a relay announces, while the session lasts. It announces none that the token may not read.
+   * @param {import("../media/replay.js").Connection} connection @param {string} broadcast */
+  async watch(connection, broadcast) {
+    this.#connection = connection;
+    this.#prefix = broadcast ? `${broadcast}/.rewind` : ".rewind";
+    const runs = this.#runs = new Set();
+    try {
+      for await (const { name, live } of connection.session.announced(this.#prefix)) {
+        const run = /^([\w-]+)\.hang$/.exec(name)?.[1];
+        if (run && !live) runs.delete(run);
+        else if (run && runs.size < MOST) runs.add(run);
+        this.tick();
+      }
+    } catch {
+      // The session is over, and the chooser brings another.
+    }
+    runs.clear();
+  }
+
+  /** Begins to load what a seek needs. */
+  prepare() {
+    for (const track of this.#replay?.tracks.filter((t) => t.end === Infinity) ?? []) this.#replay?.timeline(track);
+  }
+
+  /** Returns whether it seeks. Before anything has played, it sets where a recording begins. @param {number} seconds */
+  seek(seconds) {
+    const span = this.#span, time = Number(this.#origin) + seconds * 1000;
+    if (!span) {
+      this.#start = seconds;
+      return false;
+    }
+    if (this.#replay?.ended || this.#live.announced === null || this.#paused || time < span[1] - NEAR) {
+      this.#play(Math.min(Math.max(time, span[0]), span[1]));
+      return true;
+    }
+    return this.seekToLive();
+  }
+
+  /** Returns whether it has left a recording. */
+  seekToLive() {
+    if (!this.playback && !this.#pinned) return false;
+    this.playback?.close();
+    this.playback = null;
+    this.#pinned = "";
+    this.#engine.follow(null);
+    this.#live.paused = this.#paused;
+    this.#live.suspended = false;
+    return true;
+  }
+
+  /** Does what is due. Call it about twenty times a second. */
+  tick() {
+    const now = this.#options.clock.now(), live = this.#live;
+    this.#select(now);
+    this.#followEdge(now);
+    if (live.announced !== null && !this.#pinned) this.#fresh = false;
+    const span = this.#span;
+    if (this.#fresh && span && (this.#pinned || this.#replay?.ended)) {
+      this.#play(Math.min(Math.max(Number(this.#origin) + this.#start * 1000, span[0]), span[1]));
+    }
+    this.playback?.tick();
+    const over = this.playback?.finished ? live.announced !== null : now - this.#seen > ABSENT && this.#connection?.link.signal.aborted === false;
+    if (this.playback && over && !this.#pinned) this.seekToLive();
+  }
+
+  close() {
+    this.playback?.close();
+    this.#runs = new Set();
+    this.#connection = null;
+    if (this.#replay) this.#replay.connection = null;
+  }
+
+  /** Follows the run that is live, or else the newest. One that plays stays. @param {number} now */
+  #select(now) {
+    const live = this.#live.announced !== null, newest = [...this.#runs].reduce((a, b) => (a > b ? a : b), "");
+    const run = this.playback ? this.#run : this.#pinned || (live && this.#live.run) || newest;
+    if (run !== this.#run) {
+      if (this.#replay) this.#replay.connection = null;
+      this.#replay = run ? new Replay(`${this.#prefix}/${run}.hang`, this.#options.clock, () => this.tick()) : null;
+      [this.#run, this.#origin, this.#edge, this.#listed] = [run, null, null, -Infinity];
+    }
+    if (!this.#replay) return;
+    this.#replay.connection = this.#runs.has(run) ? this.#connection : null;
+    if (this.#replay.connection || this.#connection?.link.signal.aborted) this.#seen = now;
+    if (this.#replay.tracks.length > 0) this.#origin ??= Math.min(...this.#replay.tracks.map((t) => t.start));
+  }
+
+  /** Estimates how far a run has come: by the live frames, or by the timelines while there are none. @param {number} now */
+  #followEdge(now) {
+    if (this.#pinned) this.prepare();
+    const edge = this.#edge, listed = this.#replay?.newest ?? -Infinity, { announced, edge: live } = this.#live;
+    const time = edge ? edge.time + (announced === null ? 0 : now - edge.at) : -Infinity;
+    if (!this.playback && live !== null) this.#edge = { time: live, at: now };
+    else if (listed > this.#listed && (listed > time || listed < time - DRIFT)) this.#edge = { time: listed, at: now };
+    else if (edge) this.#edge = { time, at: now };
+    this.#listed = listed;
+  }
+
+  /** What is recorded. @returns {[number, number] | null} */
+  get #span() {
+    const replay = this.#replay;
+    if (!replay || this.#origin === null || replay.tracks.length === 0) return null;
+    if (!this.playback && (!replay.connection || replay.ended && this.#live.announced !== null && !this.#pinned)) return null;
+    const start = Math.min(...replay.tracks.map((t) => t.start));
+    const end = replay.ended ? Math.max(start, ...replay.tracks.map((t) => t.end).filter(Number.isFinite)) : this.#edge?.time;
+    return end === undefined ? null : [start, Math.max(start, end)];
+  }
+
+  /** @param {number} time */
+  #seconds(time) {
+    return (time - Number(this.#origin)) / 1000;
+  }
+
+  /** @param {number} time */
+  #play(time) {
+    this.#fresh = false;
+    if (!this.playback) {
+      this.#live.suspended = true;
+      this.#engine.paused = false; // the clock pauses it
+      this.playback = new Playback(/** @type {Replay} */ (this.#replay), this.#engine, this.#options);
+    }
+    this.playback.seek(time, this.#paused);
+  }
+}

@@ -1,0 +1,287 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { Bell } from "../broadcast.js";
+import { Quality } from "../media/quality.js";
+import { Timeline } from "../media/timeline.js";
+import { Rewind } from "../player/rewind.js";
+import { describe, formatTime } from "../player/seekbar.js";
+import { needsHLS } from "../player/hls.js";
+import { stateOf } from "../player/state.js";
+import { WORDS } from "../player/words.js";
+import { Writer } from "../bytes.js";
+import { FakeClock } from "./clock.mjs";
+
+/** Milliseconds: the length of a group and of a frame, the first timestamp, and the time that a fetch takes. */
+const GROUP = 2000, FRAME = 250, ZERO = 100_000, RTT = 100;
+
+/** Something that is read with for await until it is closed. */
+function feed(items, more = {}) {
+  const bell = new Bell(), it = { ...more, over: false, close() { it.over = true; bell.ring(); }, push(item) { items.push(item); bell.ring(); } };
+  it[Symbol.asyncIterator] = async function* () {
+    while (!it.over) if (items.length > 0) yield items.shift(); else await bell.next;
+  };
+  return it;
+}
+
+const json = (value) => ({ payload: new TextEncoder().encode(JSON.stringify(value)) });
+
+/** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that still are. */
+class FakeSession {
+  fetched = [];
+  broken = false;
+  names = feed([{ name: "r1.hang", live: true }]);
+
+  constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0 }) {
+    Object.assign(this, { clock, tracks, ended, lost, deleted, skew });
+  }
+
+  announced(prefix) {
+    assert.equal(prefix, "cam/.rewind");
+    return this.names;
+  }
+
+  get catalog() {
+    const tracks = Object.entries(this.tracks).map(([name, [first, last]]) => [name, {
+      kind: name.slice(0, 5), timeline: `${name}.timeline`, rendition: { codec: name }, startMs: ZERO + first * GROUP,
+      ...(this.ended && { endMs: ZERO + (last + 1) * GROUP - FRAME }),
+    }]);
+    return json({ replay: { ended: this.ended, tracks: Object.fromEntries(tracks) } });
+  }
+
+  end() {
+    this.ended = true;
+    this.catalogs.push(feed([this.catalog], { sequence: 1 }));
+  }
+
+  #groups(name) {
+    const [first, last] = this.tracks[name];
+    return Array.from({ length: last - first + 1 }, (_, i) => first + i).filter((n) => !this.lost(n));
+  }
+
+  async subscribe(path, name, { start }) {
+    assert.match(path, /^cam\/\.rewind\/r\d\.hang$/);
+    if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
+    if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
+    return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * GROUP, [n, 0], 0]))], { sequence: 0 })]);
+  }
+
+  async *#frames(sequence, signal) {
+    for (let at = 0; at < GROUP; at += FRAME) {
+      if (this.broken && at > 0) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
+      yield { payload: new Writer().varint((ZERO + this.skew + sequence * GROUP + at) * 1000).u8(0).done() };
+    }
+  }
+
+  async fetch(_path, name, sequence, { signal }) {
+    this.fetched.push(`${name} ${sequence}`);
+    await this.clock.sleep(RTT, signal);
+    signal.throwIfAborted();
+    if (this.lost(sequence) || this.deleted(sequence)) throw Object.assign(new Error("no such group"), { name: "NotFoundError" });
+    return this.#frames(sequence, signal);
+  }
+}
+
+/** Notes the seconds of the frames that it gets, by track. */
+class FakeEngine {
+  got = {};
+  clock = null;
+  refuses = "";
+  settled = true;
+  expect() { return false; }
+  steer() {}
+  open(_rendition, payload) { return new DataView(payload.buffer).getUint32(payload.length - 5) & 0x3fffffff; }
+  put({ name }, micros) { (this.got[name] ??= []).push((micros / 1000 - ZERO) / 1000); }
+  follow(clock) { Object.assign(this, { clock, got: {} }); }
+  async begin({ codec }) { if (codec === this.refuses) throw new Error("no decoder"); }
+}
+
+/** A player at a relay. live: what it knows of the live broadcast. */
+async function watching(recording = {}, { pinned: run = "", ...facts } = {}) {
+  const clock = new FakeClock(), engine = new FakeEngine(), failed = [];
+  const live = { announced: null, ended: false, run: "", edge: null, position: null, ...facts };
+  const rewind = new Rewind(live, engine, { clock, run, quality: new Quality(), audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
+  const connect = (session) => rewind.watch({ session, link: { signal: new AbortController().signal, frame() {}, idle() {} } }, "cam");
+  const session = new FakeSession(clock, recording);
+  const pass = async (ms) => {
+    for (let t = 0; t < ms; t += RTT) {
+      await clock.pass(RTT);
+      rewind.tick();
+    }
+  };
+  connect(session);
+  await pass(RTT);
+  return { clock, engine, live, rewind, session, pass, connect, failed };
+}
+
+const LIVE = { announced: 0, run: "r1", edge: ZERO + 200_000, position: ZERO + 199_900 };
+const near = (got, want, by = 0.35) => assert.ok(Math.abs(got - want) <= by, `${got} is not ${want}`);
+const steps = (from, to) => Array.from({ length: (to - from) * 1000 / FRAME + 1 }, (_, i) => from + i * FRAME / 1000);
+
+test("a live viewer can seek, but loads nothing for it", async () => {
+  const { rewind, session, engine } = await watching({ ended: false }, LIVE);
+  assert.deepEqual([rewind.seekable, rewind.currentTime, rewind.state, session.fetched, engine.clock], [[0, 200], 199.9, null, [], null]);
+  assert.equal(rewind.seek(199.5), false); // that is live
+});
+
+test("a live broadcast offers no recording of another run", async () => {
+  assert.equal((await watching({}, { ...LIVE, run: "r2" })).rewind.seekable, null);
+  assert.equal((await watching({}, { ...LIVE, run: "" })).rewind.seekable, null); // the announced one has ended
+});
+
+test("a seek fetches one group of each track first, then a few ahead, and feeds the engine a second ahead", async () => {
+  const { rewind, session, engine, live, pass } = await watching({ ended: false }, LIVE);
+  rewind.seek(61);
+  live.edge = live.position = null;
+  assert.deepEqual([rewind.seeking, rewind.state, live.suspended], [true, "waiting", true]);
+  await pass(2 * RTT);
+  assert.deepEqual([session.fetched.slice(0, 2), rewind.seeking, rewind.state], [["audio 30", "video 30"], false, "running"]);
+  await pass(5000);
+  near(rewind.currentTime, 66);
+  assert.deepEqual([engine.got.video, engine.got.audio], [steps(60, 67), steps(61, 67)]);
+  assert.equal(session.fetched.at(-1), "video 35");
+  near(rewind.seekable[1], 205);
+  assert.ok(rewind.behindLive && rewind.seekToLive());
+  assert.deepEqual([engine.clock, live.suspended, rewind.state], [null, false, null]);
+});
+
+test("a pause keeps the position only where there is a recording", async () => {
+  const { rewind, pass } = await watching({ ended: false, tracks: { video: [0, 110] } }, LIVE);
+  rewind.paused = true;
+  await pass(3000);
+  assert.deepEqual([rewind.currentTime, rewind.state, rewind.seeking], [199.9, "waiting", false]);
+  rewind.paused = false;
+  await pass(1000);
+  near(rewind.currentTime, 200.9);
+  const other = await watching({}, { ...LIVE, run: "r2" });
+  other.rewind.paused = true;
+  assert.deepEqual([other.live.paused, other.rewind.playback], [true, null]);
+});
+
+test("a broadcast that has ended plays from its start, across a change of format and a gap, to its end", async () => {
+  const { rewind, engine, session, pass } = await watching({ tracks: { video: [0, 1], video2: [2, 40], audio: [0, 40] }, lost: (n) => n > 2 && n < 40 });
+  await pass(3000);
+  assert.ok(session.fetched.includes("video2 2") && !engine.got.video2);
+  await pass(6000);
+  assert.deepEqual(engine.got, { video: steps(0, 3.75), video2: [...steps(4, 5.75), ...steps(80, 81.75)], audio: [...steps(0, 5.75), ...steps(80, 81.75)] });
+  assert.deepEqual([rewind.state, rewind.complete, rewind.currentTime], ["finished", true, 81.75]);
+  assert.ok(session.fetched.length < 25, `${session.fetched.length} fetches`);
+});
+
+test("a time without any track is jumped over", async () => {
+  const { rewind, engine, pass } = await watching({ tracks: { video: [0, 0], video2: [50, 51] } });
+  await pass(3000);
+  near(rewind.currentTime, 100.8);
+  assert.equal(engine.got.video2[0], 100);
+});
+
+test("an expired position moves to the oldest group, in a few requests", async () => {
+  const { rewind, session, pass } = await watching({ deleted: (n) => n < 70 });
+  await pass(500);
+  near(rewind.currentTime, 140.3);
+  assert.deepEqual(session.fetched.filter((f) => f.startsWith("video")).slice(0, 2), ["video 0", "video 70"]);
+});
+
+test("a viewer who rewinds waits at the end of what is recorded, finishes with the broadcast, and sees the next one live", async () => {
+  const { rewind, session, live, pass } = await watching({ ended: false }, LIVE);
+  rewind.seek(198);
+  Object.assign(live, { announced: null, ended: true, edge: null });
+  await pass(4000);
+  assert.equal(rewind.state, "waiting");
+  session.end();
+  await pass(200);
+  assert.equal(rewind.state, "finished");
+  live.announced = 1;
+  await pass(100);
+  assert.deepEqual([rewind.state, live.suspended], [null, false]);
+});
+
+test("the page names a run, and a time to begin at", async () => {
+  const { rewind, session, live, pass } = await watching({}, { ...LIVE, pinned: "r0" });
+  assert.deepEqual([rewind.state, live.suspended, rewind.seek(30)], ["absent", true, false]);
+  session.names.push({ name: "r0.hang", live: true });
+  await pass(500);
+  near(rewind.currentTime, 30.2);
+  assert.deepEqual(rewind.runs, ["r0", "r1"]);
+});
+
+test("it waits while groups do not come, and goes on over another session without a frame missing or twice", async () => {
+  const { rewind, session, engine, clock, connect, pass } = await watching();
+  await pass(1000);
+  session.broken = true;
+  await pass(9000);
+  assert.equal(rewind.state, "waiting");
+  const stood = rewind.currentTime;
+  connect(new FakeSession(clock, {}));
+  await pass(2000);
+  near(rewind.currentTime, stood + 1.8);
+  assert.deepEqual(engine.got.video, steps(0, engine.got.video.at(-1)));
+});
+
+test("a recording that is withdrawn is given up after a while", async () => {
+  const { rewind, session, clock, pass } = await watching();
+  await pass(500);
+  session.names.push({ name: "r1.hang", live: false });
+  await pass(200);
+  clock.leap(29_000);
+  await pass(200);
+  assert.equal(rewind.state, "waiting");
+  await pass(1000);
+  assert.deepEqual([rewind.state, rewind.seekable], [null, null]);
+});
+
+test("the clock waits for an engine that seeks, but not for ever", async () => {
+  const { rewind, engine, pass } = await watching();
+  engine.settled = false;
+  rewind.seek(10);
+  await pass(900);
+  assert.deepEqual([rewind.seeking, rewind.currentTime], [true, 10]);
+  await pass(500);
+  assert.equal(rewind.state, "running");
+});
+
+test("frames may count on another clock than the timeline", async () => {
+  const { rewind, engine, pass } = await watching({ skew: 500_000 });
+  await pass(1000);
+  near(rewind.currentTime, 0.8);
+  near((engine.clock.position - ZERO) / 1000, 500.8);
+});
+
+test("a track that cannot be decoded is reported, and the other plays", async () => {
+  const { rewind, engine, failed, pass } = await watching();
+  engine.refuses = "video";
+  rewind.seek(10);
+  await pass(1000);
+  assert.deepEqual([failed, rewind.state, engine.got.video], [["video"], "running", undefined]);
+});
+
+test("a timeline estimates between its records, and leaves out what is wrong", () => {
+  const timeline = new Timeline();
+  timeline.add([[0, [10, 0], 0], null, ["x", [11, 0]], [20_000, [20, 0], 0], [1, [21, 0]], [30_000, [5, 0]]], true);
+  timeline.add([[22_000, [21, 0], 0]], false);
+  assert.deepEqual([-5, 0, 5000, 20_000, 21_999, 1e9].map((t) => timeline.groupAt(t)), [10, 10, 12, 20, 20, 21]);
+  assert.deepEqual([timeline.timeOf(12), timeline.after(12), timeline.lists(12), timeline.lists(20), timeline.step], [4000, 20, false, true, 2000]);
+  timeline.add([[22_000, [21, 0], 0]], true);
+  assert.equal(timeline.groupAt(0), 21);
+  assert.throws(() => timeline.add({}, true));
+});
+
+test("a position has words", () => {
+  assert.deepEqual([5, 65, 7265].map(formatTime), ["0:05", "1:05", "2:01:05"]);
+  const position = { start: 10, end: 310, time: 100, complete: false, rewound: true };
+  assert.deepEqual(describe(position, WORDS), { shown: "−3:30", spoken: "3:30 behind live" });
+  assert.deepEqual(describe({ ...position, complete: true }, WORDS), { shown: "1:30 / 5:00", spoken: "1:30 of 5:00" });
+  assert.equal(describe({ ...position, rewound: false }, WORDS).spoken, "Live");
+});
+
+test("a recording has states", () => {
+  const facts = { chosen: true, linked: 0, announced: null, ended: true, played: true, obstacle: null, denial: null };
+  const states = ["running", "waiting", "finished", "absent"].map((recording) => stateOf(10_000, { ...facts, recording, flows: recording === "running" }));
+  assert.deepEqual(states, ["replay", "buffering", "ended", "unrecorded"]);
+  assert.equal(stateOf(10_000, { ...facts, linked: null, recording: "waiting" }), "reconnecting");
+});
+
+test("HLS is for browsers that can do nothing else, not for viewers who are refused", () => {
+  const needs = (state, unreachable = 0, decodes = true) => needsHLS({ decodes, state, unreachable });
+  assert.deepEqual([needs("connecting", 0, false), needs("unsupported"), needs("unreachable", 3000)], [true, true, true]);
+  assert.deepEqual([needs("unreachable", 1000), needs("full"), needs("expired"), needs("offline")], [false, false, false, false]);
+});

@@ -1,0 +1,46 @@
+/** @typedef {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link }} Connection */
+/** @typedef {object} RecordedTrack
+ * @property {import("./catalog.js").Rendition} rendition
+ * @property {string} timeline the name of that track
+ * @property {number} start
+ * @property {number} end Infinity until it has ended */
+export class Replay {
+    /** @param {string} path @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
+    constructor(path: string, clock: Pick<typeof import("../chooser/clock.js").clock, "sleep">, changed: () => void);
+    /** The best pictures first. @type {RecordedTrack[]} */
+    tracks: RecordedTrack[];
+    /** Whether the run is over. */
+    ended: boolean;
+    set connection(connection: Connection);
+    /** Where it is announced; null: nowhere at the moment. */
+    get connection(): Connection;
+    /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
+    get newest(): number;
+    /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
+     * @param {RecordedTrack} track */
+    timeline({ timeline: name }: RecordedTrack): Timeline;
+    /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
+     * @param {RecordedTrack} track @param {number} sequence @param {AbortSignal} signal */
+    fetch({ rendition }: RecordedTrack, sequence: number, signal: AbortSignal): AsyncGenerator<Uint8Array<ArrayBufferLike>, void, unknown>;
+    /** Asks the relay for the first group that the recording has from one on.
+     * @param {RecordedTrack} track @param {number} start @param {AbortSignal} signal */
+    firstFrom({ rendition }: RecordedTrack, start: number, signal: AbortSignal): Promise<number>;
+    #private;
+}
+export type Connection = {
+    session: import("../moq.js").Session;
+    link: import("../chooser/link.js").Link;
+};
+export type RecordedTrack = {
+    rendition: import("./catalog.js").Rendition;
+    /**
+     * the name of that track
+     */
+    timeline: string;
+    start: number;
+    /**
+     * Infinity until it has ended
+     */
+    end: number;
+};
+import { Timeline } from "./timeline.js";
