@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
 )
 
 // The tracks that hold a broadcast's catalogs.
@@ -32,22 +34,24 @@ type (
 		Renditions map[string]hangAudioRendition `json:"renditions"`
 	}
 	hangVideoRendition struct {
-		Codec       string        `json:"codec"`
-		Description string        `json:"description,omitempty"` // hex
-		Width       int           `json:"codedWidth,omitempty"`
-		Height      int           `json:"codedHeight,omitempty"`
-		FrameRate   float64       `json:"framerate,omitempty"`
-		Bitrate     int           `json:"bitrate,omitempty"`
-		Jitter      int           `json:"jitter,omitempty"` // ms that a player has to buffer at least
-		Container   hangContainer `json:"container"`
+		Codec       string          `json:"codec"`
+		Description string          `json:"description,omitempty"` // hex
+		Width       int             `json:"codedWidth,omitempty"`
+		Height      int             `json:"codedHeight,omitempty"`
+		FrameRate   float64         `json:"framerate,omitempty"`
+		Bitrate     int             `json:"bitrate,omitempty"`
+		Jitter      int             `json:"jitter,omitempty"` // ms that a player has to buffer at least
+		Container   hangContainer   `json:"container"`
+		HLS         *hlsindex.Field `json:"hls,omitempty"`
 	}
 	hangAudioRendition struct {
-		Codec       string        `json:"codec"`
-		Description string        `json:"description,omitempty"`
-		SampleRate  int           `json:"sampleRate"`
-		Channels    int           `json:"numberOfChannels"`
-		Jitter      int           `json:"jitter,omitempty"`
-		Container   hangContainer `json:"container"`
+		Codec       string          `json:"codec"`
+		Description string          `json:"description,omitempty"`
+		SampleRate  int             `json:"sampleRate"`
+		Channels    int             `json:"numberOfChannels"`
+		Jitter      int             `json:"jitter,omitempty"`
+		Container   hangContainer   `json:"container"`
+		HLS         *hlsindex.Field `json:"hls,omitempty"`
 	}
 	hangContainer struct {
 		Kind string `json:"kind"`
@@ -70,7 +74,7 @@ func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
 			}
 			root.Video.Renditions[t.name] = hangVideoRendition{
 				Codec: t.Codec, Description: hex.EncodeToString(t.Description), Width: t.Width, Height: t.Height,
-				FrameRate: round(t.FrameRate), Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container,
+				FrameRate: round(t.FrameRate), Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
 			}
 			continue
 		}
@@ -79,7 +83,7 @@ func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
 		}
 		root.Audio.Renditions[t.name] = hangAudioRendition{
 			Codec: t.Codec, Description: hex.EncodeToString(t.Description), SampleRate: t.SampleRate, Channels: t.Channels,
-			Jitter: t.jitterMillis(), Container: container,
+			Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
 		}
 	}
 	return encode(root)

@@ -20,6 +20,8 @@ type outgoing struct {
 	name   string
 	w      *moq.TrackWriter
 	warn   func(Warning)
+	index  *indexer
+	frames int // in group
 	time   trackTime
 	group  *moq.GroupWriter
 	number uint64        // of group; 0 = none yet
@@ -167,7 +169,7 @@ func (o *outgoing) begin(at boundary) error {
 	if o.group, err = o.w.Group(at.number); err != nil {
 		return fmt.Errorf("track %s: %w", o.name, err)
 	}
-	o.number, o.began = at.number, at.pts
+	o.number, o.began, o.frames = at.number, at.pts, 0
 	return nil
 }
 
@@ -193,7 +195,8 @@ func (o *outgoing) write(samples ...Sample) error {
 	if err != nil {
 		return fmt.Errorf("track %s: %w", o.name, err)
 	}
-	return nil
+	o.frames++
+	return o.index.add(o, len(b), samples)
 }
 
 func (o *outgoing) reportFull() {

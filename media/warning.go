@@ -20,6 +20,7 @@ const (
 	WarnNoKey     = "no_key_frame"  // pictures came that no key frame precedes
 	WarnTimestamp = "timestamp"     // a frame got another time, or was dropped for its time
 	WarnOpenGOP   = "open_gop"      // groups of H.264 begin without an IDR picture
+	WarnLongGroup = "long_group"    // a group is longer than an HLS segment may be
 	WarnTooLarge  = "size_limit"    // a frame or group is beyond a limit
 	WarnEdit      = "edit_list"     // an edit list is not followed in full
 	WarnTruncated = "input_cut_off" // a track lists frames that the input does not have

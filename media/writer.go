@@ -39,6 +39,9 @@ const (
 type Writer struct {
 	// Warn is called, from within the methods, for each sample that is dropped or gets another time; nil = nobody listens.
 	Warn func(Warning)
+	// HLSTarget is the target duration of HLS segments, 2 to 10 s; 0 = that of the first video group. HLSPart is the part target
+	// of Low-Latency HLS, from 0.2 s; 0 = 0.5 s. Set them before the first call of Tracks.
+	HLSTarget, HLSPart time.Duration
 
 	b         *moq.Broadcast
 	run       string // set by the first call of Tracks
@@ -47,7 +50,8 @@ type Writer struct {
 	retired   []*outgoing // replaced by others that have not started yet
 	names     map[string]int
 	strays    Restamper
-	failed    error // of a held sample that Restart has published
+	index     *indexer // set with run
+	failed    error    // of a held sample that Restart has published
 	line      timeline
 	clock     wallClock
 	newest    boundary // the video group with the highest number; zero = none yet
@@ -99,7 +103,7 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 		return err
 	}
 	if w.run == "" {
-		w.run = replay.NewRun(now)
+		w.run, w.index = replay.NewRun(now), newIndexer(w)
 	}
 	w.retire()
 	var next []*outgoing
@@ -109,7 +113,7 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 			next = append(next, w.tracks[i])
 			continue
 		}
-		o := &outgoing{Track: t, name: w.name(t), warn: w.warn}
+		o := &outgoing{Track: t, name: w.name(t), warn: w.warn, index: w.index}
 		priority := uint8(audioPriority)
 		if t.Video {
 			priority = videoPriority
@@ -133,6 +137,9 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 		}
 	}
 	w.newest.number = cmp.Or(highest, w.newest.number)
+	if err := w.index.list(next); err != nil {
+		return err
+	}
 	return w.publish(now)
 }
 
@@ -156,6 +163,7 @@ func (w *Writer) name(t *Track) string {
 
 // publish writes both catalogs.
 func (w *Writer) publish(now time.Time) error {
+	w.index.named = w.index.Decided()
 	if err := w.hang.write(now, hangCatalog(w.tracks, w.clock.hang(), w.run)); err != nil {
 		return err
 	}
@@ -210,8 +218,9 @@ func (w *Writer) place(now time.Time, t *Track, s Sample) error {
 	changed = o.measureJitter(s) || changed
 	// Players need bitrates only to choose a rendition, and some restart their audio with each catalog.
 	changed = t.Video && w.renditions() > 1 && o.measureBitrate(s) || changed
+	w.index.now = now
 	var err error
-	if changed {
+	if changed || w.index.Decided() && !w.index.named {
 		err = w.publish(now)
 	} else if now.Sub(w.msf.written) >= msfInterval {
 		err = w.msf.write(now, msfCatalog(w.tracks, false, w.run))
@@ -326,6 +335,9 @@ func (w *Writer) Close() error {
 		o.end()
 	}
 	w.retire()
+	if w.index != nil {
+		held = cmp.Or(held, w.index.close(w))
+	}
 	err := w.msf.write(time.Time{}, msfCatalog(nil, true, w.run))
 	w.hang.Finish()
 	w.msf.Finish()

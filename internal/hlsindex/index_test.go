@@ -1,0 +1,172 @@
+package hlsindex
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// written returns the frames of each group of a track that has ended.
+func written(t testing.TB, b *moq.Broadcast, name string) (groups [][][]byte) {
+	sub, err := b.Subscribe(moq.TrackKey{Name: name}, moq.SubscribeOptions{MaxAge: moq.Unlimited, Start: moq.Start{Kind: moq.StartAt}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sub.Close()
+	for g, ok, _ := sub.NextGroup(t.Context()); ok; g, ok, _ = sub.NextGroup(t.Context()) {
+		var frames [][]byte
+		for f, ok, _ := g.ReadFrame(t.Context()); ok; f, ok, _ = g.ReadFrame(t.Context()) {
+			frames = append(frames, f.Payload)
+		}
+		groups = append(groups, frames)
+	}
+	return groups
+}
+
+var testTracks = []Track{{"v", true, 1000, []byte("video")}, {"a", false, 1000, []byte("audio")}}
+
+// indexOf has an author cut so many groups of 2 s.
+func indexOf(t testing.TB, groups int64) [][][]byte {
+	b := moq.NewBroadcast(moq.NewCache(0), nil)
+	a := NewAuthor(b, Options{})
+	err := a.Tracks(testTracks[:1])
+	for i := range 4 * groups {
+		at := 500 * i
+		err = errors.Join(err, a.Frame(time.UnixMilli(1e12+at), "v", Frame{uint64(i/4 + 1), int(i % 4), at, at, at, at + 500, 1, 10}))
+	}
+	if err := errors.Join(err, a.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return written(t, b, "video.hls")
+}
+
+// The frames are those of the draft, with our fields beside its own.
+func TestWireFormat(t *testing.T) {
+	const ours = `"track":"v","timescale":1000,`
+	want := `{"offset":0,"records":[{"sequence":0,"group":1,"pts":0,` + ours + `"dts":0,"date":1000000000000,"init":"dmlkZW8="}]}
+{"push":{"sequence":1,"group":2,"pts":2000,` + ours + `"dts":2000,"date":1000000002000,"previous":{"end":2000,"frames":4,"bytes":40}}}
+{"push":{"sequence":2,"group":3,"pts":4000,"duration":0,` + ours + `"dts":4000,"date":1000000004000,"previous":{"end":4000,"frames":4,"bytes":40},"end":true}}
+`
+	got := ""
+	for _, frame := range indexOf(t, 2)[0] {
+		got += string(frame) + "\n"
+	}
+	if got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+// The newest group alone has the last minute, with the init segment, and no more than that and its own records.
+func TestLateReader(t *testing.T) {
+	groups := indexOf(t, 1000)
+	var d Decoder
+	var all []*Record
+	for _, frame := range groups[len(groups)-1] {
+		records, err := d.Decode(frame)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, records...)
+	}
+	if last := all[len(all)-1]; len(all) != 39 || last.Sequence != 1000 || !last.End || string(last.Init) != "video" {
+		t.Errorf("%d records, the last %+v", len(all), last)
+	}
+}
+
+func TestDecoderRefuses(t *testing.T) {
+	frames := indexOf(t, 2)[0]
+	for _, c := range [][2]string{
+		{`"sequence":1`, `"sequence":2`}, {`"timescale":1000`, `"timescale":0`}, {`"end":2000`, `"end":0`}, {`"end":2000`, `"end":99000`},
+		{`"dts":2000`, `"dts":-1`}, {`"frames":4`, `"frames":9999`}, {`"dts"`, `"discontinuity":2,"dts"`}, {`"push"`, `"offset":1,"push"`},
+	} {
+		var d Decoder
+		if _, err := d.Decode(frames[0]); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := d.Decode([]byte(strings.Replace(string(frames[1]), c[0], c[1], 1))); err == nil {
+			t.Errorf("a record with %s is accepted", c[1])
+		}
+	}
+}
+
+// FuzzDecoder: whatever two groups hold, the list that they make is consecutive, and its segments have a duration.
+func FuzzDecoder(f *testing.F) {
+	groups := indexOf(f, 70)
+	f.Add(indexOf(f, 2)[0][0], indexOf(f, 2)[0][1], groups[len(groups)-1][0])
+	f.Fuzz(func(t *testing.T, checkpoint, push, later []byte) {
+		_, _ = ParseCatalog(later)
+		var first, second Decoder
+		list, _ := first.Decode(checkpoint)
+		more, _ := first.Decode(push)
+		list, _ = Join(list, more, MinTarget)
+		more, _ = second.Decode(later)
+		list, _ = Join(list, more, MinTarget)
+		for i := 1; i < len(list); i++ {
+			if d := list[i-1].Length(list[i]); list[i].Sequence != list[i-1].Sequence+1 || d < 0 || d > time.Minute {
+				t.Fatalf("record %d follows %d after %v", list[i].Sequence, list[i-1].Sequence, d)
+			}
+		}
+	})
+}
+
+// FuzzAuthor: whatever the times of two tracks do, the author ends, readers accept its index, and no segment is too long.
+func FuzzAuthor(f *testing.F) {
+	f.Add([]byte("\x00\x05\x01\x05\x02\x0b\x01\x0e\x00\x0e\x04\x01\x02\x03\x01\x1f\x00\x02\x08\x09\x03\x0c"))
+	f.Fuzz(func(t *testing.T, script []byte) {
+		b, tracks := moq.NewBroadcast(moq.NewCache(0), nil), []Track{testTracks[0], testTracks[1]}
+		a, now := NewAuthor(b, Options{Target: MinTarget}), time.Unix(1e9, 0)
+		_ = a.Tracks(tracks) // checked by what is read
+		var next [2]Frame
+		for ; len(script) >= 2; script = script[2:] {
+			what, step := script[0], int64(1)<<(script[1]%32)
+			f := &next[what&1]
+			if what&4 != 0 {
+				tracks[what&1].Init = append([]byte{what}, script[1])
+				_ = a.Tracks(tracks)
+			}
+			if what&2 != 0 {
+				f.Group, f.Index = f.Group+1+uint64(what>>7), 0
+			}
+			if what&8 != 0 {
+				now = now.Add(5 * time.Second)
+			}
+			if what&16 != 0 {
+				step = -step
+			}
+			f.DTS = max(f.DTS+step, 0)
+			f.PTS, f.Last, f.End, f.Samples, f.Size = f.DTS, f.DTS, f.DTS+20, 1, 1
+			if err := a.Frame(now, tracks[what&1].Name, *f); err != nil && !errors.Is(err, ErrTime) {
+				t.Fatal(err)
+			}
+			f.Index++
+		}
+		_ = a.Close()
+		for _, name := range []string{"video.hls", "audio.hls"} {
+			for _, frames := range written(t, b, name) {
+				checkGroup(t, frames)
+			}
+		}
+	})
+}
+
+func checkGroup(t *testing.T, frames [][]byte) {
+	var d Decoder
+	var last *Record
+	for _, frame := range frames {
+		records, err := d.Decode(frame)
+		if err != nil {
+			t.Fatalf("%v: %s", err, frame)
+		}
+		for _, r := range records {
+			if last != nil && last.Length(r) >= MinTarget+time.Second/2 {
+				both, _ := json.Marshal([]*Record{last, r})
+				t.Fatalf("a segment of %v: %s", last.Length(r), both)
+			}
+			last = r
+		}
+	}
+}

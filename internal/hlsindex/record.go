@@ -1,0 +1,105 @@
+// Package hlsindex writes and reads the tracks that list the HLS segments of a broadcast.
+//
+// A server that joins late cannot know sequence numbers, past discontinuities or the target duration. So one [Author] decides them,
+// and all servers follow its index. The format is that of "HLS Records" in draft-lcurley-moq-hang-04, with further fields;
+// docs/hls.md describes them.
+package hlsindex
+
+import (
+	"errors"
+	"time"
+)
+
+// Record is the start of a segment. The segment is complete when the next record is known.
+type Record struct {
+	Sequence uint64 `json:"sequence"`
+	Group    uint64 `json:"group"`
+	PTS      int64  `json:"pts"` // of the first frame, in ms
+	// Duration is 0 in a record without media: a gap, or the end.
+	Duration *int64 `json:"duration,omitempty"`
+
+	// The draft does not have the other fields.
+
+	Track     string `json:"track"`           // has the segment's frames
+	Frame     int    `json:"frame,omitempty"` // index of the first frame in Group
+	Timescale uint32 `json:"timescale"`
+	DTS       int64  `json:"dts"`  // where the segment begins, in units of Timescale
+	Date      int64  `json:"date"` // of DTS, in Unix ms
+	// Discontinuity counts the discontinuities up to this segment.
+	Discontinuity uint64 `json:"discontinuity,omitempty"`
+	// Init is the track's init segment. On the wire it is left out if it is that of the record before in the same group.
+	Init     []byte  `json:"init,omitempty"`
+	Previous Summary `json:"previous,omitzero"`
+	End      bool    `json:"end,omitempty"` // no record follows, and this one is no segment
+}
+
+// Summary describes a complete segment. With it a server can tell whether it has the frames that the author had.
+type Summary struct {
+	End    int64 `json:"end"` // in the segment's own timescale
+	Frames int   `json:"frames,omitempty"`
+	Bytes  int64 `json:"bytes,omitempty"` // of the frames
+}
+
+// Gap reports whether the record has no media.
+func (r *Record) Gap() bool { return r.Duration != nil && *r.Duration == 0 }
+
+// Begins reports whether a frame at the record's place is the one that the author saw there.
+func (r *Record) Begins(f Frame) bool { return r.PTS == f.millis(r.Timescale) }
+
+// Length returns the duration of the segment, given the record that follows it.
+func (r *Record) Length(next *Record) time.Duration {
+	return Time(next.Previous.End-r.DTS, r.Timescale)
+}
+
+// Limits of what is accepted from others.
+const (
+	maxNumber  = 1<<53 - 1 // of JSON
+	maxSeconds = 1 << 32   // of a timestamp; Unix time fits
+	maxInit    = 256 << 10
+
+	// MaxFrames and MaxBytes bound a segment.
+	MaxFrames, MaxBytes = 8192, 64 << 20
+)
+
+func validTime(units int64, timescale uint32) bool {
+	return timescale > 0 && units >= 0 && units <= maxNumber && units/int64(timescale) < maxSeconds
+}
+
+func (r *Record) check() error {
+	switch p := r.Previous; {
+	case r.Sequence > maxNumber || r.Group > maxNumber || r.Frame < 0 || r.Frame > MaxFrames || r.Discontinuity > maxNumber:
+		return errors.New("a number is out of range")
+	case !validTime(r.DTS, r.Timescale) || r.Date < 0 || r.Date/1000 >= maxSeconds:
+		return errors.New("a time is out of range")
+	case r.Track == "" || len(r.Init) == 0 || len(r.Init) > maxInit:
+		return errors.New("no track or no init segment")
+	case p.Frames < 0 || p.Frames > MaxFrames || p.Bytes < 0 || p.Bytes > MaxBytes:
+		return errors.New("the previous segment is too large")
+	}
+	return nil
+}
+
+// follows checks that r can come after another record.
+func (r *Record) follows(before *Record) error {
+	switch {
+	case before.End:
+		return errors.New("a record after the end")
+	case !validTime(r.Previous.End, before.Timescale) || r.Previous.End <= before.DTS || before.Length(r) > time.Minute:
+		return errors.New("the previous segment has no valid duration")
+	case r.Discontinuity-before.Discontinuity > 1:
+		return errors.New("discontinuities are not counted one by one")
+	}
+	return nil
+}
+
+// Time converts units of a timescale.
+func Time(units int64, timescale uint32) time.Duration {
+	scale := int64(timescale)
+	return time.Duration(units/scale)*time.Second + time.Duration(units%scale*int64(time.Second)/scale)
+}
+
+// Units converts a duration to a timescale, rounding down.
+func Units(d time.Duration, timescale uint32) int64 {
+	scale := int64(timescale)
+	return int64(d/time.Second)*scale + int64(d%time.Second)*scale/int64(time.Second)
+}
