@@ -1,0 +1,104 @@
+package hls
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+const (
+	// secretHeader has the secret of a CDN that verifies tokens itself.
+	secretHeader = "Moqmesh-Cdn-Secret"
+	minSecret    = 16
+	// verifyPath answers whether the request in the header originalHeader would be allowed, for nginx's auth_request and the like.
+	verifyPath, originalHeader = "/.verify", "X-Original-Uri"
+)
+
+// secrets are the hashes of those that CDNs may present.
+type secrets [][sha256.Size]byte
+
+// openSecrets reads a file of secrets; "" = none.
+func openSecrets(ctx context.Context, name string, log *slog.Logger) (*source.Source[secrets], error) {
+	if name == "" {
+		return nil, nil
+	}
+	file, err := source.New(source.Config[secrets]{Locations: []string{name}, Parse: source.One(parseSecrets), MaxBytes: 64 << 10, Log: log})
+	if err != nil {
+		return nil, err
+	}
+	return file, file.Load(ctx)
+}
+
+func parseSecrets(content []byte) (all secrets, err error) {
+	for _, secret := range strings.Fields(string(content)) {
+		if len(secret) < minSecret {
+			return nil, fmt.Errorf("want secrets of at least %d characters, one a line", minSecret)
+		}
+		all = append(all, sha256.Sum256([]byte(secret)))
+	}
+	if all == nil {
+		return nil, errors.New("it has no secret: want the output of 'openssl rand -hex 32'")
+	}
+	return all, nil
+}
+
+func (all secrets) has(secret string) (found bool) {
+	sum := sha256.Sum256([]byte(secret))
+	for _, s := range all {
+		found = subtle.ConstantTimeCompare(s[:], sum[:]) == 1 || found
+	}
+	return found
+}
+
+// authorize decides about a request, by the secret of a CDN if it has one. In a public grant, any cache may keep the answer.
+func (s *Service) authorize(r *http.Request, q *request) (auth.Grant, error) {
+	secret := r.Header[secretHeader]
+	if len(secret) == 0 {
+		return s.authorizeViewer(r, q)
+	}
+	if s.secrets == nil || !s.secrets.Get().has(secret[0]) {
+		return auth.Grant{}, &auth.Refusal{Status: http.StatusForbidden, Code: "cdn-secret", Err: errors.New("the secret is not in cdn.secret_file")}
+	}
+	return auth.Grant{Root: q.broadcast, Holder: "cdn", Public: true}, nil
+}
+
+func (s *Service) authorizeViewer(r *http.Request, q *request) (auth.Grant, error) {
+	if q.token == "" && r.Header["Authorization"] != nil { // not ?jwt=, which players drop from the URIs in a playlist
+		q.token = httpgate.Token(r)
+	}
+	if q.recorded {
+		return s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
+	}
+	return s.gate.Watch(r.Context(), q.token, q.broadcast)
+}
+
+// serveVerify tells a CDN whether it may answer a viewer from its cache. The CDN's secret counts for nothing here.
+func (s *Service) serveVerify(w http.ResponseWriter, r *http.Request) {
+	var q request
+	u, err := url.ParseRequestURI(r.Header.Get(originalHeader))
+	ok := err == nil
+	if ok {
+		q, ok = parseRequest(u.Path)
+	}
+	if !ok {
+		err = &auth.Refusal{Status: http.StatusForbidden, Code: auth.CodePath, Err: errors.New("X-Original-URI names nothing of HLS")}
+	} else {
+		_, err = s.authorizeViewer(r, &q)
+	}
+	if err != nil {
+		s.gate.Refuse(w, err)
+		return
+	}
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(http.StatusNoContent)
+}

@@ -1,0 +1,73 @@
+package hls
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/replay"
+)
+
+// openTimeout is how long an archive may take to open a recording, and its announcement to arrive.
+const openTimeout = 10 * time.Second
+
+// openRecording has the archive announce a run, the newest for "", and returns its id.
+func (s *Service) openRecording(ctx context.Context, broadcast, id, token string) (string, error) {
+	if s.cfg.Archive.URL == "" {
+		return "", errNotFound
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	id, err := s.askArchive(ctx, broadcast, id, token)
+	if err == nil && !s.origin.Appears(ctx, replay.Path(broadcast, id), everything) {
+		err = errors.New("its announcement has not arrived")
+	}
+	if err != nil && !errors.Is(err, errNotFound) {
+		s.warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", "check archive.url and archive.token_file")
+		err = errArchive
+	}
+	return id, err
+}
+
+func (s *Service) askArchive(ctx context.Context, broadcast, id, token string) (string, error) {
+	own, err := s.cfg.Archive.token()
+	if err != nil {
+		return "", err
+	}
+	u, _ := url.Parse(s.cfg.Archive.URL) // the settings are valid
+	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "/")+"/open/"+broadcast, ""
+	if id != "" {
+		u.RawQuery = "run=" + id
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.String(), nil)
+	if err != nil {
+		return "", err
+	}
+	if token = cmp.Or(own, token); token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
+	}
+	res, err := s.client.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = res.Body.Close() }()
+	switch res.StatusCode {
+	case http.StatusOK:
+	case http.StatusNotFound:
+		return "", errNotFound
+	default:
+		return "", fmt.Errorf("the archive answers %s", res.Status)
+	}
+	var opened struct{ Run string }
+	if err := json.NewDecoder(io.LimitReader(res.Body, 64<<10)).Decode(&opened); err != nil || !replay.ValidRun(opened.Run) {
+		return "", errors.New("the answer of the archive names no run")
+	}
+	return opened.Run, nil
+}

@@ -1,0 +1,128 @@
+package hls
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/hls/feed"
+	"github.com/moqmesh/moqmesh/internal/hls/parts"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// How long a complete segment may bring no frame before it counts as lost. At the live edge all later ones wait for it.
+const liveTimeout, fetchTimeout = 2 * time.Second, 10 * time.Second
+
+// errMismatch keeps a URL from ever yielding other bytes.
+var errMismatch = errors.New("the frames are not those that the index describes")
+
+// assembly makes one segment of frames.
+type assembly struct {
+	field   hlsindex.Field
+	record  *hlsindex.Record
+	timeout time.Duration
+	// next returns the record that ends the segment. While that is nil, the channel is closed when it is worth asking again.
+	next func() (*hlsindex.Record, <-chan struct{})
+	// progress is told the parts so far, while the segment is open; nil = nobody is.
+	progress func([]parts.Part)
+}
+
+// run reads the frames of the segment, and returns its parts.
+func (a assembly) run(ctx context.Context, track *feed.Track) ([]parts.Part, error) {
+	init, err := cmaf.ParseInit(a.record.Init)
+	if err != nil || init.Timescale != a.record.Timescale {
+		return nil, errors.Join(errMismatch, err)
+	}
+	in := readFrames(ctx, track, init, a.record)
+	defer in.stop()
+	span, builder := hlsindex.NewSpan(a.field, init.Video, a.record), parts.NewBuilder(init, a.record, a.field.PartTarget())
+	stalled := time.NewTimer(a.timeout)
+	defer stalled.Stop()
+	var held *feed.Frame // read, and not yet known to belong to the segment
+	for {
+		next, changed := a.next()
+		switch {
+		case next != nil && span.Frames >= next.Previous.Frames:
+			if span.Frames != next.Previous.Frames || span.Bytes != next.Previous.Bytes {
+				return nil, errMismatch
+			}
+			builder.Finish(next.Previous.End)
+			return builder.Parts, nil
+		case held != nil && (next != nil || !span.EndsAt(held.Frame)):
+			if span.Frames == 0 && !a.record.Begins(held.Frame) || span.Bytes+int64(held.Size) > hlsindex.MaxBytes {
+				return nil, errMismatch
+			}
+			span.Add(held.Frame)
+			listed := len(builder.Parts)
+			if builder.Add(held.Media); a.progress != nil && len(builder.Parts) > listed {
+				a.progress(builder.Parts)
+			}
+			held = nil
+			continue
+		case next != nil && in.frames == nil:
+			return nil, in.err
+		}
+		frames, timeout := in.frames, (<-chan time.Time)(nil)
+		if held != nil {
+			frames = nil
+		}
+		if next != nil {
+			stalled.Reset(a.timeout)
+			timeout = stalled.C
+		}
+		select {
+		case f, ok := <-frames:
+			if held = &f; !ok {
+				held, in.frames = nil, nil
+			}
+		case <-changed:
+		case <-timeout:
+			return nil, moq.ErrTimeout
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// frameReader reads frames in a goroutine, so that its owner can wait for the index as well.
+type frameReader struct {
+	frames <-chan feed.Frame
+	err    error // set before frames is closed
+	stop   func()
+}
+
+func readFrames(ctx context.Context, track *feed.Track, init *cmaf.Init, from *hlsindex.Record) *frameReader {
+	ctx, cancel := context.WithCancel(ctx)
+	var reading sync.WaitGroup
+	frames := make(chan feed.Frame)
+	r := &frameReader{frames: frames, stop: func() { cancel(); reading.Wait() }}
+	reading.Go(func() {
+		defer close(frames)
+		for f, err := range track.Frames(ctx, init, from.Group, from.Frame) {
+			if r.err = err; err != nil {
+				return
+			}
+			select {
+			case frames <- f:
+			case <-ctx.Done():
+				r.err = context.Cause(ctx)
+				return
+			}
+		}
+	})
+	return r
+}
+
+// fetchSegment makes a complete segment of groups that it fetches.
+func fetchSegment(ctx context.Context, source feed.Source, field hlsindex.Field, r, next *hlsindex.Record, timeout time.Duration) ([]parts.Part, error) {
+	track, err := source.Hold(r.Track)
+	if err != nil {
+		return nil, err
+	}
+	defer track.Close()
+	known := func() (*hlsindex.Record, <-chan struct{}) { return next, nil }
+	return assembly{field: field, record: r, timeout: timeout, next: known}.run(ctx, track)
+}

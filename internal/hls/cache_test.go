@@ -1,0 +1,45 @@
+package hls
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/hls/parts"
+)
+
+// Many viewers of one segment cause one load. The cache keeps within its capacity, and keeps no failure.
+func TestCache(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCache(250)
+		var loads atomic.Int32
+		get := func(sequence uint64, fail error) error {
+			_, err := c.get(t.Context(), cacheKey{sequence: sequence}, time.Minute, func() ([]parts.Part, error) {
+				loads.Add(1)
+				time.Sleep(time.Second)
+				return []parts.Part{{Data: make([]byte, 100)}}, fail
+			})
+			return err
+		}
+		var viewers sync.WaitGroup
+		for range 2 * maxLoads {
+			viewers.Go(func() { must(0, get(1, nil)) })
+		}
+		viewers.Wait()
+		for _, step := range []struct {
+			sequence uint64
+			fail     error
+			loads    int32
+		}{{1, nil, 1}, {2, nil, 2}, {1, nil, 2}, {3, nil, 3}, {1, nil, 3}, {2, nil, 4}, {4, errLate, 5}, {4, nil, 6}} {
+			if err := get(step.sequence, step.fail); !errors.Is(err, step.fail) || loads.Load() != step.loads || c.size() > 250 {
+				t.Fatalf("%+v: %v, %d loads, %d bytes", step, err, loads.Load(), c.size())
+			}
+		}
+		if c.expire(time.Now().Add(2 * time.Minute)); c.size() != 0 {
+			t.Errorf("%d bytes after their time", c.size())
+		}
+	})
+}

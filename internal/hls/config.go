@@ -1,0 +1,155 @@
+package hls
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/relaylink"
+)
+
+// Config configures an HLS server.
+type Config struct {
+	Listen         config.HostPort `key:"listen" help:"TCP address for plain HTTP, such as :8888, for a CDN or a proxy in front"`
+	InternalListen config.HostPort `key:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
+
+	Connect    relaylink.Config    `key:"connect"`
+	TLS        TLS                 `key:"tls"`
+	ACME       certs.Authority     `key:"acme"`
+	Auth       httpgate.Auth       `key:"auth"`
+	CDN        CDN                 `key:"cdn"`
+	Archive    Archive             `key:"archive"`
+	Index      Index               `key:"index"`
+	Limits     Limits              `key:"limits"`
+	SessionLog httpgate.SessionLog `key:"session_log"`
+	Logging    logging.Config      `key:"logging"`
+}
+
+// TLS is the listener for HTTPS.
+type TLS struct {
+	Listen   config.HostPort `key:"listen" help:"TCP address for HTTPS and HTTP/2, such as :443; Apple's players need it for low latency"`
+	Cert     []string        `key:"cert" help:"PEM files of certificate chains, in the same order as key; reloaded when they change"`
+	Key      []string        `key:"key" help:"PEM files of private keys"`
+	ACME     []string        `key:"acme" help:"host names to get certificates for from the authority of [acme], which connects to port 443 or 80"`
+	Generate []string        `key:"generate" help:"host names for a self-signed certificate, for tests"`
+}
+
+// CDN says how a CDN that verifies tokens itself is recognised.
+type CDN struct {
+	SecretFile string `key:"secret_file" help:"file with secrets, one a line; a request with one in the header Moqmesh-CDN-Secret may read everything, and its answer may be cached for everybody; reloaded when it changes"`
+}
+
+// Archive says where recordings are opened that are not announced.
+type Archive struct {
+	URL       string `key:"url" secret:"url" help:"URL of an archive's HTTP API, to open recordings that it does not announce"`
+	TokenFile string `key:"token_file" help:"file with a token that may rewind everything there; default: the viewer's token, which requests with a CDN's secret lack"`
+}
+
+// Index is for broadcasts that come without an HLS index.
+type Index struct {
+	Own    bool          `key:"own" help:"cut segments here if neither the publisher nor an archive does; switch it off if several servers feed one CDN"`
+	Target time.Duration `key:"target" help:"target duration of such segments, 2s to 10s; 0 = the first interval between key frames"`
+	Part   time.Duration `key:"part" help:"part target of such segments, from 200ms; it is rounded up to whole frames"`
+}
+
+// Limits bound what clients can make the server use.
+type Limits struct {
+	Memory      config.Bytes `key:"memory" help:"memory for segments; when live playlists need all of it, further broadcasts are refused. Half as much again holds what comes from relays"`
+	Broadcasts  int          `key:"broadcasts" help:"broadcasts and recordings that are served at once"`
+	Connections int          `key:"connections" help:"connections of each listener; further ones wait"`
+}
+
+// Default is the configuration when no source says anything.
+func Default() Config {
+	return Config{
+		ACME: certs.DefaultAuthority, Index: Index{Own: true, Part: hlsindex.DefaultPart},
+		Limits:     Limits{Memory: 1 << 30, Broadcasts: 1000, Connections: 20_000},
+		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
+	}
+}
+
+// Schema describes the settings of moqmesh-hls.
+func Schema(version string) *config.Schema[Config] {
+	return config.New(Default(), config.Options{
+		Program: "moqmesh-hls", Version: version, Prefix: "MOQMESH_HLS_",
+		Summary: "moqmesh-hls serves the live and recorded broadcasts of a relay as HLS and Low-Latency HLS.",
+	})
+}
+
+// Validate reports everything that is wrong with c. It reads no files.
+func (c Config) Validate() config.Problems {
+	found := append(append(c.Connect.Validate(), c.Auth.Validate()...), c.SessionLog.Validate()...)
+	fail := func(holds bool, key, text string) {
+		if holds {
+			found = append(found, config.Problem{Key: key, Text: text})
+		}
+	}
+	certificates := len(c.TLS.Cert) + len(c.TLS.ACME) + len(c.TLS.Generate)
+	fail(c.Listen == "" && c.TLS.Listen == "", "listen", "missing: want an address such as :8888, or tls.listen")
+	fail(c.TLS.Listen != "" && certificates == 0, "tls.listen", "needs tls.cert, tls.acme or tls.generate")
+	fail(c.TLS.Listen == "" && certificates > 0, "tls.listen", "missing: no other listener shows a certificate")
+	fail(len(c.TLS.Cert) != len(c.TLS.Key), "tls.cert", fmt.Sprintf("%d certificates and %d keys", len(c.TLS.Cert), len(c.TLS.Key)))
+	if err := certs.CheckNames(c.TLS.ACME); err != nil {
+		fail(true, "tls.acme", err.Error())
+	}
+	for key, err := range c.ACME.Check("acme.", c.TLS.ACME) {
+		fail(true, key, err.Error())
+	}
+	fail(c.Auth.Empty() && c.CDN.SecretFile == "", "auth.key", "missing: without auth.key, auth.key_dir, auth.scope_file, auth.public and cdn.secret_file nobody may watch")
+	u, err := url.Parse(c.Archive.URL)
+	fail(c.Archive.URL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https"), "archive.url", "want a URL such as http://archive.example:8890/")
+	fail(c.Archive.URL == "" && c.Archive.TokenFile != "", "archive.url", "missing: archive.token_file belongs to it")
+	if err := hlsindex.CheckTarget(c.Index.Target); err != nil {
+		fail(true, "index.target", err.Error())
+	}
+	if err := hlsindex.CheckPart(c.Index.Part); err != nil {
+		fail(true, "index.part", err.Error())
+	}
+	fail(c.Limits.Memory < 16<<20, "limits.memory", "want at least 16MiB")
+	fail(c.Limits.Broadcasts < 1, "limits.broadcasts", "want at least 1")
+	fail(c.Limits.Connections < 1, "limits.connections", "want at least 1")
+	return found
+}
+
+// CheckFiles reads the files that a valid configuration names, and reports those that cannot be used.
+func (c Config) CheckFiles(ctx context.Context) config.Problems {
+	found := append(c.Connect.CheckFiles(ctx), c.Auth.CheckFiles(ctx)...)
+	check := func(key string, err error) {
+		if err != nil {
+			found = append(found, config.Problem{Key: key, Text: err.Error()})
+		}
+	}
+	_, err := openSecrets(ctx, c.CDN.SecretFile, nil)
+	check("cdn.secret_file", err)
+	_, err = c.Archive.token()
+	check("archive.token_file", err)
+	if len(c.TLS.Cert) > 0 {
+		store, err := certs.New(certs.Config{Certs: c.TLS.Cert, Keys: c.TLS.Key})
+		if err == nil {
+			err = store.Load(ctx)
+		}
+		check("tls.cert", err)
+	}
+	return found
+}
+
+// token reads the token's file; "" = there is none.
+func (a Archive) token() (string, error) {
+	if a.TokenFile == "" {
+		return "", nil
+	}
+	data, err := config.ReadFile(a.TokenFile)
+	token := strings.TrimSpace(string(data))
+	if err == nil && !isToken(token) {
+		return "", errors.New(a.TokenFile + " holds no token: want the output of 'moqmesh token sign'")
+	}
+	return token, err
+}

@@ -1,0 +1,163 @@
+// Package feed reads what HLS is made of from a broadcast: its catalog, its indexes, and the frames of its media.
+package feed
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// Source is a broadcast as [moq.Origin.Find] returns it.
+type Source struct {
+	Broadcast *moq.Broadcast
+	Suffix    string
+}
+
+// Priorities of requests.
+const (
+	metadataPriority = 90
+	mediaPriority    = 60
+)
+
+// maxAge keeps relays from dropping groups that arrive late.
+const maxAge = 30 * time.Second
+
+func (s Source) key(track string) moq.TrackKey { return moq.TrackKey{Suffix: s.Suffix, Name: track} }
+
+func (s Source) subscribe(track string, priority uint8) (*moq.Subscription, error) {
+	return s.Broadcast.Subscribe(s.key(track), moq.SubscribeOptions{Priority: priority, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}, nil)
+}
+
+// Follow reads a track whose newest group makes the others obsolete. It calls take for each frame, one call at a time. It returns
+// nil at the end of the track, or else the error of the track or of take.
+func (s Source) Follow(ctx context.Context, track string, take func(group uint64, index int, frame []byte) error) error {
+	sub, err := s.subscribe(track, metadataPriority)
+	if err != nil {
+		return err
+	}
+	defer sub.Close()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var reading sync.WaitGroup
+	var newest uint64
+	stop := func() {}
+	for begun := false; ; begun = true {
+		g, ok, err := sub.NextGroup(ctx)
+		if ok && begun && g.Sequence() <= newest {
+			continue
+		}
+		if ok || err != nil { // otherwise the last group is read to its end
+			stop()
+		}
+		reading.Wait()
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if !ok {
+			return err
+		}
+		current, cancel := context.WithCancel(ctx)
+		newest, stop = g.Sequence(), cancel
+		reading.Go(func() {
+			defer cancel()
+			for index := 0; ; index++ {
+				f, ok, _ := g.ReadFrame(current) // the next group restates what this one loses
+				if !ok {
+					return
+				}
+				if err := take(g.Sequence(), index, f.Payload); err != nil {
+					fail(err)
+					return
+				}
+			}
+		})
+	}
+}
+
+// Catalogs calls take with each version of the hang catalog. It returns as Follow does.
+func (s Source) Catalogs(ctx context.Context, take func(hlsindex.Catalog) error) error {
+	return s.Follow(ctx, hlsindex.CatalogTrack, func(_ uint64, index int, frame []byte) error {
+		if index > 0 { // a merge patch, which no publisher of CMAF is known to send
+			return nil
+		}
+		c, err := hlsindex.ParseCatalog(frame)
+		if err != nil {
+			return err
+		}
+		return take(c)
+	})
+}
+
+// Done ends Follow and its relatives without a fault, when take returns it.
+var Done = errors.New("done") //nolint:staticcheck // like fs.SkipAll, it is no error
+
+// Catalog waits for the first catalog that want accepts. With an error it returns the last one that it has seen.
+func (s Source) Catalog(ctx context.Context, want func(hlsindex.Catalog) bool) (last hlsindex.Catalog, err error) {
+	err = s.Catalogs(ctx, func(c hlsindex.Catalog) error {
+		if last = c; want(c) {
+			return Done
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, Done):
+		return last, nil
+	case err == nil:
+		return last, moq.ErrClosed
+	}
+	return last, err
+}
+
+// Records calls take with the records of an index as they come, and the number of their group. Groups repeat records, and some
+// may be missing between two groups. It returns as Follow does.
+func (s Source) Records(ctx context.Context, track string, take func(group uint64, records []*hlsindex.Record)) error {
+	var d hlsindex.Decoder
+	return s.Follow(ctx, track, func(group uint64, index int, frame []byte) error {
+		if index == 0 {
+			d = hlsindex.Decoder{}
+		}
+		records, err := d.Decode(frame)
+		if len(records) > 0 {
+			take(group, records)
+		}
+		return err
+	})
+}
+
+// FetchRecords returns the records of a group of an index. With an error they are those before it.
+func (s Source) FetchRecords(ctx context.Context, track string, group uint64) (all []*hlsindex.Record, err error) {
+	const maxRecords = 4096
+	t, err := s.Broadcast.Hold(s.key(track))
+	if err != nil {
+		return nil, err
+	}
+	defer t.Drop()
+	g, err := fetch(ctx, t, group)
+	if err != nil {
+		return nil, err
+	}
+	defer g.Close()
+	var d hlsindex.Decoder
+	for len(all) < maxRecords {
+		f, ok, err := g.ReadFrame(ctx)
+		if !ok {
+			return all, err
+		}
+		records, err := d.Decode(f.Payload)
+		if all = append(all, records...); err != nil {
+			return all, err
+		}
+	}
+	return all, moq.ErrGroupTooLarge
+}
+
+func fetch(ctx context.Context, t *moq.Track, group uint64) (*moq.Fetched, error) {
+	if _, err := t.Info(ctx); err != nil {
+		return nil, err
+	}
+	return t.Fetch(ctx, group, 0, mediaPriority)
+}

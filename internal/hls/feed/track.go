@@ -1,0 +1,163 @@
+package feed
+
+import (
+	"context"
+	"iter"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// Track reads the frames of a media track in order, from any place on. It is safe for concurrent use.
+type Track struct {
+	track *moq.Track
+	close func()
+
+	mu      sync.Mutex // guards what follows
+	arrived gate.Gate
+	next    uint64 // above the groups that have arrived; requests for later ones wait
+	ended   bool   // no more will arrive
+}
+
+// Hold opens a track to fetch groups of the past. The caller must call Close.
+func (s Source) Hold(name string) (*Track, error) {
+	t, err := s.Broadcast.Hold(s.key(name))
+	if err != nil {
+		return nil, err
+	}
+	return &Track{track: t, close: t.Drop, ended: true}, nil
+}
+
+// Subscribe opens a track to read it live as well. The caller must call Close.
+func (s Source) Subscribe(ctx context.Context, name string) (*Track, error) {
+	sub, err := s.subscribe(name, mediaPriority)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	t := &Track{track: sub.Track(), close: func() { cancel(); watching.Wait(); sub.Close() }}
+	watching.Go(func() {
+		for ok := true; ok; {
+			var g moq.GroupReader
+			g, ok, _ = sub.NextGroup(ctx) // readers get the error from their fetch
+			t.mu.Lock()
+			if t.ended = !ok; ok {
+				t.next = max(t.next, g.Sequence()+1)
+			}
+			t.arrived.Open()
+			t.mu.Unlock()
+		}
+	})
+	return t, nil
+}
+
+// Close releases the track.
+func (t *Track) Close() { t.close() }
+
+// Passed reports whether a group after the given one has arrived.
+func (t *Track) Passed(group uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.next > group+1
+}
+
+func (t *Track) await(ctx context.Context, group uint64) error {
+	return t.arrived.Wait(ctx, &t.mu, func() bool { return t.ended || t.next > group })
+}
+
+// First waits for a group from the given one on, and returns the lowest that is here. ok is false at the end of the track.
+func (t *Track) First(ctx context.Context, from uint64) (group uint64, ok bool) {
+	if t.await(ctx, from) != nil {
+		return 0, false
+	}
+	if here := t.track.Sequences(from, math.MaxInt64); len(here) > 0 {
+		return here[0], true
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.next - 1, t.next > from
+}
+
+// Frame is a frame with its samples.
+type Frame struct {
+	hlsindex.Frame
+	Media []cmaf.Sample
+}
+
+// Frames yields the frames from one on, through groups of consecutive numbers. The last that it yields is an error, with the place
+// that it could not read.
+func (t *Track) Frames(ctx context.Context, init *cmaf.Init, group uint64, first int) iter.Seq2[Frame, error] {
+	return func(yield func(Frame, error) bool) {
+		for t.read(ctx, init, group, first, yield) {
+			group, first = group+1, 0
+		}
+	}
+}
+
+// read yields the frames of a group from first on, and reports whether to go on. If the group is cut off on its way here, as after
+// a change of route, it is fetched once more.
+func (t *Track) read(ctx context.Context, init *cmaf.Init, group uint64, first int, yield func(Frame, error) bool) bool {
+	err := t.await(ctx, group)
+	for attempt := 0; attempt < 2 && ctx.Err() == nil; attempt++ {
+		var g *moq.Fetched
+		if g, err = fetch(ctx, t.track, group); err != nil {
+			break
+		}
+		more, damaged := true, error(nil)
+		for index := 0; more && damaged == nil; index++ {
+			f, ok, readErr := g.ReadFrame(ctx)
+			if err = readErr; !ok {
+				break
+			}
+			if index < first {
+				continue
+			}
+			var samples []cmaf.Sample
+			if samples, damaged = init.Samples(nil, f.Payload); damaged == nil {
+				more = yield(Frame{hlsindex.Describe(group, index, len(f.Payload), samples), samples}, nil)
+				first++
+			}
+		}
+		g.Close()
+		if damaged != nil {
+			err = damaged
+			break
+		}
+		if err == nil {
+			return more
+		}
+	}
+	if err == nil {
+		err = context.Cause(ctx)
+	}
+	yield(Frame{Frame: hlsindex.Frame{Group: group, Index: first}}, err)
+	return false
+}
+
+// Edge returns the PTS at which the newest group of a track begins.
+func (s Source) Edge(ctx context.Context, t hlsindex.Track) (time.Duration, error) {
+	init, err := cmaf.ParseInit(t.Init)
+	if err != nil {
+		return 0, err
+	}
+	track, err := s.Subscribe(ctx, t.Name)
+	if err != nil {
+		return 0, err
+	}
+	defer track.Close()
+	if err := track.await(ctx, 0); err != nil {
+		return 0, err
+	}
+	group, _, _ := track.track.Largest()
+	var first Frame
+	for first, err = range track.Frames(ctx, init, group, 0) {
+		break
+	}
+	return hlsindex.Time(first.PTS, init.Timescale), err
+}

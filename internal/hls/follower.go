@@ -1,0 +1,124 @@
+package hls
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/internal/hls/feed"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+)
+
+const (
+	// maxRecords is more than a live window and the segments that stay available after it.
+	maxRecords = 512
+	// catchUpTimeout is how long the first playlist waits for the newest records.
+	catchUpTimeout = 2 * time.Second
+)
+
+// errIndexEnded is why a playlist ends whose index has no last record: its author has crashed.
+var errIndexEnded = errors.New("the index has ended")
+
+// follower reads the index of a rendition from one source.
+type follower struct {
+	*rendition
+	source, index feed.Source
+	indexEnded    chan struct{}
+	firstGroup    uint64 // of the index, that was read; the mutex of the run guards it
+}
+
+// serve keeps the playlist up to date. It returns nil when that has ended. For a live one it can be called again after an error.
+func (x *rendition) serve(ctx context.Context, from sources) error {
+	f := &follower{rendition: x, source: from.media, index: from.index, indexEnded: make(chan struct{})}
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		err := from.index.Records(ctx, x.field.Track, f.addRecords)
+		if err == nil {
+			close(f.indexEnded)
+		}
+		return err
+	})
+	g.Go(func() error {
+		if x.run.recorded {
+			return f.listRecording(ctx)
+		}
+		return (&liveWorker{follower: f}).work(ctx)
+	})
+	if err := g.Wait(); !errors.Is(err, feed.Done) && !errors.Is(err, errIndexEnded) {
+		return fmt.Errorf("track %s: %w", x.field.Track, err)
+	}
+	x.run.mu.Lock()
+	defer x.run.mu.Unlock()
+	x.endLocked()
+	return nil
+}
+
+func (f *follower) addRecords(group uint64, more []*hlsindex.Record) {
+	f.run.mu.Lock()
+	defer f.run.mu.Unlock()
+	if len(f.records) == 0 {
+		f.firstGroup = group
+	}
+	joined, ok := hlsindex.Join(f.records, more, f.field.Target())
+	if !ok {
+		joined = more
+	}
+	f.records = joined[max(len(joined)-maxRecords, 0):]
+	f.indexed.Open()
+}
+
+// awaitRecord waits until a channel of the gate indexed is closed.
+func (f *follower) awaitRecord(ctx context.Context, changed <-chan struct{}) error {
+	select {
+	case <-changed:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-f.indexEnded:
+	}
+	select {
+	case <-changed: // it came just before the end
+		return nil
+	default:
+		return errIndexEnded
+	}
+}
+
+// listedTrack returns the media track that the catalog has for the rendition, while the run is live.
+func (f *follower) listedTrack() (t hlsindex.Track, ok bool) {
+	f.run.mu.Lock()
+	defer f.run.mu.Unlock()
+	for _, r := range f.run.catalog.Renditions {
+		if r.HLS != nil && r.HLS.Name == f.field.Name {
+			return r.Track, !f.run.catalog.Ended
+		}
+	}
+	return t, false
+}
+
+// catchUp waits for the newest record. A group of the index begins with a checkpoint that may be a minute old, and nothing marks
+// the end of what is there already. So it waits for the segment of the newest group of the media, or else for the end.
+func (f *follower) catchUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	const reordering = 100 * time.Millisecond
+	current := func(r *hlsindex.Record) bool { return r.End }
+	if t, ok := f.listedTrack(); ok {
+		if edge, err := f.source.Edge(ctx, t); err == nil {
+			current = func(r *hlsindex.Record) bool {
+				return r.End || r.PTS+f.field.Shortest >= (edge-reordering).Milliseconds()
+			}
+		}
+	}
+	for {
+		f.run.mu.Lock()
+		records, changed := f.records, f.indexed.Next()
+		f.run.mu.Unlock()
+		if len(records) > 0 && current(records[len(records)-1]) || f.awaitRecord(ctx, changed) != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,189 @@
+// Package indexer writes the HLS index of a broadcast whose publisher does not. An archive does so for all HLS servers; without
+// one, a server does it for itself.
+package indexer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/hls/feed"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// groupTimeout is how long a group may bring nothing after a later one has arrived.
+	groupTimeout = 2 * time.Second
+	// drainTimeout is how long tracks may go on after the catalog has ended.
+	drainTimeout = 3 * time.Second
+	// leaveTimeout is the same for a track that has left the catalog, which overtakes its last frames.
+	leaveTimeout = 250 * time.Millisecond
+)
+
+type indexer struct {
+	source  feed.Source
+	publish func(hlsindex.Catalog)
+	fail    context.CancelCauseFunc
+	readers sync.WaitGroup
+	reading map[string]reader // by track; only list uses it
+
+	mu      sync.Mutex // guards what follows
+	author  *hlsindex.Author
+	catalog hlsindex.Catalog
+}
+
+type reader struct {
+	init []byte
+	stop context.CancelFunc
+	done <-chan struct{}
+}
+
+// Run reads a broadcast from its newest groups on, and writes index tracks into out. It calls publish with each catalog from the
+// first on whose renditions name these tracks; publish must not block. It returns nil when the broadcast has ended, and has then
+// ended the tracks, as it has after an error.
+func Run(ctx context.Context, source feed.Source, out *moq.Broadcast, opts hlsindex.Options, publish func(hlsindex.Catalog)) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	opts.Foreign = true
+	x := &indexer{source: source, publish: publish, fail: fail, author: hlsindex.NewAuthor(out, opts), reading: make(map[string]reader)}
+	if err := source.Catalogs(ctx, func(c hlsindex.Catalog) error { return x.list(ctx, c) }); err != nil {
+		fail(err)
+	}
+	drained := time.AfterFunc(drainTimeout, func() { fail(feed.Done) })
+	defer drained.Stop()
+	x.readers.Wait()
+	err := context.Cause(ctx)
+	if errors.Is(err, feed.Done) {
+		err = nil
+	}
+	return errors.Join(err, x.author.Close())
+}
+
+// list follows a catalog: it reads the tracks that are new, and leaves those that are gone.
+func (x *indexer) list(ctx context.Context, c hlsindex.Catalog) error {
+	tracks := make([]hlsindex.Track, len(c.Renditions))
+	for i, r := range c.Renditions {
+		tracks[i] = r.Track
+	}
+	leaving, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+	for name, r := range x.reading {
+		if !slices.ContainsFunc(tracks, func(t hlsindex.Track) bool { return t.Name == name && bytes.Equal(t.Init, r.init) }) {
+			select {
+			case <-r.done:
+			case <-leaving.Done():
+			}
+			r.stop()
+			delete(x.reading, name)
+		}
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.author.Tracks(tracks); err != nil {
+		return err
+	}
+	for _, t := range tracks {
+		if _, ok := x.reading[t.Name]; !ok {
+			ctx, stop := context.WithCancel(ctx)
+			x.reading[t.Name] = reader{t.Init, stop, ctx.Done()}
+			x.readers.Go(func() {
+				defer stop()
+				x.read(ctx, t)
+			})
+		}
+	}
+	x.catalog = c
+	x.publishLocked()
+	return nil
+}
+
+func (x *indexer) publishLocked() {
+	if !x.author.Decided() {
+		return
+	}
+	c := x.catalog
+	c.Renditions = slices.Clone(c.Renditions)
+	for i, r := range c.Renditions {
+		c.Renditions[i].HLS = x.author.Field(r.Name)
+	}
+	x.publish(c)
+}
+
+// read gives the frames of a track to the author until the track or ctx ends. It skips groups that cannot be read.
+func (x *indexer) read(ctx context.Context, t hlsindex.Track) {
+	init, err := cmaf.ParseInit(t.Init)
+	if err != nil {
+		x.fail(err)
+		return
+	}
+	track, err := x.source.Subscribe(ctx, t.Name)
+	if err != nil { // the author lists gaps for it, or no playlist
+		return
+	}
+	defer track.Close()
+	for group, ok := track.First(ctx, 0); ok; group, ok = track.First(ctx, group+1) {
+		group = x.readFrom(ctx, track, t.Name, init, group)
+	}
+}
+
+// readFrom reads consecutive groups, and returns the number of the one at which that failed.
+func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, init *cmaf.Init, group uint64) uint64 {
+	reading, stop := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer stop()
+	progress := make(chan uint64)
+	watching.Go(func() {
+		defer stop()
+		watch(reading, track, group, progress)
+	})
+	for f, err := range track.Frames(reading, init, group, 0) {
+		if group = f.Group; err != nil {
+			break
+		}
+		x.add(ctx, name, f.Frame)
+		select {
+		case progress <- group:
+		case <-reading.Done():
+		}
+	}
+	return group
+}
+
+// watch returns when the group that is being read stalls although the track goes on, or when ctx ends.
+func watch(ctx context.Context, track *feed.Track, group uint64, progress <-chan uint64) {
+	tick := time.NewTicker(groupTimeout / 2)
+	defer tick.Stop()
+	for stalled := 0; stalled <= 2; {
+		select {
+		case group = <-progress:
+			stalled = 0
+		case <-tick.C:
+			if track.Passed(group) {
+				stalled++
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (x *indexer) add(ctx context.Context, track string, f hlsindex.Frame) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if ctx.Err() != nil { // the name may belong to another format by now
+		return
+	}
+	decided := x.author.Decided()
+	if err := x.author.Frame(time.Now(), track, f); err != nil {
+		x.fail(err)
+	}
+	if !decided {
+		x.publishLocked()
+	}
+}

@@ -1,0 +1,116 @@
+package hls
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/moqmesh/moqmesh/internal/build"
+)
+
+var (
+	kindNames = [...]string{multivariantFile: "multivariant", mediaPlaylistFile: "playlist", initFile: "init", segmentFile: "segment", partFile: "part"}
+	statuses  = [...]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusBadGateway, http.StatusServiceUnavailable}
+)
+
+// counts are the counters of a Service.
+type counts struct {
+	served               [len(kindNames)]atomic.Uint64
+	errors               [len(statuses)]atomic.Uint64
+	refused, bytes, lost atomic.Uint64
+	open                 atomic.Int64
+}
+
+func (c *counts) failed(status int) { c.errors[slices.Index(statuses[:], status)].Add(1) }
+
+// Metric describes a series.
+type Metric struct {
+	Name, Label, Help string
+	Counter           bool
+	read              func(s *Service, put func(value float64, label ...string))
+}
+
+// Metrics are the series of a server, besides those of Go and of the process.
+var Metrics = []Metric{
+	{"moqmesh_hls_build_info", "version", "Version of the program.", false, func(_ *Service, put func(float64, ...string)) {
+		put(1, build.Read().Version)
+	}},
+	{"moqmesh_hls_ready", "", "1 while a relay is connected.", false, func(s *Service, put func(float64, ...string)) {
+		if s.ready() == nil {
+			put(1)
+		} else {
+			put(0)
+		}
+	}},
+	{"moqmesh_hls_broadcasts", "kind", "Broadcasts that are being served: live, own_index (live, and cut by this server), ended or recorded.", false, countRuns},
+	{"moqmesh_hls_responses_total", "kind", "Files that were served: multivariant, playlist, init, segment or part.", true, func(s *Service, put func(float64, ...string)) {
+		for kind, name := range kindNames {
+			put(float64(s.counts.served[kind].Load()), name)
+		}
+	}},
+	{"moqmesh_hls_errors_total", "status", "Requests that were answered with an error.", true, func(s *Service, put func(float64, ...string)) {
+		for i, status := range statuses {
+			put(float64(s.counts.errors[i].Load()), strconv.Itoa(status))
+		}
+	}},
+	{"moqmesh_hls_refusals_total", "", "Requests that were refused for their token or secret.", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.refused.Load()))
+	}},
+	{"moqmesh_hls_open_requests", "", "Requests that are waiting or being answered.", false, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.open.Load()))
+	}},
+	{"moqmesh_hls_sent_bytes_total", "", "Bytes of playlists and media.", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.bytes.Load()))
+	}},
+	{"moqmesh_hls_lost_segments_total", "", "Segments that the index lists and that this server could not get.", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.lost.Load()))
+	}},
+	{"moqmesh_hls_memory_bytes", "", "Memory that counts against limits.memory.", false, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.cache.size()))
+	}},
+}
+
+func countRuns(s *Service, put func(float64, ...string)) {
+	n := map[string]float64{"live": 0, "own_index": 0, "ended": 0, "recorded": 0}
+	for _, r := range s.all() {
+		r.mu.Lock()
+		switch {
+		case r.recorded:
+			n["recorded"]++
+		case r.over != nil:
+			n["ended"]++
+		case r.ownIndex:
+			n["own_index"]++
+		default:
+			n["live"]++
+		}
+		r.mu.Unlock()
+	}
+	for kind, count := range n {
+		put(count, kind)
+	}
+}
+
+// collector reads the metrics of a service when they are asked for.
+type collector struct{ s *Service }
+
+func (c collector) Describe(out chan<- *prometheus.Desc) { prometheus.DescribeByCollect(c, out) }
+
+func (c collector) Collect(out chan<- prometheus.Metric) {
+	for _, m := range Metrics {
+		var labels []string
+		if m.Label != "" {
+			labels = []string{m.Label}
+		}
+		kind, desc := prometheus.GaugeValue, prometheus.NewDesc(m.Name, m.Help, labels, nil)
+		if m.Counter {
+			kind = prometheus.CounterValue
+		}
+		m.read(c.s, func(value float64, label ...string) {
+			out <- prometheus.MustNewConstMetric(desc, kind, value, label...)
+		})
+	}
+}

@@ -1,0 +1,147 @@
+package hls
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// archived is the path to an archive, which keeps everything.
+func archived(about map[string]any) path {
+	return path{cache: moq.NewCache(0), keep: true, catalog: func(root map[string]any) { root["replay"] = about }}
+}
+
+// slow makes an encoder cheap enough for long recordings.
+func (e *encoder) slow() *encoder {
+	e.step, e.audio = func() time.Duration { return ms(500) }, nil
+	return e
+}
+
+// A recording is an EVENT from its first segment on, with delta updates, and at the end VOD. Its media is that of the live run.
+func TestRecording(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s := w.encoder(), w.server()
+		e.step = func() time.Duration { return ms(200) }
+		w.origin.Publish("cam", e.b)
+		w.origin.Publish(replay.Path("cam", "r1"), moq.NewBroadcast(w.origin.Cache(), nil))
+		w.origin.Publish(replay.Path("cam", "r2"), w.relay(e.b, archived(map[string]any{"run": "r2"})))
+		e.list()
+		e.play(3 * time.Second)
+		live := w.want(s, w.folder(s, "cam")+"0.m4s", http.StatusOK).Body.Bytes()
+		e.play(70 * time.Second)
+		e.videos[0] = videoTrack(720)
+		e.list()
+		e.play(70 * time.Second)
+		synctest.Wait()
+		const folder = "/cam/.rewind/r2/video/"
+		if p := w.playlist(s, folder+"media.m3u8"); p.Type != "EVENT" || p.Segments[0].Sequence != 0 || p.Length() < 140 || p.Hint != "" {
+			t.Errorf("a playlist of the type %q with %v s from segment %d", p.Type, p.Length(), p.Segments[0].Sequence)
+		}
+		if !bytes.Equal(w.want(s, folder+"0.m4s", http.StatusOK).Body.Bytes(), live) {
+			t.Error("the recording has other bytes than the live run")
+		}
+		w.want(s, folder+"0.0.m4s", http.StatusNotFound)
+		seen := w.watch(&hlscheck.Viewer{Get: getter(s)}, "/cam/.rewind/index.m3u8")
+		e.play(10 * time.Second)
+		e.close()
+		all := seen()
+		agree(w, all, 1)
+		if all[0].Samples != e.audioSamples || all[1].Samples != e.videoSamples || all[1].Playlist.Type != "VOD" {
+			t.Errorf("%d of %d packets, %d of %d frames, type %s", all[0].Samples, e.audioSamples, all[1].Samples, e.videoSamples, all[1].Playlist.Type)
+		}
+		if text := w.want(s, "/cam/.rewind/r2/index.m3u8", http.StatusOK).Body.String(); !strings.Contains(text, "\nvideo/media.m3u8\n") {
+			t.Errorf("the playlist of one run:\n%s", text)
+		}
+	})
+}
+
+// What retention has deleted is not listed. What the archive has missed is listed as gaps, whether it is media or the index.
+func TestRecordingWithHoles(t *testing.T) {
+	simulate(t, func(w *world) {
+		e := w.encoder().slow()
+		p := archived(map[string]any{"run": "r", "ended": true, "tracks": map[string]any{"video": map[string]any{"startMs": 21_000}}})
+		p.lose = func(track string, group uint64) bool {
+			return track == "video" && (group <= 10 || group == 20) || track == "video.hls" && (group == 2 || group == 3)
+		}
+		recorded := w.relay(e.b, p)
+		e.list()
+		e.play(340 * time.Second)
+		e.close()
+		var timeline [][]any
+		for group := uint64(1); group <= 170; group++ {
+			if !p.lose("video", group) {
+				timeline = append(timeline, []any{2000*group - 1000, []uint64{group, 0}, 0})
+			}
+		}
+		must(0, must(recorded.Create("video.timeline", moq.DefaultTrackInfo)).WriteGroup(0, moq.Frame{Payload: must(json.Marshal(timeline))}))
+		w.origin.Publish(replay.Path("cam", "r"), recorded)
+		synctest.Wait()
+		s := w.server()
+		if first := w.playlist(s, "/cam/.rewind/r/video/media.m3u8"); first.Type != "VOD" {
+			t.Errorf("the first playlist has the type %q", first.Type)
+		}
+		r := w.watch(&hlscheck.Viewer{Get: getter(s)}, "/cam/.rewind/r/index.m3u8")()[0]
+		var gaps []int
+		for _, segment := range r.Segments {
+			if segment.Gap {
+				gaps = append(gaps, segment.Sequence)
+			}
+		}
+		// Group 4 of the index restates the minute before record 128.
+		if r.Segments[0].Sequence != 10 || len(r.Segments) != 160 || len(gaps) != 36 || gaps[0] != 19 || gaps[1] != 63 || gaps[35] != 97 {
+			t.Errorf("%d segments from %d, gaps %v", len(r.Segments), r.Segments[0].Sequence, gaps)
+		}
+	})
+}
+
+// roundTripper has a handler answer in the same goroutine.
+type roundTripper struct{ http.HandlerFunc }
+
+func (h roundTripper) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+func TestOpeningARecording(t *testing.T) {
+	simulate(t, func(w *world) {
+		e := w.encoder().slow()
+		recorded := w.relay(e.b, archived(map[string]any{"run": "r", "ended": true}))
+		e.list()
+		e.play(10 * time.Second)
+		e.close()
+		w.want(w.server(), "/a%20b/.rewind/r/index.m3u8", http.StatusNotFound)
+		s := w.server(func(c *Config) { c.Archive.URL = "http://archive/api/" })
+		var calls atomic.Int32
+		s.client.Transport = roundTripper{func(answer http.ResponseWriter, r *http.Request) {
+			calls.Add(1)
+			switch r.Method + " " + r.URL.RequestURI() {
+			case "POST /api/open/a%20b", "POST /api/open/a%20b?run=r":
+				time.AfterFunc(time.Second, func() { w.origin.Publish(replay.Path("a b", "r"), recorded) })
+				_, _ = fmt.Fprint(answer, `{"run":"r"}`)
+			case "POST /api/open/refused":
+				answer.WriteHeader(http.StatusUnauthorized)
+			default:
+				answer.WriteHeader(http.StatusNotFound)
+			}
+		}}
+		w.want(s, "/a%20b/.rewind/other/index.m3u8", http.StatusNotFound)
+		w.want(s, "/refused/.rewind/index.m3u8", http.StatusBadGateway)
+		w.want(s, "/a%20b/.rewind/index.m3u8", http.StatusOK)
+		w.want(s, "/a%20b/.rewind/r/video/1.m4s", http.StatusOK)
+		if calls.Load() != 3 {
+			t.Errorf("%d calls of the archive", calls.Load())
+		}
+	})
+}

@@ -1,0 +1,233 @@
+// Package hls serves the broadcasts of a relay as HLS and Low-Latency HLS.
+//
+// A [Service] starts to read a broadcast at the first request for it, and stops when nobody asks. It decides nothing about
+// segments: it follows the index of package hlsindex, so that all servers answer a URL with the same bytes. A [Server] is the
+// program around it.
+package hls
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+const (
+	// idleTimeout is how long after the last request a run stops. It is above the longest time that a request waits.
+	idleTimeout = startTimeout + 15*time.Second
+	// lingerTime is how long the last window of a live run is served after its end.
+	lingerTime  = 2 * time.Minute
+	sweepPeriod = 5 * time.Second
+)
+
+// Service answers the requests of players.
+type Service struct {
+	cfg      Config
+	origin   *moq.Origin
+	ready    func() error // nil while a relay is connected
+	log      *slog.Logger
+	warnings throttle.Lines
+	gate     *httpgate.Gate
+	secrets  *source.Source[secrets] // nil = no CDN has one
+	client   *http.Client            // for the archive
+	cache    *cache
+	counts   counts
+	working  sync.WaitGroup
+
+	mu      sync.Mutex // guards what follows; it comes before that of a run
+	runs    map[runKey][]*run
+	running int
+	closed  bool
+}
+
+// runKey finds runs. All live runs of a broadcast have one key, the newest last: their ids are known only once they have started.
+type runKey struct{ broadcast, recording string }
+
+// NewService reads the files of a valid configuration. It serves the broadcasts of origin, which has them while ready returns nil.
+func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func() error, log *slog.Logger) (*Service, error) {
+	s := &Service{
+		cfg: cfg, origin: origin, ready: ready, log: log, warnings: throttle.Lines{Every: time.Minute},
+		client: &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
+		cache:  newCache(int64(cfg.Limits.Memory)), runs: make(map[runKey][]*run),
+	}
+	var err error
+	if s.secrets, err = openSecrets(ctx, cfg.CDN.SecretFile, log); err != nil {
+		return nil, fmt.Errorf("cdn.secret_file: %w", err)
+	}
+	if _, err := cfg.Archive.token(); err != nil {
+		return nil, fmt.Errorf("archive.token_file: %w", err)
+	}
+	if s.gate, err = httpgate.New(ctx, cfg.Auth, cfg.SessionLog, log); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Run does the background work until ctx ends. End it after the last response, so that the session log has that.
+func (s *Service) Run(ctx context.Context) {
+	defer s.working.Wait()
+	defer s.client.CloseIdleConnections()
+	defer s.Drain()
+	s.working.Go(func() { s.gate.Run(ctx) })
+	if s.secrets != nil {
+		s.working.Go(func() { _ = s.secrets.Run(ctx) }) // until ctx ends
+	}
+	for now := range timing.Ticks(ctx, sweepPeriod) {
+		s.cache.expire(now)
+		for _, r := range s.all() {
+			if r.expired(now) {
+				r.stop(errStopped)
+			}
+		}
+	}
+}
+
+// Drain stops all runs, and starts no more. Requests that wait are answered with 503.
+func (s *Service) Drain() {
+	s.mu.Lock()
+	s.closed = true
+	s.mu.Unlock()
+	for _, r := range s.all() {
+		r.stop(errStopped)
+	}
+}
+
+func (s *Service) all() (all []*run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, runs := range s.runs {
+		all = append(all, runs...)
+	}
+	return all
+}
+
+func (r *run) expired(now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return now.Sub(time.Unix(0, r.used.Load())) > idleTimeout || r.over != nil && now.Sub(r.overSince) > lingerTime
+}
+
+// open returns the run that a request is for, and starts it if need be.
+func (s *Service) open(ctx context.Context, q request) (*run, error) {
+	r, err := s.find(q)
+	if err != nil || q.run == "" || q.recorded {
+		return r, err
+	}
+	var id string
+	if err := r.await(ctx, func() bool { id = r.id; return id != "" }); err != nil {
+		return nil, err
+	}
+	if id != q.run {
+		return nil, errNotFound
+	}
+	return r, nil
+}
+
+// find returns the run with the id of a request, or else the one that is live.
+func (s *Service) find(q request) (*run, error) {
+	key := runKey{broadcast: q.broadcast}
+	if q.recorded {
+		key.recording = q.run
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var found *run
+	for _, r := range s.runs[key] {
+		id, over, stopped := r.state()
+		if !stopped && (!over || id == q.run) {
+			if found = r; id == q.run {
+				break
+			}
+		}
+	}
+	switch {
+	case s.closed:
+		return nil, errStopped
+	case found == nil && (s.running >= s.cfg.Limits.Broadcasts || s.cache.full()):
+		s.warn("full", "broadcast refused", "broadcast", q.broadcast, "cure", "raise limits.broadcasts or limits.memory, or add a server")
+		return nil, errFull
+	case found == nil:
+		found = s.startLocked(key, q.token)
+	}
+	found.used.Store(time.Now().UnixNano())
+	return found, nil
+}
+
+func (r *run) state() (id string, over, stopped bool) {
+	select {
+	case <-r.stopped:
+		stopped = true
+	default:
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.id, r.over != nil, stopped
+}
+
+func (s *Service) startLocked(key runKey, token string) *run {
+	ctx, stop := context.WithCancelCause(context.Background())
+	r := &run{service: s, broadcast: key.broadcast, recorded: key.recording != "", id: key.recording, stop: stop, stopped: ctx.Done()}
+	s.runs[key] = append(s.runs[key], r)
+	s.running++
+	s.working.Go(func() {
+		r.serve(ctx, token)
+		s.supersede(key, r)
+		<-ctx.Done()
+		if err := context.Cause(ctx); statusOf(err) == http.StatusBadGateway && !errors.Is(err, errArchive) {
+			s.warn("source", "broadcast cannot be served", "broadcast", r.broadcast, "err", err)
+		}
+		r.release()
+		s.remove(key, r)
+	})
+	return r
+}
+
+// supersede stops earlier runs with the id of one that has ended. A broadcast that is still announced after its end starts one
+// for each viewer who comes.
+func (s *Service) supersede(key runKey, ended *run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id, _, stopped := ended.state()
+	for _, r := range s.runs[key] {
+		if other, over, _ := r.state(); r != ended && over && other == id && !stopped {
+			r.stop(errStopped)
+		}
+	}
+}
+
+func (s *Service) remove(key runKey, gone *run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var left []*run
+	for _, r := range s.runs[key] {
+		if r != gone {
+			left = append(left, r)
+		}
+	}
+	if s.runs[key] = left; left == nil {
+		delete(s.runs, key)
+	}
+	s.running--
+}
+
+// lost counts a segment that the index has and this server cannot get.
+func (s *Service) lost(r *run, track string, err error) {
+	s.counts.lost.Add(1)
+	s.warn("lost", "segment lost", "broadcast", r.broadcast, "track", track, "err", err)
+}
+
+// warn logs at most one line of a kind in a minute.
+func (s *Service) warn(kind, message string, args ...any) {
+	if skipped, ok := s.warnings.Allow(time.Now(), kind, ""); ok {
+		s.log.Warn(message, append(args, "repeats", skipped)...)
+	}
+}

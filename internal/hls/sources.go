@@ -1,0 +1,125 @@
+package hls
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/hls/feed"
+	"github.com/moqmesh/moqmesh/internal/hls/indexer"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// indexTimeout is how long a catalog may take to name an index: its author waits for the end of the first group.
+const indexTimeout = hlsindex.MaxTarget + 3*time.Second
+
+// everything sees replays as well.
+var everything = moq.Reader{Hidden: true}
+
+// sources say where a run comes from.
+type sources struct {
+	media, index feed.Source
+	// catalogs calls take with each catalog, as [feed.Source.Catalogs] does. All have an index.
+	catalogs func(ctx context.Context, take func(hlsindex.Catalog) error) error
+	own      bool // this server is the author of the index
+}
+
+func sourcesOf(b feed.Source) sources { return sources{media: b, index: b, catalogs: b.Catalogs} }
+
+// find chooses the author to follow: the publisher, or else an archive, or else this server.
+func (r *run) find(ctx context.Context, token string) (sources, error) {
+	s := r.service
+	if r.recorded {
+		return s.findRecording(ctx, r.broadcast, r.id, token)
+	}
+	live, err := s.lookUp(r.broadcast)
+	if err != nil {
+		return sources{}, err
+	}
+	c, err := firstCatalog(ctx, live, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Run == "" && len(c.Renditions)+c.Others > 0 })
+	switch {
+	case c.Indexed():
+		return sourcesOf(live), nil
+	case err != nil && (c.Run == "" || !errors.Is(err, errLate)):
+		return sources{}, err
+	case len(c.Renditions) == 0:
+		return sources{}, errNoCMAF
+	}
+	if recorded, err := s.lookUp(replay.Path(r.broadcast, s.newestRun(r.broadcast))); err == nil {
+		if c, _ := firstCatalog(ctx, recorded, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Ended }); c.Indexed() && !c.Ended {
+			return sourcesOf(recorded), nil
+		}
+	}
+	if !s.cfg.Index.Own || r.isSettled() { // a run whose author is away waits for it
+		return sources{}, errNoIndex
+	}
+	return s.ownSources(live, r.broadcast), nil
+}
+
+func firstCatalog(ctx context.Context, b feed.Source, want func(hlsindex.Catalog) bool) (hlsindex.Catalog, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, indexTimeout, errLate)
+	defer cancel()
+	return b.Catalog(ctx, want)
+}
+
+// lookUp finds an announced broadcast.
+func (s *Service) lookUp(path string) (feed.Source, error) {
+	b, suffix, err := s.origin.Find(path, everything)
+	if err == nil {
+		return feed.Source{Broadcast: b, Suffix: suffix}, nil
+	}
+	if err := s.ready(); err != nil {
+		return feed.Source{}, fmt.Errorf("%w: %w", errNoRelay, err)
+	}
+	return feed.Source{}, errNotFound
+}
+
+// newestRun returns the id of the newest run of a broadcast that an archive announces; "" = none.
+func (s *Service) newestRun(broadcast string) string {
+	for _, path := range slices.Backward(s.origin.Paths(replay.Prefix(broadcast), everything)) {
+		if name, run, ok := replay.Split(path); ok && name == broadcast {
+			return run
+		}
+	}
+	return ""
+}
+
+func (s *Service) findRecording(ctx context.Context, broadcast, id, token string) (sources, error) {
+	b, err := s.lookUp(replay.Path(broadcast, id))
+	if errors.Is(err, errNotFound) {
+		if _, err = s.openRecording(ctx, broadcast, id, token); err == nil {
+			b, err = s.lookUp(replay.Path(broadcast, id))
+		}
+	}
+	if err != nil {
+		return sources{}, err
+	}
+	if c, err := firstCatalog(ctx, b, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Ended }); !c.Indexed() {
+		return sources{}, cmp.Or(err, errNoCMAF)
+	}
+	return sourcesOf(b), nil
+}
+
+// ownSources has this server write the index of a broadcast, as a run of its own.
+func (s *Service) ownSources(live feed.Source, broadcast string) sources {
+	local, id := moq.NewBroadcast(s.origin.Cache(), nil), replay.NewRun(time.Now())
+	s.warn("own index", "no HLS index; this server writes its own, and others would serve other bytes", "broadcast", broadcast,
+		"cure", "record the broadcast with an archive, or let only one server feed a CDN")
+	opts := hlsindex.Options{Target: s.cfg.Index.Target, Part: s.cfg.Index.Part, LongGroup: func(track string, _ time.Duration) {
+		s.warn("long group", "an HLS segment begins without a key frame", "broadcast", broadcast, "track", track,
+			"cure", "have the encoder send key frames at a fixed interval, or raise index.target")
+	}}
+	catalogs := func(ctx context.Context, take func(hlsindex.Catalog) error) error {
+		context.AfterFunc(ctx, func() { local.Close(moq.ErrClosed) })
+		return indexer.Run(ctx, live, local, opts, func(c hlsindex.Catalog) {
+			c.Run = id
+			_ = take(c) // it fails only for another id
+		})
+	}
+	return sources{media: live, index: feed.Source{Broadcast: local}, catalogs: catalogs, own: true}
+}
