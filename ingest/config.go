@@ -6,9 +6,11 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -38,9 +40,16 @@ type Config struct {
 
 	InternalListen string `key:"internal_listen" help:"TCP address for /metrics, /health, /ready and /encoders in plain HTTP; keep it on loopback"`
 
+	HLS     HLS             `key:"hls"`
 	TLS     TLS             `key:"tls"`
 	ACME    certs.Authority `key:"acme"`
 	Logging logging.Config  `key:"logging"`
+}
+
+// HLS says how broadcasts are cut for HLS servers.
+type HLS struct {
+	Target time.Duration `key:"target" help:"target duration of HLS segments, 2s to 10s; 0 = each broadcast's first interval between key frames"`
+	Part   time.Duration `key:"part" help:"duration of the parts of Low-Latency HLS, from 200ms; it is rounded up to whole frames"`
 }
 
 // TLS says which relay to trust, and what to show encoders.
@@ -55,7 +64,9 @@ type TLS struct {
 }
 
 // Default is the configuration when no source says anything.
-func Default() Config { return Config{ACME: certs.DefaultAuthority, Logging: logging.Default} }
+func Default() Config {
+	return Config{HLS: HLS{Part: hlsindex.DefaultPart}, ACME: certs.DefaultAuthority, Logging: logging.Default}
+}
 
 // Validate reports everything that is wrong with c.
 func (c Config) Validate() (found config.Problems) {
@@ -99,6 +110,12 @@ func (c Config) Validate() (found config.Problems) {
 	}
 	for key, err := range c.ACME.Check("acme.", c.TLS.ACME) {
 		fail(true, key, err.Error())
+	}
+	if err := hlsindex.CheckTarget(c.HLS.Target); err != nil {
+		fail(true, "hls.target", err.Error())
+	}
+	if err := hlsindex.CheckPart(c.HLS.Part); err != nil {
+		fail(true, "hls.part", err.Error())
 	}
 	n := len(c.SRTPassphrase)
 	fail(n > 0 && (n < 10 || n > 80), "srt_passphrase", "want 10 to 80 characters")

@@ -337,6 +337,7 @@ func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 	b.up = newUplink(s.log.With("broadcast", b.name), s.cfg.Cost+b.cost)
 	var err error
 	if b.w, err = media.NewWriter(b.up.b); err == nil {
+		b.w.HLSTarget, b.w.HLSPart = s.cfg.HLS.Target, s.cfg.HLS.Part
 		b.up.announcement = b.up.origin.PublishAt("", b.up.b, b.up.cost)
 		err = b.up.connect(first, p)
 	}

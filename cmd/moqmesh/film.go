@@ -23,6 +23,7 @@ type film struct {
 	meter    *meter
 	options  media.ReadOptions
 	warningLog
+	hlsTarget, hlsPart time.Duration
 
 	mu     sync.Mutex    // guards w and closed
 	w      *media.Writer // nil before there is anything to announce
@@ -43,6 +44,7 @@ type span struct{ first, last, end int64 }
 // that reads is left to the end of the process.
 func (p *publish) play(ctx context.Context, b *moq.Broadcast, announce func(), m *meter, log *slog.Logger, in io.Reader) error {
 	f := &film{ctx: ctx, b: b, announce: announce, meter: m, options: media.ReadOptions{Program: p.program}, pace: pace{ahead: lead}}
+	f.hlsTarget, f.hlsPart = p.hlsTarget, p.hlsPart
 	f.log = log
 	defer f.summarize()
 	file, isFile := in.(*os.File)
@@ -132,7 +134,7 @@ func (f *film) Tracks(all []*media.Track) error {
 		if f.w, err = media.NewWriter(f.b); err != nil {
 			return err
 		}
-		f.w.Warn = f.Warn
+		f.w.Warn, f.w.HLSTarget, f.w.HLSPart = f.Warn, f.hlsTarget, f.hlsPart
 	}
 	if err := f.w.Tracks(time.Now(), all); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -37,17 +38,18 @@ type publish struct {
 	flags *flagSet
 	conn  *connection
 
-	name, track string
-	cost        uint64
-	synthetic   bool
-	raw         bool
-	media, loop bool
-	program     int
-	rate        float64
-	frameSize   int
-	groupSize   int
-	onDemand    bool
-	once, json  bool
+	name, track        string
+	cost               uint64
+	synthetic          bool
+	raw                bool
+	media, loop        bool
+	program            int
+	hlsTarget, hlsPart time.Duration
+	rate               float64
+	frameSize          int
+	groupSize          int
+	onDemand           bool
+	once, json         bool
 
 	file string // "" = standard input
 }
@@ -63,6 +65,8 @@ func newPublish() *publish {
 	f.BoolVar(&p.media, "media", false, "publish the video and audio of an MP4 or MPEG-TS")
 	f.BoolVar(&p.loop, "loop", false, "repeat the FILE of --media until you interrupt it")
 	f.IntVar(&p.program, "program", 0, "`NUMBER` of the program of an MPEG-TS, with --media; 0 = the first that can be played")
+	f.DurationVar(&p.hlsTarget, "hls-target", 0, "target `DURATION` of HLS segments, with --media, 2s to 10s; 0 = the first interval between key frames")
+	f.DurationVar(&p.hlsPart, "hls-part", hlsindex.DefaultPart, "`DURATION` of the parts of Low-Latency HLS, with --media, from 200ms")
 	f.Float64Var(&p.rate, "rate", 0, "`FRAMES` per second; 0 = 30 with --synthetic, otherwise as fast as the input arrives")
 	f.sizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame, with --synthetic or --raw")
 	f.IntVar(&p.groupSize, "group-size", 0, "`FRAMES` in a group; 0 = 30 with --synthetic, otherwise 1")
@@ -91,6 +95,10 @@ func (p *publish) parse(args []string) error {
 		return p.flags.wrong("--loop needs --media and a FILE")
 	case p.program != 0 && (!p.media || p.program < 0 || p.program > math.MaxUint16):
 		return p.flags.wrong("--program needs --media and a number from 1 to %d", math.MaxUint16)
+	case hlsindex.CheckTarget(p.hlsTarget) != nil:
+		return p.flags.wrong("--hls-target: %v", hlsindex.CheckTarget(p.hlsTarget))
+	case hlsindex.CheckPart(p.hlsPart) != nil:
+		return p.flags.wrong("--hls-part: %v", hlsindex.CheckPart(p.hlsPart))
 	case p.cost > moq.MaxCost:
 		return p.flags.wrong("--cost is at most %d", uint64(moq.MaxCost))
 	case p.name == "":
