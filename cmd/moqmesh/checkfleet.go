@@ -17,11 +17,13 @@ import (
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// checkMain is "moqmesh check": of a fleet file where the name ends in .json, else of an ingest's or a relay's.
+// checkMain is "moqmesh check": of a fleet file where the name ends in .json, else of a service's or a relay's.
 func checkMain(ctx context.Context, args []string, std streams) int {
 	if !slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(filepath.Ext(arg), ".json") }) {
-		if slices.ContainsFunc(args, isIngestFile) {
-			return checkIngest(args, std)
+		for _, arg := range args {
+			if s, ok := serviceOf(ctx, arg); ok {
+				return s.check(ctx, args, std)
+			}
 		}
 		return conf.CheckMain(ctx, args, std.out, std.err)
 	}

@@ -1,95 +1,27 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 
 	"github.com/moqmesh/moqmesh/ingest"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
 func noVariables(string) (string, bool) { return "", false }
 
-func loadIngest(file string, check func(*ingest.Config, *config.Report) config.Problems) (*config.Report, error) {
+func loadIngest(_ context.Context, file string, check bool) (*config.Report, error) {
 	schema := config.New(ingest.Default(), config.Options{Program: "moqmesh-ingest", Prefix: "MOQMESH_INGEST_"})
-	_, rep, err := schema.Load(config.Sources{Args: []string{"--", file}, Env: noVariables, ReadFile: config.ReadFile}, check)
-	return rep, err
-}
-
-// isIngestFile reports whether a file has more settings of an ingest than of a relay. Its name breaks a tie.
-func isIngestFile(file string) bool {
-	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
-		return false
-	}
-	_, asRelay, err := conf.Load([]string{"--", file}, noVariables, config.ReadFile)
-	if err == nil {
-		return false
-	}
-	asIngest, _ := loadIngest(file, nil)
-	lead := len(asIngest.Origins) - len(asRelay.Origins)
-	return lead > 0 || lead == 0 && strings.Contains(filepath.Base(file), "ingest")
-}
-
-// checkedLine is a problem in JSON, as the check of a relay's file gives it.
-type checkedLine struct {
-	File   string `json:"file,omitempty"`
-	Line   int    `json:"line,omitempty"`
-	Column int    `json:"column,omitempty"`
-	Key    string `json:"key,omitempty"`
-	Text   string `json:"text"`
-}
-
-func checkedLines(all config.Problems) []checkedLine {
-	lines := make([]checkedLine, len(all))
-	for i, p := range all {
-		lines[i] = checkedLine{p.Origin.Name, p.Origin.Line, p.Origin.Column, p.Key, p.Text}
-	}
-	return lines
-}
-
-// checkIngest is "moqmesh check" of an ingest's file.
-func checkIngest(args []string, std streams) int {
-	flags := newFlags("moqmesh check", "FILE.toml", "Validates an ingest's configuration file as moqmesh-ingest would, and the files that it names.\n")
-	asJSON := flags.Bool("json", false, "print one JSON object")
-	strict := flags.Bool("strict", false, "treat warnings as problems")
-	rest, err := flags.parse(args, 1)
-	if err != nil {
-		return report(std, flags.Name(), err)
-	}
-	rep, err := loadIngest(rest[0], func(c *ingest.Config, _ *config.Report) config.Problems {
+	_, rep, err := schema.Load(fileOnly(file), func(c *ingest.Config, _ *config.Report) config.Problems {
+		if !check {
+			return nil
+		}
 		return append(c.Validate(), checkIngestTLS(c.TLS)...)
 	})
-	problems, _ := errors.AsType[config.Problems](err)
-	valid := err == nil && !(*strict && len(rep.Warnings) > 0)
-	if *asJSON {
-		e := json.NewEncoder(std.out)
-		e.SetIndent("", "  ")
-		if err := e.Encode(map[string]any{"file": rest[0], "valid": valid, "problems": checkedLines(problems), "warnings": checkedLines(rep.Warnings)}); err != nil {
-			return report(std, flags.Name(), err)
-		}
-	} else {
-		for _, p := range problems {
-			fmt.Fprintln(std.out, p.Error())
-		}
-		for _, p := range rep.Warnings {
-			fmt.Fprintln(std.out, "warning:", p.Error())
-		}
-		if valid {
-			fmt.Fprintf(std.out, "%s is valid for an ingest\n", rest[0])
-		}
-	}
-	if !valid {
-		return exitFailed
-	}
-	return exitOK
+	return rep, err
 }
 
 // checkIngestTLS reads the certificates that an ingest would.
