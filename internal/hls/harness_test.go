@@ -268,7 +268,7 @@ func (w *world) relay(from *moq.Broadcast, p path) *moq.Broadcast {
 		for seen := make(map[moq.TrackKey]bool); ; {
 			select {
 			case key := <-keys:
-				if !seen[key] {
+				if !seen[key] && key.Name != media.MSFCatalog { // which would name the run of a foreign publisher
 					seen[key] = true
 					w.work.Go(func() { w.copyTrack(from, to, key, p) })
 				}

@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/hls/parts"
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -42,7 +43,7 @@ func (w *liveWorker) work(ctx context.Context) error {
 		var err error
 		switch {
 		case open != nil && open.End:
-			return feed.Done
+			return w.finish(ctx)
 		case open != nil:
 			err = w.extend(ctx, open)
 		case window != nil:
@@ -54,6 +55,16 @@ func (w *liveWorker) work(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// finish ends the playlist when players have got to its last parts, which they are three parts behind. hls.js 1.7 loads no further
+// part of a segment once it has seen EXT-X-ENDLIST.
+func (w *liveWorker) finish(ctx context.Context) error {
+	_ = timing.Sleep(ctx, 3*w.field.PartTarget()) // it has ended either way
+	w.run.mu.Lock()
+	defer w.run.mu.Unlock()
+	w.endLocked()
+	return feed.Done
 }
 
 // position returns the record of the segment to make next. If the playlist is empty or far behind, it returns the newest window

@@ -343,7 +343,7 @@ func TestBlockingRequests(t *testing.T) {
 		expect("12.0.m4s", 404, stalled, "no-store")
 		asking.Wait()
 		e.close()
-		synctest.Wait()
+		time.Sleep(2 * time.Second)
 		expect("media.m3u8?_HLS_msn=99&_HLS_part=3", 200, 0, blocked)
 		expect("media.m3u8?_HLS_part=3", 200, 0, blocked)
 		asking.Wait()

@@ -20,6 +20,8 @@ import (
 const (
 	// returnTimeout is how long a live broadcast may be gone, as during a change of relays, before its playlists end.
 	returnTimeout = 10 * time.Second
+	// archiveTimeout is the same while only the archive is gone that writes the index. It can continue for as long.
+	archiveTimeout = 30 * time.Second
 	retryPeriod   = 250 * time.Millisecond
 	// drainTimeout is how long playlists may go on after the catalog has ended.
 	drainTimeout = 5 * time.Second
@@ -75,7 +77,11 @@ func (r *run) serve(ctx context.Context, token string) {
 			lost = time.Now()
 		}
 		final := err == nil || errors.Is(err, errReplaced) || r.recorded || from.own || !r.isSettled()
-		if final || time.Since(lost) > returnTimeout || timing.Sleep(ctx, wait) != nil || ctx.Err() != nil {
+		patience := returnTimeout
+		if errors.Is(err, errNoIndex) {
+			patience = archiveTimeout
+		}
+		if final || time.Since(lost) > patience || timing.Sleep(ctx, wait) != nil || ctx.Err() != nil {
 			r.end(err)
 			return
 		}

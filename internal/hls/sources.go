@@ -110,13 +110,13 @@ func (s *Service) ownSources(live feed.Source, broadcast string) sources {
 	local, id := moq.NewBroadcast(s.origin.Cache(), nil), replay.NewRun(time.Now())
 	s.warn("own index", "no HLS index; this server writes its own, and others would serve other bytes", "broadcast", broadcast,
 		"cure", "record the broadcast with an archive, or let only one server feed a CDN")
-	opts := hlsindex.Options{Target: s.cfg.Index.Target, Part: s.cfg.Index.Part, LongGroup: func(track string, _ time.Duration) {
+	opts := hlsindex.Options{Foreign: true, Target: s.cfg.Index.Target, Part: s.cfg.Index.Part, LongGroup: func(track string, _ time.Duration) {
 		s.warn("long group", "an HLS segment begins without a key frame", "broadcast", broadcast, "track", track,
 			"cure", "have the encoder send key frames at a fixed interval, or raise index.target")
 	}}
 	catalogs := func(ctx context.Context, take func(hlsindex.Catalog) error) error {
 		context.AfterFunc(ctx, func() { local.Close(moq.ErrClosed) })
-		return indexer.Run(ctx, live, local, opts, func(c hlsindex.Catalog) {
+		return indexer.Run(ctx, live, hlsindex.NewAuthor(local, opts), func(c hlsindex.Catalog) {
 			c.Run = id
 			_ = take(c) // it fails only for another id
 		})

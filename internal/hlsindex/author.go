@@ -34,6 +34,9 @@ type Options struct {
 	LongGroup func(track string, target time.Duration)
 }
 
+// ForeignSuffix ends the names of the indexes of somebody else's broadcast.
+const ForeignSuffix = ".moqmesh.hls"
+
 // ErrTime is the error for a frame whose time is out of range, or more than a second before that of the last. It is left out.
 var ErrTime = errors.New("the timestamps of a track go back, or are out of range")
 
@@ -96,25 +99,27 @@ func (a *Author) Tracks(all []Track) error {
 
 // vacant returns a rendition without a track; nil = there are too many.
 func (a *Author) vacant(video bool) (*rendition, error) {
-	n := 1
 	for _, r := range a.renditions {
-		if r.video == video {
-			if n++; r.listed == nil {
-				return r, nil
-			}
+		if r.video == video && r.listed == nil {
+			return r, nil
 		}
 	}
-	if len(a.renditions) == MaxRenditions {
+	if len(a.renditions) >= MaxRenditions {
 		return nil, nil
 	}
-	r := &rendition{author: a, video: video, name: "audio"}
+	kind := "audio"
 	if video {
-		r.name = "video"
+		kind = "video"
 	}
-	if n > 1 {
-		r.name += strconv.Itoa(n)
+	name := kind
+	for n := 2; slices.ContainsFunc(a.renditions, func(r *rendition) bool { return r.name == name }); n++ {
+		name = kind + strconv.Itoa(n)
 	}
-	var err error
+	return a.create(name, video)
+}
+
+func (a *Author) create(name string, video bool) (r *rendition, err error) {
+	r = &rendition{author: a, name: name, video: video}
 	if r.out.track, err = a.b.Create(r.field().Track, trackInfo); err != nil {
 		return nil, fmt.Errorf("create track %s: %w", r.field().Track, err)
 	}

@@ -24,7 +24,7 @@ type Record struct {
 	Frame     int    `json:"frame,omitempty"` // index of the first frame in Group
 	Timescale uint32 `json:"timescale"`
 	DTS       int64  `json:"dts"`  // where the segment begins, in units of Timescale
-	Date      int64  `json:"date"` // of DTS, in Unix ms
+	Date      int64  `json:"date"` // of the segment's start as it is shown, in Unix ms
 	// Discontinuity counts the discontinuities up to this segment.
 	Discontinuity uint64 `json:"discontinuity,omitempty"`
 	// Init is the track's init segment. On the wire it is left out if it is that of the record before in the same group.

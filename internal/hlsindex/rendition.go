@@ -20,9 +20,11 @@ type rendition struct {
 	first  *arrival // while the target duration is measured
 	out    writer
 
-	open  *Record   // the newest record; nil = none yet
-	track *Track    // of open
-	span  *Span     // of open; nil = it is a gap
+	open  *Record // the newest record; nil = none yet
+	track *Track  // of open
+	span  *Span   // of open; nil = it is a gap, or none of its frames has come since Resume
+	// lead is how long after its DTS the first frame of the track is shown. Players align renditions by the date of what they show.
+	lead  time.Duration
 	heard time.Time // when the last frame came
 }
 
@@ -30,7 +32,7 @@ func (r *rendition) field() Field {
 	a := r.author
 	f := Field{Track: r.name + ".hls", Duration: a.target.Milliseconds(), Name: r.name, Part: a.part.Milliseconds(), Shortest: shortest.Milliseconds()}
 	if a.opts.Foreign {
-		if f.Track = r.name + ".moqmesh.hls"; !r.video {
+		if f.Track = r.name + ForeignSuffix; !r.video {
 			f.Shortest = shortestForeignAudio.Milliseconds()
 		}
 	}
@@ -46,6 +48,8 @@ func (r *rendition) add(f arrival) error {
 	case r.open == nil:
 		r.heard = f.now
 		return r.begin(f, f.DTS, Summary{})
+	case r.span == nil && !r.open.Gap() && !changed && f.Group == r.open.Group && f.Index == r.open.Frame && r.open.Begins(f.Frame):
+		r.span = NewSpan(r.field(), r.video, r.open) // which an earlier author began
 	case r.span == nil && f.time() <= r.time(r.open.DTS+1): // listed as a gap already
 		return nil
 	case r.span != nil && !changed && r.time(r.span.last.DTS-f.DTS) > time.Second:
@@ -127,6 +131,9 @@ func (r *rendition) step(until time.Duration) (previous Summary, next time.Durat
 
 // keepUp lists gaps while the rendition is silent and others go on.
 func (r *rendition) keepUp(now time.Time) error {
+	if r.heard.IsZero() { // it was resumed
+		r.heard = now
+	}
 	if r.open == nil || now.Sub(r.heard) < stallTime {
 		return nil
 	}
@@ -150,7 +157,9 @@ func (r *rendition) summary(until int64) Summary {
 
 // begin pushes the record of a segment that begins with a frame, at dts.
 func (r *rendition) begin(f arrival, dts int64, previous Summary) error {
-	r.track = f.track
+	if r.track != f.track {
+		r.track, r.lead = f.track, Time(min(max(f.PTS-f.DTS, 0), int64(f.track.Timescale)), f.track.Timescale)
+	}
 	err := r.push(Record{Group: f.Group, Frame: f.Index, PTS: f.millis(f.track.Timescale), DTS: dts, Previous: previous})
 	r.span = NewSpan(r.field(), r.video, r.open)
 	r.span.Add(f.Frame)
@@ -174,13 +183,15 @@ func (r *rendition) empty(dts int64, previous Summary) Record {
 func (r *rendition) push(next Record) error {
 	a, at := r.author, r.time(next.DTS)
 	next.Track, next.Timescale, next.Init = r.track.Name, r.track.Timescale, r.track.Init
-	next.Date, next.Discontinuity = max(a.zero.Add(at).UnixMilli(), 0), a.breaks.count(at)
+	next.Date, next.Discontinuity = max(a.zero.Add(at+r.lead).UnixMilli(), 0), a.breaks.count(at)
 	if r.open != nil {
 		// A playlist can mark only one discontinuity between two segments.
 		next.Discontinuity = min(max(next.Discontinuity, r.open.Discontinuity), r.open.Discontinuity+1)
 		next.Sequence = r.open.Sequence + 1
 	}
-	r.open, r.span = &next, nil
+	if r.open, r.span = &next, nil; a.opts.Foreign {
+		r.out.about = &about{r.field(), r.video}
+	}
 	return r.out.push(next)
 }
 

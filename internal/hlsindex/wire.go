@@ -16,6 +16,13 @@ type message struct {
 	Start   *uint64  `json:"start,omitempty"`
 	Records []Record `json:"records,omitempty"`
 	Push    *Record  `json:"push,omitempty"`
+	// Rendition is in the checkpoints of an archive, which needs nothing else to continue after a restart.
+	Rendition *about `json:"rendition,omitempty"`
+}
+
+type about struct {
+	Field
+	Video bool `json:"video"`
 }
 
 const (
@@ -35,6 +42,9 @@ var trackInfo = moq.TrackInfo{Priority: 90, MaxAge: 30 * time.Second, Timescale:
 type writer struct {
 	track  *moq.TrackWriter
 	group  *moq.GroupWriter
+	next   uint64 // number of the next group
+	pushes int    // in group
+	about  *about // for checkpoints; nil = none
 	recent []Record
 	stamp  int64 // of the last frame
 }
@@ -45,19 +55,17 @@ func (w *writer) push(r Record) error {
 		w.recent = w.recent[1:]
 	}
 	m := message{Push: new(w.compact(len(w.recent) - 1))}
-	if r.Sequence%groupRecords == 0 {
-		m = message{Offset: &w.recent[0].Sequence}
+	if w.pushes++; w.group == nil || w.pushes == groupRecords {
+		m, w.pushes = message{Offset: &w.recent[0].Sequence, Rendition: w.about}, 0
 		for i := range w.recent {
 			m.Records = append(m.Records, w.compact(i))
 		}
 		w.closeGroup()
 		var err error
-		if w.group, err = w.track.Group(r.Sequence / groupRecords); err != nil {
+		if w.group, err = w.track.Group(w.next); err != nil {
 			return err
 		}
-	}
-	if w.group == nil {
-		return moq.ErrClosed
+		w.next++
 	}
 	payload, err := json.Marshal(m)
 	if err != nil {
@@ -87,6 +95,7 @@ type Decoder struct {
 	begun bool
 	next  uint64
 	last  *Record
+	about *about
 }
 
 // Decode returns the records that a frame adds. They are consecutive, and valid.
@@ -102,7 +111,7 @@ func (d *Decoder) Decode(frame []byte) ([]*Record, error) {
 	case d.begun == (m.Offset != nil):
 		return nil, errors.New("HLS index: want a checkpoint in the first frame of a group, and only there")
 	case !d.begun:
-		if d.begun, d.next = true, *m.Offset; m.Start != nil {
+		if d.begun, d.next, d.about = true, *m.Offset, m.Rendition; m.Start != nil {
 			d.next = *m.Start
 		}
 	case m.Push != nil:

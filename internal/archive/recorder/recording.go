@@ -44,6 +44,7 @@ type recording struct {
 	formats  map[string]store.Format // by the run's catalogs
 	target   *store.Run
 	tracks   map[string]*trackState
+	index    hlsIndex
 
 	work    sync.WaitGroup
 	newsc   chan catalogNews
@@ -87,6 +88,8 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			if id := catalog.Run(r.catalogs); id != "" && id != r.target.ID {
 				return errors.New("the catalog names another run")
 			}
+			r.applyCatalogs(ctx)
+		case <-r.index.changed:
 			r.applyCatalogs(ctx)
 		case result := <-r.resultc:
 			if err := r.settle(ctx, result); err != nil {
@@ -134,6 +137,7 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 	}
 	r.target.SetPublisher(r.source.publisher)
 	r.endRuns(r.target)
+	r.startIndex(ctx)
 	r.log.Info("recording", "run", id)
 	for _, t := range r.target.Tracks() { // the catalogs may have dropped it while we were away
 		if !t.Ended() && !isCatalog(t.Name) {
@@ -172,9 +176,10 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 			kept = news.with(kept)
 		}
 	}
+	listed := catalog.Tracks(r.catalogs)
+	kept.Hang = r.index.extend(kept.Hang, listed)
 	r.target.SetCatalogs(kept)
 	r.formats = catalog.Tracks(kept)
-	listed := catalog.Tracks(r.catalogs)
 	for _, name := range r.cfg.Tracks {
 		listed[name] = store.Format{}
 	}
@@ -223,12 +228,15 @@ func (r *recording) start(ctx context.Context, name string) {
 	}
 	copying, stop := context.WithCancel(ctx)
 	r.tracks[name] = &trackState{stop: stop}
-	format, invented := r.formats[name], catalog.Run(r.catalogs) == ""
+	from, format, invented := r.source.broadcast, r.formats[name], catalog.Run(r.catalogs) == ""
+	if r.index.has(name) {
+		from, invented = r.index.tracks, false
+	}
 	r.work.Go(func() {
 		defer stop()
 		var err error
 		for failures := 1; ; failures++ {
-			c := trackCopy{broadcast: r.source.broadcast, run: r.target, name: name, format: format, prove: invented && failures > 1}
+			c := trackCopy{broadcast: from, run: r.target, name: name, format: format, prove: invented && failures > 1}
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
 			}

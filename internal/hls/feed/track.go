@@ -18,10 +18,11 @@ type Track struct {
 	track *moq.Track
 	close func()
 
-	mu      sync.Mutex // guards what follows
-	arrived gate.Gate
-	next    uint64 // above the groups that have arrived; requests for later ones wait
-	ended   bool   // no more will arrive
+	mu       sync.Mutex // guards what follows
+	arrived  gate.Gate
+	next     uint64 // above the groups that have arrived; requests for later ones wait
+	ended    bool   // no more will arrive
+	finished bool   // because the publisher says so
 }
 
 // Hold opens a track to fetch groups of the past. The caller must call Close.
@@ -44,10 +45,10 @@ func (s Source) Subscribe(ctx context.Context, name string) (*Track, error) {
 	t := &Track{track: sub.Track(), close: func() { cancel(); watching.Wait(); sub.Close() }}
 	watching.Go(func() {
 		for ok := true; ok; {
-			var g moq.GroupReader
-			g, ok, _ = sub.NextGroup(ctx) // readers get the error from their fetch
+			g, more, err := sub.NextGroup(ctx) // readers get the error from their fetch
+			ok = more
 			t.mu.Lock()
-			if t.ended = !ok; ok {
+			if t.ended, t.finished = !ok, !ok && err == nil; ok {
 				t.next = max(t.next, g.Sequence()+1)
 			}
 			t.arrived.Open()
@@ -59,6 +60,13 @@ func (s Source) Subscribe(ctx context.Context, name string) (*Track, error) {
 
 // Close releases the track.
 func (t *Track) Close() { t.close() }
+
+// Finished reports whether the publisher has ended the track.
+func (t *Track) Finished() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.finished
+}
 
 // Passed reports whether a group after the given one has arrived.
 func (t *Track) Passed(group uint64) bool {

@@ -13,7 +13,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/cmaf"
 	"github.com/moqmesh/moqmesh/internal/hls/feed"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
-	"github.com/moqmesh/moqmesh/moq"
 )
 
 const (
@@ -32,9 +31,10 @@ type indexer struct {
 	readers sync.WaitGroup
 	reading map[string]reader // by track; only list uses it
 
-	mu      sync.Mutex // guards what follows
-	author  *hlsindex.Author
-	catalog hlsindex.Catalog
+	mu       sync.Mutex // guards what follows
+	author   *hlsindex.Author
+	catalog  hlsindex.Catalog
+	finished bool // the publisher has ended the track that was read last
 }
 
 type reader struct {
@@ -43,25 +43,29 @@ type reader struct {
 	done <-chan struct{}
 }
 
-// Run reads a broadcast from its newest groups on, and writes index tracks into out. It calls publish with each catalog from the
-// first on whose renditions name these tracks; publish must not block. It returns nil when the broadcast has ended, and has then
-// ended the tracks, as it has after an error.
-func Run(ctx context.Context, source feed.Source, out *moq.Broadcast, opts hlsindex.Options, publish func(hlsindex.Catalog)) error {
-	ctx, fail := context.WithCancelCause(ctx)
+// Run reads a broadcast, and gives its frames to an author with the option Foreign. It begins at the newest groups, or where a
+// resumed author has stopped. It calls publish with each catalog whose renditions name the index tracks; publish must not block.
+//
+// It returns nil when the broadcast has ended, and has then closed the author. After an error it has aborted it.
+func Run(ctx context.Context, source feed.Source, author *hlsindex.Author, publish func(hlsindex.Catalog)) error {
+	reading, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	opts.Foreign = true
-	x := &indexer{source: source, publish: publish, fail: fail, author: hlsindex.NewAuthor(out, opts), reading: make(map[string]reader)}
-	if err := source.Catalogs(ctx, func(c hlsindex.Catalog) error { return x.list(ctx, c) }); err != nil {
-		fail(err)
-	}
+	x := &indexer{source: source, publish: publish, fail: fail, author: author, reading: make(map[string]reader)}
+	err := source.Catalogs(reading, func(c hlsindex.Catalog) error { return x.list(reading, c) })
 	drained := time.AfterFunc(drainTimeout, func() { fail(feed.Done) })
 	defer drained.Stop()
 	x.readers.Wait()
-	err := context.Cause(ctx)
-	if errors.Is(err, feed.Done) {
+	if x.finished { // many publishers end their media, and then leave without ending the catalog
 		err = nil
 	}
-	return errors.Join(err, x.author.Close())
+	if cause := context.Cause(reading); cause != nil && !errors.Is(cause, feed.Done) {
+		err = cause
+	}
+	if err != nil {
+		author.Abort(err)
+		return err
+	}
+	return author.Close()
 }
 
 // list follows a catalog: it reads the tracks that are new, and leaves those that are gone.
@@ -97,7 +101,7 @@ func (x *indexer) list(ctx context.Context, c hlsindex.Catalog) error {
 			})
 		}
 	}
-	x.catalog = c
+	x.catalog, x.finished = c, x.finished && len(tracks) == 0
 	x.publishLocked()
 	return nil
 }
@@ -126,13 +130,22 @@ func (x *indexer) read(ctx context.Context, t hlsindex.Track) {
 		return
 	}
 	defer track.Close()
-	for group, ok := track.First(ctx, 0); ok; group, ok = track.First(ctx, group+1) {
-		group = x.readFrom(ctx, track, t.Name, init, group)
+	x.mu.Lock()
+	group, frame, ok := x.author.Position(t.Name)
+	x.mu.Unlock()
+	if !ok {
+		group, ok = track.First(ctx, 0)
 	}
+	for ; ok; frame = 0 {
+		group, ok = track.First(ctx, x.readFrom(ctx, track, t.Name, init, group, frame)+1)
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.finished = track.Finished()
 }
 
 // readFrom reads consecutive groups, and returns the number of the one at which that failed.
-func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, init *cmaf.Init, group uint64) uint64 {
+func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, init *cmaf.Init, group uint64, frame int) uint64 {
 	reading, stop := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -142,7 +155,7 @@ func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, 
 		defer stop()
 		watch(reading, track, group, progress)
 	})
-	for f, err := range track.Frames(reading, init, group, 0) {
+	for f, err := range track.Frames(reading, init, group, frame) {
 		if group = f.Group; err != nil {
 			break
 		}

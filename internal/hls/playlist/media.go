@@ -109,7 +109,8 @@ func (m *Media) since(d time.Duration) int {
 func (m *Media) Append(b []byte, delta bool) []byte {
 	b = m.appendHeader(b)
 	first, withParts := 0, len(m.Segments)
-	if m.PartTarget > 0 {
+	// After the end nobody needs parts. If it has any, hls.js 1.7 ends only when all tracks reach the middle of the last one.
+	if m.PartTarget > 0 && !m.Ended {
 		withParts = m.since(partWindow * m.Target)
 	} else if delta && !m.Ended {
 		if first = max(m.since(skipUntil*m.Target)-1, 0); first > 0 {

@@ -1,0 +1,63 @@
+package hls
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/recorder"
+	"github.com/moqmesh/moqmesh/internal/archive/replays"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+)
+
+// archive records all broadcasts of the origin into a folder, and publishes their replays.
+func (w *world) archive(dir string) (stop func()) {
+	log := slog.New(slog.DiscardHandler)
+	ctx, cancel := context.WithCancel(w.ctx)
+	kept := must(store.Open(ctx, dir, store.Options{Log: log}))
+	publisher := replays.New(w.origin, kept, time.Hour)
+	r := recorder.New(recorder.Config{
+		Origin: w.origin, Store: kept, Wanted: func(string) bool { return true }, MaxBroadcasts: 10,
+		Informed: func() bool { return true }, Begun: publisher.Announce, Log: log,
+	})
+	var running sync.WaitGroup
+	running.Go(func() { r.Run(ctx) })
+	running.Go(func() { publisher.Run(ctx) })
+	return sync.OnceFunc(func() { cancel(); running.Wait(); must(0, kept.Close()) })
+}
+
+// An archive writes the index of somebody else's broadcast, so two servers have the same bytes. It continues the index after a
+// restart, and viewers miss nothing. The recording has it all.
+func TestArchiveAsAuthor(t *testing.T) {
+	simulate(t, func(w *world) {
+		dir := t.TempDir()
+		stop := w.archive(dir)
+		defer func() { stop() }()
+		e := w.publishOver("cam", path{catalog: foreign})
+		e.step = func() time.Duration { return ms(100) }
+		e.play(5 * time.Second)
+		others := func(c *Config) { c.Index.Own = false }
+		a, b := w.server(others), w.server(others)
+		seen := w.watch(&hlscheck.Viewer{Get: alternate(t, a, b)}, index)
+		e.play(ms(4300))
+		stop()
+		e.play(12 * time.Second)
+		stop = w.archive(dir)
+		e.play(10 * time.Second)
+		e.close()
+		live := seen()
+		complete(w, e, live)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		if p := w.playlist(a, w.folder(a, "cam/.rewind")+"media.m3u8"); p.Type != "VOD" {
+			t.Errorf("a recording of the type %q", p.Type)
+		}
+		complete(w, e, w.watch(&hlscheck.Viewer{Get: getter(b)}, "/cam/.rewind/index.m3u8")())
+		w.want(a, "/door/.rewind/index.m3u8", http.StatusNotFound)
+	})
+}
