@@ -41,7 +41,7 @@ func (p *Playlist) Check() []string {
 		f.unless(s.Map != "" && !s.Date.IsZero(), "segment %d has no map or no date", s.Sequence)
 		f.unless(s.Length() < p.Target+0.5, "segment %d lasts %v s", s.Sequence, s.Length())
 		f.unless(s.Parts == nil || toEnd <= 3*p.Target+rounding, "segment %d has parts %.2f s from the end", s.Sequence, toEnd)
-		f.unless(s.Parts != nil || p.PartTarget == 0 || toEnd > 2*p.Target || s.Duration < rounding, "segment %d has no parts", s.Sequence)
+		f.unless(s.Parts != nil || p.PartTarget == 0 || p.Ended || toEnd > 2*p.Target || s.Duration < rounding, "segment %d has no parts", s.Sequence)
 		f.unless(s.URI != "" || !p.Ended, "the playlist ends within segment %d", s.Sequence)
 		if i > 0 {
 			before := p.Segments[i-1]

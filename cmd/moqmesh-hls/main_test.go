@@ -1,0 +1,57 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/hls"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+)
+
+// TestDocument checks the manual's tables of settings and metrics against the code.
+func TestDocument(t *testing.T) {
+	keys := "| flag, variable, key | meaning | form | default |\n|---|---|---|---|\n"
+	for _, k := range hls.Schema("").Keys() {
+		value := ""
+		if k.Default != "" {
+			value = "`" + k.Default + "`"
+		}
+		keys += fmt.Sprintf("| `--%s`<br>`%s`<br>`%s` | %s | %s | %s |\n", k.Flag, k.Env, k.Name, k.Help, k.Form, value)
+	}
+	golden.Table(t, "../../docs/hls.md", "keys", keys)
+	metrics := "| series | label | meaning |\n|---|---|---|\n"
+	for _, m := range hls.Metrics {
+		metrics += fmt.Sprintf("| `%s` | %s | %s |\n", m.Name, m.Label, m.Help)
+	}
+	golden.Table(t, "../../docs/hls.md", "metrics", metrics)
+}
+
+// A server that cannot start says which setting is wrong.
+func TestFaults(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = taken.Close() }()
+	valid := "--connect moqt://" + taken.Addr().String() + " --auth-public ** --listen " + taken.Addr().String()
+	for args, want := range map[string][]string{
+		"":                                     {"connect.urls: missing", "listen: missing", "nobody may watch"},
+		valid + " --tls-listen 127.0.0.1:0":    {"needs tls.cert"},
+		valid + " --index-part 100ms":          {"want 200ms to 2s"},
+		valid + " --index-target 2500ms":       {"want whole seconds"},
+		valid + " --archive-url archive":       {"want a URL"},
+		valid + " --cdn-secret-file main.go":   {"cdn.secret_file", "at least 16 characters"},
+		valid + " --auth-scope-file none.json": {"auth.scope_file", "none.json"},
+		valid:                                  {"moqmesh-hls: listen:", "in use"},
+	} {
+		var said strings.Builder
+		status := run(t.Context(), strings.Fields(args+" --logging-level error"), func(string) (string, bool) { return "", false }, &said, &said)
+		for _, text := range want {
+			if status == 0 || !strings.Contains(said.String(), text) {
+				t.Errorf("%s: status %d, said %q; want %q", args, status, said.String(), text)
+			}
+		}
+	}
+}
