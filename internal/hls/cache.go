@@ -45,13 +45,14 @@ func newCache(capacity int64) *cache {
 
 // get returns a segment. If it is not here, the first caller loads it for all, and it is kept for keep.
 func (c *cache) get(ctx context.Context, key cacheKey, keep time.Duration, load func() ([]parts.Part, error)) ([]parts.Part, error) {
-	e, first := c.entry(key, false)
+	e, _ := c.entry(key, false)
 	if e == nil {
 		select {
 		case c.loads <- struct{}{}:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
+		var first bool
 		if e, first = c.entry(key, true); first {
 			e.parts, e.err = load()
 			c.store(e, keep)

@@ -70,7 +70,7 @@ func (w *world) server(change ...func(*Config)) *Service {
 // ask makes a request with pairs of header names and values. The answer is nil if ctx ends first.
 func ask(ctx context.Context, s *Service, url string, header ...string) (answer *httptest.ResponseRecorder) {
 	defer func() {
-		if p := recover(); p != nil && p != http.ErrAbortHandler { //nolint:errorlint // as net/http does
+		if p := recover(); p != nil && p != http.ErrAbortHandler {
 			panic(p)
 		}
 	}()

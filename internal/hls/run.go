@@ -22,7 +22,7 @@ const (
 	returnTimeout = 10 * time.Second
 	// archiveTimeout is the same while only the archive is gone that writes the index. It can continue for as long.
 	archiveTimeout = 30 * time.Second
-	retryPeriod   = 250 * time.Millisecond
+	retryPeriod    = 250 * time.Millisecond
 	// drainTimeout is how long playlists may go on after the catalog has ended.
 	drainTimeout = 5 * time.Second
 )
