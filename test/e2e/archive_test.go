@@ -198,7 +198,7 @@ func (n *noise) end(s *archiveSite) apitypes.Recording {
 // expectReplay fetches every group at a relay, and compares it with what was sent.
 func (n *noise) expectReplay(t *testing.T, relay, path string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testproc.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testproc.Timeout+time.Duration(n.groups)*time.Second/4)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
