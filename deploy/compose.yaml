@@ -1,5 +1,5 @@
-# A relay's host, or with "up -d control" that of the control API, or of the "ingest", with the files of configs/fleet
-# in /etc/moqmesh. See docs/fleet.md, which also says what the host has to allow.
+# A relay's host, or with "up -d control" that of the control API, or of the "ingest", "archive" or "hls", with the files
+# of configs/fleet in /etc/moqmesh. See docs/fleet.md, which also says what the host has to allow.
 #
 #   docker build -f deploy/Dockerfile -t moqmesh .
 #   docker compose -f deploy/compose.yaml up -d
@@ -58,6 +58,41 @@ services:
     volumes:
       - /etc/moqmesh:/etc/moqmesh:ro
       - state:/var/lib/moqmesh # certificates from an ACME authority, shared with a relay on this host
+
+  archive:
+    <<: *service
+    profiles: [archive]
+    command: [moqmesh-archive, /etc/moqmesh/archive.toml]
+    depends_on: [archive-agent]
+    volumes: *files
+    secrets:
+      - { source: meter.key, target: /run/credentials/moqmesh-archive.service/meter.key }
+    ulimits: { nofile: 65536 }
+    stop_grace_period: 30s # for the last uploads
+
+  archive-agent:
+    <<: *service
+    profiles: [archive]
+    command: [moqmesh-meter, /etc/moqmesh/usage.toml, "--relay-id=${HOSTNAME:-compose}-archive", --key-file=/run/secrets/meter.key,
+      --log=/var/log/moqmesh/archive.jsonl, --scope-file=/var/lib/moqmesh/archive-scope.json]
+    volumes: *files
+    secrets: [meter.key]
+
+  hls:
+    <<: *service
+    profiles: [hls]
+    command: [moqmesh-hls, /etc/moqmesh/hls.toml]
+    depends_on: [hls-agent]
+    volumes: *files
+    ulimits: { nofile: 65536 }
+
+  hls-agent:
+    <<: *service
+    profiles: [hls]
+    command: [moqmesh-meter, /etc/moqmesh/usage.toml, "--relay-id=${HOSTNAME:-compose}-hls", --key-file=/run/secrets/meter.key,
+      --log=/var/log/moqmesh/hls.jsonl, --scope-file=/var/lib/moqmesh/hls-scope.json]
+    volumes: *files
+    secrets: [meter.key]
 
 volumes: # named, whatever the project is called
   state: { name: moqmesh-state }

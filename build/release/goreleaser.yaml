@@ -22,6 +22,8 @@ builds:
   - { <<: *program, id: moqmesh-control, main: ./cmd/moqmesh-control, binary: moqmesh-control }
   - { <<: *program, id: moqmesh-meter, main: ./cmd/moqmesh-meter, binary: moqmesh-meter }
   - { <<: *program, id: moqmesh-ingest, main: ./cmd/moqmesh-ingest, binary: moqmesh-ingest }
+  - { <<: *program, id: moqmesh-archive, main: ./cmd/moqmesh-archive, binary: moqmesh-archive }
+  - { <<: *program, id: moqmesh-hls, main: ./cmd/moqmesh-hls, binary: moqmesh-hls }
   - <<: *program
     id: moqmesh
     main: ./cmd/moqmesh
@@ -66,7 +68,8 @@ nfpms:
       relay for live media over QUIC
       Publishers send a broadcast once; any number of viewers watch it in under
       a second, in browsers too. Has the relay, the control API of a fleet,
-      the agent beside each relay, the ingest for encoders, and the tool.
+      the agent beside each relay, the ingest for encoders, the archive,
+      the HLS server, and the tool.
     license: Apache-2.0
     section: net
     priority: optional

@@ -1,6 +1,7 @@
 # Alerts for Prometheus. Scrape the relays' internal listeners as job moqmesh-relay, the
-# control API's as job moqmesh-control. The control API alerts by itself, too, as far as agents
-# can tell; these rules see what goes on inside, and whether the API is there at all.
+# others' as jobs moqmesh-control, moqmesh-archive and moqmesh-hls. The control API alerts by
+# itself, too, as far as agents can tell; these rules see what goes on inside, and whether the API
+# is there at all.
 groups:
   - name: moqmesh-relay
     rules:
@@ -72,3 +73,21 @@ groups:
       - alert: FleetAlertsLost
         expr: increase(moqmesh_control_alert_deliveries_total{outcome="dropped"}[15m]) > 0
         annotations: { summary: "{{ $labels.instance }} cannot deliver alerts to the operator's webhook" }
+
+  - name: moqmesh-archive-and-hls
+    rules:
+      - alert: ServiceDown
+        expr: up{job=~"moqmesh-archive|moqmesh-hls"} == 0 or moqmesh_archive_relays == 0 or moqmesh_hls_ready == 0
+        for: 1m
+        annotations: { summary: "{{ $labels.instance }} does not answer, or reaches no relay" }
+      - alert: ArchiveLosesGroups
+        expr: increase(moqmesh_archive_lost_groups_total[10m]) > 0 or moqmesh_archive_not_recording > 0
+        annotations: { summary: "recordings of {{ $labels.instance }} are incomplete: see its log" }
+      - alert: ArchiveStorageFails
+        expr: increase(moqmesh_archive_storage_errors_total[5m]) > 0
+        for: 5m
+        annotations: { summary: "{{ $labels.instance }} cannot {{ $labels.operation }}: look at its disk and bucket" }
+      - alert: RestreamFails
+        expr: increase(moqmesh_archive_push_failures_total[2m]) > 0 and moqmesh_archive_push_sending == 0
+        for: 1m
+        annotations: { summary: "{{ $labels.host }} does not get {{ $labels.broadcast }}" }

@@ -132,3 +132,28 @@ tests:
         exp_alerts:
           - exp_labels: { instance: c, outcome: dropped }
             exp_annotations: { summary: "c cannot deliver alerts to the operator's webhook" }
+
+  - name: archives and HLS servers
+    interval: 30s
+    input_series:
+      - { series: 'moqmesh_hls_ready{instance="h"}', values: "0x40" }
+      - { series: 'moqmesh_archive_relays{instance="a"}', values: "2x40" }
+      - { series: 'moqmesh_archive_lost_groups_total{instance="a"}', values: "0x20 3x20" }
+      - { series: 'moqmesh_archive_storage_errors_total{instance="a", operation="upload"}', values: "0+1x40" }
+      - { series: 'moqmesh_archive_push_failures_total{broadcast="cam", host="dead"}', values: "0+2x40" }
+      - { series: 'moqmesh_archive_push_sending{broadcast="cam", host="dead"}', values: "0x40" }
+      - { series: 'moqmesh_archive_push_failures_total{broadcast="off", host="idle"}', values: "0x40" }
+      - { series: 'moqmesh_archive_push_sending{broadcast="off", host="idle"}', values: "0x40" }
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ServiceDown
+        exp_alerts: [{ exp_labels: { instance: h }, exp_annotations: { summary: "h does not answer, or reaches no relay" } }]
+      - eval_time: 15m
+        alertname: ArchiveLosesGroups
+        exp_alerts: [{ exp_labels: { instance: a }, exp_annotations: { summary: "recordings of a are incomplete: see its log" } }]
+      - eval_time: 15m
+        alertname: ArchiveStorageFails
+        exp_alerts: [{ exp_labels: { instance: a, operation: upload }, exp_annotations: { summary: "a cannot upload: look at its disk and bucket" } }]
+      - eval_time: 15m
+        alertname: RestreamFails
+        exp_alerts: [{ exp_labels: { broadcast: cam, host: dead }, exp_annotations: { summary: "dead does not get cam" } }]

@@ -105,7 +105,7 @@ func (c Config) Validate() config.Problems {
 	}
 	fail(c.Auth.Empty() && c.CDN.SecretFile == "", "auth.key", "missing: without auth.key, auth.key_dir, auth.scope_file, auth.public and cdn.secret_file nobody may watch")
 	u, err := url.Parse(c.Archive.URL)
-	fail(c.Archive.URL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https"), "archive.url", "want a URL such as http://archive.example:8890/")
+	fail(c.Archive.URL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https"), "archive.url", "want a URL such as http://archive.example:8891/")
 	fail(c.Archive.URL == "" && c.Archive.TokenFile != "", "archive.url", "missing: archive.token_file belongs to it")
 	if err := hlsindex.CheckTarget(c.Index.Target); err != nil {
 		fail(true, "index.target", err.Error())

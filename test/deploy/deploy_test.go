@@ -74,6 +74,8 @@ var writes = map[string]struct{ unit, service, keys string }{
 	"relay.toml":   {"moqmesh-relay", "relay", `coordinator_file|file`},
 	"meter.toml":   {"moqmesh-meter", "agent", `scope_file|coordinator_file|offset_file`},
 	"control.toml": {"moqmesh-control", "control", `store`},
+	"archive.toml": {"moqmesh-archive", "archive", `folder|file`},
+	"hls.toml":     {"moqmesh-hls", "hls", `file`},
 }
 
 // What a program writes is where its unit and its container let it write, and where the others that use it find it.
@@ -99,8 +101,8 @@ func TestFilesAreWritable(t *testing.T) {
 			}
 		}
 	}
-	if seen != 6 {
-		t.Errorf("%d files found, want 6", seen)
+	if seen != 9 {
+		t.Errorf("%d files found, want 9", seen)
 	}
 	// A folder of two units is there until both have ended, with what is in it.
 	for _, name := range []string{"relay", "meter"} {
@@ -112,7 +114,7 @@ func TestFilesAreWritable(t *testing.T) {
 
 // Each program that can get certificates from an ACME authority may keep them in the default folder.
 func TestCertificatesCanBeKept(t *testing.T) {
-	for _, name := range []string{"relay", "control", "ingest"} {
+	for _, name := range []string{"relay", "control", "ingest", "hls"} {
 		if !strings.Contains(golden.Read(t, "systemd/moqmesh-"+name+".service"), "\nStateDirectory=moqmesh\n") {
 			t.Errorf("the service moqmesh-%s may not write to /var/lib/moqmesh", name)
 		}
@@ -138,8 +140,8 @@ func TestComposeMapsNoPorts(t *testing.T) {
 	_, services, _ := strings.Cut(compose, "\nservices:\n")
 	services, _, _ = strings.Cut(services, "\nvolumes:")
 	programs := strings.Count(services, "    command: [")
-	if programs != 4 || strings.Count(services, "    <<: *service\n") != programs || strings.Contains(services, "ports:") {
-		t.Errorf("want four services, each with all of x-service and no ports:\n%s", services)
+	if programs != 8 || strings.Count(services, "    <<: *service\n") != programs || strings.Contains(services, "ports:") {
+		t.Errorf("want eight services, each with all of x-service and no ports:\n%s", services)
 	}
 	if !strings.Contains(compose, "x-service: &service\n") || !strings.Contains(compose, "\n  network_mode: host\n") {
 		t.Error("x-service is not in the host's network")
@@ -170,7 +172,8 @@ func TestUnitsVerify(t *testing.T) {
 // Compose accepts its file. That takes no daemon.
 func TestComposeFile(t *testing.T) {
 	compose := testtool.Find(t, "docker-compose", "apt-get install docker-compose")
-	cmd := exec.CommandContext(t.Context(), compose, "-f", "compose.yaml", "--profile", "control", "--profile", "ingest", "config", "--quiet")
+	cmd := exec.CommandContext(t.Context(), compose, "-f", "compose.yaml", "--profile", "control", "--profile", "ingest",
+		"--profile", "archive", "--profile", "hls", "config", "--quiet")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

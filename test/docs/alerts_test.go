@@ -15,10 +15,15 @@ const alertRules = "../deploy/prometheus/alerts.yaml"
 // Alerts on a series that is not there are silent for ever.
 func TestAlertsNameSeriesThatExist(t *testing.T) {
 	rules, known, seen := golden.Read(t, alertRules), documented(t), 0
+	for _, row := range rows(golden.Read(t, "recording.md") + golden.Read(t, "hls.md")) {
+		if name := strings.Trim(row[0], "`"); strings.HasPrefix(name, "moqmesh_") {
+			known[name] = row[1]
+		}
+	}
 	for _, m := range regexp.MustCompile(`(?m)^ +expr: (?:>\n((?: {10}.*\n)+)|(.*))`).FindAllStringSubmatch(rules, -1) {
 		seen++
 		for _, name := range unknownNames(known, m[1]+m[2]) {
-			t.Errorf("%s is not in metrics.md: %s", name, m[1]+m[2])
+			t.Errorf("%s is not in the manual: %s", name, m[1]+m[2])
 		}
 	}
 	if want := strings.Count(rules, "- alert: "); seen != want || want < 10 {
