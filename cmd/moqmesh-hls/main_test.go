@@ -12,15 +12,7 @@ import (
 
 // TestDocument checks the manual's tables of settings and metrics against the code.
 func TestDocument(t *testing.T) {
-	keys := "| flag, variable, key | meaning | form | default |\n|---|---|---|---|\n"
-	for _, k := range hls.Schema("").Keys() {
-		value := ""
-		if k.Default != "" {
-			value = "`" + k.Default + "`"
-		}
-		keys += fmt.Sprintf("| `--%s`<br>`%s`<br>`%s` | %s | %s | %s |\n", k.Flag, k.Env, k.Name, k.Help, k.Form, value)
-	}
-	golden.Table(t, "../../docs/hls.md", "keys", keys)
+	golden.Settings(t, hls.Schema("").Keys(), "../../docs/hls.md", "../../deploy/helm/moqmesh/settings/hls.txt")
 	metrics := "| series | label | meaning |\n|---|---|---|\n"
 	for _, m := range hls.Metrics {
 		metrics += fmt.Sprintf("| `%s` | %s | %s |\n", m.Name, m.Label, m.Help)
