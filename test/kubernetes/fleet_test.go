@@ -29,10 +29,11 @@ func runFleet(t *testing.T, s *site) {
 	workloads := s.workloads(t)
 	controls, relays := s.schedule(t, workloads["control"]), s.schedule(t, workloads["relay"])
 	origin, edge, ingest := relays[0], relays[1], s.schedule(t, workloads["ingest"])[0]
+	archive, hls := s.schedule(t, workloads["archive"])[0], s.schedule(t, workloads["hls"])[0]
 	originID, edgeID := relayIDs(workloads["relay"].Kind)
 	s.dns.Set(originID+".relays.test", origin.ip)
 	s.dns.Set(edgeID+".relays.test", edge.ip)
-	for _, p := range []*pod{controls[0], controls[1], origin, edge, ingest} { // as on the first install, without accounts
+	for _, p := range []*pod{controls[0], controls[1], origin, edge, ingest, archive, hls} { // as on the first install, without accounts
 		s.start(t, p)
 	}
 
@@ -42,7 +43,7 @@ func runFleet(t *testing.T, s *site) {
 	}
 	var account, stream, streamKey struct{ ID, Key string }
 	must(t, api(0, string(operatorKey)).call("POST", "/v1/accounts", nil, &account))
-	must(t, api(0, account.Key).call("POST", "/v1/streams", object{"namespace": "demo/cam", "public": true}, &stream))
+	must(t, api(0, account.Key).call("POST", "/v1/streams", object{"namespace": "demo/cam", "public": true, "record": true, "rewind": true}, &stream))
 	must(t, api(0, account.Key).call("POST", "/v1/streams/"+stream.ID+"/keys", nil, &streamKey))
 
 	var seat struct {
@@ -82,6 +83,7 @@ func runFleet(t *testing.T, s *site) {
 		return fmt.Errorf("usage %+v", report.Usage)
 	})
 	s.expectVideo(t, path, seat.Token, seat.Broadcast, edge)
+	expectRecording(t, hls, "/t/"+seat.Token+path+"/"+seat.Broadcast)
 
 	s.syncVolumes(t, controls[0])
 	controls[0].process().AwaitLog(t, `reloaded" source=/etc/moqmesh/config/fleet.json`)

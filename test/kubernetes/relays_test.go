@@ -62,8 +62,13 @@ func runRelays(t *testing.T, s *site) {
 	s.start(t, ingest)
 	testproc.Start(t, "encoder", testmedia.Encoder(t, "120", "-f", "flv", "rtmp://"+ingest.addr("rtmp")+"/live/live/obs"))
 	s.expectVideo(t, "/", "", "live/obs", b)
+	archive, hls := s.schedule(t, workloads["archive"])[0], s.schedule(t, workloads["hls"])[0]
+	s.start(t, archive)
+	s.start(t, hls)
+	expectRecording(t, hls, "/live/obs")
 	ingest.process().AwaitLog(t, `"msg":"encoder publishes"`) // JSON, as its Secret says
 	ingest.terminate(t)()
+	archive.terminate(t)()
 
 	// A publisher stays until drain_timeout, which is now short, and its broadcast goes on at its other relay.
 	s.publish(t, "live/both", b, a)
@@ -116,6 +121,12 @@ func (s *site) expectVideo(t *testing.T, path, token, name string, relay *pod) {
 	if !bytes.Contains(mp4, []byte("avc1")) {
 		t.Errorf("a viewer got %d bytes without H.264", len(mp4))
 	}
+}
+
+// expectRecording waits until an HLS server has a playlist of the recording of a broadcast.
+func expectRecording(t *testing.T, hls *pod, path string) {
+	t.Helper()
+	testproc.Eventually(t, "the recording is served as HLS", func() error { return hls.api("http").call("GET", path+"/.rewind/index.m3u8", nil, nil) })
 }
 
 // update upgrades the release, and replaces a relay's pod as a rolling update does. The old relay must stay alive but

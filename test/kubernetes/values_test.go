@@ -13,7 +13,7 @@ import (
 
 var chart = testtool.Root("deploy", "helm", "moqmesh")
 
-// relayValues are those of relays alone, with an ingest.
+// relayValues are those of relays alone, with an ingest, an archive and an HLS server.
 func relayValues(kind string) object {
 	return object{
 		"image":          object{"repository": "registry.example/moqmesh", "tag": "1"},
@@ -30,6 +30,10 @@ func relayValues(kind string) object {
 			},
 		},
 		"ingest": object{"enabled": true, "replicas": 1, "envFromSecrets": []string{"ingest"}},
+		"archive": object{"enabled": true, "config": object{
+			"record": object{"broadcasts": []string{"live/obs"}}, "retention": object{"min_free": 0}, "auth": object{"public": "live/**/.rewind/*"},
+		}},
+		"hls": object{"enabled": true, "replicas": 1, "config": object{"auth": object{"public": "live/**/.rewind/*"}}},
 	}
 }
 
@@ -37,6 +41,7 @@ func relayValues(kind string) object {
 func fleetValues(kind string) object {
 	v := relayValues(kind)
 	origin, edge := relayIDs(kind)
+	v["archive"], v["hls"] = object{"enabled": true, "config": object{"retention": object{"min_free": 0}}}, object{"enabled": true, "replicas": 1}
 	v["control"] = object{"port": 8443}
 	v["fleet"] = object{"enabled": true, "domain": "relays.test", "secret": "keys", "file": object{
 		"home": "east", "regions": []object{{"id": "east", "origin": object{"id": origin}, "edges": []object{{"id": edge}}}},
@@ -83,6 +88,8 @@ func TestBadValues(t *testing.T) {
 		{"relay.config.cluster.connect[0].token=hunter2", []string{"cluster.connect holds a credential"}},
 		{"ingest.config.pull[0]=door=rtsp://me:hunter2@camera.example/", []string{"ingest.config: pull holds a credential"}},
 		{"ingest.config.srt_passphrase=hunter2", []string{"srt_passphrase holds a credential"}},
+		{"archive.config.push.to[0]=cam=rtmp://a.example/live/hunter2", []string{"push.to holds a credential"}},
+		{"fleet.enabled=false", []string{"archive.config.auth is missing"}},
 		{"relay.internalPort=4443", []string{"must differ"}},
 		{"relay.replicas=3", []string{"no relay has the id live-relay-2"}},
 		{"fleet.file.regions[0].origin.url=https://a.example/", []string{"must be https://live-relay-0.relays.test:4443/"}},

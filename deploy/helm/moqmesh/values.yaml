@@ -77,3 +77,29 @@ ingest:
   tolerations: []
   podAnnotations: {}
   service: { type: LoadBalancer, annotations: {} }
+
+archive:
+  enabled: false
+  port: 8891 # lists and clips, in plain HTTP; 0 = off
+  storage: { size: 100Gi, className: "" }
+  config: {} # without a fleet: {record: {broadcasts: ["**"]}, auth: {key: …}}
+  secrets: []
+  envFromSecrets: []
+  resources: { requests: { cpu: 500m, memory: 1Gi }, limits: { memory: 1Gi } }
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  service: { type: ClusterIP, annotations: {} }
+
+hls:
+  enabled: false
+  replicas: 2
+  port: 8888 # plain HTTP, for an ingress controller or a CDN in front
+  config: {} # without a fleet: {auth: {key: …}}
+  secrets: []
+  envFromSecrets: []
+  resources: { requests: { cpu: 500m, memory: 3Gi }, limits: { memory: 3Gi } }
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}
+  service: { type: ClusterIP, annotations: {} }

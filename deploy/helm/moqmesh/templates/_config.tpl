@@ -8,7 +8,7 @@
   {{- if hasKey $.own $key }}
     {{- fail (printf "%s: %s is set by the chart; see values.yaml for the value that controls it" $where $key) }}
   {{- end }}
-  {{- if or (has $key (list "srt_passphrase" "store")) (regexMatch `(jwt|token|passphrase)=|"token":|://[^/"]*:[^/"]*@|\bsk_` (toJson $value)) }}
+  {{- if or (has $key (list "srt_passphrase" "store" "push.to" "s3.secret_key")) (regexMatch `(jwt|token|passphrase)=|"token":|://[^/"]*:[^/"]*@|\bsk_` (toJson $value)) }}
     {{- fail (printf "%s: %s holds a credential, which must not be in a ConfigMap; use a Secret, with secrets or envFromSecrets" $where $key) }}
   {{- end }}
 {{- end }}
@@ -89,19 +89,12 @@ derived from the first, the host name and listen.bind, which a restarted pod kee
 relay.toml: |
   {{- include "moqmesh.toml" (dict "root" . "program" "relay" "own" $own) | trim | nindent 2 }}
 {{- if .Values.fleet.enabled }}
-{{- $apis := list }}
-{{- range until (int .Values.control.replicas) }}
-  {{- $apis = append $apis (printf "https://%s-control-%d.%s:%d/" $.Release.Name . (include "moqmesh.host" (list $ "control-pods")) (int $.Values.control.port)) }}
-{{- end }}
 meter.toml: |
   {{- include "moqmesh.toml" (dict "root" . "program" "agent" "own" (dict
-    "api" $apis "key_file" "/etc/moqmesh/keys/meter.key"
+    "api" (include "moqmesh.controlPods" . | fromJsonArray) "key_file" "/etc/moqmesh/keys/meter.key"
     "admin_url" (print "http://" $admin) "admin_key_file" "/etc/moqmesh/keys/admin.key"
     "scope_file" $scope "coordinator_file" $coordinator "log" $log)) | trim | nindent 2 }}
-scope-check.toml: |
-  # For the agent's startup probe: "moqmesh check" passes once the scope file exists.
-  listen.tls.generate = ["localhost"]
-  auth.scope_file = {{ quote $scope }}
+{{ include "moqmesh.scopeCheck" . }}
 {{- end }}
 {{- end }}
 
@@ -156,4 +149,63 @@ scope-check.toml: |
   {{- $_ := set $own "connect" (printf "https://%s:%d/" (include "moqmesh.host" (list . "relay")) (int .Values.relay.port)) }}
 {{- end }}
 {{- include "moqmesh.toml" (dict "root" . "program" "ingest" "own" $own) | trim }}
+{{- end }}
+
+{{/* moqmesh.controlPods lists the URL of each control API, in JSON. */}}
+{{- define "moqmesh.controlPods" -}}
+{{- $apis := list }}
+{{- range until (int .Values.control.replicas) }}
+  {{- $apis = append $apis (printf "https://%s-control-%d.%s:%d/" $.Release.Name . (include "moqmesh.host" (list $ "control-pods")) (int $.Values.control.port)) }}
+{{- end }}
+{{- toJson $apis }}
+{{- end }}
+
+{{- define "moqmesh.scopeCheck" -}}
+scope-check.toml: |
+  # For the agent's startup probe: "moqmesh check" passes once the scope file exists.
+  listen.tls.generate = ["localhost"]
+  auth.scope_file = "/var/lib/moqmesh/scope.json"
+{{- end }}
+
+{{/* moqmesh.serviceFiles is the data of the ConfigMap of the archive or the HLS servers. It takes the component. */}}
+{{- define "moqmesh.serviceFiles" -}}
+{{- $root := first . }}
+{{- $name := last . }}
+{{- $values := $root.Values }}
+{{- $v := get $values $name }}
+{{- $log := "/var/lib/moqmesh/sessions.jsonl" }}
+{{- $relays := list (printf "https://%s:%d/" (include "moqmesh.host" (list $root "relay")) (int $values.relay.port)) }}
+{{- $own := dict "internal_listen" "[::]:4492"
+  "connect.tls.cert" "/etc/moqmesh/tls/internal/tls.crt" "connect.tls.key" "/etc/moqmesh/tls/internal/tls.key" }}
+{{- if $v.port }}
+  {{- $_ := set $own "listen" (printf "[::]:%d" (int $v.port)) }}
+{{- end }}
+{{- if $values.fleet.enabled }}
+  {{- /* Edges pass nothing on to their origins, so replays have to begin at those. */}}
+  {{- $relays = list }}
+  {{- range $values.fleet.file.regions }}
+    {{- $url := include "moqmesh.relayURL" (list $root .origin.id) }}
+    {{- $relays = ternary (prepend $relays $url) (append $relays $url) (eq .id $values.fleet.file.home) }}
+  {{- end }}
+  {{- $own = merge $own (dict "auth.scope_file" "/var/lib/moqmesh/scope.json" "session_log.file" $log) }}
+{{- end }}
+{{- $_ := set $own "connect.urls" (slice $relays 0 (min 16 (len $relays))) }}
+{{- if eq $name "archive" }}
+  {{- $_ := set $own "folder" "/var/lib/moqmesh/archive" }}
+  {{- if $values.fleet.enabled }}
+    {{- $own = merge $own (dict "api.url" (include "moqmesh.controlURL" $root) "api.key_file" "/etc/moqmesh/keys/meter.key") }}
+  {{- end }}
+{{- else if and $values.archive.enabled $values.archive.port }}
+  {{- $_ := set $own "archive.url" (printf "http://%s:%d/" (include "moqmesh.host" (list $root "archive")) (int $values.archive.port)) }}
+{{- end -}}
+{{ $name }}.toml: |
+  {{- include "moqmesh.toml" (dict "root" $root "program" $name "own" $own) | trim | nindent 2 }}
+{{- if $values.fleet.enabled }}
+meter.toml: |
+  api = {{ include "moqmesh.controlPods" $root }}
+  key_file = "/etc/moqmesh/keys/meter.key"
+  scope_file = "/var/lib/moqmesh/scope.json"
+  log = {{ quote $log }}
+{{ include "moqmesh.scopeCheck" $root }}
+{{- end }}
 {{- end }}

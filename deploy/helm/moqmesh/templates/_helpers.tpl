@@ -57,6 +57,9 @@ spec:
     runAsUser: 65532
     runAsGroup: 65532
     fsGroup: 65532
+    {{- if .largeVolume }}
+    fsGroupChangePolicy: OnRootMismatch # else the kubelet visits every file at each start
+    {{- end }}
     seccompProfile: { type: RuntimeDefault }
     {{- if not .hostNetwork }}
     sysctls: [{ name: net.ipv4.ip_unprivileged_port_start, value: "0" }]
@@ -159,4 +162,26 @@ spec:
   selector:
     matchLabels:
       {{- include "moqmesh.selector" (initial .) | nindent 6 }}
+{{- end }}
+
+{{/* moqmesh.agent is the agent as a sidecar: the program starts once the startup probe has passed, and stops before the
+agent. It takes the variable that names the pod to the control API, and the field of the pod that has the name. */}}
+{{- define "moqmesh.agent" -}}
+initContainers:
+  - {{ include "moqmesh.container" (list (first .) "agent") | indent 4 | trim }}
+    restartPolicy: Always
+    command: [moqmesh-meter, /etc/moqmesh/config/meter.toml]
+    env:
+      - { name: {{ index . 1 }}, valueFrom: { fieldRef: { fieldPath: {{ last . }} } } }
+      - { name: SSL_CERT_FILE, value: /etc/moqmesh/tls/ca/ca.crt }
+    startupProbe:
+      exec: { command: [moqmesh, check, /etc/moqmesh/config/scope-check.toml] }
+      periodSeconds: 2
+      timeoutSeconds: 5
+      failureThreshold: 300
+    volumeMounts:
+      {{- include "moqmesh.mounts" (list (first .) "agent") | nindent 6 }}
+      - { name: ca, mountPath: /etc/moqmesh/tls/ca, readOnly: true }
+      - { name: agent-keys, mountPath: /etc/moqmesh/keys, readOnly: true }
+      - { name: state, mountPath: /var/lib/moqmesh }
 {{- end }}

@@ -37,24 +37,7 @@ spec:
     {{- include "moqmesh.pod" (dict "root" . "component" "relay" "config" $files "stopSeconds" $v.drainSeconds "hostNetwork" $daemon) | nindent 4 }}
       {{- $id := ternary "spec.nodeName" "metadata.name" $daemon }}
       {{- if $fleet }}
-      initContainers:
-        # A sidecar: the relay starts once the startup probe has passed, and stops before the agent.
-        - {{ include "moqmesh.container" (list . "agent") | indent 10 | trim }}
-          restartPolicy: Always
-          command: [moqmesh-meter, /etc/moqmesh/config/meter.toml]
-          env:
-            - { name: MOQMESH_METER_NODE, valueFrom: { fieldRef: { fieldPath: {{ $id }} } } }
-            - { name: SSL_CERT_FILE, value: /etc/moqmesh/tls/ca/ca.crt }
-          startupProbe:
-            exec: { command: [moqmesh, check, /etc/moqmesh/config/scope-check.toml] }
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 300
-          volumeMounts:
-            {{- include "moqmesh.mounts" (list . "agent") | nindent 12 }}
-            - { name: ca, mountPath: /etc/moqmesh/tls/ca, readOnly: true }
-            - { name: agent-keys, mountPath: /etc/moqmesh/keys, readOnly: true }
-            - { name: state, mountPath: /var/lib/moqmesh }
+      {{- include "moqmesh.agent" (list . "MOQMESH_METER_NODE" $id) | nindent 6 }}
       {{- end }}
       containers:
         - {{ include "moqmesh.container" (list . "relay") | indent 10 | trim }}
