@@ -56,7 +56,7 @@ build: $(QUIC) ## programs for this machine, into bin/
 # Built for a short wait: without inlining, debug information and the profile, which has everything compiled twice.
 demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0.0 lets phones in your network watch, too
 	@echo "Building the programs, which takes a minute or two the first time"
-	@CGO_ENABLED=0 GOGC=400 $(GO) build -v -pgo=off -gcflags='all=-l -dwarf=false' $(BUILD) -o bin/demo/ ./cmd/moqmesh ./cmd/moqmesh-relay ./cmd/moqmesh-control ./cmd/moqmesh-meter 2>&1 | \
+	@CGO_ENABLED=0 GOGC=400 $(GO) build -v -pgo=off -gcflags='all=-l -dwarf=false' $(BUILD) -o bin/demo/ ./cmd/moqmesh ./cmd/moqmesh-relay ./cmd/moqmesh-control ./cmd/moqmesh-meter ./cmd/moqmesh-archive ./cmd/moqmesh-hls 2>&1 | \
 		awk '/^[a-zA-Z0-9._\/-]+$$/ { n++; printf "\r%d packages compiled", n; next } { print } END { if (n) print "" }'
 	@./bin/demo/moqmesh demo $(if $(LISTEN),--listen '$(LISTEN)')
 

@@ -70,8 +70,8 @@ function showRelays({ relays, stats }, reach) {
 }
 
 /** Shows the figures of now. What is over is not shown. @param {import("./moq-player.js").MoqPlayer} player @param {boolean} kills */
-function refresh({ stats }, kills) {
-  if (stats.playing) say("live", `Live from ${from}`);
+function refresh({ stats, state }, kills) {
+  if (stats.playing) say("live", `${state === "replay" ? "Recording" : "Live"} from ${from}`);
   else if ($("state").dataset.state === "live") say("waiting", "Waiting for pictures");
   const late = stats.playing && stats.latency !== null ? Math.max(0, stats.latency + time.now() - clock.wall()) : null;
   $("latency").textContent = showLatency(late);

@@ -21,9 +21,10 @@ const demoAbout = `
 Runs a small fleet as processes on this machine: two regions with an origin and an
 edge relay each, an agent beside each relay, the control API, a publisher of a short
 film, and a page that plays it from the nearest edge. It draws the mesh with the route
-of the film: click a relay to kill it, or a link to cut it. You can publish your camera
-there, too. Configuration files and logs are in a folder that is deleted when you stop
-the demo with Ctrl-C.
+of the film: click a relay to kill it, or a link to cut it. An archive records the film,
+so that you can rewind it, and an HLS server serves it. You can publish your camera
+there, too. Configuration files, logs and recordings are in a folder that is deleted
+when you stop the demo with Ctrl-C.
 
 Only this machine can open the page, unless you set --listen.
 `
@@ -39,6 +40,8 @@ type demoRun struct {
 	doors        []net.Listener // of the page: for this machine and, if they are let in, for others
 	relays       []*demoRelay
 	api, metrics string // addresses of the control API
+	certificate  string // SHA-256 of the relays'
+	services     demoServices
 	mesh         demo.Mesh
 	camera       *demo.Camera
 	asJSON       bool
@@ -100,12 +103,15 @@ func (d *demoRun) run(ctx context.Context) error {
 	start := func(p demo.Process) { parts.Go(func() error { return p.Run(ctx) }) }
 	d.runLinks(ctx, parts)
 	parts.Go(func() error {
-		d.say("Starting a control API, four relays and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
+		d.say("Starting a control API, four relays, an archive, an HLS server and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
 		if err := d.startFleet(ctx, start); err != nil {
 			return err
 		}
 		stream, err := d.openStream(ctx)
 		if err != nil {
+			return err
+		}
+		if err := d.startServices(ctx, start); err != nil {
 			return err
 		}
 		publisher, err := d.process("publisher", "publisher", d.self, "demo-publisher", d.file("publisher.toml"))

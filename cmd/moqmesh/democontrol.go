@@ -66,7 +66,7 @@ type place struct {
 
 // openPublic makes a stream for everybody.
 func openPublic(ctx context.Context, api *controlapi.Client, namespace string) (p place, err error) {
-	stream, _, err := api.AddStream(ctx, "", body{"namespace": namespace, "public": true})
+	stream, _, err := api.AddStream(ctx, "", body{"namespace": namespace, "public": true, "rewind": true})
 	if err != nil {
 		return p, fmt.Errorf("open a stream: %w", err)
 	}

@@ -141,7 +141,7 @@ func (d *demoRun) layOut() error {
 	if err != nil {
 		return err
 	}
-	d.mesh.CutFor = demoAgain
+	d.mesh.CutFor, d.certificate = demoAgain, certificate
 	for _, r := range d.relays {
 		links, err := d.link(r, fleet.NewState(time.Now(), file))
 		if err != nil {
@@ -175,11 +175,11 @@ func (d *demoRun) findAddrs() error {
 	if err != nil {
 		return err
 	}
-	private, err := ports.Free("127.0.0.1", 2+2*len(d.relays))
+	private, err := ports.Free("127.0.0.1", 5+2*len(d.relays))
 	if err != nil {
 		return err
 	}
-	d.api, d.metrics, private = private[0], private[1], private[2:]
+	d.api, d.metrics, d.services, private = private[0], private[1], demoServices{private[2], private[3], private[4]}, private[5:]
 	for i, r := range d.relays {
 		r.public, r.internal, r.admin = public[i], private[2*i], private[2*i+1]
 	}

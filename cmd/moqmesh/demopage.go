@@ -90,9 +90,10 @@ func (d *demoRun) page(stream string) demo.Page {
 	api := "http://" + d.api
 	p := demo.Page{
 		API: "/", Stream: stream, Camera: d.camera, Kill: d.kill, Mesh: &d.mesh, WebSockets: make(map[string]string),
-		Links: []demo.Link{{Text: "Status", URL: "/status"}},
+		Links: []demo.Link{{Text: "Status", URL: "/status"}, {Text: "The film as HLS", URL: "/" + d.hlsPath(), Note: "for a television, VLC or ffplay: " + d.address(true) + d.hlsPath()}},
 		Behind: map[string]string{
 			"/v1/": api + "/v1/", "/status": api + "/status", "/operator": api + "/operator", "/operator/": api + "/operator/",
+			"/hls/": "http://" + d.services.hls + "/",
 		},
 	}
 	for _, r := range d.relays {

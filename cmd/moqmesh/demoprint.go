@@ -13,6 +13,7 @@ import (
 type demoURLs struct {
 	Page      string            `json:"page"`
 	Network   string            `json:"network,omitempty"` // the page for other devices
+	HLS       string            `json:"hls"`               // the film
 	Status    string            `json:"status"`
 	Operator  string            `json:"operator"`
 	API       string            `json:"api"`
@@ -35,7 +36,7 @@ func (d *demoRun) print() {
 	u := demoURLs{
 		Page: d.address(false), Status: api + "/status", Operator: api + "/operator", API: api + "/v1/openapi.json",
 		Health: "http://" + edge.public + "/health", Metrics: "http://" + edge.internal + "/metrics",
-		Routes: make(map[string]string), Directory: d.dir,
+		Routes: make(map[string]string), Directory: d.dir, HLS: d.address(false) + d.hlsPath(),
 	}
 	if len(d.doors) > 1 {
 		u.Network = d.address(true)
@@ -59,7 +60,7 @@ func (d *demoRun) print() {
 func (u demoURLs) text(edge string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nKill any relay, in the page or here, and the picture comes over another route:\n  kill -9 $(cat %s/%s.pid)\nCtrl-C ends the demo.\n\n", u.Directory, edge)
-	fmt.Fprintf(&b, "    Watch it:    %s\n    The fleet:   %s\n", u.Page, u.Status)
+	fmt.Fprintf(&b, "    As HLS:      %s\n    Watch it:    %s\n    The fleet:   %s\n", u.HLS, u.Page, u.Status)
 	if u.Network != "" {
 		fmt.Fprintf(&b, "    On a phone:  %s\n                 (accept the certificate there once)\n", u.Network)
 	}

@@ -68,6 +68,7 @@ func TestDemo(t *testing.T) {
 	p.Become(t, `!document.getElementById("camera").hidden`) // somebody watches it
 	p.Screenshot(t, "demo-camera")
 	p.Evaluate(t, publisher+`.stop()`, nil)
+	rewindDemo(t, p, urls)
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
 	p.Says(t, "Waiting for pictures")
@@ -76,6 +77,25 @@ func TestDemo(t *testing.T) {
 	p.Says(t, "Live from ")
 	strikeMesh(t, p, urls.Directory)
 	endDemo(t, demo, urls)
+}
+
+// rewindDemo goes back to the start of the film and returns to live. Then it asks for the film as HLS, at the address that the page shows.
+func rewindDemo(t *testing.T, p testbrowser.Page, urls demoURLs) {
+	t.Helper()
+	const player = `document.querySelector("#film moq-player")`
+	p.Become(t, player+`.seekable.length > 0 && `+player+`.seekable.end(0) > 8`)
+	p.Evaluate(t, player+`.currentTime = 0`, nil)
+	p.Says(t, "Recording from ")
+	p.Evaluate(t, player+`.seekToLive()`, nil)
+	p.Says(t, "Live from ")
+	p.Become(t, `document.getElementById("links").textContent.includes(`+quote(urls.HLS)+`)`)
+	testproc.Eventually(t, "the film is served as HLS", func() error {
+		list, err := bodyOf(urls.HLS)
+		if err == nil && !strings.Contains(list, "media.m3u8") {
+			err = errors.New(list)
+		}
+		return err
+	})
 }
 
 // routeShown is the route that the page has drawn.
@@ -133,7 +153,7 @@ func endDemo(t *testing.T, demo *testproc.Process, urls demoURLs) {
 }
 
 // demoURLs is what the demo prints.
-type demoURLs struct{ Page, Network, Status, API, Directory string }
+type demoURLs struct{ Page, Network, Status, API, Directory, HLS string }
 
 // startDemo starts the demo, and returns once everything runs.
 func startDemo(t *testing.T, cmd *exec.Cmd) (demo *testproc.Process, urls demoURLs) {
