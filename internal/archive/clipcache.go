@@ -29,8 +29,20 @@ type clipCache struct {
 }
 
 type clipKey struct {
-	run *store.Run
-	req clip.Request
+	run    *store.Run
+	req    clip.Request
+	oldest uint64 // sum of the first timestamps of the tracks that begin after the span does
+}
+
+// keyOf names the clip for a request. A span whose start retention has deleted begins later, and is then another clip.
+func keyOf(run *store.Run, req clip.Request) clipKey {
+	key := clipKey{run: run, req: req}
+	for _, t := range run.Tracks() {
+		if e := t.Extent(); t.Format().Kind != "" && e.Groups > 0 && t.Time(e.MinTime) > req.From {
+			key.oldest += e.MinTime
+		}
+	}
+	return key
 }
 
 type cachedClip struct {
@@ -40,7 +52,7 @@ type cachedClip struct {
 }
 
 func (c *clipCache) get(ctx context.Context, run *store.Run, req clip.Request) (*clip.Clip, error) {
-	key := clipKey{run, req}
+	key := keyOf(run, req)
 	for {
 		entry, ours := c.claim(time.Now(), key)
 		if entry == nil {

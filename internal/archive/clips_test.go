@@ -298,3 +298,24 @@ type toFile struct {
 }
 
 func (w toFile) Write(p []byte) (int, error) { return w.file.Write(p) }
+
+func TestClipIsCutAnewAfterRetention(t *testing.T) {
+	testtool.SlowWithRace(t)
+	f := newFilm(t, "64x36")
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(c *conf.Config) { c.Retention.Age = 2 * time.Minute })
+		s := r.studio("cam.hang")
+		s.play(f, 12, nil)
+		s.end()
+		broken := 0
+		for range 12 { // often enough to keep it in the cache
+			if got := r.call("GET", "/clip/cam.hang?from=0"); got.Code == 200 && got.Header().Get("Content-Length") != fmt.Sprint(got.Body.Len()) {
+				broken++
+			}
+			time.Sleep(25 * time.Second)
+		}
+		if broken > 0 {
+			t.Errorf("%d downloads broke off", broken)
+		}
+	})
+}

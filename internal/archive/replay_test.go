@@ -16,6 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // timelineOf returns the records of the newest group of a timeline as "time group date", with dates in seconds since start.
@@ -155,5 +156,17 @@ func TestWhichRunsAreAnnounced(t *testing.T) {
 		r.stop()
 		r.start()
 		expect("beyond linger")
+	})
+}
+
+// Relays would close the session over a path that no protocol can carry.
+func TestNameTooDeepForAReplay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		name := strings.Repeat("a/", wire.MaxSegments-2) + "cam"
+		r.publish(name, "a", "run1").send(time.Second)
+		if paths := r.origin.Paths("", moq.Reader{Hidden: true}); len(paths) != 1 || r.log.Count("too long for its replays") != 1 || len(r.store.All()) > 0 {
+			t.Errorf("announced: %q", paths)
+		}
 	})
 }

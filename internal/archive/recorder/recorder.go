@@ -9,13 +9,16 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 // Config says what to record.
@@ -105,7 +108,7 @@ func (r *Recorder) Run(ctx context.Context) {
 	wanted := make(map[string]bool) // of those on the air: true = it has a follower
 	review := func(name string) {
 		s, followed := onAir[name], wanted[name]
-		if s.broadcast != nil && r.cfg.Wanted(name) {
+		if s.broadcast != nil && r.cfg.Wanted(name) && r.fits(name) {
 			wanted[name] = offer(name, s)
 			return
 		}
@@ -141,6 +144,17 @@ func (r *Recorder) Run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// fits reports whether the protocols can carry the paths of a broadcast's replays.
+func (r *Recorder) fits(name string) bool {
+	_, err := wire.ParsePath(replay.Path(name, strings.Repeat("x", replay.MaxRun)))
+	if err != nil {
+		if _, ok := r.repeats.Allow(time.Now(), name, ""); ok {
+			r.cfg.Log.Warn("not recording: the name is too long for its replays", "broadcast", name, "err", err)
+		}
+	}
+	return err == nil
 }
 
 // offer tells the follower of a name about its source. fresh: the caller has to start it. f is nil if there are too many.
