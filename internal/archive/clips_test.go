@@ -303,9 +303,9 @@ func TestClipIsCutAnewAfterRetention(t *testing.T) {
 	testtool.SlowWithRace(t)
 	f := newFilm(t, "64x36")
 	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, func(c *conf.Config) { c.Retention.Age = 2 * time.Minute })
+		r := newRig(t, func(c *conf.Config) { c.Retention.Age = 6 * time.Minute })
 		s := r.studio("cam.hang")
-		s.play(f, 12, nil)
+		s.play(f, 40, nil)
 		s.end()
 		broken := 0
 		for range 12 { // often enough to keep it in the cache

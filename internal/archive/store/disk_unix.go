@@ -23,5 +23,5 @@ func diskSpace(f *os.File) (free, total int64, err error) {
 	if err := syscall.Fstatfs(int(f.Fd()), &st); err != nil {
 		return 0, 0, os.NewSyscallError("fstatfs", err)
 	}
-	return int64(st.Bavail) * int64(st.Bsize), int64(st.Blocks) * int64(st.Bsize), nil
+	return int64(st.Bavail * uint64(st.Bsize)), int64(st.Blocks * uint64(st.Bsize)), nil
 }

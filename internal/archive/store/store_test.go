@@ -187,7 +187,10 @@ func TestReaderFollowsOpenGroup(t *testing.T) {
 		var got []uint64
 		done := false
 		go func() {
-			for f := range w.Frames(t.Context(), 3, 1) {
+			for f, err := range w.Frames(t.Context(), 3, 1) {
+				if err != nil {
+					t.Error(err)
+				}
 				got = append(got, f.Timestamp)
 			}
 			done = true
