@@ -71,7 +71,7 @@ func TestReplayAcrossFormats(t *testing.T) {
 			p := testbrowser.Shared(t).Open(t, "film", map[string]string{
 				"src": edge.URL("https") + name, "certificate": edge.Fingerprint, "passage": "1", "without": without,
 			})
-			p.Wait(t, "window.passage && window.film().frames > 0 && window.passage()", nil)
+			p.Wait(t, "window.passage && window.film().frames > 10 && window.passage()", nil)
 			p.Wait(t, "document.querySelector('moq-player').currentTime > 11 && (window.paused = window.passage().pause)", nil)
 			p.Wait(t, "document.querySelector('moq-player').ended", nil)
 			var got struct {

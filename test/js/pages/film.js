@@ -92,9 +92,12 @@ window.clock = () => {
 	return all;
 };
 
+let zero; // the film's clock at currentTime 0, read while live: in a recording a video element trails the player's clock
+
 /** Seeks backwards. Resolves with the milliseconds until a picture from there is on the screen, and by how many that is off. */
 window.seek = async (seconds) => {
-	const began = now(), wanted = stamp + (seconds - player.currentTime) * 1000, before = stamp;
+	zero ??= stamp - player.currentTime * 1000;
+	const began = now(), wanted = zero + seconds * 1000, before = stamp;
 	player.currentTime = seconds;
 	while (stamp > before - 1000) await new Promise(requestAnimationFrame);
 	const result = { took: now() - began, off: stamp - wanted };
