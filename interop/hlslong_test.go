@@ -66,7 +66,7 @@ func TestHLSInterruptions(t *testing.T) {
 		for _, name := range []string{"hlsjs", "shakahls"} {
 			pages = append(pages, b.Open(t, name, map[string]string{"url": url}))
 		}
-		for _, step := range []string{"s.height == 180 && s.frames > 30", "s.height == 180 && s.frames > 200", "s.height == 270", "s.frames > 700"} {
+		for _, step := range []string{"s.height == 180 && s.frames > 30", "s.height == 270", "s.ended && s.frames > 500"} {
 			for _, p := range pages {
 				t.Logf("%+v", awaitHLS(t, p, step))
 			}
@@ -81,7 +81,8 @@ func TestHLSInterruptions(t *testing.T) {
 	play(url + ".rewind/index.m3u8")
 }
 
-// TestHLSDelay: hls.js, with its defaults, shows a frame within three parts and half a second of its arrival at the publisher.
+// TestHLSDelay: hls.js shows a frame within three parts and half a second of its arrival at the publisher. It may play faster
+// to get there: by default it keeps the time that it took to start as further delay.
 func TestHLSDelay(t *testing.T) {
 	for _, part := range []time.Duration{200 * time.Millisecond, 500 * time.Millisecond} {
 		t.Run(part.String(), func(t *testing.T) {
@@ -90,11 +91,13 @@ func TestHLSDelay(t *testing.T) {
 			source := testmedia.LoopedSource(t)("-pes_payload_size", "0", "-muxdelay", "0", "-f", "mpegts", "-")
 			testmedia.PipeInto(t, r.Ours(t, "publish", "--name", "cam.hang", "--media", "--hls-part", part.String()), source)
 			awaitPlaylist(t, url)
-			b.Open(t, "hlsjs", map[string]string{"url": url + "?none"}) // loads the script, and is a viewer who was there before
-			p := b.Open(t, "hlsjs", map[string]string{"url": url})
+			p := b.Open(t, "hlsjs", map[string]string{"url": url, "rate": "1.5"})
 			var delays []float64
 			for frames := 150; frames <= 600; frames += 50 {
-				delays = append(delays, awaitHLS(t, p, "s.frames >= "+strconv.Itoa(frames)).Delay)
+				state := awaitHLS(t, p, "s.frames >= "+strconv.Itoa(frames))
+				if delays = append(delays, state.Delay); frames == 600 {
+					t.Logf("%+v", state)
+				}
 			}
 			slices.Sort(delays)
 			median, target := delays[len(delays)/2], 3*part.Seconds()+0.5
@@ -134,7 +137,7 @@ func TestHLSBehindNginx(t *testing.T) {
 	r, dir, front := hlsRelay(t), t.TempDir(), testproc.FreeAddr(t)
 	key, sign := hlsKey(t)
 	const secret = "a-secret-of-the-test"
-	_, site, _ := strings.Cut(golden.Read(t, "docs/hls.md"), "```nginx\n")
+	_, site, _ := strings.Cut(golden.Read(t, testtool.Root("docs", "hls.md")), "```nginx\n")
 	site, _, _ = strings.Cut(site, "```")
 	write := func(name, content string) string {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {

@@ -156,3 +156,34 @@ func TestWriterNamesItsRun(t *testing.T) {
 		t.Errorf("runs %v, want one for each of two Writers", runs)
 	}
 }
+
+// TestWriterWarnsOfLongGroups: once, when key frames get further apart than the first two.
+func TestWriterWarnsOfLongGroups(t *testing.T) {
+	b := newBench(t)
+	var kinds []string
+	b.w.Warn = func(w Warning) { kinds = append(kinds, w.Kind) }
+	for at := int64(0); at < 20_000; at += 40 {
+		if at == 6000 && kinds != nil {
+			t.Errorf("warnings %v while key frames are 2 s apart", kinds)
+		}
+		b.check(b.w.Sample(b.now, b.video, Sample{DTS: at, PTS: at, Key: at%2000 == 0 && at <= 6000, Payload: []byte{1}}))
+	}
+	if !slices.Equal(kinds, []string{WarnLongGroup}) {
+		t.Errorf("warnings %v", kinds)
+	}
+}
+
+// BenchmarkWriter publishes frames of 2 Mbit/s.
+func BenchmarkWriter(b *testing.B) {
+	w, err := NewWriter(moq.NewBroadcast(moq.NewCache(16<<20), nil))
+	video, now, payload := &Track{Video: true, Timescale: 1000, Init: []byte("init")}, time.Unix(1_800_000_000, 0), make([]byte, 10_000)
+	if err == nil {
+		err = w.Tracks(now, []*Track{video})
+	}
+	for at := int64(0); err == nil && b.Loop(); at += 40 {
+		err = w.Sample(now.Add(time.Duration(at)*time.Millisecond), video, Sample{DTS: at, PTS: at, Key: at%2000 == 0, Payload: payload})
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+}

@@ -149,7 +149,7 @@ func (x *rendition) segment(ctx context.Context, sequence uint64, part int) ([]p
 	}
 	s, ok := listed(&m, sequence)
 	switch {
-	case !ok && sequence == m.Next() && len(m.Open) > 0:
+	case !ok && sequence == m.Next() && m.OpenParts() > 0:
 		s = m.Open[0]
 	case !ok:
 		s = x.former(sequence)

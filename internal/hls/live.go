@@ -245,7 +245,9 @@ func (x *rendition) appendLocked(s playlist.Segment) {
 		}
 		s.Parts = parts.Pad(s.Parts, s.Duration, m.PartTarget)
 	}
-	m.Segments, m.Open = append(m.Segments, s), nil
+	if m.Segments, m.Open = append(m.Segments, s), nil; s.Next.Init != nil && !s.Next.Gap() {
+		m.Open = []playlist.Segment{x.segmentLocked(s.Next, nil)}
+	}
 	first := playlist.WindowStart(m.Segments, m.Target)
 	for _, old := range m.Segments[:first] {
 		if !old.Missing {
@@ -275,7 +277,7 @@ func (x *rendition) endLocked() {
 	if x.media.Ended {
 		return
 	}
-	if len(x.media.Open) > 0 {
+	if x.media.OpenParts() > 0 {
 		s := x.media.Open[0]
 		s.Next, s.Missing = &hlsindex.Record{}, true
 		for _, p := range s.Parts {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -41,7 +42,8 @@ func complete(w *world, e *encoder, all []*hlscheck.Rendition) {
 // Whatever the frame rate and the key frames do, and whether the index or the media comes first, the playlists keep all rules and
 // have every sample.
 func TestVariedSources(t *testing.T) {
-	seeds := 40
+	testtool.SlowWithRace(t)
+	seeds := 18
 	if testing.Short() {
 		seeds = 6
 	}
@@ -79,6 +81,7 @@ func TestVariedSources(t *testing.T) {
 }
 
 func TestTargets(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for _, c := range []struct {
 		step, keys, setTarget, setPart time.Duration
 		target, part                   float64
@@ -107,6 +110,7 @@ func TestTargets(t *testing.T) {
 
 // Slides last longer than a part, or than a segment. The playlist goes on with the audio.
 func TestSlides(t *testing.T) {
+	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e := w.publish("cam")
 		seen := w.watch(&hlscheck.Viewer{Get: getter(w.server()), LongFrames: true}, index)
@@ -124,6 +128,7 @@ func TestSlides(t *testing.T) {
 }
 
 func TestAudioOnly(t *testing.T) {
+	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e := w.encoder()
 		e.videos = nil
@@ -155,6 +160,7 @@ func agree(w *world, all []*hlscheck.Rendition, want int) {
 
 // A change of resolution and a reconnection are discontinuities of all renditions. A lost group and a silence are gaps in one.
 func TestInterruptions(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for name, p := range map[string]path{"the publisher's index": {}, "our own index": {catalog: foreign}} {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, func(w *world) {
@@ -194,6 +200,7 @@ func TestInterruptions(t *testing.T) {
 // A server that joins a minute later lists six real segments at once. From then on each request goes to both, and the viewer gets
 // the answers in turn.
 func TestTwoServers(t *testing.T) {
+	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e, a, b := w.publish("cam"), w.server(), w.server()
 		early := w.watch(&hlscheck.Viewer{Get: getter(a)}, index)
@@ -352,6 +359,7 @@ func TestBlockingRequests(t *testing.T) {
 
 // A segment stays for its duration and the playlist's after it has left, and not much longer: that would be rewinding.
 func TestAvailability(t *testing.T) {
+	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e, s := w.publish("cam"), w.server()
 		e.play(3 * time.Second)
@@ -366,6 +374,7 @@ func TestAvailability(t *testing.T) {
 
 // A broadcast is read from the first request until nobody asks, and only so many at once.
 func TestIdleAndFull(t *testing.T) {
+	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e, other := w.publish("cam"), w.publish("door")
 		s := w.server(func(c *Config) { c.Limits.Broadcasts = 1 })

@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -30,6 +31,7 @@ func (e *encoder) slow() *encoder {
 
 // A recording is an EVENT from its first segment on, with delta updates, and at the end VOD. Its media is that of the live run.
 func TestRecording(t *testing.T) {
+	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
 		e, s := w.encoder(), w.server()
 		e.step = func() time.Duration { return ms(200) }

@@ -3,8 +3,9 @@
 /**
  * Adds a video element, and window.state().
  * @param {() => Date | null} playingDate the date of the frame that is shown
+ * @param {() => boolean} ended whether the player has stopped at the end, which may be just before that of the element
  */
-export function report(playingDate) {
+export function report(playingDate, ended = () => false) {
 	const video = document.createElement("video");
 	video.muted = video.autoplay = true;
 	document.body.append(video);
@@ -17,7 +18,7 @@ export function report(playingDate) {
 		audioBytes: video.webkitAudioDecodedByteCount,
 		height: video.videoHeight,
 		time: video.currentTime,
-		ended: video.ended,
+		ended: video.ended || ended(),
 		parts: window.parts,
 		delay: (Date.now() - Number(playingDate())) / 1000,
 		failure: failure || video.error?.message || "",

@@ -34,7 +34,7 @@ type Media struct {
 	// PartTarget is 0 for a recording, which has no parts.
 	PartTarget time.Duration
 	Segments   []Segment // complete, and at least one
-	Open       []Segment // none, or the one that follows
+	Open       []Segment // the one that follows in a live playlist; none if that is a gap, or the end
 	Ended      bool
 	Reports    []Report
 }
@@ -128,10 +128,11 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 	if m.Ended {
 		return append(b, "#EXT-X-ENDLIST\n"...)
 	}
-	if m.OpenParts() > 0 {
-		b = m.Open[0].appendParts(m.Open[0].appendStart(b, before))
-	}
-	if m.PartTarget > 0 {
+	// Shaka Player plays the hinted part: it needs the map of that first, and gives up if there is no such part.
+	for _, open := range m.Open {
+		if len(open.Parts) > 0 || open.Discontinuity != before.Discontinuity {
+			b = open.appendParts(open.appendStart(b, before))
+		}
 		b = fmt.Appendf(b, "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"%d.%d.m4s\"\n", m.Next(), m.OpenParts())
 	}
 	for _, r := range m.Reports {

@@ -37,6 +37,7 @@ type Playlist struct {
 	Hint               string
 	Reports            map[string]map[string]string // attributes by URI
 	Ended              bool
+	hinted             Segment // the tags that apply to the hint
 }
 
 var attribute = regexp.MustCompile(`([A-Z-]+)=("[^"]*"|[^,]*)`)
@@ -101,7 +102,7 @@ func Parse(text string) (*Playlist, error) {
 		case "#EXTINF":
 			s.Duration = number(strings.TrimSuffix(value, ","))
 		case "#EXT-X-PRELOAD-HINT":
-			p.Hint = Attributes(value)["URI"]
+			p.Hint, p.hinted = Attributes(value)["URI"], s
 		case "#EXT-X-RENDITION-REPORT":
 			a := Attributes(value)
 			p.Reports[a["URI"]] = a

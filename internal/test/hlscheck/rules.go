@@ -33,7 +33,8 @@ func (p *Playlist) Check() []string {
 	if p.PartTarget > 0 {
 		holdBack, _ := strconv.ParseFloat(control["PART-HOLD-BACK"], 64)
 		f.unless(holdBack >= 3*p.PartTarget-rounding, "PART-HOLD-BACK %v is below three parts", holdBack)
-		f.unless((p.Hint == "") == p.Ended, "hint %q, ended: %t", p.Hint, p.Ended)
+		_, part := p.Next() // CheckAfter judges a missing hint between two segments
+		f.unless(p.Hint == "" && (p.Ended || part == 0) || p.Hint != "" && !p.Ended, "hint %q, ended: %t", p.Hint, p.Ended)
 		f.unless(p.Type == "", "a sliding window of the type %s", p.Type)
 	}
 	toEnd, complete := p.Length(), 0
@@ -95,9 +96,10 @@ func (p *Playlist) CheckAfter(old *Playlist) []string {
 		}
 		f.unless(same, "segment %d has changed from %+v to %+v", was.Sequence, was, is)
 	}
-	if sequence, part := old.Next(); old.Hint != "" && sequence >= first && sequence-first < len(p.Segments) {
+	if sequence, part := old.Next(); old.PartTarget > 0 && sequence >= first && sequence-first < len(p.Segments) {
 		s := p.Segments[sequence-first]
-		f.unless(s.Gap || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %s has not come true", old.Hint)
+		f.unless(s.Gap || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %q has not come true", old.Hint)
+		f.unless(old.Hint == "" || s.Gap || s.Map == old.hinted.Map && s.Discontinuity == old.hinted.Discontinuity, "the hint %s came before its map or discontinuity", old.Hint)
 	}
 	return f
 }

@@ -4,7 +4,7 @@ import Hls from "hls.js";
 import { query } from "../../../test/js/query.mjs";
 import { report } from "../hlsreport.mjs";
 
-const hls = new Hls();
+const hls = new Hls({ maxLiveSyncPlaybackRate: Number(query.rate ?? 1) });
 const { video, note } = report(() => hls.playingDate);
 hls.on(Hls.Events.ERROR, (_, { fatal, details }) => note(details, fatal));
 hls.on(Hls.Events.FRAG_LOADED, (_, { part }) => part && window.parts++);

@@ -5,7 +5,10 @@ import { query } from "../../../test/js/query.mjs";
 import { report } from "../hlsreport.mjs";
 
 const player = new shaka.Player();
-const { video, note } = report(() => player.getPlayheadTimeAsDate());
+const { video, note } = report(
+	() => player.getPlayheadTimeAsDate(),
+	() => player.isEnded(),
+);
 const fail = (err) => note(`${err.code}: ${err.data ?? err}`, err.severity !== shaka.util.Error.Severity.RECOVERABLE);
 player.addEventListener("error", ({ detail }) => fail(detail));
 player.configure({ streaming: { lowLatencyMode: true } });
