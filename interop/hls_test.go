@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -163,15 +164,17 @@ func TestHLS(t *testing.T) {
 		return status, body
 	}}
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
-	go func() { defer stop(); viewer.Follow(ctx, at("https://"+secure, "checker")+"index.m3u8") }()
-	defer func() { stop(); <-ctx.Done() }()
+	var checking sync.WaitGroup
+	defer checking.Wait()
+	defer stop()
+	checking.Go(func() { viewer.Follow(ctx, at("https://"+secure, "checker")+"index.m3u8") })
 
 	page := b.Open(t, "hlsjs", map[string]string{"url": at(server.url, "") + "index.m3u8"})
 	awaitHLS(t, page, "s.frames >= 120 && s.audioBytes > 0 && s.parts > 4")
 	decodeHLS(t, at(server.url, "")+"index.m3u8", 85, "-t", "3")
 	testproc.Terminate(t, publisher)
 	awaitHLS(t, page, "s.ended")
-	if <-ctx.Done(); len(viewer.Renditions) != 2 || !viewer.Renditions[1].Playlist.Ended || viewer.Renditions[1].Gaps() > 0 {
+	if checking.Wait(); len(viewer.Renditions) != 2 || !viewer.Renditions[1].Playlist.Ended || viewer.Renditions[1].Gaps() > 0 {
 		t.Fatalf("the checker has seen %+v", viewer.Renditions)
 	}
 	recording := &hlscheck.Viewer{T: t, Get: getWith(http.DefaultClient)}

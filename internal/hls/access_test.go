@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -32,7 +33,7 @@ func TestTokensAndCaches(t *testing.T) {
 		e.list()
 		e.play(5 * time.Second)
 		s := w.server(func(c *Config) { c.Auth.Key, c.Auth.Public = filepath.Join(dir, "key"), []string{"open/**"} })
-		time.Sleep(time.Millisecond)
+		synctest.Wait()
 		s.secrets = secrets // once the service runs, so that it does not watch the file, which takes real time
 		watch, rewind := sign("**"), sign("cam/.rewind/*")
 		in := func(jwt, path string) string { return "/t/" + jwt + path }

@@ -40,6 +40,7 @@ func TestArchiveAsAuthor(t *testing.T) {
 		defer func() { stop() }()
 		e := w.publishOver("cam", path{catalog: foreign})
 		e.step = func() time.Duration { return ms(100) }
+		e.keyInterval = func() time.Duration { return 4 * time.Second } // so that the window is longer than the outage
 		e.play(5 * time.Second)
 		others := func(c *Config) { c.Index.Own = false }
 		a, b := w.server(others), w.server(others)

@@ -150,10 +150,10 @@ func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, 
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer stop()
-	progress := make(chan uint64)
+	progress, first := make(chan uint64), group
 	watching.Go(func() {
 		defer stop()
-		watch(reading, track, group, progress)
+		watch(reading, track, first, progress)
 	})
 	for f, err := range track.Frames(reading, init, group, frame) {
 		if group = f.Group; err != nil {
