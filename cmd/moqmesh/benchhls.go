@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hlsbench"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/mediabench"
 )
 
 const benchHLSAbout = `Starts the moqmesh-hls beside this program with a relay and a publisher, then mediamtx
@@ -30,7 +30,7 @@ func benchHLS(ctx context.Context, args []string, std streams) error {
 	if err != nil {
 		return err
 	}
-	cfg := hlsbench.Config{Programs: filepath.Dir(self), Progress: std.err}
+	cfg := mediabench.Config{Programs: filepath.Dir(self), Progress: std.err}
 	f := newFlags("moqmesh bench hls", "", benchHLSAbout)
 	f.IntVar(&cfg.Viewers, "viewers", 100, "`NUMBER` of viewers")
 	f.DurationVar(&cfg.Part, "part", hlsindex.MinPart, "`DURATION` of a part")
@@ -59,10 +59,10 @@ func benchHLS(ctx context.Context, args []string, std streams) error {
 			return err
 		}
 	}
-	results, err := hlsbench.Run(ctx, cfg)
+	results, err := mediabench.Run(ctx, cfg)
 	if len(results) == 0 {
 		return err
 	}
-	_, printErr := fmt.Fprint(std.out, hlsbench.Table(cfg, results))
+	_, printErr := fmt.Fprint(std.out, mediabench.Table(cfg, results))
 	return errors.Join(err, printErr)
 }

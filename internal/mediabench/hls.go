@@ -1,6 +1,6 @@
-// Package hlsbench measures moqmesh-hls, and mediamtx beside it. Both get the same film from ffmpeg, and serve it as Low-Latency HLS
+// Package mediabench measures moqmesh-hls, and mediamtx beside it. Both get the same film from ffmpeg, and serve it as Low-Latency HLS
 // on loopback.
-package hlsbench
+package mediabench
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package hlsbench
+package mediabench
 
 import (
 	"reflect"
