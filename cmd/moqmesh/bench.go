@@ -28,6 +28,7 @@ func benchMain(ctx context.Context, args []string, std streams) int {
 		{"storm", "let thousands of viewers arrive at once, or more than a relay can serve", benchStormMain},
 		{"arrive", "be the viewers of a storm, who try again when refused", benchArriveMain},
 		{"hls", "compare the HLS server with mediamtx", benchHLSMain},
+		{"archive", "measure recording, beside mediamtx", benchArchiveMain},
 		{"hold", "keep many sessions open, idle or watching", benchHoldMain},
 		{"soak", "fill a relay with sessions, some of which stop reading", benchSoakMain},
 	}

@@ -1,5 +1,3 @@
-// Package mediabench measures moqmesh-hls, and mediamtx beside it. Both get the same film from ffmpeg, and serve it as Low-Latency HLS
-// on loopback.
 package mediabench
 
 import (
@@ -8,29 +6,19 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// Config says what to measure.
-type Config struct {
-	Programs string // folder of moqmesh, moqmesh-relay and moqmesh-hls
-	Mediamtx string // program; "" = it is left out
-	Viewers  int
-	Part     time.Duration
-	Bitrate  int  // of the video, in kbit/s
-	TLS      bool // HTTP/2 instead of HTTP/1.1
-	Duration time.Duration
-	Rounds   int
-	// ServerCPUs and LoadCPUs are processors as taskset takes them; "" = all.
-	ServerCPUs, LoadCPUs string
-	Progress             io.Writer
+// HLSConfig says what to measure of moqmesh-hls, and of mediamtx. Both serve the film as Low-Latency HLS.
+type HLSConfig struct {
+	Config
+	Viewers int
+	Part    time.Duration
+	TLS     bool // HTTP/2 instead of HTTP/1.1
 }
 
 // Result is one round of one server.
@@ -55,18 +43,11 @@ const (
 	rampTime = 4 * time.Second
 )
 
-// Run measures the servers in turn, and returns all rounds.
-func Run(ctx context.Context, cfg Config) (results []Result, err error) {
-	dir, err := os.MkdirTemp("", "moqmesh-bench")
-	if err != nil {
-		return nil, err
-	}
+// RunHLS measures the servers in turn, and returns all rounds.
+func RunHLS(ctx context.Context, cfg HLSConfig) (results []Result, err error) {
+	dir, film, err := prepare(ctx, cfg.Config)
 	defer func() { _ = os.RemoveAll(dir) }()
-	if err := pinSelf(ctx, cfg.LoadCPUs); err != nil {
-		return nil, err
-	}
-	film := filepath.Join(dir, "film.mp4")
-	if err := encode(ctx, film, cfg.Bitrate); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	servers := []starter{{"moqmesh-hls", startOurs}}
@@ -86,14 +67,14 @@ func Run(ctx context.Context, cfg Config) (results []Result, err error) {
 	return results, nil
 }
 
-func (s starter) measure(ctx context.Context, cfg Config, dir, film string) (r Result, err error) {
-	p := &programs{cfg: cfg, dir: dir, film: film}
+func (s starter) measure(ctx context.Context, cfg HLSConfig, dir, film string) (r Result, err error) {
+	p := &programs{cfg: cfg.Config, dir: dir, film: film}
 	defer func() {
 		if said := p.stop(); err != nil {
 			err = fmt.Errorf("%w\n%s", err, said)
 		}
 	}()
-	url, pid, err := s.start(ctx, p)
+	url, pid, err := s.start(ctx, p, cfg)
 	if err != nil {
 		return r, err
 	}
@@ -153,22 +134,10 @@ func load(ctx context.Context, url string, pid, viewers int, duration time.Durat
 	return reading{(after.CPU - before.CPU).Seconds() / seconds, float64(got.bytes) / seconds, after.RSS, got.delays[len(got.delays)*99/100], got.errors}, nil
 }
 
-// Table shows the median of each figure, with a column for each server.
-func Table(cfg Config, results []Result) string {
-	var servers []string
-	for _, r := range results {
-		if !slices.Contains(servers, r.Server) {
-			servers = append(servers, r.Server)
-		}
-	}
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
-	_, _ = fmt.Fprintf(w, "%d viewers, %d kbit/s, parts of %v\t%s\n", cfg.Viewers, cfg.Bitrate, cfg.Part, strings.Join(servers, "\t"))
-	millis := func(d time.Duration) float64 { return d.Seconds() * 1000 }
-	for _, row := range []struct {
-		title, format string
-		value         func(Result) float64
-	}{
+// HLSTable shows the median of each figure, with a column for each server.
+func HLSTable(cfg HLSConfig, results []Result) string {
+	title := fmt.Sprintf("%d viewers, %d kbit/s, parts of %v", cfg.Viewers, cfg.Bitrate, cfg.Part)
+	return table(title, results, func(r Result) string { return r.Server }, []row[Result]{
 		{"CPU for a viewer, ms a second", "%.2f", func(r Result) float64 { return millis(r.CPU) }},
 		{"memory, MB", "%.0f", func(r Result) float64 { return float64(r.Memory) / 1e6 }},
 		{"delivered, %", "%.0f", func(r Result) float64 { return 100 * r.Delivered }},
@@ -177,20 +146,5 @@ func Table(cfg Config, results []Result) string {
 		{"first playlist, ms", "%.0f", func(r Result) float64 { return millis(r.FirstPlaylist) }},
 		{"real segments in it", "%.0f", func(r Result) float64 { return float64(r.Segments) }},
 		{"hold-back, parts", "%.1f", func(r Result) float64 { return r.HoldBack }},
-	} {
-		line := row.title
-		for _, server := range servers {
-			var values []float64
-			for _, r := range results {
-				if r.Server == server {
-					values = append(values, row.value(r))
-				}
-			}
-			slices.Sort(values)
-			line += "\t" + fmt.Sprintf(row.format, values[len(values)/2])
-		}
-		_, _ = fmt.Fprintln(w, line)
-	}
-	_ = w.Flush() // into a Builder
-	return b.String()
+	})
 }

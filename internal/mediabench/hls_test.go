@@ -30,7 +30,7 @@ func TestTableShowsMedians(t *testing.T) {
 	for _, cpu := range []time.Duration{9, 1, 2} {
 		results = append(results, Result{Server: "a", CPU: cpu * time.Millisecond}, Result{Server: "b", CPU: 2 * cpu * time.Millisecond})
 	}
-	if line := strings.Split(Table(Config{}, results), "\n")[1]; strings.Join(strings.Fields(line), " ") != "CPU for a viewer, ms a second 2.00 4.00" {
+	if line := strings.Split(HLSTable(HLSConfig{}, results), "\n")[1]; strings.Join(strings.Fields(line), " ") != "CPU for a viewer, ms a second 2.00 4.00" {
 		t.Errorf("got %q", line)
 	}
 }

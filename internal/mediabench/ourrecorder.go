@@ -1,0 +1,125 @@
+package mediabench
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/ports"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// historyHours is the length of a history.
+const historyHours = 30 * 24
+
+// feedCache is what the publishers of a benchmark keep, in bytes: 30 s of one broadcast, and the newest groups of a hundred.
+const feedCache = 128 << 20
+
+// ourRecorder is moqmesh-archive at a relay, which runs with the load.
+type ourRecorder struct {
+	film          *film
+	relay, listen string
+	fed           bool
+}
+
+func (*ourRecorder) name() string { return "moqmesh-archive" }
+
+func (r *ourRecorder) prepare(ctx context.Context, p *programs) error {
+	addrs, err := ports.Free("127.0.0.1", 2)
+	if err != nil {
+		return err
+	}
+	r.relay, r.listen = addrs[0], addrs[1]
+	return p.startRelay(ctx, r.relay, "--internal-peer", "127.0.0.1", "--cache-capacity", "256MiB")
+}
+
+func (r *ourRecorder) start(ctx context.Context, p *programs) (*exec.Cmd, error) {
+	cmd := p.command(ctx, p.cfg.ServerCPUs, p.program("moqmesh-archive"), "--connect", "moqt://"+r.relay+"/", "--connect-tls-insecure", "--folder", p.folder(),
+		"--record", "cam*", "--retention-min-free", "0", "--linger", "0", "--listen", r.listen, "--auth-public", "**/.rewind/*")
+	return cmd, p.start(ctx, cmd, r.listen)
+}
+
+func (r *ourRecorder) feed(ctx context.Context, p *programs, broadcasts int) error {
+	if r.fed { // publishers do not notice that the archive was away
+		return nil
+	}
+	r.fed = true
+	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(feedCache))
+	p.feeding.Go(func() {
+		_ = client.Run(ctx, "http://"+r.relay+"/", client.Config{Origin: origin, Role: lite.RolePublisher}, nil)
+	}) // until ctx ends
+	return r.film.publish(ctx, p, origin, broadcasts)
+}
+
+func (r *ourRecorder) lost(ctx context.Context) (time.Duration, error) {
+	clip, err := download(ctx, "http://"+r.listen+"/clip/"+camera(0))
+	if err != nil {
+		return 0, err
+	}
+	got, err := parseFilm(bytes.NewReader(clip))
+	if err != nil {
+		return 0, err
+	}
+	return max(got.length-r.film.length*time.Duration(got.frames)/time.Duration(r.film.frames), 0), nil
+}
+
+// makeHistory records a chunk in each hour for one broadcast. The others get copies of its manifests alone: a start and a listing
+// read nothing else.
+func (r *ourRecorder) makeHistory(ctx context.Context, folder string, broadcasts int) (string, error) {
+	if err := recordHistory(ctx, folder, "old0"); err != nil {
+		return "", err
+	}
+	manifests, err := filepath.Glob(filepath.Join(folder, "old0", "run", "*", "track.json"))
+	for _, manifest := range append(manifests, filepath.Join(folder, "old0", "run", "run.json")) {
+		data, readErr := os.ReadFile(manifest)
+		for i := 1; i < broadcasts; i++ {
+			name := "old" + strconv.Itoa(i)
+			copied := filepath.Join(folder, name, strings.TrimPrefix(manifest, filepath.Join(folder, "old0")))
+			err = errors.Join(err, readErr, os.MkdirAll(filepath.Dir(copied), 0o700), os.WriteFile(copied, bytes.ReplaceAll(data, []byte("old0"), []byte(name)), 0o600))
+		}
+	}
+	return "http://" + r.listen + "/recordings/old0", err
+}
+
+// recordHistory gives a broadcast a run with a page for each hour, of video, audio and their HLS indexes.
+func recordHistory(ctx context.Context, folder, broadcast string) (err error) {
+	now := time.Now().Add(-historyHours * time.Hour)
+	s, err := store.Open(ctx, folder, store.Options{Log: slog.New(slog.DiscardHandler), Clock: func() time.Time { return now }, Sync: func(*os.File) error { return nil }})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	for hour := range uint64(historyHours) {
+		run, err := s.Begin(broadcast, "run")
+		if err != nil {
+			return err
+		}
+		for _, name := range []string{"video", "audio", "video.hls", "audio.hls"} {
+			w, err := run.Record(name, moq.TrackInfo{Timescale: 90000})
+			if err != nil {
+				return err
+			}
+			group := 1800 * hour
+			_, _, err = w.Resume(ctx, group)
+			if err := errors.Join(err, w.Append(group, moq.Frame{Timestamp: 2 * 90000 * group}), w.Finish(group, true), w.Close()); err != nil {
+				return err
+			}
+		}
+		if err := run.End(); err != nil { // so that the next Begin reads the clock
+			return err
+		}
+		now = now.Add(time.Hour)
+	}
+	return nil
+}
