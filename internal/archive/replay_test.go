@@ -82,6 +82,26 @@ func TestReplayFollowsTheBroadcastToItsEnd(t *testing.T) {
 	})
 }
 
+// The hang catalog drops a track before the MSF catalog does.
+func TestReplayKeepsTheFormatOfADroppedTrack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		p := r.publish("cam", "a", "run1")
+		msf, err := p.broadcast.Create("catalog", moq.TrackInfo{})
+		check(t, err)
+		check(t, msf.WriteGroup(0, moq.Frame{Payload: []byte(`{"version":1,"tracks":[{"name":"data","role":"video"}]}`)}))
+		p.send(2 * time.Second)
+		check(t, p.catalog.WriteGroup(1, moq.Frame{Payload: []byte(`{"run":"run1"}`)}))
+		p.send(2 * time.Second)
+
+		hang, _ := r.watch(r.replay(replay.Path("cam", "run1")), "catalog.json")
+		p.send(6 * time.Second) // a reader waits for the versions that it has missed
+		if got, want := string(hang()[len(hang())-1].Payload), `"rendition":{"codec":"x"}`; !strings.Contains(got, want) {
+			t.Errorf("catalog %s\nlacks %s", got, want)
+		}
+	})
+}
+
 func TestTimelineTakesLateGroupsAndDropsExpiredOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, start := newRig(t, func(c *conf.Config) { c.Retention.Age = time.Minute }), time.Now()
