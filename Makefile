@@ -98,7 +98,7 @@ timing: programs ## assertions on real time; leave the machine alone meanwhile
 # Each part runs even if an earlier one fails.
 long: programs ## the long forms of e2e, interop and timing; race without -short, and on the API's processes; over an hour
 	@failed=0; \
-	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./cluster ./moq/transport/internal/bbr ./ingest ./internal/hls ./test/e2e ./test/kubernetes ./interop ./test/timing $(REPORT) || failed=1; \
+	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./cluster ./moq/transport/internal/bbr ./ingest ./internal/archive/... ./internal/hls ./test/e2e ./test/kubernetes ./interop ./test/timing $(REPORT) || failed=1; \
 	$(MAKE) --no-print-directory race SHORT= || failed=1; \
 	$(MAKE) --no-print-directory racecontrol || failed=1; \
 	$(MAKE) --no-print-directory quicgo || failed=1; \
