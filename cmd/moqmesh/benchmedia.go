@@ -55,7 +55,6 @@ temporary folder. bench/README.md explains the figures.
 
 // benchArchiveMain is "moqmesh bench archive".
 func benchArchiveMain(ctx context.Context, args []string, std streams) int {
-	defer collectLate(loadMemory)()
 	return report(std, "moqmesh bench archive", benchArchive(ctx, args, std))
 }
 

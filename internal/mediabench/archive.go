@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/proc"
@@ -177,11 +178,17 @@ func (r *ArchiveResult) measureCrash(ctx context.Context, p *programs, rec recor
 	if cmd, err = rec.start(ctx, p); err != nil {
 		return err
 	}
-	r.Start, began = time.Since(began), time.Now()
-	if err := getJSON(ctx, url, new(any)); err != nil {
-		return err
+	r.Start = time.Since(began)
+	var lists [5]time.Duration
+	for i := range lists {
+		began := time.Now()
+		if err := getJSON(ctx, url, new(any)); err != nil {
+			return err
+		}
+		lists[i] = time.Since(began)
 	}
-	r.List = time.Since(began)
+	slices.Sort(lists[:])
+	r.List = lists[len(lists)/2]
 	idle, err := proc.ReadProcess(cmd.Process.Pid)
 	r.IdleMemory = idle.RSS
 	return err

@@ -91,16 +91,22 @@ func (f *film) play(ctx context.Context, w *media.Writer, delay time.Duration) e
 	}
 }
 
+// maxPlays is how often the film is played at a time. Packaging it for each broadcast would take most of the load's processor.
+const maxPlays = 10
+
 // publish plays the film as broadcasts of an origin until ctx ends. They begin spread over a group, as independent encoders do.
 func (f *film) publish(ctx context.Context, p *programs, origin *moq.Origin, broadcasts int) error {
-	for i := range broadcasts {
+	plays := min(broadcasts, maxPlays)
+	for i := range plays {
 		b := moq.NewBroadcast(origin.Cache(), nil)
 		w, err := media.NewWriter(b)
 		if err != nil {
 			return err
 		}
-		origin.Publish(camera(i), b)
-		p.feeding.Go(func() { _ = f.play(ctx, w, 2*time.Second*time.Duration(i)/time.Duration(broadcasts)) }) // a failure shows in what is stored
+		for n := i; n < broadcasts; n += plays {
+			origin.Publish(camera(n), b)
+		}
+		p.feeding.Go(func() { _ = f.play(ctx, w, 2*time.Second*time.Duration(i)/time.Duration(plays)) }) // a failure shows in what is stored
 	}
 	p.feeding.Go(func() {
 		for now := range timing.Ticks(ctx, time.Second) {

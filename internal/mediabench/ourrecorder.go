@@ -23,7 +23,7 @@ import (
 // historyHours is the length of a history.
 const historyHours = 30 * 24
 
-// feedCache is what the publishers of a benchmark keep, in bytes: 30 s of one broadcast, and the newest groups of a hundred.
+// feedCache is what the publishers of a benchmark keep, in bytes: 30 s of each play of the film.
 const feedCache = 128 << 20
 
 // ourRecorder is moqmesh-archive at a relay, which runs with the load.
@@ -56,9 +56,9 @@ func (r *ourRecorder) feed(ctx context.Context, p *programs, broadcasts int) err
 	}
 	r.fed = true
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(feedCache))
-	p.feeding.Go(func() {
-		_ = client.Run(ctx, "http://"+r.relay+"/", client.Config{Origin: origin, Role: lite.RolePublisher}, nil)
-	}) // until ctx ends
+	// One session stands for all encoders, and has the queue of them all.
+	cfg := client.Config{Origin: origin, Role: lite.RolePublisher, Limits: session.Limits{QueueBytes: feedCache}}
+	p.feeding.Go(func() { _ = client.Run(ctx, "http://"+r.relay+"/", cfg, nil) }) // until ctx ends
 	return r.film.publish(ctx, p, origin, broadcasts)
 }
 
