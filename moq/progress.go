@@ -74,7 +74,10 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 		*m = meter{}
 		return p
 	}
-	p.lag = m.take(elapsed, reached, t.info.Timescale)
+	// A catalog has the timestamp 0 in all its frames, and a replay is not read in real time.
+	if lag := m.take(elapsed, reached, t.info.Timescale); reached > 0 && !t.IsReplay() {
+		p.lag = lag
+	}
 	return p
 }
 

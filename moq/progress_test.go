@@ -39,3 +39,37 @@ func TestLag(t *testing.T) {
 		}
 	}
 }
+
+// Data that arrives while the timestamps stand still is lag only if it is live media.
+func TestLagNeedsLiveTimestamps(t *testing.T) {
+	for name, c := range map[string]struct {
+		timestamp    uint64
+		replay, slow bool
+	}{
+		"live media":                     {5000, false, true},
+		"a catalog that is repeated":     {0, false, false},
+		"a replay that is being fetched": {5000, true, false},
+	} {
+		b := NewBroadcast(NewCache(0), nil)
+		b.replay.Store(c.replay)
+		w, err := b.Create("track", TrackInfo{Timescale: 1000})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sub, err := b.Subscribe(TrackKey{Name: "track"}, SubscribeOptions{}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var lag time.Duration
+		for group := range uint64(20) {
+			if err := w.WriteGroup(group, Frame{Timestamp: c.timestamp, Payload: []byte("x")}); err != nil {
+				t.Fatal(err)
+			}
+			b.tracks[TrackKey{Name: "track"}].meter.bytes = 1
+			lag = b.sample(sampleEvery, false).lag
+		}
+		if sub.Close(); lag > maxLag != c.slow {
+			t.Errorf("%s: a lag of %v", name, lag)
+		}
+	}
+}
