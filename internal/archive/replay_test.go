@@ -91,7 +91,7 @@ func TestReplayKeepsTheFormatOfADroppedTrack(t *testing.T) {
 		check(t, err)
 		check(t, msf.WriteGroup(0, moq.Frame{Payload: []byte(`{"version":1,"tracks":[{"name":"data","role":"video"}]}`)}))
 		p.send(2 * time.Second)
-		check(t, p.catalog.WriteGroup(1, moq.Frame{Payload: []byte(`{"run":"run1"}`)}))
+		check(t, p.catalog.WriteGroup(1, moq.Frame{Payload: []byte(`{"run":"run1","video":{"renditions":{"next":{"codec":"y"}}}}`)}))
 		p.send(2 * time.Second)
 
 		hang, _ := r.watch(r.replay(replay.Path("cam", "run1")), "catalog.json")
