@@ -26,6 +26,7 @@ func TestProblemsNameTheKeyAndNoSecret(t *testing.T) {
 		"--push cam=https://a/live/SECRET":                                 "--push",
 		"--push cam=rtmp://a:SECRET/live/x":                                "--push",
 		"--push a=rtmp://a/live/SECRET --push b=rtmp://a/live/SECRET":      "--push",
+		"--push live/*=rtmp://a/live/SECRET":                               "not a pattern",
 		"--push cam=rtmp://user:SECRET@a/live/x":                           "not supported",
 		"--record a/**/**":                                                 "--record",
 		"--retention-age 5s":                                               "--retention-age",

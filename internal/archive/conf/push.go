@@ -54,6 +54,9 @@ func parseDestination(entry string) (d Destination, err error) {
 	if d.Broadcast, err = wire.ParsePath(strings.TrimSpace(name)); err != nil || d.Broadcast == "" || strings.Contains(name, "://") {
 		return Destination{}, malformed
 	}
+	if strings.Contains(d.Broadcast, "*") {
+		return Destination{}, errors.New("want the name of one broadcast, not a pattern")
+	}
 	d.Server, d.Key, _ = strings.Cut(strings.TrimSpace(address), "#")
 	if path, _, _ := strings.Cut(d.Server, "?"); d.Key == "" && strings.Count(path, "/") > 3 {
 		slash := strings.LastIndexByte(path, '/')
