@@ -11,6 +11,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
@@ -60,6 +61,9 @@ func (a *archiveClient) parse(args []string) error {
 	return nil
 }
 
+// named reports whether --name or the URL's path names a broadcast.
+func (a *archiveClient) named() bool { return token.Join(a.base.Path, a.name) != "" }
+
 // address returns the URL of a route for the name.
 func (a *archiveClient) address(route string, query url.Values) *url.URL {
 	u := *a.base
@@ -92,6 +96,9 @@ func (a *archiveClient) call(ctx context.Context, method string, u *url.URL) (*h
 		return res, err
 	}
 	defer func() { _ = res.Body.Close() }()
+	if res.StatusCode == http.StatusNotFound && res.Header.Get(apitypes.ArchiveHeader) == "" {
+		return nil, fmt.Errorf("%s is not an archive: want the address in the setting listen of moqmesh-archive", u.Host)
+	}
 	reason, _ := io.ReadAll(io.LimitReader(res.Body, 300)) // the status says enough without
 	detail := cmp.Or(strings.TrimSpace(string(reason)), res.Status)
 	if res.StatusCode == http.StatusUnauthorized || res.StatusCode == http.StatusForbidden {

@@ -52,7 +52,7 @@ func (c *clip) parse(args []string) error {
 	switch err := c.archive.parse(args); {
 	case err != nil:
 		return err
-	case c.archive.name == "":
+	case !c.archive.named():
 		return c.flags.wrong("--name is missing")
 	case c.output == "":
 		return c.flags.wrong("--output is missing")

@@ -84,7 +84,7 @@ func commands() []command {
 		{"token", "create keys, sign and verify tokens", tokenMain},
 		{"bench", "measure relays under load", benchMain},
 		{"demo", "run a small fleet on this machine, and a page to watch it", demoMain},
-		{"check", "validate a relay's configuration file, or a fleet file", checkMain},
+		{"check", "validate a configuration file, or a fleet file", checkMain},
 		{"version", "print version and commit", versionMain},
 	}
 }

@@ -38,7 +38,7 @@ func (c *recordings) parse(args []string) error {
 	switch err := c.archive.parse(args); {
 	case err != nil:
 		return err
-	case c.open && c.archive.name == "":
+	case c.open && !c.archive.named():
 		return c.flags.wrong("--open needs --name")
 	case !c.open && c.runID != "":
 		return c.flags.wrong("--run needs --open")

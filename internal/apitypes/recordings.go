@@ -57,3 +57,6 @@ type Retention struct {
 	MaxBytes *int64 `json:"max_bytes,omitempty" doc:"absent = as the archive is set"`
 	MaxAgeS  *int64 `json:"max_age_s,omitempty" doc:"absent = as the archive is set"`
 }
+
+// ArchiveHeader is in every response of an archive, so that clients can tell its 404 from that of another server.
+const ArchiveHeader = "Moqmesh-Archive"

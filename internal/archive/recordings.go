@@ -29,6 +29,7 @@ func (s *Server) publicHandler() http.Handler {
 	mux.HandleFunc("POST /open/{name...}", s.open)
 	mux.HandleFunc("GET /clip/{name...}", s.clip)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(apitypes.ArchiveHeader, "1")
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		if !httpgate.CORS(w, r, "GET, HEAD, POST") {

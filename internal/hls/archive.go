@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
@@ -26,11 +27,13 @@ func (s *Service) openRecording(ctx context.Context, broadcast, id, token string
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	id, err := s.askArchive(ctx, broadcast, id, token)
+	cure := "check archive.url and archive.token_file"
 	if err == nil && !s.origin.Appears(ctx, replay.Path(broadcast, id), everything) {
 		err = errors.New("its announcement has not arrived")
+		cure = "give this server and the archive a connect.token_file from 'moqmesh token sign --cluster'"
 	}
 	if err != nil && !errors.Is(err, errNotFound) {
-		s.warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", "check archive.url and archive.token_file")
+		s.warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", cure)
 		err = errArchive
 	}
 	return id, err
@@ -61,6 +64,9 @@ func (s *Service) askArchive(ctx context.Context, broadcast, id, token string) (
 	switch res.StatusCode {
 	case http.StatusOK:
 	case http.StatusNotFound:
+		if res.Header.Get(apitypes.ArchiveHeader) == "" {
+			return "", errors.New("the server at archive.url is not an archive")
+		}
 		return "", errNotFound
 	default:
 		return "", fmt.Errorf("the archive answers %s", res.Status)
