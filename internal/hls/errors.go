@@ -3,6 +3,7 @@ package hls
 import (
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -25,6 +26,7 @@ var (
 	errNoRelay    error = &statusError{http.StatusServiceUnavailable, "no relay is connected"}
 	errFull       error = &statusError{http.StatusServiceUnavailable, "the server has as many broadcasts as it may"}
 	errStopped    error = &statusError{http.StatusServiceUnavailable, "the server has stopped reading the broadcast"}
+	errDetached   error = &statusError{http.StatusServiceUnavailable, "the relay that had the recording is gone"}
 	errArchive    error = &statusError{http.StatusBadGateway, "the archive has not opened the recording"}
 	errUpstream   error = &statusError{http.StatusBadGateway, "the broadcast cannot be read"}
 )
@@ -38,6 +40,11 @@ func public(err error) *statusError {
 		return public(errNotFound)
 	}
 	return public(errUpstream)
+}
+
+// interrupted reports whether an error is one that a change of relays causes.
+func interrupted(err error) bool {
+	return slices.ContainsFunc([]error{errDetached, errNoRelay, moq.ErrClosed, moq.ErrCancelled, moq.ErrUnroutable}, func(e error) bool { return errors.Is(err, e) })
 }
 
 func statusOf(err error) int { return public(err).status }

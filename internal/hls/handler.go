@@ -11,6 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/hls/parts"
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // response is a successful answer.
@@ -47,7 +48,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	s.counts.open.Add(1)
 	defer s.counts.open.Add(-1)
-	answer, err := s.answer(r.Context(), q, r.URL.RawQuery)
+	answer, err := s.answerPatiently(r.Context(), q, r.URL.RawQuery)
 	if r.Context().Err() != nil {
 		panic(http.ErrAbortHandler) // the client has left; returning would send an empty 200
 	}
@@ -68,6 +69,19 @@ func (s *Service) fail(w http.ResponseWriter, err error) {
 	s.counts.failed(e.status)
 	w.Header().Set("Cache-Control", "no-store")
 	http.Error(w, e.text, e.status)
+}
+
+// answerPatiently waits out a change of relays if a request is for a recording. Players would skip the segment.
+func (s *Service) answerPatiently(ctx context.Context, q request, query string) (response, error) {
+	for began := time.Now(); ; {
+		a, err := s.answer(ctx, q, query)
+		if !q.recorded || !interrupted(err) {
+			return a, err
+		}
+		if time.Since(began) >= returnTimeout || timing.Sleep(ctx, retryPeriod) != nil {
+			return a, errDetached
+		}
+	}
 }
 
 func (s *Service) answer(ctx context.Context, q request, query string) (a response, err error) {
@@ -200,11 +214,15 @@ func (x *rendition) load(ctx context.Context, s playlist.Segment) ([]parts.Part,
 		r.mu.Lock()
 		from := r.attached
 		r.mu.Unlock()
-		if from == nil {
+		if from == nil && r.recorded {
+			return nil, errDetached
+		} else if from == nil {
 			return nil, errNotFound
 		}
 		made, err := fetchSegment(from.ctx, from.media, x.field, s.Record, s.Next, fetchTimeout)
-		if err != nil && from.ctx.Err() == nil {
+		if err != nil && r.recorded && (interrupted(err) || from.ctx.Err() != nil || from.media.Broadcast.Err() != nil) {
+			return nil, errDetached
+		} else if err != nil && from.ctx.Err() == nil {
 			r.service.lost(r, s.Track, err)
 		}
 		return made, err

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -107,6 +108,32 @@ func TestRecordingWithHoles(t *testing.T) {
 	})
 }
 
+// Players skip a segment that fails, so requests wait while the server changes relays.
+func TestRecordingThroughAnotherRelay(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, p := w.encoder().slow(), archived(map[string]any{"run": "r", "ended": true})
+		first, second := w.relay(e.b, p), w.relay(e.b, p)
+		e.list()
+		e.play(10 * time.Second)
+		e.close()
+		announcement, s := w.origin.Publish(replay.Path("cam", "r"), first), w.server()
+		w.want(s, "/cam/.rewind/r/video/0.m4s", http.StatusOK)
+
+		first.Close(moq.ErrClosed)
+		time.AfterFunc(time.Second, func() {
+			w.origin.Publish(replay.Path("cam", "r"), second)
+			announcement.Withdraw()
+		})
+		w.want(s, "/cam/.rewind/r/video/1.m4s", http.StatusOK)
+
+		second.Close(moq.ErrClosed)
+		began := time.Now()
+		if w.want(s, "/cam/.rewind/r/video/2.m4s", http.StatusServiceUnavailable); time.Since(began) != returnTimeout {
+			t.Errorf("without another relay the answer took %v", time.Since(began))
+		}
+	})
+}
+
 // roundTripper has a handler answer in the same goroutine.
 type roundTripper struct{ http.HandlerFunc }
 
@@ -134,15 +161,19 @@ func TestOpeningARecording(t *testing.T) {
 				_, _ = fmt.Fprint(answer, `{"run":"r"}`)
 			case "POST /api/open/refused":
 				answer.WriteHeader(http.StatusUnauthorized)
+			case "POST /api/open/relay":
+				answer.WriteHeader(http.StatusNotFound)
 			default:
+				answer.Header().Set(apitypes.ArchiveHeader, "1")
 				answer.WriteHeader(http.StatusNotFound)
 			}
 		}}
 		w.want(s, "/a%20b/.rewind/other/index.m3u8", http.StatusNotFound)
 		w.want(s, "/refused/.rewind/index.m3u8", http.StatusBadGateway)
+		w.want(s, "/relay/.rewind/index.m3u8", http.StatusBadGateway)
 		w.want(s, "/a%20b/.rewind/index.m3u8", http.StatusOK)
 		w.want(s, "/a%20b/.rewind/r/video/1.m4s", http.StatusOK)
-		if calls.Load() != 3 {
+		if calls.Load() != 4 {
 			t.Errorf("%d calls of the archive", calls.Load())
 		}
 	})
