@@ -2,6 +2,7 @@ package feed
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"math"
 	"sync"
@@ -143,6 +144,8 @@ func (t *Track) read(ctx context.Context, init *cmaf.Init, group uint64, first i
 	}
 	if err == nil {
 		err = context.Cause(ctx)
+	} else if failure := t.track.Err(); failure != nil && errors.Is(err, moq.ErrNotFound) { // as all its fetches end then
+		err = failure
 	}
 	yield(Frame{Frame: hlsindex.Frame{Group: group, Index: first}}, err)
 	return false
