@@ -12,16 +12,17 @@ import (
 )
 
 func TestExitStatus(t *testing.T) {
-	usual := "--connect https://127.0.0.1:1/ --folder " + t.TempDir()
+	const connect = "--connect https://127.0.0.1:1/"
+	usual := connect + " --folder " + t.TempDir()
 	for args, want := range map[string]struct {
 		status int
 		says   string
 	}{
-		"--help":                              {0, "--retention-age"},
-		"--retention-agee 1h":                 {2, "--retention-age"},
-		"--connect https://127.0.0.1:1/":      {1, "folder"},
-		usual + " --connect-token-file none":  {1, "connect.token_file"},
-		usual + " --folder /dev/null/archive": {1, "not a directory"},
+		"--help":                                {0, "--retention-age"},
+		"--retention-agee 1h":                   {2, "--retention-age"},
+		connect:                                 {1, "folder"},
+		usual + " --connect-token-file none":    {1, "connect.token_file"},
+		connect + " --folder /dev/null/archive": {1, "not a directory"},
 	} {
 		var out bytes.Buffer
 		if status := run(t.Context(), strings.Fields(args), nil, &out, &out); status != want.status || !strings.Contains(out.String(), want.says) {
