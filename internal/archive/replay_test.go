@@ -51,7 +51,9 @@ func TestReplayFollowsTheBroadcastToItsEnd(t *testing.T) {
 		hang, _ := r.watch(b, "catalog.json")
 		msfs, _ := r.watch(b, "catalog")
 		p.send(2500 * time.Millisecond)
-		check(t, msf.WriteGroup(1, moq.Frame{Payload: []byte(`{"version":1,"isComplete":true,"tracks":[]}`)}))
+		time.AfterFunc(time.Millisecond, func() { // after the other tracks have ended
+			check(t, msf.WriteGroup(1, moq.Frame{Payload: []byte(`{"version":1,"isComplete":true,"tracks":[]}`)}))
+		})
 		p.end()
 		time.Sleep(5 * time.Second) // for which a reader waits for versions that it has missed
 

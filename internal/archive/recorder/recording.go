@@ -292,7 +292,7 @@ func (r *recording) anyFinished() bool {
 	return false
 }
 
-// complete reports whether the publisher has ended the broadcast: all tracks that had content have ended, and so has a catalog or
+// complete reports whether the publisher has ended the broadcast: all tracks that had content have ended, and so have the catalogs or
 // the announcement.
 func (r *recording) complete(withdrawn bool) bool {
 	for name, t := range r.tracks {
@@ -301,7 +301,7 @@ func (r *recording) complete(withdrawn bool) bool {
 		}
 	}
 	for _, err := range r.answered {
-		withdrawn = withdrawn || err == nil
+		withdrawn = withdrawn || err == nil && len(r.answered) == len(catalogTracks) // else the other may have a last version
 	}
 	return withdrawn && r.anyFinished()
 }
