@@ -73,6 +73,9 @@ func (p Process) once(ctx context.Context) (killed bool, err error) {
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = patience
 	if err := cmd.Start(); err != nil {
+		if ctx.Err() != nil {
+			return false, nil
+		}
 		return false, fmt.Errorf("start %s: %w", p.Name, err)
 	}
 	var killer sync.WaitGroup

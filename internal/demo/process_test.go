@@ -90,6 +90,15 @@ func TestProcessStartsAgain(t *testing.T) {
 	}
 }
 
+// The demo may be interrupted at the moment at which a program starts, or starts again.
+func TestProcessIsInterruptedBeforeItStarts(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := (Process{Name: "child", Program: "true", Log: testLog(t, new(strings.Builder))}).Run(ctx); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestProcessIsKilled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r, w := io.Pipe()
