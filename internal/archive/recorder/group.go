@@ -46,6 +46,7 @@ func (*datagram) First() int { return 0 }
 type groupCopy struct {
 	track  *moq.Track
 	w      *store.Writer
+	limit  fetchLimit
 	group  uint64
 	stored int // frames
 }
@@ -93,7 +94,8 @@ func (g *groupCopy) complete(ctx context.Context, live frameReader) (err error) 
 	}
 	for attempt := 1; ; attempt++ {
 		err = g.fetch(ctx)
-		if err == nil || err == errUnwritten || errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrExpired) || attempt == fetchAttempts {
+		final := err == errUnwritten || err == errFetchesBusy || errors.Is(err, moq.ErrNotFound) || errors.Is(err, moq.ErrExpired)
+		if err == nil || final || attempt == fetchAttempts {
 			return err
 		}
 		if err := timing.Sleep(ctx, fetchWait); err != nil {
@@ -107,6 +109,10 @@ func (g *groupCopy) fetch(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
+	if err := g.limit.acquire(ctx); err != nil {
+		return err
+	}
+	defer g.limit.release()
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	fetched, err := g.track.Fetch(ctx, g.group, 0, healPriority)

@@ -13,7 +13,8 @@ const (
 	// maxRefusals is how many groups in a row a publisher may lack, until we conclude that it has none of the older ones either.
 	maxRefusals = 4
 	// sparseSteps is how often in a row numbers may be skipped, until we conclude that the publisher does not count up by one.
-	sparseSteps = 3
+	// denseSteps is how many steps of one in a row prove for good that it does: an overloaded relay skips numbers all the time.
+	sparseSteps, denseSteps = 3, 3
 	// maxHoles bounds the ranges that wait; beyond it the oldest are lost.
 	maxHoles = 1024
 )
@@ -23,8 +24,10 @@ const (
 type holes struct {
 	begun    bool
 	highest  uint64
-	skips    int // steps in a row that have skipped numbers
-	refusals int // in a row
+	dense    bool // the publisher counts up by one
+	ones     int  // steps of one in a row
+	skips    int  // steps in a row that have skipped numbers
+	refusals int  // in a row
 
 	wanted  ranges // due: when to fetch them
 	refused ranges // due: when they are lost
@@ -64,12 +67,13 @@ func (h *holes) saw(now time.Time, group uint64) {
 		h.wanted.remove(group)
 		h.refused.remove(group)
 	case group == h.highest+1:
-		h.highest, h.skips = group, 0
+		h.highest, h.ones, h.skips = group, h.ones+1, 0
+		h.dense = h.dense || h.ones >= denseSteps
 	default:
-		if h.skips++; h.skips <= sparseSteps {
+		if h.skips++; h.dense || h.skips <= sparseSteps {
 			h.wanted = append(h.wanted, hole{store.Gap{From: h.highest + 1, To: group - 1}, now.Add(reorderWait)})
 		}
-		h.highest = group
+		h.highest, h.ones = group, 0
 	}
 	h.giveUp(now, len(h.wanted)-maxHoles)
 }

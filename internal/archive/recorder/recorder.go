@@ -42,6 +42,7 @@ type Config struct {
 type Recorder struct {
 	cfg      Config
 	recheckc chan struct{}
+	fetches  chan struct{} // see fetchLimit
 	repeats  throttle.Lines
 
 	recording atomic.Int64
@@ -53,7 +54,10 @@ type Recorder struct {
 
 // New returns a recorder that has not started.
 func New(cfg Config) *Recorder {
-	return &Recorder{cfg: cfg, recheckc: make(chan struct{}, 1), repeats: throttle.Lines{Every: time.Minute, Change: 10 * time.Second}, followers: make(map[string]*follower)}
+	return &Recorder{
+		cfg: cfg, recheckc: make(chan struct{}, 1), fetches: make(chan struct{}, maxTotalFetches),
+		repeats: throttle.Lines{Every: time.Minute, Change: 10 * time.Second}, followers: make(map[string]*follower),
+	}
 }
 
 // Recording is the number of broadcasts that are being recorded.

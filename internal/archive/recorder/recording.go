@@ -45,6 +45,7 @@ type recording struct {
 	target   *store.Run
 	tracks   map[string]*trackState
 	index    hlsIndex
+	limit    fetchLimit
 
 	work    sync.WaitGroup
 	newsc   chan catalogNews
@@ -66,6 +67,7 @@ type trackResult struct {
 // run records until the publisher has ended its tracks, and then returns nil. changed is closed when the name has another source.
 func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 	r.answered, r.versions, r.tracks = make(map[string]error), make(map[string]*versions), make(map[string]*trackState)
+	r.limit = fetchLimit{make(chan struct{}, maxBroadcastFetches), r.fetches}
 	r.newsc, r.resultc = make(chan catalogNews), make(chan trackResult)
 	ctx, cancel := context.WithCancel(ctx)
 	defer r.close(cancel)
@@ -236,7 +238,7 @@ func (r *recording) start(ctx context.Context, name string) {
 		defer stop()
 		var err error
 		for failures := 1; ; failures++ {
-			c := trackCopy{broadcast: from, run: r.target, name: name, format: format, prove: invented && failures > 1}
+			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1}
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
 			}

@@ -17,8 +17,8 @@ import (
 const (
 	// maxAge is how far behind a copy still wants groups. The publisher's own limit applies as well.
 	maxAge = store.Recent
-	// maxGroups is how many groups of a track are copied at a time, and maxFetches how many of them may be fetched.
-	maxGroups, maxFetches = 256, 8
+	// maxGroups is how many groups of a track are copied at a time.
+	maxGroups = 256
 )
 
 var errTooManyGroups = errors.New("too many groups are open")
@@ -27,6 +27,7 @@ var errTooManyGroups = errors.New("too many groups are open")
 type trackCopy struct {
 	broadcast *moq.Broadcast
 	run       *store.Run
+	limit     fetchLimit
 	name      string
 	format    store.Format // for a track that has none yet
 	prove     bool         // the publisher has to show that this is the track that was recorded so far
@@ -162,7 +163,7 @@ func (c *trackCopy) takeNew(ctx context.Context, sub *moq.Subscription) {
 
 // heal fetches the groups that are due. With all, every missing one is; with pending, so are those of an earlier copy.
 func (c *trackCopy) heal(ctx context.Context, all, pending bool) {
-	for c.fetching < maxFetches && len(c.copying) < maxGroups {
+	for c.fetching < maxBroadcastFetches && len(c.copying) < maxGroups {
 		if pending && len(c.pending) > 0 {
 			c.start(ctx, c.pending[0], nil)
 			c.pending = c.pending[1:]
@@ -185,7 +186,7 @@ func (c *trackCopy) start(ctx context.Context, group uint64, live frameReader) {
 	}
 	c.work.Go(func() {
 		defer cancel(nil)
-		g := groupCopy{track: c.track, w: c.w, group: group}
+		g := groupCopy{track: c.track, w: c.w, limit: c.limit, group: group}
 		c.donec <- groupResult{group, live == nil, g.copy(ctx, live)}
 	})
 }
