@@ -283,6 +283,7 @@ func dialAddr(ctx context.Context, u *url.URL, addr *net.UDPAddr, cfg DialConfig
 		return nil, err
 	}
 	control(c, cfg.Congestion)
+	allowBacklog(c)
 	context.AfterFunc(c.Context(), func() {
 		time.AfterFunc(100*time.Millisecond, func() { tr.Close(); pc.Close() })
 	})

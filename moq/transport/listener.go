@@ -242,6 +242,7 @@ func (l *Listener) awaitHandshake(ctx context.Context, c *quic.Conn) bool {
 	}
 	completed(c)
 	control(c, l.cfg.Congestion)
+	allowBacklog(c)
 	return true
 }
 
