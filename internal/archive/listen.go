@@ -3,21 +3,17 @@ package archive
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"golang.org/x/net/netutil"
+	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
 	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 )
 
 const (
@@ -42,19 +38,9 @@ func (l listeners) close() {
 }
 
 func (s *Server) listen(ctx context.Context, cfg conf.Config) (err error) {
-	open := func(key, kind string, addr config.HostPort, limit int) (net.Listener, error) {
-		if addr == "" {
-			return nil, nil
-		}
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", string(addr))
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", key, err)
-		}
-		s.log.Info("listening", "kind", kind, "addr", l.Addr().String())
-		return netutil.LimitListener(l, limit), nil
-	}
 	l := &s.listeners
-	if l.public, err = open("listen", "http", cfg.Listen, maxClients); err != nil {
+	public := httpserve.Port{Key: "listen", Kind: "http", Addr: cfg.Listen, Connections: maxClients}
+	if l.public, err = public.Listen(ctx, s.log); err != nil {
 		return err
 	}
 	if cfg.TLS.Cert != "" {
@@ -66,7 +52,7 @@ func (s *Server) listen(ctx context.Context, cfg conf.Config) (err error) {
 		}
 		l.public = tls.NewListener(l.public, l.certificate.TLS("h2", "http/1.1"))
 	}
-	l.internal, err = open("internal_listen", "internal", cfg.InternalListen, maxOperators)
+	l.internal, err = httpserve.Port{Key: "internal_listen", Kind: "internal", Addr: cfg.InternalListen, Connections: maxOperators}.Listen(ctx, s.log)
 	return err
 }
 
@@ -82,43 +68,14 @@ func (s *Server) serve(ctx context.Context) error {
 	})
 	for l, handler := range map[net.Listener]http.Handler{s.listeners.public: s.publicHandler(), s.listeners.internal: s.internalHandler()} {
 		if l != nil {
-			g.Go(func() error { return s.serveHTTP(ctx, l, handler) })
+			server := httpserve.NewServer(handler, requestTimeout, requestTimeout, s.log)
+			server.BaseContext = func(net.Listener) context.Context { return ctx } // so handlers end with ctx, and are then metered
+			g.Go(func() error { return httpserve.Serve(ctx, server, l, time.Second) })
 		}
 	}
 	return g.Wait()
 }
 
-func (s *Server) serveHTTP(ctx context.Context, l net.Listener, handler http.Handler) error {
-	server := &http.Server{
-		Handler: handler, BaseContext: func(net.Listener) context.Context { return ctx },
-		ReadHeaderTimeout: requestTimeout, WriteTimeout: requestTimeout, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
-		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	stopped := make(chan struct{})
-	stop := context.AfterFunc(ctx, func() {
-		defer close(stopped)
-		ending, cancel := context.WithTimeout(context.Background(), time.Second) // handlers end with ctx, and are then metered
-		defer cancel()
-		_ = server.Shutdown(ending)
-		_ = server.Close()
-	})
-	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) && stop() {
-		return err
-	}
-	<-stopped
-	return nil
-}
-
 func (s *Server) internalHandler() http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(s.registry(), promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") })
-	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, _ *http.Request) {
-		if err := s.link.Ready(); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		_, _ = io.WriteString(w, "ok\n")
-	})
-	return mux
+	return httpserve.Internal(prometheus.CollectorFunc(s.collect), s.link.Ready)
 }

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/moqmesh/moqmesh/internal/archive/push"
 	"github.com/moqmesh/moqmesh/internal/build"
@@ -94,12 +93,6 @@ var Metrics = []Metric{
 	perDestination("failures_total", "Connections to a destination that failed.", true, func(d push.Status) uint64 { return d.Failures }),
 	counter("api_failures_total", "Requests to the control API that failed.", func(s *Server) *atomic.Uint64 { return &s.counts.apiFailures }),
 	counter("requests_refused_total", "HTTP requests that were answered with an error.", func(s *Server) *atomic.Uint64 { return &s.counts.refused }),
-}
-
-func (s *Server) registry() *prometheus.Registry {
-	r := prometheus.NewRegistry()
-	r.MustRegister(prometheus.CollectorFunc(s.collect), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return r
 }
 
 func (s *Server) collect(out chan<- prometheus.Metric) {

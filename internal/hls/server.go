@@ -5,27 +5,24 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"golang.org/x/net/netutil"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/certs/acme"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/notify"
 	"github.com/moqmesh/moqmesh/internal/relaylink"
 )
 
 const (
+	// requestTimeout is how long a client may take to send the headers of a request.
+	requestTimeout = 10 * time.Second
 	// responseTimeout is how long a request may wait and its response take.
 	responseTimeout = startTimeout + time.Minute
 	// shutdownTimeout is how long responses may take to finish when the server stops.
@@ -92,7 +89,7 @@ func (s *Server) Run(ctx context.Context) error {
 		err = s.listen(ctx, g, "tls.listen", "https", s.cfg.TLS.Listen, s.service)
 	}
 	if err == nil {
-		err = s.listen(ctx, g, "internal_listen", "internal", s.cfg.InternalListen, s.internal())
+		err = s.listen(ctx, g, "internal_listen", "internal", s.cfg.InternalListen, httpserve.Internal(collector{s.service}, s.link.Ready))
 	}
 	for _, task := range s.tasks {
 		working.Go(func() { task(tasks) })
@@ -109,52 +106,18 @@ func (s *Server) Run(ctx context.Context) error {
 
 // listen opens a listener, if it has an address, and serves it in g until ctx ends.
 func (s *Server) listen(ctx context.Context, g *errgroup.Group, key, kind string, addr config.HostPort, h http.Handler) error {
-	if addr == "" {
-		return nil
+	l, err := httpserve.Port{Key: key, Kind: kind, Addr: addr, Connections: s.cfg.Limits.Connections}.Listen(ctx, s.log)
+	if l == nil {
+		return err
 	}
-	l, err := net.Listen("tcp", string(addr))
-	if err != nil {
-		return fmt.Errorf("%s: %w", key, err)
-	}
-	s.log.Info("listening", "kind", kind, "addr", l.Addr().String())
-	server := &http.Server{
-		Handler: h, ReadHeaderTimeout: 10 * time.Second, WriteTimeout: responseTimeout, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
-		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 250}, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	if l = netutil.LimitListener(l, s.cfg.Limits.Connections); kind == "https" {
+	if kind == "https" {
 		l = tls.NewListener(l, s.store.TLS("h2", "http/1.1"))
 	}
 	g.Go(func() error {
-		if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+		if err := httpserve.Serve(ctx, httpserve.NewServer(h, requestTimeout, responseTimeout, s.log), l, shutdownTimeout); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 		return nil
 	})
-	g.Go(func() error {
-		<-ctx.Done()
-		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
-		defer cancel()
-		if server.Shutdown(closing) != nil {
-			return server.Close()
-		}
-		return nil
-	})
 	return nil
-}
-
-// internal serves what operators and their programs ask for.
-func (s *Server) internal() http.Handler {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(collector{s.service}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") })
-	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, _ *http.Request) {
-		if err := s.link.Ready(); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		_, _ = io.WriteString(w, "ready\n")
-	})
-	return mux
 }
