@@ -56,8 +56,9 @@ func (r *ourRecorder) feed(ctx context.Context, p *programs, broadcasts int) err
 	}
 	r.fed = true
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(feedCache))
-	// One session stands for all encoders, and has the queue of them all.
-	cfg := client.Config{Origin: origin, Role: lite.RolePublisher, Limits: session.Limits{QueueBytes: feedCache}}
+	// One session stands for all encoders, and has the limits of them all.
+	limits := session.Limits{QueueBytes: feedCache, Subscriptions: broadcasts * session.DefaultLimits.Subscriptions, Requests: broadcasts * session.DefaultLimits.Requests}
+	cfg := client.Config{Origin: origin, Role: lite.RolePublisher, Limits: limits}
 	p.feeding.Go(func() { _ = client.Run(ctx, "http://"+r.relay+"/", cfg, nil) }) // until ctx ends
 	return r.film.publish(ctx, p, origin, broadcasts)
 }
