@@ -2,6 +2,8 @@ package relaylink
 
 import (
 	"context"
+	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/url"
 	"strings"
@@ -79,6 +81,13 @@ func (c Config) token() (string, error) {
 		return "", fmt.Errorf("%s holds no token: want the output of 'moqmesh token sign --cluster'", c.TokenFile)
 	}
 	return token, nil
+}
+
+// claimsCluster reports whether a token with three parts has the claim "cluster". Only relays can verify it.
+func claimsCluster(token string) bool {
+	var claims struct{ Cluster bool }
+	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
+	return err == nil && json.Unmarshal(payload, &claims) == nil && claims.Cluster
 }
 
 // addresses returns the URLs to dial. Those without a token of their own get the one from the file.

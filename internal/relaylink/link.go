@@ -22,6 +22,10 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
+// maxRequests is how many subscriptions, and how many fetches, a relay can have open here. It asks for all of its viewers, so
+// the limits for one client do not fit; relays allow each other as many.
+const maxRequests = 100_000
+
 // Options say what a service does at its relays.
 type Options struct {
 	// Publishes: it announces broadcasts, and is connected to all relays at once. Otherwise it is connected to one at a time.
@@ -44,8 +48,13 @@ type Link struct {
 
 // New reads the files of a valid configuration. It dials nothing yet.
 func New(ctx context.Context, cfg Config, opts Options) (*Link, error) {
-	if _, err := cfg.token(); err != nil {
+	token, err := cfg.token()
+	if err != nil {
 		return nil, fmt.Errorf("connect.token_file: %w", err)
+	}
+	if token != "" && !claimsCluster(token) && cfg.TLS.Cert == "" {
+		opts.Log.Warn("the token is not that of a member of the cluster: relays may treat us as a viewer, and ignore replays",
+			"file", cfg.TokenFile, "cure", "sign one with 'moqmesh token sign --cluster'")
 	}
 	settings := cfg.TLS.client()
 	settings.Log = opts.Log
@@ -94,6 +103,7 @@ func (l *Link) connect(ctx context.Context) error {
 	// Upstream keeps relays from routing each other's broadcasts through us. The short waits are for publishers' caches,
 	// which have what we missed for only 30 s.
 	cfg := client.Config{Origin: l.Origin, Role: lite.RoleSubscriber, Upstream: true, Log: l.opts.Log, Initial: 250 * time.Millisecond, Max: 2 * time.Second}
+	cfg.Limits = session.Limits{Subscriptions: maxRequests, Requests: maxRequests, Opening: maxRequests / 10}
 	if l.opts.Publishes {
 		cfg.Role = 0
 	}
