@@ -65,6 +65,10 @@ func (c *recordings) run(ctx context.Context, std streams) error {
 			return err
 		}
 		if all = append(all, page.Recordings...); page.Next == "" || page.Next == after {
+			if len(all) == 0 && !c.json {
+				_, err := fmt.Fprintln(std.err, "no recordings, or none that this token may rewind")
+				return err
+			}
 			return c.print(std.out, all)
 		}
 		after = page.Next
