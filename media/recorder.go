@@ -224,7 +224,7 @@ func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
 func (t *recorded) parse(frame []byte) (samples []Sample, err error) {
 	data, offset := &cmaf.MediaData{Bytes: frame}, 0
 	for kind, content := range boxes(frame) {
-		if kind == "moof" && len(samples) < cmaf.MaxSamples {
+		if kind == "moof" {
 			all, err := parseFragment(content, int64(offset), data, []*mp4Track{t.source})
 			for _, s := range all {
 				if err := t.source.entries[0].normalize(&s.Sample); err != nil {

@@ -1,6 +1,8 @@
 package cmaf
 
 import (
+	"encoding/binary"
+	"slices"
 	"testing"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
@@ -52,6 +54,48 @@ func TestRoundTrip(t *testing.T) {
 		if _, err := init.Samples(nil, frame[:n]); err == nil {
 			t.Errorf("a frame cut after %d of %d bytes is accepted", n, len(frame))
 		}
+	}
+}
+
+// emptyRun returns a moof whose trun has so many samples of 10 units, without fields and without bytes.
+func emptyRun(track, count uint32) []byte {
+	words := func(all ...uint32) (b []byte) {
+		for _, w := range all {
+			b = binary.BigEndian.AppendUint32(b, w)
+		}
+		return b
+	}
+	return Box("moof", Box("traf", Box("tfhd", words(tfhdDuration, track, 10)), Box("trun", words(0, count))))
+}
+
+// The limit holds for a frame as a whole, and for samples that are skipped.
+func TestSamplesOfAllFragmentsCount(t *testing.T) {
+	init, err := ParseInit(testInit(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, track := range []uint32{7, 8} {
+		frame := slices.Concat(AppendFragment(nil, 1, 7, testSamples), emptyRun(track, MaxSamples/2), emptyRun(track, MaxSamples/2-2))
+		if got, err := init.Samples(nil, frame); err != nil || len(got) != 2 {
+			t.Errorf("track %d, at the limit: %d samples, %v", track, len(got), err)
+		}
+		if _, err := init.Samples(nil, append(frame, emptyRun(track, 1)...)); err == nil {
+			t.Errorf("track %d: a frame of %d samples is accepted", track, MaxSamples+1)
+		}
+	}
+}
+
+// Samples that take no bytes take no time either. One by one, these would take minutes.
+func TestEmptyRuns(t *testing.T) {
+	const frames = 200_000
+	moof, track := Child(emptyRun(7, MaxSamples), "moof"), &Track{ID: 7}
+	for range frames {
+		if err := ParseFragment(moof, 0, &MediaData{}, []*Track{track}, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := int64(frames * MaxSamples * 10); track.DTS != want {
+		t.Errorf("the next DTS is %d, want %d", track.DTS, want)
 	}
 }
 

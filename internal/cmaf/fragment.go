@@ -9,11 +9,12 @@ import (
 // ErrOutside is the error for a sample whose bytes are not in the input.
 var ErrOutside = errors.New("a sample lies outside the media data")
 
-// MediaData is the content of an mdat.
+// MediaData is the content of an mdat, or a frame with several.
 type MediaData struct {
 	Bytes  []byte
 	Offset int64 // of Bytes in the input
 	used   int64 // by the samples so far, which do not overlap
+	count  int64 // of the samples that fragments have listed, also for tracks that are skipped
 }
 
 // Sample returns the bytes at an offset of the input. All calls together return no more than there is.
@@ -40,7 +41,7 @@ type Track struct {
 	DTS      int64 // of the next sample, unless its fragment says otherwise
 }
 
-// MaxSamples bounds the samples of a fragment: ten minutes of video and audio.
+// MaxSamples bounds the samples of all fragments that share a MediaData: ten minutes of video and audio.
 const MaxSamples = 1 << 16
 
 // The flags of tfhd, of trun and of a sample (sections 8.8.7, 8.8.8 and 8.8.3).
@@ -58,7 +59,6 @@ type fragmentParser struct {
 	data   *MediaData
 	offset int64 // where the data of the last sample ends
 	track  int   // index of the current one; -1 = it is skipped
-	count  int64 // also of tracks that are skipped
 	yield  func(track int, description uint32, s Sample)
 }
 
@@ -107,13 +107,19 @@ func ParseFragment(moof []byte, offset int64, data *MediaData, tracks []*Track, 
 func (p *fragmentParser) run(trun []byte, base int64, t *Track, defaults Defaults) error {
 	f, _, flags := fullBox(trun)
 	count := f.uint32()
-	if p.count += int64(count); p.count > MaxSamples {
-		return fmt.Errorf("a fragment of %d samples, limit %d", p.count, MaxSamples)
+	if p.data.count += int64(count); p.data.count > MaxSamples {
+		return fmt.Errorf("a fragment of %d samples, limit %d", p.data.count, MaxSamples)
 	}
 	if flags&trunOffset != 0 {
 		p.offset = base + int64(int32(f.uint32()))
 	}
 	sampleFlags := f.optional(flags&trunFirstFlags, defaults.Flags)
+	if flags&(trunDuration|trunSize|trunFlags|trunComposition) == 0 && (p.track < 0 || defaults.Size == 0) && !f.short {
+		// Nothing is read or yielded, so the size of the input would not bound a loop.
+		p.offset += int64(count) * int64(defaults.Size)
+		t.DTS += int64(count) * int64(defaults.Duration)
+		return nil
+	}
 	for range count {
 		s := Sample{DTS: t.DTS, Duration: f.optional(flags&trunDuration, defaults.Duration)}
 		size := int64(f.optional(flags&trunSize, defaults.Size))

@@ -59,9 +59,6 @@ func (i *Init) Samples(dst []Sample, frame []byte) ([]Sample, error) {
 	first, offset := len(dst), 0
 	for name, content := range Boxes(frame) {
 		if name == "moof" {
-			if len(dst)-first >= MaxSamples {
-				return dst, errors.New("too many samples in a frame")
-			}
 			err := ParseFragment(content, int64(offset), data, tracks, func(_ int, _ uint32, s Sample) {
 				s.Key = s.Key || !i.Video
 				dst = append(dst, s)
