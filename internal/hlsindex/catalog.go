@@ -1,9 +1,11 @@
 package hlsindex
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -81,15 +83,40 @@ type renditionJSON struct {
 	HLS       json.RawMessage
 }
 
+// maxMembers bounds the renditions of a catalog, and the tracks of a replay.
+const maxMembers = 1 << 14
+
+// boundedMap is a JSON object with at most maxMembers members. It is refused before more take memory.
+type boundedMap[T any] map[string]T
+
+func (m *boundedMap[T]) UnmarshalJSON(b []byte) error {
+	in := json.NewDecoder(bytes.NewReader(b))
+	if start, _ := in.Token(); start != nil && start != json.Delim('{') { // b is valid JSON
+		return errors.New("want an object of tracks")
+	}
+	for *m = make(boundedMap[T]); in.More(); {
+		if len(*m) == maxMembers {
+			return fmt.Errorf("more than %d tracks", maxMembers)
+		}
+		key, _ := in.Token()
+		var value T
+		if err := in.Decode(&value); err != nil {
+			return err
+		}
+		(*m)[fmt.Sprint(key)] = value
+	}
+	return nil
+}
+
 // ParseCatalog reads a hang catalog.
 func ParseCatalog(b []byte) (Catalog, error) {
 	var root struct {
 		Run          string
-		Video, Audio struct{ Renditions map[string]renditionJSON }
+		Video, Audio struct{ Renditions boundedMap[renditionJSON] }
 		Replay       struct {
 			Run    string
 			Ended  bool
-			Tracks map[string]struct{ StartMs float64 }
+			Tracks boundedMap[struct{ StartMs float64 }]
 		}
 	}
 	if err := json.Unmarshal(b, &root); err != nil {

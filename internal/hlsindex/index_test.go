@@ -3,6 +3,8 @@ package hlsindex
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +93,64 @@ func TestDecoderRefuses(t *testing.T) {
 			t.Errorf("a record with %s is accepted", c[1])
 		}
 	}
+}
+
+func TestRecordsOfAFrameAreBounded(t *testing.T) {
+	m := message{Offset: new(uint64)}
+	for i := range int64(maxRecords + 1) {
+		m.Records = append(m.Records, Record{Sequence: uint64(i), Track: "v", Timescale: 1, DTS: i, Init: []byte{1}, Previous: Summary{End: i}})
+	}
+	for n, accepted := range map[int]bool{0: true, maxRecords: true, maxRecords + 1: false} {
+		frame, _ := json.Marshal(message{Offset: m.Offset, Records: m.Records[:n]})
+		if records, err := new(Decoder).Decode(frame); (err == nil) != accepted || accepted && len(records) != n {
+			t.Errorf("%d of %d records, %v", len(records), n, err)
+		}
+	}
+}
+
+// A frame of the greatest size is refused before it takes many times that in memory.
+func TestHugeListsAreRefused(t *testing.T) {
+	const catalogStart, entry = `{"video":{"renditions":{"":{}`, `,"%x":{}`
+	records := []byte(`{"offset":0,"records":[{}` + strings.Repeat(",{}", maxMessage/3-20) + "]}")
+	catalog := []byte(catalogStart)
+	for i := 0; len(catalog) < maxMessage-20; i++ {
+		catalog = fmt.Appendf(catalog, entry, i)
+	}
+	catalog = append(catalog, "}}}"...)
+	for name, read := range map[string]func() error{
+		"index":   func() error { _, err := new(Decoder).Decode(records); return err },
+		"catalog": func() error { _, err := ParseCatalog(catalog); return err },
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		err := read()
+		runtime.ReadMemStats(&after)
+		if used := after.TotalAlloc - before.TotalAlloc; err == nil || used > 5*maxMessage {
+			t.Errorf("%s: %d MB are allocated, and the error is %v", name, used/1e6, err)
+		}
+	}
+}
+
+// A checkpoint stays within what readers accept, however often a large init segment changes.
+func TestLargeCheckpoint(t *testing.T) {
+	b := moq.NewBroadcast(moq.NewCache(0), nil)
+	a := NewAuthor(b, Options{})
+	for i := range int64(groupRecords + 1) {
+		init := []byte{0}
+		if i >= groupRecords-13 {
+			init = make([]byte, maxInit)
+		}
+		init[0] = byte(i)
+		at := 2000 * i
+		if err := errors.Join(a.Tracks([]Track{{"a", false, 1000, init}}),
+			a.Frame(time.UnixMilli(at), "a", Frame{Group: uint64(i), DTS: at, PTS: at, Last: at + 999, End: at + 2000, Samples: 2, Size: 1})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := a.Close(); err != nil {
+		t.Fatal(err)
+	}
+	checkGroup(t, written(t, b, "audio.hls")[1])
 }
 
 // FuzzDecoder: whatever two groups hold, the list that they make is consecutive, and its segments have a duration.

@@ -32,7 +32,8 @@ const (
 	minKept, maxKept = 16, 256
 	// groupRecords is after how many records the next group begins.
 	groupRecords = 32
-	maxMessage   = 4 << 20
+	// maxMessage and maxRecords bound a frame.
+	maxMessage, maxRecords = 4 << 20, 4 * maxKept
 )
 
 // trackInfo gives an index the priority over media, so that a record arrives before its segment's first frame.
@@ -54,25 +55,33 @@ func (w *writer) push(r Record) error {
 	for n := len(w.recent); n > maxKept || n > minKept && r.Date-w.recent[1].Date >= keepTime.Milliseconds(); n-- {
 		w.recent = w.recent[1:]
 	}
-	m := message{Push: new(w.compact(len(w.recent) - 1))}
+	payload, err := json.Marshal(message{Push: new(w.compact(len(w.recent) - 1))})
 	if w.pushes++; w.group == nil || w.pushes == groupRecords {
-		m, w.pushes = message{Offset: &w.recent[0].Sequence, Rendition: w.about}, 0
-		for i := range w.recent {
-			m.Records = append(m.Records, w.compact(i))
-		}
 		w.closeGroup()
-		var err error
 		if w.group, err = w.track.Group(w.next); err != nil {
 			return err
 		}
-		w.next++
+		w.next, w.pushes = w.next+1, 0
+		payload, err = w.checkpoint()
 	}
-	payload, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
 	w.stamp = max(w.stamp, r.PTS)
 	return w.group.WriteFrame(moq.Frame{Timestamp: uint64(w.stamp), Payload: payload})
+}
+
+// checkpoint restates the recent records. If their init segments are too large for that, it forgets the oldest.
+func (w *writer) checkpoint() ([]byte, error) {
+	for ; ; w.recent = w.recent[len(w.recent)/2:] {
+		m := message{Offset: &w.recent[0].Sequence, Rendition: w.about}
+		for i := range w.recent {
+			m.Records = append(m.Records, w.compact(i))
+		}
+		if payload, err := json.Marshal(m); len(payload) <= maxMessage || len(w.recent) == 1 {
+			return payload, err
+		}
+	}
 }
 
 // compact returns a recent record without the init segment of its predecessor.
@@ -103,7 +112,10 @@ func (d *Decoder) Decode(frame []byte) ([]*Record, error) {
 	if len(frame) > maxMessage {
 		return nil, fmt.Errorf("HLS index: a frame of %d bytes, limit %d", len(frame), maxMessage)
 	}
-	var m message
+	var m struct {
+		message
+		Records json.RawMessage `json:"records"` // decoded at once, each "{}," would take a whole Record
+	}
 	if err := json.Unmarshal(frame, &m); err != nil {
 		return nil, fmt.Errorf("HLS index: %w", err)
 	}
@@ -114,31 +126,56 @@ func (d *Decoder) Decode(frame []byte) ([]*Record, error) {
 		if d.begun, d.next, d.about = true, *m.Offset, m.Rendition; m.Start != nil {
 			d.next = *m.Start
 		}
+		return d.checkpoint(m.Records)
 	case m.Push != nil:
-		m.Records = []Record{*m.Push}
-	default: // a pop: readers decide for themselves what to keep
-		return nil, nil
-	}
-	records := make([]*Record, len(m.Records))
-	for i, r := range m.Records {
-		if err := d.accept(&r); err != nil {
-			return nil, fmt.Errorf("HLS index: record %d: %w", d.next, err)
+		if err := d.accept(m.Push); err != nil {
+			return nil, err
 		}
-		records[i], d.last = &r, &r
-		d.next++
+		return []*Record{m.Push}, nil
+	}
+	return nil, nil // a pop: readers decide for themselves what to keep
+}
+
+// checkpoint reads a JSON array of records, and checks each before it reads the next.
+func (d *Decoder) checkpoint(array []byte) (records []*Record, err error) {
+	in := json.NewDecoder(bytes.NewReader(array))
+	if start, _ := in.Token(); start == nil { // null, or absent
+		return nil, nil
+	} else if start != json.Delim('[') {
+		return nil, errors.New("HLS index: want an array of records")
+	}
+	for in.More() {
+		if len(records) == maxRecords {
+			return nil, fmt.Errorf("HLS index: a frame of more than %d records", maxRecords)
+		}
+		r := new(Record)
+		if err := in.Decode(r); err != nil {
+			return nil, fmt.Errorf("HLS index: %w", err)
+		}
+		if err := d.accept(r); err != nil {
+			return nil, err
+		}
+		records = append(records, r)
 	}
 	return records, nil
 }
 
-func (d *Decoder) accept(r *Record) error {
-	if r.Sequence != d.next {
-		return fmt.Errorf("it has the number %d", r.Sequence)
+// accept checks the next record, and completes it.
+func (d *Decoder) accept(r *Record) (err error) {
+	switch {
+	case r.Sequence != d.next:
+		err = fmt.Errorf("it has the number %d", r.Sequence)
+	case d.last == nil:
+		err = r.check()
+	default:
+		if len(r.Init) == 0 {
+			r.Init = d.last.Init
+		}
+		err = errors.Join(r.check(), r.follows(d.last))
 	}
-	if d.last == nil {
-		return r.check()
+	if err != nil {
+		return fmt.Errorf("HLS index: record %d: %w", d.next, err)
 	}
-	if len(r.Init) == 0 {
-		r.Init = d.last.Init
-	}
-	return errors.Join(r.check(), r.follows(d.last))
+	d.last, d.next = r, d.next+1
+	return nil
 }
