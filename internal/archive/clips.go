@@ -181,7 +181,6 @@ func describeClip(h http.Header, run *store.Run, c *clip.Clip) {
 	h.Set("Moqmesh-Run", run.ID)
 	h.Set("Moqmesh-From", from)
 	h.Set("Moqmesh-To", to)
-	h.Add("Access-Control-Expose-Headers", "Content-Disposition, Content-Range, ETag, Link, Moqmesh-Run, Moqmesh-From, Moqmesh-To")
 }
 
 func (s *Server) refuseClip(w http.ResponseWriter, err error) {

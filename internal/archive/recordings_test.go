@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -84,6 +85,19 @@ func testTokens(t *testing.T) {
 			t.Errorf("%.60s: %d with %d recordings, want %d with %d", c.request, got.Code, listed, c.status, c.listed)
 		}
 	}
+}
+
+// Pages of other origins can read every header, of errors too.
+func TestHeadersAreExposed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		for _, target := range []string{"/recordings", "/clip/none", "/other"} {
+			h := r.call("GET", target).Header()
+			if exposed := h.Get("Access-Control-Expose-Headers"); !slices.Contains(strings.Split(exposed, ", "), "*") || h.Get("Access-Control-Allow-Origin") != "*" {
+				t.Errorf("%s: %v", target, h)
+			}
+		}
+	})
 }
 
 func TestListHasPages(t *testing.T) {

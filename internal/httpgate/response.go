@@ -73,5 +73,6 @@ func CORS(w http.ResponseWriter, r *http.Request, methods string) (answered bool
 	return true
 }
 
-// Values of headers, shared by all responses.
-var anyOrigin, exposed = []string{"*"}, []string{"Age, Date, Content-Range"}
+// Values of headers, shared by all responses. "*" exposes every header to a request without cookies (Fetch standard, "HTTP
+// responses" of the CORS protocol); the names are for players on browsers too old to know it.
+var anyOrigin, exposed = []string{"*"}, []string{"Age, Date, Content-Range, *"}
