@@ -5,14 +5,16 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
 )
 
 // indexer publishes where the HLS segments of a Writer's tracks begin.
 type indexer struct {
 	*hlsindex.Author
-	now   time.Time // of the current sample
-	named bool      // the catalog names the index tracks
+	now     time.Time     // of the current sample
+	named   bool          // the catalog names the index tracks
+	samples []cmaf.Sample // a buffer
 }
 
 func newIndexer(w *Writer) *indexer {
@@ -37,11 +39,16 @@ func (x *indexer) list(tracks []*outgoing) error {
 
 // add takes the frame of size bytes that a track has just written.
 func (x *indexer) add(o *outgoing, size int, samples []Sample) error {
-	first, last := samples[0], samples[len(samples)-1]
-	return indexError(x.Frame(x.now, o.name, hlsindex.Frame{
-		Group: o.number, Index: o.frames - 1, DTS: first.DTS, PTS: first.PTS, Last: last.DTS, End: last.DTS + int64(last.Duration),
-		Samples: len(samples), Size: size,
-	}))
+	x.samples = x.samples[:0]
+	for _, s := range samples {
+		x.samples = append(x.samples, cmaf.Sample{DTS: s.DTS, PTS: s.PTS, Duration: s.Duration, Payload: s.Payload})
+	}
+	for piece := range hlsindex.Pieces(o.number, o.frames-1, size, o.Timescale, x.samples) {
+		if err := x.Frame(x.now, o.name, piece); err != nil {
+			return indexError(err)
+		}
+	}
+	return nil
 }
 
 // close ends the index. A broadcast that was too short to name it in a catalog does so now, for its recording.
@@ -53,9 +60,8 @@ func (x *indexer) close(w *Writer) error {
 	return errors.Join(err, indexError(x.Close()))
 }
 
-// indexError returns the errors that end a broadcast. A frame that HLS cannot place is still good for everybody else.
 func indexError(err error) error {
-	if err == nil || errors.Is(err, hlsindex.ErrTime) {
+	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("HLS index: %w", err)

@@ -105,6 +105,9 @@ func readFrames(ctx context.Context, track *feed.Track, init *cmaf.Init, from *h
 			if r.err = err; err != nil {
 				return
 			}
+			if from.Compare(f.Frame) > 0 { // a piece of the segment before
+				continue
+			}
 			select {
 			case frames <- f:
 			case <-ctx.Done():

@@ -94,7 +94,7 @@ func (x *rendition) deleted(r *hlsindex.Record) bool {
 // deletedLocked reports whether a segment is older than the recording of its track.
 func (x *rendition) deletedLocked(r *hlsindex.Record) bool {
 	start, recorded := x.run.catalog.Starts[r.Track]
-	return !recorded && len(x.run.catalog.Starts) > 0 || r.PTS < start.Milliseconds()-1 // both are rounded
+	return !recorded && len(x.run.catalog.Starts) > 0 || !r.Restarted && r.PTS < start.Milliseconds()-1 // both are rounded
 }
 
 // addRecorded lists the segments that more completes after last, and returns the new last record. Segments whose groups a timeline

@@ -114,6 +114,9 @@ func (s *Service) ownSources(live feed.Source, broadcast string) sources {
 		s.warn("long group", "an HLS segment begins without a key frame", "broadcast", broadcast, "track", track,
 			"cure", "have the encoder send key frames at a fixed interval, or raise index.target")
 	}}
+	opts.BadTime = func(track string, err error) {
+		s.warn("timestamps", "bad timestamps for HLS", "broadcast", broadcast, "track", track, "err", err)
+	}
 	catalogs := func(ctx context.Context, take func(hlsindex.Catalog) error) error {
 		context.AfterFunc(ctx, func() { local.Close(moq.ErrClosed) })
 		return indexer.Run(ctx, live, hlsindex.NewAuthor(local, opts), func(c hlsindex.Catalog) {

@@ -32,13 +32,18 @@ type Options struct {
 	Foreign bool
 	// LongGroup is called when a video segment has to begin without a key frame; nil = nobody listens.
 	LongGroup func(track string, target time.Duration)
+	// BadTime is called when the timestamps of a track go back, or a frame is left out; nil = nobody listens.
+	BadTime func(track string, err error)
 }
 
 // ForeignSuffix ends the names of the indexes of somebody else's broadcast.
 const ForeignSuffix = ".moqmesh.hls"
 
-// ErrTime is the error for a frame whose time is out of range, or more than a second before that of the last. It is left out.
-var ErrTime = errors.New("the timestamps of a track go back, or are out of range")
+// What Options.BadTime is told.
+var (
+	errBack  = errors.New("timestamps go back; playlists continue after a discontinuity")
+	errRange = errors.New("a frame is left out: its timestamps are out of range, or it lasts too long")
+)
 
 const (
 	// Groups shorter than this share a segment. The first value is below the shortest audio group of package media, so that
@@ -56,10 +61,7 @@ type Author struct {
 
 	target, part time.Duration // 0 = not decided yet
 	waiting      []arrival     // until then
-	zero         time.Time     // date of the time 0
-
-	clock  time.Duration // the latest time of any rendition
-	breaks breaks
+	timeline     *timeline     // the newest
 }
 
 // arrival is a frame with what it belongs to.
@@ -73,7 +75,9 @@ type arrival struct {
 func (f arrival) time() time.Duration { return Time(f.DTS, f.track.Timescale) }
 
 // NewAuthor returns an Author that creates its tracks in b.
-func NewAuthor(b *moq.Broadcast, opts Options) *Author { return &Author{b: b, opts: opts} }
+func NewAuthor(b *moq.Broadcast, opts Options) *Author {
+	return &Author{b: b, opts: opts, timeline: &timeline{}}
+}
 
 // Tracks lists the media tracks from now on. A new one continues the playlist of one that has left, if there is any.
 func (a *Author) Tracks(all []Track) error {
@@ -153,8 +157,9 @@ func (a *Author) Frame(now time.Time, track string, f Frame) error {
 	if r == nil {
 		return nil
 	}
-	if scale := r.listed.Timescale; !validTime(f.DTS, scale) || !validTime(f.End, scale) || f.Group > maxNumber {
-		return ErrTime
+	if !f.valid(r.listed.Timescale) {
+		a.badTime(track, errRange)
+		return nil
 	}
 	in := arrival{f, now, r, r.listed}
 	if a.Decided() {
@@ -166,17 +171,23 @@ func (a *Author) Frame(now time.Time, track string, f Frame) error {
 	return nil
 }
 
+func (a *Author) badTime(track string, err error) {
+	if a.opts.BadTime != nil {
+		a.opts.BadTime(track, err)
+	}
+}
+
 // measured reports whether enough frames have come to decide on the target duration and the part target.
 func (a *Author) measured(newest arrival) bool {
 	if len(a.waiting) == maxWaiting || !slices.ContainsFunc(a.renditions, func(r *rendition) bool { return r.video }) {
 		return true
 	}
 	r := newest.to
-	if r.first == nil {
+	if r.first == nil || newest.time() < r.first.time() {
 		r.first = &newest
 	}
 	elapsed := newest.time() - r.first.time()
-	if r.video && elapsed >= shortest && (newest.Index == 0 || a.opts.Target > 0) {
+	if r.video && elapsed >= shortest && (newest.BeginsGroup() || a.opts.Target > 0) {
 		return true
 	}
 	return elapsed > MaxTarget+cutSlack
@@ -192,8 +203,8 @@ func (a *Author) Decide() (err error) {
 	newest, samples := a.waiting[len(a.waiting)-1], 0
 	var elapsed time.Duration
 	for _, f := range a.waiting {
-		if zero := f.now.Add(-f.time()); a.zero.IsZero() || zero.Before(a.zero) { // by the frame that was delayed least
-			a.zero = zero
+		if zero := f.now.Add(-f.time()); a.timeline.zero.IsZero() || zero.Before(a.timeline.zero) { // by the frame that was delayed least
+			a.timeline.zero = zero
 		}
 		if f.to == newest.to && f.to.video {
 			samples, elapsed = samples+f.Samples, max(elapsed, newest.time()-f.time())
@@ -218,10 +229,12 @@ func (a *Author) Decide() (err error) {
 
 // place gives a frame to its rendition, and fills the playlists of those that have stalled.
 func (a *Author) place(f arrival) error {
-	if err := f.to.add(f); err != nil {
+	// The pieces of a frame come at once, and say nothing about whether other tracks are late.
+	if err := f.to.add(f); err != nil || f.Sample > 0 {
 		return err
 	}
-	a.clock = max(a.clock, f.time())
+	t := cmp.Or(f.to.timeline, a.timeline)
+	t.clock = max(t.clock, f.time())
 	for _, r := range a.renditions {
 		if err := r.keepUp(f.now); err != nil {
 			return err

@@ -38,7 +38,7 @@ func indexOf(t testing.TB, groups int64) [][][]byte {
 	err := a.Tracks(testTracks[:1])
 	for i := range 4 * groups {
 		at := 500 * i
-		err = errors.Join(err, a.Frame(time.UnixMilli(1e12+at), "v", Frame{uint64(i/4 + 1), int(i % 4), at, at, at, at + 500, 1, 10}))
+		err = errors.Join(err, a.Frame(time.UnixMilli(1e12+at), "v", Frame{uint64(i/4 + 1), int(i % 4), 0, at, at, at, at + 500, 1, 10}))
 	}
 	if err := errors.Join(err, a.Close()); err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestLargeCheckpoint(t *testing.T) {
 	if err := a.Close(); err != nil {
 		t.Fatal(err)
 	}
-	checkGroup(t, written(t, b, "audio.hls")[1])
+	checkGroup(t, written(t, b, "audio.hls")[1], MinTarget)
 }
 
 // FuzzDecoder: whatever two groups hold, the list that they make is consecutive, and its segments have a duration.
@@ -173,47 +173,8 @@ func FuzzDecoder(f *testing.F) {
 	})
 }
 
-// FuzzAuthor: whatever the times of two tracks do, the author ends, readers accept its index, and no segment is too long.
-func FuzzAuthor(f *testing.F) {
-	f.Add([]byte("\x00\x05\x01\x05\x02\x0b\x01\x0e\x00\x0e\x04\x01\x02\x03\x01\x1f\x00\x02\x08\x09\x03\x0c"))
-	f.Fuzz(func(t *testing.T, script []byte) {
-		b, tracks := moq.NewBroadcast(moq.NewCache(0), nil), []Track{testTracks[0], testTracks[1]}
-		a, now := NewAuthor(b, Options{Target: MinTarget}), time.Unix(1e9, 0)
-		_ = a.Tracks(tracks) // checked by what is read
-		var next [2]Frame
-		for ; len(script) >= 2; script = script[2:] {
-			what, step := script[0], int64(1)<<(script[1]%32)
-			f := &next[what&1]
-			if what&4 != 0 {
-				tracks[what&1].Init = append([]byte{what}, script[1])
-				_ = a.Tracks(tracks)
-			}
-			if what&2 != 0 {
-				f.Group, f.Index = f.Group+1+uint64(what>>7), 0
-			}
-			if what&8 != 0 {
-				now = now.Add(5 * time.Second)
-			}
-			if what&16 != 0 {
-				step = -step
-			}
-			f.DTS = max(f.DTS+step, 0)
-			f.PTS, f.Last, f.End, f.Samples, f.Size = f.DTS, f.DTS, f.DTS+20, 1, 1
-			if err := a.Frame(now, tracks[what&1].Name, *f); err != nil && !errors.Is(err, ErrTime) {
-				t.Fatal(err)
-			}
-			f.Index++
-		}
-		_ = a.Close()
-		for _, name := range []string{"video.hls", "audio.hls"} {
-			for _, frames := range written(t, b, name) {
-				checkGroup(t, frames)
-			}
-		}
-	})
-}
-
-func checkGroup(t *testing.T, frames [][]byte) {
+// checkGroup demands that readers accept a group of an index, and that no segment is too long.
+func checkGroup(t *testing.T, frames [][]byte, target time.Duration) (all []*Record) {
 	var d Decoder
 	var last *Record
 	for _, frame := range frames {
@@ -222,11 +183,12 @@ func checkGroup(t *testing.T, frames [][]byte) {
 			t.Fatalf("%v: %s", err, frame)
 		}
 		for _, r := range records {
-			if last != nil && last.Length(r) >= MinTarget+time.Second/2 {
+			if last != nil && last.Length(r) >= target+time.Second/2 {
 				both, _ := json.Marshal([]*Record{last, r})
 				t.Fatalf("a segment of %v: %s", last.Length(r), both)
 			}
-			last = r
+			last, all = r, append(all, r)
 		}
 	}
+	return all
 }

@@ -6,6 +6,7 @@
 package hlsindex
 
 import (
+	"cmp"
 	"errors"
 	"time"
 )
@@ -20,13 +21,16 @@ type Record struct {
 
 	// The draft does not have the other fields.
 
-	Track     string `json:"track"`           // has the segment's frames
-	Frame     int    `json:"frame,omitempty"` // index of the first frame in Group
+	Track     string `json:"track"`            // has the segment's frames
+	Frame     int    `json:"frame,omitempty"`  // index of the first frame in Group
+	Sample    int    `json:"sample,omitempty"` // index of the first sample in that frame
 	Timescale uint32 `json:"timescale"`
 	DTS       int64  `json:"dts"`  // where the segment begins, in units of Timescale
 	Date      int64  `json:"date"` // of the segment's start as it is shown, in Unix ms
 	// Discontinuity counts the discontinuities up to this segment.
 	Discontinuity uint64 `json:"discontinuity,omitempty"`
+	// Restarted says that timestamps have gone back before this segment, so that PTS does not tell its place in the run.
+	Restarted bool `json:"restarted,omitempty"`
 	// Init is the track's init segment. On the wire it is left out if it is that of the record before in the same group.
 	Init     []byte  `json:"init,omitempty"`
 	Previous Summary `json:"previous,omitzero"`
@@ -45,6 +49,11 @@ func (r *Record) Gap() bool { return r.Duration != nil && *r.Duration == 0 }
 
 // Begins reports whether a frame at the record's place is the one that the author saw there.
 func (r *Record) Begins(f Frame) bool { return r.PTS == f.millis(r.Timescale) }
+
+// Compare tells whether the record's place in its track is before (-1), at (0) or after (+1) a frame.
+func (r *Record) Compare(f Frame) int {
+	return cmp.Or(cmp.Compare(r.Group, f.Group), cmp.Compare(r.Frame, f.Index), cmp.Compare(r.Sample, f.Sample))
+}
 
 // Length returns the duration of the segment, given the record that follows it.
 func (r *Record) Length(next *Record) time.Duration {
@@ -65,9 +74,14 @@ func validTime(units int64, timescale uint32) bool {
 	return timescale > 0 && units >= 0 && units <= maxNumber && units/int64(timescale) < maxSeconds
 }
 
+// maxTime is the latest time that an author accepts in a timescale. It leaves room for a segment and a gap to end.
+func maxTime(timescale uint32) time.Duration {
+	return time.Duration(min(maxNumber/int64(timescale), maxSeconds))*time.Second - time.Minute
+}
+
 func (r *Record) check() error {
 	switch p := r.Previous; {
-	case r.Sequence > maxNumber || r.Group > maxNumber || r.Frame < 0 || r.Frame > MaxFrames || r.Discontinuity > maxNumber:
+	case r.Sequence > maxNumber || r.Group > maxNumber || r.Frame < 0 || r.Frame > MaxFrames || r.Sample < 0 || r.Discontinuity > maxNumber:
 		return errors.New("a number is out of range")
 	case !validTime(r.DTS, r.Timescale) || r.Date < 0 || r.Date/1000 >= maxSeconds:
 		return errors.New("a time is out of range")

@@ -7,8 +7,10 @@ import (
 const (
 	// stallTime is how long a rendition may be silent and behind the others before its playlist continues with gaps.
 	stallTime = 3 * time.Second
-	// maxGaps bounds the gaps that one frame causes. Time beyond them is left out.
+	// maxGaps bounds the gaps that one frame causes between two pauses. Time beyond them is left out.
 	maxGaps = 64
+	// maxSteps bounds them in all.
+	maxSteps = maxGaps + maxBreaks + 1
 )
 
 // rendition is a playlist as its author sees it. It lasts as long as the run, whatever tracks come and go.
@@ -19,6 +21,9 @@ type rendition struct {
 	listed *Track   // nil = the catalog has none for it
 	first  *arrival // while the target duration is measured
 	out    writer
+
+	timeline *timeline     // of open
+	latest   time.Duration // the time of the last frame in it
 
 	open  *Record // the newest record; nil = none yet
 	track *Track  // of open
@@ -42,30 +47,50 @@ func (r *rendition) field() Field {
 // add takes a frame, and begins a segment with it if that is due.
 func (r *rendition) add(f arrival) error {
 	changed := f.track != r.track
-	switch {
-	case changed && r.video && f.Index > 0:
+	if changed && r.video && !f.BeginsGroup() {
 		return nil
-	case r.open == nil:
-		r.heard = f.now
-		return r.begin(f, f.DTS, Summary{})
-	case r.span == nil && !r.open.Gap() && !changed && f.Group == r.open.Group && f.Index == r.open.Frame && r.open.Begins(f.Frame):
-		r.span = NewSpan(r.field(), r.video, r.open) // which an earlier author began
-	case r.span == nil && f.time() <= r.time(r.open.DTS+1): // listed as a gap already
-		return nil
-	case r.span != nil && !changed && r.time(r.span.last.DTS-f.DTS) > time.Second:
-		return ErrTime
 	}
-	r.heard = f.now
+	if r.open != nil && r.span == nil && !r.open.Gap() && !changed { // an earlier author began the segment
+		switch order := r.open.Compare(f.Frame); {
+		case order > 0:
+			return nil
+		case order == 0 && r.open.Begins(f.Frame):
+			r.span = NewSpan(r.field(), r.video, r.open)
+		}
+	}
+	var err error
 	if r.span != nil && !changed && !r.span.EndsAt(f.Frame) {
 		r.span.Add(f.Frame)
+	} else {
+		err = r.cut(f)
+	}
+	r.heard, r.latest = f.now, f.time()
+	return err
+}
+
+// cut begins a segment with a frame, unless that is too late.
+func (r *rendition) cut(f arrival) error {
+	a := r.author
+	if r.open == nil {
+		r.timeline = a.timeline
+		return r.begin(f, Record{DTS: f.DTS})
+	}
+	if follows := r.timeline != a.timeline && a.timeline.covers(f.time()); follows || r.goesBack(f) {
+		if !follows {
+			a.restart(f)
+		}
+		return r.begin(f, Record{DTS: f.DTS, Previous: r.final(), Discontinuity: r.join(f.time())})
+	}
+	if r.span == nil && f.time() <= r.time(r.open.DTS+1) { // listed as a gap already
 		return nil
 	}
-	if r.span != nil && !changed && !r.span.hole(f.Frame) {
-		if f.Index > 0 && r.video && r.author.opts.LongGroup != nil {
-			r.author.opts.LongGroup(f.track.Name, r.author.target)
+	if r.span != nil && f.track == r.track && !r.span.hole(f.Frame) {
+		if previous := r.summary(f.DTS); r.span.fits(previous.End, f.Last+1) {
+			if !f.BeginsGroup() && r.video && a.opts.LongGroup != nil {
+				a.opts.LongGroup(f.track.Name, a.target)
+			}
+			return r.begin(f, Record{DTS: previous.End, Previous: previous})
 		}
-		previous := r.summary(f.DTS)
-		return r.begin(f, previous.End, previous)
 	}
 	return r.resume(f)
 }
@@ -73,23 +98,23 @@ func (r *rendition) add(f arrival) error {
 // resume begins a segment after a hole, or with another track. Time in which no rendition had media is left out, with a
 // discontinuity. Other time is listed as gaps.
 func (r *rendition) resume(f arrival) error {
-	a := r.author
-	if f.time()-a.clock > a.target+maxOverrun {
-		a.breaks.add(pause{a.clock, f.time()})
+	t := r.timeline
+	if from := max(t.clock, r.latest); f.time()-from > r.author.target+maxOverrun {
+		t.breaks.add(pause{from, f.time()})
 	}
 	previous, err := r.fill(f.time())
 	if err != nil {
 		return err
 	}
-	if f.track != r.track && a.breaks.count(f.time()) <= r.open.Discontinuity {
-		a.breaks.add(pause{f.time(), f.time()})
+	if f.track != r.track && t.breaks.count(f.time()) <= r.open.Discontinuity {
+		t.breaks.add(pause{f.time(), f.time()})
 	}
-	return r.begin(f, f.DTS, previous)
+	return r.begin(f, Record{DTS: f.DTS, Previous: previous})
 }
 
 // fill pushes gaps up to a time, and returns the summary of the last segment before it.
 func (r *rendition) fill(until time.Duration) (Summary, error) {
-	for {
+	for steps := 0; steps < maxSteps && r.reaches(until); steps++ {
 		from := r.time(r.open.DTS)
 		if r.span != nil {
 			if from = r.time(r.span.last.End); until-from <= maxDropout {
@@ -104,7 +129,11 @@ func (r *rendition) fill(until time.Duration) (Summary, error) {
 			return previous, err
 		}
 	}
+	return r.final(), nil
 }
+
+// reaches reports whether the timescale of the open segment can express a time, which may be that of another track.
+func (r *rendition) reaches(at time.Duration) bool { return at <= maxTime(r.track.Timescale) }
 
 // step returns the summary of the open segment if no frame follows before a time, and when the next segment would begin.
 func (r *rendition) step(until time.Duration) (previous Summary, next time.Duration) {
@@ -114,13 +143,13 @@ func (r *rendition) step(until time.Duration) (previous Summary, next time.Durat
 	} else {
 		start := r.time(r.open.DTS)
 		end := min(start+a.target, until)
-		if p, ok := a.breaks.pauseAfter(start); ok {
+		if p, ok := r.timeline.breaks.pauseAfter(start); ok {
 			end = min(end, p.from)
 		}
 		previous.End = max(r.units(end), r.open.DTS+max(r.units(time.Millisecond), 1))
 	}
 	next = r.time(previous.End)
-	if p, ok := a.breaks.pauseAfter(next); ok && p.from-next <= time.Second/2 { // tracks do not stop at the same instant
+	if p, ok := r.timeline.breaks.pauseAfter(next); ok && p.from-next <= time.Second/2 { // tracks do not stop at the same instant
 		next = max(next, min(p.to, until))
 	}
 	if until-next > maxGaps*a.target {
@@ -134,18 +163,41 @@ func (r *rendition) keepUp(now time.Time) error {
 	if r.heard.IsZero() { // it was resumed
 		r.heard = now
 	}
-	if r.open == nil || now.Sub(r.heard) < stallTime {
+	a, t := r.author, r.author.timeline
+	if r.open == nil || now.Sub(r.heard) < stallTime || !r.reaches(t.clock) {
 		return nil
 	}
-	for a := r.author; ; {
-		previous, next := r.step(a.clock)
-		if a.clock-next < stallTime || r.span != nil && r.video && a.clock-next < a.target {
+	late := func(next time.Duration) bool {
+		return t.clock-next >= stallTime && (r.span == nil || !r.video || t.clock-next >= a.target)
+	}
+	if r.timeline != t {
+		if !late(t.start) {
 			return nil
+		}
+		gap := r.empty(r.units(t.start), r.final())
+		gap.Discontinuity = r.join(t.start)
+		if err := r.push(gap); err != nil {
+			return err
+		}
+	}
+	for range maxSteps {
+		previous, next := r.step(t.clock)
+		if !late(next) {
+			break
 		}
 		if err := r.gap(next, previous); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// final describes the open segment if nothing follows it in its timeline.
+func (r *rendition) final() Summary {
+	if r.span != nil {
+		return r.summary(r.span.last.End)
+	}
+	return Summary{End: r.open.DTS + max(r.units(maxDropout), 1)}
 }
 
 // summary describes the open segment, which has media, if its last sample lasts until a time.
@@ -155,12 +207,13 @@ func (r *rendition) summary(until int64) Summary {
 	return s
 }
 
-// begin pushes the record of a segment that begins with a frame, at dts.
-func (r *rendition) begin(f arrival, dts int64, previous Summary) error {
+// begin completes and pushes the record of a segment that begins with a frame.
+func (r *rendition) begin(f arrival, next Record) error {
 	if r.track != f.track {
 		r.track, r.lead = f.track, Time(min(max(f.PTS-f.DTS, 0), int64(f.track.Timescale)), f.track.Timescale)
 	}
-	err := r.push(Record{Group: f.Group, Frame: f.Index, PTS: f.millis(f.track.Timescale), DTS: dts, Previous: previous})
+	next.Group, next.Frame, next.Sample, next.PTS = f.Group, f.Index, f.Sample, f.millis(f.track.Timescale)
+	err := r.push(next)
 	r.span = NewSpan(r.field(), r.video, r.open)
 	r.span.Add(f.Frame)
 	return err
@@ -181,15 +234,16 @@ func (r *rendition) empty(dts int64, previous Summary) Record {
 
 // push completes a record and publishes it.
 func (r *rendition) push(next Record) error {
-	a, at := r.author, r.time(next.DTS)
+	t, at := r.timeline, r.time(next.DTS)
 	next.Track, next.Timescale, next.Init = r.track.Name, r.track.Timescale, r.track.Init
-	next.Date, next.Discontinuity = max(a.zero.Add(at+r.lead).UnixMilli(), 0), a.breaks.count(at)
+	next.Date = min(max(t.zero.Add(at).Add(r.lead).UnixMilli(), 0), 1000*maxSeconds-1)
+	next.Discontinuity, next.Restarted = max(next.Discontinuity, t.breaks.count(at)), t.restarted
 	if r.open != nil {
 		// A playlist can mark only one discontinuity between two segments.
 		next.Discontinuity = min(max(next.Discontinuity, r.open.Discontinuity), r.open.Discontinuity+1)
 		next.Sequence = r.open.Sequence + 1
 	}
-	if r.open, r.span = &next, nil; a.opts.Foreign {
+	if r.open, r.span = &next, nil; r.author.opts.Foreign {
 		r.out.about = &about{r.field(), r.video}
 	}
 	return r.out.push(next)
@@ -197,10 +251,7 @@ func (r *rendition) push(next Record) error {
 
 func (r *rendition) finish() (err error) {
 	if r.open != nil {
-		previous := Summary{End: r.open.DTS + max(r.units(maxDropout), 1)}
-		if r.span != nil {
-			previous = r.summary(r.span.last.End)
-		}
+		previous := r.final()
 		last := r.empty(previous.End, previous)
 		last.End = true
 		err = r.push(last)

@@ -35,11 +35,14 @@ func (a *Author) Resume(group uint64, frames [][]byte) error {
 	r.out.next, r.out.recent, r.out.stamp = group+1, recent, last.PTS
 	at := r.time(last.DTS)
 	zero := time.UnixMilli(last.Date).Add(-at)
-	if a.zero.IsZero() {
-		a.zero = zero
+	t := a.timeline
+	if t.zero.IsZero() {
+		t.zero = zero
 	}
-	r.lead, a.clock = zero.Sub(a.zero), max(a.clock, at)
-	a.breaks.older = max(a.breaks.older, last.Discontinuity)
+	if r.timeline, r.lead = t, zero.Sub(t.zero); !last.Gap() {
+		r.latest = at
+	}
+	t.clock, t.breaks.older, t.restarted = max(t.clock, at), max(t.breaks.older, last.Discontinuity), t.restarted || last.Restarted
 	return nil
 }
 

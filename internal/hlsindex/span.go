@@ -1,15 +1,17 @@
 package hlsindex
 
 import (
+	"iter"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
-// Frame describes a frame of a media track. Its times are in units of the track's timescale.
+// Frame describes a frame of a media track, or a piece of a long one. Its times are in units of the track's timescale.
 type Frame struct {
 	Group    uint64
 	Index    int   // in the group
+	Sample   int   // index of the first sample in the frame; 0 unless it is a later piece
 	DTS, PTS int64 // of the first sample
 	Last     int64 // DTS of the last sample
 	End      int64 // of the last sample, as the frame says; video can only guess
@@ -22,10 +24,42 @@ func (f Frame) millis(timescale uint32) int64 {
 	return Time(max(min(f.PTS, f.DTS+Units(time.Minute, timescale)), 0), timescale).Milliseconds()
 }
 
-// Describe returns the Frame of size bytes that has these samples, at least one.
-func Describe(group uint64, index, size int, samples []cmaf.Sample) Frame {
-	first, last := samples[0], samples[len(samples)-1]
-	return Frame{group, index, first.DTS, first.PTS, last.DTS, last.DTS + int64(last.Duration), len(samples), size}
+// BeginsGroup reports whether nothing comes before f in its group.
+func (f Frame) BeginsGroup() bool { return f.Index == 0 && f.Sample == 0 }
+
+// valid reports whether records can describe the frame, and a segment can hold it.
+func (f Frame) valid(timescale uint32) bool {
+	return 0 <= f.DTS && f.DTS <= f.Last && f.Last <= f.End && f.End <= Units(maxTime(timescale), timescale) &&
+		f.Last-f.DTS <= Units(maxPiece, timescale) && f.Group < maxNumber && f.Index <= MaxFrames && f.Size <= MaxBytes
+}
+
+// A frame is split into at most maxPieces that last at most maxPiece, or have one sample. The last one takes what remains.
+const maxPiece, maxPieces = time.Second, 128
+
+// Pieces yields a frame of size bytes in pieces between which a segment can begin, each with its samples. Most frames are one
+// piece, but some publishers send a whole group as one. Authors and servers count the same pieces.
+func Pieces(group uint64, index, size int, timescale uint32, samples []cmaf.Sample) iter.Seq2[Frame, []cmaf.Sample] {
+	return func(yield func(Frame, []cmaf.Sample) bool) {
+		longest := Units(maxPiece, timescale)
+		for pieces, from, rest := 1, 0, size; from < len(samples); pieces++ {
+			first, to, bytes := samples[from], from+1, len(samples[from].Payload)
+			for ; to < len(samples); to++ {
+				s := samples[to]
+				if pieces < maxPieces && (s.DTS < samples[to-1].DTS || s.DTS+int64(s.Duration)-first.DTS > longest) {
+					break
+				}
+				bytes += len(s.Payload)
+			}
+			if to == len(samples) { // with the boxes around the samples
+				bytes = rest
+			}
+			last := samples[to-1]
+			if !yield(Frame{group, index, from, first.DTS, first.PTS, last.DTS, last.DTS + int64(last.Duration), to - from, bytes}, samples[from:to]) {
+				return
+			}
+			from, rest = to, rest-bytes
+		}
+	}
 }
 
 const (
@@ -56,7 +90,7 @@ func NewSpan(field Field, video bool, r *Record) *Span {
 func (s *Span) Add(f Frame) {
 	s.Frames++
 	s.Bytes += int64(f.Size)
-	f.Last = max(f.Last, s.last.Last)
+	f.Last, f.End = max(f.Last, s.last.Last), min(f.End, s.longest())
 	s.last = f
 }
 
@@ -65,16 +99,26 @@ func (s *Span) EndsAt(f Frame) bool {
 	switch {
 	case s.Frames == 0:
 		return false
-	case s.hole(f) || s.skips(f) || s.Frames == MaxFrames || s.Bytes+int64(f.Size) > MaxBytes:
+	case s.hole(f) || s.skips(f) || s.goesBack(f) || s.Frames == MaxFrames || s.Bytes+int64(f.Size) > MaxBytes:
 		return true
-	case f.Index == 0 && (s.first.Frame > 0 || s.time(f.DTS-s.first.DTS).Milliseconds() >= s.field.Shortest):
+	case f.BeginsGroup() && (s.first.Frame > 0 || s.first.Sample > 0 || s.time(f.DTS-s.first.DTS).Milliseconds() >= s.field.Shortest):
 		return true
 	}
-	return s.time(f.End-s.first.DTS) > s.field.Target()+cutSlack
+	return !s.fits(s.first.DTS, max(f.End, f.Last+1))
+}
+
+// fits reports whether a segment may last from one time to another.
+func (s *Span) fits(from, to int64) bool { return s.time(to-from) <= s.field.Target()+cutSlack }
+
+func (s *Span) goesBack(f Frame) bool {
+	return s.time(max(s.last.Last, s.first.DTS)-f.DTS) > maxStepBack
 }
 
 // skips reports whether frames or groups are missing before f.
 func (s *Span) skips(f Frame) bool {
+	if f.Sample > 0 {
+		return f.Group != s.last.Group || f.Index != s.last.Index || f.Sample != s.last.Sample+s.last.Samples
+	}
 	return (f.Group != s.last.Group || f.Index != s.last.Index+1) && (f.Group != s.last.Group+1 || f.Index != 0)
 }
 
@@ -89,8 +133,12 @@ func (s *Span) hole(f Frame) bool {
 
 // end returns where the segment ends if its last sample lasts until a time.
 func (s *Span) end(until int64) int64 {
-	longest := s.first.DTS + Units(s.field.Target()+maxOverrun, s.first.Timescale)
-	return max(min(until, longest), s.last.Last+1, s.first.DTS+1)
+	return max(min(until, s.longest()), s.last.Last+1, s.first.DTS+1)
+}
+
+// longest returns where the segment ends at the latest.
+func (s *Span) longest() int64 {
+	return s.first.DTS + Units(s.field.Target()+maxOverrun, s.first.Timescale)
 }
 
 func (s *Span) time(units int64) time.Duration { return Time(units, s.first.Timescale) }

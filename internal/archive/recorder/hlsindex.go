@@ -3,7 +3,6 @@ package recorder
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -44,7 +43,9 @@ func (r *recording) startIndex(ctx context.Context) {
 
 // writeIndex continues the index where the run has it, so that no URL of HLS changes its bytes. It reports whether to try again.
 func (r *recording) writeIndex(ctx context.Context) (again bool) {
-	author := hlsindex.NewAuthor(r.index.tracks, hlsindex.Options{Foreign: true})
+	author := hlsindex.NewAuthor(r.index.tracks, hlsindex.Options{Foreign: true, BadTime: func(track string, err error) {
+		r.warn("bad timestamps for HLS", track, err)
+	}})
 	for _, t := range r.target.Tracks() {
 		if err := resumeIndex(ctx, author, t); err != nil {
 			author.Abort(err)
@@ -56,9 +57,6 @@ func (r *recording) writeIndex(ctx context.Context) (again bool) {
 		r.index.catalog.Store(&c)
 		signal(r.index.changed)
 	})
-	if errors.Is(err, hlsindex.ErrTime) {
-		r.warn("HLS index interrupted", "", err)
-	}
 	return err != nil
 }
 

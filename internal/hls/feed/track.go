@@ -93,7 +93,7 @@ func (t *Track) First(ctx context.Context, from uint64) (group uint64, ok bool) 
 	return t.next - 1, t.next > from
 }
 
-// Frame is a frame with its samples.
+// Frame is a frame, or a piece of a long one, with its samples.
 type Frame struct {
 	hlsindex.Frame
 	Media []cmaf.Sample
@@ -129,7 +129,9 @@ func (t *Track) read(ctx context.Context, init *cmaf.Init, group uint64, first i
 			}
 			var samples []cmaf.Sample
 			if samples, damaged = init.Samples(nil, f.Payload); damaged == nil {
-				more = yield(Frame{hlsindex.Describe(group, index, len(f.Payload), samples), samples}, nil)
+				for piece, media := range hlsindex.Pieces(group, index, len(f.Payload), init.Timescale, samples) {
+					more = more && yield(Frame{piece, media}, nil)
+				}
 				first++
 			}
 		}

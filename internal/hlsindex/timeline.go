@@ -1,0 +1,57 @@
+package hlsindex
+
+import "time"
+
+const (
+	// maxStepBack is by how much the timestamps of a track may go back within a timeline.
+	maxStepBack = time.Second
+	// maxLate is how far a track may lag behind the others. Publishers keep their groups no longer.
+	maxLate = 30 * time.Second
+)
+
+// timeline is a part of a run in which timestamps go forward. When those of a track go back, the next timeline begins, after a
+// discontinuity. Each rendition moves there once its own timestamps fit, since tracks do not arrive in step.
+type timeline struct {
+	zero      time.Time     // date of the time 0
+	start     time.Duration // its first time; only for one that is restarted
+	clock     time.Duration // the latest time of any of its renditions
+	breaks    breaks
+	restarted bool // it is not the first
+}
+
+// covers reports whether a frame of that time may belong to the timeline.
+func (t *timeline) covers(at time.Duration) bool {
+	return at >= t.clock-maxLate && at <= t.clock+stallTime
+}
+
+// restart begins a timeline with a frame.
+func (a *Author) restart(f arrival) {
+	t := &timeline{zero: f.now.Add(-f.time()), start: f.time(), clock: f.time(), restarted: true}
+	for _, r := range a.renditions {
+		if r.open != nil {
+			t.breaks.older = max(t.breaks.older, r.open.Discontinuity+1)
+		}
+	}
+	a.timeline = t
+	a.badTime(f.track.Name, errBack)
+}
+
+// goesBack reports whether a frame is too early for the rendition's timeline.
+func (r *rendition) goesBack(f arrival) bool {
+	changed := f.track != r.track
+	if r.span != nil && !changed {
+		return r.span.goesBack(f.Frame)
+	}
+	// After Resume a track may begin with groups of any age that are listed already.
+	return r.latest-f.time() > maxStepBack || r.time(r.open.DTS)-f.time() > maxLate && (changed || f.Group >= r.open.Group)
+}
+
+// join moves the rendition to the newest timeline, at a time. The caller pushes a record with the discontinuity count that it returns.
+func (r *rendition) join(at time.Duration) (discontinuity uint64) {
+	t := r.author.timeline
+	r.timeline, r.latest, r.lead = t, 0, min(max(r.lead, 0), time.Second)
+	if t.breaks.count(at) <= r.open.Discontinuity {
+		t.breaks.add(pause{at, at})
+	}
+	return r.open.Discontinuity + 1
+}
