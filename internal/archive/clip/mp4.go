@@ -61,7 +61,7 @@ func (t *track) trak(id uint32, from, to time.Duration, base int64, wide bool) [
 	if delay := (start - from).Microseconds(); delay > 0 {
 		edits = append(edits, slices.Concat(be64(delay), be64(-1), be32(0x10000)))
 	}
-	edits = append(edits, slices.Concat(be64((end-start).Microseconds()), be64(max(t.units(start)-t.samples[0].dts, 0)), be32(0x10000)))
+	edits = append(edits, slices.Concat(be64((end-start).Microseconds()), be64(max(t.scale.Units(start)-t.samples[0].dts, 0)), be32(0x10000)))
 
 	// A tkhd ends with layer, volume, matrix, width and height, which carry a rotation.
 	const tailSize = 60

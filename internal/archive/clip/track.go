@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/media"
 )
 
 const (
@@ -43,6 +44,7 @@ type piece struct {
 type track struct {
 	source *store.Track
 	init   *cmaf.Init
+	scale  media.Track // only its timescale is set
 	groups []store.Group
 
 	samples      []sample
@@ -72,6 +74,7 @@ func openTrack(ctx context.Context, source *store.Track, from, to time.Duration)
 	if t.init, err = cmaf.ParseInit(segment); err != nil {
 		return nil, 0, fmt.Errorf("track %q: %w", source.Name, ErrContainer)
 	}
+	t.scale.Timescale = t.init.Timescale
 	if earlier := first - 1; !t.init.Video && earlier >= 0 { // for the pre-roll
 		if other, _, _ := formatOf(source, groups[earlier].Number); slices.Equal(other, segment) {
 			first = earlier
@@ -99,16 +102,6 @@ func (t *track) read(ctx context.Context, group uint64) (samples []cmaf.Sample, 
 	return samples, nil
 }
 
-func (t *track) time(units int64) time.Duration {
-	scale := int64(t.init.Timescale)
-	return time.Duration(units/scale)*time.Second + time.Duration(units%scale)*time.Second/time.Duration(scale)
-}
-
-func (t *track) units(d time.Duration) int64 {
-	scale := int64(t.init.Timescale)
-	return int64(d/time.Second)*scale + (int64(d%time.Second)*scale+int64(time.Second/2))/int64(time.Second)
-}
-
 // skew returns by how much the times within the track's frames are ahead of the frames' timestamps. That is zero for our
 // publishers, but older protocols carry no timestamps, and relays then give frames their time of arrival.
 func (t *track) skew(ctx context.Context) (time.Duration, error) {
@@ -116,7 +109,7 @@ func (t *track) skew(ctx context.Context) (time.Duration, error) {
 	if len(samples) == 0 {
 		return 0, err
 	}
-	return (t.time(samples[0].PTS) - t.source.Time(t.groups[0].Timestamp)).Round(time.Millisecond), nil
+	return (t.scale.Time(samples[0].PTS) - t.source.Time(t.groups[0].Timestamp)).Round(time.Millisecond), nil
 }
 
 // collect reads the groups, and keeps the samples that are needed to present the times between from and to.
@@ -130,7 +123,7 @@ func (t *track) collect(ctx context.Context, from, to time.Duration) error {
 		for i, s := range samples[:t.needed(samples, to)] {
 			if t.takes(s, from, len(p.picked) == 0) {
 				if len(p.picked) == 0 {
-					p.time = t.time(s.DTS)
+					p.time = t.scale.Time(s.DTS)
 				}
 				p.picked, p.size = append(p.picked, int32(i)), p.size+int64(len(s.Payload))
 				t.add(s)
@@ -152,7 +145,7 @@ func (t *track) collect(ctx context.Context, from, to time.Duration) error {
 // needed returns how many samples of a group have to be decoded to present all that comes before to.
 func (t *track) needed(samples []cmaf.Sample, to time.Duration) int {
 	n := len(samples)
-	for n > 0 && t.time(samples[n-1].PTS) >= to {
+	for n > 0 && t.scale.Time(samples[n-1].PTS) >= to {
 		n--
 	}
 	return n
@@ -164,7 +157,7 @@ func (t *track) takes(s cmaf.Sample, from time.Duration, first bool) bool {
 		return s.Key || !first || len(t.samples) > 0
 	}
 	overlaps := len(t.samples) > 0 && s.DTS <= t.samples[len(t.samples)-1].dts
-	return !overlaps && t.time(s.DTS+int64(s.Duration)) > from-preRoll
+	return !overlaps && t.scale.Time(s.DTS+int64(s.Duration)) > from-preRoll
 }
 
 // add appends a sample. Decode times have to rise, by no more than a duration can say; a gap lengthens the sample before it.
@@ -186,5 +179,5 @@ func (t *track) presented() (start, end time.Duration) {
 	for _, s := range t.samples {
 		last = max(last, s.dts+int64(s.offset))
 	}
-	return t.time(first), t.time(last + int64(t.lastDuration))
+	return t.scale.Time(first), t.scale.Time(last + int64(t.lastDuration))
 }
