@@ -10,7 +10,8 @@ const PAUSE = 500;
 /** Recorded tracks that are read. Each change of format adds one. */
 const MOST = 1024;
 
-/** @typedef {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link }} Connection */
+/** prefix: under which this relay has the runs of the broadcast.
+ * @typedef {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link, prefix: string }} Connection */
 
 /** @typedef {object} RecordedTrack
  * @property {import("./catalog.js").Rendition} rendition
@@ -27,13 +28,13 @@ export class Replay {
   #over = new AbortController(); // of the connection
   #timelines = /** @type {Map<string, Timeline>} */ (new Map());
   #fetches = 0; // that are open
-  #path;
+  #run;
   #clock;
   #changed;
 
-  /** @param {string} path @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
-  constructor(path, clock, changed) {
-    this.#path = path;
+  /** @param {string} run @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
+  constructor(run, clock, changed) {
+    this.#run = run;
     this.#clock = clock;
     this.#changed = changed;
   }
@@ -103,8 +104,12 @@ export class Replay {
   }
 
   get #connected() {
-    if (!this.#connection) throw new Error(`"${this.#path}" is not announced`);
+    if (!this.#connection) throw new Error(`the run "${this.#run}" is not announced`);
     return this.#connection;
+  }
+
+  get #path() {
+    return `${this.#connected.prefix}/${this.#run}.hang`;
   }
 
   /** @param {any} catalog */

@@ -21,7 +21,6 @@ export class Rewind {
   playback = null;
   #runs = /** @type {Set<string>} */ (new Set()); // that are announced
   #connection = /** @type {import("../media/replay.js").Connection | null} */ (null);
-  #prefix = "";
   #run = "";
   #replay = /** @type {Replay | null} */ (null);
   #origin = /** @type {number | null} */ (null); // where the page's time begins
@@ -100,13 +99,13 @@ export class Rewind {
   }
 
   /** Follows the runs that a relay announces, while the session lasts. It announces none that the token may not read.
-   * @param {import("../media/replay.js").Connection} connection @param {string} broadcast */
-  async watch(connection, broadcast) {
-    this.#connection = connection;
-    this.#prefix = broadcast ? `${broadcast}/.rewind` : ".rewind";
+   * @param {Omit<import("../media/replay.js").Connection, "prefix">} connection @param {string} broadcast */
+  async watch({ session, link }, broadcast) {
+    const prefix = broadcast ? `${broadcast}/.rewind` : ".rewind";
+    this.#connection = { session, link, prefix };
     const runs = this.#runs = new Set();
     try {
-      for await (const { name, live } of connection.session.announced(this.#prefix)) {
+      for await (const { name, live } of session.announced(prefix)) {
         const run = /^([\w-]+)\.hang$/.exec(name)?.[1];
         if (run && !live) runs.delete(run);
         else if (run && runs.size < MOST) runs.add(run);
@@ -177,7 +176,7 @@ export class Rewind {
     const run = this.playback ? this.#run : this.#pinned || (live && this.#live.run) || newest;
     if (run !== this.#run) {
       if (this.#replay) this.#replay.connection = null;
-      this.#replay = run ? new Replay(`${this.#prefix}/${run}.hang`, this.#options.clock, () => this.tick()) : null;
+      this.#replay = run ? new Replay(run, this.#options.clock, () => this.tick()) : null;
       [this.#run, this.#origin, this.#edge, this.#listed] = [run, null, null, -Infinity];
     }
     if (!this.#replay) return;

@@ -25,18 +25,20 @@ function feed(items, more = {}) {
 
 const json = (value) => ({ payload: new TextEncoder().encode(JSON.stringify(value)) });
 
-/** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that still are. */
+/** A relay with one run. tracks: the first and last group of each; lost: groups that are not listed; deleted: those that
+ * still are; open: the group of a track that does not end. */
 class FakeSession {
   fetched = [];
   broken = false;
   names = feed([{ name: "r1.hang", live: true }]);
 
-  constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0 }) {
-    Object.assign(this, { clock, tracks, ended, lost, deleted, skew });
+  constructor(clock, { tracks = { video: [0, 99], audio: [0, 99] }, ended = true, lost = () => false, deleted = () => false, skew = 0,
+    broadcast = "cam", open = "" }) {
+    Object.assign(this, { clock, tracks, ended, lost, deleted, skew, broadcast, open });
   }
 
   announced(prefix) {
-    assert.equal(prefix, "cam/.rewind");
+    assert.equal(prefix, `${this.broadcast}/.rewind`);
     return this.names;
   }
 
@@ -55,29 +57,31 @@ class FakeSession {
 
   #groups(name) {
     const [first, last] = this.tracks[name];
-    return Array.from({ length: last - first + 1 }, (_, i) => first + i).filter((n) => !this.lost(n));
+    return Array.from({ length: last - first + 1 }, (_, i) => first + i).filter((n) => !this.lost(n, name));
   }
 
   async subscribe(path, name, { start }) {
-    assert.match(path, /^cam\/\.rewind\/r\d\.hang$/);
+    assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d\\.hang$`));
     if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
     if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
     return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * GROUP, [n, 0], 0]))], { sequence: 0 })]);
   }
 
-  async *#frames(sequence, signal) {
+  async *#frames(name, sequence, signal) {
     for (let at = 0; at < GROUP; at += FRAME) {
       if (this.broken && at > 0) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
       yield { payload: new Writer().varint((ZERO + this.skew + sequence * GROUP + at) * 1000).u8(0).done() };
     }
+    if (this.open === `${name} ${sequence}`) await new Promise((_, fail) => { signal.addEventListener("abort", fail); });
   }
 
-  async fetch(_path, name, sequence, { signal }) {
+  async fetch(path, name, sequence, { signal }) {
+    assert.ok(path.startsWith(`${this.broadcast}/`));
     this.fetched.push(`${name} ${sequence}`);
     await this.clock.sleep(RTT, signal);
     signal.throwIfAborted();
-    if (this.lost(sequence) || this.deleted(sequence)) throw Object.assign(new Error("no such group"), { name: "NotFoundError" });
-    return this.#frames(sequence, signal);
+    if (this.lost(sequence, name) || this.deleted(sequence)) throw Object.assign(new Error("no such group"), { name: "NotFoundError" });
+    return this.#frames(name, sequence, signal);
   }
 }
 
@@ -96,11 +100,11 @@ class FakeEngine {
 }
 
 /** A player at a relay. live: what it knows of the live broadcast. */
-async function watching(recording = {}, { pinned: run = "", ...facts } = {}) {
+async function watching(recording = {}, { pinned: run = "", connecting = 0, ...facts } = {}) {
   const clock = new FakeClock(), engine = new FakeEngine(), failed = [];
   const live = { announced: null, ended: false, run: "", edge: null, position: null, ...facts };
   const rewind = new Rewind(live, engine, { clock, run, quality: new Quality(), audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
-  const connect = (session) => rewind.watch({ session, link: { signal: new AbortController().signal, frame() {}, idle() {} } }, "cam");
+  const connect = (session) => rewind.watch({ session, link: { signal: new AbortController().signal, frame() {}, idle() {} } }, session.broadcast);
   const session = new FakeSession(clock, recording);
   const pass = async (ms) => {
     for (let t = 0; t < ms; t += RTT) {
@@ -108,6 +112,7 @@ async function watching(recording = {}, { pinned: run = "", ...facts } = {}) {
       rewind.tick();
     }
   };
+  await pass(connecting);
   connect(session);
   await pass(RTT);
   return { clock, engine, live, rewind, session, pass, connect, failed };
@@ -202,6 +207,21 @@ test("the page names a run, and a time to begin at", async () => {
   await pass(500);
   near(rewind.currentTime, 30.2);
   assert.deepEqual(rewind.runs, ["r0", "r1"]);
+});
+
+test("a run that the page names plays however long connecting takes", async () => {
+  const { rewind, pass } = await watching({}, { pinned: "r1", connecting: 500 });
+  await pass(500);
+  assert.equal(rewind.state, "running");
+});
+
+test("a recording goes on at a relay that has another name for the broadcast", async () => {
+  const { rewind, engine, clock, connect, pass } = await watching();
+  await pass(1000);
+  connect(new FakeSession(clock, { broadcast: "other" }));
+  await pass(12_000);
+  near(rewind.currentTime, 12.9);
+  assert.deepEqual(engine.got.video, steps(0, engine.got.video.at(-1)));
 });
 
 test("it waits while groups do not come, and goes on over another session without a frame missing or twice", async () => {
