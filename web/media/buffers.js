@@ -144,6 +144,9 @@ export class Buffers {
     return false;
   }
 
+  /** A track without frames is taken out by expect. */
+  rest() {}
+
   /** The distance to the newest frame is fixed here. */
   forget() {}
 

@@ -108,6 +108,11 @@ export class Codecs {
     }
   }
 
+  /** No frame follows for now, so a seek has to show the last one. @param {import("./catalog.js").Rendition} rendition */
+  rest(rendition) {
+    if (rendition.kind === "video") this.#picture.endSeek();
+  }
+
   /** Whether a rendition that is to be replaced is still shown. @param {import("./catalog.js").Rendition} rendition */
   needs(rendition) {
     return this.#picture.plays(rendition);

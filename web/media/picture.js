@@ -66,6 +66,11 @@ export class Picture {
     return this.#sought !== null && this.#now !== null;
   }
 
+  /** Shows what it has, without waiting for a picture beyond the position. */
+  endSeek() {
+    this.#sought = null;
+  }
+
   /** Whether a rendition is what is shown. @param {import("./catalog.js").Rendition} rendition */
   plays(rendition) {
     return this.#now?.rendition === rendition;

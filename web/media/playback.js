@@ -22,8 +22,8 @@ const KINDS = /** @type {const} */ (["audio", "video"]);
 
 /** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
 
-/** What is fed of a kind. begun: the engine is ready for it; fed: the highest time that it has had.
- * @typedef {{ reader: TrackReader, begun: boolean, fed: number }} Lane */
+/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
+ * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number }} Lane */
 
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
 
@@ -116,10 +116,11 @@ export class Playback {
     this.#stopReading();
   }
 
-  #stopReading() {
-    for (const reader of [...this.#coming.values(), ...[...this.#lanes.values()].map((lane) => lane.reader)]) reader.close();
+  /** @param {Lane[]} [kept] */
+  #stopReading(kept = []) {
+    for (const reader of this.#coming.values()) reader.close();
     this.#coming.clear();
-    this.#lanes.clear();
+    for (const [kind, lane] of this.#lanes) if (!kept.includes(lane) && this.#lanes.delete(kind)) lane.reader.close();
   }
 
   /** The tracks of a kind that can play at a time. @param {"video" | "audio"} kind @param {number} time */
@@ -139,7 +140,9 @@ export class Playback {
   /** Reads the best track of each kind, and begins to fetch those that follow a change of format. */
   #choose() {
     const { position } = this, chosen = KINDS.map((kind) => this.#best(kind, position));
-    if (this.#engine.expect(chosen.flatMap((track) => track?.rendition ?? []))) this.#stopReading();
+    const resting = [...this.#lanes.values()].filter((lane) => this.#rests(lane));
+    const playing = chosen.flatMap((track) => (track && !resting.some(({ reader }) => reader.track === track) ? track.rendition : []));
+    if (this.#engine.expect(playing)) this.#stopReading(resting);
     KINDS.forEach((kind, i) => {
       const track = chosen[i], lane = this.#lanes.get(kind), next = this.#best(kind, position + GAP);
       if (lane?.reader.track !== track) {
@@ -165,7 +168,8 @@ export class Playback {
 
   /** @param {RecordedTrack} track */
   async #begin(track) {
-    const { rendition } = track, lane = { reader: this.#coming.get(track) ?? this.#read(track, this.position), begun: false, fed: -Infinity };
+    const { rendition } = track, from = this.position;
+    const lane = { reader: this.#coming.get(track) ?? this.#read(track, from), begun: false, from, fed: -Infinity };
     this.#coming.delete(track);
     this.#lanes.set(rendition.kind, lane);
     try {
@@ -186,10 +190,25 @@ export class Playback {
     return frame && frame.from - (this.#skew ?? 0);
   }
 
+  /** Whether a lane has no more to bring for now: its track has ended, or the run has gone on without it. @param {Lane} lane */
+  #exhausted({ reader, fed }) {
+    return reader.done || reader.drained && this.#replay.reached > fed + GAP;
+  }
+
+  /** Whether the position is in a long pause of a lane's track: longer than its groups are, or it would be a slide show. The engine
+   * is told to play without it then, because Media Source Extensions wait for every track. @param {Lane} lane */
+  #rests(lane) {
+    const { position } = this, { reader, fed } = lane, since = fed === -Infinity ? lane.from : fed, long = Math.max(GAP, 2 * reader.step);
+    if (fed > position) return false;
+    const next = this.#nextOf(lane);
+    if (next !== undefined) return this.#skew !== null && next > position + START && next > since + long;
+    return reader.drained && this.#replay.reached > fed + long;
+  }
+
   /** Moves on where nothing was recorded, and ends at the end. Returns whether there is nothing more to do. @param {Lane[]} lanes */
   #jump(lanes) {
     const { position } = this;
-    if (lanes.some((lane) => lane.fed > position || !(lane.reader.peek() || lane.reader.done))) return false;
+    if (lanes.some((lane) => lane.fed > position || !(lane.reader.peek() || this.#exhausted(lane)))) return false;
     const next = Math.min(...lanes.map((lane) => this.#nextOf(lane) ?? Infinity));
     const later = Math.min(...this.#replay.tracks.map((t) => t.start).filter((start) => start > position));
     const target = Math.min(next, later);
@@ -214,18 +233,21 @@ export class Playback {
   #feed(lane) {
     const { reader } = lane, { rendition } = reader.track, position = this.position, skew = this.#skew;
     if (skew === null || !lane.begun) return;
-    for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED; frame = reader.peek()) {
+    for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED && !this.#rests(lane); frame = reader.peek()) {
       reader.take();
       lane.fed = Math.max(lane.fed, frame.to - skew);
       if (rendition.kind === "audio" && frame.to - skew < position - PREROLL) continue;
       this.#engine.put(rendition, /** @type {any} */ (this.#engine.open(rendition, frame.payload, frame.first, this)));
     }
+    const exhausted = this.#exhausted(lane);
+    if (exhausted) reader.rest();
+    if (this.seeking && (exhausted || this.#rests(lane))) this.#engine.rest(rendition);
   }
 
   /** Stops the clock while a track has nothing to play, and starts it when all have enough. @param {Lane[]} lanes */
   #pace(lanes) {
     const { position, running } = this, needed = position + (running ? 0 : START);
-    const starved = lanes.filter((lane) => (lane.begun || !running) && !(lane.fed >= needed || lane.reader.done || lane.begun && lane.reader.peek()));
+    const starved = lanes.filter((lane) => (lane.begun || !running) && !(lane.fed >= needed || this.#exhausted(lane) || lane.begun && lane.reader.peek()));
     const ready = lanes.length > 0 && starved.length === 0, now = this.#options.clock.now();
     if (ready) this.#loaded ??= now;
     const sought = this.seeking && ready && (this.#engine.settled || now - Number(this.#loaded) >= SETTLE);

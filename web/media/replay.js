@@ -27,7 +27,7 @@ export class Replay {
   #connection = /** @type {Connection | null} */ (null);
   #over = new AbortController(); // of the connection
   #timelines = /** @type {Map<string, Timeline>} */ (new Map());
-  #fetches = 0; // that are open
+  #awaited = /** @type {Set<object>} */ (new Set()); // groups of which frames are due
   #run;
   #clock;
   #changed;
@@ -58,6 +58,11 @@ export class Replay {
     return Math.max(...[...this.#timelines.values()].map((timeline) => timeline.last?.time ?? -Infinity));
   }
 
+  /** A time that the run is known to have reached. */
+  get reached() {
+    return Math.max(this.newest, ...this.tracks.map((t) => (t.end < Infinity ? t.end : t.start)));
+  }
+
   /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
    * @param {RecordedTrack} track */
   timeline({ timeline: name }) {
@@ -68,21 +73,28 @@ export class Replay {
   }
 
   /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
-   * @param {RecordedTrack} track @param {number} sequence @param {AbortSignal} signal */
-  async *fetch({ rendition }, sequence, signal) {
+   * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal */
+  async *fetch({ rendition }, group, signal) {
     const { session, link } = this.#connected;
-    if (this.#fetches++ === 0 && link.served) link.frame(); // from now on the chooser expects frames
+    if (this.#awaited.size === 0 && link.served) link.frame(); // from now on the chooser expects frames
+    this.#awaited.add(group);
     const { signal: over, release } = either(signal, this.#over.signal);
     try {
       const options = { priority: rendition.kind === "audio" ? 200 : 128, signal: over };
-      for await (const { payload } of await session.fetch(this.#path, rendition.name, sequence, options)) {
+      for await (const { payload } of await session.fetch(this.#path, rendition.name, group.sequence, options)) {
+        this.#awaited.add(group);
         link.frame();
         yield payload;
       }
     } finally {
       release();
-      if (--this.#fetches === 0) link.idle();
+      this.rest(group, link);
     }
+  }
+
+  /** Says that no frame of a group is due, so that the chooser does not take the silence for a dead relay. @param {object} group */
+  rest(group, link = this.#connection?.link) {
+    if (this.#awaited.delete(group) && this.#awaited.size === 0) link?.idle();
   }
 
   /** Asks the relay for the first group that the recording has from one on.

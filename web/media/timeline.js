@@ -9,6 +9,8 @@ const USUAL = 2000;
 /** @typedef {{ time: number, group: number }} Entry */
 
 export class Timeline {
+  /** Whether it has come. It may be empty all the same: retention has deleted the track. */
+  arrived = false;
   #entries = /** @type {Entry[]} */ ([]);
 
   /** The newest entry; undefined: there is none. */
@@ -22,6 +24,7 @@ export class Timeline {
   add(records, whole) {
     if (!Array.isArray(records)) throw new Error("a timeline is not a list");
     if (whole) this.#entries = [];
+    this.arrived = true;
     for (const record of records) {
       const time = record?.[0], group = record?.[1]?.[0], { last } = this;
       const follows = last ? group > last.group && time >= last.time : group >= 0;

@@ -12,6 +12,9 @@ const ALONE = 200;
 /** The pause after a fetch that has failed, and how often one may fail on one connection until its group is left out. */
 const PAUSE = 500, ATTEMPTS = 6;
 
+/** How long the newest group has to bring nothing until all its frames count as read. It stays open until the next begins. */
+const QUIET = 1000;
+
 /** @typedef {{ payload: Uint8Array, first: boolean, from: number, to: number }} RecordedFrame first: of its group; from, to: the
  *   timestamps of its first and last sample */
 
@@ -24,6 +27,7 @@ export class TrackReader {
   #next = /** @type {number | null} */ (null); // the group to fetch next; null = not looked up yet
   #searching = false;
   #begun = false; // a group has arrived whole
+  #heard = { sequence: -1, at: 0 }; // the last frame of the highest group, and when it came
   #over = new AbortController(); // of the groups
   #closed = false;
   #replay;
@@ -33,7 +37,7 @@ export class TrackReader {
   #came;
 
   /** @param {import("./replay.js").Replay} replay @param {import("./replay.js").RecordedTrack} track @param {number} time
-   * @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock
+   * @param {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
    * @param {(bytes: number) => void} came is called when there is something new */
   constructor(replay, track, time, clock, came) {
     this.track = track;
@@ -46,8 +50,20 @@ export class TrackReader {
 
   /** Whether the track has ended, and all of it was taken. */
   get done() {
-    const { last } = this.#timeline;
-    return !this.peek() && this.#groups.length === 0 && this.track.end < Infinity && last !== undefined && Number(this.#next) > last.group;
+    return this.track.end < Infinity && this.drained && this.#groups.length === 0;
+  }
+
+  /** Whether all was taken that is recorded so far. */
+  get drained() {
+    const { last, arrived } = this.#timeline;
+    if (this.peek() || !arrived || this.#searching || last && Number(this.#next) <= last.group) return false;
+    const [open] = this.#groups, { sequence, at } = this.#heard;
+    return !open || open.sequence === last?.group && open.sequence === sequence && this.#clock.now() - at >= QUIET;
+  }
+
+  /** How long a group lasts on average. */
+  get step() {
+    return this.#timeline.step;
   }
 
   /** The next frame; undefined: it is not there yet. It also starts the fetches that are due. */
@@ -63,6 +79,11 @@ export class TrackReader {
   /** Removes the frame that peek has returned. */
   take() {
     this.#groups[0].frames.shift();
+  }
+
+  /** The track has stopped: its open group may bring more, but nothing is due. */
+  rest() {
+    for (const group of this.#groups) this.#replay.rest(group);
   }
 
   close() {
@@ -107,7 +128,7 @@ export class TrackReader {
       const { connection } = this.#replay;
       try {
         let index = 0;
-        for await (const payload of this.#replay.fetch(this.track, group.sequence, signal)) {
+        for await (const payload of this.#replay.fetch(this.track, group, signal)) {
           if (index++ === had) this.#add(group, payload, had++ === 0);
         }
         group.state = "done";
@@ -124,6 +145,7 @@ export class TrackReader {
 
   /** @param {FetchedGroup} group @param {Uint8Array} payload @param {boolean} first */
   #add(group, payload, first) {
+    if (group.sequence >= this.#heard.sequence) this.#heard = { sequence: group.sequence, at: this.#clock.now() };
     const times = samplesOf(this.track.rendition, payload, first).map(({ pts }) => pts / 1000);
     if (times.length === 0) return;
     this.skew ??= times[0] - this.#timeline.timeOf(group.sequence);

@@ -91,7 +91,15 @@ class FakeEngine {
   clock = null;
   refuses = "";
   settled = true;
-  expect() { return false; }
+  kinds = "";
+  together = false; // it has to begin again when the kinds change, as Media Source Extensions do
+  rested = new Set();
+  expect(renditions) {
+    const before = this.kinds;
+    this.kinds = renditions.map((r) => r.kind).join();
+    return this.together && this.kinds !== before;
+  }
+  rest({ name }) { this.rested.add(name); }
   steer() {}
   open(_rendition, payload) { return new DataView(payload.buffer).getUint32(payload.length - 5) & 0x3fffffff; }
   put({ name }, micros) { (this.got[name] ??= []).push((micros / 1000 - ZERO) / 1000); }
@@ -104,7 +112,8 @@ async function watching(recording = {}, { pinned: run = "", connecting = 0, ...f
   const clock = new FakeClock(), engine = new FakeEngine(), failed = [];
   const live = { announced: null, ended: false, run: "", edge: null, position: null, ...facts };
   const rewind = new Rewind(live, engine, { clock, run, quality: new Quality(), audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
-  const connect = (session) => rewind.watch({ session, link: { signal: new AbortController().signal, frame() {}, idle() {} } }, session.broadcast);
+  const link = { signal: new AbortController().signal, awaits: false, frame() { link.awaits = true; }, idle() { link.awaits = false; } };
+  const connect = (session) => rewind.watch({ session, link }, session.broadcast);
   const session = new FakeSession(clock, recording);
   const pass = async (ms) => {
     for (let t = 0; t < ms; t += RTT) {
@@ -115,7 +124,7 @@ async function watching(recording = {}, { pinned: run = "", connecting = 0, ...f
   await pass(connecting);
   connect(session);
   await pass(RTT);
-  return { clock, engine, live, rewind, session, pass, connect, failed };
+  return { clock, engine, live, rewind, session, pass, connect, failed, link };
 }
 
 const LIVE = { announced: 0, run: "r1", edge: ZERO + 200_000, position: ZERO + 199_900 };
@@ -177,6 +186,52 @@ test("a time without any track is jumped over", async () => {
   await pass(3000);
   near(rewind.currentTime, 100.8);
   assert.equal(engine.got.video2[0], 100);
+});
+
+for (const [what, recording, other] of [
+  ["sound that stops", { tracks: { video: [0, 99], audio: [0, 9] } }, "video"],
+  ["a still picture, whose group stays open", { tracks: { video: [0, 9], audio: [0, 99] }, open: "video 9" }, "audio"],
+  ["a track of which nothing is left", { lost: (_, name) => name === "audio" }, "video"],
+]) {
+  for (const together of [false, true]) {
+    test(`a run plays on past ${what}${together ? ", without it in an engine that would wait" : ""}`, async () => {
+      const { rewind, engine, pass } = await watching({ ...recording, ended: false }, LIVE);
+      engine.together = together;
+      rewind.seek(16);
+      await pass(12_000);
+      near(rewind.currentTime, 27.7);
+      rewind.seek(100);
+      await pass(3000);
+      near(rewind.currentTime, recording.open ? 101.8 : 102.8); // an open group has to be quiet for a second
+      assert.deepEqual([rewind.state, engine.got[other].includes(102), engine.kinds], ["running", true, other]);
+    });
+  }
+}
+
+test("a seek to a still picture tells the engine that no later one follows, and the chooser that none is due", async () => {
+  const { rewind, engine, link, pass } = await watching({ tracks: { video: [0, 9], audio: [0, 99] }, open: "video 9", ended: false }, LIVE);
+  rewind.seek(100);
+  await pass(1500);
+  assert.deepEqual([engine.got.video, [...engine.rested]], [steps(18, 19.75), ["video"]]);
+  rewind.paused = true;
+  await pass(500);
+  assert.equal(link.awaits, false);
+});
+
+test("a track that pauses is left out of an engine that would wait for it, and comes back", async () => {
+  const { rewind, engine, pass } = await watching({ lost: (n, name) => name === "audio" && n > 1 && n < 10 });
+  engine.together = true;
+  await pass(10_000);
+  assert.deepEqual([engine.kinds, rewind.state], ["video", "running"]);
+  await pass(12_000);
+  assert.deepEqual([engine.kinds, rewind.state, engine.got.audio.slice(16, 18)], ["audio,video", "running", [20, 20.25]]);
+});
+
+test("a gap is jumped over although another track has stopped", async () => {
+  const { rewind, pass } = await watching({ tracks: { video: [0, 99], audio: [0, 0] }, lost: (n) => n > 1 && n < 50, ended: false }, LIVE);
+  rewind.seek(0);
+  await pass(6000);
+  near(rewind.currentTime, 102);
 });
 
 test("an expired position moves to the oldest group, in a few requests", async () => {
