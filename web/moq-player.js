@@ -344,7 +344,8 @@ export class MoqPlayer extends BaseElement {
     this.#failing = state === "unreachable" ? this.#failing ?? now : null;
     const unreachable = now - (this.#failing ?? now);
     if (this.#hls && unreachable > AGAIN) this.#restart();
-    if (this.#hls || !this.hls || !this.#chosen || !needsHLS({ decodes, state, unreachable }) || !playsHLS(this.#controls.video)) return state;
+    const rewound = this.#screen.rewind.playback !== null;
+    if (this.#hls || !this.hls || !this.#chosen || !needsHLS({ decodes, state, unreachable, rewound }) || !playsHLS(this.#controls.video)) return state;
     this.#seat.close();
     this.#screen.close();
     this.#hls = new NativeHLS(this.#controls, this.hls, () => this.#refresh());

@@ -10,10 +10,11 @@ const WINDOW = 60, NEAR = 10;
 export const playsHLS = (video) => video.canPlayType("application/vnd.apple.mpegurl") !== "";
 
 /** Whether to give up on Media over QUIC. A relay that refuses the viewer, or is full, is no reason.
- * @param {{ decodes: boolean, state: import("./state.js").State, unreachable: number }} facts decodes: the browser has WebCodecs
- *   or Media Source Extensions; unreachable: for how many milliseconds no relay has answered */
-export function needsHLS({ decodes, state, unreachable }) {
-  return !decodes || state === "unsupported" || unreachable >= UNREACHABLE;
+ * @param {{ decodes: boolean, state: import("./state.js").State, unreachable: number, rewound: boolean }} facts decodes: the browser
+ *   has WebCodecs or Media Source Extensions; unreachable: for how many milliseconds no relay has answered; rewound: a recording
+ *   plays, whose position HLS would lose */
+export function needsHLS({ decodes, state, unreachable, rewound }) {
+  return !decodes || state === "unsupported" || unreachable >= UNREACHABLE && !rewound;
 }
 
 export class NativeHLS {

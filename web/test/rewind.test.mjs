@@ -360,3 +360,8 @@ test("HLS is for browsers that can do nothing else, not for viewers who are refu
   assert.deepEqual([needs("connecting", 0, false), needs("unsupported"), needs("unreachable", 3000)], [true, true, true]);
   assert.deepEqual([needs("unreachable", 1000), needs("full"), needs("expired"), needs("offline")], [false, false, false, false]);
 });
+
+test("a viewer who has rewound waits for the relay, since HLS would begin at live", () => {
+  assert.equal(needsHLS({ decodes: true, state: "unreachable", unreachable: 60_000, rewound: true }), false);
+  assert.equal(needsHLS({ decodes: true, state: "unsupported", unreachable: 0, rewound: true }), true);
+});
