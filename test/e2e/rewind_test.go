@@ -18,7 +18,7 @@ import (
 )
 
 // TestPlayerRewinds: through two relays a viewer seeks with the keyboard, pauses, goes back to live, and watches the recording to
-// its end. Who comes after the end gets it from its start. One page decodes with WebCodecs over WebTransport, the other with Media
+// its end. Who comes after the end gets it from its start, also by its id. One page decodes with WebCodecs over WebTransport, the other with Media
 // Source Extensions over a WebSocket.
 func TestPlayerRewinds(t *testing.T) {
 	t.Parallel()
@@ -32,6 +32,7 @@ func TestPlayerRewinds(t *testing.T) {
 		p.Evaluate(t, `for (const type of ["seeking", "seeked"]) `+player+`.addEventListener(type, () => events.push(type))`, nil)
 	}
 	path := testmedia.AwaitReplay(t, edge, name)
+	run := strings.TrimSuffix(filepath.Base(path), ".hang")
 	for scheme, p := range pages {
 		add(scheme, p)
 		var failure string
@@ -69,6 +70,12 @@ func TestPlayerRewinds(t *testing.T) {
 		p.Evaluate(t, player+`.addEventListener("playing", () => { window.began ??= `+player+`.currentTime; })`, nil)
 		awaitReplayFrames(t, p)
 		expect(t, p, `[began < 1, `+player+`.streamType, part("#golive").hidden]`, "true,on-demand,true")
+		p.Evaluate(t, `part("#seek").focus()`, nil)
+		p.Press(t, "l") // there is no live broadcast to go to
+		expect(t, p, `["replay", "buffering", "ended"].includes(`+player+`.state)`, "true")
+
+		addPlayer(t, p, map[string]any{"src": edge.URL(scheme) + name, "certificate": edge.Fingerprint, "run": run})
+		awaitReplayFrames(t, p)
 		if log := p.Console(t); strings.Contains(log, "uncaught") {
 			t.Error(log)
 		}
@@ -91,15 +98,12 @@ func TestPlayerFallsBackToHLS(t *testing.T) {
 	testproc.Run(t, "ffmpeg", exec.Command(testproc.Tool(t, "ffmpeg"), "-loglevel", "error", "-stream_loop", "20", "-i", testmedia.Clip(t), "-c", "copy",
 		"-hls_playlist_type", "vod", "-hls_segment_type", "fmp4", filepath.Join(dir, "index.m3u8")))
 	mux := http.NewServeMux()
-	mux.Handle("GET /moqmesh/", http.StripPrefix("/moqmesh/", http.FileServerFS(web.Files)))
 	mux.Handle("GET /hls/", http.StripPrefix("/hls/", http.FileServer(http.Dir(dir))))
-	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html><body>") })
-	server := httptest.NewServer(mux) // it takes no WebSocket
-	t.Cleanup(server.Close)
+	site := servePlayer(t, mux) // it takes no WebSocket
 	for _, without := range []string{`["VideoDecoder", "MediaSource", "ManagedMediaSource"]`, `[]`} {
-		p := b.OpenURL(t, "hls", server.URL)
+		p := b.OpenURL(t, "hls", site)
 		p.Evaluate(t, `for (const name of `+without+`) delete globalThis[name]; import("/moqmesh/moq-player.js").then(() => true)`, nil)
-		addPlayer(t, p, map[string]any{"src": server.URL + "/cam.hang", "hls": "/hls/index.m3u8"})
+		addPlayer(t, p, map[string]any{"src": site + "/cam.hang", "hls": "/hls/index.m3u8"})
 		awaitReplayFrames(t, p)
 		expect(t, p, `[`+player+`.stats.transport, `+player+`.videoWidth, part("#seek").hidden]`, "HLS,320,false")
 		p.Evaluate(t, player+`.currentTime = `+player+`.duration - 0.5`, nil)
@@ -107,4 +111,14 @@ func TestPlayerFallsBackToHLS(t *testing.T) {
 		p.Click(t, "#resume")
 		p.Become(t, player+`.state === "replay" && `+player+`.currentTime < `+player+`.duration / 2`)
 	}
+}
+
+// servePlayer adds an empty page and the player's modules to mux, and returns the URL at which it serves them.
+func servePlayer(t *testing.T, mux *http.ServeMux) string {
+	t.Helper()
+	mux.Handle("GET /moqmesh/", http.StripPrefix("/moqmesh/", http.FileServerFS(web.Files)))
+	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, "<!doctype html><body>") })
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL
 }

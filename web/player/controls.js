@@ -181,7 +181,8 @@ export class Controls {
       arrowup: () => setVolume(view.volume + STEP), arrowdown: () => setVolume(view.volume - STEP),
     };
     const { position } = view;
-    if (position) Object.assign(keys, { arrowleft: () => seek(position.time - SKIP), arrowright: () => seek(position.time + SKIP), l: seekToLive });
+    if (position) Object.assign(keys, { arrowleft: () => seek(position.time - SKIP), arrowright: () => seek(position.time + SKIP) });
+    if (view.behindLive) keys.l = seekToLive;
     const action = keys[event.key.toLowerCase()];
     if (!action) return;
     action();
