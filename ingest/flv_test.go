@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -28,7 +29,7 @@ func received(t *testing.T, messages ...[]byte) *warnedList {
 // TestRTMPFormsOfVideo: however a picture is wrapped, the same sample comes out.
 func TestRTMPFormsOfVideo(t *testing.T) {
 	unit := strings.Repeat("\x65", 200)
-	picture, large := idr(200), idr(2*maxCommand)
+	picture, large := idr(200), idr(2*rtmpchunk.MaxCommand)
 	sized := func(n byte) string { return videoConfig[:9] + string([]byte{0xFB + n}) + videoConfig[10:] }
 	const nanos, shift = "\x02\x00\x01\xf4", "\x00\x00\x00" // a ModEx with 500 ns; no composition time
 	inMany := func(track, body string) string { return track + word(len(body))[1:] + body }

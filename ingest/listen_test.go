@@ -15,6 +15,7 @@ import (
 
 	srt "github.com/datarhei/gosrt"
 
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
@@ -28,7 +29,7 @@ func TestRTMPRefusal(t *testing.T) {
 		began := time.Now()
 		got, _ := io.ReadAll(ours)
 		if !bytes.Contains(got, []byte("\x14\x01\x00\x00\x00\x02\x00\x08onStatus")) || time.Since(began) != lingerTime {
-			t.Errorf("closed after %v, want %v and onStatus on stream 1 in %q", time.Since(began), lingerTime, got[rtmpHandshake:])
+			t.Errorf("closed after %v, want %v and onStatus on stream 1 in %q", time.Since(began), lingerTime, got[rtmpchunk.Handshake:])
 		}
 	})
 }

@@ -18,6 +18,7 @@ import (
 	tscodecs "github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts/codecs"
 	srt "github.com/datarhei/gosrt"
 
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -190,7 +191,7 @@ func TestRedactLeavesNoPart(t *testing.T) {
 		{"rtmp://cam/live/live_abcdef", errors.New("no stream live_abcdef"), "no stream …"},
 		{"rtmp://key-as-user@cam/a", errors.New("unknown key-as-user"), "unknown …"},
 		{"rtsp://u:password@cam/", errPassword, errPassword.Error()},
-		{"rtmp://cam/a", errors.New(strings.Repeat("x", maxCommand)), strings.Repeat("x", maxReason) + "…"},
+		{"rtmp://cam/a", errors.New(strings.Repeat("x", rtmpchunk.MaxCommand)), strings.Repeat("x", maxReason) + "…"},
 	} {
 		src, err := parseSource("a=" + tc.url)
 		if err != nil {

@@ -11,6 +11,8 @@ import (
 	"github.com/bluenviron/gortmplib"
 	"github.com/bluenviron/gortmplib/pkg/message"
 	srt "github.com/datarhei/gosrt"
+
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 )
 
 // srtCaller reads the options in srt://HOST:PORT?streamid=…&passphrase=…&latency=MILLISECONDS.
@@ -49,7 +51,7 @@ func pullSRT(ctx context.Context, src *source, open func() (*encoder, error)) er
 // limitedConn reads what an RTMP server sends within the limits that hold for encoders.
 type limitedConn struct {
 	net.Conn
-	limiter *chunkLimiter
+	limiter *rtmpchunk.Limiter
 }
 
 func (c *limitedConn) Read(p []byte) (int, error) { return c.limiter.Read(p) }
@@ -69,7 +71,7 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 		if src.url.Scheme == "rtmps" {
 			c = tls.Client(tcp, s.sourceTLS(src))
 		}
-		conn = &limitedConn{c, newChunkLimiter(c)}
+		conn = &limitedConn{c, rtmpchunk.NewLimiter(c)}
 		return conn, conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	}
 	u := *src.url
@@ -83,13 +85,13 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 		}
 		return handshakeError(err)
 	}
-	conn.limiter.publishing = true
+	conn.limiter.Publishing = true
 	// Servers agree to play a stream that they do not have, and then hang up.
 	first, firstErr := c.Read()
-	for firstErr == nil && (conn.limiter.whole == nil || !conn.limiter.whole.isMedia()) {
+	for firstErr == nil && (conn.limiter.Whole == nil || !conn.limiter.Whole.IsMedia()) {
 		first, firstErr = c.Read()
 	}
-	if firstErr != nil && conn.limiter.whole == nil {
+	if firstErr != nil && conn.limiter.Whole == nil {
 		return firstErr
 	}
 	e, err := open()

@@ -19,14 +19,12 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 )
 
-// An encoder has come to the port of the other scheme.
-var (
-	errWantTLS   = errors.New("the encoder sends plain RTMP to the port for RTMPS: use rtmps:// in its address")
-	errWantPlain = errors.New("the encoder sends TLS to the port for plain RTMP: use rtmp:// in its address, or the port of --rtmps")
-)
+// errWantTLS is the counterpart of [rtmpchunk.ErrWantPlain].
+var errWantTLS = errors.New("the encoder sends plain RTMP to the port for RTMPS: use rtmps:// in its address")
 
 func (s *Server) serveRTMP(ctx context.Context, l net.Listener) error {
 	var conns sync.WaitGroup
@@ -73,7 +71,7 @@ func (s *Server) takeRTMP(ctx context.Context, conn net.Conn) error {
 	defer context.AfterFunc(ctx, func() { cut(conn) })()
 	conn.SetDeadline(time.Now().Add(2 * handshakeTimeout))
 	c, err := acceptRTMP(conn, conn)
-	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && record.RecordHeader[0] == rtmpPlain {
+	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && record.RecordHeader[0] == rtmpchunk.Plain {
 		return errWantTLS
 	}
 	if err != nil {
@@ -120,12 +118,12 @@ const publishStream = 1 << 24
 // rtmpConn is the connection of an encoder.
 type rtmpConn struct {
 	gortmplib.ServerConn
-	limiter *chunkLimiter
+	limiter *rtmpchunk.Limiter
 }
 
 // acceptRTMP reads up to the command that says what a client wants.
 func acceptRTMP(r io.Reader, w io.Writer) (*rtmpConn, error) {
-	c := &rtmpConn{limiter: newChunkLimiter(r)}
+	c := &rtmpConn{limiter: rtmpchunk.NewLimiter(r)}
 	c.RW = struct {
 		io.Reader
 		io.Writer
@@ -142,18 +140,18 @@ func acceptRTMP(r io.Reader, w io.Writer) (*rtmpConn, error) {
 
 // receive delivers what an accepted encoder sends. It calls alive before each message.
 func (c *rtmpConn) receive(to media.Sink, alive func()) error {
-	c.limiter.publishing = true
+	c.limiter.Publishing = true
 	return receiveRTMP(c.Read, c.limiter, to, alive)
 }
 
 // receiveRTMP delivers the messages of an encoder or server.
-func receiveRTMP(read func() (message.Message, error), l *chunkLimiter, to media.Sink, alive func()) error {
+func receiveRTMP(read func() (message.Message, error), l *rtmpchunk.Limiter, to media.Sink, alive func()) error {
 	tracks := newRTMPTracks(to)
 	for {
 		alive()
 		msg, err := read()
 		if err != nil {
-			if !l.skippable(err) {
+			if !l.Skippable(err) {
 				return err
 			}
 			warn(to, warnMessage)
@@ -164,8 +162,8 @@ func receiveRTMP(read func() (message.Message, error), l *chunkLimiter, to media
 			if m.Name == "deleteStream" {
 				return errFinished
 			}
-		case *message.Audio: // or video: see opaqueTag
-			if err := tracks.take(l.whole.kind == message.TypeVideo, m.DTS, l.whole.first, m.AU); err != nil {
+		case *message.Audio: // or video: see rtmpchunk
+			if err := tracks.take(l.Whole.Kind == message.TypeVideo, m.DTS, l.Whole.First, m.AU); err != nil {
 				return err
 			}
 		}

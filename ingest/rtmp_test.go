@@ -13,6 +13,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/amf0"
 	"github.com/bluenviron/gortmplib/pkg/message"
 
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -34,8 +35,8 @@ func word(n int) string { return string(binary.BigEndian.AppendUint32(nil, uint3
 
 // header starts a message in a chunk stream.
 func header(stream byte, kind message.Type, ms, size int) []byte {
-	b := slices.Concat([]byte{stream}, []byte(word(min(ms, extendedTimestamp))[1:]+word(size)[1:]), []byte{byte(kind), 1, 0, 0, 0})
-	if ms >= extendedTimestamp {
+	b := slices.Concat([]byte{stream}, []byte(word(min(ms, rtmpchunk.ExtendedTimestamp))[1:]+word(size)[1:]), []byte{byte(kind), 1, 0, 0, 0})
+	if ms >= rtmpchunk.ExtendedTimestamp {
 		b = append(b, word(ms)...)
 	}
 	return b
@@ -61,7 +62,7 @@ func prelude(key string) []byte {
 	return append(command("connect", amf0.Object{{Key: "app", Value: "live"}, {Key: "tcUrl", Value: "rtmp://host/live"}}), command("publish", nil, key, "live")...)
 }
 
-var handshake = append([]byte{rtmpPlain}, make([]byte, rtmpHandshake-1)...)
+var handshake = append([]byte{rtmpchunk.Plain}, make([]byte, rtmpchunk.Handshake-1)...)
 
 // replay publishes what an encoder sends after the handshake.
 func replay(t *testing.T, sent []byte) (*moq.Broadcast, error) {
@@ -82,7 +83,7 @@ func replay(t *testing.T, sent []byte) (*moq.Broadcast, error) {
 
 // multitrack has two renditions with two key frames each, at times that need extended timestamps, and audio that changes its rate.
 func multitrack(size int) []byte {
-	const at = extendedTimestamp - 500
+	const at = rtmpchunk.ExtendedTimestamp - 500
 	return slices.Concat(prelude("cam"), video(0, videoConfig), video(0, secondConfig), video(0, secondMetadata), audio(0, aac48),
 		video(at, secondFrame+idr(10)), video(at, videoFrame+idr(size)), audio(at, aacFrame),
 		video(at+1000, secondFrame+idr(10)), video(at+1000, videoFrame+idr(size)), audio(at+1000, aac44), audio(at+1000, aacFrame),
@@ -130,7 +131,7 @@ func TestRTMPLimits(t *testing.T) {
 	}{
 		"a deeply nested command":     {nested, "limit"},
 		"the same while publishing":   {append(prelude("cam"), nested...), "limit"},
-		"frames without a key":        {video(0, videoFrame+idr(maxPrelude)), "before the publish command"},
+		"frames without a key":        {video(0, videoFrame+idr(rtmpchunk.MaxPrelude)), "before the publish command"},
 		"a chunk that does not come":  {slices.Concat(prelude("cam"), chunkSize(huge), header(3, message.TypeVideo, 0, huge)), "EOF"},
 		"empty chunks":                {chunkSize(0), "chunk size"},
 		"messages that never end":     {many, "incomplete"},
@@ -174,18 +175,18 @@ func TestRTMPFaultCostsOneMessage(t *testing.T) {
 		"audio without body":     {audio(0, ""), 2, warnMessage},
 		"a ModEx cut off":        {video(0, "\x97\x09abc\x01avc1"), 2, warnMessage},
 		"a track cut off":        {video(0, "\x96\x13avc1\x00\x00\x01\x00abc"), 2, warnMessage},
-		"huge parameters":        {video(0, videoConfig+idr(maxCommand)), 2, warnMessage},
+		"huge parameters":        {video(0, videoConfig+idr(rtmpchunk.MaxCommand)), 2, warnMessage},
 		"AC-3":                   {audio(0, "\x91ac-3abc"), 2, warnAudioCodec("AC-3")},
 		"a short OpusHead":       {audio(0, "\x90OpusOpusHead\x01\x06"), 2, warnAudioConfig("Opus")},
 		"AAC without parameters": {audio(0, aacFrame), 2, warnAudioConfig("AAC")},
 		"AMF3 data":              {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnMessage},
 		"a command frame":        {video(0, "\x57\x00"), 2, warnMessage},
 		"a false size":           {video(0, videoFrame+word(-1)), 2, falseSize},
-		"older librtmp": {append(header(3, message.TypeVideo, extendedTimestamp, len(late)),
+		"older librtmp": {append(header(3, message.TypeVideo, rtmpchunk.ExtendedTimestamp, len(late)),
 			bytes.Join(slices.Collect(slices.Chunk([]byte(late), 128)), []byte{0xC3})...), 3, media.Warning{}},
 	} {
 		c, err := acceptRTMP(bytes.NewReader(slices.Concat(handshake, prelude("cam"), video(0, videoConfig),
-			video(extendedTimestamp-40, late), tc.sent, video(extendedTimestamp+40, late), command("deleteStream", nil, 1.0))), io.Discard)
+			video(rtmpchunk.ExtendedTimestamp-40, late), tc.sent, video(rtmpchunk.ExtendedTimestamp+40, late), command("deleteStream", nil, 1.0))), io.Discard)
 		var got warnedList
 		if err == nil {
 			err = c.receive(&got, func() {})

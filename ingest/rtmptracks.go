@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -32,7 +33,7 @@ func at(d time.Duration) int64 {
 func (r *rtmpTracks) take(video bool, dts time.Duration, first byte, rest []byte) error {
 	err := readFLV(video, first, rest, func(p flvPacket) error {
 		switch {
-		case p.config && len(p.data) > maxCommand:
+		case p.config && len(p.data) > rtmpchunk.MaxCommand:
 			return errTag
 		case video:
 			return r.takeVideo(dts, p)

@@ -1,4 +1,5 @@
-package ingest
+// Package rtmpchunk bounds what the peer of an RTMP connection can make gortmplib hold and parse.
+package rtmpchunk
 
 import (
 	"bufio"
@@ -14,58 +15,62 @@ import (
 )
 
 const (
-	// rtmpHandshake is the size of a client's side of the handshake, and rtmpPlain its first byte.
-	rtmpHandshake, rtmpPlain = 1 + 2*1536, 3
+	// Handshake is the size of a client's side of the handshake, and Plain its first byte.
+	Handshake, Plain = 1 + 2*1536, 3
 	// tlsHandshake is the first byte from a client of TLS (RFC 8446, section 5.1).
 	tlsHandshake = 22
-	// maxCommand bounds messages other than audio and video. It has room for the longest token twice.
-	maxCommand = 40 << 10
-	// maxPrelude bounds all that an encoder sends before it may publish.
-	maxPrelude = 256 << 10
+	// MaxCommand bounds messages other than audio and video. It has room for the longest token twice.
+	MaxCommand = 40 << 10
+	// MaxPrelude bounds all that an encoder sends before it may publish.
+	MaxPrelude = 256 << 10
 	// maxIncomplete bounds the messages that are incomplete at one time, together.
 	maxIncomplete = 32 << 20
 	// minChunk bounds the overhead of keeping chunks. The specification recommends 128 at least.
 	minChunk = 64
-	// extendedTimestamp in a header says that the real one follows it.
-	extendedTimestamp = 0xFFFFFF
+	// ExtendedTimestamp in a header says that the real one follows it.
+	ExtendedTimestamp = 0xFFFFFF
 	// opaqueTag is the first byte of raw PCM, which the library hands on unread. All audio and video reaches it as that, and
-	// [readFLV] gets the true byte: the library rejects ModEx and messages of many tracks, and loses parts of configurations.
+	// the ingest gets the true byte: the library rejects ModEx and messages of many tracks, and loses parts of configurations.
 	opaqueTag = message.CodecLPCM << 4
 )
 
-// chunkLimiter passes an RTMP connection on to the library, chunk by chunk, within limits. By itself the library allocates what
+// ErrWantPlain means that the peer begins with TLS.
+var ErrWantPlain = errors.New("the encoder sends TLS to the port for plain RTMP: use rtmp:// in its address, or the port of --rtmps")
+
+// Limiter passes an RTMP connection on to the library, chunk by chunk, within limits. By itself the library allocates what
 // a header claims, holds 10 MB for each of 62 chunk streams, and parses commands of that size recursively, which overflows the stack.
-type chunkLimiter struct {
+type Limiter struct {
 	r          *bufio.Reader
-	publishing bool // the encoder has been accepted
+	Publishing bool // the encoder has been accepted
 
 	chunk      bytes.Buffer // checked, and not read yet
 	total      int64
 	chunkSize  int
 	incomplete int
-	streams    [64]chunkStream
-	whole      *chunkStream // whose message the last chunk has completed; nil = none
+	streams    [64]Stream
+	Whole      *Stream // whose message the last chunk has completed; nil = none
 }
 
-// chunkStream is what later chunks inherit from earlier ones (RTMP, section 5.3.1).
-type chunkStream struct {
-	kind       message.Type
+// Stream is what later chunks inherit from earlier ones (RTMP, section 5.3.1).
+type Stream struct {
+	Kind       message.Type
 	size, left int  // of the message
-	first      byte // of its body, if it is audio or video
+	First      byte // of its body, if it is audio or video
 	extended   bool
 	stamp      [4]byte // the extended timestamp
 }
 
-func newChunkLimiter(r io.Reader) *chunkLimiter {
-	return &chunkLimiter{r: bufio.NewReader(r), chunkSize: 128}
+// NewLimiter reads a connection from its first byte on.
+func NewLimiter(r io.Reader) *Limiter {
+	return &Limiter{r: bufio.NewReader(r), chunkSize: 128}
 }
 
-func (l *chunkLimiter) Read(p []byte) (n int, err error) {
-	if l.total < rtmpHandshake {
-		n, err = l.r.Read(p[:min(len(p), int(rtmpHandshake-l.total))])
-		if l.total == 0 && n > 0 && p[0] != rtmpPlain {
+func (l *Limiter) Read(p []byte) (n int, err error) {
+	if l.total < Handshake {
+		n, err = l.r.Read(p[:min(len(p), int(Handshake-l.total))])
+		if l.total == 0 && n > 0 && p[0] != Plain {
 			if p[0] == tlsHandshake {
-				return 0, errWantPlain
+				return 0, ErrWantPlain
 			}
 			return 0, errors.New("not plain RTMP")
 		}
@@ -74,7 +79,7 @@ func (l *chunkLimiter) Read(p []byte) (n int, err error) {
 	}
 	if l.chunk.Len() == 0 {
 		if err := l.next(); err != nil {
-			l.whole = nil
+			l.Whole = nil
 			l.chunk.Reset()
 			return 0, err
 		}
@@ -83,9 +88,9 @@ func (l *chunkLimiter) Read(p []byte) (n int, err error) {
 }
 
 // fill adds n bytes to the chunk as they arrive, and returns them.
-func (l *chunkLimiter) fill(n int) ([]byte, error) {
-	if l.total += int64(n); !l.publishing && l.total > maxPrelude {
-		return nil, fmt.Errorf("more than %d bytes before the publish command", maxPrelude)
+func (l *Limiter) fill(n int) ([]byte, error) {
+	if l.total += int64(n); !l.Publishing && l.total > MaxPrelude {
+		return nil, fmt.Errorf("more than %d bytes before the publish command", MaxPrelude)
 	}
 	start := l.chunk.Len()
 	_, err := io.CopyN(&l.chunk, l.r, int64(n))
@@ -93,7 +98,7 @@ func (l *chunkLimiter) fill(n int) ([]byte, error) {
 }
 
 // next reads a chunk.
-func (l *chunkLimiter) next() error {
+func (l *Limiter) next() error {
 	s, err := l.header()
 	if err != nil {
 		return err
@@ -109,23 +114,23 @@ func (l *chunkLimiter) next() error {
 	if err != nil {
 		return err
 	}
-	l.whole = nil
+	l.Whole = nil
 	if s.left -= len(body); s.left == 0 {
-		l.whole = s
+		l.Whole = s
 		l.incomplete -= s.size
 	}
 	switch {
-	case s.isMedia():
+	case s.IsMedia():
 		if first && len(body) > 0 {
-			s.first, body[0] = body[0], opaqueTag
+			s.First, body[0] = body[0], opaqueTag
 		}
-	case s.size > maxCommand:
-		return fmt.Errorf("a message of type %d with %d bytes, limit %d", s.kind, s.size, maxCommand)
-	case s.kind == message.TypeSetChunkSize && s.size == 4:
+	case s.size > MaxCommand:
+		return fmt.Errorf("a message of type %d with %d bytes, limit %d", s.Kind, s.size, MaxCommand)
+	case s.Kind == message.TypeSetChunkSize && s.size == 4:
 		if l.chunkSize = int(int32(binary.BigEndian.Uint32(body))); l.chunkSize < minChunk {
 			return fmt.Errorf("a chunk size of %d, want %d or more", l.chunkSize, minChunk)
 		}
-	case s.kind == message.TypeAbortMessage && s.size == 4:
+	case s.Kind == message.TypeAbortMessage && s.size == 4:
 		if id := binary.BigEndian.Uint32(body); id < uint32(len(l.streams)) && l.streams[id].left > 0 {
 			l.incomplete -= l.streams[id].size
 			l.streams[id].size, l.streams[id].left = 0, 0
@@ -135,7 +140,7 @@ func (l *chunkLimiter) next() error {
 }
 
 // header reads the header of a chunk, exactly as the library does.
-func (l *chunkLimiter) header() (*chunkStream, error) {
+func (l *Limiter) header() (*Stream, error) {
 	b, err := l.fill(1)
 	if err != nil {
 		return nil, err
@@ -149,13 +154,13 @@ func (l *chunkLimiter) header() (*chunkStream, error) {
 		return nil, err
 	}
 	if format < 2 {
-		s.size, s.kind = uint24(b[3:]), message.Type(b[6])
-		if s.isMedia() {
+		s.size, s.Kind = uint24(b[3:]), message.Type(b[6])
+		if s.IsMedia() {
 			b[6] = byte(message.TypeAudio)
 		}
 	}
 	if format < 3 {
-		s.extended = uint24(b) == extendedTimestamp
+		s.extended = uint24(b) == ExtendedTimestamp
 	}
 	if s.extended && s.left > 0 {
 		// Older librtmp does not repeat the extended timestamp in the later chunks of a message (RTMP, section 5.3.1.3).
@@ -166,25 +171,26 @@ func (l *chunkLimiter) header() (*chunkStream, error) {
 	}
 	if s.extended {
 		if b, err = l.fill(4); err == nil && format < 3 {
-			s.extended = binary.BigEndian.Uint32(b) >= extendedTimestamp
+			s.extended = binary.BigEndian.Uint32(b) >= ExtendedTimestamp
 		}
 		copy(s.stamp[:], b)
 	}
 	return s, err
 }
 
-// skippable reports whether an error of the library is about the content of one message, which it has consumed, so that the next
+// Skippable reports whether an error of the library is about the content of one message, which it has consumed, so that the next
 // can be read. It has no error values; those of its chunk layer say "chunk" or "exceeds".
-func (l *chunkLimiter) skippable(err error) bool {
-	s := l.whole
-	l.whole = nil
+func (l *Limiter) Skippable(err error) bool {
+	s := l.Whole
+	l.Whole = nil
 	_, network := errors.AsType[net.Error](err)
-	return s != nil && s.kind > message.TypeSetPeerBandwidth && l.chunk.Len() == 0 && !network && !errors.Is(err, io.EOF) &&
+	return s != nil && s.Kind > message.TypeSetPeerBandwidth && l.chunk.Len() == 0 && !network && !errors.Is(err, io.EOF) &&
 		!strings.Contains(err.Error(), "chunk") && !strings.Contains(err.Error(), "exceeds")
 }
 
 func uint24(b []byte) int { return int(b[0])<<16 | int(b[1])<<8 | int(b[2]) }
 
-func (s *chunkStream) isMedia() bool {
-	return s.kind == message.TypeAudio || s.kind == message.TypeVideo
+// IsMedia reports whether the message is audio or video.
+func (s *Stream) IsMedia() bool {
+	return s.Kind == message.TypeAudio || s.Kind == message.TypeVideo
 }
