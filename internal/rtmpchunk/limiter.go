@@ -42,6 +42,7 @@ var ErrWantPlain = errors.New("the encoder sends TLS to the port for plain RTMP:
 type Limiter struct {
 	r          *bufio.Reader
 	Publishing bool // the encoder has been accepted
+	NoMedia    bool // the peer only receives, so MaxCommand holds for all its messages
 
 	chunk      bytes.Buffer // checked, and not read yet
 	total      int64
@@ -103,6 +104,9 @@ func (l *Limiter) next() error {
 	if err != nil {
 		return err
 	}
+	if s.size > MaxCommand && (l.NoMedia || !s.IsMedia()) {
+		return fmt.Errorf("a message of type %d with %d bytes, limit %d", s.Kind, s.size, MaxCommand)
+	}
 	first := s.left == 0
 	if first {
 		s.left = s.size
@@ -124,8 +128,6 @@ func (l *Limiter) next() error {
 		if first && len(body) > 0 {
 			s.First, body[0] = body[0], opaqueTag
 		}
-	case s.size > MaxCommand:
-		return fmt.Errorf("a message of type %d with %d bytes, limit %d", s.Kind, s.size, MaxCommand)
 	case s.Kind == message.TypeSetChunkSize && s.size == 4:
 		if l.chunkSize = int(int32(binary.BigEndian.Uint32(body))); l.chunkSize < minChunk {
 			return fmt.Errorf("a chunk size of %d, want %d or more", l.chunkSize, minChunk)

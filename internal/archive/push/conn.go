@@ -20,6 +20,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/rawmessage"
 
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
 )
 
 // The commands are sent here, not by gortmplib.Client: that fails at the onFCPublish of ffmpeg, and cannot answer pings beside a
@@ -28,8 +29,6 @@ import (
 const (
 	// timeout is how long a server may take to accept a stream, and to take a message.
 	timeout = 10 * time.Second
-	// maxMessage bounds the bytes that a server may send for one message. The library parses commands recursively.
-	maxMessage = 64 << 10
 
 	pingRequest, pingResponse = 6, 7
 )
@@ -40,29 +39,40 @@ var errClosed = errors.New("the server has closed the connection")
 type conn struct {
 	socket  net.Conn
 	stop    func() bool
-	limit   io.LimitedReader
+	limiter *rtmpchunk.Limiter
 	in      *rawmessage.Reader
 	stream  uint32 // that the server has made for the media
 	writing sync.Mutex
 	buffer  []byte // guarded by writing
 }
 
+// connector opens a socket to the server of a URL.
+type connector func(context.Context, *url.URL) (net.Conn, error)
+
+// overTCP connects through the network. trust is for RTMPS.
+func overTCP(trust *tls.Config) connector {
+	return func(ctx context.Context, u *url.URL) (net.Conn, error) {
+		limited := &net.Dialer{Timeout: timeout}
+		port, connect := "1935", limited.DialContext
+		if u.Scheme == "rtmps" {
+			port, connect = "443", (&tls.Dialer{NetDialer: limited, Config: trust}).DialContext
+		}
+		return connect(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+	}
+}
+
 // dial publishes at a destination. The connection is closed when ctx ends.
-func dial(ctx context.Context, d conf.Destination, trust *tls.Config) (*conn, error) {
+func dial(ctx context.Context, d conf.Destination, connect connector) (*conn, error) {
 	u, err := url.Parse(d.Server)
 	if err != nil {
 		return nil, errors.New("the URL cannot be read")
 	}
-	limited := &net.Dialer{Timeout: timeout}
-	port, connect := "1935", limited.DialContext
-	if u.Scheme == "rtmps" {
-		port, connect = "443", (&tls.Dialer{NetDialer: limited, Config: trust}).DialContext
-	}
-	socket, err := connect(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+	socket, err := connect(ctx, u)
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{socket: socket, limit: io.LimitedReader{R: socket}}
+	c := &conn{socket: socket, limiter: rtmpchunk.NewLimiter(socket)}
+	c.limiter.NoMedia = true
 	c.stop = context.AfterFunc(ctx, func() { _ = socket.Close() })
 	if err := c.publish(strings.TrimPrefix(u.RequestURI(), "/"), d.Server, d.Key); err != nil {
 		if c.close(); errors.Is(err, errClosed) {
@@ -78,10 +88,14 @@ func (c *conn) publish(app, server, key string) error {
 	if err := c.socket.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
-	if _, _, err := handshake.DoClient(c.socket, false, false); err != nil {
+	limited := struct {
+		io.Reader
+		io.Writer
+	}{c.limiter, c.socket}
+	if _, _, err := handshake.DoClient(limited, false, false); err != nil {
 		return fmt.Errorf("handshake: %w", err)
 	}
-	counted := bytecounter.NewReader(&c.limit)
+	counted := bytecounter.NewReader(c.limiter)
 	c.in = rawmessage.NewReader(counted, counted, func(received uint32) error { return c.control(ackMessage, received) })
 	if err := c.control(chunkSizeMessage, chunkSize); err != nil {
 		return err
@@ -109,6 +123,7 @@ func (c *conn) publish(app, server, key string) error {
 			return err
 		}
 		if code, err := status(reply); err != nil || code == "NetStream.Publish.Start" {
+			c.limiter.Publishing = true
 			return errors.Join(err, c.socket.SetReadDeadline(time.Time{}))
 		}
 	}
@@ -147,7 +162,6 @@ func status(reply amf0.Data) (code string, err error) {
 // next returns the server's next command, and does what its control messages ask for.
 func (c *conn) next() (command amf0.Data, err error) {
 	for err == nil {
-		c.limit.N = maxMessage
 		m, readErr := c.in.Read()
 		switch {
 		case errors.Is(readErr, io.EOF), errors.Is(readErr, io.ErrUnexpectedEOF):
@@ -158,13 +172,15 @@ func (c *conn) next() (command amf0.Data, err error) {
 			if command, err := amf0.Unmarshal(m.Body); err == nil { // else it is none of those that we wait for
 				return command, nil
 			}
-		case len(m.Body) < 4:
+		case m.Type == userControlMessage && len(m.Body) >= 4 && binary.BigEndian.Uint16(m.Body) == pingRequest:
+			err = c.write(message{kind: userControlMessage, header: []byte{0, pingResponse}, payload: m.Body[2:]})
+		case len(m.Body) != 4: // the limiter ignores these too, and has to find the same chunks as the library
+		case m.Type == abortMessage:
+			c.in.AbortChunkStream(binary.BigEndian.Uint32(m.Body))
 		case m.Type == chunkSizeMessage:
 			err = c.in.SetChunkSize(binary.BigEndian.Uint32(m.Body))
 		case m.Type == windowMessage:
 			c.in.SetWindowAckSize(binary.BigEndian.Uint32(m.Body))
-		case m.Type == userControlMessage && binary.BigEndian.Uint16(m.Body) == pingRequest:
-			err = c.write(message{kind: userControlMessage, header: []byte{0, pingResponse}, payload: m.Body[2:]})
 		}
 	}
 	return nil, err

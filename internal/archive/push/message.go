@@ -5,6 +5,7 @@ import "encoding/binary"
 // The types of RTMP messages.
 const (
 	chunkSizeMessage   = 1
+	abortMessage       = 2
 	ackMessage         = 3
 	userControlMessage = 4
 	windowMessage      = 5

@@ -29,7 +29,7 @@ const minRetry, maxRetry = 500 * time.Millisecond, 15 * time.Second
 // Pusher keeps a list of destinations supplied.
 type Pusher struct {
 	origin   *moq.Origin
-	trust    *tls.Config
+	connect  connector
 	log      *slog.Logger
 	changedc chan struct{}
 
@@ -48,7 +48,7 @@ type target struct {
 
 // New returns a pusher without destinations. trust is for RTMPS.
 func New(origin *moq.Origin, trust *tls.Config, log *slog.Logger) *Pusher {
-	return &Pusher{origin: origin, trust: trust, log: log, changedc: make(chan struct{}, 1)}
+	return &Pusher{origin: origin, connect: overTCP(trust), log: log, changedc: make(chan struct{}, 1)}
 }
 
 // Set replaces the destinations. Those that stay keep their connections.
@@ -127,7 +127,7 @@ func (p *Pusher) supply(ctx context.Context, t *target) {
 			return
 		}
 		began := time.Now()
-		err = (&stream{target: t, broadcast: b, suffix: suffix, trust: p.trust, log: log}).run(ctx)
+		err = (&stream{target: t, broadcast: b, suffix: suffix, connect: p.connect, log: log}).run(ctx)
 		was := t.sending.Swap(false)
 		if time.Since(began) > maxRetry {
 			failures = 0

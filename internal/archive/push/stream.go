@@ -2,7 +2,6 @@ package push
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -32,7 +31,7 @@ type stream struct {
 	*target
 	broadcast *moq.Broadcast
 	suffix    string
-	trust     *tls.Config
+	connect   connector
 	log       *slog.Logger
 }
 
@@ -118,7 +117,7 @@ func (s *stream) read(ctx context.Context, t *track, out chan<- cmaf.Sample) err
 
 // send connects to the destination, and passes it the samples of the tracks in the order of their decode times.
 func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) error {
-	conn, err := dial(ctx, s.Destination, s.trust)
+	conn, err := dial(ctx, s.Destination, s.connect)
 	if err != nil {
 		return err
 	}
