@@ -93,25 +93,36 @@ type muxer struct {
 	tracks []*track // video first
 	begun  bool
 	zero   time.Duration
+	last   map[*track]time.Duration // the highest decode time that was sent
 }
 
-// messages returns what to send for a sample; nothing for one from before the start.
-func (m *muxer) messages(t *track, s cmaf.Sample) (out []message) {
+// maxStepBack is how far a track's time can go back without counting as a restart of its source, as for [media.Writer].
+const maxStepBack = time.Second
+
+// messages returns what to send for a sample; nothing for one from before the start. Servers want times that do not
+// decrease, so after a small step back a track's time stands still, and a larger one is an error: it takes a new stream.
+func (m *muxer) messages(t *track, s cmaf.Sample) (out []message, err error) {
 	dts := t.time(s.DTS)
 	if !m.begun && t == m.tracks[0] && s.Key {
-		m.begun, m.zero = true, dts
+		m.begun, m.zero, m.last = true, dts, make(map[*track]time.Duration)
 		out = append(out, m.metadata())
 		for _, t := range m.tracks {
 			out = append(out, t.tag(sequenceStart, true, 0, t.codec.config))
 		}
 	}
-	if !m.begun || dts < m.zero {
-		return nil
+	last, sent := m.last[t]
+	switch {
+	case !m.begun, !sent && dts < m.zero:
+		return nil, nil
+	case sent && dts < last-maxStepBack:
+		return nil, fmt.Errorf("the time of track %q has gone back by %v", t.name, last-dts)
+	case !sent || dts > last:
+		m.last[t] = dts
 	}
 	milliseconds := func(at time.Duration) int64 { return (at - m.zero).Round(time.Millisecond).Milliseconds() }
 	sample := t.tag(codedFrames, s.Key, int32(milliseconds(t.time(s.PTS))-milliseconds(dts)), s.Payload)
-	sample.time = uint32(milliseconds(dts))
-	return append(out, sample)
+	sample.time = uint32(milliseconds(m.last[t]))
+	return append(out, sample), nil
 }
 
 func (m *muxer) metadata() message {

@@ -135,33 +135,61 @@ func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) e
 		if err != nil {
 			return err
 		}
-		for _, message := range m.messages(in.track, in.head) {
+		messages, err := m.messages(in.track, in.head)
+		if err != nil {
+			return err
+		}
+		for _, message := range messages {
 			message.stream = conn.stream
 			if err := conn.write(message); err != nil {
 				return err
 			}
 		}
-		if in.held = false; !m.begun {
-			continue
+		if len(messages) > 0 {
+			in.unsent = time.Time{}
+			if s.bytes.Add(uint64(len(in.head.Payload))); !s.sending.Swap(true) {
+				s.log.Info("restreaming")
+			}
 		}
-		if s.bytes.Add(uint64(len(in.head.Payload))); !s.sending.Swap(true) {
-			s.log.Info("restreaming")
+		if err := sameClock(&inputs, time.Now()); err != nil {
+			return err
 		}
+		in.held = false
 	}
+}
+
+// sameClock fails if a track's samples have been held back or left out for long, because they are far from the other's. The
+// distance alone says nothing: a long group of pictures begins long before the newest sound.
+func sameClock(inputs *[2]input, now time.Time) error {
+	a, b := &inputs[0], &inputs[1]
+	stuck := func(in *input) bool { return in.held && !in.unsent.IsZero() && now.Sub(in.unsent) > maxAge }
+	if !a.begun || !b.begun || !stuck(a) && !stuck(b) {
+		return nil
+	}
+	if apart := (a.track.time(a.head.DTS) - b.track.time(b.head.DTS)).Abs(); apart > maxAge {
+		return fmt.Errorf("the times of tracks %q and %q are %v apart: want one clock for both", a.track.name, b.track.name, apart.Round(time.Second))
+	}
+	return nil
 }
 
 // input is a track with its next sample.
 type input struct {
 	track   *track
 	samples <-chan cmaf.Sample // nil = there are no more
-	head    cmaf.Sample
-	held    bool
-	silent  bool // it has been waited for in vain, and is not again until it delivers
+	head    cmaf.Sample        // the last that was taken
+	begun   bool               // there is one
+	held    bool               // it has yet to be sent
+	unsent  time.Time          // since when samples have been taken and none sent; zero = the last was sent
+	silent  bool               // it has been waited for in vain, and is not again until it delivers
 }
 
 func (in *input) take(s cmaf.Sample, ok bool) {
-	if in.head, in.held, in.silent = s, ok, false; !ok {
+	if in.held, in.silent = ok, false; !ok {
 		in.samples = nil
+		return
+	}
+	if in.head, in.begun = s, true; in.unsent.IsZero() {
+		in.unsent = time.Now()
 	}
 }
 
