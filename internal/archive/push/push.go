@@ -121,13 +121,17 @@ func (p *Pusher) Run(ctx context.Context) {
 func (p *Pusher) supply(ctx context.Context, t *target) {
 	log := p.log.With("broadcast", t.Broadcast, "peer", t.Host)
 	repeats := throttle.Lines{Every: time.Minute}
+	s := new(stream)
 	for failures := 0; ; {
 		b, suffix, err := client.Find(ctx, p.origin, t.Broadcast)
 		if err != nil {
 			return
 		}
+		if s.broadcast != b {
+			s = &stream{target: t, broadcast: b, suffix: suffix, connect: p.connect, log: log}
+		}
 		began := time.Now()
-		err = (&stream{target: t, broadcast: b, suffix: suffix, connect: p.connect, log: log}).run(ctx)
+		err = s.run(ctx)
 		was := t.sending.Swap(false)
 		if time.Since(began) > maxRetry {
 			failures = 0
@@ -135,7 +139,7 @@ func (p *Pusher) supply(ctx context.Context, t *target) {
 		failures++
 		wait := backoff.Jitter(backoff.After(failures, minRetry, maxRetry))
 		if ctx.Err() != nil || errors.Is(err, errEnded) {
-			if wait = minRetry; was {
+			if s.again, wait = true, minRetry; was {
 				log.Info("restream ended")
 			}
 		} else {

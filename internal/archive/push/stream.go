@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"time"
 
@@ -26,13 +27,21 @@ const (
 // errEnded means that the broadcast or its tracks have ended, or have been replaced.
 var errEnded = errors.New("the broadcast has ended")
 
-// stream is one connection to a destination. It ends when a format changes: RTMP servers expect one from start to end.
+// stream sends a broadcast to a destination, over one connection in each run. That ends when a format changes: RTMP servers expect one from start to end.
 type stream struct {
 	*target
 	broadcast *moq.Broadcast
 	suffix    string
 	connect   connector
 	log       *slog.Logger
+	again     bool    // a run has ended without a failure, so the tracks may have ended
+	final     groupID // with which the first track has ended
+}
+
+// groupID names a group of a broadcast.
+type groupID struct {
+	track  string
+	number uint64
 }
 
 // run returns why the stream has ended.
@@ -92,13 +101,32 @@ func (s *stream) sourceError(track string, err error) error {
 	return fmt.Errorf("read track %q: %w", track, err)
 }
 
-// read sends the samples of a track to out, from its newest group on, and closes out after the last.
-func (s *stream) read(ctx context.Context, t *track, out chan<- cmaf.Sample) error {
+// frames yields those of a track from its newest group on.
+func (s *stream) frames(ctx context.Context, t *track) iter.Seq2[client.Frame, error] {
 	opts := moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}
-	for f, err := range client.Frames(ctx, s.broadcast, moq.TrackKey{Suffix: s.suffix, Name: t.name}, opts) {
+	return client.Frames(ctx, s.broadcast, moq.TrackKey{Suffix: s.suffix, Name: t.name}, opts)
+}
+
+// checkNews returns errEnded unless a track has something to send. One that has ended still gives its last group.
+func (s *stream) checkNews(ctx context.Context, t *track) error {
+	for f, err := range s.frames(ctx, t) {
 		if err != nil {
 			return s.sourceError(t.name, err)
 		}
+		if (groupID{t.name, f.Group}) != s.final {
+			return nil
+		}
+	}
+	return errEnded
+}
+
+// read sends the samples of a track to out, and closes out after the last. It keeps the number of the newest group in group.
+func (s *stream) read(ctx context.Context, t *track, out chan<- cmaf.Sample, group *uint64) error {
+	for f, err := range s.frames(ctx, t) {
+		if err != nil {
+			return s.sourceError(t.name, err)
+		}
+		*group = f.Group
 		samples, err := t.init.Samples(nil, f.Payload)
 		if err != nil {
 			return fmt.Errorf("track %q, group %d: %w", t.name, f.Group, err)
@@ -117,6 +145,11 @@ func (s *stream) read(ctx context.Context, t *track, out chan<- cmaf.Sample) err
 
 // send connects to the destination, and passes it the samples of the tracks in the order of their decode times.
 func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) error {
+	if s.again {
+		if err := s.checkNews(ctx, tracks[0]); err != nil {
+			return err
+		}
+	}
 	conn, err := dial(ctx, s.Destination, s.connect)
 	if err != nil {
 		return err
@@ -124,15 +157,19 @@ func (s *stream) send(ctx context.Context, g *errgroup.Group, tracks []*track) e
 	defer conn.close()
 	g.Go(conn.listen)
 	var inputs [2]input
+	var groups [2]uint64 // each belongs to its reader until that closes its channel
 	for i, t := range tracks {
 		samples := make(chan cmaf.Sample, 64)
 		inputs[i] = input{track: t, samples: samples}
-		g.Go(func() error { return s.read(ctx, t, samples) })
+		g.Go(func() error { return s.read(ctx, t, samples, &groups[i]) })
 	}
 	m := muxer{tracks: tracks}
 	for {
 		in, err := earliest(ctx, &inputs)
 		if err != nil {
+			if inputs[0].samples == nil {
+				s.final = groupID{tracks[0].name, groups[0]}
+			}
 			return err
 		}
 		messages, err := m.messages(in.track, in.head)
