@@ -6,6 +6,9 @@ const UNREACHABLE = 3000;
 /** Seconds: a shorter live window is not offered for seeking, and a position this close to its end counts as live. */
 const WINDOW = 60, NEAR = 10;
 
+/** Milliseconds between two looks for the next run, once a live one has ended. */
+const NEXT = 5000;
+
 /** Whether a video element plays HLS. @param {Pick<HTMLVideoElement, "canPlayType">} video */
 export const playsHLS = (video) => video.canPlayType("application/vnd.apple.mpegurl") !== "";
 
@@ -20,6 +23,9 @@ export function needsHLS({ decodes, state, unreachable, rewound }) {
 export class NativeHLS {
   #video;
   #paused = false;
+  #live = false; // the playlist has been
+  #probe = document.createElement("video");
+  #timer;
   #over = new AbortController();
 
   /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {string} url of a playlist
@@ -30,7 +36,24 @@ export class NativeHLS {
     video.hidden = video.disableRemotePlayback = false;
     video.playbackRate = 1;
     for (const type of ["playing", "waiting", "seeked", "ended", "error", "resize"]) video.addEventListener(type, changed, { signal: this.#over.signal });
+    video.addEventListener("loadedmetadata", () => { this.#live ||= !this.complete; }, { signal: this.#over.signal });
     video.src = url;
+    this.#timer = setInterval(() => this.#lookForNextRun(url), NEXT);
+  }
+
+  /** A browser does not load a playlist again that has ended. A second element does, so that the last picture stays meanwhile.
+   * @param {string} url */
+  #lookForNextRun(url) {
+    const video = this.#video, probe = this.#probe;
+    if (!this.#live || !video.ended) return;
+    probe.onloadedmetadata = () => {
+      const begun = probe.duration === Infinity;
+      unload(probe);
+      if (!begun || !video.ended) return;
+      video.src = url;
+      this.paused = this.#paused;
+    };
+    Object.assign(probe, { preload: "metadata", muted: true, src: url });
   }
 
   /** @returns {import("./state.js").State} */
@@ -99,7 +122,14 @@ export class NativeHLS {
 
   close() {
     this.#over.abort();
-    this.#video.removeAttribute("src");
-    this.#video.load();
+    clearInterval(this.#timer);
+    unload(this.#probe);
+    unload(this.#video);
   }
+}
+
+/** @param {HTMLVideoElement} video */
+function unload(video) {
+  video.removeAttribute("src");
+  video.load();
 }
