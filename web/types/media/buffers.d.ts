@@ -27,6 +27,8 @@ export class Buffers {
     };
     /** Another rendition writes over the one before. */
     needs(): boolean;
+    /** A track without frames is taken out by expect. */
+    rest(): void;
     /** The distance to the newest frame is fixed here. */
     forget(): void;
     /** What comes late is no harm here: it leaves a gap that is jumped over. */

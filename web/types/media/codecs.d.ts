@@ -37,6 +37,8 @@ export class Codecs {
     due([sample]: import("./samples.js").Sample[]): boolean;
     /** Takes frames in order. @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample[]} samples */
     put(rendition: import("./catalog.js").Rendition, samples: import("./samples.js").Sample[]): void;
+    /** No frame follows for now, so a seek has to show the last one. @param {import("./catalog.js").Rendition} rendition */
+    rest(rendition: import("./catalog.js").Rendition): void;
     /** Whether a rendition that is to be replaced is still shown. @param {import("./catalog.js").Rendition} rendition */
     needs(rendition: import("./catalog.js").Rendition): boolean;
     /** Stops waiting for what a subscription brought. @param {unknown} way */

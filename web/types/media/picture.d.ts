@@ -13,6 +13,8 @@ export class Picture {
     clear(exact: boolean): void;
     /** Whether the picture that was sought is still to be shown. */
     get seeking(): boolean;
+    /** Shows what it has, without waiting for a picture beyond the position. */
+    endSeek(): void;
     /** Whether a rendition is what is shown. @param {import("./catalog.js").Rendition} rendition */
     plays(rendition: import("./catalog.js").Rendition): boolean;
     /** @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample} sample */

@@ -1,6 +1,6 @@
 /** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
-/** What is fed of a kind. begun: the engine is ready for it; fed: the highest time that it has had.
- * @typedef {{ reader: TrackReader, begun: boolean, fed: number }} Lane */
+/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
+ * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number }} Lane */
 /** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
 /** @typedef {object} Options
  * @property {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
@@ -37,11 +37,12 @@ export class Playback {
 }
 export type RecordedTrack = import("./replay.js").RecordedTrack;
 /**
- * What is fed of a kind. begun: the engine is ready for it; fed: the highest time that it has had.
+ * What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
  */
 export type Lane = {
     reader: TrackReader;
     begun: boolean;
+    from: number;
     fed: number;
 };
 /**

@@ -1,5 +1,7 @@
 /** @typedef {{ time: number, group: number }} Entry */
 export class Timeline {
+    /** Whether it has come. It may be empty all the same: retention has deleted the track. */
+    arrived: boolean;
     /** The newest entry; undefined: there is none. */
     get last(): Entry;
     /** Takes a frame of the timeline's track: a list of [time, [group, object], date], as MSF defines it. Records that are

@@ -1,10 +1,12 @@
 /** Whether to give up on Media over QUIC. A relay that refuses the viewer, or is full, is no reason.
- * @param {{ decodes: boolean, state: import("./state.js").State, unreachable: number }} facts decodes: the browser has WebCodecs
- *   or Media Source Extensions; unreachable: for how many milliseconds no relay has answered */
-export function needsHLS({ decodes, state, unreachable }: {
+ * @param {{ decodes: boolean, state: import("./state.js").State, unreachable: number, rewound: boolean }} facts decodes: the browser
+ *   has WebCodecs or Media Source Extensions; unreachable: for how many milliseconds no relay has answered; rewound: a recording
+ *   plays, whose position HLS would lose */
+export function needsHLS({ decodes, state, unreachable, rewound }: {
     decodes: boolean;
     state: import("./state.js").State;
     unreachable: number;
+    rewound: boolean;
 }): boolean;
 export function playsHLS(video: Pick<HTMLVideoElement, "canPlayType">): boolean;
 export class NativeHLS {
@@ -14,6 +16,8 @@ export class NativeHLS {
         canvas: HTMLCanvasElement;
         video: HTMLVideoElement;
     }, url: string, changed: () => void);
+    /** @param {boolean} paused */
+    set paused(paused: boolean);
     /** @returns {import("./state.js").State} */
     get state(): import("./state.js").State;
     /** @returns {[number, number]} */
@@ -28,8 +32,6 @@ export class NativeHLS {
     get seekable(): [number, number] | null;
     /** @param {number} volume */
     set volume(volume: number);
-    /** @param {boolean} paused */
-    set paused(paused: boolean);
     /** The browser loads what it needs. */
     prepare(): void;
     /** Returns whether it seeks. @param {number} seconds */

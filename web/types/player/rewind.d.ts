@@ -24,8 +24,8 @@ export class Rewind {
     /** @param {import("../media/film.js").Engine} engine */
     set engine(engine: import("../media/film.js").Engine);
     /** Follows the runs that a relay announces, while the session lasts. It announces none that the token may not read.
-     * @param {import("../media/replay.js").Connection} connection @param {string} broadcast */
-    watch(connection: import("../media/replay.js").Connection, broadcast: string): Promise<void>;
+     * @param {Omit<import("../media/replay.js").Connection, "prefix">} connection @param {string} broadcast */
+    watch({ session, link }: Omit<import("../media/replay.js").Connection, "prefix">, broadcast: string): Promise<void>;
     /** Begins to load what a seek needs. */
     prepare(): void;
     /** Returns whether it seeks. Before anything has played, it sets where a recording begins. @param {number} seconds */
