@@ -11,6 +11,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/cmaf"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -81,6 +82,7 @@ func (p *importer) close() {
 
 // With an archive as the author, two servers have the same bytes and every sample, live and in the recording.
 func TestOddTimestamps(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for name, c := range map[string]struct {
 		odd             func(p *importer, restartArchive func())
 		discontinuities int

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -292,7 +293,44 @@ func TestArchiveLosesNothing(t *testing.T) {
 	testproc.Terminate(t, archive)
 }
 
-// TestArchiveInAFleet: a stream asks to be recorded, its viewer saves a clip, and the account is billed for that alone.
+// watchHLS reads index.m3u8 in a folder, and the playlist and the newest segment of each rendition. It returns the bytes of all.
+// secret is that of a CDN; "" = none.
+func (s *archiveSite) watchHLS(folder, secret string) (size int64) {
+	s.t.Helper()
+	get := func(url string) string {
+		r, _ := http.NewRequestWithContext(s.t.Context(), http.MethodGet, url, nil)
+		r.Header.Set("Accept-Encoding", "identity") // bytes are billed as they are sent
+		if secret != "" {
+			r.Header.Set("Moqmesh-CDN-Secret", secret)
+		}
+		res, err := http.DefaultClient.Do(r)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		defer func() { _ = res.Body.Close() }()
+		body, err := io.ReadAll(res.Body)
+		if err != nil || res.StatusCode != http.StatusOK {
+			s.t.Fatalf("%s: %s, %v: %s", url, res.Status, err, body)
+		}
+		size += int64(len(body))
+		return string(body)
+	}
+	uris, err := hlscheck.Renditions(get(folder + "index.m3u8"))
+	if err != nil || len(uris) != 2 {
+		s.t.Fatalf("renditions %q, %v", uris, err)
+	}
+	for _, uri := range uris {
+		p, err := hlscheck.Parse(get(folder + uri))
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		get(fmt.Sprintf("%s%s%d.m4s", folder, strings.TrimSuffix(uri, "media.m3u8"), p.Segments[len(p.Segments)-1].Sequence))
+	}
+	return size
+}
+
+// TestArchiveInAFleet: a stream asks to be recorded, its viewer saves a clip and watches HLS, a CDN pulls HLS too, and the account is
+// billed for these alone.
 func TestArchiveInAFleet(t *testing.T) {
 	t.Parallel()
 	s := newArchiveSite(t)
@@ -305,13 +343,21 @@ func TestArchiveInAFleet(t *testing.T) {
 	p.Agent("east-origin", admin)
 	p.Relay("east-origin", origin, admin, p.NodeToken(origin))
 	s.write("meter.key", testfleet.MeterKey)
-	testproc.Start(t, "agent", s.command("moqmesh-meter", "--relay-id", "archive1", "--api", "http://"+p.Addr, "--key-file", "meter.key", "--log", "clips.jsonl", "--scope-file", "scope.json"))
-	testproc.Eventually(t, "the agent writes the scope file", func() error {
-		_, err := os.Stat(filepath.Join(s.dir, "scope.json"))
-		return err
-	})
+	for _, name := range []string{"archive", "hls"} {
+		testproc.Start(t, "agent of "+name, s.command("moqmesh-meter", "--relay-id", name+"1", "--api", "http://"+p.Addr, "--key-file", "meter.key",
+			"--log", name+".jsonl", "--scope-file", name+".json"))
+		testproc.Eventually(t, "the agent writes the scope file", func() error {
+			_, err := os.Stat(filepath.Join(s.dir, name+".json"))
+			return err
+		})
+	}
+	const cdnSecret = "the-secret-of-a-cdn"
+	s.write("cdn.secret", cdnSecret)
+	hlsAddr, hlsInternal := testproc.FreeAddr(t), testproc.FreeAddr(t)
+	hls := testproc.Start(t, "HLS server", s.command("moqmesh-hls", "--connect", "https://"+origin+"/", "--connect-token-file", "cluster.jwt", "--connect-tls-insecure",
+		"--listen", hlsAddr, "--internal-listen", hlsInternal, "--auth-scope-file", "hls.json", "--session-log-file", "hls.jsonl", "--cdn-secret-file", "cdn.secret"))
 	archive := s.archive("--connect", "https://"+origin+"/", "--api-url", "http://"+p.Addr, "--api-key-file", "meter.key",
-		"--listen", s.public, "--auth-scope-file", "scope.json", "--session-log-file", "clips.jsonl")
+		"--listen", s.public, "--auth-scope-file", "archive.json", "--session-log-file", "archive.jsonl")
 
 	with := func(grant map[string]any, args ...string) *exec.Cmd {
 		cmd := s.command("moqmesh", args...)
@@ -345,8 +391,12 @@ func TestArchiveInAFleet(t *testing.T) {
 	if err != nil || statErr != nil || info.Video != "h264" || info.Packets["audio"] < 100 {
 		t.Fatalf("the clip: %+v, %v, %v", info, err, statErr)
 	}
+	s.await("http://"+hlsInternal+"/ready", "")
+	folder := "http://" + hlsAddr + "/t/" + viewer["token"].(string) + "/" + scope + "/cam.hang/"
+	watched := s.watchHLS(folder, "") + s.watchHLS(folder+".rewind/", "") + s.watchHLS("http://"+hlsAddr+"/"+scope+"/cam.hang/", cdnSecret)
+	testproc.Terminate(t, hls)
 	testproc.Terminate(t, archive)
-	testproc.Eventually(t, "the account is billed for the clip", func() error {
+	testproc.Eventually(t, "the account is billed for the clip and for HLS", func() error {
 		usage, err := p.Ask("GET", "/v1/usage", key, "")
 		var sent float64
 		rows, _ := usage["usage"].([]any)
@@ -355,8 +405,8 @@ func TestArchiveInAFleet(t *testing.T) {
 				sent += row["sent_bytes"].(float64)
 			}
 		}
-		if int64(sent) != stat.Size() {
-			return fmt.Errorf("a clip of %d bytes, and %v: %w", stat.Size(), usage, errors.Join(err, testproc.ErrNotYet))
+		if int64(sent) != stat.Size()+watched {
+			return fmt.Errorf("a clip of %d bytes, %d of HLS, and %v: %w", stat.Size(), watched, usage, errors.Join(err, testproc.ErrNotYet))
 		}
 		return nil
 	})
