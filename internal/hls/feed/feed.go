@@ -40,9 +40,6 @@ func (s Source) Follow(ctx context.Context, track string, take func(group uint64
 		return err
 	}
 	defer sub.Close()
-	// Frames can overtake the track's info. If the last reader leaves before that comes, the session cancels the request, and
-	// with it a subscription that is made in the same instant, as a server does after it has looked at a catalog.
-	_, _ = sub.Track().Info(ctx) // NextGroup has the same error
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	var reading sync.WaitGroup

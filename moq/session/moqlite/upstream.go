@@ -99,9 +99,11 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
 	defer func() { giveUp(err) }() // so the track ends with this error, whichever request ends it
 	described := u.describe(asking, w)
 	settle := func() {
-		if !awaitSubscriber(w, described) {
-			giveUp(nil)
-			<-described
+		for !awaitSubscriber(w, described) && !closed(described) {
+			if w.Release() { // first, so that a reader who comes now gets a new track, and not the end of this one
+				giveUp(nil)
+				<-described
+			}
 		}
 	}
 	settle()
@@ -159,7 +161,11 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 	}
 	waited := u.watchdog.Request()
 	ctx, cancel := context.WithTimeoutCause(ctx, u.s.peer.Limits.Request, moq.ErrTimeout)
-	stop := ingress.WhileWanted(ctx, w, cancel)
+	stop := ingress.WhileWanted(ctx, w, func() {
+		if w.Release() {
+			cancel()
+		}
+	})
 	stream, err := u.s.request(ctx, lite.StreamTrack, core.ClassTrackInfo, func(b []byte) []byte {
 		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: w.Key().Name}.Append(b, u.s.v)
 	})
