@@ -27,32 +27,47 @@ func (r *Relay) serveIncoming(ctx context.Context, in *transport.Incoming) {
 
 // serveSession takes a connection through all steps of a session: limits, SETUP, authorisation, a
 // place, and serving until it ends.
+//
+// The steps before the wait have functions of their own, which keeps their variables off the stack meanwhile. They grow
+// the stack to 16 kB, and Go halves it again only if less than a quarter is in use.
 func (r *Relay) serveSession(ctx context.Context, a sessions.Arrival) {
 	s, ok := r.sessions.Admit(a)
 	if !ok {
 		return
 	}
 	var (
-		lease *auth.Lease
+		j     joining
 		cause error
 	)
-	defer func() { endLease(ctx, s, lease, cause) }() // last: it may wait for the service
+	defer func() { endLease(ctx, s, j.grant.Lease, cause) }() // last: it may wait for the service
 	defer s.End()
-	e, err := r.handshake(ctx, a, s.Log)
+	if r.join(ctx, s, &a, &j) {
+		cause = r.runSession(ctx, s, &j)
+	}
+}
+
+// joining is what is known of a session before it is served.
+type joining struct {
+	engine session.Engine
+	grant  auth.Grant
+	setup  lite.Setup
+}
+
+// join fills in j, and reports whether the session has got a place.
+func (r *Relay) join(ctx context.Context, s *sessions.Session, a *sessions.Arrival, j *joining) bool {
+	e, err := r.handshake(ctx, *a, s.Log)
 	if err != nil {
 		r.sessions.Refusals.Add(sessions.RefusedSetup)
 		s.Log.Debug("handshake", "err", err)
-		return
+		return false
 	}
-	grant, setup, err := r.sessionGrant(ctx, a, e)
+	grant, setup, err := r.sessionGrant(ctx, *a, e)
 	if err != nil {
 		s.Deny(e, err)
-		return
+		return false
 	}
-	lease = grant.Lease
-	if s.Seat(ctx, e, grant, setup.Role) {
-		cause = r.runSession(ctx, s, e, grant, setup)
-	}
+	*j = joining{e, grant, setup}
+	return s.Seat(ctx, e, grant, setup.Role)
 }
 
 func (r *Relay) handshake(ctx context.Context, a sessions.Arrival, log *slog.Logger) (session.Engine, error) {
@@ -118,7 +133,8 @@ func withToken(query, token string) string {
 }
 
 // runSession serves a session until it ends or its grant does, and returns why it ended.
-func (r *Relay) runSession(ctx context.Context, s *sessions.Session, e session.Engine, g auth.Grant, setup lite.Setup) error {
+func (r *Relay) runSession(ctx context.Context, s *sessions.Session, j *joining) error {
+	e, g := j.engine, &j.grant
 	if r.draining.Load() {
 		r.goaway(ctx, e)
 	}
@@ -131,25 +147,34 @@ func (r *Relay) runSession(ctx context.Context, s *sessions.Session, e session.E
 		})
 		defer timer.Stop()
 	}
-	s.Log.Info("session accepted", "transport", s.Request.Transport, "proto", e.Protocol(),
-		"tier", g.Tier, "root", g.Root, "subject", g.Subject)
-	if r.scopes.closed(g) { // since it was authorised
-		e.Close(session.CodeUnauthorized, string(token.Closed))
-	}
-	leave, err := r.joinCluster(s, e, g, setup)
+	access, leave, err := r.begin(s, j)
 	if err != nil {
 		return err
 	}
 	defer leave()
-	access := r.access(g, setup)
-	access.Counting = &s.Counters
 	if s.Status().Kind == sessionlog.Publisher && g.Public && !access.NoSubscribe {
 		defer s.EndIdle(e)()
 		access.Reads = s.Reads(e)
 	}
 	metered := r.usage.Session(s.Usage)
-	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, setup.Hop))
+	err = e.Run(ctx, r.cluster.Restrict(access, s.ID, j.setup.Hop))
 	metered.End(session.EndOf(err), sessions.ReasonOf(err))
 	s.Log.Info("connection closed", "err", err, "dur", time.Since(s.Started).Round(time.Millisecond))
 	return err
+}
+
+// begin logs a session that has a place, and returns what it may do. Unless it fails, call leave when the session has ended.
+func (r *Relay) begin(s *sessions.Session, j *joining) (access session.Access, leave func(), err error) {
+	e, g := j.engine, j.grant
+	s.Log.Info("session accepted", "transport", s.Request.Transport, "proto", e.Protocol(),
+		"tier", g.Tier, "root", g.Root, "subject", g.Subject)
+	if r.scopes.closed(g) { // since it was authorised
+		e.Close(session.CodeUnauthorized, string(token.Closed))
+	}
+	if leave, err = r.joinCluster(s, e, g, j.setup); err != nil {
+		return access, nil, err
+	}
+	access = r.access(g, j.setup)
+	access.Counting = &s.Counters
+	return access, leave, nil
 }

@@ -15,6 +15,7 @@ type Grant struct {
 	Subscribe token.Patterns // relative to Root; nil = nothing
 	Expires   time.Time      // when the session must end; zero = never
 	Peer      bool           // the other side is a relay of this mesh
+	Rewind    bool           // the patterns cover replays without naming the segment ".rewind", as those of a Peer do
 	Tier      string         // metrics tier; "" = none
 	Subject   string         // for logs: how it was authorised, and the holder or else the name of key or certificate
 	TokenID   string         // jti of the token, by which the session can be closed; "" = none
@@ -23,7 +24,6 @@ type Grant struct {
 	Scope     string         // the token's account in the scope file; "" = decided without that
 	Lease     *Lease         // by which the service at auth.url may change the grant; nil = it stays as it is
 	KeyID     string         // kid of the key in the scope file that signed the token; "" = decided without that
-	Rewind    bool           // the patterns cover replays without naming the segment ".rewind", as those of a Peer do
 }
 
 // MayPublish reports whether the grant allows announcing a path, which is relative to Root.
