@@ -28,8 +28,8 @@ func (r *Relay) serveIncoming(ctx context.Context, in *transport.Incoming) {
 // serveSession takes a connection through all steps of a session: limits, SETUP, authorisation, a
 // place, and serving until it ends.
 //
-// The steps before the wait have functions of their own, which keeps their variables off the stack meanwhile. They grow
-// the stack to 16 kB, and Go halves it again only if less than a quarter is in use.
+// The steps before the wait have functions of their own, so that their variables are off the stack during it. They grow the
+// stack to 16 kB, and Go halves it again only if less than a quarter is in use.
 func (r *Relay) serveSession(ctx context.Context, a sessions.Arrival) {
 	s, ok := r.sessions.Admit(a)
 	if !ok {

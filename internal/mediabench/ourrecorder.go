@@ -60,7 +60,7 @@ func (r *ourRecorder) feed(ctx context.Context, p *programs, broadcasts int) err
 	// One session stands for all encoders, and has the limits of them all.
 	limits := session.Limits{QueueBytes: feedCache, Subscriptions: broadcasts * session.DefaultLimits.Subscriptions, Requests: broadcasts * session.DefaultLimits.Requests}
 	cfg := client.Config{Origin: origin, Role: lite.RolePublisher, Limits: limits}
-	cfg.Dial.TLS = &tls.Config{InsecureSkipVerify: true} // our own relay, on loopback
+	cfg.Dial.TLS = &tls.Config{InsecureSkipVerify: true}                          // our own relay, on loopback
 	p.feeding.Go(func() { _ = client.Run(ctx, "moqt://"+r.relay+"/", cfg, nil) }) // until ctx ends
 	return r.film.publish(ctx, p, origin, broadcasts)
 }

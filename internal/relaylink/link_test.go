@@ -38,7 +38,7 @@ func TestRelayAsksForManyTracks(t *testing.T) {
 	if err := r.Listen(ctx); err != nil {
 		t.Fatal(err)
 	}
-	work.Go(func() { r.Run(ctx, ctx) })
+	work.Go(func() { _ = r.Run(ctx, ctx) }) // until ctx ends
 	join := func(publishes bool) *moq.Origin {
 		connect := Config{URLs: []string{"moqt://" + r.Addrs()["quic"].String() + "/"}, TLS: TLS{Insecure: true}}
 		l := must(New(ctx, connect, Options{Publishes: publishes, Log: slog.New(slog.DiscardHandler)}))
