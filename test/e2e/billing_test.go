@@ -4,12 +4,15 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // audienceOfEach is the number of viewers at each of the two relays.
@@ -32,7 +35,18 @@ func (f *meteredFleet) awaitSessions(want int) (sent int64) {
 	return sent
 }
 
-// awaitBilled waits until the API knows of all that has been sent so far.
+// awaitListed waits until a relay has listed its viewers' sessions, so that they are logged even if it is killed.
+func (f *meteredFleet) awaitListed(node string, want int) {
+	testproc.Eventually(f.t, node+" lists its open sessions", func() error {
+		open, _, err := sessionlog.ReadOpen(filepath.Join(f.dir, node+".jsonl"))
+		if open = slices.DeleteFunc(open, func(r sessionlog.Record) bool { return r.Kind != sessionlog.Viewer }); err == nil && len(open) != want {
+			err = fmt.Errorf("%d viewers, want %d", len(open), want)
+		}
+		return err
+	})
+}
+
+// awaitBilled waits until the API has billed as many bytes as have been sent so far. One relay alone can make up that sum.
 func (f *meteredFleet) awaitBilled() {
 	sent := f.wire()
 	testproc.Eventually(f.t, "open sessions are billed", func() error {
@@ -92,6 +106,7 @@ func TestBillSurvivesKills(t *testing.T) {
 	_, leaveEdge := f.watch("edge", audienceOfEach())
 	began := time.Now()
 	f.awaitBilled()
+	f.awaitListed("edge", audienceOfEach())
 
 	until(-50 * time.Second)
 	f.kill("edge-agent")

@@ -27,7 +27,8 @@ const (
 // errEnded means that the broadcast or its tracks have ended, or have been replaced.
 var errEnded = errors.New("the broadcast has ended")
 
-// stream sends a broadcast to a destination, over one connection in each run. That ends when a format changes: RTMP servers expect one from start to end.
+// stream sends a broadcast to a destination, over one connection in each run. That ends when a format changes: RTMP
+// servers expect one from start to end.
 type stream struct {
 	*target
 	broadcast *moq.Broadcast
