@@ -225,3 +225,23 @@ func TestPatternsChange(t *testing.T) {
 		}
 	})
 }
+
+// The oldest groups come last, so an archive that is killed soon after it has begun lacks them.
+func TestKilledBeforeTheOldestGroupsCame(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		p := r.publish("cam", "a", "run1")
+		for _, group := range []int{4, 5, 2, -1, 1, 3, 0} {
+			if group < 0 {
+				r.kill()
+			} else {
+				check(t, p.data.WriteGroup(uint64(group), p.frames(group)...))
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		r.start()
+		p.next = 6 * framesInGroup
+		p.send(5 * time.Second)
+		r.expectWhole(r.only().Path, p)
+	})
+}

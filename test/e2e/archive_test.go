@@ -182,7 +182,9 @@ func (n *noise) during(t *testing.T, do func()) {
 // end ends the broadcast, and returns its recording once the archive has ended that.
 func (n *noise) end(s *archiveSite) apitypes.Recording {
 	s.t.Helper()
-	s.await("http://"+s.public+"/recordings", fmt.Sprintf(`"name":"chat","groups":%d,`, n.groups))
+	for _, track := range []string{`"name":"chat"`, `"kind":"audio"`, `"kind":"video"`} { // groups can be fetched only while the publisher is there
+		s.await("http://"+s.public+"/recordings", fmt.Sprintf(`%s,"groups":%d,`, track, n.groups))
+	}
 	for _, w := range n.tracks {
 		w.Finish()
 	}

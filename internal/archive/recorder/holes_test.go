@@ -1,6 +1,7 @@
 package recorder
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -47,5 +48,31 @@ func TestNumbersThatLeapAreNoLoss(t *testing.T) {
 	}
 	if asked > sparseSteps*maxRefusals {
 		t.Errorf("%d fetches", asked)
+	}
+}
+
+// A publisher sends what it has newest first, and a busy one in any order. Whichever groups fail to come are fetched.
+func TestShuffledStartLeavesNoHoleUnseen(t *testing.T) {
+	for seed := range uint64(200) {
+		var h holes
+		now, order := time.Unix(0, 0), rand.New(rand.NewPCG(seed, 0)).Perm(40)
+		var want []uint64
+		for i, group := range order {
+			if i < 6 {
+				want = append(want, uint64(group))
+			} else {
+				h.saw(now, uint64(group))
+			}
+		}
+		h.expectFrom(now, 0)
+		h.saw(now, 40)
+		var got []uint64
+		for group, ok := h.take(now, true); ok; group, ok = h.take(now, true) {
+			got = append(got, group)
+		}
+		slices.Sort(want)
+		if slices.Reverse(got); !slices.Equal(got, want) {
+			t.Fatalf("seed %d: fetched %v, want %v", seed, got, want)
+		}
 	}
 }

@@ -55,8 +55,11 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	opts := moq.SubscribeOptions{MaxAge: maxAge, Start: moq.Start{Kind: moq.StartFresh}}
 	recorded, resumed := c.run.Track(c.name), false
 	if recorded != nil {
-		if opts.Start.Group, resumed = recorded.Highest(); resumed {
-			opts.Start.Kind = moq.StartAt
+		var highest uint64
+		// The oldest groups come last, so a track that has only just begun may lack them, and asks for all again.
+		extent := recorded.Extent()
+		if highest, resumed = recorded.Highest(); resumed && extent.Last-extent.First >= Patience.Milliseconds() {
+			opts.Start = moq.Start{Kind: moq.StartAt, Group: highest}
 		}
 	}
 	wakec := make(chan struct{}, 1)
@@ -117,6 +120,9 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 	defer tick.Stop()
 	for began, blocked := time.Now(), false; ; {
 		c.takeNew(ctx, sub)
+		if first, stated, ok := sub.First(); ok && stated {
+			c.holes.expectFrom(time.Now(), first)
+		}
 		end, _, complete, err := sub.End()
 		if err != nil {
 			return err
