@@ -363,12 +363,14 @@ func TestRestartIsNoticed(t *testing.T) {
 	<-before.over
 	p.alive(t)
 	spawn(t, dir, append(args, "--listen="+addr)...).addr(t, "quic")
-	stream, err := p.Conn().OpenUniStream()
-	if err != nil {
-		t.Fatal(err)
-	}
 	written := make(chan error, 1)
-	go func() { _, err := stream.Write(make([]byte, 1000)); written <- err }()
+	go func() {
+		stream, err := p.Conn().OpenUniStream()
+		if err == nil { // else a packet of the session has already been answered with a reset
+			_, err = stream.Write(make([]byte, 1000))
+		}
+		written <- err
+	}()
 	within(t, "the session ends", p.Conn().Context().Done())
 	within(t, "so does the write", written)
 }
