@@ -90,6 +90,9 @@ func (t *Track) updateDemandLocked() {
 	if d == t.wanted {
 		return
 	}
+	if old := t.wanted; !t.start.original.Set && old.Subscribers > 0 && (d.MaxAge > old.MaxAge || d.Start != old.Start || d.Named != old.Named) {
+		t.start.original = t.firstLocked()
+	}
 	t.wanted = d
 	for _, f := range t.feeds {
 		f.demandChanged(d)

@@ -61,7 +61,14 @@ func (s *Subscription) seekLocked() {
 	switch s.opts.Start.Kind {
 	case StartAt:
 		s.floor = s.opts.Start.Group
+	case StartFresh:
+		if first := t.firstLocked(); first.Set && !t.unread {
+			s.floor = first.V
+		} else {
+			s.first = true
+		}
 	case StartLatest:
+		s.first = true
 		if edge := t.edgeLocked(); edge != nil && !t.unread {
 			s.floor, s.next = edge.Sequence, edge.arrival
 			for _, g := range t.groups[indexOf(t.groups, edge.Sequence):] {
@@ -71,7 +78,26 @@ func (s *Subscription) seekLocked() {
 	}
 }
 
+// firstLocked is the lowest group that the track has or that its source has promised. It is unset until the source has
+// stated its start and sent a group.
+func (t *Track) firstLocked() Limit {
+	if !t.start.named.Set || len(t.groups) == 0 {
+		return Limit{}
+	}
+	return Limit{Set: true, V: min(t.groups[0].Sequence, t.start.named.V)}
+}
+
+// floorLocked is the lowest group that the reader gets. When another reader asks for more of the past, the source sends
+// groups below the start that this one was told (SUBSCRIBE_START in moq-lite); those are not for it.
+func (s *Subscription) floorLocked() uint64 {
+	if s.first {
+		return max(s.floor, s.t.start.original.V)
+	}
+	return s.floor
+}
+
 func (s *Subscription) moveFloorLocked() {
+	s.first = false
 	switch s.opts.Start.Kind {
 	case StartAt:
 		s.floor = s.opts.Start.Group
@@ -90,6 +116,8 @@ type origins struct {
 	known bool   // it has, or never will
 	named Limit  // first group of the feed
 	gone  uint64 // one past the highest group that was removed
+	// original is the first group at the time when readers first asked for more of the past.
+	original Limit
 }
 
 // AwaitStart announces that SetStart will be called when the first group is on its way or, if the
@@ -149,8 +177,9 @@ func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 	t := s.t
 	s.lock()
 	defer s.unlock()
-	first, owed := s.lowest, max(s.floor, t.start.gone)
-	for _, g := range t.groups[indexOf(t.groups, s.floor):] {
+	floor := s.floorLocked()
+	first, owed := s.lowest, max(floor, t.start.gone)
+	for _, g := range t.groups[indexOf(t.groups, floor):] {
 		if !s.staleLocked(g) {
 			first = min(first, g.Sequence)
 			break

@@ -58,7 +58,8 @@ type Subscription struct {
 	mu            sync.Mutex
 	opts          SubscribeOptions
 	next          uint64    // next arrival to look at
-	floor         uint64    // lowest group wanted
+	floor         uint64    // lowest group wanted; see floorLocked
+	first         bool      // it begins where the source does
 	lowest        uint64    // lowest group served; MaxUint64 before the first
 	above         uint64    // one past the highest group served
 	joined        uint64    // arrival number of the first group that came
@@ -116,6 +117,7 @@ func (s *Subscription) Update(opts SubscribeOptions) {
 		s.moveFloorLocked()
 		s.returnLocked(min(floor, s.lowest))
 	} else if opts.MaxAge > old.MaxAge && opts.Start.Kind == StartFresh {
+		s.moveFloorLocked()
 		s.returnLocked(s.lowest)
 	}
 	t.countOptionsLocked(old, -1)
@@ -257,7 +259,7 @@ func (s *Subscription) unparkLocked() (r GroupReader, ok bool) {
 // serveLocked decides whether to serve g. It skips groups that are below the floor, have expired or
 // lack their start.
 func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
-	if g.Sequence < s.floor {
+	if g.Sequence < s.floorLocked() {
 		s.aheadLocked(g)
 		return r, false
 	}

@@ -78,3 +78,35 @@ func TestEarlierGroupGoesOn(t *testing.T) {
 		}
 	})
 }
+
+// TestNoGroupsBelowTheStart: a reader that asks for more of the past than the relay has makes the publisher send earlier
+// groups. Readers that were told of a later start do not get them, since they have gone on from there.
+func TestNoGroupsBelowTheStart(t *testing.T) {
+	for name, start := range map[string]moq.Start{"by age": {}, "by number": {Kind: moq.StartAt, Group: 2}} {
+		t.Run(name, func(t *testing.T) {
+			eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+				m := newMesh(t, v)
+				w := m.create(t)
+				for sequence := range uint64(10) {
+					write(t, w, sequence, strconv.FormatUint(sequence, 10))
+				}
+				viewer := func(id uint64, v lite.Version, o moq.SubscribeOptions) *moq.Subscription {
+					s := newSide(id)
+					join(t, v, s, m.relay)
+					return s.subscribe(t, o)
+				}
+				readers := []*moq.Subscription{
+					viewer(4, lite.V05, moq.SubscribeOptions{MaxAge: 5 * time.Second}), // as a browser does
+					viewer(5, v, moq.SubscribeOptions{MaxAge: 4 * time.Second}),
+				}
+				viewer(6, v, moq.SubscribeOptions{MaxAge: 5 * time.Second, Start: start})
+				write(t, w, 10, "10")
+				for i, r := range readers {
+					if got := groups(t, r); !slices.Equal(got, []string{"9", "10"}) {
+						t.Errorf("reader %d got %v, want groups 9 and 10", i+1, got)
+					}
+				}
+			})
+		})
+	}
+}
