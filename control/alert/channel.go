@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"sync"
@@ -318,13 +319,13 @@ var (
 func (c *Channel) deliver(ctx context.Context, m *message) error {
 	began := time.Now()
 	for {
-		if c.withdrawn() {
-			return errDelivered
+		if err := c.superseded(); err != nil {
+			return err
 		}
-		if !c.cfg.Leads() {
-			return errNotOurs
+		err := c.attempt(ctx, *m)
+		if errors.Is(err, errDelivered) || errors.Is(err, errNotOurs) {
+			return err
 		}
-		err := c.post(ctx, *m)
 		if ctx.Err() == nil {
 			c.attempted(time.Now(), err)
 		}
@@ -350,7 +351,42 @@ func (c *Channel) deliver(ctx context.Context, m *message) error {
 	}
 }
 
-// post makes one attempt.
+// superseded returns why the current message is no longer for this instance to send; nil = it is.
+func (c *Channel) superseded() error {
+	switch {
+	case c.withdrawn():
+		return errDelivered
+	case !c.cfg.Leads():
+		return errNotOurs
+	}
+	return nil
+}
+
+// attempt posts a message, but gives up if it is superseded before there is a connection. An instance that is cut off waits
+// for one until the network is back, and by then another has sent the message. A request that is on its way is left to
+// finish, because only its answer shows that the message was delivered.
+func (c *Channel) attempt(ctx context.Context, m message) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	connecting, connected := context.WithCancel(ctx)
+	defer connected()
+	watching.Go(func() {
+		for range timing.Ticks(connecting, lookAgain/4) {
+			if err := c.superseded(); err != nil {
+				cancel(err)
+			}
+		}
+	})
+	err := c.post(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected() }}), m)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// post sends a message once.
 func (c *Channel) post(ctx context.Context, m message) error {
 	body, err := encode(c.cfg.Format, m.Alert)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -156,6 +157,36 @@ func TestDeliveredMeanwhile(t *testing.T) {
 		synctest.Wait()
 		if posts != 1 || len(c.Waiting()) != 0 {
 			t.Errorf("%d attempts, %d alerts pending, want 1 and none", posts, len(c.Waiting()))
+		}
+	})
+}
+
+// TestLeadEndsWhileConnecting: an instance that is cut off loses the lead while it waits for a connection. When the network
+// is back, it does not send what the new leader has sent by then.
+func TestLeadEndsWhileConnecting(t *testing.T) {
+	var posts atomic.Int32
+	var deposed atomic.Bool
+	hook := func(http.ResponseWriter, *http.Request) { posts.Add(1) }
+	receive(t, Config{Format: JSON, Leads: func() bool { return !deposed.Load() }}, hook, func(c *Channel) {
+		transport, mended := c.client.Transport.(*http.Transport), make(chan struct{})
+		dial := transport.DialContext
+		transport.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
+			<-mended
+			return dial(ctx, network, addr)
+		}
+		c.Send(down("edge1"))
+		synctest.Wait()
+		deposed.Store(true)
+		time.Sleep(2 * time.Second)
+		close(mended)
+		time.Sleep(time.Minute)
+		if posts.Load() != 0 || len(c.Waiting()) != 1 {
+			t.Errorf("%d attempts, %d alerts pending, want none and 1", posts.Load(), len(c.Waiting()))
+		}
+		deposed.Store(false) // nobody else has delivered it
+		time.Sleep(time.Minute)
+		if got := c.Counts(); posts.Load() != 1 || got != (Counts{Sent: 1}) {
+			t.Errorf("%d attempts and counts %+v when it leads again", posts.Load(), got)
 		}
 	})
 }
