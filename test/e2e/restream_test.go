@@ -56,10 +56,15 @@ func TestRestream(t *testing.T) {
 	configure("enhanced.hang=rtmps://" + secure + "/live/copy.hang")
 	archive.Signal(syscall.SIGHUP)
 	s.await("http://"+relay+"/announced", "copy.hang")
-	s.run("subscribe", "http://"+relay+"/copy.hang", "--media", "--count", "60", "-o", "copy.mp4")
-	if got, err := testmedia.Probe(t, filepath.Join(s.dir, "copy.mp4")); err != nil || got.Video != "hevc" || got.Audio != "opus" || got.Packets["video"] == 0 {
-		t.Errorf("through the ingest: %+v, %v", got, err)
-	}
+	recorder := testproc.Start(t, "recorder", s.command("moqmesh", "subscribe", "http://"+relay+"/copy.hang", "--media", "-o", "copy.mp4"))
+	testproc.Eventually(t, "both tracks come through the ingest", func() error {
+		got, err := testmedia.Probe(t, filepath.Join(s.dir, "copy.mp4"))
+		if err != nil || got.Video != "hevc" || got.Audio != "opus" || got.Packets["video"] == 0 || got.Packets["audio"] == 0 {
+			return errors.Join(fmt.Errorf("recorded %+v", got), err)
+		}
+		return nil
+	})
+	recorder.Stop()
 	testproc.Eventually(t, "ffmpeg has three seconds", func() error {
 		if got, err := testmedia.Probe(t, received); err != nil || got.Packets["video"] < 30 {
 			return errors.Join(err, testproc.ErrNotYet)
