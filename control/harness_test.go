@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 )
 
@@ -46,11 +48,38 @@ func settings(t testing.TB) conf.Control {
 	cfg := conf.Default()
 	cfg.Listen, cfg.InternalListen = "127.0.0.1:0", "127.0.0.1:0"
 	cfg.Relays = []string{"https://relay.example", "https://other.example/below/"}
-	cfg.Store = filepath.Join(t.TempDir(), "store.db")
+	cfg.Store = newStore(t)
 	cfg.MeterKeyFile = write(t, "meter.key", testMeter+"\n")
 	cfg.OperatorKeyFile = write(t, "operators", "# ours\n"+testOperator+"\n")
 	cfg.CallsPerAddress, cfg.WrongKeysPerAddress, cfg.Account.Calls = 0, 0, 0
 	return cfg
+}
+
+// emptyStore is an SQLite file with the current schema and no data.
+var emptyStore struct {
+	sync.Mutex
+	content []byte
+}
+
+// newStore returns the path of a copy of emptyStore. Under the race detector, migrating takes longer than most tests.
+func newStore(t testing.TB) string {
+	t.Helper()
+	emptyStore.Lock()
+	defer emptyStore.Unlock()
+	if emptyStore.content == nil {
+		at := filepath.Join(t.TempDir(), "empty.db")
+		s, err := store.Open(at)
+		if err == nil {
+			err = errors.Join(s.Migrate(t.Context()), s.Close())
+		}
+		if err == nil {
+			emptyStore.content, err = os.ReadFile(at)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return write(t, "store.db", string(emptyStore.content))
 }
 
 func write(t testing.TB, name, content string) string {

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -148,19 +149,14 @@ func TestStoreTakesNoChanges(t *testing.T) {
 	file := fleetSettings(t)
 	replica := fleetSettings(t)
 	replica.Store = testpostgres.Start(t).Database()
+	fill := storeOnSmallDisk(t, &file)
 	for name, tc := range map[string]struct {
 		cfg   conf.Control
 		begin func(t *testing.T) (end func())
 		want  string
 	}{
-		"full disk": {file, func(t *testing.T) func() {
-			log, err := os.Stat(file.Store + "-wal")
-			if err != nil {
-				t.Fatal(err)
-			}
-			return testdisk.Limit(t, uint64(log.Size()))
-		}, store.ErrDisk.Error()},
-		"standby": {replica, func(t *testing.T) func() { return standby(t, replica.Store) }, store.ErrReadOnly.Error()},
+		"full disk": {file, fill, store.ErrDisk.Error()},
+		"standby":   {replica, func(t *testing.T) func() { return standby(t, replica.Store) }, store.ErrReadOnly.Error()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := start(t, tc.cfg)
@@ -186,6 +182,20 @@ func TestStoreTakesNoChanges(t *testing.T) {
 	}
 }
 
+// storeOnSmallDisk gives cfg a store whose write-ahead log cannot grow after fill. The limit holds for all files of the
+// process, so the store is yet to be migrated: that makes its log longer than the one that "go test" writes.
+func storeOnSmallDisk(t *testing.T, cfg *conf.Control) (fill func(*testing.T) (end func())) {
+	at := filepath.Join(t.TempDir(), "store.db")
+	cfg.Store = at
+	return func(t *testing.T) func() {
+		log, err := os.Stat(at + "-wal")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return testdisk.Limit(t, uint64(log.Size()))
+	}
+}
+
 // saysStore checks what pages and API report about the store; "" = nothing.
 func (i *instance) saysStore(reason string) {
 	i.t.Helper()
@@ -205,13 +215,10 @@ func TestFullStoreIsAlerted(t *testing.T) {
 	hook := hire(t)
 	cfg := fleetSettings(t)
 	cfg.AlertURLFile = write(t, "hook", hook.URL)
+	fill := storeOnSmallDisk(t, &cfg)
 	i := start(t, cfg)
 	i.account()
-	log, err := os.Stat(cfg.Store + "-wal")
-	if err != nil {
-		t.Fatal(err)
-	}
-	end := testdisk.Limit(t, uint64(log.Size()))
+	end := fill(t)
 	defer end()
 	eventually(t, "the operator is told", func() bool { return len(hook.alertIDs()) == 1 })
 	end()

@@ -2,14 +2,12 @@ package control
 
 import (
 	"database/sql"
-	"os"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
-	"github.com/moqmesh/moqmesh/internal/test/testdisk"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -20,13 +18,8 @@ func TestViewersOutliveTheStore(t *testing.T) {
 	testtool.Slow(t)
 	for name, begin := range map[string]func(t *testing.T, cfg *conf.Control) (fail func() (end func())){
 		"full disk": func(t *testing.T, cfg *conf.Control) func() func() {
-			return func() func() {
-				log, err := os.Stat(cfg.Store + "-wal")
-				if err != nil {
-					t.Fatal(err)
-				}
-				return testdisk.Limit(t, uint64(log.Size()))
-			}
+			fill := storeOnSmallDisk(t, cfg)
+			return func() func() { return fill(t) }
 		},
 		"standby": func(t *testing.T, cfg *conf.Control) func() func() {
 			cfg.Store = testpostgres.Start(t).Database()

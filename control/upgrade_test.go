@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -90,6 +91,7 @@ func testReleasedStore(t *testing.T, dir string) {
 		t.Run(name, func(t *testing.T) {
 			cfg := fleetSettings(t)
 			cfg.KeyRotation, cfg.UsageKeep = 100*365*24*time.Hour, 100*365*24*time.Hour // the store is from 2026
+			cfg.Store = filepath.Join(t.TempDir(), "released.db")
 			if err := fill(cfg.Store); err != nil {
 				t.Fatal(err)
 			}

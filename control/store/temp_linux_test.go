@@ -31,6 +31,7 @@ func TestMain(m *testing.M) {
 
 // TestNoTemporaryFolder: a container may have no writable folder but the store's.
 func TestNoTemporaryFolder(t *testing.T) {
+	testtool.SlowWithRace(t)
 	at := filepath.Join(t.TempDir(), "db")
 	s := open(t, at)
 	must(t, fillStream(t.Context(), s, 1<<40, 3000, 0))

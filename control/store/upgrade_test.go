@@ -95,6 +95,7 @@ func counted(t *testing.T, s *Store) {
 
 // TestReleasedSchemas opens the stores and restores the backups that each release wrote.
 func TestReleasedSchemas(t *testing.T) {
+	testtool.SlowWithRace(t)
 	for _, schema := range []string{"schema-1", "schema-9"} {
 		dir := "testdata/" + schema + "/"
 		backups := func(t *testing.T, empty func() string) {
@@ -240,6 +241,7 @@ var earlierRows = []struct {
 
 // TestEarlierSchemas: a store of any schema since the third, or its backup, loses nothing.
 func TestEarlierSchemas(t *testing.T) {
+	testtool.SlowWithRace(t)
 	newest := latest(t)
 	for schema := int64(3); schema <= newest; schema++ {
 		t.Run(fmt.Sprintf("sqlite %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, func() string { return newFile(t) }) })
