@@ -27,7 +27,7 @@ func TestConformance(t *testing.T) {
 	for _, draft := range pythonDrafts {
 		for _, scheme := range []string{"moqt", "https"} {
 			run(scheme+"/"+draft, func(t *testing.T) {
-				cmd := python(t, "-m", "aiomoqt.tools.moq_interop_client", "--tls-disable-verify", "--draft", draft,
+				cmd := python(t, "conformance_aiomoqt.py", "--tls-disable-verify", "--draft", draft,
 					"--relay", r.URL(scheme)+testproc.Unique("conformance")) // where no other client's names come and go
 				checkConformance(t, cmd)
 			})
