@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay"
@@ -27,6 +28,7 @@ func must[T any](v T, err error) T {
 
 // A relay asks an archive for the tracks of all its viewers, which are more than one client may have.
 func TestRelayAsksForManyTracks(t *testing.T) {
+	testtool.SlowWithRace(t)
 	var work sync.WaitGroup
 	defer work.Wait()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -59,9 +61,13 @@ func TestRelayAsksForManyTracks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	var subs []*moq.Subscription
 	for i := range tracks {
 		sub := must(b.Subscribe(moq.TrackKey{Name: strconv.Itoa(i)}, moq.SubscribeOptions{}, nil))
 		defer sub.Close()
+		subs = append(subs, sub)
+	}
+	for i, sub := range subs {
 		if _, ok, err := sub.NextGroup(ctx); !ok {
 			t.Fatalf("track %d of %d: %v", i+1, tracks, err)
 		}
