@@ -224,14 +224,12 @@ func oneHandshake(c *conf.Relay) { c.Admission.Handshakes = 1 }
 func TestHandshakesOfAFullRelay(t *testing.T) {
 	n := start(t, judging, oneHandshake)
 	n.verdict(t, true)
-	dial(t, n.url("moqt", "/"), as(lite.RolePublisher))
-	eventually(t, "a second handshake in one second is refused", func() bool {
-		_, err := tryDial(t, n.url("moqt", "/"), as(lite.RolePublisher))
-		return err != nil
+	// Viewers, because the address of a publisher gets reserved handshakes, more than a busy machine makes.
+	eventually(t, "a second handshake in one second is refused and counted", func() bool {
+		before := n.refused("limit_handshakes")
+		_, err := tryDial(t, n.url("moqt", "/"), as(lite.RoleSubscriber))
+		return err != nil && n.refused("limit_handshakes") > before
 	})
-	if n.refused("limit_handshakes") == 0 {
-		t.Error("nobody is counted as turned away")
-	}
 	if got := n.sessions.State().Retries; got == 0 {
 		t.Error("nobody had to prove an address")
 	}
