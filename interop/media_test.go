@@ -127,14 +127,14 @@ func exportCell(t *testing.T, r *testrelay.Relay, scheme, version string) {
 	}
 }
 
-// fetchCell reads the catalog and one group of a live broadcast, with moq fetch and over
-// HTTP, and demands the same bytes from both.
+// fetchCell reads one group of a live broadcast, with moq fetch and over HTTP, and demands the same bytes from both.
 func fetchCell(t *testing.T, r *testrelay.Relay) {
 	name := testproc.Unique("fetch") + ".hang"
 	importClip(t, r, "moqt", "", name, 100)
 	r.AwaitAnnounced(t, name)
 
-	track := videoTrack(t, moq(t, r, "moqt", "", name, "fetch", "catalog.json"))
+	// Without --group, moq fetch unsubscribes once it has the header of a group, and fails if the frame is still on its way.
+	track := videoTrack(t, r.Ours(t, "subscribe", "--name", name, "--track", "catalog.json"))
 	group := "/fetch/" + name + "/" + track + "?group=1"
 	var overHTTP string
 	testproc.Eventually(t, "GET "+group, func() (err error) {
@@ -150,15 +150,15 @@ func fetchCell(t *testing.T, r *testrelay.Relay) {
 
 // videoTrack is the name of a video track in the catalog, of the hang format, that the
 // command writes. The command need not end: the newest group of a catalog stays open.
-func videoTrack(t *testing.T, fetch *exec.Cmd) string {
+func videoTrack(t *testing.T, cmd *exec.Cmd) string {
 	t.Helper()
 	out, in, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer out.Close()
-	fetch.Stdout = in
-	p := testproc.Start(t, "fetch-catalog", fetch)
+	cmd.Stdout = in
+	p := testproc.Start(t, "catalog", cmd)
 	in.Close()
 	defer p.Stop()
 	if err := out.SetReadDeadline(time.Now().Add(testproc.Timeout)); err != nil {
