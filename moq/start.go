@@ -62,13 +62,13 @@ func (s *Subscription) seekLocked() {
 	case StartAt:
 		s.floor = s.opts.Start.Group
 	case StartFresh:
-		if first := t.firstLocked(); first.Set && !t.unread {
+		if first := t.firstLocked(); s.viewer && first.Set && !t.unread {
 			s.floor = first.V
 		} else {
-			s.first = true
+			s.first = s.viewer
 		}
 	case StartLatest:
-		s.first = true
+		s.first = s.viewer
 		if edge := t.edgeLocked(); edge != nil && !t.unread {
 			s.floor, s.next = edge.Sequence, edge.arrival
 			for _, g := range t.groups[indexOf(t.groups, edge.Sequence):] {
@@ -88,7 +88,8 @@ func (t *Track) firstLocked() Limit {
 }
 
 // floorLocked is the lowest group that the reader gets. When another reader asks for more of the past, the source sends
-// groups below the start that this one was told (SUBSCRIBE_START in moq-lite); those are not for it.
+// groups below the start that this one was told (SUBSCRIBE_START in moq-lite); those are not for a viewer, who has gone on
+// from there. Relays and archives sort groups themselves, and get them.
 func (s *Subscription) floorLocked() uint64 {
 	if s.first {
 		return max(s.floor, s.t.start.original.V)

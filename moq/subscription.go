@@ -59,7 +59,7 @@ type Subscription struct {
 	opts          SubscribeOptions
 	next          uint64    // next arrival to look at
 	floor         uint64    // lowest group wanted; see floorLocked
-	first         bool      // it begins where the source does
+	first         bool      // it is a viewer who begins where the source does
 	lowest        uint64    // lowest group served; MaxUint64 before the first
 	above         uint64    // one past the highest group served
 	joined        uint64    // arrival number of the first group that came

@@ -52,7 +52,8 @@ type groupResult struct {
 
 // copy returns nil once the track has ended and all that can be had of it is stored.
 func (c *trackCopy) copy(ctx context.Context) error {
-	opts := moq.SubscribeOptions{MaxAge: maxAge, Start: moq.Start{Kind: moq.StartFresh}}
+	// Relayed, so that it gets earlier groups also if a restream has subscribed first.
+	opts := moq.SubscribeOptions{MaxAge: maxAge, Start: moq.Start{Kind: moq.StartFresh}, Relayed: true}
 	recorded, resumed := c.run.Track(c.name), false
 	if recorded != nil {
 		var highest uint64

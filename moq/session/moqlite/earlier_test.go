@@ -110,3 +110,19 @@ func TestNoGroupsBelowTheStart(t *testing.T) {
 		})
 	}
 }
+
+// TestRelayedReaderGetsEarlierGroups: an archive that comes after a viewer still gets all that the publisher has.
+func TestRelayedReaderGetsEarlierGroups(t *testing.T) {
+	eachVersion(t, lite.V06, func(t *testing.T, v lite.Version) {
+		m := newMesh(t, v)
+		w := m.create(t)
+		for sequence := range uint64(4) {
+			write(t, w, sequence, strconv.FormatUint(sequence, 10))
+		}
+		m.viewer.subscribe(t, moq.SubscribeOptions{})
+		archive := m.relay.subscribe(t, moq.SubscribeOptions{MaxAge: 5 * time.Second, Start: moq.Start{Kind: moq.StartFresh}, Relayed: true})
+		if got := sorted(groups(t, archive)); !slices.Equal(got, []string{"0", "1", "2", "3"}) {
+			t.Errorf("the archive got %v, want groups 0 to 3", got)
+		}
+	})
+}
