@@ -33,16 +33,6 @@ type firstAnswers struct {
 	Changes                            []any
 }
 
-// added ignores fields that were added to responses since.
-var added = cmp.FilterPath(func(p cmp.Path) bool {
-	field, ok := p.Last().(cmp.MapIndex)
-	if !ok {
-		return false
-	}
-	had, _ := field.Values()
-	return !had.IsValid()
-}, cmp.Ignore())
-
 // moveToNow shifts all times in a store so that its last token was issued now.
 func moveToNow(t *testing.T, at string) (by time.Duration) {
 	t.Helper()
@@ -71,7 +61,7 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 // TestReleasedStores: with the store of each release this API gives the same responses, and relays accept the issued
 // tokens.
 func TestReleasedStores(t *testing.T) {
-	for _, schema := range []string{"schema-1", "schema-9"} {
+	for _, schema := range []string{"schema-1", "schema-9", "schema-17"} {
 		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "store/testdata/"+schema+"/") })
 	}
 }
@@ -137,7 +127,7 @@ func (i *instance) answersAsFirst(had firstAnswers) {
 		{"/v1/tokens", had.Keys["a"], had.Tokens},
 		{"/v1/usage?from=2026-11-30T00:00:00Z&to=2026-12-02T00:00:00Z", had.Keys["a"], had.Usage},
 	} {
-		if diff := cmp.Diff(tc.want, read[any](i.call("GET", tc.path, tc.key, "").want(200)), added); diff != "" {
+		if diff := cmp.Diff(tc.want, read[any](i.call("GET", tc.path, tc.key, "").want(200)), golden.AddedFields); diff != "" {
 			i.t.Errorf("GET %s (-first release +now):\n%s", tc.path, diff)
 		}
 	}
@@ -154,7 +144,7 @@ func (i *instance) checkKeysAndChanges(had firstAnswers) {
 		}
 		changes = append(changes, change)
 	}
-	if diff := cmp.Diff(had.Changes, changes, added); diff != "" {
+	if diff := cmp.Diff(had.Changes, changes, golden.AddedFields); diff != "" {
 		i.t.Errorf("the audit trail (-then +now):\n%s", diff)
 	}
 	i.call("GET", "/v1/streams/"+had.Streams["pub"], had.SecondKey, "").want(200)

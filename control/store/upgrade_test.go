@@ -96,7 +96,7 @@ func counted(t *testing.T, s *Store) {
 // TestReleasedSchemas opens the stores and restores the backups that each release wrote.
 func TestReleasedSchemas(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for _, schema := range []string{"schema-1", "schema-9"} {
+	for _, schema := range []string{"schema-1", "schema-9", "schema-17"} {
 		dir := "testdata/" + schema + "/"
 		backups := func(t *testing.T, empty func() string) {
 			for _, name := range []string{"backup.jsonl", "postgres.jsonl"} {
@@ -113,7 +113,7 @@ func TestReleasedSchemas(t *testing.T) {
 		}
 		stored := func(t *testing.T, at, backup string) {
 			s := open(t, at)
-			if schema == "schema-9" {
+			if schema != "schema-1" {
 				wantRowsOutsideBackups(t, s)
 			}
 			wantFirst(t, s, []byte(golden.Read(t, dir+backup)))

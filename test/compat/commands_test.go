@@ -48,6 +48,8 @@ func TestPromisedCommands(t *testing.T) {
 	kept(t, "control-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-control", "serve", "--help"), -1))
 	kept(t, "meter-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-meter", "--help"), -1))
 	kept(t, "ingest-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-ingest", "--help"), -1))
+	kept(t, "archive-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-archive", "--help"), -1))
+	kept(t, "hls-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-hls", "--help"), -1))
 
 	commands, flags := toolCommands(t)
 	control, _, _ := strings.Cut(helpOf(t, "moqmesh-control", "-h"), "\nCommands that")
@@ -125,7 +127,7 @@ func TestPromisedFields(t *testing.T) {
 		}
 		kept(t, list, now)
 	}
-	checkRoutes(t, map[string]string{"web": addr, "internal": internal, "admin": admin})
+	checkRoutes(t, "relay-routes.txt", map[string]string{"web": addr, "internal": internal, "admin": admin})
 	viewer.Stop()
 	var text []byte
 	testproc.Eventually(t, "the viewer's record", func() (err error) {
@@ -145,16 +147,17 @@ func TestPromisedFields(t *testing.T) {
 	kept(t, "session-log-fields.txt", now)
 }
 
-// checkRoutes makes the requests of relay-routes.txt, each a line with the listener, method, path and any body.
-func checkRoutes(t *testing.T, listeners map[string]string) {
+// checkRoutes makes the requests of a list, each a line with the listener, method, path and any body.
+func checkRoutes(t *testing.T, list string, listeners map[string]string) {
 	t.Helper()
-	for line := range strings.Lines(golden.Read(t, filepath.Join(promised, "relay-routes.txt"))) {
+	for line := range strings.Lines(golden.Read(t, filepath.Join(promised, list))) {
 		words := strings.Fields(line)
 		request, err := http.NewRequestWithContext(t.Context(), words[1], "http://"+listeners[words[0]]+words[2], strings.NewReader(strings.Join(words[3:], " ")))
 		if err != nil {
 			t.Fatal(err)
 		}
-		request.Header.Set("Accept", "text/html, */*") // the relay's page is for browsers only
+		request.Header.Set("Accept", "text/html, */*")                             // the relay's page is for browsers only
+		request.Header.Set("X-Original-URI", "/tn_a/show.hang/.rewind/index.m3u8") // for the HLS server's /.verify
 		if words[0] == "admin" {
 			request.Header.Set("Authorization", "Bearer "+adminSecret)
 		}
@@ -164,7 +167,7 @@ func checkRoutes(t *testing.T, listeners map[string]string) {
 		}
 		response.Body.Close()
 		if response.StatusCode/100 != 2 {
-			t.Errorf("relay-routes.txt: %q was promised, and is answered with %s", words, response.Status)
+			t.Errorf("%s: %q was promised, and is answered with %s", list, words, response.Status)
 		}
 	}
 }

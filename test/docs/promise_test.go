@@ -7,13 +7,24 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-// TestPromisedSeriesAndKeys: what dashboards, alerts and searches in logs rely on. Other tests hold both
+// TestPromisedSeriesAndKeys: what dashboards, alerts and searches in logs rely on. Other tests hold these
 // documents to the code.
 func TestPromisedSeriesAndKeys(t *testing.T) {
 	var series, keys []string
 	for _, row := range rows(golden.Read(t, "metrics.md")) {
 		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") {
 			series = append(series, strings.Trim(row[0], "`")+" "+row[1])
+		}
+	}
+	for _, page := range []string{"ingest.md", "recording.md", "hls.md"} {
+		for _, row := range rows(golden.Read(t, page)) {
+			if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") {
+				name := strings.Trim(row[0], "`")
+				series = append(series, name)
+				for word := range strings.FieldsSeq(strings.ReplaceAll(row[1], ",", "")) { // its type, or its labels
+					series = append(series, name+" "+word)
+				}
+			}
 		}
 	}
 	for _, row := range rows(section(t, golden.Read(t, "logging.md"), "## Keys")) {

@@ -20,9 +20,9 @@ import (
 // they are, and so do a publisher and a viewer at each edge, which are programs of that release.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	releases := []string{"991beaa"}
+	releases := []string{"ca913fe"}
 	if testtool.Long {
-		releases = append(releases, "2cab715")
+		releases = append(releases, "991beaa", "2cab715")
 	}
 	for _, release := range releases {
 		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })
@@ -31,6 +31,10 @@ func TestUpgrade(t *testing.T) {
 
 func upgradeFrom(t *testing.T, release string) {
 	source, bin := testproc.BuildCommit(t, release, "./cmd/...")
+	reports := "taken taken"
+	if release == "991beaa" || release == "2cab715" { // they take no reports of stalls
+		reports = "400 taken"
+	}
 	cell, wait := testproc.SideBySide(t, 2)
 	defer wait()
 	for name, steps := range map[string][]func(*upgrade, *testing.T){
@@ -39,7 +43,7 @@ func upgradeFrom(t *testing.T, release string) {
 	} {
 		cell(name, func(t *testing.T) {
 			u := startUpgrade(t, source, bin)
-			u.checkReports(t, "400 taken")
+			u.checkReports(t, reports)
 			u.Bin = testproc.Program(t, "")
 			for _, step := range steps {
 				step(u, t)

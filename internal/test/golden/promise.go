@@ -6,12 +6,24 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 var release = flag.Bool("release", false, "add what exists today to the lists of what releases have promised")
 
 // Release reports whether today's names are recorded as promised.
 func Release() bool { return *release }
+
+// AddedFields ignores fields that were added to responses since a release.
+var AddedFields = cmp.FilterPath(func(p cmp.Path) bool {
+	field, ok := p.Last().(cmp.MapIndex)
+	if !ok {
+		return false
+	}
+	had, _ := field.Values()
+	return !had.IsValid()
+}, cmp.Ignore())
 
 // Promised fails the test for each line of a file that is not among the names that exist now. New names pass.
 // With -release they are added to the file; nothing is ever removed from it.

@@ -1,0 +1,1343 @@
+--
+-- PostgreSQL database dump
+--
+
+\restrict hwEGgjvzcXDD0HAFuRi9HLbaDu4mgmqX66PdudPSoarSpFTNYWFgELHa5iarsdc
+
+-- Dumped from database version 15.18 (Debian 15.18-0+deb12u1)
+-- Dumped by pg_dump version 15.18 (Debian 15.18-0+deb12u1)
+
+SET statement_timeout = 0;
+SET lock_timeout = 0;
+SET idle_in_transaction_session_timeout = 0;
+SET client_encoding = 'UTF8';
+SET standard_conforming_strings = on;
+SELECT pg_catalog.set_config('search_path', '', false);
+SET check_function_bodies = false;
+SET xmloption = content;
+SET client_min_messages = warning;
+SET row_security = off;
+
+--
+-- Name: keep_name(); Type: FUNCTION; Schema: public; Owner: -
+--
+
+CREATE FUNCTION public.keep_name() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    INSERT INTO usage_names (id, name, expires_ms)
+        VALUES (to_jsonb(OLD) ->> TG_ARGV[0], to_jsonb(OLD) ->> TG_ARGV[1],
+            (SELECT EXTRACT(EPOCH FROM now() + INTERVAL '7 days') * 1000 FROM revisions WHERE name = 'created before the ledger' AND value < OLD.created_ms))
+        ON CONFLICT (id) DO UPDATE SET name = excluded.name;
+    RETURN NULL;
+END $$;
+
+
+--
+-- Name: seat_taken(); Type: FUNCTION; Schema: public; Owner: -
+--
+
+CREATE FUNCTION public.seat_taken() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    UPDATE streams SET taken = taken + 1 WHERE id = NEW.stream;
+    RETURN NULL;
+END $$;
+
+
+--
+-- Name: seats_left(); Type: FUNCTION; Schema: public; Owner: -
+--
+
+CREATE FUNCTION public.seats_left() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    UPDATE streams SET taken = taken - gone.n
+        FROM (SELECT stream, COUNT(*) AS n FROM gone_seats WHERE counted = 1 GROUP BY stream) AS gone WHERE id = gone.stream;
+    RETURN NULL;
+END $$;
+
+
+--
+-- Name: waiting_joined(); Type: FUNCTION; Schema: public; Owner: -
+--
+
+CREATE FUNCTION public.waiting_joined() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    INSERT INTO waiting_blocks AS b (stream, block, waiting) SELECT stream, place / 100, COUNT(*) FROM joined GROUP BY stream, place / 100
+        ON CONFLICT (stream, block) DO UPDATE SET waiting = b.waiting + excluded.waiting;
+    RETURN NULL;
+END $$;
+
+
+--
+-- Name: waiting_left(); Type: FUNCTION; Schema: public; Owner: -
+--
+
+CREATE FUNCTION public.waiting_left() RETURNS trigger
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    UPDATE waiting_blocks AS b SET waiting = b.waiting - gone.n
+        FROM (SELECT stream, place / 100 AS block, COUNT(*) AS n FROM gone_waiting GROUP BY stream, place / 100) AS gone
+        WHERE b.stream = gone.stream AND b.block = gone.block;
+    DELETE FROM waiting_blocks AS b USING (SELECT DISTINCT stream, place / 100 AS block FROM gone_waiting) AS gone
+        WHERE b.stream = gone.stream AND b.block = gone.block AND b.waiting = 0;
+    RETURN NULL;
+END $$;
+
+
+SET default_tablespace = '';
+
+SET default_table_access_method = heap;
+
+--
+-- Name: account_keys; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.account_keys (
+    id text NOT NULL,
+    scope text NOT NULL,
+    name text NOT NULL,
+    secret_hash text NOT NULL,
+    created_ms bigint NOT NULL
+);
+
+
+--
+-- Name: accounts; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.accounts (
+    scope text NOT NULL,
+    name text NOT NULL,
+    secret_hash text NOT NULL,
+    created_ms bigint NOT NULL,
+    suspended_ms bigint,
+    max_streams bigint,
+    max_viewers bigint,
+    max_month_bytes bigint,
+    over_limit text,
+    one_viewer bigint,
+    max_recording_bytes bigint,
+    max_recording_age_s bigint
+);
+
+
+--
+-- Name: alerts; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.alerts (
+    id text NOT NULL,
+    at_ms bigint NOT NULL,
+    body text NOT NULL
+);
+
+
+--
+-- Name: changes; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.changes (
+    id text NOT NULL,
+    at_ms bigint NOT NULL,
+    who text NOT NULL,
+    operator bigint NOT NULL,
+    call text NOT NULL,
+    target text NOT NULL,
+    origin text NOT NULL,
+    details text NOT NULL
+);
+
+
+--
+-- Name: closed; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.closed (
+    id text NOT NULL,
+    scope text NOT NULL,
+    expires_ms bigint NOT NULL
+);
+
+
+--
+-- Name: cordons; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.cordons (
+    node text NOT NULL,
+    since_ms bigint NOT NULL
+);
+
+
+--
+-- Name: dozing; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.dozing (
+    stream text NOT NULL,
+    ticket text NOT NULL,
+    place bigint NOT NULL,
+    seen_ms bigint NOT NULL
+);
+
+
+--
+-- Name: goose_db_version; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.goose_db_version (
+    id integer NOT NULL,
+    version_id bigint NOT NULL,
+    is_applied boolean NOT NULL,
+    tstamp timestamp without time zone DEFAULT now() NOT NULL
+);
+
+
+--
+-- Name: goose_db_version_id_seq; Type: SEQUENCE; Schema: public; Owner: -
+--
+
+ALTER TABLE public.goose_db_version ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
+    SEQUENCE NAME public.goose_db_version_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
+
+--
+-- Name: limit_notices; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.limit_notices (
+    scope text NOT NULL,
+    what text NOT NULL,
+    level bigint NOT NULL,
+    most bigint NOT NULL,
+    period bigint NOT NULL
+);
+
+
+--
+-- Name: link_sums; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.link_sums (
+    start_ms bigint NOT NULL,
+    node text NOT NULL,
+    peer text NOT NULL,
+    scope text NOT NULL,
+    sent_bytes bigint NOT NULL,
+    received_bytes bigint NOT NULL
+);
+
+
+--
+-- Name: notes; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.notes (
+    name text NOT NULL,
+    value text NOT NULL,
+    at_ms bigint NOT NULL
+);
+
+
+--
+-- Name: revisions; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.revisions (
+    name text NOT NULL,
+    value bigint NOT NULL
+);
+
+
+--
+-- Name: seats; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.seats (
+    stream text NOT NULL,
+    subject text NOT NULL,
+    since_ms bigint NOT NULL,
+    turn_ends_ms bigint,
+    expires_ms bigint NOT NULL,
+    counted bigint DEFAULT 0 NOT NULL
+);
+
+
+--
+-- Name: signing_keys; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.signing_keys (
+    kid text NOT NULL,
+    jwk text NOT NULL,
+    created_ms bigint NOT NULL
+);
+
+
+--
+-- Name: stream_history; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.stream_history (
+    stream text NOT NULL,
+    step_ms bigint NOT NULL,
+    start_ms bigint NOT NULL,
+    viewers bigint NOT NULL,
+    bitrate bigint NOT NULL
+);
+
+
+--
+-- Name: stream_keys; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.stream_keys (
+    id text NOT NULL,
+    stream text NOT NULL,
+    name text NOT NULL,
+    secret_hash text NOT NULL,
+    created_ms bigint NOT NULL
+);
+
+
+--
+-- Name: stream_status; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.stream_status (
+    stream text NOT NULL,
+    scope text NOT NULL,
+    namespace text NOT NULL,
+    live bigint NOT NULL,
+    since_ms bigint NOT NULL,
+    encoder text NOT NULL,
+    viewers bigint NOT NULL,
+    peak bigint NOT NULL,
+    peak_ms bigint NOT NULL,
+    bitrate bigint NOT NULL,
+    open_ms bigint NOT NULL,
+    open_viewers bigint NOT NULL,
+    open_bitrate bigint NOT NULL
+);
+
+
+--
+-- Name: streams; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.streams (
+    id text NOT NULL,
+    scope text NOT NULL,
+    namespace text NOT NULL,
+    seats bigint,
+    turn_ms bigint,
+    public bigint NOT NULL,
+    created_ms bigint NOT NULL,
+    taken bigint DEFAULT 0 NOT NULL,
+    protected bigint,
+    one_viewer bigint,
+    recorded bigint,
+    rewind bigint
+);
+
+
+--
+-- Name: tokens; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.tokens (
+    id text NOT NULL,
+    scope text NOT NULL,
+    stream text NOT NULL,
+    subject text NOT NULL,
+    publisher bigint NOT NULL,
+    issued_ms bigint NOT NULL,
+    expires_ms bigint NOT NULL
+);
+
+
+--
+-- Name: usage_checkpoints; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.usage_checkpoints (
+    run text NOT NULL,
+    newest_ms bigint NOT NULL,
+    sessions text NOT NULL
+);
+
+
+--
+-- Name: usage_names; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.usage_names (
+    id text NOT NULL,
+    name text NOT NULL,
+    expires_ms bigint
+);
+
+
+--
+-- Name: usage_records; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.usage_records (
+    id text NOT NULL,
+    node text NOT NULL,
+    scope text NOT NULL,
+    ended_ms bigint NOT NULL,
+    duration_ms bigint NOT NULL,
+    token_id text NOT NULL,
+    subject text NOT NULL,
+    kind text NOT NULL,
+    transport text NOT NULL,
+    sent_bytes bigint NOT NULL,
+    received_bytes bigint NOT NULL,
+    reason text NOT NULL,
+    counted bigint DEFAULT 0,
+    region text
+);
+
+
+--
+-- Name: usage_sums; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.usage_sums (
+    grain bigint NOT NULL,
+    start_ms bigint NOT NULL,
+    scope text NOT NULL,
+    stream text NOT NULL,
+    region text NOT NULL,
+    kind text NOT NULL,
+    sessions bigint NOT NULL,
+    duration_ms bigint NOT NULL,
+    sent_bytes bigint NOT NULL,
+    received_bytes bigint NOT NULL
+);
+
+
+--
+-- Name: waiting; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.waiting (
+    stream text NOT NULL,
+    ticket text NOT NULL,
+    place bigint NOT NULL,
+    seen_ms bigint NOT NULL,
+    slow bigint DEFAULT 0 NOT NULL
+);
+
+
+--
+-- Name: waiting_blocks; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.waiting_blocks (
+    stream text NOT NULL,
+    block bigint NOT NULL,
+    waiting bigint NOT NULL
+);
+
+
+--
+-- Name: webhook_events; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.webhook_events (
+    webhook text NOT NULL,
+    seq bigint NOT NULL,
+    id text NOT NULL,
+    body text NOT NULL
+);
+
+
+--
+-- Name: webhooks; Type: TABLE; Schema: public; Owner: -
+--
+
+CREATE TABLE public.webhooks (
+    id text NOT NULL,
+    scope text NOT NULL,
+    name text NOT NULL,
+    url text NOT NULL,
+    secret text NOT NULL,
+    created_ms bigint NOT NULL,
+    queued bigint NOT NULL,
+    settled bigint NOT NULL,
+    sent bigint NOT NULL,
+    dropped bigint NOT NULL,
+    sent_ms bigint NOT NULL,
+    failure text NOT NULL,
+    failed_ms bigint NOT NULL
+);
+
+
+--
+-- Data for Name: account_keys; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.account_keys (id, scope, name, secret_hash, created_ms) FROM stdin;
+key_y7ahmgcd3ywocpui	tn_ryjapzzih7h7v4ma	web site	84e50ee1f0d6d4ee5b9e49667fdb76b4162bf678f968044aba67543da4fa6e5f	1798557706402
+\.
+
+
+--
+-- Data for Name: accounts; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.accounts (scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer, max_recording_bytes, max_recording_age_s) FROM stdin;
+tn_u74boslhefqlkkzo	unpaid	6416c99a38f42ee10b90d2a9b1d9bfaf70732afa80bce1f17d8cebea1e76068d	1798557706284	1798557706356	\N	\N	\N	\N	0	\N	\N
+tn_5odpqhn5tqpjesid		2eaed6e867781b348678bd92e9514842ea7ade972a9cde6fe6a27ece235db279	1798557706133	\N	\N	\N	\N	\N	0	\N	\N
+tn_ryjapzzih7h7v4ma	Zoë & Söhne	9bfc5c83ce41655ac5dea03c3d68c9cf1fe49fb3e1ae039832fa9329bf1dd65f	1798557706111	\N	7	3	5000000000000	warn	0	500000000000	2592000
+\.
+
+
+--
+-- Data for Name: alerts; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.alerts (id, at_ms, body) FROM stdin;
+msg_607b74547b5537fe884b72a41ca86ccb	1798557735000	{"type":"relay.down","at":"2026-12-29T15:22:15Z","node":"east-edge1","region":"east","role":"edge","url":"https://edge1.east.example/","reason":"never heard from"}
+msg_1f36d5deb4b0a59e1280f7474426f8dc	1798557735000	{"type":"relay.down","at":"2026-12-29T15:22:15Z","node":"west-origin","region":"west","role":"origin","url":"https://origin.west.example/","reason":"never heard from"}
+msg_aa4114d2e43d14391ebfc906c9f2d8de	1798557735000	{"type":"relay.down","at":"2026-12-29T15:22:15Z","node":"west-edge1","region":"west","role":"edge","url":"https://edge1.west.example/","reason":"never heard from"}
+msg_9f8b4b0fc6b9805454d4de8395cb5b69	1798557735000	{"type":"region.down","at":"2026-12-29T15:22:15Z","region":"east","reason":"no edge takes viewers"}
+msg_ee782a4967cfc87285796fbe29701274	1798557735000	{"type":"region.down","at":"2026-12-29T15:22:15Z","region":"west","reason":"origin down"}
+msg_78e2c4f2d85baed080f9788a36268c11	1798557735000	{"type":"fleet.down","at":"2026-12-29T15:22:15Z","reason":"no region takes viewers"}
+\.
+
+
+--
+-- Data for Name: changes; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.changes (id, at_ms, who, operator, call, target, origin, details) FROM stdin;
+01a2c264a7810000p5ywlm	1798557706113	key aceb7b82	1	add-account	accounts/tn_ryjapzzih7h7v4ma	127.0.0.1	{"max_month_bytes":5000000000000,"max_recording_age_s":2592000,"max_recording_bytes":500000000000,"max_streams":7,"max_viewers":3,"name":"Zoë \\u0026 Söhne","over_limit":"warn"}
+01a2c264a7970000rpjqwg	1798557706135	key aceb7b82	1	add-account	accounts/tn_5odpqhn5tqpjesid	127.0.0.1	{}
+01a2c264a82d0000strxlr	1798557706285	key aceb7b82	1	add-account	accounts/tn_u74boslhefqlkkzo	127.0.0.1	{"name":"unpaid"}
+01a2c264a87600004w5r7c	1798557706358	key aceb7b82	1	change-account	accounts/tn_u74boslhefqlkkzo	127.0.0.1	{"suspended":true}
+01a2c264a8c90000p2wcsd	1798557706441	key aceb7b82	1	add-account-key	accounts/tn_ryjapzzih7h7v4ma/keys/key_y7ahmgcd3ywocpui	127.0.0.1	{"name":"web site"}
+01a2c264a9000000ba3cky	1798557706496	tn_ryjapzzih7h7v4ma	0	add-stream	accounts/tn_ryjapzzih7h7v4ma/streams/st_trtgdeq4tzae4xxl	127.0.0.1	{"namespace":"demo/cam","public":true,"seats":2,"turn_s":3600}
+01a2c264a95c0000ox6hak	1798557706588	tn_ryjapzzih7h7v4ma	0	add-stream	accounts/tn_ryjapzzih7h7v4ma/streams/st_ehesk52pej5ql6y3	127.0.0.1	{"namespace":"demo/frei ü","one_viewer_per_seat":true,"protected":true,"public":false,"record":true,"rewind":true}
+01a2c264a9bb0000umimwz	1798557706683	tn_5odpqhn5tqpjesid	0	add-stream	accounts/tn_5odpqhn5tqpjesid/streams/st_e5iw2l2ifko6ui6f	127.0.0.1	{"namespace":"closed","seats":0}
+01a2c264a9e10000tawxzz	1798557706721	tn_ryjapzzih7h7v4ma	0	add-stream-key	streams/st_trtgdeq4tzae4xxl/keys/key_deycuxwqfdrx5o4b	127.0.0.1	{"name":"camera"}
+01a2c264a9f80000tdbcse	1798557706744	tn_ryjapzzih7h7v4ma	0	add-stream	accounts/tn_ryjapzzih7h7v4ma/streams/st_om7qkddq62awulzn	127.0.0.1	{"namespace":"demo/cam/backstage","record":true}
+01a2c264aa510000odpnsm	1798557706833	tn_ryjapzzih7h7v4ma	0	remove-stream	streams/st_om7qkddq62awulzn	127.0.0.1	
+01a2c264aa860000gpjezq	1798557706886	tn_ryjapzzih7h7v4ma	0	add-webhook	accounts/tn_ryjapzzih7h7v4ma/webhooks/wh_t44jqafunlljy5ga	127.0.0.1	
+01a2c264aac10000v56qqy	1798557706945	tn_ryjapzzih7h7v4ma	0	test-webhook	webhooks/wh_t44jqafunlljy5ga/test	127.0.0.1	
+01a2c265c89b0000a7dpxs	1798557780123	tn_ryjapzzih7h7v4ma	0	kick	tokens/ehesk52pej5ql6y3.syysp4mjw5xnzgc5~cbaa634956706dab	127.0.0.1	
+01a2c265c8b10000lhmtxc	1798557780145	key aceb7b82	1	cordon	fleet/west-edge1/cordon	127.0.0.1	{"on":true}
+\.
+
+
+--
+-- Data for Name: closed; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.closed (id, scope, expires_ms) FROM stdin;
+ehesk52pej5ql6y3.syysp4mjw5xnzgc5~cbaa634956706dab	tn_ryjapzzih7h7v4ma	1798644107057
+\.
+
+
+--
+-- Data for Name: cordons; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.cordons (node, since_ms) FROM stdin;
+west-edge1	1798557780143
+\.
+
+
+--
+-- Data for Name: dozing; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.dozing (stream, ticket, place, seen_ms) FROM stdin;
+st_trtgdeq4tzae4xxl	tk_mrzqpmasufueffa6	1	1798557707083
+\.
+
+
+--
+-- Data for Name: goose_db_version; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.goose_db_version (id, version_id, is_applied, tstamp) FROM stdin;
+1	0	t	2026-12-29 15:21:45.149167
+2	1	t	2026-12-29 15:21:45.159077
+3	2	t	2026-12-29 15:21:45.22955
+4	3	t	2026-12-29 15:21:45.239872
+5	4	t	2026-12-29 15:21:45.247895
+6	5	t	2026-12-29 15:21:45.254371
+7	6	t	2026-12-29 15:21:45.262033
+8	7	t	2026-12-29 15:21:45.264977
+9	8	t	2026-12-29 15:21:45.271416
+10	9	t	2026-12-29 15:21:45.281506
+11	10	t	2026-12-29 15:21:45.287002
+12	11	t	2026-12-29 15:21:45.288094
+13	12	t	2026-12-29 15:21:45.31516
+14	13	t	2026-12-29 15:21:45.318261
+15	14	t	2026-12-29 15:21:45.319367
+16	15	t	2026-12-29 15:21:45.320786
+17	16	t	2026-12-29 15:21:45.329798
+18	17	t	2026-12-29 15:21:45.344517
+\.
+
+
+--
+-- Data for Name: limit_notices; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.limit_notices (scope, what, level, most, period) FROM stdin;
+tn_ryjapzzih7h7v4ma	max_month_bytes	0	5000000000000	1796083200000
+tn_ryjapzzih7h7v4ma	max_viewers	2	3	0
+\.
+
+
+--
+-- Data for Name: link_sums; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.link_sums (start_ms, node, peer, scope, sent_bytes, received_bytes) FROM stdin;
+1798502400000	east-origin	west-origin	tn_ryjapzzih7h7v4ma	70000	90000
+\.
+
+
+--
+-- Data for Name: notes; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.notes (name, value, at_ms) FROM stdin;
+publishers	{"at":"2026-12-29T15:23:00.170137661Z","nodes":{}}	1798557780170
+\.
+
+
+--
+-- Data for Name: revisions; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.revisions (name, value) FROM stdin;
+created before the ledger	0
+store	1168302982508458612
+usage folded until	1798556400000
+routes	1798557706820
+alerts	6
+written	1798557779395
+scope	1798557780121
+cordons	1798557780143
+\.
+
+
+--
+-- Data for Name: seats; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.seats (stream, subject, since_ms, turn_ends_ms, expires_ms, counted) FROM stdin;
+st_trtgdeq4tzae4xxl	anna	1798557706996	1798561306996	1798644106996	1
+st_trtgdeq4tzae4xxl	bert	1798557707027	1798561307027	1798644107027	1
+\.
+
+
+--
+-- Data for Name: signing_keys; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.signing_keys (kid, jwk, created_ms) FROM stdin;
+d6e08ec0e790adfc	{"kty":"EC","key_ops":["sign","verify"],"alg":"ES256","kid":"d6e08ec0e790adfc","crv":"P-256","x":"iYWJgU_Sl2WdQv9acZPFgOzB5W2RUhCDhx93XxAaADE","y":"wKTDkvDE6KjHL3Vg6BEkDNegl_sy3dCZhJGPEtHJNtw","d":"G0yO_iZw8fGomMU-rM5AI6JBqz8xPHIoH2HyADq558Q"}	1798557705347
+\.
+
+
+--
+-- Data for Name: stream_history; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.stream_history (stream, step_ms, start_ms, viewers, bitrate) FROM stdin;
+st_trtgdeq4tzae4xxl	60000	1798557660000	0	144000
+st_trtgdeq4tzae4xxl	3600000	1798556400000	0	144000
+\.
+
+
+--
+-- Data for Name: stream_keys; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.stream_keys (id, stream, name, secret_hash, created_ms) FROM stdin;
+key_deycuxwqfdrx5o4b	st_trtgdeq4tzae4xxl	camera	7b193ddb220906347b5e47f1479a0c11d791065cbd439a1a02ce47d550e4dd95	1798557706716
+\.
+
+
+--
+-- Data for Name: stream_status; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.stream_status (stream, scope, namespace, live, since_ms, encoder, viewers, peak, peak_ms, bitrate, open_ms, open_viewers, open_bitrate) FROM stdin;
+st_trtgdeq4tzae4xxl	tn_ryjapzzih7h7v4ma	demo/cam	1	1798557707395		0	0	0	0	1798557720000	0	144000
+\.
+
+
+--
+-- Data for Name: streams; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.streams (id, scope, namespace, seats, turn_ms, public, created_ms, taken, protected, one_viewer, recorded, rewind) FROM stdin;
+st_e5iw2l2ifko6ui6f	tn_5odpqhn5tqpjesid	closed	0	\N	0	1798557706679	0	0	0	0	0
+st_trtgdeq4tzae4xxl	tn_ryjapzzih7h7v4ma	demo/cam	2	3600000	1	1798557706483	2	0	0	0	0
+st_ehesk52pej5ql6y3	tn_ryjapzzih7h7v4ma	demo/frei ü	\N	\N	0	1798557706585	0	1	1	1	1
+\.
+
+
+--
+-- Data for Name: tokens; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.tokens (id, scope, stream, subject, publisher, issued_ms, expires_ms) FROM stdin;
+trtgdeq4tzae4xxl.p-c73vmssnwm3jdcfu	tn_ryjapzzih7h7v4ma	st_trtgdeq4tzae4xxl		1	1798557706968	1799162506968
+trtgdeq4tzae4xxl.jfsaehp6e6jpvrhu	tn_ryjapzzih7h7v4ma	st_trtgdeq4tzae4xxl	anna	0	1798557706996	1798561306996
+trtgdeq4tzae4xxl.n4tbfy2petjlvuxh	tn_ryjapzzih7h7v4ma	st_trtgdeq4tzae4xxl	bert	0	1798557707027	1798561307027
+\.
+
+
+--
+-- Data for Name: usage_checkpoints; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.usage_checkpoints (run, newest_ms, sessions) FROM stdin;
+run	1798557707000	1798557707000 5000 70000 90000 "run-3"\n1798557707000 5000 70000 90000 "run-1"\n1798557707000 5000 70000 90000 "run-2"\n
+\.
+
+
+--
+-- Data for Name: usage_names; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.usage_names (id, name, expires_ms) FROM stdin;
+st_om7qkddq62awulzn	demo/cam/backstage	1799162506820
+st_trtgdeq4tzae4xxl		\N
+tn_ryjapzzih7h7v4ma		\N
+		\N
+\.
+
+
+--
+-- Data for Name: usage_records; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.usage_records (id, node, scope, ended_ms, duration_ms, token_id, subject, kind, transport, sent_bytes, received_bytes, reason, counted, region) FROM stdin;
+1	east-edge1	tn_ryjapzzih7h7v4ma	1796120100000	900000	t1	anna	viewer	webtransport	281250000	120000	closed_by_peer	\N	east
+2	east-edge1	tn_ryjapzzih7h7v4ma	1796122800000	30500			publisher	quic	1000	1125899906842624		\N	east
+\.
+
+
+--
+-- Data for Name: usage_sums; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.usage_sums (grain, start_ms, scope, stream, region, kind, sessions, duration_ms, sent_bytes, received_bytes) FROM stdin;
+0	1798556400000	tn_ryjapzzih7h7v4ma	st_trtgdeq4tzae4xxl	east	publisher	0	5000	70000	90000
+0	1798556400000	tn_ryjapzzih7h7v4ma	st_trtgdeq4tzae4xxl	east	viewer	0	5000	70000	90000
+\.
+
+
+--
+-- Data for Name: waiting; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.waiting (stream, ticket, place, seen_ms, slow) FROM stdin;
+st_trtgdeq4tzae4xxl	tk_hjo2t5vpm6kyusff	2	1798557779925	0
+\.
+
+
+--
+-- Data for Name: waiting_blocks; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.waiting_blocks (stream, block, waiting) FROM stdin;
+st_trtgdeq4tzae4xxl	0	1
+\.
+
+
+--
+-- Data for Name: webhook_events; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.webhook_events (webhook, seq, id, body) FROM stdin;
+wh_t44jqafunlljy5ga	1	msg_D5JIJJW2XBYTUS3OCRJYKJQX4J	{"type":"webhook.test","at":"2026-12-29T15:21:46Z","scope":"tn_ryjapzzih7h7v4ma"}
+wh_t44jqafunlljy5ga	2	msg_NOWVVI7Z66LLURUIZUZ2XMAHIN	{"type":"stream.live","at":"2026-12-29T15:21:47Z","scope":"tn_ryjapzzih7h7v4ma","status":{"stream":"st_trtgdeq4tzae4xxl","namespace":"demo/cam","live":true,"since":"2026-12-29T15:21:47Z","viewers":0,"peak_viewers":0,"bitrate":144000}}
+wh_t44jqafunlljy5ga	3	msg_TKJ5RPNUJVJGHM2BABOWNY2P4C	{"type":"limit.reached","at":"2026-12-29T15:21:49Z","scope":"tn_ryjapzzih7h7v4ma","limit":{"name":"max_viewers","max":3,"used":3}}
+\.
+
+
+--
+-- Data for Name: webhooks; Type: TABLE DATA; Schema: public; Owner: -
+--
+
+COPY public.webhooks (id, scope, name, url, secret, created_ms, queued, settled, sent, dropped, sent_ms, failure, failed_ms) FROM stdin;
+wh_t44jqafunlljy5ga	tn_ryjapzzih7h7v4ma	down	http://127.0.0.1:30105/hook	05a4c911d4ba9d5f9547c0eab3cfdb45eb0915f41222940312b01ecdddc955af	1798557706882	3	0	0	0	0	connect: connection refused	1798557771409
+\.
+
+
+--
+-- Name: goose_db_version_id_seq; Type: SEQUENCE SET; Schema: public; Owner: -
+--
+
+SELECT pg_catalog.setval('public.goose_db_version_id_seq', 18, true);
+
+
+--
+-- Name: account_keys account_keys_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.account_keys
+    ADD CONSTRAINT account_keys_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: account_keys account_keys_secret_hash_key; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.account_keys
+    ADD CONSTRAINT account_keys_secret_hash_key UNIQUE (secret_hash);
+
+
+--
+-- Name: accounts accounts_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.accounts
+    ADD CONSTRAINT accounts_pkey PRIMARY KEY (scope);
+
+
+--
+-- Name: alerts alerts_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.alerts
+    ADD CONSTRAINT alerts_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: changes changes_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.changes
+    ADD CONSTRAINT changes_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: closed closed_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.closed
+    ADD CONSTRAINT closed_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: cordons cordons_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.cordons
+    ADD CONSTRAINT cordons_pkey PRIMARY KEY (node);
+
+
+--
+-- Name: dozing dozing_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.dozing
+    ADD CONSTRAINT dozing_pkey PRIMARY KEY (stream, ticket);
+
+
+--
+-- Name: goose_db_version goose_db_version_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.goose_db_version
+    ADD CONSTRAINT goose_db_version_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: limit_notices limit_notices_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.limit_notices
+    ADD CONSTRAINT limit_notices_pkey PRIMARY KEY (scope, what);
+
+
+--
+-- Name: link_sums link_sums_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.link_sums
+    ADD CONSTRAINT link_sums_pkey PRIMARY KEY (start_ms, node, peer, scope);
+
+
+--
+-- Name: notes notes_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.notes
+    ADD CONSTRAINT notes_pkey PRIMARY KEY (name);
+
+
+--
+-- Name: revisions revisions_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.revisions
+    ADD CONSTRAINT revisions_pkey PRIMARY KEY (name);
+
+
+--
+-- Name: seats seats_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.seats
+    ADD CONSTRAINT seats_pkey PRIMARY KEY (stream, subject);
+
+
+--
+-- Name: signing_keys signing_keys_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.signing_keys
+    ADD CONSTRAINT signing_keys_pkey PRIMARY KEY (kid);
+
+
+--
+-- Name: stream_history stream_history_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.stream_history
+    ADD CONSTRAINT stream_history_pkey PRIMARY KEY (stream, step_ms, start_ms);
+
+
+--
+-- Name: stream_keys stream_keys_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.stream_keys
+    ADD CONSTRAINT stream_keys_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: stream_keys stream_keys_secret_hash_key; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.stream_keys
+    ADD CONSTRAINT stream_keys_secret_hash_key UNIQUE (secret_hash);
+
+
+--
+-- Name: stream_status stream_status_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.stream_status
+    ADD CONSTRAINT stream_status_pkey PRIMARY KEY (stream);
+
+
+--
+-- Name: streams streams_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.streams
+    ADD CONSTRAINT streams_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: streams streams_scope_namespace_key; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.streams
+    ADD CONSTRAINT streams_scope_namespace_key UNIQUE (scope, namespace);
+
+
+--
+-- Name: tokens tokens_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.tokens
+    ADD CONSTRAINT tokens_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: usage_checkpoints usage_checkpoints_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.usage_checkpoints
+    ADD CONSTRAINT usage_checkpoints_pkey PRIMARY KEY (run);
+
+
+--
+-- Name: usage_names usage_names_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.usage_names
+    ADD CONSTRAINT usage_names_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: usage_records usage_records_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.usage_records
+    ADD CONSTRAINT usage_records_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: usage_sums usage_sums_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.usage_sums
+    ADD CONSTRAINT usage_sums_pkey PRIMARY KEY (grain, start_ms, scope, stream, region, kind);
+
+
+--
+-- Name: waiting_blocks waiting_blocks_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.waiting_blocks
+    ADD CONSTRAINT waiting_blocks_pkey PRIMARY KEY (stream, block);
+
+
+--
+-- Name: waiting waiting_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.waiting
+    ADD CONSTRAINT waiting_pkey PRIMARY KEY (stream, ticket);
+
+
+--
+-- Name: webhook_events webhook_events_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.webhook_events
+    ADD CONSTRAINT webhook_events_pkey PRIMARY KEY (webhook, seq);
+
+
+--
+-- Name: webhooks webhooks_pkey; Type: CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.webhooks
+    ADD CONSTRAINT webhooks_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: account_keys_by_scope; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX account_keys_by_scope ON public.account_keys USING btree (scope, created_ms);
+
+
+--
+-- Name: alerts_by_time; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX alerts_by_time ON public.alerts USING btree (at_ms);
+
+
+--
+-- Name: changes_by_operator; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX changes_by_operator ON public.changes USING btree (operator, id);
+
+
+--
+-- Name: dozing_by_place; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX dozing_by_place ON public.dozing USING btree (stream, place);
+
+
+--
+-- Name: dozing_by_seen; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX dozing_by_seen ON public.dozing USING btree (seen_ms);
+
+
+--
+-- Name: seats_by_counted; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX seats_by_counted ON public.seats USING btree (stream, counted);
+
+
+--
+-- Name: seats_by_expiry; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX seats_by_expiry ON public.seats USING btree (expires_ms);
+
+
+--
+-- Name: seats_by_stream; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX seats_by_stream ON public.seats USING btree (stream, expires_ms);
+
+
+--
+-- Name: seats_by_turn; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX seats_by_turn ON public.seats USING btree (turn_ends_ms);
+
+
+--
+-- Name: stream_history_by_time; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX stream_history_by_time ON public.stream_history USING btree (step_ms, start_ms);
+
+
+--
+-- Name: stream_keys_by_stream; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX stream_keys_by_stream ON public.stream_keys USING btree (stream, created_ms);
+
+
+--
+-- Name: tokens_by_expiry; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX tokens_by_expiry ON public.tokens USING btree (expires_ms);
+
+
+--
+-- Name: tokens_by_scope; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX tokens_by_scope ON public.tokens USING btree (scope, id);
+
+
+--
+-- Name: tokens_by_seat; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX tokens_by_seat ON public.tokens USING btree (stream, subject);
+
+
+--
+-- Name: usage_by_scope; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_by_scope ON public.usage_records USING btree (scope, ended_ms);
+
+
+--
+-- Name: usage_by_time; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_by_time ON public.usage_records USING btree (ended_ms);
+
+
+--
+-- Name: usage_names_by_expiry; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_names_by_expiry ON public.usage_names USING btree (expires_ms) WHERE (expires_ms IS NOT NULL);
+
+
+--
+-- Name: usage_pending; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_pending ON public.usage_records USING btree (id) WHERE (counted = 0);
+
+
+--
+-- Name: usage_sums_by_scope; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_sums_by_scope ON public.usage_sums USING btree (grain, scope, start_ms);
+
+
+--
+-- Name: usage_whole_by_scope; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_whole_by_scope ON public.usage_records USING btree (scope, ended_ms) WHERE (counted IS NULL);
+
+
+--
+-- Name: usage_whole_by_time; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX usage_whole_by_time ON public.usage_records USING btree (ended_ms) WHERE (counted IS NULL);
+
+
+--
+-- Name: waiting_blocks_by_stream; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX waiting_blocks_by_stream ON public.waiting_blocks USING btree (stream, block, waiting);
+
+
+--
+-- Name: waiting_by_place; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX waiting_by_place ON public.waiting USING btree (stream, place, seen_ms);
+
+
+--
+-- Name: waiting_by_seen; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX waiting_by_seen ON public.waiting USING btree (stream, seen_ms);
+
+
+--
+-- Name: webhooks_by_scope; Type: INDEX; Schema: public; Owner: -
+--
+
+CREATE INDEX webhooks_by_scope ON public.webhooks USING btree (scope);
+
+
+--
+-- Name: accounts keep_account_name; Type: TRIGGER; Schema: public; Owner: -
+--
+
+CREATE TRIGGER keep_account_name AFTER DELETE ON public.accounts FOR EACH ROW EXECUTE FUNCTION public.keep_name('scope', 'name');
+
+
+--
+-- Name: streams keep_stream_name; Type: TRIGGER; Schema: public; Owner: -
+--
+
+CREATE TRIGGER keep_stream_name AFTER DELETE ON public.streams FOR EACH ROW EXECUTE FUNCTION public.keep_name('id', 'namespace');
+
+
+--
+-- Name: seats seat_taken; Type: TRIGGER; Schema: public; Owner: -
+--
+
+CREATE TRIGGER seat_taken AFTER INSERT ON public.seats FOR EACH ROW WHEN ((new.counted = 1)) EXECUTE FUNCTION public.seat_taken();
+
+
+--
+-- Name: seats seats_left; Type: TRIGGER; Schema: public; Owner: -
+--
+
+CREATE TRIGGER seats_left AFTER DELETE ON public.seats REFERENCING OLD TABLE AS gone_seats FOR EACH STATEMENT EXECUTE FUNCTION public.seats_left();
+
+
+--
+-- Name: waiting waiting_joined; Type: TRIGGER; Schema: public; Owner: -
+--
+
+CREATE TRIGGER waiting_joined AFTER INSERT ON public.waiting REFERENCING NEW TABLE AS joined FOR EACH STATEMENT EXECUTE FUNCTION public.waiting_joined();
+
+
+--
+-- Name: waiting waiting_left; Type: TRIGGER; Schema: public; Owner: -
+--
+
+CREATE TRIGGER waiting_left AFTER DELETE ON public.waiting REFERENCING OLD TABLE AS gone_waiting FOR EACH STATEMENT EXECUTE FUNCTION public.waiting_left();
+
+
+--
+-- Name: account_keys account_keys_scope_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.account_keys
+    ADD CONSTRAINT account_keys_scope_fkey FOREIGN KEY (scope) REFERENCES public.accounts(scope) ON DELETE CASCADE;
+
+
+--
+-- Name: dozing dozing_stream_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.dozing
+    ADD CONSTRAINT dozing_stream_fkey FOREIGN KEY (stream) REFERENCES public.streams(id) ON DELETE CASCADE;
+
+
+--
+-- Name: limit_notices limit_notices_scope_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.limit_notices
+    ADD CONSTRAINT limit_notices_scope_fkey FOREIGN KEY (scope) REFERENCES public.accounts(scope) ON DELETE CASCADE;
+
+
+--
+-- Name: seats seats_stream_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.seats
+    ADD CONSTRAINT seats_stream_fkey FOREIGN KEY (stream) REFERENCES public.streams(id) ON DELETE CASCADE;
+
+
+--
+-- Name: stream_keys stream_keys_stream_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.stream_keys
+    ADD CONSTRAINT stream_keys_stream_fkey FOREIGN KEY (stream) REFERENCES public.streams(id) ON DELETE CASCADE;
+
+
+--
+-- Name: streams streams_scope_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.streams
+    ADD CONSTRAINT streams_scope_fkey FOREIGN KEY (scope) REFERENCES public.accounts(scope) ON DELETE CASCADE;
+
+
+--
+-- Name: waiting_blocks waiting_blocks_stream_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.waiting_blocks
+    ADD CONSTRAINT waiting_blocks_stream_fkey FOREIGN KEY (stream) REFERENCES public.streams(id) ON DELETE CASCADE;
+
+
+--
+-- Name: waiting waiting_stream_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.waiting
+    ADD CONSTRAINT waiting_stream_fkey FOREIGN KEY (stream) REFERENCES public.streams(id) ON DELETE CASCADE;
+
+
+--
+-- Name: webhook_events webhook_events_webhook_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.webhook_events
+    ADD CONSTRAINT webhook_events_webhook_fkey FOREIGN KEY (webhook) REFERENCES public.webhooks(id) ON DELETE CASCADE;
+
+
+--
+-- Name: webhooks webhooks_scope_fkey; Type: FK CONSTRAINT; Schema: public; Owner: -
+--
+
+ALTER TABLE ONLY public.webhooks
+    ADD CONSTRAINT webhooks_scope_fkey FOREIGN KEY (scope) REFERENCES public.accounts(scope) ON DELETE CASCADE;
+
+
+--
+-- PostgreSQL database dump complete
+--
+
+\unrestrict hwEGgjvzcXDD0HAFuRi9HLbaDu4mgmqX66PdudPSoarSpFTNYWFgELHa5iarsdc
+
