@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -46,7 +47,7 @@ func perDestination(name, help string, isCounter bool, of func(push.Status) uint
 }
 
 // Metrics lists the series of an archive.
-var Metrics = []Metric{
+var Metrics = slices.Concat([]Metric{
 	{
 		Name: "moqmesh_archive_build_info", Help: "Version of the program.", Labels: []string{"version"},
 		read: func(_ *Server, put putFunc) { put(1, build.Read().Version) },
@@ -54,31 +55,7 @@ var Metrics = []Metric{
 	gauge("relays", "Relays that are connected.", func(s *Server) int64 { return int64(s.link.Sessions()) }),
 	gauge("recording", "Broadcasts that are being recorded.", func(s *Server) int64 { return int64(s.recorder.Recording()) }),
 	gauge("not_recording", "Broadcasts that are not recorded because of record.max_broadcasts.", func(s *Server) int64 { return int64(s.recorder.Refused()) }),
-	counter("frames_total", "Frames that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Frames }),
-	counter("written_bytes_total", "Bytes of records that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Bytes }),
-	counter("lost_groups_total", "Groups that stay missing or cut.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Lost }),
-	gauge("stored_bytes", "Size of all recordings, on the disk and in the bucket.", func(s *Server) (bytes int64) {
-		for _, run := range s.store.All() {
-			bytes += run.Extent().Bytes
-		}
-		return bytes
-	}),
-	gauge("disk_free_bytes", "Free space on the disk of the folder.", func(s *Server) int64 {
-		free, _, _ := s.store.Space() // 0 if it is unknown
-		return free
-	}),
-	counter("deleted_bytes_total", "Bytes that retention has deleted.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.DeletedBytes }),
-	counter("uploads_total", "Files that were sent to the bucket.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Uploads }),
-	gauge("upload_backlog", "Files that wait for the bucket.", func(s *Server) int64 { return int64(s.store.Backlog()) }),
-	{
-		Name: "moqmesh_archive_storage_errors_total", Help: "Failures of the disk or the bucket.", Counter: true, Labels: []string{"operation"},
-		read: func(s *Server, put putFunc) {
-			c := &s.store.Counters
-			for operation, n := range map[string]*atomic.Uint64{"write": &c.WriteErrors, "read": &c.ReadErrors, "upload": &c.UploadErrors, "delete": &c.DeleteErrors} {
-				put(float64(n.Load()), operation)
-			}
-		},
-	},
+}, storeMetrics, []Metric{
 	gauge("replays", "Recordings that are announced at the relays.", func(s *Server) int64 { return int64(s.replays.Announced()) }),
 	counter("fetches_total", "Groups that relays have asked for.", func(s *Server) *atomic.Uint64 { return &s.replays.Fetches }),
 	counter("read_bytes_total", "Bytes that were read from chunks.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.ReadBytes }),
@@ -93,7 +70,7 @@ var Metrics = []Metric{
 	perDestination("failures_total", "Connections to a destination that failed.", true, func(d push.Status) uint64 { return d.Failures }),
 	counter("api_failures_total", "Requests to the control API that failed.", func(s *Server) *atomic.Uint64 { return &s.counts.apiFailures }),
 	counter("requests_refused_total", "HTTP requests that were answered with an error.", func(s *Server) *atomic.Uint64 { return &s.counts.refused }),
-}
+})
 
 func (s *Server) collect(out chan<- prometheus.Metric) {
 	for _, m := range Metrics {

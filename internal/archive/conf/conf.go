@@ -58,26 +58,6 @@ type API struct {
 // Key returns the key for the API.
 func (a API) Key() (string, error) { return readKey(a.KeyFile) }
 
-// Retention says how much is kept.
-type Retention struct {
-	Age          time.Duration `key:"age" help:"delete what is older; 0 = no limit"`
-	Bytes        config.Bytes  `key:"bytes" help:"delete the oldest when all recordings together are larger; 0 = no limit"`
-	MinFree      config.Amount `key:"min_free" help:"delete the oldest when the disk has less free; without effect with s3.url"`
-	AccountAge   time.Duration `key:"account_age" help:"like age, for accounts without a limit of their own; an account is the first segment of names"`
-	AccountBytes config.Bytes  `key:"account_bytes" help:"like bytes, for each account without a limit of its own"`
-}
-
-// S3 names a bucket.
-type S3 struct {
-	URL           string `key:"url" secret:"url" help:"where sealed chunks move to, as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX; one for each archive"`
-	Region        string `key:"region" help:"region of the bucket"`
-	AccessKey     string `key:"access_key" help:"id of the access key"`
-	SecretKey     string `key:"secret_key" secret:"yes" help:"its secret"`
-	SecretKeyFile string `key:"secret_key_file" help:"file with its secret"`
-	Role          bool   `key:"role" help:"use the role of this machine or pod instead of a key; asks the cloud's metadata service"`
-	Root          string `key:"root" help:"PEM file of authorities to trust instead of the system's"`
-}
-
 // TLS is the certificate of the listener.
 type TLS struct {
 	Cert string `key:"cert" help:"PEM file of a certificate chain for listen; reloaded when it changes"`
@@ -90,7 +70,7 @@ const minCache = 32 << 20
 // Default is the configuration when no source says anything.
 func Default() Config {
 	return Config{
-		Record: Record{MaxBroadcasts: 2000}, Retention: Retention{MinFree: config.Amount{Percent: 5}}, S3: S3{Region: "us-east-1"},
+		Record: Record{MaxBroadcasts: 2000}, Retention: defaultRetention, S3: defaultS3,
 		Linger: 24 * time.Hour, Cache: 128 << 20, SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
 }
@@ -122,14 +102,11 @@ func (c Config) Validate() config.Problems {
 		fail(true, "push.to", err.Error())
 	}
 	fail(c.Record.MaxBroadcasts < 1, "record.max_broadcasts", "want 1 or more")
-	for key, age := range map[string]time.Duration{"retention.age": c.Retention.Age, "retention.account_age": c.Retention.AccountAge} {
-		fail(age != 0 && age < time.Minute, key, "want at least 1m, or 0 for no limit")
-	}
-	fail(c.Retention.MinFree.Percent > 90, "retention.min_free", "want at most 90%")
 	fail(c.Cache < minCache, "cache", "want at least 32MiB")
 	fail((c.TLS.Cert == "") != (c.TLS.Key == ""), "tls.cert", "needs tls.key, and the other way round")
 	fail(c.TLS.Cert != "" && c.Listen == "", "listen", "missing: tls.cert belongs to it")
 	fail(c.Listen != "" && c.Auth.Empty(), "auth.key", "missing: listen needs auth.key, auth.key_dir, auth.scope_file or auth.public")
+	found = append(found, c.Retention.validate()...)
 	found = append(found, c.S3.validate()...)
 	found = append(found, c.Auth.Validate()...)
 	return append(found, c.SessionLog.Validate()...)
@@ -158,34 +135,6 @@ func (c Config) CheckFiles(ctx context.Context) config.Problems {
 	_, err := c.S3.Secret()
 	note("s3.secret_key_file", err)
 	return found
-}
-
-func (s S3) validate() (found config.Problems) {
-	fail := func(holds bool, key, text string) {
-		if holds {
-			found = append(found, config.Problem{Key: "s3." + key, Text: text})
-		}
-	}
-	hasSecret := s.SecretKey != "" || s.SecretKeyFile != ""
-	if s.URL == "" {
-		fail(s.AccessKey != "" || hasSecret || s.Role, "url", "missing: the other settings of s3 belong to it")
-		return found
-	}
-	u, err := url.Parse(s.URL)
-	fail(err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil || u.RawQuery != "" || strings.Trim(u.Path, "/") == "",
-		"url", "want https://HOST/BUCKET, such as https://s3.eu-west-1.amazonaws.com/recordings")
-	fail(s.Region == "", "region", "missing: want the region of the bucket, or us-east-1 if the server has none")
-	fail(s.Role == (s.AccessKey != ""), "access_key", "want either s3.access_key or s3.role")
-	fail(hasSecret != (s.AccessKey != "") || s.SecretKey != "" && s.SecretKeyFile != "", "secret_key", "s3.access_key needs either s3.secret_key or s3.secret_key_file")
-	return found
-}
-
-// Secret returns the secret of the access key.
-func (s S3) Secret() (string, error) {
-	if s.SecretKeyFile == "" {
-		return s.SecretKey, nil
-	}
-	return readKey(s.SecretKeyFile)
 }
 
 // Trust returns the TLS settings that trust the authorities in a file, or for "" those of the system.

@@ -1,0 +1,32 @@
+package archive
+
+import "sync/atomic"
+
+// storeMetrics are the series of the disk, the bucket and retention.
+var storeMetrics = []Metric{
+	counter("frames_total", "Frames that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Frames }),
+	counter("written_bytes_total", "Bytes of records that were stored.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Bytes }),
+	counter("lost_groups_total", "Groups that stay missing or cut.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Lost }),
+	gauge("stored_bytes", "Size of all recordings, on the disk and in the bucket.", func(s *Server) (bytes int64) {
+		for _, run := range s.store.All() {
+			bytes += run.Extent().Bytes
+		}
+		return bytes
+	}),
+	gauge("disk_free_bytes", "Free space on the disk of the folder.", func(s *Server) int64 {
+		free, _, _ := s.store.Space() // 0 if it is unknown
+		return free
+	}),
+	counter("deleted_bytes_total", "Bytes that retention has deleted.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.DeletedBytes }),
+	counter("uploads_total", "Files that were sent to the bucket.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Uploads }),
+	gauge("upload_backlog", "Files that wait for the bucket.", func(s *Server) int64 { return int64(s.store.Backlog()) }),
+	{
+		Name: "moqmesh_archive_storage_errors_total", Help: "Failures of the disk or the bucket.", Counter: true, Labels: []string{"operation"},
+		read: func(s *Server, put putFunc) {
+			c := &s.store.Counters
+			for operation, n := range map[string]*atomic.Uint64{"write": &c.WriteErrors, "read": &c.ReadErrors, "upload": &c.UploadErrors, "delete": &c.DeleteErrors} {
+				put(float64(n.Load()), operation)
+			}
+		},
+	},
+}
