@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 // view runs do on one state of the data.
@@ -22,7 +23,7 @@ func (l Ledger) view(ctx context.Context, what string, do func(tx *sql.Tx) error
 }
 
 // streamOfRecord is [StreamOfToken] in SQL.
-var streamOfRecord = fmt.Sprintf(`CASE WHEN SUBSTR(token_id, %d, 1) = '.' THEN 'st_' || SUBSTR(token_id, 1, %d) ELSE '' END`, tokenStream+1, tokenStream)
+var streamOfRecord = fmt.Sprintf(`CASE WHEN SUBSTR(token_id, %d, 1) = '.' THEN 'st_' || SUBSTR(token_id, 1, %d) ELSE '' END`, tokenid.StreamLength+1, tokenid.StreamLength)
 
 // source is a table that usage is read from.
 type source struct{ rows, at, stream, region, sessions string }

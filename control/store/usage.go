@@ -3,10 +3,10 @@ package store
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 // Usage is a session that has ended.
@@ -73,26 +73,12 @@ type Part struct {
 	Total
 }
 
-// tokenStream is the length of the stream's part in a token's id.
-const tokenStream = 16
-
 // TokenID returns the id of a token for a stream, made of both and a random text. The agents report sessions by the ids
 // of their tokens, at times when the store has long forgotten those: so the id itself tells the stream.
-func TokenID(stream, random string) string {
-	part := strings.TrimPrefix(stream, "st_")
-	if len(part) != tokenStream {
-		return random
-	}
-	return part + "." + random
-}
+func TokenID(stream, random string) string { return tokenid.New(stream, random) }
 
 // StreamOfToken returns the stream of a token by its id; "" = unknown.
-func StreamOfToken(id string) string {
-	if len(id) <= tokenStream || id[tokenStream] != '.' {
-		return ""
-	}
-	return "st_" + id[:tokenStream]
-}
+func StreamOfToken(id string) string { return tokenid.Stream(id) }
 
 // Breakdown returns up to limit sums, ordered by scope, stream and kind. A negative limit means all.
 func (s *Store) Breakdown(ctx context.Context, q UsageQuery, limit int) ([]Part, error) {

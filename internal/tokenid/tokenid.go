@@ -10,6 +10,29 @@ import (
 	"strings"
 )
 
+// A stream's id is streamPrefix and StreamLength characters, with which the ids of its tokens begin.
+const (
+	streamPrefix = "st_"
+	StreamLength = 16
+)
+
+// New returns the id of a token for a stream.
+func New(stream, random string) string {
+	part := strings.TrimPrefix(stream, streamPrefix)
+	if len(part) != StreamLength {
+		return random
+	}
+	return part + "." + random
+}
+
+// Stream returns the id of a token's stream; "" = unknown, as in the tokens of 0.1.0.
+func Stream(id string) string {
+	if len(id) <= StreamLength || id[StreamLength] != '.' {
+		return ""
+	}
+	return streamPrefix + id[:StreamLength]
+}
+
 const publisherMark = "p-"
 
 // ForPublisher marks the random text of a publisher's token.
