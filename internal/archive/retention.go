@@ -20,6 +20,8 @@ func (s *Server) retain(ctx context.Context) {
 		case <-tick.C:
 		case <-s.reloadc:
 			due = time.Time{}
+		case <-s.store.Due():
+			due = time.Time{}
 		case <-ctx.Done():
 			return
 		}

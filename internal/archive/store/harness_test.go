@@ -86,7 +86,7 @@ func record(t testing.TB, w *Writer, from, to uint64, step time.Duration) {
 func stored(t testing.TB, track *Track, group uint64) (n int) {
 	t.Helper()
 	for f, err := range track.Stored(t.Context(), group) {
-		if errors.Is(err, ErrNotFound) {
+		if errors.Is(err, ErrNotFound) || errors.Is(err, ErrUnreadable) {
 			break
 		}
 		if want := frame(group, n); err != nil || f.Timestamp != want.Timestamp || string(f.Payload) != string(want.Payload) {

@@ -63,6 +63,12 @@ func (s *Store) folders(key string) (names []string, err error) {
 }
 
 func (s *Store) loadRun(ctx context.Context, key, id string) error {
+	if deleted, err := s.hasTombstone(key); err != nil {
+		return err
+	} else if deleted {
+		s.queueErase(s.newRun(key, "", id, runManifest{}))
+		return nil
+	}
 	var state runManifest
 	if err := s.readManifest(key+"/"+runFile, &state); err != nil {
 		return err

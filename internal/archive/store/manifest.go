@@ -55,6 +55,7 @@ type Gap struct {
 // manifest is the file of a run or track, which is written again after changes.
 type manifest struct {
 	key    string
+	run    *Run // nil = the file belongs to the whole archive
 	saving semaphore
 	dirty  atomic.Bool
 }
@@ -63,6 +64,13 @@ type manifest struct {
 func (m *manifest) save(s *Store, encode func() ([]byte, error)) error {
 	m.saving.acquire()
 	defer m.saving.release()
+	if m.run == nil {
+		return m.write(s, encode)
+	}
+	return m.run.writing(func() error { return m.write(s, encode) })
+}
+
+func (m *manifest) write(s *Store, encode func() ([]byte, error)) error {
 	if !m.dirty.Swap(false) {
 		return nil
 	}
@@ -74,7 +82,7 @@ func (m *manifest) save(s *Store, encode func() ([]byte, error)) error {
 		m.dirty.Store(true)
 		return s.writeFailed(err)
 	}
-	s.upload(upload{key: m.key})
+	s.upload(upload{key: m.key, run: m.run})
 	return nil
 }
 

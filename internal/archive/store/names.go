@@ -9,13 +9,15 @@ import (
 
 // The files beside the chunks. Their dot keeps them apart from the folders, whose names are escaped.
 const (
-	formatFile = "archive.format"
-	lockFile   = "archive.lock"
-	rulesFile  = "archive.rules"
-	runFile    = "run.json"
-	trackFile  = "track.json"
-	indexFile  = "chunks.index"
-	tempSuffix = ".tmp"
+	formatFile    = "archive.format"
+	lockFile      = "archive.lock"
+	rulesFile     = "archive.rules"
+	idFile        = "archive.id"
+	tombstoneFile = "run.deleted"
+	runFile       = "run.json"
+	trackFile     = "track.json"
+	indexFile     = "chunks.index"
+	tempSuffix    = ".tmp"
 )
 
 // maxFolder bounds a folder's name: file systems take 255 bytes, and S3 takes 1,024 for a whole key.

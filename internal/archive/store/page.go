@@ -85,6 +85,9 @@ type deadline struct {
 	at     time.Time
 }
 
+// firstReadable is the index of the first chunk that readers get.
+func (p *page) firstReadable() int { return p.Deleted }
+
 // summarise sets the totals of the page.
 func (p *page) summarise(chunks []chunk.Summary) {
 	p.Chunks, p.MinGroup, p.MaxGroup = len(chunks), 1<<64-1, 0
@@ -102,6 +105,9 @@ func (t *Track) pageKey(p *page) string { return fmt.Sprintf("%s/%010d", t.key, 
 
 // withChunks calls use with the chunks of a page, and with the track's mutex held. It reads the index if it has to.
 func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summary)) error {
+	if t.run.Deleted() {
+		return errReadDeleted
+	}
 	t.mu.Lock()
 	if p.chunks != nil {
 		defer t.mu.Unlock()
@@ -146,7 +152,7 @@ func (t *Track) readIndex(ctx context.Context, p *page) ([]chunk.Summary, error)
 	chunks, rebuildErr := s.rebuild(ctx, key)
 	if rebuildErr == nil && len(chunks) > 0 { // else retention has just deleted the page
 		s.log.Warn("index rebuilt", "file", key+"/"+indexFile, "err", err)
-		_ = s.writeFailed(s.saveIndex(key, chunks)) // it is rebuilt again when it is needed
+		_ = s.writeFailed(t.run.writing(func() error { return s.saveIndex(key, chunks) })) // it is rebuilt again when it is needed
 	}
 	return chunks, rebuildErr
 }

@@ -13,6 +13,9 @@ import (
 // their last chunk.
 func (r *Run) purge(ctx context.Context, urgent bool) {
 	s := r.store
+	if r.Deleted() {
+		return
+	}
 	_ = r.Save() // the store logs its errors, and the next pass tries again
 	for _, t := range r.Tracks() {
 		err := t.purge(ctx, urgent)
@@ -151,10 +154,6 @@ func (r *Run) removeTrack(ctx context.Context, t *Track) error {
 func (s *Store) removeRun(ctx context.Context, r *Run) error {
 	return s.removeFolder(ctx, &r.file, r.spent, func() {
 		_ = s.files.root.Remove(path.Dir(r.key)) // fails unless this was the broadcast's last run
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.runs[r.Broadcast] = slices.DeleteFunc(s.runs[r.Broadcast], func(o *Run) bool { return o == r }); len(s.runs[r.Broadcast]) == 0 {
-			delete(s.runs, r.Broadcast)
-		}
+		s.forget(r)
 	})
 }

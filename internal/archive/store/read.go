@@ -28,14 +28,17 @@ func (t *Track) locate(ctx context.Context, group uint64) (parts []part, more <-
 	}
 	var pages []*page
 	for _, p := range t.state.Pages {
-		if p.MinGroup <= group && group <= p.MaxGroup && p.Deleted < p.Chunks {
+		if p.MinGroup <= group && group <= p.MaxGroup && p.firstReadable() < p.Chunks {
 			pages = append(pages, p)
 		}
 	}
 	t.mu.Unlock()
+	if t.run.Deleted() {
+		return nil, nil, errReadDeleted
+	}
 	for _, p := range pages {
 		err := t.withChunks(ctx, p, func(chunks []chunk.Summary) {
-			for _, c := range chunks[p.Deleted:] {
+			for _, c := range chunks[p.firstReadable():] {
 				if i := slices.IndexFunc(c.Spans, func(s chunk.Span) bool { return s.Group == group }); i >= 0 {
 					parts = append(parts, part{c.Spans[i], t.pageKey(p) + "/" + c.Name()})
 				}
@@ -49,7 +52,8 @@ func (t *Track) locate(ctx context.Context, group uint64) (parts []part, more <-
 }
 
 // Frames yields the frames of a group from an index on, and waits for more while the group is being recorded. A group that was
-// cut or is damaged ends after its last good frame. If there is no such frame at all, the error is ErrNotFound.
+// cut ends after its last frame; without any, the error is ErrNotFound. Where a chunk is missing or damaged, ErrUnreadable follows
+// the last good frame.
 func (t *Track) Frames(ctx context.Context, group uint64, from int) iter.Seq2[moq.Frame, error] {
 	return t.frames(ctx, group, from, true)
 }
@@ -63,7 +67,7 @@ func (t *Track) frames(ctx context.Context, group uint64, from int, wait bool) i
 	return func(yield func(moq.Frame, error) bool) {
 		c := cursor{track: t, group: group, next: from, yield: yield}
 		err := c.run(ctx, wait)
-		if errors.Is(err, chunk.ErrDamaged) || errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) {
 			if err = nil; c.next == from {
 				err = ErrNotFound
 			}
@@ -127,15 +131,18 @@ func (c *cursor) read(ctx context.Context, p part) error {
 	s := c.track.run.store
 	data, err := s.files.read(ctx, p.key, int64(p.Offset), int64(p.End-p.Offset))
 	if err != nil {
-		return s.readFailed(ctx, err)
+		return c.track.partFailed(ctx, p, err)
 	}
 	s.Counters.Reads.Add(1)
 	s.Counters.ReadBytes.Add(uint64(len(data)))
 	c.key, c.offset = p.key, p.End
 	for c.next < end {
+		if c.track.run.Deleted() {
+			return errReadDeleted
+		}
 		r, size, err := chunk.Decode(data)
 		if err != nil {
-			return s.readFailed(ctx, fmt.Errorf("%s: frame %d of group %d: %w", p.key, c.next, c.group, err))
+			return c.track.partFailed(ctx, p, fmt.Errorf("%s: frame %d of group %d: %w", p.key, c.next, c.group, err))
 		}
 		if data = data[size:]; r.Kind != chunk.Frame || r.Group != c.group || r.Index != c.next {
 			continue
@@ -144,6 +151,7 @@ func (c *cursor) read(ctx context.Context, p part) error {
 			return errEnough
 		}
 	}
+	c.track.partRead(p)
 	return nil
 }
 

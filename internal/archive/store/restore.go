@@ -20,6 +20,9 @@ func (s *Store) restore(ctx context.Context) error {
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	if _, err := s.download(ctx, idFile); err != nil {
+		return err
+	}
 	broadcasts, err := s.remoteFolders(ctx, "")
 	if err != nil {
 		return err
@@ -51,15 +54,23 @@ func (s *Store) remoteFolders(ctx context.Context, key string) (names []string, 
 	return names, err
 }
 
-func (s *Store) restoreRun(ctx context.Context, key string) error {
-	data, err := s.files.bucket.Get(ctx, key+"/"+runFile, 0, maxManifest)
+// download copies a small file from the bucket, if that has it.
+func (s *Store) download(ctx context.Context, key string) (found bool, err error) {
+	data, err := s.files.bucket.Get(ctx, key, 0, maxManifest)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // it is somebody else's folder
+		return false, nil
 	} else if err != nil {
+		return false, err
+	}
+	return true, s.restoreFile(key, data)
+}
+
+func (s *Store) restoreRun(ctx context.Context, key string) error {
+	if deleted, err := s.download(ctx, key+"/"+tombstoneFile); deleted || err != nil {
 		return err
 	}
-	if err := s.restoreFile(key+"/"+runFile, data); err != nil {
-		return err
+	if found, err := s.download(ctx, key+"/"+runFile); !found || err != nil {
+		return err // without a manifest it is somebody else's folder
 	}
 	tracks, err := s.remoteFolders(ctx, key)
 	for _, name := range tracks {

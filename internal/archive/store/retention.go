@@ -29,6 +29,8 @@ type Policy struct {
 // Retain applies a policy once: it unlists what is beyond the limits, and deletes what was unlisted [Grace] ago. With less than half
 // of MinFree left, it deletes at once. One goroutine calls it at a time. Errors are logged and counted, and the next call tries again.
 func (s *Store) Retain(ctx context.Context, p Policy) {
+	s.eraseDeleted(ctx)
+	defer s.saveID()
 	runs := s.All()
 	var all []*Track
 	accounts := make(map[string][]*Track)

@@ -39,7 +39,7 @@ func TestRetentionByAge(t *testing.T) {
 			time.Sleep(time.Hour)
 			s.Retain(t.Context(), policy)
 		}
-		if left := must[[]os.DirEntry](t)(os.ReadDir(dir)); len(left) != 2 || len(s.All()) != 0 {
+		if left := must[[]string](t)(s.folders(".")); len(left) != 0 || len(s.All()) != 0 {
 			t.Errorf("left of the run: %v, %v", left, s.All())
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
@@ -28,6 +29,8 @@ type Run struct {
 	key     string
 	started int64
 	file    manifest
+	deleted atomic.Bool
+	writes  atomic.Int32 // calls of writing that are under way
 
 	mu       sync.Mutex // guards what follows
 	state    runManifest
@@ -39,10 +42,12 @@ type Run struct {
 
 func (s *Store) newRun(key, broadcast, id string, state runManifest) *Run {
 	state.Broadcast = escape(broadcast)
-	return &Run{
+	r := &Run{
 		Broadcast: broadcast, ID: id, store: s, key: key, started: state.Started, state: state,
 		file: manifest{key: key + "/" + runFile, saving: newLock()}, tracks: make(map[string]*Track),
 	}
+	r.file.run = r
+	return r
 }
 
 // update changes the run under its mutex, and tells those who wait.
@@ -182,6 +187,8 @@ func (r *Run) Record(name string, info moq.TrackInfo) (*Writer, error) {
 	defer r.store.layout.release()
 	t := r.Track(name)
 	switch {
+	case r.Deleted():
+		return nil, ErrDeleted
 	case t != nil && t.Info.Timescale != info.Timescale:
 		return nil, ErrOtherTrack
 	case t != nil:

@@ -68,9 +68,13 @@ type Store struct {
 	uploads uploadQueue
 	repeats throttle.Lines
 	layout  semaphore // held while runs and tracks are created, reopened or removed
+	id      string
+	idFile  manifest
+	duec    chan struct{}
 
-	mu   sync.Mutex
-	runs map[string][]*Run // by broadcast, the oldest first
+	mu      sync.Mutex
+	erasing map[string]*Run   // by key: deleted on purpose, with files left
+	runs    map[string][]*Run // by broadcast, the oldest first
 }
 
 // Open opens the archive in dir, or creates one. It repairs what a crash has left. A new folder takes over what the bucket has.
@@ -85,6 +89,7 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 	s := &Store{
 		files: files{root, opts.Bucket, opts.Sync}, log: opts.Log, clock: opts.Clock,
 		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), runs: make(map[string][]*Run),
+		erasing: make(map[string]*Run), duec: make(chan struct{}, 1),
 	}
 	if s.clock == nil {
 		s.clock = time.Now
@@ -94,6 +99,9 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 	}
 	if err = s.takeLock(); err == nil {
 		err = s.prepare(ctx)
+	}
+	if err == nil {
+		err = s.loadID()
 	}
 	if err == nil {
 		err = s.load(ctx)
@@ -201,6 +209,9 @@ func (s *Store) Begin(broadcast, id string) (*Run, error) {
 		r.reopen()
 		return r, nil
 	}
+	if s.isErasing(folder(broadcast) + "/" + id) {
+		return nil, ErrDeleted
+	}
 	started := s.clock().UnixMilli()
 	if newest := s.Run(broadcast, ""); newest != nil {
 		started = max(started, newest.started+1) // the clock may have been set back
@@ -225,8 +236,19 @@ func (s *Store) add(r *Run) {
 	s.runs[r.Broadcast] = slices.Insert(runs, i, r)
 }
 
+func (s *Store) forget(r *Run) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.runs[r.Broadcast] = slices.DeleteFunc(s.runs[r.Broadcast], func(o *Run) bool { return o == r }); len(s.runs[r.Broadcast]) == 0 {
+		delete(s.runs, r.Broadcast)
+	}
+}
+
 // failed counts an error, and logs one of its kind a minute.
 func (s *Store) failed(counter *atomic.Uint64, message string, err error) error {
+	if errors.Is(err, ErrDeleted) {
+		return err
+	}
 	counter.Add(1)
 	if skipped, ok := s.repeats.Allow(time.Now(), message, ""); ok {
 		s.log.Warn(message, "err", err, "skipped", skipped)

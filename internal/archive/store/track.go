@@ -40,7 +40,7 @@ func (r *Run) newTrack(key, name string, state trackManifest) *Track {
 	state.Name = escape(name)
 	return &Track{
 		Name: name, Info: moq.TrackInfo{Priority: state.Priority, MaxAge: time.Duration(state.MaxAge), Timescale: max(state.Timescale, 1)},
-		run: r, key: key, file: manifest{key: key + "/" + trackFile, saving: newLock()}, state: state, pending: make(map[uint64]struct{}),
+		run: r, key: key, file: manifest{key: key + "/" + trackFile, run: r, saving: newLock()}, state: state, pending: make(map[uint64]struct{}),
 	}
 }
 
@@ -160,6 +160,9 @@ func (t *Track) Describe(f Format, anew bool) {
 
 // Lose notes groups that stay missing or cut.
 func (t *Track) Lose(g Gap) {
+	if t.run.Deleted() {
+		return
+	}
 	t.run.store.Counters.Lost.Add(g.To - g.From + 1)
 	t.update(func() {
 		gaps := slices.DeleteFunc(t.state.Gaps, func(o Gap) bool {

@@ -22,6 +22,7 @@ const uploaders = 16
 // upload is a file that the bucket lacks.
 type upload struct {
 	key   string
+	run   *Run   // nil = the file belongs to the whole archive
 	track *Track // with page: where a chunk or index belongs
 	page  *page
 }
@@ -92,7 +93,7 @@ func (s *Store) Drain(ctx context.Context) error {
 func (t *Track) uploadFile(p *page, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.run.store.upload(upload{key: t.pageKey(p) + "/" + name, track: t, page: p}) {
+	if t.run.store.upload(upload{key: t.pageKey(p) + "/" + name, run: t.run, track: t, page: p}) {
 		p.uploading++
 	}
 }
@@ -104,8 +105,8 @@ func (t *Track) uploadPage(p *page) error {
 		return nil
 	}
 	entries, err := s.files.localChunks(t.pageKey(p))
-	s.upload(upload{key: t.run.file.key})
-	s.upload(upload{key: t.file.key})
+	s.upload(upload{key: t.run.file.key, run: t.run})
+	s.upload(upload{key: t.file.key, run: t.run})
 	for _, e := range entries {
 		t.uploadFile(p, e.Name)
 	}
@@ -119,6 +120,7 @@ func (s *Store) Upload(ctx context.Context) {
 		return
 	}
 	s.upload(upload{key: formatFile})
+	s.upload(upload{key: idFile})
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	for range uploaders {
@@ -135,8 +137,15 @@ func (s *Store) Upload(ctx context.Context) {
 // insist uploads a file, however long that takes. It reports false if ctx ends first.
 func (s *Store) insist(ctx context.Context, u upload) bool {
 	for failures := 1; ; failures++ {
-		err := s.put(ctx, u)
+		var err error
+		if u.run == nil {
+			err = s.put(ctx, u)
+		} else {
+			err = u.run.writing(func() error { return s.put(ctx, u) })
+		}
 		switch {
+		case errors.Is(err, ErrDeleted):
+			return true
 		case err == nil:
 			u.settle()
 			return true

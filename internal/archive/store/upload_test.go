@@ -78,7 +78,7 @@ func TestMachineIsLost(t *testing.T) {
 			s.Retain(t.Context(), policy)
 		}
 		check(t, s.Drain(t.Context()))
-		if left := bucket.keys(); !slices.Equal(left, []string{formatFile}) || len(s.All()) > 0 || s.Counters.DeleteErrors.Load() == 0 {
+		if left := bucket.keys(); !slices.Equal(left, []string{formatFile, idFile}) || len(s.All()) > 0 || s.Counters.DeleteErrors.Load() == 0 {
 			t.Errorf("retention leaves %q, after %d errors", left, s.Counters.DeleteErrors.Load())
 		}
 	})

@@ -77,6 +77,10 @@ func (w *Writer) Leave(group uint64) {
 func (w *Writer) Abandon(group uint64) { w.update(func() { delete(w.pending, group) }) }
 
 func (w *Writer) write(r chunk.Record) error {
+	return w.run.writing(func() error { return w.writeRecord(r) })
+}
+
+func (w *Writer) writeRecord(r chunk.Record) error {
 	r.Arrival = w.run.now()
 	w.lock.acquire()
 	defer w.lock.release()
@@ -194,7 +198,9 @@ func (w *Writer) index(r chunk.Record, size, grown int, fresh bool) (first, full
 }
 
 // Advance syncs what was written, and seals a chunk or closes a page that is old enough. Call it once a second.
-func (w *Writer) Advance() error {
+func (w *Writer) Advance() error { return w.run.writing(w.advance) }
+
+func (w *Writer) advance() error {
 	now := w.run.now()
 	w.lock.acquire()
 	defer w.lock.release()
@@ -273,7 +279,15 @@ func (t *Track) close(p *page) {
 func (w *Writer) Close() error {
 	w.lock.acquire()
 	defer w.lock.release()
-	var err error
+	err := w.run.writing(w.closeFiles)
+	if w.file != nil { // the run is deleted
+		_ = w.file.Close()
+		w.file = nil
+	}
+	return err
+}
+
+func (w *Writer) closeFiles() (err error) {
 	if w.file != nil {
 		err = w.seal()
 	}

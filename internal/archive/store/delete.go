@@ -1,0 +1,174 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"strings"
+)
+
+// ErrDeleted is the error for writing to a run that was deleted on purpose. Reads fail with both it and ErrNotFound.
+var ErrDeleted = errors.New("the recording was deleted")
+
+// Delete deletes a run on purpose, even a live one; by says for the log who ordered it. It only renames the run's manifest, which
+// needs neither free space nor the bucket. The next Retain removes the files, and until then Begin refuses the run's id with
+// ErrDeleted. It is no error if the run is gone already.
+func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
+	for _, lock := range []semaphore{s.layout, run.file.saving} {
+		select {
+		case lock <- struct{}{}:
+			defer lock.release()
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	if s.Run(run.Broadcast, run.ID) != run {
+		return nil
+	}
+	if err := s.files.root.Rename(run.file.key, run.key+"/"+tombstoneFile); err != nil {
+		return s.writeFailed(err)
+	}
+	s.log.Info("recording deleted", "rule", "order", "broadcast", run.Broadcast, "run", run.ID, "bytes", run.Extent().Bytes, "by", by)
+	s.forget(run)
+	s.queueErase(run)
+	return s.writeFailed(s.files.syncFolder(run.key))
+}
+
+// queueErase marks a run that has a tombstone as deleted, and wakes those who wait for it.
+func (s *Store) queueErase(r *Run) {
+	r.deleted.Store(true)
+	r.update(func() { r.state.Ended = true })
+	for _, t := range r.Tracks() {
+		t.update(func() { t.state.Ended = true })
+	}
+	s.mu.Lock()
+	s.erasing[r.key] = r
+	s.mu.Unlock()
+	s.wake()
+}
+
+func (s *Store) wake() {
+	select {
+	case s.duec <- struct{}{}:
+	default:
+	}
+}
+
+// Due receives when Retain has work that should not wait.
+func (s *Store) Due() <-chan struct{} { return s.duec }
+
+// Deleted reports whether the run was deleted on purpose. It and its tracks have then ended.
+func (r *Run) Deleted() bool { return r.deleted.Load() }
+
+// writing calls write, which may create files of the run, unless the run is deleted. Erasing waits for it, so no file comes back.
+func (r *Run) writing(write func() error) error {
+	if r.Deleted() {
+		return ErrDeleted
+	}
+	r.writes.Add(1)
+	defer func() {
+		if r.writes.Add(-1) == 0 && r.Deleted() {
+			r.store.wake()
+		}
+	}()
+	if r.Deleted() {
+		return ErrDeleted
+	}
+	return write()
+}
+
+func (s *Store) isErasing(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.erasing[key] != nil
+}
+
+// eraseDeleted removes the files of the runs that have a tombstone.
+func (s *Store) eraseDeleted(ctx context.Context) {
+	s.mu.Lock()
+	runs := maps.Clone(s.erasing)
+	s.mu.Unlock()
+	maps.DeleteFunc(runs, func(key string, r *Run) bool { return r.writes.Load() > 0 || s.deleteFailed(ctx, s.eraseTracks(key)) })
+	for key := range runs {
+		if !s.deleteFailed(ctx, s.eraseRemote(ctx, key)) {
+			s.deleteFailed(ctx, s.eraseTombstone(key))
+		}
+	}
+}
+
+// eraseTracks frees the disk of a run, which does not have to wait for the bucket.
+func (s *Store) eraseTracks(key string) error {
+	tracks, err := s.folders(key)
+	for _, name := range tracks {
+		err = errors.Join(err, s.files.root.RemoveAll(key+"/"+name))
+	}
+	return err
+}
+
+// eraseRemote removes a run from the bucket. The tombstone lets a new folder finish that if this machine is lost.
+func (s *Store) eraseRemote(ctx context.Context, key string) error {
+	b, tombstone := s.files.bucket, key+"/"+tombstoneFile
+	if b == nil {
+		return nil
+	}
+	_ = b.Put(ctx, tombstone, io.NewSectionReader(strings.NewReader("{}"), 0, 2), true) // a bucket over its quota still deletes
+	if err := b.Delete(ctx, key+"/"+runFile); err != nil {
+		return err
+	}
+	tracks, err := s.remoteFolders(ctx, key)
+	for _, name := range tracks {
+		if err == nil {
+			err = s.eraseRemoteTrack(ctx, key+"/"+name)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return b.Delete(ctx, tombstone)
+}
+
+func (s *Store) eraseRemoteTrack(ctx context.Context, key string) error {
+	pages, err := s.remoteFolders(ctx, key)
+	for _, name := range pages {
+		if err == nil {
+			err = s.files.removeRemote(ctx, key+"/"+name)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.files.removeRemote(ctx, key)
+}
+
+func (s *Store) eraseTombstone(key string) error {
+	s.layout.acquire()
+	defer s.layout.release()
+	if err := s.files.root.RemoveAll(key); err != nil {
+		return err
+	}
+	_ = s.files.root.Remove(path.Dir(key)) // fails unless this was the broadcast's last run
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.erasing, key)
+	return nil
+}
+
+// hasTombstone reports whether the folder of a run says that it is deleted.
+func (s *Store) hasTombstone(key string) (bool, error) {
+	_, err := s.files.root.Stat(key + "/" + tombstoneFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// deleteFailed counts and logs an error, and reports whether there is one.
+func (s *Store) deleteFailed(ctx context.Context, err error) bool {
+	if err != nil && ctx.Err() == nil {
+		_ = s.failed(&s.Counters.DeleteErrors, "archive cannot delete; will retry", err)
+	}
+	return err != nil
+}
