@@ -130,7 +130,7 @@ func TestHLSOfOthers(t *testing.T) {
 }
 
 // TestHLSBehindNginx: with the manual's configuration, 100 viewers with a token each cause one request for a part. An expired token
-// gets nothing, not even what is in the cache.
+// gets nothing, not even what is in the cache, and nobody gets a run that the archive has withdrawn.
 func TestHLSBehindNginx(t *testing.T) {
 	t.Parallel()
 	nginx := testtool.Find(t, "nginx", "apt-get install nginx-light")
@@ -145,6 +145,7 @@ func TestHLSBehindNginx(t *testing.T) {
 		}
 		return filepath.Join(dir, name)
 	}
+	archive := startService(t, "moqmesh-archive", r, "--folder", t.TempDir(), "--record", "**", "--retention-min-free", "1MB", "--auth-key", key)
 	server := startService(t, "moqmesh-hls", r, "--auth-key", key, "--cdn-secret-file", write("secret", secret))
 	site = strings.NewReplacer("127.0.0.1:8888", strings.TrimPrefix(server.url, "http://"), "listen 8080", "listen "+front, "SECRET", secret, "/var/cache/nginx", dir).Replace(site)
 	temporary := ""
@@ -190,18 +191,45 @@ func TestHLSBehindNginx(t *testing.T) {
 		}
 		return nil
 	})
-	for life, want := range map[time.Duration]int{time.Hour: http.StatusOK, -time.Minute: http.StatusUnauthorized} {
-		if status, _ := get(ctx, at(life)+cached); status != want {
-			t.Errorf("a token that expires in %v: status %d", life, status)
+	for _, c := range []struct {
+		name, method, url string
+		status            int
+		control           string
+	}{
+		{"a cached part", "GET", at(time.Hour) + cached, 200, "private, max-age=31536000, immutable"},
+		{"an expired token", "GET", at(-time.Minute) + cached, 401, "no-store"},
+		{"no token", "GET", "http://" + front + "/cam.hang/" + cached, 401, "no-store"},
+		{"a preflight", "OPTIONS", "http://" + front + "/cam.hang/" + cached, 204, ""},
+		{"another run", "GET", at(time.Hour) + "x" + cached, 404, "no-store"},
+	} {
+		req, _ := http.NewRequestWithContext(ctx, c.method, c.url, nil)
+		res, err := client.Do(req)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if status, _ := get(ctx, "http://"+front+"/cam.hang/"+cached); status != http.StatusUnauthorized {
-		t.Errorf("no token: status %d", status)
+		_ = res.Body.Close()
+		if h := res.Header; res.StatusCode != c.status || strings.Join(h["Cache-Control"], "; ") != c.control || h.Get("Access-Control-Allow-Origin") != "*" {
+			t.Errorf("%s: status %d, %v; want %d, %s", c.name, res.StatusCode, h, c.status, c.control)
+		}
 	}
 	testproc.Terminate(t, publisher)
 	watching.Wait()
 	_, metrics := getWith(client)(ctx, server.internal+"/metrics")
 	if want := fmt.Sprintf("moqmesh_hls_responses_total{kind=\"part\"} %d\n", len(parts)); !strings.Contains(string(metrics), want) || parts[cached] < 50 {
 		t.Errorf("want %s for %d requests of one part, got %s", want, parts[cached], regexp.MustCompile(`moqmesh_hls_responses.*`).FindAll(metrics, -1))
+	}
+
+	// The server sees a deletion as it sees this stop: the replay is withdrawn.
+	run, _, _ := strings.Cut(cached, "/")
+	recorded := "http://" + front + "/t/" + sign("", time.Hour, "cam.hang/.rewind/*") + "/cam.hang/.rewind/" + run + "/video/2.m4s"
+	awaitPlaylist(t, recorded)
+	testproc.Terminate(t, archive.Process)
+	for _, url := range []string{recorded, at(time.Hour) + cached} {
+		testproc.Eventually(t, "the cache no longer serves the run", func() error {
+			if status, _ := getWith(client)(ctx, url); status != http.StatusNotFound {
+				return fmt.Errorf("status %d", status)
+			}
+			return nil
+		})
 	}
 }

@@ -1,6 +1,7 @@
 package hls
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -8,11 +9,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/url"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
@@ -20,8 +22,6 @@ const (
 	// secretHeader has the secret of a CDN that verifies tokens itself.
 	secretHeader = "Moqmesh-Cdn-Secret"
 	minSecret    = 16
-	// verifyPath answers whether the request in the header originalHeader would be allowed, for nginx's auth_request and the like.
-	verifyPath, originalHeader = "/.verify", "X-Original-Uri"
 )
 
 // secrets are the hashes of those that CDNs may present.
@@ -72,33 +72,27 @@ func (s *Service) authorize(r *http.Request, q *request) (auth.Grant, error) {
 	return auth.Grant{Root: q.broadcast, Holder: "cdn", Public: true}, nil
 }
 
-func (s *Service) authorizeViewer(r *http.Request, q *request) (auth.Grant, error) {
+func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant, err error) {
 	if q.token == "" && r.Header["Authorization"] != nil { // not ?jwt=, which players drop from the URIs in a playlist
 		q.token = httpgate.Token(r)
 	}
 	if q.recorded {
-		return s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
+		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
+	} else {
+		grant, err = s.gate.Watch(r.Context(), q.token, q.broadcast)
 	}
-	return s.gate.Watch(r.Context(), q.token, q.broadcast)
+	if grant.Scope != "" { // tokens that name no stream count as one stream of their account
+		q.stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)
+	}
+	return grant, err
 }
 
-// serveVerify tells a CDN whether it may answer a viewer from its cache. The CDN's secret counts for nothing here.
-func (s *Service) serveVerify(w http.ResponseWriter, r *http.Request) {
-	var q request
-	u, err := url.ParseRequestURI(r.Header.Get(originalHeader))
-	ok := err == nil
-	if ok {
-		q, ok = parseRequest(u.Path)
+// reauthorize decides again about a request that has waited since began.
+func (s *Service) reauthorize(r *http.Request, q request, grant auth.Grant, began time.Time) error {
+	now := time.Now()
+	if now.Sub(began) < time.Millisecond && s.gate.Holds(now, grant) {
+		return nil
 	}
-	if !ok {
-		err = &auth.Refusal{Status: http.StatusForbidden, Code: auth.CodePath, Err: errors.New("X-Original-URI names nothing of HLS")}
-	} else {
-		_, err = s.authorizeViewer(r, &q)
-	}
-	if err != nil {
-		s.gate.Refuse(w, err)
-		return
-	}
-	w.Header().Set("Cache-Control", "no-store")
-	w.WriteHeader(http.StatusNoContent)
+	_, err := s.authorize(r, &q)
+	return err
 }

@@ -19,6 +19,29 @@ import (
 // openTimeout is how long an archive may take to open a recording, and its announcement to arrive.
 const openTimeout = 10 * time.Second
 
+// maxArchiveConns bounds the connections to the archive. Further requests wait, within openTimeout.
+const maxArchiveConns = 64
+
+func newArchiveClient() *http.Client {
+	client := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	if usual, ok := http.DefaultTransport.(*http.Transport); ok {
+		bounded := usual.Clone()
+		bounded.MaxConnsPerHost, client.Transport = maxArchiveConns, bounded
+	}
+	return client
+}
+
+// announcedRecording returns the id of the recording that a request is for, once the relays announce it.
+func (s *Service) announcedRecording(ctx context.Context, q request) (id string, err error) {
+	if id = q.run; id == "" {
+		id = s.newestRun(q.broadcast)
+	}
+	if _, err = s.lookUp(replay.Path(q.broadcast, id)); errors.Is(err, errNotFound) {
+		return s.openRecording(ctx, q.broadcast, q.run, q.token)
+	}
+	return id, err
+}
+
 // openRecording has the archive announce a run, the newest for "", and returns its id.
 func (s *Service) openRecording(ctx context.Context, broadcast, id, token string) (string, error) {
 	if s.cfg.Archive.URL == "" {
@@ -32,7 +55,7 @@ func (s *Service) openRecording(ctx context.Context, broadcast, id, token string
 		err = errors.New("its announcement has not arrived")
 		cure = "give this server and the archive a connect.token_file from 'moqmesh token sign --cluster'"
 	}
-	if err != nil && !errors.Is(err, errNotFound) {
+	if err != nil && !errors.Is(err, errNotFound) && !errors.Is(ctx.Err(), context.Canceled) {
 		s.warn("archive", "recording not opened", "broadcast", broadcast, "err", err, "cure", cure)
 		err = errArchive
 	}

@@ -1,6 +1,7 @@
 package hls
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -42,15 +43,19 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	grant, err := s.authorize(r, &q)
 	if err != nil {
-		s.counts.refused.Add(1)
-		s.gate.Refuse(w, err)
+		s.refuse(w, err)
 		return
 	}
 	s.counts.open.Add(1)
 	defer s.counts.open.Add(-1)
-	answer, err := s.answerPatiently(r.Context(), q, r.URL.RawQuery)
+	began := time.Now()
+	answer, err := patiently(r.Context(), q, func() (response, error) { return s.answer(r.Context(), q, r.URL.RawQuery) })
 	if r.Context().Err() != nil {
 		panic(http.ErrAbortHandler) // the client has left; returning would send an empty 200
+	}
+	if err := s.reauthorize(r, q, grant, began); err != nil {
+		s.refuse(w, err)
+		return
 	}
 	if err != nil {
 		s.fail(w, err)
@@ -63,6 +68,11 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.counts.bytes.Add(uint64(metered.Sent))
 }
 
+func (s *Service) refuse(w http.ResponseWriter, err error) {
+	s.counts.refused.Add(1)
+	s.gate.Refuse(w, err)
+}
+
 // fail answers with an error. No cache keeps it: another server may have what this one lacks.
 func (s *Service) fail(w http.ResponseWriter, err error) {
 	e := public(err)
@@ -71,11 +81,11 @@ func (s *Service) fail(w http.ResponseWriter, err error) {
 	http.Error(w, e.text, e.status)
 }
 
-// answerPatiently waits out a change of relays if a request is for a recording. Players would skip the segment.
-func (s *Service) answerPatiently(ctx context.Context, q request, query string) (response, error) {
+// patiently repeats an attempt to answer while a recording may be changing relays. Players would skip the segment.
+func patiently[T any](ctx context.Context, q request, attempt func() (T, error)) (T, error) {
 	for began := time.Now(); ; {
-		a, err := s.answer(ctx, q, query)
-		if !q.recorded || !interrupted(err) {
+		a, err := attempt()
+		if !errors.Is(err, errDetached) && (!q.recorded || !interrupted(err)) {
 			return a, err
 		}
 		if time.Since(began) >= returnTimeout || timing.Sleep(ctx, retryPeriod) != nil {
@@ -86,17 +96,21 @@ func (s *Service) answerPatiently(ctx context.Context, q request, query string) 
 
 func (s *Service) answer(ctx context.Context, q request, query string) (a response, err error) {
 	below := q.run == ""
-	if q.recorded && q.run == "" {
-		if q.run = s.newestRun(q.broadcast); q.run == "" {
-			if q.run, err = s.openRecording(ctx, q.broadcast, "", q.token); err != nil {
-				return a, err
-			}
+	if q.recorded {
+		if q.run, err = s.announcedRecording(ctx, q); err != nil {
+			return a, err
 		}
 	}
 	r, err := s.open(ctx, q)
 	if err != nil {
 		return a, err
 	}
+	a, err = r.answer(ctx, q, query, below)
+	return a, cmp.Or(r.validate(), err)
+}
+
+// answer returns a file of the run. With below, the URIs of a multivariant playlist begin with the id of the run.
+func (r *run) answer(ctx context.Context, q request, query string, below bool) (a response, err error) {
 	if q.kind == multivariantFile {
 		d, target, err := r.index(ctx, below)
 		return response{playlist: d, maxAge: target / 2}, err

@@ -28,6 +28,7 @@ const (
 //	[/t/TOKEN]/NAME/.rewind/RUN/RENDITION/FILE
 type request struct {
 	token     string // "" = none in the path
+	stream    string // of the control API, to which its token is limited; "" = none
 	broadcast string
 	recorded  bool
 	run       string // "" = the newest

@@ -15,6 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/moq"
 )
 
 const (
@@ -34,6 +35,7 @@ var errReplaced = errors.New("another publisher has the broadcast")
 type run struct {
 	service   *Service
 	broadcast string
+	path      string // of the broadcast, or of the replay of a recording
 	recorded  bool
 	used      atomic.Int64 // Unix ns of the last request
 	stop      context.CancelCauseFunc
@@ -41,7 +43,10 @@ type run struct {
 
 	mu         sync.Mutex // guards what follows, and the renditions
 	changed    gate.Gate
-	id         string // "" = not known yet
+	id         string               // "" = not known yet
+	stream     string               // of the control API, whose tokens it answers; "" = none has asked
+	source     *moq.Broadcast       // what path led to at the last catalog; nil = none has come
+	replays    map[string]time.Time // of a live run: their paths, and when they were last seen
 	catalog    hlsindex.Catalog
 	renditions []*rendition
 	attached   *attachment // nil = the source is gone
@@ -59,10 +64,10 @@ type attachment struct {
 }
 
 // serve keeps the playlists of the run up to date until it has ended, or ctx has.
-func (r *run) serve(ctx context.Context, token string) {
+func (r *run) serve(ctx context.Context) {
 	var lost time.Time
 	for {
-		from, err := r.find(ctx, token)
+		from, err := r.find(ctx)
 		if err == nil {
 			began := time.Now()
 			if err = r.follow(ctx, from); time.Since(began) > returnTimeout {
@@ -97,7 +102,7 @@ func (r *run) follow(ctx context.Context, from sources) error {
 	defer r.attach(nil)
 	serving := make(map[*rendition]bool)
 	take := func(c hlsindex.Catalog) error {
-		all, err := r.setCatalog(c, from.own)
+		all, err := r.setCatalog(c, from)
 		for _, x := range all {
 			if !serving[x] {
 				serving[x] = true
@@ -133,16 +138,17 @@ func (r *run) attach(a *attachment) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.attached = a
+	r.noteReplayLocked(time.Now())
 }
 
 // setCatalog takes a catalog, and returns the renditions whose playlists have not ended.
-func (r *run) setCatalog(c hlsindex.Catalog, ownIndex bool) (open []*rendition, err error) {
+func (r *run) setCatalog(c hlsindex.Catalog, from sources) (open []*rendition, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.id != "" && c.Run != r.id {
 		return nil, errReplaced
 	}
-	if r.id, r.ownIndex = c.Run, ownIndex; len(c.Renditions) > 0 { // some publishers end with an empty one
+	if r.id, r.ownIndex = c.Run, from.own; len(c.Renditions) > 0 { // some publishers end with an empty one
 		r.catalog = c
 	}
 	for _, entry := range c.Renditions {
@@ -150,6 +156,8 @@ func (r *run) setCatalog(c hlsindex.Catalog, ownIndex bool) (open []*rendition, 
 			r.renditions = append(r.renditions, newRendition(r, *f))
 		}
 	}
+	r.source = from.announced
+	r.noteReplayLocked(time.Now())
 	r.changed.Open()
 	return slices.DeleteFunc(slices.Clone(r.renditions), func(x *rendition) bool { return x.media.Ended }), nil
 }

@@ -7,7 +7,6 @@ package hls
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -52,11 +52,19 @@ type Service struct {
 // runKey finds runs. All live runs of a broadcast have one key, the newest last: their ids are known only once they have started.
 type runKey struct{ broadcast, recording string }
 
+// path returns where the relays announce the runs.
+func (k runKey) path() string {
+	if k.recording == "" {
+		return k.broadcast
+	}
+	return replay.Path(k.broadcast, k.recording)
+}
+
 // NewService reads the files of a valid configuration. It serves the broadcasts of origin, which has them while ready returns nil.
 func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func() error, log *slog.Logger) (*Service, error) {
 	s := &Service{
 		cfg: cfg, origin: origin, ready: ready, log: log, warnings: throttle.Lines{Every: time.Minute},
-		client: &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
+		client: newArchiveClient(),
 		cache:  newCache(int64(cfg.Limits.Memory)), runs: make(map[runKey][]*run),
 	}
 	var err error
@@ -84,9 +92,7 @@ func (s *Service) Run(ctx context.Context) {
 	for now := range timing.Ticks(ctx, sweepPeriod) {
 		s.cache.expire(now)
 		for _, r := range s.all() {
-			if r.expired(now) {
-				r.stop(errStopped)
-			}
+			r.sweep(now)
 		}
 	}
 }
@@ -108,12 +114,6 @@ func (s *Service) all() (all []*run) {
 		all = append(all, runs...)
 	}
 	return all
-}
-
-func (r *run) expired(now time.Time) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return now.Sub(time.Unix(0, r.used.Load())) > idleTimeout || r.over != nil && now.Sub(r.overSince) > lingerTime
 }
 
 // open returns the run that a request is for, and starts it if need be.
@@ -143,7 +143,7 @@ func (s *Service) find(q request) (*run, error) {
 	var found *run
 	for _, r := range s.runs[key] {
 		id, over, stopped := r.state()
-		if !stopped && (!over || id == q.run) {
+		if !stopped && (!over || id == q.run) && r.admit(q.stream) {
 			if found = r; id == q.run {
 				break
 			}
@@ -156,7 +156,7 @@ func (s *Service) find(q request) (*run, error) {
 		s.warn("full", "broadcast refused", "broadcast", q.broadcast, "cure", "raise limits.broadcasts or limits.memory, or add a server")
 		return nil, errFull
 	case found == nil:
-		found = s.startLocked(key, q.token)
+		found = s.startLocked(key, q.stream)
 	}
 	found.used.Store(time.Now().UnixNano())
 	return found, nil
@@ -173,16 +173,19 @@ func (r *run) state() (id string, over, stopped bool) {
 	return r.id, r.over != nil, stopped
 }
 
-func (s *Service) startLocked(key runKey, token string) *run {
+func (s *Service) startLocked(key runKey, stream string) *run {
 	ctx, stop := context.WithCancelCause(context.Background())
-	r := &run{service: s, broadcast: key.broadcast, recorded: key.recording != "", id: key.recording, stop: stop, stopped: ctx.Done()}
+	r := &run{
+		service: s, broadcast: key.broadcast, path: key.path(), recorded: key.recording != "", stop: stop, stopped: ctx.Done(),
+		id: key.recording, stream: stream, replays: make(map[string]time.Time),
+	}
 	s.runs[key] = append(s.runs[key], r)
 	s.running++
 	s.working.Go(func() {
-		r.serve(ctx, token)
+		r.serve(ctx)
 		s.supersede(key, r)
 		<-ctx.Done()
-		if err := context.Cause(ctx); statusOf(err) == http.StatusBadGateway && !errors.Is(err, errArchive) {
+		if err := context.Cause(ctx); statusOf(err) == http.StatusBadGateway {
 			s.warn("source", "broadcast cannot be served", "broadcast", r.broadcast, "err", err)
 		}
 		r.release()

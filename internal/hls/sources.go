@@ -23,6 +23,7 @@ var everything = moq.Reader{Hidden: true}
 
 // sources say where a run comes from.
 type sources struct {
+	announced    *moq.Broadcast // at the path of the run
 	media, index feed.Source
 	// catalogs calls take with each catalog, as [feed.Source.Catalogs] does. All have an index.
 	catalogs func(ctx context.Context, take func(hlsindex.Catalog) error) error
@@ -31,16 +32,23 @@ type sources struct {
 
 func sourcesOf(b feed.Source) sources { return sources{media: b, index: b, catalogs: b.Catalogs} }
 
-// find chooses the author to follow: the publisher, or else an archive, or else this server.
-func (r *run) find(ctx context.Context, token string) (sources, error) {
+// find returns the sources of the run.
+func (r *run) find(ctx context.Context) (from sources, err error) {
+	b, err := r.service.lookUp(r.path)
+	switch {
+	case err != nil:
+	case r.recorded:
+		from, err = recordedSources(ctx, b)
+	default:
+		from, err = r.liveSources(ctx, b)
+	}
+	from.announced = b.Broadcast
+	return from, err
+}
+
+// liveSources chooses the author to follow: the publisher, or else an archive, or else this server.
+func (r *run) liveSources(ctx context.Context, live feed.Source) (sources, error) {
 	s := r.service
-	if r.recorded {
-		return s.findRecording(ctx, r.broadcast, r.id, token)
-	}
-	live, err := s.lookUp(r.broadcast)
-	if err != nil {
-		return sources{}, err
-	}
 	c, err := firstCatalog(ctx, live, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Run == "" && len(c.Renditions)+c.Others > 0 })
 	switch {
 	case c.Indexed():
@@ -89,16 +97,7 @@ func (s *Service) newestRun(broadcast string) string {
 	return ""
 }
 
-func (s *Service) findRecording(ctx context.Context, broadcast, id, token string) (sources, error) {
-	b, err := s.lookUp(replay.Path(broadcast, id))
-	if errors.Is(err, errNotFound) {
-		if _, err = s.openRecording(ctx, broadcast, id, token); err == nil {
-			b, err = s.lookUp(replay.Path(broadcast, id))
-		}
-	}
-	if err != nil {
-		return sources{}, err
-	}
+func recordedSources(ctx context.Context, b feed.Source) (sources, error) {
 	if c, err := firstCatalog(ctx, b, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Ended }); !c.Indexed() {
 		return sources{}, cmp.Or(err, errNoCMAF)
 	}

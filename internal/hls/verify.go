@@ -1,0 +1,84 @@
+package hls
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+
+	"github.com/moqmesh/moqmesh/internal/hls/playlist"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+const (
+	// verifyPath answers whether the request in the header originalHeader would be allowed, for nginx's auth_request and the like.
+	verifyPath, originalHeader = "/.verify", "X-Original-Uri"
+	// runHeader has the id of the run in that answer. As a part of the cache key it keeps index.m3u8 from outliving its run.
+	runHeader = "Moqmesh-Run"
+)
+
+// serveVerify tells a CDN whether it may answer a viewer from its cache. The CDN's secret counts for nothing here.
+func (s *Service) serveVerify(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Cache-Control", "no-store")
+	id, err := s.verify(r)
+	switch {
+	case err == nil:
+		w.Header().Set(runHeader, id)
+		w.WriteHeader(http.StatusNoContent)
+	case errors.As(err, new(*auth.Refusal)):
+		s.gate.Refuse(w, err)
+	case statusOf(err) == http.StatusNotFound: // auth_request takes any status but 2xx, 401 and 403 for an error
+		http.Error(w, public(err).text, http.StatusForbidden)
+	default:
+		s.fail(w, err)
+	}
+}
+
+// verify returns the id of the run from which the server would answer the original request.
+func (s *Service) verify(r *http.Request) (id string, err error) {
+	var q request
+	u, err := url.ParseRequestURI(r.Header.Get(originalHeader))
+	ok := err == nil
+	if ok {
+		q, ok = parseRequest(u.Path)
+	}
+	if !ok {
+		return "", &auth.Refusal{Status: http.StatusForbidden, Code: auth.CodePath, Err: errors.New("X-Original-URI names nothing of HLS")}
+	}
+	if _, err := s.authorizeViewer(r, &q); err != nil {
+		return "", err
+	}
+	id, err = patiently(r.Context(), q, func() (string, error) { return s.servedRun(r.Context(), q) })
+	_, refusal := s.authorizeViewer(r, &q) // it may have waited
+	return id, cmp.Or(refusal, err)
+}
+
+// servedRun returns the id of the run that a request is for, unless that run or segment is no longer served.
+func (s *Service) servedRun(ctx context.Context, q request) (id string, err error) {
+	if q.recorded {
+		return s.announcedRecording(ctx, q)
+	}
+	r, err := s.open(ctx, q)
+	if err != nil {
+		return "", err
+	}
+	err = r.await(ctx, func() bool { id = r.id; return id != "" })
+	if err == nil && (q.kind == segmentFile || q.kind == partFile) {
+		err = r.checkAvailable(ctx, q)
+	}
+	return id, cmp.Or(r.validate(), err)
+}
+
+// checkAvailable fails for a segment that left the live playlist too long ago.
+func (r *run) checkAvailable(ctx context.Context, q request) error {
+	x, err := r.rendition(ctx, q.rendition)
+	if err != nil {
+		return err
+	}
+	m, err := x.await(ctx, func(*playlist.Media) bool { return true })
+	if err == nil && q.sequence < m.Segments[0].Sequence && x.former(q.sequence).Record == nil {
+		return errNotFound
+	}
+	return err
+}
