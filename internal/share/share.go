@@ -49,8 +49,14 @@ func (p *Pool[K]) Take(name string, key K, amount int64) (evicted []K, ok bool) 
 	return evicted, true
 }
 
-// Put is Take for caches: it touches the holder, and the holder's own account gives way too if it has the most. The holder itself
-// is among the evicted if it does not fit.
+// Grow is Take for a holder that cannot go on without the amount: its own account gives way too if it has the most. The holder
+// itself can be among the evicted.
+func (p *Pool[K]) Grow(name string, key K, amount int64) (evicted []K) {
+	p.add(name, key, amount)
+	return p.SetLimit(p.limit)
+}
+
+// Put is Grow for caches: it touches the holder first.
 func (p *Pool[K]) Put(name string, key K, amount int64) (evicted []K) {
 	p.add(name, key, amount)
 	p.Touch(key)

@@ -1,0 +1,77 @@
+// Package quota lets goroutines share a limit by account. A [Quota] is for what is held for long: it refuses or evicts. A
+// [Semaphore] is for what is held for a moment: it makes callers wait.
+package quota
+
+import (
+	"sync"
+
+	"github.com/moqmesh/moqmesh/internal/share"
+)
+
+// Quota is a [share.Pool] that is safe for concurrent use, and tells its holders when they are evicted.
+type Quota struct {
+	limit int64
+
+	mu   sync.Mutex // guards the pool and its leases
+	pool *share.Pool[*Lease]
+}
+
+// New returns a quota of which nothing is used.
+func New(limit int64) *Quota { return &Quota{limit: limit, pool: share.New[*Lease](limit)} }
+
+// Limit returns what all leases can have together.
+func (q *Quota) Limit() int64 { return q.limit }
+
+// Used returns what all leases have.
+func (q *Quota) Used() int64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.pool.Used()
+}
+
+// Lease is what one holder has of a quota. Once it is released or evicted it has nothing, and gets nothing more.
+type Lease struct {
+	quota   *Quota
+	account string
+	evict   func()
+	ended   bool
+}
+
+// Lease returns an empty lease. evict is called at most once, by whoever needs the room, so it must not block or take locks.
+func (q *Quota) Lease(account string, evict func()) *Lease {
+	return &Lease{quota: q, account: account, evict: evict}
+}
+
+// Take changes the lease by an amount as [share.Pool.Take] does, and reports whether it could.
+func (l *Lease) Take(amount int64) bool {
+	return l.change(func() ([]*Lease, bool) { return l.quota.pool.Take(l.account, l, amount) })
+}
+
+// Grow changes the lease by an amount as [share.Pool.Grow] does, and reports whether the lease has survived that.
+func (l *Lease) Grow(amount int64) bool {
+	return l.change(func() ([]*Lease, bool) { return l.quota.pool.Grow(l.account, l, amount), true })
+}
+
+func (l *Lease) change(apply func() ([]*Lease, bool)) (ok bool) {
+	var evicted []*Lease
+	l.quota.mu.Lock()
+	if !l.ended {
+		evicted, ok = apply()
+	}
+	for _, e := range evicted {
+		e.ended, ok = true, ok && e != l
+	}
+	l.quota.mu.Unlock()
+	for _, e := range evicted {
+		e.evict()
+	}
+	return ok
+}
+
+// Release ends the lease.
+func (l *Lease) Release() {
+	l.quota.mu.Lock()
+	defer l.quota.mu.Unlock()
+	l.ended = true
+	l.quota.pool.Release(l)
+}
