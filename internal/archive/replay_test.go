@@ -164,6 +164,10 @@ func TestWhichRunsAreAnnounced(t *testing.T) {
 		for _, run := range []string{"run1", "run2"} {
 			p := r.publish("cam", "a", run)
 			p.send(time.Second)
+			if run == "run2" {
+				expect("just after a takeover", "run1", "run2")
+				p.send(replays.Handover)
+			}
 			expect("live", run)
 			p.end()
 		}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -20,34 +22,44 @@ const (
 	// OpenFor is how long a run stays announced after it was opened, or last read.
 	OpenFor = time.Hour
 	// MaxEnded bounds the ended runs that are announced because they were opened, and likewise those that are the newest of their
-	// broadcast. Each announcement burdens every relay.
+	// broadcast. Each announcement burdens every relay. Accounts share both limits.
 	MaxEnded = 1000
-	// maxReads is how many fetches read the store at a time; others wait.
-	maxReads = 256
+	// Handover is how long a run stays announced after its last frame although a newer one has begun. HLS servers take its
+	// withdrawal for a deletion, and their viewers have yet to reach its end.
+	Handover = time.Minute
+	// maxReads and readMemory bound the reads of the store at a time, and their bytes; others wait.
+	maxReads, readMemory = 256, 64 << 20
 )
 
 // ErrTooMany is the error of Open at MaxEnded.
-var ErrTooMany = errors.New("too many recordings are open")
+var ErrTooMany = errors.New("too many recordings are open, and this account has its share")
 
 // Publisher announces the runs that are live, the newest of each broadcast for a while, and those that were opened.
 type Publisher struct {
-	origin *moq.Origin
-	store  *store.Store
-	linger time.Duration
-	reads  chan struct{} // a token for each fetch that reads
+	origin   *moq.Origin
+	store    *store.Store
+	linger   time.Duration
+	maxEnded int64
+	reads    *quota.Semaphore
 
 	// Fetches counts the groups that were asked for.
 	Fetches atomic.Uint64
+	// RefusedReads and RefusedOpens count what accounts were denied at a limit, and Evicted the open runs that have given way.
+	RefusedReads, RefusedOpens, Evicted atomic.Uint64
 
 	mu      sync.Mutex // guards what follows, and the start of goroutines
 	work    sync.WaitGroup
 	replays map[*store.Run]*source
+	opened  *share.Pool[*store.Run] // the ended runs that stay announced because they were opened or read
 	stopped bool
 }
 
 // New returns a publisher. linger is how long the newest run of a broadcast stays announced after its end.
 func New(origin *moq.Origin, s *store.Store, linger time.Duration) *Publisher {
-	return &Publisher{origin: origin, store: s, linger: linger, reads: make(chan struct{}, maxReads), replays: make(map[*store.Run]*source)}
+	return &Publisher{
+		origin: origin, store: s, linger: linger, maxEnded: MaxEnded, reads: quota.NewSemaphore(readMemory, maxReads),
+		replays: make(map[*store.Run]*source), opened: share.New[*store.Run](MaxEnded),
+	}
 }
 
 // Run withdraws runs when their time is over, until ctx ends; then it withdraws all.
@@ -77,15 +89,26 @@ func (p *Publisher) lingering(now time.Time, runs []*store.Run) (chosen []*store
 	for _, run := range runs {
 		if !run.Ended() {
 			chosen = append(chosen, run)
-		} else if p.store.Run(run.Broadcast, "") == run {
-			if last := run.Extent().Last; now.Sub(time.UnixMilli(last)) < p.linger {
-				ended = append(ended, endedRun{run, last})
-			}
+			continue
+		}
+		linger := p.linger
+		if p.store.Run(run.Broadcast, "") != run {
+			linger = min(linger, Handover)
+		}
+		if last := run.Extent().Last; now.Sub(time.UnixMilli(last)) < linger {
+			ended = append(ended, endedRun{run, last})
 		}
 	}
 	slices.SortFunc(ended, func(a, b endedRun) int { return cmp.Compare(b.last, a.last) })
-	for _, e := range ended[:min(len(ended), MaxEnded)] {
-		chosen = append(chosen, e.run)
+	pool := share.New[*store.Run](int64(len(ended)))
+	for _, e := range ended { // so the oldest of an account is the first to give way
+		pool.Take(share.Account(e.run.Broadcast), e.run, 1)
+	}
+	pool.SetLimit(p.maxEnded)
+	for _, e := range ended {
+		if pool.Has(e.run) {
+			chosen = append(chosen, e.run)
+		}
 	}
 	return chosen
 }
@@ -104,6 +127,11 @@ func (p *Publisher) review(now time.Time) {
 	for run, s := range p.replays {
 		if s.busy.Load() > 0 {
 			s.until = now.Add(OpenFor)
+			p.opened.Touch(run)
+		}
+		if !now.Before(s.until) || !p.holdLocked(run) {
+			s.until = time.Time{}
+			p.opened.Release(run)
 		}
 		if p.store.Run(run.Broadcast, run.ID) != run || !stay[run] && !now.Before(s.until) {
 			p.withdrawLocked(s)
@@ -111,7 +139,22 @@ func (p *Publisher) review(now time.Time) {
 	}
 }
 
+// holdLocked reports whether a run may stay open. Those that give way to it are withdrawn at the next review, unless they linger.
+func (p *Publisher) holdLocked(run *store.Run) bool {
+	if !run.Ended() || p.opened.Has(run) {
+		return true
+	}
+	evicted, ok := p.opened.Take(share.Account(run.Broadcast), run, 1)
+	for _, other := range evicted {
+		p.Evicted.Add(1)
+		p.replays[other].until = time.Time{}
+	}
+	p.opened.Touch(run)
+	return ok
+}
+
 func (p *Publisher) withdrawLocked(s *source) {
+	p.opened.Release(s.run)
 	delete(p.replays, s.run)
 	s.announcement.Withdraw()
 	s.broadcast.Close(moq.ErrClosed)
@@ -125,21 +168,19 @@ func (p *Publisher) Announce(run *store.Run) {
 	p.announceLocked(run)
 }
 
-// Open announces a run for at least OpenFor, and returns its path.
+// Open announces a run for OpenFor, unless it has to give way to another account, and returns its path.
 func (p *Publisher) Open(run *store.Run) (path string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now, opened := time.Now(), 0
-	for _, s := range p.replays {
-		if now.Before(s.until) && s.run.Ended() {
-			opened++
-		}
-	}
-	if p.replays[run] == nil && opened >= MaxEnded {
+	if !p.holdLocked(run) && p.replays[run] == nil {
+		p.RefusedOpens.Add(1)
 		return "", ErrTooMany
 	}
 	if s := p.announceLocked(run); s != nil {
-		s.until = now.Add(OpenFor)
+		s.until = time.Now().Add(OpenFor)
+		p.opened.Touch(run)
+	} else {
+		p.opened.Release(run)
 	}
 	return replay.Path(run.Broadcast, run.ID), nil
 }

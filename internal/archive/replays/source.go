@@ -10,6 +10,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -57,7 +59,7 @@ func (s *source) find(key moq.TrackKey) (feed, moq.TrackInfo) {
 		return (&timeline{source: s, track: s.run.Track(described)}).feed, generated
 	case s.run.Track(key.Name) != nil:
 		t := s.run.Track(key.Name)
-		return func(ctx context.Context, w *moq.TrackWriter) error { return feedNewest(ctx, t, w) }, t.Info
+		return func(ctx context.Context, w *moq.TrackWriter) error { return s.feedNewest(ctx, t, w) }, t.Info
 	}
 	return nil, moq.TrackInfo{}
 }
@@ -129,13 +131,7 @@ func (s *source) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, _ uin
 	ctx, cancel := context.WithCancel(s.ctx)
 	started := t != nil && key.Suffix == "" && s.spawn(func() {
 		defer cancel()
-		select {
-		case s.reads <- struct{}{}:
-			defer func() { <-s.reads }()
-			copyGroup(ctx, t, g, int(min(frame, moq.MaxFrames)))
-		case <-ctx.Done():
-			g.Abort(moq.ErrCancelled)
-		}
+		s.copyGroup(ctx, t, g, int(min(frame, moq.MaxFrames)))
 	})
 	if !started {
 		g.Abort(moq.ErrNotFound)
@@ -143,9 +139,17 @@ func (s *source) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, _ uin
 	return cancel
 }
 
+// awaitRead is the [store.Limiter] of the run's account.
+func (s *source) awaitRead(ctx context.Context, bytes int64) (release func(), err error) {
+	if release, err = s.reads.Acquire(ctx, share.Account(s.run.Broadcast), bytes); errors.Is(err, quota.ErrQueueFull) {
+		s.RefusedReads.Add(1)
+	}
+	return release, err
+}
+
 // copyGroup writes a recorded group from a frame on, and ends it.
-func copyGroup(ctx context.Context, t *store.Track, g *moq.GroupWriter, from int) {
-	for f, err := range t.Frames(ctx, g.Sequence(), from) {
+func (s *source) copyGroup(ctx context.Context, t *store.Track, g *moq.GroupWriter, from int) {
+	for f, err := range t.FramesWithin(ctx, g.Sequence(), from, s.awaitRead) {
 		switch {
 		case err == nil:
 			err = g.WriteFrame(f)
@@ -163,13 +167,13 @@ func copyGroup(ctx context.Context, t *store.Track, g *moq.GroupWriter, from int
 }
 
 // feedNewest passes on the newest group of a recorded track, and then each one that is recorded.
-func feedNewest(ctx context.Context, t *store.Track, w *moq.TrackWriter) error {
+func (s *source) feedNewest(ctx context.Context, t *store.Track, w *moq.TrackWriter) error {
 	var copies sync.WaitGroup
 	defer copies.Wait()
 	start := func(number uint64) {
 		if g, err := w.Group(number); err == nil { // else the track has it already
 			g.Arrives(time.Now())
-			copies.Go(func() { copyGroup(ctx, t, g, 0) })
+			copies.Go(func() { s.copyGroup(ctx, t, g, 0) })
 		}
 	}
 	news := t.Since(1<<64 - 1)

@@ -55,17 +55,25 @@ func (t *Track) locate(ctx context.Context, group uint64) (parts []part, more <-
 // cut ends after its last frame; without any, the error is ErrNotFound. Where a chunk is missing or damaged, ErrUnreadable follows
 // the last good frame.
 func (t *Track) Frames(ctx context.Context, group uint64, from int) iter.Seq2[moq.Frame, error] {
-	return t.frames(ctx, group, from, true)
+	return t.frames(ctx, group, from, true, nil)
+}
+
+// Limiter waits until a read may take so many bytes of memory. They are in use until release is called.
+type Limiter func(ctx context.Context, bytes int64) (release func(), err error)
+
+// FramesWithin is like Frames, but asks a limiter before each read. It holds nothing while it waits for more frames.
+func (t *Track) FramesWithin(ctx context.Context, group uint64, from int, limit Limiter) iter.Seq2[moq.Frame, error] {
+	return t.frames(ctx, group, from, true, limit)
 }
 
 // Stored is like Frames, but yields only the frames that are there now.
 func (t *Track) Stored(ctx context.Context, group uint64) iter.Seq2[moq.Frame, error] {
-	return t.frames(ctx, group, 0, false)
+	return t.frames(ctx, group, 0, false, nil)
 }
 
-func (t *Track) frames(ctx context.Context, group uint64, from int, wait bool) iter.Seq2[moq.Frame, error] {
+func (t *Track) frames(ctx context.Context, group uint64, from int, wait bool, limit Limiter) iter.Seq2[moq.Frame, error] {
 	return func(yield func(moq.Frame, error) bool) {
-		c := cursor{track: t, group: group, next: from, yield: yield}
+		c := cursor{track: t, group: group, next: from, yield: yield, limit: limit}
 		err := c.run(ctx, wait)
 		if errors.Is(err, fs.ErrNotExist) {
 			if err = nil; c.next == from {
@@ -87,6 +95,7 @@ type cursor struct {
 	group uint64
 	next  int // index of the frame to yield
 	yield func(moq.Frame, error) bool
+	limit Limiter // nil = none
 
 	key    string // of the chunk that was read last
 	offset uint32 // where that read ended
@@ -127,6 +136,13 @@ func (c *cursor) read(ctx context.Context, p part) error {
 		return nil
 	case p.key == c.key:
 		p.Offset = c.offset
+	}
+	if c.limit != nil {
+		release, err := c.limit(ctx, int64(p.End-p.Offset))
+		if err != nil {
+			return err
+		}
+		defer release()
 	}
 	s := c.track.run.store
 	data, err := s.files.read(ctx, p.key, int64(p.Offset), int64(p.End-p.Offset))
