@@ -64,7 +64,7 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		if n := o.relay.Links; n != nil && *n >= 0 {
 			b.RelayLinks = n
 		}
-		b.Publishers = publishers(o.relay.Publishers)
+		b.Publishers, b.RelayBoundaries = publishers(o.relay.Publishers), o.relay.Boundaries
 		b.Admission, b.Links = verdict(o.relay.Admission), fitLinks(o.links)
 	}
 	if o.ok || o.gone { // otherwise the sessions are unknown

@@ -87,7 +87,7 @@ func (o *Origin) findLocked(path string, r Reader) (b *Broadcast, suffix string,
 		return nil, "", false
 	}
 	for at := path; ; at = parent(at) {
-		if n := o.names[at]; n != nil && n.b != nil {
+		if n := o.names[at]; n != nil && n.b != nil && o.serves(at, path) {
 			if o.table.Usable(at, r.route()) {
 				suffix, _ = wire.TrimPathPrefix(path, at)
 				return n.b, suffix, false
@@ -105,13 +105,22 @@ func (o *Origin) findLocked(path string, r Reader) (b *Broadcast, suffix string,
 // there is none.
 func (o *Origin) announcedLocked(path string) string {
 	for at := path; ; at = parent(at) {
-		if o.names[at] != nil {
+		if o.names[at] != nil && o.serves(at, path) {
 			return at
 		}
 		if isTop(at) {
 			return path
 		}
 	}
+}
+
+// SeparateWith keeps the broadcast at a parent from serving a path below it whenever separated reports true. That is called
+// with locks held, so it must not block or call back. Call SeparateWith before the origin is used.
+func (o *Origin) SeparateWith(separated func(parent, path string) bool) { o.separated = separated }
+
+// serves reports whether what is announced at a path may answer for that path or one below it.
+func (o *Origin) serves(announced, path string) bool {
+	return announced == path || o.separated == nil || !o.separated(announced, path)
 }
 
 // isTop reports whether no parent of a path can serve it. The right to publish a broadcast does not include its replays.

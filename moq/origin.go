@@ -23,9 +23,10 @@ const MaxCost = route.MaxCost
 // has to call Advance when Due says so, because routes also change with time; session.Keep does
 // that.
 type Origin struct {
-	id     uint64
-	cache  *Cache
-	seeker Seeker // nil = none
+	id        uint64
+	cache     *Cache
+	seeker    Seeker                         // nil = none
+	separated func(parent, path string) bool // nil = never
 
 	keeper chan struct{} // has a token while somebody calls Advance
 	moving sync.Mutex    // held while broadcasts are moved, to keep their order

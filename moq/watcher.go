@@ -229,7 +229,7 @@ func (o *Origin) offerLocked(path string, r Reader) *report {
 // coverLocked is what a reader should know of the nearest announced path above.
 func (o *Origin) coverLocked(path string, r Reader) (t *report, below string) {
 	for at := path; ; at = parent(at) {
-		if t := o.offerLocked(at, r); t != nil {
+		if t := o.offerLocked(at, r); t != nil && o.serves(at, path) {
 			below, _ = wire.TrimPathPrefix(path, at)
 			return t, below
 		}

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -37,7 +39,13 @@ func (r *Relay) newAuth(cfg conf.Relay) (*auth.Authorizer, error) {
 // authorize decides what a session may do.
 func (r *Relay) authorize(ctx context.Context, asked auth.Request) (auth.Grant, error) {
 	if r.ownAuth == nil {
-		return r.auth.Load().Authorize(ctx, time.Now(), asked)
+		g, err := r.auth.Load().Authorize(ctx, time.Now(), asked)
+		if err == nil && r.scopes.separated(g.Stream, g.Root) {
+			r.sessions.Refusals.Add(auth.CodePath)
+			err = fmt.Errorf("%s is for %q, and %q belongs to another stream", g.Subject, g.Stream, g.Root)
+			return auth.Grant{}, &auth.Refusal{Status: http.StatusUnauthorized, Code: auth.CodePath, Err: err}
+		}
+		return g, err
 	}
 	g, err := r.ownAuth(ctx, asked)
 	if err == nil {
@@ -54,8 +62,9 @@ func (r *Relay) authorize(ctx context.Context, asked auth.Request) (auth.Grant, 
 
 // scopes holds the scope file in force.
 type scopes struct {
-	file  atomic.Pointer[source.Source[*token.ScopeFile]] // nil = none configured
-	moved chan struct{}                                   // receives when another file is in force
+	file    atomic.Pointer[source.Source[*token.ScopeFile]] // nil = none configured
+	moved   chan struct{}                                   // receives when another file is in force
+	applied *token.ScopeFile                                // to the open sessions; used only by keep
 }
 
 // openScopes reads a scope file; "" = none.
@@ -88,7 +97,7 @@ func (s *scopes) get() *token.ScopeFile {
 	return nil
 }
 
-// keep watches the scope file until ctx ends, and ends the sessions whose tokens it closes.
+// keep watches the scope file until ctx ends, and applies each version to the open sessions.
 func (s *scopes) keep(ctx context.Context, open *sessions.Table) error {
 	for ctx.Err() == nil {
 		s.follow(ctx, open)
@@ -111,7 +120,7 @@ func (s *scopes) follow(ctx context.Context, open *sessions.Table) {
 		if file != nil {
 			changed = file.Changed() // first, so that no change is missed
 		}
-		open.CloseTokens(s.closed)
+		s.apply(open)
 		select {
 		case <-changed:
 		case <-s.moved:
@@ -121,6 +130,17 @@ func (s *scopes) follow(ctx context.Context, open *sessions.Table) {
 		}
 	}
 }
+
+// apply holds open sessions and responses to the file in force.
+func (s *scopes) apply(open *sessions.Table) {
+	file := s.get()
+	open.CloseTokens(s.closed)
+	open.ApplyBoundaries(func(scope string) bool { return !rights.SameBoundaries(s.applied, file, scope) })
+	s.applied = file
+}
+
+// separated reports whether a path and one below it belong to different streams.
+func (s *scopes) separated(upper, lower string) bool { return rights.Separated(s.get(), upper, lower) }
 
 // closed reports whether the scope file has closed the token of a grant, or no longer has the key that signed it.
 func (s *scopes) closed(g auth.Grant) bool {
@@ -149,7 +169,7 @@ func keepLease(ctx context.Context, s *sessions.Session, e session.Engine, l *au
 func closeOf(why auth.LeaseEnd) (session.SessionCode, string) {
 	switch why {
 	case auth.LeaseChanged: // what is left is granted to a new session
-		return session.CodeNoError, "rights changed"
+		return session.CodeNoError, sessions.RightsChanged
 	case auth.LeaseInvalid, auth.LeaseUnreachable: // the service may be back by then
 		return 64 + 502, auth.CodeUpstream
 	}

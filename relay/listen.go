@@ -100,7 +100,7 @@ func (r *Relay) public() *web.Relay {
 	}
 	return &web.Relay{
 		Config: r.cfg.Load, Log: r.log, Versions: r.versions, Draining: r.draining.Load, Ready: r.serves,
-		QUIC: quic, Certs: r.certs, Authorize: r.authorize, Origin: r.origin, Sessions: r.sessions,
+		QUIC: quic, Certs: r.certs, Authorize: r.authorize, Closed: r.scopes.closed, Origin: r.origin, Sessions: r.sessions,
 		Usage: r.usage, Serve: r.serveSession, Handlers: &r.handlers,
 	}
 }

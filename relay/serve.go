@@ -176,5 +176,8 @@ func (r *Relay) begin(s *sessions.Session, j *joining) (access session.Access, l
 	}
 	access = r.access(g, j.setup)
 	access.Counting = &s.Counters
+	if g.Stream != "" {
+		s.Confine(&access)
+	}
 	return access, leave, nil
 }

@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
 // ScopeFile is what a control API tells each relay of its fleet, in a file that the
-// agent beside the relay keeps: which keys sign tokens, which accounts there are, and
-// which of their tokens are closed.
+// agent beside the relay keeps: which keys sign tokens, which accounts there are, which of
+// their tokens are closed, and where one stream ends and another begins.
 //
 //	{"rev":3,"keys":[{"kty":"EC",…}],"scopes":{"tn_x":{"closed":{"<jti>":1800000000}}}}
 //
@@ -24,8 +25,18 @@ type ScopeFile struct {
 // Account is one scope: everything below one path, such as "tn_x".
 type Account struct {
 	// Closed holds the ids of tokens that are refused though they would still hold, and
-	// when each expires in Unix seconds: from then on it need not be here.
+	// when each expires in Unix seconds: from then on it need not be here. An entry that
+	// ends with its only dot stands for all ids that begin with it.
 	Closed map[string]int64 `json:"closed,omitempty"`
+	// Nested holds the names of the streams that lie below another one, relative to the scope
+	// and sorted. A token for a stream above such a name reaches nothing at or below it.
+	Nested []string `json:"nested,omitempty"`
+	// Exact takes the place of a list of nested streams that is too long: a token for a
+	// stream then reaches no broadcast below it.
+	Exact bool `json:"exact,omitempty"`
+	// Held holds names, likewise, that have just passed to another stream; "" stands for all.
+	// A token for a stream at or above such a name reaches no replay at or below it.
+	Held []string `json:"held,omitempty"`
 }
 
 // MaxScopeFile is the longest scope file that is read, in bytes.
@@ -59,6 +70,10 @@ func parseScopeFile(data []byte) (*ScopeFile, error) {
 		return nil, errors.New("no rev")
 	}
 	f := &ScopeFile{Rev: in.Rev, Scopes: in.Scopes}
+	for _, account := range f.Scopes {
+		slices.Sort(account.Nested)
+		slices.Sort(account.Held)
+	}
 	for i, object := range in.Keys {
 		k, err := parseJWK(object)
 		if errors.Is(err, errUnsupported) {
@@ -159,5 +174,8 @@ func (f *ScopeFile) ScopeOf(path string) (scope string, ok bool) {
 func (f *ScopeFile) Open(scope, id string) bool {
 	account, ok := f.Scopes[scope]
 	_, closed := account.Closed[id]
+	if dot := strings.IndexByte(id, '.'); !closed && dot >= 0 {
+		_, closed = account.Closed[id[:dot+1]]
+	}
 	return ok && !closed
 }

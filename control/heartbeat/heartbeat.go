@@ -54,6 +54,8 @@ type Beat struct {
 	RoutesRev uint64 `json:"routes_rev"`
 	// ScopeTrouble is why the scope file is not written or not read; at most MaxText bytes, "" = no problem.
 	ScopeTrouble string `json:"scope_trouble,omitempty"`
+	// RelayBoundaries: the relay keeps the token of a stream out of the streams below it.
+	RelayBoundaries bool `json:"relay_boundaries,omitempty"`
 }
 
 // PeerLink is a link with another relay.

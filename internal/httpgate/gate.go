@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/usage"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -135,7 +137,8 @@ func (g *Gate) Rewind(ctx context.Context, jwt, broadcast, run string) (auth.Gra
 	return g.Watch(ctx, jwt, replay.Path(broadcast, run))
 }
 
-// Holds reports whether a grant is still valid: its token has not expired or been revoked, and its account is not suspended.
+// Holds reports whether a grant is still valid: its token has not expired or been revoked, its account is not suspended, and its
+// path has not passed to another stream.
 func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	if !grant.Expires.IsZero() && !now.Before(grant.Expires) {
 		return false
@@ -144,7 +147,21 @@ func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 		return true
 	}
 	file := g.scopes.Get()
-	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID)
+	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID) && (grant.Stream == "" || rights.Reaches(file, grant.Stream, grant.Root))
+}
+
+// Guard returns a context for a long response, which ends within a second once the grant no longer holds. The caller must call stop.
+func (g *Gate) Guard(ctx context.Context, grant auth.Grant) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for now := range timing.Ticks(ctx, time.Second) {
+			if !g.Holds(now, grant) {
+				cancel()
+			}
+		}
+	})
+	return ctx, func() { cancel(); watching.Wait() }
 }
 
 func (g *Gate) cached(now time.Time, q question) (auth.Grant, bool) {

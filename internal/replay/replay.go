@@ -62,5 +62,13 @@ func Within(path string) bool {
 	return strings.Contains(path, Segment) && strings.Contains("/"+path+"/", "/"+Segment+"/")
 }
 
+// Broadcast returns the part of a path before the segment [Segment], or all of it.
+func Broadcast(path string) string {
+	if !Within(path) {
+		return path
+	}
+	return path[:max(strings.Index("/"+path+"/", "/"+Segment+"/")-1, 0)]
+}
+
 // Timeline is the name of the track that lists the groups of another one by their time.
 func Timeline(track string) string { return track + ".timeline" }

@@ -1,9 +1,10 @@
-// Package rights has the rule for the right to rewind.
+// Package rights has the rules that narrow what the patterns of a token say: the right to rewind, and the boundaries between
+// streams.
 //
 // A pattern covers a path that has the segment ".rewind" only if it names that segment itself, as in cam.hang/.rewind/* or
 // **/.rewind/*. So ** and cam.hang/**, which were written before there were recordings, do not give access to them.
 //
-// Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply this rule.
+// Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply both rules.
 package rights
 
 import (

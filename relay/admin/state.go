@@ -30,6 +30,8 @@ type State struct {
 	Admission Admission `json:"admission"`
 	Peers     []Link    `json:"peers,omitempty"` // its links with other relays, at most MaxLinks
 	ScopeRev  uint64    `json:"scope_rev"`       // of the scope file in force; 0 = none
+	// Boundaries: it keeps the token of a stream out of the streams below it. Relays up to 0.3.0 do not.
+	Boundaries bool `json:"boundaries,omitempty"`
 }
 
 // MaxLinks limits the links in a State.

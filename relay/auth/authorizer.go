@@ -12,6 +12,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -139,6 +142,12 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
 	if scope != "" {
 		g.KeyID = kid
+	}
+	if stream := rights.Stream(claims.Scope); scope != "" && stream != "" && !g.Peer {
+		g.Stream, g.issuer = stream, a
+	}
+	if replay.Within(g.Stream) && tokenid.Stream(g.TokenID) != "" { // earlier releases accepted such names
+		return Grant{}, refuse(CodePath, "the stream %q is named like the recordings of another", g.Stream)
 	}
 	return g, nil
 }

@@ -24,16 +24,23 @@ type Grant struct {
 	Scope     string         // the token's account in the scope file; "" = decided without that
 	Lease     *Lease         // by which the service at auth.url may change the grant; nil = it stays as it is
 	KeyID     string         // kid of the key in the scope file that signed the token; "" = decided without that
+	Stream    string         // absolute path of the token's stream, which ends where the scope file has another begin; "" = none
+
+	issuer *Authorizer // has the scope file; nil = none
 }
 
 // MayPublish reports whether the grant allows announcing a path, which is relative to Root.
 func (g Grant) MayPublish(path string) bool { return g.covers(g.Publish, path) }
 
 // MaySubscribe reports whether the grant allows seeing and reading a path, which is relative to Root. Unlike Subscribe.Match,
-// it knows that a path with the segment ".rewind" needs a pattern that names this segment.
+// it knows that a path with the segment ".rewind" needs a pattern that names this segment, and that a token for a
+// stream does not reach the streams below it.
 func (g Grant) MaySubscribe(path string) bool { return g.covers(g.Subscribe, path) }
 
 func (g Grant) covers(patterns token.Patterns, path string) bool {
+	if g.Stream != "" && g.issuer != nil && !rights.Reaches(g.issuer.cfg.ScopeFile(), g.Stream, token.Join(g.Root, path)) {
+		return false
+	}
 	if g.Peer || g.Rewind {
 		return patterns.Match(path)
 	}

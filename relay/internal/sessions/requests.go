@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"context"
 	"net/netip"
 	"sync"
 	"time"
@@ -63,4 +64,39 @@ func (t *Table) AdmitFetch(g auth.Grant, from netip.Addr) (found func(), reason 
 		return nil, refusedFetches
 	}
 	return found, ""
+}
+
+// responses are the open responses of /fetch.
+type responses struct {
+	mu   sync.Mutex // guards open
+	open map[*auth.Grant]context.CancelFunc
+}
+
+// Respond returns a context that ends when the token of a grant is closed, or no longer reaches the grant's root. The caller
+// must call done.
+func (t *Table) Respond(ctx context.Context, g auth.Grant) (_ context.Context, done func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	r := &t.responses
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.open == nil {
+		r.open = make(map[*auth.Grant]context.CancelFunc)
+	}
+	r.open[&g] = cancel
+	return ctx, func() {
+		cancel()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		delete(r.open, &g)
+	}
+}
+
+func (r *responses) end(which func(auth.Grant) bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for g, cancel := range r.open {
+		if which(*g) {
+			cancel()
+		}
+	}
 }

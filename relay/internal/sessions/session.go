@@ -30,6 +30,7 @@ type Session struct {
 	viewer admission.Viewer // who asks for a place; set by Seat
 
 	status atomic.Pointer[Status]
+	used   usedPaths
 }
 
 // Status is what is known of a session by now. It is not changed.

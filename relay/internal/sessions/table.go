@@ -42,13 +42,14 @@ type Table struct {
 	// Overlap is how long two sessions may share a place. Set it before the first session.
 	Overlap time.Duration
 
-	cfg      func() *conf.Relay
-	log      *slog.Logger
-	admitter admitter
-	storms   throttle.Lines // about refused handshakes
-	seats    seatRule
-	run      string // random prefix of the ids of this run's session records
-	lastID   atomic.Uint64
+	cfg       func() *conf.Relay
+	log       *slog.Logger
+	admitter  admitter
+	storms    throttle.Lines // about refused handshakes
+	seats     seatRule
+	responses responses
+	run       string // random prefix of the ids of this run's session records
+	lastID    atomic.Uint64
 
 	mu     sync.Mutex // guards what follows
 	all    map[uint64]*Session
@@ -147,8 +148,9 @@ func (t *Table) OverUDP() bool {
 	})
 }
 
-// CloseTokens ends the sessions whose token closed reports as closed. It returns how many there were.
+// CloseTokens ends the sessions and responses whose token closed reports as closed. It returns the number of sessions.
 func (t *Table) CloseTokens(closed func(auth.Grant) bool) (n int) {
+	t.responses.end(closed)
 	for _, s := range t.List() {
 		if st := s.Status(); st.Engine != nil && closed(st.Grant) {
 			st.Engine.Close(session.CodeUnauthorized, string(token.Closed))

@@ -57,8 +57,10 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 	defer read.end()
 	ctx, release := holding(req.Context(), g)
 	defer release()
+	ctx, responded := r.Sessions.Respond(ctx, g)
+	defer responded()
 	f.broadcast = g.Root // the authorizer may have changed it
-	if !readable(g, g.Root) {
+	if !readable(g, g.Root) || r.Closed(g) {
 		text(w, http.StatusForbidden, "not granted\n")
 		return
 	}
@@ -84,6 +86,8 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 func fetchFailed(w http.ResponseWriter, err error) {
 	status := http.StatusInternalServerError
 	switch {
+	case errors.Is(err, context.Canceled): // the grant has ended, unless the client has gone
+		status, err = http.StatusForbidden, errors.New("not granted")
 	case errors.Is(err, moq.ErrNotFound):
 		status = http.StatusNotFound
 	case errors.Is(err, moq.ErrTimeout), errors.Is(err, moq.ErrUnroutable), errors.Is(err, context.DeadlineExceeded):
@@ -181,7 +185,7 @@ func streamGroup(ctx context.Context, w http.ResponseWriter, g *moq.GroupReader)
 	for {
 		p, state, ok, err := g.Next()
 		switch {
-		case err != nil:
+		case err != nil, ctx.Err() != nil:
 			panic(http.ErrAbortHandler)
 		case !ok && state == moq.Done:
 			return

@@ -39,6 +39,7 @@ type Relay struct {
 	QUIC      net.Addr     // of the listener; nil = none
 	Certs     *certs.Store // likewise
 	Authorize func(context.Context, auth.Request) (auth.Grant, error)
+	Closed    func(auth.Grant) bool // whether its token has been closed since
 	Origin    *moq.Origin
 	Sessions  *sessions.Table
 	Usage     *usage.Meter // nil = none

@@ -1,0 +1,102 @@
+package sessions
+
+import (
+	"strings"
+	"sync"
+
+	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+// RightsChanged is the reason for closing a session that has lost some of its rights. A new session gets the rest.
+const RightsChanged = "rights changed"
+
+// A session remembers paths of maxUsedBytes in all, each counted with usedOverhead. One that has used more is closed whenever
+// the boundaries of its account's streams move.
+const maxUsedBytes, usedOverhead = 32 << 10, 48
+
+// use is a path that a session was allowed to see or read, or has announced.
+type use struct {
+	path    string // relative to the session's root
+	publish bool
+}
+
+func (u use) allowedBy(g *auth.Grant) bool {
+	if u.publish {
+		return g.MayPublish(u.path)
+	}
+	return g.MaySubscribe(u.path)
+}
+
+// usedPaths remembers the decisions that a session relies on, so that a new boundary closes only the sessions that it affects.
+type usedPaths struct {
+	mu      sync.Mutex // guards what follows; held while deciding, so that review misses no decision by an older scope file
+	allowed map[use]bool
+	bytes   int
+	moved   gate.Gate
+}
+
+// Confine makes the access of a session follow the boundaries of its token's stream.
+func (s *Session) Confine(a *session.Access) {
+	g := &s.Status().Grant
+	a.Publish = func(path string) bool { return s.used.decide(g, use{path, true}) }
+	a.Subscribe = func(path string) bool { return s.used.decide(g, use{path, false}) }
+	a.Widened = s.used.next
+}
+
+func (p *usedPaths) decide(g *auth.Grant, u use) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	allowed := u.allowedBy(g)
+	// An announcement that was ignored counts too: the publisher repeats it only in a new session.
+	if _, known := p.allowed[u]; !known && (allowed || u.publish) && p.bytes <= maxUsedBytes {
+		if p.allowed == nil {
+			p.allowed = make(map[use]bool)
+		}
+		u.path = strings.Clone(u.path)
+		p.allowed[u] = allowed
+		p.bytes += len(u.path) + usedOverhead
+	}
+	return allowed
+}
+
+func (p *usedPaths) next() <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.moved.Next()
+}
+
+// review reports whether all decisions still hold, and has the session look for broadcasts that it may see now.
+func (p *usedPaths) review(g *auth.Grant) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.moved.Open()
+	for u, allowed := range p.allowed {
+		if u.allowedBy(g) != allowed {
+			return false
+		}
+	}
+	return p.bytes <= maxUsedBytes
+}
+
+// ApplyBoundaries ends the sessions and responses that use a path which has passed to another stream. moved reports whether the
+// boundaries of an account have changed; it is called once for each.
+func (t *Table) ApplyBoundaries(moved func(scope string) bool) {
+	t.responses.end(func(g auth.Grant) bool { return g.Stream != "" && !g.MaySubscribe("") })
+	affected := make(map[string]bool)
+	for _, s := range t.List() {
+		st := s.Status()
+		if st.Engine == nil || st.Grant.Stream == "" {
+			continue
+		}
+		scope := st.Grant.Scope
+		if _, known := affected[scope]; !known {
+			affected[scope] = moved(scope)
+		}
+		if affected[scope] && !s.used.review(&st.Grant) {
+			s.Log.Info("a name has passed to another stream, closing session")
+			st.Engine.Close(session.CodeNoError, RightsChanged)
+		}
+	}
+}
