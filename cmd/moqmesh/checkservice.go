@@ -25,7 +25,7 @@ type service struct {
 var services = []service{
 	{"ingest", "an ingest", loadIngest},
 	{"hls", "an HLS server", loaderOf(func() *config.Schema[hls.Config] { return hls.Schema("") })},
-	{"archive", "an archive", loaderOf(archiveconf.Schema)},
+	{"archive", "an archive", loaderOf(archiveconf.Schema, archiveconf.Config.CheckLimits)},
 }
 
 type checkable interface {
@@ -33,12 +33,16 @@ type checkable interface {
 	CheckFiles(context.Context) config.Problems
 }
 
-func loaderOf[T checkable](schema func() *config.Schema[T]) func(context.Context, string, bool) (*config.Report, error) {
+// loaderOf returns the load of a service. more are checks that its start only warns of.
+func loaderOf[T checkable](schema func() *config.Schema[T], more ...func(T) config.Problems) func(context.Context, string, bool) (*config.Report, error) {
 	return func(ctx context.Context, file string, check bool) (*config.Report, error) {
 		_, rep, err := schema().Load(fileOnly(file), func(c *T, _ *config.Report) (found config.Problems) {
 			if check {
 				if found = (*c).Validate(); len(found) == 0 {
 					found = (*c).CheckFiles(ctx)
+				}
+				for _, also := range more {
+					found = append(found, also(*c)...)
 				}
 			}
 			return found

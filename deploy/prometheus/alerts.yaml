@@ -87,6 +87,18 @@ groups:
         expr: increase(moqmesh_archive_storage_errors_total[5m]) > 0
         for: 5m
         annotations: { summary: "{{ $labels.instance }} cannot {{ $labels.operation }}: look at its disk and bucket" }
+      - alert: ArchiveHidesRecordings
+        expr: moqmesh_archive_hidden_bytes > 0
+        annotations: { summary: "{{ $labels.instance }} will delete hidden recordings: check its limits and clock" }
+      - alert: ArchiveDiskFills
+        expr: >-
+          moqmesh_archive_disk_free_bytes < moqmesh_archive_disk_reserve_bytes + 0.05 * moqmesh_archive_disk_size_bytes
+          or predict_linear(moqmesh_archive_disk_free_bytes[6h], 86400) < moqmesh_archive_disk_reserve_bytes
+        for: 10m
+        annotations: { summary: "the disk of {{ $labels.instance }} is nearly full, or will be within a day" }
+      - alert: ArchiveDeletesEarly
+        expr: increase(moqmesh_archive_evicted_bytes_total[10m]) > 0
+        annotations: { summary: "{{ $labels.instance }} deletes recordings early, because its disk is full" }
       - alert: RestreamFails
         expr: increase(moqmesh_archive_push_failures_total[2m]) > 0 and moqmesh_archive_push_sending == 0
         for: 1m

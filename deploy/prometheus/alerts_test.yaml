@@ -157,3 +157,34 @@ tests:
       - eval_time: 15m
         alertname: RestreamFails
         exp_alerts: [{ exp_labels: { broadcast: cam, host: dead }, exp_annotations: { summary: "dead does not get cam" } }]
+
+  - name: retention
+    interval: 30s
+    input_series:
+      - { series: 'moqmesh_archive_hidden_bytes{instance="full"}', values: "0x20 9x20" }
+      - { series: 'moqmesh_archive_hidden_bytes{instance="fine"}', values: "0x40" }
+      - { series: 'moqmesh_archive_evicted_bytes_total{instance="full"}', values: "0+5x40" }
+      - { series: 'moqmesh_archive_evicted_bytes_total{instance="fine"}', values: "7x40" }
+      - { series: 'moqmesh_archive_disk_free_bytes{instance="full"}', values: "90x40" }
+      - { series: 'moqmesh_archive_disk_reserve_bytes{instance="full"}', values: "50x40" }
+      - { series: 'moqmesh_archive_disk_size_bytes{instance="full"}', values: "1000x40" }
+      - { series: 'moqmesh_archive_disk_free_bytes{instance="filling"}', values: "900-1x40" }
+      - { series: 'moqmesh_archive_disk_reserve_bytes{instance="filling"}', values: "50x40" }
+      - { series: 'moqmesh_archive_disk_size_bytes{instance="filling"}', values: "1000x40" }
+      - { series: 'moqmesh_archive_disk_free_bytes{instance="fine"}', values: "200x40" }
+      - { series: 'moqmesh_archive_disk_reserve_bytes{instance="fine"}', values: "50x40" }
+      - { series: 'moqmesh_archive_disk_size_bytes{instance="fine"}', values: "1000x40" }
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: ArchiveHidesRecordings
+        exp_alerts:
+          - { exp_labels: { instance: full }, exp_annotations: { summary: "full will delete hidden recordings: check its limits and clock" } }
+      - eval_time: 15m
+        alertname: ArchiveDiskFills
+        exp_alerts:
+          - { exp_labels: { instance: full }, exp_annotations: { summary: "the disk of full is nearly full, or will be within a day" } }
+          - { exp_labels: { instance: filling }, exp_annotations: { summary: "the disk of filling is nearly full, or will be within a day" } }
+      - eval_time: 15m
+        alertname: ArchiveDeletesEarly
+        exp_alerts:
+          - { exp_labels: { instance: full }, exp_annotations: { summary: "full deletes recordings early, because its disk is full" } }

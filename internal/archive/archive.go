@@ -94,9 +94,14 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	if err := s.loadRules(cfg.API); err != nil {
 		return nil, err
 	}
+	cfg, absurd := cfg.Plausible(s.diskSize())
+	for _, p := range absurd {
+		log.Warn("limit is not applied", "key", p.Key, "warning", p.Text)
+	}
 	if err := s.Reload(cfg); err != nil {
 		return nil, err
 	}
+	s.store.Apply(ctx, s.policy())
 	if err := s.listen(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -111,8 +116,11 @@ func (s *Server) close() error {
 	return s.store.Close()
 }
 
-// Reload applies those settings of a valid configuration that can change while the archive runs.
+// Reload applies those settings of a valid configuration that can change while the archive runs. It refuses absurd limits.
 func (s *Server) Reload(cfg conf.Config) error {
+	if _, absurd := cfg.Plausible(s.diskSize()); len(absurd) > 0 {
+		return absurd
+	}
 	patterns, err := token.ParsePatterns(cfg.Record.Broadcasts)
 	if err != nil {
 		return fmt.Errorf("record.broadcasts: %w", err)

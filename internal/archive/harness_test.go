@@ -72,7 +72,7 @@ func newRig(t *testing.T, change ...func(*conf.Config)) *rig {
 	r := &rig{t: t, origin: moq.NewOrigin(1, moq.NewCache(64<<20)), cfg: conf.Default(), log: new(testlog.Log)}
 	r.link = &fakeLink{origin: r.origin}
 	r.cfg.Folder, r.cfg.Record.Broadcasts, r.cfg.Record.Tracks = t.TempDir(), []string{"**"}, []string{"data"}
-	r.cfg.Auth.Public, r.cfg.Retention = []string{"**/.rewind/*"}, conf.Retention{}
+	r.cfg.Auth.Public, r.cfg.Retention.MinFree.Percent = []string{"**/.rewind/*"}, 0
 	for _, c := range change {
 		c(&r.cfg)
 	}

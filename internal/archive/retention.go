@@ -2,8 +2,11 @@ package archive
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/archive/replays"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 )
 
@@ -25,23 +28,46 @@ func (s *Server) retain(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		free, total, err := s.store.Space()
-		policy := s.policy(total)
-		if short := err == nil && free < policy.MinFree/2; short || time.Now().After(due) {
-			s.store.Retain(ctx, policy)
+		free, _, err := s.store.Space()
+		if short := err == nil && free < s.store.Counters.Reserve.Load()/2; short || time.Now().After(due) {
+			s.announceAgain(s.store.Retain(ctx, s.policy()))
 			due = time.Now().Add(retainEvery)
 		}
 	}
 }
 
-// policy returns the limits for a disk of a size.
-func (s *Server) policy(disk int64) store.Policy {
-	r := s.settings.Load().Retention
-	p := store.Policy{Limits: store.Limits{Age: r.Age, Bytes: int64(r.Bytes)}, MinFree: r.MinFree.Of(disk)}
-	if known := s.rules.Load(); known != nil { // until then an account may have a higher limit of its own
-		p.Account = func(account string) store.Limits {
-			return known.limits(account, store.Limits{Age: r.AccountAge, Bytes: int64(r.AccountBytes)})
-		}
+// announceAgain announces those runs that would still linger if they had not been hidden.
+func (s *Server) announceAgain(runs []*store.Run) {
+	linger := s.settings.Load().Linger
+	runs = slices.DeleteFunc(runs, func(r *store.Run) bool {
+		return s.store.Run(r.Broadcast, "") != r || time.Since(time.UnixMilli(r.Extent().Last)) >= linger
+	})
+	for _, r := range runs[:min(len(runs), replays.MaxEnded)] {
+		s.replays.Announce(r)
+	}
+}
+
+// diskSize returns the size of the folder's file system; 0 = unknown.
+func (s *Server) diskSize() int64 {
+	_, size, _ := s.store.Space()
+	return size
+}
+
+// policy returns the limits in force.
+func (s *Server) policy() store.Policy {
+	return policyOf(s.settings.Load().Retention, s.rules.Load(), s.diskSize())
+}
+
+// policyOf joins the settings and the rules of the control API, for a disk of a size.
+func policyOf(r conf.Retention, known *rules, disk int64) store.Policy {
+	p := store.Policy{Limits: store.Limits{Age: r.Age, Bytes: int64(r.Bytes)}, MinFree: r.MinFree.Of(disk), Hold: r.Hold}
+	if known == nil { // an account may have a higher limit of its own
+		return p
+	}
+	p.Account = store.Limits{Age: r.AccountAge, Bytes: int64(r.AccountBytes)}
+	p.Accounts = make(map[string]store.Limits, len(known.Accounts))
+	for account := range known.Accounts {
+		p.Accounts[account] = known.limits(account, p.Account)
 	}
 	return p
 }

@@ -9,7 +9,7 @@ var storeMetrics = []Metric{
 	counter("lost_groups_total", "Groups that stay missing or cut.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Lost }),
 	gauge("stored_bytes", "Size of all recordings, on the disk and in the bucket.", func(s *Server) (bytes int64) {
 		for _, run := range s.store.All() {
-			bytes += run.Extent().Bytes
+			bytes += run.Size()
 		}
 		return bytes
 	}),
@@ -17,7 +17,11 @@ var storeMetrics = []Metric{
 		free, _, _ := s.store.Space() // 0 if it is unknown
 		return free
 	}),
+	gauge("disk_size_bytes", "Size of that disk.", (*Server).diskSize),
+	gauge("disk_reserve_bytes", "Free space below which the disk counts as full.", func(s *Server) int64 { return s.store.Counters.Reserve.Load() }),
 	counter("deleted_bytes_total", "Bytes that retention has deleted.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.DeletedBytes }),
+	counter("evicted_bytes_total", "Bytes of those that were deleted early, because the disk was full.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.EvictedBytes }),
+	gauge("hidden_bytes", "Size of what is hidden, and will be deleted after retention.hold.", func(s *Server) int64 { return s.store.Counters.Hidden.Load() }),
 	counter("uploads_total", "Files that were sent to the bucket.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.Uploads }),
 	gauge("upload_backlog", "Files that wait for the bucket.", func(s *Server) int64 { return int64(s.store.Backlog()) }),
 	{

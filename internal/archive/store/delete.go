@@ -7,7 +7,10 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"slices"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/archive/retention"
 )
 
 // ErrDeleted is the error for writing to a run that was deleted on purpose. Reads fail with both it and ErrNotFound.
@@ -31,7 +34,7 @@ func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
 	if err := s.files.root.Rename(run.file.key, run.key+"/"+tombstoneFile); err != nil {
 		return s.writeFailed(err)
 	}
-	s.log.Info("recording deleted", "rule", "order", "broadcast", run.Broadcast, "run", run.ID, "bytes", run.Extent().Bytes, "by", by)
+	s.logDeletion(Effect{Account(run.Broadcast), retention.Order, run.Size()}, "broadcast", run.Broadcast, "run", run.ID, "who", by)
 	s.forget(run)
 	s.queueErase(run)
 	return s.writeFailed(s.files.syncFolder(run.key))
@@ -86,17 +89,31 @@ func (s *Store) isErasing(key string) bool {
 	return s.erasing[key] != nil
 }
 
+func (s *Store) erasingRuns() []*Run {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Values(s.erasing))
+}
+
+// erasingBytes is the space that eraseDeleted will free.
+func (s *Store) erasingBytes() (bytes int64) {
+	for _, r := range s.erasingRuns() {
+		bytes += r.Size()
+	}
+	return bytes
+}
+
 // eraseDeleted removes the files of the runs that have a tombstone.
 func (s *Store) eraseDeleted(ctx context.Context) {
-	s.mu.Lock()
-	runs := maps.Clone(s.erasing)
-	s.mu.Unlock()
-	maps.DeleteFunc(runs, func(key string, r *Run) bool { return r.writes.Load() > 0 || s.deleteFailed(ctx, s.eraseTracks(key)) })
-	for key := range runs {
-		if !s.deleteFailed(ctx, s.eraseRemote(ctx, key)) {
-			s.deleteFailed(ctx, s.eraseTombstone(key))
-		}
+	runs := slices.DeleteFunc(s.erasingRuns(), func(r *Run) bool { return r.writes.Load() > 0 || s.deleteFailed(ctx, s.eraseTracks(r.key)) })
+	s.removeEach(ctx, runs, (*Run).erase)
+}
+
+func (r *Run) erase(ctx context.Context) error {
+	if err := r.store.eraseRemote(ctx, r.key); err != nil {
+		return err
 	}
+	return r.store.eraseTombstone(r.key)
 }
 
 // eraseTracks frees the disk of a run, which does not have to wait for the bucket.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/archive/chunk"
 )
@@ -35,9 +38,10 @@ type Entry struct {
 
 // files is the folder of an archive, and its bucket. A file is read from the disk if it is there.
 type files struct {
-	root   *os.Root // refuses any path that leaves the folder
-	bucket Bucket   // nil = none
-	sync   func(*os.File) error
+	root     *os.Root // refuses any path that leaves the folder
+	bucket   Bucket   // nil = none
+	sync     func(*os.File) error
+	deleting semaphore // bounds the deletes that the bucket has at a time
 }
 
 // read returns up to length bytes of a file from offset on.
@@ -177,15 +181,17 @@ func (f *files) syncFolder(key string) error {
 	return errors.Join(f.sync(dir), dir.Close())
 }
 
-// remove deletes a file on the disk and in the bucket.
-func (f *files) remove(ctx context.Context, key string) error {
-	if err := f.root.Remove(key); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+// remove deletes files on the disk and in the bucket.
+func (f *files) remove(ctx context.Context, keys []string) error {
+	for _, key := range keys {
+		if err := f.root.Remove(key); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	if f.bucket == nil {
 		return nil
 	}
-	return f.bucket.Delete(ctx, key)
+	return f.removeObjects(ctx, keys)
 }
 
 // removeRemote deletes the objects in a folder of the bucket.
@@ -194,12 +200,37 @@ func (f *files) removeRemote(ctx context.Context, key string) error {
 		return nil
 	}
 	entries, err := f.bucket.List(ctx, key)
+	if err != nil {
+		return err
+	}
+	var keys []string
 	for _, e := range entries {
-		if err == nil && !e.Folder {
-			err = f.bucket.Delete(ctx, key+"/"+e.Name)
+		if !e.Folder {
+			keys = append(keys, key+"/"+e.Name)
 		}
 	}
-	return err
+	return f.removeObjects(ctx, keys)
+}
+
+func (f *files) removeObjects(ctx context.Context, keys []string) error {
+	return inParallel(ctx, deleters, keys, func(key string) error {
+		f.deleting.acquire()
+		defer f.deleting.release()
+		return f.bucket.Delete(ctx, key)
+	})
+}
+
+// inParallel calls do for up to limit items at a time. It begins no more after an error, or when ctx has ended.
+func inParallel[T any](ctx context.Context, limit int, items []T, do func(T) error) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(limit)
+	for _, item := range items {
+		if err := context.Cause(ctx); err != nil {
+			return cmp.Or(g.Wait(), err)
+		}
+		g.Go(func() error { return do(item) })
+	}
+	return g.Wait()
 }
 
 // semaphore is a lock that may be held during IO. Unlike a mutex, waiting for it lets simulated time advance.

@@ -43,6 +43,9 @@ func open(t testing.TB, dir string, opts Options) (*Store, *testlog.Log) {
 	if opts.Log = log.Logger(); opts.Sync == nil {
 		opts.Sync = func(*os.File) error { return nil }
 	}
+	if opts.Space == nil {
+		opts.Space = func() (int64, int64, error) { return 1 << 40, 1 << 40, nil }
+	}
 	s := must[*Store](t)(Open(t.Context(), dir, opts))
 	t.Cleanup(func() { _ = s.Close() })
 	return s, log

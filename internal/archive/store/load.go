@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"net/url"
 	"os"
 	"slices"
@@ -40,7 +41,43 @@ func (s *Store) load(ctx context.Context) error {
 			}
 		}
 	}
+	s.numberBoot()
+	s.loadHistory()
 	return nil
+}
+
+// lastBoot stands for the last process, in a page that it had no time to put into the manifest.
+const lastBoot = -1
+
+// numberBoot gives this process its number.
+func (s *Store) numberBoot() {
+	for _, p := range s.pages() {
+		s.boot = max(s.boot, p.Boot)
+	}
+	for t, p := range s.pages() {
+		if p.Boot == lastBoot {
+			t.update(func() { p.Boot = s.boot })
+		}
+	}
+	s.boot++
+}
+
+// pages yields the pages of all tracks. It holds no lock meanwhile.
+func (s *Store) pages() iter.Seq2[*Track, *page] {
+	return func(yield func(*Track, *page) bool) {
+		for _, r := range s.All() {
+			for _, t := range r.Tracks() {
+				t.mu.Lock()
+				pages := slices.Clone(t.state.Pages)
+				t.mu.Unlock()
+				for _, p := range pages {
+					if !yield(t, p) {
+						return
+					}
+				}
+			}
+		}
+	}
 }
 
 // skip reports a folder that cannot be read. One without a manifest was being created or deleted, and is removed if it is empty.
@@ -129,14 +166,14 @@ func (r *Run) loadTrack(ctx context.Context, key string) error {
 func withUnknownPages(pages []*page, folders []string) ([]*page, error) {
 	known := make(map[int64]bool, len(pages))
 	for _, p := range pages {
-		if p == nil || p.Deleted < 0 || p.Deleted > p.Unlisted || p.Unlisted > p.Chunks {
+		if p == nil || p.Deleted < 0 || p.Deleted > p.Condemned || p.Condemned > p.Chunks {
 			return nil, fmt.Errorf("%s: %w", trackFile, chunk.ErrDamaged)
 		}
-		known[p.Number] = true
+		known[p.Number], p.Unlisted = true, p.Condemned
 	}
 	for _, name := range folders {
 		if number, err := strconv.ParseInt(name, 10, 64); err == nil && !known[number] {
-			pages = append(pages, &page{Number: number, Open: true, Local: true})
+			pages = append(pages, &page{Number: number, Boot: lastBoot, Open: true, Local: true})
 		}
 	}
 	slices.SortFunc(pages, func(a, b *page) int { return cmp.Compare(a.Number, b.Number) })
@@ -153,7 +190,7 @@ func (t *Track) repair(ctx context.Context, p *page) error {
 	}
 	if errors.Is(err, chunk.ErrDamaged) {
 		chunks, err = s.rebuild(ctx, key)
-		p.Unlisted, p.Deleted = p.Unlisted-p.Deleted, 0
+		p.Unlisted, p.Condemned, p.Deleted = 0, 0, 0 // retention decides anew about what is left
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -12,6 +12,7 @@ const (
 	formatFile    = "archive.format"
 	lockFile      = "archive.lock"
 	rulesFile     = "archive.rules"
+	historyFile   = "archive.retention"
 	idFile        = "archive.id"
 	tombstoneFile = "run.deleted"
 	runFile       = "run.json"

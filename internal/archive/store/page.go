@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"container/list"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -64,36 +65,60 @@ type page struct {
 	Number int64 `json:"number"` // names the folder: the second of its start, or one more than the page before
 	Extent       // of the chunks that are listed
 
-	MinGroup uint64 `json:"min_group"` // of all chunks
-	MaxGroup uint64 `json:"max_group"`
-	Chunks   int    `json:"chunks"`
-	Unlisted int    `json:"unlisted,omitempty"` // how many chunks, from the first on, retention has taken off the list
-	Deleted  int    `json:"deleted,omitempty"`  // and how many of those it has deleted
-	Open     bool   `json:"open,omitempty"`     // chunks are being added
-	Local    bool   `json:"local,omitempty"`    // not all of its files are in a bucket
+	MinGroup  uint64 `json:"min_group"` // of all chunks
+	MaxGroup  uint64 `json:"max_group"`
+	Chunks    int    `json:"chunks"`
+	Unlisted  int    `json:"-"`                  // how many chunks, from the first on, are off the list
+	Condemned int    `json:"unlisted,omitempty"` // how many of those cannot come back
+	Deleted   int    `json:"deleted,omitempty"`  // and how many of those have no file any more
+	Boot      int    `json:"boot,omitempty"`     // numbers the process that wrote it
+	Skew      int64  `json:"skew_ms,omitempty"`  // how far its dates are behind the clock
+	Open      bool   `json:"open,omitempty"`     // chunks are being added
+	Local     bool   `json:"local,omitempty"`    // not all of its files are in a bucket
 
 	chunks    []chunk.Summary // nil once the page is closed and its index is saved
 	writing   bool            // the last chunk is not sealed
 	uploading int             // files in the queue
-	doomed    []deadline      // the oldest first
+
+	hidden  Extent     // of the chunks that are unlisted, but not condemned
+	closed  int        // how many of the unlisted chunks are past their grace
+	closing []deadline // of the others, the oldest first
+	freeing int64      // bytes that are condemned, but not deleted
+	began   time.Time  // monotonic; zero = another process wrote the page
+	beganAt int64      // the run's clock then
 }
 
-// deadline says when the first chunks of a page are to be deleted.
-type deadline struct {
-	chunks int
-	bytes  int64 // of those that no earlier deadline has
-	at     time.Time
+// MarshalJSON stores hidden chunks like listed ones, so that hiding changes no file.
+func (p *page) MarshalJSON() ([]byte, error) {
+	type fields page
+	stored := fields(*p)
+	stored.Extent = p.kept()
+	return json.Marshal(stored)
+}
+
+// kept adds up the chunks that are listed or hidden.
+func (p *page) kept() Extent {
+	sum := p.hidden
+	sum.add(p.Extent)
+	return sum
+}
+
+// sealed is the number of chunks that take no more records.
+func (p *page) sealed() int {
+	if p.writing {
+		return p.Chunks - 1
+	}
+	return p.Chunks
 }
 
 // firstReadable is the index of the first chunk that readers get.
-func (p *page) firstReadable() int { return p.Deleted }
+func (p *page) firstReadable() int { return max(p.Condemned, p.closed) }
 
 // summarise sets the totals of the page.
 func (p *page) summarise(chunks []chunk.Summary) {
 	p.Chunks, p.MinGroup, p.MaxGroup = len(chunks), 1<<64-1, 0
-	p.Unlisted = min(max(p.Unlisted, 0), p.Chunks)
-	p.Deleted = min(max(p.Deleted, 0), p.Unlisted)
-	p.Extent = extentOf(chunks[p.Unlisted:])
+	p.Unlisted, p.Condemned, p.Deleted = min(p.Unlisted, p.Chunks), min(p.Condemned, p.Chunks), min(p.Deleted, p.Chunks)
+	p.hidden, p.Extent = extentOf(chunks[p.Condemned:p.Unlisted]), extentOf(chunks[p.Unlisted:])
 	for _, c := range chunks {
 		for _, s := range c.Spans {
 			p.MinGroup, p.MaxGroup = min(p.MinGroup, s.Group), max(p.MaxGroup, s.Group)
@@ -126,13 +151,21 @@ func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summar
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(chunks) != p.Chunks { // it was rebuilt from the chunks that were not deleted
-		p.Unlisted, p.Deleted, p.doomed = p.Unlisted-p.Deleted, 0, nil
+	if len(chunks) > p.Chunks { // the index is newer than the manifest
 		p.summarise(chunks)
 		t.file.dirty.Store(true)
 	}
-	use(chunks)
+	use(padded(chunks, p.Chunks))
 	return nil
+}
+
+// padded puts empty chunks in place of those that a rebuilt index lacks. Retention deletes from the front, so they go there.
+func padded(chunks []chunk.Summary, count int) []chunk.Summary {
+	if len(chunks) >= count {
+		return chunks
+	}
+	empty := chunk.Summary{Spans: []chunk.Span{{Group: 1<<64 - 1}}}
+	return append(slices.Repeat([]chunk.Summary{empty}, count-len(chunks)), chunks...)
 }
 
 // readIndex reads the index of a closed page, and rebuilds one that is missing or damaged.
@@ -150,7 +183,10 @@ func (t *Track) readIndex(ctx context.Context, p *page) ([]chunk.Summary, error)
 		return nil, fmt.Errorf("%s/%s: %w", key, indexFile, err)
 	}
 	chunks, rebuildErr := s.rebuild(ctx, key)
-	if rebuildErr == nil && len(chunks) > 0 { // else retention has just deleted the page
+	t.mu.Lock()
+	kept := p.Chunks - p.Condemned
+	t.mu.Unlock()
+	if rebuildErr == nil && kept > 0 && len(chunks) >= kept { // chunks that are missing may come back
 		s.log.Warn("index rebuilt", "file", key+"/"+indexFile, "err", err)
 		_ = s.writeFailed(t.run.writing(func() error { return s.saveIndex(key, chunks) })) // it is rebuilt again when it is needed
 	}

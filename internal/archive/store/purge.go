@@ -1,7 +1,9 @@
 package store
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"path"
 	"slices"
 	"time"
@@ -9,104 +11,90 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/chunk"
 )
 
-// purge deletes the chunks whose time has come, or with urgent all that are unlisted. Tracks and runs that have ended go with
-// their last chunk.
-func (r *Run) purge(ctx context.Context, urgent bool) {
-	s := r.store
+const (
+	// deleters is how many objects are deleted at a time. At 30 ms each, they keep up with 8,000 broadcasts of four tracks.
+	deleters = 32
+	// purgeTimeout bounds the removing in one pass of retention, so that a slow bucket does not delay the next decision.
+	purgeTimeout = time.Minute
+)
+
+// removeEach calls remove for several runs at a time. What purgeTimeout interrupts goes on in the next pass, which is due at once.
+func (s *Store) removeEach(ctx context.Context, runs []*Run, remove func(*Run, context.Context) error) {
+	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
+	defer cancel()
+	_ = inParallel(ctx, deleters, runs, func(r *Run) error {
+		s.deleteFailed(ctx, remove(r, ctx))
+		return nil // a failure costs no other run
+	})
+	if ctx.Err() != nil {
+		s.wake()
+	}
+}
+
+// purge removes the files of condemned chunks. Tracks and runs that have ended go with their last chunk.
+func (s *Store) purge(ctx context.Context) { s.removeEach(ctx, s.All(), (*Run).purge) }
+
+func (r *Run) purge(ctx context.Context) (err error) {
 	if r.Deleted() {
-		return
+		return nil
 	}
 	_ = r.Save() // the store logs its errors, and the next pass tries again
 	for _, t := range r.Tracks() {
-		err := t.purge(ctx, urgent)
-		if err == nil && t.spent() {
-			err = r.removeTrack(ctx, t)
-		}
-		if err != nil && ctx.Err() == nil {
-			_ = s.failed(&s.Counters.DeleteErrors, "archive cannot delete; will retry", err)
+		if err = cmp.Or(t.purge(ctx), err); t.spent() {
+			err = cmp.Or(r.removeTrack(ctx, t), err)
 		}
 	}
 	if r.spent() {
-		if err := s.removeRun(ctx, r); err != nil && ctx.Err() == nil {
-			_ = s.failed(&s.Counters.DeleteErrors, "archive cannot delete; will retry", err)
-		}
+		return r.store.removeRun(ctx, r)
 	}
+	return err
 }
 
-func (t *Track) purge(ctx context.Context, urgent bool) error {
-	now := time.Now()
-	due := make(map[*page]int) // how many of its first chunks
+func (t *Track) purge(ctx context.Context) (err error) {
 	t.mu.Lock()
-	for _, p := range t.state.Pages {
-		chunks := p.Deleted
-		if len(p.doomed) == 0 { // they were unlisted before a restart
-			chunks = p.Unlisted
-		}
-		for _, d := range p.doomed {
-			if urgent || !d.at.After(now) {
-				chunks = d.chunks
-			}
-		}
-		if chunks > p.Deleted || chunks == p.Chunks && !p.Open {
-			due[p] = chunks
-			t.file.dirty.Store(true)
-		}
-	}
+	due := slices.DeleteFunc(slices.Clone(t.state.Pages), func(p *page) bool { return p.Deleted == p.Condemned && !p.spent() })
 	t.mu.Unlock()
 	// The manifest goes first, so that a crash leaves nothing listed that is gone. On a full disk it has to follow instead.
 	_ = t.save()
-	for p, chunks := range due {
-		if err := t.delete(ctx, p, chunks); err != nil {
-			return err
-		}
+	for _, p := range due {
+		err = cmp.Or(err, t.delete(ctx, p))
 	}
 	_ = t.save()
+	return err
+}
+
+func (p *page) spent() bool { return p.Condemned == p.Chunks && !p.Open }
+
+// delete deletes the condemned chunks of a page, and the page with its last one.
+func (t *Track) delete(ctx context.Context, p *page) error {
+	s, key := t.run.store, t.pageKey(p)
+	t.mu.Lock()
+	whole := p.spent()
+	t.mu.Unlock()
+	if !whole {
+		return t.deleteChunks(ctx, p)
+	}
+	if err := errors.Join(s.files.root.RemoveAll(key), s.files.removeRemote(ctx, key)); err != nil {
+		return err
+	}
+	t.update(func() { t.state.Pages = slices.DeleteFunc(t.state.Pages, func(o *page) bool { return o == p }) })
 	return nil
 }
 
-// delete deletes the first chunks of a page, and the page with its last one.
-func (t *Track) delete(ctx context.Context, p *page, count int) error {
-	s, key := t.run.store, t.pageKey(p)
-	t.mu.Lock()
-	whole := count == p.Chunks && !p.Open
-	t.mu.Unlock()
-	if whole {
-		if err := s.files.root.RemoveAll(key); err != nil {
-			return err
+func (t *Track) deleteChunks(ctx context.Context, p *page) error {
+	var keys []string
+	err := t.withChunks(ctx, p, func(chunks []chunk.Summary) {
+		for _, c := range chunks[p.Deleted:p.Condemned] {
+			keys = append(keys, t.pageKey(p)+"/"+c.Name())
 		}
-		if err := s.files.removeRemote(ctx, key); err != nil {
-			return err
-		}
-	} else if err := t.deleteChunks(ctx, p, count); err != nil {
+	})
+	if err = errors.Join(err, t.run.store.files.remove(ctx, keys)); err != nil {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for len(p.doomed) > 0 && p.doomed[0].chunks <= count {
-		s.Counters.DeletedBytes.Add(uint64(p.doomed[0].bytes))
-		p.doomed = p.doomed[1:]
-	}
-	p.Deleted = min(count, p.Unlisted) // a restart may delete them again, which does no harm
-	if whole {
-		t.state.Pages = slices.DeleteFunc(t.state.Pages, func(o *page) bool { return o == p })
-		t.file.dirty.Store(true)
-	}
+	p.Deleted, p.freeing = p.Condemned, 0 // a restart may delete them again, which does no harm
 	return nil
-}
-
-func (t *Track) deleteChunks(ctx context.Context, p *page, count int) error {
-	var names []string
-	err := t.withChunks(ctx, p, func(chunks []chunk.Summary) {
-		for i := p.Deleted; i < min(count, p.Unlisted); i++ {
-			names = append(names, chunks[i].Name())
-		}
-	})
-	for _, name := range names {
-		if err == nil {
-			err = t.run.store.files.remove(ctx, t.pageKey(p)+"/"+name)
-		}
-	}
-	return err
 }
 
 // spent reports whether a track has ended and has nothing left.

@@ -112,7 +112,7 @@ func (s *Store) restoreTrack(ctx context.Context, key string) error {
 		if err != nil {
 			return err
 		}
-		p.Open, p.Unlisted, p.Deleted = true, p.Unlisted-p.Deleted, 0 // load adds it up and closes it
+		p.Open, p.Condemned, p.Deleted = true, 0, 0 // load adds it up and closes it
 	}
 	if data, err = json.Marshal(state); err != nil {
 		return err

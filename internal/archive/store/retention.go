@@ -1,192 +1,141 @@
 package store
 
 import (
-	"container/heap"
 	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/internal/archive/retention"
 )
 
-// Grace is how long a chunk can still be read after it has left the listings, for viewers who were told of it.
-const Grace = 2 * time.Minute
+const (
+	// Grace is how long a chunk can still be read after it has left the listings, for viewers who were told of it.
+	Grace = 2 * time.Minute
+	// indexTimeout bounds how long one decision waits for indexes in the bucket.
+	indexTimeout = 15 * time.Second
+)
 
-// Limits say how much is kept. Zero: no limit.
-type Limits struct {
-	Age   time.Duration
-	Bytes int64
+type (
+	// Limits say how much is kept.
+	Limits = retention.Limits
+	// Policy says what a store keeps. MinFree has no effect with a bucket: the disk then has only the newest chunks.
+	Policy = retention.Policy
+)
+
+// retainer is what retention keeps between passes. It belongs to the goroutine that calls Retain.
+type retainer struct {
+	history  retention.History
+	observed time.Time // monotonic; zero before the first pass
+	warned   map[cause]time.Time
+	filling  time.Time // of the last warning about the disk
 }
 
-// Policy says what a store keeps. Whichever limit is reached, the oldest chunks within its reach go first.
-type Policy struct {
-	Limits
-	// MinFree is the space to leave on the disk, in bytes. It has no effect with a bucket: the disk then has only the newest chunks.
-	MinFree int64
-	// Account returns the limits of an [Account], which apply as well; nil = none.
-	Account func(account string) Limits
-}
-
-// Retain applies a policy once: it unlists what is beyond the limits, and deletes what was unlisted [Grace] ago. With less than half
-// of MinFree left, it deletes at once. One goroutine calls it at a time. Errors are logged and counted, and the next call tries again.
-func (s *Store) Retain(ctx context.Context, p Policy) {
+// Retain applies a policy once, and removes the files of what is deleted. One goroutine calls it at a time. Errors are logged and
+// counted, and the next call tries again. It returns the runs that have hidden chunks back.
+func (s *Store) Retain(ctx context.Context, p Policy) (relisted []*Run) {
+	relisted = s.Apply(ctx, p)
 	s.eraseDeleted(ctx)
-	defer s.saveID()
-	runs := s.All()
-	var all []*Track
-	accounts := make(map[string][]*Track)
-	for _, r := range runs {
-		tracks, account := r.Tracks(), Account(r.Broadcast)
-		all, accounts[account] = append(all, tracks...), append(accounts[account], tracks...)
+	s.purge(ctx)
+	s.saveID()
+	return relisted
+}
+
+// Apply is Retain without removing files. What is hidden is not stored, so call it before the first reader comes.
+func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
+	ctx, cancel := context.WithTimeout(ctx, indexTimeout)
+	defer cancel()
+	first := s.retainer.observed.IsZero()
+	if first && s.files.bucket == nil { // what the last process left undone is no lack of space
+		s.eraseDeleted(ctx)
+		s.purge(ctx)
 	}
-	for account, tracks := range accounts {
-		var own Limits
-		if p.Account != nil {
-			own = p.Account(account)
-		}
-		for _, t := range tracks {
-			t.expire(ctx, p.Age)
-			t.expire(ctx, own.Age)
-		}
-		shrinkTo(ctx, tracks, own.Bytes)
+	plan := s.plan(ctx, p)
+	s.saveHistory()
+	grace, reserve := Grace, plan.terms.Reserve(plan.disk)
+	if plan.disk.Size > 0 && plan.disk.Free < reserve/2 {
+		grace = 0
 	}
-	shrinkTo(ctx, all, p.Bytes)
-	urgent := false
-	if free, _, err := s.Space(); err == nil && free < p.MinFree && s.files.bucket == nil {
-		urgent = free < p.MinFree/2
-		for _, t := range all {
-			free += t.doomedBytes()
+	deleted, restored := make(tally), int64(0)
+	for i, stock := range plan.stocks {
+		v := plan.verdicts[i]
+		back, gone := stock.carryOut(ctx, v, grace, first)
+		deleted.add(stock.Account, v.Delete, 0, gone)
+		if back > 0 {
+			restored, relisted = restored+back, append(relisted, stock.track.run)
 		}
-		shrink(ctx, all, p.MinFree-free)
 	}
-	for _, r := range runs {
-		r.purge(ctx, urgent)
+	for _, e := range deleted.effects() {
+		s.logDeletion(e)
+	}
+	if restored > 0 {
+		s.log.Info("hidden recordings are listed again", "bytes", restored)
+	}
+	s.Counters.Reserve.Store(reserve)
+	s.warnOfHold(plan.held(), plan.terms)
+	s.warnOfDisk(p.MinFree)
+	return slices.Compact(relisted)
+}
+
+// plan is a decision about all tracks.
+type plan struct {
+	terms    retention.Terms
+	disk     retention.Disk
+	stocks   []*stock
+	verdicts []retention.Verdict // one for each of stocks
+}
+
+func (s *Store) plan(ctx context.Context, policy Policy) (p plan) {
+	r, now := &s.retainer, time.Now()
+	if r.observed.IsZero() {
+		r.observed = now
+	}
+	p.terms = r.history.Observe(s.clock().UnixMilli(), now.Sub(r.observed), policy)
+	r.observed = now
+	var tracks []retention.Track
+	var freeing int64
+	for _, run := range s.All() {
+		for _, t := range run.Tracks() {
+			stock := t.takeStock(ctx, now, p.terms)
+			p.stocks, tracks, freeing = append(p.stocks, stock), append(tracks, stock.Track), freeing+stock.freeing
+		}
+	}
+	if free, size, err := s.Space(); err == nil && s.files.bucket == nil {
+		p.disk = retention.Disk{Free: free + freeing + s.erasingBytes(), Size: size}
+	}
+	p.verdicts = retention.Decide(p.terms, p.disk, tracks)
+	return p
+}
+
+// held adds up what is hidden and not yet to be deleted.
+func (p plan) held() tally {
+	held := make(tally)
+	for i, v := range p.verdicts {
+		held.add(p.stocks[i].Account, v.Hide, v.Delete.Bytes, v.Hide.Bytes)
+	}
+	return held
+}
+
+// loadHistory reads the limits of earlier processes. Recordings without a history may have been kept under any.
+func (s *Store) loadHistory() {
+	err := s.readManifest(historyFile, &s.retainer.history)
+	missing := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !missing {
+		s.log.Warn("history of retention cannot be read; holding all limits", "err", err)
+	}
+	if len(s.retainer.history.All.Age) == 0 && len(s.All()) > 0 || err != nil && !missing {
+		s.retainer.history = retention.Unknown()
 	}
 }
 
-// oldest returns the first page with a listed chunk that is sealed; nil = none.
-func (t *Track) oldest() (*page, Extent) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, p := range t.state.Pages {
-		if p.Unlisted < p.sealed() {
-			return p, p.Extent
-		}
+func (s *Store) saveHistory() {
+	data, err := json.Marshal(s.retainer.history)
+	if err == nil {
+		err = s.files.replace(historyFile, data)
 	}
-	return nil, Extent{}
-}
-
-// sealed is the number of chunks that take no more records.
-func (p *page) sealed() int {
-	if p.writing {
-		return p.Chunks - 1
+	if s.writeFailed(err) != nil {
+		_ = s.files.root.Remove(historyFile) // an outdated history could cut a hold short; a missing one only prolongs it
 	}
-	return p.Chunks
-}
-
-// expire unlists the chunks that are older than age; 0 = none.
-func (t *Track) expire(ctx context.Context, age time.Duration) {
-	if age <= 0 {
-		return
-	}
-	limit := t.run.now() - age.Milliseconds()
-	for p, e := t.oldest(); p != nil && e.First < limit; {
-		t.unlist(ctx, p, func(c *chunk.Summary) bool { return c.Last < limit })
-		next, nextExtent := t.oldest()
-		if next == p {
-			return
-		}
-		p, e = next, nextExtent
-	}
-}
-
-// unlist takes the oldest chunks of a page off the list, as long as goes is true of them. It returns their size.
-func (t *Track) unlist(ctx context.Context, p *page, goes func(*chunk.Summary) bool) (bytes int64) {
-	t.run.pinZero()
-	_ = t.withChunks(ctx, p, func(chunks []chunk.Summary) { // after an error the page stays for now
-		for p.Unlisted < p.sealed() && goes(&chunks[p.Unlisted]) {
-			bytes += int64(chunks[p.Unlisted].Size)
-			p.Unlisted++
-		}
-		if bytes > 0 {
-			p.Extent = extentOf(chunks[p.Unlisted:])
-			p.doomed = append(p.doomed, deadline{p.Unlisted, bytes, time.Now().Add(Grace)})
-			t.changed.Open()
-		}
-	})
-	return bytes
-}
-
-// doomedBytes is the size of the chunks that wait to be deleted.
-func (t *Track) doomedBytes() (bytes int64) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, p := range t.state.Pages {
-		for _, d := range p.doomed {
-			bytes += d.bytes
-		}
-	}
-	return bytes
-}
-
-// shrinkTo unlists the oldest chunks of the tracks until they have at most limit bytes; 0 = no limit.
-func shrinkTo(ctx context.Context, tracks []*Track, limit int64) {
-	if limit <= 0 {
-		return
-	}
-	excess := -limit
-	for _, t := range tracks {
-		excess += t.Extent().Bytes
-	}
-	shrink(ctx, tracks, excess)
-}
-
-// shrink unlists the oldest chunks of the tracks, until those have excess bytes.
-func shrink(ctx context.Context, tracks []*Track, excess int64) {
-	if excess <= 0 {
-		return
-	}
-	var queue oldestFirst
-	push := func(t *Track) {
-		if p, e := t.oldest(); p != nil {
-			heap.Push(&queue, candidate{t, p, e.First})
-		}
-	}
-	for _, t := range tracks {
-		push(t)
-	}
-	for excess > 0 && len(queue) > 0 && ctx.Err() == nil {
-		next, taken := heap.Pop(&queue).(candidate), 0
-		next.track.unlist(ctx, next.page, func(c *chunk.Summary) bool {
-			if excess <= 0 || taken > 0 && len(queue) > 0 && c.Spans[0].Arrival > queue[0].first {
-				return false
-			}
-			excess -= int64(c.Size)
-			taken++
-			return true
-		})
-		if taken > 0 {
-			push(next.track)
-		}
-	}
-}
-
-// candidate is the oldest listed page of a track, with the first arrival in it.
-type candidate struct {
-	track *Track
-	page  *page
-	first int64
-}
-
-// oldestFirst is a heap.
-type oldestFirst []candidate
-
-func (q oldestFirst) Len() int           { return len(q) }
-func (q oldestFirst) Less(i, j int) bool { return q[i].first < q[j].first }
-func (q oldestFirst) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q *oldestFirst) Push(c any)        { *q = append(*q, c.(candidate)) }
-
-func (q *oldestFirst) Pop() any {
-	last := (*q)[len(*q)-1]
-	*q = (*q)[:len(*q)-1]
-	return last
 }

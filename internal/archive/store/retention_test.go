@@ -14,8 +14,9 @@ func TestRetentionByAge(t *testing.T) {
 		dir := t.TempDir()
 		s, _ := open(t, dir, Options{})
 		w := video(t, s, "cam", "run")
-		record(t, w, 10, 20, time.Minute)
 		policy := Policy{Limits: Limits{Age: 5*time.Minute + time.Second}}
+		s.Apply(t.Context(), policy)
+		record(t, w, 10, 20, time.Minute)
 		s.Retain(t.Context(), policy)
 		expectGroups(t, w.Track, 15, 20)
 		if stored(t, w.Track, 10) != 2 {
@@ -28,6 +29,7 @@ func TestRetentionByAge(t *testing.T) {
 		}
 
 		again, _ := open(t, crashed(t, dir), Options{})
+		again.Apply(t.Context(), policy)
 		expectGroups(t, again.Run("cam", "").Track("video"), 17, 20)
 		if zero := again.Run("cam", "").Zero(); zero != 10*time.Second {
 			t.Errorf("positions count from %v", zero)
@@ -53,7 +55,7 @@ func TestRetentionByBytes(t *testing.T) {
 		record(t, a1, 100, 104, time.Minute)
 		record(t, a2, 100, 104, time.Minute)
 		size := b.Extent().Bytes / 4 // of each chunk
-		policy := Policy{Account: func(account string) Limits { return map[string]Limits{"a": {Bytes: 3 * size}}[account] }}
+		policy := Policy{Accounts: map[string]Limits{"a": {Bytes: 3 * size}}}
 		s.Retain(t.Context(), policy)
 		expectGroups(t, a1.Track, 0, 0)
 		expectGroups(t, a2.Track, 101, 104)
@@ -115,7 +117,7 @@ func TestManyChunks(t *testing.T) {
 		if e, reads := track.Extent(), s.Counters.IndexReads.Load(); e.Groups > int(chunks-10) || e.Groups < int(chunks-30) || reads > 2 {
 			t.Errorf("retention leaves %d groups, and reads %d indexes", e.Groups, reads)
 		}
-		if log.String() != "" {
+		if log.Count("\n") != log.Count("recording deleted") {
 			t.Errorf("log:\n%s", log)
 		}
 	})

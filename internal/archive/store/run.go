@@ -151,6 +151,18 @@ func (r *Run) Extent() (sum Extent) {
 	return sum
 }
 
+// Size returns the bytes that are stored, hidden or not.
+func (r *Run) Size() (bytes int64) {
+	for _, t := range r.Tracks() {
+		t.mu.Lock()
+		for _, p := range t.state.Pages {
+			bytes += p.kept().Bytes
+		}
+		t.mu.Unlock()
+	}
+	return bytes
+}
+
 // Span returns the first and the last timestamp of the audio and video that is listed; ok is false if there is none.
 func (r *Run) Span() (from, to time.Duration, ok bool) {
 	from = moq.Unlimited

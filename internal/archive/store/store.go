@@ -16,6 +16,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -42,6 +43,8 @@ type Options struct {
 	Clock func() time.Time
 	// Sync makes a file durable; nil = [os.File.Sync].
 	Sync func(*os.File) error
+	// Space returns the free bytes of the disk, and its size; nil = ask the file system.
+	Space func() (free, total int64, err error)
 }
 
 // Counters count what a store has done since it was opened.
@@ -51,26 +54,33 @@ type Counters struct {
 	Reads, ReadBytes atomic.Uint64 // of chunks
 	IndexReads       atomic.Uint64
 	DeletedBytes     atomic.Uint64
+	EvictedBytes     atomic.Uint64 // deleted because the disk was full
 	Uploads          atomic.Uint64
 
 	WriteErrors, ReadErrors, UploadErrors, DeleteErrors atomic.Uint64
+
+	// Hidden and Reserve are of the last pass of retention: the bytes on hold, and the free space below which the disk is full.
+	Hidden, Reserve atomic.Int64
 }
 
 // Store is an archive's folder. It is safe for concurrent use.
 type Store struct {
 	Counters Counters
 
-	files   files
-	lock    *os.File
-	log     *slog.Logger
-	clock   func() time.Time
-	indexes indexCache
-	uploads uploadQueue
-	repeats throttle.Lines
-	layout  semaphore // held while runs and tracks are created, reopened or removed
-	id      string
-	idFile  manifest
-	duec    chan struct{}
+	files    files
+	lock     *os.File
+	log      *slog.Logger
+	clock    func() time.Time
+	space    func() (free, total int64, err error)
+	boot     int // higher than that of any page from an earlier process
+	retainer retainer
+	indexes  indexCache
+	uploads  uploadQueue
+	repeats  throttle.Lines
+	layout   semaphore // held while runs and tracks are created, reopened or removed
+	id       string
+	idFile   manifest
+	duec     chan struct{}
 
 	mu      sync.Mutex
 	erasing map[string]*Run   // by key: deleted on purpose, with files left
@@ -87,9 +97,13 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		files: files{root, opts.Bucket, opts.Sync}, log: opts.Log, clock: opts.Clock,
+		files: files{root: root, bucket: opts.Bucket, sync: opts.Sync, deleting: make(semaphore, deleters)}, log: opts.Log, clock: opts.Clock,
+		space: opts.Space, retainer: retainer{warned: make(map[cause]time.Time)},
 		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), runs: make(map[string][]*Run),
 		erasing: make(map[string]*Run), duec: make(chan struct{}, 1),
+	}
+	if s.space == nil {
+		s.space = func() (int64, int64, error) { return diskSpace(s.lock) }
 	}
 	if s.clock == nil {
 		s.clock = time.Now
@@ -151,7 +165,20 @@ func (s *Store) Close() error {
 }
 
 // Space returns the free bytes of the disk, and its size.
-func (s *Store) Space() (free, total int64, err error) { return diskSpace(s.lock) }
+func (s *Store) Space() (free, total int64, err error) { return s.space() }
+
+// DiskSize returns the size of the file system on which dir lies or would be created; 0 = unknown.
+func DiskSize(dir string) int64 {
+	f, err := os.Open(dir)
+	if above := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && above != dir {
+		return DiskSize(above)
+	} else if err != nil {
+		return 0
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	_, size, _ := diskSpace(f)
+	return size
+}
 
 // SaveRules keeps what the control API has said, for a start at which it does not answer.
 func (s *Store) SaveRules(doc []byte) error { return s.writeFailed(s.files.replace(rulesFile, doc)) }

@@ -72,7 +72,7 @@ func TestMachineIsLost(t *testing.T) {
 		expectGroups(t, w.Track, 0, 30)
 
 		policy := Policy{Limits: Limits{Age: time.Minute}}
-		for _, down := range []bool{false, true, false} {
+		for _, down := range []bool{true, true, false} {
 			time.Sleep(time.Hour)
 			bucket.setDown(down)
 			s.Retain(t.Context(), policy)

@@ -26,11 +26,10 @@ type Writer struct {
 
 	lock       semaphore // guards what follows
 	page       *page     // nil = none is open
-	pageBegan  int64
-	queued     int      // chunks of the page that were handed to the uploader
-	file       *os.File // of the page's last chunk; nil = that is sealed
-	size       int64    // of file
-	began      int64    // arrival of the file's first record
+	queued     int       // chunks of the page that were handed to the uploader
+	file       *os.File  // of the page's last chunk; nil = that is sealed
+	size       int64     // of file
+	began      int64     // arrival of the file's first record
 	unsynced   bool
 	buffer     []byte
 	unfinished map[uint64]int // frames of the groups that Resume has returned and that have not ended
@@ -134,13 +133,14 @@ func (w *Writer) create(r chunk.Record) error {
 	}
 	if w.page == nil {
 		p := &page{Number: r.Arrival / 1000, MinGroup: r.Group, Open: true, Local: true, chunks: []chunk.Summary{}}
+		p.Boot, p.began, p.beganAt = w.run.store.boot, time.Now(), w.run.now()
 		w.update(func() {
 			if pages := w.state.Pages; len(pages) > 0 {
 				p.Number = max(p.Number, pages[len(pages)-1].Number+1)
 			}
 			w.state.Pages = append(w.state.Pages, p)
 		})
-		w.page, w.pageBegan, w.queued = p, r.Arrival, 0
+		w.page, w.queued = p, 0
 	}
 	key := w.pageKey(w.page)
 	if err := files.makeFolder(key); err != nil {
@@ -212,7 +212,7 @@ func (w *Writer) advance() error {
 		err = w.run.store.files.sync(w.file)
 	}
 	if w.file == nil && w.page != nil {
-		if now-w.pageBegan >= pageTime.Milliseconds() {
+		if now-w.page.beganAt >= pageTime.Milliseconds() {
 			err = errors.Join(err, w.closePage())
 		} else if err == nil {
 			err = w.savePage() // in case that has failed before

@@ -1,0 +1,27 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestCheckRefusesAbsurdRetention(t *testing.T) {
+	for setting, want := range map[string]string{
+		`bytes = 500`: "less than one chunk", `min_free = "50000TB"`: "at most 90% of the disk", `bytes = "500GB"`: "is valid",
+	} {
+		dir := t.TempDir()
+		file := filepath.Join(dir, "archive.toml")
+		doc := fmt.Sprintf("folder = %q\nconnect.urls = ['https://127.0.0.1:1/']\nretention.%s\n", filepath.Join(dir, "new"), setting)
+		if err := os.WriteFile(file, []byte(doc), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		s, _ := serviceOf(t.Context(), file)
+		if status := s.check(t.Context(), []string{file}, streams{out: &out, err: &out}); !strings.Contains(out.String(), want) || (status == exitOK) != (want == "is valid") {
+			t.Errorf("%s: status %d, want %q:\n%s", setting, status, want, &out)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package archive
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/config"
+)
+
+func TestAbsurdLimitIsNotApplied(t *testing.T) {
+	for key, absurd := range map[string]conf.Retention{
+		"retention.bytes": {Bytes: 500}, "retention.account_bytes": {AccountBytes: 500}, "retention.min_free": {MinFree: config.Amount{Bytes: 1 << 60}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t)
+			r.cfg.Retention = absurd
+			if err := r.Reload(r.cfg); err == nil || !strings.Contains(err.Error(), key) {
+				t.Errorf("reload of %s: %v", key, err)
+			}
+			r.stop()
+			r.start()
+			if p := r.policy(); p.Bytes+p.Account.Bytes > 0 || p.MinFree > r.diskSize()/10 || r.log.Count("key="+key) != 1 {
+				t.Errorf("a start with %s applies %+v", key, p)
+			}
+		})
+	}
+}
+
+func TestVanishedLimitOnlyHides(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(c *conf.Config) { c.Retention.AccountAge = time.Minute })
+		expect := func(accounts map[string]apitypes.Retention, listed int) {
+			t.Helper()
+			r.rules.Store(newRules(apitypes.RecordingRules{Accounts: accounts}))
+			r.rulesChanged()
+			if time.Sleep(5 * time.Minute); len(r.recordings()) != listed {
+				t.Fatalf("listed %+v, want %d", r.recordings(), listed)
+			}
+		}
+		own := map[string]apitypes.Retention{"a": {MaxAgeS: new(int64(3600))}}
+		expect(own, 0)
+		p := r.publish("a/cam", "a", "run1")
+		p.send(3 * time.Second)
+		p.end()
+		expect(own, 1)
+		expect(nil, 0)
+		r.kill()
+		if r.start(); len(r.recordings()) > 0 {
+			t.Error("a restart lists what was hidden")
+		}
+		expect(nil, 0)
+		expect(own, 1)
+		r.expectWhole(r.only().Path, p)
+	})
+}
