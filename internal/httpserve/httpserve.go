@@ -32,7 +32,9 @@ func (p Port) Listen(ctx context.Context, log *slog.Logger) (net.Listener, error
 	if p.Addr == "" {
 		return nil, nil
 	}
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", string(p.Addr))
+	lc := net.ListenConfig{Control: limitUnsent}
+	lc.SetMultipathTCP(false) // Go's default for listeners, whose connections may not take that option
+	l, err := lc.Listen(ctx, "tcp", string(p.Addr))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.Key, err)
 	}
