@@ -26,29 +26,55 @@ func (t *Track) locate(ctx context.Context, group uint64) (parts []part, more <-
 	if _, ok := t.pending[group]; ok {
 		more = t.changed.Next()
 	}
+	t.mu.Unlock()
+	parts, err = t.parts(ctx, group, group)
+	return parts, more, err
+}
+
+// parts returns those of the groups from first to last, in the order of their chunks.
+func (t *Track) parts(ctx context.Context, first, last uint64) (parts []part, err error) {
+	t.mu.Lock()
 	var pages []*page
 	for _, p := range t.state.Pages {
-		if p.MinGroup <= group && group <= p.MaxGroup && p.firstReadable() < p.Chunks {
+		if p.MinGroup <= last && first <= p.MaxGroup && p.firstReadable() < p.Chunks {
 			pages = append(pages, p)
 		}
 	}
 	t.mu.Unlock()
 	if t.run.Deleted() {
-		return nil, nil, errReadDeleted
+		return nil, errReadDeleted
 	}
 	for _, p := range pages {
 		err := t.withChunks(ctx, p, func(chunks []chunk.Summary) {
 			for _, c := range chunks[p.firstReadable():] {
-				if i := slices.IndexFunc(c.Spans, func(s chunk.Span) bool { return s.Group == group }); i >= 0 {
-					parts = append(parts, part{c.Spans[i], t.pageKey(p) + "/" + c.Name()})
+				key := ""
+				for _, s := range c.Spans {
+					if s.Group < first || s.Group > last {
+						continue
+					}
+					if key == "" {
+						key = t.pageKey(p) + "/" + c.Name()
+					}
+					parts = append(parts, part{s, key})
 				}
 			}
 		})
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
-	return parts, more, nil
+	return parts, nil
+}
+
+// readChunk reads the bytes of a chunk from offset up to end, or as many as it has.
+func (t *Track) readChunk(ctx context.Context, key string, offset, end uint32) ([]byte, error) {
+	s := t.run.store
+	data, err := s.files.read(ctx, key, int64(offset), int64(end-offset))
+	if err == nil {
+		s.Counters.Reads.Add(1)
+		s.Counters.ReadBytes.Add(uint64(len(data)))
+	}
+	return data, err
 }
 
 // Frames yields the frames of a group from an index on, and waits for more while the group is being recorded. A group that was
@@ -144,13 +170,10 @@ func (c *cursor) read(ctx context.Context, p part) error {
 		}
 		defer release()
 	}
-	s := c.track.run.store
-	data, err := s.files.read(ctx, p.key, int64(p.Offset), int64(p.End-p.Offset))
+	data, err := c.track.readChunk(ctx, p.key, p.Offset, p.End)
 	if err != nil {
 		return c.track.partFailed(ctx, p, err)
 	}
-	s.Counters.Reads.Add(1)
-	s.Counters.ReadBytes.Add(uint64(len(data)))
 	c.key, c.offset = p.key, p.End
 	for c.next < end {
 		if c.track.run.Deleted() {
