@@ -26,6 +26,7 @@ type clip struct {
 	archive *archiveClient
 	query   url.Values
 	output  string
+	partial bool
 }
 
 func newClip() *clip {
@@ -43,6 +44,7 @@ func newClip() *clip {
 			return nil
 		})
 	}
+	f.BoolVar(&c.partial, "partial", false, "leave out what is missing or damaged in the archive, instead of failing")
 	f.StringVar(&c.output, "output", "", "write to `FILE`, or with - to standard output; -o for short")
 	return c
 }
@@ -61,6 +63,9 @@ func (c *clip) parse(args []string) error {
 }
 
 func (c *clip) run(ctx context.Context, std streams) error {
+	if c.partial {
+		c.query.Set("partial", "1")
+	}
 	for part, next := 1, c.archive.address("clip", c.query); next != nil; part++ {
 		name := c.output
 		if part > 1 {
@@ -102,6 +107,9 @@ func (c *clip) save(ctx context.Context, from *url.URL, name string, std streams
 	}
 	_, _ = fmt.Fprintln(std.err, text.Printable(fmt.Sprintf("%s: %s, run %s from %s s to %s s",
 		name, traffic(&size), res.Header.Get("Moqmesh-Run"), res.Header.Get("Moqmesh-From"), res.Header.Get("Moqmesh-To"))))
+	if missing := res.Header.Get("Moqmesh-Missing"); missing != "" {
+		_, _ = fmt.Fprintln(std.err, text.Printable(name+" lacks these seconds, which are missing or damaged in the archive: "+missing))
+	}
 	query, _, ok := strings.Cut(strings.TrimPrefix(res.Header.Get("Link"), "<?"), `>; rel="next"`)
 	if !ok || query == from.RawQuery {
 		return nil, nil

@@ -1,31 +1,51 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/archive/clip"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
 
 const (
-	// maxCutting bounds the clips that are being cut. Each reads its whole span, and the longest takes 300 MB.
+	// maxCutting bounds the clips that one account has cut at a time.
 	maxCutting = 8
-	// A clip is kept this long after it was last asked for, and all together take at most this much memory.
-	clipLife, clipMemory = time.Minute, 128 << 20
-	// maxClips bounds their number.
-	maxClips = 1000
+	// clipLife is how long a clip is kept after its last request.
+	clipLife = time.Minute
+	// minClipMemory is the least that a clip counts for, which bounds their number.
+	minClipMemory = 64 << 10
 )
 
-var errBusy = errors.New("too many clips are being cut")
+var (
+	errCuts      = fmt.Errorf("this account has %d clips being cut already", maxCutting)
+	errDownloads = errors.New("too many clips are being sent, and this account has its share")
+	errMemory    = errors.New("the memory for clips is in use, and this account has its share")
+	errEvicted   = errors.New("the archive is full, and this account had more than its share")
+)
 
-// clipCache cuts each clip once for all requests that want it at about the same time. The zero value is ready.
+// clipCache cuts each clip once for all requests that want it at about the same time, and has the limits of those requests.
 type clipCache struct {
-	mu      sync.Mutex
+	buffers   *clip.Buffers
+	memory    *quota.Quota // of cuts, clips and downloads
+	downloads *quota.Quota
+
+	mu      sync.Mutex // guards what follows, and the entries
 	clips   map[clipKey]*cachedClip
-	cutting int
+	idle    *share.Pool[*cachedClip] // the clips without users, which give way before anything else does
+	cutting map[string]int           // by account
+}
+
+// init prepares the cache for so many bytes in all.
+func (c *clipCache) init(memory int64) {
+	c.buffers, c.memory, c.downloads = clip.NewBuffers(memory/4), quota.New(memory-memory/4), quota.New(maxDownloads)
+	c.clips, c.idle, c.cutting = make(map[clipKey]*cachedClip), share.New[*cachedClip](c.memory.Limit()), make(map[string]int)
 }
 
 type clipKey struct {
@@ -46,71 +66,161 @@ func keyOf(run *store.Run, req clip.Request) clipKey {
 }
 
 type cachedClip struct {
-	done chan struct{} // is closed when the rest is set
-	clip *clip.Clip    // nil = it has failed
-	used time.Time
+	key     clipKey
+	account string
+	lease   *quota.Lease
+	held    context.Context // ends when the lease is evicted
+	size    int64           // of the lease
+
+	done   chan struct{} // is closed when clip or err is set
+	clip   *clip.Clip
+	err    error // nil without a clip: the request that was cutting it has ended
+	users  int
+	expiry *time.Timer // nil = it has never been idle
 }
 
-func (c *clipCache) get(ctx context.Context, run *store.Run, req clip.Request) (*clip.Clip, error) {
+// get returns the entry of a clip that is cut. The caller must call put.
+func (c *clipCache) get(ctx context.Context, run *store.Run, req clip.Request) (*cachedClip, error) {
 	key := keyOf(run, req)
 	for {
-		entry, ours := c.claim(time.Now(), key)
-		if entry == nil {
-			return nil, errBusy
+		e, ours, err := c.claim(key)
+		if err != nil {
+			return nil, err
 		}
 		if ours {
-			cut, err := clip.Cut(ctx, run, req)
-			c.settle(time.Now(), key, entry, cut)
-			return cut, err
+			c.cut(ctx, e)
 		}
 		select {
-		case <-entry.done:
-			if entry.clip != nil { // else its client may just have left
-				return entry.clip, nil
+		case <-e.done:
+			if err = e.err; run.Deleted() {
+				err = store.ErrDeleted
+			} else if e.clip != nil {
+				return e, nil
 			}
 		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+		}
+		c.put(e)
+		if err = cmp.Or(context.Cause(ctx), err); err != nil {
+			return nil, err
 		}
 	}
 }
 
-// claim returns the entry of a clip; nil = too many are being cut. ours: the caller has to cut it, and call settle.
-func (c *clipCache) claim(now time.Time, key clipKey) (entry *cachedClip, ours bool) {
+// claim adds a user to the entry of a clip. ours: the caller has to cut it.
+func (c *clipCache) claim(key clipKey) (e *cachedClip, ours bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if entry = c.clips[key]; entry != nil && (entry.clip == nil || now.Sub(entry.used) < clipLife) {
-		entry.used = now
-		return entry, false
+	if e = c.clips[key]; e != nil && e.held.Err() == nil {
+		e.users++
+		c.idle.Release(e)
+		return e, false, nil
 	}
-	if c.cutting == maxCutting {
-		return nil, false
+	account := share.Account(key.run.Broadcast)
+	if c.cutting[account] == maxCutting {
+		return nil, false, errCuts
 	}
-	if c.clips == nil {
-		c.clips = make(map[clipKey]*cachedClip)
-	}
-	c.cutting++
-	c.clips[key] = &cachedClip{done: make(chan struct{})}
-	return c.clips[key], true
+	c.cutting[account]++
+	held, evict := context.WithCancel(context.Background())
+	c.clips[key] = &cachedClip{key: key, account: account, lease: c.memory.Lease(account, evict), held: held, done: make(chan struct{}), users: 1}
+	return c.clips[key], true, nil
 }
 
-func (c *clipCache) settle(now time.Time, key clipKey, entry *cachedClip, cut *clip.Clip) {
+func (c *clipCache) cut(ctx context.Context, e *cachedClip) {
+	cutting, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	defer context.AfterFunc(e.held, func() { stop(errEvicted) })()
+	cut, err := clip.Cut(cutting, e.key.run, e.key.req, c.buffers, func(total int64) error { return c.resize(e, total) })
+	if err == nil {
+		if err = c.resize(e, max(cut.Memory(), minClipMemory)); err != nil {
+			cut.Close()
+		}
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.cutting--
-	entry.clip, entry.used = cut, now
-	close(entry.done)
-	if cut == nil {
-		delete(c.clips, key)
+	if c.cutting[e.account]--; c.cutting[e.account] == 0 {
+		delete(c.cutting, e.account)
+	}
+	if err == nil {
+		e.clip = cut
+	} else if c.forgetLocked(e); ctx.Err() == nil {
+		e.err = err
+	}
+	close(e.done)
+}
+
+// resize sets the memory of a clip that is being cut.
+func (c *clipCache) resize(e *cachedClip, total int64) error {
+	if total > c.memory.Limit() {
+		return fmt.Errorf("%w with this archive's clips.memory", clip.ErrTooLong)
+	}
+	err := c.reserve(e.lease, total-e.size)
+	e.size = total
+	return err
+}
+
+// reserve adds memory to a lease.
+func (c *clipCache) reserve(l *quota.Lease, bytes int64) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	free := c.memory.Limit() - c.memory.Used()
+	c.dropLocked(c.idle.SetLimit(c.idle.Used() + free - bytes)...)
+	c.idle.SetLimit(c.memory.Limit())
+	if !l.Take(bytes) {
+		return errMemory
+	}
+	return nil
+}
+
+// put ends a use of an entry.
+func (c *clipCache) put(e *cachedClip) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e.users--; e.users > 0 {
 		return
 	}
-	memory := cut.Memory()
-	for k, other := range c.clips {
-		if other == entry || other.clip == nil {
-			continue
+	if c.clips[e.key] != e || e.held.Err() != nil || e.key.run.Deleted() {
+		c.dropLocked(e)
+		return
+	}
+	if e.expiry == nil {
+		e.expiry = time.AfterFunc(clipLife, func() { c.expire(e) })
+	}
+	e.expiry.Reset(clipLife)
+	c.dropLocked(c.idle.Put(e.account, e, e.size)...)
+}
+
+func (c *clipCache) expire(e *cachedClip) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.idle.Has(e) {
+		c.dropLocked(e)
+	}
+}
+
+// forget has the next request cut a clip anew.
+func (c *clipCache) forget(e *cachedClip) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forgetLocked(e)
+}
+
+func (c *clipCache) forgetLocked(e *cachedClip) {
+	if c.clips[e.key] == e {
+		delete(c.clips, e.key)
+	}
+}
+
+// dropLocked frees entries that have no users.
+func (c *clipCache) dropLocked(entries ...*cachedClip) {
+	for _, e := range entries {
+		c.forgetLocked(e)
+		c.idle.Release(e)
+		e.lease.Release()
+		if e.expiry != nil {
+			e.expiry.Stop()
 		}
-		if memory += other.clip.Memory(); now.Sub(other.used) >= clipLife || memory > clipMemory || len(c.clips) > maxClips {
-			memory -= other.clip.Memory()
-			delete(c.clips, k)
+		if e.clip != nil {
+			e.clip.Close()
 		}
 	}
 }

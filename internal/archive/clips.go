@@ -1,10 +1,10 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"mime"
 	"net/http"
 	"net/url"
@@ -16,17 +16,14 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/clip"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/moq"
 )
-
-// maxDownloads bounds the clips that are being sent. Each keeps a group in memory.
-const maxDownloads = 256
 
 // clipQuery is the query of a request for a clip.
 type clipQuery struct {
 	url.Values
 	from, to clip.Position
+	partial  bool
 }
 
 func parseClipQuery(raw string) (q clipQuery, err error) {
@@ -34,8 +31,8 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 		return q, errors.New("the query cannot be read")
 	}
 	for key := range q.Values {
-		if !slices.Contains([]string{"from", "to", "run", "video", "audio", "later", "jwt"}, key) { // a mistyped "from" would give hours
-			return q, fmt.Errorf("unknown parameter %.40q: want from, to, run, video or audio", key)
+		if !slices.Contains([]string{"from", "to", "run", "video", "audio", "partial", "later", "jwt"}, key) { // a mistyped "from" would give hours
+			return q, fmt.Errorf("unknown parameter %.40q: want from, to, run, video, audio or partial", key)
 		}
 	}
 	if q.from, err = clip.ParsePosition(q.Get("from")); err != nil {
@@ -43,6 +40,9 @@ func parseClipQuery(raw string) (q clipQuery, err error) {
 	}
 	if q.to, err = clip.ParsePosition(q.Get("to")); err != nil {
 		return q, fmt.Errorf("to: %w", err)
+	}
+	if q.partial, err = strconv.ParseBool(cmp.Or(q.Get("partial"), "0")); err != nil {
+		return q, errors.New("partial: want 1 or 0")
 	}
 	return q, nil
 }
@@ -72,7 +72,7 @@ func (q clipQuery) runs(all []*store.Run) []*store.Run {
 
 // request returns the span of a run that a query names.
 func (q clipQuery) request(ctx context.Context, run *store.Run) (req clip.Request, err error) {
-	req = clip.Request{To: moq.Unlimited / 2, Video: q.Get("video"), Audio: q.Get("audio")}
+	req = clip.Request{To: moq.Unlimited / 2, Video: q.Get("video"), Audio: q.Get("audio"), Partial: q.partial}
 	if req.From, _, _ = run.Span(); q.from.Set {
 		req.From, err = q.from.In(ctx, run)
 	}
@@ -135,19 +135,15 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusTemporaryRedirect)
 		return
 	}
-	if s.counts.downloads.Add(1) > maxDownloads {
-		s.counts.downloads.Add(-1)
-		s.refuse(w, http.StatusServiceUnavailable, "too many clips are being sent")
-		return
-	}
-	defer s.counts.downloads.Add(-1)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // cutting can take minutes
-	c, err := s.clips.get(r.Context(), run, req)
+	d, err := s.clips.download(r.Context(), run, req)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout))
 	if err != nil {
 		s.refuseClip(w, err)
 		return
 	}
+	defer d.close()
+	c := d.entry.clip
 	describeClip(w.Header(), run, c)
 	if next := q.next(runs, c); next != "" {
 		w.Header().Set("Link", "<"+next+`>; rel="next"`)
@@ -155,7 +151,10 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 	metered := s.gate.Meter(w, r, grant)
 	defer metered.End()
 	s.counts.clips.Add(1)
-	http.ServeContent(patientWriter{metered}, r, "", time.Time{}, failureLog{c.Open(r.Context()), s, r.Context(), broadcast})
+	if err := d.send(metered, r); err != nil {
+		s.counts.clipFailed(err)
+		s.log.Warn("clip broke off", "broadcast", broadcast, "err", err)
+	}
 }
 
 // next returns the reference to the rest of a span that a clip of the first run does not cover; "" = there is none.
@@ -181,41 +180,27 @@ func describeClip(h http.Header, run *store.Run, c *clip.Clip) {
 	h.Set("Moqmesh-Run", run.ID)
 	h.Set("Moqmesh-From", from)
 	h.Set("Moqmesh-To", to)
+	if c.Missing != nil {
+		h.Set("Moqmesh-Missing", c.Missing.Spans())
+	}
 }
 
 func (s *Server) refuseClip(w http.ResponseWriter, err error) {
+	s.counts.clipFailed(err)
 	switch {
+	case errors.Is(err, store.ErrDeleted):
+		s.refuse(w, http.StatusNotFound, "the recording has been deleted")
+	case errors.As(err, new(clip.Missing)):
+		s.refuse(w, http.StatusInternalServerError, err.Error()+"; a partial clip (partial=1, or --partial) leaves them out")
+	case errors.Is(err, store.ErrUnreadable):
+		s.refuse(w, http.StatusInternalServerError, "this span was recorded, but is missing or damaged in the archive")
 	case errors.Is(err, clip.ErrEmpty):
 		s.refuse(w, http.StatusNotFound, err.Error())
 	case errors.Is(err, clip.ErrContainer), errors.Is(err, clip.ErrTooLong):
 		s.refuse(w, http.StatusUnprocessableEntity, err.Error())
-	case errors.Is(err, errBusy):
+	case errors.Is(err, errCuts), errors.Is(err, errDownloads), errors.Is(err, errMemory), errors.Is(err, errEvicted):
 		s.refuse(w, http.StatusServiceUnavailable, err.Error())
 	default: // the store has logged it, with paths that are not for clients
 		s.refuse(w, http.StatusServiceUnavailable, "the recording cannot be read now")
 	}
-}
-
-// patientWriter gives a client requestTimeout for each piece of a response, instead of for all of it.
-type patientWriter struct{ *httpgate.Response }
-
-func (w patientWriter) Write(p []byte) (int, error) {
-	_ = http.NewResponseController(w.Response).SetWriteDeadline(time.Now().Add(requestTimeout)) // our servers support it
-	return w.Response.Write(p)
-}
-
-// failureLog logs why a download breaks off, which [http.ServeContent] keeps to itself.
-type failureLog struct {
-	io.ReadSeeker
-	server    *Server
-	ctx       context.Context
-	broadcast string
-}
-
-func (f failureLog) Read(p []byte) (int, error) {
-	n, err := f.ReadSeeker.Read(p)
-	if err != nil && err != io.EOF && f.ctx.Err() == nil {
-		f.server.log.Warn("clip broke off", "broadcast", f.broadcast, "err", err)
-	}
-	return n, err
 }

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,13 +10,28 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/moqmesh/moqmesh/internal/archive/push"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/build"
 )
 
 // counts are the counters that no other package has.
 type counts struct {
 	refused, clips, apiFailures atomic.Uint64
-	downloads                   atomic.Int64
+	clipFailures                [len(clipFailures)]atomic.Uint64
+}
+
+// clipFailures are the reasons by which requests for clips are counted that were refused or broke off.
+var clipFailures = [...]struct {
+	reason string
+	err    error
+}{{"cuts", errCuts}, {"downloads", errDownloads}, {"memory", errMemory}, {"evicted", errEvicted}, {"unreadable", store.ErrUnreadable}}
+
+func (c *counts) clipFailed(err error) {
+	for i, f := range clipFailures {
+		if errors.Is(err, f.err) {
+			c.clipFailures[i].Add(1)
+		}
+	}
 }
 
 // Metric is a series of /metrics.
@@ -60,6 +76,26 @@ var Metrics = slices.Concat([]Metric{
 	counter("fetches_total", "Groups that relays have asked for.", func(s *Server) *atomic.Uint64 { return &s.replays.Fetches }),
 	counter("read_bytes_total", "Bytes that were read from chunks.", func(s *Server) *atomic.Uint64 { return &s.store.Counters.ReadBytes }),
 	counter("clip_requests_total", "Requests for clips, or ranges of them, that were served.", func(s *Server) *atomic.Uint64 { return &s.counts.clips }),
+	gauge("clip_downloads", "Requests for clips that are being answered.", func(s *Server) int64 { return s.clips.downloads.Used() }),
+	gauge("clip_memory_bytes", "Memory that counts against clips.memory.", func(s *Server) int64 { return s.clips.memory.Used() + s.clips.buffers.Used() }),
+	{
+		Name: "moqmesh_archive_clip_failures_total", Counter: true, Labels: []string{"reason"},
+		Help: "Requests for clips that were refused or broke off: cuts, downloads, memory, evicted or unreadable.",
+		read: func(s *Server, put putFunc) {
+			for i, f := range clipFailures {
+				put(float64(s.counts.clipFailures[i].Load()), f.reason)
+			}
+		},
+	},
+	{
+		Name: "moqmesh_archive_replay_limited_total", Counter: true, Labels: []string{"reason"},
+		Help: "Times that an account was held to its share of replays: open or read (refused), or evicted.",
+		read: func(s *Server, put putFunc) {
+			put(float64(s.replays.RefusedOpens.Load()), "open")
+			put(float64(s.replays.RefusedReads.Load()), "read")
+			put(float64(s.replays.Evicted.Load()), "evicted")
+		},
+	},
 	perDestination("sending", "1 while a destination gets its broadcast.", false, func(d push.Status) uint64 {
 		if d.Sending {
 			return 1

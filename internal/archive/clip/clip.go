@@ -1,19 +1,17 @@
 package clip
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/archive/catalog"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/share"
 )
 
 // Clip is an MP4 file whose media is still in the store. It does not change, and is safe for concurrent use.
@@ -25,49 +23,74 @@ type Clip struct {
 	// Size is that of the file, and Tag differs between any two files.
 	Size int64
 	Tag  string
+	// Missing is what a partial clip lacks.
+	Missing Missing
 
-	head   []byte // all before the media
-	pieces []piece
+	run     *store.Run
+	head    []byte // all before the media
+	blocks  []block
+	window  int64 // holds any block
+	buffers *Buffers
+	kept    []func() // release the buffers of the media that it keeps
+}
+
+// cutter is the state of a cut.
+type cutter struct {
+	clip   *Clip
+	req    Request
+	to     time.Duration // up to where the formats hold
+	budget budget
+	// skew is by how much the times within frames are ahead of the frames' timestamps. That is zero for our publishers, but older
+	// protocols carry no timestamps, and relays then give frames their time of arrival.
+	skew      time.Duration
+	skewKnown bool
 }
 
 // Cut makes the clip for a request. It ends early where the video or audio changes its format, at which some players would stop.
-func Cut(ctx context.Context, run *store.Run, req Request) (*Clip, error) {
-	tracks, to, err := openTracks(ctx, run, req)
-	if err != nil {
+// The caller must close the clip.
+func Cut(ctx context.Context, run *store.Run, req Request, buffers *Buffers, reserve Reserve) (*Clip, error) {
+	c := &Clip{run: run, buffers: buffers}
+	cut := cutter{clip: c, req: req, budget: budget{reserve: reserve}}
+	tracks, err := cut.collect(ctx)
+	if err == nil && c.Missing != nil && (!req.Partial || len(tracks) == 0) {
+		err = c.Missing
+	}
+	if err == nil && len(tracks) > 0 {
+		c.layOut(tracks, cut.skew)
+		return c, nil
+	}
+	if c.Close(); err == nil && c.Rest > req.From { // the span begins between two formats
+		req.From = c.Rest
+		return Cut(ctx, run, req, buffers, reserve)
+	}
+	if err == nil {
+		err = ErrEmpty
+	}
+	return nil, err
+}
+
+// collect returns the tracks that have samples, and sets the times of the clip.
+func (c *cutter) collect(ctx context.Context) (tracks []*track, err error) {
+	clip := c.clip
+	if tracks, c.to, err = openTracks(ctx, clip.run, c.req, &c.budget); err != nil {
 		return nil, err
 	}
-	c := &Clip{From: to}
-	if to < req.To {
-		c.Rest = to
-	}
-	var skew time.Duration
-	if len(tracks) > 0 {
-		if skew, err = tracks[0].skew(ctx); err != nil {
-			return nil, err
-		}
+	if clip.From = c.to; c.to < c.req.To {
+		clip.Rest = c.to
 	}
 	for _, t := range tracks {
-		if err := t.collect(ctx, req.From+skew, to+skew); err != nil {
+		if err := c.scan(ctx, t); err != nil {
 			return nil, err
 		}
 		if start, end := t.presented(); len(t.samples) > 0 {
-			c.From, c.To = min(c.From, max(start-skew, req.From)), max(c.To, min(end-skew, to))
+			clip.From, clip.To = min(clip.From, max(start-c.skew, c.req.From)), max(clip.To, min(end-c.skew, c.to))
 		}
 	}
-	tracks = slices.DeleteFunc(tracks, func(t *track) bool { return len(t.samples) == 0 })
-	switch {
-	case len(tracks) > 0:
-		c.layOut(run, tracks, skew)
-		return c, nil
-	case c.Rest > req.From: // the span begins between two formats
-		req.From = c.Rest
-		return Cut(ctx, run, req)
-	}
-	return nil, ErrEmpty
+	return slices.DeleteFunc(tracks, func(t *track) bool { return len(t.samples) == 0 }), nil
 }
 
 // openTracks returns the tracks of a clip, and the time up to which their formats hold.
-func openTracks(ctx context.Context, run *store.Run, req Request) (tracks []*track, to time.Duration, err error) {
+func openTracks(ctx context.Context, run *store.Run, req Request, b *budget) (tracks []*track, to time.Duration, err error) {
 	to = req.To
 	for _, want := range [][2]string{{catalog.Video, req.Video}, {catalog.Audio, req.Audio}} {
 		source, until, err := choose(run, want[0], want[1], req)
@@ -76,7 +99,7 @@ func openTracks(ctx context.Context, run *store.Run, req Request) (tracks []*tra
 		} else if source == nil {
 			continue
 		}
-		t, until, err := openTrack(ctx, source, req.From, until)
+		t, until, err := openTrack(ctx, source, req.From, until, b)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -88,7 +111,7 @@ func openTracks(ctx context.Context, run *store.Run, req Request) (tracks []*tra
 }
 
 // layOut interleaves the tracks by time, and writes the head of the file.
-func (c *Clip) layOut(run *store.Run, tracks []*track, skew time.Duration) {
+func (c *Clip) layOut(tracks []*track, skew time.Duration) {
 	var order []*piece
 	for _, t := range tracks {
 		for i := range t.pieces {
@@ -102,72 +125,42 @@ func (c *Clip) layOut(run *store.Run, tracks []*track, skew time.Duration) {
 	var media int64
 	for _, p := range order {
 		p.at, media = media, media+p.size
-		c.pieces = append(c.pieces, *p)
+		for _, b := range p.blocks {
+			if b.at += p.at; b.kept == nil {
+				c.window = max(c.window, minWindow, b.cost())
+			}
+			c.blocks = append(c.blocks, b)
+		}
 	}
 	c.head = head(tracks, c.From+skew, c.To+skew, media)
 	c.Size = int64(len(c.head)) + media
 	sum := sha256.New()
-	_, _ = fmt.Fprintf(sum, "%q %s %d ", run.Broadcast, run.ID, c.From) // a hash takes everything
+	_, _ = fmt.Fprintf(sum, "%q %s %d ", c.run.Broadcast, c.run.ID, c.From) // a hash takes everything
 	sum.Write(c.head)
 	c.Tag = hex.EncodeToString(sum.Sum(nil)[:16])
-	for _, t := range tracks {
-		t.samples, t.groups, t.pieces = nil, nil, nil // the head has them now
-	}
 }
 
-// Memory is about how many bytes the clip takes in memory.
-func (c *Clip) Memory() int { return 2 * len(c.head) }
+// Memory is about how many bytes the clip takes beside its buffers.
+func (c *Clip) Memory() int64 { return int64(cap(c.head) + blockCost*cap(c.blocks)) }
 
-// Open returns a reader of the file, which keeps one group in memory.
-func (c *Clip) Open(ctx context.Context) *io.SectionReader {
-	return io.NewSectionReader(&reader{ctx: ctx, clip: c, loaded: -1}, 0, c.Size)
+func (c *Clip) account() string { return share.Account(c.run.Broadcast) }
+
+// keep reports whether a track of a size stays in memory, so that it is read only once.
+func (c *Clip) keep(size int64) bool {
+	if size > c.buffers.spare.Limit()/4 {
+		return false
+	}
+	release, ok := c.buffers.spare.TryAcquire(c.account(), size+size/4) // slices grow by a quarter
+	if ok {
+		c.kept = append(c.kept, release)
+	}
+	return ok
 }
 
-// reader is for one goroutine.
-type reader struct {
-	ctx    context.Context
-	clip   *Clip
-	loaded int // index of the piece in data
-	data   []byte
-}
-
-func (r *reader) ReadAt(p []byte, offset int64) (n int, err error) {
-	for n < len(p) {
-		rest, err := r.from(offset + int64(n))
-		if err != nil {
-			return n, err
-		}
-		n += copy(p[n:], rest)
+// Close frees the buffers of a clip that has no readers.
+func (c *Clip) Close() {
+	for _, release := range c.kept {
+		release()
 	}
-	return n, nil
-}
-
-// from returns some bytes from an offset on.
-func (r *reader) from(offset int64) ([]byte, error) {
-	c := r.clip
-	if offset >= c.Size {
-		return nil, io.EOF
-	}
-	if offset < int64(len(c.head)) {
-		return c.head[offset:], nil
-	}
-	offset -= int64(len(c.head))
-	i, _ := slices.BinarySearchFunc(c.pieces, offset+1, func(p piece, end int64) int { return cmp.Compare(p.at+p.size, end) })
-	if p := c.pieces[i]; i != r.loaded {
-		samples, err := p.track.read(r.ctx, p.group)
-		if err != nil {
-			return nil, err
-		}
-		data := bytes.NewBuffer(r.data[:0])
-		for _, index := range p.picked {
-			if int(index) < len(samples) {
-				data.Write(samples[index].Payload)
-			}
-		}
-		if r.data, r.loaded = data.Bytes(), i; int64(len(r.data)) != p.size {
-			r.loaded = -1
-			return nil, errors.New("a part of the clip has been deleted or damaged since it was cut")
-		}
-	}
-	return r.data[offset-c.pieces[i].at:], nil
+	c.kept = nil
 }

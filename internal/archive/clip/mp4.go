@@ -127,8 +127,8 @@ func (t *track) stbl(base int64, wide bool) []byte {
 		}
 	}
 	for i, p := range t.pieces {
-		if i == 0 || len(p.picked) != len(t.pieces[i-1].picked) {
-			counts.add(uint32(i+1), uint32(len(p.picked)), 1)
+		if i == 0 || p.samples != t.pieces[i-1].samples {
+			counts.add(uint32(i+1), uint32(p.samples), 1)
 		}
 		if at := base + p.at; wide {
 			chunks.add(uint32(at>>32), uint32(at))

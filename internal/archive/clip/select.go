@@ -1,7 +1,7 @@
 // Package clip presents a span of a recording as an ordinary MP4 file.
 //
 // A clip is a view, not a copy. [Cut] reads the span once to build the sample tables, which come first in the file. The media
-// is then read again, group by group, for whichever bytes a client wants.
+// is then read again, in small blocks, for whichever bytes a client wants. Only a short clip keeps its media in memory.
 package clip
 
 import (
@@ -36,6 +36,8 @@ type Request struct {
 	From, To time.Duration // timestamps; To is not included
 	// Video and Audio name the tracks. "": the one that is there first, and of several the one with the highest bitrate.
 	Video, Audio string
+	// Partial leaves out what cannot be read, where Cut would otherwise fail.
+	Partial bool
 }
 
 // candidate is a track with its first and last timestamp.

@@ -1,8 +1,8 @@
 package clip
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// MaxSamples bounds the samples of a track in a clip: 12 hours at 60 frames a second. Each takes about 50 bytes of memory.
+	// MaxSamples bounds the samples of a track in a clip: 12 hours at 60 frames a second.
 	MaxSamples = 12 * 3600 * 60
 	// preRoll is how much audio precedes the start of a clip, for decoders to settle. Opus needs 80 ms (RFC 7845, section 4.6).
 	preRoll = 100 * time.Millisecond
@@ -32,12 +32,11 @@ type sample struct {
 
 // piece is the samples of one group that a clip has. In the MP4 it is a chunk.
 type piece struct {
-	track  *track
-	group  uint64
-	picked []int32 // indexes of its samples in the group
-	time   time.Duration
-	size   int64
-	at     int64 // in the media data
+	blocks  []block
+	samples int
+	time    time.Duration
+	size    int64
+	at      int64 // in the media data
 }
 
 // track is one track of a clip.
@@ -54,10 +53,8 @@ type track struct {
 
 // openTrack finds the groups of a track from the last that begins at or before from, up to to. If their format changes,
 // until is the start of the first that differs. t is nil if there is no such group.
-func openTrack(ctx context.Context, source *store.Track, from, to time.Duration) (t *track, until time.Duration, err error) {
-	groups, err := source.Groups(ctx, store.Query{Pages: func(e store.Extent) bool {
-		return source.Time(e.MaxTime) >= from-longestGroup && source.Time(e.MinTime) < to
-	}})
+func openTrack(ctx context.Context, source *store.Track, from, to time.Duration, b *budget) (t *track, until time.Duration, err error) {
+	groups, err := groupsNear(ctx, source, from, to, b)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -87,63 +84,43 @@ func openTrack(ctx context.Context, source *store.Track, from, to time.Duration)
 	return t, to, nil
 }
 
-// read returns the samples of a group. Frames that cannot be parsed have none.
-func (t *track) read(ctx context.Context, group uint64) (samples []cmaf.Sample, err error) {
-	for f, err := range t.source.Stored(ctx, group) {
-		if errors.Is(err, store.ErrNotFound) {
-			break
-		} else if err != nil {
-			return nil, err
+// groupsNear lists the groups of the pages that a span can need, as far as the budget allows.
+func groupsNear(ctx context.Context, source *store.Track, from, to time.Duration, b *budget) ([]store.Group, error) {
+	var refused error
+	groups, err := source.Groups(ctx, store.Query{Pages: func(e store.Extent) bool {
+		if refused != nil || source.Time(e.MaxTime) < from-longestGroup || source.Time(e.MinTime) >= to {
+			return false
 		}
-		if samples, _ = t.init.Samples(samples, f.Payload); len(samples) > MaxSamples {
-			return nil, ErrTooLong
-		}
-	}
-	return samples, nil
+		refused = b.add(e.Groups * groupCost)
+		return refused == nil
+	}})
+	return groups, cmp.Or(refused, err)
 }
 
-// skew returns by how much the times within the track's frames are ahead of the frames' timestamps. That is zero for our
-// publishers, but older protocols carry no timestamps, and relays then give frames their time of arrival.
-func (t *track) skew(ctx context.Context) (time.Duration, error) {
-	samples, err := t.read(ctx, t.groups[0].Number)
-	if len(samples) == 0 {
-		return 0, err
+// pick adds those samples of a group that are needed to present the times between from and to.
+func (t *track) pick(samples []found, from, to time.Duration) (p piece) {
+	var open *block // has the sample before; nil = that was left out
+	for _, s := range samples[:t.needed(samples, to)] {
+		if !t.takes(s.Sample, from, p.samples == 0) {
+			open = nil
+			continue
+		}
+		if p.samples == 0 {
+			p.time = t.scale.Time(s.DTS)
+		}
+		if open == nil || !open.extend(s) {
+			p.blocks = append(p.blocks, block{init: t.init, frames: s.frame, skip: s.index, at: p.size})
+			open = &p.blocks[len(p.blocks)-1]
+		}
+		open.count, open.size, open.kept = open.count+1, open.size+int64(s.size), append(open.kept, s.Payload...)
+		p.samples, p.size = p.samples+1, p.size+int64(s.size)
+		t.add(s)
 	}
-	return (t.scale.Time(samples[0].PTS) - t.source.Time(t.groups[0].Timestamp)).Round(time.Millisecond), nil
-}
-
-// collect reads the groups, and keeps the samples that are needed to present the times between from and to.
-func (t *track) collect(ctx context.Context, from, to time.Duration) error {
-	for _, g := range t.groups {
-		samples, err := t.read(ctx, g.Number)
-		if err != nil {
-			return err
-		}
-		p := piece{track: t, group: g.Number}
-		for i, s := range samples[:t.needed(samples, to)] {
-			if t.takes(s, from, len(p.picked) == 0) {
-				if len(p.picked) == 0 {
-					p.time = t.scale.Time(s.DTS)
-				}
-				p.picked, p.size = append(p.picked, int32(i)), p.size+int64(len(s.Payload))
-				t.add(s)
-			}
-		}
-		if len(t.samples) > MaxSamples {
-			return ErrTooLong
-		}
-		if len(p.picked) > 0 {
-			t.pieces = append(t.pieces, p)
-		}
-	}
-	if _, end := t.presented(); end <= from {
-		t.samples, t.pieces = nil, nil
-	}
-	return nil
+	return p
 }
 
 // needed returns how many samples of a group have to be decoded to present all that comes before to.
-func (t *track) needed(samples []cmaf.Sample, to time.Duration) int {
+func (t *track) needed(samples []found, to time.Duration) int {
 	n := len(samples)
 	for n > 0 && t.scale.Time(samples[n-1].PTS) >= to {
 		n--
@@ -161,13 +138,13 @@ func (t *track) takes(s cmaf.Sample, from time.Duration, first bool) bool {
 }
 
 // add appends a sample. Decode times have to rise, by no more than a duration can say; a gap lengthens the sample before it.
-func (t *track) add(s cmaf.Sample) {
+func (t *track) add(s found) {
 	dts := s.DTS
 	if n := len(t.samples); n > 0 {
 		dts = min(max(dts, t.samples[n-1].dts+1), t.samples[n-1].dts+math.MaxInt32)
 	}
 	offset := int32(min(max(s.PTS-s.DTS, math.MinInt32), math.MaxInt32))
-	t.samples, t.lastDuration = append(t.samples, sample{dts, offset, uint32(len(s.Payload)), s.Key}), max(s.Duration, 1)
+	t.samples, t.lastDuration = append(t.samples, sample{dts, offset, uint32(s.size), s.Key}), max(s.Duration, 1)
 }
 
 // presented returns the time from the first sample that is shown to the end of the last.

@@ -35,6 +35,7 @@ type Config struct {
 
 	Listen     config.HostPort     `key:"listen" help:"TCP address for lists of recordings and clips, such as :8891; plain HTTP unless tls.cert is set"`
 	TLS        TLS                 `key:"tls"`
+	Clips      Clips               `key:"clips"`
 	Auth       httpgate.Auth       `key:"auth"`
 	SessionLog httpgate.SessionLog `key:"session_log"`
 
@@ -102,6 +103,7 @@ func (c Config) Validate() config.Problems {
 		fail(true, "push.to", err.Error())
 	}
 	fail(c.Record.MaxBroadcasts < 1, "record.max_broadcasts", "want 1 or more")
+	fail(c.Clips.Memory != 0 && c.Clips.Memory < minClipMemory, "clips.memory", "want at least 16MiB, or 0")
 	fail(c.Cache < minCache, "cache", "want at least 32MiB")
 	fail((c.TLS.Cert == "") != (c.TLS.Key == ""), "tls.cert", "needs tls.key, and the other way round")
 	fail(c.TLS.Cert != "" && c.Listen == "", "listen", "missing: tls.cert belongs to it")
