@@ -28,6 +28,8 @@ type assembly struct {
 	next func() (*hlsindex.Record, <-chan struct{})
 	// progress is told the parts so far, while the segment is open; nil = nobody is.
 	progress func([]parts.Part)
+	// admit is told the bytes of the segment with each further frame. Its error ends the assembly.
+	admit func(size int64) error
 }
 
 // run reads the frames of the segment, and returns its parts.
@@ -54,6 +56,9 @@ func (a assembly) run(ctx context.Context, track *feed.Track) ([]parts.Part, err
 		case held != nil && (next != nil || !span.EndsAt(held.Frame)):
 			if span.Frames == 0 && !a.record.Begins(held.Frame) || span.Bytes+int64(held.Size) > hlsindex.MaxBytes {
 				return nil, errMismatch
+			}
+			if err := a.admit(span.Bytes + int64(held.Size)); err != nil {
+				return nil, err
 			}
 			span.Add(held.Frame)
 			listed := len(builder.Parts)
@@ -127,5 +132,11 @@ func fetchSegment(ctx context.Context, source feed.Source, field hlsindex.Field,
 	}
 	defer track.Close()
 	known := func() (*hlsindex.Record, <-chan struct{}) { return next, nil }
-	return assembly{field: field, record: r, timeout: timeout, next: known}.run(ctx, track)
+	admit := func(size int64) error {
+		if size > next.Previous.Bytes { // which is what the caller has reserved
+			return errMismatch
+		}
+		return nil
+	}
+	return assembly{field: field, record: r, timeout: timeout, next: known, admit: admit}.run(ctx, track)
 }

@@ -1,13 +1,14 @@
 package hls
 
 import (
-	"container/list"
+	"cmp"
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/hls/parts"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
 
 // maxLoads bounds the segments that are fetched at once. Further requests wait.
@@ -15,14 +16,12 @@ const maxLoads = 64
 
 // cache has the segments that no live playlist lists: those of recordings, and those that have just left a window.
 type cache struct {
-	capacity int64
-	pinned   atomic.Int64 // bytes that playlists hold, which count against the capacity
-	loads    chan struct{}
+	pinned *quota.Quota // what playlists hold; the cache has what they leave of it
+	loads  *quota.Semaphore
 
 	mu      sync.Mutex // guards what follows
-	used    int64
 	entries map[cacheKey]*cacheEntry
-	order   list.List // of loaded entries, the least recently used first
+	loaded  *share.Pool[cacheKey]
 }
 
 type cacheKey struct {
@@ -30,34 +29,37 @@ type cacheKey struct {
 	sequence  uint64
 }
 
+func (k cacheKey) account() string { return share.Account(k.rendition.run.broadcast) }
+
 type cacheEntry struct {
 	key     cacheKey
 	loaded  chan struct{} // closed when parts or err is set
 	parts   []parts.Part
 	err     error
 	expires time.Time
-	place   *list.Element
 }
 
 func newCache(capacity int64) *cache {
-	return &cache{capacity: capacity, loads: make(chan struct{}, maxLoads), entries: make(map[cacheKey]*cacheEntry)}
+	return &cache{
+		pinned: quota.New(capacity), loads: quota.NewSemaphore(capacity/8, maxLoads),
+		entries: make(map[cacheKey]*cacheEntry), loaded: share.New[cacheKey](capacity),
+	}
 }
 
-// get returns a segment. If it is not here, the first caller loads it for all, and it is kept for keep.
-func (c *cache) get(ctx context.Context, key cacheKey, keep time.Duration, load func() ([]parts.Part, error)) ([]parts.Part, error) {
+// get returns a segment of about a size. If it is not here, the first caller loads it for all, and it is kept for keep.
+func (c *cache) get(ctx context.Context, key cacheKey, size int64, keep time.Duration, load func() ([]parts.Part, error)) ([]parts.Part, error) {
 	e, _ := c.entry(key, false)
 	if e == nil {
-		select {
-		case c.loads <- struct{}{}:
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+		release, err := c.loads.Acquire(ctx, key.account(), size)
+		if err != nil {
+			return nil, cmp.Or(context.Cause(ctx), errBusy)
 		}
 		var first bool
 		if e, first = c.entry(key, true); first {
 			e.parts, e.err = load()
 			c.store(e, keep)
 		}
-		<-c.loads
+		release()
 	}
 	select {
 	case <-e.loaded:
@@ -79,9 +81,8 @@ func (c *cache) put(key cacheKey, segment []parts.Part, keep time.Duration) {
 func (c *cache) entry(key cacheKey, create bool) (e *cacheEntry, created bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e = c.entries[key]; e != nil && e.place != nil {
-		c.order.MoveToBack(e.place)
-	}
+	c.loaded.Touch(key)
+	e = c.entries[key]
 	if e != nil || !create {
 		return e, false
 	}
@@ -98,26 +99,36 @@ func (c *cache) store(e *cacheEntry, keep time.Duration) {
 		delete(c.entries, e.key)
 		return
 	}
-	e.expires, e.place = time.Now().Add(keep), c.order.PushBack(e)
-	c.used += int64(parts.Size(e.parts))
-	for c.order.Len() > 0 && c.used+c.pinned.Load() > c.capacity {
-		c.removeLocked(c.order.Front().Value.(*cacheEntry))
+	e.expires = time.Now().Add(keep)
+	c.trimLocked()
+	c.removeLocked(c.loaded.Put(e.key.account(), e.key, int64(parts.Size(e.parts)))...)
+}
+
+// trim drops what playlists no longer leave room for: the least recently used segments of the account with the most.
+func (c *cache) trim() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.trimLocked()
+}
+
+func (c *cache) trimLocked() {
+	c.removeLocked(c.loaded.SetLimit(c.pinned.Limit() - c.pinned.Used())...)
+}
+
+func (c *cache) removeLocked(keys ...cacheKey) {
+	c.loaded.Release(keys...)
+	for _, key := range keys {
+		delete(c.entries, key)
 	}
 }
 
-func (c *cache) removeLocked(e *cacheEntry) {
-	c.order.Remove(e.place)
-	delete(c.entries, e.key)
-	c.used -= int64(parts.Size(e.parts))
-}
-
-// expire drops the segments whose time is up.
+// expire drops the segments whose time is up, and those of runs that have stopped, whose playlists they would keep in memory.
 func (c *cache) expire(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, e := range c.entries {
-		if e.place != nil && now.After(e.expires) {
-			c.removeLocked(e)
+	for key, e := range c.entries {
+		if (now.After(e.expires) || key.rendition.run.isStopped()) && c.loaded.Has(key) {
+			c.removeLocked(key)
 		}
 	}
 }
@@ -126,8 +137,5 @@ func (c *cache) expire(now time.Time) {
 func (c *cache) size() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.used + c.pinned.Load()
+	return c.loaded.Used() + c.pinned.Used()
 }
-
-// full reports whether playlists hold all memory.
-func (c *cache) full() bool { return c.pinned.Load() >= c.capacity }

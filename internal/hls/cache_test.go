@@ -14,10 +14,10 @@ import (
 // Many viewers of one segment cause one load. The cache keeps within its capacity, and keeps no failure.
 func TestCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCache(250)
+		c, x := newCache(250), &rendition{run: &run{}}
 		var loads atomic.Int32
 		get := func(sequence uint64, fail error) error {
-			_, err := c.get(t.Context(), cacheKey{sequence: sequence}, time.Minute, func() ([]parts.Part, error) {
+			_, err := c.get(t.Context(), cacheKey{x, sequence}, 1, time.Minute, func() ([]parts.Part, error) {
 				loads.Add(1)
 				time.Sleep(time.Second)
 				return []parts.Part{{Data: make([]byte, 100)}}, fail

@@ -1,6 +1,7 @@
 package hls
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,16 +63,28 @@ type Index struct {
 
 // Limits bound what clients can make the server use.
 type Limits struct {
-	Memory      config.Bytes `key:"memory" help:"memory for segments; when live playlists need all of it, further broadcasts are refused. Half as much again holds what comes from relays"`
-	Broadcasts  int          `key:"broadcasts" help:"broadcasts and recordings that are served at once"`
+	Memory      config.Bytes `key:"memory" help:"memory for segments, which accounts share; the process needs up to three times as much. 0 = a third of the machine's or control group's, at most 1GiB"`
+	Broadcasts  int          `key:"broadcasts" help:"broadcasts and recordings that are served at once, which accounts share"`
 	Connections int          `key:"connections" help:"connections of each listener; further ones wait"`
+}
+
+const (
+	minMemory = 16 << 20
+	// memoryFactor is how many times limits.memory the process needs: beside it a half for what comes from relays, a half for what
+	// is being sent, an eighth for what is being loaded, and the rest for connections and garbage.
+	memoryFactor = 3
+)
+
+// memoryWithin returns the bytes for segments in a process that has a budget.
+func (l Limits) memoryWithin(budget int64) int64 {
+	return cmp.Or(int64(l.Memory), min(max(budget/memoryFactor, minMemory), 1<<30))
 }
 
 // Default is the configuration when no source says anything.
 func Default() Config {
 	return Config{
 		ACME: certs.DefaultAuthority, Index: Index{Own: true, Part: hlsindex.DefaultPart},
-		Limits:     Limits{Memory: 1 << 30, Broadcasts: 1000, Connections: 20_000},
+		Limits:     Limits{Broadcasts: 1000, Connections: 20_000},
 		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
 }
@@ -113,7 +126,7 @@ func (c Config) Validate() config.Problems {
 	if err := hlsindex.CheckPart(c.Index.Part); err != nil {
 		fail(true, "index.part", err.Error())
 	}
-	fail(c.Limits.Memory < 16<<20, "limits.memory", "want at least 16MiB")
+	fail(c.Limits.Memory != 0 && c.Limits.Memory < minMemory, "limits.memory", "want at least 16MiB, or 0")
 	fail(c.Limits.Broadcasts < 1, "limits.broadcasts", "want at least 1")
 	fail(c.Limits.Connections < 1, "limits.connections", "want at least 1")
 	return found

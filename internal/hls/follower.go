@@ -45,7 +45,7 @@ func (x *rendition) serve(ctx context.Context, from sources) error {
 		if x.run.recorded {
 			return f.listRecording(ctx)
 		}
-		return (&liveWorker{follower: f}).work(ctx)
+		return (&liveWorker{follower: f, making: reservation{run: x.run}}).work(ctx)
 	})
 	if err := g.Wait(); !errors.Is(err, feed.Done) && !errors.Is(err, errIndexEnded) {
 		return fmt.Errorf("track %s: %w", x.field.Track, err)

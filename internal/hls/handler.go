@@ -12,7 +12,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/hls/parts"
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
 // response is a successful answer.
@@ -57,15 +59,38 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, err)
 		return
 	}
+	if err == nil {
+		err = s.send(w, r, q, grant, answer)
+	}
+	if errors.Is(err, errFull) || errors.Is(err, errBusy) {
+		s.counts.full.Add(1)
+		s.warn("full", "broadcast refused", "broadcast", q.broadcast, "err", err, "cure", cureFull)
+		w.Header().Set("Retry-After", "5")
+	}
 	if err != nil {
 		s.fail(w, err)
-		return
 	}
+}
+
+// send writes an answer, or nothing if it returns an error.
+func (s *Service) send(w http.ResponseWriter, r *http.Request, q request, grant auth.Grant, a response) error {
+	body, compressed := a.body(r)
+	end, err := s.sending.begin(w, share.Account(q.broadcast), body)
+	if err != nil {
+		return err
+	}
+	defer end()
+	a.describe(w.Header(), parts.Size(body), compressed, grant.Public)
 	metered := s.gate.Meter(w, r, grant)
 	defer metered.End()
-	answer.write(metered, r, grant.Public)
+	for _, p := range body {
+		if _, err := metered.Write(p.Data); err != nil {
+			break // the client has left
+		}
+	}
 	s.counts.served[q.kind].Add(1)
 	s.counts.bytes.Add(uint64(metered.Sent))
+	return nil
 }
 
 func (s *Service) refuse(w http.ResponseWriter, err error) {
@@ -196,7 +221,7 @@ func (x *rendition) segment(ctx context.Context, sequence uint64, part int) ([]p
 	if part >= len(s.Parts) || s.Parts[part].Data == nil {
 		return nil, errNotFound
 	}
-	return s.Parts[part : part+1], nil
+	return []parts.Part{s.Parts[part]}, nil // a subslice would keep the other parts in memory
 }
 
 // former returns a segment that has left a live playlist and is still available; otherwise the zero value. Older ones take the right
@@ -224,7 +249,7 @@ const keepLoaded = 30 * time.Second
 // load returns the parts of a segment that no playlist holds.
 func (x *rendition) load(ctx context.Context, s playlist.Segment) ([]parts.Part, error) {
 	r := x.run
-	return r.service.cache.get(ctx, cacheKey{x, s.Sequence}, keepLoaded, func() ([]parts.Part, error) {
+	return r.service.cache.get(ctx, cacheKey{x, s.Sequence}, s.Next.Previous.Bytes, keepLoaded, func() ([]parts.Part, error) {
 		r.mu.Lock()
 		from := r.attached
 		r.mu.Unlock()
@@ -251,30 +276,33 @@ var (
 	varyEncoding, gzipped   = []string{"Accept-Encoding"}, []string{"gzip"}
 )
 
-// write sends the response. If it is public, shared caches may keep it.
-func (a response) write(w http.ResponseWriter, r *http.Request, public bool) {
-	h, body := w.Header(), a.media
+func (a response) body(r *http.Request) (body []parts.Part, compressed bool) {
+	switch {
+	case a.playlist == nil:
+		return a.media, false
+	case acceptsGzip(r.Header.Get("Accept-Encoding")):
+		return []parts.Part{{Data: a.playlist.gzipped()}}, true
+	}
+	return []parts.Part{{Data: a.playlist.plain()}}, false
+}
+
+// describe sets the headers of the response. If it is public, shared caches may keep it.
+func (a response) describe(h http.Header, size int, compressed, public bool) {
+	h["Content-Length"] = []string{strconv.Itoa(size)}
 	if a.playlist == nil {
 		if h["Content-Type"], h["Cache-Control"] = mediaType, privateMedia; public {
 			h["Cache-Control"] = publicMedia
 		}
-	} else {
-		control, content := "private, max-age=", a.playlist.plain
-		if public {
-			control = "public, max-age="
-		}
-		if acceptsGzip(r.Header.Get("Accept-Encoding")) {
-			h["Content-Encoding"], content = gzipped, a.playlist.gzipped
-		}
-		h["Content-Type"], h["Vary"], h["Cache-Control"] = playlistType, varyEncoding, []string{control + strconv.Itoa(int(a.maxAge/time.Second))}
-		body = []parts.Part{{Data: content()}}
+		return
 	}
-	h["Content-Length"] = []string{strconv.Itoa(parts.Size(body))}
-	for _, p := range body {
-		if _, err := w.Write(p.Data); err != nil {
-			return // the client has left
-		}
+	control := "private, max-age="
+	if public {
+		control = "public, max-age="
 	}
+	if compressed {
+		h["Content-Encoding"] = gzipped
+	}
+	h["Content-Type"], h["Vary"], h["Cache-Control"] = playlistType, varyEncoding, []string{control + strconv.Itoa(int(a.maxAge/time.Second))}
 }
 
 func acceptsGzip(header string) bool {

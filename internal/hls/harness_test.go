@@ -158,6 +158,7 @@ type encoder struct {
 
 	step, keyInterval func() time.Duration // to the next frame, and to the next key frame
 	mute              bool
+	frameSize         int // of the video, at least; 0 = tiny
 
 	began                         time.Time
 	nextVideo, nextKey, nextAudio time.Duration
@@ -211,7 +212,7 @@ func (e *encoder) play(length time.Duration) {
 				e.nextKey = at + e.keyInterval()
 			}
 			for _, t := range e.videos {
-				must(0, e.writer.Sample(time.Now(), t, media.Sample{DTS: t.Units(at), PTS: t.Units(at), Key: key, Payload: e.payload(50)}))
+				must(0, e.writer.Sample(time.Now(), t, media.Sample{DTS: t.Units(at), PTS: t.Units(at), Key: key, Payload: e.payload(max(e.frameSize, 50))}))
 			}
 			e.nextVideo += e.step()
 			e.videoSamples++

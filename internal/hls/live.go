@@ -29,11 +29,13 @@ type liveWorker struct {
 	*follower
 	track     *feed.Track // subscribed to; nil = none
 	trackName string
+	making    reservation // for the segments that are not complete yet
 }
 
 // work returns feed.Done after the last segment.
 func (w *liveWorker) work(ctx context.Context) error {
 	defer w.closeTrack()
+	defer w.making.release()
 	if t, ok := w.listedTrack(); ok {
 		w.subscribe(ctx, t.Name)
 	}
@@ -89,6 +91,13 @@ func (w *liveWorker) position() (open *hlsindex.Record, window []playlist.Segmen
 
 // fill fetches the segments of a window side by side, and replaces the playlist with them.
 func (w *liveWorker) fill(ctx context.Context, window []playlist.Segment) error {
+	var size int64
+	for _, s := range window {
+		size += s.Next.Previous.Bytes
+	}
+	if err := w.making.raise(size); err != nil {
+		return err
+	}
 	w.subscribe(ctx, window[len(window)-1].Next.Track)
 	var fetching errgroup.Group
 	for i := range window {
@@ -105,6 +114,7 @@ func (w *liveWorker) fill(ctx context.Context, window []playlist.Segment) error 
 	}
 	w.run.mu.Lock()
 	defer w.run.mu.Unlock()
+	w.making.release()
 	w.media.Segments, w.media.Open = nil, nil
 	for _, s := range window {
 		w.appendLocked(s)
@@ -120,7 +130,7 @@ func (w *liveWorker) judge(ctx context.Context, s *playlist.Segment, err error) 
 		return nil
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case w.source.Broadcast.Err() != nil || errors.Is(err, moq.ErrUnroutable):
+	case w.source.Broadcast.Err() != nil || errors.Is(err, moq.ErrUnroutable) || errors.Is(err, errFull):
 		return err
 	}
 	s.Missing = true
@@ -165,6 +175,7 @@ func (w *liveWorker) extend(ctx context.Context, r *hlsindex.Record) error {
 	}
 	w.run.mu.Lock()
 	defer w.run.mu.Unlock()
+	w.making.release()
 	w.appendLocked(s)
 	w.publishLocked()
 	return nil
@@ -173,6 +184,9 @@ func (w *liveWorker) extend(ctx context.Context, r *hlsindex.Record) error {
 // redo makes a segment again of which more frames were read than its author has taken, as when the track was replaced. That helps
 // unless they are in a part that is listed.
 func (w *liveWorker) redo(ctx context.Context, s playlist.Segment) ([]parts.Part, error) {
+	if err := w.making.raise(w.making.bytes + s.Next.Previous.Bytes); err != nil {
+		return nil, err
+	}
 	made, err := fetchSegment(ctx, w.source, w.field, s.Record, s.Next, liveTimeout)
 	w.run.mu.Lock()
 	defer w.run.mu.Unlock()
@@ -202,7 +216,8 @@ func (w *liveWorker) assemble(ctx context.Context, r *hlsindex.Record, next func
 	})
 	var made []parts.Part
 	g.Go(func() (err error) {
-		made, err = assembly{field: w.field, record: r, timeout: liveTimeout, next: next, progress: func(so []parts.Part) { w.list(r, so) }}.run(ctx, w.track)
+		list := func(so []parts.Part) { w.list(r, so) }
+		made, err = assembly{field: w.field, record: r, timeout: liveTimeout, next: next, progress: list, admit: w.making.raise}.run(ctx, w.track)
 		return err
 	})
 	err := g.Wait()

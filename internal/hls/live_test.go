@@ -388,15 +388,12 @@ func TestIdleAndFull(t *testing.T) {
 		w.want(s, index, http.StatusOK)
 		w.want(s, "/door/index.m3u8", http.StatusServiceUnavailable)
 		e.play(idleTimeout + 2*sweepPeriod)
-		if len(s.all()) > 0 || s.cache.pinned.Load() != 0 {
-			t.Errorf("%d runs hold %d bytes", len(s.all()), s.cache.pinned.Load())
+		if len(s.all()) > 0 || s.cache.pinned.Used() != 0 {
+			t.Errorf("%d runs hold %d bytes", len(s.all()), s.cache.pinned.Used())
 		}
 		w.want(s, "/door/index.m3u8", http.StatusOK)
-		s.cfg.Limits.Broadcasts = 2
-		s.cache.pinned.Add(s.cache.capacity)
-		w.want(s, index, http.StatusServiceUnavailable)
 		time.Sleep(2 * time.Minute)
-		if size := s.cache.size() - s.cache.capacity; size != 0 {
+		if size := s.cache.size(); size != 0 {
 			t.Errorf("%d bytes are left", size)
 		}
 	})

@@ -21,6 +21,7 @@ type counts struct {
 	served               [len(kindNames)]atomic.Uint64
 	errors               [len(statuses)]atomic.Uint64
 	refused, bytes, lost atomic.Uint64
+	full, evicted        atomic.Uint64
 	open                 atomic.Int64
 }
 
@@ -67,6 +68,10 @@ var Metrics = []Metric{
 	}},
 	{"moqmesh_hls_lost_segments_total", "", "Segments that the index lists and that this server could not get.", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.lost.Load()))
+	}},
+	{"moqmesh_hls_limited_total", "reason", "Times that an account was held to its share: refused (a request) or evicted (a broadcast, or a file being sent).", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.full.Load()), "refused")
+		put(float64(s.counts.evicted.Load()), "evicted")
 	}},
 	{"moqmesh_hls_memory_bytes", "", "Memory that counts against limits.memory.", false, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.cache.size()))

@@ -89,7 +89,7 @@ func (x *rendition) publishLocked() {
 
 // pinLocked sets how much memory the rendition holds.
 func (x *rendition) pinLocked(bytes int64) {
-	x.run.service.cache.pinned.Add(bytes - x.pinned)
+	_ = x.run.hold(bytes - x.pinned) // without it the run stops
 	x.pinned = bytes
 }
 

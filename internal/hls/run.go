@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/hls/feed"
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -39,6 +40,7 @@ type run struct {
 	recorded  bool
 	used      atomic.Int64 // Unix ns of the last request
 	stop      context.CancelCauseFunc
+	memory    *quota.Lease
 	stopped   <-chan struct{}
 
 	mu         sync.Mutex // guards what follows, and the renditions
@@ -200,10 +202,8 @@ func (r *run) isSettled() bool {
 
 // end ends the playlists of a live run, which are still served for a while. Other runs stop, so that the next request begins anew.
 func (r *run) end(err error) {
-	select {
-	case <-r.stopped: // the server stops, or nobody asks: the broadcast has not ended
+	if r.isStopped() { // the server stops, or nobody asks: the broadcast has not ended
 		return
-	default:
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -221,18 +221,16 @@ func (r *run) end(err error) {
 }
 
 // release frees what a run that has stopped holds.
-func (r *run) release() {
+func (r *run) release(cause error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.over == nil {
-		r.over = errStopped
+		r.over = cause
 	}
 	if r.patience != nil {
 		r.patience.Stop()
 	}
-	for _, x := range r.renditions {
-		x.pinLocked(0)
-	}
+	r.memory.Release()
 	r.changed.Open()
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/notify"
+	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/relaylink"
 )
 
@@ -42,8 +43,13 @@ type Server struct {
 // New reads the files of a valid configuration. It listens on nothing yet.
 func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 	s := &Server{cfg: cfg, log: log}
+	budget := proc.Budget()
+	memory := cfg.Limits.memoryWithin(budget)
+	if memory > budget/memoryFactor {
+		log.Warn("configuration", "warning", "limits.memory is more than a third of the memory: lower it, or load may kill the server")
+	}
 	var err error
-	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{CacheBytes: int64(cfg.Limits.Memory) / 2, Log: log}); err != nil {
+	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{CacheBytes: memory / 2, Log: log}); err != nil {
 		return nil, err
 	}
 	if s.service, err = NewService(ctx, cfg, s.link.Origin, s.link.Ready, log); err != nil {

@@ -7,6 +7,7 @@ package hls
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -14,7 +15,10 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -40,13 +44,14 @@ type Service struct {
 	secrets  *source.Source[secrets] // nil = no CDN has one
 	client   *http.Client            // for the archive
 	cache    *cache
+	slots    *quota.Quota // of runs
+	sending  transfers
 	counts   counts
 	working  sync.WaitGroup
 
-	mu      sync.Mutex // guards what follows; it comes before that of a run
-	runs    map[runKey][]*run
-	running int
-	closed  bool
+	mu     sync.Mutex // guards what follows; it comes before that of a run
+	runs   map[runKey][]*run
+	closed bool
 }
 
 // runKey finds runs. All live runs of a broadcast have one key, the newest last: their ids are known only once they have started.
@@ -62,11 +67,13 @@ func (k runKey) path() string {
 
 // NewService reads the files of a valid configuration. It serves the broadcasts of origin, which has them while ready returns nil.
 func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func() error, log *slog.Logger) (*Service, error) {
+	memory := cfg.Limits.memoryWithin(proc.Budget())
 	s := &Service{
 		cfg: cfg, origin: origin, ready: ready, log: log, warnings: throttle.Lines{Every: time.Minute},
 		client: newArchiveClient(),
-		cache:  newCache(int64(cfg.Limits.Memory)), runs: make(map[runKey][]*run),
+		cache:  newCache(memory), slots: quota.New(int64(cfg.Limits.Broadcasts)), runs: make(map[runKey][]*run),
 	}
+	s.sending = transfers{memory: quota.New(memory / 2), evicted: s.evicted, bodies: make(map[bodyKey]*transfer)}
 	var err error
 	if s.secrets, err = openSecrets(ctx, cfg.CDN.SecretFile, log); err != nil {
 		return nil, fmt.Errorf("cdn.secret_file: %w", err)
@@ -149,50 +156,76 @@ func (s *Service) find(q request) (*run, error) {
 			}
 		}
 	}
-	switch {
-	case s.closed:
+	if s.closed {
 		return nil, errStopped
-	case found == nil && (s.running >= s.cfg.Limits.Broadcasts || s.cache.full()):
-		s.warn("full", "broadcast refused", "broadcast", q.broadcast, "cure", "raise limits.broadcasts or limits.memory, or add a server")
-		return nil, errFull
-	case found == nil:
-		found = s.startLocked(key, q.stream)
+	}
+	if found == nil {
+		return s.startLocked(key, q.stream)
 	}
 	found.used.Store(time.Now().UnixNano())
 	return found, nil
 }
 
-func (r *run) state() (id string, over, stopped bool) {
+func (r *run) isStopped() bool {
 	select {
 	case <-r.stopped:
-		stopped = true
+		return true
 	default:
+		return false
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.id, r.over != nil, stopped
 }
 
-func (s *Service) startLocked(key runKey, stream string) *run {
+func (r *run) state() (id string, over, stopped bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.id, r.over != nil, r.isStopped()
+}
+
+func (s *Service) startLocked(key runKey, stream string) (*run, error) {
+	if _, err := s.lookUp(key.path()); err != nil { // nobody gives way to a broadcast that does not exist
+		return nil, err
+	}
 	ctx, stop := context.WithCancelCause(context.Background())
+	account, evict := share.Account(key.broadcast), func() { stop(errFull) }
+	slot := s.slots.Lease(account, evict)
+	if !slot.Take(1) {
+		stop(errFull)
+		return nil, errFull
+	}
 	r := &run{
 		service: s, broadcast: key.broadcast, path: key.path(), recorded: key.recording != "", stop: stop, stopped: ctx.Done(),
-		id: key.recording, stream: stream, replays: make(map[string]time.Time),
+		id: key.recording, stream: stream, replays: make(map[string]time.Time), memory: s.cache.pinned.Lease(account, evict),
 	}
+	r.used.Store(time.Now().UnixNano())
 	s.runs[key] = append(s.runs[key], r)
-	s.running++
 	s.working.Go(func() {
 		r.serve(ctx)
 		s.supersede(key, r)
 		<-ctx.Done()
-		if err := context.Cause(ctx); statusOf(err) == http.StatusBadGateway {
-			s.warn("source", "broadcast cannot be served", "broadcast", r.broadcast, "err", err)
-		}
-		r.release()
+		slot.Release()
+		s.retire(r, context.Cause(ctx))
 		s.remove(key, r)
 	})
-	return r
+	return r, nil
 }
+
+// retire frees a run that has stopped, and reports why if an operator has to know.
+func (s *Service) retire(r *run, cause error) {
+	served := r.isSettled()
+	if statusOf(cause) == http.StatusBadGateway {
+		s.warn("source", "broadcast cannot be served", "broadcast", r.broadcast, "err", cause)
+	} else if errors.Is(cause, errFull) && served {
+		s.evicted()
+		s.warn("evicted", "broadcast evicted", "broadcast", r.broadcast, "cure", cureFull)
+	}
+	if r.release(cause); served {
+		s.cache.expire(time.Now())
+	}
+}
+
+const cureFull = "raise limits.broadcasts or limits.memory, or add a server"
+
+func (s *Service) evicted() { s.counts.evicted.Add(1) }
 
 // supersede stops earlier runs with the id of one that has ended. A broadcast that is still announced after its end starts one
 // for each viewer who comes.
@@ -219,7 +252,6 @@ func (s *Service) remove(key runKey, gone *run) {
 	if s.runs[key] = left; left == nil {
 		delete(s.runs, key)
 	}
-	s.running--
 }
 
 // lost counts a segment that the index has and this server cannot get.
