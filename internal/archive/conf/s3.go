@@ -10,7 +10,7 @@ import (
 // S3 names a bucket.
 type S3 struct {
 	URL           string `key:"url" secret:"url" help:"where sealed chunks move to, as https://HOST/BUCKET or https://HOST/BUCKET/PREFIX; one for each archive"`
-	Region        string `key:"region" help:"region of the bucket"`
+	Region        string `key:"region" help:"region of the bucket; the default gives way to one in an address of AWS"`
 	AccessKey     string `key:"access_key" help:"id of the access key"`
 	SecretKey     string `key:"secret_key" secret:"yes" help:"its secret"`
 	SecretKeyFile string `key:"secret_key_file" help:"file with its secret"`
@@ -18,7 +18,10 @@ type S3 struct {
 	Root          string `key:"root" help:"PEM file of authorities to trust instead of the system's"`
 }
 
-var defaultS3 = S3{Region: "us-east-1"}
+// DefaultRegion is what servers without regions expect.
+const DefaultRegion = "us-east-1"
+
+var defaultS3 = S3{Region: DefaultRegion}
 
 func (s S3) validate() (found config.Problems) {
 	fail := func(holds bool, key, text string) {
