@@ -3,12 +3,9 @@ package store
 import (
 	"context"
 	"errors"
-	"io"
-	"io/fs"
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/archive/retention"
 )
@@ -21,12 +18,10 @@ var ErrDeleted = errors.New("the recording was deleted")
 // ErrDeleted. It is no error if the run is gone already.
 func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
 	for _, lock := range []semaphore{s.layout, run.file.saving} {
-		select {
-		case lock <- struct{}{}:
-			defer lock.release()
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := lock.wait(ctx); err != nil {
+			return err
 		}
+		defer lock.release()
 	}
 	if s.Run(run.Broadcast, run.ID) != run {
 		return nil
@@ -131,7 +126,7 @@ func (s *Store) eraseRemote(ctx context.Context, key string) error {
 	if b == nil {
 		return nil
 	}
-	_ = b.Put(ctx, tombstone, io.NewSectionReader(strings.NewReader("{}"), 0, 2), true) // a bucket over its quota still deletes
+	_ = b.Put(ctx, tombstone, section([]byte("{}")), true) // a bucket over its quota still deletes
 	if err := b.Delete(ctx, key+"/"+runFile); err != nil {
 		return err
 	}
@@ -171,15 +166,6 @@ func (s *Store) eraseTombstone(key string) error {
 	defer s.mu.Unlock()
 	delete(s.erasing, key)
 	return nil
-}
-
-// hasTombstone reports whether the folder of a run says that it is deleted.
-func (s *Store) hasTombstone(key string) (bool, error) {
-	_, err := s.files.root.Stat(key + "/" + tombstoneFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 // deleteFailed counts and logs an error, and reports whether there is one.

@@ -25,3 +25,10 @@ func diskSpace(f *os.File) (free, total int64, err error) {
 	}
 	return int64(st.Bavail * uint64(st.Bsize)), int64(st.Blocks * uint64(st.Bsize)), nil
 }
+
+// inodeOf returns the number of a file, which a copy does not share; 0 = unknown.
+func inodeOf(f *os.File) uint64 {
+	var st syscall.Stat_t
+	_ = syscall.Fstat(int(f.Fd()), &st)
+	return st.Ino
+}

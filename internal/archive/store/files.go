@@ -71,6 +71,12 @@ func (f *files) readLocal(key string, offset, length int64) ([]byte, error) {
 	return data[:n], err
 }
 
+// has reports whether a file is on the disk.
+func (f *files) has(key string) bool {
+	_, err := f.root.Stat(key)
+	return err == nil
+}
+
 // listLocal returns the names in a folder of the disk, sorted. A folder that does not exist is empty.
 func (f *files) listLocal(key string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(f.root.FS(), key)
@@ -239,3 +245,13 @@ type semaphore chan struct{}
 func newLock() semaphore     { return make(semaphore, 1) }
 func (s semaphore) acquire() { s <- struct{}{} }
 func (s semaphore) release() { <-s }
+
+// wait is acquire, unless ctx ends first.
+func (s semaphore) wait(ctx context.Context) error {
+	select {
+	case s <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

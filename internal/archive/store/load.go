@@ -100,9 +100,7 @@ func (s *Store) folders(key string) (names []string, err error) {
 }
 
 func (s *Store) loadRun(ctx context.Context, key, id string) error {
-	if deleted, err := s.hasTombstone(key); err != nil {
-		return err
-	} else if deleted {
+	if s.files.has(key + "/" + tombstoneFile) {
 		s.queueErase(s.newRun(key, "", id, runManifest{}))
 		return nil
 	}
@@ -176,9 +174,11 @@ func withUnknownPages(pages []*page, folders []string) ([]*page, error) {
 			pages = append(pages, &page{Number: number, Boot: lastBoot, Open: true, Local: true})
 		}
 	}
-	slices.SortFunc(pages, func(a, b *page) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(pages, comparePages)
 	return pages, nil
 }
+
+func comparePages(a, b *page) int { return cmp.Compare(a.Number, b.Number) }
 
 // repair closes a page that was open at a crash. It reads only the chunks that its index lacks.
 func (t *Track) repair(ctx context.Context, p *page) error {

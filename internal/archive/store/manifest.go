@@ -55,7 +55,7 @@ type Gap struct {
 // manifest is the file of a run or track, which is written again after changes.
 type manifest struct {
 	key    string
-	run    *Run // nil = the file belongs to the whole archive
+	run    *Run
 	saving semaphore
 	dirty  atomic.Bool
 }
@@ -64,9 +64,6 @@ type manifest struct {
 func (m *manifest) save(s *Store, encode func() ([]byte, error)) error {
 	m.saving.acquire()
 	defer m.saving.release()
-	if m.run == nil {
-		return m.write(s, encode)
-	}
 	return m.run.writing(func() error { return m.write(s, encode) })
 }
 
@@ -95,4 +92,12 @@ func (s *Store) readManifest(key string, into any) error {
 		return fmt.Errorf("%s: %w", key, err)
 	}
 	return nil
+}
+
+func (s *Store) writeManifest(key string, content any) error {
+	data, err := json.Marshal(content)
+	if err != nil {
+		return err
+	}
+	return s.files.replace(key, data)
 }

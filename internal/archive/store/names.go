@@ -13,6 +13,8 @@ const (
 	lockFile      = "archive.lock"
 	rulesFile     = "archive.rules"
 	historyFile   = "archive.retention"
+	bucketFile    = "archive.bucket"
+	ownerFile     = "archive.owner"
 	idFile        = "archive.id"
 	tombstoneFile = "run.deleted"
 	runFile       = "run.json"

@@ -113,17 +113,24 @@ func (r *Run) spent() bool {
 // removeFolder removes the folder of a run or track, unless that has been continued since it was spent. The bucket may be slow,
 // so it is asked without the lock that new recordings need.
 func (s *Store) removeFolder(ctx context.Context, m *manifest, spent func() bool, forget func()) error {
-	key := path.Dir(m.key)
-	if err := s.files.removeRemote(ctx, key); err != nil {
+	if err := s.files.removeRemote(ctx, path.Dir(m.key)); err != nil {
 		return err
 	}
+	if err := s.removeLocalFolder(m, spent, forget); err != nil || s.files.bucket == nil {
+		return err
+	}
+	defer s.upload(upload{key: m.key, run: m.run}) // in case it has been continued or begun anew
+	return s.files.bucket.Delete(ctx, m.key)       // an upload may have put it back meanwhile
+}
+
+func (s *Store) removeLocalFolder(m *manifest, spent func() bool, forget func()) error {
 	s.layout.acquire()
 	defer s.layout.release()
 	if !spent() {
 		m.dirty.Store(true)
 		return nil
 	}
-	if err := s.files.root.RemoveAll(key); err != nil {
+	if err := s.files.root.RemoveAll(path.Dir(m.key)); err != nil {
 		return err
 	}
 	forget()

@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"slices"
@@ -131,11 +130,7 @@ func (s *Store) loadHistory() {
 }
 
 func (s *Store) saveHistory() {
-	data, err := json.Marshal(s.retainer.history)
-	if err == nil {
-		err = s.files.replace(historyFile, data)
-	}
-	if s.writeFailed(err) != nil {
+	if s.writeFailed(s.writeManifest(historyFile, s.retainer.history)) != nil {
 		_ = s.files.root.Remove(historyFile) // an outdated history could cut a hold short; a missing one only prolongs it
 	}
 }

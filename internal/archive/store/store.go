@@ -67,27 +67,29 @@ type Counters struct {
 type Store struct {
 	Counters Counters
 
-	files    files
-	lock     *os.File
-	log      *slog.Logger
-	clock    func() time.Time
-	space    func() (free, total int64, err error)
-	boot     int // higher than that of any page from an earlier process
-	retainer retainer
-	indexes  indexCache
-	uploads  uploadQueue
-	repeats  throttle.Lines
-	layout   semaphore // held while runs and tracks are created, reopened or removed
-	id       string
-	idFile   manifest
-	duec     chan struct{}
+	files     files
+	lock      *os.File
+	log       *slog.Logger
+	clock     func() time.Time
+	space     func() (free, total int64, err error)
+	boot      int // higher than that of any page from an earlier process
+	retainer  retainer
+	indexes   indexCache
+	uploads   uploadQueue
+	repeats   throttle.Lines
+	layout    semaphore // held while runs and tracks are created, reopened or removed
+	id        string
+	idUnsaved bool
+	lease     *lease // nil = there is no bucket
+	duec      chan struct{}
 
 	mu      sync.Mutex
 	erasing map[string]*Run   // by key: deleted on purpose, with files left
 	runs    map[string][]*Run // by broadcast, the oldest first
 }
 
-// Open opens the archive in dir, or creates one. It repairs what a crash has left. A new folder takes over what the bucket has.
+// Open opens the archive in dir, or creates one. It repairs what a crash has left. A folder that is new or a copy takes over
+// what the bucket has, unless another archive uses that.
 func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
@@ -115,7 +117,7 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 		err = s.prepare(ctx)
 	}
 	if err == nil {
-		err = s.loadID()
+		err = s.loadID("")
 	}
 	if err == nil {
 		err = s.load(ctx)
@@ -139,18 +141,22 @@ func (s *Store) takeLock() error {
 	return err
 }
 
-// prepare checks the format of the folder, or makes it an archive.
+// prepare checks the format of the folder, or makes it an archive, and joins it to its bucket.
 func (s *Store) prepare(ctx context.Context) error {
 	found, err := s.files.readLocal(formatFile, 0, 100)
+	fresh := errors.Is(err, fs.ErrNotExist)
 	switch {
 	case err == nil && string(found) != format:
 		return fmt.Errorf("%s says %q, and this release reads %q", formatFile, strings.TrimSpace(string(found)), strings.TrimSpace(format))
-	case !errors.Is(err, fs.ErrNotExist):
+	case err != nil && !fresh:
 		return err
-	case s.files.bucket != nil:
-		if err := s.restore(ctx); err != nil {
-			return fmt.Errorf("a new folder needs the bucket, to take over its recordings: %w", err)
-		}
+	case s.files.bucket == nil:
+		err = s.refuseWithoutBucket()
+	default:
+		err = s.attach(ctx, fresh)
+	}
+	if err != nil || !fresh {
+		return err
 	}
 	return s.files.replace(formatFile, []byte(format))
 }

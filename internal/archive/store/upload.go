@@ -22,7 +22,7 @@ const uploaders = 16
 // upload is a file that the bucket lacks.
 type upload struct {
 	key   string
-	run   *Run   // nil = the file belongs to the whole archive
+	run   *Run
 	track *Track // with page: where a chunk or index belongs
 	page  *page
 }
@@ -114,15 +114,14 @@ func (t *Track) uploadPage(p *page) error {
 	return err
 }
 
-// Upload moves files to the bucket until ctx ends. While the bucket fails, they wait on the disk.
+// Upload moves files to the bucket, and keeps its lease, until ctx ends. While the bucket fails, they wait on the disk.
 func (s *Store) Upload(ctx context.Context) {
 	if s.files.bucket == nil {
 		return
 	}
-	s.upload(upload{key: formatFile})
-	s.upload(upload{key: idFile})
 	var workers sync.WaitGroup
 	defer workers.Wait()
+	workers.Go(func() { s.lease.keep(ctx) })
 	for range uploaders {
 		workers.Go(func() {
 			for ctx.Err() == nil {
@@ -137,12 +136,7 @@ func (s *Store) Upload(ctx context.Context) {
 // insist uploads a file, however long that takes. It reports false if ctx ends first.
 func (s *Store) insist(ctx context.Context, u upload) bool {
 	for failures := 1; ; failures++ {
-		var err error
-		if u.run == nil {
-			err = s.put(ctx, u)
-		} else {
-			err = u.run.writing(func() error { return s.put(ctx, u) })
-		}
+		err := u.run.writing(func() error { return s.put(ctx, u) })
 		switch {
 		case errors.Is(err, ErrDeleted):
 			return true

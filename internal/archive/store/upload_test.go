@@ -22,7 +22,7 @@ func TestBucketIsDownForFiveMinutes(t *testing.T) {
 		stop() // and the archive is killed, and starts without the bucket
 		dir = crashed(t, dir)
 		s, log := open(t, dir, Options{Bucket: bucket})
-		uploading(t, s)
+		stop = uploading(t, s)
 		w = video(t, s, "cam", "run")
 		record(t, w, 50, 80, 5*time.Second)
 		if s.Backlog() < 10 || log.Count("cannot upload") > 3 || s.Counters.UploadErrors.Load() == 0 {
@@ -37,6 +37,7 @@ func TestBucketIsDownForFiveMinutes(t *testing.T) {
 		}
 		expectGroups(t, w.Track, 0, 80)
 
+		stop()
 		fresh, _ := open(t, t.TempDir(), Options{Bucket: bucket})
 		lists := bucket.lists
 		expectGroups(t, fresh.Run("cam", "").Track("video"), 0, 80)
@@ -78,7 +79,7 @@ func TestMachineIsLost(t *testing.T) {
 			s.Retain(t.Context(), policy)
 		}
 		check(t, s.Drain(t.Context()))
-		if left := bucket.keys(); !slices.Equal(left, []string{formatFile, idFile}) || len(s.All()) > 0 || s.Counters.DeleteErrors.Load() == 0 {
+		if left := bucket.keys(); !slices.Equal(left, []string{formatFile, idFile, ownerFile}) || len(s.All()) > 0 || s.Counters.DeleteErrors.Load() == 0 {
 			t.Errorf("retention leaves %q, after %d errors", left, s.Counters.DeleteErrors.Load())
 		}
 	})
