@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -36,14 +37,21 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], reloads, os.Stdout, os.Stderr))
 }
 
-func load(args []string) (conf.Config, *config.Report, error) {
-	return conf.Schema().Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile},
-		func(c *conf.Config, _ *config.Report) config.Problems { return c.Validate() })
+func load(args []string, validate func(conf.Config) config.Problems) (conf.Config, *config.Report, error) {
+	cfg, report, err := conf.Schema().Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile},
+		func(c *conf.Config, _ *config.Report) config.Problems { return validate(*c) })
+	if stop, ok := errors.AsType[*config.Stop](err); ok && stop.Output == conf.Schema().Help() {
+		stop.Output += commandsHelp
+	}
+	return cfg, report, err
 }
 
 // run is the program: it returns the exit status.
 func run(ctx context.Context, args []string, reloads <-chan os.Signal, stdout, stderr io.Writer) int {
-	cfg, report, err := load(args)
+	if len(args) > 0 && commands[args[0]] != nil {
+		return commands[args[0]].run(ctx, args[1:], stdout, stderr)
+	}
+	cfg, report, err := load(args, conf.Config.Validate)
 	if err != nil {
 		return config.Exit(err, stdout, stderr)
 	}
@@ -86,7 +94,7 @@ func (r reloader) follow(ctx context.Context, signals <-chan os.Signal) {
 			notify.Tell(notify.Stopping)
 			return
 		}
-		next, _, err := load(r.args)
+		next, _, err := load(r.args, conf.Config.Validate)
 		if err == nil {
 			err = r.server.Reload(next)
 		}

@@ -2,7 +2,9 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -14,6 +16,12 @@ import (
 func TestExitStatus(t *testing.T) {
 	const connect = "--connect https://127.0.0.1:1/"
 	usual := connect + " --folder " + t.TempDir()
+	const recorded = "../../internal/archive/store/testdata/format-1"
+	damaged := t.TempDir()
+	if err := errors.Join(os.CopyFS(damaged, os.DirFS(recorded)), os.RemoveAll(damaged+"/tn_a%2Fcam%2Ehang/first/video/0946684800")); err != nil {
+		t.Fatal(err)
+	}
+	dry := "dry-run --retention-min-free 0 --folder " + recorded
 	for args, want := range map[string]struct {
 		status int
 		says   string
@@ -23,6 +31,15 @@ func TestExitStatus(t *testing.T) {
 		connect:                                 {1, "folder"},
 		usual + " --connect-token-file none":    {1, "connect.token_file"},
 		connect + " --folder /dev/null/archive": {1, "not a directory"},
+
+		"-h":                           {0, "dry-run"},
+		"verify":                       {1, "folder"},
+		"verify --folder .":            {1, "no archive found"},
+		"verify --folder " + recorded:  {0, "4 chunks"},
+		"verify --folder " + damaged:   {1, "a chunk is missing"},
+		dry:                            {0, "0 would be deleted and 0 hidden"},
+		dry + " --retention-age 1h":    {0, "hidden, and deleted in 24h"},
+		dry + " --retention-bytes 500": {1, "less than one chunk"},
 	} {
 		var out bytes.Buffer
 		if status := run(t.Context(), strings.Fields(args), nil, &out, &out); status != want.status || !strings.Contains(out.String(), want.says) {

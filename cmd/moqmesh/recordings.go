@@ -98,7 +98,7 @@ func (c *recordings) print(out io.Writer, all []apitypes.Recording) error {
 		}
 		return nil
 	}
-	w := newTable(out, "BROADCAST\tRUN\tSTATE\tSINCE\tFROM\tTO\tSIZE\tGAPS")
+	w := newTable(out, "BROADCAST\tRUN\tSTATE\tSINCE\tFROM\tTO\tSIZE\tGAPS\tUNREADABLE")
 	position := func(seconds float64) time.Duration { return time.Duration(seconds) * time.Second }
 	for _, r := range all {
 		state, gaps := "ended", 0
@@ -108,8 +108,8 @@ func (c *recordings) print(out io.Writer, all []apitypes.Recording) error {
 		for _, t := range r.Tracks {
 			gaps += len(t.Gaps)
 		}
-		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%v\t%v\t%s\t%d\n", // Flush reports errors
-			text.Printable(r.Broadcast), text.Printable(r.Run), state, r.First.Format(time.RFC3339), position(r.From), position(r.To), traffic(&r.Bytes), gaps)
+		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%v\t%v\t%s\t%d\t%d\n", // Flush reports errors
+			text.Printable(r.Broadcast), text.Printable(r.Run), state, r.First.Format(time.RFC3339), position(r.From), position(r.To), traffic(&r.Bytes), gaps, r.Unreadable)
 	}
 	return w.Flush()
 }

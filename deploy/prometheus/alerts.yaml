@@ -99,6 +99,9 @@ groups:
       - alert: ArchiveDeletesEarly
         expr: increase(moqmesh_archive_evicted_bytes_total[10m]) > 0
         annotations: { summary: "{{ $labels.instance }} deletes recordings early, because its disk is full" }
+      - alert: ArchiveLacksChunks
+        expr: moqmesh_archive_unreadable_groups > 0
+        annotations: { summary: "files of {{ $labels.instance }} are missing or damaged: run moqmesh-archive verify" }
       - alert: RestreamFails
         expr: increase(moqmesh_archive_push_failures_total[2m]) > 0 and moqmesh_archive_push_sending == 0
         for: 1m

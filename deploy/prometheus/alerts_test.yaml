@@ -161,6 +161,7 @@ tests:
   - name: retention
     interval: 30s
     input_series:
+      - { series: 'moqmesh_archive_unreadable_groups{instance="a"}', values: "0x20 15x20" }
       - { series: 'moqmesh_archive_hidden_bytes{instance="full"}', values: "0x20 9x20" }
       - { series: 'moqmesh_archive_hidden_bytes{instance="fine"}', values: "0x40" }
       - { series: 'moqmesh_archive_evicted_bytes_total{instance="full"}', values: "0+5x40" }
@@ -175,6 +176,10 @@ tests:
       - { series: 'moqmesh_archive_disk_reserve_bytes{instance="fine"}', values: "50x40" }
       - { series: 'moqmesh_archive_disk_size_bytes{instance="fine"}', values: "1000x40" }
     alert_rule_test:
+      - eval_time: 15m
+        alertname: ArchiveLacksChunks
+        exp_alerts:
+          - { exp_labels: { instance: a }, exp_annotations: { summary: "files of a are missing or damaged: run moqmesh-archive verify" } }
       - eval_time: 15m
         alertname: ArchiveHidesRecordings
         exp_alerts:

@@ -24,6 +24,8 @@ type Recording struct {
 	To     float64         `json:"to_s"`
 	Bytes  int64           `json:"bytes"`
 	Tracks []RecordedTrack `json:"tracks"`
+	// Unreadable is how many groups were recorded, but are known to be missing or damaged in storage.
+	Unreadable int `json:"unreadable_groups,omitempty"`
 }
 
 // RecordedTrack is a track of a recording.

@@ -62,13 +62,18 @@ func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (*Server, error
 	if err != nil {
 		return nil, err
 	}
-	opts := store.Options{Log: log}
-	if cfg.S3.URL != "" {
-		if opts.Bucket, err = bucket.New(ctx, cfg.S3); err != nil {
-			return nil, err
-		}
+	opts, err := storeOptions(ctx, cfg, log)
+	if err != nil {
+		return nil, err
 	}
 	return newServer(ctx, cfg, l, l.Origin, opts)
+}
+
+func storeOptions(ctx context.Context, cfg conf.Config, log *slog.Logger) (opts store.Options, err error) {
+	if opts.Log = log; cfg.S3.URL != "" {
+		opts.Bucket, err = bucket.New(ctx, cfg.S3)
+	}
+	return opts, err
 }
 
 func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin, opts store.Options) (_ *Server, err error) {
@@ -160,6 +165,7 @@ func (s *Server) Run(ctx context.Context) error {
 	work.Go(func() { s.recorder.Run(ctx) })
 	work.Go(func() { s.replays.Run(ctx) })
 	work.Go(func() { s.pusher.Run(ctx) })
+	work.Go(func() { s.store.Scrub(ctx) })
 	work.Go(func() { s.retain(ctx) })
 	api := s.settings.Load().API
 	work.Go(func() { s.followRules(ctx, api) })

@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -55,5 +57,23 @@ func TestVanishedLimitOnlyHides(t *testing.T) {
 		expect(nil, 0)
 		expect(own, 1)
 		r.expectWhole(r.only().Path, p)
+	})
+}
+
+func TestListSaysWhatIsMissing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		p := r.publish("cam", "a", "run1")
+		p.send(3 * time.Second)
+		p.end()
+		time.Sleep(time.Second)
+		r.stop()
+		chunks, err := filepath.Glob(r.cfg.Folder + "/cam/*/data/*/*-*")
+		check(t, err)
+		check(t, os.Remove(chunks[0]))
+		r.start()
+		if time.Sleep(10 * time.Second); r.only().Unreadable != 3 {
+			t.Errorf("listed %+v, want 3 unreadable groups", r.only())
+		}
 	})
 }

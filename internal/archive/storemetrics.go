@@ -13,6 +13,12 @@ var storeMetrics = []Metric{
 		}
 		return bytes
 	}),
+	gauge("unreadable_groups", "Groups whose chunks are known to be missing or damaged.", func(s *Server) (groups int64) {
+		for _, run := range s.store.All() {
+			groups += int64(run.Unreadable())
+		}
+		return groups
+	}),
 	gauge("disk_free_bytes", "Free space on the disk of the folder.", func(s *Server) int64 {
 		free, _, _ := s.store.Space() // 0 if it is unknown
 		return free

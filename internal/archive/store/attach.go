@@ -130,8 +130,8 @@ func (l *lease) identify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if want := strings.TrimSpace(format); found != "" && found != want {
-		return fmt.Errorf("%w: its %s says %q, and this release reads %q", errRefused, formatFile, found, want)
+	if err := checkFormat(found); found != "" && err != nil {
+		return fmt.Errorf("%w: its %w", errRefused, err)
 	}
 	id, err := l.text(ctx, idFile)
 	ours := id == l.binding.Archive

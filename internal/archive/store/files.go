@@ -41,6 +41,7 @@ type files struct {
 	root     *os.Root // refuses any path that leaves the folder
 	bucket   Bucket   // nil = none
 	sync     func(*os.File) error
+	readOnly bool      // repairs stay in memory
 	deleting semaphore // bounds the deletes that the bucket has at a time
 }
 
@@ -143,6 +144,9 @@ func (f *files) summarise(ctx context.Context, key string, size int64) (s chunk.
 
 // replace writes a small file so that a crash leaves the old content or the new one.
 func (f *files) replace(key string, data []byte) error {
+	if f.readOnly {
+		return nil
+	}
 	temp := key + tempSuffix
 	file, err := f.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
 	if err != nil {
@@ -163,6 +167,9 @@ func (f *files) replace(key string, data []byte) error {
 
 // makeFolder creates a folder and those above it, so that they survive a power failure.
 func (f *files) makeFolder(key string) error {
+	if f.readOnly {
+		return nil
+	}
 	err := f.root.Mkdir(key, 0o750)
 	if errors.Is(err, fs.ErrNotExist) && path.Dir(key) != "." {
 		if err = f.makeFolder(path.Dir(key)); err == nil {

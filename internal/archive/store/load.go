@@ -82,11 +82,17 @@ func (s *Store) pages() iter.Seq2[*Track, *page] {
 
 // skip reports a folder that cannot be read. One without a manifest was being created or deleted, and is removed if it is empty.
 func (s *Store) skip(key string, err error) {
-	if err == nil || errors.Is(err, fs.ErrNotExist) && s.files.root.Remove(key) == nil {
+	if err == nil || errors.Is(err, fs.ErrNotExist) && s.removeEmpty(key) {
 		return
 	}
+	s.skipped = append(s.skipped, Fault{key, err.Error()})
 	s.Counters.ReadErrors.Add(1)
 	s.log.Error("recording cannot be read; leaving it alone", "file", key, "err", err, "cure", "restore its manifest from a backup, or delete the folder")
+}
+
+func (s *Store) removeEmpty(key string) bool {
+	entries, err := s.files.listLocal(key)
+	return err == nil && len(entries) == 0 && (s.files.readOnly || s.files.root.Remove(key) == nil)
 }
 
 func (s *Store) folders(key string) (names []string, err error) {
@@ -218,7 +224,7 @@ func (t *Track) repair(ctx context.Context, p *page) error {
 	sortChunks(chunks[len(indexed):])
 	p.chunks = append([]chunk.Summary{}, chunks...)
 	p.summarise(chunks)
-	if s.writeFailed(s.saveIndex(key, chunks)) != nil {
+	if s.files.readOnly || s.writeFailed(s.saveIndex(key, chunks)) != nil {
 		return nil // the page is served from memory, and retention makes room
 	}
 	t.close(p)
@@ -228,7 +234,7 @@ func (t *Track) repair(ctx context.Context, p *page) error {
 // repairChunk cuts an unsealed chunk after its last good record, and seals it. One without a record is deleted.
 func (s *Store) repairChunk(ctx context.Context, key string, size int64) (chunk.Summary, error) {
 	c, sealed, err := s.files.summarise(ctx, key, size)
-	if err != nil || sealed {
+	if err != nil || sealed || s.files.readOnly {
 		return c, err
 	}
 	if cut := size - int64(c.Size); cut > 0 {

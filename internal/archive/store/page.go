@@ -86,6 +86,9 @@ type page struct {
 	freeing int64      // bytes that are condemned, but not deleted
 	began   time.Time  // monotonic; zero = another process wrote the page
 	beganAt int64      // the run's clock then
+
+	missing int               // groups that begin in chunks without a file
+	damaged map[uint64]string // groups that a read has failed for, with the key of the chunk
 }
 
 // MarshalJSON stores hidden chunks like listed ones, so that hiding changes no file.
@@ -155,17 +158,8 @@ func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summar
 		p.summarise(chunks)
 		t.file.dirty.Store(true)
 	}
-	use(padded(chunks, p.Chunks))
+	use(p.padded(chunks))
 	return nil
-}
-
-// padded puts empty chunks in place of those that a rebuilt index lacks. Retention deletes from the front, so they go there.
-func padded(chunks []chunk.Summary, count int) []chunk.Summary {
-	if len(chunks) >= count {
-		return chunks
-	}
-	empty := chunk.Summary{Spans: []chunk.Span{{Group: 1<<64 - 1}}}
-	return append(slices.Repeat([]chunk.Summary{empty}, count-len(chunks)), chunks...)
 }
 
 // readIndex reads the index of a closed page, and rebuilds one that is missing or damaged.

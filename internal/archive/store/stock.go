@@ -136,6 +136,7 @@ func (t *Track) divide(ctx context.Context, p *page, condemn, unlist int) (resto
 		restored = max(listed.Bytes-p.Bytes, 0)
 		if condemn > p.Condemned {
 			condemned = max(p.kept().Bytes-hidden.Bytes-listed.Bytes, 0)
+			p.missing, p.damaged = 0, nil // what remains of them is found again
 			t.file.dirty.Store(true)
 		}
 		p.Condemned, p.Unlisted, p.hidden, p.Extent, p.freeing = condemn, unlist, hidden, listed, p.freeing+condemned

@@ -74,6 +74,7 @@ type Store struct {
 	space     func() (free, total int64, err error)
 	boot      int // higher than that of any page from an earlier process
 	retainer  retainer
+	skipped   []Fault // the folders that load could not read
 	indexes   indexCache
 	uploads   uploadQueue
 	repeats   throttle.Lines
@@ -94,6 +95,26 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
 	}
+	s, err := newStore(dir, opts)
+	if err != nil {
+		return nil, err
+	}
+	if err = s.takeLock(); err == nil {
+		err = s.prepare(ctx)
+	}
+	if err == nil {
+		err = s.loadID("")
+	}
+	if err == nil {
+		err = s.load(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("open archive %s: %w", dir, err), s.Close())
+	}
+	return s, nil
+}
+
+func newStore(dir string, opts Options) (*Store, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, err
@@ -112,18 +133,6 @@ func Open(ctx context.Context, dir string, opts Options) (*Store, error) {
 	}
 	if s.files.sync == nil {
 		s.files.sync = (*os.File).Sync
-	}
-	if err = s.takeLock(); err == nil {
-		err = s.prepare(ctx)
-	}
-	if err == nil {
-		err = s.loadID("")
-	}
-	if err == nil {
-		err = s.load(ctx)
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open archive %s: %w", dir, err), s.Close())
 	}
 	return s, nil
 }
@@ -144,10 +153,11 @@ func (s *Store) takeLock() error {
 // prepare checks the format of the folder, or makes it an archive, and joins it to its bucket.
 func (s *Store) prepare(ctx context.Context) error {
 	found, err := s.files.readLocal(formatFile, 0, 100)
+	if err == nil {
+		err = checkFormat(string(found))
+	}
 	fresh := errors.Is(err, fs.ErrNotExist)
 	switch {
-	case err == nil && string(found) != format:
-		return fmt.Errorf("%s says %q, and this release reads %q", formatFile, strings.TrimSpace(string(found)), strings.TrimSpace(format))
 	case err != nil && !fresh:
 		return err
 	case s.files.bucket == nil:
@@ -159,6 +169,14 @@ func (s *Store) prepare(ctx context.Context) error {
 		return err
 	}
 	return s.files.replace(formatFile, []byte(format))
+}
+
+// checkFormat checks the content of formatFile.
+func checkFormat(found string) error {
+	if found, want := strings.TrimSpace(found), strings.TrimSpace(format); found != want {
+		return fmt.Errorf("%s says %q, and this release reads %q", formatFile, found, want)
+	}
+	return nil
 }
 
 // Close releases the folder. Close all writers first.

@@ -41,7 +41,7 @@ func (s *Store) upload(u upload) bool {
 	q := &s.uploads
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if s.files.bucket == nil || q.queued[u.key] {
+	if s.files.bucket == nil || s.files.readOnly || q.queued[u.key] {
 		return false
 	}
 	if q.queued == nil {

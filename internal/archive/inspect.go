@@ -1,0 +1,39 @@
+package archive
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+)
+
+// Inspect opens the folder and the bucket of a configuration without changing them.
+func Inspect(ctx context.Context, cfg conf.Config, log *slog.Logger) (*store.Inspection, error) {
+	opts, err := storeOptions(ctx, cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	return store.Inspect(ctx, cfg.Folder, opts)
+}
+
+// DryRun says what a configuration would hide and delete now, with the last rules that the control API has given the archive.
+// An error comes with what is known nevertheless.
+func DryRun(ctx context.Context, cfg conf.Config, in *store.Inspection) (store.Forecast, error) {
+	known, rulesErr := savedRules(cfg.API, in)
+	f, err := in.Forecast(ctx, policyOf(cfg.Retention, known, store.DiskSize(cfg.Folder)))
+	return f, errors.Join(rulesErr, err)
+}
+
+func savedRules(api conf.API, in *store.Inspection) (*rules, error) {
+	var doc apitypes.RecordingRules
+	if api.URL != "" {
+		if saved, err := in.Rules(); err != nil || json.Unmarshal(saved, &doc) != nil {
+			return nil, errors.New("the folder has no rules of the control API yet, so the limits of accounts are left out")
+		}
+	}
+	return newRules(doc), nil
+}
