@@ -25,6 +25,8 @@ type Page struct {
 	Boot int
 	// Skew corrects its dates for changes of the clock that this process has seen.
 	Skew int64
+	// NotAfter bounds its corrected dates, after Skew has turned out too large; 0 = it has not.
+	NotAfter int64
 	// Steady says that the process still runs, so that the age of the page is certain.
 	Steady bool
 }

@@ -80,8 +80,8 @@ func (t Terms) clockOf(p *Page, now int64) int64 {
 	switch {
 	case p.Steady:
 		return t.Now - p.Skew
-	case p.Last+p.Skew > t.Latest+ClockTolerance.Milliseconds():
-		return now // the jump that the skew made up for has been undone
+	case p.NotAfter != 0:
+		return now - min(p.Skew, p.NotAfter-p.Last)
 	}
 	return now - p.Skew
 }

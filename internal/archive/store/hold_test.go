@@ -155,6 +155,16 @@ func TestWrongClock(t *testing.T) {
 			s.after(0, 2, 2)
 			s.offset = 0
 			s.kill(0)
+			s.after(day, 2, 2)
+		},
+		"behind while recording, and ahead at the stop": func(s *site) {
+			s.offset = -20 * year
+			s.record("later", 3, time.Minute)
+			s.offset = year
+			s.after(0, 5, 5)
+			s.offset = 0
+			s.kill(0)
+			s.after(29*day, 5, 5)
 		},
 		"behind while recording": func(s *site) {
 			s.offset = -20 * year

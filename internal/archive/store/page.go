@@ -68,13 +68,14 @@ type page struct {
 	MinGroup  uint64 `json:"min_group"` // of all chunks
 	MaxGroup  uint64 `json:"max_group"`
 	Chunks    int    `json:"chunks"`
-	Unlisted  int    `json:"-"`                  // how many chunks, from the first on, are off the list
-	Condemned int    `json:"unlisted,omitempty"` // how many of those cannot come back
-	Deleted   int    `json:"deleted,omitempty"`  // and how many of those have no file any more
-	Boot      int    `json:"boot,omitempty"`     // numbers the process that wrote it
-	Skew      int64  `json:"skew_ms,omitempty"`  // how far its dates are behind the clock
-	Open      bool   `json:"open,omitempty"`     // chunks are being added
-	Local     bool   `json:"local,omitempty"`    // not all of its files are in a bucket
+	Unlisted  int    `json:"-"`                   // how many chunks, from the first on, are off the list
+	Condemned int    `json:"unlisted,omitempty"`  // how many of those cannot come back
+	Deleted   int    `json:"deleted,omitempty"`   // and how many of those have no file any more
+	Boot      int    `json:"boot,omitempty"`      // numbers the process that wrote it
+	Skew      int64  `json:"skew_ms,omitempty"`   // how far its dates are behind the clock
+	NotAfter  int64  `json:"not_after,omitempty"` // when its corrected dates were found to lie in the future
+	Open      bool   `json:"open,omitempty"`      // chunks are being added
+	Local     bool   `json:"local,omitempty"`     // not all of its files are in a bucket
 
 	chunks    []chunk.Summary // nil once the page is closed and its index is saved
 	writing   bool            // the last chunk is not sealed

@@ -40,7 +40,11 @@ func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Te
 			own := p.beganAt + now.Sub(p.began).Milliseconds()
 			entry.Skew = terms.Now - own
 			t.noteSkewLocked(p, terms.Latest-own)
+		} else if p.Skew > 0 && p.NotAfter == 0 && e.Last+p.Skew > terms.Latest+retention.ClockTolerance.Milliseconds() {
+			p.NotAfter = max(terms.Latest, e.Last) // the jump that the skew made up for has been undone
+			t.file.dirty.Store(true)
 		}
+		entry.NotAfter = p.NotAfter
 		if s.freeing += p.freeing; entry.Count > 0 {
 			s.Pages, s.pages = append(s.Pages, entry), append(s.pages, p)
 		}
