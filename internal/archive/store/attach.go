@@ -36,10 +36,15 @@ func (s *Store) refuseWithoutBucket() error {
 	return errors.Join(errNoBucket, s.loadID(""))
 }
 
+// trackFiles returns the keys of the manifests of all tracks in the folder.
+func (s *Store) trackFiles() []string {
+	manifests, _ := fs.Glob(s.files.root.FS(), "*/*/*/"+trackFile) // the pattern is valid
+	return manifests
+}
+
 // localRuns returns the keys of the runs in the folder, and of those whose chunks have left it.
 func (s *Store) localRuns() (all, moved []string) {
-	manifests, _ := fs.Glob(s.files.root.FS(), "*/*/*/"+trackFile) // the pattern is valid
-	for _, key := range manifests {
+	for _, key := range s.trackFiles() {
 		t := &Track{key: path.Dir(key)}
 		all = append(all, path.Dir(t.key))
 		if s.readManifest(key, &t.state) == nil && slices.ContainsFunc(t.state.Pages, func(p *page) bool { return p != nil && s.hasMoved(t.pageKey(p), p) }) {
@@ -112,6 +117,11 @@ func (l *lease) takeOver(ctx context.Context, last heartbeat) error {
 	}
 	if err := s.restore(ctx); err != nil {
 		return err
+	}
+	if !l.binding.covers(last) {
+		if err := s.forgetDeleted(ctx); err != nil {
+			return err
+		}
 	}
 	return l.unchanged(ctx, last)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"path"
 	"slices"
 )
 
@@ -32,13 +33,8 @@ func (s *Store) restoreTrack(ctx context.Context, key string) error {
 		return s.restoreFile(file, data) // load reports it
 	}
 	t := &Track{key: key, state: mergeTracks(local, remote)}
-	for _, p := range t.state.Pages {
-		if !p.Local {
-			continue
-		}
-		if err := s.restorePage(ctx, t.pageKey(p), p); err != nil {
-			return err
-		}
+	if err := s.restorePages(ctx, t); err != nil {
+		return err
 	}
 	if data, err = json.Marshal(t.state); err != nil || slices.Equal(data, ours) {
 		return err
@@ -75,6 +71,39 @@ func mergeTracks(local, remote trackManifest) trackManifest {
 		}
 	}
 	return merged
+}
+
+// forgetDeleted takes out of an outdated folder what later owners have deleted from the bucket. It would stay listed, and count
+// against the limits.
+func (s *Store) forgetDeleted(ctx context.Context) error {
+	return inParallel(ctx, uploaders, s.trackFiles(), func(file string) error {
+		if _, err := s.files.bucket.Get(ctx, file, 0, 1); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		data, _ := s.files.readLocal(file, 0, maxManifest)
+		local, err := decodeTrack(data, nil)
+		if damaged := err != nil; damaged || len(local.Pages) == 0 {
+			return nil // load reports the damage
+		}
+		t := &Track{key: path.Dir(file), state: mergeTracks(local, trackManifest{})}
+		s.log.Info("bucket lacks a track; keeping what the folder has of it", "file", t.key)
+		if err := s.restorePages(ctx, t); err != nil {
+			return err
+		}
+		return s.writeManifest(file, t.state)
+	})
+}
+
+func (s *Store) restorePages(ctx context.Context, t *Track) error {
+	for _, p := range t.state.Pages {
+		if !p.Local {
+			continue
+		}
+		if err := s.restorePage(ctx, t.pageKey(p), p); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // restorePage indexes a page from the chunks that exist. It is left open, so that load adds it up.
