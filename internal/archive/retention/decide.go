@@ -83,7 +83,7 @@ func (t Terms) clockOf(p *Page, now int64) int64 {
 	case p.NotAfter != 0:
 		return now - min(p.Skew, p.NotAfter-p.Last)
 	}
-	return now - p.Skew
+	return now - max(p.Skew, 0) // never older: the clock may have been wrong when its process ended
 }
 
 // shrinkTo cuts the oldest chunks until the tracks have at most limit bytes; 0 = no limit.

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,7 +66,7 @@ func mergeTracks(local, remote trackManifest) trackManifest {
 		}
 		p := merged.Pages[i]
 		p.Local = p.Local || ours.Local || p.Chunks != ours.Chunks
-		p.Boot, p.Skew = max(p.Boot, ours.Boot), max(p.Skew, ours.Skew)
+		p.Boot, p.Skew = max(p.Boot, ours.Boot), cmp.Or(p.Skew, ours.Skew)
 		if !p.Local && ours.Condemned > p.Condemned {
 			merged.Pages[i] = ours
 		}

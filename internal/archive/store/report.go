@@ -65,7 +65,7 @@ func (s *Store) warnOfHold(held tally, terms retention.Terms) {
 		if c := (cause{e.Account, e.Rule}); warned[c].IsZero() {
 			warned[c] = time.Now()
 			cure := "if the limit is a mistake, correct it"
-			if terms.Earliest < terms.Now {
+			if terms.Earliest < terms.Now && (e.Rule == retention.Age || e.Rule == retention.AccountAge) {
 				cure = "the clock has jumped or the archive was down: check the clock and the limit"
 			}
 			s.log.Warn("recordings hidden; they will be deleted after the hold",

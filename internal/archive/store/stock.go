@@ -52,11 +52,10 @@ func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Te
 	return s
 }
 
-// noteSkewLocked tells later processes how far the dates of a page are behind. It never makes the page older, because the clock
-// may be wrong now.
+// noteSkewLocked tells later processes how far the dates of a page are behind.
 func (t *Track) noteSkewLocked(p *page, skew int64) {
 	const jitter = 5000 // ms
-	if skew = max(skew, 0); max(skew-p.Skew, p.Skew-skew) > jitter {
+	if max(skew-p.Skew, p.Skew-skew) > jitter {
 		p.Skew = skew
 		t.file.dirty.Store(true)
 	}
