@@ -60,6 +60,8 @@ func (p *parser) tariff(f fields, of string, t tariff) tariff {
 	for key, price := range map[string]*float64{"viewers": &t.viewers, "within_region": &t.within, "between_regions": &t.between} {
 		if f.has(key) {
 			*price = p.price(f.values[key].value, name(of, key))
+		} else if f.values[key].kind == isNull {
+			p.warn(f.values[key].at, "%s is null, so the price is %v: write a number, or leave the key out", name(of, key), *price)
 		}
 	}
 	return t
@@ -78,6 +80,8 @@ func (p *parser) byRegion(f fields, of, key string) (all []member) {
 		}
 		if seen[m.key] = true; m.kind != isNull {
 			all = append(all, m)
+		} else {
+			p.warn(m.at, "%s: region %.64q is null, so the general prices apply: fill it in, or leave it out", what, m.key)
 		}
 	}
 	return all

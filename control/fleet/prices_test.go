@@ -63,3 +63,19 @@ func TestPricesRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestNullPriceWarns(t *testing.T) {
+	for prices, want := range map[string]string{
+		`"viewers": null`: "is null, so the price is 0:",
+		`"viewers": 0.08, "from": {"b": {"viewers": null}}`: "is null, so the price is 0.08:",
+		`"from": {"b": {"to": {"a": null}}}`:                `region "a" is null`,
+	} {
+		f, err := Parse([]byte(withPrices(`{"currency": "EUR", ` + prices + "}")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(f.Warnings) != 1 || !strings.Contains(f.Warnings[0].Text, want) {
+			t.Errorf("%s: warnings %v, want %q", prices, f.Warnings, want)
+		}
+	}
+}

@@ -27,6 +27,9 @@ func JSON(doc []byte, into any) error {
 
 // explainSyntax explains a syntax error.
 func explainSyntax(doc []byte, at int, err error) string {
+	if len(doc) == 0 {
+		return "the file is empty"
+	}
 	if at >= len(doc) {
 		return "the file ends too early: a bracket or a quote is not closed"
 	}

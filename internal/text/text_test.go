@@ -62,7 +62,7 @@ func TestJSONSaysWhere(t *testing.T) {
 		"[\u00a01]":        "line 1, column 2: found a space of another kind (U+00A0), want a plain one",
 		"[\n\"a\"\n\"b\"]": "line 3, column 1: invalid character '\"' after array element",
 		"[1,\n":            "line 1, column 4: the file ends too early: a bracket or a quote is not closed",
-		"":                 "line 1, column 1: the file ends too early: a bracket or a quote is not closed",
+		"":                 "line 1, column 1: the file is empty",
 		"\ufeff[\n1 2]":    "line 2, column 3: invalid character '2' after array element",
 		"# Peers\n[\"a\"]": "line 1, column 1: JSON has no comments",
 		"[\"a\"] [\"b\"]":  "line 1, column 7: invalid character '[' after top-level value",
