@@ -103,3 +103,20 @@ func TestBadValues(t *testing.T) {
 		}
 	}
 }
+
+// The HLS servers get only the token, and the archive only the key, which it needs in a fleet.
+func TestArchiveSecret(t *testing.T) {
+	t.Parallel()
+	for keys, values := range []object{relayValues("DaemonSet"), fleetValues("StatefulSet")} {
+		out, err := helm(t, os.DevNull, "template", "live", chart, "--values", writeJSON(t, values), "--set", "hls.archiveSecret=archive-auth")
+		must(t, err)
+		for text, want := range map[string]int{
+			`archive.token_file = "/etc/moqmesh/archive/archive.jwt"`: 1, `auth.key = "/etc/moqmesh/archive/archive.jwk"`: keys,
+			"key: archive.jwt": 1, "key: archive.jwk": keys, "mountPath: /etc/moqmesh/archive,": 1 + keys,
+		} {
+			if got := strings.Count(out, text); got != want {
+				t.Errorf("%s occurs %d times, want %d", text, got, want)
+			}
+		}
+	}
+}

@@ -95,6 +95,7 @@ hls:
   enabled: false
   replicas: 2
   port: 8888 # plain HTTP, for an ingress controller or a CDN in front
+  archiveSecret: "" # with archive.jwt, and in a fleet archive.jwk: opens older recordings for a CDN that verifies tokens itself
   config: {} # without a fleet: {auth: {key: …}}
   secrets: []
   envFromSecrets: []

@@ -194,9 +194,15 @@ scope-check.toml: |
   {{- $_ := set $own "folder" "/var/lib/moqmesh/archive" }}
   {{- if $values.fleet.enabled }}
     {{- $own = merge $own (dict "api.url" (include "moqmesh.controlURL" $root) "api.key_file" "/etc/moqmesh/keys/meter.key") }}
+    {{- if $values.hls.archiveSecret }}
+      {{- $_ := set $own "auth.key" "/etc/moqmesh/archive/archive.jwk" }}
+    {{- end }}
   {{- end }}
 {{- else if and $values.archive.enabled $values.archive.port }}
   {{- $_ := set $own "archive.url" (printf "http://%s:%d/" (include "moqmesh.host" (list $root "archive")) (int $values.archive.port)) }}
+{{- end }}
+{{- if and (eq $name "hls") $v.archiveSecret }}
+  {{- $_ := set $own "archive.token_file" "/etc/moqmesh/archive/archive.jwt" }}
 {{- end -}}
 {{ $name }}.toml: |
   {{- include "moqmesh.toml" (dict "root" $root "program" $name "own" $own) | trim | nindent 2 }}

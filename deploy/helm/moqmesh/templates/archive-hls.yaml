@@ -4,6 +4,7 @@
 {{- if $v.enabled }}
 {{- $archive := eq $name "archive" }}
 {{- $fleet := $.Values.fleet.enabled }}
+{{- $archiveSecret := and (or $fleet (not $archive)) $.Values.hls.archiveSecret }}
 {{- $files := include "moqmesh.serviceFiles" (list $ $name) }}
 {{- if and $v.port (not $fleet) (not $v.envFromSecrets) (not (regexMatch `(?m)^ *(auth|cdn)\.` $files)) }}
   {{- fail (printf "%s.config.auth is missing: it says who may read from %s.port" $name $name) }}
@@ -56,9 +57,15 @@ spec:
             {{- if and $fleet $archive }}
             - { name: agent-keys, mountPath: /etc/moqmesh/keys, readOnly: true }
             {{- end }}
+            {{- if $archiveSecret }}
+            - { name: archive-auth, mountPath: /etc/moqmesh/archive, readOnly: true }
+            {{- end }}
       volumes:
         {{- include "moqmesh.volumes" (list $ $name) | nindent 8 }}
         {{- include "moqmesh.secretVolume" (list "internal" $.Values.tls.internalSecret) | nindent 8 }}
+        {{- if $archiveSecret }}
+        {{- include "moqmesh.secretVolume" (list "archive-auth" $archiveSecret (ternary "archive.jwk" "archive.jwt" $archive)) | nindent 8 }}
+        {{- end }}
         {{- if $archive }}
         - { name: state, persistentVolumeClaim: { claimName: {{ $.Release.Name }}-archive } }
         {{- else }}
