@@ -28,7 +28,7 @@ type Clip struct {
 
 	run     *store.Run
 	head    []byte // all before the media
-	blocks  []block
+	blocks  []*block
 	window  int64 // holds any block
 	buffers *Buffers
 	kept    []func() // release the buffers of the media that it keeps
@@ -141,7 +141,7 @@ func (c *Clip) layOut(tracks []*track, skew time.Duration) {
 }
 
 // Memory is about how many bytes the clip takes beside its buffers.
-func (c *Clip) Memory() int64 { return int64(cap(c.head) + blockCost*cap(c.blocks)) }
+func (c *Clip) Memory() int64 { return int64(cap(c.head) + blockCost*len(c.blocks)) }
 
 func (c *Clip) account() string { return share.Account(c.run.Broadcast) }
 

@@ -109,8 +109,8 @@ func (r *reader) from(offset int64) ([]byte, error) {
 		return c.head[offset:], nil
 	}
 	offset -= int64(len(c.head))
-	i, _ := slices.BinarySearchFunc(c.blocks, offset+1, func(b block, end int64) int { return cmp.Compare(b.at+b.size, end) })
-	if b := &c.blocks[i]; b.kept != nil {
+	i, _ := slices.BinarySearchFunc(c.blocks, offset+1, func(b *block, end int64) int { return cmp.Compare(b.at+b.size, end) })
+	if b := c.blocks[i]; b.kept != nil {
 		return b.kept[offset-b.at:], nil
 	}
 	if r.loaded == nil || i < r.first || i >= r.next {
@@ -131,7 +131,7 @@ func (r *reader) load(first int) (err error) {
 	var ranges []store.Range
 	room := r.window
 	for r.first, r.next = first, first; r.next < len(r.clip.blocks); r.next++ {
-		if b := &r.clip.blocks[r.next]; b.kept == nil {
+		if b := r.clip.blocks[r.next]; b.kept == nil {
 			if room -= b.cost(); room < 0 {
 				break
 			}

@@ -98,6 +98,17 @@ func TestRequestsToASlowBucket(t *testing.T) {
 	})
 }
 
+// That is how a bucket looks with a wrong prefix: it has neither indexes nor chunks.
+func TestEmptyBucketIsNoEmptyRecording(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		run, b := inBucket(t, testrecording.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5})
+		must(0, os.RemoveAll(b.dir))
+		if _, err := Cut(t.Context(), run, Request{To: time.Hour, Partial: true}, NewBuffers(1<<20), unlimited); !errors.Is(err, store.ErrUnreadable) {
+			t.Errorf("Cut = %v, want %v", err, store.ErrUnreadable)
+		}
+	})
+}
+
 // A clip has the same bytes from memory as from the store, in whatever order they are read.
 func TestSameBytesWithAnyBuffers(t *testing.T) {
 	for _, fragments := range []bool{false, true} {

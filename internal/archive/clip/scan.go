@@ -43,6 +43,7 @@ func (c *cutter) scan(ctx context.Context, t *track) error {
 	if err := c.budget.add(frames*sampleCost + len(ranges)*rangeCost); err != nil { // so a refusal comes before the work
 		return err
 	}
+	t.samples = make([]sample, 0, min(frames, MaxSamples))
 	s := scanner{cutter: c, track: t, keep: c.clip.keep(size)}
 	for len(ranges) > 0 {
 		if ranges, err = s.readBatch(ctx, ranges); err != nil {
@@ -145,5 +146,5 @@ func (s *scanner) endGroup() error {
 	if p.samples > 0 {
 		t.pieces = append(t.pieces, p)
 	}
-	return s.budget.add(2 * blockCost * len(p.blocks))
+	return s.budget.add(blockCost * len(p.blocks))
 }

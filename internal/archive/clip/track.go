@@ -32,7 +32,7 @@ type sample struct {
 
 // piece is the samples of one group that a clip has. In the MP4 it is a chunk.
 type piece struct {
-	blocks  []block
+	blocks  []*block
 	samples int
 	time    time.Duration
 	size    int64
@@ -109,8 +109,8 @@ func (t *track) pick(samples []found, from, to time.Duration) (p piece) {
 			p.time = t.scale.Time(s.DTS)
 		}
 		if open == nil || !open.extend(s) {
-			p.blocks = append(p.blocks, block{init: t.init, frames: s.frame, skip: s.index, at: p.size})
-			open = &p.blocks[len(p.blocks)-1]
+			open = &block{init: t.init, frames: s.frame, skip: s.index, at: p.size}
+			p.blocks = append(p.blocks, open)
 		}
 		open.count, open.size, open.kept = open.count+1, open.size+int64(s.size), append(open.kept, s.Payload...)
 		p.samples, p.size = p.samples+1, p.size+int64(s.size)
