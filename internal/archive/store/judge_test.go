@@ -108,14 +108,18 @@ func (j *judge) lastingAge(it *item) time.Duration {
 	return time.Since(it.recorded) - (j.current().down - max(j.regimes[0].down, it.down))
 }
 
-// mayBeDeleted judges an item whose file has just gone. left are the others, and free is the space with them.
-func (j *judge) mayBeDeleted(it *item, left []*item, free int64) bool {
+// mayBeDeleted judges an item whose file has just gone. left are the others, and free is the space with them. Those
+// that are off the list may be in their grace.
+func (j *judge) mayBeDeleted(it *item, left []*item, free int64, listed func(*item) bool) bool {
 	if it.ordered || j.beyond(it, j.regimes, j.lastingAge(it)+slack, overhead) {
 		return true
 	}
 	sizes := make(map[string]int64)
 	for _, o := range left {
-		if sizes[o.account] += int64(len(o.payload)); o.account == it.account && o.group < it.group {
+		if o.account == it.account || listed(o) {
+			sizes[o.account] += int64(len(o.payload))
+		}
+		if o.account == it.account && o.group < it.group && listed(o) {
 			return false
 		}
 	}

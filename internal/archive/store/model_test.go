@@ -103,9 +103,11 @@ func (w *world) free() int64 {
 	if w.bucket != nil {
 		return modelDisk
 	}
-	free := int64(modelDisk)
+	free, files := int64(modelDisk), w.files()
 	for _, it := range w.judge.items {
-		free -= int64(len(it.payload))
+		if files[it.group] {
+			free -= int64(len(it.payload))
+		}
 	}
 	return free
 }
@@ -136,7 +138,7 @@ func (w *world) pass() {
 	w.judge.items = slices.DeleteFunc(slices.Clone(before.items), func(it *item) bool { return !files[it.group] })
 	for _, it := range before.items {
 		if !files[it.group] {
-			w.demand(before.mayBeDeleted(it, w.judge.items, w.free()), it, "was deleted without a lasting reason")
+			w.demand(before.mayBeDeleted(it, w.judge.items, w.free(), w.readable), it, "was deleted without a lasting reason")
 			w.demand(it.ordered || w.log.Count("recording deleted") > logged, it, "was deleted in silence")
 		}
 	}
@@ -164,13 +166,13 @@ func (w *world) settle() {
 	if w.pass(); len(w.judge.items) < stored {
 		w.pass() // what a full disk has deleted leaves room within the limits
 	}
-	visible := judge{regimes: w.judge.regimes}
+	visible, free := judge{regimes: w.judge.regimes}, w.free()
 	for _, it := range w.judge.items {
 		w.demand(!w.judge.mustBeDeleted(it), it, "is still stored")
 		if w.readable(it) {
 			visible.items = append(visible.items, it)
 		} else {
-			w.demand(w.judge.mayBeHidden(it, w.free()), it, "cannot be read")
+			w.demand(w.judge.mayBeHidden(it, free), it, "cannot be read")
 		}
 	}
 	for _, it := range visible.items {
