@@ -115,10 +115,11 @@ func (l *lease) takeOver(ctx context.Context, last heartbeat) error {
 		}
 		_ = s.files.root.Remove(historyFile) // the last owner may have had other limits
 	}
-	if err := s.restore(ctx); err != nil {
+	outdated := !l.binding.covers(last)
+	if err := s.restore(ctx, outdated); err != nil {
 		return err
 	}
-	if !l.binding.covers(last) {
+	if outdated {
 		if err := s.forgetDeleted(ctx); err != nil {
 			return err
 		}

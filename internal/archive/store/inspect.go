@@ -43,7 +43,7 @@ func (in *Inspection) load(ctx context.Context) error {
 	switch err = checkFormat(string(found)); {
 	case err != nil:
 	case in.scratch != "":
-		err = s.restore(ctx)
+		err = s.restore(ctx, true)
 	case s.files.bucket == nil && s.files.has(bucketFile):
 		err = errNoBucket
 	}

@@ -95,6 +95,8 @@ func TestOutdatedCopyAdoptsTheBucket(t *testing.T) {
 		copied := crashed(t, dir) // with half a chunk
 		check(t, s.Delete(t.Context(), s.Run("gone", ""), "the owner"))
 		s.Retain(t.Context(), Policy{})
+		s.Run("cam", "first").SetPublisher(7)
+		check(t, s.Run("cam", "first").Save())
 		finish(t, w, 3, 9)
 		finish(t, video(t, s, "other", "third"), 0, 2)
 		stop()
@@ -104,6 +106,9 @@ func TestOutdatedCopyAdoptsTheBucket(t *testing.T) {
 		check(t, s.Drain(t.Context()))
 		expectGroups(t, s.Run("cam", "first").Track("video"), 0, 6)
 		expectGroups(t, s.Run("cam", "second").Track("video"), 0, 9)
+		if s.Run("cam", "first").Publisher() != 7 {
+			t.Error("the copy has kept its older run.json")
+		}
 		expectGroups(t, s.Run("gone", "").Track("video"), 0, 0)
 		expectGroups(t, s.Run("other", "third").Track("video"), 0, 2)
 		s.Retain(t.Context(), Policy{Limits: Limits{Bytes: 1}})

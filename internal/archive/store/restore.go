@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// restore adds the manifests in the bucket to the folder. Chunks and indexes stay where they are.
-func (s *Store) restore(ctx context.Context) error {
+// restore adds the manifests in the bucket to the folder. Chunks and indexes stay where they are. outdated says that the
+// bucket has been written since this folder last owned it.
+func (s *Store) restore(ctx context.Context, outdated bool) error {
 	broadcasts, err := s.remoteFolders(ctx, "")
 	if err != nil {
 		return err
@@ -20,7 +21,7 @@ func (s *Store) restore(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return inParallel(ctx, runsAtOnce, runs, func(id string) error { return s.restoreRun(ctx, broadcast+"/"+id) })
+		return inParallel(ctx, runsAtOnce, runs, func(id string) error { return s.restoreRun(ctx, broadcast+"/"+id, outdated) })
 	})
 }
 
@@ -39,7 +40,7 @@ func folderNames(entries []Entry) (names []string) {
 	return names
 }
 
-func (s *Store) restoreRun(ctx context.Context, key string) error {
+func (s *Store) restoreRun(ctx context.Context, key string, outdated bool) error {
 	entries, err := s.files.bucket.List(ctx, key)
 	has := func(name string) bool {
 		return slices.ContainsFunc(entries, func(e Entry) bool { return e.Name == name })
@@ -52,7 +53,7 @@ func (s *Store) restoreRun(ctx context.Context, key string) error {
 	case !has(runFile):
 		return nil // it is somebody else's folder
 	}
-	err = s.restoreRunFile(ctx, key+"/"+runFile)
+	err = s.restoreRunFile(ctx, key+"/"+runFile, outdated)
 	for _, name := range folderNames(entries) {
 		if err == nil {
 			err = s.restoreTrack(ctx, key+"/"+name)
@@ -62,14 +63,14 @@ func (s *Store) restoreRun(ctx context.Context, key string) error {
 }
 
 // restoreRunFile copies the manifest of a run, unless that in the folder has come as far.
-func (s *Store) restoreRunFile(ctx context.Context, key string) error {
+func (s *Store) restoreRunFile(ctx context.Context, key string, outdated bool) error {
 	data, err := s.files.bucket.Get(ctx, key, 0, maxManifest)
 	if err != nil {
 		return err
 	}
 	var local, remote runManifest
 	if s.readManifest(key, &local) != nil ||
-		json.Unmarshal(data, &remote) == nil && (remote.Ended && !local.Ended || remote.Zero != nil && local.Zero == nil) {
+		json.Unmarshal(data, &remote) == nil && (remote.Ended && !local.Ended || outdated && remote.Ended == local.Ended) {
 		return s.restoreFile(key, data)
 	}
 	return nil
