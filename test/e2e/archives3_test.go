@@ -116,7 +116,8 @@ func TestBucketRules(t *testing.T) {
 	}
 }
 
-// TestArchiveOnS3 stops the server for five minutes. Afterwards a new machine replays every frame from the bucket alone.
+// TestArchiveOnS3 stops the server for five minutes. Afterwards a second archive is refused, and a new machine replays every frame
+// from the bucket alone.
 func TestArchiveOnS3(t *testing.T) {
 	t.Parallel()
 	weed, s := startSeaweed(t), newArchiveSite(t)
@@ -134,6 +135,11 @@ func TestArchiveOnS3(t *testing.T) {
 	})
 	recording := n.end(s)
 	s.await(metrics, "moqmesh_archive_upload_backlog 0\n")
+	second := append([]string{"--folder", "second", "--connect-token-file", "cluster.jwt"}, args...)
+	testproc.Start(t, "second", s.command("moqmesh-archive", second...)).AwaitLog(t, "another archive uses it")
+	if out, err := s.command("moqmesh-archive", append([]string{"verify"}, args...)...).CombinedOutput(); err != nil || strings.HasPrefix(string(out), "0 ") {
+		t.Errorf("verify of the bucket: %v\n%s", err, out)
+	}
 	testproc.Terminate(t, archive)
 	if err := os.RemoveAll(filepath.Join(s.dir, "recordings")); err != nil {
 		t.Fatal(err)
