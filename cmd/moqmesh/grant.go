@@ -8,14 +8,18 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/address"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
+	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -26,8 +30,8 @@ var errNotGranted = errors.New("not allowed to publish")
 const probeTimeout = 5 * time.Second
 
 // checkGrant finds out whether the name may be published: moq-lite has no message that refuses an announcement. A token that covers
-// the name settles it. Otherwise the relay is asked, since it may grant more than the token says. That takes a second session,
-// which publishers without a token open only with --media.
+// the name settles it, unless the name may be another stream's. Otherwise the relay is asked, since it may grant more than the token
+// says. That takes a second session, which publishers without a token open only with --media.
 func (p *publish) checkGrant(ctx context.Context, l *link, c *client.Client) error {
 	u, err := transport.ParseURL(c.URL())
 	if err != nil {
@@ -35,17 +39,27 @@ func (p *publish) checkGrant(ctx context.Context, l *link, c *client.Client) err
 	}
 	jwt, path := u.Query().Get("jwt"), token.Clean(pathOf(c.URL())+"/"+p.name)
 	granted, readable := publishClaims(jwt)
-	refused := func() bool {
-		cfg := client.Config{Dial: l.cfg.Dial.Again(c.Transport), Role: lite.RolePublisher}
-		return client.Refused(probe(ctx, *u, path, cfg))
-	}
+	ask := sync.OnceValue(func() error {
+		return probe(ctx, *u, path, client.Config{Dial: l.cfg.Dial.Again(c.Transport), Role: lite.RolePublisher})
+	})
+	refused := func() bool { return client.Refused(ask()) }
+	stream := rights.Stream(token.Scope{Publish: granted})
 	switch {
+	case replay.Within(path) && refused():
+		return fmt.Errorf("%w %q: the segment %s is reserved for recordings", errNotGranted, path, replay.Segment)
+	case stream != "" && strings.HasPrefix(path, stream+"/") && outside(ask()):
+		return fmt.Errorf("%w %q: it belongs to another stream than the token, which is for %q", errNotGranted, path, stream)
 	case readable && !granted.Match(path) && (granted.At(path) != nil || refused()): // the relay accepts a session above the grant
 		return fmt.Errorf("%w %q: the token grants %q", errNotGranted, path, granted.Strings())
 	case jwt == "" && p.media && refused():
 		return fmt.Errorf("%w %q without a token", errNotGranted, path)
 	}
 	return nil
+}
+
+// outside reports whether the relay has refused a valid token for the path of the session.
+func outside(err error) bool {
+	return client.Refused(err) && strings.Contains(err.Error(), auth.CodePath)
 }
 
 // publishClaims returns the absolute paths that a token claims the right to publish, without verifying it.
