@@ -136,9 +136,12 @@ func lockAccount(ctx context.Context, tx *sql.Tx, scope string) error {
 	return changed(tx.ExecContext(ctx, `UPDATE accounts SET name = name WHERE scope = $1`, scope))
 }
 
-// RemoveAccount deletes an account with its streams and seats and closes its tokens.
+// RemoveAccount deletes an account with its streams and seats and closes its tokens. Its limits on recordings stay in force.
 func (s accountTables) RemoveAccount(ctx context.Context, now time.Time, scope string) error {
 	return s.change(ctx, "remove account", func(tx *sql.Tx) error {
+		if err := keepAccount(ctx, tx, now, scope); err != nil {
+			return err
+		}
 		if err := changed(tx.ExecContext(ctx, `DELETE FROM accounts WHERE scope = $1`, scope)); err != nil {
 			return err
 		}

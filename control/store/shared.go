@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/ownership"
 )
 
 // Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
@@ -37,6 +39,8 @@ type Shared struct {
 	Cordons   []string             // nodes
 	Names     map[string]string    // of accounts that have one, by scope
 	Retention map[string]Retention // of accounts that have their own, by scope; nil = none has
+	Deleted   map[string]Retention // the same of all deleted accounts
+	Handovers []ownership.Handover
 }
 
 // Closed is a token that must not be accepted any more.
@@ -48,12 +52,13 @@ type Closed struct {
 // Route is a broadcast that relays may have to pull from their upstream.
 type Route struct {
 	Scope, Namespace string
-	Stream           string // the stream's id
-	Turns            bool   // the length of a viewer's turn is limited
-	Protected        bool   // relays pull it over two routes
-	Public           bool   // viewers need no key
-	OneViewer        bool   // for each seat, as the stream or its account says
-	Record, Rewind   bool   // see [Stream]
+	Stream           string    // the stream's id
+	Turns            bool      // the length of a viewer's turn is limited
+	Protected        bool      // relays pull it over two routes
+	Public           bool      // viewers need no key
+	OneViewer        bool      // for each seat, as the stream or its account says
+	Record, Rewind   bool      // see [Stream]
+	RecordSince      time.Time // when Record was last switched on; zero = unknown
 }
 
 // Revisions returns the current revisions with one small query.
@@ -115,7 +120,10 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
-			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0 FROM streams ORDER BY scope, namespace`)
+			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms FROM streams ORDER BY scope, namespace`)
+		if err == nil {
+			v.Handovers, err = handovers(ctx, tx)
+		}
 	}
 	if err == nil {
 		v.Cordons, err = list(ctx, tx, text, `SELECT node FROM cordons ORDER BY node`)
@@ -129,6 +137,9 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 		return err
 	}
 	if v.Closed, err = list(ctx, q, scanClosed, `SELECT id, scope, expires_ms FROM closed`); err != nil {
+		return err
+	}
+	if v.Deleted, err = deletedAccounts(ctx, q); err != nil {
 		return err
 	}
 	v.Scopes, v.Suspended = nil, nil
@@ -178,7 +189,9 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 }
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind)
+	var since sql.Null[int64]
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since)
+	r.RecordSince = timeOrZero(since)
 	return r, err
 }
 

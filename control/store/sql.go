@@ -229,6 +229,13 @@ func toMs(t time.Time) int64 { return t.UnixMilli() }
 
 func fromMs(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
 
+func timeOrZero(ms sql.Null[int64]) time.Time {
+	if !ms.Valid {
+		return time.Time{}
+	}
+	return fromMs(ms.V)
+}
+
 // nullable is NULL for a nil pointer.
 func nullable[T any](v *T) (n sql.Null[T]) {
 	if v != nil {

@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"errors"
 	"time"
+
+	"github.com/moqmesh/moqmesh/control/internal/ownership"
 )
 
 // MaxStreams limits the streams of an account.
@@ -23,9 +25,11 @@ type Stream struct {
 	OneViewer bool // only one viewer may watch from each seat
 	Record    bool // archives record it
 	Rewind    bool // the tokens of its viewers cover its recordings
+	// Opens is when relays can tell it from the streams that have or had its names; zero = there are none. The store sets it.
+	Opens time.Time
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -33,11 +37,19 @@ func (s streamTables) AddStream(ctx context.Context, v Stream) error {
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)`,
-			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
-			flag(v.Record), flag(v.Rewind))
+		shared, err := sharesNames(ctx, tx, v.Scope, v.Namespace)
 		if err != nil {
 			return err
+		}
+		opens := sql.Null[int64]{V: toMs(v.Created.Add(ownership.Settle)), Valid: shared}
+		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)`,
+			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
+			flag(v.Record), flag(v.Rewind), opens, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
+		if err != nil {
+			return err
+		}
+		if shared {
+			return handOver(ctx, tx, v.Created, v.Scope, v.Namespace)
 		}
 		return bump(ctx, tx, routesRevision, v.Created)
 	})
@@ -104,6 +116,11 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 				return err
 			}
 		}
+		if v.Record && !was.Record {
+			if _, err := tx.ExecContext(ctx, `UPDATE streams SET recorded_ms = $1 WHERE id = $2`, toMs(time.Now()), id); err != nil {
+				return err
+			}
+		}
 		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7 WHERE id = $8`,
 			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), id)
 		return err
@@ -114,13 +131,20 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 // RemoveStream deletes a stream of a scope and closes its tokens.
 func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id string) error {
 	return s.change(ctx, "remove stream", func(tx *sql.Tx) error {
-		if err := changed(tx.ExecContext(ctx, `DELETE FROM streams WHERE id = $1 AND scope = $2`, id, scope)); err != nil {
+		if err := lockAccount(ctx, tx, scope); err != nil { // a stream that is being added has to see this one or its handover
+			return err
+		}
+		if err := keepTenures(ctx, tx, now, scope, id); err != nil {
+			return err
+		}
+		var namespace string
+		if err := tx.QueryRowContext(ctx, `DELETE FROM streams WHERE id = $1 AND scope = $2 RETURNING namespace`, id, scope).Scan(&namespace); err != nil {
 			return err
 		}
 		if err := closeTokens(ctx, tx, now, `stream = $2`, id); err != nil {
 			return err
 		}
-		return bump(ctx, tx, routesRevision, now)
+		return handOver(ctx, tx, now, scope, namespace)
 	})
 }
 
@@ -131,9 +155,10 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn, protected, oneViewer, record, rewind sql.Null[int64]
+	var seats, turn, protected, oneViewer, record, rewind, opens sql.Null[int64]
 	var public, created int64
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind)
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens)
+	v.Opens = timeOrZero(opens)
 	v.Protected, v.OneViewer, v.Record, v.Rewind = protected.V != 0, oneViewer.V != 0, record.V != 0, rewind.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)
 	if turn.Valid {

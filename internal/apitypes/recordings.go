@@ -44,6 +44,12 @@ type OpenRecording struct {
 	Run  string `json:"run"`
 }
 
+// DeletedRecordings is the answer to a request to delete recordings.
+type DeletedRecordings struct {
+	Runs  int64 `json:"runs" doc:"number of recordings that are known to be affected"`
+	Bytes int64 `json:"bytes" doc:"their size"`
+}
+
 // The bounds of an account's max_recording_age_s: a minute, and a hundred years.
 const MinRecordingAge, MaxRecordingAge = 60, 100 * 365 * 24 * 3600
 
@@ -52,6 +58,30 @@ type RecordingRules struct {
 	Rev      string               `json:"rev"`
 	Streams  []string             `json:"streams,omitempty" doc:"paths of the streams to record, each with the broadcasts below it"`
 	Accounts map[string]Retention `json:"accounts,omitempty" doc:"limits of the accounts that have their own, by scope"`
+
+	Now time.Time `json:"now,omitzero" doc:"the API's clock; only for archives that ask for owners"`
+	// Owners is nil in the answers of 0.3.0.
+	Owners *Owners `json:"owners,omitempty"`
+}
+
+// Owners says which stream each name belongs to: the deepest one at or above it.
+type Owners struct {
+	Rev       uint64              `json:"rev" doc:"revision of the streams, which also rises with each order to delete recordings"`
+	Streams   map[string]Owner    `json:"streams" doc:"all streams, by path"`
+	Handovers map[string]Handover `json:"handovers,omitempty" doc:"names that have just passed to another owner, by path"`
+}
+
+// Owner is a stream as archives know it.
+type Owner struct {
+	ID     string    `json:"id"`
+	Record bool      `json:"record,omitempty"`
+	Since  time.Time `json:"since,omitzero" doc:"when recording was switched on; absent = unknown"`
+}
+
+// Handover is the passing of a name to another owner.
+type Handover struct {
+	At      time.Time `json:"at"`
+	Pending bool      `json:"pending,omitempty" doc:"relays may still carry the broadcasts of the former owner"`
 }
 
 // Retention is how much archives keep of an account.

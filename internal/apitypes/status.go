@@ -13,6 +13,7 @@ type StreamStatus struct {
 	PeakViewers int64     `json:"peak_viewers" doc:"most at once since it last went live"`
 	PeakAt      time.Time `json:"peak_at,omitzero" required:"false"`
 	Bitrate     *int64    `json:"bitrate" doc:"bits per second that the relay gets from the encoder; null = not measured"`
+	Recording   bool      `json:"recording,omitempty" doc:"an archive records it now; not in events"`
 }
 
 // Audience is the viewers of a stream over time.

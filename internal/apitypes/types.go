@@ -38,6 +38,7 @@ type Stream struct {
 	Record    bool      `json:"record,omitempty" doc:"archives record it"`
 	Rewind    bool      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 	Created   time.Time `json:"created"`
+	Exposed   bool      `json:"exposed,omitempty" doc:"an outdated relay or archive opens it to the tokens of a stream above it; only for operators"`
 }
 
 // StreamKey is a key of a stream without its secret.

@@ -1,0 +1,111 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+)
+
+// Inventory is the part of a store that knows the archives, their recordings, and the orders to delete those.
+type Inventory struct{ db *database }
+
+// Inventory returns that part.
+func (s *Store) Inventory() Inventory { return Inventory{s.database} }
+
+// Recordings returns up to limit recordings of an account, or of one of its streams, starting behind the Next of an earlier page.
+func (s Inventory) Recordings(ctx context.Context, scope, stream, after string, limit int) (apitypes.RecordingPage, error) {
+	cursor := append(strings.SplitN(after, ".", 3), "", "")
+	began, _ := strconv.ParseInt(cursor[0], 10, 64) // 0 = from the start
+	where, args := `scope = $5`, []any{began, cursor[1], cursor[2], limit, scope}
+	if stream != "" {
+		where, args = `scope || '' = $5 AND owner = $6`, append(args, stream) // so that the index of owners is used
+	}
+	all, err := list(ctx, s.db.read, func(scan func(...any) error) (r apitypes.ListedRecording, err error) {
+		var first, last int64
+		err = scan(&r.ID, &r.Archive, &r.Stream, &r.Broadcast, &r.Run, &began, &r.Live, &first, &last, &r.Bytes, &r.Deleting)
+		r.First, r.Last = fromMs(first), fromMs(last)
+		return r, err
+	}, `SELECT id, archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run, began_ms, live <> 0, first_ms, last_ms, bytes, ordered_by <> ''
+		FROM recordings WHERE (began_ms, id, archive) > ($1, $2, $3) AND `+where+` ORDER BY began_ms, id, archive LIMIT $4`, args...)
+	page := apitypes.RecordingPage{Recordings: append([]apitypes.ListedRecording{}, all...)}
+	if len(all) == limit {
+		page.Next = fmt.Sprintf("%d.%s.%s", began, all[limit-1].ID, all[limit-1].Archive)
+	}
+	return page, explain("list recordings", err)
+}
+
+// IsRecording reports whether an archive that still reports has a live run of a stream.
+func (s Inventory) IsRecording(ctx context.Context, now time.Time, stream string) (is bool, err error) {
+	err = s.db.read.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM recordings JOIN archives ON archives.id = archive WHERE owner = $1 AND live = 1 AND seen_ms > $2)`,
+		stream, toMs(now.Add(-2*seenEvery))).Scan(&is)
+	return is, explain("read recordings", err)
+}
+
+// ScopeOf returns the account of a recording, a stream or an account by its id, also if that has been deleted; or ErrNotFound.
+func (s Inventory) ScopeOf(ctx context.Context, id string) (scope string, err error) {
+	err = s.db.read.QueryRowContext(ctx, `SELECT scope FROM streams WHERE id = $1 UNION ALL SELECT scope FROM deleted_streams WHERE id = $1
+		UNION ALL SELECT scope FROM accounts WHERE scope = $1 UNION ALL SELECT scope FROM deleted_accounts WHERE scope = $1
+		UNION ALL SELECT scope FROM recordings WHERE id = $1 OR owner = $1 OR scope = $1 LIMIT 1`, id).Scan(&scope)
+	return scope, explain("find owner", err)
+}
+
+// OrderDeletion has archives delete a recording, or those that a stream or account has begun so far. target is the id of either.
+func (s Inventory) OrderDeletion(ctx context.Context, now time.Time, target, by string) (d apitypes.DeletedRecordings, err error) {
+	const matching = ` WHERE id = $1 OR owner = $1 OR scope = $1`
+	err = s.db.change(ctx, "delete recordings", func(tx *sql.Tx) error {
+		// This waits for reports in progress, so each run is either marked here or meets the order when it is reported.
+		if _, err := tx.ExecContext(ctx, `UPDATE archives SET seq = seq`); err != nil {
+			return err
+		}
+		if err := bump(ctx, tx, routesRevision, now); err != nil {
+			return err
+		}
+		_, err := tx.ExecContext(ctx, `INSERT INTO deletion_orders (target, at_ms, routes_rev, ordered_by) VALUES ($1, $2, (SELECT value FROM revisions WHERE name = $3), $4)
+			ON CONFLICT (target) DO UPDATE SET at_ms = excluded.at_ms, routes_rev = excluded.routes_rev, ordered_by = excluded.ordered_by`, target, toMs(now), string(routesRevision), by)
+		if err != nil {
+			return err
+		}
+		if _, err := tx.ExecContext(ctx, `UPDATE recordings SET ordered_by = $2`+matching, target, by); err != nil {
+			return err
+		}
+		return tx.QueryRowContext(ctx, `SELECT COUNT(*), COALESCE(CAST(SUM(bytes) AS BIGINT), 0) FROM recordings`+matching, target).Scan(&d.Runs, &d.Bytes)
+	})
+	return d, err
+}
+
+// Archives returns those that have reported.
+func (s Inventory) Archives(ctx context.Context) ([]apitypes.Archive, error) {
+	all, err := list(ctx, s.db.read, func(scan func(...any) error) (a apitypes.Archive, err error) {
+		var seen int64
+		err = scan(&a.ID, &a.Host, &seen, &a.Runs, &a.Bytes, &a.Deleting)
+		a.Seen = fromMs(seen)
+		return a, err
+	}, `SELECT a.id, host, seen_ms, COUNT(r.id), COALESCE(CAST(SUM(bytes) AS BIGINT), 0), COUNT(NULLIF(ordered_by, ''))
+		FROM archives AS a LEFT JOIN recordings AS r ON r.archive = a.id GROUP BY a.id, host, seen_ms ORDER BY a.id`)
+	return all, explain("list archives", err)
+}
+
+// ForgetArchive drops an archive and the list of its recordings. One that still runs reports them again.
+func (s Inventory) ForgetArchive(ctx context.Context, id string) error {
+	return s.db.change(ctx, "forget archive", func(tx *sql.Tx) error {
+		return changed(tx.ExecContext(ctx, `DELETE FROM archives WHERE id = $1`, id))
+	})
+}
+
+// forgetDeletions drops orders, and deleted accounts without recordings, when the audit trail does.
+func forgetDeletions(ctx context.Context, tx *sql.Tx, now time.Time) error {
+	const expired = `FROM deleted_accounts WHERE deleted_ms < $1 AND NOT EXISTS (SELECT 1 FROM recordings WHERE scope = deleted_accounts.scope)`
+	for _, statement := range []string{
+		`DELETE FROM deletion_orders WHERE at_ms < $1`, `DELETE FROM deleted_streams WHERE scope IN (SELECT scope ` + expired + `)`, `DELETE ` + expired,
+	} {
+		if _, err := tx.ExecContext(ctx, statement, toMs(now.Add(-ChangesKeep))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
