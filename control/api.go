@@ -81,6 +81,7 @@ func (s *Server) register(api huma.API) {
 	viewers := viewerAPI{s.backend}
 	agents := agentAPI{s.backend}
 	relays := fleetAPI{s.backend}
+	recordings := recordingAPI{s.backend}
 
 	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Create an account. Its key is in this response only", status: 201}, accounts.addAccount)
 	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List accounts"}, accounts.listAccounts)
@@ -103,6 +104,14 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "GET", path: "/v1/streams/{id}/keys", who: accountCall, name: "list-stream-keys", summary: "List the keys of a stream"}, streams.listStreamKeys)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, streams.removeStreamKey)
 
+	add(s, api, call{method: "GET", path: "/v1/recordings", who: accountCall, name: "list-recordings", summary: "List the recordings of an account or a stream"}, recordings.listRecordings)
+	add(s, api, call{method: "DELETE", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "remove-recording", summary: "Have archives delete a recording", status: 202}, recordings.removeRecording)
+	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "remove-stream-recordings", summary: "Have archives delete what a stream has recorded so far", status: 202}, recordings.removeOfStream)
+	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/recordings", who: accountCall, name: "remove-account-recordings", summary: "Have archives delete what an account has recorded so far", status: 202}, recordings.removeOfAccount)
+	add(s, api, call{method: "GET", path: "/v1/archives", who: operatorKey, name: "list-archives", summary: "List the archives that have reported"}, recordings.listArchives)
+	add(s, api, call{method: "DELETE", path: "/v1/archives/{id}", who: operatorKey, name: "forget-archive", summary: "Forget an archive that is gone for good, and the list of its recordings"}, recordings.forgetArchive)
+	add(s, api, call{method: "POST", path: "/v1/archives/{id}/report", who: meterKey, name: "archive-report", summary: "Report the recordings of an archive and get orders for it", body: maxReportBody}, recordings.report)
+
 	add(s, api, call{method: "POST", path: "/v1/webhooks", who: accountCall, name: "add-webhook", summary: "Create a webhook for the events of an account. Its secret is in this response only", status: 201}, hooks.addWebhook)
 	add(s, api, call{method: "GET", path: "/v1/webhooks", who: accountCall, name: "list-webhooks", summary: "List the webhooks of an account, and what became of their events"}, hooks.listWebhooks)
 	add(s, api, call{method: "POST", path: "/v1/webhooks/{id}/test", who: accountCall, role: Operate, name: "test-webhook", summary: "Queue a test event for a webhook"}, hooks.testWebhook)
@@ -120,7 +129,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
 	add(s, api, call{method: "POST", path: "/v1/fleet/scope-file", who: meterKey, name: "scope-file", summary: "Get the scope file, for an agent without a relay"}, agents.scopeFile)
-	add(s, api, call{method: "GET", path: "/v1/fleet/recordings", who: meterKey, name: "recording-rules", summary: "Get the streams to record and the limits of accounts, for an archive"}, agents.recordingRules)
+	add(s, api, call{method: "GET", path: "/v1/fleet/recordings", who: meterKey, name: "recording-rules", summary: "Get the streams to record and the limits of accounts, for an archive"}, recordings.recordingRules)
 	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.usage.addUsage)
 	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",

@@ -26,12 +26,13 @@ type backend struct {
 	metrics *metrics
 	store   *store.Store
 
-	tracker  *tracker.Tracker
-	pins     tracker.Pins
-	docs     *agentdocs.Cache
-	handouts agentdocs.Handouts
-	alerts   *alerting.Manager
-	geo      *geo.Locator // nil = viewers are not located
+	tracker   *tracker.Tracker
+	pins      tracker.Pins
+	docs      *agentdocs.Cache
+	handouts  agentdocs.Handouts
+	enforcers agentdocs.Enforcers
+	alerts    *alerting.Manager
+	geo       *geo.Locator // nil = viewers are not located
 
 	watch  *store.Watch
 	agents *onair.Agents

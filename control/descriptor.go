@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/token"
@@ -65,8 +66,12 @@ func viewerTokenID(known *agentdocs.Snapshot, stream, subject string) string {
 	return newTokenID(stream)
 }
 
-// sign returns the JWT of t for a stream.
+// sign returns the JWT of t for a stream, once that is open.
 func (s *backend) sign(t store.Token, v store.Stream) (string, error) {
+	if replay.Within(v.Namespace) {
+		return "", errReservedName
+	}
+	awaitOpening(v)
 	snapshot := s.docs.Snapshot()
 	if snapshot == nil {
 		return "", errNotReady

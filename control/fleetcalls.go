@@ -27,6 +27,7 @@ func (s fleetAPI) overview(context.Context, *nothing) (*fleetDocument, error) {
 func (s *backend) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v, ok := s.tracker.Overview(now)
 	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.Refused(), s.alerts.Status(), s.alerts.Active()
+	v.Access = boundaryWatcher{s}.advice(now)
 	return v, ok
 }
 

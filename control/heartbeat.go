@@ -34,6 +34,7 @@ func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) 
 		return nil, problem(http.StatusBadRequest, err.Error())
 	}
 	s.pins.Record(b)
+	s.enforcers.Heard(now, b)
 	s.agents.Heard(now, b.Node, b.RelayOK)
 	if b.Live != nil {
 		s.playback.Listed(now, b.Node, b.Live.Added)

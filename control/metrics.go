@@ -125,3 +125,10 @@ func (m *metrics) deliveries(counts func() alert.Counts) {
 		}, func() float64 { return float64(n(counts())) }))
 	}
 }
+
+// exposure registers the gauge of the streams that exposed returns.
+func (m *metrics) exposure(exposed func(now time.Time) map[string]string) {
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: prefix + "exposed_streams", Help: "Streams that an outdated relay or archive opens to the tokens of a stream above them.",
+	}, func() float64 { return float64(len(exposed(time.Now()))) }))
+}

@@ -148,6 +148,11 @@ func TestAuditTrail(t *testing.T) {
 	own := "/v1/webhooks/" + do("POST", "/v1/webhooks", account.Key, `{"url":"`+startReceiver(t).URL+`/typed_here"}`).ID
 	do("POST", own+"/test", bertsKey, "")
 	do("DELETE", own, account.Key, "")
+	i.reportRun(account.Scope + "/demo/cam")
+	do("DELETE", "/v1/recordings/rc_a", account.Key, "")
+	do("DELETE", stream+"/recordings", bertsKey, "")
+	do("DELETE", at+"/recordings", carlsKey, "")
+	do("DELETE", "/v1/archives/one", carlsKey, "")
 	do("DELETE", stream, bertsKey, "")
 	do("DELETE", at, testOperator, "")
 	i.call("DELETE", at, carlsKey, "").want(404) // no change

@@ -1,13 +1,13 @@
 package control
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/token"
 )
 
 // recordingBytes and recordingAge bound an account's retention. Zero would read as "no limit" at an archive.
@@ -31,30 +31,72 @@ func setRetention(v *store.Retention, bytes limit[recordingBytes], age limit[rec
 	}
 }
 
-type recordingRulesRequest struct {
-	Rev string `query:"rev" maxLength:"64" doc:"revision of the rules that the archive has; the answer has nothing else if it is the newest"`
+// recordingAPI has the handlers for recordings and archives.
+type recordingAPI struct{ *backend }
+
+// ownScope returns the account of a recording, stream or account, if that is the caller or an operator calls. kind is the prefix
+// that the id must have.
+func (s recordingAPI) ownScope(ctx context.Context, kind, id string) (string, error) {
+	scope, err := s.store.Inventory().ScopeOf(ctx, id)
+	if own := callerOf(ctx).scope; err == nil && (!strings.HasPrefix(id, kind) || own != "" && own != scope) {
+		err = store.ErrNotFound
+	}
+	return scope, err
 }
 
-type recordingRulesReply struct{ Body apitypes.RecordingRules }
+type recordingFilter struct {
+	Scope  string `query:"scope" maxLength:"200" doc:"account to ask about, for operators; it may have been deleted"`
+	Stream string `query:"stream" maxLength:"200" doc:"only those of this stream, which may have been deleted"`
+	After  string `query:"after" maxLength:"200" doc:"next of the previous page"`
+}
 
-// recordingRules tells archives which streams to record, and how much to keep of each account.
-func (s agentAPI) recordingRules(_ context.Context, in *recordingRulesRequest) (*recordingRulesReply, error) {
-	known := s.docs.Snapshot()
-	if known == nil {
-		return nil, problem(http.StatusServiceUnavailable, "the store has not been read yet")
-	}
-	rules := apitypes.RecordingRules{Rev: fmt.Sprintf("%d.%d", known.Revisions.Scope, known.Revisions.Routes)}
-	if rules.Rev == in.Rev {
-		return &recordingRulesReply{rules}, nil
-	}
-	for _, r := range known.Streams {
-		if r.Record {
-			rules.Streams = append(rules.Streams, token.Join(r.Scope, r.Namespace))
+type recordingList struct{ Body apitypes.RecordingPage }
+
+func (s recordingAPI) listRecordings(ctx context.Context, in *recordingFilter) (_ *recordingList, err error) {
+	scope := cmp.Or(callerOf(ctx).scope, in.Scope)
+	if in.Stream != "" {
+		if scope, err = s.ownScope(ctx, "st_", in.Stream); err != nil {
+			return nil, err
 		}
 	}
-	rules.Accounts = make(map[string]apitypes.Retention, len(known.Retention))
-	for scope, r := range known.Retention {
-		rules.Accounts[scope] = apitypes.Retention{MaxBytes: r.Bytes, MaxAgeS: r.AgeSeconds}
+	if scope == "" {
+		return nil, problem(http.StatusBadRequest, "scope is missing: an operator names an account or a stream")
 	}
-	return &recordingRulesReply{rules}, nil
+	page, err := s.store.Inventory().Recordings(ctx, scope, in.Stream, in.After, pageSize)
+	return &recordingList{page}, err
+}
+
+type recordingPath struct {
+	ID string `path:"id" maxLength:"200"`
+}
+
+type deletionOrdered struct{ Body apitypes.DeletedRecordings }
+
+func (s recordingAPI) removeRecording(ctx context.Context, in *recordingPath) (*deletionOrdered, error) {
+	return s.orderDeletion(ctx, "rc_", in.ID)
+}
+
+func (s recordingAPI) removeOfStream(ctx context.Context, in *streamPath) (*deletionOrdered, error) {
+	return s.orderDeletion(ctx, "st_", in.ID)
+}
+
+func (s recordingAPI) removeOfAccount(ctx context.Context, in *accountPath) (*deletionOrdered, error) {
+	return s.orderDeletion(ctx, "tn_", in.Scope)
+}
+
+func (s recordingAPI) orderDeletion(ctx context.Context, kind, id string) (*deletionOrdered, error) {
+	scope, err := s.ownScope(ctx, kind, id)
+	if err != nil {
+		return nil, err
+	}
+	if kind == "rc_" { // its id says nothing once it is gone
+		about(ctx, "accounts", scope, "recordings", id)
+	}
+	c := callerOf(ctx)
+	ordered, err := s.store.Inventory().OrderDeletion(ctx, now(), id, cmp.Or(c.operator.Name, c.scope))
+	if err != nil {
+		return nil, err
+	}
+	s.docs.RefreshNow(ctx)
+	return &deletionOrdered{ordered}, nil
 }

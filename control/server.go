@@ -95,6 +95,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
 	s.metrics.watch(s.tracker, s.docs)
+	s.metrics.exposure(boundaryWatcher{s.backend}.exposed)
 	s.metrics.deliveries(s.alerts.Counts)
 	s.usage = newUsageAPI(s.backend)
 	s.api = s.handler()
@@ -187,6 +188,7 @@ func (s *Server) Run(ctx context.Context) error {
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
 		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run,
 		(&streamWatcher{backend: s.backend}).run, (&limitWatcher{backend: s.backend}).run, webhookAPI{s.backend}.sendEvents,
+		boundaryWatcher{s.backend}.run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.

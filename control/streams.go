@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -23,15 +24,15 @@ type streamAPI struct{ *backend }
 // Stream is a stream as its account sees it.
 type Stream = apitypes.Stream
 
-func showStream(ctx context.Context, v store.Stream) Stream {
+func (s streamAPI) showStream(ctx context.Context, v store.Stream) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
 	out.Record, out.Rewind = v.Record, v.Rewind
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
+		out.Exposed = s.docs.Snapshot().Nested()[v.ID] != "" && s.enforcers.State(time.Now()).Outdated()
 	}
 	if v.Turn != nil {
-		s := int64(*v.Turn / time.Second)
-		out.TurnS = &s
+		out.TurnS = new(int64(*v.Turn / time.Second))
 	}
 	return out
 }
@@ -81,7 +82,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 		return nil, err
 	}
 	s.docs.RefreshNow(ctx)
-	return &oneStream{showStream(ctx, v)}, nil
+	return &oneStream{s.showStream(ctx, v)}, nil
 }
 
 // checkNamespace accepts paths that a token can grant.
@@ -93,6 +94,9 @@ func checkNamespace(path string) error {
 		if part == "." || part == ".." { // URLs resolve them (RFC 3986, 5.2.4)
 			return problem(http.StatusBadRequest, "namespace has . or .. between its slashes")
 		}
+	}
+	if replay.Within(path) {
+		return problem(http.StatusBadRequest, "namespace has the segment .rewind, which is reserved for recordings")
 	}
 	return checkName("namespace", path)
 }
@@ -113,7 +117,7 @@ func (s streamAPI) listStreams(ctx context.Context, in *streamFilter) (*streamLi
 	out := new(streamList)
 	out.Body.Streams = make([]Stream, len(all))
 	for i, v := range all {
-		out.Body.Streams[i] = showStream(ctx, v)
+		out.Body.Streams[i] = s.showStream(ctx, v)
 	}
 	return out, err
 }
@@ -137,7 +141,7 @@ type streamChange struct {
 
 func (s streamAPI) oneStream(ctx context.Context, in *streamPath) (*oneStream, error) {
 	v, err := s.ownStream(ctx, in.ID)
-	return &oneStream{showStream(ctx, v)}, err
+	return &oneStream{s.showStream(ctx, v)}, err
 }
 
 func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStream, error) {
@@ -171,7 +175,7 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 	if err == nil {
 		s.docs.RefreshNow(ctx)
 	}
-	return &oneStream{showStream(ctx, v)}, err
+	return &oneStream{s.showStream(ctx, v)}, err
 }
 
 func (s streamAPI) removeStream(ctx context.Context, in *streamPath) (*struct{}, error) {

@@ -38,9 +38,14 @@ func (s streamAPI) streamStatus(ctx context.Context, in *streamPath) (*oneStatus
 		return nil, err
 	}
 	saved, err := s.store.OnAir().Statuses(ctx, v.ID)
+	if err != nil {
+		return nil, err
+	}
 	status := saved[v.ID]
 	status.Stream, status.Namespace = v.ID, v.Namespace
-	return &oneStatus{showStatus(status)}, err
+	out := showStatus(status)
+	out.Recording, err = s.store.Inventory().IsRecording(ctx, now(), v.ID)
+	return &oneStatus{out}, err
 }
 
 type audienceQuery struct {

@@ -97,6 +97,9 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		if v.Rewind {
 			access += ", rewind"
 		}
+		if v.Exposed {
+			access += ", EXPOSED"
+		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", v.ID, v.Scope, topology.Printable(v.Namespace), number(v.Seats), turn, access, v.Created.Format(time.RFC3339))
 	}
 	return w.Flush()

@@ -63,6 +63,9 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 	for _, line := range v.Refused {
 		fmt.Fprintln(out, topology.Printable(line))
 	}
+	for _, warning := range v.Access {
+		_, _ = fmt.Fprintf(out, "\nWarning: %s\n", topology.Printable(warning)) // the table would have failed first
+	}
 	if v.KeysRefused != "" {
 		fmt.Fprintf(out, "\nThe newest file of operators' keys cannot be used; the keys of the last good one still work:\n%s\n", topology.Printable(v.KeysRefused))
 	}

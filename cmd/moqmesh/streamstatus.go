@@ -26,6 +26,9 @@ func streamStatusMain(ctx context.Context, args []string, std streams) int {
 		if !v.Since.IsZero() {
 			state += " since " + v.Since.Format(time.RFC3339)
 		}
+		if v.Recording {
+			state += ", being recorded"
+		}
 		lines := fmt.Sprintf("state    %s\nviewers  %d\npeak     %d\nbitrate  %s\n", state, v.Viewers, v.PeakViewers, kilobits(v.Bitrate))
 		if v.Encoder != "" {
 			lines += "encoder  " + text.Printable(v.Encoder) + "\n"

@@ -99,7 +99,9 @@ type Overview struct {
 	Store     *StoreTrouble `json:"store,omitempty"`   // as in a Status
 	// Refused lists what is wrong with the newest fleet file, which is then not in use; empty = it is in use.
 	Refused []string `json:"refused,omitempty"`
-	// KeysRefused is the same for the file of operators' keys.
+	// Access lists where streams are not kept apart, or are closed for longer than usual, and what to do.
+	Access []string `json:"access,omitempty"`
+	// KeysRefused is like Refused, for the file of operators' keys.
 	KeysRefused string   `json:"keys_refused,omitempty"`
 	Webhook     *Webhook `json:"webhook,omitempty"` // absent = an API older than this field
 	Links       []Link   `json:"links"`             // who pulls from whom

@@ -62,6 +62,10 @@ groups:
         expr: moqmesh_control_store_up == 0
         for: 1m
         annotations: { summary: "{{ $labels.instance }} cannot reach its store" }
+      - alert: StreamsExposed
+        expr: moqmesh_control_exposed_streams > 0
+        for: 1m
+        annotations: { summary: "An outdated relay or archive opens nested streams to the tokens of others; moqmesh stream list marks them" }
       - alert: ControlFails
         expr: sum by (instance, call) (rate(moqmesh_control_calls_total{status="5xx"}[5m])) > 0.1
         for: 5m

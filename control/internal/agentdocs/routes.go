@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/relay/coordfile"
 )
@@ -25,14 +26,15 @@ type streamDocs struct {
 	Streams   []store.Route // all, also those that relays are not told
 	Protected []string      // paths of the broadcasts that relays pull over two routes
 
+	boundaries boundaries
 	namespaces func() map[string]string
 	oneViewer  map[string]bool // ids of the streams whose seats are for one viewer each
 	allStreams bool            // no route and no protected stream was left out
 	routes     sync.Map        // upstream -> func() json.RawMessage
 }
 
-func newStreamDocs(streams []store.Route) *streamDocs {
-	d := &streamDocs{Streams: streams, oneViewer: make(map[string]bool)}
+func newStreamDocs(streams []store.Route, handovers []ownership.Handover) *streamDocs {
+	d := &streamDocs{Streams: streams, boundaries: newBoundaries(streams, handovers), oneViewer: make(map[string]bool)}
 	for _, r := range streams {
 		if r.OneViewer {
 			d.oneViewer[r.Stream] = true

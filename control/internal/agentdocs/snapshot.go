@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -21,6 +23,8 @@ type Snapshot struct {
 	store.Shared
 	*accountDocs
 	*streamDocs
+
+	limits func() (map[string]apitypes.Retention, uint32)
 }
 
 // accountDocs are made for each revision of the scopes.
@@ -31,26 +35,27 @@ type accountDocs struct {
 }
 
 // truncated reports whether something did not fit into the documents.
-func (t *Snapshot) truncated() bool { return !t.allClosed || !t.allStreams }
+func (t *Snapshot) truncated() bool { return !t.allClosed || !t.allStreams || !t.boundaries.complete }
 
 // newSnapshot creates the documents for agents, except those of before that have not changed; before may be nil. The
 // scope file names up to closedShare closed tokens of each account.
 func newSnapshot(v store.Shared, before *Snapshot, closedShare int) (t *Snapshot, err error) {
 	t = &Snapshot{Shared: v}
+	t.limits = sync.OnceValues(t.recordingLimits)
 	if before != nil && before.Revisions.Routes == v.Revisions.Routes {
 		t.streamDocs = before.streamDocs
 	} else {
-		t.streamDocs = newStreamDocs(v.Routes)
+		t.streamDocs = newStreamDocs(v.Routes, v.Handovers)
 	}
 	if before != nil && before.Revisions.Scope == v.Revisions.Scope {
 		t.accountDocs = before.accountDocs
-	} else if t.accountDocs, err = newAccountDocs(v, closedShare); err != nil {
+	} else if t.accountDocs, err = newAccountDocs(v, t.streamDocs, closedShare); err != nil {
 		return nil, err
 	}
 	return t, nil
 }
 
-func newAccountDocs(v store.Shared, closedShare int) (*accountDocs, error) {
+func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*accountDocs, error) {
 	file := &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes))}
 	for _, k := range v.Keys {
 		key, err := token.ParseKey([]byte(k.JWK))
@@ -60,7 +65,9 @@ func newAccountDocs(v store.Shared, closedShare int) (*accountDocs, error) {
 		file.Keys = append(file.Keys, key)
 	}
 	for _, scope := range slices.Concat(v.Scopes, v.Suspended) {
-		file.Scopes[scope] = token.Account{Closed: make(map[string]int64)}
+		account := streams.boundaries.accounts[scope]
+		account.Closed = make(map[string]int64)
+		file.Scopes[scope] = account
 	}
 	slices.SortFunc(v.Closed, func(a, b store.Closed) int {
 		if order := b.Expires.Compare(a.Expires); order != 0 {
@@ -68,7 +75,14 @@ func newAccountDocs(v store.Shared, closedShare int) (*accountDocs, error) {
 		}
 		return cmp.Compare(a.ID, b.ID)
 	})
-	closed := fairShare(v.Closed, cmp.Or(closedShare, maxClosed), maxClosed, func(c store.Closed) string { return c.Scope }, func(store.Closed) int { return 1 })
+	fitting := func(all []store.Closed) []store.Closed {
+		return fairShare(all, cmp.Or(closedShare, maxClosed), maxClosed, func(c store.Closed) string { return c.Scope }, func(store.Closed) int { return 1 })
+	}
+	closed := fitting(v.Closed)
+	allClosed := len(closed) == len(v.Closed)
+	if !allClosed {
+		closed = fitting(closeDeleted(v.Closed, streams.namespaces()))
+	}
 	for _, c := range closed {
 		if account, ok := file.Scopes[c.Scope]; ok {
 			account.Closed[c.ID] = c.Expires.Unix() + 1 // the file has whole seconds
@@ -83,7 +97,7 @@ func newAccountDocs(v store.Shared, closedShare int) (*accountDocs, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, len(closed) == len(v.Closed)}, nil
+	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, allClosed}, nil
 }
 
 // Written are the revisions of the documents that an agent has written.
@@ -132,7 +146,9 @@ func (t *Snapshot) Foreign(has Written) bool {
 	return t.Empty() && has.scope != 0 && has.behind(has.scope, t.scope.Rev)
 }
 
-func (t *Snapshot) Empty() bool { return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed) == 0 }
+func (t *Snapshot) Empty() bool {
+	return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed)+len(t.Deleted) == 0
+}
 
 // StreamOf finds the stream that a viewer's token is for.
 func (t *Snapshot) StreamOf(scope string, watches token.Patterns) (store.Route, bool) {

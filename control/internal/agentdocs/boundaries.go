@@ -1,0 +1,100 @@
+package agentdocs
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/control/internal/ownership"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// maxBoundaryBytes limits the names of nested streams and handovers in the scope file, in bytes of JSON. Beyond it, the tokens of
+// the accounts with the most reach less, never more.
+const maxBoundaryBytes = 2 << 20
+
+// boundaries say where the tokens of streams end.
+type boundaries struct {
+	accounts map[string]token.Account // without closed tokens
+	nested   map[string]string        // paths of the streams that lie below another, by id
+	complete bool                     // all fit into the scope file
+}
+
+func newBoundaries(streams []store.Route, handovers []ownership.Handover) boundaries {
+	b := boundaries{accounts: make(map[string]token.Account), nested: make(map[string]string)}
+	exists := make(map[[2]string]bool, len(streams))
+	for _, r := range streams {
+		exists[[2]string{r.Scope, r.Namespace}] = true
+	}
+	hasParent := func(scope, name string) bool {
+		for at := range rights.Upward(name) {
+			if at != name && exists[[2]string{scope, at}] {
+				return true
+			}
+		}
+		return false
+	}
+	for _, r := range streams {
+		if a := b.accounts[r.Scope]; hasParent(r.Scope, r.Namespace) {
+			a.Nested = append(a.Nested, r.Namespace)
+			b.accounts[r.Scope], b.nested[r.Stream] = a, r.Scope+"/"+r.Namespace
+		}
+	}
+	for _, h := range handovers {
+		a, taken, nested := b.accounts[h.Scope], exists[[2]string{h.Scope, h.Namespace}], hasParent(h.Scope, h.Namespace)
+		if h.Pending && nested && !taken {
+			a.Nested = append(a.Nested, h.Namespace)
+		}
+		if taken || nested { // else no token reaches it
+			a.Held = append(a.Held, h.Namespace)
+			b.accounts[h.Scope] = a
+		}
+	}
+	b.fit()
+	return b
+}
+
+// fit sorts the names, and replaces those of the largest accounts if there are too many.
+func (b *boundaries) fit() {
+	fitting := fairShare(slices.Sorted(maps.Keys(b.accounts)), maxBoundaryBytes, maxBoundaryBytes, func(scope string) string { return scope }, func(scope string) int {
+		size := len(`"nested":[],"held":[],`)
+		for _, name := range slices.Concat(b.accounts[scope].Nested, b.accounts[scope].Held) {
+			size += jsonLen(name) + 1
+		}
+		return size
+	})
+	b.complete = len(fitting) == len(b.accounts)
+	slices.Sort(fitting)
+	for scope, a := range b.accounts {
+		slices.Sort(a.Nested)
+		slices.Sort(a.Held)
+		if _, fits := slices.BinarySearch(fitting, scope); !fits {
+			b.accounts[scope] = token.Account{Exact: true, Held: make([]string, min(len(a.Held), 1))}
+		}
+	}
+}
+
+// Nested returns the paths of the streams that lie below another, by their ids. The map must not be changed.
+func (t *Snapshot) Nested() map[string]string {
+	if t == nil {
+		return nil
+	}
+	return t.boundaries.nested
+}
+
+// closeDeleted puts one entry first for each deleted stream, which stands for all its tokens. A token that is left out of the
+// scope file would otherwise open the next stream of that name. closed has those that expire last first.
+func closeDeleted(closed []store.Closed, streams map[string]string) []store.Closed {
+	var whole []store.Closed
+	seen := make(map[string]bool)
+	for _, c := range closed {
+		if id := tokenid.Stream(c.ID); id != "" && streams[id] == "" && !seen[id] {
+			seen[id], c.ID = true, c.ID[:strings.IndexByte(c.ID, '.')+1]
+			whole = append(whole, c)
+		}
+	}
+	return append(whole, closed...)
+}

@@ -1,0 +1,51 @@
+package agentdocs
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/control/internal/ownership"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+func TestBoundariesFailClosed(t *testing.T) {
+	streams := []store.Route{{Scope: "big", Namespace: "a"}, {Scope: "small", Namespace: "a"}, {Scope: "small", Namespace: "a/b/c"}, {Scope: "small", Namespace: "ab"}}
+	for i := range 2100 {
+		streams = append(streams, store.Route{Scope: "big", Namespace: fmt.Sprintf("a/%01000d", i)})
+	}
+	b := newBoundaries(streams, []ownership.Handover{
+		{Scope: "big", Namespace: "a"},
+		{Scope: "small", Namespace: "a/pending", Pending: true},
+		{Scope: "small", Namespace: "a/known"},
+		{Scope: "small", Namespace: "alone", Pending: true},
+	})
+	want := map[string]token.Account{
+		"big":   {Exact: true, Held: []string{""}},
+		"small": {Nested: []string{"a/b/c", "a/pending"}, Held: []string{"a/known", "a/pending"}},
+	}
+	if diff := cmp.Diff(want, b.accounts); diff != "" || b.complete {
+		t.Errorf("complete: %t (-want +got):\n%s", b.complete, diff)
+	}
+}
+
+func TestAllTokensOfADeletedStreamAreClosed(t *testing.T) {
+	v := store.Shared{Scopes: []string{"a"}}
+	for i := range 10 {
+		v.Closed = append(v.Closed, store.Closed{ID: fmt.Sprint("0123456789abcdef.", i), Scope: "a"})
+	}
+	s, err := newSnapshot(v, nil, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range v.Closed {
+		if s.file.Open("a", c.ID) {
+			t.Errorf("%s is open", c.ID)
+		}
+	}
+	if !s.file.Open("a", "fedcba9876543210.1") {
+		t.Error("the token of another stream is closed")
+	}
+}
