@@ -29,8 +29,12 @@ const drainTimeout = 10 * time.Second
 // Server is an archive.
 type Server struct {
 	log       *slog.Logger
-	settings  atomic.Pointer[settings]
+	settings  atomic.Pointer[conf.Config]
 	rules     atomic.Pointer[rules]
+	notes     notes
+	applied   atomic.Uint64   // revision of the owners by which replays are announced
+	serving   atomic.Bool     // the start has waited for the control API
+	newsc     chan *store.Run // see tell
 	link      link
 	gate      *httpgate.Gate
 	store     *store.Store
@@ -41,12 +45,6 @@ type Server struct {
 	clips     clipCache
 	counts    counts
 	reloadc   chan struct{} // wakes retention
-}
-
-// settings is the configuration in force.
-type settings struct {
-	conf.Config
-	patterns token.Patterns
 }
 
 // link is the sessions with the relays.
@@ -82,7 +80,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	if err != nil {
 		return nil, fmt.Errorf("push.root: %w", err)
 	}
-	s := &Server{log: log, link: l, pusher: push.New(origin, trust, log), reloadc: make(chan struct{}, 1)}
+	s := &Server{log: log, link: l, pusher: push.New(origin, trust, log), reloadc: make(chan struct{}, 1), newsc: make(chan *store.Run, maxNews)}
 	if s.store, err = store.Open(ctx, cfg.Folder, opts); err != nil {
 		return nil, err
 	}
@@ -92,9 +90,13 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		}
 	}()
 	s.replays = replays.New(origin, s.store, cfg.Linger)
+	s.replays.Withheld = s.withheld
+	if err := s.notes.load(s.store); err != nil {
+		log.Warn("archive.notes cannot be read, and begins anew", "err", err)
+	}
 	s.recorder = recorder.New(recorder.Config{
-		Origin: origin, Store: s.store, Wanted: s.wanted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
-		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.replays.Announce, Log: log,
+		Origin: origin, Store: s.store, Rule: s.rule, Deleted: s.notes.deleted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
+		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Log: log,
 	})
 	if err := s.loadRules(cfg.API); err != nil {
 		return nil, err
@@ -135,7 +137,8 @@ func (s *Server) Reload(cfg conf.Config) error {
 		return fmt.Errorf("push.to: %w", err)
 	}
 	s.pusher.Set(destinations)
-	s.settings.Store(&settings{cfg, patterns})
+	s.settings.Store(&cfg)
+	s.notes.choose(time.Now(), patterns)
 	s.rulesChanged()
 	return nil
 }
@@ -148,8 +151,9 @@ func (s *Server) rulesChanged() {
 	}
 }
 
-func (s *Server) wanted(broadcast string) bool {
-	return s.settings.Load().patterns.Match(broadcast) || s.rules.Load().records(broadcast)
+func (s *Server) begun(run *store.Run) {
+	s.replays.Announce(run)
+	s.tell(run)
 }
 
 // Run serves until ctx ends. Then it seals what it was recording, which the next start continues.
@@ -162,13 +166,13 @@ func (s *Server) Run(ctx context.Context) error {
 	support.Go(func() { s.link.Run(lasting) })
 	support.Go(func() { s.store.Upload(lasting) })
 	support.Go(func() { s.gate.Run(lasting) })
+	work.Go(func() { s.pusher.Run(ctx) })
+	s.followAPI(ctx, &work)
+	s.serving.Store(true)
 	work.Go(func() { s.recorder.Run(ctx) })
 	work.Go(func() { s.replays.Run(ctx) })
-	work.Go(func() { s.pusher.Run(ctx) })
 	work.Go(func() { s.store.Scrub(ctx) })
 	work.Go(func() { s.retain(ctx) })
-	api := s.settings.Load().API
-	work.Go(func() { s.followRules(ctx, api) })
 	err := s.serve(ctx)
 	fail(err)
 	work.Wait()

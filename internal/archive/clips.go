@@ -110,7 +110,7 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	runs := q.runs(s.store.Runs(broadcast))
+	runs := q.runs(s.readable(grant, broadcast))
 	if id := q.Get("run"); len(runs) == 0 || id != "" && id != runs[0].ID { // the token was checked for that one
 		s.refuse(w, http.StatusNotFound, "no such recording of audio or video")
 		return
@@ -136,7 +136,9 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // cutting can take minutes
-	d, err := s.clips.download(r.Context(), run, req)
+	ctx, stop := s.guard(r.Context(), grant)
+	defer stop()
+	d, err := s.clips.download(ctx, run, req)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(requestTimeout))
 	if err != nil {
 		s.refuseClip(w, err)

@@ -2,17 +2,18 @@ package archive
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/archive/replays"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq/wire"
-	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
 const (
@@ -26,13 +27,14 @@ func (s *Server) publicHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /recordings", s.list)
 	mux.HandleFunc("GET /recordings/{name...}", s.list)
+	mux.HandleFunc("DELETE /recordings/{name...}", s.remove)
 	mux.HandleFunc("POST /open/{name...}", s.open)
 	mux.HandleFunc("GET /clip/{name...}", s.clip)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(apitypes.ArchiveHeader, "1")
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		if !httpgate.CORS(w, r, "GET, HEAD, POST") {
+		if !httpgate.CORS(w, r, "GET, HEAD, POST, DELETE") {
 			mux.ServeHTTP(w, r)
 		}
 	})
@@ -82,7 +84,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request) {
 	page := apitypes.Recordings{Recordings: []apitypes.Recording{}}
 	for _, run := range runs {
 		relative, _ := wire.TrimPathPrefix(replay.Path(run.Broadcast, run.ID), prefix)
-		if !grant.MaySubscribe(relative) {
+		if !httpgate.Unbounded(grant).MaySubscribe(relative) || !s.mayRead(grant, run) {
 			continue
 		}
 		if len(page.Recordings) == pageSize {
@@ -96,7 +98,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request) {
 	answer(w, page)
 }
 
-// after returns the runs that follow the one with a path. If that has been deleted, so have the older ones of its broadcast.
+// after returns the runs that follow the one with a path. If that has been deleted, its broadcast is listed from the start.
 func after(runs []*store.Run, path string) []*store.Run {
 	broadcast, id, ok := replay.Split(path)
 	if !ok {
@@ -128,38 +130,28 @@ func describe(run *store.Run) apitypes.Recording {
 	return entry
 }
 
-// authorise returns the broadcast that a request names, if the caller may rewind its run, or all runs if it names none.
-// Otherwise it answers.
-func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast string, grant auth.Grant, ok bool) {
-	if broadcast, ok = s.name(w, r); !ok {
-		return "", grant, false
-	}
-	id := r.URL.Query().Get("run")
-	if id != "" && !replay.ValidRun(id) {
-		s.refuse(w, http.StatusBadRequest, "run: want an id from the list of recordings")
-		return "", grant, false
-	}
-	grant, err := s.gate.Rewind(r.Context(), httpgate.Token(r), broadcast, id)
-	if err != nil {
-		s.counts.refused.Add(1)
-		s.gate.Refuse(w, err)
-	}
-	return broadcast, grant, err == nil
-}
-
 // open has a run announced at the relays.
 func (s *Server) open(w http.ResponseWriter, r *http.Request) {
-	broadcast, _, ok := s.authorise(w, r)
+	broadcast, grant, ok := s.authorise(w, r)
 	if !ok {
 		return
 	}
-	run := s.store.Run(broadcast, r.URL.Query().Get("run"))
+	var run *store.Run
+	id := r.URL.Query().Get("run")
+	for _, candidate := range s.readable(grant, broadcast) {
+		if candidate.ID == id || id == "" && (run == nil || !s.withheld(candidate)) {
+			run = candidate
+		}
+	}
 	if run == nil {
 		s.refuse(w, http.StatusNotFound, "no such recording")
 		return
 	}
 	path, err := s.replays.Open(run)
-	if err != nil {
+	if errors.Is(err, replays.ErrWithheld) {
+		s.refuse(w, http.StatusNotFound, err.Error())
+		return
+	} else if err != nil {
 		s.refuse(w, http.StatusServiceUnavailable, err.Error())
 		return
 	}

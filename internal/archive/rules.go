@@ -1,48 +1,105 @@
 package archive
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
-	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/internal/archive/recorder"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/controlapi"
-	"github.com/moqmesh/moqmesh/internal/throttle"
-	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/share"
 )
-
-// askEvery is how often the control API is asked. Publishers keep more than that, so a stream that is told to be recorded
-// just before it begins loses nothing.
-const askEvery = 2 * time.Second
 
 // rules is what a control API wants recorded and kept. nil: it has not said so yet.
 type rules struct {
 	apitypes.RecordingRules
-	streams map[string]bool
+	Received time.Time `json:"received,omitzero"` // when the API's clock said Now; zero = a release that knew no owners saved them
+
+	streams map[string]apitypes.Owner
 }
 
 func newRules(doc apitypes.RecordingRules) *rules {
-	r := &rules{doc, make(map[string]bool, len(doc.Streams))}
+	if doc.Owners != nil {
+		return &rules{RecordingRules: doc, streams: doc.Owners.Streams}
+	}
+	r := &rules{RecordingRules: doc, streams: make(map[string]apitypes.Owner, len(doc.Streams))}
 	for _, path := range doc.Streams {
-		r.streams[path] = true
+		r.streams[path] = apitypes.Owner{Record: true}
 	}
 	return r
 }
 
-// records reports whether a broadcast is one of the streams, or lies below one.
-func (r *rules) records(broadcast string) bool {
-	for path := broadcast; r != nil && path != ""; path = path[:max(strings.LastIndexByte(path, '/'), 0)] {
-		if r.streams[path] {
-			return true
+// next returns the rules after an answer of the API.
+func (r *rules) next(now time.Time, doc apitypes.RecordingRules) *rules {
+	next := newRules(doc)
+	if next.Received = now; doc.Owners != nil || r == nil {
+		return next
+	}
+	next.Now = now // an API of 0.3.0 tells no times, so a stream that is new to us was switched on since we last asked
+	for path := range next.streams {
+		if next.streams[path] = r.streams[path]; !r.streams[path].Record {
+			next.streams[path] = apitypes.Owner{Record: true, Since: now.Add(-askEvery)}
 		}
 	}
-	return false
+	return next
+}
+
+// byName reports whether there is no API that knows owners, so that the right to a name is the right to its recordings.
+func (r *rules) byName() bool {
+	return r != nil && r.Owners == nil && (r.Rev == "" || !r.Received.IsZero())
+}
+
+// rule returns that of the deepest stream at or above a broadcast. handedOver is when the name last got another owner, if that was
+// just now.
+func (r *rules) rule(broadcast string) (rule recorder.Rule, handedOver time.Time) {
+	if r == nil {
+		return rule, handedOver
+	}
+	var handovers map[string]apitypes.Handover
+	if r.Owners != nil {
+		rule.Owner, handovers = store.Owner{ID: share.Account(broadcast), Rev: r.Owners.Rev}, r.Owners.Handovers
+	}
+	for path := range rights.Upward(broadcast) {
+		if h, ok := handovers[path]; ok {
+			handedOver, rule.Pending = later(handedOver, r.local(h.At)), rule.Pending || h.Pending
+		}
+		if stream, ok := r.streams[path]; ok {
+			rule.Record, rule.Owner.ID, rule.Since = stream.Record, stream.ID, r.local(stream.Since)
+			break
+		}
+	}
+	return rule, handedOver
+}
+
+// local converts a time of the API's clock to ours.
+func (r *rules) local(t time.Time) time.Time {
+	if t.IsZero() {
+		return t
+	}
+	return r.Received.Add(min(t.Sub(r.Now), 0))
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// rule joins what the API and the settings say about a broadcast.
+func (s *Server) rule(broadcast string) recorder.Rule {
+	rule, handedOver := s.rules.Load().rule(broadcast)
+	if since, ok := s.notes.matches(broadcast); ok && (!rule.Record || since.Before(rule.Since)) {
+		rule.Record, rule.Since = true, since
+	}
+	if !rule.Record {
+		rule.Since = time.Time{}
+	}
+	rule.Since = later(rule.Since, handedOver)
+	return rule
 }
 
 // limits returns those of an account, and usual where it has none.
@@ -59,59 +116,18 @@ func (r *rules) limits(account string, usual store.Limits) store.Limits {
 
 // loadRules begins with the rules of the last process, so that a restart records while the API is down.
 func (s *Server) loadRules(api conf.API) error {
-	var doc apitypes.RecordingRules
 	if api.URL == "" {
-		s.rules.Store(newRules(doc))
+		s.rules.Store(new(rules))
 		return nil
 	}
 	if _, err := api.Key(); err != nil {
 		return fmt.Errorf("api.key_file: %w", err)
 	}
+	var doc rules
 	if saved, err := s.store.Rules(); err == nil && json.Unmarshal(saved, &doc) == nil { // else the API has to answer first
-		s.rules.Store(newRules(doc))
-	}
-	return nil
-}
-
-// followRules asks the control API until ctx ends. While that fails, the last rules hold.
-func (s *Server) followRules(ctx context.Context, api conf.API) {
-	repeats := throttle.Lines{Every: time.Minute, Change: time.Minute}
-	for api.URL != "" && ctx.Err() == nil {
-		if err := s.askRules(ctx, api); err != nil && ctx.Err() == nil {
-			s.counts.apiFailures.Add(1)
-			if skipped, ok := repeats.Allow(time.Now(), "", ""); ok {
-				s.log.Warn("control API does not answer; keeping its last rules", "err", err, "skipped", skipped)
-			}
-		}
-		_ = timing.Sleep(ctx, askEvery) // the loop looks at ctx
-	}
-}
-
-func (s *Server) askRules(ctx context.Context, api conf.API) error {
-	base, err := url.Parse(api.URL)
-	if err != nil {
-		return err
-	}
-	key, err := api.Key()
-	if err != nil {
-		return err
-	}
-	var has string
-	if known := s.rules.Load(); known != nil {
-		has = known.Rev
-	}
-	var doc apitypes.RecordingRules
-	client := controlapi.Client{Base: base, Key: key}
-	saved, err := client.Ask(ctx, http.MethodGet, "/v1/fleet/recordings?rev="+url.QueryEscape(has), "", &doc)
-	switch {
-	case err != nil:
-		return err
-	case doc.Rev == "":
-		return fmt.Errorf("%s answers like no control API", base.Host)
-	case doc.Rev != has:
-		s.rules.Store(newRules(doc))
-		s.rulesChanged()
-		_ = s.store.SaveRules(saved) // the store logs its errors
+		known := newRules(doc.RecordingRules)
+		known.Received = doc.Received
+		s.rules.Store(known)
 	}
 	return nil
 }

@@ -22,7 +22,8 @@ func (w *world) archive(dir string) (stop func()) {
 	kept := must(store.Open(ctx, dir, store.Options{Log: log}))
 	publisher := replays.New(w.origin, kept, time.Hour)
 	r := recorder.New(recorder.Config{
-		Origin: w.origin, Store: kept, Wanted: func(string) bool { return true }, MaxBroadcasts: 10,
+		Origin: w.origin, Store: kept, Rule: func(string) recorder.Rule { return recorder.Rule{Record: true} },
+		Deleted: func(_, _ string) time.Time { return time.Time{} }, MaxBroadcasts: 10,
 		Informed: func() bool { return true }, Begun: publisher.Announce, Log: log,
 	})
 	var running sync.WaitGroup

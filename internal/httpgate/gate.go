@@ -3,6 +3,7 @@
 package httpgate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,18 +124,58 @@ func (g *Gate) Watch(ctx context.Context, jwt, path string) (auth.Grant, error) 
 
 // Below returns what a token may read at and below a clean path, for listings. The error is an [*auth.Refusal].
 func (g *Gate) Below(ctx context.Context, jwt, path string) (auth.Grant, error) {
+	return g.authorize(ctx, jwt, path, auth.Subscriber)
+}
+
+// Manage returns the grant of a token that may publish replays at or below a clean path, which includes deleting them. Public
+// rules never give that right. The error is an [*auth.Refusal].
+func (g *Gate) Manage(ctx context.Context, jwt, path string) (auth.Grant, error) {
+	if jwt == "" {
+		return auth.Grant{}, &auth.Refusal{Status: http.StatusUnauthorized, Code: auth.CodeNoCredential, Err: errors.New("deleting needs a token")}
+	}
+	grant, err := g.authorize(ctx, jwt, path, auth.Publisher)
+	grant.Peer = false // every member of the cluster has such a token, and none needs to delete
+	if err == nil && len(rights.Replays(grant.Publish)) == 0 {
+		return auth.Grant{}, &auth.Refusal{Status: http.StatusForbidden, Code: auth.CodeRole, Err: fmt.Errorf("%s may publish no replay at %q", grant.Subject, path)}
+	}
+	return grant, err
+}
+
+func (g *Gate) authorize(ctx context.Context, jwt, path string, role auth.Role) (auth.Grant, error) {
 	if g.authorizer == nil {
 		return auth.Grant{}, &auth.Refusal{Status: http.StatusUnauthorized, Code: auth.CodeNoCredential, Err: errors.New("no key and no public rule is configured")}
 	}
-	return g.authorizer.Authorize(ctx, time.Now(), auth.Request{Path: path, Token: jwt, Transport: "http", Role: auth.Subscriber})
+	return g.authorizer.Authorize(ctx, time.Now(), auth.Request{Path: path, Token: jwt, Transport: "http", Role: role})
 }
 
 // Rewind decides whether a token may read a recorded run of a broadcast. Without a run it asks about all of them.
 func (g *Gate) Rewind(ctx context.Context, jwt, broadcast, run string) (auth.Grant, error) {
-	if run == "" {
-		run = "any run" // no id has a space, so only a wildcard matches it
+	return g.Watch(ctx, jwt, replay.Path(broadcast, cmp.Or(run, anyRun)))
+}
+
+// anyRun stands for all runs. No id has a space, so only a wildcard matches it.
+const anyRun = "any run"
+
+// Recordings is Rewind without the boundaries between streams, for an archive, which knows whose each run is.
+func (g *Gate) Recordings(ctx context.Context, jwt, broadcast, run string) (auth.Grant, error) {
+	grant, err := g.Rewind(ctx, jwt, broadcast, run)
+	if no, ok := errors.AsType[*auth.Refusal](err); ok && no.Status == http.StatusForbidden {
+		if wider, err := g.Below(ctx, jwt, replay.Path(broadcast, cmp.Or(run, anyRun))); err == nil && Unbounded(wider).MaySubscribe("") {
+			return wider, nil
+		}
 	}
-	return g.Watch(ctx, jwt, replay.Path(broadcast, run))
+	return grant, err
+}
+
+// Unbounded returns a grant that covers all that its patterns do.
+func Unbounded(grant auth.Grant) auth.Grant {
+	grant.Stream = ""
+	return grant
+}
+
+// Reaches reports whether no boundary between streams keeps a grant from an absolute path.
+func (g *Gate) Reaches(grant auth.Grant, path string) bool {
+	return grant.Stream == "" || rights.Reaches(g.scopes.Get(), grant.Stream, path)
 }
 
 // Holds reports whether a grant is still valid: its token has not expired or been revoked, its account is not suspended, and its
@@ -147,7 +188,7 @@ func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 		return true
 	}
 	file := g.scopes.Get()
-	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID) && (grant.Stream == "" || rights.Reaches(file, grant.Stream, grant.Root))
+	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID) && g.Reaches(grant, grant.Root)
 }
 
 // Guard returns a context for a long response, which ends within a second once the grant no longer holds. The caller must call stop.

@@ -24,7 +24,7 @@ type follower struct {
 	changed gate.Gate
 }
 
-// current returns the source, and a channel that is closed when it has another broadcast.
+// current returns the source, and a channel that is closed when it has another broadcast or owner.
 func (f *follower) current() (source, <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -36,7 +36,10 @@ func (f *follower) follow(ctx context.Context) {
 	for failures, renumbered := 0, false; ctx.Err() == nil; {
 		s, changed := f.current()
 		if s.broadcast == nil {
-			if f.awaitReturn(ctx, changed) {
+			if s.halt == switchedOff {
+				f.pause()
+			}
+			if s.halt != evicted && f.awaitReturn(ctx, changed) {
 				continue
 			}
 			if f.endRuns(nil); f.retire() {
@@ -53,6 +56,8 @@ func (f *follower) follow(ctx context.Context) {
 		switch {
 		case err == nil:
 			f.endRuns(nil)
+		case errors.Is(err, errDeleted):
+			continue
 		case ctx.Err() == nil && !errors.Is(err, errMoved):
 			failures++
 			retry = time.After(backoff.After(failures, 100*time.Millisecond, 5*time.Second))
@@ -87,6 +92,16 @@ func (f *follower) awaitReturn(ctx context.Context, changed <-chan struct{}) boo
 	return false
 }
 
+// pause notes in the open runs of the name that what follows is not to be fetched later.
+func (f *follower) pause() {
+	for _, run := range f.cfg.Store.Runs(f.name) {
+		if !run.Ended() {
+			_ = run.EditProvenance(func(p *store.Provenance) { p.Paused = true }) // the store logs its errors
+			f.log.Info("recording switched off", "run", run.ID)
+		}
+	}
+}
+
 // endRuns ends the runs of the name, except one.
 func (f *follower) endRuns(except *store.Run) {
 	for _, run := range f.cfg.Store.Runs(f.name) {
@@ -103,6 +118,7 @@ func (f *follower) retire() bool {
 	defer f.mu.Unlock()
 	if f.source.broadcast == nil {
 		delete(f.followers, f.name)
+		f.places.Release(f.name)
 	}
 	return f.source.broadcast == nil
 }

@@ -1,6 +1,7 @@
 // Package recorder copies the broadcasts of an origin into a store.
 //
-// A goroutine follows each name (follow.go). For each route to a publisher it starts a recording (recording.go), which decides
+// A lineup chooses the names (lineup.go), and a goroutine follows each (follow.go).
+// For each route to a publisher it starts a recording (recording.go), which decides
 // on the run and reads the catalogs, and that starts a copy of each track (track.go). Nothing is queued in between: what the
 // store has not taken yet waits in the origin's cache, and what is lost there is fetched again or noted as a gap.
 package recorder
@@ -16,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -25,11 +27,13 @@ import (
 type Config struct {
 	Origin *moq.Origin
 	Store  *store.Store
-	// Wanted reports whether to record a broadcast. Call Recheck when its answers change. Hidden broadcasts are never recorded.
-	Wanted func(broadcast string) bool
+	// Rule says whether to record a broadcast. Call Recheck when its answers change. Hidden broadcasts are never recorded.
+	Rule func(broadcast string) Rule
+	// Deleted returns when a run with a publisher's id, or for "" any run of a broadcast, was deleted on purpose; zero = never.
+	Deleted func(broadcast, id string) time.Time
 	// Tracks are recorded beside those that the catalogs name.
 	Tracks []string
-	// MaxBroadcasts is how many are recorded at a time.
+	// MaxBroadcasts is how many are recorded at a time. Accounts share that.
 	MaxBroadcasts int
 	// Informed reports whether we would hear of a broadcast that is on the air. Runs do not end while it is false.
 	Informed func() bool
@@ -48,7 +52,8 @@ type Recorder struct {
 	recording atomic.Int64
 	refused   atomic.Int64
 
-	mu        sync.Mutex // guards followers
+	mu        sync.Mutex          // guards what follows
+	places    *share.Pool[string] // of names
 	followers map[string]*follower
 }
 
@@ -57,6 +62,7 @@ func New(cfg Config) *Recorder {
 	return &Recorder{
 		cfg: cfg, recheckc: make(chan struct{}, 1), fetches: make(chan struct{}, maxTotalFetches),
 		repeats: throttle.Lines{Every: time.Minute, Change: 10 * time.Second}, followers: make(map[string]*follower),
+		places: share.New[string](int64(cfg.MaxBroadcasts)),
 	}
 }
 
@@ -66,7 +72,7 @@ func (r *Recorder) Recording() int { return int(r.recording.Load()) }
 // Refused is the number of broadcasts that are wanted, but beyond MaxBroadcasts.
 func (r *Recorder) Refused() int { return int(r.refused.Load()) }
 
-// Recheck starts and ends recordings by what Config.Wanted says now.
+// Recheck starts and ends recordings by what Config.Rule says now.
 func (r *Recorder) Recheck() { signal(r.recheckc) }
 
 func signal(c chan<- struct{}) {
@@ -80,7 +86,18 @@ func signal(c chan<- struct{}) {
 type source struct {
 	broadcast *moq.Broadcast
 	publisher uint64 // its hop id; 0 = unknown
+
+	rule  Rule
+	since time.Time // when it came on the air; zero = unknown
+	halt  halt      // why there is no broadcast although the name is on the air
 }
+
+type halt int
+
+const (
+	switchedOff halt = iota + 1
+	evicted          // by another account
+)
 
 func sourceOf(ev moq.Event) source {
 	s := source{broadcast: ev.Broadcast}
@@ -94,12 +111,8 @@ func sourceOf(ev moq.Event) source {
 func (r *Recorder) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	offer := func(name string, s source) bool {
-		f, fresh := r.offer(name, s)
-		if fresh {
-			work.Go(func() { f.follow(ctx) })
-		}
-		return f != nil
+	offer := func(name string, s source) []string {
+		return r.offer(name, s, func(f *follower) { work.Go(func() { f.follow(ctx) }) })
 	}
 	for _, run := range r.cfg.Store.All() {
 		if !run.Ended() {
@@ -108,42 +121,21 @@ func (r *Recorder) Run(ctx context.Context) {
 	}
 	watcher := r.cfg.Origin.Watch("", moq.Reader{})
 	defer watcher.Close()
-	onAir := make(map[string]source)
-	wanted := make(map[string]bool) // of those on the air: true = it has a follower
-	review := func(name string) {
-		s, followed := onAir[name], wanted[name]
-		if s.broadcast != nil && r.cfg.Wanted(name) && r.fits(name) {
-			wanted[name] = offer(name, s)
-			return
-		}
-		if delete(wanted, name); followed {
-			offer(name, source{})
-		}
-	}
+	l := newLineup(r, offer)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		for ev, ok := watcher.Next(); ok; ev, ok = watcher.Next() {
-			if onAir[ev.Path] = sourceOf(ev); ev.Change == moq.Ended {
-				delete(onAir, ev.Path)
-			}
-			review(ev.Path)
+			l.note(time.Now(), ev)
 		}
 		select {
 		case <-watcher.Changed():
 		case <-r.recheckc:
-			for name := range onAir {
-				review(name)
+			for name := range l.onAir {
+				l.review(name)
 			}
-		case <-tick.C:
-			refused := 0
-			for name, followed := range wanted {
-				if !followed {
-					review(name)
-					refused++
-				}
-			}
-			r.refused.Store(int64(refused))
+		case now := <-tick.C:
+			l.advance(now)
 		case <-ctx.Done():
 			return
 		}
@@ -161,23 +153,33 @@ func (r *Recorder) fits(name string) bool {
 	return err == nil
 }
 
-// offer tells the follower of a name about its source. fresh: the caller has to start it. f is nil if there are too many.
-func (r *Recorder) offer(name string, s source) (f *follower, fresh bool) {
+// offer tells the follower of a name about its source, and calls start if that is new. A broadcast needs a place, which it keeps
+// until its follower retires. offer returns the names that are left without one: this, or others that have to give way.
+func (r *Recorder) offer(name string, s source, start func(*follower)) (refused []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if f = r.followers[name]; f == nil {
-		if s.broadcast != nil && len(r.followers) >= r.cfg.MaxBroadcasts {
-			if _, ok := r.repeats.Allow(time.Now(), "", ""); ok {
-				r.cfg.Log.Warn("too many broadcasts to record", "broadcast", name, "cure", "raise record.max_broadcasts, or share the names among several archives")
-			}
-			return nil, false
+	if s.broadcast != nil && !r.places.Has(name) {
+		var ok bool
+		if refused, ok = r.places.Take(share.Account(name), name, 1); !ok {
+			return []string{name}
 		}
-		f, fresh = &follower{Recorder: r, name: name, log: r.cfg.Log.With("broadcast", name)}, true
-		r.followers[name] = f
+		for _, other := range refused {
+			r.followers[other].setLocked(source{halt: evicted})
+		}
 	}
-	if f.source.broadcast != s.broadcast {
+	f := r.followers[name]
+	if f == nil {
+		f = &follower{Recorder: r, name: name, log: r.cfg.Log.With("broadcast", name)}
+		r.followers[name] = f
+		start(f)
+	}
+	f.setLocked(s)
+	return refused
+}
+
+func (f *follower) setLocked(s source) {
+	if f.source.broadcast != s.broadcast || f.source.rule.Owner.ID != s.rule.Owner.ID || f.source.halt != s.halt {
 		f.changed.Open()
 	}
 	f.source = s
-	return f, fresh
 }

@@ -32,6 +32,9 @@ const (
 // errMoved ends a recording whose name has another source now, or none.
 var errMoved = errors.New("the broadcast has moved")
 
+// errDeleted ends a recording whose run was deleted. Another run takes what follows.
+var errDeleted = errors.New("the run was deleted")
+
 // recording copies a broadcast from one source into one run. One goroutine owns its fields.
 type recording struct {
 	*follower
@@ -87,7 +90,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 		select {
 		case news := <-r.newsc:
 			r.note(news)
-			if id := catalog.Run(r.catalogs); id != "" && id != r.target.ID {
+			if id := catalog.Run(r.catalogs); id != "" && id != SourceID(r.target) {
 				return errors.New("the catalog names another run")
 			}
 			r.applyCatalogs(ctx)
@@ -98,9 +101,12 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 				return err
 			}
 		case now := <-tick.C:
+			if r.target.Deleted() {
+				return errDeleted
+			}
 			r.advance(now)
 		case <-changed:
-			if next, _ := r.current(); next.broadcast != nil || r.source.broadcast.Err() != nil && !r.anyFinished() {
+			if next, _ := r.current(); next.broadcast != nil || next.halt != 0 || r.source.broadcast.Err() != nil && !r.anyFinished() {
 				return errMoved
 			}
 			changed, drained = nil, time.After(drainTimeout)
@@ -134,13 +140,13 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 		return errMoved // so the publisher had no chance to prove who it is
 	}
 	var err error
-	if r.target, err = r.cfg.Store.Begin(r.name, id); err != nil {
+	if r.target, err = r.open(id); err != nil {
 		return err
 	}
 	r.target.SetPublisher(r.source.publisher)
 	r.endRuns(r.target)
 	r.startIndex(ctx)
-	r.log.Info("recording", "run", id)
+	r.log.Info("recording", "run", r.target.ID)
 	for _, t := range r.target.Tracks() { // the catalogs may have dropped it while we were away
 		if !t.Ended() && !isCatalog(t.Name) {
 			r.start(ctx, t.Name)
@@ -231,18 +237,19 @@ func (r *recording) start(ctx context.Context, name string) {
 	copying, stop := context.WithCancel(ctx)
 	r.tracks[name] = &trackState{stop: stop}
 	from, format, invented := r.source.broadcast, r.formats[name], catalog.Run(r.catalogs) == ""
-	if r.index.has(name) {
+	generated := r.index.has(name)
+	if generated {
 		from, invented = r.index.tracks, false
 	}
 	r.work.Go(func() {
 		defer stop()
 		var err error
 		for failures := 1; ; failures++ {
-			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1}
+			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1, generated: generated}
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
 			}
-			if r.source.broadcast.Err() == nil && !errors.Is(err, moq.ErrNotFound) && !errors.Is(err, moq.ErrUnroutable) {
+			if r.source.broadcast.Err() == nil && !r.target.Deleted() && !errors.Is(err, moq.ErrNotFound) && !errors.Is(err, moq.ErrUnroutable) {
 				r.warn("track interrupted; will retry", name, err)
 			}
 			_ = timing.Sleep(copying, backoff.After(failures, minRetry, maxRetry)) // copy looks at its context

@@ -31,7 +31,9 @@ type trackCopy struct {
 	name      string
 	format    store.Format // for a track that has none yet
 	prove     bool         // the publisher has to show that this is the track that was recorded so far
+	generated bool         // by the archive itself
 
+	floor uint64 // no lower group is stored
 	track *moq.Track
 	w     *store.Writer
 
@@ -52,6 +54,11 @@ type groupResult struct {
 
 // copy returns nil once the track has ended and all that can be had of it is stored.
 func (c *trackCopy) copy(ctx context.Context) error {
+	release, err := c.findFloor(ctx)
+	defer release()
+	if err != nil {
+		return err
+	}
 	// Relayed, so that it gets earlier groups also if a restream has subscribed first.
 	opts := moq.SubscribeOptions{MaxAge: maxAge, Start: moq.Start{Kind: moq.StartFresh}, Relayed: true}
 	recorded, resumed := c.run.Track(c.name), false
@@ -63,12 +70,16 @@ func (c *trackCopy) copy(ctx context.Context) error {
 			opts.Start = moq.Start{Kind: moq.StartAt, Group: highest}
 		}
 	}
+	if c.floor > opts.Start.Group {
+		opts.Start = moq.Start{Kind: moq.StartAt, Group: c.floor}
+	}
 	wakec := make(chan struct{}, 1)
 	sub, err := c.broadcast.Subscribe(moq.TrackKey{Name: c.name}, opts, func() { signal(wakec) })
 	if err != nil {
 		return err
 	}
 	defer sub.Close()
+	release()
 	c.track = sub.Track()
 	info, err := c.track.Info(ctx)
 	if err != nil {
@@ -103,12 +114,18 @@ func (c *trackCopy) recall(ctx context.Context) {
 	since := c.w.Extent().Last - store.Recent.Milliseconds()
 	groups, _ := c.w.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }}) // the store logs its errors
 	for _, g := range groups {
-		if g.Date >= since {
+		if g.Date >= since && g.Number >= c.floor {
 			c.holes.saw(time.Now(), g.Number)
 		}
 	}
 	c.holes.forget(c.w.Gaps())
-	c.pending = c.w.Pending()
+	for _, group := range c.w.Pending() {
+		if group >= c.floor {
+			c.pending = append(c.pending, group)
+		} else if _, _, err := c.w.Resume(ctx, group); err != nil || c.w.Finish(group, false) != nil { // recording was switched off in it
+			c.w.Abandon(group)
+		}
+	}
 }
 
 func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) error {
@@ -122,7 +139,7 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 	for began, blocked := time.Now(), false; ; {
 		c.takeNew(ctx, sub)
 		if first, stated, ok := sub.First(); ok && stated {
-			c.holes.expectFrom(time.Now(), first)
+			c.holes.expectFrom(time.Now(), max(first, c.floor))
 		}
 		end, _, complete, err := sub.End()
 		if err != nil {
@@ -157,14 +174,19 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 func (c *trackCopy) takeNew(ctx context.Context, sub *moq.Subscription) {
 	for len(c.copying) < maxGroups {
 		if r, ok := sub.Next(); ok {
-			c.holes.saw(time.Now(), r.Sequence())
-			c.start(ctx, r.Sequence(), &r)
+			c.take(ctx, r.Sequence(), &r)
 		} else if d, ok := sub.NextDatagram(); ok {
-			c.holes.saw(time.Now(), d.Sequence)
-			c.start(ctx, d.Sequence, &datagram{frame: moq.Frame{Timestamp: d.Timestamp, Payload: d.Payload}})
+			c.take(ctx, d.Sequence, &datagram{frame: moq.Frame{Timestamp: d.Timestamp, Payload: d.Payload}})
 		} else {
 			return
 		}
+	}
+}
+
+func (c *trackCopy) take(ctx context.Context, group uint64, live frameReader) {
+	if group >= c.floor {
+		c.holes.saw(time.Now(), group)
+		c.start(ctx, group, live)
 	}
 }
 

@@ -34,6 +34,9 @@ const (
 // ErrTooMany is the error of Open at MaxEnded.
 var ErrTooMany = errors.New("too many recordings are open, and this account has its share")
 
+// ErrWithheld is the error of Open for a run that Publisher.Withheld names.
+var ErrWithheld = errors.New("the name of this recording has passed to another stream, so relays cannot serve it; download it as a clip")
+
 // Publisher announces the runs that are live, the newest of each broadcast for a while, and those that were opened.
 type Publisher struct {
 	origin   *moq.Origin
@@ -41,6 +44,9 @@ type Publisher struct {
 	linger   time.Duration
 	maxEnded int64
 	reads    *quota.Semaphore
+
+	// Withheld, if not nil, reports whether a run must not be announced. Call Review when that may have changed.
+	Withheld func(*store.Run) bool
 
 	// Fetches counts the groups that were asked for.
 	Fetches atomic.Uint64
@@ -64,9 +70,7 @@ func New(origin *moq.Origin, s *store.Store, linger time.Duration) *Publisher {
 
 // Run withdraws runs when their time is over, until ctx ends; then it withdraws all.
 func (p *Publisher) Run(ctx context.Context) {
-	for _, run := range p.lingering(time.Now(), p.store.All()) {
-		p.Announce(run)
-	}
+	p.Restore()
 	for now := range timing.Ticks(ctx, time.Second) {
 		p.review(now)
 	}
@@ -77,6 +81,20 @@ func (p *Publisher) Run(ctx context.Context) {
 	}
 	p.mu.Unlock()
 	p.work.Wait()
+}
+
+// Restore announces the runs that need no opening, as at a start or when some are no longer withheld.
+func (p *Publisher) Restore() {
+	for _, run := range p.lingering(time.Now(), p.store.All()) {
+		p.Announce(run)
+	}
+}
+
+// Review withdraws the runs that are deleted or withheld now.
+func (p *Publisher) Review() { p.review(time.Now()) }
+
+func (p *Publisher) withheld(run *store.Run) bool {
+	return run.Deleted() || p.Withheld != nil && p.Withheld(run)
 }
 
 // lingering returns the runs that are announced without having been opened.
@@ -133,7 +151,7 @@ func (p *Publisher) review(now time.Time) {
 			s.until = time.Time{}
 			p.opened.Release(run)
 		}
-		if p.store.Run(run.Broadcast, run.ID) != run || !stay[run] && !now.Before(s.until) {
+		if p.store.Run(run.Broadcast, run.ID) != run || p.withheld(run) || !stay[run] && !now.Before(s.until) {
 			p.withdrawLocked(s)
 		}
 	}
@@ -172,6 +190,9 @@ func (p *Publisher) Announce(run *store.Run) {
 func (p *Publisher) Open(run *store.Run) (path string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.withheld(run) {
+		return "", ErrWithheld
+	}
 	if !p.holdLocked(run) && p.replays[run] == nil {
 		p.RefusedOpens.Add(1)
 		return "", ErrTooMany
@@ -186,7 +207,7 @@ func (p *Publisher) Open(run *store.Run) (path string, err error) {
 }
 
 func (p *Publisher) announceLocked(run *store.Run) *source {
-	if p.replays[run] == nil && !p.stopped {
+	if p.replays[run] == nil && !p.stopped && !p.withheld(run) {
 		s := &source{Publisher: p, run: run, nextGroup: make(map[string]uint64)}
 		s.ctx, s.stop = context.WithCancel(context.Background())
 		s.broadcast = moq.NewBroadcast(p.origin.Cache(), s)

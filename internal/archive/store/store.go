@@ -251,6 +251,11 @@ func (s *Store) All() []*Run { return s.Below("") }
 
 // Begin starts a run, or continues one that the store has, even if it had ended.
 func (s *Store) Begin(broadcast, id string) (*Run, error) {
+	return s.BeginAs(broadcast, id, Provenance{})
+}
+
+// BeginAs is Begin with the provenance of a new run.
+func (s *Store) BeginAs(broadcast, id string, p Provenance) (*Run, error) {
 	if !replay.ValidRun(id) {
 		return nil, fmt.Errorf("%q is not the id of a run", id)
 	}
@@ -267,7 +272,7 @@ func (s *Store) Begin(broadcast, id string) (*Run, error) {
 	if newest := s.Run(broadcast, ""); newest != nil {
 		started = max(started, newest.started+1) // the clock may have been set back
 	}
-	r := s.newRun(folder(broadcast)+"/"+id, broadcast, id, runManifest{Started: started})
+	r := s.newRun(folder(broadcast)+"/"+id, broadcast, id, runManifest{Provenance: p, Started: started})
 	r.reopen()
 	if err := s.files.makeFolder(r.key); err != nil {
 		return nil, s.writeFailed(err)

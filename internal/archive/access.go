@@ -1,0 +1,76 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+// authorise returns the broadcast that a request names, if the caller may rewind its run, or all runs if it names none.
+// Otherwise it answers. Which runs are the caller's is up to readable.
+func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast string, grant auth.Grant, ok bool) {
+	if broadcast, ok = s.name(w, r); !ok {
+		return "", grant, false
+	}
+	id := r.URL.Query().Get("run")
+	if id != "" && !replay.ValidRun(id) {
+		s.refuse(w, http.StatusBadRequest, "run: want an id from the list of recordings")
+		return "", grant, false
+	}
+	grant, err := s.gate.Recordings(r.Context(), httpgate.Token(r), broadcast, id)
+	if err != nil {
+		s.counts.refused.Add(1)
+		s.gate.Refuse(w, err)
+	}
+	return broadcast, grant, err == nil
+}
+
+// readable returns the runs of a broadcast that a grant may read, the oldest first.
+func (s *Server) readable(grant auth.Grant, broadcast string) []*store.Run {
+	return slices.DeleteFunc(s.store.Runs(broadcast), func(run *store.Run) bool { return !s.mayRead(grant, run) })
+}
+
+// mayRead reports whether a run whose path the patterns of a grant cover is open to it. A token of the control API reads what its
+// stream has recorded, even under a name that has passed to another stream, and nothing else.
+func (s *Server) mayRead(grant auth.Grant, run *store.Run) bool {
+	if grant.Stream == "" {
+		return true
+	}
+	owner, hasName := run.Provenance().Owner, s.gate.Reaches(grant, replay.Path(run.Broadcast, run.ID))
+	if owner.ID == "" {
+		return hasName && s.rules.Load().byName()
+	}
+	return owner.ID == tokenid.Stream(grant.TokenID) && (hasName || owner.Began != 0)
+}
+
+// guard returns a context for a download, which ends when its token is revoked. Expiry does not end it: a long file can take more
+// time than a viewer's token has.
+func (s *Server) guard(ctx context.Context, grant auth.Grant) (_ context.Context, stop func()) {
+	grant.Expires = time.Time{}
+	return s.gate.Guard(ctx, httpgate.Unbounded(grant))
+}
+
+// withheld reports whether a run has to stay away from the relays, which would give it to whoever has its name now.
+func (s *Server) withheld(run *store.Run) bool {
+	known, owner := s.rules.Load(), run.Provenance().Owner.ID
+	if known.byName() {
+		return owner != "" && owner != share.Account(run.Broadcast) && s.settings.Load().Auth.ScopeFile != ""
+	}
+	rule, _ := known.rule(run.Broadcast)
+	return !s.serving.Load() || rule.Owner.ID != cmp.Or(owner, share.Account(run.Broadcast))
+}
+
+// reviewReplays applies a change of owners.
+func (s *Server) reviewReplays() {
+	s.replays.Review()
+	s.replays.Restore()
+}

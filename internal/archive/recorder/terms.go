@@ -1,0 +1,118 @@
+package recorder
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/archive/catalog"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// edgeWait is how long a track is watched for its newest group. Caches on the way can answer with an older one first.
+const edgeWait = 500 * time.Millisecond
+
+// SourceID returns the id that the publisher of a run knows it by.
+func SourceID(run *store.Run) string { return cmp.Or(run.Provenance().Source, run.ID) }
+
+// precedes reports whether the publisher may still have groups from before a time.
+func (s source) precedes(t time.Time) bool { return !s.since.After(t) && time.Since(t) < maxAge }
+
+// mayContinue reports whether a run is that of the name's present owner. Rules arrive a moment after a stream is created, so one
+// that began since then for the account is the stream's, as the control API will confirm.
+func (r *recording) mayContinue(run *store.Run) bool {
+	has, rule := run.Provenance().Owner, r.source.rule
+	early := has.Began == 0 && has.ID == share.Account(r.name) && run.Started().After(rule.Since)
+	return has.ID == rule.Owner.ID || has.ID == "" || rule.Owner.ID == "" || early
+}
+
+// open continues or begins the run that the publisher knows by an id. If a run of that id is another owner's or was deleted, the
+// new one gets a suffix: caches must never take one for the other.
+func (r *recording) open(id string) (*store.Run, error) {
+	now, rule, s := time.Now(), r.source.rule, r.cfg.Store
+	deleted := r.cfg.Deleted(r.name, catalog.Run(r.catalogs))
+	late := r.source.precedes(rule.Since) || r.source.precedes(deleted)
+	runs := slices.DeleteFunc(s.Runs(r.name), func(run *store.Run) bool { return SourceID(run) != id })
+	if len(runs) > 0 && r.mayContinue(runs[len(runs)-1]) {
+		return r.resume(runs[len(runs)-1], late, deleted)
+	}
+	p := store.Provenance{Owner: rule.Owner}
+	if len(runs) > 0 || s.Run(r.name, id) != nil || !r.cfg.Deleted(r.name, id).IsZero() {
+		suffix := "_" + strconv.FormatInt(now.UnixMilli(), 36)
+		p.Source, id, late = id, id[:min(len(id), replay.MaxRun-len(suffix))]+suffix, true
+	}
+	if late {
+		p.Resumed = now.UnixMilli()
+	}
+	return s.BeginAs(r.name, id, p)
+}
+
+// resume continues a run. It reaches back for what a failure has cost, but not for what was left out or deleted on purpose.
+func (r *recording) resume(run *store.Run, late bool, deleted time.Time) (*store.Run, error) {
+	if last := run.Extent().Last; last != 0 {
+		late = r.source.rule.Since.UnixMilli() > last || run.Ended() && deleted.UnixMilli() > last
+	}
+	if late || run.Provenance().Paused {
+		if err := run.EditProvenance(func(p *store.Provenance) { p.Paused, p.Resumed, p.Floors = false, time.Now().UnixMilli(), nil }); err != nil {
+			return nil, err
+		}
+	}
+	return r.cfg.Store.BeginAs(r.name, run.ID, run.Provenance())
+}
+
+// findFloor sets the lowest group that the copy may store. If recording has begun in the middle of the broadcast, that is the
+// newest one. The caller calls release once it has subscribed, so that the group stays in the cache.
+func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
+	p, known := c.run.Provenance(), false
+	c.floor, known = p.Floors[c.name]
+	if known || p.Resumed == 0 || c.generated {
+		return func() {}, nil
+	}
+	release = func() {}
+	if c.run.Track(c.name) != nil || time.Since(time.UnixMilli(p.Resumed)) < maxAge { // else all that it gets is newer
+		wakec := make(chan struct{}, 1)
+		sub, err := c.broadcast.Subscribe(moq.TrackKey{Name: c.name}, moq.SubscribeOptions{Start: moq.Start{NoEarlier: true}, Relayed: true}, func() { signal(wakec) })
+		if err != nil {
+			return release, err
+		}
+		release = sync.OnceFunc(sub.Close)
+		if c.floor, err = newestGroup(ctx, sub, wakec); err != nil {
+			return release, err
+		}
+	}
+	return release, c.run.EditProvenance(func(p *store.Provenance) { p.Floors[c.name] = c.floor })
+}
+
+// newestGroup returns the highest group that a subscription brings within edgeWait of the first, or the end of the track.
+func newestGroup(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) (newest uint64, err error) {
+	var settled <-chan time.Time
+	saw := func(group uint64) {
+		if newest = max(newest, group); settled == nil {
+			settled = time.After(edgeWait)
+		}
+	}
+	for {
+		for g, ok := sub.Next(); ok; g, ok = sub.Next() {
+			saw(g.Sequence())
+		}
+		for d, ok := sub.NextDatagram(); ok; d, ok = sub.NextDatagram() {
+			saw(d.Sequence)
+		}
+		if end, _, complete, err := sub.End(); err != nil || complete {
+			return end, err
+		}
+		select {
+		case <-wakec:
+		case <-settled:
+			return newest, nil
+		case <-ctx.Done():
+			return 0, context.Cause(ctx)
+		}
+	}
+}

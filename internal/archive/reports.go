@@ -1,0 +1,110 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/archive/inventory"
+	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+)
+
+const (
+	// scanEvery is how often the control API learns the sizes of all runs.
+	scanEvery = 30 * time.Second
+	// maxNews bounds the runs that wait for the next report. The next scan finds any others.
+	maxNews = 4096
+)
+
+// reporter tells the control API which runs there are, and carries out its orders. One goroutine owns it.
+type reporter struct {
+	*Server
+	epoch   *inventory.Epoch // nil = none has begun
+	scanned time.Time
+}
+
+// tell has the next report name a run that has begun or was deleted.
+func (s *Server) tell(run *store.Run) {
+	select {
+	case s.newsc <- run:
+	default:
+	}
+}
+
+// report exchanges reports and orders until the API knows of all runs.
+func (r *reporter) report(ctx context.Context, api *controlapi.Client) error {
+	if known := r.rules.Load(); known == nil || known.Owners == nil { // an API of 0.3.0 takes none
+		return nil
+	}
+	if r.epoch == nil {
+		r.epoch, r.scanned = inventory.Begin(r.store.All()), time.Now()
+	}
+	for range len(r.newsc) {
+		r.epoch.Note(<-r.newsc)
+	}
+	if time.Since(r.scanned) >= scanEvery {
+		r.epoch.Scan(r.store.All())
+		r.scanned = time.Now()
+	}
+	for first := true; first || r.epoch != nil && r.epoch.Behind(); first = false {
+		if err := r.exchange(ctx, api); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *reporter) exchange(ctx context.Context, api *controlapi.Client) error {
+	report := r.epoch.Report()
+	report.Host, _ = os.Hostname() // it is optional
+	report.Now, report.Applied = time.Now(), r.applied.Load()
+	var orders apitypes.ArchiveOrders
+	if _, err := api.Change(ctx, http.MethodPost, "/v1/archives/"+r.store.ID()+"/report", report, &orders); err != nil {
+		return err
+	}
+	if orders.Seq == 0 {
+		r.epoch = nil
+		return nil
+	}
+	r.epoch.Acknowledged(report, orders.Seq)
+	err := r.obey(ctx, orders.Delete)
+	r.confirm(orders.Owners)
+	return err
+}
+
+// confirm stores the owners that the API has decided on.
+func (r *reporter) confirm(owners map[string]apitypes.RunOwner) {
+	corrected := false
+	for id, owner := range owners {
+		if run := r.epoch.Run(id); run != nil {
+			corrected = corrected || run.Provenance().Owner.ID != owner.ID
+			_ = run.EditProvenance(func(p *store.Provenance) { p.Owner = store.Owner(owner) }) // the store logs its errors
+		}
+	}
+	if corrected {
+		r.reviewReplays()
+	}
+}
+
+// obey deletes runs. The API repeats an order until it is told that the run is gone.
+func (r *reporter) obey(ctx context.Context, orders map[string]string) (err error) {
+	runs := make(map[string][]*store.Run)
+	for id, by := range orders {
+		if run := r.epoch.Run(id); run != nil {
+			runs[by] = append(runs[by], run)
+		} else {
+			r.epoch.Gone(id)
+		}
+	}
+	for by, some := range runs {
+		err = errors.Join(err, r.deleteRuns(ctx, some, by))
+		for _, run := range some {
+			r.epoch.Note(run)
+		}
+	}
+	return err
+}

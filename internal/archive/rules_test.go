@@ -1,0 +1,152 @@
+package archive
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+func recordNothing(c *conf.Config) { c.Record.Broadcasts = nil }
+
+// skew is how far the API's clock is from ours.
+const skew = -3 * time.Hour
+
+// told gives the archive an answer of the API.
+func (r *rig) told(streams map[string]apitypes.Owner, handovers map[string]apitypes.Handover) {
+	now := time.Now()
+	r.useRules(r.rules.Load().next(now, apitypes.RecordingRules{Rev: "1", Now: now.Add(skew), Owners: &apitypes.Owners{Streams: streams, Handovers: handovers}}))
+	synctest.Wait()
+}
+
+// expectGroups compares the groups of which a run has anything with ranges, each given by its first and last.
+func (r *rig) expectGroups(broadcast, run string, ranges ...int) {
+	r.t.Helper()
+	synctest.Wait()
+	var got, want []int
+	for pair := range slices.Chunk(ranges, 2) {
+		for group := pair[0]; group <= pair[1]; group++ {
+			want = append(want, group)
+		}
+	}
+	for group := range 100 {
+		for _, err := range r.store.Run(broadcast, run).Track("data").Stored(r.t.Context(), uint64(group)) {
+			if err == nil {
+				got = append(got, group)
+			}
+			break
+		}
+	}
+	if !slices.Equal(got, want) {
+		r.t.Errorf("%s has the groups %v, want %v", broadcast, got, want)
+	}
+}
+
+func TestNothingIsStoredWhileRecordingIsOff(t *testing.T) {
+	patterns := func(r *rig, on bool) { r.cfg.Record.Broadcasts = map[bool][]string{true: {"a/**"}}[on] }
+	for name, turn := range map[string]func(r *rig, on bool){
+		"reload":  func(r *rig, on bool) { patterns(r, on); check(r.t, r.Reload(r.cfg)) },
+		"restart": func(r *rig, on bool) { patterns(r, on); r.stop(); r.start() },
+		"API": func(r *rig, on bool) {
+			r.told(map[string]apitypes.Owner{"a/cam": {ID: "st_a", Record: on, Since: time.Now().Add(skew)}}, nil)
+		},
+		"API of 0.3.0": func(r *rig, on bool) {
+			r.useRules(r.rules.Load().next(time.Now(), apitypes.RecordingRules{Rev: "1", Streams: map[bool][]string{true: {"a/cam"}}[on]}))
+		},
+	} {
+		for _, run := range []string{"ours", ""} {
+			t.Run(name+"/"+run, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := newRig(t, recordNothing)
+					time.Sleep(5 * time.Second)
+					p := r.publish("a/cam", "a", run)
+					p.send(time.Second / 4)
+					for _, on := range []bool{true, false, true} {
+						p.send(10 * time.Second)
+						turn(r, on)
+						synctest.Wait()
+					}
+					p.send(5 * time.Second)
+					r.kill() // what a failure costs is still fetched
+					p.send(5 * time.Second)
+					patterns(r, true)
+					if r.start(); strings.HasPrefix(name, "API") { // the rig has none to ask, so to the patterns this is a switch
+						p.send(5 * time.Second)
+						r.expectGroups("a/cam", "", 10, 20, 30, 35, 40, 45)
+						return
+					}
+					p.send(5 * time.Second)
+					r.expectGroups("a/cam", "", 10, 20, 30, 45)
+					if lost := r.store.Counters.Lost.Load(); lost != 0 {
+						t.Errorf("%d groups count as lost", lost)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestNewStreamIsRecordedFromItsFirstFrame(t *testing.T) {
+	for name, edit := range map[string]func(*conf.Config){"by the API": recordNothing, "also by a pattern": func(*conf.Config) {}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, edit)
+				r.told(nil, nil)
+				created := time.Now().Add(skew)
+				time.Sleep(5 * time.Second)
+				p := r.publish("a/cam", "a", "run")
+				p.send(3 * time.Second)
+				r.told(map[string]apitypes.Owner{"a/cam": {ID: "st_a", Record: true, Since: created}}, nil)
+				p.send(3 * time.Second)
+				r.expectGroups("a/cam", r.only().Run, 0, 5)
+			})
+		})
+	}
+}
+
+// The publisher of a deleted stream stays on the air until its relay knows, and one with an operator's token for good.
+func TestRunIsNotContinuedForAnotherOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, recordNothing)
+		above := map[string]apitypes.Owner{"a/show": {ID: "st_show", Record: true}}
+		r.told(map[string]apitypes.Owner{"a/show": above["a/show"], "a/show/back": {ID: "st_back", Record: true}, "a/show/off": {ID: "st_off"}}, nil)
+		r.publish("a/show/off", "off", "run").send(3 * time.Second)
+		if runs := r.store.All(); len(runs) > 0 {
+			t.Errorf("%s is recorded for the stream above it", runs[0].Broadcast)
+		}
+		p := r.publish("a/show/back", "a", "run")
+		p.send(5 * time.Second)
+		r.told(above, map[string]apitypes.Handover{"a/show/back": {At: time.Now().Add(skew), Pending: true}})
+		if got := r.call("POST", "/open/a/show/back?run=run"); got.Code != 404 || len(r.origin.Paths("a/show/back/.rewind", moq.Reader{})) > 0 {
+			t.Errorf("the run of the deleted stream is at the relays: %d", got.Code)
+		}
+		p.send(5 * time.Second)
+		r.told(above, nil)
+		p.send(5 * time.Second)
+		r.expectGroups("a/show/back", "run", 0, 4)
+		r.expectGroups("a/show/back", "", 10, 14)
+		if owner := r.store.Run("a/show/back", "").Provenance().Owner.ID; owner != "st_show" {
+			t.Errorf("the new run belongs to %s", owner)
+		}
+	})
+}
+
+func TestAccountsShareTheRecorder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, func(c *conf.Config) { c.Record.MaxBroadcasts = 6 })
+		for i := range 8 {
+			r.publish(fmt.Sprint("greedy/show/", i), "a", "run")
+		}
+		r.publish("modest/cam", "b", "run").send(5 * time.Second)
+		r.expectGroups("modest/cam", "run", 0, 4)
+		if recording, refused := r.recorder.Recording(), r.recorder.Refused(); recording != 6 || refused != 3 {
+			t.Errorf("%d are recorded and %d refused, want 6 and 3", recording, refused)
+		}
+	})
+}
