@@ -170,10 +170,16 @@ export class Rewind {
     if (this.#replay) this.#replay.connection = null;
   }
 
+  /** An archive adds a suffix to a run that goes on after its recording was deleted. @param {string} run */
+  #recordingOf(run) {
+    if (!run || this.#runs.has(run)) return run;
+    return [...this.#runs].filter((other) => other.startsWith(`${run}_`)).sort().at(-1) ?? run;
+  }
+
   /** Follows the run that is live, or else the newest. One that plays stays. @param {number} now */
   #select(now) {
     const live = this.#live.announced !== null, newest = [...this.#runs].reduce((a, b) => (a > b ? a : b), "");
-    const run = this.playback ? this.#run : this.#pinned || (live && this.#live.run) || newest;
+    const run = this.playback ? this.#run : this.#pinned || (live && this.#recordingOf(this.#live.run)) || newest;
     if (run !== this.#run) {
       if (this.#replay) this.#replay.connection = null;
       this.#replay = run ? new Replay(run, this.#options.clock, () => this.tick()) : null;

@@ -61,7 +61,7 @@ class FakeSession {
   }
 
   async subscribe(path, name, { start }) {
-    assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d\\.hang$`));
+    assert.match(path, new RegExp(`^${this.broadcast}/\\.rewind/r\\d(_\\w+)?\\.hang$`));
     if (name === "catalog.json") return this.catalogs = feed([feed([this.catalog], { sequence: 0 })]);
     if (start !== undefined) return feed([feed([], { sequence: this.#groups(name).find((n) => n >= start && !this.deleted(n)) })]);
     return feed([feed([json(this.#groups(name.replace(".timeline", "")).map((n) => [ZERO + n * GROUP, [n, 0], 0]))], { sequence: 0 })]);
@@ -140,6 +140,16 @@ test("a live viewer can seek, but loads nothing for it", async () => {
 test("a live broadcast offers no recording of another run", async () => {
   assert.equal((await watching({}, { ...LIVE, run: "r2" })).rewind.seekable, null);
   assert.equal((await watching({}, { ...LIVE, run: "" })).rewind.seekable, null); // the announced one has ended
+});
+
+test("a live run whose recording was deleted is rewound in the one that continues it", async () => {
+  const { rewind, session, pass } = await watching({ ended: false }, LIVE);
+  session.names.push({ name: "r1.hang", live: false });
+  await pass(1000);
+  assert.equal(rewind.seekable, null);
+  session.names.push({ name: "r1_k3j5.hang", live: true });
+  await pass(1000);
+  assert.notEqual(rewind.seekable, null);
 });
 
 test("a seek fetches one group of each track first, then a few ahead, and feeds the engine a second ahead", async () => {
