@@ -102,7 +102,11 @@ func (a *archiveClient) call(ctx context.Context, method string, u *url.URL) (*h
 	reason, _ := io.ReadAll(io.LimitReader(res.Body, 300)) // the status says enough without
 	detail := cmp.Or(strings.TrimSpace(string(reason)), res.Status)
 	if res.StatusCode == http.StatusUnauthorized || res.StatusCode == http.StatusForbidden {
-		detail = "refused (" + detail + `): this needs a token with the right to rewind, as from "moqmesh token sign --rewind"`
+		right := `rewind, as from "moqmesh token sign --rewind"`
+		if method == http.MethodDelete {
+			right = `delete, as from "moqmesh token sign --publish '**/.rewind/*'"`
+		}
+		detail = "refused (" + detail + "): this needs a token with the right to " + right
 	}
 	return nil, controlapi.Problem{Status: res.StatusCode, Detail: detail}
 }

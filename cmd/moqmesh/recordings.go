@@ -15,14 +15,18 @@ import (
 
 const recordingsAbout = `Lists the recordings of an archive that the token may rewind, one for each run of a
 broadcast. With --open it has one announced at the relays, and prints its name there.
+
+With --delete it deletes for good: one run, --all runs of the broadcast, or all at and
+--below the name. That takes a token which may publish NAME/**/.rewind/*.
 ` + archiveAbout
 
 // recordings is the command line of "moqmesh recordings".
 type recordings struct {
-	flags      *flagSet
-	archive    *archiveClient
-	json, open bool
-	runID      string
+	flags              *flagSet
+	archive            *archiveClient
+	json, open         bool
+	remove, all, below bool
+	runID              string
 }
 
 func newRecordings() *recordings {
@@ -30,7 +34,10 @@ func newRecordings() *recordings {
 	c := &recordings{flags: f, archive: addArchive(f, "only the broadcasts at and below this `PATH`")}
 	f.BoolVar(&c.json, "json", false, "print a JSON object for each recording")
 	f.BoolVar(&c.open, "open", false, "announce a recording of the broadcast that --name names")
-	f.StringVar(&c.runID, "run", "", "with --open, the `ID` of the run; default: the newest")
+	f.StringVar(&c.runID, "run", "", "`ID` of the run to open or delete; --open takes the newest without")
+	f.BoolVar(&c.remove, "delete", false, "delete recordings; needs --run, --all or --below")
+	f.BoolVar(&c.all, "all", false, "with --delete, all runs of the broadcast")
+	f.BoolVar(&c.below, "below", false, "with --delete, all runs at and below the name, such as an account's")
 	return c
 }
 
@@ -40,13 +47,45 @@ func (c *recordings) parse(args []string) error {
 		return err
 	case c.open && !c.archive.named():
 		return c.flags.wrong("--open needs --name")
-	case !c.open && c.runID != "":
-		return c.flags.wrong("--run needs --open")
+	case c.remove && (c.open || !c.archive.named() || len(c.selection()) != 1 || c.all && c.below):
+		return c.flags.wrong("--delete needs --name, and one of --run, --all and --below")
+	case !c.remove && (c.all || c.below):
+		return c.flags.wrong("--all and --below need --delete")
+	case !c.open && !c.remove && c.runID != "":
+		return c.flags.wrong("--run needs --open or --delete")
 	}
 	return nil
 }
 
+// selection returns the parameters that say what to delete.
+func (c *recordings) selection() url.Values {
+	q := url.Values{}
+	if c.runID != "" {
+		q.Set("run", c.runID)
+	}
+	if c.all {
+		q.Set("all", "runs")
+	} else if c.below {
+		q.Set("all", "below")
+	}
+	return q
+}
+
+func (c *recordings) delete(ctx context.Context, out io.Writer) error {
+	var deleted apitypes.DeletedRecordings
+	if err := c.ask(ctx, http.MethodDelete, "recordings", c.selection(), &deleted); err != nil {
+		return err
+	}
+	if c.json {
+		return json.NewEncoder(out).Encode(deleted)
+	}
+	return printDeleted(out, "deleted", deleted)
+}
+
 func (c *recordings) run(ctx context.Context, std streams) error {
+	if c.remove {
+		return c.delete(ctx, std.out)
+	}
 	if c.open {
 		var opened apitypes.OpenRecording
 		if err := c.ask(ctx, http.MethodPost, "open", url.Values{"run": {c.runID}}, &opened); err != nil {

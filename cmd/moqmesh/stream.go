@@ -35,10 +35,14 @@ type streamCommand struct {
 }
 
 func newStreamCall(name, synopsis, about string) *streamCommand {
+	return newStreamCommand("moqmesh stream "+name, synopsis, about)
+}
+
+func newStreamCommand(name, synopsis, about string) *streamCommand {
 	if strings.Contains(synopsis, "STREAM") {
 		about += "\nSTREAM is its id (st_…) or its namespace, such as demo/cam.\n"
 	}
-	c := &streamCommand{fleetCall: newCall("moqmesh stream "+name, synopsis, about)}
+	c := &streamCommand{fleetCall: newCall(name, synopsis, about)}
 	c.flags.StringVar(&c.account, "account", "", "`ACCOUNT` of the stream: its scope (tn_…) or its name")
 	return c
 }
@@ -46,16 +50,21 @@ func newStreamCall(name, synopsis, about string) *streamCommand {
 // one runs a command about one stream.
 func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(stream controlapi.StreamResource, rest []string) error) int {
 	return c.run(args, std, arguments, func(api *controlapi.Client, rest []string) error {
-		id := rest[0]
-		if !strings.HasPrefix(id, "st_") {
-			v, err := c.find(ctx, api, id)
-			if err != nil {
-				return err
-			}
-			id = v.ID
+		id, err := c.idOf(ctx, api, rest[0])
+		if err != nil {
+			return err
 		}
 		return do(api.Stream(id), rest[1:])
 	})
+}
+
+// idOf returns the id of a stream that is named by its id or its namespace.
+func (c *streamCommand) idOf(ctx context.Context, api *controlapi.Client, stream string) (string, error) {
+	if strings.HasPrefix(stream, "st_") {
+		return stream, nil
+	}
+	v, err := c.find(ctx, api, stream)
+	return v.ID, err
 }
 
 // find returns the stream with a namespace.
@@ -150,7 +159,7 @@ func streamChangeMain(ctx context.Context, args []string, std streams) int {
 }
 
 func streamDeleteMain(ctx context.Context, args []string, std streams) int {
-	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away.\n")
+	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away. Its recordings stay, closed\nto all other streams; \"moqmesh recording delete-stream\" deletes them.\n")
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		return stream.Delete(ctx)
 	})

@@ -1,0 +1,42 @@
+package controlapi
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"github.com/moqmesh/moqmesh/internal/apitypes"
+)
+
+// Recordings returns those of a stream, or of an account if stream is "". scope is "" for the account of the key.
+func (a *Client) Recordings(ctx context.Context, scope, stream string) ([]apitypes.ListedRecording, error) {
+	all, q := []apitypes.ListedRecording{}, url.Values{"scope": {scope}, "stream": {stream}}
+	for {
+		page, _, err := call[apitypes.RecordingPage](ctx, a, http.MethodGet, "/v1/recordings?"+q.Encode(), nil)
+		if all = append(all, page.Recordings...); err != nil || page.Next == "" || page.Next == q.Get("after") {
+			return all, err
+		}
+		q.Set("after", page.Next)
+	}
+}
+
+// DeleteRecording has archives delete one.
+func (a *Client) DeleteRecording(ctx context.Context, id string) (apitypes.DeletedRecordings, []byte, error) {
+	return call[apitypes.DeletedRecordings](ctx, a, http.MethodDelete, "/v1/recordings/"+url.PathEscape(id), nil)
+}
+
+// DeleteRecordings has archives delete what it has recorded so far.
+func (r Resource[T]) DeleteRecordings(ctx context.Context) (apitypes.DeletedRecordings, []byte, error) {
+	return call[apitypes.DeletedRecordings](ctx, r.api, http.MethodDelete, r.path+"/recordings", nil)
+}
+
+// Archives returns those that have reported.
+func (a *Client) Archives(ctx context.Context) ([]apitypes.Archive, []byte, error) {
+	v, doc, err := call[struct{ Archives []apitypes.Archive }](ctx, a, http.MethodGet, "/v1/archives", nil)
+	return v.Archives, doc, err
+}
+
+// ForgetArchive drops an archive from the API's lists.
+func (a *Client) ForgetArchive(ctx context.Context, id string) error {
+	return a.do(ctx, http.MethodDelete, "/v1/archives/"+url.PathEscape(id))
+}
