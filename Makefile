@@ -29,7 +29,7 @@ race: export GORACE := atexit_sleep_ms=0
 # RUN=REGEXP picks tests by hand, V=1 prints what they log. No result comes from Go's cache. "make lint" vets.
 TEST      = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(RUN)')
 REPORT    = | $(GO) run ./test/report $(if $(V),-v)
-E2E      := ./test/e2e ./test/control ./test/compat ./test/release ./test/kubernetes
+E2E      := ./test/e2e ./test/access ./test/control ./test/compat ./test/release ./test/kubernetes
 # The tests that -short skips or shortens, found by their calls. Such a call in a helper selects all tests.
 SHORTENS := testtool\.Slow[(]|testing\.Short
 SLOW_FILES = $(shell grep -rlE --include='*_test.go' --exclude-dir='.?*' '$(SHORTENS)' .)
@@ -98,7 +98,7 @@ timing: programs ## assertions on real time; leave the machine alone meanwhile
 # Each part runs even if an earlier one fails.
 long: programs ## the long forms of e2e, interop and timing; race without -short, and on the API's processes; over an hour
 	@failed=0; \
-	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./cluster ./moq/transport/internal/bbr ./ingest ./internal/archive/... ./internal/hls ./test/e2e ./test/kubernetes ./interop ./test/timing $(REPORT) || failed=1; \
+	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./cluster ./moq/transport/internal/bbr ./ingest ./internal/archive/... ./internal/hls ./test/e2e ./test/access ./test/kubernetes ./interop ./test/timing $(REPORT) || failed=1; \
 	$(MAKE) --no-print-directory race SHORT= || failed=1; \
 	$(MAKE) --no-print-directory racecontrol || failed=1; \
 	$(MAKE) --no-print-directory quicgo || failed=1; \

@@ -1,0 +1,113 @@
+//go:build e2e
+
+package access
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// The judge. It follows docs/streams.md, and imports nothing of the product.
+
+type account struct {
+	scope, key         string
+	suspended, deleted bool
+	streams            []*stream
+	tokens             []*credential
+	shows              []*show
+	handedOver         []string // names at which streams were created or deleted
+}
+
+type stream struct {
+	id, name                        string
+	account                         *account
+	public, record, rewind, deleted bool
+}
+
+// credential is a token.
+type credential struct {
+	jwt, id                    string
+	stream                     *stream
+	publisher, rewinds, closed bool
+	expires                    time.Time
+}
+
+// show is what one publisher has sent under one name.
+type show struct {
+	name, run string
+	by        *credential
+	stopped   bool
+	recorded  bool            // a run of it has to exist
+	runs      map[string]bool // that were ever listed; false = deleted on purpose
+}
+
+func atOrBelow(name, parent string) bool {
+	return name == parent || strings.HasPrefix(name, parent+"/")
+}
+
+// owner: "A name belongs to the deepest stream at or above it."
+func (a *account) owner(name string) (deepest *stream) {
+	for _, s := range a.streams {
+		if !s.deleted && !a.deleted && atOrBelow(name, s.name) && (deepest == nil || len(s.name) > len(deepest.name)) {
+			deepest = s
+		}
+	}
+	return deepest
+}
+
+func (c *credential) valid() bool {
+	a := c.stream.account
+	return !c.closed && !c.stream.deleted && !a.deleted && !a.suspended && time.Now().Before(c.expires)
+}
+
+// reaches: "A stream's token opens the names that belong to that stream, and no others."
+func (c *credential) reaches(a *account, name string) bool {
+	return c.valid() && a.owner(name) == c.stream
+}
+
+func (c *credential) publishes(a *account, name string) bool {
+	return c.publisher && c.reaches(a, name)
+}
+
+func (s *show) stream() *stream { return s.by.stream }
+
+func (s *show) live() bool { return !s.stopped && s.by.publishes(s.stream().account, s.name) }
+
+func (c *credential) watches(s *show) bool {
+	return !c.publisher && s.live() && c.reaches(s.stream().account, s.name)
+}
+
+// downloads: "A recording belongs to the stream that had its name when it began."
+func (c *credential) downloads(s *show, run string) bool {
+	return c.valid() && c.rewinds && c.stream == s.stream() && s.runs[run]
+}
+
+// replays: "Relays and HLS servers serve it only while that stream still has the name."
+func (c *credential) replays(s *show, run string) bool {
+	return c.downloads(s, run) && c.reaches(s.stream().account, s.name)
+}
+
+// held: "Nobody rewinds a name until the handover is complete."
+func (a *account) held(name string) bool {
+	return slices.ContainsFunc(a.handedOver, func(at string) bool { return atOrBelow(name, at) })
+}
+
+// advance: "The stream that a name belongs to decides whether it is recorded."
+func (a *account) advance() {
+	for _, s := range a.shows {
+		s.recorded = s.recorded || s.live() && s.stream().record
+	}
+}
+
+// erase deletes the recordings of the shows that an order names.
+func (a *account) erase(named func(*show) bool) {
+	for _, s := range a.shows {
+		if named(s) {
+			s.recorded = false
+			for run := range s.runs {
+				s.runs[run] = false
+			}
+		}
+	}
+}

@@ -1,0 +1,224 @@
+//go:build e2e
+
+package access
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// names lie above, below and beside each other.
+var names = []string{"show", "show/backstage", "show/backstage/cam", "showcase"}
+
+func pick[T any](w *world, all []T, fits func(T) bool) (one T, ok bool) {
+	all = slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !fits(v) })
+	if len(all) == 0 {
+		return one, false
+	}
+	return all[w.random.IntN(len(all))], true
+}
+
+func (w *world) often() bool { return w.random.IntN(5) > 0 }
+
+// act does something random to an account.
+func (w *world) act(a *account) {
+	s, hasStream := pick(w, a.streams, func(s *stream) bool { return !s.deleted })
+	free, hasFree := pick(w, names, func(name string) bool { return a.owner(name) == nil || a.owner(name).name != name })
+	switch n := w.random.IntN(20); {
+	case a.deleted:
+		w.eraseAccount(a, operatorKey)
+	case a.suspended:
+		w.suspend(a, false)
+	case !hasStream || hasFree && n < 4:
+		w.create(a, free, w.often(), w.often())
+	case n < 7:
+		w.remove(s)
+		w.create(a, s.name, w.often(), w.often())
+	case n < 9:
+		w.remove(s)
+	case n < 12:
+		if name, ok := pick(w, names, func(name string) bool { return a.owner(name) == s }); ok {
+			w.publish(s, name)
+		}
+	case n < 14:
+		w.change(s, !s.public, w.often() != s.record, w.often())
+	case n < 16:
+		if c, ok := pick(w, a.tokens, func(c *credential) bool { return !c.closed && !c.stream.deleted }); ok {
+			w.kick(c)
+		}
+	case n < 19:
+		w.eraseSome(a)
+	default:
+		w.suspend(a, true)
+	}
+}
+
+func (w *world) addAccount() *account {
+	var made struct{ Scope, Key string }
+	w.call("POST", "/v1/accounts", operatorKey, `{"name":"Example"}`, &made)
+	a := &account{scope: made.Scope, key: made.Key}
+	w.accounts = append(w.accounts, a)
+	return a
+}
+
+func (w *world) removeAccount(a *account) {
+	w.t.Log("delete ", a.scope)
+	w.call("DELETE", "/v1/accounts/"+a.scope, operatorKey, "", nil)
+	a.deleted = true
+}
+
+func (w *world) suspend(a *account, on bool) {
+	w.t.Log("suspend ", a.scope, on)
+	w.call("PATCH", "/v1/accounts/"+a.scope, operatorKey, fmt.Sprintf(`{"suspended":%t}`, on), nil)
+	a.suspended = on
+}
+
+// create adds a stream with a viewer and a publisher.
+func (w *world) create(a *account, name string, public, record bool) *stream {
+	var made struct{ ID string }
+	w.call("POST", "/v1/streams", a.key, fmt.Sprintf(`{"namespace":%q,"public":%t,"record":%t,"rewind":true}`, name, public, record), &made)
+	s := &stream{id: made.ID, name: name, account: a, public: public, record: record, rewind: true}
+	w.t.Logf("create %s/%s as %s, public %t, record %t", a.scope, name, s.id, public, record)
+	a.streams, a.handedOver = append(a.streams, s), append(a.handedOver, name)
+	viewer := w.seat(s)
+	if !testtool.Long { // on a busy machine, agents can take longer than the API holds the token back
+		testproc.Eventually(w.t, "the agents know of the stream", w.informed)
+	}
+	_ = w.try(viewer) // only leaks count yet
+	w.publish(s, name)
+	return s
+}
+
+func (w *world) change(s *stream, public, record, rewind bool) {
+	w.t.Logf("change %s: public %t, record %t, rewind %t", s.id, public, record, rewind)
+	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, fmt.Sprintf(`{"public":%t,"record":%t,"rewind":%t}`, public, record, rewind), nil)
+	s.public, s.record, s.rewind = public, record, rewind
+	w.seat(s)
+}
+
+func (w *world) remove(s *stream) {
+	w.t.Log("delete ", s.id)
+	w.call("DELETE", "/v1/streams/"+s.id, s.account.key, "", nil)
+	s.deleted, s.account.handedOver = true, append(s.account.handedOver, s.name)
+}
+
+// seat gets a viewer's token: as anybody, or else with the account's key for only a minute.
+func (w *world) seat(s *stream) *credential {
+	answer, err := request("POST", w.api+"/v1/play/"+s.id+"/admit", "", "")
+	if (err == nil) != s.public {
+		w.t.Fatalf("admit to %s, public %t: %v", s.id, s.public, err)
+	}
+	if !s.public {
+		answer, err = request("POST", w.api+"/v1/tokens/viewer", s.account.key, fmt.Sprintf(`{"stream":%q,"ttl_s":60}`, s.id))
+		w.must(err)
+	}
+	return w.keep(&credential{stream: s, rewinds: s.rewind}, answer)
+}
+
+func (w *world) keep(c *credential, answer string) *credential {
+	var issued struct {
+		Token   string
+		ID      string `json:"token_id"`
+		Expires int64  `json:"expires_at"`
+	}
+	w.must(json.Unmarshal([]byte(answer), &issued))
+	c.jwt, c.id, c.expires = issued.Token, issued.ID, time.Unix(issued.Expires, 0)
+	c.stream.account.tokens, w.sessions[c] = append(c.stream.account.tokens, c), new(connection)
+	return c
+}
+
+func (w *world) kick(c *credential) {
+	w.t.Log("kick ", c.id)
+	if _, err := request("DELETE", w.api+"/v1/tokens/"+c.id, c.stream.account.key, ""); err != nil && c.valid() {
+		w.t.Fatal(err)
+	}
+	c.closed = true
+}
+
+func (w *world) revokeKeys() {
+	w.t.Log("revoke the signing keys")
+	w.run("moqmesh-control", "revoke-keys", "--store", "control.db")
+	for c := range w.sessions {
+		c.closed = true
+	}
+}
+
+// publish begins a show, or ends the one that has the name.
+func (w *world) publish(s *stream, name string) {
+	a := s.account
+	if old, ok := pick(w, a.shows, func(old *show) bool { return old.name == name && old.live() }); ok {
+		w.t.Log("stop ", old.path())
+		w.stop(old)
+		return
+	}
+	answer, err := request("POST", w.api+"/v1/tokens/publisher", a.key, fmt.Sprintf(`{"stream":%q}`, s.id))
+	w.must(err)
+	next := &show{name: name, by: w.keep(&credential{stream: s, publisher: true}, answer), runs: make(map[string]bool)}
+	testproc.Eventually(w.t, next.path()+" is on the air", func() error {
+		if p := w.publishers[next]; p == nil || !p.Running() { // the relay refuses it until it has the scope file
+			cmd := w.command("moqmesh", "publish", w.relay+"/"+a.scope, "--name", name, "--media", "--loop", "in.mp4")
+			cmd.Env = append(os.Environ(), "MOQ_JWT="+next.by.jwt)
+			w.publishers[next] = testproc.Start(w.t, testproc.Unique("publisher"), cmd)
+		}
+		var catalog struct{ Run string }
+		err := json.Unmarshal([]byte(get(w.relay+"/fetch/"+next.path()+"/catalog.json?jwt="+w.member, "")), &catalog)
+		if next.run = catalog.Run; slices.ContainsFunc(a.shows, func(old *show) bool { return old.run == next.run }) {
+			return testproc.ErrNotYet
+		}
+		return err
+	})
+	w.t.Log("publish ", next.path(), " as ", next.run)
+	a.shows = append(a.shows, next)
+}
+
+func (w *world) stop(s *show) {
+	w.publishers[s].Stop()
+	s.stopped = true
+}
+
+// eraseSome deletes recordings in one of the ways that there are.
+func (w *world) eraseSome(a *account) {
+	s, ok := pick(w, a.shows, func(s *show) bool { return s.recorded })
+	switch n := w.random.IntN(4); {
+	case !ok || n == 0:
+		w.eraseAccount(a, a.key)
+	case n == 1:
+		w.eraseStream(s.stream())
+	default:
+		for _, r := range w.listedAtAPI(a) {
+			if s.runs[r.Run] && n == 2 {
+				w.order("delete", r.ID)
+			} else if s.runs[r.Run] {
+				jwt := w.run("moqmesh", "token", "sign", "--key", "key.jwk", "--publish", "**/.rewind/*")
+				w.t.Log(w.run("moqmesh", "recordings", w.archive+"/"+s.path(), "--jwt", jwt, "--delete", "--run", r.Run), r.Run)
+			}
+		}
+		a.erase(func(other *show) bool { return other == s })
+	}
+}
+
+func (w *world) order(command, id string) {
+	w.t.Log(w.run("moqmesh", "recording", command, id, "--api", w.api, "--key-file", "operator.key"), " of ", id)
+}
+
+// eraseStream gives the order while the archive is dead.
+func (w *world) eraseStream(s *stream) {
+	w.archiver.Signal(syscall.SIGKILL)
+	_ = w.archiver.Wait(testproc.Timeout) // it says that it was killed
+	w.order("delete-stream", s.id)
+	s.account.erase(func(other *show) bool { return other.stream() == s })
+	w.startArchive()
+}
+
+func (w *world) eraseAccount(a *account, key string) {
+	w.t.Log("erase ", a.scope)
+	w.call("DELETE", "/v1/accounts/"+a.scope+"/recordings", key, "", nil)
+	a.erase(func(*show) bool { return true })
+}

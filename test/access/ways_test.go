@@ -1,0 +1,183 @@
+//go:build e2e
+
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/session"
+)
+
+// probeTimeout ends a request that waits for a broadcast. One that should succeed is repeated, so this decides no verdict for it.
+const probeTimeout = 3 * time.Second
+
+var prober = &http.Client{Timeout: probeTimeout, Transport: web.Transport}
+
+// get returns the body of a response; "" = it was refused.
+func get(url, jwt string) string {
+	body, _ := requestWith(prober, "GET", url, jwt, "")
+	return body
+}
+
+// connection is a session that stays open from step to step, for as long as the relay lets it.
+type connection struct {
+	origin *moq.Origin
+	client *client.Client // nil = it was refused
+	ended  chan struct{}
+}
+
+// reopen dials unless the session is open, and announces paths.
+func (c *connection) reopen(ctx context.Context, url string, announce ...string) {
+	if c.client != nil {
+		select {
+		case <-c.ended:
+		default:
+			return
+		}
+	}
+	c.origin, c.ended = moq.NewOrigin(session.RandomID(), moq.NewCache(0)), make(chan struct{})
+	for _, path := range announce {
+		c.origin.Publish(path, moq.NewBroadcast(c.origin.Cache(), nil))
+	}
+	opened, err := client.Dial(ctx, url, client.Config{Origin: c.origin})
+	if c.client = opened; err == nil {
+		go func() {
+			defer close(c.ended)
+			_ = opened.Run(ctx)
+		}()
+	}
+}
+
+func (c *connection) sees(path string) bool {
+	return slices.Contains(c.origin.Paths(path, moq.Reader{Hidden: true}), path)
+}
+
+// catalog subscribes to the catalog at a path, whether that was announced or not; "" = there is none.
+func (c *connection) catalog(ctx context.Context, path string) string {
+	if c.client == nil {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	b := moq.NewBroadcast(c.origin.Cache(), c.client.Engine.(interface{ Source(string) moq.Source }).Source(path))
+	defer b.Close(moq.ErrClosed)
+	for f := range client.Frames(ctx, b, moq.TrackKey{Name: "catalog.json"}, moq.SubscribeOptions{}) {
+		return string(f.Payload)
+	}
+	return ""
+}
+
+// trial is one token's try of every way in.
+type trial struct {
+	*world
+	token   *credential
+	session *connection
+
+	mu    sync.Mutex
+	wrong []error // what may still come right, since changes take seconds
+}
+
+func (c *credential) String() string {
+	return fmt.Sprintf("token %s of %s (publisher %t, valid %t)", c.id, c.stream.name, c.publisher, c.valid())
+}
+
+func (s *show) path() string { return s.stream().account.scope + "/" + s.name }
+
+func (t *trial) expect(way, what string, got, want bool) {
+	t.verdicts.note(way, got)
+	if got != want {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.wrong = append(t.wrong, fmt.Errorf("%s: %s of %s: got %t, want %t", t.token, way, what, got, want))
+	}
+}
+
+// own reports whether the token got something of a show. That must never be another stream's, not even while a change is on its way.
+func (t *trial) own(way string, s *show, got bool) bool {
+	if got && s.stream() != t.token.stream {
+		t.t.Errorf("LEAK by %s: %s got %s, run %s, of the stream %s (%s)", way, t.token, s.name, s.run, s.stream().name, s.stream().id)
+	}
+	return got
+}
+
+func (t *trial) try() error {
+	c, targets := t.token, make(map[string]bool)
+	for _, a := range t.accounts {
+		for _, name := range names {
+			targets[a.scope+"/"+name+"/.probe/"+c.id] = c.publishes(a, name) // hidden, so it is not recorded
+		}
+	}
+	t.session.reopen(t.t.Context(), t.relay+"/?jwt="+c.jwt, slices.Collect(maps.Keys(targets))...)
+	for path, want := range targets {
+		t.expect("publish", path, t.everything[path], want)
+	}
+	announced, list := strings.Split(get(t.relay+"/announced?jwt="+c.jwt, ""), "\n"), get(t.archive+"/recordings", c.jwt)
+	var work sync.WaitGroup
+	for _, a := range t.accounts {
+		for _, s := range a.shows {
+			work.Go(func() { t.tryLive(s, announced) })
+			for run := range s.runs {
+				work.Go(func() { t.tryRecording(s, run, list) })
+			}
+		}
+	}
+	work.Wait()
+	return errors.Join(t.wrong...)
+}
+
+func (t *trial) tryLive(s *show, announced []string) {
+	c, path := t.token, s.path()
+	shows := func(way, answer string) bool { return t.own(way, s, strings.Contains(answer, s.run)) }
+	t.expect("live", path, shows("live", t.session.catalog(t.t.Context(), path)), c.watches(s))
+	// An HLS server keeps the end of a show for its viewers.
+	kept := t.own("live HLS", s, get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt) != "")
+	if !s.live() {
+		t.expect("live HLS", path, kept, kept && c.valid() && (s.recorded || len(s.runs) == 0))
+		return
+	}
+	t.expect("live HLS", path, shows("live HLS", get(t.hls+"/"+path+"/index.m3u8", c.jwt)), c.watches(s))
+	t.expect("/fetch", path, shows("/fetch", get(t.relay+"/fetch/"+path+"/catalog.json?jwt="+c.jwt, "")), c.watches(s))
+	t.expect("/announced", path, slices.Contains(announced, path), c.watches(s))
+	t.expect("announcement", path, t.session.sees(path), c.watches(s))
+}
+
+func (t *trial) tryRecording(s *show, run, list string) {
+	c, replay := t.token, s.path()+"/.rewind/"+run
+	expect := func(way string, got, want bool) { t.expect(way, replay, t.own(way, s, got), want) }
+	expect("list", strings.Contains(list, `"`+run+`"`), c.downloads(s, run))
+	expect("clip", get(t.archive+"/clip/"+s.path()+"?to=1&run="+run, c.jwt) != "", c.downloads(s, run))
+	_, err := request("POST", t.archive+"/open/"+s.path()+"?run="+run, c.jwt, "")
+	expect("open", err == nil, c.replays(s, run))
+	for way, answer := range map[string]string{"rewind": t.session.catalog(t.t.Context(), replay+".hang"), "recorded HLS": get(t.hls+"/"+replay+"/index.m3u8", c.jwt)} {
+		expect(way, answer != "", c.replays(s, run) && (answer != "" || !s.stream().account.held(s.name)))
+	}
+	if _, err := request("DELETE", t.archive+"/recordings/"+s.path()+"?run="+run, c.jwt, ""); err == nil {
+		t.t.Errorf("%s has deleted %s", c, replay)
+	}
+}
+
+// verdicts counts how often each way was open and closed.
+type verdicts struct {
+	mu           sync.Mutex
+	open, closed map[string]int
+}
+
+func (v *verdicts) note(way string, open bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if open {
+		v.open[way]++
+	} else {
+		v.closed[way]++
+	}
+}
