@@ -20,6 +20,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/notify"
+	"github.com/moqmesh/moqmesh/internal/proc"
 )
 
 // gcPercent keeps the process near the size of its cache, which Go's default would double. Frames hold no pointers, so they are
@@ -30,6 +31,7 @@ func main() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
+	proc.LimitHeap()
 	reloads := make(chan os.Signal, 1)
 	signal.Notify(reloads, syscall.SIGHUP)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

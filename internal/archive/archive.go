@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/replays"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/relaylink"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
@@ -109,6 +110,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		return nil, err
 	}
 	s.store.Apply(ctx, s.policy())
+	s.fitMemory(cfg)
 	if err := s.listen(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -116,6 +118,15 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		return nil, err
 	}
 	return s, nil
+}
+
+// fitMemory fits the clips to the memory of the process.
+func (s *Server) fitMemory(cfg conf.Config) {
+	budget := proc.Budget()
+	clips := cfg.Clips.MemoryWithin(budget)
+	if s.clips.init(clips); clips+int64(cfg.Cache) > budget/3*2 {
+		s.log.Warn("configuration", "warning", "cache and clips.memory take more than two thirds of the memory: lower them, or load may kill the archive")
+	}
 }
 
 func (s *Server) close() error {

@@ -14,7 +14,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/httpserve"
-	"github.com/moqmesh/moqmesh/internal/proc"
 )
 
 const (
@@ -38,18 +37,7 @@ func (l listeners) close() {
 	}
 }
 
-// fitMemory fits the clips and the garbage collector to the memory of the process.
-func (s *Server) fitMemory(cfg conf.Config) {
-	proc.LimitHeap()
-	budget := proc.Budget()
-	clips := cfg.Clips.MemoryWithin(budget)
-	if s.clips.init(clips); clips+int64(cfg.Cache) > budget/3*2 {
-		s.log.Warn("configuration", "warning", "cache and clips.memory take more than two thirds of the memory: lower them, or load may kill the archive")
-	}
-}
-
 func (s *Server) listen(ctx context.Context, cfg conf.Config) (err error) {
-	s.fitMemory(cfg)
 	l := &s.listeners
 	public := httpserve.Port{Key: "listen", Kind: "http", Addr: cfg.Listen, Connections: maxClients}
 	if l.public, err = public.Listen(ctx, s.log); err != nil {
