@@ -16,6 +16,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/clip"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -156,6 +157,8 @@ func (s *Server) clip(w http.ResponseWriter, r *http.Request) {
 	if err := d.send(metered, r); err != nil {
 		s.counts.clipFailed(err)
 		s.log.Warn("clip broke off", "broadcast", broadcast, "err", err)
+	} else if errors.Is(context.Cause(ctx), httpgate.ErrRevoked) {
+		s.log.Info("download ended with its token", "broadcast", broadcast, "subject", grant.Subject)
 	}
 }
 

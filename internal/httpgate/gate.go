@@ -191,18 +191,21 @@ func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID) && g.Reaches(grant, grant.Root)
 }
 
+// ErrRevoked is the cause with which the context of Guard ends.
+var ErrRevoked = errors.New("the token no longer holds")
+
 // Guard returns a context for a long response, which ends within a second once the grant no longer holds. The caller must call stop.
 func (g *Gate) Guard(ctx context.Context, grant auth.Grant) (_ context.Context, stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for now := range timing.Ticks(ctx, time.Second) {
 			if !g.Holds(now, grant) {
-				cancel()
+				cancel(ErrRevoked)
 			}
 		}
 	})
-	return ctx, func() { cancel(); watching.Wait() }
+	return ctx, func() { cancel(nil); watching.Wait() }
 }
 
 func (g *Gate) cached(now time.Time, q question) (auth.Grant, bool) {
