@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/hls/feed"
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
@@ -23,15 +24,20 @@ const (
 func (f *follower) listRecording(ctx context.Context) error {
 	f.catchUp(ctx)
 	var last []*hlsindex.Record // the newest that has been taken
-	for {
+	var stored map[string]*timeline
+	for interrupted := false; ; {
 		f.run.mu.Lock()
 		more, group, changed := f.records, f.firstGroup, f.indexed.Next()
 		f.run.mu.Unlock()
 		if len(more) > 0 {
-			var stored map[string]*timeline
 			if last == nil {
 				more = f.history(ctx, f.index, group, more)
+				stored = readTimelines(ctx, f.source, more[:len(more)-1])
+			} else if interrupted {
 				stored = readTimelines(ctx, f.source, more)
+			}
+			if last == nil || interrupted {
+				dropCutGroups(ctx, f.source, more, stored)
 			}
 			if ctx.Err() != nil { // the history may be incomplete
 				return context.Cause(ctx)
@@ -40,9 +46,12 @@ func (f *follower) listRecording(ctx context.Context) error {
 				return feed.Done
 			}
 		}
+		waiting := time.Now()
 		if err := f.awaitRecord(ctx, changed); err != nil {
 			return err
 		}
+		// If recording was switched off, the index now lists segments that were never stored.
+		interrupted = time.Since(waiting) > f.field.Target()*5/4
 	}
 }
 

@@ -69,6 +69,40 @@ func TestRecording(t *testing.T) {
 	})
 }
 
+// A server that follows a recording learns only from the timeline what was left out while recording was off.
+func TestRecordingWithAPause(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s, p := w.encoder().slow(), w.server(), archived(map[string]any{"run": "r"})
+		p.lose = func(track string, group uint64) bool { return track == "video" && group >= 8 && group <= 10 }
+		recorded := w.relay(e.b, p)
+		timeline := must(recorded.Create("video.timeline", moq.DefaultTrackInfo))
+		list := func(version uint64, groups ...int) {
+			var records [][]any
+			for _, group := range groups {
+				records = append(records, []any{0, []int{group, 0}, 0})
+			}
+			must(0, timeline.WriteGroup(version, moq.Frame{Payload: must(json.Marshal(records))}))
+		}
+		w.origin.Publish(replay.Path("cam", "r"), recorded)
+		e.list()
+		e.play(11 * time.Second)
+		list(0, 1, 2, 3, 4, 5, 6)
+		w.playlist(s, "/cam/.rewind/r/video/media.m3u8")
+		time.Sleep(5 * time.Second)
+		list(1, 1, 2, 3, 4, 5, 6, 7, 11)
+		e.play(15 * time.Second)
+		var gaps []int
+		for _, segment := range w.playlist(s, "/cam/.rewind/r/video/media.m3u8").Segments {
+			if segment.Gap {
+				gaps = append(gaps, segment.Sequence)
+			}
+		}
+		if fmt.Sprint(gaps) != "[7 8 9]" {
+			t.Errorf("gaps %v", gaps)
+		}
+	})
+}
+
 // What retention has deleted is not listed. What the archive has missed is listed as gaps, whether it is media or the index.
 func TestRecordingWithHoles(t *testing.T) {
 	simulate(t, func(w *world) {

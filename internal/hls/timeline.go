@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 	"github.com/moqmesh/moqmesh/internal/hls/feed"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -33,8 +34,8 @@ func (t *timeline) lacks(group uint64) bool {
 // readTimelines reads the timelines of the tracks that records name, as far as these go.
 func readTimelines(ctx context.Context, source feed.Source, records []*hlsindex.Record) map[string]*timeline {
 	last := make(map[string]uint64)
-	for _, r := range records[:len(records)-1] {
-		if _, known := last[r.Track]; !r.Gap() && (known || len(last) < hlsindex.MaxRenditions) {
+	for _, r := range records {
+		if _, known := last[r.Track]; !r.Gap() && !r.End && (known || len(last) < hlsindex.MaxRenditions) {
 			last[r.Track] = r.Group
 		}
 	}
@@ -72,4 +73,38 @@ func (t *timeline) read(ctx context.Context, source feed.Source, track string, u
 		return nil
 	})
 	slices.Sort(t.groups)
+}
+
+// dropCutGroups takes the groups out of timelines in which a recording was interrupted, the newest first and for at most
+// timelineTimeout. Such a group comes before a missing one, and has too few frames for its segment.
+func dropCutGroups(ctx context.Context, source feed.Source, records []*hlsindex.Record, stored map[string]*timeline) {
+	ctx, cancel := context.WithTimeout(ctx, timelineTimeout)
+	defer cancel()
+	for i, r := range slices.Backward(records[:len(records)-1]) {
+		t := stored[r.Track]
+		if !r.Gap() && !t.lacks(r.Group) && t.lacks(r.Group+1) && endsEarly(ctx, source, r, records[i+1]) && ctx.Err() == nil {
+			t.groups = slices.DeleteFunc(t.groups, func(group uint64) bool { return group == r.Group })
+		}
+	}
+}
+
+// endsEarly reports whether a source has fewer frames of a segment than the next record says.
+func endsEarly(ctx context.Context, source feed.Source, r, next *hlsindex.Record) bool {
+	init, err := cmaf.ParseInit(r.Init)
+	if err != nil {
+		return false
+	}
+	track, err := source.Hold(r.Track)
+	if err != nil {
+		return false
+	}
+	defer track.Close()
+	in := readFrames(ctx, track, init, r)
+	defer in.stop()
+	for range next.Previous.Frames {
+		if _, ok := <-in.frames; !ok {
+			return true
+		}
+	}
+	return false
 }
