@@ -11,6 +11,7 @@ import (
 func TestCheckRefusesAbsurdRetention(t *testing.T) {
 	for setting, want := range map[string]string{
 		`bytes = 500`: "less than one chunk", `min_free = "50000TB"`: "at most 90% of the disk", `bytes = "500GB"`: "is valid",
+		`age = "5s"`: "at least 1m", `min_free = "95%"`: "at most 90%",
 	} {
 		dir := t.TempDir()
 		file := filepath.Join(dir, "archive.toml")

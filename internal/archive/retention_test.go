@@ -16,6 +16,7 @@ import (
 func TestAbsurdLimitIsNotApplied(t *testing.T) {
 	for key, absurd := range map[string]conf.Retention{
 		"retention.bytes": {Bytes: 500}, "retention.account_bytes": {AccountBytes: 500}, "retention.min_free": {MinFree: config.Amount{Bytes: 1 << 60}},
+		"retention.age": {Age: 30 * time.Second}, "retention.account_age": {AccountAge: time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t)
@@ -25,7 +26,7 @@ func TestAbsurdLimitIsNotApplied(t *testing.T) {
 			}
 			r.stop()
 			r.start()
-			if p := r.policy(); p.Bytes+p.Account.Bytes > 0 || p.MinFree > r.diskSize()/10 || r.log.Count("key="+key) != 1 {
+			if p := r.policy(); p.Bytes+p.Account.Bytes > 0 || p.Age+p.Account.Age > 0 || p.MinFree > r.diskSize()/10 || r.log.Count("key="+key) != 1 {
 				t.Errorf("a start with %s applies %+v", key, p)
 			}
 		})

@@ -108,7 +108,6 @@ func (c Config) Validate() config.Problems {
 	fail((c.TLS.Cert == "") != (c.TLS.Key == ""), "tls.cert", "needs tls.key, and the other way round")
 	fail(c.TLS.Cert != "" && c.Listen == "", "listen", "missing: tls.cert belongs to it")
 	fail(c.Listen != "" && c.Auth.Empty(), "auth.key", "missing: listen needs auth.key, auth.key_dir, auth.scope_file or auth.public")
-	found = append(found, c.Retention.validate()...)
 	found = append(found, c.S3.validate()...)
 	found = append(found, c.Auth.Validate()...)
 	return append(found, c.SessionLog.Validate()...)

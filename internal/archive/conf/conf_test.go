@@ -29,7 +29,6 @@ func TestProblemsNameTheKeyAndNoSecret(t *testing.T) {
 		"--push live/*=rtmp://a/live/SECRET":                               "not a pattern",
 		"--push cam=rtmp://user:SECRET@a/live/x":                           "not supported",
 		"--record a/**/**":                                                 "--record",
-		"--retention-age 5s":                                               "--retention-age",
 		"--s3-url https://k:SECRET@a/b --s3-role":                          "--s3-url",
 		"--s3-url https://a/b --s3-secret-key SECRET":                      "s3.access_key",
 		"--s3-url https://a/b --s3-access-key k":                           "s3.secret_key",

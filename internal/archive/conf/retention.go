@@ -24,18 +24,6 @@ var defaultRetention = Retention{MinFree: config.Amount{Percent: 5}, Hold: 24 * 
 // maxReserve is the most of a disk that min_free may take, in per cent.
 const maxReserve = 90
 
-func (r Retention) validate() (found config.Problems) {
-	for key, age := range map[string]time.Duration{"retention.age": r.Age, "retention.account_age": r.AccountAge} {
-		if age != 0 && age < time.Minute {
-			found = append(found, config.Problem{Key: key, Text: "want at least 1m, or 0 for no limit"})
-		}
-	}
-	if r.MinFree.Percent > maxReserve {
-		found = append(found, config.Problem{Key: "retention.min_free", Text: "want at most 90%"})
-	}
-	return found
-}
-
 // Plausible returns c with defaults in place of the limits that would leave next to nothing, and names those. disk is the size of
 // the folder's file system; 0 = unknown.
 func (c Config) Plausible(disk int64) (_ Config, absurd config.Problems) {
@@ -48,6 +36,16 @@ func (c Config) Plausible(disk int64) (_ Config, absurd config.Problems) {
 	}
 	atLeastAChunk("retention.bytes", &r.Bytes)
 	atLeastAChunk("retention.account_bytes", &r.AccountBytes)
+	atLeastAMinute := func(key string, limit *time.Duration) {
+		if *limit != 0 && *limit < time.Minute {
+			absurd, *limit = append(absurd, config.Problem{Key: key, Text: "want at least 1m, or 0 for no limit"}), 0
+		}
+	}
+	atLeastAMinute("retention.age", &r.Age)
+	atLeastAMinute("retention.account_age", &r.AccountAge)
+	if r.MinFree.Percent > maxReserve {
+		absurd, r.MinFree = append(absurd, config.Problem{Key: "retention.min_free", Text: fmt.Sprintf("want at most %d%%", maxReserve)}), defaultRetention.MinFree
+	}
 	if c.S3.URL == "" && disk > 0 && int64(r.MinFree.Bytes) > disk/100*maxReserve {
 		text := fmt.Sprintf("want at most %d%% of the disk, which has %.1f GB", maxReserve, float64(disk)/1e9)
 		absurd, r.MinFree = append(absurd, config.Problem{Key: "retention.min_free", Text: text}), defaultRetention.MinFree
