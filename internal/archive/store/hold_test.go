@@ -221,3 +221,18 @@ func TestLargestAccountGivesWay(t *testing.T) {
 		s.expectLog("deleted early", "rule=min_free scope=large")
 	})
 }
+
+func TestSecondMistakeIsWarnedOfToo(t *testing.T) {
+	withSite(t, Policy{}, func(s *site) {
+		s.record("a/cam", 4, time.Minute)
+		for range 2 {
+			s.policy.Age = time.Minute
+			s.after(5*time.Minute, 0, 4)
+			s.policy.Age = year
+			s.after(0, 4, 4)
+		}
+		if n := s.log.Count("recordings hidden"); n != 2 {
+			s.t.Errorf("%d warnings, want 2", n)
+		}
+	})
+}

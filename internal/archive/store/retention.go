@@ -70,6 +70,7 @@ func (s *Store) Apply(ctx context.Context, p Policy) (relisted []*Run) {
 		s.logDeletion(e)
 	}
 	if restored > 0 {
+		clear(s.retainer.warned) // the next mistake is news
 		s.log.Info("hidden recordings are listed again", "bytes", restored)
 	}
 	s.Counters.Reserve.Store(reserve)
