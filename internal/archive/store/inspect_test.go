@@ -67,6 +67,16 @@ func TestVerifyBesideRunningArchive(t *testing.T) {
 	})
 }
 
+func TestVerifyMissesNoTrack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s, _ := open(t, dir, Options{})
+		finish(t, video(t, s, "cam", "run"), 0, 2)
+		check(t, os.RemoveAll(filepath.Join(dir, "cam", "run", "video")))
+		expectFaults(t, inspect(t, dir, nil), 0, "the whole track")
+	})
+}
+
 func TestVerifyBucket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, bucket := uploaded(t)

@@ -18,6 +18,7 @@ type runManifest struct {
 	Publisher uint64         `json:"publisher,string"`
 	Zero      *time.Duration `json:"zero_ns,omitempty"` // see Run.Zero; nil = it follows from the tracks
 	Catalogs  Catalogs       `json:"catalogs"`
+	Tracks    []string       `json:"tracks,omitempty"` // their folders, so that a missing one is noticed
 	Provenance
 }
 

@@ -138,6 +138,8 @@ func (s *Store) removeLocalFolder(m *manifest, spent func() bool, forget func())
 }
 
 func (r *Run) removeTrack(ctx context.Context, t *Track) error {
+	r.update(func() { r.state.Tracks = r.otherTracksLocked(t.Name) })
+	_ = r.Save() // the store logs its errors, and the next pass tries again
 	return r.store.removeFolder(ctx, &t.file, t.spent, func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()

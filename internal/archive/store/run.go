@@ -217,6 +217,14 @@ func (r *Run) Record(name string, info moq.TrackInfo) (*Writer, error) {
 			return nil, err
 		}
 	}
-	r.update(func() { r.tracks[name] = t })
+	r.update(func() {
+		r.tracks[name], r.state.Tracks = t, append(r.otherTracksLocked(name), folder(name))
+	})
 	return &Writer{Track: t, lock: newLock(), unfinished: make(map[uint64]int)}, nil
+}
+
+// otherTracksLocked returns a copy of the manifest's list of tracks, without one.
+func (r *Run) otherTracksLocked(name string) []string {
+	left := folder(name)
+	return slices.DeleteFunc(slices.Clone(r.state.Tracks), func(f string) bool { return f == left })
 }

@@ -22,6 +22,11 @@ func (in *Inspection) Verify(ctx context.Context, report func(Fault)) (chunks in
 	for _, f := range in.store.skipped {
 		report(f)
 	}
+	for _, r := range in.store.All() {
+		for _, name := range r.missingTracks() {
+			report(Fault{r.key + "/" + name, "missing: the whole track"})
+		}
+	}
 	for t, p := range in.store.pages() {
 		good, err := t.verify(ctx, p, report)
 		if err != nil {
@@ -30,6 +35,16 @@ func (in *Inspection) Verify(ctx context.Context, report func(Fault)) (chunks in
 		chunks, bytes = chunks+len(good), bytes+extentOf(good).Bytes
 	}
 	return chunks, bytes, nil
+}
+
+// missingTracks returns the folders that are gone although the run's manifest still names them.
+func (r *Run) missingTracks() []string {
+	gone := slices.DeleteFunc(slices.Clone(r.snapshot().Tracks), func(name string) bool { return r.store.files.has(r.key + "/" + name) })
+	var now runManifest // a running archive may have deleted them meanwhile
+	if len(gone) == 0 || r.store.readManifest(r.file.key, &now) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(gone, func(name string) bool { return !slices.Contains(now.Tracks, name) })
 }
 
 func (t *Track) verify(ctx context.Context, p *page, report func(Fault)) (good []chunk.Summary, err error) {
