@@ -99,6 +99,9 @@ func (a *archiveClient) call(ctx context.Context, method string, u *url.URL) (*h
 	if res.StatusCode == http.StatusNotFound && res.Header.Get(apitypes.ArchiveHeader) == "" {
 		return nil, fmt.Errorf("%s is not an archive: want the address in the setting listen of moqmesh-archive", u.Host)
 	}
+	if res.StatusCode == http.StatusMethodNotAllowed && method == http.MethodDelete {
+		return nil, fmt.Errorf("%s does not delete: the archive is of 0.3.0, or a proxy refuses the method DELETE", u.Host)
+	}
 	reason, _ := io.ReadAll(io.LimitReader(res.Body, 300)) // the status says enough without
 	detail := cmp.Or(strings.TrimSpace(string(reason)), res.Status)
 	if res.StatusCode == http.StatusUnauthorized || res.StatusCode == http.StatusForbidden {

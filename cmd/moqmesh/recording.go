@@ -26,8 +26,10 @@ func recordingMain(ctx context.Context, args []string, std streams) int {
 	return dispatchOrFirst(ctx, "moqmesh recording", list, args, std)
 }
 
+const ownKey = "An account can give its own key in place of an operator's.\n"
+
 func recordingListMain(ctx context.Context, args []string, std streams) int {
-	c := newStreamCommand("moqmesh recording list", "", "Lists the recordings that archives have reported to the control API. An operator names\nan account or a stream; a deleted one by its id.\n")
+	c := newStreamCommand("moqmesh recording list", "", "Lists the recordings that archives have reported to the control API. An operator names\nan account or a stream; a deleted one by its id.\n"+ownKey)
 	c.withJSON()
 	stream := c.flags.String("stream", "", "only those of this `STREAM`: its id (st_…) or its namespace")
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) (err error) {
@@ -67,7 +69,7 @@ func printListed(out io.Writer, all []apitypes.ListedRecording) error {
 	return w.Flush()
 }
 
-const deletionAbout = " This cannot be undone.\nAn archive that is down does it when it is back. A live broadcast goes on in a new run.\n"
+const deletionAbout = " This cannot be undone.\nAn archive that is down does it when it is back. A live broadcast goes on in a new run.\n" + ownKey
 
 // ordered returns a function that prints the answer to an order to delete.
 func (c *fleetCall) ordered(out io.Writer) func(apitypes.DeletedRecordings, []byte, error) error {

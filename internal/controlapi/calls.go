@@ -63,6 +63,9 @@ func (a *Client) ScopeOf(ctx context.Context, account string) (string, error) {
 	if strings.HasPrefix(account, "tn_") {
 		return account, nil
 	}
+	if strings.HasPrefix(a.Key, "ak_") {
+		return "", Problem{http.StatusUnauthorized, "only an operator's key can look up the name of an account: give its scope (tn_…)"}
+	}
 	all, err := a.Accounts(ctx)
 	if err != nil {
 		return "", err
