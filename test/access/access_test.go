@@ -89,8 +89,11 @@ func TestKnownLeaks(t *testing.T) {
 		func() { w.remove(below) },
 		func() { w.publish(above, "show/backstage") },
 		func() { below = w.create(a, "show/backstage", true, true); w.completeHandovers() },
-		func() { w.eraseStream(above); w.remove(below); w.create(a, "show/backstage", true, true) }, // the dead archive's routes are still there
-		w.completeHandovers,
+		func() {
+			w.eraseStream(above, below) // the relay keeps the routes of the killed archive for some seconds
+			w.create(a, "show/backstage", true, true)
+			w.completeHandovers()
+		},
 	} {
 		step()
 		w.check()

@@ -57,8 +57,7 @@ func host(url string) string { return strings.TrimPrefix(url, "http://") }
 func newSite(t *testing.T) *site {
 	url := func() string { return "http://" + testproc.FreeAddr(t) }
 	s, admin := &site{t: t, dir: t.TempDir(), api: url(), relay: url(), archive: url(), hls: url()}, url()
-	testproc.Run(t, "ffmpeg", exec.Command(testproc.Tool(t, "ffmpeg"), "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=32x32:rate=4", "-t", "4",
-		"-c:v", "libx264", "-g", "4", "-bf", "0", filepath.Join(s.dir, "in.mp4")))
+	s.encode("testsrc2=size=32x32:rate=4")
 	s.run("moqmesh", "token", "generate", "--out", "key.jwk")
 	s.member = s.run("moqmesh", "token", "sign", "--key", "key.jwk", "--cluster", "--publish", "**", "--subscribe", "**")
 	for name, content := range map[string]string{"operator.key": operatorKey, "meter.key": meterKey, "cluster.jwt": s.member} {
@@ -78,6 +77,12 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
+// encode makes the video that publishers send, from a filter graph.
+func (s *site) encode(source string) {
+	testproc.Run(s.t, testproc.Unique("ffmpeg"), exec.Command(testproc.Tool(s.t, "ffmpeg"), "-y", "-v", "error", "-f", "lavfi", "-i", source, "-t", "2",
+		"-c:v", "libx264", "-preset", "ultrafast", "-g", "4", filepath.Join(s.dir, "in.mp4")))
+}
+
 func (s *site) startArchive() {
 	s.archiver = s.start(`moqmesh-archive --connect %s --connect-token-file cluster.jwt --listen %s --auth-scope-file scope.json --auth-key key.jwk
 		--folder recordings --api-url %s --api-key-file meter.key`, s.relay, host(s.archive), s.api)
@@ -92,12 +97,15 @@ func (s *site) awaitFile(name string) {
 	testproc.Eventually(s.t, name, func() error { _, err := os.Stat(filepath.Join(s.dir, name)); return err })
 }
 
-// informed returns nil once the agents and the archive have written what the API says now.
+// informed returns nil once the agents and a running archive have written what the API says now.
 func (s *site) informed() error {
 	for file, call := range map[string][3]string{
 		"relay.json": {"POST", "/v1/fleet/scope-file", "{}"}, "scope.json": {"POST", "/v1/fleet/scope-file", "{}"},
 		"recordings/archive.rules": {"GET", "/v1/fleet/recordings?owners=true"},
 	} {
+		if strings.HasPrefix(file, "recordings/") && !s.archiver.Running() {
+			continue
+		}
 		var has, want struct{ Rev any }
 		s.call(call[0], call[1], meterKey, call[2], &want)
 		if saved, err := os.ReadFile(filepath.Join(s.dir, file)); err != nil || json.Unmarshal(saved, &has) != nil || has != want {

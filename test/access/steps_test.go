@@ -208,12 +208,15 @@ func (w *world) order(command, id string) {
 	w.t.Log(w.run("moqmesh", "recording", command, id, "--api", w.api, "--key-file", "operator.key"), " of ", id)
 }
 
-// eraseStream gives the order while the archive is dead.
-func (w *world) eraseStream(s *stream) {
+// eraseStream gives the order, and deletes other streams, while the archive is dead.
+func (w *world) eraseStream(s *stream, removed ...*stream) {
 	w.archiver.Signal(syscall.SIGKILL)
 	_ = w.archiver.Wait(testproc.Timeout) // it says that it was killed
 	w.order("delete-stream", s.id)
 	s.account.erase(func(other *show) bool { return other.stream() == s })
+	for _, other := range removed {
+		w.remove(other)
+	}
 	w.startArchive()
 }
 

@@ -71,8 +71,10 @@ func (c *connection) catalog(ctx context.Context, path string) string {
 	defer cancel()
 	b := moq.NewBroadcast(c.origin.Cache(), c.client.Engine.(interface{ Source(string) moq.Source }).Source(path))
 	defer b.Close(moq.ErrClosed)
-	for f := range client.Frames(ctx, b, moq.TrackKey{Name: "catalog.json"}, moq.SubscribeOptions{}) {
-		return string(f.Payload)
+	for f, err := range client.Frames(ctx, b, moq.TrackKey{Name: "catalog.json"}, moq.SubscribeOptions{}) {
+		if err == nil {
+			return string(f.Payload)
+		}
 	}
 	return ""
 }

@@ -1,0 +1,145 @@
+//go:build e2e
+
+package access
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestRecordingSwitch: the publisher and the relay's cache still have what was sent while recording was off.
+func TestRecordingSwitch(t *testing.T) {
+	testtool.ParallelUnlessLong(t)
+	w := newWorld(t, 0)
+	a := w.addAccount()
+	s := w.create(a, "show", true, false)
+	live := a.shows[0]
+	fetch := func(path, group string) (number, status int) {
+		res, err := web.Get(w.relay + "/fetch/" + path + "/video?group=" + group + "&jwt=" + w.member)
+		w.must(err)
+		_ = res.Body.Close()
+		number, _ = strconv.Atoi(res.Header.Get("Moq-Group"))
+		return number, res.StatusCode
+	}
+	// pass returns a group from the middle of the next few.
+	pass := func() int {
+		w.check()
+		first, _ := fetch(live.path(), "latest")
+		testproc.Eventually(t, "groups pass", func() error {
+			if newest, _ := fetch(live.path(), "latest"); newest < first+6 {
+				return testproc.ErrNotYet
+			}
+			return nil
+		})
+		return first + 4
+	}
+	want, folder := make(map[int]int), w.hls+"/"+live.path()+"/.rewind/"+live.run+"/video/"
+	for _, status := range []int{http.StatusNotFound, http.StatusOK, http.StatusNotFound, http.StatusOK} {
+		w.change(s, true, status == http.StatusOK, true)
+		if want[pass()] = status; status == http.StatusOK {
+			get(folder+"media.m3u8", a.tokens[0].jwt) // the HLS server follows the recording from here on
+		}
+	}
+	if testtool.Long { // an HLS server waits for timelines only briefly
+		w.expectGapsListed(folder, a.tokens[0])
+	}
+	for group, status := range want {
+		if _, got := fetch(live.path()+"/.rewind/"+live.run+".hang", fmt.Sprint(group)); got != status {
+			t.Errorf("group %d: status %d, want %d", group, got, status)
+		}
+	}
+}
+
+// expectGapsListed demands that each segment of a playlist is either served or marked as a gap.
+func (w *world) expectGapsListed(folder string, c *credential) {
+	playlist, err := request("GET", folder+"media.m3u8", c.jwt, "")
+	w.must(err)
+	gap := false
+	for line := range strings.FieldsSeq(playlist) {
+		if gap = gap || line == "#EXT-X-GAP"; strings.HasSuffix(line, ".m4s") {
+			if _, err := request("GET", folder+line, c.jwt, ""); (err != nil) != gap {
+				w.t.Errorf("%s is listed as a gap: %t; %v", line, gap, err)
+			}
+			gap = false
+		}
+	}
+}
+
+func TestPublishSaysWhyANameIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 0)
+	a := w.addAccount()
+	w.create(a, "show", true, false)
+	w.create(a, "show/backstage", false, false)
+	w.check()
+	for name, want := range map[string]string{"show/backstage/cam": "belongs to another stream", "show/.rewind/a.hang": "reserved for recordings"} {
+		p := w.start("moqmesh publish %s/%s --name %s --synthetic --jwt %s", w.relay, a.scope, name, a.shows[0].by.jwt)
+		if err := p.Wait(testproc.Timeout); testproc.ExitCode(err) != 3 || !strings.Contains(string(p.Tail()), want) {
+			t.Errorf("%s: %v, want status 3 and %q", name, err, want)
+		}
+	}
+}
+
+// smallBuffer keeps the kernel from taking a whole response for a client that does not read.
+func smallBuffer(_, _ string, c syscall.RawConn) (err error) {
+	failed := c.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 16<<10) })
+	return errors.Join(failed, err)
+}
+
+func TestKickEndsADownload(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 0)
+	w.encode("testsrc2=size=640x360:rate=4,noise=alls=100:allf=t") // more than the buffers of a connection hold
+	a := w.addAccount()
+	w.create(a, "show", true, true)
+	w.check()
+	slow := http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{Control: smallBuffer}).DialContext}}
+	res, err := slow.Get(w.archive + "/clip/" + a.scope + "/show?jwt=" + a.tokens[0].jwt)
+	w.must(err)
+	defer func() { _ = res.Body.Close() }()
+	w.kick(a.tokens[0])
+	w.archiver.AwaitLog(t, "download ended with its token")
+	if _, err := io.ReadAll(res.Body); err == nil {
+		t.Errorf("all %d bytes have arrived", res.ContentLength)
+	}
+}
+
+// TestRunsWithoutOwners gives the archive runs as 0.3.0 has left them.
+func TestRunsWithoutOwners(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 0)
+	a := w.addAccount()
+	w.create(a, "show", true, true)
+	below := w.create(a, "show/backstage", false, true)
+	w.check()
+	w.archiver.Stop()
+	manifests, err := filepath.Glob(filepath.Join(w.dir, "recordings/*/*/run.json"))
+	if len(manifests) != 2 {
+		t.Fatalf("manifests: %q, %v", manifests, err)
+	}
+	for _, name := range manifests {
+		manifest := golden.JSON[map[string]json.RawMessage](t, name)
+		delete(manifest, "owner")
+		doc, err := json.Marshal(manifest)
+		w.must(errors.Join(err, os.WriteFile(name, doc, 0o600)))
+	}
+	w.remove(below)
+	w.create(a, "show/backstage", true, true)
+	w.startArchive()
+	w.completeHandovers()
+	w.check()
+}
