@@ -98,7 +98,7 @@ func (s *Server) rule(broadcast string) recorder.Rule {
 	if !rule.Record {
 		rule.Since = time.Time{}
 	}
-	rule.Since = later(rule.Since, handedOver)
+	rule.Since, rule.HandedOver = later(rule.Since, handedOver), !handedOver.IsZero()
 	return rule
 }
 

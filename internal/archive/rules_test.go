@@ -150,3 +150,20 @@ func TestAccountsShareTheRecorder(t *testing.T) {
 		}
 	})
 }
+
+// After the API's store is restored from an older backup, the publisher of a stream that it lacks is still on the air.
+func TestVanishedStreamIsNotRecordedForAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, recordNothing)
+		above := apitypes.Owner{ID: "st_show", Record: true}
+		both := map[string]apitypes.Owner{"a/show": above, "a/show/secret": {ID: "st_secret", Record: true}}
+		r.told(both, nil)
+		p := r.publish("a/show/secret", "a", "run")
+		p.send(5 * time.Second)
+		r.told(map[string]apitypes.Owner{"a/show": above}, nil)
+		p.send(5 * time.Second)
+		r.told(both, nil) // it was the wrong store
+		p.send(5 * time.Second)
+		r.expectGroups("a/show/secret", r.only().Run, 0, 4, 10, 14)
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -17,6 +18,8 @@ type Rule struct {
 	Owner  store.Owner // of new runs; a run is never continued for another
 	// Since is when recording was switched on, or the name got its owner; zero = long ago. What was sent before is not stored.
 	Since time.Time
+	// HandedOver: the name has just got its owner, because a stream was created or deleted.
+	HandedOver bool
 	// Pending: a broadcast that was on the air at Since may be that of the former owner, and is not recorded yet.
 	Pending bool
 }
@@ -65,10 +68,7 @@ func (l *lineup) note(now time.Time, ev moq.Event) {
 func (l *lineup) review(name string) {
 	s, why := l.onAir[name], halt(0)
 	if s.broadcast != nil {
-		rule := l.cfg.Rule(name)
-		if s.rule.Since.After(rule.Since) { // the rules forget a handover once it is complete
-			rule.Since = s.rule.Since
-		}
+		rule := l.nextRule(name, s.rule)
 		s.rule, why = rule, switchedOff
 		l.onAir[name] = s
 		if rule.Record && (!rule.Pending || s.since.After(rule.Since)) && l.fits(name) {
@@ -80,6 +80,28 @@ func (l *lineup) review(name string) {
 		l.offer(name, source{halt: why})
 	}
 	delete(l.wanted, name)
+}
+
+// nextRule returns the rule for a broadcast that has been on the air under another.
+func (l *lineup) nextRule(name string, before Rule) Rule {
+	rule := l.cfg.Rule(name)
+	if before.Since.After(rule.Since) { // the rules forget a handover once it is complete
+		rule.Since = before.Since
+	}
+	account, was := share.Account(name), before.Owner.ID
+	if was == "" || was == account || was == rule.Owner.ID || rule.HandedOver {
+		return rule
+	}
+	// Its stream has vanished without being deleted, so nobody sends its publisher away. It stays that stream's.
+	if rule.Owner.ID != account && rule.Record {
+		rule.Record = false
+		if _, ok := l.repeats.Allow(time.Now(), name, ""); ok {
+			l.cfg.Log.Warn("not recording: the control API no longer knows the stream of this broadcast", "broadcast", name,
+				"cure", "check the API's store; after a restore, create the stream again")
+		}
+	}
+	rule.Owner = before.Owner
+	return rule
 }
 
 func (l *lineup) record(name string, s source) {

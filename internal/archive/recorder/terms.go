@@ -69,9 +69,9 @@ func (r *recording) resume(run *store.Run, late bool, deleted time.Time) (*store
 // findFloor sets the lowest group that the copy may store. If recording has begun in the middle of the broadcast, that is the
 // newest one. The caller calls release once it has subscribed, so that the group stays in the cache.
 func (c *trackCopy) findFloor(ctx context.Context) (release func(), err error) {
-	p, known := c.run.Provenance(), false
-	c.floor, known = p.Floors[c.name]
-	if known || p.Resumed == 0 || c.generated {
+	p := c.run.Provenance()
+	floor, known := p.Floors[c.name]
+	if c.floor = floor; known || p.Resumed == 0 || c.generated {
 		return func() {}, nil
 	}
 	release = func() {}
