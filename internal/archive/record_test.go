@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -243,5 +244,35 @@ func TestKilledBeforeTheOldestGroupsCame(t *testing.T) {
 		p.next = 6 * framesInGroup
 		p.send(5 * time.Second)
 		r.expectWhole(r.only().Path, p)
+	})
+}
+
+// slowRefuser passes a track on, and takes a second to refuse each fetch.
+type slowRefuser struct{ opened chan *moq.TrackWriter }
+
+func (s slowRefuser) Open(w *moq.TrackWriter) {
+	if w.Key().Name == "data" {
+		s.opened <- w
+	} else {
+		w.Abort(moq.ErrNotFound)
+	}
+}
+
+func (slowRefuser) Fetch(_ moq.TrackKey, g *moq.GroupWriter, _ uint64, _ uint8) func() {
+	time.AfterFunc(time.Second, func() { g.Abort(moq.ErrNotFound) })
+	return func() {}
+}
+
+func TestGroupArrivesWhileItIsFetched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, source, p := newRig(t), slowRefuser{make(chan *moq.TrackWriter, 1)}, publisher{name: "a"}
+		r.origin.Publish("cam", moq.NewBroadcast(moq.NewCache(0), source))
+		w := <-source.opened
+		check(t, w.SetInfo(moq.TrackInfo{MaxAge: time.Minute, Timescale: 1000}))
+		check(t, errors.Join(w.WriteGroup(0, p.frames(0)...), w.WriteGroup(2, p.frames(2)...)))
+		time.Sleep(2500 * time.Millisecond)
+		check(t, w.WriteGroup(1, p.frames(1)...))
+		time.Sleep(time.Minute)
+		r.expectGroups("cam", "", 0, 2)
 	})
 }

@@ -41,6 +41,7 @@ type trackCopy struct {
 	holes    holes
 	pending  []uint64 // incomplete groups of an earlier copy
 	copying  map[uint64]context.CancelCauseFunc
+	overtook map[uint64]frameReader // groups that have arrived while they were being copied, as by a fetch that may yet fail
 	fetching int
 	work     sync.WaitGroup
 	donec    chan groupResult
@@ -130,6 +131,7 @@ func (c *trackCopy) recall(ctx context.Context) {
 
 func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-chan struct{}) error {
 	c.copying, c.donec = make(map[uint64]context.CancelCauseFunc), make(chan groupResult, maxGroups)
+	c.overtook = make(map[uint64]frameReader)
 	ctx, cancel := context.WithCancel(ctx)
 	defer c.noteLost(true)
 	defer c.work.Wait()
@@ -155,7 +157,7 @@ func (c *trackCopy) loop(ctx context.Context, sub *moq.Subscription, wakec <-cha
 		select {
 		case <-wakec:
 		case result := <-c.donec:
-			c.settle(result)
+			c.settle(ctx, result)
 			blocked = false
 		case <-tick.C:
 			c.noteLost(false)
@@ -207,6 +209,9 @@ func (c *trackCopy) heal(ctx context.Context, all, pending bool) {
 // start copies a group from live, or fetches it if that is nil, unless it is being copied already.
 func (c *trackCopy) start(ctx context.Context, group uint64, live frameReader) {
 	if c.copying[group] != nil {
+		if live != nil {
+			c.overtook[group] = live
+		}
 		return
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -220,11 +225,15 @@ func (c *trackCopy) start(ctx context.Context, group uint64, live frameReader) {
 	})
 }
 
-func (c *trackCopy) settle(result groupResult) {
+func (c *trackCopy) settle(ctx context.Context, result groupResult) {
 	if delete(c.copying, result.group); result.fetched {
 		c.fetching--
 	}
+	live := c.overtook[result.group]
+	delete(c.overtook, result.group)
 	switch {
+	case live != nil && result.outcome != whole:
+		c.start(ctx, result.group, live)
 	case result.outcome == absent:
 		c.holes.lacks(time.Now(), result.group)
 	case result.outcome == whole && result.fetched:
