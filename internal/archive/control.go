@@ -30,7 +30,7 @@ func (s *Server) followAPI(ctx context.Context, work *sync.WaitGroup) {
 	cfg := s.settings.Load()
 	if cfg.API.URL == "" {
 		if cfg.Auth.ScopeFile != "" {
-			s.log.Warn("recordings are not tied to their streams: a new stream gets those of a deleted one of its name", "cure", "set api.url")
+			s.log.Warn("recordings are not tied to their streams: those of nested and deleted streams can be open to others", "cure", "set api.url")
 		}
 		return
 	}
@@ -101,7 +101,7 @@ func (s *Server) askRules(ctx context.Context, api *controlapi.Client) error {
 
 func (s *Server) useRules(r *rules) {
 	if before := s.rules.Swap(r); r.byName() && !before.byName() {
-		s.log.Warn("recordings are not tied to their streams: a new stream gets those of a deleted one of its name", "cure", "upgrade the control API")
+		s.log.Warn("recordings are not tied to their streams: those of nested and deleted streams can be open to others", "cure", "upgrade the control API")
 	}
 	s.rulesChanged()
 	s.reviewReplays()

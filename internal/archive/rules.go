@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -32,17 +33,23 @@ func newRules(doc apitypes.RecordingRules) *rules {
 	return r
 }
 
-// next returns the rules after an answer of the API.
+// next returns the rules after an answer of the API. They never say that a stream was to be recorded at a time for which the
+// earlier ones said no, as an older backup would, or an API of 0.3.0, which tells no times.
 func (r *rules) next(now time.Time, doc apitypes.RecordingRules) *rules {
+	const lag = 5 * time.Second // by which one instance of the API may be behind another
 	next := newRules(doc)
-	if next.Received = now; doc.Owners != nil || r == nil {
+	if next.Received, next.Now = now, cmp.Or(doc.Now, now); r == nil {
 		return next
 	}
-	next.Now = now // an API of 0.3.0 tells no times, so a stream that is new to us was switched on since we last asked
-	for path := range next.streams {
-		if next.streams[path] = r.streams[path]; !r.streams[path].Record {
-			next.streams[path] = apitypes.Owner{Record: true, Since: now.Add(-askEvery)}
+	for path, stream := range next.streams {
+		switch before := r.streams[path]; {
+		case !stream.Record:
+		case before.Record && !before.Since.After(next.Now):
+			stream.Since = later(stream.Since, before.Since)
+		case stream.Since.IsZero() || stream.Since.Before(r.Now.Add(-lag)):
+			stream.Since = next.Now.Add(-askEvery)
 		}
+		next.streams[path] = stream
 	}
 	return next
 }

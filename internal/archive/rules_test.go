@@ -2,6 +2,7 @@ package archive
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -21,7 +22,7 @@ const skew = -3 * time.Hour
 // told gives the archive an answer of the API.
 func (r *rig) told(streams map[string]apitypes.Owner, handovers map[string]apitypes.Handover) {
 	now := time.Now()
-	r.useRules(r.rules.Load().next(now, apitypes.RecordingRules{Rev: "1", Now: now.Add(skew), Owners: &apitypes.Owners{Streams: streams, Handovers: handovers}}))
+	r.useRules(r.rules.Load().next(now, apitypes.RecordingRules{Rev: "1", Now: now.Add(skew), Owners: &apitypes.Owners{Streams: maps.Clone(streams), Handovers: handovers}}))
 	synctest.Wait()
 }
 
@@ -165,5 +166,23 @@ func TestVanishedStreamIsNotRecordedForAnother(t *testing.T) {
 		r.told(both, nil) // it was the wrong store
 		p.send(5 * time.Second)
 		r.expectGroups("a/show/secret", r.only().Run, 0, 4, 10, 14)
+	})
+}
+
+// An older backup says that recording was never switched off.
+func TestRestoredSwitchReachesNotBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, recordNothing)
+		r.told(map[string]apitypes.Owner{"a/cam": {ID: "st_a"}}, nil)
+		time.Sleep(5 * time.Second)
+		p := r.publish("a/cam", "a", "run")
+		p.send(10 * time.Second)
+		r.told(map[string]apitypes.Owner{"a/cam": {ID: "st_a", Record: true, Since: time.Now().Add(skew - time.Hour)}}, nil)
+		p.send(4500 * time.Millisecond)
+		r.told(nil, nil)
+		time.Sleep(time.Minute)
+		if r.expectGroups("a/cam", "run", 10, 14); r.store.Counters.Lost.Load() > 0 {
+			t.Error("the group in which recording was switched off counts as lost")
+		}
 	})
 }

@@ -65,7 +65,9 @@ func (t *Track) save() error {
 func (t *Track) End() error {
 	if !t.Ended() {
 		for _, group := range t.Pending() {
-			t.Lose(Gap{group, group})
+			if !t.run.Provenance().Paused { // else its rest was left out on purpose
+				t.Lose(Gap{group, group})
+			}
 		}
 		t.update(func() {
 			t.state.Ended = true
