@@ -61,15 +61,15 @@ func (s boundaryWatcher) advice(now time.Time) (all []string) {
 		return nil
 	}
 	if exposed := s.exposed(now); len(exposed) > 0 {
-		culprits := state.OldRelays
-		if state.OldArchive {
-			culprits = append(culprits, "an archive")
+		cure := "Upgrade the archives."
+		if len(state.OldRelays) > 0 {
+			cure = "Upgrade these relays and their agents: " + firstOf(state.OldRelays) + "."
 		}
-		all = append(all, fmt.Sprintf(`These streams are open to the tokens of the stream above them: %s. Upgrade, with their agents: %s. "moqmesh stream list" marks them as exposed.`,
-			firstOf(slices.Collect(maps.Values(exposed))), firstOf(culprits)))
+		all = append(all, fmt.Sprintf(`These streams are open to the tokens of the stream above them: %s. "moqmesh stream list" marks them. %s`,
+			firstOf(slices.Collect(maps.Values(exposed))), cure))
 	}
 	if state.OldArchive {
-		all = append(all, "An archive of 0.3.0 gives the recordings of a deleted stream to the next one of its name, and ignores orders to delete. Upgrade it.")
+		all = append(all, "An archive of 0.3.0 gives the recordings of a deleted stream to the next one of its name and to the stream above it. Its recordings are neither listed nor deleted until it is upgraded.")
 	}
 	var held []string
 	for _, h := range known.Handovers {

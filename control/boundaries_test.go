@@ -37,7 +37,7 @@ func TestOperatorIsToldOfExposedStreams(t *testing.T) {
 	i.call("POST", "/v1/fleet/heartbeat", testMeter, fmt.Sprintf(beat, 3, true)).want(200)
 	expect("")
 	i.call("GET", "/v1/fleet/recordings", testMeter, "").want(200)
-	expect("an archive")
+	expect("archive")
 }
 
 func TestFirstTokenWaitsForTheBoundary(t *testing.T) {

@@ -37,8 +37,11 @@ type recordingAPI struct{ *backend }
 // ownScope returns the account of a recording, stream or account, if that is the caller or an operator calls. kind is the prefix
 // that the id must have.
 func (s recordingAPI) ownScope(ctx context.Context, kind, id string) (string, error) {
+	if !strings.HasPrefix(id, kind) {
+		return "", problem(http.StatusNotFound, "want an id that begins with "+kind)
+	}
 	scope, err := s.store.Inventory().ScopeOf(ctx, id)
-	if own := callerOf(ctx).scope; err == nil && (!strings.HasPrefix(id, kind) || own != "" && own != scope) {
+	if own := callerOf(ctx).scope; err == nil && own != "" && own != scope {
 		err = store.ErrNotFound
 	}
 	return scope, err

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -43,7 +44,8 @@ func load(args []string, validate func(conf.Config) config.Problems) (conf.Confi
 	cfg, report, err := conf.Schema().Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile},
 		func(c *conf.Config, _ *config.Report) config.Problems { return validate(*c) })
 	if stop, ok := errors.AsType[*config.Stop](err); ok && stop.Output == conf.Schema().Help() {
-		stop.Output += commandsHelp
+		usage, rest, _ := strings.Cut(stop.Output, "\n\n")
+		stop.Output = usage + "\n" + commandsHelp + "\n" + rest
 	}
 	return cfg, report, err
 }
