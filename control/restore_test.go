@@ -98,3 +98,32 @@ func TestAlertsAfterARestore(t *testing.T) {
 		t.Errorf("%d events after a restore, want none", events())
 	}
 }
+
+// A stream that the backup lacks has no boundaries, so its tokens would share names with the restored streams.
+func TestRestoreClosesTokensOfLostStreams(t *testing.T) {
+	cfg := settings(t)
+	i := start(t, cfg)
+	_, key := i.account()
+	issue := func(stream string) string {
+		return read[Descriptor](i.call("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`"}`).want(200)).Token
+	}
+	kept := i.stream(key, `{"namespace":"kept"}`)
+	var backup bytes.Buffer
+	if err := i.s.store.Backup(t.Context(), time.Now(), &backup); err != nil {
+		t.Fatal(err)
+	}
+	valid := map[string]bool{issue(kept): true, issue(i.stream(key, `{"namespace":"lost"}`)): false}
+	i.stop()
+	second := time.Now().Unix()
+	eventually(t, "the next second", func() bool { return time.Now().Unix() > second })
+
+	cfg.Store = restored(t, backup.Bytes())
+	i = start(t, cfg)
+	file := i.scopeFile(heartbeat.Beat{Node: "n", Seq: 1})
+	valid[issue(i.stream(key, `{"namespace":"new"}`))] = true
+	for jwt, want := range valid {
+		if claims, _, err := file.Verify(time.Now(), jwt); (err == nil) != want {
+			t.Errorf("%v: %v, want valid: %t", claims.Subscribe, err, want)
+		}
+	}
+}

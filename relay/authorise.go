@@ -143,10 +143,7 @@ func (s *scopes) apply(open *sessions.Table) {
 func (s *scopes) separated(upper, lower string) bool { return rights.Separated(s.get(), upper, lower) }
 
 // closed reports whether the scope file has closed the token of a grant, or no longer has the key that signed it.
-func (s *scopes) closed(g auth.Grant) bool {
-	file := s.get()
-	return g.Scope != "" && file != nil && (!file.Open(g.Scope, g.TokenID) || g.KeyID != "" && !file.Knows(g.KeyID))
-}
+func (s *scopes) closed(g auth.Grant) bool { return g.ClosedBy(s.get()) }
 
 // keepLease renews the lease of a session, and closes the session when the lease ends. stop ends that.
 func keepLease(ctx context.Context, s *sessions.Session, e session.Engine, l *auth.Lease) (stop func()) {

@@ -113,6 +113,7 @@ func TestFetchEndsWithItsToken(t *testing.T) {
 		"kicked":     func(s streamSite) { s.set(token.Account{Closed: map[string]int64{tokenOf("show"): 1 << 40}}) },
 		"admin port": func(s streamSite) { s.ops.CloseTokens([]string{tokenOf("show")}) },
 		"nested":     func(s streamSite) { s.set(token.Account{Nested: []string{"show/cam"}}) },
+		"restored":   func(s streamSite) { s.file.now.Restored = &token.Restore{At: 1 << 40}; s.set(token.Account{}) },
 		"exact":      func(s streamSite) { s.set(token.Account{Exact: true}) },
 	} {
 		t.Run(name, func(t *testing.T) {

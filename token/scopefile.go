@@ -20,6 +20,16 @@ type ScopeFile struct {
 	Rev    uint64 // grows with each change; 0 = never written
 	Keys   []*Key // public keys with distinct kids
 	Scopes map[string]Account
+	// Restored is set for a while after the API's store was restored from a backup.
+	Restored *Restore
+}
+
+// Restore closes the tokens of the streams that a backup lacks.
+type Restore struct {
+	At int64 `json:"at"` // Unix seconds; tokens from then on are not affected
+	// Streams has, for each stream that exists, what the ids of its tokens have before their
+	// dot; sorted.
+	Streams []string `json:"streams"`
 }
 
 // Account is one scope: everything below one path, such as "tn_x".
@@ -43,9 +53,10 @@ type Account struct {
 const MaxScopeFile = 8 << 20
 
 type scopeFileJSON struct {
-	Rev    uint64             `json:"rev"`
-	Keys   []json.RawMessage  `json:"keys"`
-	Scopes map[string]Account `json:"scopes"`
+	Rev      uint64             `json:"rev"`
+	Keys     []json.RawMessage  `json:"keys"`
+	Scopes   map[string]Account `json:"scopes"`
+	Restored *Restore           `json:"restored,omitempty"`
 }
 
 // ParseScopeFile reads a scope file. Members that it does not know are ignored, so that
@@ -69,7 +80,10 @@ func parseScopeFile(data []byte) (*ScopeFile, error) {
 	if in.Rev == 0 {
 		return nil, errors.New("no rev")
 	}
-	f := &ScopeFile{Rev: in.Rev, Scopes: in.Scopes}
+	f := &ScopeFile{Rev: in.Rev, Scopes: in.Scopes, Restored: in.Restored}
+	if f.Restored != nil {
+		slices.Sort(f.Restored.Streams)
+	}
 	for _, account := range f.Scopes {
 		slices.Sort(account.Nested)
 		slices.Sort(account.Held)
@@ -115,7 +129,7 @@ func (f *ScopeFile) check() error {
 // Encode returns the file's content. Of each key it holds the public half; a shared
 // secret is an error.
 func (f *ScopeFile) Encode() ([]byte, error) {
-	out := scopeFileJSON{Rev: f.Rev, Keys: []json.RawMessage{}, Scopes: f.Scopes}
+	out := scopeFileJSON{Rev: f.Rev, Keys: []json.RawMessage{}, Scopes: f.Scopes, Restored: f.Restored}
 	if out.Scopes == nil {
 		out.Scopes = map[string]Account{}
 	}
@@ -152,6 +166,8 @@ func (f *ScopeFile) Verify(now time.Time, token string) (c Claims, scope string,
 		return Claims{}, "", refuse(OutOfScope, "root %q lies in no scope of the scope file", c.Root)
 	case !f.Open(scope, c.ID):
 		return Claims{}, "", refuse(Closed, "jti %q is closed", c.ID)
+	case f.Lost(c.ID, c.IssuedAt):
+		return Claims{}, "", refuse(OutOfScope, "jti %q is of a stream that the restored store lacks", c.ID)
 	}
 	return c, scope, nil
 }
@@ -178,4 +194,14 @@ func (f *ScopeFile) Open(scope, id string) bool {
 		_, closed = account.Closed[id[:dot+1]]
 	}
 	return ok && !closed
+}
+
+// Lost reports whether a token is for a stream that was lost in a restore.
+func (f *ScopeFile) Lost(id string, issued time.Time) bool {
+	stream, _, named := strings.Cut(id, ".")
+	if f.Restored == nil || !named || issued.Unix() >= f.Restored.At {
+		return false
+	}
+	_, exists := slices.BinarySearch(f.Restored.Streams, stream)
+	return !exists
 }

@@ -116,8 +116,7 @@ const restored = `The store is as it was when the backup was made. Later changes
 - accounts that were suspended or deleted since then are active again; limits and private streams are as they were
 - accounts, streams, keys and usage that were added since then are gone
 Make these changes again: the API's log has a line "change" for each, except for revoke-keys.
-If streams were created since then, run revoke-keys before you start the API: their tokens are still
-valid, and would share names and recordings with the restored streams.
+The tokens of the streams that are gone end too. With more than 25,000 streams, that takes revoke-keys.
 `
 
 func rotateKey(ctx context.Context, p program, _ string, flags []string) error {

@@ -41,6 +41,7 @@ type Shared struct {
 	Retention map[string]Retention // of accounts that have their own, by scope; nil = none has
 	Deleted   map[string]Retention // the same of all deleted accounts
 	Handovers []ownership.Handover
+	Restored  time.Time // from a backup; zero = never
 }
 
 // Closed is a token that must not be accepted any more.
@@ -139,6 +140,11 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 	if v.Closed, err = list(ctx, q, scanClosed, `SELECT id, scope, expires_ms FROM closed`); err != nil {
 		return err
 	}
+	var restored sql.Null[int64]
+	if err := q.QueryRowContext(ctx, `SELECT MAX(value) * 1000 FROM revisions WHERE name = 'restored'`).Scan(&restored); err != nil {
+		return err
+	}
+	v.Restored = timeOrZero(restored)
 	if v.Deleted, err = deletedAccounts(ctx, q); err != nil {
 		return err
 	}

@@ -123,7 +123,7 @@ func testBackup(t *testing.T, from, to *Store) {
 	if got.Revisions.Scope <= want.Revisions.Scope || got.Revisions.Routes <= want.Revisions.Routes {
 		t.Errorf("revisions %+v became %+v: agents would keep what they have", want.Revisions, got.Revisions)
 	}
-	got.Revisions = want.Revisions
+	got.Revisions, want.Restored = want.Revisions, noon
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("restored (-want +got):\n%s", diff)
 	}

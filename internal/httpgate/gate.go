@@ -187,8 +187,7 @@ func (g *Gate) Holds(now time.Time, grant auth.Grant) bool {
 	if grant.Scope == "" {
 		return true
 	}
-	file := g.scopes.Get()
-	return file.Open(grant.Scope, grant.TokenID) && file.Knows(grant.KeyID) && g.Reaches(grant, grant.Root)
+	return !grant.ClosedBy(g.scopes.Get()) && g.Reaches(grant, grant.Root)
 }
 
 // ErrRevoked is the cause with which the context of Guard ends.

@@ -141,7 +141,7 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	g.Expires = claims.Expires
 	g.TokenID, g.Holder, g.Scope = claims.ID, claims.Subject, scope
 	if scope != "" {
-		g.KeyID = kid
+		g.KeyID, g.Issued = kid, claims.IssuedAt
 	}
 	if stream := rights.Stream(claims.Scope); scope != "" && stream != "" && !g.Peer {
 		g.Stream, g.issuer = stream, a

@@ -25,6 +25,7 @@ type Grant struct {
 	Lease     *Lease         // by which the service at auth.url may change the grant; nil = it stays as it is
 	KeyID     string         // kid of the key in the scope file that signed the token; "" = decided without that
 	Stream    string         // absolute path of the token's stream, which ends where the scope file has another begin; "" = none
+	Issued    time.Time      // iat of a token that the scope file decided about; zero = none
 
 	issuer *Authorizer // has the scope file; nil = none
 }
@@ -36,6 +37,11 @@ func (g Grant) MayPublish(path string) bool { return g.covers(g.Publish, path) }
 // it knows that a path with the segment ".rewind" needs a pattern that names this segment, and that a token for a
 // stream does not reach the streams below it.
 func (g Grant) MaySubscribe(path string) bool { return g.covers(g.Subscribe, path) }
+
+// ClosedBy reports whether a scope file, which may be nil, no longer accepts the grant's token or the key that signed it.
+func (g Grant) ClosedBy(file *token.ScopeFile) bool {
+	return g.Scope != "" && file != nil && (!file.Open(g.Scope, g.TokenID) || file.Lost(g.TokenID, g.Issued) || g.KeyID != "" && !file.Knows(g.KeyID))
+}
 
 func (g Grant) covers(patterns token.Patterns, path string) bool {
 	if g.Stream != "" && g.issuer != nil && !rights.Reaches(g.issuer.cfg.ScopeFile(), g.Stream, token.Join(g.Root, path)) {

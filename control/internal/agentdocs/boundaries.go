@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/store"
@@ -97,4 +98,21 @@ func closeDeleted(closed []store.Closed, streams map[string]string) []store.Clos
 		}
 	}
 	return append(whole, closed...)
+}
+
+// maxRestored is how many streams the scope file can name after a restore, in 0.5 MB.
+const maxRestored = 25_000
+
+// restoreOf names the streams that there are, for as long as tokens from before a restore can be valid; nil = none can, or there
+// are too many.
+func restoreOf(now time.Time, v store.Shared) *token.Restore {
+	if age := now.Sub(v.Restored); age < 0 || age > maxTokenLife || len(v.Routes) > maxRestored {
+		return nil
+	}
+	restore := &token.Restore{At: v.Restored.Unix()}
+	for _, r := range v.Routes {
+		restore.Streams = append(restore.Streams, strings.TrimSuffix(tokenid.New(r.Stream, ""), "."))
+	}
+	slices.Sort(restore.Streams)
+	return restore
 }

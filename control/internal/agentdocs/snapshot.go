@@ -56,7 +56,7 @@ func newSnapshot(v store.Shared, before *Snapshot, closedShare int) (t *Snapshot
 }
 
 func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*accountDocs, error) {
-	file := &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes))}
+	file := &token.ScopeFile{Rev: v.Revisions.Scope, Scopes: make(map[string]token.Account, len(v.Scopes)), Restored: restoreOf(time.Now(), v)}
 	for _, k := range v.Keys {
 		key, err := token.ParseKey([]byte(k.JWK))
 		if err != nil {
