@@ -144,7 +144,7 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 		g.KeyID, g.Issued = kid, claims.IssuedAt
 	}
 	if stream := rights.Stream(claims.Scope); scope != "" && stream != "" && !g.Peer {
-		g.Stream, g.issuer = stream, a
+		g.Stream, g.ScopeFile = stream, a.cfg.ScopeFile
 	}
 	if replay.Within(g.Stream) && tokenid.Stream(g.TokenID) != "" { // earlier releases accepted such names
 		return Grant{}, refuse(CodePath, "the stream %q is named like the recordings of another", g.Stream)

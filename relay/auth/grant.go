@@ -27,7 +27,8 @@ type Grant struct {
 	Stream    string         // absolute path of the token's stream, which ends where the scope file has another begin; "" = none
 	Issued    time.Time      // iat of a token that the scope file decided about; zero = none
 
-	issuer *Authorizer // has the scope file; nil = none
+	// ScopeFile returns the file in force, which has the boundaries of Stream; nil = there are none.
+	ScopeFile func() *token.ScopeFile `json:"-"`
 }
 
 // MayPublish reports whether the grant allows announcing a path, which is relative to Root.
@@ -44,7 +45,7 @@ func (g Grant) ClosedBy(file *token.ScopeFile) bool {
 }
 
 func (g Grant) covers(patterns token.Patterns, path string) bool {
-	if g.Stream != "" && g.issuer != nil && !rights.Reaches(g.issuer.cfg.ScopeFile(), g.Stream, token.Join(g.Root, path)) {
+	if g.Stream != "" && g.ScopeFile != nil && !rights.Reaches(g.ScopeFile(), g.Stream, token.Join(g.Root, path)) {
 		return false
 	}
 	if g.Peer || g.Rewind {
