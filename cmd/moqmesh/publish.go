@@ -238,15 +238,16 @@ func (p *publish) write(ctx context.Context, l *link, m *meter, in io.Reader) er
 		}
 		return err
 	}
-	origin.PublishAt(p.name, b, p.cost)
+	announce := func() { origin.PublishAt(p.name, b, p.cost) } // only once the track exists, or a waiting viewer is refused
 	if p.synthetic {
-		return p.makeUp(ctx, b, m)
+		return p.makeUp(ctx, b, announce, m)
 	}
 	track, err := b.Create(p.track, moq.TrackInfo{Priority: 128, MaxAge: 5 * time.Second, Timescale: 1_000_000})
 	if err != nil {
 		return err
 	}
 	defer track.Finish()
+	announce()
 	if p.onDemand {
 		if err := track.Wanted(ctx); err != nil {
 			return err
@@ -256,8 +257,10 @@ func (p *publish) write(ctx context.Context, l *link, m *meter, in io.Reader) er
 }
 
 // makeUp publishes made-up frames until ctx ends.
-func (p *publish) makeUp(ctx context.Context, b *moq.Broadcast, m *meter) error {
-	if err := synthetic.Publish(ctx, b, p.made(m)); err != nil {
+func (p *publish) makeUp(ctx context.Context, b *moq.Broadcast, ready func(), m *meter) error {
+	cfg := p.made(m)
+	cfg.Ready = ready
+	if err := synthetic.Publish(ctx, b, cfg); err != nil {
 		return err
 	}
 	return context.Cause(ctx)

@@ -29,6 +29,8 @@ type Config struct {
 	GroupSize int
 	// Now is the clock of the stamps; nil: time.Now.
 	Now func() time.Time
+	// Ready, if not nil, is called once the track exists.
+	Ready func()
 	// Wrote, if not nil, is told of each frame.
 	Wrote func(group uint64, bytes int)
 }
@@ -79,6 +81,9 @@ func Publish(ctx context.Context, b *moq.Broadcast, cfg Config) error {
 		return fmt.Errorf("create track %q: %w", cfg.Track, err)
 	}
 	defer track.Finish()
+	if cfg.Ready != nil {
+		cfg.Ready()
+	}
 	s := &source{cfg: cfg, track: track, frame: make([]byte, cfg.FrameSize)}
 	err = s.run(ctx)
 	if errors.Is(err, errDone) {
