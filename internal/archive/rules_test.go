@@ -128,6 +128,9 @@ func TestRunIsNotContinuedForAnotherOwner(t *testing.T) {
 			t.Errorf("the run of the deleted stream is at the relays: %d", got.Code)
 		}
 		p.send(5 * time.Second)
+		if n := r.log.Count("not recording yet"); n != 1 {
+			t.Errorf("the wait is logged %d times, want once", n)
+		}
 		r.told(above, nil)
 		p.send(5 * time.Second)
 		r.expectGroups("a/show/back", "run", 0, 4)
@@ -185,4 +188,35 @@ func TestRestoredSwitchReachesNotBack(t *testing.T) {
 			t.Error("the group in which recording was switched off counts as lost")
 		}
 	})
+}
+
+// A standby has the same show in its cache, and the archive first hears of it when it takes over.
+func TestStandbyBringsNothingBack(t *testing.T) {
+	for name, exclude := range map[string]func(*rig){
+		"switched on": func(r *rig) { r.cfg.Record.Broadcasts = []string{"**"}; check(r.t, r.Reload(r.cfg)) },
+		"deleted":     func(r *rig) { check(r.t, r.deleteRuns(r.t.Context(), r.store.All(), "anna")) },
+	} {
+		for _, withdrawnFirst := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/", withdrawnFirst), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					r := newRig(t, func(c *conf.Config) {
+						if name != "deleted" {
+							recordNothing(c)
+						}
+					})
+					time.Sleep(5 * time.Second)
+					first, standby := r.publish("a/cam", "a", "first"), r.publish(".aside", "b", "standby")
+					standby.send(10 * time.Second)
+					exclude(r)
+					standby.send(2 * time.Second)
+					if withdrawnFirst {
+						first.vanish()
+					}
+					r.origin.Publish("a/cam", standby.broadcast)
+					standby.send(3 * time.Second)
+					r.expectGroups("a/cam", "standby", 12, 14)
+				})
+			})
+		}
+	}
 }

@@ -9,8 +9,12 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// maxRemembered bounds the broadcasts that are remembered after they have vanished.
-const maxRemembered = 100_000
+const (
+	// maxRemembered bounds the broadcasts that are remembered after they have vanished.
+	maxRemembered = 100_000
+	// takeoverGap is the longest that a name is off the air when a standby takes over. Some protocols say that in two messages.
+	takeoverGap = time.Second
+)
 
 // Rule says whether a broadcast is recorded, and for whom.
 type Rule struct {
@@ -45,19 +49,20 @@ func newLineup(r *Recorder, offer func(string, source) []string) *lineup {
 	return &lineup{Recorder: r, offer: offer, onAir: make(map[string]source), vanished: make(map[string]airing), wanted: make(map[string]bool)}
 }
 
+// note takes an announcement. A standby may have been running for as long as the publisher that it replaces.
 func (l *lineup) note(now time.Time, ev moq.Event) {
 	before, s := l.onAir[ev.Path], sourceOf(ev)
 	switch gone, known := l.vanished[ev.Path]; {
-	case ev.Change == moq.Updated:
+	case ev.Change == moq.Updated, ev.Change == moq.Replaced:
 		s.since, s.rule = before.since, before.rule
-	case known && gone.publisher == s.publisher:
+	case known && (s.publisher != 0 && gone.publisher == s.publisher || now.Sub(gone.until) < takeoverGap):
 		s.since = gone.since
 	case l.informed > 1: // else it may be among the announcements with which a session begins
 		s.since = now
 	}
 	if l.onAir[ev.Path] = s; ev.Change == moq.Ended {
 		delete(l.onAir, ev.Path)
-		if before.publisher != 0 && len(l.vanished) < maxRemembered {
+		if len(l.vanished) < maxRemembered {
 			l.vanished[ev.Path] = airing{before.publisher, before.since, now}
 		}
 	}
@@ -71,7 +76,11 @@ func (l *lineup) review(name string) {
 		rule := l.nextRule(name, s.rule)
 		s.rule, why = rule, switchedOff
 		l.onAir[name] = s
-		if rule.Record && (!rule.Pending || s.since.After(rule.Since)) && l.fits(name) {
+		if rule.Record && rule.Pending && !s.since.After(rule.Since) {
+			if _, ok := l.repeats.Allow(time.Now(), name, ""); ok {
+				l.cfg.Log.Info("not recording yet: the name is being handed over to another stream", "broadcast", name)
+			}
+		} else if rule.Record && l.fits(name) {
 			l.record(name, s)
 			return
 		}

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
@@ -36,7 +35,7 @@ func (r *recording) mayContinue(run *store.Run) bool {
 // new one gets a suffix: caches must never take one for the other.
 func (r *recording) open(id string) (*store.Run, error) {
 	now, rule, s := time.Now(), r.source.rule, r.cfg.Store
-	deleted := r.cfg.Deleted(r.name, catalog.Run(r.catalogs))
+	deleted := r.cfg.Deleted(r.name, "") // of any run, since a standby has the same show
 	late := r.source.precedes(rule.Since) || r.source.precedes(deleted)
 	runs := slices.DeleteFunc(s.Runs(r.name), func(run *store.Run) bool { return SourceID(run) != id })
 	if len(runs) > 0 && r.mayContinue(runs[len(runs)-1]) {
