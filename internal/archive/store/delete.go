@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/internal/share"
 )
 
 // ErrDeleted is the error for writing to a run that was deleted on purpose. Reads fail with both it and ErrNotFound.
@@ -29,7 +30,7 @@ func (s *Store) Delete(ctx context.Context, run *Run, by string) error {
 	if err := s.files.root.Rename(run.file.key, run.key+"/"+tombstoneFile); err != nil {
 		return s.writeFailed(err)
 	}
-	s.logDeletion(Effect{Account(run.Broadcast), retention.Order, run.Size()}, "broadcast", run.Broadcast, "run", run.ID, "who", by)
+	s.logDeletion(Effect{share.Account(run.Broadcast), retention.Order, run.Size()}, "broadcast", run.Broadcast, "run", run.ID, "who", by)
 	s.forget(run)
 	s.queueErase(run)
 	return s.writeFailed(s.files.syncFolder(run.key))

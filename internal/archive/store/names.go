@@ -50,9 +50,3 @@ func folder(name string) string {
 	hash := "~" + hex.EncodeToString(sum[:])
 	return escaped[:min(len(escaped), maxFolder-len(hash))] + hash
 }
-
-// Account returns the first segment of a broadcast's name, which for a stream of the control API is the scope of its account.
-func Account(broadcast string) string {
-	account, _, _ := strings.Cut(broadcast, "/")
-	return account
-}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/chunk"
 	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/internal/share"
 )
 
 // stock is a track as one pass of retention sees it: the sealed chunks that are not condemned.
@@ -20,7 +21,7 @@ type stock struct {
 // takeStock describes the track at the moment now, for which terms were made.
 func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Terms) *stock {
 	s, loaded := &stock{track: t}, make(map[int][]retention.Chunk)
-	s.Account = Account(t.run.Broadcast)
+	s.Account = share.Account(t.run.Broadcast)
 	s.Chunks = func(i int) []retention.Chunk {
 		if _, ok := loaded[i]; !ok {
 			loaded[i] = s.load(ctx, i)
