@@ -2,6 +2,7 @@ package hls
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -16,13 +17,16 @@ import (
 )
 
 // archive records all broadcasts of the origin into a folder, and publishes their replays.
-func (w *world) archive(dir string) (stop func()) {
+func (w *world) archive(dir string) (stop func()) { return w.archiveSince(dir, time.Time{}) }
+
+// archiveSince is archive for recording that was switched on at a time.
+func (w *world) archiveSince(dir string, since time.Time) (stop func()) {
 	log := slog.New(slog.DiscardHandler)
 	ctx, cancel := context.WithCancel(w.ctx)
 	kept := must(store.Open(ctx, dir, store.Options{Log: log}))
 	publisher := replays.New(w.origin, kept, time.Hour)
 	r := recorder.New(recorder.Config{
-		Origin: w.origin, Store: kept, Rule: func(string) recorder.Rule { return recorder.Rule{Record: true} },
+		Origin: w.origin, Store: kept, Rule: func(string) recorder.Rule { return recorder.Rule{Record: true, Since: since} },
 		Deleted: func(_, _ string) time.Time { return time.Time{} }, MaxBroadcasts: 10,
 		Informed: func() bool { return true }, Begun: publisher.Announce, Log: log,
 	})
@@ -61,5 +65,32 @@ func TestArchiveAsAuthor(t *testing.T) {
 		}
 		complete(w, e, w.watch(&hlscheck.Viewer{Get: getter(b)}, "/cam/.rewind/index.m3u8")())
 		w.want(a, "/door/.rewind/index.m3u8", http.StatusNotFound)
+	})
+}
+
+// Recording stops in the middle of a group, which the timeline lists like any other.
+func TestCutSegmentIsAGap(t *testing.T) {
+	simulate(t, func(w *world) {
+		dir := t.TempDir()
+		stop := w.archive(dir)
+		e := w.publishOver("cam", path{})
+		e.step = func() time.Duration { return ms(100) }
+		e.play(7 * time.Second)
+		stop()
+		e.play(ms(7500))
+		defer w.archiveSince(dir, time.Now())()
+		e.play(8 * time.Second)
+		s := w.server()
+		folder, gaps := w.folder(s, "cam/.rewind"), 0
+		for _, segment := range w.playlist(s, folder+"media.m3u8").Segments {
+			if segment.Gap {
+				gaps++
+			} else {
+				w.want(s, fmt.Sprint(folder, segment.Sequence, ".m4s"), http.StatusOK)
+			}
+		}
+		if gaps != 4 {
+			t.Errorf("%d gaps, want the cut segment and the three that were left out", gaps)
+		}
 	})
 }
