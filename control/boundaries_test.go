@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -46,10 +47,16 @@ func TestFirstTokenWaitsForTheBoundary(t *testing.T) {
 	_, key := i.account()
 	i.stream(key, `{"namespace":"show/backstage"}`)
 	above := read[Stream](i.call("POST", "/v1/streams", key, `{"namespace":"show","public":true}`).want(201))
-	i.call("POST", "/v1/play/"+above.ID+"/admit", "", "").want(200)
-	if age := time.Since(above.Created); age < ownership.Settle {
-		t.Errorf("a token after %v", age)
+	v, err := i.s.store.Stream(t.Context(), above.ID)
+	if err != nil {
+		t.Fatal(err)
 	}
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(above.Created))
+		if _, err := i.s.sign(newPublisher(v, 0), v); err != nil || time.Since(above.Created) != ownership.Settle {
+			t.Errorf("a token after %v, want %v: %v", time.Since(above.Created), ownership.Settle, err)
+		}
+	})
 }
 
 func TestRewindIsNoNameForAStream(t *testing.T) {
