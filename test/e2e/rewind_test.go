@@ -59,7 +59,7 @@ func TestPlayerRewinds(t *testing.T) {
 	}
 	for _, p := range pages {
 		p.Become(t, player+`.seekable.end(0) > held + 2`)
-		expect(t, p, `Math.abs(`+player+`.currentTime - held) < 0.1`, "true")
+		expect(t, p, player+`.currentTime - held`, "0")
 		p.Evaluate(t, player+`.play()`, nil)
 		awaitReplayFrames(t, p)
 	}

@@ -31,6 +31,7 @@ export class Rewind {
   #fresh = true; // nothing has played yet
   #start = 0; // where a recording begins that plays by itself
   #paused = false;
+  #held = /** @type {number | null} */ (null); // where the live broadcast was paused; the recording may lag, or have a gap there
   #live;
   #engine;
   #options;
@@ -57,10 +58,8 @@ export class Rewind {
 
   /** null: there is no recording to tell it by. */
   get currentTime() {
-    const span = this.#span;
-    if (!span) return null;
-    const time = this.playback?.position ?? (this.#live.announced === null ? span[1] : this.#live.position ?? span[1]);
-    return this.#seconds(Math.min(Math.max(time, span[0]), span[1]));
+    const position = this.#position;
+    return position === null ? null : this.#seconds(position);
   }
 
   /** Whether the recording has an end. */
@@ -85,10 +84,11 @@ export class Rewind {
 
   /** A pause keeps the position, if there is a recording. @param {boolean} paused */
   set paused(paused) {
-    const { position } = this.#live;
+    const position = this.#position, onAir = this.#live.announced !== null || this.#live.position !== null;
     this.#paused = paused;
-    if (paused && !this.playback && this.#span && position !== null) this.#play(position);
-    else if (this.playback) this.playback.paused = paused;
+    this.#held = null;
+    if (this.playback) this.playback.paused = paused;
+    else if (paused && onAir && position !== null) this.#play(position, true);
     else this.#live.paused = paused;
   }
 
@@ -140,7 +140,7 @@ export class Rewind {
   seekToLive() {
     if (!this.playback && !this.#pinned) return false;
     this.playback?.close();
-    this.playback = null;
+    this.playback = this.#held = null;
     this.#pinned = "";
     this.#engine.follow(null);
     this.#live.paused = this.#paused;
@@ -212,13 +212,23 @@ export class Rewind {
     return end === undefined ? null : [start, Math.max(start, end)];
   }
 
+  /** Where the viewer is; null: there is no recording. The engine's clock runs on when frames are late, so it is clamped. */
+  get #position() {
+    const span = this.#span;
+    if (!span) return null;
+    if (this.#held !== null && !this.playback?.finished) return Math.max(this.#held, span[0]);
+    const time = this.playback?.position ?? (this.#live.announced === null ? span[1] : this.#live.position ?? span[1]);
+    return Math.min(Math.max(time, span[0]), span[1]);
+  }
+
   /** @param {number} time */
   #seconds(time) {
     return (time - Number(this.#origin)) / 1000;
   }
 
-  /** @param {number} time */
-  #play(time) {
+  /** @param {number} time @param {boolean} [hold] it stays the position until the viewer resumes or seeks */
+  #play(time, hold = false) {
+    this.#held = hold ? time : null;
     this.#fresh = false;
     if (!this.playback) {
       this.#live.suspended = true;

@@ -181,6 +181,37 @@ test("a pause keeps the position only where there is a recording", async () => {
   assert.deepEqual([other.live.paused, other.rewind.playback], [true, null]);
 });
 
+for (const [when, stall] of Object.entries({
+  "the engine's clock has passed the newest frame": { position: LIVE.edge + 800 },
+  "no frame has come for seconds": { edge: null, position: null },
+})) {
+  test(`a pause keeps the position when ${when}`, async () => {
+    const { rewind, live, pass } = await watching({ ended: false, tracks: { video: [0, 110] } }, LIVE);
+    Object.assign(live, stall);
+    rewind.paused = true;
+    const held = rewind.currentTime;
+    await pass(3000);
+    assert.deepEqual([held, rewind.currentTime, rewind.state], [200, 200, "waiting"]);
+  });
+}
+
+test("a pause keeps the position when the recording is far behind", async () => {
+  const { rewind, pass } = await watching({ ended: false, tracks: { video: [0, 95] } }, LIVE);
+  rewind.paused = true;
+  await pass(1000);
+  assert.equal(rewind.currentTime, 199.9);
+});
+
+test("a pause in a gap of the recording keeps the position until playback resumes", async () => {
+  const { rewind, pass } = await watching({ ended: false, tracks: { video: [0, 110] }, lost: (n) => n > 97 && n < 103 }, LIVE);
+  rewind.paused = true;
+  await pass(3000);
+  assert.equal(rewind.currentTime, 199.9);
+  rewind.paused = false;
+  await pass(1000);
+  near(rewind.currentTime, 207);
+});
+
 test("a broadcast that has ended plays from its start, across a change of format and a gap, to its end", async () => {
   const { rewind, engine, session, pass } = await watching({ tracks: { video: [0, 1], video2: [2, 40], audio: [0, 40] }, lost: (n) => n > 2 && n < 40 });
   await pass(3000);
