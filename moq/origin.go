@@ -56,6 +56,7 @@ type name struct {
 	serving  route.Peer // whose supply feeds b
 	b        *Broadcast // nil if there is none
 	from     uint64     // publisher of b
+	began    time.Time  // when b did
 	second   supply     // that feeds b as well; zero = none
 	switched *Switch    // the last one; nil: none
 }
@@ -215,7 +216,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 // replaceLocked replaces the broadcast by b, which can be nil.
 func (o *Origin) replaceLocked(n *name, b *Broadcast) {
 	old := n.b
-	n.b = b
+	n.b, n.began = b, o.now
 	if b != nil && old == nil {
 		o.serving++
 	} else if b == nil && old != nil {

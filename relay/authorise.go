@@ -11,8 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/handover"
 	"github.com/moqmesh/moqmesh/internal/rights"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -64,7 +66,8 @@ func (r *Relay) authorize(ctx context.Context, asked auth.Request) (auth.Grant, 
 type scopes struct {
 	file    atomic.Pointer[source.Source[*token.ScopeFile]] // nil = none configured
 	moved   chan struct{}                                   // receives when another file is in force
-	applied *token.ScopeFile                                // to the open sessions; used only by keep
+	applied *token.ScopeFile                                // to the open sessions and the cache; used only by keep
+	origin  *moq.Origin
 }
 
 // openScopes reads a scope file; "" = none.
@@ -131,11 +134,12 @@ func (s *scopes) follow(ctx context.Context, open *sessions.Table) {
 	}
 }
 
-// apply holds open sessions and responses to the file in force.
+// apply holds open sessions, responses and the cache to the file in force.
 func (s *scopes) apply(open *sessions.Table) {
 	file := s.get()
 	open.CloseTokens(s.closed)
 	open.ApplyBoundaries(func(scope string) bool { return !rights.SameBoundaries(s.applied, file, scope) })
+	handover.Flush(s.origin, s.applied, file)
 	s.applied = file
 }
 

@@ -116,6 +116,7 @@ func New(cfg conf.Relay, opts Options) (*Relay, error) {
 	r.cache, r.memory, r.heap = moq.NewCache(0), proc.ReadMemory, proc.ReadHeap
 	r.cache.Advance(r.started) // keepCache goes on with that
 	r.origin = moq.NewRoutedOrigin(route.Config{Self: id, MaxHops: cfg.Cluster.MaxHops, Linger: cfg.Cluster.Linger}, r.cache)
+	r.scopes.origin = r.origin
 	r.origin.SeparateWith(r.scopes.separated)
 	r.origin.WakeWith(func(job func()) { go job() }) // a job waits for nothing, and takes under a millisecond
 	if !cfg.Cluster.Probes {

@@ -47,6 +47,10 @@ type Account struct {
 	// Held holds names, likewise, that have just passed to another stream; "" stands for all.
 	// A token for a stream at or above such a name reaches no replay at or below it.
 	Held []string `json:"held,omitempty"`
+	// Handovers has the names that have just changed owners, also those that no token reaches,
+	// and when the new owner can first have a token, in Unix milliseconds; "" stands for all.
+	// Broadcasts that began there earlier must not be served from a cache.
+	Handovers map[string]int64 `json:"handovers,omitempty"`
 }
 
 // MaxScopeFile is the longest scope file that is read, in bytes.

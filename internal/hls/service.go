@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/handover"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/replay"
@@ -23,6 +24,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 const (
@@ -93,6 +95,9 @@ func (s *Service) Run(ctx context.Context) {
 	defer s.client.CloseIdleConnections()
 	defer s.Drain()
 	s.working.Go(func() { s.gate.Run(ctx) })
+	s.working.Go(func() {
+		s.gate.FollowScopes(ctx, func(previous, file *token.ScopeFile) { handover.Flush(s.origin, previous, file) })
+	})
 	if s.secrets != nil {
 		s.working.Go(func() { _ = s.secrets.Run(ctx) }) // until ctx ends
 	}

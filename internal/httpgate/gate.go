@@ -96,6 +96,21 @@ func (g *Gate) Run(ctx context.Context) {
 	}
 }
 
+// FollowScopes calls apply with the scope file, if there is one, and again at each change until ctx ends.
+func (g *Gate) FollowScopes(ctx context.Context, apply func(previous, file *token.ScopeFile)) {
+	var previous *token.ScopeFile
+	for g.scopes != nil && ctx.Err() == nil {
+		changed := g.scopes.Changed() // first, so that no change is missed
+		file := g.scopes.Get()
+		apply(previous, file)
+		previous = file
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // Token returns the token of a request, from "Authorization: Bearer" or else from ?jwt=; "" = it has none.
 func Token(r *http.Request) string {
 	if scheme, value, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {

@@ -26,7 +26,7 @@ type site struct {
 	dir                      string
 	api, relay, archive, hls string // URLs
 	member                   string // token of the cluster
-	archiver                 *testproc.Process
+	archiver, origin         *testproc.Process
 }
 
 func (s *site) command(program string, args ...string) *exec.Cmd {
@@ -68,7 +68,7 @@ func newSite(t *testing.T) *site {
 	s.start("moqmesh-meter --api %s --key-file meter.key --scope-file relay.json --node relay --admin-url %s --admin-key-file meter.key", s.api, admin)
 	s.awaitFile("relay.json")
 	// On a machine that other tests keep busy, admission would refuse viewers whom the model lets in.
-	s.start(`moqmesh-relay --listen %[1]s --web-http-listen %[1]s --listen-tls-generate localhost --auth-scope-file relay.json --auth-key key.jwk
+	s.origin = s.start(`moqmesh-relay --listen %[1]s --web-http-listen %[1]s --listen-tls-generate localhost --auth-scope-file relay.json --auth-key key.jwk
 		--admin-listen %s --admin-key-file meter.key --admission=false --cluster-probes=false --drain-timeout 0s`, host(s.relay), host(admin))
 	s.await(s.relay + "/ready")
 	s.start("moqmesh-meter --api %s --key-file meter.key --scope-file scope.json", s.api)

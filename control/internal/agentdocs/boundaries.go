@@ -30,40 +30,57 @@ func newBoundaries(streams []store.Route, handovers []ownership.Handover) bounda
 	for _, r := range streams {
 		exists[[2]string{r.Scope, r.Namespace}] = true
 	}
-	hasParent := func(scope, name string) bool {
-		for at := range rights.Upward(name) {
-			if at != name && exists[[2]string{scope, at}] {
-				return true
-			}
-		}
-		return false
+	handedOver := make(map[[2]string]bool, len(handovers))
+	for _, h := range handovers {
+		handedOver[[2]string{h.Scope, h.Namespace}] = true
 	}
 	for _, r := range streams {
-		if a := b.accounts[r.Scope]; hasParent(r.Scope, r.Namespace) {
+		a, nested := b.accounts[r.Scope], liesBelow(exists, r.Scope, r.Namespace)
+		if nested {
+			b.nested[r.Stream] = r.Scope + "/" + r.Namespace
+		}
+		if nested || liesBelow(handedOver, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
 			a.Nested = append(a.Nested, r.Namespace)
-			b.accounts[r.Scope], b.nested[r.Stream] = a, r.Scope+"/"+r.Namespace
+			b.accounts[r.Scope] = a
 		}
 	}
 	for _, h := range handovers {
-		a, taken, nested := b.accounts[h.Scope], exists[[2]string{h.Scope, h.Namespace}], hasParent(h.Scope, h.Namespace)
+		a, taken, nested := b.accounts[h.Scope], exists[[2]string{h.Scope, h.Namespace}], liesBelow(exists, h.Scope, h.Namespace)
 		if h.Pending && nested && !taken {
 			a.Nested = append(a.Nested, h.Namespace)
 		}
 		if taken || nested { // else no token reaches it
 			a.Held = append(a.Held, h.Namespace)
-			b.accounts[h.Scope] = a
 		}
+		if a.Handovers == nil {
+			a.Handovers = make(map[string]int64)
+		}
+		a.Handovers[h.Namespace] = h.At.Add(ownership.Settle).UnixMilli()
+		b.accounts[h.Scope] = a
 	}
 	b.fit()
 	return b
 }
 
+// liesBelow reports whether a set of scopes and names has a parent of a name.
+func liesBelow(set map[[2]string]bool, scope, name string) bool {
+	for at := range rights.Upward(name) {
+		if at != name && set[[2]string{scope, at}] {
+			return true
+		}
+	}
+	return false
+}
+
 // fit sorts the names, and replaces those of the largest accounts if there are too many.
 func (b *boundaries) fit() {
 	fitting := fairShare(slices.Sorted(maps.Keys(b.accounts)), maxBoundaryBytes, maxBoundaryBytes, func(scope string) string { return scope }, func(scope string) int {
-		size := len(`"nested":[],"held":[],`)
+		size := len(`"nested":[],"held":[],"handovers":{},`)
 		for _, name := range slices.Concat(b.accounts[scope].Nested, b.accounts[scope].Held) {
 			size += jsonLen(name) + 1
+		}
+		for name := range b.accounts[scope].Handovers {
+			size += jsonLen(name) + len(":1800000000000,")
 		}
 		return size
 	})
@@ -73,9 +90,18 @@ func (b *boundaries) fit() {
 		slices.Sort(a.Nested)
 		slices.Sort(a.Held)
 		if _, fits := slices.BinarySearch(fitting, scope); !fits {
-			b.accounts[scope] = token.Account{Exact: true, Held: make([]string, min(len(a.Held), 1))}
+			b.accounts[scope] = withoutNames(a)
 		}
 	}
+}
+
+// withoutNames returns boundaries that are at least as strict as those of a, and list no names.
+func withoutNames(a token.Account) token.Account {
+	short := token.Account{Exact: true, Held: make([]string, min(len(a.Held), 1))}
+	if len(a.Handovers) > 0 {
+		short.Handovers = map[string]int64{"": slices.Max(slices.Collect(maps.Values(a.Handovers)))}
+	}
+	return short
 }
 
 // Nested returns the paths of the streams that lie below another, by their ids. The map must not be changed.

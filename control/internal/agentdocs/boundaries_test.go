@@ -3,6 +3,7 @@ package agentdocs
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -16,15 +17,20 @@ func TestBoundariesFailClosed(t *testing.T) {
 	for i := range 2100 {
 		streams = append(streams, store.Route{Scope: "big", Namespace: fmt.Sprintf("a/%01000d", i)})
 	}
+	streams = append(streams, store.Route{Scope: "small", Namespace: "deleted/child"})
+	at := time.UnixMilli(1000)
 	b := newBoundaries(streams, []ownership.Handover{
-		{Scope: "big", Namespace: "a"},
-		{Scope: "small", Namespace: "a/pending", Pending: true},
-		{Scope: "small", Namespace: "a/known"},
-		{Scope: "small", Namespace: "alone", Pending: true},
+		{Scope: "big", Namespace: "a", At: at},
+		{Scope: "small", Namespace: "a/pending", At: at, Pending: true},
+		{Scope: "small", Namespace: "a/known", At: at},
+		{Scope: "small", Namespace: "deleted", At: at, Pending: true},
 	})
 	want := map[string]token.Account{
-		"big":   {Exact: true, Held: []string{""}},
-		"small": {Nested: []string{"a/b/c", "a/pending"}, Held: []string{"a/known", "a/pending"}},
+		"big": {Exact: true, Held: []string{""}, Handovers: map[string]int64{"": 5000}},
+		"small": {
+			Nested: []string{"a/b/c", "a/pending", "deleted/child"}, Held: []string{"a/known", "a/pending"},
+			Handovers: map[string]int64{"a/known": 5000, "a/pending": 5000, "deleted": 5000},
+		},
 	}
 	if diff := cmp.Diff(want, b.accounts); diff != "" || b.complete {
 		t.Errorf("complete: %t (-want +got):\n%s", b.complete, diff)
