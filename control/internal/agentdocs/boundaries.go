@@ -129,10 +129,19 @@ func closeDeleted(closed []store.Closed, streams map[string]string) []store.Clos
 // maxRestored is how many streams the scope file can name after a restore, in 0.5 MB.
 const maxRestored = 25_000
 
+func recentlyRestored(now time.Time, v store.Shared) bool {
+	age := now.Sub(v.Restored)
+	return age >= 0 && age <= maxTokenLife
+}
+
+func tooManyRestored(now time.Time, v store.Shared) bool {
+	return recentlyRestored(now, v) && len(v.Routes) > maxRestored
+}
+
 // restoreOf names the streams that there are, for as long as tokens from before a restore can be valid; nil = none can, or there
 // are too many.
 func restoreOf(now time.Time, v store.Shared) *token.Restore {
-	if age := now.Sub(v.Restored); age < 0 || age > maxTokenLife || len(v.Routes) > maxRestored {
+	if !recentlyRestored(now, v) || tooManyRestored(now, v) {
 		return nil
 	}
 	restore := &token.Restore{At: v.Restored.Unix()}

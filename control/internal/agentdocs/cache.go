@@ -173,6 +173,9 @@ func (c *Cache) update(ctx context.Context) error {
 	if next.truncated() && (before == nil || !before.truncated()) {
 		c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")
 	}
+	if tooManyRestored(time.Now(), v) && !tooManyRestored(time.Now(), last) {
+		c.log.Warn("too many streams to end the tokens of those that the backup lacks", "cure", "run 'moqmesh-control revoke-keys' once after a restore")
+	}
 	if v.Revisions.Scope != last.Revisions.Scope {
 		ids := make([]string, len(v.Closed))
 		for i, closed := range v.Closed {
