@@ -28,7 +28,8 @@ type Broadcast struct {
 	carried carry // called when the first reader comes and the last one leaves
 	trial   trial // for the current source and those on the way to it
 	listing listing
-	replay  atomic.Bool // see IsReplay
+	replay  atomic.Bool  // see IsReplay
+	path    atomic.Value // a string: where an origin last had it
 
 	others  func() []Source // other publishers of the name; nil: none
 	standby func() bool     // whether one of them is ready to take over; nil: no

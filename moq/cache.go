@@ -13,7 +13,8 @@ const CacheExpiry = 30 * time.Second
 
 // Cache limits the memory for all groups of an Origin, bookkeeping included. When it is full, it
 // drops the groups that were written or fetched least recently, but never the newest group of a
-// live track. Groups of replays go first, as long as they take more than an eighth of it.
+// live track. Groups of replays go first, as long as they take more than an eighth of it. See also
+// [Cache.Share].
 type Cache struct {
 	capacity atomic.Int64 // bytes; 0 = no limit
 	maxAge   atomic.Int64 // nanoseconds; 0 = no limit
@@ -23,7 +24,8 @@ type Cache struct {
 	expired  atomic.Int64 // groups dropped because of their age
 	head     int          // bytes of each payload that are stored; 0 = all
 
-	spawn func(job func()) // see Origin.WakeWith; nil = none
+	spawn   func(job func()) // see Origin.WakeWith; nil = none
+	sharing *sharing         // nil = it is not shared
 
 	mu    sync.Mutex
 	began time.Time  // of the first Advance
@@ -32,20 +34,22 @@ type Cache struct {
 
 	replays     cacheEntry // the same for groups of replays
 	replayBytes int64      // their part of used
+
+	kept cacheEntry // the same for groups that were found to be the newest of their track
 }
 
 // replayShare is the part of a full cache, as a divisor, that replays can keep. A busy relay's cache is always full, so without
 // it every fetched group would be dropped as it arrives.
 const replayShare = 8
 
-// cacheEntry is a group's place in the ring. Groups that must stay are not in it. Guarded by
-// Cache.mu.
+// cacheEntry is a group's place in one of the rings. Guarded by Cache.mu.
 type cacheEntry struct {
-	prev, next *cacheEntry // nil if not in the ring
+	prev, next *cacheEntry // nil if in none
 	group      *Group
 	touched    time.Time
 	counted    int64 // bytes counted for the group; 0 = not in the cache
 	replay     bool
+	kept       bool // it is in Cache.kept
 }
 
 // NewCache returns a cache of capacity bytes; 0 means unlimited.
@@ -53,6 +57,7 @@ func NewCache(capacity int64) *Cache {
 	c := &Cache{}
 	c.first.prev, c.first.next = &c.first, &c.first
 	c.replays.prev, c.replays.next = &c.replays, &c.replays
+	c.kept.prev, c.kept.next = &c.kept, &c.kept
 	c.capacity.Store(capacity)
 	return c
 }
@@ -155,15 +160,24 @@ func (c *Cache) touch(g *Group) {
 // keep removes g from the groups that can be dropped.
 func (c *Cache) keep(g *Group) {
 	c.mu.Lock()
-	g.entry.unlink()
+	if e := &g.entry; e.counted > 0 {
+		e.unlink()
+		e.link(&c.kept)
+		e.kept = true
+	}
 	c.mu.Unlock()
 }
 
 // free makes g the next to be dropped, if it was kept.
 func (c *Cache) free(g *Group) {
 	c.mu.Lock()
-	if e := &g.entry; e.counted > 0 && e.next == nil {
-		e.link(c.ring(e).next)
+	if e := &g.entry; e.kept {
+		e.unlink()
+		if c.recentLocked(e) { // at the front it would shield the older ones
+			e.link(c.ring(e))
+		} else {
+			e.link(c.ring(e).next)
+		}
 	}
 	c.mu.Unlock()
 }
@@ -184,7 +198,7 @@ func (e *cacheEntry) unlink() {
 		return
 	}
 	e.prev.next, e.next.prev = e.next, e.prev
-	e.prev, e.next = nil, nil
+	e.prev, e.next, e.kept = nil, nil, false
 }
 
 // link inserts e before another entry.
@@ -208,7 +222,10 @@ func (c *Cache) Advance(now time.Time) {
 // call it without any.
 func (c *Cache) enforce() {
 	if limit := c.capacity.Load(); limit > 0 && c.used.Load() > limit {
-		c.drop(&c.evicted, ErrEvicted, func(*cacheEntry) bool { return c.used.Load() > limit })
+		c.drop(&c.evicted, ErrEvicted, func(e *cacheEntry) bool { return c.used.Load() > limit && !c.recentLocked(e) })
+	}
+	if c.sharing != nil && c.used.Load() > c.sharing.ceiling {
+		c.shed()
 	}
 }
 

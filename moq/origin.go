@@ -204,6 +204,7 @@ func (o *Origin) serveLocked(path string, n *name) {
 	default:
 		b := NewBroadcast(o.cache, s.source)
 		b.moves = true
+		b.path.Store(path)
 		b.replay.Store(replay.Within(path))
 		b.others = func() []Source { return o.others(path) }
 		b.standby = func() bool { return o.hasStandby(path) }
@@ -358,6 +359,7 @@ func (o *Origin) PublishAt(path string, b *Broadcast, cost uint64) *Announcement
 	if replay.Within(path) {
 		b.replay.Store(true)
 	}
+	b.path.Store(path)
 	a := &Announcement{o.join(route.Own), path, b}
 	a.SetCost(cost)
 	return a

@@ -53,11 +53,13 @@ type link interface {
 	Run(context.Context)
 	Ready() error
 	Sessions() int
+	Dropped() uint64
 }
 
 // New opens the folder and the listeners of a valid configuration. The caller must call Run, which closes them.
 func New(ctx context.Context, cfg conf.Config, log *slog.Logger) (*Server, error) {
-	l, err := relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: int64(cfg.Cache), Log: log})
+	memory := cfg.MemoryWithin(proc.Budget())
+	l, err := relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: memory.Cache, CacheCeiling: memory.CacheCeiling, Log: log})
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +84,9 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		return nil, fmt.Errorf("push.root: %w", err)
 	}
 	s := &Server{log: log, link: l, pusher: push.New(origin, trust, log), reloadc: make(chan struct{}, 1), newsc: make(chan *store.Run, maxNews)}
+	memory := s.fitMemory(cfg)
+	s.clips.init(memory.Clips)
+	opts.IndexBytes = memory.Indexes
 	if s.store, err = store.Open(ctx, cfg.Folder, opts); err != nil {
 		return nil, err
 	}
@@ -90,7 +95,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 			err = errors.Join(err, s.close())
 		}
 	}()
-	s.replays = replays.New(origin, s.store, cfg.Linger)
+	s.replays = replays.New(origin, s.store, cfg.Linger, memory.Reads)
 	s.replays.Withheld = s.withheld
 	if err := s.notes.load(s.store); err != nil {
 		log.Warn("archive.notes cannot be read, and begins anew", "err", err)
@@ -110,7 +115,6 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		return nil, err
 	}
 	s.store.Apply(ctx, s.policy())
-	s.fitMemory(cfg)
 	if err := s.listen(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -120,13 +124,14 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	return s, nil
 }
 
-// fitMemory fits the clips to the memory of the process.
-func (s *Server) fitMemory(cfg conf.Config) {
+// fitMemory divides the memory of the process.
+func (s *Server) fitMemory(cfg conf.Config) conf.Memory {
 	budget := proc.Budget()
-	clips := cfg.Clips.MemoryWithin(budget)
-	if s.clips.init(clips); clips+int64(cfg.Cache) > budget/3*2 {
+	memory := cfg.MemoryWithin(budget)
+	if memory.Clips+memory.CacheCeiling > budget/3*2 {
 		s.log.Warn("configuration", "warning", "cache and clips.memory take more than two thirds of the memory: lower them, or load may kill the archive")
 	}
+	return memory
 }
 
 func (s *Server) close() error {

@@ -52,6 +52,8 @@ func (l *fakeLink) Ready() error {
 
 func (*fakeLink) Sessions() int { return 1 }
 
+func (*fakeLink) Dropped() uint64 { return 0 }
+
 // rig is an origin with an archive that can be stopped and started.
 type rig struct {
 	*Server

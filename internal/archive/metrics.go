@@ -96,6 +96,10 @@ var Metrics = slices.Concat([]Metric{
 			put(float64(s.replays.Evicted.Load()), "evicted")
 		},
 	},
+	{
+		Name: "moqmesh_archive_cache_dropped_groups_total", Counter: true, Help: "Recent groups that the largest accounts lost from a full cache.",
+		read: func(s *Server, put putFunc) { put(float64(s.link.Dropped())) },
+	},
 	perDestination("sending", "1 while a destination gets its broadcast.", false, func(d push.Status) uint64 {
 		if d.Sending {
 			return 1

@@ -24,7 +24,7 @@ func (w *world) archiveSince(dir string, since time.Time) (stop func()) {
 	log := slog.New(slog.DiscardHandler)
 	ctx, cancel := context.WithCancel(w.ctx)
 	kept := must(store.Open(ctx, dir, store.Options{Log: log}))
-	publisher := replays.New(w.origin, kept, time.Hour)
+	publisher := replays.New(w.origin, kept, time.Hour, 64<<20)
 	r := recorder.New(recorder.Config{
 		Origin: w.origin, Store: kept, Rule: func(string) recorder.Rule { return recorder.Rule{Record: true, Since: since} },
 		Deleted: func(_, _ string) time.Time { return time.Time{} }, MaxBroadcasts: 10,

@@ -23,6 +23,7 @@ type counts struct {
 	refused, bytes, lost atomic.Uint64
 	full, evicted        atomic.Uint64
 	open                 atomic.Int64
+	dropped              func() uint64 // see relaylink.Link.Dropped; nil = there is no link
 }
 
 func (c *counts) failed(status int) { c.errors[slices.Index(statuses[:], status)].Add(1) }
@@ -72,6 +73,11 @@ var Metrics = []Metric{
 	{"moqmesh_hls_limited_total", "reason", "Times that an account was held to its share: refused (a request) or evicted (a broadcast, or a file being sent).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.full.Load()), "refused")
 		put(float64(s.counts.evicted.Load()), "evicted")
+	}},
+	{"moqmesh_hls_cache_dropped_groups_total", "", "Recent groups that the largest accounts lost from a full cache.", true, func(s *Service, put func(float64, ...string)) {
+		if s.counts.dropped != nil {
+			put(float64(s.counts.dropped()))
+		}
 	}},
 	{"moqmesh_hls_memory_bytes", "", "Memory that counts against limits.memory.", false, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.cache.size()))

@@ -49,12 +49,14 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 		log.Warn("configuration", "warning", "limits.memory is more than a third of the memory: lower it, or load may kill the server")
 	}
 	var err error
-	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{CacheBytes: memory / 2, Log: log}); err != nil {
+	opts := relaylink.Options{CacheBytes: memory / 4, CacheCeiling: max(memory, budget/memoryFactor) / 2, Log: log}
+	if s.link, err = relaylink.New(ctx, cfg.Connect, opts); err != nil {
 		return nil, err
 	}
 	if s.service, err = NewService(ctx, cfg, s.link.Origin, s.link.Ready, log); err != nil {
 		return nil, err
 	}
+	s.service.counts.dropped = s.link.Dropped
 	s.tasks = append(s.tasks, s.link.Run, s.service.Run)
 	if cfg.TLS.Listen != "" {
 		if err := s.loadCertificates(ctx); err != nil {

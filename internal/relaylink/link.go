@@ -15,6 +15,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -30,9 +32,9 @@ const maxRequests = 100_000
 type Options struct {
 	// Publishes: it announces broadcasts, and is connected to all relays at once. Otherwise it is connected to one at a time.
 	Publishes bool
-	// CacheBytes limits the memory for groups.
-	CacheBytes int64
-	Log        *slog.Logger
+	// CacheBytes limits the memory for old groups, and CacheCeiling that for all, which accounts share; 0 = no limit.
+	CacheBytes, CacheCeiling int64
+	Log                      *slog.Logger
 }
 
 // Link is the sessions of a service with its relays.
@@ -44,6 +46,9 @@ type Link struct {
 	opts   Options
 	trust  *certs.Client
 	relays atomic.Pointer[client.Relays]
+
+	dropped  atomic.Uint64
+	warnings throttle.Lines
 }
 
 // New reads the files of a valid configuration. It dials nothing yet.
@@ -65,7 +70,23 @@ func New(ctx context.Context, cfg Config, opts Options) (*Link, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect.tls: %w", err)
 	}
-	return &Link{Origin: moq.NewOrigin(session.RandomID(), moq.NewCache(opts.CacheBytes)), cfg: cfg, opts: opts, trust: trust}, nil
+	cache := moq.NewCache(opts.CacheBytes)
+	l := &Link{Origin: moq.NewOrigin(session.RandomID(), cache), cfg: cfg, opts: opts, trust: trust, warnings: throttle.Lines{Every: time.Minute}}
+	if opts.CacheCeiling > 0 {
+		cache.Share(opts.CacheCeiling, share.Account, l.noteDropped)
+	}
+	return l, nil
+}
+
+// Dropped is the number of groups that accounts have lost at the ceiling of the cache.
+func (l *Link) Dropped() uint64 { return l.dropped.Load() }
+
+func (l *Link) noteDropped(account string, groups int) {
+	l.dropped.Add(uint64(groups))
+	if skipped, ok := l.warnings.Allow(time.Now(), "", ""); ok {
+		l.opts.Log.Warn("the cache is full: dropping groups of the account with the most", "scope", account,
+			"cure", "give the program more memory", "repeats", skipped)
+	}
 }
 
 // Run keeps the sessions up until ctx ends. Relays that refuse us are asked again, since a new token or key may be on its way.

@@ -1,8 +1,6 @@
 package conf
 
 import (
-	"cmp"
-
 	"github.com/moqmesh/moqmesh/internal/config"
 )
 
@@ -12,8 +10,3 @@ type Clips struct {
 }
 
 const minClipMemory = 16 << 20
-
-// MemoryWithin returns the bytes for clips in a process that has a budget.
-func (c Clips) MemoryWithin(budget int64) int64 {
-	return cmp.Or(int64(c.Memory), min(max(budget/5*2, minClipMemory), 1<<30))
-}

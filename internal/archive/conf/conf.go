@@ -31,7 +31,7 @@ type Config struct {
 	Push Push `key:"push"`
 
 	Linger time.Duration `key:"linger" help:"how long the newest recording of a broadcast stays announced after its end; others are announced when they are opened"`
-	Cache  config.Bytes  `key:"cache" help:"memory for groups on their way to the disk or to viewers; at least four seconds of all that is recorded"`
+	Cache  config.Bytes  `key:"cache" help:"memory for groups on their way to the disk or to viewers; those of the last seconds may take more. 0 = an eighth of the machine's or control group's, at most 128MiB"`
 
 	Listen     config.HostPort     `key:"listen" help:"TCP address for lists of recordings and clips, such as :8891; plain HTTP unless tls.cert is set"`
 	TLS        TLS                 `key:"tls"`
@@ -72,7 +72,7 @@ const minCache = 32 << 20
 func Default() Config {
 	return Config{
 		Record: Record{MaxBroadcasts: 2000}, Retention: defaultRetention, S3: defaultS3,
-		Linger: 24 * time.Hour, Cache: 128 << 20, SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
+		Linger: 24 * time.Hour, SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
 }
 
@@ -104,7 +104,7 @@ func (c Config) Validate() config.Problems {
 	}
 	fail(c.Record.MaxBroadcasts < 1, "record.max_broadcasts", "want 1 or more")
 	fail(c.Clips.Memory != 0 && c.Clips.Memory < minClipMemory, "clips.memory", "want at least 16MiB, or 0")
-	fail(c.Cache < minCache, "cache", "want at least 32MiB")
+	fail(c.Cache != 0 && c.Cache < minCache, "cache", "want at least 32MiB, or 0")
 	fail((c.TLS.Cert == "") != (c.TLS.Key == ""), "tls.cert", "needs tls.key, and the other way round")
 	fail(c.TLS.Cert != "" && c.Listen == "", "listen", "missing: tls.cert belongs to it")
 	fail(c.Listen != "" && c.Auth.Empty(), "auth.key", "missing: listen needs auth.key, auth.key_dir, auth.scope_file or auth.public")

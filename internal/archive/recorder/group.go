@@ -109,10 +109,11 @@ func (g *groupCopy) fetch(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if err := g.limit.acquire(ctx); err != nil {
+	release, err := g.limit.acquire(ctx)
+	if err != nil {
 		return err
 	}
-	defer g.limit.release()
+	defer release()
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	fetched, err := g.track.Fetch(ctx, g.group, 0, healPriority)

@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -46,7 +47,7 @@ type Config struct {
 type Recorder struct {
 	cfg      Config
 	recheckc chan struct{}
-	fetches  chan struct{} // see fetchLimit
+	fetches  *quota.Semaphore // see fetchLimit
 	repeats  throttle.Lines
 
 	recording atomic.Int64
@@ -60,7 +61,7 @@ type Recorder struct {
 // New returns a recorder that has not started.
 func New(cfg Config) *Recorder {
 	return &Recorder{
-		cfg: cfg, recheckc: make(chan struct{}, 1), fetches: make(chan struct{}, maxTotalFetches),
+		cfg: cfg, recheckc: make(chan struct{}, 1), fetches: newFetchSlots(maxTotalFetches),
 		repeats: throttle.Lines{Every: time.Minute, Change: 10 * time.Second}, followers: make(map[string]*follower),
 		places: share.New[string](int64(cfg.MaxBroadcasts)),
 	}

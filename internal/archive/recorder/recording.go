@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/catalog"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -70,7 +71,7 @@ type trackResult struct {
 // run records until the publisher has ended its tracks, and then returns nil. changed is closed when the name has another source.
 func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 	r.answered, r.versions, r.tracks = make(map[string]error), make(map[string]*versions), make(map[string]*trackState)
-	r.limit = fetchLimit{make(chan struct{}, maxBroadcastFetches), r.fetches}
+	r.limit = fetchLimit{newFetchSlots(maxBroadcastFetches), r.fetches, share.Account(r.name)}
 	r.newsc, r.resultc = make(chan catalogNews), make(chan trackResult)
 	ctx, cancel := context.WithCancel(ctx)
 	defer r.close(cancel)

@@ -27,8 +27,8 @@ const (
 	// Handover is how long a run stays announced after its last frame although a newer one has begun. HLS servers take its
 	// withdrawal for a deletion, and their viewers have yet to reach its end.
 	Handover = time.Minute
-	// maxReads and readMemory bound the reads of the store at a time, and their bytes; others wait.
-	maxReads, readMemory = 256, 64 << 20
+	// maxReads bounds the reads of the store at a time; others wait.
+	maxReads = 256
 )
 
 // ErrTooMany is the error of Open at MaxEnded.
@@ -60,8 +60,9 @@ type Publisher struct {
 	stopped bool
 }
 
-// New returns a publisher. linger is how long the newest run of a broadcast stays announced after its end.
-func New(origin *moq.Origin, s *store.Store, linger time.Duration) *Publisher {
+// New returns a publisher. linger is how long the newest run of a broadcast stays announced after its end. readMemory bounds the
+// bytes that are being read.
+func New(origin *moq.Origin, s *store.Store, linger time.Duration, readMemory int64) *Publisher {
 	return &Publisher{
 		origin: origin, store: s, linger: linger, maxEnded: MaxEnded, reads: quota.NewSemaphore(readMemory, maxReads),
 		replays: make(map[*store.Run]*source), opened: share.New[*store.Run](MaxEnded),

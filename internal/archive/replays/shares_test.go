@@ -26,7 +26,7 @@ func must[T any](v T, err error) T {
 func smallPublisher(t *testing.T, linger time.Duration) *Publisher {
 	s := must(store.Open(t.Context(), t.TempDir(), store.Options{Log: slog.New(slog.DiscardHandler), Sync: func(*os.File) error { return nil }}))
 	t.Cleanup(func() { _ = s.Close() })
-	p := New(moq.NewOrigin(1, moq.NewCache(0)), s, linger)
+	p := New(moq.NewOrigin(1, moq.NewCache(0)), s, linger, 64<<20)
 	p.maxEnded = 3
 	p.opened.SetLimit(3)
 	return p

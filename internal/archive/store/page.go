@@ -2,14 +2,12 @@ package store
 
 import (
 	"cmp"
-	"container/list"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/archive/chunk"
@@ -151,7 +149,7 @@ func (t *Track) withChunks(ctx context.Context, p *page, use func([]chunk.Summar
 		if chunks, err = t.readIndex(ctx, p); err != nil {
 			return s.readFailed(ctx, err)
 		}
-		s.indexes.put(p, chunks)
+		s.indexes.put(t.run, p, chunks)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -219,45 +217,4 @@ func (s *Store) saveIndex(pageKey string, chunks []chunk.Summary) error {
 		return err
 	}
 	return s.files.replace(pageKey+"/"+indexFile, chunk.EncodeIndex(chunks))
-}
-
-// cachedPages bounds the indexes in memory: about 25 MB with groups of two seconds, and 300 MB at most.
-const cachedPages = 256
-
-// indexCache keeps the indexes that were used last. The zero value is ready.
-type indexCache struct {
-	mu     sync.Mutex
-	byPage map[*page]*list.Element
-	order  list.List // of cachedIndex, the newest first
-}
-
-type cachedIndex struct {
-	page   *page
-	chunks []chunk.Summary
-}
-
-func (c *indexCache) get(p *page) []chunk.Summary {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	e := c.byPage[p]
-	if e == nil {
-		return nil
-	}
-	c.order.MoveToFront(e)
-	return e.Value.(cachedIndex).chunks
-}
-
-func (c *indexCache) put(p *page, chunks []chunk.Summary) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.byPage == nil {
-		c.byPage = make(map[*page]*list.Element)
-	}
-	if e := c.byPage[p]; e != nil {
-		c.order.Remove(e)
-	}
-	c.byPage[p] = c.order.PushFront(cachedIndex{p, chunks})
-	if c.order.Len() > cachedPages {
-		delete(c.byPage, c.order.Remove(c.order.Back()).(cachedIndex).page)
-	}
 }

@@ -39,6 +39,8 @@ type Options struct {
 	// Bucket takes sealed chunks; nil = they stay on the disk.
 	Bucket Bucket
 	Log    *slog.Logger
+	// IndexBytes bounds the indexes that stay in memory; 0 = 32 MiB.
+	IndexBytes int64
 	// Clock returns the time of day; nil = time.Now.
 	Clock func() time.Time
 	// Sync makes a file durable; nil = [os.File.Sync].
@@ -75,7 +77,7 @@ type Store struct {
 	boot      int // higher than that of any page from an earlier process
 	retainer  retainer
 	skipped   []Fault // the folders that load could not read
-	indexes   indexCache
+	indexes   *indexCache
 	uploads   uploadQueue
 	repeats   throttle.Lines
 	layout    semaphore // held while runs and tracks are created, reopened or removed
@@ -123,7 +125,7 @@ func newStore(dir string, opts Options) (*Store, error) {
 		files: files{root: root, bucket: opts.Bucket, sync: opts.Sync, deleting: make(semaphore, deleters)}, log: opts.Log, clock: opts.Clock,
 		space: opts.Space, retainer: retainer{warned: make(map[cause]time.Time)},
 		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), runs: make(map[string][]*Run),
-		erasing: make(map[string]*Run), duec: make(chan struct{}, 1),
+		erasing: make(map[string]*Run), duec: make(chan struct{}, 1), indexes: newIndexCache(cmp.Or(opts.IndexBytes, 32<<20)),
 	}
 	if s.space == nil {
 		s.space = func() (int64, int64, error) { return diskSpace(s.lock) }

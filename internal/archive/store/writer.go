@@ -270,7 +270,7 @@ func (t *Track) close(p *page) {
 	var chunks []chunk.Summary
 	t.update(func() { chunks, p.chunks, p.Open = p.chunks, nil, false })
 	if len(chunks) > 0 {
-		t.run.store.indexes.put(p, chunks)
+		t.run.store.indexes.put(t.run, p, chunks)
 		t.uploadFile(p, indexFile)
 	}
 }

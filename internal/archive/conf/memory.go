@@ -1,0 +1,22 @@
+package conf
+
+import "cmp"
+
+// Memory is how an archive divides its memory, in bytes. Accounts share each part.
+type Memory struct {
+	Clips        int64
+	Cache        int64 // groups that nobody is waiting for
+	CacheCeiling int64 // all groups
+	Reads        int64 // of the store, for replays
+	Indexes      int64
+}
+
+// MemoryWithin divides the budget of a process. The defaults leave a quarter for connections and garbage.
+func (c Config) MemoryWithin(budget int64) Memory {
+	cache := cmp.Or(int64(c.Cache), min(max(budget/8, minCache), 128<<20))
+	return Memory{
+		Clips: cmp.Or(int64(c.Clips.Memory), min(max(budget/5*2, minClipMemory), 1<<30)),
+		Cache: cache, CacheCeiling: max(budget/4, cache/4*5),
+		Reads: min(budget/16, 64<<20), Indexes: min(budget/32, 256<<20),
+	}
+}
