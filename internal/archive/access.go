@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/tokenid"
@@ -30,8 +31,10 @@ func (s *Server) authorise(w http.ResponseWriter, r *http.Request) (broadcast st
 	if err != nil {
 		s.counts.refused.Add(1)
 		s.gate.Refuse(w, err)
+		return "", grant, false
 	}
-	return broadcast, grant, err == nil
+	httpserve.Claim(r, broadcast)
+	return broadcast, grant, true
 }
 
 // readable returns the runs of a broadcast that a grant may read, the oldest first.

@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/conf"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/internal/proc"
 )
 
 const (
@@ -39,7 +40,8 @@ func (l listeners) close() {
 
 func (s *Server) listen(ctx context.Context, cfg conf.Config) (err error) {
 	l := &s.listeners
-	public := httpserve.Port{Key: "listen", Kind: "http", Addr: cfg.Listen, Connections: maxClients}
+	clients := httpserve.NewClients(httpserve.ConnectionsWithin(proc.Budget(), maxClients), &s.counts.evictedClients, s.log)
+	public := httpserve.Port{Key: "listen", Kind: "http", Addr: cfg.Listen, Clients: clients}
 	if l.public, err = public.Listen(ctx, s.log); err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 // counts are the counters that no other package has.
 type counts struct {
 	refused, clips, apiFailures atomic.Uint64
+	evictedClients              atomic.Uint64
 	clipFailures                [len(clipFailures)]atomic.Uint64
 }
 
@@ -109,6 +110,7 @@ var Metrics = slices.Concat([]Metric{
 	perDestination("bytes_total", "Bytes of media that were sent to a destination.", true, func(d push.Status) uint64 { return d.Bytes }),
 	perDestination("failures_total", "Connections to a destination that failed.", true, func(d push.Status) uint64 { return d.Failures }),
 	counter("api_failures_total", "Requests to the control API that failed.", func(s *Server) *atomic.Uint64 { return &s.counts.apiFailures }),
+	counter("connections_evicted_total", "Connections of the largest accounts that were closed at the limit.", func(s *Server) *atomic.Uint64 { return &s.counts.evictedClients }),
 	counter("requests_refused_total", "HTTP requests that were answered with an error.", func(s *Server) *atomic.Uint64 { return &s.counts.refused }),
 })
 

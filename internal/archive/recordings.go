@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/replays"
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -80,6 +82,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request) {
 		s.gate.Refuse(w, err)
 		return
 	}
+	httpserve.Claim(r, cmp.Or(grant.Scope, prefix))
 	runs := after(s.store.Below(prefix), r.URL.Query().Get("after"))
 	page := apitypes.Recordings{Recordings: []apitypes.Recording{}}
 	for _, run := range runs {

@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/relaylink"
 )
@@ -65,7 +66,7 @@ type Index struct {
 type Limits struct {
 	Memory      config.Bytes `key:"memory" help:"memory for segments, which accounts share; the process needs up to three times as much. 0 = a third of the machine's or control group's, at most 1GiB"`
 	Broadcasts  int          `key:"broadcasts" help:"broadcasts and recordings that are served at once, which accounts share"`
-	Connections int          `key:"connections" help:"connections of each listener; further ones wait"`
+	Connections int          `key:"connections" help:"connections of each listener, which accounts share; 0 = 4096 in all for each GiB of the machine's or control group's memory, at most 20000 each"`
 }
 
 const (
@@ -80,11 +81,19 @@ func (l Limits) memoryWithin(budget int64) int64 {
 	return cmp.Or(int64(l.Memory), min(max(budget/memoryFactor, minMemory), 1<<30))
 }
 
+// connectionsWithin returns the limit for each of the public listeners of a process that has a budget.
+func (c Config) connectionsWithin(budget int64) int {
+	if c.Listen != "" && c.TLS.Listen != "" {
+		budget /= 2
+	}
+	return cmp.Or(c.Limits.Connections, httpserve.ConnectionsWithin(budget, 20_000))
+}
+
 // Default is the configuration when no source says anything.
 func Default() Config {
 	return Config{
 		ACME: certs.DefaultAuthority, Index: Index{Own: true, Part: hlsindex.DefaultPart},
-		Limits:     Limits{Broadcasts: 1000, Connections: 20_000},
+		Limits:     Limits{Broadcasts: 1000},
 		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
 	}
 }
@@ -128,7 +137,7 @@ func (c Config) Validate() config.Problems {
 	}
 	fail(c.Limits.Memory != 0 && c.Limits.Memory < minMemory, "limits.memory", "want at least 16MiB, or 0")
 	fail(c.Limits.Broadcasts < 1, "limits.broadcasts", "want at least 1")
-	fail(c.Limits.Connections < 1, "limits.connections", "want at least 1")
+	fail(c.Limits.Connections < 0, "limits.connections", "want at least 1, or 0")
 	return found
 }
 

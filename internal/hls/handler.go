@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/hls/parts"
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
 	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -48,6 +49,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.refuse(w, err)
 		return
 	}
+	httpserve.Claim(r, q.broadcast)
 	s.counts.open.Add(1)
 	defer s.counts.open.Add(-1)
 	began := time.Now()

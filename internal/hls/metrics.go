@@ -22,6 +22,7 @@ type counts struct {
 	errors               [len(statuses)]atomic.Uint64
 	refused, bytes, lost atomic.Uint64
 	full, evicted        atomic.Uint64
+	evictedClients       atomic.Uint64
 	open                 atomic.Int64
 	dropped              func() uint64 // see relaylink.Link.Dropped; nil = there is no link
 }
@@ -73,6 +74,9 @@ var Metrics = []Metric{
 	{"moqmesh_hls_limited_total", "reason", "Times that an account was held to its share: refused (a request) or evicted (a broadcast, or a file being sent).", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.full.Load()), "refused")
 		put(float64(s.counts.evicted.Load()), "evicted")
+	}},
+	{"moqmesh_hls_connections_evicted_total", "", "Connections of the largest accounts that were closed at the limit.", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.evictedClients.Load()))
 	}},
 	{"moqmesh_hls_cache_dropped_groups_total", "", "Recent groups that the largest accounts lost from a full cache.", true, func(s *Service, put func(float64, ...string)) {
 		if s.counts.dropped != nil {

@@ -114,7 +114,11 @@ func (s *Server) Run(ctx context.Context) error {
 
 // listen opens a listener, if it has an address, and serves it in g until ctx ends.
 func (s *Server) listen(ctx context.Context, g *errgroup.Group, key, kind string, addr config.HostPort, h http.Handler) error {
-	l, err := httpserve.Port{Key: key, Kind: kind, Addr: addr, Connections: s.cfg.Limits.Connections}.Listen(ctx, s.log)
+	port := httpserve.Port{Key: key, Kind: kind, Addr: addr, Connections: s.cfg.connectionsWithin(proc.Budget())}
+	if kind != "internal" {
+		port.Clients = httpserve.NewClients(port.Connections, &s.service.counts.evictedClients, s.log)
+	}
+	l, err := port.Listen(ctx, s.log)
 	if l == nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"net/url"
 
 	"github.com/moqmesh/moqmesh/internal/hls/playlist"
+	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
@@ -49,6 +50,7 @@ func (s *Service) verify(r *http.Request) (id string, err error) {
 	if _, err := s.authorizeViewer(r, &q); err != nil {
 		return "", err
 	}
+	httpserve.Claim(r, q.broadcast)
 	id, err = patiently(r.Context(), q, func() (string, error) { return s.servedRun(r.Context(), q) })
 	_, refusal := s.authorizeViewer(r, &q) // it may have waited
 	return id, cmp.Or(refusal, err)

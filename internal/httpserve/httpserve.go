@@ -24,7 +24,8 @@ type Port struct {
 	Key         string // of the setting, for errors
 	Kind        string // for the log
 	Addr        config.HostPort
-	Connections int // at a time; more wait in the kernel's queue
+	Connections int      // at a time; more wait in the kernel's queue
+	Clients     *Clients // if not nil, it limits the connections instead
 }
 
 // Listen opens the port. It returns nil if that has no address.
@@ -39,13 +40,17 @@ func (p Port) Listen(ctx context.Context, log *slog.Logger) (net.Listener, error
 		return nil, fmt.Errorf("%s: %w", p.Key, err)
 	}
 	log.Info("listening", "kind", p.Kind, "addr", l.Addr().String())
+	if p.Clients != nil {
+		return sharedListener{l, p.Clients}, nil
+	}
 	return netutil.LimitListener(l, p.Connections), nil
 }
 
 // NewServer returns a server that gives clients one time for the headers of a request, and another for the response.
 func NewServer(h http.Handler, request, response time.Duration, log *slog.Logger) *http.Server {
 	return &http.Server{
-		Handler: h, ReadHeaderTimeout: request, WriteTimeout: response, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
+		Handler: countRequests(h), ConnContext: withClient,
+		ReadHeaderTimeout: request, WriteTimeout: response, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
 		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 250}, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
 }

@@ -1,0 +1,144 @@
+package httpserve
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/throttle"
+)
+
+const (
+	// budgetPerConnection is how much of its memory a process needs for each connection, if connections get a quarter.
+	budgetPerConnection = 256 << 10
+	// requestsPerConnection open requests of HTTP/2 count as a connection. A Low-Latency HLS player has that many.
+	requestsPerConnection = 4
+)
+
+// ConnectionsWithin returns how many connections a process with a memory budget can have, up to most.
+func ConnectionsWithin(budget int64, most int) int {
+	return int(min(budget/budgetPerConnection, int64(most)))
+}
+
+// Clients shares a limit on connections among accounts. A connection belongs to the account of its last authorised request, see
+// [Claim]; those without one count as one more account. At the limit, a new connection closes the one of the largest account that
+// has been quiet for longest. Nobody waits in the kernel's queue, where accounts cannot be told apart.
+type Clients struct {
+	log      *slog.Logger
+	warnings throttle.Lines
+	evicted  *atomic.Uint64
+
+	mu   sync.Mutex // guards the pool, and the account and requests of each client
+	pool *share.Pool[*client]
+}
+
+// NewClients returns a limit for the listeners of a server. It counts the connections that it closes in evicted.
+func NewClients(limit int, evicted *atomic.Uint64, log *slog.Logger) *Clients {
+	return &Clients{log: log, warnings: throttle.Lines{Every: time.Minute}, evicted: evicted, pool: share.New[*client](int64(limit))}
+}
+
+type sharedListener struct {
+	net.Listener
+	clients *Clients
+}
+
+func (l sharedListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	c := &client{Conn: conn, all: l.clients}
+	c.all.mu.Lock()
+	evicted := c.countLocked()
+	c.all.mu.Unlock()
+	c.all.evict(evicted)
+	return c, nil
+}
+
+// evict closes connections that have left the pool, whose accounts therefore no longer change.
+func (all *Clients) evict(clients []*client) {
+	for _, c := range clients {
+		all.evicted.Add(1)
+		if tcp, ok := c.Conn.(*net.TCPConn); ok {
+			_ = tcp.SetLinger(0) // or the kernel keeps what a slow client has not taken
+		}
+		_ = c.Conn.Close() // its server notices
+		if skipped, ok := all.warnings.Allow(time.Now(), "", ""); ok {
+			all.log.Warn("too many connections: closing those of the account with the most", "scope", c.account,
+				"cure", "allow more connections or memory, or put a cache in front", "repeats", skipped)
+		}
+	}
+}
+
+// client is a connection that counts against the limit.
+type client struct {
+	net.Conn
+	all      *Clients
+	account  string
+	requests int64 // open ones
+}
+
+// update changes the account or the requests of a client that is still counted.
+func (c *client) update(change func()) {
+	var evicted []*client
+	c.all.mu.Lock()
+	if c.all.pool.Has(c) {
+		change()
+		evicted = c.countLocked()
+	}
+	c.all.mu.Unlock()
+	c.all.evict(evicted)
+}
+
+func (c *client) countLocked() (evicted []*client) {
+	c.all.pool.Release(c)
+	return c.all.pool.Put(c.account, c, max((c.requests+requestsPerConnection-1)/requestsPerConnection, 1))
+}
+
+func (c *client) Write(p []byte) (int, error) {
+	c.all.mu.Lock()
+	c.all.pool.Touch(c)
+	c.all.mu.Unlock()
+	return c.Conn.Write(p)
+}
+
+func (c *client) Close() error {
+	c.all.mu.Lock()
+	c.all.pool.Release(c)
+	c.all.mu.Unlock()
+	return c.Conn.Close()
+}
+
+type clientKey struct{}
+
+// withClient is [http.Server.ConnContext].
+func withClient(ctx context.Context, conn net.Conn) context.Context {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	return context.WithValue(ctx, clientKey{}, conn)
+}
+
+// countRequests makes the open requests of HTTP/2 count against the limit. HTTP/1 has one at a time.
+func countRequests(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c, ok := r.Context().Value(clientKey{}).(*client); ok && r.ProtoMajor > 1 {
+			c.update(func() { c.requests++ })
+			defer c.update(func() { c.requests-- })
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// Claim counts the connection of a request against the account of a name that the request is authorised for.
+func Claim(r *http.Request, name string) {
+	if c, ok := r.Context().Value(clientKey{}).(*client); ok {
+		c.update(func() { c.account = share.Account(name) })
+	}
+}
