@@ -31,6 +31,9 @@ func (n *name) relayed() bool {
 }
 
 func (o *Origin) flushLocked(path string, n *name) {
+	if f := o.monitor.flows[path]; f != nil && f.pending == nil {
+		defer func() { f.pending = nil }() // the route stays, so there is no switch to report
+	}
 	old, began := n.b, n.began
 	o.moves = append(o.moves, func() { old.Close(ErrUnroutable) })
 	o.replaceLocked(n, nil)
