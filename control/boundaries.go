@@ -14,8 +14,12 @@ import (
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// slowHandover is the age at which a handover is reported to the operator.
-const slowHandover = time.Minute
+const (
+	// slowHandover is the age at which a handover is reported to the operator.
+	slowHandover = time.Minute
+	// reportsDue is how long a change takes to reach a working relay, and the relay's report to come back.
+	reportsDue = 2 * ownership.Settle
+)
 
 // boundaryWatcher completes handovers, and tells the operator where the boundaries between streams do not hold.
 type boundaryWatcher struct{ *backend }
@@ -71,6 +75,7 @@ func (s boundaryWatcher) advice(now time.Time) (all []string) {
 	if state.OldArchive {
 		all = append(all, "An archive of 0.3.0 gives the recordings of a deleted stream to the next one of its name and to the stream above it. Its recordings are neither listed nor deleted until it is upgraded.")
 	}
+	all = append(all, s.laggingRelays(now, known.Handovers)...)
 	var held []string
 	for _, h := range known.Handovers {
 		if now.Sub(h.At) >= slowHandover {
@@ -81,6 +86,23 @@ func (s boundaryWatcher) advice(now time.Time) (all []string) {
 		all = append(all, fmt.Sprintf(`These names have a new owner, who cannot rewind until every relay and archive knows: %s. "moqmesh recording archives" shows when archives last reported.`, firstOf(held)))
 	}
 	return all
+}
+
+// laggingRelays returns advice if relays are overdue with handovers.
+func (s boundaryWatcher) laggingRelays(now time.Time, handovers []ownership.Handover) []string {
+	var names []string
+	var rev uint64
+	for _, h := range handovers {
+		if h.Pending && now.Sub(h.At) >= reportsDue {
+			names, rev = append(names, h.Scope+"/"+h.Namespace), max(rev, h.Rev)
+		}
+	}
+	nodes := s.enforcers.Behind(now, rev)
+	if len(nodes) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("These relays lack the newest scope file: %s. There the former owners can still use these names: %s. Repair their agents, or stop the relays.",
+		firstOf(nodes), firstOf(names))}
 }
 
 // firstOf names the first few of a list, which it sorts.
@@ -95,9 +117,33 @@ func firstOf(names []string) string {
 // errReservedName refuses tokens for a stream whose name an earlier release has accepted.
 var errReservedName = problem(http.StatusConflict, "the name of this stream has the segment .rewind, which is reserved for recordings: create it under another name")
 
+// errHandover refuses tokens while a relay still lets the publishers and viewers of a deleted stream use its name.
+var errHandover = &Problem{
+	Title: http.StatusText(http.StatusServiceUnavailable), Status: http.StatusServiceUnavailable, retry: 5,
+	Detail: "a relay does not know yet that the previous stream of this name was deleted: try again, or use another name",
+}
+
 // awaitOpening holds back the first tokens of a stream until relays can tell it from the streams that have or had its names.
-func awaitOpening(v store.Stream) {
+func (s *backend) awaitOpening(v store.Stream) error {
 	if wait := time.Until(v.Opens); wait <= ownership.Settle+maxSkew { // else a clock was set
 		time.Sleep(wait)
 	}
+	for {
+		if open, err := s.checkOpening(v); open || err != nil {
+			return err
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// checkOpening reports whether all relays have closed the tokens of a stream's predecessor. It fails if their reports are overdue.
+func (s *backend) checkOpening(v store.Stream) (open bool, err error) {
+	rev := s.docs.Snapshot().PredecessorRev(v.Scope, v.Namespace)
+	if rev == 0 || len(s.enforcers.Behind(time.Now(), rev)) == 0 {
+		return true, nil
+	}
+	if time.Since(v.Created).Abs() >= reportsDue {
+		return false, errHandover
+	}
+	return false, nil
 }

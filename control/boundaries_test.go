@@ -71,3 +71,35 @@ func TestRewindIsNoNameForAStream(t *testing.T) {
 	i.call("POST", "/v1/tokens/publisher", key, `{"stream":"st_old"}`).want(409)
 	i.call("POST", "/v1/tokens/viewer", key, `{"stream":"st_old"}`).want(409)
 }
+
+// A relay whose agent lags still has the deleted stream's publisher, whom the successor's viewers would get at every relay.
+func TestSuccessorWaitsForALaggingRelay(t *testing.T) {
+	t.Parallel()
+	i := start(t, fleetSettings(t))
+	_, key := i.account()
+	tokenFor := func(id string, status int) {
+		t.Helper()
+		i.call("POST", "/v1/tokens/publisher", key, `{"stream":"`+id+`"}`).want(status)
+	}
+	report := func(seq, rev int) {
+		const beat = `{"node":"east-edge1","seq":%d,"relay_ok":true,"scope_rev":%d,"relay_boundaries":true}`
+		i.call("POST", "/v1/fleet/heartbeat", testMeter, fmt.Sprintf(beat, seq, rev)).want(200)
+	}
+	report(1, 1)
+	private, unused := i.stream(key, `{"namespace":"show"}`), i.stream(key, `{"namespace":"unused"}`)
+	tokenFor(private, 200)
+	for _, id := range []string{private, unused} {
+		i.call("DELETE", "/v1/streams/"+id, key, "").want(204)
+	}
+	successor, below := i.stream(key, `{"namespace":"show","public":true}`), i.stream(key, `{"namespace":"show/cam"}`)
+	tokenFor(i.stream(key, `{"namespace":"unused"}`), 200)
+	i.call("POST", "/v1/play/"+successor+"/admit", "", "").want(503)
+	tokenFor(successor, 503)
+	tokenFor(below, 503)
+	if told := read[fleet.Overview](i.call("GET", "/v1/fleet", testOperator, "").want(200)).Access; !strings.Contains(fmt.Sprint(told), "east-edge1") {
+		t.Errorf("the operator is told %q", told)
+	}
+	report(2, int(i.s.docs.Snapshot().Revisions.Scope))
+	tokenFor(successor, 200)
+	tokenFor(below, 200)
+}

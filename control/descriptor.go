@@ -71,7 +71,9 @@ func (s *backend) sign(t store.Token, v store.Stream) (string, error) {
 	if replay.Within(v.Namespace) {
 		return "", errReservedName
 	}
-	awaitOpening(v)
+	if err := s.awaitOpening(v); err != nil {
+		return "", err
+	}
 	snapshot := s.docs.Snapshot()
 	if snapshot == nil {
 		return "", errNotReady
@@ -113,6 +115,9 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	}
 	if known.IsSuspended(v.Scope) {
 		return nil, errSuspended
+	}
+	if _, err := s.checkOpening(v); err != nil { // before anything is saved
+		return nil, err
 	}
 	settle, err := s.reserve(ctx, v, t.Subject)
 	if err != nil {

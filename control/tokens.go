@@ -90,6 +90,9 @@ func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) 
 	if known.IsSuspended(v.Scope) {
 		return nil, problem(http.StatusForbidden, errSuspended.Error())
 	}
+	if _, err := s.checkOpening(v); err != nil { // before anything is saved
+		return nil, err
+	}
 	t, err := save(t)
 	if err != nil {
 		return nil, err

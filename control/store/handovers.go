@@ -54,10 +54,10 @@ func handOver(ctx context.Context, tx *sql.Tx, now time.Time, scope, namespace s
 func handovers(ctx context.Context, q querier) ([]ownership.Handover, error) {
 	return list(ctx, q, func(scan func(...any) error) (h ownership.Handover, err error) {
 		var at int64
-		err = scan(&h.Scope, &h.Namespace, &at, &h.Pending)
+		err = scan(&h.Scope, &h.Namespace, &at, &h.Pending, &h.Rev, &h.ClosedRev)
 		h.At = fromMs(at)
 		return h, err
-	}, `SELECT scope, namespace, at_ms, pending <> 0 FROM handovers`)
+	}, `SELECT scope, namespace, at_ms, pending <> 0, scope_rev, closed_rev FROM handovers`)
 }
 
 // Reissue makes agents and archives fetch their documents again.

@@ -141,10 +141,15 @@ func (s streamTables) RemoveStream(ctx context.Context, now time.Time, scope, id
 		if err := tx.QueryRowContext(ctx, `DELETE FROM streams WHERE id = $1 AND scope = $2 RETURNING namespace`, id, scope).Scan(&namespace); err != nil {
 			return err
 		}
-		if err := closeTokens(ctx, tx, now, `stream = $2`, id); err != nil {
+		closed, err := refuse(ctx, tx, now, `stream = $2`, id)
+		if err != nil {
 			return err
 		}
-		return handOver(ctx, tx, now, scope, namespace)
+		if err := handOver(ctx, tx, now, scope, namespace); err != nil || closed == 0 {
+			return err
+		}
+		_, err = tx.ExecContext(ctx, `UPDATE handovers SET closed_rev = scope_rev WHERE scope = $1 AND namespace = $2`, scope, namespace)
+		return err
 	})
 }
 

@@ -41,7 +41,9 @@ func TestSuccessorBehindABrokenLink(t *testing.T) {
 	w.remove(private)
 	var made struct{ ID string }
 	w.call("POST", "/v1/streams", a.key, `{"namespace":"show","public":true}`, &made)
-	anybody := w.seat(&stream{id: made.ID, account: a, public: true})
+	successor := &stream{id: made.ID, account: a, public: true}
+	w.awaitOpening(successor)
+	anybody := w.seat(successor)
 	for _, url := range []string{edge + "/fetch/" + path + "/catalog.json?jwt=" + viewer.jwt, w.hls + "/t/" + viewer.jwt + "/" + path + "/index.m3u8"} {
 		testproc.Eventually(t, "the deletion is known", func() error {
 			if _, err := requestWith(prober, "GET", url, "", ""); err == nil || !strings.Contains(err.Error(), "401 Unauthorized") {

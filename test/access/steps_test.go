@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -87,6 +88,7 @@ func (w *world) create(a *account, name string, public, record bool) *stream {
 	s := &stream{id: made.ID, name: name, account: a, public: public, record: record, rewind: true}
 	w.t.Logf("create %s/%s as %s, public %t, record %t", a.scope, name, s.id, public, record)
 	a.streams, a.handedOver = append(a.streams, s), append(a.handedOver, name)
+	w.awaitOpening(s)
 	viewer := w.seat(s)
 	if !testtool.Long { // on a busy machine, agents can take longer than the API holds the token back
 		testproc.Eventually(w.t, "the agents know of the stream", w.informed)
@@ -94,6 +96,17 @@ func (w *world) create(a *account, name string, public, record bool) *stream {
 	_ = w.try(viewer) // only leaks count yet
 	w.publish(s, name)
 	return s
+}
+
+// awaitOpening waits until the API gives out tokens for a new stream: not before the relay has reported that it knows.
+func (w *world) awaitOpening(s *stream) {
+	testproc.Eventually(w.t, "the stream opens", func() error {
+		_, err := request("POST", w.api+"/v1/tokens/publisher", s.account.key, fmt.Sprintf(`{"stream":%q}`, s.id))
+		if err != nil && !strings.Contains(err.Error(), "a relay does not know yet") {
+			w.t.Fatal(err)
+		}
+		return err
+	})
 }
 
 func (w *world) change(s *stream, public, record, rewind bool) {

@@ -19,9 +19,10 @@ const maxBoundaryBytes = 2 << 20
 
 // boundaries say where the tokens of streams end.
 type boundaries struct {
-	accounts map[string]token.Account // without closed tokens
-	nested   map[string]string        // paths of the streams that lie below another, by id
-	complete bool                     // all fit into the scope file
+	accounts   map[string]token.Account // without closed tokens
+	nested     map[string]string        // paths of the streams that lie below another, by id
+	closedRevs map[[2]string]uint64     // of all handovers, by scope and name
+	complete   bool                     // all fit into the scope file
 }
 
 func newBoundaries(streams []store.Route, handovers []ownership.Handover) boundaries {
@@ -30,16 +31,16 @@ func newBoundaries(streams []store.Route, handovers []ownership.Handover) bounda
 	for _, r := range streams {
 		exists[[2]string{r.Scope, r.Namespace}] = true
 	}
-	handedOver := make(map[[2]string]bool, len(handovers))
+	b.closedRevs = make(map[[2]string]uint64, len(handovers))
 	for _, h := range handovers {
-		handedOver[[2]string{h.Scope, h.Namespace}] = true
+		b.closedRevs[[2]string{h.Scope, h.Namespace}] = h.ClosedRev
 	}
 	for _, r := range streams {
 		a, nested := b.accounts[r.Scope], liesBelow(exists, r.Scope, r.Namespace)
 		if nested {
 			b.nested[r.Stream] = r.Scope + "/" + r.Namespace
 		}
-		if nested || liesBelow(handedOver, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
+		if nested || liesBelow(b.closedRevs, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
 			a.Nested = append(a.Nested, r.Namespace)
 			b.accounts[r.Scope] = a
 		}
@@ -63,9 +64,9 @@ func newBoundaries(streams []store.Route, handovers []ownership.Handover) bounda
 }
 
 // liesBelow reports whether a set of scopes and names has a parent of a name.
-func liesBelow(set map[[2]string]bool, scope, name string) bool {
+func liesBelow[V any](set map[[2]string]V, scope, name string) bool {
 	for at := range rights.Upward(name) {
-		if at != name && set[[2]string{scope, at}] {
+		if _, ok := set[[2]string{scope, at}]; ok && at != name {
 			return true
 		}
 	}
@@ -102,6 +103,20 @@ func withoutNames(a token.Account) token.Account {
 		short.Handovers = map[string]int64{"": slices.Max(slices.Collect(maps.Values(a.Handovers)))}
 	}
 	return short
+}
+
+// PredecessorRev returns the revision of the scope file that closed the tokens of the deleted streams whose names a new stream is
+// taking over; 0 = there are none.
+func (t *Snapshot) PredecessorRev(scope, name string) (rev uint64) {
+	if t == nil {
+		return 0
+	}
+	if _, isNew := t.boundaries.closedRevs[[2]string{scope, name}]; isNew {
+		for at := range rights.Upward(name) {
+			rev = max(rev, t.boundaries.closedRevs[[2]string{scope, at}])
+		}
+	}
+	return rev
 }
 
 // Nested returns the paths of the streams that lie below another, by their ids. The map must not be changed.

@@ -75,3 +75,15 @@ func (e *Enforcers) State(now time.Time) Enforcement {
 	slices.Sort(state.OldRelays)
 	return state
 }
+
+// Behind returns the relays whose scope file is older than a revision, in no order.
+func (e *Enforcers) Behind(now time.Time, rev uint64) (nodes []string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for node, r := range e.relays {
+		if r.scopeRev < rev && now.Sub(r.seen) < silentRelay {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}

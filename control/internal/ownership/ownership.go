@@ -5,8 +5,8 @@
 // the name.
 //
 // They all learn of a change at different times. A [Handover] closes the name meanwhile: the new stream gets no token for
-// [Settle], a deleted one stays a boundary until relays have sent its publishers away, and no stream's token reaches the replays
-// there until the archives have withdrawn those of the former owner.
+// [Settle], nor while a relay still accepts those of its predecessor; a deleted one stays a boundary until relays have sent its
+// publishers away; and no stream's token reaches the replays there until the archives have withdrawn those of the former owner.
 package ownership
 
 import (
@@ -28,7 +28,9 @@ const StaleRoute = 20 * time.Second
 type Handover struct {
 	Scope, Namespace string
 	At               time.Time
-	Pending          bool // not all relays know yet
+	Pending          bool   // not all relays know yet
+	Rev              uint64 // of the first scope file that has it
+	ClosedRev        uint64 // of the one that closed the tokens of a stream deleted here; 0 = there were none
 }
 
 // Tenure is the time for which a stream had its name, in Unix milliseconds.

@@ -21,6 +21,7 @@ CREATE TABLE deleted_accounts (
 );
 
 -- pending: relays may not have scope_rev yet. ends_ms: NULL until archives have routes_rev, too.
+-- closed_rev is the scope file's revision that closed the tokens of a stream deleted there; 0 = it had none.
 CREATE TABLE handovers (
     scope      TEXT NOT NULL REFERENCES accounts (scope) ON DELETE CASCADE,
     namespace  TEXT NOT NULL,
@@ -29,6 +30,7 @@ CREATE TABLE handovers (
     routes_rev BIGINT NOT NULL,
     pending    BIGINT NOT NULL,
     ends_ms    BIGINT,
+    closed_rev BIGINT NOT NULL DEFAULT 0,
     PRIMARY KEY (scope, namespace)
 );
 
