@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -22,6 +23,9 @@ func TestExitStatus(t *testing.T) {
 		t.Fatal(err)
 	}
 	dry := "dry-run --retention-min-free 0 --folder " + recorded
+	if err := os.WriteFile(filepath.Join(damaged, "archive.rules"), []byte(`{"accounts":{"tn":{"max_bytes":1}}}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for args, want := range map[string]struct {
 		status int
 		says   string
@@ -37,6 +41,7 @@ func TestExitStatus(t *testing.T) {
 		"verify --folder .":            {1, "no archive found"},
 		"verify --folder " + recorded:  {0, "4 chunks"},
 		"verify --folder " + damaged:   {1, "a chunk is missing"},
+		"dry-run --folder " + damaged:  {1, "api.url is not set"},
 		dry:                            {0, "0 would be deleted and 0 hidden"},
 		dry + " --retention-age 1h":    {0, "hidden, and deleted in 24h"},
 		dry + " --retention-bytes 500": {1, "less than one chunk"},

@@ -30,10 +30,15 @@ func DryRun(ctx context.Context, cfg conf.Config, in *store.Inspection) (store.F
 
 func savedRules(api conf.API, in *store.Inspection) (*rules, error) {
 	var doc apitypes.RecordingRules
-	if api.URL != "" {
-		if saved, err := in.Rules(); err != nil || json.Unmarshal(saved, &doc) != nil {
-			return nil, errors.New("the folder has no rules of the control API yet, so the limits of accounts are left out")
-		}
+	saved, err := in.Rules()
+	known := err == nil && json.Unmarshal(saved, &doc) == nil
+	switch {
+	case api.URL != "" && !known:
+		return nil, errors.New("the folder has no rules of the control API yet, so the limits of accounts are left out")
+	case api.URL != "":
+		return newRules(doc), nil
+	case len(doc.Accounts) > 0:
+		return new(rules), errors.New("the folder has limits of accounts from a control API, which are left out because api.url is not set")
 	}
-	return newRules(doc), nil
+	return new(rules), nil
 }
