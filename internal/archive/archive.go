@@ -101,7 +101,8 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		log.Warn("archive.notes cannot be read, and begins anew", "err", err)
 	}
 	s.recorder = recorder.New(recorder.Config{
-		Origin: origin, Store: s.store, Rule: s.rule, Deleted: s.notes.deleted, Tracks: cfg.Record.Tracks, MaxBroadcasts: cfg.Record.MaxBroadcasts,
+		Origin: origin, Store: s.store, Rule: s.rule, Deleted: s.notes.deleted, Tracks: cfg.Record.Tracks,
+		MaxBroadcasts: cfg.Record.MaxBroadcasts, MaxTracks: memory.Tracks,
 		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Log: log,
 	})
 	if err := s.loadRules(cfg.API); err != nil {

@@ -71,7 +71,7 @@ var Metrics = slices.Concat([]Metric{
 	},
 	gauge("relays", "Relays that are connected.", func(s *Server) int64 { return int64(s.link.Sessions()) }),
 	gauge("recording", "Broadcasts that are being recorded.", func(s *Server) int64 { return int64(s.recorder.Recording()) }),
-	gauge("not_recording", "Broadcasts that are not recorded because of record.max_broadcasts.", func(s *Server) int64 { return int64(s.recorder.Refused()) }),
+	gauge("not_recording", "Broadcasts that are not recorded because of record.max_broadcasts, or the limit on tracks.", func(s *Server) int64 { return int64(s.recorder.Refused()) }),
 }, storeMetrics, []Metric{
 	gauge("replays", "Recordings that are announced at the relays.", func(s *Server) int64 { return int64(s.replays.Announced()) }),
 	counter("fetches_total", "Groups that relays have asked for.", func(s *Server) *atomic.Uint64 { return &s.replays.Fetches }),

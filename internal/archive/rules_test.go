@@ -3,6 +3,7 @@ package archive
 import (
 	"fmt"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -152,6 +153,37 @@ func TestAccountsShareTheRecorder(t *testing.T) {
 		if recording, refused := r.recorder.Recording(), r.recorder.Refused(); recording != 6 || refused != 3 {
 			t.Errorf("%d are recorded and %d refused, want 6 and 3", recording, refused)
 		}
+	})
+}
+
+func TestAccountsShareTheTracks(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "256MiB") // room for 1,024 tracks
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(256 << 20))
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		var renditions strings.Builder
+		for i := range 253 {
+			fmt.Fprintf(&renditions, `"%d":{"codec":"x"},`, i)
+		}
+		for i := range 6 {
+			catalog := fmt.Appendf(nil, `{"run":"run","video":{"renditions":{%s"data":{"codec":"x"}}}}`, &renditions)
+			check(t, r.publish(fmt.Sprint("greedy/", i), "a", "run").catalog.WriteGroup(1, moq.Frame{Payload: catalog}))
+			synctest.Wait()
+		}
+		expect := func(wantRecording, wantRefused int) {
+			t.Helper()
+			if recording, refused := r.recorder.Recording(), r.recorder.Refused(); recording != wantRecording || refused != wantRefused {
+				t.Errorf("%d are recorded and %d refused, want %d and %d", recording, refused, wantRecording, wantRefused)
+			}
+		}
+		expect(4, 2)
+		modest := r.publish("modest/cam", "b", "run")
+		modest.send(5 * time.Second)
+		r.expectGroups("modest/cam", "run", 0, 4)
+		expect(4, 3)
+		modest.end()
+		time.Sleep(15 * time.Second)
+		expect(4, 2)
 	})
 }
 

@@ -27,7 +27,7 @@ func (w *world) archiveSince(dir string, since time.Time) (stop func()) {
 	publisher := replays.New(w.origin, kept, time.Hour, 64<<20)
 	r := recorder.New(recorder.Config{
 		Origin: w.origin, Store: kept, Rule: func(string) recorder.Rule { return recorder.Rule{Record: true, Since: since} },
-		Deleted: func(_, _ string) time.Time { return time.Time{} }, MaxBroadcasts: 10,
+		Deleted: func(_, _ string) time.Time { return time.Time{} }, MaxBroadcasts: 10, MaxTracks: 100,
 		Informed: func() bool { return true }, Begun: publisher.Announce, Log: log,
 	})
 	var running sync.WaitGroup

@@ -9,14 +9,18 @@ type Memory struct {
 	CacheCeiling int64 // all groups
 	Reads        int64 // of the store, for replays
 	Indexes      int64
+	Tracks       int // how many are recorded at a time; each takes about 60 kB
 }
 
-// MemoryWithin divides the budget of a process. The defaults leave a quarter for connections and garbage.
+// maxTracks leaves streams for fetches: each track takes one of the 10,000 that a session has.
+const maxTracks = 9000
+
+// MemoryWithin divides the budget of a process. The defaults leave a quarter for tracks and connections.
 func (c Config) MemoryWithin(budget int64) Memory {
 	cache := cmp.Or(int64(c.Cache), min(max(budget/8, minCache), 128<<20))
 	return Memory{
 		Clips: cmp.Or(int64(c.Clips.Memory), min(max(budget/5*2, minClipMemory), 1<<30)),
 		Cache: cache, CacheCeiling: max(budget/4, cache/4*5),
-		Reads: min(budget/16, 64<<20), Indexes: min(budget/32, 256<<20),
+		Reads: min(budget/16, 64<<20), Indexes: min(budget/32, 256<<20), Tracks: int(min(budget/(256<<10), maxTracks)),
 	}
 }

@@ -22,6 +22,8 @@ type follower struct {
 
 	source  source // guarded by Recorder.mu
 	changed gate.Gate
+
+	lacksRoom bool
 }
 
 // current returns the source, and a channel that is closed when it has another broadcast or owner.
@@ -36,6 +38,7 @@ func (f *follower) follow(ctx context.Context) {
 	for failures, renumbered := 0, false; ctx.Err() == nil; {
 		s, changed := f.current()
 		if s.broadcast == nil {
+			f.setRefused(false)
 			if s.halt == switchedOff {
 				f.pause()
 			}
@@ -58,6 +61,9 @@ func (f *follower) follow(ctx context.Context) {
 			f.endRuns(nil)
 		case errors.Is(err, errDeleted):
 			continue
+		case errors.Is(err, errNoRoom):
+			f.giveWay()
+			retry = time.After(maxRetry)
 		case ctx.Err() == nil && !errors.Is(err, errMoved):
 			failures++
 			retry = time.After(backoff.After(failures, 100*time.Millisecond, 5*time.Second))
@@ -123,9 +129,9 @@ func (f *follower) retire() bool {
 	return f.source.broadcast == nil
 }
 
-// warn logs a problem of the broadcast or one of its tracks, without repeating itself.
+// warn logs a problem of the broadcast or one of its tracks, without repeating itself for other tracks.
 func (f *follower) warn(message, track string, err error) {
-	if _, ok := f.repeats.Allow(time.Now(), f.name+"\x00"+track, err.Error()); !ok {
+	if _, ok := f.repeats.Allow(time.Now(), f.name+"\x00"+message, err.Error()); !ok {
 		return
 	}
 	if track == "" {

@@ -34,8 +34,8 @@ type Config struct {
 	Deleted func(broadcast, id string) time.Time
 	// Tracks are recorded beside those that the catalogs name.
 	Tracks []string
-	// MaxBroadcasts is how many are recorded at a time. Accounts share that.
-	MaxBroadcasts int
+	// MaxBroadcasts and MaxTracks are how many are recorded at a time. Accounts share both.
+	MaxBroadcasts, MaxTracks int
 	// Informed reports whether we would hear of a broadcast that is on the air. Runs do not end while it is false.
 	Informed func() bool
 	// Begun is called when a run begins or continues.
@@ -45,13 +45,15 @@ type Config struct {
 
 // Recorder records broadcasts.
 type Recorder struct {
-	cfg      Config
-	recheckc chan struct{}
-	fetches  *quota.Semaphore // see fetchLimit
-	repeats  throttle.Lines
+	cfg        Config
+	recheckc   chan struct{}
+	fetches    *quota.Semaphore // see fetchLimit
+	trackQuota *quota.Quota
+	repeats    throttle.Lines
 
-	recording atomic.Int64
-	refused   atomic.Int64
+	recording   atomic.Int64
+	refused     atomic.Int64 // by MaxBroadcasts
+	withoutRoom atomic.Int64 // by MaxTracks
 
 	mu        sync.Mutex          // guards what follows
 	places    *share.Pool[string] // of names
@@ -63,15 +65,15 @@ func New(cfg Config) *Recorder {
 	return &Recorder{
 		cfg: cfg, recheckc: make(chan struct{}, 1), fetches: newFetchSlots(maxTotalFetches),
 		repeats: throttle.Lines{Every: time.Minute, Change: 10 * time.Second}, followers: make(map[string]*follower),
-		places: share.New[string](int64(cfg.MaxBroadcasts)),
+		places: share.New[string](int64(cfg.MaxBroadcasts)), trackQuota: quota.New(int64(cfg.MaxTracks)),
 	}
 }
 
 // Recording is the number of broadcasts that are being recorded.
 func (r *Recorder) Recording() int { return int(r.recording.Load()) }
 
-// Refused is the number of broadcasts that are wanted, but beyond MaxBroadcasts.
-func (r *Recorder) Refused() int { return int(r.refused.Load()) }
+// Refused is the number of broadcasts that are wanted, but beyond MaxBroadcasts or MaxTracks.
+func (r *Recorder) Refused() int { return int(r.refused.Load() + r.withoutRoom.Load()) }
 
 // Recheck starts and ends recordings by what Config.Rule says now.
 func (r *Recorder) Recheck() { signal(r.recheckc) }

@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/archive/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -50,6 +51,8 @@ type recording struct {
 	tracks   map[string]*trackState
 	index    hlsIndex
 	limit    fetchLimit
+	room     *quota.Lease // see reserve
+	reserved int64
 
 	work    sync.WaitGroup
 	newsc   chan catalogNews
@@ -73,8 +76,10 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 	r.answered, r.versions, r.tracks = make(map[string]error), make(map[string]*versions), make(map[string]*trackState)
 	r.limit = fetchLimit{newFetchSlots(maxBroadcastFetches), r.fetches, share.Account(r.name)}
 	r.newsc, r.resultc = make(chan catalogNews), make(chan trackResult)
-	ctx, cancel := context.WithCancel(ctx)
-	defer r.close(cancel)
+	ctx, cancel := context.WithCancelCause(ctx)
+	r.room = r.trackQuota.Lease(share.Account(r.name), func() { cancel(errNoRoom) })
+	defer r.room.Release()
+	defer r.close(func() { cancel(nil) })
 	for _, track := range catalogTracks {
 		r.versions[track] = new(versions)
 		r.work.Go(func() { r.readCatalog(ctx, track, r.newsc) })
@@ -140,6 +145,10 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 	if next, _ := r.current(); ctx.Err() != nil || r.source.broadcast.Err() != nil || next.broadcast != r.source.broadcast {
 		return errMoved // so the publisher had no chance to prove who it is
 	}
+	if !r.reserve() {
+		return errNoRoom
+	}
+	r.setRefused(false)
 	var err error
 	if r.target, err = r.open(id); err != nil {
 		return err
@@ -155,7 +164,7 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 	}
 	r.applyCatalogs(ctx)
 	if len(r.tracks) == 0 && r.catalogs.Hang == nil && r.catalogs.MSF == nil {
-		r.warn("nothing to record", "", errors.New("the broadcast has no catalog: name its tracks in record.tracks"))
+		r.warn("nothing to record", "", errors.New("no catalog has arrived: if its publisher has none, name its tracks in record.tracks"))
 	}
 	r.cfg.Begun(r.target)
 	return nil
@@ -172,6 +181,10 @@ func (r *recording) note(news catalogNews) {
 
 // applyCatalogs stores the catalogs, and starts the tracks that they name.
 func (r *recording) applyCatalogs(ctx context.Context) {
+	if !r.reserve() { // ctx ends
+		return
+	}
+	defer r.reserve() // for tracks that the catalogs do not name
 	kept := r.target.Catalogs()
 	for _, track := range catalogTracks {
 		news := catalogNews{track: track, doc: r.catalogs.Hang}

@@ -16,16 +16,16 @@ const (
 	slack = 15 * time.Minute
 )
 
-// quota is a pair of limits; 0 = none.
-type quota struct {
+// bounds are a pair of limits; 0 = none.
+type bounds struct {
 	age   time.Duration
 	bytes int64
 }
 
 // regime is what operator, control API and clock say for a while.
 type regime struct {
-	all, usual quota
-	own        map[string]quota
+	all, usual bounds
+	own        map[string]bounds
 	minFree    int64
 	clockError time.Duration
 
@@ -33,11 +33,11 @@ type regime struct {
 	until time.Duration // the running time at which it was last in force
 }
 
-func (r regime) quotas(account string) [2]quota {
+func (r regime) quotas(account string) [2]bounds {
 	if own, ok := r.own[account]; ok {
-		return [2]quota{r.all, own}
+		return [2]bounds{r.all, own}
 	}
-	return [2]quota{r.all, r.usual}
+	return [2]bounds{r.all, r.usual}
 }
 
 // item is a chunk with one group.

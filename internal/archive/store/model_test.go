@@ -61,16 +61,16 @@ func newWorld(t *testing.T, seed uint64) *world {
 	if seed%2 == 1 {
 		w.bucket = new(fakeBucket)
 	}
-	w.minFree, w.all.age, w.usual = modelReserve, pick(w, 0, 3*day, 30*day), w.quota()
-	w.own = map[string]quota{"a": {age: year}}
+	w.minFree, w.all.age, w.usual = modelReserve, pick(w, 0, 3*day, 30*day), w.bounds()
+	w.own = map[string]bounds{"a": {age: year}}
 	w.start()
 	return w
 }
 
 func pick[T any](w *world, from ...T) T { return from[w.random.IntN(len(from))] }
 
-func (w *world) quota() quota {
-	return quota{pick(w, 0, 0, time.Minute, 10*time.Hour, 3*day, 30*day), pick[int64](w, 0, 0, 0, 500, 10_000, 40_000)}
+func (w *world) bounds() bounds {
+	return bounds{pick(w, 0, 0, time.Minute, 10*time.Hour, 3*day, 30*day), pick[int64](w, 0, 0, 0, 500, 10_000, 40_000)}
 }
 
 func (w *world) play(steps int) {
@@ -121,7 +121,7 @@ func (w *world) start() {
 
 // pass runs retention and the uploads, and judges the files that have gone.
 func (w *world) pass() {
-	limits := func(q quota) Limits { return Limits{Age: q.age, Bytes: q.bytes} }
+	limits := func(q bounds) Limits { return Limits{Age: q.age, Bytes: q.bytes} }
 	p := Policy{Limits: limits(w.all), Account: limits(w.usual), Accounts: make(map[string]Limits), MinFree: w.minFree, Hold: judgeHold}
 	for account, q := range w.own {
 		p.Accounts[account] = limits(q)
@@ -240,9 +240,9 @@ func (w *world) wait() {
 func (w *world) change() {
 	w.earlier, w.own = append(w.earlier, w.regime), maps.Clone(w.own)
 	pick(w,
-		func() { w.all = w.quota() },
-		func() { w.usual = w.quota() },
-		func() { w.own[pick(w, "a", "b")] = w.quota() },
+		func() { w.all = w.bounds() },
+		func() { w.usual = w.bounds() },
+		func() { w.own[pick(w, "a", "b")] = w.bounds() },
 		func() { w.minFree = pick[int64](w, modelReserve, 60_000, 90_000) },
 		func() { clear(w.own) },
 		func() { w.own = pick(w, w.earlier...).own },

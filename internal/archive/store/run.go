@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -195,6 +197,11 @@ func (r *Run) pinZero() {
 
 // Record returns the writer of a track, which it creates or continues. A track has one writer at a time.
 func (r *Run) Record(name string, info moq.TrackInfo) (*Writer, error) {
+	release, err := r.store.newTracks.Acquire(context.Background(), share.Account(r.Broadcast), 1)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	r.store.layout.acquire()
 	defer r.store.layout.release()
 	t := r.Track(name)

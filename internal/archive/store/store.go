@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -80,7 +81,8 @@ type Store struct {
 	indexes   *indexCache
 	uploads   uploadQueue
 	repeats   throttle.Lines
-	layout    semaphore // held while runs and tracks are created, reopened or removed
+	layout    semaphore        // held while runs and tracks are created, reopened or removed
+	newTracks *quota.Semaphore // taken before layout, so that accounts take turns: each new track waits for the disk
 	id        string
 	idUnsaved bool
 	lease     *lease // nil = there is no bucket
@@ -124,7 +126,8 @@ func newStore(dir string, opts Options) (*Store, error) {
 	s := &Store{
 		files: files{root: root, bucket: opts.Bucket, sync: opts.Sync, deleting: make(semaphore, deleters)}, log: opts.Log, clock: opts.Clock,
 		space: opts.Space, retainer: retainer{warned: make(map[cause]time.Time)},
-		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), runs: make(map[string][]*Run),
+		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), newTracks: quota.NewSemaphore(1, 1),
+		runs:    make(map[string][]*Run),
 		erasing: make(map[string]*Run), duec: make(chan struct{}, 1), indexes: newIndexCache(cmp.Or(opts.IndexBytes, 32<<20)),
 	}
 	if s.space == nil {
