@@ -79,7 +79,7 @@ func TestCutSegmentIsAGap(t *testing.T) {
 		stop()
 		e.play(ms(7500))
 		defer w.archiveSince(dir, time.Now())()
-		e.play(8 * time.Second)
+		e.play(32 * time.Second)
 		s := w.server()
 		folder, gaps := w.folder(s, "cam/.rewind"), 0
 		for _, segment := range w.playlist(s, folder+"media.m3u8").Segments {
@@ -92,5 +92,24 @@ func TestCutSegmentIsAGap(t *testing.T) {
 		if gaps != 4 {
 			t.Errorf("%d gaps, want the cut segment and the three that were left out", gaps)
 		}
+	})
+}
+
+// After an outage the archive gets the newest groups first. A gap in a playlist is for good, so those before must not become one.
+func TestBackfilledSegmentIsNoGap(t *testing.T) {
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		e := w.publishOver("cam", path{late: func(track string, group uint64) time.Duration {
+			if track == "video" && group == 3 {
+				return 12 * time.Second
+			}
+			return 0
+		}})
+		e.step = func() time.Duration { return ms(100) }
+		e.play(13 * time.Second)
+		seen := w.watch(&hlscheck.Viewer{Get: getter(w.server())}, "/cam/.rewind/index.m3u8")
+		e.play(15 * time.Second)
+		e.close()
+		complete(w, e, seen())
 	})
 }

@@ -24,7 +24,7 @@ var (
 	errLate       error = &statusError{http.StatusServiceUnavailable, "the broadcast has brought nothing new in time"}
 	errNoIndex    error = &statusError{http.StatusServiceUnavailable, "neither the publisher nor an archive writes an HLS index"}
 	errNoRelay    error = &statusError{http.StatusServiceUnavailable, "no relay is connected"}
-	errFull       error = &statusError{http.StatusServiceUnavailable, "the server has as many broadcasts as it may, and this account has its share"}
+	errFull       error = &statusError{http.StatusServiceUnavailable, "the server is at its limit of broadcasts or memory, and this account has its share"}
 	errBusy       error = &statusError{http.StatusServiceUnavailable, "the server is loading or sending as much as it may, and this account has its share"}
 	errStopped    error = &statusError{http.StatusServiceUnavailable, "the server has stopped reading the broadcast"}
 	errDetached   error = &statusError{http.StatusServiceUnavailable, "the relay that had the recording is gone"}

@@ -237,11 +237,12 @@ func (e *encoder) close() { must(0, e.writer.Close()) }
 
 // path is what happens to a broadcast on its way.
 type path struct {
-	cache   *moq.Cache                            // nil = the origin's
-	delay   func(track string) time.Duration      // nil = none
-	lose    func(track string, group uint64) bool // nil = nothing
-	catalog func(root map[string]any)             // changes it; nil = no
-	keep    bool                                  // groups never expire, and the catalog does not end
+	cache   *moq.Cache                                     // nil = the origin's
+	delay   func(track string) time.Duration               // nil = none
+	lose    func(track string, group uint64) bool          // nil = nothing
+	late    func(track string, group uint64) time.Duration // by how much later groups overtake it; nil = none do
+	catalog func(root map[string]any)                      // changes it; nil = no
+	keep    bool                                           // groups never expire, and the catalog does not end
 }
 
 // foreign makes a catalog that of another program.
@@ -320,6 +321,15 @@ func (w *world) copyTrack(from, to *moq.Broadcast, key moq.TrackKey, p path) {
 		}
 		if p.lose != nil && p.lose(key.Name, g.Sequence()) {
 			continue
+		}
+		send := send
+		if p.late != nil && p.late(key.Name, g.Sequence()) > 0 {
+			delay := p.late(key.Name, g.Sequence())
+			var order sync.Mutex
+			send = func(step func()) {
+				delay++ // keeps the steps in order
+				time.AfterFunc(delay, func() { order.Lock(); defer order.Unlock(); step() })
+			}
 		}
 		var group *moq.GroupWriter
 		for f, ok, _ := g.ReadFrame(w.ctx); ok; f, ok, _ = g.ReadFrame(w.ctx) {

@@ -2,6 +2,7 @@ package hls
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,7 @@ const (
 func (f *follower) listRecording(ctx context.Context) error {
 	f.catchUp(ctx)
 	var last []*hlsindex.Record // the newest that has been taken
+	var held []*hlsindex.Record // from that one on, while the archive may still fill a hole
 	var stored map[string]*timeline
 	for interrupted := false; ; {
 		f.run.mu.Lock()
@@ -33,7 +35,10 @@ func (f *follower) listRecording(ctx context.Context) error {
 			if last == nil {
 				more = f.history(ctx, f.index, group, more)
 				stored = readTimelines(ctx, f.source, more[:len(more)-1])
-			} else if interrupted {
+			} else if joined, ok := hlsindex.Join(slices.Clip(held), more, f.field.Target()); ok {
+				more = joined
+			}
+			if last != nil && interrupted {
 				stored = readTimelines(ctx, f.source, more)
 			}
 			if last == nil || interrupted {
@@ -42,16 +47,23 @@ func (f *follower) listRecording(ctx context.Context) error {
 			if ctx.Err() != nil { // the history may be incomplete
 				return context.Cause(ctx)
 			}
-			if last = f.addRecorded(last, more, stored); last[0].End {
+			n := settled(more, stored)
+			if last == nil { // a playlist needs a segment
+				n = max(n, min(len(more)-1, 1))
+			}
+			if last, held = f.addRecorded(last, more[:n+1], stored), slices.Clone(more[n:]); last[0].End {
 				return feed.Done
 			}
 		}
 		waiting := time.Now()
 		if err := f.awaitRecord(ctx, changed); err != nil {
+			if errors.Is(err, errIndexEnded) && len(held) > 1 {
+				f.addRecorded(last, held, readTimelines(ctx, f.source, held))
+			}
 			return err
 		}
 		// If recording was switched off, the index now lists segments that were never stored.
-		interrupted = time.Since(waiting) > f.field.Target()*5/4
+		interrupted = len(held) > 1 || time.Since(waiting) > f.field.Target()*5/4
 	}
 }
 

@@ -91,6 +91,10 @@ func TestRecordingWithAPause(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		list(1, 1, 2, 3, 4, 5, 6, 7, 11)
 		e.play(15 * time.Second)
+		if n := len(w.playlist(s, "/cam/.rewind/r/video/media.m3u8").Segments); n != 7 {
+			t.Errorf("%d segments while the archive may still fill the hole, want the 7 before it", n)
+		}
+		e.play(backfillTime)
 		var gaps []int
 		for _, segment := range w.playlist(s, "/cam/.rewind/r/video/media.m3u8").Segments {
 			if segment.Gap {

@@ -31,6 +31,26 @@ func (t *timeline) lacks(group uint64) bool {
 	return !found
 }
 
+// backfillTime is how long publishers keep a group, and so how long an archive may still get one that it lacks.
+const backfillTime = 30 * time.Second
+
+// settled returns how many of the segments that records complete can be listed. A playlist may only grow (RFC 8216bis, section
+// 6.2.1), so it stops before a hole that the archive may still fill.
+func settled(records []*hlsindex.Record, stored map[string]*timeline) int {
+	n, age := len(records)-1, time.Duration(0)
+	if records[n].End {
+		return n
+	}
+	for i := n - 1; i >= 0 && age < backfillTime; i-- {
+		r := records[i]
+		if t := stored[r.Track]; !r.Gap() && t.lacks(r.Group) && r.Group > t.groups[0] {
+			n = i
+		}
+		age += r.Length(records[i+1])
+	}
+	return n
+}
+
 // readTimelines reads the timelines of the tracks that records name, as far as these go.
 func readTimelines(ctx context.Context, source feed.Source, records []*hlsindex.Record) map[string]*timeline {
 	last := make(map[string]uint64)
