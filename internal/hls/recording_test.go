@@ -2,7 +2,9 @@ package hls
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/hls/feed"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -213,6 +216,19 @@ func TestOpeningARecording(t *testing.T) {
 		w.want(s, "/a%20b/.rewind/r/video/1.m4s", http.StatusOK)
 		if calls.Load() != 4 {
 			t.Errorf("%d calls of the archive", calls.Load())
+		}
+	})
+}
+
+// Requests keep a run alive, so one that gets no catalog has to give up by itself for the next to begin anew.
+func TestRunWithoutACatalogGivesUp(t *testing.T) {
+	simulate(t, func(w *world) {
+		ctx, cancel := context.WithTimeout(w.ctx, time.Minute)
+		defer cancel()
+		silent := moq.NewBroadcast(w.origin.Cache(), nil)
+		must(silent.Create("catalog.json", moq.DefaultTrackInfo))
+		if err := (&run{recorded: true}).follow(ctx, sourcesOf(feed.Source{Broadcast: silent})); !errors.Is(err, errLate) {
+			t.Errorf("it ended with %v, want %v", err, errLate)
 		}
 	})
 }

@@ -97,13 +97,16 @@ func (r *run) serve(ctx context.Context) {
 
 // follow serves the renditions of each catalog. It returns nil when the run has ended.
 func (r *run) follow(ctx context.Context, from sources) error {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	noCatalog := time.AfterFunc(startTimeout, func() { stop(errLate) })
+	defer noCatalog.Stop()
 	g, ctx := errgroup.WithContext(ctx)
 	r.attach(&attachment{from, ctx})
 	defer r.attach(nil)
 	serving := make(map[*rendition]bool)
 	take := func(c hlsindex.Catalog) error {
+		noCatalog.Stop()
 		all, err := r.setCatalog(c, from)
 		for _, x := range all {
 			if !serving[x] {

@@ -44,10 +44,11 @@ func (s Source) Follow(ctx context.Context, track string, take func(group uint64
 	defer fail(nil)
 	var reading sync.WaitGroup
 	var newest uint64
+	taken := 0 // frames of that group, which can be reset and sent again
 	stop := func() {}
 	for begun := false; ; begun = true {
 		g, ok, err := sub.NextGroup(ctx)
-		if ok && begun && g.Sequence() <= newest {
+		if ok && begun && g.Sequence() < newest {
 			continue
 		}
 		if ok || err != nil { // otherwise the last group is read to its end
@@ -60,6 +61,9 @@ func (s Source) Follow(ctx context.Context, track string, take func(group uint64
 		if !ok {
 			return err
 		}
+		if g.Sequence() > newest {
+			taken = 0
+		}
 		current, cancel := context.WithCancel(ctx)
 		newest, stop = g.Sequence(), cancel
 		reading.Go(func() {
@@ -69,6 +73,10 @@ func (s Source) Follow(ctx context.Context, track string, take func(group uint64
 				if !ok {
 					return
 				}
+				if index < taken {
+					continue
+				}
+				taken++
 				if err := take(g.Sequence(), index, f.Payload); err != nil {
 					fail(err)
 					return
