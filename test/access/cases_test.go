@@ -66,8 +66,14 @@ func TestRecordingSwitch(t *testing.T) {
 
 // expectGapsListed demands that each segment of a playlist is either served or marked as a gap.
 func (w *world) expectGapsListed(folder string, c *credential) {
-	playlist, err := request("GET", folder+"media.m3u8", c.jwt, "")
-	w.must(err)
+	var playlist string
+	testproc.Eventually(w.t, "the playlist has passed the pause", func() error {
+		playlist = get(folder+"media.m3u8", c.jwt)
+		if i := strings.LastIndex(playlist, "#EXT-X-GAP"); i < 0 || strings.Count(playlist[i:], ".m4s") < 2 {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
 	gap := false
 	for line := range strings.FieldsSeq(playlist) {
 		if gap = gap || line == "#EXT-X-GAP"; strings.HasSuffix(line, ".m4s") {
