@@ -4,9 +4,12 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -53,6 +56,26 @@ type session struct {
 	times map[byte][]time.Duration // of the samples, by the type of their messages
 }
 
+// pipeSocket is a pipe that fails like a socket once it is closed.
+type pipeSocket struct{ net.Conn }
+
+func (c pipeSocket) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if errors.Is(err, io.ErrClosedPipe) {
+		err = net.ErrClosed
+	}
+	return n, err
+}
+
+// Close lets the reader fail before it returns, as can happen on a busy machine.
+func (c pipeSocket) Close() error {
+	err := c.Conn.Close()
+	for range 100 {
+		runtime.Gosched()
+	}
+	return err
+}
+
 // source is a track whose clock a test can set.
 type source struct {
 	*moq.TrackWriter
@@ -68,7 +91,7 @@ func newRig(t *testing.T) *rig {
 	r.connect = func(context.Context, *url.URL) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		go r.serve(theirs)
-		return ours, nil
+		return pipeSocket{ours}, nil
 	}
 	r.Set([]conf.Destination{{Broadcast: "cam.hang", Server: "rtmp://server.invalid/live", Key: "key"}})
 	r.publish()
