@@ -19,10 +19,10 @@ const maxBoundaryBytes = 2 << 20
 
 // boundaries say where the tokens of streams end.
 type boundaries struct {
-	accounts   map[string]token.Account // without closed tokens
-	nested     map[string]string        // paths of the streams that lie below another, by id
-	closedRevs map[[2]string]uint64     // of all handovers, by scope and name
-	complete   bool                     // all fit into the scope file
+	accounts  map[string]token.Account         // without closed tokens
+	nested    map[string]string                // paths of the streams that lie below another, by id
+	handovers map[[2]string]ownership.Handover // by scope and name
+	complete  bool                             // all fit into the scope file
 }
 
 func newBoundaries(streams []store.Route, handovers []ownership.Handover) boundaries {
@@ -31,16 +31,16 @@ func newBoundaries(streams []store.Route, handovers []ownership.Handover) bounda
 	for _, r := range streams {
 		exists[[2]string{r.Scope, r.Namespace}] = true
 	}
-	b.closedRevs = make(map[[2]string]uint64, len(handovers))
+	b.handovers = make(map[[2]string]ownership.Handover, len(handovers))
 	for _, h := range handovers {
-		b.closedRevs[[2]string{h.Scope, h.Namespace}] = h.ClosedRev
+		b.handovers[[2]string{h.Scope, h.Namespace}] = h
 	}
 	for _, r := range streams {
 		a, nested := b.accounts[r.Scope], liesBelow(exists, r.Scope, r.Namespace)
 		if nested {
 			b.nested[r.Stream] = r.Scope + "/" + r.Namespace
 		}
-		if nested || liesBelow(b.closedRevs, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
+		if nested || liesBelow(b.handovers, r.Scope, r.Namespace) { // the handover of a deleted stream ends here too
 			a.Nested = append(a.Nested, r.Namespace)
 			b.accounts[r.Scope] = a
 		}
@@ -111,9 +111,10 @@ func (t *Snapshot) PredecessorRev(scope, name string) (rev uint64) {
 	if t == nil {
 		return 0
 	}
-	if _, isNew := t.boundaries.closedRevs[[2]string{scope, name}]; isNew {
-		for at := range rights.Upward(name) {
-			rev = max(rev, t.boundaries.closedRevs[[2]string{scope, at}])
+	created := t.boundaries.handovers[[2]string{scope, name}].Rev // 0 = long ago
+	for at := range rights.Upward(name) {
+		if closed := t.boundaries.handovers[[2]string{scope, at}].ClosedRev; closed <= created {
+			rev = max(rev, closed)
 		}
 	}
 	return rev

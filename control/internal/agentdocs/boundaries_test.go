@@ -55,3 +55,19 @@ func TestAllTokensOfADeletedStreamAreClosed(t *testing.T) {
 		t.Error("the token of another stream is closed")
 	}
 }
+
+func TestOnlyLaterStreamsWaitForADeletion(t *testing.T) {
+	s, err := newSnapshot(store.Shared{Handovers: []ownership.Handover{
+		{Scope: "a", Namespace: "show/earlier", Rev: 4},
+		{Scope: "a", Namespace: "show", Rev: 7, ClosedRev: 5},
+		{Scope: "a", Namespace: "show/later", Rev: 6},
+	}}, nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]uint64{"show/old": 0, "show/earlier": 0, "show/later": 5, "show": 5} {
+		if got := s.PredecessorRev("a", name); got != want {
+			t.Errorf("%s waits for revision %d, want %d", name, got, want)
+		}
+	}
+}
