@@ -131,12 +131,13 @@ func (f *follower) retire() bool {
 
 // warn logs a problem of the broadcast or one of its tracks, without repeating itself for other tracks.
 func (f *follower) warn(message, track string, err error) {
-	if _, ok := f.repeats.Allow(time.Now(), f.name+"\x00"+message, err.Error()); !ok {
+	skipped, ok := f.repeats.Allow(time.Now(), f.name+"\x00"+message, err.Error())
+	if !ok {
 		return
 	}
 	if track == "" {
 		f.log.Warn(message, "err", err)
 	} else {
-		f.log.Warn(message, "track", track, "err", err)
+		f.log.Warn(message, "track", track, "err", err, "repeats", skipped)
 	}
 }
