@@ -80,13 +80,21 @@ func (s show) ends(gap time.Duration) simmesh.Playout {
 	return out
 }
 
+// raceOnlyCrash keeps every fault but the crash of a relay out of "make race".
+func raceOnlyCrash(t *testing.T, f fault) {
+	t.Helper()
+	if f.name != "relay" {
+		testtool.SlowWithRace(t)
+	}
+}
+
 func TestFailover(t *testing.T) {
-	testtool.SlowWithRace(t)
 	for _, f := range faults {
 		if f.name == "from the edge" && !transport.DelayBased() {
 			f.gap = 1200 * ms // quic-go as it is does not show acknowledgements
 		}
 		t.Run(f.name, func(t *testing.T) {
+			raceOnlyCrash(t, f)
 			inBubble(t, func(t *testing.T) {
 				s := startShow(t, simmesh.Prepare(t, latency, diamond...), film)
 				via(t, s.got, "a")
@@ -152,9 +160,9 @@ func TestFlappingLinkIsDamped(t *testing.T) {
 }
 
 func TestProtection(t *testing.T) {
-	testtool.SlowWithRace(t)
 	for _, f := range faults {
 		t.Run(f.name, func(t *testing.T) {
+			raceOnlyCrash(t, f)
 			inBubble(t, func(t *testing.T) {
 				s := startShow(t, protect(simmesh.Prepare(t, latency, diamond...)), film)
 				for name, want := range map[string]route.Protection{"e": route.Protected, "a": route.NoViewers, "b": route.NoViewers} {

@@ -160,9 +160,11 @@ func agree(w *world, all []*hlscheck.Rendition, want int) {
 
 // A change of resolution and a reconnection are discontinuities of all renditions. A lost group and a silence are gaps in one.
 func TestInterruptions(t *testing.T) {
-	testtool.SlowWithRace(t)
 	for name, p := range map[string]path{"the publisher's index": {}, "our own index": {catalog: foreign}} {
 		t.Run(name, func(t *testing.T) {
+			if p.catalog == nil { // the other case runs the server's indexer as well
+				testtool.SlowWithRace(t)
+			}
 			simulate(t, func(w *world) {
 				p.lose = func(track string, group uint64) bool { return track == "video" && group == 4 }
 				e := w.publishOver("cam", p)
