@@ -45,8 +45,7 @@ func linksOf(file *fleet.File) (names []string, entries map[string]peers.Entry) 
 }
 
 // TestWhatIfNamesRealRoutes: nine real relays take the routes that the what-if names, before and after each change, and
-// the broadcast flows over the links that it names and no others. The loss of home in a fleet without link_costs is left
-// out: the other origins then have equal prices, and timing decides which one keeps the publisher's copy.
+// the broadcast flows over the links that it names and no others.
 func TestWhatIfNamesRealRoutes(t *testing.T) {
 	testtool.SlowWithRace(t)
 	const priced, plain, bare = `"link_costs": ` + allPairs, `"link_costs": {}`, `"spare_links": false`
@@ -57,6 +56,7 @@ func TestWhatIfNamesRealRoutes(t *testing.T) {
 		then              whatif.Trouble
 	}{
 		"home is lost":             {settings: priced, then: lose("east")},
+		"home is lost, no prices":  {settings: plain, then: lose("east")},
 		"a transit origin is lost": {settings: priced, then: lose("west")},
 		"an edge is lost":          {settings: priced, then: lose("south1")},
 		"two origins are lost":     {settings: priced, then: lose("east", "west")},
