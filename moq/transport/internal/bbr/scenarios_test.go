@@ -37,11 +37,7 @@ func expect(t *testing.T, name string, c scenario, want ...bound) {
 		got := c.run(*firstSeed, seeds)
 		t.Logf("%d seeds\nmean    %v\nlowest  %v\nhighest %v", seeds, got.mean, got.lowest, got.highest)
 		for _, b := range want {
-			low, high := got.mean[b.metric], got.mean[b.metric]
-			if !testtool.Long { // the mean of so few runs varies too much, so fail only if all miss the bound
-				low, high = got.lowest[b.metric], got.highest[b.metric]
-			}
-			if !(high >= b.least && low <= b.most) {
+			if !(got.mean[b.metric] >= b.least && got.mean[b.metric] <= b.most) {
 				t.Errorf("%v is %.1f, want %v to %v", b.metric, got.mean[b.metric], b.least, b.most)
 			}
 		}
