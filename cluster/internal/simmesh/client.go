@@ -2,7 +2,6 @@ package simmesh
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
-	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -33,11 +31,8 @@ func (m *Mesh) attach(to *Relay, o *moq.Origin, role lite.Role) *member {
 	c.socket = m.net.Host(at, simlink.Line{Delay: m.latency})
 	m.admit(at, c)
 	s, err := client.Dial(m.t.Context(), to.url(), client.Config{
-		Versions: m.speaks, Origin: c.origin, Role: role, Limits: limits,
-		Dial: transport.DialConfig{
-			TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1,
-			Listen: func(string) (net.PacketConn, error) { return c.socket, nil },
-		},
+		Versions: m.speaks, Origin: c.origin, Role: role, Limits: m.limits(),
+		Dial: m.dialConfig(func() net.PacketConn { return c.socket }),
 	})
 	if err != nil {
 		m.t.Fatal(err)

@@ -1,12 +1,14 @@
 package simmesh
 
 import (
+	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
+	"net"
 	"net/url"
 
 	"github.com/moqmesh/moqmesh/cluster"
+	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -34,15 +36,21 @@ func (r *Relay) dial(ctx context.Context, req cluster.Request) (cluster.Dialled,
 	if err != nil {
 		return cluster.Dialled{}, err
 	}
-	d, err := transport.Dial(ctx, req.URL, transport.DialConfig{
-		ALPNs: r.m.speaks.ALPNs(), Listen: l.listen,
-		TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1,
-	})
+	cfg := r.m.dialConfig(func() net.PacketConn { return l.listen(r) })
+	if !r.m.counted() {
+		return cluster.DialClient(client.Config{
+			Dial: cfg, Versions: *cmp.Or(l.speaks, &r.m.speaks), Origin: r.origin, Limits: r.m.limits(),
+			Counters: &l.ends[l.side(r)].Counters, Log: r.log(),
+		})(ctx, req)
+	}
+	cfg.ALPNs = r.m.speaks.ALPNs()
+	d, err := transport.Dial(ctx, req.URL, cfg)
 	if err != nil {
 		return cluster.Dialled{}, err
 	}
 	s, err := session.Open(ctx, l.count(d.Conn, 0), d.ALPN, r.m.speaks, session.Config{
-		AssignedID: req.PeerID, LinkCost: req.LinkCost, Capacity: req.Capacity, Upstream: req.Upstream, Limits: limits,
+		AssignedID: req.PeerID, LinkCost: req.LinkCost, Capacity: req.Capacity, Upstream: req.Upstream,
+		Limits:   r.m.limits(),
 		Setup:    lite.Setup{Path: d.Path, Cost: req.Declare, Hop: r.id, Probe: lite.ProbeReport},
 		Counters: &l.ends[0].Counters, OnGoaway: req.OnGoaway,
 	})

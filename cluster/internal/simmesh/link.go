@@ -3,15 +3,16 @@ package simmesh
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/moq/session"
+	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
 // Link connects two relays.
@@ -22,13 +23,13 @@ type Link struct {
 	cost     string       // as in ?cost=; "" = the default
 	settings *peers.Entry // replace cost; nil = none
 	capacity uint64
-	sockets  int
+	renewals int
+	upstream bool
+	speaks   *protocol.Versions // nil = those of the mesh
+	unlisted int                // reasons why from has no entry for it; gossip may still dial over it
 
-	ends [2]end // what each relay received
-
-	mu    sync.Mutex // guards what follows
-	line  simlink.Line
-	hosts []*simlink.Host // of from, one for each dial
+	ends    [2]end     // what each relay received
+	sockets [2]sockets // of the sessions that each relay dialled
 }
 
 // end counts what a relay received over a link, in all sessions.
@@ -85,13 +86,7 @@ func (l *Link) Groups() uint64 {
 }
 
 // Subscriptions returns the current subscriptions over the link, in both directions.
-func (l *Link) Subscriptions() (n uint64) {
-	for i := range l.ends {
-		in := &l.ends[i].Ingress
-		n += in.SubscriptionsOpened.Load() - in.SubscriptionsClosed.Load()
-	}
-	return n
-}
+func (l *Link) Subscriptions() uint64 { return uint64(l.ends[0].pulled() + l.ends[1].pulled()) }
 
 // Price changes the price of the link while the session runs.
 func (l *Link) Price(cost uint64) {
@@ -131,13 +126,13 @@ func (l *Link) Packets() (n uint64) {
 // Renew replaces the session by a new one, as after a change of the peer's settings.
 func (l *Link) Renew() {
 	l.m.t.Helper()
-	l.sockets++
+	l.renewals++
 	l.from.follow()
 }
 
 // entry returns the link as a peer of from.
 func (l *Link) entry() (peers.Entry, error) {
-	at := fmt.Sprintf("%s?session=%d", l.to.url(), l.sockets)
+	at := fmt.Sprintf("%s?session=%d", l.to.url(), l.renewals)
 	if l.cost != "" {
 		at += "&cost=" + l.cost
 	}
@@ -147,39 +142,33 @@ func (l *Link) entry() (peers.Entry, error) {
 		set.Key, set.Query = e.Key, e.Query
 		return set, err
 	}
-	e.Capacity = l.capacity
+	e.Capacity, e.Upstream = l.capacity, l.upstream
 	return e, err
 }
 
-// set changes the line for current and future sockets.
+// set changes the line for current and future sockets. Deaf and Mute describe from.
 func (l *Link) set(line simlink.Line) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.line = line
-	for _, h := range l.hosts {
-		h.Set(line)
-	}
+	l.sockets[0].set(line)
+	line.Deaf, line.Mute = line.Mute, line.Deaf
+	l.sockets[1].set(line)
 }
 
-// listen opens the socket for an outgoing session.
-func (l *Link) listen(string) (net.PacketConn, error) {
-	at := l.from.address(l.from.port())
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	h := l.m.net.Host(at, l.line)
-	l.hosts = append(l.hosts, h)
+// relays returns the two ends, in the order of ends and sockets.
+func (l *Link) relays() []*Relay { return []*Relay{l.from, l.to} }
+
+// side returns the index of a relay in ends and sockets; -1 if it is neither end.
+func (l *Link) side(r *Relay) int { return slices.Index(l.relays(), r) }
+
+// listen opens the socket for a session that one end dials.
+func (l *Link) listen(r *Relay) net.PacketConn {
+	at := r.address(r.port())
 	l.m.claim(at, l)
-	return h, nil
+	return l.sockets[l.side(r)].open(l.m.net, at)
 }
 
-// abandon loses packets that are still queued, because the relay has crashed.
-func (l *Link) abandon() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, h := range l.hosts {
-		h.Cut()
-	}
-	l.hosts = nil
+// pulled returns the current subscriptions of this end at the other.
+func (e *end) pulled() int {
+	return int(e.Ingress.SubscriptionsOpened.Load() - e.Ingress.SubscriptionsClosed.Load())
 }
 
 // heard counts an announcement.

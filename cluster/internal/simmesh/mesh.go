@@ -3,6 +3,7 @@ package simmesh
 import (
 	"crypto/tls"
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"strings"
@@ -13,7 +14,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
-	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
@@ -22,10 +22,6 @@ import (
 // version is what relays and clients use, unless Mesh.Speak changes it. Announcements are only
 // counted for this version.
 const version = lite.V06
-
-// limits allow all groups to arrive at once that were delayed until a cut was noticed. By default
-// relays reset the oldest ones.
-var limits = session.Limits{OpenGroups: 512}
 
 // Mesh is a set of relays connected by links. Only the test's goroutine may use it.
 type Mesh struct {
@@ -38,6 +34,12 @@ type Mesh struct {
 	relays  []*Relay          // in the order in which the links name them
 	links   []*Link
 	clients int
+
+	shipped bool // relays have the limits, congestion control and stateless resets of the real program
+	gossip  bool // relays announce themselves and dial each other
+	api     bool // relays get their peers from connect_api
+	protect bool // all broadcasts are protected
+	log     *slog.Logger
 
 	mu      sync.Mutex         // guards what follows
 	sockets map[string]*Link   // of outgoing sessions
@@ -61,16 +63,29 @@ func Prepare(t testing.TB, latency time.Duration, links ...string) *Mesh {
 	m := &Mesh{t: t, net: simlink.New(t, 1), latency: latency, sockets: make(map[string]*Link), members: make(map[string]*member)}
 	m.speaks.Lite = []lite.Version{version}
 	m.cert = testcert.NewCA(t, "ca").Server(t, "localhost").TLS
+	m.log = slog.New(slog.DiscardHandler)
 	for _, spec := range links {
-		l, err := parseLink(spec)
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.m, l.from, l.to = m, m.join(l.names[0]), m.join(l.names[1])
-		l.line = simlink.Line{Delay: latency}
-		m.links = append(m.links, l)
+		m.addLink(spec)
 	}
 	return m
+}
+
+func (m *Mesh) addLink(spec string) *Link {
+	m.t.Helper()
+	l, err := parseLink(spec)
+	m.check(err)
+	l.m, l.from, l.to = m, m.join(l.names[0]), m.join(l.names[1])
+	l.set(simlink.Line{Delay: m.latency})
+	m.links = append(m.links, l)
+	return l
+}
+
+// check ends the test after an error of the harness.
+func (m *Mesh) check(err error) {
+	if err != nil {
+		m.t.Helper()
+		m.t.Fatal(err)
+	}
 }
 
 // join returns the relay with that name, and creates it if necessary.
@@ -98,7 +113,7 @@ func (m *Mesh) SpeakLite(v lite.Version) { m.speaks = protocol.Versions{Lite: []
 func (m *Mesh) Public() { m.public = true }
 
 // counted reports whether announcements are counted.
-func (m *Mesh) counted() bool { return slices.Contains(m.speaks.Lite, version) }
+func (m *Mesh) counted() bool { return !m.shipped && slices.Contains(m.speaks.Lite, version) }
 
 // Start starts all relays at once and waits until every link is up.
 func (m *Mesh) Start() {

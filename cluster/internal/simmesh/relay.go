@@ -2,7 +2,6 @@ package simmesh
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/cluster"
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -26,9 +26,11 @@ const listenPort = 4443
 
 // Relay is one relay of a mesh.
 type Relay struct {
-	m      *Mesh
-	name   string
-	number int
+	m        *Mesh
+	name     string
+	number   int
+	cacheAge time.Duration // cache.duration; 0 = no limit
+	list     peerList
 
 	// The rest is reset when the relay is restarted.
 	id         uint64
@@ -39,6 +41,7 @@ type Relay struct {
 	stop       context.CancelFunc
 	running    *sync.WaitGroup
 	silent     atomic.Bool
+	draining   atomic.Bool
 
 	mu       sync.Mutex // guards what follows
 	ports    int
@@ -97,34 +100,42 @@ func (r *Relay) port() int {
 // start starts listening and dialling.
 func (r *Relay) start() {
 	r.m.t.Helper()
+	r.draining.Store(false)
+	r.origin.Cache().SetMaxAge(r.cacheAge)
+	if r.m.protect {
+		r.origin.Protect(func(string) bool { return true })
+	}
 	var err error
-	r.cluster, err = cluster.New(cluster.Config{
-		Static: r.entries(), Origin: r.origin, Dial: r.dial, Redirect: peers.Follow,
-		Log: slog.New(slog.DiscardHandler),
-	})
-	if err != nil {
-		r.m.t.Fatal(err)
-	}
+	r.cluster, err = cluster.New(r.clusterConfig())
+	r.m.check(err)
 	r.listenHost = r.m.net.Host(r.address(listenPort), simlink.Line{})
-	l, err := transport.Listen(r.listenHost, transport.ListenConfig{
-		ALPNs: r.m.speaks.ALPNs(),
-		TLS:   &tls.Config{Certificates: []tls.Certificate{r.m.cert}},
-	})
-	if err != nil {
-		r.m.t.Fatal(err)
-	}
+	l, err := transport.Listen(r.listenHost, r.listenConfig())
+	r.m.check(err)
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop, r.running = stop, new(sync.WaitGroup)
 	r.running.Go(func() { l.Serve(ctx, r.serve) })
 	r.running.Go(func() { r.cluster.Run(ctx) })
 	r.running.Go(func() { session.Keep(ctx, r.origin) })
+	r.running.Go(func() {
+		for timing.Sleep(ctx, time.Second) == nil {
+			r.origin.Cache().Advance(time.Now())
+		}
+	})
 }
+
+func (r *Relay) log() *slog.Logger { return r.m.log.With("node", r.name) }
+
+// alive reports whether the relay runs.
+func (r *Relay) alive() bool { return r.listenHost != nil }
+
+// up reports whether the relay runs and is not shutting down.
+func (r *Relay) up() bool { return r.alive() && !r.draining.Load() }
 
 // entries returns the peers that the relay dials.
 func (r *Relay) entries() (list []peers.Entry) {
 	r.m.t.Helper()
 	for _, l := range r.m.links {
-		if l.from == r {
+		if l.from == r && l.unlisted == 0 {
 			e, err := l.entry()
 			if err != nil {
 				r.m.t.Fatal(err)
@@ -138,9 +149,11 @@ func (r *Relay) entries() (list []peers.Entry) {
 // follow applies changed settings of links.
 func (r *Relay) follow() {
 	r.m.t.Helper()
-	if err := r.cluster.SetStatic(r.entries()); err != nil {
-		r.m.t.Fatal(err)
+	if r.m.api {
+		r.m.check(r.list.set(r.entries()))
+		return
 	}
+	r.m.check(r.cluster.SetStatic(r.entries()))
 }
 
 // Stop ends the relay normally: peers and clients are notified.
@@ -168,8 +181,8 @@ func (r *Relay) crash() {
 	r.listenHost.Cut()
 	r.listenHost = nil
 	for _, l := range r.m.links {
-		if l.from == r {
-			l.abandon()
+		if side := l.side(r); side >= 0 {
+			l.sockets[side].abandon()
 		}
 	}
 }
@@ -239,6 +252,9 @@ var errNoLink = errors.New("no link there")
 func (r *Relay) linkTo(host string) (*Link, error) {
 	var other *Link
 	for _, l := range r.m.links {
+		if r.m.gossip && l.to == r && l.from.address(listenPort) == host {
+			return l, nil
+		}
 		if l.from != r {
 			continue
 		}
@@ -255,15 +271,22 @@ func (r *Relay) linkTo(host string) (*Link, error) {
 
 // serve serves a peer or a client.
 func (r *Relay) serve(ctx context.Context, in *transport.Incoming) {
-	cfg := session.Config{Server: true, Setup: lite.Setup{Hop: r.id}, Limits: limits}
+	cfg := session.Config{Server: true, Setup: lite.Setup{Hop: r.id}, Limits: r.m.limits(), Log: r.log()}
+	if r.m.shipped {
+		cfg.Setup.Probe = lite.ProbeReport
+	}
 	conn := in.Conn
 	l := r.m.linkOf(in.Conn.RemoteAddr())
 	if l != nil {
-		conn, cfg.Counters = l.count(conn, 1), &l.ends[1].Counters
+		side := 1 // also after a redirect, when we are neither end
+		if l.from == r {
+			side = 0
+		}
+		conn, cfg.Counters = l.count(conn, side), &l.ends[side].Counters
 	} else {
 		cfg.Counters = &r.m.memberAt(conn.RemoteAddr()).served
 	}
-	s, err := session.Open(ctx, conn, in.ALPN, r.m.speaks, cfg)
+	s, err := session.Open(ctx, conn, in.ALPN, r.m.accepted(), cfg)
 	if err != nil {
 		return // cut off, or refused by the other side
 	}
@@ -281,6 +304,9 @@ func (r *Relay) serve(ctx context.Context, in *transport.Incoming) {
 	}
 	r.enter(s)
 	defer r.exit(s)
+	if r.draining.Load() {
+		goaway(s)
+	}
 	s.Run(ctx, session.Access{Origin: r.origin, Peer: l != nil && !r.m.public, Reads: func() bool { return r.reads(ctx) }})
 }
 

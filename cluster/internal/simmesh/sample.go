@@ -1,0 +1,98 @@
+package simmesh
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing/synctest"
+	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
+)
+
+// loopTimeout is how long relays may pull from each other in a circle. Those that switch at the same moment cannot know
+// of the loop until their announcements have gone round it.
+const loopTimeout = time.Second
+
+// sample runs the checks that hold at all times.
+func (j *judge) sample() {
+	synctest.Wait()
+	now := j.now()
+	for _, l := range j.links {
+		l.healthySince = min(l.healthySince, now)
+		if !l.clean(now) || !l.connected() {
+			l.healthySince = never
+		}
+	}
+	for _, p := range j.publishers {
+		p.updateHealth(now)
+	}
+	for _, v := range j.viewers {
+		v.updateHealth(now)
+	}
+	for _, d := range j.inbox.take() {
+		j.checkDelivery(d)
+	}
+	j.checkLoops(j.sampleRoutes())
+	j.updateReach()
+	j.checkViewers()
+}
+
+// sampleRoutes notes changes of routes, and returns the loops. A loop over a faulty link does not count, since the
+// announcements that would end it may not arrive.
+func (j *judge) sampleRoutes() (loops []string) {
+	for _, path := range j.paths {
+		next := map[string]string{}
+		for _, r := range j.aliveRelays() {
+			var used []string
+			for _, c := range r.inUse(path) {
+				used = append(used, j.describe(c))
+				from := j.relayOf(c.Link.ID)
+				l := j.between(r, from)
+				if c.State == route.Serving && l != nil && l.healthySince != never {
+					next[r.name] = from.name
+				}
+			}
+			key, routes := r.name+" "+path, strings.Join(used, " + ")
+			if j.verdict.Routes[key] != routes {
+				j.verdict.Routes[key], j.lastMove = routes, j.now()
+				j.trace("%s: %s", key, cmp.Or(routes, "no route"))
+			}
+		}
+		for _, c := range cycles(next) {
+			loops = append(loops, path+" "+c)
+		}
+	}
+	return loops
+}
+
+// cycles returns the cycles among next hops, as "a<b<c", each starting at its first name in the alphabet.
+func cycles(next map[string]string) (found []string) {
+	for start, at := range next {
+		walk := []string{start}
+		for ; at > start && len(walk) <= len(next); at = next[at] {
+			walk = append(walk, at)
+		}
+		if at == start {
+			found = append(found, strings.Join(walk, "<"))
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+func (j *judge) checkLoops(loops []string) {
+	before := j.loops
+	j.loops = map[string]time.Duration{}
+	for _, loop := range loops {
+		since, known := before[loop]
+		if !known {
+			since = j.now()
+			j.trace("loop: %s", loop)
+		}
+		j.loops[loop] = since
+		if j.now()-since >= j.settings.Duration("loop", loopTimeout) {
+			j.fail(Loop, "%s since %s", loop, seconds(since))
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package simmesh
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/moq/wire/lite"
+)
+
+// scriptViewer reads all tracks of all paths of a script.
+type scriptViewer struct {
+	*scriptClient
+	readers []*reader // for each path video first
+	// reachable says for each publisher since when one path from it has been healthy; never = none is.
+	reachable []time.Duration
+	// covered maps each value that reachable has had for the first publisher to the last time that it had it.
+	covered map[time.Duration]time.Duration
+}
+
+// delivery is a frame, or the end of a subscription.
+type delivery struct {
+	viewer *scriptViewer
+	reader *reader
+	at     time.Duration
+	frame  *client.Frame // nil = the subscription has ended
+	err    error
+	final  bool // the client does not subscribe again
+}
+
+// inbox holds the deliveries since the last sample.
+type inbox struct {
+	mu   sync.Mutex
+	list []delivery
+}
+
+func (in *inbox) put(d delivery) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.list = append(in.list, d)
+}
+
+func (in *inbox) take() (list []delivery) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	list, in.list = in.list, nil
+	return list
+}
+
+func (j *judge) addViewer(s simscript.Step) *scriptViewer {
+	v := &scriptViewer{
+		scriptClient: j.connect(s, 1<<50+uint64(len(j.viewers)), lite.RoleSubscriber),
+		covered:      map[time.Duration]time.Duration{},
+	}
+	j.viewers = append(j.viewers, v)
+	ctx, cancel := context.WithCancel(j.m.t.Context())
+	var reading sync.WaitGroup
+	for _, path := range j.paths {
+		for _, track := range j.tracks {
+			r := newReader(formatOf(trackID{path, track}, j.settings))
+			r.last = j.now()
+			v.readers = append(v.readers, r)
+			reading.Go(func() { j.subscribe(ctx, v, r) })
+		}
+	}
+	closeSessions := v.leave
+	v.leave = func() { cancel(); closeSessions(); reading.Wait() }
+	j.m.t.Cleanup(v.leave)
+	return v
+}
+
+// subscribe reads a track as [client.Subscribe] does, but over a shared session, and reports each end.
+func (j *judge) subscribe(ctx context.Context, v *scriptViewer, r *reader) {
+	follower := &client.Follower{Origin: v.origin, Name: r.path}
+	opts := moq.SubscribeOptions{Priority: 128, MaxAge: v.step.Duration("age", 5*time.Second)}
+	for {
+		if _, _, _, err := follower.Find(ctx); err != nil {
+			return
+		}
+		end := delivery{viewer: v, reader: r}
+		for f, err := range follower.Frames(ctx, r.name, opts) {
+			end.err = err
+			if err == nil {
+				j.inbox.put(delivery{viewer: v, reader: r, at: j.now(), frame: &f})
+			}
+		}
+		end.at, end.final = j.now(), !client.Temporary(end.err)
+		if end.err == nil {
+			end.final = !follower.Succeeded(ctx)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		j.inbox.put(end)
+		if end.final || follower.Pause(ctx) != nil {
+			return
+		}
+	}
+}
+
+// label names a track of the viewer in messages.
+func (v *scriptViewer) label(r *reader) string { return r.String() + " at " + v.step.Target }
+
+// video returns the reader of a path's video.
+func (v *scriptViewer) video(path string) *reader {
+	return v.readers[slices.IndexFunc(v.readers, func(r *reader) bool { return r.path == path })]
+}
+
+// watching returns the viewers that have not left.
+func (j *judge) watching() []*scriptViewer {
+	return slices.DeleteFunc(slices.Clone(j.viewers), func(v *scriptViewer) bool { return v.left })
+}
