@@ -19,8 +19,9 @@ type Frame struct {
 }
 
 // Frames subscribes to a track of b and yields its frames in order until the track ends, followed by the error
-// if it ended early. It waits for groups that arrive out of order, and skips those that are too old. Of a replay it reads
-// every group from opts.Start on, if that names one, as fast as the caller takes them.
+// if it ended early. It waits up to 3 s for groups that arrive out of order, and skips those that are too old or arrive
+// after a later one has begun. Of a replay it reads every group from opts.Start on, if that names one, as fast as the
+// caller takes them.
 func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
 		err := read(ctx, b, key, opts, false, func(f Frame) error {
@@ -55,6 +56,8 @@ type reading struct {
 	begun  bool   // a group has been handed on
 	next   uint64 // the number after the highest of those
 	sparse bool   // the number before that was waited for in vain: the publisher leaves some out
+
+	delivered uint64 // group of the last frame that was delivered in order; lower ones are too late
 }
 
 // assembly puts the frames of one group together.
@@ -125,6 +128,9 @@ func (r *reading) wake() {
 // nothing happens before; 0 = never.
 func (r *reading) advance(now time.Time) (wait time.Duration, err error) {
 	for g, ok := r.sub.Next(); ok; g, ok = r.sub.Next() {
+		if g.Sequence() < r.delivered {
+			continue
+		}
 		r.insert(&assembly{GroupReader: g, since: now, got: Frame{Timescale: r.timescale, Group: g.Sequence()}})
 	}
 	if r.unordered {
@@ -142,6 +148,9 @@ func (r *reading) advance(now time.Time) (wait time.Duration, err error) {
 		over, err := a.read(r.frame)
 		if err != nil {
 			return 0, err
+		}
+		if a.begun {
+			r.delivered = a.got.Group
 		}
 		if !over && !(len(r.open) > 1 && r.sub.Stale(&a.GroupReader)) {
 			return 0, nil

@@ -144,3 +144,40 @@ func TestReadFailure(t *testing.T) {
 		t.Errorf("a track that was aborted ends with %v", last)
 	}
 }
+
+// A group that arrives after frames of a later one were delivered is dropped, unless the reader takes any order.
+func TestReadNeverGoesBack(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		arrivals  []uint64 // further apart than the reader waits
+		unordered bool
+		want      string
+	}{
+		{"the start moves back", []uint64{3, 1, 2, 4}, false, "34"},
+		{"a skipped group arrives after all", []uint64{1, 3, 2, 4}, false, "134"},
+		{"unordered", []uint64{3, 1, 2, 4}, true, "3124"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b, track := newTrack(t)
+				go func() {
+					defer track.Finish()
+					for _, n := range tt.arrivals {
+						time.Sleep(2 * reorderWait)
+						if err := track.WriteGroup(n, frames(fmt.Sprint(n))...); err != nil {
+							t.Error(err)
+						}
+					}
+				}()
+				got, opts := "", moq.SubscribeOptions{MaxAge: time.Minute}
+				err := read(t.Context(), b, moq.TrackKey{Name: "data"}, opts, tt.unordered, func(f Frame) error {
+					got += string(f.Payload)
+					return nil
+				})
+				if err != nil || got != tt.want {
+					t.Errorf("read %q, %v, want %q", got, err, tt.want)
+				}
+			})
+		})
+	}
+}
