@@ -19,7 +19,10 @@ type Cluster struct {
 	api    *source.Source[*peers.Document]
 	cached peers.Document // stands in for api until that has a value
 	wake   chan struct{}  // the static list has changed; holds one signal
+	joined chan struct{}  // an inbound session has begun or ended; holds one signal
 	dns    dnsState
+
+	neighbours neighbours
 
 	leaving chan struct{} // closed by leave
 	leave   func()
@@ -50,7 +53,7 @@ func New(cfg Config) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{
-		cfg: cfg, own: own, static: cfg.Static,
+		cfg: cfg, own: own, static: cfg.Static, joined: make(chan struct{}, 1),
 		wake: make(chan struct{}, 1), dns: dnsState{changed: make(chan struct{}, 1)},
 		set: peers.NewSet(own), adverts: peers.NewAdverts(),
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
@@ -74,11 +77,16 @@ func (c *Cluster) SetStatic(list []peers.Entry) error {
 	c.mu.Lock()
 	c.static = slices.Clone(list)
 	c.mu.Unlock()
+	signal(c.wake)
+	return nil
+}
+
+// signal wakes the reader of a channel that holds one signal.
+func signal(c chan<- struct{}) {
 	select {
-	case c.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
-	return nil
 }
 
 // Run maintains the links until ctx ends, and returns its cause once they are closed. Run it once.
@@ -117,6 +125,8 @@ func (c *Cluster) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-c.wake:
 			c.follow(ctx, peers.Static)
+		case <-c.joined:
+			c.follow(ctx, peers.Gossip)
 		case <-c.dns.changed:
 			c.follow(ctx, peers.DNS)
 		case <-listed:

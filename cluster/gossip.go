@@ -98,13 +98,13 @@ func (c *Cluster) refuseAdvert(err error, now time.Time) {
 }
 
 // discoveredLocked returns the discovered relays that we have to dial. A relay without configured peers waits to be
-// dialled.
+// dialled. One that has dialled us is left out: a second session would bypass the settings of its entry.
 func (c *Cluster) discoveredLocked() (list []peers.Entry) {
 	if len(c.static) == 0 && c.api == nil {
 		return nil
 	}
 	for _, n := range c.adverts.Nodes() {
-		if peers.Dials(c.own, n.Key) {
+		if peers.Dials(c.own, n.Key) && !c.neighbours.hasInbound(n.Route.Origin()) {
 			list = append(list, n.Entry)
 		}
 	}

@@ -104,6 +104,7 @@ func (l *link) retire(a *attempt) {
 func (l *link) drain(ctx context.Context) {
 	l.retry.Stop()
 	l.measure.Stop()
+	l.meet(0)
 	for _, a := range []*attempt{l.next, l.old} {
 		if a != nil {
 			a.cancel(errReplaced)

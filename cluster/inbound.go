@@ -19,6 +19,9 @@ type Inbound struct {
 	Since  time.Time
 	// Stats returns the transport's measurements of the path; nil = none.
 	Stats func() session.Stats
+	// SetLinkCost is that of [Session]. With it, a price for the peer from another session applies to this one too;
+	// nil = it does not.
+	SetLinkCost func(price lite.Optional)
 }
 
 // Join registers a session opened by a peer, until leave is called. An error means that the session must be rejected,
@@ -27,11 +30,15 @@ func (c *Cluster) Join(in Inbound) (leave func(), err error) {
 	if err := c.checkHopID(in.Remote, in.Setup.Hop); err != nil {
 		return nil, err
 	}
+	c.neighbours.addInbound(&in)
+	signal(c.joined)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.inbound[&in] = struct{}{}
 	c.linkUpLocked()
 	return sync.OnceFunc(func() {
+		c.neighbours.removeInbound(&in)
+		signal(c.joined)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		delete(c.inbound, &in)
@@ -41,7 +48,7 @@ func (c *Cluster) Join(in Inbound) (leave func(), err error) {
 
 // status returns the status of the link. node is the relay that announces itself with the same hop id; "" = none, or
 // several.
-func (in *Inbound) status(node peers.Key) LinkStatus {
+func (in *Inbound) status(node peers.Key, shared quote) LinkStatus {
 	s := LinkStatus{
 		Peer: in.Remote, Inbound: true, State: Connected, Since: in.Since,
 		Price: 1, HopID: in.Setup.Hop, Conn: in.Conn, Proto: in.Proto, Remote: in.Remote,
@@ -51,6 +58,9 @@ func (in *Inbound) status(node peers.Key) LinkStatus {
 	}
 	if in.Setup.Cost.OK {
 		s.Price, s.PriceFrom = in.Setup.Cost.V, DeclaredPrice
+	}
+	if shared.price.OK && in.SetLinkCost != nil {
+		s.Price, s.PriceFrom = shared.price.V, shared.from
 	}
 	if in.Stats != nil {
 		s.Stats = in.Stats()

@@ -22,6 +22,7 @@ type link struct {
 	orders   chan peers.Entry // latest settings; holds one
 	unwanted chan struct{}    // closed when the link is no longer wanted
 	events   chan event
+	repriced chan struct{} // the price of the neighbour has changed; holds one signal
 
 	entry    peers.Entry  // current settings
 	target   *peers.Entry // target of a redirect, for the next dial only
@@ -29,6 +30,8 @@ type link struct {
 	measured uint64 // latest measured cost; 0 = none
 	load     peers.Load
 	full     bool // as load said last
+
+	neighbour uint64 // hop id of the peer in the last session; 0 = unknown
 
 	id       uint64 // hop id of the peer, as registered in the cluster; 0 = none
 	attempts uint64
@@ -57,6 +60,7 @@ func newLink(c *Cluster, e peers.Entry) *link {
 	l := &link{
 		c: c, key: e.Key, entry: e,
 		orders: make(chan peers.Entry, 1), unwanted: make(chan struct{}), events: make(chan event),
+		repriced: make(chan struct{}, 1),
 	}
 	l.publish()
 	return l
@@ -99,6 +103,8 @@ func (l *link) run(ctx context.Context) {
 			l.follow(ctx, e)
 		case ev := <-l.events:
 			l.take(ctx, ev)
+		case <-l.repriced:
+			l.setPrice()
 		case <-l.retry.C:
 			l.begin(ctx)
 		case <-l.deadline.C:
@@ -121,6 +127,7 @@ func (l *link) leave() {
 	l.live, l.next, l.old, l.due = nil, nil, nil, nil
 	l.count()
 	l.c.identify(l, 0)
+	l.meet(0)
 	l.publish()
 }
 
@@ -198,6 +205,7 @@ func (l *link) cameUp(a *attempt, up cameUp) {
 	if before != nil {
 		l.retire(before)
 	}
+	l.meet(a.id)
 	l.reprice()
 	l.publish()
 	l.c.identify(l, a.id)

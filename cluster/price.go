@@ -9,8 +9,38 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
-// price returns the cost of what we pull over this link, as far as it is set or measured here.
-func (l *link) price() lite.Optional {
+// price returns the cost of what we pull over this link; absent = as the peer declares in this session.
+func (l *link) price() lite.Optional { return l.quote().price }
+
+// quote returns the link's own price, or else the neighbour's from another session.
+func (l *link) quote() quote {
+	if own := l.ownQuote(); own.price.OK {
+		return own
+	}
+	shared := l.c.neighbours.quote(l.neighbour)
+	if shared.from == DeclaredPrice && l.live != nil && l.live.setup.Cost.OK {
+		return quote{}
+	}
+	return shared
+}
+
+func (l *link) ownQuote() quote {
+	if l.entry.Cost.Auto {
+		return quote{l.ownPrice(), MeasuredPrice}
+	}
+	return quote{l.ownPrice(), OwnPrice}
+}
+
+// meet records which neighbour the link leads to; 0 = none.
+func (l *link) meet(id uint64) {
+	if id != l.neighbour {
+		l.c.neighbours.removeLink(l.neighbour, l)
+		l.neighbour = id
+	}
+}
+
+// ownPrice returns the cost of what we pull over this link, as far as it is set or measured here.
+func (l *link) ownPrice() lite.Optional {
 	switch {
 	case l.entry.Cost.Set:
 		return lite.Some(l.entry.Cost.N)
@@ -37,19 +67,15 @@ func (l *link) declared(e peers.Entry) lite.Optional {
 // reprice applies the current cost to the live session.
 func (l *link) reprice() {
 	l.measure.Stop()
-	if l.live == nil {
-		return
-	}
-	if l.entry.Cost.Auto {
-		l.takeSample()
-	}
+	l.takeSample()
 	l.setPrice()
 }
 
-// setPrice updates the session if the cost has changed.
+// setPrice updates the sessions with the neighbour if the cost has changed.
 func (l *link) setPrice() {
+	l.c.neighbours.setLink(l.neighbour, l, l.ownQuote())
 	price := l.price()
-	if price == l.live.request.LinkCost {
+	if l.live == nil || price == l.live.request.LinkCost {
 		return
 	}
 	l.live.request.LinkCost = price

@@ -88,7 +88,7 @@ func (c *Cluster) Links() []LinkStatus {
 	if len(c.inbound) > 0 {
 		names := c.adverts.Names()
 		for in := range c.inbound {
-			list = append(list, in.status(names[in.Setup.Hop]))
+			list = append(list, in.status(names[in.Setup.Hop], c.neighbours.quote(in.Setup.Hop)))
 		}
 	}
 	for i := range list {
@@ -221,11 +221,9 @@ func (l *link) state() State {
 
 // pricing returns the current cost and its source.
 func (l *link) pricing() (uint64, PriceSource) {
-	switch own := l.price(); {
-	case own.OK && l.entry.Cost.Auto:
-		return own.V, MeasuredPrice
-	case own.OK:
-		return own.V, OwnPrice
+	switch q := l.quote(); {
+	case q.price.OK:
+		return q.price.V, q.from
 	case l.live != nil && l.live.setup.Cost.OK:
 		return l.live.setup.Cost.V, DeclaredPrice
 	}

@@ -295,7 +295,9 @@ func (r *Relay) serve(ctx context.Context, in *transport.Incoming) {
 		return
 	}
 	if l != nil {
-		leave, err := r.cluster.Join(cluster.Inbound{Remote: conn.RemoteAddr().String(), Setup: setup, Since: time.Now()})
+		leave, err := r.cluster.Join(cluster.Inbound{
+			Remote: conn.RemoteAddr().String(), Setup: setup, Since: time.Now(), SetLinkCost: s.SetLinkCost,
+		})
 		if err != nil {
 			s.Close(session.CodeUnauthorized, "")
 			return
