@@ -89,8 +89,11 @@ func (l *link) replaceWithin(d time.Duration) {
 }
 
 // retire drains a session that has been replaced. Its routes get the highest cost, so subscriptions move away at their
-// next group. It closes when it is idle, or at its deadline.
+// next group. It closes when it is idle, or at its deadline. A session that is still draining is closed now.
 func (l *link) retire(a *attempt) {
+	if l.old != nil {
+		l.old.cancel(errReplaced)
+	}
 	l.old = a
 	a.session.SetLinkCost(lite.Some(moq.MaxCost))
 	l.idle.Reset(settle)

@@ -363,3 +363,17 @@ func TestCredentialsAreRenewed(t *testing.T) {
 		}
 	})
 }
+
+// A second change of the price during a hand-over leaves no session behind.
+func TestRepriceDuringHandover(t *testing.T) {
+	run(t, static(t, "https://b.example/?cost=1"), func(t *testing.T, w *world) {
+		w.replace("https://b.example/?cost=2")
+		w.replace("https://b.example/?cost=3")
+		w.sleepTo(2 * overlap)
+		for n, want := range []bool{false, false, true} {
+			if got := w.session(n).open(); got != want {
+				t.Errorf("session %d open: %v, want %v", n, got, want)
+			}
+		}
+	})
+}
