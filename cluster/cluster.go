@@ -33,6 +33,7 @@ type Cluster struct {
 	static     []peers.Entry
 	set        *peers.Set
 	adverts    *peers.Adverts
+	lost       peers.Lost
 	links      map[peers.Key]*link
 	inbound    map[*Inbound]struct{}
 	dialled    map[*Dialled]struct{} // open sessions that we dialled
@@ -147,6 +148,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		case <-pause.C:
 			advertised = adverts.changed()
 		case <-sweep.C:
+			c.visitLost(ctx)
 			c.sweep()
 			c.findSharedIDs(time.Now())
 			c.follow(ctx, peers.Gossip)

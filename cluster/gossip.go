@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,6 +74,7 @@ func (c *Cluster) takeAdvert(ev moq.Event, now time.Time) {
 	default:
 		c.mu.Lock()
 		e, err := c.adverts.Announce(ev.Path, peers.Route{Hops: ev.Route.Hops, Cost: ev.Route.Warm})
+		c.lost.Remove(e.Key)
 		twin, ok := c.adverts.Twin(e.Key)
 		c.mu.Unlock()
 		if err != nil {
@@ -97,10 +99,13 @@ func (c *Cluster) refuseAdvert(err error, now time.Time) {
 	}
 }
 
-// discoveredLocked returns the discovered relays that we have to dial. A relay without configured peers waits to be
-// dialled. One that has dialled us is left out: a second session would bypass the settings of its entry.
+// discoversLocked reports whether we dial discovered relays. A relay without configured peers waits to be dialled.
+func (c *Cluster) discoversLocked() bool { return len(c.static) > 0 || c.api != nil }
+
+// discoveredLocked returns the discovered relays that we have to dial. One that has dialled us is left out: a second
+// session would bypass the settings of its entry.
 func (c *Cluster) discoveredLocked() (list []peers.Entry) {
-	if len(c.static) == 0 && c.api == nil {
+	if !c.discoversLocked() {
 		return nil
 	}
 	for _, n := range c.adverts.Nodes() {
@@ -115,8 +120,16 @@ func (c *Cluster) discoveredLocked() (list []peers.Entry) {
 func (c *Cluster) sweep() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.up > 0 {
-		c.adverts.Sweep(time.Now())
+	if c.up == 0 {
+		return
+	}
+	now, before := time.Now(), c.adverts.Nodes()
+	dropped := c.adverts.Sweep(now)
+	for _, n := range before {
+		_, gone := slices.BinarySearch(dropped, n.Key)
+		if gone && peers.Dials(c.own, n.Key) {
+			c.lost.Add(now, n.Entry)
+		}
 	}
 }
 
