@@ -26,6 +26,9 @@ func (j *judge) checkRest() {
 	for c, what := range j.inspect() {
 		j.fail(c, "%s", what)
 	}
+	if j.decided() {
+		return
+	}
 
 	// Only a new group shows whether the subscription to a quiet track has survived.
 	j.trace("at rest; quiet tracks get a group")

@@ -4,4 +4,7 @@
 //
 // Start from [New]. [Mesh.Publish] and [Mesh.Subscribe] add clients, [Mesh.Cut], [Relay.Crash] and
 // others cause failures, and [Mesh.Until] measures how long they last.
+//
+// [Judge] instead builds a mesh from a script, plays its faults and checks invariants; see
+// docs/simulator.md.
 package simmesh

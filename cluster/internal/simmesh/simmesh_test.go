@@ -11,7 +11,10 @@ import (
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	const leakedOnPurpose = "github.com/moqmesh/moqmesh/cluster/internal/simmesh.blockForever"
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction(leakedOnPurpose))
+}
 
 // A chain of three: a broadcast published at one end is watched at the other, and everything is
 // counted.
