@@ -42,7 +42,7 @@ func TestOddOrders(t *testing.T) {
 				for _, l := range m.Links() {
 					subscriptions += l.Subscriptions()
 				}
-				if need := uint64(len(m.Relay("f").Hops(cam)) - 1); subscriptions != need {
+				if need := simmesh.Tracks * uint64(len(m.Relay("f").Hops(cam))-1); subscriptions != need {
 					t.Errorf("%d subscriptions between relays, want %d along %v; after %v", subscriptions, need, m.Relay("f").Hops(cam), o.story)
 				}
 			})

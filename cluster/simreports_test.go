@@ -204,8 +204,8 @@ func TestOneCopyOverTheDearLinks(t *testing.T) {
 					crossed += m.Link(name).Groups()
 					running += m.Link(name).Subscriptions()
 				}
-				if running != 1 || crossed < 49 || crossed > 51 {
-					t.Errorf("%d copies cross the dear links, %d groups in 5s, want one and 50", running, crossed)
+				if running != simmesh.Tracks || crossed < 49 || crossed > 51 {
+					t.Errorf("%d subscriptions and %d groups in 5s cross, want one a track and 50", running, crossed)
 				}
 				p.Pause()
 				time.Sleep(2 * time.Second)

@@ -116,8 +116,8 @@ func TestRepriceLosesNothing(t *testing.T) {
 		via(t, got, "b")
 		unharmed(t, got, p)
 		within(t, got, p, 500*time.Millisecond)
-		if n := m.Link("d-b").Subscriptions() + m.Link("d-c").Subscriptions(); n != 1 {
-			t.Errorf("%d subscriptions run into d, want one", n)
+		if n := m.Link("d-b").Subscriptions() + m.Link("d-c").Subscriptions(); n != simmesh.Tracks {
+			t.Errorf("%d subscriptions run into d, want one for each track", n)
 		}
 	})
 }
@@ -135,8 +135,8 @@ func TestReplacedSessionLosesNothing(t *testing.T) {
 		}
 		unharmed(t, got, p)
 		within(t, got, p, 500*time.Millisecond)
-		if n := m.Link("d-a").Subscriptions(); n != 1 {
-			t.Errorf("%d subscriptions run, want one", n)
+		if n := m.Link("d-a").Subscriptions(); n != simmesh.Tracks {
+			t.Errorf("%d subscriptions run, want one for each track", n)
 		}
 	})
 }

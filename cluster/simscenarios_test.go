@@ -30,7 +30,7 @@ func TestChainOfThree(t *testing.T) {
 			t.Errorf("c is told of the way %v", hops)
 		}
 		for _, l := range m.Links() {
-			if n, groups := l.Subscriptions(), l.Groups(); n != 1 || groups > p.Groups() {
+			if n, groups := l.Subscriptions(), l.Groups(); n != simmesh.Tracks || groups > p.Groups()+1 {
 				t.Errorf("over %v run %d subscriptions, %d groups of %d came", l, n, groups, p.Groups())
 			}
 		}

@@ -18,6 +18,10 @@ const (
 	frames = 3
 	// trackName is the track that publishers write and viewers read.
 	trackName = "v"
+	// catalogName is a track beside it that has a single group.
+	catalogName = "catalog.json"
+	// Tracks is the number of tracks that a [Viewer] subscribes to.
+	Tracks = 2
 )
 
 // media allows groups to be delayed until a cut has been noticed.
@@ -31,6 +35,7 @@ type Publisher struct {
 	stretch      int
 	began        time.Time
 	track        *moq.TrackWriter
+	catalog      *moq.TrackWriter
 	announcement *moq.Announcement
 	stop         func() // and waits until no group is being written
 
@@ -84,6 +89,7 @@ func (m *Mesh) PublishAs(at, path string, as Publishing) *Publisher {
 	if err != nil {
 		m.t.Fatal(err)
 	}
+	p.catalog = m.addCatalog(b)
 	p.announcement = p.origin.PublishAt(path, b, as.Cost)
 	p.began, p.track = time.Now(), w
 	ctx, cancel := context.WithCancel(context.Background())
@@ -92,6 +98,15 @@ func (m *Mesh) PublishAs(at, path string, as Publishing) *Publisher {
 	p.stop = func() { cancel(); writing.Wait() }
 	m.t.Cleanup(p.stop)
 	return p
+}
+
+// addCatalog gives a broadcast the catalog that viewers subscribe to.
+func (m *Mesh) addCatalog(b *moq.Broadcast) *moq.TrackWriter {
+	m.t.Helper()
+	w, err := b.Create(catalogName, media)
+	m.check(err)
+	m.check(w.WriteGroup(0, moq.Frame{Payload: []byte("{}")}))
+	return w
 }
 
 // Reconnect loses everything that the session still sends, and opens a new one with a relay, which
@@ -158,10 +173,11 @@ func (p *Publisher) Leave() {
 	p.leave()
 }
 
-// Finish ends the track and then the session, as a program does that is stopped.
+// Finish ends the tracks and then the session, as a program does that is stopped.
 func (p *Publisher) Finish() {
 	p.stop()
 	p.track.Finish()
+	p.catalog.Finish()
 	time.Sleep(4 * p.m.latency)
 	p.leave()
 }

@@ -34,7 +34,7 @@ func TestChain(t *testing.T) {
 			t.Errorf("the viewer got %+v of %d groups", tally, sent)
 		}
 		for _, l := range m.Links() {
-			if l.Groups() < 25 || l.Subscriptions() != 1 {
+			if l.Groups() < 25 || l.Subscriptions() != simmesh.Tracks {
 				t.Errorf("over %v came %d groups, %d subscriptions run", l, l.Groups(), l.Subscriptions())
 			}
 		}

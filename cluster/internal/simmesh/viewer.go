@@ -19,6 +19,8 @@ type Viewer struct {
 	path  string
 	ended atomic.Bool // its last subscription reached the end of the track
 
+	catalogs atomic.Int64 // groups received on that track
+
 	mu      sync.Mutex // guards what follows
 	seen    map[groupID]*seen
 	last    time.Time // when the last complete group arrived
@@ -97,6 +99,9 @@ func (v *Viewer) read(ctx context.Context, b *moq.Broadcast, reading *sync.WaitG
 		return
 	}
 	defer s.Close()
+	playing, stop := context.WithCancel(ctx)
+	defer stop()
+	reading.Go(func() { v.readCatalog(playing, b) })
 	v.count(1, 0)
 	defer v.count(-1, 0)
 	for {
@@ -109,6 +114,22 @@ func (v *Viewer) read(ctx context.Context, b *moq.Broadcast, reading *sync.WaitG
 			return
 		}
 		reading.Go(func() { v.take(ctx, r) })
+	}
+}
+
+// readCatalog stays subscribed to the catalog, as a player does.
+func (v *Viewer) readCatalog(ctx context.Context, b *moq.Broadcast) {
+	s, err := b.Subscribe(moq.TrackKey{Name: catalogName}, moq.SubscribeOptions{}, nil)
+	if err != nil {
+		return
+	}
+	defer s.Close()
+	for {
+		_, ok, err := s.NextGroup(ctx)
+		if err != nil || !ok {
+			return
+		}
+		v.catalogs.Add(1)
 	}
 }
 
@@ -193,7 +214,7 @@ func (v *Viewer) Tally(p *Publisher) Tally {
 			t.Missing = append(t.Missing, n)
 		}
 	}
-	t.Twice = int(v.served.Egress.Groups.Load()) - len(v.seen)
+	t.Twice = int(v.served.Egress.Groups.Load()) - len(v.seen) - int(v.catalogs.Load())
 	return t
 }
 
