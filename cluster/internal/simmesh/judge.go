@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
@@ -48,7 +49,8 @@ type judge struct {
 	links         []*scriptLink
 	publishers    []*scriptPublisher
 	viewers       []*scriptViewer
-	names         map[uint64]string // of all hop ids, also former ones
+	names         map[uint64]string         // of all hop ids, also former ones
+	farEnds       map[sessionID]*moq.Origin // the neighbour's process when each was first used
 
 	unfinished int           // steps that have not begun or not ended
 	lastFault  time.Duration // when one last began
@@ -81,6 +83,7 @@ func newJudge(t *testing.T, s simscript.Script, opts Options, v *Verdict) *judge
 	j := &judge{
 		m: Prepare(t, 20*time.Millisecond), opts: opts, settings: s.Settings(), verdict: v, tracks: s.Tracks(),
 		zero: time.Now().Add(warmUp), names: map[uint64]string{}, lastFault: -never, lastRepair: -never,
+		farEnds: map[sessionID]*moq.Origin{},
 	}
 	for i := range j.settings.Int("n", 1) {
 		j.paths = append(j.paths, fmt.Sprint("cam", i))

@@ -141,6 +141,14 @@ func TestLoopIsFound(t *testing.T) {
 	}
 }
 
+// After a restart a relay may choose its neighbour's route through its own former process.
+func TestDeadEndIsNoLoop(t *testing.T) {
+	v := judgeTriangle(t, "set quick=1; link x-y; 0 pub x; 3 kill x for=1", Options{})
+	if what := v.Failures[Loop]; what != "" {
+		t.Errorf("loop %s", what)
+	}
+}
+
 func TestCycles(t *testing.T) {
 	next := map[string]string{"a": "c", "b": "d", "c": "b", "d": "c", "e": "f", "x": "y", "y": "x"}
 	if got, want := cycles(next), []string{"b<d<c", "x<y"}; !slices.Equal(got, want) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/route"
 )
 
@@ -49,7 +50,7 @@ func (j *judge) sampleRoutes() (loops []string) {
 				used = append(used, j.describe(c))
 				from := j.relayOf(c.Link.ID)
 				l := j.between(r, from)
-				if c.State == route.Serving && l != nil && l.healthySince != never {
+				if c.State == route.Serving && l != nil && j.leadsTo(r, c, from) && l.healthySince != never {
 					next[r.name] = from.name
 				}
 			}
@@ -64,6 +65,22 @@ func (j *judge) sampleRoutes() (loops []string) {
 		}
 	}
 	return loops
+}
+
+// sessionID identifies a session by the process that holds it.
+type sessionID struct {
+	origin *moq.Origin
+	peer   route.Peer
+}
+
+// leadsTo reports whether a route of r leads to the process that now runs at from. A session with a crashed one
+// lasts until its idle timeout, and is a dead end rather than part of a loop.
+func (j *judge) leadsTo(r *Relay, c route.Candidate, from *Relay) bool {
+	id := sessionID{r.origin, c.Peer}
+	if j.farEnds[id] == nil {
+		j.farEnds[id] = from.origin
+	}
+	return c.Link.ID == from.id && j.farEnds[id] == from.origin
 }
 
 // cycles returns the cycles among next hops, as "a<b<c", each starting at its first name in the alphabet.
