@@ -42,7 +42,8 @@ func (c *Cluster) visit(ctx context.Context, e peers.Entry) {
 	}
 	err := a.serve(ctx, c.cfg.Dial, func(any) {})
 	if !errors.Is(context.Cause(ctx), errReplaced) {
-		c.cfg.Log.Debug("lost cluster peer is unreachable", "peer", string(e.Key), "err", redact(fmt.Sprint(err), token))
+		c.cfg.Log.Debug("lost cluster peer is unreachable", "peer", string(e.Key),
+			"err", redact(fmt.Sprint(err), token))
 		return
 	}
 	// The session has lasted, so the relay has either announced itself or left the mesh.

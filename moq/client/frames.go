@@ -19,9 +19,9 @@ type Frame struct {
 }
 
 // Frames subscribes to a track of b and yields its frames in order until the track ends, followed by the error
-// if it ended early. It waits up to 3 s for groups that arrive out of order, and skips those that are too old or arrive
-// after a later one has begun. Of a replay it reads every group from opts.Start on, if that names one, as fast as the
-// caller takes them.
+// if it ended early. It waits up to 3 s for groups that arrive out of order, and skips those that are too old or
+// arrive after a later one has begun. Of a replay it reads every group from opts.Start on, if that names one, as fast
+// as the caller takes them.
 func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
 		err := read(ctx, b, key, opts, false, func(f Frame) error {

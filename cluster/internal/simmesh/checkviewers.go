@@ -84,8 +84,9 @@ func (j *judge) waitingSince(v *scriptViewer, r *reader) time.Duration {
 
 // faultlessSince returns since when no fault has had an effect anywhere.
 func (j *judge) faultlessSince() time.Duration {
-	if slices.ContainsFunc(j.links, func(l *scriptLink) bool { return len(l.faults) > 0 }) ||
-		slices.ContainsFunc(j.publishers, func(p *scriptPublisher) bool { return !p.left && len(p.uplink.faults) > 0 }) {
+	badLink := func(l *scriptLink) bool { return len(l.faults) > 0 }
+	badUplink := func(p *scriptPublisher) bool { return !p.left && len(p.uplink.faults) > 0 }
+	if slices.ContainsFunc(j.links, badLink) || slices.ContainsFunc(j.publishers, badUplink) {
 		return never
 	}
 	return max(j.lastFault, j.lastRepair) + longestRecovery

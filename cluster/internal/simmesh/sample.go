@@ -11,8 +11,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/route"
 )
 
-// loopTimeout is how long relays may pull from each other in a circle. Those that switch at the same moment cannot know
-// of the loop until their announcements have gone round it.
+// loopTimeout is how long relays may pull from each other in a circle. Those that switch at the same moment cannot
+// know of the loop until their announcements have gone round it.
 const loopTimeout = time.Second
 
 // sample runs the checks that hold at all times.

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Random returns the script of a seed: 3 to 7 relays that each have at least two links, publishers, viewers, and 2 to 6
-// faults. Faults may overlap, and all of them end.
+// Random returns the script of a seed: 3 to 7 relays that each have at least two links, publishers, viewers, and
+// 2 to 6 faults. Faults may overlap, and all of them end.
 func Random(seed uint64) Script {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
 	for i := range 3 + g.IntN(5) {
