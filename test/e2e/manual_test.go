@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,13 +31,6 @@ func examples(doc string) []example {
 	return all
 }
 
-// freePort is one that nothing uses, over TCP or UDP.
-func freePort(t *testing.T) string {
-	t.Helper()
-	_, port, _ := net.SplitHostPort(testproc.FreeAddr(t))
-	return port
-}
-
 // matches compares an output with what a document shows, where … stands for anything within a line.
 func matches(shown, got string) bool {
 	pattern := strings.ReplaceAll(regexp.QuoteMeta(shown), "…", ".*")
@@ -61,7 +53,7 @@ func followPage(t *testing.T, text string) {
 	ports := map[string]string{}
 	text = regexp.MustCompile(`:4\d{3}\b`).ReplaceAllStringFunc(text, func(port string) string {
 		if ports[port] == "" {
-			ports[port] = ":" + freePort(t)
+			ports[port] = ":" + testproc.FreePort(t)
 		}
 		return ports[port]
 	})

@@ -18,6 +18,13 @@ func Unique(name string) string {
 	return name + "-" + strings.ToLower(rand.Text()[:10])
 }
 
+// FreePort returns the port of a [FreeAddr].
+func FreePort(t *testing.T) string {
+	t.Helper()
+	_, port, _ := strings.Cut(FreeAddr(t), ":")
+	return port
+}
+
 // FreeAddr returns a loopback address that is free for UDP and TCP, and stays free until the test ends, also while a
 // program restarts. Systems give its port to no client, and a lock keeps it from the tests of other packages.
 func FreeAddr(t *testing.T) string {

@@ -1,6 +1,6 @@
-//go:build e2e
+//go:build timing
 
-package e2e
+package timing
 
 import (
 	"os/exec"
@@ -14,7 +14,6 @@ import (
 // TestBenchFailover: the benchmark builds its mesh, breaks it and prints a row. Its figures are not judged, and on a
 // machine that is too busy for a steady stream it may refuse to measure, except in the long form, which runs alone.
 func TestBenchFailover(t *testing.T) {
-	testtool.ParallelUnlessLong(t)
 	testproc.Program(t, "moqmesh-relay") // it lies beside the tool
 	out, err := exec.CommandContext(t.Context(), testproc.Program(t, "moqmesh"),
 		"bench", "failover", "--meshes", "ours", "--scenarios", "term", "--runs", "1", "--watch", "0s").CombinedOutput()

@@ -1,6 +1,6 @@
-//go:build e2e
+//go:build timing
 
-package e2e
+package timing
 
 import (
 	"os/exec"
@@ -15,7 +15,6 @@ import (
 // TestBenchRealCase: the benchmarks start their relays and print their rows. Figures are not judged, and on a machine
 // that stalls they may give up on a relay or a session, except in the long form, which runs alone.
 func TestBenchRealCase(t *testing.T) {
-	testtool.ParallelUnlessLong(t)
 	testproc.Program(t, "moqmesh-relay") // it lies beside the tool
 	const compare = "compare --quick --relays moqmesh-relay --duration 1s --schemes https --loads "
 	for name, c := range map[string]struct{ args, want string }{

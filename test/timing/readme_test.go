@@ -1,6 +1,6 @@
-//go:build e2e
+//go:build timing
 
-package e2e
+package timing
 
 import (
 	"os"
@@ -19,11 +19,10 @@ import (
 
 // TestReadme follows the README from ffmpeg to a browser, first at an open relay and then with tokens for one broadcast.
 func TestReadme(t *testing.T) {
-	t.Parallel()
 	testproc.Need(t, "ffmpeg", "bash")
 	b, r := testbrowser.Shared(t), openReadme(t)
 	start := func(name, line string) *testproc.Process { return testproc.Start(t, name, r.shell(line)) }
-	const plays = player + `?.stats.frames > 10`
+	const plays = `document.querySelector("moq-player")?.stats.frames > 10`
 
 	relay := start("relay", r.command(t, "bin/moqmesh-relay configs/"))
 	start("ingest", r.command(t, "bin/moqmesh-ingest")).AwaitLog(t, "msg=listening")
@@ -57,9 +56,9 @@ type readme struct{ text, dir string }
 
 func openReadme(t *testing.T) readme {
 	t.Helper()
-	rtmp := ":" + freePort(t)
-	ports := strings.NewReplacer(":4443", ":"+freePort(t), ":4480", ":"+freePort(t), ":1935", rtmp,
-		"rtmp://127.0.0.1/", "rtmp://127.0.0.1"+rtmp+"/", "[::]", "127.0.0.1")
+	rtmp := ":" + testproc.FreePort(t)
+	ports := strings.NewReplacer(":4443", ":"+testproc.FreePort(t), ":4480", ":"+testproc.FreePort(t),
+		":1935", rtmp, "rtmp://127.0.0.1/", "rtmp://127.0.0.1"+rtmp+"/", "[::]", "127.0.0.1")
 	_, text, _ := strings.Cut(golden.Read(t, testtool.Root("README.md")), "\n## From OBS to a browser\n")
 	r := readme{text: strings.ReplaceAll(ports.Replace(text), "\\\n", ""), dir: t.TempDir()}
 	if err := os.CopyFS(r.dir, fstest.MapFS{
