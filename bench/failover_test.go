@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/cmaf"
 )
 
 func TestJudgeFrames(t *testing.T) {
@@ -22,6 +24,29 @@ func TestJudgeFrames(t *testing.T) {
 	}
 	if got := judgeFrames(frames[:1], zero.Add(time.Minute)); got.Gap != time.Minute {
 		t.Errorf("a stream that never returns has a gap of %v", got.Gap)
+	}
+}
+
+// The video freezes and the audio loses packets. What went wrong before the fault does not count.
+func TestPlayerOutcome(t *testing.T) {
+	zero := time.Unix(1000, 0)
+	var p player
+	for i, numbers := range [][]int{{0, 29, 30, 31}, {0, 49, 50, 54}} {
+		m := mediaTracks[i]
+		for _, n := range numbers {
+			due := zero.Add(m.offset(n))
+			samples, err := m.parse(cmaf.AppendFragment(nil, 1, 1, []cmaf.Sample{m.sample(n, due)}), due)
+			if err != nil {
+				t.Fatal(err)
+			}
+			p.samples[i] = append(p.samples[i], samples...)
+		}
+	}
+	end := zero.Add(1300 * time.Millisecond)
+	p.samples[0][3].at = end
+	want := Outcome{Gap: 300 * time.Millisecond, Pauses: 1, Lost: 3}
+	if got := p.outcome(zero.Add(time.Second), end); got != want {
+		t.Errorf("%+v, want %+v", got, want)
 	}
 }
 

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ type fault struct {
 	twins []string
 	// standby: a second publisher is at b. listed: the edge's peers can be changed.
 	standby, listed bool
+	// siblings: the mesh is [siblings], not a [diamond].
+	siblings bool
 	// before, if set, runs before the measurement begins.
 	before func(*trial) error
 	strike func(*trial) error
@@ -40,6 +43,9 @@ var faults = []fault{
 	{name: "cut-above", title: "origin–a drops everything", below: "a", strike: cut("a-origin", true)},
 	{name: "cut-down", title: "only what goes to the edge", below: "edge", strike: onLink(func(w *wire) { w.down.cut.Store(true) })},
 	{name: "cut-up", title: "only what comes from the edge", below: "edge", strike: onLink(func(w *wire) { w.up.cut.Store(true) })},
+	{name: "siblings", title: "siblings: their link to the origin drops everything", below: "a b", siblings: true,
+		strike: cutSharedLink},
+	{name: "mtu", title: "a–edge drops packets above 1,300 bytes", below: "edge", strike: onLink(lowerMTU)},
 	{name: "loss", title: "20 % loss", below: "edge", moves: "b", strike: reshape(netpath.Shape{Delay: linkDelay, Loss: 0.2})},
 	{name: "narrow", title: "a–edge carries 60 % of the stream", below: "edge", moves: "b",
 		strike: reshape(netpath.Shape{Delay: linkDelay, Rate: 0.6 * streamRate, Queue: 16 << 10})},
@@ -118,7 +124,30 @@ func leaveLink(t *trial) error {
 	if err := timing.Sleep(t.ctx, time.Second); err != nil {
 		return err
 	}
-	return t.awaitRoute("b")
+	return t.awaitRoute(func(a, b bool) bool { return b && !a })
+}
+
+// cutSharedLink cuts the link over which the siblings pull from the origin; that of a if both are in use.
+func cutSharedLink(t *trial) error {
+	from, err := t.flows()
+	if err != nil {
+		return err
+	}
+	for _, sibling := range []string{"a", "b"} {
+		if from[sibling] {
+			t.wires[t.routes[sibling]].cut(true)
+			return nil
+		}
+	}
+	return errors.New("neither sibling pulls from the origin")
+}
+
+// tunnelMTU is the largest UDP payload on a path that has moved into a tunnel.
+const tunnelMTU = 1300
+
+func lowerMTU(w *wire) {
+	w.down.mtu.Store(tunnelMTU)
+	w.up.mtu.Store(tunnelMTU)
 }
 
 func raisePrice(t *trial) error {

@@ -21,7 +21,7 @@ type Mesh struct {
 	Relay Relay
 	// Below, if it has a program, takes the place of the relay that is directly below the fault.
 	Below Relay
-	// Protected makes the viewer's relay pull the broadcast over two routes, which only ours can.
+	// Protected makes the viewers' relays pull the broadcast over two routes, which only ours can.
 	Protected bool
 }
 
@@ -40,6 +40,8 @@ type member struct {
 	peers      []string // URLs that it dials
 	listed     bool     // they are in a file of their own, which may change
 }
+
+func (m *member) ours() bool { return strings.HasPrefix(m.Name, "moqmesh-relay") }
 
 // network is the processes and links of one measurement.
 type network struct {
@@ -129,7 +131,7 @@ func (n *network) configure(m *member) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "drain_timeout = %q\n%s[connect]\ntls.insecure = true\n", drainTime, m.Config(m.addr))
 	fmt.Fprintf(&b, "[cluster]\nid = %d\n", firstHopID+slices.Index(n.members, m))
-	if strings.HasPrefix(m.Name, "moqmesh-relay") {
+	if m.ours() {
 		fmt.Fprintf(&b, "internal_peers = [%q]\n", peerSource)
 	}
 	if m.protected {

@@ -1,8 +1,11 @@
 package bench
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
-// Outcome is what a viewer saw of one fault.
+// Outcome is what viewers saw of one fault. Each figure is the worst of any viewer's video or audio.
 type Outcome struct {
 	// Gap is the longest time without a frame, and Pauses the number of those above a quarter of a second.
 	Gap    time.Duration `json:"gap_ns"`
@@ -10,7 +13,7 @@ type Outcome struct {
 	// Lost frames never came, though later ones of their publisher did. Repeated ones came again.
 	Lost     int `json:"lost"`
 	Repeated int `json:"repeated"`
-	// Exit says why the viewer's subscription ended; "" = it did not.
+	// Exit says why a viewer's subscription ended; "" = none did.
 	Exit string `json:"exit,omitempty"`
 	// Moved is when the stream was on the other link, for faults that it may also sit out; 0 = it stayed.
 	Moved time.Duration `json:"moved_after_ns,omitempty"`
@@ -18,9 +21,17 @@ type Outcome struct {
 	Traffic float64 `json:"traffic"`
 }
 
+// worst merges what another viewer or track saw into o.
+func (o Outcome) worst(other Outcome) Outcome {
+	o.Gap, o.Pauses = max(o.Gap, other.Gap), max(o.Pauses, other.Pauses)
+	o.Lost, o.Repeated = max(o.Lost, other.Lost), max(o.Repeated, other.Repeated)
+	o.Exit = cmp.Or(o.Exit, other.Exit)
+	return o
+}
+
 const noticeable = 250 * time.Millisecond
 
-// received is a frame at the viewer.
+// received is a video frame or an audio packet at a viewer.
 type received struct {
 	at, sent time.Time
 	epoch    time.Time // when its publisher's timestamps were 0, which tells a standby from the publisher

@@ -1,37 +1,34 @@
 package bench
 
 import (
+	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
+	"syscall"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/synthetic"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/moq/client"
 )
 
-// The stream and the mesh of a failover.
+// The mesh of a failover.
 const (
-	frameRate, groupFrames, frameBytes = 30, 45, 4000
-	streamRate                         = frameRate * frameBytes // bytes a second
-	linkDelay                          = 20 * time.Millisecond
-	dearer                             = 10 // price of the second way; the first costs 1
-	standbyCost                        = 10_000_000
+	broadcastName = "live"
+	linkDelay     = 20 * time.Millisecond
+	dearer        = 10 // price of the second way; the first costs 1
+	standbyCost   = 10_000_000
 	// patience is how long a mesh may take to deliver: at first, and after a fault.
 	patience = 40 * time.Second
 )
 
-// trial is one run of one fault in one mesh: a publisher, an origin, the middles a and b, an edge and a viewer.
+// trial is one run of one fault in one mesh.
 type trial struct {
 	*network
+	topology
 	cfg       FailoverConfig
 	mesh      Mesh
 	fault     fault
@@ -39,10 +36,7 @@ type trial struct {
 	wires     map[string]*wire // by "dialler-dialled"
 	between   []*wire          // those between relays
 	publisher *os.Process
-
-	mu     sync.Mutex // guards what follows
-	frames []received
-	exit   string // why the viewer has; "" = it runs
+	players   []*player
 }
 
 // measure builds the mesh, waits for the given time once the stream flows, strikes, and watches.
@@ -50,37 +44,36 @@ func (t *trial) measure(phase time.Duration) (o Outcome, err error) {
 	if err := t.build(); err != nil {
 		return o, err
 	}
-	if err := t.awaitRoute("a"); err != nil {
+	if err := t.awaitRoute(t.initialRoute); err != nil {
 		return o, err
 	}
-	bytes, frames := t.carried(t.between...), len(t.received())
+	bytes, payload := t.carried(t.between...), t.players[0].payload()
 	if err := timing.Sleep(t.ctx, time.Second+phase); err != nil {
 		return o, err
 	}
-	traffic := float64(t.carried(t.between...)-bytes) / float64(frameBytes*max(1, len(t.received())-frames))
+	o.Traffic = float64(t.carried(t.between...)-bytes) / float64(max(1, t.players[0].payload()-payload))
 	if t.fault.before != nil {
 		if err := t.fault.before(t); err != nil {
 			return o, err
 		}
 	}
-	frames, struck := len(t.received()), time.Now()
+	struck := time.Now()
 	if err := t.fault.strike(t); err != nil {
 		return o, err
 	}
-	moved, err := t.watch(struck)
-	o = judgeFrames(t.received()[frames-1:], time.Now())
-	o.Traffic, o.Moved, o.Exit = traffic, moved, t.viewerExit()
+	o.Moved, err = t.watch(struck)
+	for _, p := range t.players {
+		o = o.worst(p.outcome(struck, time.Now()))
+	}
 	return o, err
 }
 
 // build starts everything, upstream first.
 func (t *trial) build() error {
-	origins, edges := t.twinned("origin"), t.twinned("edge")
-	for _, layer := range []struct{ names, upstream []string }{{origins, nil}, {[]string{"a", "b"}, origins}, {edges, []string{"a", "b"}}} {
-		for _, name := range layer.names {
-			if err := t.startRelay(name, layer.upstream, slices.Contains(edges, name)); err != nil {
-				return err
-			}
+	t.topology = t.fault.topology()
+	for _, s := range t.sites {
+		if err := t.startRelay(s); err != nil {
+			return err
 		}
 	}
 	var err error
@@ -92,43 +85,42 @@ func (t *trial) build() error {
 			return err
 		}
 	}
-	if t.publisher, err = t.publish("publisher", 0, origins...); err != nil {
+	if t.publisher, err = t.publish("publisher", 0, t.origins...); err != nil {
 		return err
 	}
 	if err := timing.Sleep(t.ctx, time.Second); err != nil { // both routes are announced by then, or awaitRoute waits
 		return err
 	}
-	urls, err := t.connect("viewer", "127.0.0.1", edges)
-	if err == nil {
-		t.run(func(ctx context.Context) error { return t.view(ctx, urls) })
+	for _, relays := range t.viewers {
+		urls, err := t.connect("viewer", "127.0.0.1", relays)
+		if err != nil {
+			return err
+		}
+		p := &player{urls: urls}
+		t.players = append(t.players, p)
+		t.run(p.run)
 	}
-	return err
+	return nil
 }
 
-func (t *trial) twinned(name string) []string {
-	if slices.Contains(t.fault.twins, name) {
-		return []string{name, name + "2"}
-	}
-	return []string{name}
-}
-
-func (t *trial) startRelay(name string, upstream []string, edge bool) error {
+func (t *trial) startRelay(s site) error {
 	program := t.mesh.Relay
-	if slices.Contains(strings.Fields(t.fault.below), name) && t.mesh.Below.Program != "" {
+	if t.fault.isBelow(s.name) && t.mesh.Below.Program != "" {
 		program = t.mesh.Below
 	}
-	m, err := t.add(name, program)
+	m, err := t.add(s.name, program)
 	if err != nil {
 		return err
 	}
-	m.protected, m.listed = edge && t.mesh.Protected, edge && t.fault.listed
-	urls, err := t.connect(name, peerSource, upstream)
-	if err != nil {
-		return err
-	}
-	for i, url := range urls {
-		m.peers = append(m.peers, priced(url, max(1, i*dearer)))
-		t.between = append(t.between, t.wires[name+"-"+upstream[i]])
+	watched := slices.Contains(slices.Concat(t.viewers...), s.name)
+	m.protected, m.listed = watched && t.mesh.Protected, watched && t.fault.listed
+	for _, peer := range s.dials {
+		urls, err := t.connect(s.name, peerSource, []string{peer.name})
+		if err != nil {
+			return err
+		}
+		m.peers = append(m.peers, priced(urls[0], peer.price))
+		t.between = append(t.between, t.wires[s.name+"-"+peer.name])
 	}
 	return t.start(m)
 }
@@ -152,54 +144,37 @@ func (t *trial) publish(name string, cost int, relays ...string) (*os.Process, e
 		return nil, err
 	}
 	cmd := exec.CommandContext(t.ctx, t.cfg.Tool, slices.Concat([]string{"publish"}, urls, []string{
-		"--name", "live", "--synthetic", "--tls-insecure", "--cost", strconv.Itoa(cost),
-		"--rate", strconv.Itoa(frameRate), "--group-size", strconv.Itoa(groupFrames), "--frame-size", strconv.Itoa(frameBytes),
+		"--name", broadcastName, "--media", "--tls-insecure", "--cost", strconv.Itoa(cost),
 	})...)
+	input, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the %s: %w", name, err)
 	}
 	t.work.Go(func() { _ = cmd.Wait() }) // it ends by a signal; if it fails, no frames come
+	t.run(func(ctx context.Context) error {
+		err := encode(ctx, input)
+		if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) { // some faults end the publisher
+			return nil
+		}
+		return err
+	})
 	return cmd.Process, nil
 }
 
-// view reads the stream in order, as "moqmesh subscribe" does.
-func (t *trial) view(ctx context.Context, urls []string) error {
-	opts := &client.Options{TLS: &tls.Config{InsecureSkipVerify: true}, Relays: urls[1:]}
-	why := "the track has ended"
-	for f, err := range client.Subscribe(ctx, urls[0], "live", synthetic.Track, opts) {
-		if err != nil {
-			why = err.Error() // which is an outcome
-			break
-		}
-		now := time.Now()
-		sent, _ := synthetic.Sent(f.Payload, now)
-		epoch := sent.Add(-time.Duration(f.Timestamp) * time.Microsecond)
-		t.mu.Lock()
-		t.frames = append(t.frames, received{at: now, sent: sent, epoch: epoch, number: int(f.Group)*groupFrames + f.Index})
-		t.mu.Unlock()
+// viewerExit says why a viewer has exited; "" = none has.
+func (t *trial) viewerExit() (why string) {
+	for _, p := range t.players {
+		why = cmp.Or(why, p.exitReason())
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.exit = why
-	return nil
+	return why
 }
 
-func (t *trial) received() []received {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.frames
-}
-
-func (t *trial) viewerExit() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.exit
-}
-
-// live reports whether the viewer has a frame that was sent after since, and less than a second ago.
+// live reports whether all viewers get recent media that was sent after since.
 func (t *trial) live(since time.Time) bool {
-	frames := t.received()
-	return len(frames) > 0 && frames[len(frames)-1].sent.After(since) && time.Since(frames[len(frames)-1].sent) < time.Second
+	return !slices.ContainsFunc(t.players, func(p *player) bool { return !p.live(since) })
 }
 
 // carried is the bytes that wires have delivered, in both directions.
@@ -213,39 +188,55 @@ func (t *trial) carried(wires ...*wire) (bytes int64) {
 // look is the time over which a link is judged to carry the stream.
 const look = 250 * time.Millisecond
 
-// flows waits for a look, and reports for both middles whether the edge got at least half of the stream from them.
+// flows waits for a look, and reports for a and b whether at least half of the stream came over that route.
 func (t *trial) flows() (from map[string]bool, err error) {
-	a, b := &t.wires["edge-a"].down.bytes, &t.wires["edge-b"].down.bytes
+	a, b := &t.wires[t.routes["a"]].down.bytes, &t.wires[t.routes["b"]].down.bytes
 	fromA, fromB, began := a.Load(), b.Load(), time.Now()
 	err = timing.Sleep(t.ctx, look)
 	half := int64(streamRate * time.Since(began).Seconds() / 2)
 	return map[string]bool{"a": a.Load()-fromA > half, "b": b.Load()-fromB > half}, err
 }
 
-// awaitRoute waits until the viewer is live, and the stream comes through one middle alone or, if it is protected,
-// through all that live.
-func (t *trial) awaitRoute(middle string) error {
-	for began, calm := time.Now(), 0; time.Since(began) < patience && t.viewerExit() == ""; {
+// initialRoute reports whether the stream flows through a and b as it should before a fault.
+func (t *trial) initialRoute(a, b bool) bool {
+	switch {
+	case !t.fault.siblings:
+		return a && b == t.mesh.Protected
+	case t.member("a").ours() && !t.mesh.Protected: // they share one copy
+		return a != b
+	}
+	return a || b
+}
+
+// awaitRoute waits until the viewers are live, and the stream flows through a and b as wanted.
+func (t *trial) awaitRoute(wanted func(a, b bool) bool) error {
+	for began, calm := time.Now(), 0; time.Since(began) < patience; {
+		if why := t.viewerExit(); why != "" {
+			return errors.New("a viewer exits before the fault: " + why)
+		}
 		from, err := t.flows()
 		if err != nil {
 			return err
 		}
-		both := t.mesh.Protected && middle == "a"
-		if calm++; !t.live(began) || !from[middle] || (from["a"] && from["b"]) != both {
+		calm++
+		if !t.live(began) || !wanted(from["a"], from["b"]) {
 			calm = 0
 		}
 		if calm == 2 {
 			return nil
 		}
 	}
-	return errors.New("the stream does not settle on its route through " + middle)
+	return errors.New("the stream does not settle on its route")
 }
 
-// watch returns when the time to watch is over and the viewer is live again, or will not be. moved is when the stream
+// watch returns when the time to watch is over and the viewers are live again, or will not be. moved is when the stream
 // was first seen where the fault should move it; 0 = never.
 func (t *trial) watch(struck time.Time) (moved time.Duration, err error) {
 	over := time.Now()
-	for t.viewerExit() == "" && time.Since(over) < max(patience, t.cfg.Watch) && (time.Since(struck) < t.cfg.Watch || !t.live(over.Add(time.Second))) {
+	for t.viewerExit() == "" && time.Since(over) < max(patience, t.cfg.Watch) {
+		if time.Since(struck) >= t.cfg.Watch && t.live(over.Add(time.Second)) {
+			break
+		}
 		from, err := t.flows()
 		if err != nil {
 			return 0, err

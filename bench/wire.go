@@ -29,6 +29,7 @@ type wire struct {
 type direction struct {
 	*lane
 	cut   atomic.Bool
+	mtu   atomic.Int64 // larger UDP payloads are dropped; 0 = no limit
 	bytes atomic.Int64 // that were delivered
 }
 
@@ -63,7 +64,8 @@ func (d *direction) reshape(s netpath.Shape) {
 
 // carry takes a packet, and later hands a copy to out.
 func (d *direction) carry(packet []byte, out func([]byte) (int, error)) {
-	if d.cut.Load() {
+	mtu := int(d.mtu.Load())
+	if d.cut.Load() || mtu > 0 && len(packet) > mtu {
 		return
 	}
 	packet = append([]byte(nil), packet...)

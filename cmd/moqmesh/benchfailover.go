@@ -14,8 +14,9 @@ import (
 	"github.com/moqmesh/moqmesh/bench"
 )
 
-const benchFailoverAbout = `Breaks meshes of real relays and prints what a viewer sees: the longest gap, and frames
-lost or repeated. Links are UDP proxies with 20 ms each way. The meshes are:
+const benchFailoverAbout = `Breaks meshes of real relays and prints the worst that viewers at two relays see of video
+and audio: the longest gap, and frames lost or repeated. Links are UDP proxies with 20 ms
+each way. The meshes are:
 
   ours       the moqmesh-relay beside this program
   protected  the same, with the broadcast pulled over two routes
