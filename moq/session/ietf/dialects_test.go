@@ -60,7 +60,7 @@ func publishToAll(t *testing.T, up dialect) {
 	var viewers []*viewer
 	for i, down := range dialects() {
 		own := create(down.name)
-		v := newViewer(t, relay, down, uint8(20+i))
+		v := newViewer(t, relay, up, down, uint8(20+i))
 		viewers = append(viewers, v)
 		v.expectPriority(t, up, own)
 	}

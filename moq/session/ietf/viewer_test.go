@@ -29,7 +29,7 @@ type viewed struct {
 	over bool
 }
 
-func newViewer(t *testing.T, relay *side, down dialect, priority uint8) *viewer {
+func newViewer(t *testing.T, relay *side, up, down dialect, priority uint8) *viewer {
 	t.Helper()
 	v := &viewer{dialect: down, side: newSide(t, 100+uint64(priority)), priority: priority}
 	join(t, down.name, v.side, relay)
@@ -43,20 +43,36 @@ func newViewer(t *testing.T, relay *side, down dialect, priority uint8) *viewer 
 		return s
 	}
 	v.sub, v.fails, v.absent = read("v"), read("fails"), read("absent")
+	if infoFirst(up, down) {
+		track, err := sessiontest.Find(t, v.origin).Hold(moq.TrackKey{Name: down.name})
+		if err != nil {
+			t.Fatalf("%s: %v", down.name, err)
+		}
+		t.Cleanup(track.Drop)
+		synctest.Wait()
+	}
 	read(down.name)
 	synctest.Wait()
 	return v
+}
+
+// infoFirst reports whether the viewer requests the info of its own track before it subscribes, instead of both at
+// once. The order matters with a publisher on draft 14: the relay subscribes there to learn the info, at the default
+// priority, and that draft cannot update the priority alone.
+func infoFirst(up, down dialect) bool {
+	return up.name == moqt.Draft14.ALPN() && !down.ietf && down.described
 }
 
 // expectPriority checks that the publisher receives the priority of the viewer's own track.
 func (v *viewer) expectPriority(t *testing.T, up dialect, own *moq.TrackWriter) {
 	t.Helper()
 	got, _ := own.Demand()
-	if up.name == moqt.Draft14.ALPN() && !v.ietf && v.described && got.Priority == 127 {
-		return // the request for the track's info came first, and 14 cannot change only the priority
+	want := v.priority
+	if infoFirst(up, v.dialect) {
+		want = 255 - moqt.DefaultPriority
 	}
-	if got.Priority != v.priority {
-		t.Errorf("%s wants its track at priority %d, and the publisher hears %d", v.name, v.priority, got.Priority)
+	if got.Priority != want {
+		t.Errorf("%s subscribes at priority %d; the publisher hears %d, want %d", v.name, v.priority, got.Priority, want)
 	}
 }
 
