@@ -46,6 +46,31 @@ func (f *meteredFleet) awaitListed(node string, want int) {
 	})
 }
 
+// checkpointed returns the bytes of viewers in a relay's list of open sessions, which survives a crash.
+func (f *meteredFleet) checkpointed(node string) (sent int64) {
+	open, _, err := sessionlog.ReadOpen(filepath.Join(f.dir, node+".jsonl"))
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	for _, r := range open {
+		if r.Kind == sessionlog.Viewer {
+			sent += int64(r.SentBytes)
+		}
+	}
+	return sent
+}
+
+// awaitCheckpoint waits until that list has all bytes that the relay has sent to viewers so far.
+func (f *meteredFleet) awaitCheckpoint(node string) {
+	sent := f.doors[node].Returned.Load()
+	testproc.Eventually(f.t, node+" writes a checkpoint", func() error {
+		if got := f.checkpointed(node); got < sent {
+			return fmt.Errorf("%d of %d bytes", got, sent)
+		}
+		return nil
+	})
+}
+
 // awaitBilled waits until the API has billed as many bytes as have been sent so far. One relay alone can make up that sum.
 func (f *meteredFleet) awaitBilled() {
 	sent := f.wire()
@@ -114,10 +139,12 @@ func TestBillSurvivesKills(t *testing.T) {
 	f.kill("api")
 	until(0)
 	firstMonth := f.wire()
+	f.awaitCheckpoint("edge") // with bytes that the API has not heard of
 	until(18 * time.Second)
 	f.kill("edge")
 	tenSeconds := f.doors["edge"].Returned.Load() * int64(10*time.Second) / int64(time.Since(began))
 	leaveEdge()
+	unrecorded := f.doors["edge"].Returned.Load() - f.checkpointed("edge")
 	until(25 * time.Second)
 	for _, name := range []string{"edge", "api", "edge-agent"} {
 		f.start(name)
@@ -128,11 +155,14 @@ func TestBillSurvivesKills(t *testing.T) {
 	leaveEdge()
 
 	billed, wire := f.awaitSessions(3*audienceOfEach()), f.wire()
-	t.Logf("%d bytes billed, %d on the wire; 10 s of the killed relay are %d", billed, wire, tenSeconds)
-	if billed > wire || testtool.Long && wire-billed > tenSeconds {
-		t.Error("the bill is wrong")
+	t.Logf("%d bytes billed, %d on the wire, %d of them after the last checkpoint", billed, wire, unrecorded)
+	if billed > wire || billed < (wire-unrecorded)*99/100 {
+		t.Error("want all bytes up to the killed relay's last checkpoint, within 1 %, and no more than were sent")
 	}
 	if testtool.Long {
+		if wire-billed > tenSeconds {
+			t.Errorf("more is missing than the %d bytes that the killed relay sent in 10 s", tenSeconds)
+		}
 		before := f.billed("to=" + nextMonth.Format("2006-01")).SentBytes
 		t.Logf("the first month: %d bytes billed, %d on the wire", before, firstMonth)
 		if before < firstMonth*99/100 || before > firstMonth*101/100 {
