@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // chromiumCells runs the browser library, the publisher and the player in one Chromium.
@@ -42,6 +43,9 @@ func netCells(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 		{"websocket", "moq-lite-05", "datagrams,end"},
 	} {
 		t.Run(c.transport+"/"+c.version, func(t *testing.T) {
+			if c.version != "moq-lite-05" && c.version != "moq-transport-20" { // nodeCells has every version
+				testtool.LongOnly(t)
+			}
 			r := r.Offering(t, c.version)
 			scheme := map[string]string{"webtransport": "https", "websocket": "ws"}[c.transport]
 			p := b.Open(t, "transfer", map[string]string{

@@ -50,8 +50,11 @@ func TestLibraries(t *testing.T) {
 	run, wait := testproc.SideBySide(t, 6)
 	defer wait()
 	cells := []libraryClient{{library: "pywebtransport", role: "watch", scheme: "https"}}
-	for _, scheme := range []string{"moqt", "https"} {
-		for _, draft := range pythonDrafts {
+	for i, scheme := range []string{"moqt", "https"} {
+		for j, draft := range pythonDrafts {
+			if j%2 != i && !testtool.Long { // each draft once, on alternating transports
+				continue
+			}
 			for _, role := range []string{"publish", "offer", "watch"} {
 				cells = append(cells, libraryClient{"aiomoqt", role, scheme, draft})
 			}

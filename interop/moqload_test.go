@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestLoadGenerator sends a stream through the relay with moq-load: each version of both protocols over raw
@@ -32,7 +33,12 @@ func TestLoadGenerator(t *testing.T) {
 		run("quic/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "moqt", v) })
 	}
 	for _, v := range testrelay.Drafts(14, 22) {
-		run("quic/"+v, func(t *testing.T) { loadCell(t, r, "moqt", v) })
+		run("quic/"+v, func(t *testing.T) {
+			if v != "moq-transport-22" { // TestDrafts has the same library in every draft
+				testtool.LongOnly(t)
+			}
+			loadCell(t, r, "moqt", v)
+		})
 	}
 	for _, v := range []string{"moq-lite-06", "moq-lite-03"} {
 		run("webtransport/"+v, func(t *testing.T) { loadCell(t, r.Offering(t, v), "https", v) })

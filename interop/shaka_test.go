@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // shakaCells have Shaka Player show what "moqmesh publish --media" publishes, by its MSF catalog: in the draft of MoQ
@@ -19,6 +20,9 @@ func shakaCells(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 	r.AwaitAnnounced(t, name)
 	for _, version := range []string{"auto", "draft-18", "draft-20", "draft-21"} {
 		t.Run(version, func(t *testing.T) {
+			if version != "auto" {
+				testtool.LongOnly(t)
+			}
 			p := b.Open(t, "shaka", map[string]string{"url": r.URL("https"), "http": r.URL("http"), "name": name, "version": version})
 			defer func() {
 				if t.Failed() {

@@ -38,6 +38,9 @@ func TestPackages(t *testing.T) {
 	testproc.Need(t, "dpkg", "rpm", "ffmpeg", "ip", "ss", "openssl", "systemd-analyze")
 	for kind, pattern := range map[string]string{"deb": "moqmesh_*_" + runtime.GOARCH + ".deb", "rpm": rpmFile} {
 		t.Run(kind, func(t *testing.T) {
+			if kind == "rpm" {
+				testtool.LongOnly(t)
+			}
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), "unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
 				"bash", "testdata/lifecycle.sh", t.TempDir(), kind, released(t, pattern))

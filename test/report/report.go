@@ -141,6 +141,9 @@ func skipReason(output []string) (reason string, accepted bool) {
 		if reason == testtool.SlowWithRaceMessage {
 			return "slow with the race detector: make long", true
 		}
+		if reason == testtool.LongOnlyMessage {
+			return "further cases: make long", true
+		}
 		if strings.HasPrefix(reason, testtool.NotApplicableMark) {
 			return reason, true
 		}

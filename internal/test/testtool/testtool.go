@@ -18,6 +18,7 @@ const (
 	MissingMark         = " is missing: "
 	SlowMessage         = "too slow for -short"
 	SlowWithRaceMessage = "too slow for -short with -race"
+	LongOnlyMessage     = "only with the tag long"
 	NotApplicableMark   = "not applicable: "
 )
 
@@ -92,6 +93,14 @@ func SlowWithRace(t testing.TB) {
 	t.Helper()
 	if Race && testing.Short() {
 		t.Skipf("%s", SlowWithRaceMessage)
+	}
+}
+
+// LongOnly leaves a case to "make long", where a shorter tier has a similar one.
+func LongOnly(t testing.TB) {
+	t.Helper()
+	if !Long {
+		t.Skipf("%s", LongOnlyMessage)
 	}
 }
 
