@@ -31,7 +31,7 @@ import (
 func hlsRelay(t *testing.T) *testrelay.Relay {
 	kind := testrelay.Kinds["ours"]
 	kind.Config = func(c testrelay.Config) string {
-		return testrelay.OurConfig(c) + "[cluster]\ninternal_peers = [\"127.0.0.1/32\"]\n"
+		return testrelay.NewerConfig(c) + "[cluster]\ninternal_peers = [\"127.0.0.1/32\"]\n"
 	}
 	return testrelay.StartKind(t, kind, testrelay.Config{})
 }

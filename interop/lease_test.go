@@ -35,7 +35,7 @@ func TestAuthServe(t *testing.T) {
 		"--public-publish", "stage/**", "--expires", lease.String(), "--revalidate", "1s", "--limit-token", "1"))
 	ours := testrelay.Kinds["ours"]
 	ours.Config = func(c testrelay.Config) string {
-		return strings.Replace(testrelay.OurConfig(c), `public = "**"`, fmt.Sprintf("url = %q", "unix://"+socket), 1)
+		return strings.Replace(testrelay.NewerConfig(c), `public = "**"`, fmt.Sprintf("url = %q", "unix://"+socket), 1)
 	}
 	testproc.Eventually(t, "the auth server listens", func() error { _, err := os.Stat(socket); return err })
 	r := testrelay.StartKind(t, ours, testrelay.Config{})

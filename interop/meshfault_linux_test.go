@@ -31,7 +31,7 @@ func TestMeshBadLink(t *testing.T) {
 			for name, v := range map[string]testrelay.Viewer{"a": atA, "d": atD} {
 				v.Await(t, 10*testrelay.StreamRate)
 				v.Intact(t)
-				gap(t, v, "at "+name, time.Time{}, 0)
+				gap(t, v, "at "+name, time.Time{}, idleTimeout)
 			}
 		})
 	}
@@ -40,15 +40,16 @@ func TestMeshBadLink(t *testing.T) {
 const (
 	// outage is how long links are cut in the long form: beyond every idle timeout, with dials that fail.
 	outage = 60 * time.Second
-	// silent is how long a link may say nothing until it is given up: 10 s from the first packet
-	// without an answer, which is a keep-alive after 3 s at the latest.
-	silent = 13 * time.Second
+	// idleTimeout is how long a link may be silent until it is given up.
+	idleTimeout = 10 * time.Second
+	// rerouted is the longest gap for a viewer whose route fails, and undisturbed that for any other.
+	rerouted, undisturbed = 1500 * time.Millisecond, time.Second
 	// redialled is how long a link may take to come back: no two dials are further apart.
 	redialled = 10 * time.Second
 )
 
 // TestMeshCut cuts two links in a mesh whose prices differ by direction: what goes from
-// a to d is cheap by way of b, what comes back is cheap by way of c.
+// a to d is cheap by way of b, what comes back is cheap by way of c. It asserts on time, so it runs alone.
 //
 //	    b ── e        cut: b to d, b to e
 //	  ╱   ╲
@@ -56,10 +57,9 @@ const (
 //	  ╲   ╱
 //	    c
 func TestMeshCut(t *testing.T) {
-	testtool.ParallelUnlessLong(t)
+	testproc.UseDefaults(t)
 	for _, middle := range []string{"ours", testrelay.Rust} {
 		t.Run(middle, func(t *testing.T) {
-			t.Parallel()
 			m, links := startHosts(t, map[string]testrelay.Plan{
 				"a": {}, "b": {Kind: middle, Dials: []string{"a"}}, "c": {Dials: []string{"a"}},
 				"d": {Dials: []string{"b?cost=1&egress=50", "c?cost=50&egress=1"}}, "e": {Dials: []string{"b"}},
@@ -92,24 +92,20 @@ func TestMeshCut(t *testing.T) {
 
 			around.Intact(t)
 			unharmed.Intact(t)
-			gap(t, around, "with a way around, during the cut", cut, silent)
-			gap(t, around, "with a way around, on return", mended, 0)
-			gap(t, unharmed, "on the other way", cut, 0)
-			gap(t, behind, "with no other way", cut, outage+redialled)
+			gap(t, around, "with a way around, during the cut", cut, rerouted)
+			gap(t, around, "with a way around, on return", mended, undisturbed)
+			gap(t, unharmed, "on the other way", cut, undisturbed)
+			gap(t, behind, "with no other way", cut, mended.Sub(cut)+redialled+rerouted)
 		})
 	}
 }
 
-// busy is what a busy machine may add to a gap. A link that is given up costs no less.
-const busy = 10 * time.Second
-
-// gap logs the longest time without a frame that ended after start, and in the long form fails where it is
-// longer than the timers say.
+// gap checks the longest time without a frame that ended after start.
 func gap(t *testing.T, v testrelay.Viewer, where string, start time.Time, most time.Duration) {
 	t.Helper()
 	longest := v.Came.SilenceSince(start)
 	t.Logf("longest gap of a viewer %s: %v", where, longest.Round(time.Millisecond))
-	if testtool.Long && longest > most+busy {
-		t.Errorf("a viewer %s had nothing for %v, want about %v", where, longest, most)
+	if longest > most {
+		t.Errorf("a viewer %s had nothing for %v, want at most %v", where, longest, most)
 	}
 }

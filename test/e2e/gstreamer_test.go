@@ -31,7 +31,7 @@ func startEncoderBench(t *testing.T) encoderBench {
 	token := testproc.Run(t, "sign", exec.Command(moqmesh, "token", "sign", "--key", key, "--publish", "**", "--expires", "1h"))
 	withKey := testrelay.Kinds["ours"]
 	withKey.Config = func(c testrelay.Config) string {
-		return strings.Replace(testrelay.OurConfig(c), "[auth]\n", fmt.Sprintf("[auth]\nkey = %q\n", key), 1)
+		return strings.Replace(testrelay.NewerConfig(c), "[auth]\n", fmt.Sprintf("[auth]\nkey = %q\n", key), 1)
 	}
 	b := encoderBench{relay: testrelay.StartKind(t, withKey, testrelay.Config{}), rtmp: testproc.FreeAddr(t), srt: testproc.FreeAddr(t), token: strings.TrimSpace(string(token))}
 	b.ingest = testmedia.StartIngest(t, b.relay, "--rtmp", b.rtmp, "--srt", b.srt)

@@ -27,7 +27,7 @@ func TestIngest(t *testing.T) {
 	token := strings.TrimSpace(string(testproc.Run(t, "sign", exec.Command(testproc.Program(t, "moqmesh"), "token", "sign", "--key", key, "--publish", "**", "--expires", "1h"))))
 	withKey := testrelay.Kinds["ours"]
 	withKey.Config = func(c testrelay.Config) string {
-		return strings.Replace(testrelay.OurConfig(c), "[auth]\n", fmt.Sprintf("[auth]\nkey = %q\n", key), 1)
+		return strings.Replace(testrelay.NewerConfig(c), "[auth]\n", fmt.Sprintf("[auth]\nkey = %q\n", key), 1)
 	}
 	b, r, source := testbrowser.Shared(t), testrelay.StartKind(t, withKey, testrelay.Config{}), testmedia.LoopedSource(t)
 	rtmp, srt, whip := testproc.FreeAddr(t), testproc.FreeAddr(t), testproc.FreeAddr(t)

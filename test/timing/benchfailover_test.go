@@ -8,20 +8,14 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestBenchFailover: the benchmark builds its mesh, breaks it and prints a row. Its figures are not judged, and on a
-// machine that is too busy for a steady stream it may refuse to measure, except in the long form, which runs alone.
+// TestBenchFailover: the benchmark builds its mesh, kills a relay, and reports a gap of 0.1 to 1 s and no loss.
 func TestBenchFailover(t *testing.T) {
-	testproc.Program(t, "moqmesh-relay") // it lies beside the tool
-	out, err := exec.CommandContext(t.Context(), testproc.Program(t, "moqmesh"),
-		"bench", "failover", "--meshes", "ours", "--scenarios", "term", "--runs", "1", "--watch", "0s").CombinedOutput()
-	want := `(?m)^\| a: SIGTERM \| \d+\.\d\d / \d+`
-	if err != nil && !testtool.Long {
-		want = `the stream does not settle|no answer on /health in 10 s`
-	}
-	if err != nil && testtool.Long || !regexp.MustCompile(want).Match(out) {
-		t.Errorf("%v, want %q in\n%s", err, want, out)
+	out := testproc.Run(t, "bench", exec.Command(testproc.Program(t, "moqmesh"),
+		"bench", "failover", "--meshes", "ours", "--scenarios", "kill", "--runs", "1", "--watch", "0s"))
+	want := regexp.MustCompile(`(?m)^\| a: kill -9 \| 0\.[1-9]\d / 0(, \d pauses)? \|`)
+	if !want.Match(out) {
+		t.Errorf("want %q in\n%s", want, out)
 	}
 }

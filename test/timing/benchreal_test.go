@@ -9,11 +9,9 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestBenchRealCase: the benchmarks start their relays and print their rows. Figures are not judged, and on a machine
-// that stalls they may give up on a relay or a session, except in the long form, which runs alone.
+// TestBenchRealCase: the benchmarks start their relays and print their rows. Figures are not judged.
 func TestBenchRealCase(t *testing.T) {
 	testproc.Program(t, "moqmesh-relay") // it lies beside the tool
 	const compare = "compare --quick --relays moqmesh-relay --duration 1s --schemes https --loads "
@@ -26,10 +24,7 @@ func TestBenchRealCase(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			args := append(strings.Fields("bench "+c.args), "--relay-cpus", "", "--load-cpus", "", "--out", t.TempDir())
 			out, err := exec.CommandContext(t.Context(), testproc.Program(t, "moqmesh"), args...).CombinedOutput()
-			if err != nil && !testtool.Long {
-				c.want = `no answer on /health|do not get in|timeout|timed out|deadline exceeded|no recent network activity|session: `
-			}
-			if err != nil && testtool.Long || !regexp.MustCompile(c.want).Match(out) {
+			if err != nil || !regexp.MustCompile(c.want).Match(out) {
 				t.Errorf("%v, want %q in\n%s", err, c.want, out)
 			}
 		})

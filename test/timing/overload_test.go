@@ -125,7 +125,7 @@ func startCrowded(t *testing.T) (r *testrelay.Relay, internal, admin string) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command("taskset", "-c", "0", testproc.Program(t, "moqmesh-relay"), file)
-	cmd.Env = append(os.Environ(), "MOQ_ADMISSION=true", "GOGC=5")
+	cmd.Env = append(os.Environ(), "GOGC=5")
 	r = &testrelay.Relay{Kind: testrelay.Kinds["ours"], Addr: c.Addr, Process: testproc.Start(t, "relay", cmd)}
 	r.AwaitReady(t)
 	return r, internal, admin

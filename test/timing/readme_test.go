@@ -3,6 +3,7 @@
 package timing
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -49,6 +50,27 @@ func TestReadme(t *testing.T) {
 	stream("cam.hang")
 	b.OpenURL(t, "closed", r.find(t, `<(http://.*?)>`)).Says(t, "You need a token")
 	b.OpenURL(t, "token", strings.Replace(r.find(t, "`(http://.*?TOKEN)`"), "TOKEN", subscribe, 1)).Become(t, plays)
+}
+
+// TestReadmeDemo runs the README's first command, and kills the origin that its page plays from with a click.
+func TestReadmeDemo(t *testing.T) {
+	b := testbrowser.Shared(t)
+	demo, out := testproc.ToFile(t, "demo", exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
+	var urls struct{ Page string }
+	testproc.Eventually(t, "the demo prints its address", func() error {
+		return json.Unmarshal([]byte(golden.Read(t, out)), &urls)
+	})
+	const (
+		frames = `Number(document.getElementById("frames").textContent)`
+		route  = `document.getElementById("route").textContent`
+	)
+	p := b.OpenURL(t, "demo", urls.Page)
+	p.Become(t, frames+` > 25 && `+route+`.startsWith("eu-origin")`)
+	p.Evaluate(t, `document.querySelector('[data-does="kill/eu-origin"]').dispatchEvent(new Event("click"))`, nil)
+	p.Become(t, route+`.startsWith("us-origin")`)
+	p.Evaluate(t, `window.mark = `+frames, nil)
+	p.Become(t, frames+` > window.mark + 25`)
+	testproc.Terminate(t, demo)
 }
 
 // readme is the README's walk-through with free ports, and a folder in which its commands run.

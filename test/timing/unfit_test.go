@@ -130,10 +130,10 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		},
 	}
 	hosts := addEdges(t, f, len(lacks))
-	for _, host := range append(slices.Clone(testfleet.Hosts[1:]), hosts...) { // whatever else this machine does
-		f.Rewrite(t, host, "relay.toml", "[internal]\n", "[admission]\nenabled = false\n[internal]\n")
-	}
 	for i, l := range lacks {
+		if l.reason == "too busy for new viewers" { // the API judges by memory only if the relay has no verdict
+			f.Rewrite(t, hosts[i], "relay.toml", "[internal]\n", "[admission]\nenabled = false\n[internal]\n")
+		}
 		if l.reason == "clock is off" {
 			f.Rewrite(t, hosts[i], "meter.toml", f.API, wrong.URL)
 		}

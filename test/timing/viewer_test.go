@@ -14,7 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-// TestViewerLeavesKilledRelay kills the relay that a page watches. It plays from the next one within 3 s, as docs/fleet.md says.
+// TestViewerLeavesKilledRelay kills the relay that a page watches. It plays from the next one within 1.5 s.
 func TestViewerLeavesKilledRelay(t *testing.T) {
 	b := testbrowser.Shared(t)
 	s := testfleet.StartStage(t, b, 10*time.Minute)
@@ -36,8 +36,9 @@ func TestViewerLeavesKilledRelay(t *testing.T) {
 	p.Says(t, "Live from west-edge (west)")
 	p.Become(t, `document.getElementById("moved").textContent.includes("moved from east-edge")`)
 	gap := gap(t, p)
-	if t.Logf("no picture for %.0f ms", gap); gap > 3000 {
-		t.Error("want 3000 at most")
+	t.Logf("no frame for %.0f ms", gap)
+	if gap > 1500 {
+		t.Error("want 1500 at most")
 	}
 	p.Screenshot(t, "viewer-moved")
 }

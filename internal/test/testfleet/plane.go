@@ -138,8 +138,7 @@ key_file = %[7]q
 file = %[8]q
 `, addr, testrelay.SourceAddr, p.Addr, peerToken, p.path(node+".scope"), admin, p.path("admin.key"), p.path(node+".jsonl")))
 	cmd := exec.Command(testproc.Program(p.t, "moqmesh-relay"), p.path(node+".toml"))
-	cmd.Env = append(os.Environ(), "MOQ_ADMISSION=false") // other tests keep this machine busy
-	cmd.Env = append(cmd.Env, p.RelayEnv...)
+	cmd.Env = append(os.Environ(), p.RelayEnv...)
 	r := testproc.Start(p.t, node, cmd)
 	p.write(node+".pid", fmt.Sprint(cmd.Process.Pid))
 	testproc.Eventually(p.t, node+" serves", func() error {

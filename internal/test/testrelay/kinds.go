@@ -39,7 +39,7 @@ type Config struct {
 var Kinds = map[string]Kind{
 	"ours": {
 		Program:  func(t *testing.T) string { return testproc.Program(t, "moqmesh-relay") },
-		Config:   OurConfig,
+		Config:   NewerConfig,
 		Versions: LiteVersions(1, 6),
 		Newest:   22,
 		Drafts:   Drafts(14, 22),
@@ -81,15 +81,7 @@ func Drafts(from, to int) (names []string) {
 	return names
 }
 
-// OurConfig lets in viewers however busy the machine is, but where the relay is to be full.
-func OurConfig(c Config) string {
-	if c.Full {
-		return NewerConfig(c)
-	}
-	return NewerConfig(c) + "[admission]\nenabled = false\n"
-}
-
-// NewerConfig is a file in the dialect of moq-relay 0.17.
+// NewerConfig is a file in the dialect of our relay and moq-relay 0.17.
 func NewerConfig(c Config) string {
 	var b strings.Builder
 	if c.Drain != "" {

@@ -72,7 +72,6 @@ func NewMesh(t *testing.T, plans map[string]Plan) Mesh {
 		k := Kinds[p.Kind]
 		if p.Leaf != "" {
 			k.Program = func(*testing.T) string { return p.Leaf }
-			k.Config = NewerConfig // it does not know what came later
 		}
 		m[name] = &Node{
 			Relay: &Relay{Kind: k, Addr: testproc.FreeAddr(t), Only: p.Versions}, Name: name, Plan: p,
