@@ -19,13 +19,18 @@ QUIC      = $(filter $(CURDIR)/.quic/go.work,$(GOWORK))
 GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 LINTER   := bin/tools/golangci-lint
 
+# The parts of "make long", each of about 20 minutes at most. CONTRIBUTING.md says what they run.
+LONG_TESTS := $(addprefix long-,units mesh faults services e2e billing outages interop timing playback overload audience)
+LONG_RACES := long-race long-race-mesh long-race-faults
+LONG_PARTS := $(LONG_TESTS) $(LONG_RACES) racecontrol quicgo
+
 # Every tier but race compiles as a release does, without the relay's profile, so they share one build in Go's cache.
-TIERS    := test full plain lint race racecontrol e2e interop timing long play cover fuzz
+TIERS    := test full plain lint race racecontrol e2e interop timing long $(LONG_TESTS) $(LONG_RACES) play cover fuzz
 $(TIERS) programs: export GOFLAGS := $(shell GOWORK=off $(GO) env GOFLAGS) -pgo=off -trimpath
 $(filter-out race,$(TIERS)) programs: export CGO_ENABLED := 0
 $(TIERS): export MOQMESH_PROGRAMS := $(CURDIR)/bin/test
 # By default the race detector sleeps for a second whenever a program exits, and script tests start hundreds.
-race: export GORACE := atexit_sleep_ms=0
+race $(LONG_RACES): export GORACE := atexit_sleep_ms=0
 # RUN=REGEXP picks tests by hand, V=1 prints what they log. No result comes from Go's cache. "make lint" vets.
 TEST      = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(RUN)')
 REPORT    = | $(GO) run ./test/report $(if $(V),-v)
@@ -40,6 +45,8 @@ CONCURRENT = $(sort $(dir $(shell grep -rlE --include='*.go' '$(STARTS_GO)' ./be
 RACING    = $(if $(SHORT),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(LONGEST) $(CONCURRENT)),./...)
 # Packages start in the order given. These take longest, so they go first.
 LONGEST  := ./relay ./cluster ./control ./moq/client
+# $(call packages,PATTERN,REGEXP,FLAGS) lists the packages of a pattern, except those in the folders that REGEXP names.
+packages  = $$($(GO) list -e $3 $1 | grep -vE '^github.com/moqmesh/moqmesh/($2)(/|$$)')
 # The race detector needs cgo. Without a C compiler the rest of the command is skipped, or fails in strict mode.
 WITH_CC   = export CGO_ENABLED=1; type -P "$$($(GO) env CC)" >/dev/null || \
 	{ echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; exit; }
@@ -63,8 +70,10 @@ demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0
 programs: $(QUIC)
 	@$(GO) build -ldflags '-s -w' -o bin/test/ ./cmd/...
 
+# The smoke test runs alone, since its relays have the default settings, which react to a busy machine.
 test: programs ## units, simulated meshes and one run of the real programs; needs only Go
-	@$(TEST) -p $(AT_ONCE) -short $(LONGEST) ./... $(REPORT)
+	@{ $(TEST) -p $(AT_ONCE) -short $(LONGEST) $(call packages,./...,test/smoke); units=$$?; \
+		$(TEST) -short ./test/smoke && exit $$units; } $(REPORT)
 
 full: $(QUIC) ## the tests that "make test" skips or shortens
 	@$(TEST) $(if $(RUN),,-run '^($(SLOW_TESTS))$$') -p $(AT_ONCE) $(sort $(dir $(SLOW_FILES))) $(REPORT)
@@ -95,14 +104,52 @@ interop: programs ## with other people's programs, which interop/install install
 timing: programs ## assertions on real time; leave the machine alone meanwhile
 	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
 
-# Each part runs even if an earlier one fails.
-long: programs ## the long forms of e2e, interop and timing; race without -short, and on the API's processes; over an hour
-	@failed=0; \
-	$(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h -tags long,e2e,interop,timing ./cluster ./moq/transport/internal/bbr ./ingest ./internal/archive/... ./internal/hls ./test/e2e ./test/access ./test/kubernetes ./interop ./test/timing $(REPORT) || failed=1; \
-	$(MAKE) --no-print-directory race SHORT= || failed=1; \
-	$(MAKE) --no-print-directory racecontrol || failed=1; \
-	$(MAKE) --no-print-directory quicgo || failed=1; \
-	exit $$failed
+# Every test is in a part: for each selection by folder or by name, another part runs the rest.
+FAULTS   := TestRandomFaults
+BILLING  := TestBill|TestQuotaCutsOff|TestFullDisk
+OUTAGES  := TestFullRelays|TestArchiveOnS3
+PLAYBACK := TestPlay$$|TestLiveInChromium
+OVERLOAD := TestOverload|TestMemoryLimit
+AUDIENCE := TestAudience|TestStormAtTheAPI|TestMeterOfALargeFleet|TestReportOfAMonth
+only      = $(if $(RUN),,-run '^($1)')
+except    = $(if $(RUN),,-skip '^($1)')
+LONG_TAGS := -tags long,e2e,interop,timing
+LONG_TEST = $(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h $(LONG_TAGS)
+
+long-units:       PART = $(call packages,./...,cluster|interop|test,$(LONG_TAGS))
+long-mesh:        PART = ./cluster/... $(call except,$(FAULTS))
+long-faults:      PART = ./cluster/... $(call only,$(FAULTS))
+long-services:    PART = $(call packages,./test/...,test/e2e|test/timing,$(LONG_TAGS))
+long-e2e:         PART = ./test/e2e/... $(call except,$(BILLING)|$(OUTAGES))
+long-billing:     PART = ./test/e2e/... $(call only,$(BILLING))
+long-outages:     PART = ./test/e2e/... $(call only,$(OUTAGES))
+long-interop:     PART = ./interop/...
+long-timing:      PART = ./test/timing/... $(call except,$(PLAYBACK)|$(OVERLOAD)|$(AUDIENCE))
+long-playback:    PART = ./test/timing/... $(call only,$(PLAYBACK))
+long-overload:    PART = ./test/timing/... $(call only,$(OVERLOAD))
+long-audience:    PART = ./test/timing/... $(call only,$(AUDIENCE))
+long-race:        PART = $(call packages,./...,cluster|test/smoke)
+long-race-mesh:   PART = ./cluster/... $(call except,$(FAULTS)|TestScripts)
+long-race-faults: PART = ./cluster/... $(call only,$(FAULTS)|TestScripts)
+
+$(LONG_TESTS): programs
+	@$(LONG_TEST) $(PART) $(REPORT)
+
+$(LONG_RACES): programs
+	@$(WITH_CC); $(TEST) -p $(AT_ONCE) -race -timeout 2h $(PART) $(REPORT)
+
+# Each part runs even if an earlier one fails. RUN looks for its tests in all packages instead.
+long: programs ## the long forms of all tests, for hours; CONTRIBUTING.md lists its parts, such as long-mesh
+ifdef RUN
+	@$(LONG_TEST) ./... $(REPORT)
+else
+	@failed=; for part in $(LONG_PARTS); do \
+		echo "== make $$part"; SECONDS=0; \
+		$(MAKE) --no-print-directory $$part || failed+=" $$part"; \
+		echo "$$part took $$SECONDS s"; \
+	done; \
+	[[ ! $$failed ]] || { echo "FAILED:$$failed"; exit 1; }
+endif
 
 # The two tests that are skipped depend on the order in which goroutines run, and fail now and then on a busy machine.
 quicgo: ## quic-go's own tests, on our copy of it; PACKAGES=. picks some
