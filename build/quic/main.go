@@ -30,10 +30,13 @@ const additions = "build/quic/_additions"
 
 // lines are added at the beginning of a type or function.
 var lines = []struct{ file, in, line string }{
-	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers; acked ackedSoFar"},
+	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers; acked ackedSoFar; largeLosses LargeLosses"},
 	{"internal/ackhandler/sent_packet_handler.go", "SendMode", "if !h.controllers.done { h.useController(now) }"},
 	{"internal/ackhandler/sent_packet_handler.go", "MigratedPath", "h.controllers.done = false"},
 	{"internal/ackhandler/sent_packet_handler.go", "ReceivedAck", "h.noteAck(ack, encLevel)"},
+	{"internal/ackhandler/sent_packet_handler.go", "ReceivedAck", "h.noteAckedSizes(ack, encLevel, rcvTime)"},
+	{"internal/ackhandler/sent_packet_handler.go", "queueFramesForRetransmission", "h.largeLosses.add(p)"},
+	{"connection.go", "triggerSending", "if sent, err := c.avoidBlackHole(now); sent || err != nil { return err }"},
 	{"send_stream.go", "SendStream", "shared func() // is told when nextFrame's data, which are somebody else's, are sent"},
 	{"send_stream.go", "returnFramesToPool", "s.endShared()"},
 	{"send_stream.go", "popNewStreamFrame", "if f, more, ok := s.popShared(maxDataLen); ok { return f, more }"},
