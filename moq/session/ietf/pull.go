@@ -50,7 +50,7 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 		p.updating = p.updating || p.updatePriority(want)
 		var unwanted <-chan time.Time
 		switch {
-		case want.Over:
+		case want.Over, p.in.MissesNewest(want):
 			p.x.cancel()
 			return false, nil
 		case want.Holders == 0:

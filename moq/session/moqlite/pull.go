@@ -74,7 +74,7 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	var settled <-chan time.Time
 	for {
 		next, changed := w.Demand()
-		if next.Subscribers == 0 {
+		if next.Subscribers == 0 || u.s.v < lite.V06 && c.in.MissesNewest(next) { // from 06 on an update moves the start
 			c.stream.Close()
 			return false, nil
 		}

@@ -63,3 +63,12 @@ func fetchEarlier(w *moq.TrackWriter, from, first uint64, fetch func(*moq.GroupW
 		}
 	}
 }
+
+// MissesNewest reports whether to subscribe again because a reader has come who wants the newest group. A subscription
+// that began at a named group and has brought nothing may lie beyond that, and on a quiet track it would stay so.
+func (k *Intake[S]) MissesNewest(want moq.Demand) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	named := k.Floor != LiveEdge && k.Floor > 0
+	return named && k.lowest == math.MaxUint64 && want.Subscribers > 0 && want.Start.Kind != moq.StartAt
+}
