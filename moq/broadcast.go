@@ -1,7 +1,6 @@
 package moq
 
 import (
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -90,7 +89,7 @@ func (b *Broadcast) open(key TrackKey, use func(*Track)) error {
 	t.mu.Lock()
 	use(t)
 	if w != nil {
-		twin = t.protectLocked(second)
+		twin = t.feeds.protect(second)
 	}
 	t.mu.Unlock()
 	b.mu.Unlock()
@@ -113,7 +112,7 @@ func (t *Track) retire(due func() bool) bool {
 	}
 	t.orphan = true
 	t.closeLocked(ErrClosed)
-	t.dropFeedsLocked(nil)
+	t.feeds.keepOnly(nil)
 	return true
 }
 
@@ -169,8 +168,8 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 			t.closeLocked(ErrClosed)
 			delete(b.tracks, key)
 		default:
-			if f := t.moveLocked(source); f != nil {
-				moving = append(moving, &TrackWriter{t, f})
+			if w := t.feeds.move(source); w != nil {
+				moving = append(moving, w)
 			}
 		}
 		t.mu.Unlock()
@@ -181,23 +180,23 @@ func (b *Broadcast) reroute(source Source, now time.Time) {
 	}
 }
 
-// retry requests a track again from the current source. The track had stayed with an earlier source
-// because this one had failed, and has now lost that one, too. It returns false if there is nothing
-// to request.
-func (b *Broadcast) retry(lost *TrackWriter) bool {
+// retry requests a stranded track again from the current source, unless that is the one that it has just lost, which
+// can be nil. It returns false if there is nothing to request.
+func (b *Broadcast) retry(t *Track, lost Source) bool {
 	b.mu.Lock()
-	source, t := b.source, lost.t
+	source := b.source
 	t.mu.Lock()
-	var f *feed
-	if b.moves && !t.fromOtherLocked() && source != nil && source != lost.feed.source && t.stranded && t.err == nil && !t.complete && t.holders > 0 {
-		f = t.moveLocked(source)
+	var w *TrackWriter
+	wanted := t.err == nil && !t.complete && t.holders > 0
+	if b.moves && wanted && t.feeds.stranded && !t.fromOtherLocked() && source != nil && source != lost {
+		w = t.feeds.move(source)
 	}
 	t.mu.Unlock()
 	b.mu.Unlock()
-	if f == nil {
+	if w == nil {
 		return false
 	}
-	source.Open(&TrackWriter{t, f})
+	source.Open(w)
 	return true
 }
 
@@ -209,11 +208,11 @@ func (b *Broadcast) detach() {
 	b.source, b.second = nil, nil
 	for key, t := range b.tracks {
 		t.mu.Lock()
-		t.dropTwinLocked()
+		t.feeds.end(feedSecond)
 		if b.trial.runs() {
-			t.rejectLocked(b.proven)
+			t.feeds.keepOnly(t.feeds.find(b.proven))
 		}
-		if len(t.feeds) == 0 && t.err == nil && !t.complete { // its source is already lost
+		if t.feeds.empty() && t.err == nil && !t.complete { // its source is already lost
 			t.orphan = true
 			t.closeLocked(ErrClosed)
 			delete(b.tracks, key)
@@ -259,8 +258,8 @@ func (b *Broadcast) release(w *TrackWriter) bool {
 	defer b.mu.Unlock()
 	w.t.mu.Lock()
 	defer w.t.mu.Unlock()
-	if len(w.t.feeds) > 1 || !slices.Contains(w.t.feeds, w.feed) { // another source decides
-		w.t.dropFeedLocked(w.feed)
+	if !w.t.feeds.sole(w.feed) { // another source decides
+		w.t.feeds.remove(w.feed)
 		return true
 	}
 	if w.t.holders > 0 {

@@ -45,7 +45,7 @@ func (w *TrackWriter) Demand() (Demand, <-chan struct{}) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.feedsLocked(w.feed) {
+	if w.feed.state == feedEnded {
 		return Demand{Over: true}, w.feed.demandC
 	}
 	d := t.wanted
@@ -94,19 +94,7 @@ func (t *Track) updateDemandLocked() {
 		t.start.original = t.firstLocked()
 	}
 	t.wanted = d
-	for _, f := range t.feeds {
-		f.demandChanged(d)
-	}
-	if t.twin != nil {
-		t.twin.demandChanged(d)
-	}
-}
-
-func (f *feed) demandChanged(d Demand) {
-	if d.Subscribers == 0 {
-		f.resume = nil
-	}
-	f.signal()
+	t.feeds.demandChanged(d)
 }
 
 // carry counts the subscriptions to a broadcast, and tells the origin when the first one starts and

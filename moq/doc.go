@@ -15,4 +15,18 @@
 // The package uses no sockets, clocks or goroutines. Groups that expire by wall-clock time are
 // removed when the owner calls [Cache.Advance]. All types are safe for concurrent use, and only
 // methods that take a context block.
+//
+// # Lock order
+//
+// A goroutine that holds one of these locks takes only those further down:
+//
+//	Origin.moving    held while broadcasts follow their routes, so that they do so in order
+//	sharing.mu       held while a shared cache sheds groups
+//	Broadcast.mu     the sources and the set of tracks
+//	Track.mu         groups, readers and feeds; never two tracks at once
+//	Subscription.mu  one reader's cursor
+//	batch.mu, listing.mu, Cache.mu
+//
+// Origin.mu guards routes and names. It is taken after Origin.moving and is never held together with the others: what a
+// change of route does to a broadcast is queued in Origin.moves. A [Source] is called with no lock but Origin.moving.
 package moq

@@ -46,9 +46,9 @@ func (t *Track) Fetch(ctx context.Context, sequence, frame uint64, priority uint
 // supply returns the source to fetch groups from, or nil.
 func (t *Track) supply() Source {
 	t.mu.Lock()
-	if t.fromOtherLocked() && len(t.feeds) > 0 {
+	if t.fromOtherLocked() && !t.feeds.empty() {
 		defer t.mu.Unlock()
-		return t.feeds[len(t.feeds)-1].source
+		return t.feeds.newest().source
 	}
 	t.mu.Unlock()
 	return t.b.supply()

@@ -28,8 +28,7 @@ func (w *GroupWriter) Arrives(now time.Time) {
 	}
 	if w.feed != nil {
 		w.g.track.b.trial.groupArrived(now)
-		w.g.track.overlapLocked(w.feed, now)
-		w.g.track.giveUpLocked(w.g.Sequence, now)
+		w.g.track.feeds.arrived(w.feed, w.g.Sequence, now)
 	}
 }
 
@@ -94,6 +93,12 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 		return ErrWrongSize
 	}
 	w.left -= uint64(len(p))
+	if f := w.feed; f != nil && !f.caughtUp {
+		f.wrote = true
+		if at := (position{g.Sequence, g.first + w.at - 1}); w.left == 0 && !at.before(f.target) {
+			g.track.feeds.catchUp(f)
+		}
+	}
 	if w.at < len(g.frames) || g.pending <= w.left {
 		return nil // already there
 	}
@@ -156,8 +161,11 @@ func (w *GroupWriter) finish() error {
 		f.open--
 	}
 	w.g.writers = nil
-	delete(t.broken, w.g) // its writer's feed may be gone
-	t.settleFeedsLocked()
+	delete(t.feeds.broken, w.g)                               // its writer's feed may be gone
+	if w.feed != nil && w.g.Sequence >= w.feed.target.group { // its frames may all be empty
+		t.feeds.catchUp(w.feed)
+	}
+	t.feeds.settle()
 	return nil
 }
 
@@ -177,11 +185,11 @@ func (w *GroupWriter) leave(err error, keep bool) {
 		return
 	}
 	g.leaveLocked(w.feed)
-	if !keep && len(g.writers) == 0 && !t.otherFeedLocked(w.feed) {
+	if !keep && len(g.writers) == 0 && !t.feeds.besides(w.feed) {
 		t.removeLocked(g, err)
 		t.wakeReadersLocked(g)
 	}
-	t.settleFeedsLocked()
+	t.feeds.settle()
 }
 
 // Err returns why the group ended early, or nil.
@@ -195,7 +203,7 @@ func (w *GroupWriter) Err() error {
 func (g *Group) joinLocked(f *feed) {
 	g.writers = append(g.writers, f)
 	f.open++
-	delete(g.track.broken, g)
+	delete(g.track.feeds.broken, g)
 }
 
 func (g *Group) leaveLocked(f *feed) {
@@ -208,8 +216,8 @@ func (g *Group) leaveLocked(f *feed) {
 	if len(g.writers) > 0 {
 		return
 	}
-	if g.track.broken == nil {
-		g.track.broken = make(map[*Group]time.Time)
+	if g.track.feeds.broken == nil {
+		g.track.feeds.broken = make(map[*Group]time.Time)
 	}
-	g.track.broken[g] = time.Time{}
+	g.track.feeds.broken[g] = time.Time{}
 }

@@ -170,7 +170,7 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample) {
 	return samples
 }
 
-// judgeLocked leaves a route that is too slow.
+// judgeLocked leaves a route that is too slow, or delivers nothing.
 func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 	f := o.monitor.flows[s.path]
 	f.bytes += s.bytes
@@ -178,7 +178,8 @@ func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
 		return nil
 	}
 	from := f.over[0]
-	if s.lag <= maxLag+2*time.Duration(from.rtt.Load()) || now.Sub(from.slowAt) < slowEvery {
+	slow := s.stalled || s.lag > maxLag+2*time.Duration(from.rtt.Load())
+	if !slow || now.Sub(from.slowAt) < slowEvery {
 		return nil
 	}
 	f.forgive = true

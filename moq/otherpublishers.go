@@ -53,24 +53,23 @@ func (b *Broadcast) moveToOther(w *TrackWriter, others []Source) (Source, *Track
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if b.err != nil || t.err != nil || t.complete || t.arrived > 0 || t.holders == 0 || len(t.feeds) != 1 || t.feeds[0] != w.feed {
+	if b.err != nil || t.err != nil || t.complete || t.arrived > 0 || t.holders == 0 || !t.feeds.sole(w.feed) {
 		return nil, nil
 	}
-	t.lacking = append(t.lacking, w.feed.source)
+	t.feeds.lacking = append(t.feeds.lacking, w.feed.source)
 	for _, source := range others {
-		if slices.Contains(t.lacking, source) {
+		if slices.Contains(t.feeds.lacking, source) {
 			continue
 		}
-		t.dropFeedsLocked(nil)
-		f := newFeed(source)
-		t.feeds, t.info, t.start = append(t.feeds, f), nil, origins{}
-		return source, &TrackWriter{t, f}
+		t.feeds.keepOnly(nil)
+		t.info, t.start = nil, origins{}
+		return source, t.feeds.open(source, feedActive)
 	}
 	return nil, nil
 }
 
 // fromOtherLocked reports whether the track comes from another publisher than its broadcast.
-func (t *Track) fromOtherLocked() bool { return len(t.lacking) > 0 }
+func (t *Track) fromOtherLocked() bool { return len(t.feeds.lacking) > 0 }
 
 // HasStandby reports whether the track comes from its publisher directly, and another publisher is
 // ready to take over its broadcast.

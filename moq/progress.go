@@ -7,6 +7,7 @@ type progress struct {
 	bytes    uint64
 	advanced bool          // readers that keep the order of frames got further
 	lag      time.Duration // see meter.take
+	stalled  bool          // a new route does not deliver what the old one does
 }
 
 const (
@@ -51,7 +52,16 @@ func (m *meter) take(elapsed time.Duration, reached, timescale uint64) (lag time
 
 // sample returns the progress of the tracks that have readers: the sum of bytes, and the largest
 // lag. elapsed is the time since the last call. With forgive the lag starts from 0.
-func (b *Broadcast) sample(elapsed time.Duration, forgive bool) (p progress) {
+func (b *Broadcast) sample(elapsed time.Duration, forgive bool) progress {
+	p, stranded := b.sampleTracks(elapsed, forgive)
+	for _, t := range stranded {
+		b.retry(t, nil)
+	}
+	return p
+}
+
+// sampleTracks also returns the tracks that are to be requested again.
+func (b *Broadcast) sampleTracks(elapsed time.Duration, forgive bool) (p progress, stranded []*Track) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, t := range b.tracks {
@@ -60,10 +70,14 @@ func (b *Broadcast) sample(elapsed time.Duration, forgive bool) (p progress) {
 			t.meter.lag = 0
 		}
 		one := t.sampleLocked(elapsed)
+		stalled := t.feeds.advance(elapsed, one.bytes > 0) && !t.IsReplay()
+		if t.feeds.retryDue(elapsed) {
+			stranded = append(stranded, t)
+		}
 		t.mu.Unlock()
-		p = progress{p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag)}
+		p = progress{p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag), p.stalled || stalled}
 	}
-	return p
+	return p, stranded
 }
 
 func (t *Track) sampleLocked(elapsed time.Duration) progress {
@@ -89,8 +103,10 @@ func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
 		return 0, false
 	}
 	open := 0
-	for _, f := range t.feeds {
-		open += f.open
+	for _, f := range t.feeds.in[:feedSecond] {
+		if f != nil {
+			open += f.open
+		}
 	}
 	for i := len(t.framed) - 1; i >= 0 && open > 0; i-- {
 		if older := t.framed[i]; len(older.writers) > 0 {

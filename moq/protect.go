@@ -71,3 +71,22 @@ func (o *Origin) secondLocked(path string, n *name, again bool) {
 	}
 	n.second = second
 }
+
+// protect sets the second source, which can be nil, and gives all tracks in use a second feed from it. Whichever
+// feed delivers a frame first adds it to the group. protect can be called again to replace feeds that have failed.
+func (b *Broadcast) protect(second Source) {
+	b.mu.Lock()
+	b.second = second
+	var opened []*TrackWriter
+	for _, t := range b.tracks {
+		t.mu.Lock()
+		if w := t.feeds.protect(second); w != nil {
+			opened = append(opened, w)
+		}
+		t.mu.Unlock()
+	}
+	b.mu.Unlock()
+	for _, w := range opened {
+		second.Open(w)
+	}
+}

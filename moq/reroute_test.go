@@ -301,7 +301,7 @@ func TestRoutesOnTrial(t *testing.T) {
 	}
 }
 
-// TestMovedAgain: after several changes in quick succession only the last two routes are in use.
+// TestMovedAgain: after several changes in quick succession only the route that delivers and the last one are in use.
 func TestMovedAgain(t *testing.T) {
 	m := newMover(t)
 	s := m.subscribe()
@@ -309,9 +309,9 @@ func TestMovedAgain(t *testing.T) {
 	for range 5 {
 		m.move()
 	}
-	for n := range 4 {
-		if d, _ := m.feed(n).Demand(); d.Subscribers != 0 {
-			t.Errorf("route %d is still asked", n)
+	for n := range 6 {
+		if want := n == 0 || n == 5; m.wanted(n) != want {
+			t.Errorf("route %d is asked: %v, want %v", n, m.wanted(n), want)
 		}
 	}
 	g := m.group(5, 1)

@@ -127,7 +127,7 @@ func (w *TrackWriter) AwaitStart(named bool) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.groups) == 0 && w.feed != t.twin {
+	if len(t.groups) == 0 && w.feed.state != feedSecond {
 		t.start = origins{due: true, known: !named}
 	}
 }
@@ -137,7 +137,7 @@ func (w *TrackWriter) SetStart(sequence uint64) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.feeds) > 0 && t.feeds[len(t.feeds)-1] == w.feed || w.feed == t.twin && t.start.due {
+	if w.feed == t.feeds.newest() || w.feed.state == feedSecond && t.start.due {
 		t.start.due, t.start.known, t.start.named = false, true, Limit{Set: true, V: sequence}
 		t.notifyLocked()
 	}

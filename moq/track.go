@@ -6,7 +6,6 @@ import (
 	"sort"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/moqmesh/moqmesh/internal/gate"
 )
@@ -34,20 +33,16 @@ type Track struct {
 	viewers   audience
 	relays    audience
 	options   map[SubscribeOptions]int // how many readers have these options
-	feeds     []*feed                  // the newest last; none after the end
-	twin      *feed                    // runs beside them while the broadcast is protected; nil: none
+	feeds     feedSet
 	meter     meter
-	broken    map[*Group]time.Time // interrupted groups without a feed, and when a newer group first arrived; zero = none has
-	stranded  bool                 // the feed that should have replaced the current one has failed
 	wanted    Demand
 	datagrams datagrams
 	changed   gate.Gate
 	fetched   map[uint64]*fetch
-	lacking   []Source // publishers that do not have the track, so another one provides it
-	feeding   int      // fetches that read a group from the feed
-	holders   int      // open subscriptions and handles
-	unread    bool     // it was opened for its info and has not been read yet; some sources already send
-	orphan    bool     // its broadcast has been removed, so nothing is kept
+	feeding   int  // fetches that read a group from the feed
+	holders   int  // open subscriptions and handles
+	unread    bool // it was opened for its info and has not been read yet; some sources already send
+	orphan    bool // its broadcast has been removed, so nothing is kept
 }
 
 // TrackKey identifies a track in a broadcast.
@@ -58,9 +53,10 @@ type TrackKey struct {
 }
 
 func newTrack(key TrackKey, b *Broadcast, s Source) (*Track, *TrackWriter) {
-	t := &Track{key: key, b: b, cache: b.cache, feeds: []*feed{newFeed(s)}, options: make(map[SubscribeOptions]int)}
+	t := &Track{key: key, b: b, cache: b.cache, options: make(map[SubscribeOptions]int)}
 	t.published.Store(&emptyTrack)
-	return t, &TrackWriter{t, t.feeds[0]}
+	t.feeds.t = t
+	return t, t.feeds.open(s, feedActive)
 }
 
 // Key identifies the track in its broadcast.
@@ -69,8 +65,16 @@ func (t *Track) Key() TrackKey { return t.key }
 // IsReplay is [Broadcast.IsReplay] of its broadcast.
 func (t *Track) IsReplay() bool { return t.b.IsReplay() }
 
-// Info waits until the publisher has described the track.
+// Info waits until the publisher has described the track. Meanwhile the broadcast counts as carried, so that a relay
+// probes its route and leaves a dead one.
 func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
+	t.mu.Lock()
+	waits := t.info == nil && t.err == nil
+	t.mu.Unlock()
+	if waits {
+		t.b.carried.add(1, false)
+		defer t.b.carried.add(-1, false)
+	}
 	err := t.wait(ctx, func() bool { return t.info != nil || t.err != nil })
 	if err != nil {
 		return TrackInfo{}, err
@@ -130,7 +134,7 @@ func (t *Track) groupChanged(g *Group, gather bool) (deferred bool) {
 	t.frameLocked(g)
 	t.cache.charge(g, g.memoryLocked())
 	t.expireLocked()
-	t.abandonLocked()
+	t.feeds.abandon()
 	if deferred = gather && !g.backfill && t.viewers.size > fewViewers && g.snapshot().whole == whole; deferred {
 		t.relays.wake(t.cache.spawn)
 	} else {
@@ -192,7 +196,7 @@ func (t *Track) removeLocked(g *Group, err error) {
 		f.open--
 	}
 	g.writers = nil
-	delete(t.broken, g)
+	delete(t.feeds.broken, g)
 	g.endLocked(err)
 	t.cache.release(g)
 }
@@ -258,7 +262,7 @@ func (t *Track) closeLocked(err error) {
 	for _, f := range t.fetched {
 		t.removeLocked(f.g, err)
 	}
-	t.dropFeedsLocked(nil)
+	t.feeds.keepOnly(nil)
 	t.notifyLocked()
 }
 

@@ -1,0 +1,185 @@
+package moq
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+)
+
+var millis = TrackInfo{MaxAge: time.Minute, Timescale: 1000}
+
+func (m *mover) describe(n int, info TrackInfo) {
+	m.t.Helper()
+	if err := m.feed(n).SetInfo(info); err != nil {
+		m.t.Fatalf("route %d describes the track: %v", n, err)
+	}
+}
+
+// pass samples the broadcast for a time, and reports whether its new route was found to stall.
+func (m *mover) pass(d time.Duration, each func()) (stalled bool) {
+	for range d / sampleEvery {
+		each()
+		stalled = m.b.sample(sampleEvery, false).stalled || stalled
+	}
+	return stalled
+}
+
+// withCatalog returns a track with one finished group whose route has just changed.
+func withCatalog(t *testing.T) *mover {
+	m := newMover(t)
+	m.subscribe()
+	if err := m.feed(0).WriteGroup(3, Frame{Payload: []byte("{}")}); err != nil {
+		t.Fatal(err)
+	}
+	m.pass(sampleEvery, func() {})
+	m.move()
+	m.describe(1, millis)
+	if !m.wanted(0) {
+		t.Fatal("the old route is let go before the new one has delivered")
+	}
+	return m
+}
+
+func TestQuietTrackMoves(t *testing.T) {
+	m := withCatalog(t)
+	if d, _ := m.feed(1).Demand(); d.Start != (Start{Kind: StartAt, Group: 3}) {
+		t.Errorf("the new route is asked from %+v, want the newest group", d.Start)
+	}
+	if _, err := m.feed(1).Group(3); !errors.Is(err, ErrDuplicate) || m.wanted(0) {
+		t.Errorf("after the group has come again (%v), the old route is asked: %v", err, m.wanted(0))
+	}
+}
+
+func TestQuietTrackMovesWithoutItsGroup(t *testing.T) {
+	m := withCatalog(t)
+	if stalled := m.pass(joinTimeout, func() {}); stalled || m.wanted(0) {
+		t.Errorf("stalled: %v, the old route is asked: %v; want neither", stalled, m.wanted(0))
+	}
+}
+
+func TestEmptyTrackMoves(t *testing.T) {
+	m := newMover(t)
+	m.subscribe()
+	m.move()
+	m.describe(1, millis)
+	if m.wanted(0) || !m.wanted(1) {
+		t.Error("want only the new route")
+	}
+}
+
+func TestOldFeedStaysUntilTheNewOneHasCaughtUp(t *testing.T) {
+	m := newMover(t)
+	m.subscribe()
+	old := m.group(0, 1)
+	write(t, old, "a", "b")
+	m.move()
+	m.describe(1, millis)
+	again := m.group(1, 1)
+	write(t, again, "a")
+	if stalled := m.pass(2*joinTimeout, func() { write(t, old, "c") }); !stalled || !m.wanted(0) {
+		t.Errorf("stalled: %v, the old route is asked: %v; want both", stalled, m.wanted(0))
+	}
+	write(t, again, "b")
+	if m.wanted(0) {
+		t.Error("the old route is kept")
+	}
+}
+
+func TestStrandedTrackIsRequestedAgain(t *testing.T) {
+	m := withCatalog(t)
+	m.pass(7*retryShortest, func() { m.feed(1).Abort(ErrUnroutable) })
+	if n := len(m.src[1].opened); n != 4 || !m.wanted(0) {
+		t.Errorf("the new route was asked %d times, want 4; the old one is asked: %v", n, m.wanted(0))
+	}
+}
+
+func TestOtherInfoOnTheNewRoute(t *testing.T) {
+	m := newMover(t)
+	s := m.subscribe()
+	m.describe(0, millis)
+	m.move()
+	m.describe(1, TrackInfo{MaxAge: time.Second, Priority: 7, Timescale: 1000})
+	m.move()
+	if err := m.feed(2).SetInfo(TrackInfo{Timescale: 90000}); !errors.Is(err, ErrMalformed) {
+		t.Errorf("another timescale: %v, want ErrMalformed", err)
+	}
+	if _, _, _, err := s.End(); !errors.Is(err, ErrUnroutable) {
+		t.Errorf("the track ended with %v, want ErrUnroutable", err)
+	}
+	m.subscribe()
+	m.describe(2, TrackInfo{Timescale: 90000})
+}
+
+// violation returns which of the invariants of feedSet does not hold, or "".
+func (s *feedSet) violation() string {
+	for state, f := range s.in {
+		if f == nil {
+			continue
+		}
+		writes := slices.DeleteFunc(slices.Clone(s.t.groups), func(g *Group) bool { return !slices.Contains(g.writers, f) })
+		twice := func(o *feed) bool { return o != f && o.live() && o.source == f.source }
+		switch {
+		case f.state != feedState(state):
+			return "a feed is listed under another state"
+		case s.in[feedActive] == nil:
+			return "no feed is active"
+		case f.live() && slices.ContainsFunc(s.in[:], twice):
+			return "two live feeds have one source"
+		case f.open != len(writes):
+			return fmt.Sprintf("a feed counts %d groups and writes %d", f.open, len(writes))
+		}
+	}
+	for _, g := range s.t.groups {
+		_, broken := s.broken[g]
+		switch {
+		case slices.ContainsFunc(g.writers, func(f *feed) bool { return f.state == feedEnded }):
+			return "an ended feed writes a group"
+		case broken != (!g.finished && len(g.writers) == 0):
+			return fmt.Sprintf("group %d with %d writers is broken: %v", g.Sequence, len(g.writers), broken)
+		}
+	}
+	return ""
+}
+
+func TestFeedInvariants(t *testing.T) {
+	for seed := range uint64(2000) {
+		rng := rand.New(rand.NewPCG(seed, 0))
+		m := newMover(t)
+		m.src = append(m.src, &fakeSource{}, &fakeSource{})
+		s := m.subscribe()
+		groups := []*GroupWriter{m.group(0, 0)}
+		for step := range uint64(80) {
+			source, g := m.src[rng.IntN(3)], groups[max(0, len(groups)-1-rng.IntN(3))]
+			w := m.feed(0)
+			if n := len(source.opened); n > 0 {
+				w = source.opened[max(0, n-1-rng.IntN(2))]
+			}
+			begin := func() {
+				if g, err := w.Group(step/8 + rng.Uint64N(2)); err == nil {
+					g.Arrives(moved.Add(time.Duration(step) * sampleEvery))
+					groups = append(groups, g)
+				}
+			}
+			events := []func(){ // any of them may be refused
+				begin, begin,
+				func() { m.b.reroute(source, moved) },
+				func() { m.b.protect([]Source{source, nil}[rng.IntN(2)]) },
+				func() { m.b.sample(time.Second, false) },
+				func() { _ = w.SetInfo(millis) },
+				func() { w.Lose(ErrClosed) },
+				func() { _ = g.WriteFrame(Frame{Timestamp: 100 * step, Payload: []byte("x")}) },
+				func() { _ = g.Close() },
+				func() { g.Lose(ErrClosed) },
+				func() { s.Close(); s = m.subscribe() },
+			}
+			event := rng.IntN(len(events))
+			events[event]()
+			if wrong := s.t.feeds.violation(); wrong != "" {
+				t.Fatalf("seed %d, step %d, event %d: %s", seed, step, event, wrong)
+			}
+		}
+	}
+}
