@@ -146,7 +146,7 @@ func (r *Relay) joinCluster(s *sessions.Session, e session.Engine, g auth.Grant,
 	}
 	leave, err = r.cluster.Join(cluster.Inbound{
 		Conn: s.ID, Remote: s.From(), Proto: e.Protocol(), Setup: setup,
-		Since: s.Started, Stats: s.Conn.Stats,
+		Since: s.Started, Stats: s.Conn.Stats, SetLinkCost: e.SetLinkCost,
 	})
 	if err != nil {
 		e.Close(session.CodeUnauthorized, errSameID.Error())
