@@ -155,7 +155,7 @@ func toggle(t *testing.T, times int, pause time.Duration) (counts []uint64) {
 // between them or not.
 func TestTogglesInARing(t *testing.T) {
 	testtool.SlowWithRace(t)
-	const perToggle = 4 // each end of a link announces and withdraws at most once
+	const perToggle = 5 // each end of a link announces and withdraws at most once, and one route can become a fallback
 	for _, pause := range []time.Duration{latency / 4, 3 * latency, 10 * latency} {
 		t.Run(pause.String(), func(t *testing.T) {
 			few, many := toggle(t, 100, pause), toggle(t, 1000, pause)

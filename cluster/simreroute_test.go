@@ -79,7 +79,7 @@ func TestRerouteAfterCrash(t *testing.T) {
 		via(t, got, "c")
 		m.Relay("b").Restart(0)
 		time.Sleep(30 * time.Second)
-		via(t, got, "c") // which carries the broadcast: one more viewer costs nothing there
+		via(t, got, "b")
 		unharmed(t, got, p)
 		within(t, got, p, idle)
 	})

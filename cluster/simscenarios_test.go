@@ -107,19 +107,19 @@ func TestStandby(t *testing.T) {
 	})
 }
 
-// A standby that is watched is paid for: relays on the way to it stay there, though a live publisher is as near.
-func TestWatchedStandbyStays(t *testing.T) {
+// A standby that works announces cost 0, but a cheaper publisher gets its viewers all the same.
+func TestWatchedStandbyYields(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c")
-		standby := m.PublishAs("c", cam, simmesh.Publishing{Cost: 1000})
+		m.PublishAs("c", cam, simmesh.Publishing{Cost: 1000})
 		got := m.Subscribe("b", cam)
 		time.Sleep(3 * time.Second)
+		via(t, got, "c")
 		live := m.Publish("a", cam)
 		time.Sleep(time.Minute)
-		via(t, got, "c")
-		unharmed(t, got, standby)
-		if tally := got.Tally(live); tally.Whole > 0 {
-			t.Errorf("of the live publisher the viewer got %+v", tally)
+		via(t, got, "a")
+		if tally := got.Tally(live); tally.First != 0 || tally.Whole == 0 || len(tally.Missing) > 0 || tally.Resets != 1 {
+			t.Errorf("of the live publisher the viewer got %+v, want everything after one reset", tally)
 		}
 	})
 }

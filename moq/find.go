@@ -23,11 +23,13 @@ type Reader struct {
 	Allow func(path string) bool
 	// Upstream: it gets only what is published here, and nothing that other relays forward.
 	Upstream bool
+	// Metrics: the routes that it is told have them, see [route.Metrics].
+	Metrics bool
 }
 
 // route is the reader in the table's words.
 func (r Reader) route() route.Reader {
-	return route.Reader{ID: r.ID, MaxHops: r.MaxHops, Upstream: r.Upstream}
+	return route.Reader{ID: r.ID, MaxHops: r.MaxHops, Upstream: r.Upstream, Metrics: r.Metrics}
 }
 
 // Find returns the broadcast for a request: that of the deepest announced path that is path or one

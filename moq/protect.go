@@ -55,6 +55,7 @@ func (o *Origin) reportCarryLocked(path string) []route.Change {
 		o.protected[path] = struct{}{}
 	}
 	changes := append(o.table.Protect(o.now, path, protect, protect && viewed), o.table.Carry(o.now, path, carried)...)
+	changes = append(changes, o.table.View(o.now, path, viewed)...)
 	o.monitorLocked(path, o.names[path])
 	return changes
 }

@@ -201,7 +201,7 @@ func (w *Watcher) reportLocked(path string) (ev Event, ok bool) {
 
 // alike says whether two routes look the same to a reader.
 func alike(a, b route.Choice) bool {
-	return a.Warm == b.Warm && a.Cold == b.Cold && slices.Equal(a.Hops, b.Hops)
+	return a.Warm == b.Warm && a.Cold == b.Cold && slices.Equal(a.Hops, b.Hops) && a.Metrics.Equal(b.Metrics)
 }
 
 // continues says whether a subscription may go on over the new route: it leads to the

@@ -84,6 +84,7 @@ func (r *relay) publish(standby bool) *session {
 func (r *relay) watch(stream int, on bool) {
 	r.streams[stream].viewers = on
 	r.carry(stream)
+	r.note(r.table.View(r.mesh.now, r.mesh.streams[stream].Name, on))
 }
 
 func (r *relay) carry(stream int) {
@@ -143,13 +144,15 @@ func (s *session) announce(stream int) {
 		return
 	}
 	r, told := s.relay, s.told[stream]
-	c, ok := r.table.Offer(r.mesh.streams[stream].Name, route.Reader{ID: s.far.relay.hop, Upstream: s.upstream})
+	reader := route.Reader{ID: s.far.relay.hop, Upstream: s.upstream, Metrics: true}
+	c, ok := r.table.Offer(r.mesh.streams[stream].Name, reader)
 	switch ok = ok && !r.mesh.stale(c.Hops); {
 	case !ok && told != nil:
 		s.told[stream] = nil
 		s.send(message{stream: stream})
-	case ok && (told == nil || told.Warm != c.Warm || told.Cold != c.Cold || !slices.Equal(told.Hops[:len(told.Hops)-1], c.Hops)):
-		s.told[stream] = &route.Route{Hops: append(slices.Clip(c.Hops), r.hop), Warm: c.Warm, Cold: c.Cold}
+	case ok && (told == nil || told.Warm != c.Warm || told.Cold != c.Cold || !told.Metrics.Equal(c.Metrics) ||
+		!slices.Equal(told.Hops[:len(told.Hops)-1], c.Hops)):
+		s.told[stream] = &route.Route{Hops: append(slices.Clip(c.Hops), r.hop), Warm: c.Warm, Cold: c.Cold, Metrics: c.Metrics}
 		s.send(message{stream: stream, on: true, route: *s.told[stream]})
 	}
 }

@@ -45,7 +45,7 @@ func (e *entry) causeToLeave(p Peer) Cause {
 		return CauseDown
 	case e.avoided(r, unanswered):
 		return CauseUnanswered
-	case r.link.Leaving:
+	case r.leaving():
 		return CauseLeaving
 	case r.trouble() == troubleSuspect:
 		return CauseSuspect
@@ -53,7 +53,7 @@ func (e *entry) causeToLeave(p Peer) Cause {
 		return CauseFull
 	case e.avoided(r, tooSlow):
 		return CauseSlow
-	case e.presence(r) == downstream:
+	case r.presence == downstream:
 		return CauseLoop
 	}
 	return CauseBetter

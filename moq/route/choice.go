@@ -9,6 +9,8 @@ type Route struct {
 	// Warm is the price of one more subscription, Cold the price if nothing is cached anywhere.
 	// Neither includes our own link price. Values above MaxCost count as MaxCost.
 	Warm, Cold uint64
+	// Metrics is nil if the peer sends none. Otherwise Cold counts even on a link with one price. The table copies it.
+	Metrics *Metrics
 }
 
 // Reader is a peer that is told routes, or served.
@@ -21,6 +23,8 @@ type Reader struct {
 	MaxHops int
 	// Upstream: it gets only what is published at this relay, and nothing that other relays forward.
 	Upstream bool
+	// Metrics: offers to it have them.
+	Metrics bool
 }
 
 // Choice is a chosen route.
@@ -36,6 +40,8 @@ type Choice struct {
 	Lingering bool
 	// Reason is the rule that decided.
 	Reason Reason
+	// Metrics is set in offers to readers that take them.
+	Metrics *Metrics
 }
 
 // Publisher identifies the content: a subscription can move between routes with the same publisher
@@ -58,27 +64,28 @@ type Change struct {
 // Reason is the rule that decided between two routes.
 type Reason uint8
 
-// Rules in the order in which they apply, then those that delay a better route.
+// The rules.
 const (
-	Only       Reason = iota // there is no other route
-	Present                  // the other peer has gone or is leaving
-	Identified               // the other hop list contains an unknown hop
-	Cheaper                  // lower warm cost, or equal and lower cold cost
-	Here                     // published in this process
-	Shorter                  // fewer hops
-	Tie                      // lower hash of name and hop list
-	Newest                   // announced last
-	Guarded                  // the better route depends on others' subscriptions, and using it could create a loop
-	Dwelling                 // the better route has to wait until the last change has settled
-	Held                     // readers are told the previous route for a moment
-	Instead                  // the serving route cannot be used by this reader
-	Unusable                 // it cannot serve, see its state
+	Only           Reason = iota // there is no other route
+	Present                      // the other peer has gone or is leaving
+	Identified                   // the other hop list contains an unknown hop
+	Cheaper                      // lower marginal cost, or equal and lower cold cost
+	Here                         // published in this process
+	Shorter                      // fewer hops
+	Tie                          // lower hash of name and hop list
+	Newest                       // announced last
+	Guarded                      // the other route's discount does not count, since its neighbour is not lower than we are
+	Dwelling                     // the better route has to wait until the last change has settled
+	Held                         // readers are told the previous route for a moment
+	Instead                      // the serving route cannot be used by this reader
+	Unusable                     // it cannot serve, see its state
+	PublisherPrice               // its publisher has the lower price, or is the standby that works
 )
 
 var reasons = [...]string{
 	Only: "only", Present: "present", Identified: "identified", Cheaper: "cheaper", Here: "local",
 	Shorter: "shorter", Tie: "tie", Newest: "newest", Guarded: "guarded", Dwelling: "dwelling", Held: "held",
-	Instead: "instead", Unusable: "unusable",
+	Instead: "instead", Unusable: "unusable", PublisherPrice: "publisher",
 }
 
 // String is the word shown to operators.

@@ -4,7 +4,7 @@
 //
 // Start from [Table]. Sessions report what their peers announce ([Table.Learn],
 // [Table.Withdraw], [Table.Lose]), what they know about the connection ([Table.SetLink])
-// and who pulls what ([Table.Carry], [Table.Feed]). The table answers where to pull from
+// and who pulls what ([Table.Carry], [Table.View], [Table.Feed]). The table answers where to pull from
 // ([Table.Serving]), what to announce to a reader ([Table.Offer]), whether one can be served
 // ([Table.Usable], [Table.Source]), and why ([Table.Explain]). Each call returns the
 // names for which an answer may have changed.
@@ -19,63 +19,37 @@
 // A hop list that contains our own id, or one id twice, is a loop. Loops and lists longer than
 // Config.MaxHops are refused: the peer then has no route.
 //
-// # Order
+// Our relays also exchange [Metrics].
 //
-// The first of these rules that distinguishes two routes decides. All relays use the same rules,
-// so that they agree.
+// # Rules
 //
-//   - present: the connection is up; then the route is suspect or slow; then the peer is leaving;
-//     then the route is down; then the peer does not answer requests; then the route leads through
-//     a peer that pulls from us; then the connection is lost
-//   - identified: all hops are known
-//   - cheaper: the lower warm price, then the lower cold one
-//   - local: published in this process
-//   - shorter: fewer hops
-//   - tie: the lower hash of name and hop list, among routes forwarded by relays
-//   - newest: the later announcement
+// Only the routes that are most likely to deliver take part: the connection is up; then the route is suspect or slow;
+// then a relay on it is leaving; then it is down; then the peer does not answer requests; then it leads through a peer
+// whose source we are; then the connection is lost. Among equals, a list of known hops comes first. After that:
 //
-// # Discounts
+//  1. Choose the publisher by its own price. Of standbys with one price, take the one that works (feasible.go).
+//  2. Our height is the cheapest cold cost to that publisher, then a hash (height.go).
+//  3. Pull only from a lower neighbour (feasible.go).
+//  4. Among those, take the lowest marginal cost, without our own share in a discount (marginal.go). Ties go to the
+//     lower cold cost, this process, fewer hops, the lower hash and the later announcement (order.go).
+//  5. A second route is one that its neighbour uses anyway (protect.go).
 //
-// A relay that has a subscription, or had one within 5s, already pays for the data. It offers its
-// serving route at warm 0, so that others pull from it and only one copy crosses an expensive
-// link. While it carries a name, it leaves a working source only
+// docs/routing-rules.md says why routes then come to rest and form no loop, what applies without metrics, and what
+// each damper is for. property_test.go checks that on random meshes.
 //
-//   - for a discounted route if the relay that announces it pays less, cold, than our best
-//     alternative costs, or the same if that relay ranks below us by hash. With protocols that
-//     carry one price, where 0 means discounted, all relays of the list have to rank below us.
-//     Other routes are guarded, but never those of the publisher itself
-//   - 2s after the last such change; twice as long for a return to a source left within 2min, up
-//     to 1min. Until then the table is dwelling. Sources left within 2s do not count, because
-//     relays that start to pull at the same time need a moment to settle
-//
-// The guard is needed because discounts do not add up. If a price is the sum of its links, a mesh
-// settles without loops. But two relays that carry the same broadcast see each other at 0, and
-// both would leave their sources for the other. The cold price is still a sum and works like a
-// height: we follow a discount only downhill, so a loop would have to lead downhill all the way
-// round.
-//
-// A lost source is replaced immediately, if possible by one that is not guarded.
-//
-// Relays by others follow every discount, and ours could keep them moving in a circle. So a name
-// whose route changes 20 times without a minute of calm loses its discount for a minute.
+// A relay that has a subscription, or had one within 5s, offers its serving route at warm 0. Whether that discount
+// counts is decided by the relay that chooses.
 //
 // # Fallbacks
 //
-// The peer that we pull a name from is offered our best alternative, at its real price and
-// without delay, and is never served from the serving route. An offer is not where our data comes
-// from, and hop lists do not show the difference. Suppose A pulls from B, B loses its source and
-// takes A's fallback, and A is offered B's fallback: both lists look valid, but no data flows.
-// What a relay does know is who pulls from it (see Feed). Routes through such a peer are used
-// last, and a source that becomes one is left immediately.
-//
-// property_test.go checks this with random meshes, cuts, restarts and price changes. Without Feed
-// 1 mesh in 25 had a loop for longer than a second, some for minutes; with it 1 in 20,000 did, for
-// 1.1s. All settled. If half of the relays follow every discount and give none, 3 in 20,000 were
-// still changing after two minutes.
+// The peer that we pull a name from is offered our best alternative, at its real price and without delay, and is never
+// served from the serving route. Suppose A pulls from B, B loses its source and takes A's fallback, and A is offered B's
+// fallback: both hop lists look valid, but no data flows. So routes through a peer that pulls from us (see Feed) are
+// used last, unless its metrics say that it has moved to the route that it offers.
 //
 // # Readers
 //
-// New names, ends and lower prices are announced immediately. Another hop list or a higher price
+// New names, ends, other publishers and lower prices are announced immediately. Another hop list or a higher price
 // is announced after 300ms, and what comes and goes in between is not announced at all. A hop list
 // that is also more expensive takes 20ms, so that the end of a broadcast spreads quickly. Clients
 // are told another route to the same publisher after 2s, unless it is cheaper, because relays try
@@ -96,7 +70,8 @@
 // is used only if there is no other, then for twice as long each time that it fails again, up to
 // 1h. An answer ends this, and so does the same time without a failure.
 //
-// A route that delivers too slowly ([Table.TooSlow]) is avoided for the same times.
+// A route that delivers too slowly ([Table.TooSlow]) is avoided for the same times, unless the others
+// are no faster.
 //
 // # Failover
 //
@@ -111,8 +86,8 @@
 // # Limits
 //
 // A table does not limit the number of routes: a session limits the announcements of its peer,
-// and each takes about 100 bytes here. Everything else that is remembered for a name is limited
-// (64 withdrawals, 8 sources, 16 silent neighbours) and expires. A call takes time proportional to
+// and each takes about 110 bytes here. Everything else that is remembered for a name is limited
+// (64 withdrawals, 16 silent neighbours) and expires. A call takes time proportional to
 // the routes of the name, or to the names of the connection; a change of health, to the carried names.
 // Config.Batch spreads that over several calls.
 package route

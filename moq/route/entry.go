@@ -7,6 +7,8 @@ type entry struct {
 	name        string
 	routes      []received // one for each peer
 	serving     source     // the source that we pull from
+	lowest      *link      // of the route that we have our height from; valid while one serves
+	byWarm      bool       // a feasible route lacks metrics, so all are compared by their warm costs
 	why         Reason     // why that one
 	shown       view       // what readers are told
 	skipped     []source   // sources that have served since, but no longer do; empty if readers are up to date
@@ -14,8 +16,9 @@ type entry struct {
 	former      *former    // what clients are still told; nil: the same as others
 	waiting     instant    // when a better route can take over
 	carry       carry
+	viewed      carry   // the same for viewers at this relay
 	downstream  []*link // peers that pull the name from us
-	moves       *moves  // nil: none
+	dwell       dwell
 	holdDown    holdDown
 	flaps       flaps
 	withdrawals []withdrawal
@@ -25,9 +28,8 @@ type entry struct {
 	listed      bool  // it is in Table.carried
 	queued      bool  // it is in Table.backlog
 
-	protect, viewers bool  // see Protect
-	second           *link // of the route that is pulled besides the serving one; nil: none
-	losses           losses
+	protect, viewers bool    // see Protect
+	second           *link   // of the route that is pulled besides the serving one; nil: none
 	rate             uint64  // bit/s; 0 = unknown
 	booked           []*link // links with a capacity that have admitted it
 
@@ -41,6 +43,7 @@ type source struct {
 	neighbour neighbour
 	chain     *chain // nil: no route serves
 	cold      uint64
+	shared    uint64 // see received.shared
 }
 
 // equal reports whether both pull the same from the same peer.
@@ -49,7 +52,12 @@ func (s source) equal(o source) bool { return s.peer == o.peer && same(s.chain, 
 // serve makes a route the source.
 func (e *entry) serve(r *received) {
 	_, cold := r.cost()
-	e.serving = source{r.link.peer, r.neighbour(), r.chain, cold}
+	e.serving = source{r.link.peer, r.neighbour(), r.chain, cold, r.shared()}
+}
+
+// serves reports whether a route is the source.
+func (e *entry) serves(r *received) bool {
+	return e.serving.chain != nil && e.serving.peer == r.link.peer
 }
 
 // from returns the route of a peer, or nil. It is valid until routes changes.
@@ -113,7 +121,7 @@ func (e *entry) deadline() instant {
 	due = sooner(due, e.former.wait())
 	due = sooner(due, e.carry.grace)
 	due = sooner(due, e.holdDown.until)
-	due = sooner(due, e.losses.forget)
+	due = sooner(due, e.viewed.grace)
 	if e.flaps.damped() {
 		due = sooner(due, e.flaps.ends())
 	}

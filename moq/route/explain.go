@@ -114,7 +114,7 @@ func (t *Table) rule(e *entry, r, current *received) Reason {
 	case r == current:
 		return e.why
 	}
-	return t.between(e, current, r)
+	return e.between(current, r)
 }
 
 // candidate describes the route for operators.

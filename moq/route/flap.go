@@ -1,6 +1,9 @@
 package route
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// flapMemory is how long a route has to stay unchanged until its earlier changes are forgotten.
@@ -13,7 +16,7 @@ const (
 //
 // Relays by others follow every discount, and ours can make them move in circles. Without discounts
 // prices are plain sums, with which a mesh always settles. So a name that does not settle loses its
-// discount until it does.
+// discount until it does. Where all routes have metrics, nothing is counted.
 type flaps struct {
 	changes int
 	last    instant // 0 = there was none
@@ -37,3 +40,8 @@ func (u *flaps) ends() instant {
 
 // damped reports whether the name is announced at its real price.
 func (u *flaps) damped() bool { return u.changes >= maxFlaps }
+
+// mixed reports whether a route of the name has crossed a link without metrics.
+func (e *entry) mixed() bool {
+	return slices.ContainsFunc(e.routes, func(r received) bool { return r.metrics().Partial })
+}

@@ -85,7 +85,15 @@ func (h *harness) call(op [4]byte) {
 
 func (h *harness) route(op [4]byte, i int) Route {
 	hops := []uint64{uint64(op[2] & 3), uint64(op[2] >> 2 & 3), uint64(op[2] >> 4 & 7), uint64(i + 1)}
-	return Route{Hops: hops[op[2]>>7*2:], Warm: uint64(op[3] & 3), Cold: uint64(op[3] >> 2 & 3)}
+	r := Route{Hops: hops[op[2]>>7*2:], Warm: uint64(op[3] & 3), Cold: uint64(op[3] >> 2 & 3)}
+	if op[3]&0x10 != 0 {
+		r.Metrics = &Metrics{
+			Fallback: op[3]&0x20 != 0, Partial: op[3]&0x40 != 0, Working: op[3]&0x80 != 0, Price: uint64(op[0] & 1),
+			Marginal: r.Warm, Unshared: int(op[0]>>4) - 2, Height: uint64(op[1] & 7), Free: int(op[1]>>4) - 2,
+			Cheapest: hops[:op[0]%4],
+		}
+	}
+	return r
 }
 
 func (h *harness) link(op [4]byte, i int) Link {

@@ -44,6 +44,9 @@ func (t trouble) surcharge() uint64 {
 	return [...]uint64{0, SurchargeFull, SurchargeSuspect, SurchargeDown}[t]
 }
 
+// withoutSurcharges returns the prices in a cost, which operators keep below the smallest surcharge.
+func withoutSurcharges(cost uint64) uint64 { return cost % SurchargeFull }
+
 // troubleIn returns the worst trouble that a cold cost tells of. MaxCost means that a relay is
 // leaving, and it delivers until it has.
 func troubleIn(cold uint64) trouble {
@@ -60,6 +63,9 @@ func troubleIn(cold uint64) trouble {
 // trouble returns the worst trouble on the whole way, as far as the prices tell.
 func (r *received) trouble() trouble {
 	_, cold := r.offered()
+	if cold == MaxCost {
+		cold = r.metrics().Height
+	}
 	return max(r.own, troubleIn(cold))
 }
 
@@ -70,10 +76,11 @@ func (e *entry) assess() (changed bool) {
 	for i := range e.routes {
 		r := &e.routes[i]
 		k, own := r.link, noTrouble
+		r.starved = r.starved && k.Health != Healthy
 		switch {
 		case k.Health != Healthy && (e.carry.on() || r.own >= troubleSuspect):
 			own = troubleSuspect
-			if k.Health == Down {
+			if k.Health == Down || r.starved {
 				own = troubleDown
 			}
 		case !k.fits(e):
@@ -86,6 +93,24 @@ func (e *entry) assess() (changed bool) {
 	}
 	return changed
 }
+
+// Starved reports whether the media of a name has stopped, or is far behind. While it has and the link that it comes
+// over is suspect, the route counts as down, so that a standby can take over.
+func (t *Table) Starved(now time.Time, name string, on bool) []Change {
+	e := t.names[name]
+	if e == nil {
+		return nil
+	}
+	r := e.current()
+	if r == nil || r.starved == on || r.link.Health == Healthy {
+		return nil
+	}
+	r.starved = on
+	return t.review(nil, e, t.epoch.at(now), false)
+}
+
+// HasRelays reports whether any neighbour is a relay.
+func (t *Table) HasRelays() bool { return len(t.relays) > 0 }
 
 // entrySet is a set of names. The zero value is empty.
 type entrySet map[*entry]struct{}
@@ -138,7 +163,7 @@ func (e *entry) eligible(current *received, now instant) func(*received) bool {
 	case l.until == 0:
 		l.until = now.add(standbyDelay)
 	}
-	if p := e.presence(current); worst == l.least || l.until.past(now) || !e.carry.on() || p != there && p != suspect && p != down {
+	if p := current.presence; worst == l.least || l.until.past(now) || !e.carry.on() || p != there && p != suspect && p != down {
 		return anyRoute
 	}
 	e.waiting = l.until

@@ -52,25 +52,41 @@ func (t *Table) Offer(name string, r Reader) (Choice, bool) {
 		return Choice{}, false
 	case !current.serves(r):
 		return t.standby(e, r)
-	case r.Upstream && t.fits(r, current.chain.hops): // what others are still told may be a forwarded route
-		actual := e.present()
-		return actual.choice(e.why), true
-	case r.Upstream:
-		return t.standby(e, r)
+	case r.Upstream: // what others are still told may be a forwarded route
+	case r.Metrics && same(e.shown.chain, current.chain): // a height that is late misleads
 	case t.delayed(e, r):
-		return e.former.choice(Held), true
+		return e.offer(e.former.view, r, Held), true
 	case !e.shown.through(r.ID) && !e.skippedThrough(r.ID) && t.fits(r, e.shown.chain.hops):
-		return e.shown.choice(e.shownWhy()), true
-	case t.fits(r, current.chain.hops):
-		actual := e.present()
-		return actual.choice(e.why), true
+		return e.offer(e.shown, r, e.shownWhy()), true
+	}
+	if t.fits(r, current.chain.hops) {
+		return e.offer(e.present(), r, e.why), true
 	}
 	return t.standby(e, r)
 }
 
+// offer describes a view of the serving route for a reader.
+func (e *entry) offer(v view, r Reader, why Reason) Choice {
+	c := v.choice(why)
+	if !r.Metrics {
+		return c
+	}
+	c.Metrics = new(expand(v.metrics, v.cold))
+	if v.warm == 0 && e.carriesBesides(r) {
+		c.Metrics.Marginal, c.Metrics.Unshared, c.Metrics.Viewed = 0, 0, e.viewed.on()
+	}
+	return c
+}
+
 // standby returns the best other route for a reader, at its real price.
 func (t *Table) standby(e *entry, r Reader) (Choice, bool) {
-	return choice(e.best(func(c *received) bool { return c.serves(r) && t.fits(r, c.chain.hops) }))
+	best := e.best(func(c *received) bool { return c.serves(r) && t.fits(r, c.chain.hops) })
+	c, ok := choice(best)
+	if ok && r.Metrics {
+		c.Metrics = new(e.extend(best, best))
+		c.Metrics.Fallback = true
+	}
+	return c, ok
 }
 
 func choice(standby *received) (Choice, bool) {

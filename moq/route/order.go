@@ -7,23 +7,57 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// compare returns the order of preference, negative if a is better, and the rule that decided. The
-// rules are, in this order: the peer is present, all hops are known, lower warm cost, lower cold
-// cost, published in this process, fewer hops, lower hash among routes forwarded by relays, newest.
-// It is never 0 for two different routes.
-//
-// All rules but the last give the same result on every relay, so that relays agree. Except for the
-// first, they are those of the Rust relay, so that this holds in a mixed mesh, too.
+// compare returns the order of preference, negative if a is better, and the rule that decided. It is never 0 for two
+// different routes. The rules that break ties are those of the Rust relay, so that a mixed mesh agrees, too.
 func (e *entry) compare(a, b *received) (int, Reason) {
-	if c := cmp.Compare(e.presence(a), e.presence(b)); c != 0 {
+	if c := cmp.Compare(a.presence, b.presence); c != 0 {
 		return c, Present
 	}
 	if c := compareBool(a.chain.unknown, b.chain.unknown); c != 0 {
 		return c, Identified
 	}
-	if c := compareCost(a, b); c != 0 {
+	if c := cmp.Compare(a.grade, b.grade); c != 0 {
+		return c, e.gradeReason(a, b, c)
+	}
+	if c := e.compareCost(a, b); c != 0 {
 		return c, Cheaper
 	}
+	return e.breakTie(a, b)
+}
+
+// gradeReason explains the order of routes with different grades. If their announced costs lead to the same, that is
+// the simpler explanation.
+func (e *entry) gradeReason(a, b *received, order int) Reason {
+	aWarm, aCold := a.cost()
+	bWarm, bCold := b.cost()
+	announced, why := cmp.Or(cmp.Compare(aWarm, bWarm), cmp.Compare(aCold, bCold)), Cheaper
+	if announced == 0 {
+		announced, why = e.breakTie(a, b)
+	}
+	switch worse := max(a.grade, b.grade); {
+	case announced == order:
+		return why
+	case worse == uphill:
+		return Guarded
+	case worse == unfit: // see loyalty
+		return Dwelling
+	}
+	return PublisherPrice
+}
+
+// compareCost compares two routes of one grade. Only feasible ones get their discount.
+func (e *entry) compareCost(a, b *received) int {
+	if a.grade == feasible {
+		if c := cmp.Compare(e.marginal(a), e.marginal(b)); c != 0 {
+			return c
+		}
+	}
+	_, aCold := a.cost()
+	_, bCold := b.cost()
+	return cmp.Compare(aCold, bCold)
+}
+
+func (e *entry) breakTie(a, b *received) (int, Reason) {
 	if c := compareBool(!a.link.peer.IsLocal(), !b.link.peer.IsLocal()); c != 0 {
 		return c, Here
 	}
@@ -34,12 +68,6 @@ func (e *entry) compare(a, b *received) (int, Reason) {
 		return c, Tie
 	}
 	return cmp.Compare(b.arrival, a.arrival), Newest
-}
-
-func compareCost(a, b *received) int {
-	aWarm, aCold := a.cost()
-	bWarm, bCold := b.cost()
-	return cmp.Or(cmp.Compare(aWarm, bWarm), cmp.Compare(aCold, bCold))
 }
 
 func compareBool(a, b bool) int {
@@ -67,24 +95,38 @@ type presence uint8
 const (
 	there      presence = iota
 	suspect             // a link on the way is suspect, or the route was too slow
-	leaving             // the peer sent GOAWAY
+	leaving             // a relay on the way sent GOAWAY
 	down                // a link on the way does not answer
 	silent              // the peer does not answer requests for the name
-	downstream          // it leads through a peer that pulls the name from us
+	downstream          // it leads through a peer whose source we are
 	lingering           // the connection is lost
 )
 
-func (e *entry) presence(r *received) presence {
+// notePresence updates the presence of all routes.
+func (e *entry) notePresence() {
+	for i := range e.routes {
+		e.routes[i].presence = e.presenceOf(&e.routes[i])
+	}
+}
+
+// dependsOnUs reports whether a peer that pulls the name from us has no other source. One that says otherwise is only
+// finishing a hand-over, or pulling a second route.
+func (e *entry) dependsOnUs(k *link) bool {
+	r := e.from(k.peer)
+	return r == nil || !r.inUse() || r.refused != Standby
+}
+
+func (e *entry) presenceOf(r *received) presence {
 	switch {
 	case r.link.gone:
 		return lingering
-	case slices.ContainsFunc(e.downstream, func(k *link) bool { return r.through(k.ID) }):
+	case slices.ContainsFunc(e.downstream, func(k *link) bool { return r.through(k.ID) && e.dependsOnUs(k) }):
 		return downstream
 	case e.avoided(r, unanswered):
 		return silent
 	case r.trouble() == troubleDown:
 		return down
-	case r.link.Leaving:
+	case r.leaving():
 		return leaving
 	case e.trouble(r) == troubleSuspect:
 		return suspect

@@ -2,15 +2,26 @@ package route
 
 import (
 	"flag"
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 var (
-	seeds = flag.Int("route.seeds", 400, "random meshes for each property")
+	seeds = flag.Int("route.seeds", defaultSeeds(), "random meshes for each property")
 	only  = flag.Int("route.seed", -1, "the one seed to run, its story told")
 )
+
+func defaultSeeds() int {
+	if testtool.Long {
+		return 3000
+	}
+	return 400
+}
 
 // eachMesh builds a random mesh for each seed, causes failures, waits, and checks the result.
 func eachMesh(t *testing.T, k kindOfMesh, look func(t *testing.T, seed int, m *mesh)) {
@@ -37,103 +48,134 @@ func eachMesh(t *testing.T, k kindOfMesh, look func(t *testing.T, seed int, m *m
 	}
 }
 
-// TestMeshSettles: whatever happened, no data loop lasts longer than a second (one mesh in
-// thousands needs slightly longer, as a loop of seven relays takes as many delays). Ten seconds
-// later nothing changes any more, except for changes of route that wait for the last one to settle.
-func TestMeshSettles(t *testing.T) { settles(t, kindOfMesh{}) }
-
-// TestMeshSettlesWithAlarms: the same while links become suspect or down, and some stay so.
-func TestMeshSettlesWithAlarms(t *testing.T) { settles(t, kindOfMesh{alarms: true}) }
-
-// TestProtectedMeshSettles: the same while relays with viewers pull over two routes. A second route
-// that defeats itself is tried a few times, so one mesh in hundreds needs longer.
-func TestProtectedMeshSettles(t *testing.T) {
-	var long patience
-	slow := 0
-	eachMesh(t, kindOfMesh{alarms: true, protected: true}, func(t *testing.T, seed int, m *mesh) {
-		m.run(2 * time.Minute)
-		moves := m.moves
-		m.run(10 * time.Minute)
-		if m.moves > moves {
-			slow++
+// TestMeshSettles: whatever happened, no data loop lasts longer than a second, and ten seconds later nothing changes
+// any more. The mesh then pays no more than shortest paths that share nothing.
+func TestMeshSettles(t *testing.T) {
+	eachMesh(t, kindOfMesh{}, func(t *testing.T, seed int, m *mesh) {
+		m.settles(t, seed)
+		if paid, unshared := m.bill(); paid > unshared {
+			t.Errorf("seed %d: the mesh pays %d, unshared shortest paths cost %d", seed, paid, unshared)
 		}
-		m.reached(t, seed)
-		long.take(t, seed, m)
 	})
-	long.judge(t)
-	if slow > max(1, *seeds/50) {
-		t.Errorf("%d of %d meshes do not come to rest", slow, *seeds)
-	}
-	t.Logf("%d of %d meshes changed after two minutes", slow, *seeds)
 }
 
-func settles(t *testing.T, k kindOfMesh) {
-	var long patience
-	eachMesh(t, k, func(t *testing.T, seed int, m *mesh) {
-		m.run(10 * time.Second)
-		waiting := m.dwelling()
-		moves := m.moves
-		m.run(2 * time.Minute)
-		if moved := m.moves - moves; moved > 0 && !waiting {
-			t.Errorf("seed %d: %d moves long after the last event", seed, moved)
-		}
-		m.quiet(t, seed)
-		m.reached(t, seed)
-		long.take(t, seed, m)
-	})
-	long.judge(t)
+// TestMeshSettlesWithAlarms: it also settles while links become suspect or down, and some stay so.
+func TestMeshSettlesWithAlarms(t *testing.T) {
+	eachMesh(t, kindOfMesh{alarms: true}, func(t *testing.T, seed int, m *mesh) { m.settles(t, seed) })
 }
 
-// patience permits few data loops longer than a second, and none longer than two.
-type patience struct{ meshes int }
-
-func (p *patience) take(t *testing.T, seed int, m *mesh) {
-	if m.longest > time.Second {
-		p.meshes++
-		t.Logf("seed %d: data went in a circle for %v", seed, m.longest)
-	}
-	if m.longest > 2*time.Second {
-		t.Errorf("seed %d: data went in a circle for %v", seed, m.longest)
-	}
+// TestMeshSettlesWithoutMetrics: the same if half of the links carry only the two costs.
+func TestMeshSettlesWithoutMetrics(t *testing.T) {
+	eachMesh(t, kindOfMesh{bare: true}, func(t *testing.T, seed int, m *mesh) { m.settles(t, seed) })
 }
 
-func (p *patience) judge(t *testing.T) {
-	if p.meshes > *seeds/2000 {
-		t.Errorf("in %d of %d meshes data went in a circle for more than a second", p.meshes, *seeds)
-	}
-}
-
-// TestMixedMeshSettles: the same if half of the relays have the rules of the Rust relay, which do
-// not prevent loops or limit changes. A few meshes continue to change, as rarely as our relays
-// permit.
+// TestMixedMeshSettles: the same if half of the relays have the rules of the Rust relay, which do not prevent loops or
+// limit changes. They follow discounts uphill, which keeps one mesh in thousands changing.
 func TestMixedMeshSettles(t *testing.T) {
-	flapping := 0
-	var long patience
+	var restless []int
 	eachMesh(t, kindOfMesh{mixed: true}, func(t *testing.T, seed int, m *mesh) {
 		m.run(time.Minute)
 		moves := m.moves
 		m.run(2 * time.Minute)
-		if moved := m.moves - moves; moved > 0 {
-			flapping++
-			t.Logf("seed %d: %d moves in two minutes", seed, moved)
+		if m.moves > moves {
+			restless = append(restless, seed)
 		}
-		long.take(t, seed, m)
+		m.loopFree(t, seed)
 	})
-	long.judge(t)
-	if flapping > max(1, *seeds/100) {
-		t.Errorf("%d of %d meshes do not come to rest", flapping, *seeds)
+	t.Logf("seeds that do not come to rest: %v", restless)
+	if len(restless) > *seeds/1000 {
+		t.Error("want at most 1 in 1,000")
 	}
 }
 
-// dwelling reports whether a relay waits for a change of route to settle, or for the mesh to
-// settle.
-func (m *mesh) dwelling() bool {
+// TestProtectedMeshSettles: the same while relays with viewers pull over two routes.
+func TestProtectedMeshSettles(t *testing.T) {
+	var viewed, protected int
+	eachMesh(t, kindOfMesh{alarms: true, protected: true}, func(t *testing.T, seed int, m *mesh) {
+		m.settles(t, seed)
+		for _, n := range m.nodes {
+			viewed += min(n.viewers["cam"], 1)
+			if _, ok := n.table().Second("cam"); ok {
+				protected++
+			}
+		}
+	})
+	t.Logf("%d of %d relays with viewers have a second route", protected, viewed)
+	if *only < 0 && protected < viewed*2/5 {
+		t.Error("want at least 40 %")
+	}
+}
+
+// TestRoutesIgnoreHistory: when all viewers leave and return in another order, almost all meshes use the same routes.
+// In the others, several relays share a branch that none of them would leave alone.
+func TestRoutesIgnoreHistory(t *testing.T) {
+	differ := 0
+	eachMesh(t, kindOfMesh{}, func(_ *testing.T, _ int, m *mesh) {
+		m.run(time.Minute)
+		before := m.routesInUse()
+		viewed := slices.DeleteFunc(slices.Clone(m.nodes), func(n *simNode) bool { return n.viewers["cam"] == 0 })
+		for _, n := range viewed {
+			n.view("cam", -n.viewers["cam"])
+		}
+		for _, i := range m.rng.Perm(len(viewed)) {
+			m.run(10 * time.Second)
+			viewed[i].view("cam", 1)
+		}
+		m.run(time.Minute)
+		if m.routesInUse() != before {
+			differ++
+		}
+	})
+	t.Logf("%d of %d meshes use other routes", differ, *seeds)
+	if differ > *seeds/100 {
+		t.Error("want at most 1 %")
+	}
+}
+
+func (m *mesh) routesInUse() (all string) {
 	for _, n := range m.nodes {
-		if e := n.table().names["cam"]; e != nil && (e.waiting != 0 || e.flaps.damped()) {
-			return true
+		if c, ok := n.d.Serving("cam"); ok && n.carried["cam"] {
+			all += fmt.Sprintln(n.at, c.Hops)
 		}
 	}
-	return false
+	return all
+}
+
+// bill returns the prices of all that is pulled, and the sum of the shortest paths to the relays with viewers.
+func (m *mesh) bill() (paid, unshared uint64) {
+	for i, price := range m.shortest() {
+		n := m.nodes[i]
+		if price == MaxCost || !n.carried["cam"] {
+			continue
+		}
+		r := n.table().names["cam"].current()
+		paid += r.link.price()
+		if r.direct() {
+			paid += r.cold
+		}
+		if n.viewers["cam"] > 0 {
+			unshared += price
+		}
+	}
+	return paid, unshared
+}
+
+func (m *mesh) settles(t *testing.T, seed int) {
+	m.run(10 * time.Second)
+	moves := m.moves
+	m.run(2 * time.Hour)
+	if moved := m.moves - moves; moved > 0 {
+		t.Errorf("seed %d: %d moves long after the last event", seed, moved)
+	}
+	m.quiet(t, seed)
+	m.reached(t, seed)
+	m.loopFree(t, seed)
+}
+
+func (m *mesh) loopFree(t *testing.T, seed int) {
+	if m.longest > time.Second {
+		t.Errorf("seed %d: data went in a circle for %v", seed, m.longest)
+	}
 }
 
 func (n *simNode) table() *Table { return n.d.(*Table) }
@@ -183,6 +225,7 @@ func (m *mesh) connected() []bool {
 
 type kindOfMesh struct {
 	mixed bool     // half of the nodes have other rules
+	bare  bool     // half of the links carry no metrics
 	cost  CostKind // of all links
 
 	alarms, protected bool // see mesh
@@ -205,7 +248,7 @@ func randomMesh(seed uint64, k kindOfMesh) *mesh {
 		for b := range a {
 			if b == a-1 || rng.IntN(2) == 0 {
 				l := m.randomLink(b, a)
-				l.kind = k.cost
+				l.kind, l.bare = k.cost, k.bare && rng.IntN(2) == 0
 				m.links = append(m.links, l)
 			}
 		}

@@ -18,7 +18,7 @@ const (
 	NoOtherRoute                    // there is one route to this publisher
 	SharedRelay                     // all other routes share a relay with the serving one
 	RouteSuspect                    // one of the two routes is suspect or down
-	Unsettled                       // pulling the other route would disturb the mesh
+	Unsettled                       // the neighbour on the other route does not use it itself
 )
 
 // String is what operators are shown.
@@ -73,27 +73,9 @@ func (t *Table) Protection(name string) Protection {
 	return NoOtherRoute
 }
 
-// A second route can defeat itself: pulling it makes other relays move, and then it is no longer
-// disjoint. So a name that keeps losing second routes whose links are fine becomes careful, and then
-// does without, until it has lost none for lossMemory.
-const (
-	carefulAfter = 3
-	giveUpAfter  = 6
-	lossMemory   = 10 * time.Minute
-)
-
-// losses counts the second routes that changes of routes have made useless.
-type losses struct {
-	count  int
-	forget instant // 0 = there are none
-}
-
 // chooseSecond selects the second route, and reports whether it has changed.
-func (e *entry) chooseSecond(now instant) (changed bool) {
+func (e *entry) chooseSecond() (changed bool) {
 	before, current := e.second, e.current()
-	if e.losses.forget.past(now) {
-		e.losses = losses{}
-	}
 	e.second = nil
 	if !e.protect || !e.viewers || current == nil {
 		return before != nil
@@ -101,7 +83,7 @@ func (e *entry) chooseSecond(now instant) (changed bool) {
 	var best *received
 	for i := range e.routes {
 		r := &e.routes[i]
-		fit := e.usable(r) && r.joins(current) && r.disjoint(current) && (r.link == before || e.mayPull(r, current))
+		fit := e.usable(r) && r.joins(current) && r.disjoint(current) && r.usedAnyway(current)
 		if fit && (best == nil || e.compareSeconds(r, best, before) < 0) {
 			best = r
 		}
@@ -109,22 +91,18 @@ func (e *entry) chooseSecond(now instant) (changed bool) {
 	if best != nil {
 		e.second = best.link
 	}
-	if before != nil && before != e.second && before != current.link && !before.gone && before.Health == Healthy {
-		e.losses = losses{e.losses.count + 1, now.add(lossMemory)}
-	}
 	return e.second != before
 }
 
-// mayPull reports whether r can become the second route. A neighbour that pays less than it would
-// through us offers the route that it uses, so two relays with viewers can protect each other. Any
-// other may offer its fallback, and has to move there when we pull.
-func (e *entry) mayPull(r, current *received) bool {
+// usedAnyway reports whether the neighbour uses r whether or not we pull it (rule 5). Pulling its fallback would make
+// it move. Without metrics that shows in the costs: it pays less than it would through us (RFC 5286 §3.1).
+func (r *received) usedAnyway(current *received) bool {
+	if r.direct() || r.hasMetrics {
+		return r.direct() || r.inUse()
+	}
 	_, theirs := r.offered()
 	_, ours := current.cost()
-	if theirs < add(ours, r.link.price()) {
-		return e.losses.count < giveUpAfter
-	}
-	return e.losses.count < carefulAfter && e.presence(r) != downstream
+	return withoutSurcharges(theirs) < add(ours, r.link.price())
 }
 
 // compareSeconds is negative if a is the better second route. The one in use, which can be nil, is

@@ -6,19 +6,25 @@ import "slices"
 type received struct {
 	link       *link
 	chain      *chain
-	warm, cold uint64  // as received
-	arrival    uint64  // counter over the whole table: higher is newer
-	at         int32   // index in link.entries
-	refused    State   // Looped or TooLong; else Standby
-	own        trouble // of its link, for this name
+	warm, cold uint64   // as received
+	stated     *Metrics // see compact; valid if hasMetrics
+	arrival    uint64   // counter over the whole table: higher is newer
+	at         int32    // index in link.entries
+	refused    State    // Looped or TooLong; else Standby
+	own        trouble  // of its link, for this name
+	presence   presence // as of the last review
+	grade      grade    // the same
+	hasMetrics bool
+	starved    bool // see Table.Starved
 }
 
 // offered returns the price up to the neighbour, as far as the protocol tells.
 func (r *received) offered() (warm, cold uint64) {
-	switch r.link.WireCost {
-	case CostOne:
+	switch {
+	case r.hasMetrics:
+	case r.link.WireCost == CostOne:
 		return r.warm, r.warm
-	case CostNone:
+	case r.link.WireCost == CostNone:
 		n := uint64(max(r.relays(), 0))
 		return n, n
 	}
@@ -27,12 +33,24 @@ func (r *received) offered() (warm, cold uint64) {
 
 // cost returns the price including the last link.
 func (r *received) cost() (warm, cold uint64) {
-	if r.link.Leaving {
-		return MaxCost, MaxCost
-	}
 	warm, cold = r.offered()
-	price := add(r.link.price(), r.own.surcharge())
-	return add(warm, price), add(cold, price)
+	return r.addLink(warm), r.addLink(cold)
+}
+
+// addLink adds the last link to a cost up to the neighbour.
+func (r *received) addLink(cost uint64) uint64 {
+	if r.link.Leaving {
+		return MaxCost
+	}
+	return add(cost, r.linkCost())
+}
+
+func (r *received) linkCost() uint64 { return add(r.link.price(), r.own.surcharge()) }
+
+// leaving reports whether a relay on the route has sent GOAWAY, which gives it the highest cost.
+func (r *received) leaving() bool {
+	_, cold := r.offered()
+	return r.link.Leaving || cold == MaxCost && r.relays() > 0
 }
 
 // add saturates. Both values are at most MaxCost, so the sum cannot overflow.
@@ -73,4 +91,18 @@ func through(via uint64, hops []uint64, id uint64) bool {
 func (r *received) choice(why Reason) Choice {
 	warm, cold := r.cost()
 	return Choice{Peer: r.link.peer, Hops: r.chain.hops, Warm: warm, Cold: cold, Lingering: r.link.gone, Reason: why}
+}
+
+// neighbour identifies the relay behind a link by its hop id, so that a new connection to it counts
+// as the same. Without an id it is the connection.
+type neighbour struct {
+	id   uint64
+	peer Peer
+}
+
+func (r *received) neighbour() neighbour {
+	if id := r.link.ID; id != 0 {
+		return neighbour{id: id}
+	}
+	return neighbour{peer: r.link.peer}
 }

@@ -102,17 +102,7 @@ func TestCrowdComesToRest(t *testing.T) {
 func (c crowd) rests(t *testing.T, seed uint64) {
 	t.Helper()
 	m := c.build(seed)
-	m.run(10 * time.Second)
-	moves := m.moves
-	m.run(5 * time.Minute)
-	if m.moves != moves {
-		t.Errorf("seed %d: %d moves after ten seconds", seed, m.moves-moves)
-	}
-	if m.longest > time.Second {
-		t.Errorf("seed %d: data went in a circle for %v", seed, m.longest)
-	}
-	m.quiet(t, int(seed))
-	m.reached(t, int(seed))
+	m.settles(t, int(seed))
 	for _, f := range m.faults {
 		t.Errorf("seed %d: %s", seed, f)
 	}

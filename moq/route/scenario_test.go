@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -76,8 +77,8 @@ func TestChain(t *testing.T) {
 	m.nodes[2].view("cam", 1)
 	m.nodes[1].view("cam", 1)
 	m.run(5 * time.Second)
-	if m.messages != messages {
-		t.Errorf("more viewers cause %d announcements", m.messages-messages)
+	if m.messages != messages+1 { // the last relay learns that it no longer pays for the first link alone
+		t.Errorf("more viewers cause %d announcements, want 1", m.messages-messages)
 	}
 	if pulls := m.nodes[2].pulls["cam"]; len(pulls) != 1 {
 		t.Errorf("the last relay pulls from %v", pulls)
@@ -275,7 +276,7 @@ func (m *mesh) shortest() []uint64 {
 	price := make([]uint64, len(m.nodes))
 	for i, n := range m.nodes {
 		price[i] = MaxCost
-		for _, r := range n.table().names["cam"].routes {
+		for _, r := range cmp.Or(n.table().names["cam"], new(entry)).routes {
 			if !r.link.Trusted {
 				price[i] = min(price[i], r.warm)
 			}
@@ -283,6 +284,9 @@ func (m *mesh) shortest() []uint64 {
 	}
 	for range m.nodes {
 		for _, l := range m.links {
+			if !l.up {
+				continue
+			}
 			price[l.a] = min(price[l.a], price[l.b]+l.price[0].Cost)
 			price[l.b] = min(price[l.b], price[l.a]+l.price[1].Cost)
 		}

@@ -110,12 +110,12 @@ func (f fields) reader() Reader {
 //
 //	table self=ID max=HOPS linger=TIME            begin anew
 //	link PEER id=ID own=N declared=N stamp=ID wire=one|none capacity=N [client] [relay] [leaving] [suspect|down]
-//	learn PEER NAME hops=A,B warm=N cold=N        cost=N for both
+//	learn PEER NAME hops=A,B warm=N cold=N        cost=N for both; with metrics if [used] or [fallback]
 //	withdraw PEER NAME; lose PEER
 //	carry NAME; drop NAME                         the first viewer, the last has left
 //	feed PEER NAME; unfeed PEER NAME
 //	silent PEER NAME; answer PEER NAME            requests got no answer, or one
-//	slow NAME; rates NAME=N ...
+//	slow NAME; starved NAME [off]; bill NAME; rates NAME=N ...
 //	protect NAME [transit] [off]; protection NAME; cause NAME
 //	wait TIME                                     Advance is called when Next says
 //	serving NAME; source NAME id=ID; offer NAME id=ID hops=MAX; usable NAME id=ID
@@ -147,6 +147,8 @@ func (s *script) run(line string) string {
 		return s.changes(s.d.Unanswered(s.now, f.peer(), f.words[2]))
 	case "slow":
 		return s.changes(s.d.TooSlow(s.now, f.words[1]))
+	case "starved":
+		return s.changes(s.d.Starved(s.now, f.words[1], !f.has("off")))
 	case "protect":
 		return s.changes(s.d.Protect(s.now, f.words[1], !f.has("off"), !f.has("transit")))
 	case "rates":
@@ -188,6 +190,9 @@ func (s *script) learn(f fields) string {
 	if cost, ok := f.named["cost"]; ok {
 		r.Warm, r.Cold = f.number(cost), f.number(cost)
 	}
+	if f.has("used") || f.has("fallback") {
+		r.Metrics = &Metrics{Fallback: f.has("fallback"), Marginal: r.Warm, Height: r.Cold}
+	}
 	changes, err := s.d.Learn(s.now, f.peer(), f.words[2], r)
 	said := s.changes(changes)
 	if err != nil {
@@ -228,6 +233,8 @@ func (s *script) ask(f fields) (said string) {
 		return describe(s.d.Source(f.words[1], f.reader())) + "\n"
 	case "offer":
 		return describe(s.d.Offer(f.words[1], f.reader())) + "\n"
+	case "bill":
+		return fmt.Sprintln(s.d.Bill(f.words[1]))
 	case "cause":
 		return fmt.Sprintln(s.d.Cause(f.words[1]))
 	case "protection":

@@ -18,6 +18,7 @@ type failure uint8
 const (
 	unanswered failure = iota
 	tooSlow
+	slowSource // of no neighbour: all routes were too slow
 )
 
 // silence is a neighbour that has failed to deliver the name. For a while its route is used only if
@@ -47,7 +48,8 @@ func (t *Table) Unanswered(now time.Time, p Peer, name string) []Change {
 }
 
 // TooSlow reports that the serving route of a name delivers more slowly than the frames play. It
-// has no effect unless there is a healthy route to the same publisher.
+// has no effect unless there is a healthy route to the same publisher. If the others have been just as slow, the fault
+// lies with the publisher: they are used again, and such reports are ignored for a while.
 func (t *Table) TooSlow(now time.Time, name string) []Change {
 	at := t.epoch.at(now)
 	e := t.names[name]
@@ -55,10 +57,18 @@ func (t *Table) TooSlow(now time.Time, name string) []Change {
 		return nil
 	}
 	current := e.current()
-	if current == nil || e.avoided(current, tooSlow) || e.best(func(r *received) bool { return r.joins(current) && e.presence(r) == there }) == nil {
+	excused := slices.ContainsFunc(e.silences, func(d silence) bool { return !d.over && d.how == slowSource })
+	switch {
+	case current == nil, excused, e.avoided(current, tooSlow):
+		return nil
+	case e.best(func(r *received) bool { return r.joins(current) && r.presence == there }) != nil:
+		e.avoid(current.neighbour(), tooSlow, at)
+	case e.best(func(r *received) bool { return r.joins(current) && e.avoided(r, tooSlow) }) != nil:
+		e.silences = slices.DeleteFunc(e.silences, func(d silence) bool { return d.how == tooSlow })
+		e.avoid(neighbour{}, slowSource, at)
+	default:
 		return nil
 	}
-	e.avoid(current.neighbour(), tooSlow, at)
 	return t.review(nil, e, at, true)
 }
 

@@ -52,6 +52,7 @@ type simLink struct {
 	a, b   int
 	price  [2]Price
 	kind   CostKind
+	bare   bool // it carries no metrics, even between two tables
 	delay  time.Duration
 	up     bool
 	health [2]Health // as each end sees it
@@ -261,12 +262,13 @@ func (n *simNode) rearm() {
 // tell sends a peer what has changed for it.
 func (n *simNode) tell(name string, p Peer) {
 	end := n.ends[p]
-	c, ok := n.d.Offer(name, Reader{ID: end.peer.id})
+	_, ours := end.peer.d.(*Table)
+	c, ok := n.d.Offer(name, Reader{ID: end.peer.id, Metrics: ours && !end.link.bare})
 	old, was := end.announced[name]
 	if ok {
 		n.check(c, end.peer.id)
 	}
-	if ok == was && (!ok || slices.Equal(old.Hops, c.Hops) && old.Warm == c.Warm && old.Cold == c.Cold) {
+	if ok == was && (!ok || slices.Equal(old.Hops, c.Hops) && old.Warm == c.Warm && old.Cold == c.Cold && old.Metrics.Equal(c.Metrics)) {
 		return
 	}
 	if ok {
@@ -276,14 +278,14 @@ func (n *simNode) tell(name string, p Peer) {
 	}
 	m := n.m
 	m.messages++
-	m.note("%d tells %d: %v %v %d/%d", n.at, end.peer.at, ok, c.Hops, c.Warm, c.Cold)
+	m.note("%d tells %d: %v %v %d/%d %v", n.at, end.peer.at, ok, c.Hops, c.Warm, c.Cold, c.Metrics)
 	hops := append(slices.Clone(c.Hops), n.id)
 	end.send(m, func(to *simNode) {
 		if !ok {
 			to.took(to.d.Withdraw(m.now, end.there, name))
 			return
 		}
-		changes, _ := to.d.Learn(m.now, end.there, name, Route{Hops: hops, Warm: c.Warm, Cold: c.Cold})
+		changes, _ := to.d.Learn(m.now, end.there, name, Route{Hops: hops, Warm: c.Warm, Cold: c.Cold, Metrics: c.Metrics})
 		to.took(changes)
 	})
 }
@@ -318,6 +320,9 @@ func (n *simNode) pull(name string) {
 	if want != n.carried[name] {
 		n.carried[name] = want
 		n.took(n.d.Carry(n.m.now, name, want))
+	}
+	if t, ok := n.d.(*Table); ok {
+		n.took(t.View(n.m.now, name, n.viewers[name] > 0))
 	}
 	was, is := n.pulls[name], n.targets(name)
 	n.pulls[name] = is

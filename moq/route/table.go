@@ -104,9 +104,13 @@ func (t *Table) Learn(now time.Time, p Peer, name string, r Route) ([]Change, er
 	}
 	refused, err := t.read(k, r.Hops)
 	e := t.entry(name)
-	changed := t.put(e, k, received{
+	got := received{
 		link: k, chain: t.chains.take(t.hops), warm: min(r.Warm, MaxCost), cold: min(r.Cold, MaxCost), refused: refused,
-	})
+	}
+	if r.Metrics != nil && !p.IsLocal() {
+		got.setMetrics(*r.Metrics, t.cfg.Self)
+	}
+	changed := t.put(e, k, got)
 	if !k.forwards && !p.IsLocal() && e.from(p).relays() > 0 {
 		k.forwards = true
 		t.relays.update(k)
@@ -163,7 +167,11 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 		k.entries = append(k.entries, e)
 		return true
 	}
-	r.arrival, r.at, r.own = old.arrival, old.at, old.own
+	r.arrival, r.at, r.own, r.presence, r.grade = old.arrival, old.at, old.own, old.presence, old.grade
+	r.starved = old.starved
+	if r.stated.Equal(old.stated) {
+		r.stated = old.stated
+	}
 	t.chains.release(old.chain)
 	changed := *old != r
 	*old = r
@@ -248,9 +256,8 @@ func (t *Table) Carry(now time.Time, name string, on bool) []Change {
 	return t.review(nil, e, at, false)
 }
 
-// Feed records whether another relay pulls a name from us. Its route then leads through us, so what
-// it announces can only be its fallback, which we use only if there is no other route. Clients need
-// not be reported.
+// Feed records whether another relay pulls a name from us. Unless its metrics say otherwise, what it announces is
+// then only its fallback, which we use if there is no other route. Clients need not be reported.
 func (t *Table) Feed(now time.Time, name string, p Peer, on bool) []Change {
 	at := t.epoch.at(now)
 	k := t.links[p]
@@ -291,7 +298,7 @@ func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []C
 	if serving.peer != e.serving.peer {
 		e.cause = e.causeToLeave(serving.peer)
 	}
-	touched = e.chooseSecond(at) || touched
+	touched = e.chooseSecond() || touched
 	e.book()
 	if e.listed != e.carry.on() {
 		e.listed = e.carry.on()
@@ -303,7 +310,7 @@ func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []C
 		delete(t.names, e.name)
 	}
 	moved := !serving.equal(e.serving)
-	if !touched && !moved && shown.equal(e.shown) && delayed == e.former {
+	if !touched && !moved && shown.equal(e.shown) && shown.metrics.Equal(e.shown.metrics) && delayed == e.former {
 		return changes
 	}
 	return append(changes, Change{Name: e.name, Serving: moved})
@@ -316,7 +323,9 @@ func (t *Table) expire(e *entry, at instant) (any bool) {
 			any = t.remove(e, k)
 		}
 	}
+	any = any || e.viewed.grace.past(at)
 	e.carry.expire(at)
+	e.viewed.expire(at)
 	e.flaps.expire(at)
 	any = e.holdDown.expire(at) || any
 	any = e.retrySilent(at) || any

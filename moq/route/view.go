@@ -19,7 +19,8 @@ type view struct {
 	via        uint64 // the neighbour's id
 	chain      *chain // nil: there is no route
 	warm, cold uint64
-	gone       bool // the connection is lost
+	metrics    *Metrics // without our discount, see compact
+	gone       bool     // the connection is lost
 }
 
 // through reports whether the route leads through a relay.
@@ -42,25 +43,31 @@ func (e *entry) present() view {
 		return view{}
 	}
 	warm, cold := r.cost()
-	if e.carry.on() && !e.flaps.damped() && !e.protect && r.trouble() == noTrouble {
+	if e.discounts(r) {
 		warm = 0
 	}
-	return view{r.link.peer, r.link.ID, r.chain, warm, cold, r.link.gone}
+	metrics := compact(e.extend(r, e.from(e.lowest.peer)), cold)
+	return view{r.link.peer, r.link.ID, r.chain, warm, cold, metrics, r.link.gone}
 }
 
-// show updates what readers see. New names, ends, lower prices and surcharges are shown immediately,
+// urgent reports whether the change from another view makes readers switch.
+func (s *view) urgent(from *view) bool {
+	return troubleIn(s.cold) != troubleIn(from.cold) || s.chain.publisher() != from.chain.publisher()
+}
+
+// show updates what readers see. New names, ends, lower prices, surcharges and other publishers are shown immediately,
 // everything else after a delay.
 func (e *entry) show(now instant) {
 	actual := e.present()
 	seen := actual
-	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) && troubleIn(actual.cold) == troubleIn(e.shown.cold) {
+	if e.shown.chain != nil && actual.chain != nil && !e.announceAt.past(now) && !actual.urgent(&e.shown) {
 		seen = e.shown
 		if same(seen.chain, actual.chain) {
 			seen = actual
 			seen.warm, seen.cold = min(actual.warm, e.shown.warm), min(actual.cold, e.shown.cold)
 		}
 	}
-	if seen.chain != nil && e.shown.chain != nil && !same(seen.chain, e.shown.chain) {
+	if seen.chain != nil && e.shown.chain != nil && !same(seen.chain, e.shown.chain) && e.mixed() {
 		e.flaps.change(now)
 		actual = e.present() // the discount may have ended
 	}
