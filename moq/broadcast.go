@@ -22,13 +22,14 @@ type Source interface {
 
 // Broadcast is a set of tracks under one path.
 type Broadcast struct {
-	cache   *Cache
-	sourced bool  // its tracks come from a source
-	carried carry // called when the first reader comes and the last one leaves
-	trial   trial // for the current source and those on the way to it
-	listing listing
-	replay  atomic.Bool  // see IsReplay
-	path    atomic.Value // a string: where an origin last had it
+	cache     *Cache
+	sourced   bool  // its tracks come from a source
+	carried   carry // called when the first reader comes and the last one leaves
+	trial     trial // for the current source and those on the way to it
+	listing   listing
+	replay    atomic.Bool   // see IsReplay
+	path      atomic.Value  // a string: where an origin last had it
+	publisher atomic.Uint64 // first hop of its routes; 0 = unknown, or this process
 
 	others  func() []Source // other publishers of the name; nil: none
 	standby func() bool     // whether one of them is ready to take over; nil: no
@@ -201,8 +202,9 @@ func (b *Broadcast) retry(t *Track, lost Source) bool {
 }
 
 // detach is called when no route leads to the source any more. Existing subscriptions continue as
-// long as the source delivers, unless it is still on trial. New ones fail.
-func (b *Broadcast) detach() {
+// long as the source delivers, unless it is still on trial. New ones fail. It reports whether the broadcast has
+// had another source before.
+func (b *Broadcast) detach() (rerouted bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.source, b.second = nil, nil
@@ -219,6 +221,7 @@ func (b *Broadcast) detach() {
 		}
 		t.mu.Unlock()
 	}
+	return b.proven != nil
 }
 
 // Subscribe starts to read a track. wake can be nil; it is called after each change, with locks

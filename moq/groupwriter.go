@@ -27,7 +27,6 @@ func (w *GroupWriter) Arrives(now time.Time) {
 		w.g.arrivedAt = now
 	}
 	if w.feed != nil {
-		w.g.track.b.trial.groupArrived(now)
 		w.g.track.feeds.arrived(w.feed, w.g.Sequence, now)
 	}
 }

@@ -87,6 +87,9 @@ func (s *feedSet) arrived(f *feed, sequence uint64, now time.Time) {
 		f.due = Limit{}
 		s.settle()
 	}
+	if f == s.newest() && !s.stranded {
+		s.t.b.trial.groupArrived(now)
+	}
 	s.giveUp(sequence, now)
 }
 

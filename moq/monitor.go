@@ -18,15 +18,18 @@ const (
 	maxLag = 400 * time.Millisecond
 	// slowEvery is how often a broadcast can leave a link for that reason. The others may fit then.
 	slowEvery = time.Second
+	// starvedAfter is how overdue frames can be until a link that is suspect counts as down.
+	starvedAfter = time.Second
 )
 
 // monitor watches the broadcasts that a relay pulls from another relay, or could get elsewhere.
 // Guarded by Origin.mu.
 type monitor struct {
 	on       bool
-	trusting bool             // see TrustLinks
-	flows    map[string]*flow // by path
-	sampled  time.Time        // zero while there are no flows
+	trusting bool                     // see TrustLinks
+	flows    map[string]*flow         // by path
+	orphans  map[*Broadcast]time.Time // see orphan.go; when they last had data
+	sampled  time.Time                // zero while there are no flows
 	rated    time.Time
 	onSwitch func(Switch)
 }
@@ -34,6 +37,8 @@ type monitor struct {
 // flow is a monitored broadcast.
 type flow struct {
 	over     []*Neighbour  // that it is pulled from: the serving one first
+	lone     bool          // its only route is its publisher, which is probed only while frames are overdue
+	late     time.Time     // when they last were
 	unused   time.Time     // since when there are none
 	hops     []uint64      // of the route that served last
 	advanced time.Time     // when its readers last got further, or monitoring began
@@ -55,6 +60,13 @@ func (o *Origin) MonitorLinks() {
 	o.monitor.on = true
 }
 
+// IsRelay reports whether MonitorLinks was called.
+func (o *Origin) IsRelay() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.monitor.on
+}
+
 // TrustLinks keeps MonitorLinks from probing links and from leaving slow routes. Rates and switches
 // are still measured. Call it before the origin is used.
 func (o *Origin) TrustLinks() {
@@ -66,17 +78,22 @@ func (o *Origin) TrustLinks() {
 // monitorLocked starts or ends the monitoring of a path after a change. n can be nil.
 func (o *Origin) monitorLocked(path string, n *name) {
 	m := &o.monitor
+	f := m.flows[path]
 	var over []*Neighbour
+	var lone bool
 	if m.on && n != nil && n.b != nil && n.b.carried.on() {
-		if s, ok := n.supply(n.serving); ok && s.source != nil && (s.from.trusted.Load() || len(n.supplies) > 1) {
-			over = append(over, s.from)
+		if s, ok := n.supply(n.serving); ok && s.source != nil {
+			always := s.from.trusted.Load() || len(n.supplies) > 1
+			lone = !always && o.table.HasRelays() // a standby can be hidden behind them
+			if always || lone && f != nil && o.now.Sub(f.late) < pause {
+				over = append(over, s.from)
+			}
 		}
 		if n.second.source != nil {
 			over = append(over, n.second.from)
 		}
 	}
-	f := m.flows[path]
-	if f == nil && len(over) == 0 {
+	if f == nil && len(over) == 0 && !lone {
 		return
 	}
 	if f == nil {
@@ -94,15 +111,15 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	for _, nb := range f.over {
 		nb.use(-1)
 	}
-	if len(over) == 0 && len(f.over) > 0 {
+	if len(over) == 0 && (len(f.over) > 0 || f.lone) {
 		f.unused = o.now
 	}
-	f.over = over
+	f.over, f.lone = over, lone
 }
 
 // due returns when to take the next sample; zero = there is nothing to monitor.
 func (m *monitor) due() time.Time {
-	if len(m.flows) == 0 {
+	if len(m.flows)+len(m.orphans) == 0 {
 		return time.Time{}
 	}
 	return m.sampled.Add(sampleEvery)
@@ -119,7 +136,8 @@ type sample struct {
 // sample measures all flows if that is due, and acts on the result. Tracks are read without the
 // origin's lock.
 func (o *Origin) sample(now time.Time) {
-	samples := o.beginSamples(now)
+	samples, orphans := o.beginSamples(now)
+	o.sampleOrphans(now, orphans)
 	if len(samples) == 0 {
 		return
 	}
@@ -132,13 +150,14 @@ func (o *Origin) sample(now time.Time) {
 	var report func(Switch)
 	o.update(now, func(now time.Time) (changes []route.Change) {
 		for _, s := range samples {
+			changes = append(changes, o.overdueLocked(s, now)...)
 			changes = append(changes, o.judgeLocked(s, now)...)
 			if done := o.closeGapLocked(s, now); done != nil {
 				over = append(over, *done)
 			}
 		}
 		maps.DeleteFunc(o.monitor.flows, func(_ string, f *flow) bool { // readers may return with another publisher
-			return len(f.over) == 0 && f.pending == nil && now.Sub(f.unused) >= gapLongest
+			return len(f.over) == 0 && !f.lone && f.pending == nil && now.Sub(f.unused) >= gapLongest
 		})
 		report = o.monitor.onSwitch
 		return append(changes, o.rateLocked(now)...)
@@ -150,13 +169,13 @@ func (o *Origin) sample(now time.Time) {
 	}
 }
 
-// beginSamples lists the flows, sorted, if a sample is due.
-func (o *Origin) beginSamples(now time.Time) (samples []sample) {
+// beginSamples lists the flows, sorted, and the orphans, if a sample is due.
+func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broadcast) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	m := &o.monitor
 	if due := m.due(); due.IsZero() || now.Before(due) {
-		return nil
+		return nil, nil
 	}
 	m.sampled = now
 	for _, path := range slices.Sorted(maps.Keys(m.flows)) {
@@ -167,7 +186,25 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample) {
 		s.forgive, f.forgive = f.forgive, false
 		samples = append(samples, s)
 	}
-	return samples
+	return samples, slices.Collect(maps.Keys(m.orphans))
+}
+
+// overdueLocked has the link of a flow probed closely while its frames are overdue, since that alone does not tell a
+// fault from a pause.
+func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
+	f := o.monitor.flows[s.path]
+	if s.overdue > maxLag {
+		f.late = now
+	}
+	late := now.Sub(f.late) < pause
+	if f.lone && late != (len(f.over) > 0) {
+		o.monitorLocked(s.path, o.names[s.path])
+	}
+	if !late || len(f.over) == 0 {
+		return nil
+	}
+	f.over[0].lateAt.Store(now.UnixNano())
+	return o.table.Starved(now, s.path, s.overdue >= starvedAfter)
 }
 
 // judgeLocked leaves a route that is too slow, or delivers nothing.
@@ -236,6 +273,11 @@ func (n *Neighbour) OnUse(f func()) {
 
 // InUse reports whether the link should be probed: see [Origin.MonitorLinks].
 func (n *Neighbour) InUse() bool { return n.flows.Load() > 0 }
+
+// Overdue reports whether frames that are pulled from the neighbour are overdue, or were a moment ago.
+func (n *Neighbour) Overdue(now time.Time) bool {
+	return now.Sub(time.Unix(0, n.lateAt.Load())) < pause
+}
 
 // SetRTT reports the round-trip time of the link, which a lost packet delays its frame by.
 func (n *Neighbour) SetRTT(rtt time.Duration) { n.rtt.Store(int64(rtt)) }

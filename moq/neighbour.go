@@ -20,6 +20,7 @@ type Neighbour struct {
 	trusted atomic.Bool  // the peer belongs to the cluster
 	flows   atomic.Int64 // monitored broadcasts that are pulled from it
 	rtt     atomic.Int64 // a time.Duration; 0 = unknown
+	lateAt  atomic.Int64 // see Overdue; Unix nanoseconds
 	onUse   func()       // guarded by o.mu
 	slowAt  time.Time    // when a broadcast last left it because it was too slow; guarded by o.mu
 }

@@ -94,7 +94,8 @@ func NewRoutedOrigin(cfg route.Config, cache *Cache) *Origin {
 	return &Origin{
 		id: cfg.Self, cache: cache, table: route.New(cfg), names: make(map[string]*name), watchers: make(map[string]map[*Watcher]struct{}),
 		carries: make(map[string]struct{}), now: time.Unix(0, 0), duec: make(chan struct{}, 1), keeper: make(chan struct{}, 1),
-		monitor: monitor{flows: make(map[string]*flow)}, protected: make(map[string]struct{}),
+		monitor:   monitor{flows: make(map[string]*flow), orphans: make(map[*Broadcast]time.Time)},
+		protected: make(map[string]struct{}),
 	}
 }
 
@@ -212,6 +213,9 @@ func (o *Origin) serveLocked(path string, n *name) {
 		o.carryLocked(path, b)
 	}
 	n.serving, n.from = best.Peer, best.Publisher()
+	if here {
+		n.b.publisher.Store(n.from)
+	}
 }
 
 // replaceLocked replaces the broadcast by b, which can be nil.
@@ -230,7 +234,7 @@ func (o *Origin) replaceLocked(n *name, b *Broadcast) {
 	switch {
 	case !old.moves: // this process ends its own broadcasts itself
 	case b == nil:
-		o.moves = append(o.moves, old.detach)
+		o.moves = append(o.moves, func() { o.orphan(old) })
 	default:
 		o.moves = append(o.moves, func() { old.Close(ErrUnroutable) })
 	}

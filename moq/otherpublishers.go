@@ -80,3 +80,20 @@ func (o *Origin) hasStandby(path string) bool {
 	defer o.mu.Unlock()
 	return o.monitor.on && o.table.HasStandby(path)
 }
+
+// Publisher returns the hop id of the publisher whose track the writer continues; 0 if that is unknown. A relay names it
+// when it subscribes, because its neighbour may have switched to another one since its last announcement.
+func (w *TrackWriter) Publisher() uint64 {
+	w.t.mu.Lock()
+	defer w.t.mu.Unlock()
+	if w.t.fromOtherLocked() {
+		return 0
+	}
+	return w.t.b.publisher.Load()
+}
+
+// MayComeFrom reports whether the broadcast can be that of a publisher, see [TrackWriter.Publisher].
+func (b *Broadcast) MayComeFrom(publisher uint64) bool {
+	own := b.publisher.Load()
+	return publisher == 0 || own == 0 || own == publisher
+}

@@ -7,6 +7,7 @@ type progress struct {
 	bytes    uint64
 	advanced bool          // readers that keep the order of frames got further
 	lag      time.Duration // see meter.take
+	overdue  time.Duration // see meter.follow
 	stalled  bool          // a new route does not deliver what the old one does
 }
 
@@ -17,6 +18,8 @@ const (
 	// pause is how long no data has to arrive until the publisher is thought to have paused. Shorter
 	// silences are those of a link that loses packets.
 	pause = time.Second
+	// longestOverdue is how far a track can fall behind until it is thought to have stopped on purpose.
+	longestOverdue = 5 * time.Second
 )
 
 // meter measures a track. Guarded by track.mu.
@@ -26,6 +29,25 @@ type meter struct {
 	known   bool          // reached is valid
 	reached uint64        // the timestamp up to which nothing was missing then
 	lag     time.Duration // how far reached has fallen behind real time, pauses aside
+	steady  bool          // frames have followed each other without a pause
+	overdue time.Duration // like lag, but pauses count
+}
+
+// follow adds a sample, before take does. It returns how overdue the frames of a steady track are.
+func (m *meter) follow(elapsed time.Duration, reached, timescale uint64) time.Duration {
+	if !m.steady || m.overdue > longestOverdue {
+		m.steady, m.overdue = m.known && reached > m.reached && m.waited < pause/2, 0
+		return 0
+	}
+	m.overdue = max(0, m.overdue+elapsed*realTime/100-m.played(reached, timescale, elapsed))
+	return m.overdue
+}
+
+// played returns the media time since the last sample that found data. Timestamps go back when frames are reordered
+// for decoding, or a missing group arrives; no more than back of that counts.
+func (m *meter) played(reached, timescale uint64, back time.Duration) time.Duration {
+	seconds := (float64(reached) - float64(m.reached)) / float64(timescale)
+	return time.Duration(min(max(seconds, -back.Seconds()), time.Hour.Seconds()) * float64(time.Second))
 }
 
 // take adds a sample. It returns the lag if that was there before and is still growing: after a
@@ -37,9 +59,7 @@ func (m *meter) take(elapsed time.Duration, reached, timescale uint64) (lag time
 	}
 	before := m.lag
 	if m.known && m.waited <= pause {
-		// Timestamps go back when frames are reordered for decoding, or a missing group arrives.
-		played := min(max((float64(reached)-float64(m.reached))/float64(timescale), -m.waited.Seconds()), time.Hour.Seconds())
-		m.lag = max(0, m.lag+m.waited*realTime/100-time.Duration(played*float64(time.Second)))
+		m.lag = max(0, m.lag+m.waited*realTime/100-m.played(reached, timescale, m.waited))
 	} else {
 		m.lag = 0
 	}
@@ -75,7 +95,10 @@ func (b *Broadcast) sampleTracks(elapsed time.Duration, forgive bool) (p progres
 			stranded = append(stranded, t)
 		}
 		t.mu.Unlock()
-		p = progress{p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag), p.stalled || stalled}
+		p = progress{
+			p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag),
+			max(p.overdue, one.overdue), p.stalled || stalled,
+		}
 	}
 	return p, stranded
 }
@@ -89,8 +112,9 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 		return p
 	}
 	// A catalog has the timestamp 0 in all its frames, and a replay is not read in real time.
+	overdue := m.follow(elapsed, reached, t.info.Timescale)
 	if lag := m.take(elapsed, reached, t.info.Timescale); reached > 0 && !t.IsReplay() {
-		p.lag = lag
+		p.lag, p.overdue = lag, overdue
 	}
 	return p
 }

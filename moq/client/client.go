@@ -128,7 +128,10 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	}
 	c := &Client{Transport: d.Transport, url: url, paths: cfg.Expect, run: d.Run}
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
-		Setup:      lite.Setup{Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport},
+		Setup: lite.Setup{
+			Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport,
+			Metrics: cfg.Origin.IsRelay(),
+		},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload,
 	})

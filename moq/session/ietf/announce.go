@@ -68,6 +68,7 @@ func (s *Session) wanted(m moqt.SubscribeNamespace) (names, tracks bool) {
 func (s *Session) watcher(hidden bool) moq.Reader {
 	r := s.reader()
 	r.Hidden = r.Hidden || hidden || !s.peerSetup.Hidden
+	r.Metrics = s.d.Cluster && s.peerSetup.Metrics
 	return r
 }
 
@@ -116,6 +117,6 @@ func (s *Session) route(ev moq.Event) moqt.Route {
 	if !s.d.Cluster {
 		return moqt.Route{}
 	}
-	hops := slices.Clone(ev.Route.Hops)
-	return moqt.Route{HopPath: append(hops, s.peer.Access.Origin.ID()), Cost: ev.Route.Warm}
+	hops := append(slices.Clone(ev.Route.Hops), s.peer.Access.Origin.ID())
+	return moqt.Route{HopPath: hops, Cost: ev.Route.Warm, Metrics: peering.EncodeMetrics(ev.Route)}
 }

@@ -118,6 +118,7 @@ func (s *Session) readvertised(x exchange, m moqt.PublishNamespace, said moqt.Me
 		if said.Params.RouteCost.OK {
 			m.Route.Cost = said.Params.RouteCost.V
 		}
+		m.Route.Metrics = said.Params.RouteMetrics
 		s.learn(m.Namespace, m.Route, true)
 		x.send(moqt.RequestOK{RequestID: said.RequestID})
 		return nil
@@ -186,7 +187,7 @@ func (s *Session) learn(ns moqt.TrackNamespace, r moqt.Route, again bool) error 
 		name.requests++
 	}
 	k.n.Announce(time.Now(), s.peer.Path(path), name.source,
-		route.Route{Hops: slices.Clone(r.HopPath), Warm: r.Cost, Cold: r.Cost})
+		s.peer.Route(route.Route{Hops: slices.Clone(r.HopPath), Warm: r.Cost, Cold: r.Cost}, r.Metrics))
 	return nil
 }
 

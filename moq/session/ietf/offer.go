@@ -140,7 +140,7 @@ func (o *offer) update(x exchange, r moqt.Route) (asked bool) {
 		x.send(moqt.PublishNamespace{RequestID: x.id(), Namespace: o.ns, Route: r})
 		return false
 	}
-	return x.update(moqt.Params{HopPath: r.HopPath, RouteCost: moqt.Some(r.Cost)}) == nil
+	return x.update(moqt.Params{HopPath: r.HopPath, RouteCost: moqt.Some(r.Cost), RouteMetrics: r.Metrics}) == nil
 }
 
 // listen reads messages until the peer ends the request.

@@ -108,6 +108,9 @@ func (u *subscription) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if !b.MayComeFrom(u.m.Params.Publisher) {
+		return moq.ErrUnroutable
+	}
 	key := moq.TrackKey{Suffix: suffix, Name: u.m.Track.Name}
 	u.out = u.s.served(u.x.id())
 	t, drop, err := u.open(ctx, b, key)

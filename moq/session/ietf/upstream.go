@@ -123,8 +123,12 @@ func (p *pull) ask(ctx context.Context, want moq.Demand) error {
 	stop := ingress.WhileWanted(ctx, p.w, func() { cancel(errUnwanted) })
 	defer stop()
 	defer p.watchdog.Request()()
+	params := p.s.subscribeParams(want)
+	if p.s.peer.Config.Setup.Metrics && p.s.peerSetup.Metrics {
+		params.Publisher = p.w.Publisher()
+	}
 	x, answer, err := p.s.request(ctx, func(id uint64) moqt.Message {
-		return moqt.Subscribe{RequestID: id, Track: p.track, Params: p.s.subscribeParams(want)}
+		return moqt.Subscribe{RequestID: id, Track: p.track, Params: params}
 	})
 	if answers(err) {
 		p.watchdog.Heard()

@@ -34,7 +34,9 @@ func (s *Session) checkParams(m moqt.Message) error {
 func hasTrackParams(p moqt.Params) bool { return p.Expires.OK || p.Largest.OK }
 
 // hasRouteParams reports whether there are parameters of advertisements.
-func hasRouteParams(p moqt.Params) bool { return p.HopPath != nil || p.RouteCost.OK || p.Prefix.OK }
+func hasRouteParams(p moqt.Params) bool {
+	return p.HopPath != nil || p.RouteCost.OK || p.RouteMetrics != nil || p.Prefix.OK
+}
 
 // hasSubscriptionParams reports whether there are parameters of subscriptions.
 func hasSubscriptionParams(p moqt.Params) bool {

@@ -41,6 +41,7 @@ func (s *Session) serveAnnounce(ctx context.Context, q *request) error {
 		return nil
 	}
 	r.Hidden = r.Hidden || m.Hidden
+	r.Metrics = s.v.HasAnnounceIDs() && s.peerSetup.Metrics // reader has waited for the setup
 	a := &announcer{s: s, q: q, ids: make(map[string]uint64), compressor: lite.NewAnnounceCompressor(s.v)}
 	a.w = s.peer.Updates(m.Prefix, r)
 	defer a.w.Close()
@@ -115,8 +116,10 @@ func (a *announcer) append(b []byte, ev moq.Event) []byte {
 func (a *announcer) appendTyped(b []byte, ev moq.Event) []byte {
 	id := a.ids[ev.Suffix]
 	cost := lite.Cost{Warm: ev.Route.Warm, Cold: ev.Route.Cold}
+	metrics := lite.AnnounceMetrics(peering.EncodeMetrics(ev.Route))
 	switch ev.Change {
 	case moq.Updated:
+		b = metrics.Append(b, a.s.v)
 		return a.compressor.AppendUpdate(b, lite.AnnounceUpdate{ID: id, Hops: ev.Route.Hops, Cost: cost})
 	case moq.Ended, moq.Replaced:
 		delete(a.ids, ev.Suffix)
@@ -127,5 +130,6 @@ func (a *announcer) appendTyped(b []byte, ev moq.Event) []byte {
 	}
 	a.ids[ev.Suffix] = a.next
 	a.next++
+	b = metrics.Append(b, a.s.v)
 	return a.compressor.AppendStart(b, lite.AnnounceStart{Suffix: ev.Suffix, Hops: ev.Route.Hops, Cost: cost})
 }

@@ -40,6 +40,7 @@ type discovery struct {
 	next     uint64 // id of the next START
 	expander *lite.AnnounceExpander
 	pace     peering.Pace
+	metrics  []byte // of the announcement that comes next
 }
 
 // discover requests all announcements and reads them until the stream ends.
@@ -152,7 +153,8 @@ func (d *discovery) use(l *learnt, hops []uint64, cost lite.Cost) {
 	if d.s.v >= lite.V05 { // the sender leaves itself out
 		hops = append(slices.Clone(hops), d.hop)
 	}
-	d.n.Announce(time.Now(), l.path, l.source, route.Route{Hops: hops, Warm: cost.Warm, Cold: cost.Cold})
+	r := route.Route{Hops: hops, Warm: cost.Warm, Cold: cost.Cold}
+	d.n.Announce(time.Now(), l.path, l.source, d.s.peer.Route(r, d.metrics))
 }
 
 // wireCost returns which costs announcements of this version carry.

@@ -40,6 +40,8 @@ type request struct {
 	r     *bufio.Reader
 	body  []byte // of the first message
 	class core.Class
+
+	publisher uint64 // that a subscription is for; 0 = any
 }
 
 var requestClasses = map[lite.BidiStream]core.Class{
@@ -75,6 +77,10 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	q.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
 	t, err := s.v.Encoding().ReadVarint(q.r)
 	kind := lite.BidiStream(t)
+	if kind == lite.StreamSubscribeFrom && s.peer.Config.Setup.Metrics {
+		kind = lite.StreamSubscribe
+		q.publisher, err = s.v.Encoding().ReadVarint(q.r)
+	}
 	if err != nil || !kind.In(s.v) {
 		return kind, fmt.Errorf("stream type %d: %w", t, wire.ErrValue)
 	}

@@ -53,7 +53,14 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	w.AwaitStart(u.s.v >= lite.V05)
 	c.id = u.s.register(c)
 	defer u.s.unregister(c)
-	c.stream, err = u.s.request(ctx, lite.StreamSubscribe, core.ClassSubscribe, func(b []byte) []byte {
+	kind := lite.StreamSubscribe
+	if u.s.peer.Config.Setup.Metrics && closed(u.s.setupc) && u.s.peerSetup.Metrics {
+		kind = lite.StreamSubscribeFrom
+	}
+	c.stream, err = u.s.request(ctx, kind, core.ClassSubscribe, func(b []byte) []byte {
+		if kind == lite.StreamSubscribeFrom {
+			b = u.s.v.Encoding().AppendVarint(b, w.Publisher())
+		}
 		m := lite.Subscribe{ID: c.id, Broadcast: c.broadcast, Track: w.Key().Name, Preferences: said}
 		return m.Append(b, u.s.v)
 	})

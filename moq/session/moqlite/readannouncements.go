@@ -63,7 +63,13 @@ func (d *discovery) readOne(r *bufio.Reader, buf []byte) ([]byte, error) {
 		if err != nil {
 			return buf, err
 		}
-		return body, d.typed(kind, body)
+		if kind == lite.TypeAnnounceMetrics {
+			d.metrics = append(d.metrics[:0], body...)
+			return body, nil
+		}
+		err = d.typed(kind, body)
+		d.metrics = d.metrics[:0]
+		return body, err
 	}
 	body, err := lite.ReadBody(r, d.s.v, buf)
 	if err != nil {

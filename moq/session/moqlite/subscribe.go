@@ -82,6 +82,9 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (
 	if err != nil {
 		return nil, err
 	}
+	if !found.b.MayComeFrom(q.publisher) {
+		return nil, moq.ErrUnroutable
+	}
 	if announced && s.v.HasTrackInfo() {
 		s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 	}

@@ -15,6 +15,8 @@ const (
 	TypeAnnounceStart  AnnounceType = 0
 	TypeAnnounceEnd    AnnounceType = 1
 	TypeAnnounceUpdate AnnounceType = 2
+	// TypeAnnounceMetrics is sent only to a peer whose [Setup] asks for it.
+	TypeAnnounceMetrics AnnounceType = 0x2d6d
 )
 
 // ReadAnnounce reads the next announcement of an announce stream on a version
@@ -27,7 +29,7 @@ func ReadAnnounce(r wire.ByteReader, v Version, buf []byte) (AnnounceType, []byt
 		if err != nil {
 			return 0, nil, err
 		}
-		if t := AnnounceType(n); t <= TypeAnnounceUpdate {
+		if t := AnnounceType(n); t <= TypeAnnounceUpdate || t == TypeAnnounceMetrics {
 			body, err := readTypedBody(r, v, MaxRequest, buf)
 			return t, body, err
 		}
@@ -162,4 +164,17 @@ func DecodeAnnounceEnd(body []byte, v Version) (m AnnounceEnd, err error) {
 	r := v.reader(body)
 	m.ID = r.Varint()
 	return m, finish(&r, "ANNOUNCE_END")
+}
+
+// AnnounceMetrics is the body of a message that describes the route of the [AnnounceStart] or [AnnounceUpdate] right
+// after it. It takes no announce id.
+type AnnounceMetrics []byte
+
+// Append appends the framed message, or nothing if it is empty.
+func (m AnnounceMetrics) Append(b []byte, v Version) []byte {
+	if len(m) == 0 {
+		return b
+	}
+	enc := v.Encoding()
+	return enc.AppendBytes(enc.AppendVarint(b, uint64(TypeAnnounceMetrics)), m)
 }

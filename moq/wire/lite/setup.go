@@ -14,6 +14,8 @@ const (
 	paramRole  = 3
 	paramCost  = 4
 	paramHop   = 5
+
+	paramMetrics = 0x6d6d00 // ours
 )
 
 // Setup says what its sender is and can do, SETUP. Both sides send one on a
@@ -26,6 +28,8 @@ type Setup struct {
 	Role Role     // what a client is there for
 	Cost Optional // price of the link for what the receiver pulls over it; absent = 1, used on 06 and later
 	Hop  uint64   // the sender's own hop id; 0 = withheld
+	// Metrics asks the receiver to send [AnnounceMetrics], an extension of ours for relays.
+	Metrics bool
 }
 
 // ProbeLevel is what a publisher does on a probe stream.
@@ -68,12 +72,15 @@ func (m Setup) Append(b []byte, v Version) []byte {
 	if m.Hop != 0 {
 		b = appendNumberParam(b, enc, paramHop, m.Hop)
 	}
+	if m.Metrics {
+		b = appendNumberParam(b, enc, paramMetrics, 1)
+	}
 	return enc.PrefixLength(b, start)
 }
 
 // params returns how many parameters are present.
 func (m Setup) params() (n uint64) {
-	for _, present := range [...]bool{m.Probe != ProbeNone, m.Path != "", m.Role != RoleBoth, m.Cost.OK, m.Hop != 0} {
+	for _, present := range [...]bool{m.Probe != ProbeNone, m.Path != "", m.Role != RoleBoth, m.Cost.OK, m.Hop != 0, m.Metrics} {
 		if present {
 			n++
 		}
@@ -126,6 +133,8 @@ func (m *Setup) set(id uint64, value []byte, v Version) error {
 		m.Cost = Some(r.Varint())
 	case paramHop:
 		m.Hop = r.Varint()
+	case paramMetrics:
+		m.Metrics = r.Varint() != 0
 	default:
 		return nil
 	}

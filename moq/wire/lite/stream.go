@@ -13,6 +13,9 @@ const (
 	StreamProbe     BidiStream = 4
 	StreamGoaway    BidiStream = 5
 	StreamTrack     BidiStream = 6
+	// StreamSubscribeFrom is a StreamSubscribe whose type is followed by the hop id of the publisher that is wanted. It
+	// is opened only if the [Setup] of both sides has Metrics.
+	StreamSubscribeFrom BidiStream = 0x2d6d
 )
 
 // Append appends the type, which goes before anything else on the stream.

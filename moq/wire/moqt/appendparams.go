@@ -41,6 +41,10 @@ func (d Dialect) appendParams(b []byte, p Params) []byte {
 		w.varint(paramRouteCost, p.RouteCost)
 	}
 	w.varint(paramHidden, Optional[uint64]{1, p.Hidden})
+	if len(p.RouteMetrics) > 0 && d.hasParam(paramRouteMetrics) {
+		w.nested(paramRouteMetrics, func(b []byte) []byte { return append(b, p.RouteMetrics...) })
+	}
+	w.varint(paramPublisher, Optional[uint64]{p.Publisher, p.Publisher != 0})
 	return w.b
 }
 

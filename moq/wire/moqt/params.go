@@ -54,6 +54,10 @@ type Params struct {
 	// Hidden asks for names with a segment that begins with ".". Only to a peer
 	// whose [Setup] has it.
 	Hidden bool
+	// RouteMetrics describe the advertised route; on a [Dialect] with Cluster, and only to a peer whose [Setup] asks.
+	RouteMetrics []byte
+	// Publisher is the hop id of the publisher that a subscription is for; 0 = any. To the same peers.
+	Publisher uint64
 }
 
 // DefaultPriority is the priority of subscribers and publishers who name none.
@@ -81,6 +85,8 @@ const (
 	paramHopPath                 = 0x40b57
 	paramRouteCost               = 0x40b58
 	paramHidden                  = 0x40b5e
+	paramRouteMetrics            = 0x6d6d01 // ours
+	paramPublisher               = 0x6d6d02 // ours
 )
 
 // hasParam reports whether a parameter exists. Fields of 14's messages do not
@@ -102,7 +108,7 @@ func (d Dialect) hasParam(id uint64) bool {
 		return v >= Draft19
 	case paramFill, paramIncludeProperties:
 		return v >= Draft20
-	case paramHopPath, paramRouteCost:
+	case paramHopPath, paramRouteCost, paramRouteMetrics, paramPublisher:
 		return d.cluster()
 	default:
 		return false

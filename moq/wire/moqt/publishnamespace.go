@@ -20,10 +20,11 @@ type PublishNamespace struct {
 type Route struct {
 	HopPath []uint64 // origin first, sender last, 1 to MaxHops ids
 	Cost    uint64   // sum of link prices from the origin; 0 is written by leaving it out
+	Metrics []byte   // see [Params].RouteMetrics
 }
 
 func (t Route) params() Params {
-	return Params{HopPath: t.HopPath, RouteCost: Optional[uint64]{t.Cost, t.Cost != 0}}
+	return Params{HopPath: t.HopPath, RouteCost: Optional[uint64]{t.Cost, t.Cost != 0}, RouteMetrics: t.Metrics}
 }
 
 // route takes the route out of the parameters of an advertisement.
@@ -31,7 +32,7 @@ func (r *reader) route(p Params) Route {
 	if r.d.cluster() && !r.d.HopsOnly && p.HopPath == nil {
 		r.Fail(fmt.Errorf("no hop path: %w", wire.ErrShort))
 	}
-	return Route{HopPath: p.HopPath, Cost: p.RouteCost.V}
+	return Route{HopPath: p.HopPath, Cost: p.RouteCost.V, Metrics: p.RouteMetrics}
 }
 
 // Append appends the framed message.

@@ -105,6 +105,10 @@ func (p *Params) readLater(r *reader, id uint64) {
 		p.HopPath = r.hopPath()
 	case paramRouteCost:
 		p.RouteCost = Some(min(r.Varint(), wire.MaxVarint))
+	case paramRouteMetrics:
+		p.RouteMetrics = append([]byte(nil), r.Bytes(MaxBody)...)
+	case paramPublisher:
+		p.Publisher = r.Varint()
 	case paramHidden:
 		p.Hidden = r.checkFlag(r.Varint())
 	default:

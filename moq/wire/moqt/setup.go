@@ -23,6 +23,7 @@ const (
 	optionRelayCost         = 0x40b56
 	optionSolicit           = 0x40b5a
 	optionHidden            = 0x40b5c
+	optionMetrics           = 0x6d6d00 // ours
 )
 
 // Setup says what its sender is and can do: CLIENT_SETUP and SERVER_SETUP at
@@ -72,6 +73,8 @@ type Setup struct {
 	Solicit Optional[bool]
 	// Hidden says that the sender understands [Params].Hidden.
 	Hidden bool
+	// Metrics asks the receiver to send [Params].RouteMetrics, an extension of ours for relays; 17 and later.
+	Metrics bool
 	// NoneFirst begins with an option that means nothing, number 0. Peers that expect
 	// a count of options, which 17 dropped, then read that there are none, where they
 	// would otherwise fail. It is not decoded.
@@ -140,6 +143,7 @@ func (m Setup) appendOptions(b []byte, v Version) []byte {
 	w.optional(optionRelayCost, m.RelayCost)
 	w.optional(optionSolicit, Optional[uint64]{oneIf(m.Solicit.V), m.Solicit.OK})
 	w.positive(optionHidden, oneIf(m.Hidden))
+	w.positive(optionMetrics, oneIf(m.Metrics))
 	return w.b
 }
 
@@ -174,7 +178,7 @@ func hasOption(id uint64, v Version) bool {
 		return v.HasRequestCredit()
 	case optionMaxFilterRanges, optionMaxRequestUpdates:
 		return v >= Draft19
-	case optionHopID, optionRelayHops, optionRelayCost:
+	case optionHopID, optionRelayHops, optionRelayCost, optionMetrics:
 		return v.HasCluster()
 	default:
 		return false
@@ -270,6 +274,8 @@ func (m *Setup) setOption(r *reader, id uint64) {
 		m.RelayCost = Some(min(r.Varint(), wire.MaxVarint))
 	case optionSolicit:
 		m.Solicit = Some(r.Varint() != 0)
+	case optionMetrics:
+		m.Metrics = r.Varint() != 0
 	case optionHidden:
 		m.Hidden = r.Varint() != 0
 	}

@@ -49,7 +49,7 @@ func (r *prober) run(ctx context.Context) {
 
 // probe returns true when the link is healthy and no longer in use, and false if it cannot be probed
 // any more. A cluster peer is pinged all the time, which keeps its round trip known; others only
-// when they have sent nothing for an interval.
+// when they have sent nothing for an interval, or their frames are overdue.
 func (r *prober) probe(ctx context.Context) bool {
 	conn := r.p.Conn
 	if !core.Ping(conn) {
@@ -57,7 +57,7 @@ func (r *prober) probe(ctx context.Context) bool {
 		return false
 	}
 	r.detector.Resume()
-	last := conn.Stats()
+	last, closely := conn.Stats(), r.p.Access.Peer
 	// Unlike a ticker, a timer leaves a whole interval for the answer after we have been held up.
 	timer := time.NewTimer(liveness.Interval)
 	defer timer.Stop()
@@ -70,10 +70,11 @@ func (r *prober) probe(ctx context.Context) bool {
 		stats := conn.Stats()
 		sample := liveness.Sample{
 			Heard: stats.PacketsReceived != last.PacketsReceived, RTT: stats.RTT,
-			Deaf: r.p.Access.Peer && stats.Acked != 0 && stats.Acked == last.Acked,
+			Deaf: closely && stats.Acked != 0 && stats.Acked == last.Acked,
 		}
 		last = stats
-		if r.p.Access.Peer || !sample.Heard || r.detector.Health() != route.Healthy {
+		closely = r.p.Access.Peer || r.n.Overdue(time.Now())
+		if closely || !sample.Heard || r.detector.Health() != route.Healthy {
 			core.Ping(conn)
 		}
 		r.n.SetRTT(stats.MinRTT)

@@ -1,0 +1,80 @@
+package peering
+
+import (
+	"fmt"
+
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
+	"github.com/moqmesh/moqmesh/moq/wire"
+)
+
+// Flags of encoded metrics. The format is the same in both protocols, see docs/protocols.md.
+const (
+	flagFallback = 1 << iota
+	flagPartial
+	flagWorking
+	flagCheapest
+	flagViewed
+)
+
+// EncodeMetrics returns the metrics of an offer with its cold cost, or nil if it has none.
+func EncodeMetrics(c route.Choice) []byte {
+	m := c.Metrics
+	if m == nil {
+		return nil
+	}
+	flags := flagIf(m.Fallback, flagFallback) | flagIf(m.Partial, flagPartial) | flagIf(m.Working, flagWorking) |
+		flagIf(m.Cheapest != nil, flagCheapest) | flagIf(m.Viewed, flagViewed)
+	numbers := []uint64{flags, c.Cold, m.Price, m.Marginal, uint64(m.Unshared), m.Height, uint64(m.Free)}
+	if m.Cheapest != nil {
+		numbers = append(append(numbers, uint64(len(m.Cheapest))), m.Cheapest...)
+	}
+	var b []byte
+	for _, n := range numbers {
+		b = wire.AppendVarint(b, min(n, wire.MaxVarint))
+	}
+	return b
+}
+
+func flagIf(set bool, flag uint64) uint64 {
+	if set {
+		return flag
+	}
+	return 0
+}
+
+// withMetrics adds encoded metrics, which can be empty, to a route. Unknown flags and further bytes are left to later
+// releases.
+func withMetrics(to route.Route, encoded []byte) (route.Route, error) {
+	if len(encoded) == 0 {
+		return to, nil
+	}
+	r := wire.NewReader(wire.QUIC, encoded)
+	hopCount := func() int { return int(min(r.Varint(), 2*moq.MaxHops)) }
+	flags, cold := r.Varint(), r.Varint()
+	m := &route.Metrics{
+		Fallback: flags&flagFallback != 0, Viewed: flags&flagViewed != 0,
+		Partial: flags&flagPartial != 0, Working: flags&flagWorking != 0,
+		Price: r.Varint(), Marginal: r.Varint(), Unshared: hopCount(), Height: r.Varint(), Free: hopCount(),
+	}
+	if flags&flagCheapest != 0 {
+		m.Cheapest = make([]uint64, r.Count(moq.MaxHops))
+		for i := range m.Cheapest {
+			m.Cheapest[i] = r.Varint()
+		}
+	}
+	if err := r.Err(); err != nil {
+		return to, fmt.Errorf("route metrics: %w", err)
+	}
+	to.Cold, to.Metrics = cold, m
+	return to, nil
+}
+
+// Route is withMetrics for what the peer has sent. Malformed metrics end the session.
+func (p *Peer) Route(r route.Route, metrics []byte) route.Route {
+	r, err := withMetrics(r, metrics)
+	if err != nil {
+		p.Fail(Violated("%w", err))
+	}
+	return r
+}
