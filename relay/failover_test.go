@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/conf"
 	"github.com/moqmesh/moqmesh/relay/topology"
@@ -111,5 +112,33 @@ func TestProbesOnEveryTransport(t *testing.T) {
 			before := received()
 			eventually(t, "answers to probes", func() bool { return received() > before+30 })
 		})
+	}
+}
+
+// A broadcast that does not fit into its cheapest link shows what the other route costs.
+func TestOperatorSeesWaste(t *testing.T) {
+	testtool.Slow(t)
+	t.Parallel()
+	origin := hub(t)
+	edge := start(t, dialling(origin, hub(t, dialling(origin))), func(c *conf.Relay) { c.Cluster.Connect[0].Capacity = 1000 })
+	track := dial(t, origin.url("moqt", "/")).publish(t, "demo/cam", "video")
+	view := dial(t, edge.url("moqt", "/")).view(t, "demo/cam", "video")
+	write(t, track, 0, "first")
+	expect(t, view, 0, "first")
+	sequence := uint64(0)
+	eventually(t, "the bill for the detour", func() bool {
+		sequence++
+		write(t, track, sequence, strings.Repeat("x", 1000))
+		bill := edge.why(t, "demo/cam").Bill
+		return bill != nil && *bill == topology.Bill{Paid: 7, Cheapest: 4}
+	})
+	for name, want := range map[string]string{"route_cost_paid": "7", "route_cost_cheapest": "4", "overpaid_broadcasts": "1"} {
+		if got := edge.metric(t, "moqmesh_relay_"+name); got != want {
+			t.Errorf("%s is %s, want %s", name, got, want)
+		}
+	}
+	const note = "Pays 7, while the cheapest known route costs 4."
+	if _, page := edge.visit(t, "", "text/html"); !strings.Contains(page, note) {
+		t.Errorf("the page lacks %q", note)
 	}
 }

@@ -193,3 +193,17 @@ tests:
         alertname: ArchiveDeletesEarly
         exp_alerts:
           - { exp_labels: { instance: full }, exp_annotations: { summary: "full deletes recordings early, because its disk is full" } }
+
+  - name: one relay stays on an expensive route, and another returns from it
+    interval: 30s
+    input_series:
+      - { series: 'moqmesh_relay_route_cost_paid{instance="stays"}', values: "101x40" }
+      - { series: 'moqmesh_relay_route_cost_cheapest{instance="stays"}', values: "2x40" }
+      - { series: 'moqmesh_relay_route_cost_paid{instance="returns"}', values: "2x20 101x6 2x12" }
+      - { series: 'moqmesh_relay_route_cost_cheapest{instance="returns"}', values: "2x40" }
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: RelayOverpays
+        exp_alerts:
+          - exp_labels: { instance: stays }
+            exp_annotations: { summary: "stays pays more than its cheapest routes cost: /routes says for what, and why" }

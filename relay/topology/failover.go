@@ -16,6 +16,14 @@ type Failover struct {
 	// OneRouteBecause says why it has one route only.
 	OneRouteBecause string  `json:"one_route_because,omitempty"`
 	LastSwitch      *Switch `json:"last_switch,omitempty"`
+	// Bill is nil unless the broadcast has readers.
+	Bill *Bill `json:"bill,omitempty"`
+}
+
+// Bill is what the relay pays for a broadcast, and what the cheapest route that it knows would cost, see [route.Bill].
+type Bill struct {
+	Paid     uint64 `json:"paid"`
+	Cheapest uint64 `json:"cheapest"`
 }
 
 // Switch is a change of the route of a broadcast that had readers.
@@ -49,6 +57,9 @@ func (n names) failover(o *moq.Origin, path string) (f Failover) {
 	if s, ok := o.LastSwitch(path); ok {
 		f.LastSwitch = new(n.switchOf(s))
 	}
+	if b, ok := o.Bill(path); ok {
+		f.Bill = new(Bill(b))
+	}
 	return f
 }
 
@@ -66,6 +77,9 @@ func (f Failover) Notes() (notes []string) {
 	case f.Protection != "":
 		notes = append(notes, "Protected: it is pulled over two routes, which share at most the relay that they begin at.")
 	}
+	if b := f.Bill; b != nil && b.Paid > b.Cheapest {
+		notes = append(notes, fmt.Sprintf("Pays %d, while the cheapest known route costs %d.", b.Paid, b.Cheapest))
+	}
 	if s := f.LastSwitch; s != nil {
 		gap := fmt.Sprintf("%.1f s", float64(s.GapMs)/1000)
 		if !s.Resumed {
@@ -82,7 +96,7 @@ var oneRouteTexts = map[string]string{
 	route.NoOtherRoute.String():  "no other route leads to its publisher",
 	route.SharedRelay.String():   "every other route shares a relay with the one in use",
 	route.RouteSuspect.String():  "one of its two routes is suspect or down",
-	route.Unsettled.String():     "pulling the other route would keep other relays switching",
+	route.Unsettled.String():     "the neighbour on the other route gets the broadcast through this relay",
 }
 
 var reasonTexts = map[string]string{

@@ -14,10 +14,16 @@ import (
 
 var protectedDesc = series("protected_broadcasts", "Broadcasts with readers that are to be protected: \"protected\", or why they have one route only.", "state")
 
+var (
+	paidDesc     = series("route_cost_paid", "Sum of what the relay pays for the routes of broadcasts with readers.")
+	cheapestDesc = series("route_cost_cheapest", "What that sum would be on the cheapest known routes, healthy or not.")
+	overpaidDesc = series("overpaid_broadcasts", "Broadcasts that cost more than their cheapest known route.")
+)
+
 // switchLines is how many switches of one cause are logged in a row. A dead link moves all its broadcasts.
 const switchLines = 20
 
-// failover logs and counts switches of routes, and shows which broadcasts are protected.
+// failover logs and counts switches of routes, and shows which broadcasts are protected and what they cost.
 type failover struct {
 	*Relay
 	switches *prometheus.CounterVec
@@ -70,8 +76,23 @@ func (f *failover) Describe(chan<- *prometheus.Desc) {}
 func (f *failover) Collect(ch chan<- prometheus.Metric) {
 	f.switches.Collect(ch)
 	f.gaps.Collect(ch)
+	f.collectBills(ch)
 	counts := f.Origin.Protections()
 	for state := route.Protected; state <= route.Unsettled; state++ {
 		ch <- gauge(protectedDesc, float64(counts[state]), strings.ReplaceAll(state.String(), " ", "_"))
 	}
+}
+
+func (f *failover) collectBills(ch chan<- prometheus.Metric) {
+	var paid, cheapest, overpaid float64
+	for _, b := range f.Origin.Bills() {
+		paid += float64(b.Paid)
+		cheapest += float64(b.Cheapest)
+		if b.Paid > b.Cheapest {
+			overpaid++
+		}
+	}
+	ch <- gauge(paidDesc, paid)
+	ch <- gauge(cheapestDesc, cheapest)
+	ch <- gauge(overpaidDesc, overpaid)
 }
