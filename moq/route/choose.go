@@ -9,7 +9,7 @@ func (t *Table) choose(e *entry, now instant) {
 		e.serve(current) // its hop list or costs may have changed
 	}
 	t.gradeRoutes(e, e.eligible(current, now))
-	best := e.best(func(r *received) bool { return r.grade == feasible })
+	best := e.firstFeasible(e.order)
 	if best == nil {
 		e.lose(now)
 		e.why = Only
@@ -18,7 +18,7 @@ func (t *Table) choose(e *entry, now instant) {
 	if best != current && t.mayMove(e, current, best, now) {
 		current = best
 		e.serve(best)
-		if best != e.best(func(r *received) bool { return r.grade == feasible }) { // our own share has moved with us
+		if best != e.firstFeasible(e.order) { // our own share has moved with us
 			e.waiting = sooner(e.waiting, now.add(dwellShortest))
 		}
 	}
@@ -43,7 +43,7 @@ func (t *Table) mayMove(e *entry, current, best *received, now instant) bool {
 	if current.link.Leaving && best.leaving() { // it serves only those who already pull from it
 		return false
 	}
-	if current.grade == uphill && !current.metrics().Partial && !best.metrics().Partial {
+	if current.grade == uphill && !current.partial() && !best.partial() {
 		return true
 	}
 	_, cold := best.cost()
@@ -75,8 +75,12 @@ func (e *entry) reason(current *received) Reason {
 
 // between returns the rule that decided for the serving route and against another one.
 func (e *entry) between(current, other *received) Reason {
-	if order, why := e.compare(current, other); order < 0 {
-		return why
+	order, why := e.compare(current, other)
+	switch {
+	case order > 0:
+		return Dwelling
+	case why == Guarded:
+		return e.gradeReason(current, other, order)
 	}
-	return Dwelling
+	return why
 }

@@ -86,7 +86,7 @@
 // # Limits
 //
 // A table does not limit the number of routes: a session limits the announcements of its peer,
-// and each takes about 110 bytes here. Everything else that is remembered for a name is limited
+// and each takes about 120 bytes here. Everything else that is remembered for a name is limited
 // (64 withdrawals, 16 silent neighbours) and expires. A call takes time proportional to
 // the routes of the name, or to the names of the connection; a change of health, to the carried names.
 // Config.Batch spreads that over several calls.

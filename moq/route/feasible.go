@@ -31,7 +31,7 @@ func (t *Table) gradeRoutes(e *entry, eligible func(*received) bool) {
 	e.demote(unfit, func(r *received) bool { return compareFitness(r, fittest) > 0 })
 	idleStandby := e.keepBestPublisher()
 	t.keepDownhill(e, idleStandby)
-	e.byWarm = slices.ContainsFunc(e.routes, func(r received) bool { return r.grade == feasible && r.metrics().Partial })
+	e.byWarm = slices.ContainsFunc(e.routes, func(r received) bool { return r.grade == feasible && r.partial() })
 }
 
 // firstFeasible returns the feasible route that comes first in an order, or nil.
@@ -60,14 +60,26 @@ func compareFitness(a, b *received) int {
 // keepBestPublisher applies rule 1. Routes that do not tell their publisher's price are left to their height, which
 // includes it. idleStandby is the best publisher if that is a standby that does not work, or else 0.
 func (e *entry) keepBestPublisher() (idleStandby uint64) {
+	if e.hasOnePublisher() {
+		return 0
+	}
 	best := e.firstFeasible(e.comparePublishers)
 	e.demote(otherPublisher, func(r *received) bool {
-		return r.chain.publisher() != best.chain.publisher() && !r.metrics().Partial && e.comparePublishers(r, best) > 0
+		return r.chain.publisher() != best.chain.publisher() && !r.partial() && e.comparePublishers(r, best) > 0
 	})
 	if m := best.metrics(); !m.Partial && m.Price > 0 && !e.working(best) {
 		return best.chain.publisher()
 	}
 	return 0
+}
+
+func (e *entry) hasOnePublisher() bool {
+	for i := range e.routes {
+		if e.routes[i].chain.publisher() != e.routes[0].chain.publisher() {
+			return false
+		}
+	}
+	return true
 }
 
 // comparePublishers prefers the lower price, then a standby that works, and of two that do the lower hash.
@@ -93,8 +105,11 @@ func (e *entry) working(r *received) bool {
 func (t *Table) keepDownhill(e *entry, idleStandby uint64) {
 	self := t.cfg.Self
 	lowest := e.firstFeasible(func(a, b *received) int {
+		hidden := compareBool(t.hidesHeight(e, a), t.hidesHeight(e, b))
+		if c := cmp.Or(hidden, cmp.Compare(a.costOver(), b.costOver())); c != 0 {
+			return c
+		}
 		return cmp.Or(
-			compareBool(t.hidesHeight(e, a), t.hidesHeight(e, b)),
 			a.heightOver(self).compare(e.name, b.heightOver(self)),
 			cmp.Compare(b.linkCost(), a.linkCost()),
 			cmp.Compare(a.arrival, b.arrival),
@@ -103,24 +118,24 @@ func (t *Table) keepDownhill(e *entry, idleStandby uint64) {
 	own := lowest.heightOver(self)
 	e.lowest = lowest.link
 	e.demote(uphill, func(r *received) bool {
-		m := r.metrics()
-		works := idleStandby != 0 && m.Partial && m.Marginal < m.Height && r.chain.publisher() != idleStandby
+		works := idleStandby != 0 && r.partial() && r.shared() > 0 && r.chain.publisher() != idleStandby
 		return r != lowest && (t.hidesHeight(e, r) || !works && !e.below(r, own) || r.needlessDetour(lowest))
 	})
 }
 
-// needlessDetour reports whether r is more expensive than the cheapest route, and has nothing for it but that other relays
-// use it. They would say the same of us, and keep each other there.
+// needlessDetour reports whether r is more expensive than the cheapest route, while neither its link is cheaper
+// nor its neighbour has viewers. Any discount then comes from relays like us, which would keep each other there.
 func (r *received) needlessDetour(lowest *received) bool {
-	m := r.metrics()
-	return !m.Partial && !m.Viewed && !r.direct() && !lowest.direct() && r.linkCost() >= lowest.linkCost() &&
-		add(m.Height, r.linkCost()) > add(lowest.metrics().Height, lowest.linkCost())
+	if r.partial() || r.direct() || lowest.direct() || r.stated != nil && r.stated.Viewed {
+		return false
+	}
+	return r.costOver() > lowest.costOver() && r.linkCost() >= lowest.linkCost()
 }
 
 // below reports whether the neighbour is lower than own. A publisher pulls from nobody, so it wins a tie. So does a
 // relay without metrics that was first, because it may not follow us.
 func (e *entry) below(r *received, own height) bool {
-	cost := r.metrics().Height
+	cost := r.heightCost()
 	if cost != own.cost || r.direct() || !r.hasMetrics && (!e.carry.on() || e.serves(r)) {
 		return cost <= own.cost
 	}

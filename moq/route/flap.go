@@ -43,5 +43,5 @@ func (u *flaps) damped() bool { return u.changes >= maxFlaps }
 
 // mixed reports whether a route of the name has crossed a link without metrics.
 func (e *entry) mixed() bool {
-	return slices.ContainsFunc(e.routes, func(r received) bool { return r.metrics().Partial })
+	return slices.ContainsFunc(e.routes, func(r received) bool { return r.partial() })
 }

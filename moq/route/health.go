@@ -64,7 +64,7 @@ func troubleIn(cold uint64) trouble {
 func (r *received) trouble() trouble {
 	_, cold := r.offered()
 	if cold == MaxCost {
-		cold = r.metrics().Height
+		cold = r.heightCost()
 	}
 	return max(r.own, troubleIn(cold))
 }

@@ -57,12 +57,13 @@ func (r *received) height() height {
 	return h
 }
 
-// heightOver returns the height that the route gives to us, whose id is self. Unlike its cost, that remains a sum
-// when a relay on it is leaving.
+// costOver returns the cost in heightOver. Unlike the route's own, it remains a sum when a relay on it is leaving.
+func (r *received) costOver() uint64 { return add(r.heightCost(), r.linkCost()) }
+
+// heightOver returns the height that the route gives to us, whose id is self.
 func (r *received) heightOver(self uint64) height {
-	theirs := r.metrics().Height
-	cost := add(theirs, r.linkCost())
-	if cost > theirs || r.direct() {
+	cost := r.costOver()
+	if cost > r.heightCost() || r.direct() {
 		return height{cost: cost, gateway: self, relay: self}
 	}
 	h := r.height()

@@ -26,7 +26,10 @@ func (e *entry) marginal(r *received) uint64 {
 	if e.byWarm || r.direct() || cold == MaxCost {
 		return warm
 	}
-	m, shared := r.metrics(), r.shared()
+	if r.stated == nil {
+		return cold
+	}
+	m, shared := r.stated, r.shared()
 	if shared > e.serving.shared && e.carry.live && e.serving.chain != nil {
 		if joinsAt := r.chain.hops[len(r.chain.hops)-1-m.Unshared]; slices.Contains(e.serving.chain.hops, joinsAt) {
 			shared = e.serving.shared

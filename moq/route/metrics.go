@@ -82,6 +82,19 @@ func (r *received) metrics() Metrics {
 	return Metrics{Partial: true, Marginal: warm, Height: cold}
 }
 
+// partial is metrics().Partial, and heightCost is metrics().Height. They are needed for every route in every review.
+func (r *received) partial() bool {
+	return (!r.hasMetrics || r.stated != nil && r.stated.Partial) && !r.direct()
+}
+
+func (r *received) heightCost() uint64 {
+	if r.stated != nil && !r.direct() {
+		return r.stated.Height
+	}
+	_, cold := r.offered()
+	return cold
+}
+
 // direct reports whether the neighbour is the publisher. A relay without metrics may only have left that out.
 func (r *received) direct() bool { return r.relays() < 1 && (r.hasMetrics || !r.link.Trusted) }
 

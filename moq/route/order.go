@@ -17,12 +17,17 @@ func (e *entry) compare(a, b *received) (int, Reason) {
 		return c, Identified
 	}
 	if c := cmp.Compare(a.grade, b.grade); c != 0 {
-		return c, e.gradeReason(a, b, c)
+		return c, Guarded // see gradeReason
 	}
 	if c := e.compareCost(a, b); c != 0 {
 		return c, Cheaper
 	}
 	return e.breakTie(a, b)
+}
+
+func (e *entry) order(a, b *received) int {
+	order, _ := e.compare(a, b)
+	return order
 }
 
 // gradeReason explains the order of routes with different grades. If their announced costs lead to the same, that is
