@@ -57,8 +57,8 @@ func TestSilentPublisher(t *testing.T) {
 		if n := got.Since(p, time.Now().Add(-5*time.Second)); n < 45 {
 			t.Errorf("%d groups in the last five seconds, want 50", n)
 		}
-		if tally := got.Tally(p); tally.Resets != 2 {
-			t.Errorf("the viewer was sent to the silent publisher %d times, want 2", tally.Resets)
+		if tally := got.Tally(p); tally.Resets != 4 {
+			t.Errorf("the viewer changed publishers %d times, want twice to the silent one and back", tally.Resets)
 		}
 	})
 }

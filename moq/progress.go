@@ -107,7 +107,7 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 	m := &t.meter
 	reached, ok := t.reachedLocked()
 	p := progress{bytes: m.bytes, advanced: ok && (!m.known || reached != m.reached)}
-	if !ok || t.info == nil || t.readersLocked() == 0 {
+	if !ok || t.info == nil || t.complete || t.readersLocked() == 0 {
 		*m = meter{}
 		return p
 	}

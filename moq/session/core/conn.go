@@ -193,8 +193,10 @@ func Ended(err error) bool {
 const leastPause = 20 * time.Millisecond
 
 // Flush waits until nothing has been sent for two round trips, or until ctx ends. Closing a
-// connection discards queued data, and nothing tells when the peer has received everything.
+// connection discards queued data, and nothing tells when the peer has received everything. A peer that probes us keeps
+// acknowledgements flowing, so twice that time with nothing but those will do, too.
 func Flush(ctx context.Context, conn Conn) {
+	answering := false
 	for before := conn.Stats(); ; {
 		timer := time.NewTimer(max(2*before.RTT, leastPause))
 		select {
@@ -207,9 +209,20 @@ func Flush(ctx context.Context, conn Conn) {
 			return
 		}
 		now := conn.Stats()
-		if now.BytesSent == before.BytesSent && now.BytesQueued == 0 {
+		answered := onlyAnswers(before, now)
+		if now.BytesQueued == 0 && (now.BytesSent == before.BytesSent || answering && answered) {
 			return
 		}
-		before = now
+		before, answering = now, answered
 	}
+}
+
+// ackSize is more than a QUIC packet takes that has only an acknowledgement of a few ranges.
+const ackSize = 64
+
+// onlyAnswers reports whether all that was sent in between can have been acknowledgements.
+func onlyAnswers(before, now Stats) bool {
+	packets := now.PacketsSent - before.PacketsSent
+	return packets <= now.PacketsReceived-before.PacketsReceived && now.BytesSent-before.BytesSent <= ackSize*packets &&
+		now.PacketsLost == before.PacketsLost
 }
