@@ -39,6 +39,7 @@ type flow struct {
 	over     []*Neighbour  // that it is pulled from: the serving one first
 	lone     bool          // its only route is its publisher, which is probed only while frames are overdue
 	late     time.Time     // when they last were
+	asked    time.Time     // since when readers have waited for a steady track; zero = there has been one
 	unused   time.Time     // since when there are none
 	hops     []uint64      // of the route that served last
 	advanced time.Time     // when its readers last got further, or monitoring began
@@ -113,6 +114,9 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	}
 	if len(over) == 0 && (len(f.over) > 0 || f.lone) {
 		f.unused = o.now
+	}
+	if len(f.over) == 0 && !f.lone {
+		f.asked = o.now
 	}
 	f.over, f.lone = over, lone
 }
@@ -193,6 +197,11 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 // fault from a pause.
 func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	f := o.monitor.flows[s.path]
+	if s.steady {
+		f.asked = time.Time{}
+	} else if waited := now.Sub(f.asked); waited < longestOverdue {
+		s.overdue = waited
+	}
 	if s.overdue > maxLag {
 		f.late = now
 	}

@@ -8,6 +8,7 @@ type progress struct {
 	advanced bool          // readers that keep the order of frames got further
 	lag      time.Duration // see meter.take
 	overdue  time.Duration // see meter.follow
+	steady   bool          // a track is, so overdue is known
 	stalled  bool          // a new route does not deliver what the old one does
 }
 
@@ -97,7 +98,7 @@ func (b *Broadcast) sampleTracks(elapsed time.Duration, forgive bool) (p progres
 		t.mu.Unlock()
 		p = progress{
 			p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag),
-			max(p.overdue, one.overdue), p.stalled || stalled,
+			max(p.overdue, one.overdue), p.steady || one.steady, p.stalled || stalled,
 		}
 	}
 	return p, stranded
@@ -114,7 +115,7 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 	// A catalog has the timestamp 0 in all its frames, and a replay is not read in real time.
 	overdue := m.follow(elapsed, reached, t.info.Timescale)
 	if lag := m.take(elapsed, reached, t.info.Timescale); reached > 0 && !t.IsReplay() {
-		p.lag, p.overdue = lag, overdue
+		p.lag, p.overdue, p.steady = lag, overdue, m.steady
 	}
 	return p
 }

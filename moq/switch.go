@@ -55,7 +55,7 @@ func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) 
 		return
 	}
 	if switched {
-		f.forgive, f.whole = true, false
+		f.forgive, f.whole, f.asked = true, false, o.now
 		if f.pending == nil {
 			f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: f.hops, Gap: f.stall}
 		}

@@ -32,7 +32,7 @@ type silence struct {
 }
 
 // Unanswered reports that a peer does not answer requests for a name that it announces. This does
-// not extend the time of one that is already avoided.
+// not extend the time of one that is already avoided, and does not count while the route is down.
 func (t *Table) Unanswered(now time.Time, p Peer, name string) []Change {
 	at := t.epoch.at(now)
 	e := t.names[name]
@@ -40,7 +40,7 @@ func (t *Table) Unanswered(now time.Time, p Peer, name string) []Change {
 		return nil
 	}
 	r := e.from(p)
-	if r == nil || r.link.gone || p.IsLocal() || e.avoided(r, unanswered) {
+	if r == nil || r.link.gone || p.IsLocal() || e.avoided(r, unanswered) || r.trouble() == troubleDown {
 		return nil
 	}
 	e.avoid(r.neighbour(), unanswered, at)

@@ -20,6 +20,11 @@ const (
 	// maxDelay is how far the round trip can exceed its minimum, or double it if that is more, until
 	// the link is suspect. It has to do so for the time of silence.
 	maxDelay = 250 * time.Millisecond
+	// A link is choked, and so suspect, if media is overdue and it has lately lost chokedAfter packets, which may have
+	// held more than all that has arrived. Losses and bytes fade by lossFade in each interval, so to a third in a second.
+	chokedAfter = 2.5
+	lossFade    = 0.95
+	fullPacket  = 1200
 	// baselineEvery is how often the minimum of the round trip is found anew, since paths change.
 	baselineEvery = 5 * time.Minute
 
@@ -39,6 +44,10 @@ type Sample struct {
 	Heard bool          // a packet has arrived in the interval
 	Deaf  bool          // we have sent a probe, and the peer has acknowledged nothing in the interval
 	RTT   time.Duration // smoothed; 0 = unknown
+
+	Overdue bool   // media that comes over the link is
+	Missed  int64  // packets of the peer that were lost in the interval, less those that arrived after all
+	Bytes   uint64 // that have arrived in it
 }
 
 // Detector judges one link. The zero value is healthy. It counts intervals and not time, so a stall
@@ -52,6 +61,8 @@ type Detector struct {
 	needed  time.Duration // calm after which the link is trusted; 0 before the first fault
 	trusted time.Time     // when it last was
 
+	missed, bytes float64 // of recent samples
+
 	baseline, next time.Duration // least round trip of the last period, and of this one
 	period         time.Duration // how long this one has lasted
 }
@@ -60,7 +71,7 @@ type Detector struct {
 func (d *Detector) Health() route.Health { return d.health }
 
 // Resume is called when probing begins again after a pause.
-func (d *Detector) Resume() { d.quiet, d.deaf, d.delayed = 0, 0, 0 }
+func (d *Detector) Resume() { d.quiet, d.deaf, d.delayed, d.missed = 0, 0, 0, 0 }
 
 // Take adds an interval and returns the verdict.
 func (d *Detector) Take(now time.Time, s Sample) route.Health {
@@ -68,12 +79,16 @@ func (d *Detector) Take(now time.Time, s Sample) route.Health {
 	d.quiet = lasts(d.quiet, !s.Heard)
 	d.deaf = lasts(d.deaf, s.Deaf)
 	d.delayed = lasts(d.delayed, s.RTT > d.baseline+max(maxDelay, d.baseline))
+	d.missed, d.bytes = max(0, d.missed*lossFade+float64(s.Missed)), d.bytes*lossFade+float64(s.Bytes)
+	choked := s.Overdue && d.missed >= chokedAfter && d.missed*fullPacket > d.bytes
 	switch {
 	case d.quiet >= silence+d.baseline, d.deaf >= deafness+d.baseline:
 		d.fault(now, route.Down)
 	case d.delayed >= silence:
 		d.fault(now, route.Suspect)
 		d.needed = max(d.needed, calmAfterDelay)
+	case choked:
+		d.fault(now, route.Suspect)
 	case d.health != route.Healthy:
 		d.health, d.calm = route.Suspect, d.calm+Interval
 		if d.calm >= d.needed && s.Heard {

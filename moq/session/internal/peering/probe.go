@@ -70,10 +70,12 @@ func (r *prober) probe(ctx context.Context) bool {
 		stats := conn.Stats()
 		sample := liveness.Sample{
 			Heard: stats.PacketsReceived != last.PacketsReceived, RTT: stats.RTT,
-			Deaf: closely && stats.Acked != 0 && stats.Acked == last.Acked,
+			Deaf:    closely && stats.Acked != 0 && stats.Acked == last.Acked,
+			Overdue: r.n.Overdue(time.Now()),
+			Missed:  int64(stats.PacketsMissed - last.PacketsMissed), Bytes: stats.BytesReceived - last.BytesReceived,
 		}
 		last = stats
-		closely = r.p.Access.Peer || r.n.Overdue(time.Now())
+		closely = r.p.Access.Peer || sample.Overdue
 		if closely || !sample.Heard || r.detector.Health() != route.Healthy {
 			core.Ping(conn)
 		}
