@@ -137,7 +137,7 @@ func (w *TrackWriter) SetStart(sequence uint64) {
 	t := w.t
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if w.feed == t.feeds.newest() || w.feed.state == feedSecond && t.start.due {
+	if w.feed == t.feeds.newest() || w.feed.live() && !t.start.named.Set {
 		t.start.due, t.start.known, t.start.named = false, true, Limit{Set: true, V: sequence}
 		t.notifyLocked()
 	}
