@@ -88,6 +88,34 @@ func TestOldFeedStaysUntilTheNewOneHasCaughtUp(t *testing.T) {
 	}
 }
 
+// Group 3 has overtaken group 2, which only the old route would still bring.
+func TestNewRouteIsAskedForAnOvertakenGroup(t *testing.T) {
+	m := newMover(t)
+	m.subscribe()
+	for _, sequence := range []uint64{1, 3} {
+		if err := m.feed(0).WriteGroup(sequence, Frame{Payload: []byte("a")}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	m.move()
+	if d, _ := m.feed(1).Demand(); d.Start != (Start{Kind: StartAt, Group: 2}) {
+		t.Errorf("the new route is asked from %+v, want group 2", d.Start)
+	}
+}
+
+// A track without groups whose route fails is not one that its publisher lacks.
+func TestEmptyTrackStaysWithItsPublisher(t *testing.T) {
+	m, _ := newTwins(t)
+	other := &fakeSource{}
+	m.b.others = func() []Source { return []Source{other} }
+	m.describe(0, millis)
+	m.feed(0).Abort(ErrUnroutable)
+	m.pass(retryShortest, func() {})
+	if len(other.opened) > 0 || len(m.src[0].opened) != 2 {
+		t.Errorf("the other publisher was asked %d times and the route %d, want 0 and 2", len(other.opened), len(m.src[0].opened))
+	}
+}
+
 func TestStrandedTrackIsRequestedAgain(t *testing.T) {
 	m := withCatalog(t)
 	m.pass(7*retryShortest, func() { m.feed(1).Abort(ErrUnroutable) })

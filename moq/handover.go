@@ -17,16 +17,24 @@ const (
 	// joinTimeout is how long a joining feed may bring nothing. If the active one has brought nothing either, the
 	// track is quiet and the hand-over is completed. Otherwise the new route does not deliver.
 	joinTimeout = 2 * time.Second
+	// Up to maxOvertaken groups in a row can arrive up to overtakenFor after a later one. Other gaps are the publisher's.
+	maxOvertaken = 256
+	overtakenFor = 3 * time.Second
 	// A stranded track is requested again after retryShortest, and then twice as late each time.
 	retryShortest = 200 * time.Millisecond
 	retryLongest  = 10 * time.Second
 )
 
 // resumePoint returns where a new feed has to start, and the first group that is needed from it. The start is the
-// oldest unfinished group, or else the newest one even though that is complete: it shows that the feed of a quiet
-// track works, and relays on the new route need it for their own viewers. It is nil if nothing has arrived yet.
+// oldest group that is unfinished or still on its way, or else the newest one even though that is complete: it shows
+// that the feed of a quiet track works, and relays on the new route need it for their own viewers. It is nil if nothing
+// has arrived yet.
 func (s *feedSet) resumePoint() (start *Start, due Limit) {
-	for _, g := range s.t.groups {
+	for i, g := range s.t.groups {
+		if i > 0 && s.hasOvertaken(g, s.t.groups[i-1]) {
+			missing := s.t.groups[i-1].Sequence + 1
+			return &Start{Kind: StartAt, Group: missing}, Limit{Set: true, V: missing}
+		}
 		if !g.finished {
 			return &Start{Kind: StartAt, Group: g.Sequence}, Limit{Set: true, V: g.Sequence}
 		}
@@ -35,6 +43,12 @@ func (s *feedSet) resumePoint() (start *Start, due Limit) {
 		return &Start{Kind: StartAt, Group: last.Sequence}, Limit{Set: true, V: last.Sequence + 1}
 	}
 	return nil, Limit{}
+}
+
+// hasOvertaken reports whether groups between two neighbouring ones may still arrive.
+func (s *feedSet) hasOvertaken(g, before *Group) bool {
+	missing := g.Sequence - before.Sequence - 1
+	return missing > 0 && missing <= maxOvertaken && s.t.lastLocked().arrivedAt.Sub(g.arrivedAt) < overtakenFor
 }
 
 // refuses reports whether a group of f is not wanted because another feed delivers it. Of two feeds one can be so late

@@ -56,16 +56,27 @@ func (b *Broadcast) moveToOther(w *TrackWriter, others []Source) (Source, *Track
 	if b.err != nil || t.err != nil || t.complete || t.arrived > 0 || t.holders == 0 || !t.feeds.sole(w.feed) {
 		return nil, nil
 	}
-	t.feeds.lacking = append(t.feeds.lacking, w.feed.source)
+	if t.describedLocked() { // the publisher has it, and only the route has failed
+		return nil, nil
+	}
+	lacking := append(slices.Clip(t.feeds.lacking), w.feed.source)
 	for _, source := range others {
-		if slices.Contains(t.feeds.lacking, source) {
+		if slices.Contains(lacking, source) {
 			continue
 		}
 		t.feeds.keepOnly(nil)
-		t.info, t.start = nil, origins{}
+		t.feeds.lacking, t.info, t.start = lacking, nil, origins{}
 		return source, t.feeds.open(source, feedActive)
 	}
 	return nil, nil
+}
+
+// describedLocked reports whether the track's info is known to come from its publisher. Protocols without any get the
+// default before the publisher has answered.
+func (t *Track) describedLocked() bool {
+	assumed := DefaultTrackInfo
+	assumed.MaxAge = t.cache.clamp(assumed.MaxAge)
+	return t.info != nil && *t.info != assumed
 }
 
 // fromOtherLocked reports whether the track comes from another publisher than its broadcast.
