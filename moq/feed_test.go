@@ -116,6 +116,52 @@ func TestEmptyTrackStaysWithItsPublisher(t *testing.T) {
 	}
 }
 
+func TestDatagramTrackIsNotQuiet(t *testing.T) {
+	m := newMover(t)
+	m.subscribe()
+	send := func() { m.feed(0).WriteDatagram(Datagram{Payload: []byte("a")}) }
+	send()
+	m.move()
+	m.describe(1, millis)
+	if stalled := m.pass(2*joinTimeout, send); !stalled || !m.wanted(0) {
+		t.Errorf("stalled: %v, the old route is asked: %v; want both", stalled, m.wanted(0))
+	}
+}
+
+func TestSecondFeedTakesOverOnlyIfItDelivers(t *testing.T) {
+	m, _ := newTwins(t)
+	m.describe(1, millis)
+	write(t, m.group(0, 1), "a")
+	m.b.reroute(m.src[1], moved)
+	m.b.protect(nil)
+	if !m.wanted(0) {
+		t.Error("the route that delivers is let go")
+	}
+}
+
+func TestMutedTrackIsNotTheMainOne(t *testing.T) {
+	m := newMover(t)
+	var groups []*GroupWriter
+	for _, name := range []string{"video", "audio"} {
+		if _, err := m.b.Subscribe(TrackKey{Name: name}, SubscribeOptions{}, nil); err != nil {
+			t.Fatal(err)
+		}
+		m.describe(0, millis)
+		groups = append(groups, m.group(0, 0))
+	}
+	var p progress
+	for at := sampleEvery; at < 3*time.Second; at += sampleEvery {
+		timed(t, groups[0], at)
+		if at < time.Second {
+			timed(t, groups[1], at)
+		}
+		p = m.b.sample(sampleEvery, false)
+	}
+	if p.overdue < starvedAfter || p.mainOverdue != 0 {
+		t.Errorf("overdue by %v, the main track by %v; want only the other one to be", p.overdue, p.mainOverdue)
+	}
+}
+
 func TestStrandedTrackIsRequestedAgain(t *testing.T) {
 	m := withCatalog(t)
 	m.pass(7*retryShortest, func() { m.feed(1).Abort(ErrUnroutable) })

@@ -63,9 +63,13 @@ func (s *feedSet) refuses(f *feed, sequence uint64) bool {
 // described is called when the source of f has described the track. That is all that it can do for an empty one.
 func (s *feedSet) described(f *feed) {
 	f.answered = true
-	if t := s.t; t.wanted.Subscribers == 0 || len(t.groups) == 0 && t.datagrams.count == 0 {
+	if f.state == feedJoining && s.nothingToDeliver() {
 		s.catchUp(f)
 	}
+}
+
+func (s *feedSet) nothingToDeliver() bool {
+	return s.t.wanted.Subscribers == 0 || len(s.t.groups) == 0 && s.t.datagrams.count == 0
 }
 
 // begun is called when f brings the header of a group. If the track has all of that, its frames will not be read, so

@@ -197,10 +197,10 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 // fault from a pause.
 func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	f := o.monitor.flows[s.path]
-	if s.steady {
+	if s.mainBytes > 0 {
 		f.asked = time.Time{}
 	} else if waited := now.Sub(f.asked); waited < longestOverdue {
-		s.overdue = waited
+		s.overdue, s.mainOverdue = waited, waited
 	}
 	if s.overdue > maxLag {
 		f.late = now
@@ -213,7 +213,11 @@ func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 		return nil
 	}
 	f.over[0].lateAt.Store(now.UnixNano())
-	return o.table.Starved(now, s.path, s.overdue >= starvedAfter)
+	starved := s.mainOverdue >= starvedAfter
+	if !starved && !s.advanced {
+		return nil
+	}
+	return o.table.Starved(now, s.path, starved)
 }
 
 // judgeLocked leaves a route that is too slow, or delivers nothing.

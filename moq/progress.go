@@ -8,8 +8,22 @@ type progress struct {
 	advanced bool          // readers that keep the order of frames got further
 	lag      time.Duration // see meter.take
 	overdue  time.Duration // see meter.follow
-	steady   bool          // a track is, so overdue is known
 	stalled  bool          // a new route does not deliver what the old one does
+
+	// The main track is the steady one that has brought the most bytes; 0 = none is steady. Others may pause while the
+	// broadcast is fine, as a microphone does that is muted.
+	mainBytes   uint64
+	mainOverdue time.Duration
+}
+
+// add includes the progress of a track in that of its broadcast.
+func (p *progress) add(track progress) {
+	p.bytes += track.bytes
+	p.advanced, p.stalled = p.advanced || track.advanced, p.stalled || track.stalled
+	p.lag, p.overdue = max(p.lag, track.lag), max(p.overdue, track.overdue)
+	if track.mainBytes > p.mainBytes {
+		p.mainBytes, p.mainOverdue = track.mainBytes, track.overdue
+	}
 }
 
 const (
@@ -26,6 +40,7 @@ const (
 // meter measures a track. Guarded by track.mu.
 type meter struct {
 	bytes   uint64        // of payload since the last sample
+	total   uint64        // of payload before that
 	waited  time.Duration // since the last sample that found data
 	known   bool          // reached is valid
 	reached uint64        // the timestamp up to which nothing was missing then
@@ -91,15 +106,12 @@ func (b *Broadcast) sampleTracks(elapsed time.Duration, forgive bool) (p progres
 			t.meter.lag = 0
 		}
 		one := t.sampleLocked(elapsed)
-		stalled := t.feeds.advance(elapsed, one.bytes > 0) && !t.IsReplay()
+		one.stalled = t.feeds.advance(elapsed, one.bytes > 0) && !t.IsReplay()
 		if t.feeds.retryDue(elapsed) {
 			stranded = append(stranded, t)
 		}
 		t.mu.Unlock()
-		p = progress{
-			p.bytes + one.bytes, p.advanced || one.advanced, max(p.lag, one.lag),
-			max(p.overdue, one.overdue), p.steady || one.steady, p.stalled || stalled,
-		}
+		p.add(one)
 	}
 	return p, stranded
 }
@@ -115,7 +127,11 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 	// A catalog has the timestamp 0 in all its frames, and a replay is not read in real time.
 	overdue := m.follow(elapsed, reached, t.info.Timescale)
 	if lag := m.take(elapsed, reached, t.info.Timescale); reached > 0 && !t.IsReplay() {
-		p.lag, p.overdue, p.steady = lag, overdue, m.steady
+		p.lag, p.overdue = lag, overdue
+	}
+	m.total += p.bytes
+	if m.steady {
+		p.mainBytes = m.total
 	}
 	return p
 }

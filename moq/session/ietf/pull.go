@@ -44,13 +44,13 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 	p.s.peer.Work.Go(func() { ended <- p.awaitDone(reading, &done) })
 	idle := time.NewTimer(idlePull)
 	defer idle.Stop()
-	begun := p.in.Begun()
+	begun, young := p.in.Begun(), time.After(ingress.FirstGroupWait)
 	for {
 		want, changed := p.w.Demand()
 		p.updating = p.updating || p.updatePriority(want)
 		var unwanted <-chan time.Time
 		switch {
-		case want.Over, p.in.MissesNewest(want):
+		case want.Over, young == nil && p.in.MissesNewest(want):
 			p.x.cancel()
 			return false, nil
 		case want.Holders == 0:
@@ -64,6 +64,8 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 		case <-changed:
 		case <-begun:
 			begun = nil
+		case <-young:
+			young = nil
 		case <-p.answered:
 			p.updating = false
 		case <-unwanted:

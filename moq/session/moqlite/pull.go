@@ -79,9 +79,11 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	defer c.stream.Stop(core.StreamCancelled)
 	begun, known := c.in.Begun(), c.known
 	var settled <-chan time.Time
+	young := time.After(ingress.FirstGroupWait)
 	for {
 		next, changed := w.Demand()
-		if next.Subscribers == 0 || u.s.v < lite.V06 && c.in.MissesNewest(next) { // from 06 on an update moves the start
+		again := u.s.v < lite.V06 && young == nil && c.in.MissesNewest(next) // from 06 on an update moves the start
+		if next.Subscribers == 0 || again {
 			c.stream.Close()
 			return false, nil
 		}
@@ -99,6 +101,8 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 			if u.s.v < lite.V05 { // it does not say where it starts
 				settled = time.After(ingress.Grace / 2)
 			}
+		case <-young:
+			young = nil
 		case <-known:
 			known = nil
 		case <-settled:

@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"math"
+	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -63,6 +64,9 @@ func fetchEarlier(w *moq.TrackWriter, from, first uint64, fetch func(*moq.GroupW
 		}
 	}
 }
+
+// FirstGroupWait is how long a subscription's first group may be on its way. Before that, MissesNewest means nothing.
+const FirstGroupWait = time.Second
 
 // MissesNewest reports whether to subscribe again because a reader has come who wants the newest group. A subscription
 // that began at a named group and has brought nothing may lie beyond that, and on a quiet track it would stay so.

@@ -80,3 +80,23 @@ func TestDelay(t *testing.T) {
 		t.Errorf("trusted after %v, want 5 to 10 minutes", got)
 	}
 }
+
+func TestChokedLink(t *testing.T) {
+	for name, c := range map[string]struct {
+		sample Sample
+		want   route.Health
+	}{
+		"only probes arrive":       {Sample{Heard: true, Overdue: true, Missed: 1, Bytes: 60}, route.Suspect},
+		"the publisher pauses":     {Sample{Heard: true, Overdue: true, Bytes: 60}, route.Healthy},
+		"other broadcasts flow":    {Sample{Heard: true, Overdue: true, Missed: 5, Bytes: 30_000}, route.Healthy},
+		"small frames are on time": {Sample{Heard: true, Missed: 1, Bytes: 400}, route.Healthy},
+	} {
+		var d Detector
+		for range time.Second / Interval {
+			d.Take(time.Time{}, c.sample)
+		}
+		if d.Health() != c.want {
+			t.Errorf("%s: %v, want %v", name, d.Health(), c.want)
+		}
+	}
+}

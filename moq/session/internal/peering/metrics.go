@@ -70,8 +70,11 @@ func withMetrics(to route.Route, encoded []byte) (route.Route, error) {
 	return to, nil
 }
 
-// Route is withMetrics for what the peer has sent. Malformed metrics end the session.
+// Route is withMetrics for what the peer has sent, if we have asked. Malformed metrics end the session.
 func (p *Peer) Route(r route.Route, metrics []byte) route.Route {
+	if !p.Config.Setup.Metrics {
+		return r
+	}
 	r, err := withMetrics(r, metrics)
 	if err != nil {
 		p.Fail(Violated("%w", err))
