@@ -1,0 +1,65 @@
+package cluster_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
+	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/wire/moqt"
+)
+
+// findAt returns a relay's own broadcast, for readers that ask as other implementations do.
+func findAt(t *testing.T, m *simmesh.Mesh, relay string) *moq.Broadcast {
+	t.Helper()
+	everywhere(t, m, cam, time.Second)
+	b, _, err := m.Relay(relay).Origin().Find(cam, moq.Reader{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+// moq-relay waits for a track's info before it subscribes. That is enough for an idle relay to notice a dead link.
+func TestWaitingRequestStartsProbes(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := simmesh.New(t, latency, "a-b", "b-d", "a-c:2", "c-d")
+		m.Publish("a", cam)
+		b := findAt(t, m, "d")
+		m.Quiet(time.Second)
+		m.Cut("b-d")
+		track, err := b.Hold(moq.TrackKey{Name: "catalog.json"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer track.Drop()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := track.Info(ctx); err != nil {
+			t.Errorf("no answer over the other route: %v", err)
+		}
+	})
+}
+
+// After a failover, released relays ask for the group after their last one. A later viewer still gets the catalog.
+func TestCatalogAfterARequestBeyondIt(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		m := simmesh.Prepare(t, latency, "a-b")
+		m.Speak(moqt.Draft22)
+		m.Start()
+		m.Publish("a", cam)
+		b := findAt(t, m, "b")
+		for _, start := range []moq.Start{{Kind: moq.StartAt, Group: 1}, {}} {
+			s, err := b.Subscribe(moq.TrackKey{Name: "catalog.json"}, moq.SubscribeOptions{Start: start}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Close()
+			time.Sleep(2 * time.Second)
+			if _, got := s.Next(); got != (start.Kind == moq.StartLatest) {
+				t.Errorf("a reader from %+v has a group: %v", start, got)
+			}
+		}
+	})
+}
