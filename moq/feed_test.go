@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/moq/route"
 )
 
 var millis = TrackInfo{MaxAge: time.Minute, Timescale: 1000}
@@ -255,5 +257,20 @@ func TestFeedInvariants(t *testing.T) {
 				t.Fatalf("seed %d, step %d, event %d: %s", seed, step, event, wrong)
 			}
 		}
+	}
+}
+
+// moq-relay announces a standby that has taken over as an update of the same announcement.
+func TestUpdateToAnotherPublisher(t *testing.T) {
+	o := NewOrigin(1, NewCache(0))
+	n, source := o.Join(moved, route.Link{ID: 2, Trusted: true}), &fakeSource{}
+	n.Announce(moved, "cam", source, route.Route{Hops: []uint64{8, 2}})
+	first, _, err := o.Find("cam", Reader{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Announce(moved, "cam", source, route.Route{Hops: []uint64{9, 2}})
+	if second, _, err := o.Find("cam", Reader{}); err != nil || second == first || !errors.Is(first.Err(), ErrUnroutable) {
+		t.Errorf("the first publisher's broadcast ended with %v and is served still: %v, %v", first.Err(), second == first, err)
 	}
 }

@@ -192,10 +192,11 @@ func (o *Origin) serveLocked(path string, n *name) {
 		n.serving, n.from = 0, 0
 		return
 	}
-	o.followRouteLocked(path, best, n.b == nil || best.Peer != n.serving)
+	o.followRouteLocked(path, best, n.b == nil || best.Peer != n.serving || n.from != best.Publisher())
 	s, here := n.supply(best.Peer)
 	switch {
-	case !here || best.Peer == n.serving && n.b != nil: // the connection is lost but may return, or nothing has changed
+	case !here: // the connection is lost but may return
+	case best.Peer == n.serving && n.b != nil && n.from == best.Publisher():
 	case s.own != nil:
 		o.replaceLocked(n, s.own)
 		o.carryLocked(path, s.own)

@@ -23,7 +23,7 @@ groups:
         for: 5m
         annotations: { summary: "{{ $labels.instance }} refuses new viewers: the region needs another edge" }
       - alert: RelayOverpays
-        expr: moqmesh_relay_route_cost_paid > 1.1 * moqmesh_relay_route_cost_cheapest
+        expr: moqmesh_relay_route_cost_paid > moqmesh_relay_route_cost_cheapest
         for: 10m
         annotations: { summary: "{{ $labels.instance }} pays more than its cheapest routes cost: /routes says for what, and why" }
       - alert: ViewersLoseGroups

@@ -32,7 +32,7 @@ func (t *Table) Bills() iter.Seq[Bill] {
 
 func (e *entry) bill() (b Bill, ok bool) {
 	current := e.current()
-	if current == nil || !e.carry.live || current.leaving() {
+	if current == nil || !e.carry.live || e.serving.cold == MaxCost {
 		return Bill{}, false
 	}
 	m := current.metrics()
@@ -43,12 +43,12 @@ func (e *entry) bill() (b Bill, ok bool) {
 		// An idle standby is no alternative to one of its price that works.
 		rival := r.chain.publisher() != current.chain.publisher() && m.Price > 0 &&
 			withoutSurcharges(r.metrics().Price) >= m.Price
-		if _, cost := r.cost(); e.usable(r) && !r.link.gone && !r.leaving() && !rival {
+		if _, cost := r.cost(); e.usable(r) && !r.link.gone && cost < MaxCost && !rival {
 			b.Cheapest = min(b.Cheapest, withoutSurcharges(cost))
 		}
 	}
 	if !current.direct() && withoutSurcharges(m.Height) <= b.Cheapest {
-		b.Paid = withoutSurcharges(current.addLink(m.Marginal))
+		b.Paid = withoutSurcharges(cold - current.shared())
 	}
 	b.Cheapest = min(b.Cheapest, b.Paid)
 	return b, true
