@@ -205,6 +205,17 @@ func (k *learnt) source(path string) *upstream {
 	return k.names[path].source
 }
 
+// hold counts another request for a path, and returns false if it is not advertised.
+func (k *learnt) hold(path string) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	name := k.names[path]
+	if name != nil {
+		name.requests++
+	}
+	return name != nil
+}
+
 // forget removes the advertisement of one request.
 func (s *Session) forget(ns moqt.TrackNamespace) {
 	path, err := ns.Path()

@@ -28,7 +28,7 @@ func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) e
 		s.refuse(x, moqt.ForPublish, errUnauthorized)
 		return nil
 	}
-	if err := s.learn(m.Track.Namespace, moqt.Route{HopPath: s.ownPath()}, false); err != nil {
+	if err := s.learnImplied(m.Track.Namespace); err != nil {
 		s.refuse(x, moqt.ForPublish, err)
 		return nil
 	}
@@ -53,6 +53,16 @@ func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) e
 	case <-ctx.Done():
 	}
 	return nil
+}
+
+// learnImplied adds the namespace of a track that the peer offers. If that is advertised, it keeps its route, since
+// another hop list would mean another publisher.
+func (s *Session) learnImplied(ns moqt.TrackNamespace) error {
+	path, err := ns.Path()
+	if err == nil && s.peer.Access.Publish(path) && s.learnt.hold(path) {
+		return nil
+	}
+	return s.learn(ns, moqt.Route{HopPath: s.ownPath()}, false)
 }
 
 // ownPath returns the hop list for what the peer itself publishes, if it uses hop lists.
