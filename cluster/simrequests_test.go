@@ -39,6 +39,10 @@ func TestWaitingRequestStartsProbes(t *testing.T) {
 		if _, err := track.Info(ctx); err != nil {
 			t.Errorf("no answer over the other route: %v", err)
 		}
+		time.Sleep(time.Second)
+		if c := m.Relay("d").Origin().Explain(cam)[0]; c.Warm != c.Cold {
+			t.Errorf("the route costs %d / %d, want no discount without a subscription", c.Warm, c.Cold)
+		}
 	})
 }
 

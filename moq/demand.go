@@ -102,6 +102,7 @@ func (t *Track) updateDemandLocked() {
 type carry struct {
 	readers atomic.Int64
 	viewers atomic.Int64           // readers that are not relays; the origin is told of the first and the last, too
+	waiting atomic.Int64           // requests that wait for a track's info; the same
 	changed atomic.Pointer[func()] // nil if no route depends on it
 }
 
@@ -114,6 +115,17 @@ func (c *carry) add(n int64, viewer bool) {
 		(*f)()
 	}
 }
+
+// wait counts a request in, or with -1 out.
+func (c *carry) wait(n int64) {
+	news := c.waiting.Add(n) == max(n, 0)
+	if f := c.changed.Load(); news && f != nil {
+		(*f)()
+	}
+}
+
+// needed reports whether anybody depends on the route.
+func (c *carry) needed() bool { return c.on() || c.waiting.Load() > 0 }
 
 // on reports whether there is a subscription.
 func (c *carry) on() bool { return c.readers.Load() > 0 }

@@ -82,7 +82,7 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	f := m.flows[path]
 	var over []*Neighbour
 	var lone bool
-	if m.on && n != nil && n.b != nil && n.b.carried.on() {
+	if m.on && n != nil && n.b != nil && n.b.carried.needed() {
 		if s, ok := n.supply(n.serving); ok && s.source != nil {
 			always := s.from.trusted.Load() || len(n.supplies) > 1
 			lone = !always && o.table.HasRelays() // a standby can be hidden behind them

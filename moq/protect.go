@@ -46,9 +46,9 @@ func (o *Origin) protectionLocked(path string) route.Protection {
 
 // reportCarryLocked tells the table whether a path has readers, and whether to protect it.
 func (o *Origin) reportCarryLocked(path string) []route.Change {
-	var carried, viewed bool
+	var carried, viewed, needed bool
 	if n := o.names[path]; n != nil && n.b != nil {
-		carried, viewed = n.b.carried.on(), n.b.carried.viewers.Load() > 0
+		carried, viewed, needed = n.b.carried.on(), n.b.carried.viewers.Load() > 0, n.b.carried.needed()
 	}
 	protect := o.protects != nil && o.protects(path)
 	if delete(o.protected, path); protect && carried {
@@ -56,6 +56,7 @@ func (o *Origin) reportCarryLocked(path string) []route.Change {
 	}
 	changes := append(o.table.Protect(o.now, path, protect, protect && viewed), o.table.Carry(o.now, path, carried)...)
 	changes = append(changes, o.table.View(o.now, path, viewed)...)
+	changes = append(changes, o.table.Ask(o.now, path, needed && !carried)...)
 	o.monitorLocked(path, o.names[path])
 	return changes
 }

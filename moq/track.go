@@ -65,15 +65,14 @@ func (t *Track) Key() TrackKey { return t.key }
 // IsReplay is [Broadcast.IsReplay] of its broadcast.
 func (t *Track) IsReplay() bool { return t.b.IsReplay() }
 
-// Info waits until the publisher has described the track. Meanwhile the broadcast counts as carried, so that a relay
-// probes its route and leaves a dead one.
+// Info waits until the publisher has described the track. Meanwhile a relay probes the route, and leaves a dead one.
 func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
 	t.mu.Lock()
 	waits := t.info == nil && t.err == nil
 	t.mu.Unlock()
 	if waits {
-		t.b.carried.add(1, false)
-		defer t.b.carried.add(-1, false)
+		t.b.carried.wait(1)
+		defer t.b.carried.wait(-1)
 	}
 	err := t.wait(ctx, func() bool { return t.info != nil || t.err != nil })
 	if err != nil {

@@ -43,7 +43,9 @@ func (e *entry) bill() (b Bill, ok bool) {
 		// An idle standby is no alternative to one of its price that works.
 		rival := r.chain.publisher() != current.chain.publisher() && m.Price > 0 &&
 			withoutSurcharges(r.metrics().Price) >= m.Price
-		if _, cost := r.cost(); e.usable(r) && !r.link.gone && cost < MaxCost && !rival {
+		_, cost := r.cost()
+		known := cost < MaxCost && (r == current || r.hasMetrics || r.link.WireCost == CostTwo)
+		if known && e.usable(r) && !r.link.gone && !rival {
 			b.Cheapest = min(b.Cheapest, withoutSurcharges(cost))
 		}
 	}

@@ -25,6 +25,7 @@ type entry struct {
 	silences    []silence
 	loyalty     loyalty
 	cause       Cause // why the last source was left
+	asked       bool  // see Table.Ask
 	listed      bool  // it is in Table.carried
 	queued      bool  // it is in Table.backlog
 

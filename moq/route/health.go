@@ -78,7 +78,7 @@ func (e *entry) assess() (changed bool) {
 		k, own := r.link, noTrouble
 		r.starved = r.starved && k.Health != Healthy
 		switch {
-		case k.Health != Healthy && (e.carry.on() || r.own >= troubleSuspect):
+		case k.Health != Healthy && (e.needed() || r.own >= troubleSuspect):
 			own = troubleSuspect
 			if k.Health == Down || r.starved {
 				own = troubleDown
@@ -93,6 +93,20 @@ func (e *entry) assess() (changed bool) {
 	}
 	return changed
 }
+
+// Ask records whether a request for a name waits for its answer. The health of links then counts as if the name were
+// carried, but there is no discount, since nothing is paid for yet.
+func (t *Table) Ask(now time.Time, name string, on bool) []Change {
+	e := t.names[name]
+	if e == nil || e.asked == on {
+		return nil
+	}
+	e.asked = on
+	return t.review(nil, e, t.epoch.at(now), false)
+}
+
+// needed reports whether anybody depends on the name's route.
+func (e *entry) needed() bool { return e.carry.on() || e.asked && len(e.routes) > 0 }
 
 // Starved reports whether the media of a name has stopped, or is far behind. While it has and the link that it comes
 // over is suspect, the route counts as down, so that a standby can take over.

@@ -50,7 +50,7 @@ type Table struct {
 	relays    relayIDs
 	agenda    agenda
 	backlog   []*entry // names that wait to be reviewed, the next ones last
-	carried   entrySet // names that are pulled through us
+	carried   entrySet // names that are pulled through us, or asked for
 	limited   []*link  // links with a capacity
 	unhealthy map[*link]struct{}
 	arrivals  uint64
@@ -300,8 +300,8 @@ func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []C
 	}
 	touched = e.chooseSecond() || touched
 	e.book()
-	if e.listed != e.carry.on() {
-		e.listed = e.carry.on()
+	if e.listed != e.needed() {
+		e.listed = e.needed()
 		t.carried.put(e, e.listed)
 	}
 	e.show(at)
