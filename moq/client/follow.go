@@ -139,7 +139,11 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	if resuming {
 		p.stuck += time.Since(began)
 	}
-	if errors.Is(err, errRenumbered) {
+	switch {
+	case !errors.Is(err, errRenumbered):
+	case resuming && f.publisher != 0: // nothing came, so the relay may only be behind us
+		p.doubt()
+	default:
 		p.lose()
 	}
 	return err

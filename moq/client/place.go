@@ -65,9 +65,12 @@ func (p *place) start(first moq.Start, unordered bool) moq.Start {
 // lose is called when the track may have other numbers from now on. The last group is still recognised, as a publisher
 // without a hop id of its own gets a new one with each session.
 func (p *place) lose() {
-	p.lost, p.stuck = true, 0
+	p.doubt()
 	maps.DeleteFunc(p.groups, func(group uint64, _ progress) bool { return group != p.newest })
 }
+
+// doubt is like lose, but all recent groups are still recognised.
+func (p *place) doubt() { p.lost, p.stuck = true, 0 }
 
 // judge compares a frame with what was handed on.
 func (p *place) judge(f Frame) verdict {
