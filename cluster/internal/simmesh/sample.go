@@ -46,11 +46,17 @@ func (j *judge) sampleRoutes() (loops []string) {
 		next := map[string]string{}
 		for _, r := range j.aliveRelays() {
 			var used []string
-			for _, c := range r.inUse(path) {
+			all := r.origin.Explain(path)
+			j.noteFarEnds(r, all)
+			for _, c := range all {
+				if c.State != route.Serving && c.State != route.Second {
+					continue
+				}
 				used = append(used, j.describe(c))
 				from := j.relayOf(c.Link.ID)
 				l := j.between(r, from)
-				if c.State == route.Serving && l != nil && j.leadsTo(r, c, from) && l.healthySince != never {
+				if c.State == route.Serving && l != nil && j.leadsTo(r, c, from) && !contradicted(c, all) &&
+					l.healthySince != never {
 					next[r.name] = from.name
 				}
 			}
@@ -76,11 +82,25 @@ type sessionID struct {
 // leadsTo reports whether a route of r leads to the process that now runs at from. A session with a crashed one
 // lasts until its idle timeout, and is a dead end rather than part of a loop.
 func (j *judge) leadsTo(r *Relay, c route.Candidate, from *Relay) bool {
-	id := sessionID{r.origin, c.Peer}
-	if j.farEnds[id] == nil {
-		j.farEnds[id] = from.origin
+	return c.Link.ID == from.id && j.farEnds[sessionID{r.origin, c.Peer}] == from.origin
+}
+
+// noteFarEnds remembers which process each session of r led to when it first had a route.
+func (j *judge) noteFarEnds(r *Relay, routes []route.Candidate) {
+	for _, c := range routes {
+		id := sessionID{r.origin, c.Peer}
+		if from := j.relayOf(c.Link.ID); from != nil && j.farEnds[id] == nil {
+			j.farEnds[id] = from.origin
+		}
 	}
-	return c.Link.ID == from.id && j.farEnds[id] == from.origin
+}
+
+// contradicted reports whether the neighbour announces another cost on a later session. The earlier one is then a dead
+// end, too: the neighbour has closed it, and that packet was lost.
+func contradicted(c route.Candidate, all []route.Candidate) bool {
+	return slices.ContainsFunc(all, func(o route.Candidate) bool {
+		return o.Link.ID == c.Link.ID && o.Peer > c.Peer && o.ReceivedCold != c.ReceivedCold
+	})
 }
 
 // cycles returns the cycles among next hops, as "a<b<c", each starting at its first name in the alphabet.
