@@ -37,12 +37,13 @@ func (l *link) within(percent, more uint64) bool {
 	return b.load+uint64(len(b.names)-b.known)*b.average()+more <= l.Capacity/100*percent
 }
 
-// fits reports whether a name is admitted, or would be.
+// fits reports whether a name is admitted, or would be. A rate that is known counts after the readers have left, or
+// they would come back.
 func (l *link) fits(e *entry) bool {
 	switch {
 	case l.Capacity == 0, slices.Contains(e.booked, l):
 		return true
-	case !e.carry.on():
+	case !e.carry.on() && e.rate == 0:
 		return !l.bookings.full
 	case e.rate == 0:
 		return l.within(admitBelow, l.bookings.average())

@@ -43,6 +43,9 @@ func (t *Table) mayMove(e *entry, current, best *received, now instant) bool {
 	if current.link.Leaving && best.leaving() { // it serves only those who already pull from it
 		return false
 	}
+	if current.hasMetrics && !current.inUse() { // the neighbour may be on our fallback as well
+		return true
+	}
 	if current.grade == uphill && !current.partial() && !best.partial() {
 		return true
 	}

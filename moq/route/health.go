@@ -61,12 +61,20 @@ func troubleIn(cold uint64) trouble {
 }
 
 // trouble returns the worst trouble on the whole way, as far as the prices tell.
-func (r *received) trouble() trouble {
+func (r *received) trouble() trouble { return max(r.own, r.upstreamTrouble()) }
+
+// upstreamTrouble is the same up to the neighbour.
+func (r *received) upstreamTrouble() trouble {
 	_, cold := r.offered()
 	if cold == MaxCost {
 		cold = r.heightCost()
 	}
-	return max(r.own, troubleIn(cold))
+	return troubleIn(cold)
+}
+
+// unhealthy reports whether a link on the way has failed its probes.
+func (r *received) unhealthy() bool {
+	return r.link.Health != Healthy || r.upstreamTrouble() >= troubleSuspect
 }
 
 // assess notes the trouble of each route's own link, and reports whether any has changed. Bad health
@@ -76,11 +84,13 @@ func (e *entry) assess() (changed bool) {
 	for i := range e.routes {
 		r := &e.routes[i]
 		k, own := r.link, noTrouble
-		r.starved = r.starved && k.Health != Healthy
+		r.starved = r.starved && r.unhealthy()
 		switch {
+		case r.starved && r.upstreamTrouble() < troubleDown:
+			own = troubleDown
 		case k.Health != Healthy && (e.needed() || r.own >= troubleSuspect):
 			own = troubleSuspect
-			if k.Health == Down || r.starved {
+			if k.Health == Down {
 				own = troubleDown
 			}
 		case !k.fits(e):
@@ -89,6 +99,9 @@ func (e *entry) assess() (changed bool) {
 		if own != r.own {
 			r.own, changed = own, true
 			k.surcharged.put(e, own >= troubleSuspect)
+		}
+		if own == troubleFull && e.rate > 0 {
+			k.surcharged.put(e, true)
 		}
 	}
 	return changed
@@ -108,15 +121,15 @@ func (t *Table) Ask(now time.Time, name string, on bool) []Change {
 // needed reports whether anybody depends on the name's route.
 func (e *entry) needed() bool { return e.carry.on() || e.asked && len(e.routes) > 0 }
 
-// Starved reports whether the media of a name has stopped, or is far behind. While it has and the link that it comes
-// over is suspect, the route counts as down, so that a standby can take over.
+// Starved reports whether the media of a name has stopped, or is far behind. While it has and a link on its
+// route is suspect, the route counts as down, so that a standby can take over.
 func (t *Table) Starved(now time.Time, name string, on bool) []Change {
 	e := t.names[name]
 	if e == nil {
 		return nil
 	}
 	r := e.current()
-	if r == nil || r.starved == on || r.link.Health == Healthy {
+	if r == nil || r.starved == on || !r.unhealthy() {
 		return nil
 	}
 	r.starved = on
@@ -150,7 +163,7 @@ func (t *Table) affected(k *link) []*entry {
 		}
 	}
 	slices.SortFunc(names, func(a, b *entry) int { return strings.Compare(a.name, b.name) })
-	return names
+	return slices.Compact(names)
 }
 
 // standbyDelay is how long a route has to be down before another publisher takes over. Viewers

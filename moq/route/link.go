@@ -109,7 +109,7 @@ type link struct {
 	forwards bool   // it has announced broadcasts of others
 	listed   uint64 // its id in Table.relays; 0 = it is not there
 
-	surcharged entrySet // names that pay for its bad health
+	surcharged entrySet // names that pay for its bad health, or whose own rate does not fit
 	bookings   bookings
 }
 

@@ -115,10 +115,11 @@ func (e *entry) notePresence() {
 }
 
 // dependsOnUs reports whether a peer that pulls the name from us has no other source. One that says otherwise is only
-// finishing a hand-over, or pulling a second route.
+// finishing a hand-over, or pulling a second route. It may say so on a later connection, after a restart.
 func (e *entry) dependsOnUs(k *link) bool {
-	r := e.from(k.peer)
-	return r == nil || !r.inUse() || r.refused != Standby
+	return !slices.ContainsFunc(e.routes, func(r received) bool {
+		return r.link.ID == k.ID && r.link.peer >= k.peer && r.inUse() && r.refused == Standby
+	})
 }
 
 func (e *entry) presenceOf(r *received) presence {
