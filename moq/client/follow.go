@@ -51,6 +51,7 @@ var (
 
 // Find is [Find] for the name. replaced: the broadcast is known to have another publisher than the one before.
 func (f *Follower) Find(ctx context.Context) (b *moq.Broadcast, suffix string, replaced bool, err error) {
+	former := f.publisher
 	for b == nil {
 		if _, _, err := Find(ctx, f.Origin, f.Name); err != nil {
 			return nil, "", false, err
@@ -62,7 +63,7 @@ func (f *Follower) Find(ctx context.Context) (b *moq.Broadcast, suffix string, r
 		}
 	}
 	if replaced {
-		f.lose()
+		f.changePublisher(former)
 	}
 	return b, suffix, replaced, nil
 }
@@ -81,6 +82,14 @@ func (f *Follower) current() (b *moq.Broadcast, suffix string, publisher uint64)
 		}
 	}
 	return b, suffix, 0
+}
+
+func (f *Follower) changePublisher(former uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, p := range f.places {
+		p.changePublisher(former, f.publisher)
+	}
 }
 
 func (f *Follower) lose() {

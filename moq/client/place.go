@@ -19,6 +19,10 @@ type place struct {
 	at     time.Time           // of the last frame
 	lost   bool                // the numbers may be those of another publisher
 	stuck  time.Duration       // how long subscriptions at this place have brought nothing
+
+	// earlier is the place with the publisher earlierOf, until another one has delivered a frame; nil: none.
+	earlier   *place
+	earlierOf uint64
 }
 
 // progress is what was handed on of a group.
@@ -69,6 +73,20 @@ func (p *place) lose() {
 	maps.DeleteFunc(p.groups, func(group uint64, _ progress) bool { return group != p.newest })
 }
 
+// changePublisher is called when the track comes from another one. If the first returns before that has delivered
+// anything, the reader continues where it was.
+func (p *place) changePublisher(from, to uint64) {
+	if p.earlier != nil && p.earlierOf == to {
+		*p = *p.earlier
+		return
+	}
+	if p.earlier == nil {
+		p.earlier, p.earlierOf = new(*p), from
+		p.groups = maps.Clone(p.groups)
+	}
+	p.lose()
+}
+
 // doubt is like lose, but all recent groups are still recognised.
 func (p *place) doubt() { p.lost, p.stuck = true, 0 }
 
@@ -93,7 +111,7 @@ func (p *place) pass(now time.Time, f Frame, v verdict) {
 	if p.groups == nil || p.lost && v != repeated {
 		*p = place{groups: make(map[uint64]progress)}
 	}
-	p.lost, p.stuck = false, 0
+	p.lost, p.stuck, p.earlier = false, 0, nil
 	if v == repeated {
 		return
 	}

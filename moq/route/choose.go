@@ -46,6 +46,9 @@ func (t *Table) mayMove(e *entry, current, best *received, now instant) bool {
 	if current.hasMetrics && !current.inUse() { // the neighbour may be on our fallback as well
 		return true
 	}
+	if best.presence == down && best.chain.publisher() != current.chain.publisher() { // it would gain nothing
+		return false
+	}
 	if current.grade == uphill && !current.partial() && !best.partial() {
 		return true
 	}
