@@ -124,12 +124,17 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	p := f.place(track)
 	opts.Start = p.start(opts.Start, f.Unordered)
 	resuming, began := !p.lost && len(p.groups) > 0, time.Now() // until the first frame
-	giveUp := time.AfterFunc(moq.Unlimited, func() { cancel(errRenumbered) })
+	b, key, identified := f.broadcast, moq.TrackKey{Suffix: f.suffix, Name: track}, f.publisher != 0
+	giveUp := time.AfterFunc(moq.Unlimited, func() {
+		if !identified || !hasGroupAfter(b, key, opts.Start.Group) { // such a group only waits for earlier ones
+			cancel(errRenumbered)
+		}
+	})
 	defer giveUp.Stop()
 	if resuming {
 		giveUp.Reset(resumeWait - p.stuck)
 	}
-	err := read(ctx, f.broadcast, moq.TrackKey{Suffix: f.suffix, Name: track}, opts, f.Unordered, func(frame Frame) error {
+	err := read(ctx, b, key, opts, f.Unordered, func(frame Frame) error {
 		v := p.judge(frame)
 		unproven := resuming && f.publisher == 0 && !f.Unordered && v != repeated
 		if resuming = false; unproven || v == foreign && !p.lost {
@@ -152,10 +157,22 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	case !errors.Is(err, errRenumbered):
 	case resuming && f.publisher != 0: // nothing came, so the relay may only be behind us
 		p.doubt()
+		f.progress() // the next attempt is a different one, and need not wait
 	default:
 		p.lose()
 	}
 	return err
+}
+
+// hasGroupAfter reports whether a later group has arrived of a track that is being read.
+func hasGroupAfter(b *moq.Broadcast, key moq.TrackKey, group uint64) bool {
+	t, err := b.Hold(key)
+	if err != nil {
+		return false
+	}
+	defer t.Drop()
+	largest, _, ok := t.Largest()
+	return ok && largest > group
 }
 
 func (f *Follower) place(track string) *place {
