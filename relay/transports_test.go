@@ -141,11 +141,16 @@ func upgrade(t *testing.T, n *node, headers string) int {
 // lateness is the listen.timeout of the tests about it.
 const lateness = 150 * time.Millisecond
 
+// The timeout also bounds the TLS handshake, during which there is no session to send a code on. So it has to be longer
+// than that takes on a busy machine, and all peers wait at once.
 func TestSilentPeersAreClosed(t *testing.T) {
+	t.Parallel()
+	var peers sync.WaitGroup
+	defer peers.Wait()
 	for _, v := range []lite.Version{lite.V01, lite.V05, lite.V06} { // those with a SETUP
-		n := start(t, withVersions(v), withTimeout(lateness))
+		n := start(t, withVersions(v), withTimeout(3*time.Second))
 		for _, scheme := range allTransports {
-			t.Run(v.String()+"/"+scheme, func(t *testing.T) {
+			silent := func(t *testing.T) {
 				d, err := transport.Dial(bounded(t), n.url(scheme, "/"), transport.DialConfig{
 					ALPNs: []string{v.ALPN()}, TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1,
 				})
@@ -170,7 +175,8 @@ func TestSilentPeersAreClosed(t *testing.T) {
 				}
 				d.Conn.Close(session.CodeNoError, "")
 				<-moved
-			})
+			}
+			peers.Go(func() { t.Run(v.String()+"/"+scheme, silent) })
 		}
 	}
 }
