@@ -29,24 +29,32 @@ func TestMeshDearLink(t *testing.T) {
 				"b":   {Kind: c.first, Versions: versions, Speaks: priced, Dials: []string{"far?cost=50"}},
 				"c":   {Kind: c.second, Versions: versions, Speaks: priced, Dials: []string{"far?cost=50", "b?cost=0"}},
 			}, "b-far", "c-far")
-			dearCell(t, m, wires["b-far"], wires["c-far"])
+			dearCell(t, m, wires["b-far"], wires["c-far"], c.first == c.second)
 		})
 	}
 }
 
 // dearCell has fifty viewers at b draw the broadcast there, then fifty at c, and weighs what
-// crosses the dear links while all are there.
-func dearCell(t *testing.T, m testrelay.Mesh, toB, toC *testrelay.Proxy) {
+// crosses the dear links while all are there. Of two relays of ours the hash decides which one fetches, so they may
+// change places when c gets its viewers.
+func dearCell(t *testing.T, m testrelay.Mesh, toB, toC *testrelay.Proxy, bothOurs bool) {
 	const viewers, rate = 50, 30 // little enough for a machine that has other tests to run
 	name := testproc.Unique("dear")
 	newGenerator(m["far"].Relay).publish(t, name, rate)
 	broadcast := below(t, m["far"].Relay, name)
 	m.AwaitEverywhere(t, broadcast)
 	atB := newGenerator(m["b"].Relay).watch(t, name, viewers)
-	awaitOneWay(t, m, broadcast)
+	if bothOurs {
+		atB.await(t, viewers, 0)
+	} else {
+		awaitOneWay(t, m, broadcast)
+	}
 	atC := newGenerator(m["c"].Relay).watch(t, name, viewers)
 	atB.await(t, viewers, 0)
 	atC.await(t, viewers, 0)
+	if bothOurs {
+		awaitOneWay(t, m, broadcast)
+	}
 	before, crossed := readContent(t, m["far"]), toB.Carried.Load()+toC.Carried.Load()
 	for _, c := range []crowd{atB, atC} {
 		c.await(t, viewers, c.last(t).GroupsPresent+viewers*5)
