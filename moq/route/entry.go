@@ -4,30 +4,31 @@ import "time"
 
 // entry has all that is known about a name.
 type entry struct {
-	name        string
-	routes      []received // one for each peer
-	serving     source     // the source that we pull from
-	lowest      *link      // of the route that we have our height from; valid while one serves
-	byWarm      bool       // a feasible route lacks metrics, so all are compared by their warm costs
-	why         Reason     // why that one
-	shown       view       // what readers are told
-	skipped     []source   // sources that have served since, but no longer do; empty if readers are up to date
-	announceAt  instant    // when readers are told about a change
-	former      *former    // what clients are still told; nil: the same as others
-	waiting     instant    // when a better route can take over
-	carry       carry
-	viewed      carry   // the same for viewers at this relay
-	downstream  []*link // peers that pull the name from us
-	dwell       dwell
-	holdDown    holdDown
-	flaps       flaps
-	withdrawals []withdrawal
-	silences    []silence
-	loyalty     loyalty
-	cause       Cause // why the last source was left
-	asked       bool  // see Table.Ask
-	listed      bool  // it is in Table.carried
-	queued      bool  // it is in Table.backlog
+	name         string
+	routes       []received // one for each peer
+	serving      source     // the source that we pull from
+	lowest       *link      // of the route that we have our height from; valid while one serves
+	byWarm       bool       // a feasible route lacks metrics, so all are compared by their warm costs
+	why          Reason     // why that one
+	shown        view       // what readers are told
+	skipped      []source   // sources that have served since, but no longer do; empty if readers are up to date
+	announceAt   instant    // when readers are told about a change
+	former       *former    // what clients are still told; nil: the same as others
+	waiting      instant    // when a better route can take over
+	carry        carry
+	viewed       carry   // the same for viewers at this relay
+	downstream   []*link // peers that pull the name from us
+	dwell        dwell
+	holdDown     holdDown
+	flaps        flaps
+	withdrawals  []withdrawal
+	silences     []silence
+	retryStarved instant // see starvedFor; 0 = no route that was left is starved
+	loyalty      loyalty
+	cause        Cause // why the last source was left
+	asked        bool  // see Table.Ask
+	listed       bool  // it is in Table.carried
+	queued       bool  // it is in Table.backlog
 
 	protect, viewers bool    // see Protect
 	second           *link   // of the route that is pulled besides the serving one; nil: none
@@ -123,6 +124,7 @@ func (e *entry) deadline() instant {
 	due = sooner(due, e.carry.grace)
 	due = sooner(due, e.holdDown.until)
 	due = sooner(due, e.viewed.grace)
+	due = sooner(due, e.retryStarved)
 	if e.flaps.damped() {
 		due = sooner(due, e.flaps.ends())
 	}

@@ -136,6 +136,21 @@ func (t *Table) Starved(now time.Time, name string, on bool) []Change {
 	return t.review(nil, e, t.epoch.at(now), false)
 }
 
+// starvedFor is how long a route stays starved after it was left, since nothing shows when it would deliver again.
+// That is enough for a standby to take over if the other routes starve as well.
+const starvedFor = 2 * time.Second
+
+func (e *entry) expireStarved(now instant) {
+	if !e.retryStarved.past(now) {
+		return
+	}
+	e.retryStarved = 0
+	for i := range e.routes {
+		r := &e.routes[i]
+		r.starved = r.starved && e.serves(r)
+	}
+}
+
 // HasRelays reports whether any neighbour is a relay.
 func (t *Table) HasRelays() bool { return len(t.relays) > 0 }
 

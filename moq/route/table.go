@@ -297,6 +297,9 @@ func (t *Table) review(changes []Change, e *entry, at instant, touched bool) []C
 	}
 	if serving.peer != e.serving.peer {
 		e.cause = e.causeToLeave(serving.peer)
+		if left := e.from(serving.peer); left != nil && left.starved {
+			e.retryStarved = at.add(starvedFor)
+		}
 	}
 	touched = e.chooseSecond() || touched
 	e.book()
@@ -327,6 +330,7 @@ func (t *Table) expire(e *entry, at instant) (any bool) {
 	e.carry.expire(at)
 	e.viewed.expire(at)
 	e.flaps.expire(at)
+	e.expireStarved(at)
 	any = e.holdDown.expire(at) || any
 	any = e.retrySilent(at) || any
 	return e.expireWithdrawals(at) || any
