@@ -197,7 +197,7 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 // fault from a pause.
 func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	f := o.monitor.flows[s.path]
-	if s.mainBytes > 0 {
+	if s.mainBytes > 0 || s.b != nil && s.b.IsReplay() { // a replay is not read in real time
 		f.asked = time.Time{}
 	} else if waited := now.Sub(f.asked); waited < longestOverdue {
 		s.overdue, s.mainOverdue = waited, waited
