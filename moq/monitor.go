@@ -32,15 +32,18 @@ type monitor struct {
 	sampled  time.Time                // zero while there are no flows
 	rated    time.Time
 	onSwitch func(Switch)
+	onOrphan func(path string) // see OnOrphanTimeout
 }
 
 // flow is a monitored broadcast.
 type flow struct {
 	over     []*Neighbour  // that it is pulled from: the serving one first
 	lone     bool          // its only route is its publisher, which is probed only while frames are overdue
+	idle     bool          // it has no readers, and is only probed; see [route.Table.Sought]
 	late     time.Time     // when they last were
-	asked    time.Time     // since when readers have waited for a steady track; zero = there has been one
-	unused   time.Time     // since when there are none
+	awaited  time.Time     // since when the next frame of its main track has been due, or readers have waited for the first
+	behind   bool          // its main track was late when it was last measured
+	unused   time.Time     // since when it has no readers
 	hops     []uint64      // of the route that served last
 	advanced time.Time     // when its readers last got further, or monitoring began
 	flowed   bool          // they have
@@ -81,17 +84,21 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	m := &o.monitor
 	f := m.flows[path]
 	var over []*Neighbour
-	var lone bool
+	var lone, idle bool
 	if m.on && n != nil && n.b != nil && n.b.carried.needed() {
 		if s, ok := n.supply(n.serving); ok && s.source != nil {
 			always := s.from.trusted.Load() || len(n.supplies) > 1
 			lone = !always && o.table.HasRelays() // a standby can be hidden behind them
-			if always || lone && f != nil && o.now.Sub(f.late) < pause {
+			if always || lone && f != nil && f.isLate(o.now) {
 				over = append(over, s.from)
 			}
 		}
 		if n.second.source != nil {
 			over = append(over, n.second.from)
+		}
+	} else if m.on && n != nil && o.table.Sought(path) {
+		if s, ok := n.supply(n.serving); ok && s.from.Relays() {
+			over, idle = append(over, s.from), true
 		}
 	}
 	if f == nil && len(over) == 0 && !lone {
@@ -112,13 +119,44 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	for _, nb := range f.over {
 		nb.use(-1)
 	}
-	if len(over) == 0 && (len(f.over) > 0 || f.lone) {
+	if f.used() {
 		f.unused = o.now
 	}
-	if len(f.over) == 0 && !f.lone {
-		f.asked = o.now
+	if !f.used() {
+		f.ask(o.now)
 	}
-	f.over, f.lone = over, lone
+	f.over, f.lone, f.idle = over, lone, idle
+}
+
+func (f *flow) used() bool { return len(f.over) > 0 && !f.idle || f.lone }
+
+// isLate reports whether frames are overdue, or were a moment ago.
+func (f *flow) isLate(now time.Time) bool { return now.Sub(f.late) < pause }
+
+// ask is called when tracks are requested anew. A flow that is late stays so: relays that look for a better route
+// come and go, and each of them would restart the clock.
+func (f *flow) ask(now time.Time) {
+	if !f.isLate(now) {
+		f.awaited, f.behind = now, false
+	}
+}
+
+// overdue adds a sample, and returns how overdue the main track is. While no track is steady, the flow's own clock
+// stands in for their meters.
+func (f *flow) overdue(p progress, now time.Time) (main time.Duration) {
+	switch waited := now.Sub(f.awaited); {
+	case p.mainBytes > 0:
+		main, f.awaited = p.mainOverdue, now.Add(-p.mainOverdue)
+		f.behind = main > maxLag
+	case waited >= longestOverdue:
+		f.behind = false
+	case f.behind || p.pending:
+		main = waited
+	}
+	if max(main, p.overdue) > maxLag {
+		f.late = now
+	}
+	return main
 }
 
 // due returns when to take the next sample; zero = there is nothing to monitor.
@@ -161,7 +199,7 @@ func (o *Origin) sample(now time.Time) {
 			}
 		}
 		maps.DeleteFunc(o.monitor.flows, func(_ string, f *flow) bool { // readers may return with another publisher
-			return len(f.over) == 0 && !f.lone && f.pending == nil && now.Sub(f.unused) >= gapLongest
+			return !f.used() && !f.idle && f.pending == nil && now.Sub(f.unused) >= gapLongest
 		})
 		report = o.monitor.onSwitch
 		return append(changes, o.rateLocked(now)...)
@@ -197,15 +235,11 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 // fault from a pause.
 func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 	f := o.monitor.flows[s.path]
-	if s.mainBytes > 0 || s.b != nil && s.b.IsReplay() { // a replay is not read in real time
-		f.asked = time.Time{}
-	} else if waited := now.Sub(f.asked); waited < longestOverdue {
-		s.overdue, s.mainOverdue = waited, waited
+	if !f.used() || s.b != nil && s.b.IsReplay() { // a replay is not read in real time
+		return nil
 	}
-	if s.overdue > maxLag {
-		f.late = now
-	}
-	late := now.Sub(f.late) < pause
+	starved := f.overdue(s.progress, now) >= starvedAfter
+	late := f.isLate(now)
 	if f.lone && late != (len(f.over) > 0) {
 		o.monitorLocked(s.path, o.names[s.path])
 	}
@@ -213,11 +247,14 @@ func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 		return nil
 	}
 	f.over[0].lateAt.Store(now.UnixNano())
-	starved := s.mainOverdue >= starvedAfter
 	if !starved && !s.advanced {
 		return nil
 	}
-	return o.table.Starved(now, s.path, starved)
+	changes := o.table.Starved(now, s.path, starved)
+	if starved && f.behind && !o.monitor.trusting {
+		changes = append(changes, o.table.FallenBehind(now, s.path)...)
+	}
+	return changes
 }
 
 // judgeLocked leaves a route that is too slow, or delivers nothing.

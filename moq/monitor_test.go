@@ -2,6 +2,7 @@ package moq
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,9 +39,25 @@ func TestRecordingIsNeverOverdue(t *testing.T) {
 	}
 }
 
+func TestQuietBroadcastIsNotOverdue(t *testing.T) {
+	o, n, _ := relayWithReader(t, "chat")
+	w := o.names["chat"].supplies[0].source.(*fakeSource).opened[0]
+	if err := w.SetInfo(TrackInfo{MaxAge: time.Hour, Timescale: 1000}); err != nil {
+		t.Fatal(err)
+	}
+	one(t, w, 0, 1)
+	for after := sampleEvery; after < longestOverdue; after += sampleEvery {
+		if o.Advance(moved.Add(after)); n.Overdue(moved.Add(after)) {
+			t.Fatalf("overdue after %v, although all has arrived", after)
+		}
+	}
+}
+
 func TestOrphanTimesOutOnlyAfterAChangeOfRoute(t *testing.T) {
 	for _, rerouted := range []bool{true, false} {
 		o, n, s := relayWithReader(t, "cam")
+		var reported []string
+		o.OnOrphanTimeout(func(path string) { reported = append(reported, path) })
 		other := o.Join(moved, route.Link{ID: 3, Trusted: true})
 		if rerouted {
 			other.Announce(moved, "cam", &fakeSource{}, route.Route{Hops: []uint64{9, 3}})
@@ -52,6 +69,9 @@ func TestOrphanTimesOutOnlyAfterAChangeOfRoute(t *testing.T) {
 			if _, _, _, err := s.End(); errors.Is(err, ErrClosed) != (rerouted && after == 10*time.Second) {
 				t.Errorf("rerouted %v: after %v the track has the error %v", rerouted, after, err)
 			}
+		}
+		if slices.Equal(reported, []string{"cam"}) != rerouted {
+			t.Errorf("rerouted %v: timeouts of %q were reported", rerouted, reported)
 		}
 	}
 }

@@ -9,6 +9,7 @@ type progress struct {
 	lag      time.Duration // see meter.take
 	overdue  time.Duration // see meter.follow
 	stalled  bool          // a new route does not deliver what the old one does
+	pending  bool          // readers wait for the answer to a request, a first frame or the rest of a group
 
 	// The main track is the steady one that has brought the most bytes; 0 = none is steady. Others may pause while the
 	// broadcast is fine, as a microphone does that is muted.
@@ -20,6 +21,7 @@ type progress struct {
 func (p *progress) add(track progress) {
 	p.bytes += track.bytes
 	p.advanced, p.stalled = p.advanced || track.advanced, p.stalled || track.stalled
+	p.pending = p.pending || track.pending
 	p.lag, p.overdue = max(p.lag, track.lag), max(p.overdue, track.overdue)
 	if track.mainBytes > p.mainBytes {
 		p.mainBytes, p.mainOverdue = track.mainBytes, track.overdue
@@ -120,6 +122,9 @@ func (t *Track) sampleLocked(elapsed time.Duration) progress {
 	m := &t.meter
 	reached, ok := t.reachedLocked()
 	p := progress{bytes: m.bytes, advanced: ok && (!m.known || reached != m.reached)}
+	if f := t.feeds.newest(); f != nil && t.holders > 0 && !t.complete {
+		p.pending = !f.answered || !ok || f.open > 0
+	}
 	if !ok || t.info == nil || t.complete || t.readersLocked() == 0 {
 		*m = meter{}
 		return p
@@ -150,9 +155,10 @@ func (t *Track) reachedLocked() (timestamp uint64, ok bool) {
 		}
 	}
 	for i := len(t.framed) - 1; i >= 0 && open > 0; i-- {
-		if older := t.framed[i]; len(older.writers) > 0 {
+		if older := t.framed[i]; older.arrivingLocked() {
 			g, open = older, open-len(older.writers)
 		}
 	}
-	return g.frames[len(g.frames)-1].timestamp, true
+	_, timestamp = g.spanLocked()
+	return timestamp, true
 }

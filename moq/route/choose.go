@@ -1,5 +1,7 @@
 package route
 
+import "slices"
+
 // choose selects the route to pull from.
 func (t *Table) choose(e *entry, now instant) {
 	e.waiting = 0
@@ -26,31 +28,57 @@ func (t *Table) choose(e *entry, now instant) {
 		e.lowest = current.link
 	}
 	e.why = e.reason(current)
-	if current.chain.publisher() != e.loyalty.publisher {
-		e.loyalty = loyalty{publisher: current.chain.publisher(), least: e.trouble(current)}
-	}
+	e.followPublisher(current, now)
 }
 
-// mayMove reports whether to leave the current source, which can be nil, for a better one now. One that fails or is no
-// longer downhill is left at once. Other moves of a carried name are optional, and wait for the last one to settle.
+// urgency is how soon a source is left for a better one.
+type urgency uint8
+
+const (
+	moveNow        urgency = iota
+	moveAfterDwell         // the move is optional, and waits for the last one to settle
+	stay                   // until something else changes
+)
+
+// urgency judges a move from the current source, which can be nil. The first case that applies decides.
+func (e *entry) urgency(current, best *received) urgency {
+	if current == nil || !e.carry.on() {
+		return moveNow
+	}
+	_, why := e.compare(best, current)
+	samePublisher := best.chain.publisher() == current.chain.publisher()
+	unproven := samePublisher && !best.partial() && e.stillFeeds(best)
+	switch {
+	case current.presence == leaving && unproven: // it still delivers, and would not take us back
+		return stay
+	case current.presence > best.presence: // the source fails
+		return moveNow
+	case why == Newest: // the publisher is back, or a connection was replaced
+		return moveNow
+	case current.link.Leaving && best.leaving(): // it serves only those who already pull from it
+		return stay
+	case current.fallback(): // the neighbour may be on our fallback as well
+		return moveNow
+	case best.presence == down && !samePublisher: // it would gain nothing
+		return stay
+	case unproven:
+		return stay
+	case current.grade == uphill && !current.partial() && !best.partial():
+		return moveNow
+	}
+	return moveAfterDwell
+}
+
+// stillFeeds reports whether a relay on a route has not finished its hand-over away from us. It would send our own frames
+// back, and we would give up the only feed that is known to work. Second routes look the same, and do not end.
+func (e *entry) stillFeeds(r *received) bool {
+	return !e.protect && r.presence < down && slices.ContainsFunc(e.downstream, func(k *link) bool { return r.through(k.ID) })
+}
+
+// mayMove reports whether to leave the current source, which can be nil, for a better one now.
 func (t *Table) mayMove(e *entry, current, best *received, now instant) bool {
-	if current == nil || !e.carry.on() || current.presence > best.presence {
-		return true
-	}
-	if _, why := e.compare(best, current); why == Newest { // the publisher is back, or a connection was replaced
-		return true
-	}
-	if current.link.Leaving && best.leaving() { // it serves only those who already pull from it
-		return false
-	}
-	if current.hasMetrics && !current.inUse() { // the neighbour may be on our fallback as well
-		return true
-	}
-	if best.presence == down && best.chain.publisher() != current.chain.publisher() { // it would gain nothing
-		return false
-	}
-	if current.grade == uphill && !current.partial() && !best.partial() {
-		return true
+	if u := e.urgency(current, best); u != moveAfterDwell {
+		return u == moveNow
 	}
 	_, cold := best.cost()
 	cheaper := cold < e.serving.cold && best.chain.publisher() == current.chain.publisher()

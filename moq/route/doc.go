@@ -34,7 +34,7 @@
 //     lower cold cost, this process, fewer hops, the lower hash and the later announcement (order.go).
 //  5. A second route is one that its neighbour uses anyway (protect.go).
 //
-// docs/routing-rules.md says why routes then come to rest and form no loop, what applies without metrics, and what
+// docs/internals/routing-rules.md says why routes then come to rest and form no loop, what applies without metrics, and what
 // each damper is for. property_test.go checks that on random meshes.
 //
 // A relay that has a subscription, or had one within 5s, offers its serving route at warm 0. Whether that discount

@@ -27,6 +27,7 @@ type entry struct {
 	loyalty      loyalty
 	cause        Cause // why the last source was left
 	asked        bool  // see Table.Ask
+	sought       bool  // see Table.Sought
 	listed       bool  // it is in Table.carried
 	queued       bool  // it is in Table.backlog
 

@@ -53,8 +53,14 @@ func (e *entry) demote(to grade, fails func(*received) bool) {
 	}
 }
 
+// compareFitness prefers the route that is more likely to deliver. A fallback delivers only once its neighbour has
+// switched to it, so a lower price is no reason to take it.
 func compareFitness(a, b *received) int {
-	return cmp.Or(cmp.Compare(a.presence, b.presence), compareBool(a.chain.unknown, b.chain.unknown))
+	return cmp.Or(
+		cmp.Compare(a.presence, b.presence),
+		compareBool(a.chain.unknown, b.chain.unknown),
+		compareBool(a.fallback(), b.fallback()),
+	)
 }
 
 // keepBestPublisher applies rule 1. Routes that do not tell their publisher's price are left to their height, which

@@ -72,19 +72,20 @@ func (r *received) upstreamTrouble() trouble {
 	return troubleIn(cold)
 }
 
-// unhealthy reports whether a link on the way has failed its probes.
-func (r *received) unhealthy() bool {
-	return r.link.Health != Healthy || r.upstreamTrouble() >= troubleSuspect
+// unhealthy reports whether a link on the way has failed its probes, or the route is an uplink that was too slow.
+func (e *entry) unhealthy(r *received) bool {
+	return r.link.Health != Healthy || r.upstreamTrouble() >= troubleSuspect || r.direct() && e.avoided(r, tooSlow)
 }
 
 // assess notes the trouble of each route's own link, and reports whether any has changed. Bad health
 // counts for carried names, so that an alarm costs no time for all the others. A name keeps the
 // surcharge after its viewers have left, or they would come back.
 func (e *entry) assess() (changed bool) {
+	e.sought = e.hearsOfOutage()
 	for i := range e.routes {
 		r := &e.routes[i]
 		k, own := r.link, noTrouble
-		r.starved = r.starved && r.unhealthy()
+		r.starved = r.starved && e.unhealthy(r)
 		switch {
 		case r.starved && r.upstreamTrouble() < troubleDown:
 			own = troubleDown
@@ -96,6 +97,8 @@ func (e *entry) assess() (changed bool) {
 		case !k.fits(e):
 			own = troubleFull
 		}
+		wasSuspect := k.Health == Suspect || r.own == troubleSuspect
+		r.narrow = k.Health != Healthy && (r.narrow || own == troubleDown && wasSuspect)
 		if own != r.own {
 			r.own, changed = own, true
 			k.surcharged.put(e, own >= troubleSuspect)
@@ -118,8 +121,25 @@ func (t *Table) Ask(now time.Time, name string, on bool) []Change {
 	return t.review(nil, e, t.epoch.at(now), false)
 }
 
-// needed reports whether anybody depends on the name's route.
-func (e *entry) needed() bool { return e.carry.on() || e.asked && len(e.routes) > 0 }
+// needed reports whether anybody depends on the name's route, or soon may.
+func (e *entry) needed() bool { return e.carry.on() || e.sought || e.asked && len(e.routes) > 0 }
+
+// Sought reports whether a neighbour's route to a name is down. Somebody may then need ours, so its link should be
+// probed even while it is idle: a route over a dead link would hide the ones that work.
+func (t *Table) Sought(name string) bool {
+	e := t.names[name]
+	return e != nil && e.sought
+}
+
+// hearsOfOutage reports whether a neighbour announces the surcharge for that, and not just a publisher's high price.
+func (e *entry) hearsOfOutage() bool {
+	for i := range e.routes {
+		if r := &e.routes[i]; r.upstreamTrouble() == troubleDown && r.metrics().Price < SurchargeDown {
+			return true
+		}
+	}
+	return false
+}
 
 // Starved reports whether the media of a name has stopped, or is far behind. While it has and a link on its
 // route is suspect, the route counts as down, so that a standby can take over.
@@ -129,7 +149,7 @@ func (t *Table) Starved(now time.Time, name string, on bool) []Change {
 		return nil
 	}
 	r := e.current()
-	if r == nil || r.starved == on || !r.unhealthy() {
+	if r == nil || r.starved == on || !e.unhealthy(r) {
 		return nil
 	}
 	r.starved = on
@@ -179,37 +199,6 @@ func (t *Table) affected(k *link) []*entry {
 	}
 	slices.SortFunc(names, func(a, b *entry) int { return strings.Compare(a.name, b.name) })
 	return slices.Compact(names)
-}
-
-// standbyDelay is how long a route has to be down before another publisher takes over. Viewers
-// notice that change, so a false alarm must not cause it.
-const standbyDelay = 700 * time.Millisecond
-
-// loyalty keeps a carried name with its publisher while the routes there are in trouble.
-type loyalty struct {
-	publisher uint64
-	least     trouble // of its serving routes so far; more than that is not part of its price
-	until     instant // when a publisher that is down is given up; 0 = it is not down
-}
-
-// eligible returns which routes can replace the current one, which can be nil.
-func (e *entry) eligible(current *received, now instant) func(*received) bool {
-	if current == nil || current.chain.publisher() != e.loyalty.publisher {
-		return anyRoute
-	}
-	l, publisher, worst := &e.loyalty, current.chain.publisher(), e.trouble(current)
-	l.least = min(l.least, worst)
-	switch {
-	case worst < troubleDown:
-		l.until = 0
-	case l.until == 0:
-		l.until = now.add(standbyDelay)
-	}
-	if p := current.presence; worst == l.least || l.until.past(now) || !e.carry.on() || p != there && p != suspect && p != down {
-		return anyRoute
-	}
-	e.waiting = l.until
-	return func(r *received) bool { return r.chain.publisher() == publisher }
 }
 
 // trouble is that of the route, and slow delivery counts as suspect.

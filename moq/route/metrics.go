@@ -99,7 +99,10 @@ func (r *received) heightCost() uint64 {
 func (r *received) direct() bool { return r.relays() < 1 && (r.hasMetrics || !r.link.Trusted) }
 
 // inUse reports whether the neighbour says that this is the route that it uses.
-func (r *received) inUse() bool { return r.hasMetrics && (r.stated == nil || !r.stated.Fallback) }
+func (r *received) inUse() bool { return r.hasMetrics && !r.fallback() }
+
+// fallback reports whether the neighbour says that it uses another route.
+func (r *received) fallback() bool { return r.stated != nil && r.stated.Fallback }
 
 // extend returns the metrics that we announce with route r, without a discount of our own. Our height is that over
 // lowest.

@@ -16,6 +16,7 @@ type received struct {
 	grade      grade    // the same
 	hasMetrics bool
 	starved    bool // see Table.Starved
+	narrow     bool // it has gone down while its link was suspect, unlike one that is cut; until the link is healthy
 }
 
 // offered returns the price up to the neighbour, as far as the protocol tells.

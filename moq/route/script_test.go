@@ -115,7 +115,7 @@ func (f fields) reader() Reader {
 //	carry NAME; drop NAME                         the first viewer, the last has left
 //	feed PEER NAME; unfeed PEER NAME
 //	silent PEER NAME; answer PEER NAME            requests got no answer, or one
-//	slow NAME; starved NAME [off]; bill NAME; rates NAME=N ...
+//	slow NAME; behind NAME; starved NAME [off]; bill NAME; rates NAME=N ...
 //	protect NAME [transit] [off]; protection NAME; cause NAME
 //	wait TIME                                     Advance is called when Next says
 //	serving NAME; source NAME id=ID; offer NAME id=ID hops=MAX; usable NAME id=ID
@@ -147,6 +147,8 @@ func (s *script) run(line string) string {
 		return s.changes(s.d.Unanswered(s.now, f.peer(), f.words[2]))
 	case "slow":
 		return s.changes(s.d.TooSlow(s.now, f.words[1]))
+	case "behind":
+		return s.changes(s.d.FallenBehind(s.now, f.words[1]))
 	case "starved":
 		return s.changes(s.d.Starved(s.now, f.words[1], !f.has("off")))
 	case "protect":

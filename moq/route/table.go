@@ -50,7 +50,7 @@ type Table struct {
 	relays    relayIDs
 	agenda    agenda
 	backlog   []*entry // names that wait to be reviewed, the next ones last
-	carried   entrySet // names that are pulled through us, or asked for
+	carried   entrySet // names that are pulled through us, asked for or sought
 	limited   []*link  // links with a capacity
 	unhealthy map[*link]struct{}
 	arrivals  uint64
@@ -168,7 +168,7 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 		return true
 	}
 	r.arrival, r.at, r.own, r.presence, r.grade = old.arrival, old.at, old.own, old.presence, old.grade
-	r.starved = old.starved
+	r.starved, r.narrow = old.starved, old.narrow
 	if r.stated.Equal(old.stated) {
 		r.stated = old.stated
 	}
