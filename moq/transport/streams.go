@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -105,7 +106,14 @@ type sharing interface {
 // returns false if this is not possible now, or at all.
 func (s *sendStream) TryWriteShared(p []byte, sent func()) bool {
 	q, ok := any(s.s).(sharing)
-	return ok && len(s.head) == 0 && q.TryWriteShared(p, sent) == nil
+	if ok && len(s.head) > 0 { // nothing may be queued before shared data, so a reset can take this header with it
+		p = slices.Concat(s.head, p)
+	}
+	if !ok || q.TryWriteShared(p, sent) != nil {
+		return false
+	}
+	s.head = nil
+	return true
 }
 
 func (c streamCodes) tryError(err error) error {

@@ -1,6 +1,7 @@
 package bbr
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 )
@@ -29,6 +30,24 @@ func TestShortPathKeepsItsQueueShort(t *testing.T) {
 		p.watch()
 		if got, queue := over(p, 6*time.Second, f)[0], p.meanQueue(); got < 0.9*mbit || queue > 20*ms {
 			t.Errorf("%.1f of %v Mbit/s, with a queue of %v", got, mbit, queue)
+		}
+	}
+}
+
+// TestStarvedReceiver: a receiver on an overloaded host acknowledges late, but the path still carries the whole stream.
+func TestStarvedReceiver(t *testing.T) {
+	const mbit = 2
+	for seed := range uint64(5) {
+		p := newPath(ms/10, 40, 100*ms, 0)
+		p.rand = rand.New(rand.NewPCG(*firstSeed+seed, 1))
+		f := greedy(p, New(0, packet, ms/10), 0) // cached groups come first, and end Startup
+		p.run(200 * ms)
+		f.greedy = false
+		f.live(mbit, time.Hour)
+		p.run(sec)
+		p.starve(300 * ms)
+		if got := over(p, 40*sec, f)[0]; got < 0.97*mbit {
+			t.Errorf("seed %d: %.2f of %d Mbit/s", *firstSeed+seed, got, mbit)
 		}
 	}
 }

@@ -1,7 +1,7 @@
 package bbr
 
 // detector is one of the rules that this controller adds to BBR. Each has to pay for itself: TestDetectorsPay switches
-// it off, and fails unless that makes a scenario clearly worse. docs/congestion-control.md has the results.
+// it off, and fails unless that makes a scenario clearly worse. README.md has the results.
 type detector uint8
 
 const (

@@ -21,7 +21,7 @@ func payoff(m metric, with, without float64) float64 {
 }
 
 // TestDetectorsPay switches each detector off in the scenario that it is there for, and compares the means over the same
-// seeds. With -v it prints the table of docs/congestion-control.md.
+// seeds. With -v it prints the table of README.md.
 func TestDetectorsPay(t *testing.T) {
 	testtool.Slow(t)
 	seeds, least := 8, 0.5 // half, as the mean of few runs varies

@@ -34,7 +34,8 @@ func (p *pacer) allows(now time.Duration) bool {
 	if now == p.last {
 		return p.budget >= float64(p.packet)
 	}
-	return p.tokens(now) >= p.batch()
+	// Rounding can leave the tokens just short of a batch at the time that next returns.
+	return p.tokens(now) >= p.batch() || now >= p.next()
 }
 
 func (p *pacer) spend(now time.Duration, size int) {

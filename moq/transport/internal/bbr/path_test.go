@@ -3,8 +3,16 @@ package bbr
 import (
 	"math/rand/v2"
 	"slices"
+	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
+
+func TestMain(m *testing.M) {
+	testtool.TuneForSimulation()
+	m.Run()
+}
 
 // controller controls a simulated sender: ours, or a competitor.
 type controller interface {
@@ -30,6 +38,8 @@ type path struct {
 	batch  time.Duration // packets are delivered together this often, as on Wi-Fi
 	late   time.Duration
 	latest time.Duration // arrival
+
+	stalledUntil time.Duration // the receiver gets no CPU time before then
 
 	clock
 	rand    *rand.Rand
@@ -71,7 +81,17 @@ func (p *path) carry(size int, arrive func()) {
 	if p.batch > 0 {
 		wait += p.batch - (p.now+wait)%p.batch
 	}
+	if p.now+wait < p.stalledUntil {
+		wait = p.stalledUntil - p.now
+	}
 	p.after(wait+p.oneWay, arrive)
+}
+
+// starve makes the receiver wait for up to longest between the moments in which it runs.
+func (p *path) starve(longest time.Duration) {
+	stall := time.Duration(p.rand.Int64N(int64(longest)))
+	p.stalledUntil = p.now + stall
+	p.after(stall, func() { p.starve(longest) })
 }
 
 // wander changes the delay of packets.

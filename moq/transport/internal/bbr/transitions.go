@@ -58,7 +58,8 @@ func (s *Sender) transition(now time.Duration, e event) {
 	case bandwidthGrew:
 		s.filledPipe, s.fullRate, s.fullRounds = false, s.bw(), 0
 	case probeDone:
-		if !s.round.limited {
+		// Only a probe that has filled the path can show that it is slower. s.round has just begun, and cannot tell.
+		if s.appLimitedAt <= s.phaseSince && s.bandwidth[0] > 0 {
 			s.bandwidth = [2]float64{0, s.bandwidth[0]}
 		}
 		if s.bw() > max(s.downFrom.bandwidth[0], s.downFrom.bandwidth[1]) { // the last back-off, if any, was at a lower rate

@@ -90,3 +90,23 @@ func TestEventInAnotherPhase(t *testing.T) {
 		}
 	}
 }
+
+// TestProbeAgesTheBandwidth: the older sample expires only if the probe has measured the path.
+func TestProbeAgesTheBandwidth(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		limited      bool
+		sample, want float64
+	}{
+		{"the path is slower", false, 8e5, 8e5},
+		{"the application ran out of data", true, 1e4, 1e6},
+		{"there is no new sample", false, 0, 1e6},
+	} {
+		s := in(Up)
+		s.bandwidth, s.count, s.round.limited = [2]float64{c.sample, 1e6}, 3, c.limited
+		s.endRound(160 * ms)
+		if s.transition(160*ms, s.progressEvent(160*ms)); s.phase != Down || s.bw() != c.want {
+			t.Errorf("%s: %v at %v bytes a second, want down at %v", c.name, s.phase, s.bw(), c.want)
+		}
+	}
+}
