@@ -19,13 +19,16 @@ type Counters struct {
 	GroupsReset    atomic.Uint64 // aborted because they had expired, or too many were open
 	StaleFrames    atomic.Uint64 // frames of both that were in the cache but not in the transport
 	StaleBytes     atomic.Uint64 // their size, with frame headers
-	DatagramsLost  atomic.Uint64 // too large for the path, or the queue was full
+	DatagramsLost  atomic.Uint64 // too large for the path, the queue was full, or they belong to no subscription
 	StreamsRefused atomic.Uint64 // unknown or malformed
 	Violations     atomic.Uint64 // sessions closed for a protocol violation
 	Limited        Limited       // requests and announcements refused because of a limit
 	TimedOut       atomic.Uint64 // requests and handshakes without an answer in time
 	SilentRoutes   atomic.Uint64 // routes avoided for a while because requests were not answered
 	LinkAlarms     atomic.Uint64 // how often a healthy link failed its probes
+
+	ObjectsRefused atomic.Uint64 // objects over a limit, too old or in conflict with the cache; each ends its stream
+	Flattened      atomic.Uint64 // subscriptions whose protocol cannot carry the track's subgroups, object ids or properties
 }
 
 // Traffic counts one direction.

@@ -101,7 +101,7 @@ func (s *Session) list(ctx context.Context, x exchange, w *peering.Updates) erro
 
 // appendNamespace appends the messages for a change.
 func (s *Session) appendNamespace(ms []moqt.Message, ev moq.Event) []moqt.Message {
-	s.peer.Admitted.Egress.Announced(ev.Change)
+	s.peer.Announced(ev.Change)
 	suffix := moqt.SplitPath(ev.Suffix)
 	if ev.Change == moq.Ended || ev.Change == moq.Replaced {
 		ms = append(ms, moqt.NamespaceDone{Suffix: suffix})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -24,6 +25,12 @@ type speaker struct {
 func speak(t *testing.T, v moqt.Version, server *side, setup moqt.Setup) (*speaker, *running) {
 	t.Helper()
 	client, conn := pipe(t)
+	return speakOver(t, client, conn, v, server, setup)
+}
+
+// speakOver does that over the two ends of a connection.
+func speakOver(t *testing.T, client, conn core.Conn, v moqt.Version, server *side, setup moqt.Setup) (*speaker, *running) {
+	t.Helper()
 	r := server.run(t, conn, v.ALPN(), true)
 	s := &speaker{puppet: newPuppet(t, client), v: v, d: moqt.Dialect{Version: v}}
 	if v == moqt.Draft14 {

@@ -114,7 +114,13 @@ func publish(t *testing.T, w *moq.TrackWriter, look func()) {
 func expected(up, down dialect) string {
 	info := moq.DefaultTrackInfo
 	when := func(int) string { return "on arrival" }
-	if up.described && down.described {
+	passedOn := up.ietf && up.described // the publisher's own properties, of which 14 and 15 have some
+	switch {
+	case passedOn && down.name == moqt.Draft14.ALPN():
+		info.MaxAge = trackInfo.MaxAge
+	case passedOn && down.name == moqt.Draft15.ALPN():
+		info.MaxAge, info.Priority = trackInfo.MaxAge, trackInfo.Priority
+	case passedOn && down.ietf, up.described && down.described:
 		info = trackInfo
 		when = func(at int) string { return fmt.Sprint(at) }
 	}

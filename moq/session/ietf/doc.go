@@ -11,11 +11,11 @@
 // Types and files by request, and by who sends it:
 //
 //	               the peer                            we
-//	SUBSCRIBE      subscription, subscribe.go          pull, pull.go; the groups that come: reassembly.go
+//	SUBSCRIBE      subscription, subscribe.go          pull, pull.go; what arrives: subgroup.go, datagram.go
 //	FETCH          fetchReply, fetch.go, fetchreply.go fetching, fetching.go
 //	announcements  learnt, discover.go                 offer, offer.go and announce.go
 //	PUBLISH        offered, publish.go                 trackWatch, tracks.go: where the peer asks for tracks
 //
-// A broadcast is a namespace, a group has one subgroup, and a frame is an object. Package moqt
+// A broadcast is a namespace, and a group from moq-lite is one subgroup with an object for each frame. Package moqt
 // knows how each draft encodes messages.
 package ietf

@@ -54,6 +54,7 @@ var requestCodes = []struct {
 	{errUnpublished, moqt.Timeout},
 	{errTooMuch, moqt.ExcessiveLoad},
 	{errUnsupported, moqt.NotSupported},
+	{errMandatory, moqt.UnsupportedExtension},
 	{errRange, moqt.InvalidRange},
 	{errNoSubscription, moqt.InvalidJoiningRequestID},
 	{errRepeated, moqt.DuplicateSubscription},
@@ -66,6 +67,7 @@ var requestCodes = []struct {
 var (
 	errTooMuch      = errors.New("over a limit")
 	errUnsupported  = errors.New("not supported")
+	errMandatory    = errors.New("unknown mandatory track property")
 	errRange        = errors.New("no such range")
 	errRepeated     = errors.New("subscribed already")
 	errUninterested = errors.New("not wanted")

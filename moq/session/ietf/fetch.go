@@ -63,7 +63,7 @@ func (s *Session) locate(ctx context.Context, m moqt.Fetch, p *fetchReply) (drop
 		return nil, err
 	}
 	p.priority = 255 - info.Priority
-	if p.span, err = s.spanOf(m.Range, placeOf(p.t)); err != nil {
+	if p.span, err = s.spanOf(m.Range, s.placeOf(p.t)); err != nil {
 		drop()
 		return nil, err
 	}
@@ -110,6 +110,9 @@ func (s *Session) spanOf(f moqt.Filter, at place) (span, error) {
 // accepted returns the answer to an accepted fetch.
 func (p *fetchReply) accepted(m moqt.Fetch) moqt.FetchOK {
 	ok := moqt.FetchOK{RequestID: p.id, End: p.span.to}
+	if m.Params.IncludeProperties != moqt.Some(false) {
+		ok.Properties, _ = p.s.published(p.t)
+	}
 	if p.s.v <= moqt.Draft19 && !ok.End.Object.OK {
 		ok.End.Group++ // a range of whole groups ends at the start of the next group: the Rust client ignores any other form
 	}

@@ -2,13 +2,14 @@ package ietf
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
@@ -16,18 +17,18 @@ import (
 // fetching is a FETCH for one group.
 type fetching struct {
 	g       *moq.GroupWriter
-	next    uint64      // id of the next object
-	stamped bool        // see pull
+	objects moqt.FetchObjects
+	stamps  timestamps
 	begun   atomic.Bool // a stream has answered; later ones are ignored
 	result  chan error
 }
 
-// Fetch requests a group.
-func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) (cancel func()) {
+// Fetch requests a group from its start, since the index of a frame does not tell its object id. g skips what it does not want.
+func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, _ uint64, priority uint8) (cancel func()) {
 	ctx, stop := context.WithCancel(u.s.peer.Conn.Context())
 	ok := u.s.peer.Work.Begin(func(context.Context) {
 		defer stop()
-		err := u.fetch(ctx, key, g, frame, priority)
+		err := u.fetch(ctx, key, g, moq.Limit{}, priority)
 		switch {
 		case err == nil:
 		case peering.IsViolation(err):
@@ -46,8 +47,8 @@ func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, pri
 	return stop
 }
 
-// fetch reads a group into g, starting at a frame.
-func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) error {
+// fetch reads a group into g, up to an object if last is set.
+func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, last moq.Limit, priority uint8) error {
 	path, _ := u.track(key).Namespace.Path()
 	done, err := u.s.peer.BeginFetch(ctx, path)
 	if err != nil {
@@ -55,12 +56,16 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	}
 	defer done()
 	only := moqt.Filter{
-		Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: g.Sequence(), Object: frame}, EndGroup: moqt.Some(g.Sequence()),
+		Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: g.Sequence()}, EndGroup: moqt.Some(g.Sequence()),
+		EndObject: moqt.Optional[uint64]{V: last.V, OK: last.Set},
 	}
-	// Groups of a replay are also fetched while no subscription runs. Archives and relays always stamp them, from draft 17 on.
-	_, stamped := u.stamped.Load(key)
-	stamped = stamped || replay.Within(path) && u.s.v >= moqt.Draft17
-	f := &fetching{g: g, next: frame, stamped: stamped, result: make(chan error, 1)}
+	f := &fetching{g: g, objects: moqt.FetchObjects{Version: u.s.v}, result: make(chan error, 1)}
+	if timescale, ok := u.timescales.Load(key); ok {
+		f.stamps.timescale = timescale.(uint64)
+	} else if replay.Within(path) && u.s.v >= moqt.Draft17 {
+		// Groups of a replay are also fetched while no subscription runs. They are always stamped, and never need rescaling.
+		f.stamps.timescale = moq.DefaultTrackInfo.Timescale
+	}
 	if err := u.s.fetch(ctx, u.track(key), only, priority, f); err != nil {
 		return err
 	}
@@ -109,91 +114,35 @@ func (s *Session) takeFetched(in *incoming) error {
 		return nil
 	}
 	in.stream.SetReadDeadline(time.Time{})
-	if err = f.read(s, in); err != nil {
+	if err = ingress.CopyFetched(f.g, &in.Reader, f); errors.Is(err, ingress.ErrTruncated) {
+		err = peering.Violated("%w", err)
+	}
+	if err != nil {
 		in.stream.Stop(s.streamCode(moqt.StreamCancelled))
 	}
 	f.result <- err
 	return nil
 }
 
-// read copies objects to the group until the stream ends.
-func (f *fetching) read(s *Session, in *incoming) error {
-	objects := moqt.FetchObjects{Version: s.v}
-	for left := uint64(0); ; {
-		for len(in.Have) > 0 {
-			if left == 0 {
-				o, n, err := objects.Parse(in.Have)
-				if err != nil {
-					return undecodable(err)
-				}
-				if n == 0 {
-					break
-				}
-				in.Have = in.Have[n:]
-				if err := f.begin(s, o); err != nil {
-					return err
-				}
-				left = o.Size
-			}
-			take := min(left, uint64(len(in.Have)))
-			if _, err := f.g.Write(in.Have[:take]); err != nil {
-				return err
-			}
-			in.Have, left = in.Have[take:], left-take
-		}
-		f.g.Flush()
-		switch err := in.More(); {
-		case err == io.EOF && (left > 0 || len(in.Have) > 0):
-			return peering.Violated("a stream ended within an object")
-		case err == io.EOF:
-			return nil
-		case err != nil:
-			return err
-		}
+// Parse implements [ingress.ObjectFormat].
+func (f *fetching) Parse(b []byte) (h ingress.ObjectHeader, n int, err error) {
+	o, n, err := f.objects.Parse(b)
+	switch {
+	case err != nil:
+		return h, 0, undecodable(err)
+	case n == 0:
+		return h, 0, nil
+	case o.RangeEnd == moqt.EndNonExistent:
+		o.Status = moqt.StatusDoesNotExist
+	case o.RangeEnd != 0:
+		return h, 0, fmt.Errorf("objects up to %d of group %d are unknown: %w", o.Object, o.Group, moq.ErrNotFound)
+	case o.Group != f.g.Sequence():
+		return h, 0, fmt.Errorf("group %d instead of %d: %w", o.Group, f.g.Sequence(), moq.ErrMalformed)
 	}
+	h.Size = o.Size
+	h.Object = moq.Object{ID: o.Object, Subgroup: o.Subgroup, Priority: 255 - o.Priority, Status: moq.ObjectStatus(o.Status), Datagram: o.Datagram}
+	return h, n, f.stamps.read(&h, o.Properties, f.objects.Version)
 }
 
-// begin starts a frame, which must follow the previous one.
-func (f *fetching) begin(s *Session, o moqt.FetchObject) error {
-	if o.RangeEnd != 0 || o.Group != f.g.Sequence() || o.Object != f.next {
-		return fmt.Errorf("object %d of group %d instead of %d: %w", o.Object, o.Group, f.next, moq.ErrMalformed)
-	}
-	f.next++
-	at := uint64(time.Now().UnixMilli())
-	if f.stamped {
-		n, _, err := moqt.Timestamp(o.Properties, s.v)
-		if err != nil {
-			return undecodable(err)
-		}
-		at = n
-	}
-	return f.g.BeginFrame(at, o.Size)
-}
-
-// headWait is how long the first group of a subscription waits for its missing start.
-const headWait = idlePull
-
-// fetchHead completes the first group of a subscription if that starts in the middle of it, so that
-// readers need not wait for the next group. Many publishers start at the beginning anyway. It
-// returns nil if the missing objects are not available.
-func (p *pull) fetchHead(group, before uint64) *moq.GroupWriter {
-	if p.joined.Swap(true) || len(p.w.Track().Sequences(group, group)) > 0 || before > moq.MaxFrames {
-		return nil
-	}
-	w, err := p.w.GroupAt(group, 0)
-	if err != nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeoutCause(p.s.peer.Conn.Context(), headWait, moq.ErrTimeout)
-	defer cancel()
-	f := &fetching{g: w, stamped: p.stamped, result: make(chan error, 1)}
-	head := moqt.Filter{
-		Kind: moqt.FilterAbsolute, Start: moqt.Location{Group: group},
-		EndGroup: moqt.Some(group), EndObject: moqt.Some(before - 1),
-	}
-	if err = p.s.fetch(ctx, p.track, head, moq.DefaultTrackInfo.Priority, f); err == nil && f.next == before {
-		return w
-	}
-	w.Abort(moq.ErrNotFound)
-	return nil
-}
+// Received implements [ingress.ObjectFormat].
+func (f *fetching) Received(int, int) {}

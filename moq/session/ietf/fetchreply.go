@@ -1,16 +1,19 @@
 package ietf
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/properties"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -27,21 +30,53 @@ type fetchReply struct {
 	w       io.Writer // writes to stream
 	objects moqt.FetchObjects
 	b       []byte
+
+	unanswered int // see maxUnanswered
 }
 
-// groups returns the groups to send, in order. A single group may be available elsewhere; of
-// several only those that are here are sent.
+const (
+	// maxUncached is how many groups at the end of a range are requested from the source, one by one, if they are not here.
+	maxUncached = 256
+	// uncachedWait is how long it can take to answer for one. After maxUnanswered timeouts it is not asked any more.
+	uncachedWait  = 2 * time.Second
+	maxUnanswered = 3
+)
+
+// groups returns the groups to try, in order. Of a range of plain frames only those that are here are sent.
 func (p *fetchReply) groups() []uint64 {
-	if p.span.from.Group == p.span.to.Group {
-		return []uint64{p.span.from.Group}
-	}
-	list := p.t.Sequences(p.span.from.Group, p.span.to.Group)
-	if p.backward {
-		for i, j := 0, len(list)-1; i < j; i, j = i+1, j-1 {
-			list[i], list[j] = list[j], list[i]
+	from, to := p.span.from.Group, p.span.to.Group
+	list := p.t.Sequences(from, to)
+	if from == to || p.t.HasObjects() {
+		for n := range min(to-from, maxUncached-1) + 1 {
+			list = append(list, to-n)
 		}
+		slices.Sort(list)
+		list = slices.Compact(list)
+	}
+	if p.backward {
+		slices.Reverse(list)
 	}
 	return list
+}
+
+// openInRange is open for one of several groups. It returns nil and no error for one that is not to be had.
+func (p *fetchReply) openInRange(ctx context.Context, sequence uint64) (fetched, error) {
+	if p.span.from.Group == p.span.to.Group || len(p.t.Sequences(sequence, sequence)) > 0 {
+		return p.open(ctx, sequence)
+	}
+	if p.unanswered == maxUnanswered {
+		return nil, nil
+	}
+	waiting, cancel := context.WithTimeout(ctx, uncachedWait)
+	defer cancel()
+	f, err := p.open(waiting, sequence)
+	if err == nil {
+		return f, nil
+	}
+	if waiting.Err() != nil {
+		p.unanswered++
+	}
+	return nil, cmp.Or(context.Cause(ctx), p.t.Err())
 }
 
 // run sends the groups. It calls ready when the first one is available, and stops if that returns
@@ -50,26 +85,22 @@ func (p *fetchReply) run(ctx context.Context, ready func() error) error {
 	if p.t.IsReplay() && p.span.from.Group != p.span.to.Group {
 		return p.runReplay(ctx, ready)
 	}
-	groups := p.groups()
-	if len(groups) == 0 {
-		return errRange
-	}
-	for i, sequence := range groups {
-		f, err := p.open(ctx, sequence)
-		if err == nil && i == 0 {
+	for _, sequence := range p.groups() {
+		f, err := p.openInRange(ctx, sequence)
+		if f == nil && err == nil {
+			continue
+		}
+		if err == nil && p.stream == nil {
 			if err = p.begin(ctx, ready); err != nil {
 				f.Close()
 			}
-		}
-		if errors.Is(err, moq.ErrNotFound) && i > 0 {
-			continue // removed in the meantime
 		}
 		if err != nil {
 			p.abandon()
 			return err
 		}
 		stop := context.AfterFunc(ctx, p.abandon)
-		err = p.copy(ctx, f)
+		err = p.copy(ctx, sequence, f)
 		stop()
 		f.Close()
 		if err != nil {
@@ -77,21 +108,47 @@ func (p *fetchReply) run(ctx context.Context, ready func() error) error {
 			return err
 		}
 	}
+	if p.stream == nil {
+		return errRange
+	}
 	return p.stream.Close()
 }
 
+// fetched reads one group.
+type fetched interface {
+	Next() (p moq.Part, state moq.State, ok bool, err error)
+	Wait(ctx context.Context) error
+	Close()
+}
+
+// frames reads it as plain frames, numbered from 0.
+type frames struct{ *moq.Fetched }
+
+func (f frames) Next() (p moq.Part, state moq.State, ok bool, err error) {
+	p, state, ok, err = f.Fetched.Next()
+	p.Object = nil
+	return p, state, ok, err
+}
+
+func (f frames) Wait(ctx context.Context) error { return cmp.Or(f.Fetched.Wait(ctx), f.Err()) }
+
+func (p *fetchReply) fetch(ctx context.Context, sequence uint64) (fetched, error) {
+	if p.t.HasObjects() && p.s.takesObjects(p.t) {
+		return p.t.FetchObjects(ctx, sequence, p.first(sequence), p.last(sequence), 255-p.priority)
+	}
+	f, err := p.t.Fetch(ctx, sequence, p.first(sequence), 255-p.priority)
+	return frames{f}, err
+}
+
 // open returns a group or starts to pull it, and waits until it is known to exist.
-func (p *fetchReply) open(ctx context.Context, sequence uint64) (*moq.Fetched, error) {
+func (p *fetchReply) open(ctx context.Context, sequence uint64) (fetched, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, p.s.peer.Limits.Request, moq.ErrTimeout)
 	defer cancel()
-	f, err := p.t.Fetch(ctx, sequence, p.first(sequence), 255-p.priority)
+	f, err := p.fetch(ctx, sequence)
 	if err != nil {
 		return nil, err
 	}
-	if err = f.Wait(ctx); err == nil {
-		err = f.Err()
-	}
-	if err != nil {
+	if err := f.Wait(ctx); err != nil {
 		f.Close()
 		return nil, err
 	}
@@ -147,8 +204,8 @@ func (p *fetchReply) abandon() {
 }
 
 // copy writes the objects of a group as they arrive, up to the last one requested.
-func (p *fetchReply) copy(ctx context.Context, f *moq.Fetched) error {
-	last, left := p.last(f.Sequence()), uint64(1)
+func (p *fetchReply) copy(ctx context.Context, sequence uint64, f fetched) error {
+	last, left := p.last(sequence), uint64(1)
 	for at := uint64(0); at < last || left > 0; {
 		part, state, ok, err := f.Next()
 		switch {
@@ -161,12 +218,12 @@ func (p *fetchReply) copy(ctx context.Context, f *moq.Fetched) error {
 				return err
 			}
 			continue
-		case uint64(part.Index) > last:
+		case part.Start && part.ID() > last:
 			return p.flush()
 		}
 		if part.Start {
-			at, left = uint64(part.Index), part.Size
-			p.appendObject(f.Sequence(), part)
+			at, left = part.ID(), part.Size
+			p.appendObject(sequence, part)
 		}
 		left -= uint64(len(part.Payload))
 		p.b = append(p.b, part.Payload...)
@@ -181,15 +238,18 @@ func (p *fetchReply) copy(ctx context.Context, f *moq.Fetched) error {
 }
 
 func (p *fetchReply) appendObject(group uint64, part moq.Part) {
-	n := readNote(part.Note, uint64(part.Index))
-	if p.s.quirks().contiguous {
-		n.object = uint64(part.Index)
-	}
 	var scratch [16]byte
-	p.b = p.objects.Append(p.b, moqt.FetchObject{
-		Group: group, Object: n.object, Priority: p.priority, Size: part.Size,
-		Properties: n.append(scratch[:0], p.s.v, part.Timestamp),
-	})
+	m := moqt.FetchObject{
+		Group: group, Object: part.ID(), Priority: p.priority, Size: part.Size,
+		Properties: properties.Encode(scratch[:0], part.Object, part.Timestamp, p.s.v),
+	}
+	if o := part.Object; o != nil {
+		m.Subgroup, m.Priority, m.Datagram = o.Subgroup, 255-o.Priority, o.Datagram
+		if o.Datagram && p.s.v <= moqt.Draft15 {
+			m.Subgroup, m.Datagram = o.ID, false // these drafts have no flag for it
+		}
+	}
+	p.b = p.objects.Append(p.b, m)
 }
 
 func (p *fetchReply) flush() error {

@@ -8,7 +8,12 @@ import (
 // place is the largest object of a track; absent if it has none. Filters refer to it.
 type place = moqt.Optional[moqt.Location]
 
-func placeOf(t *moq.Track) place { return placeAt(t.Largest()) }
+func (s *Session) placeOf(t *moq.Track) place {
+	if s.takesObjects(t) {
+		return placeAt(t.LargestObject())
+	}
+	return placeAt(t.Largest())
+}
 
 func placeAt(group uint64, frame int, ok bool) place {
 	return place{V: moqt.Location{Group: group, Object: uint64(frame)}, OK: ok}

@@ -61,8 +61,8 @@ const longestRendezvous = time.Minute
 // find returns the broadcast for a namespace of the peer.
 func (s *Session) find(ctx context.Context, ns moqt.TrackNamespace) (b *moq.Broadcast, suffix string, err error) {
 	path, err := ns.Path()
-	if err != nil {
-		return nil, "", moq.ErrNotFound // no broadcast can have such a name
+	if err != nil || len(ns) > 0 && (ns[0] == "." || ns[0] == ".session") {
+		return nil, "", moq.ErrNotFound // no broadcast can have such a name, or the drafts reserve it
 	}
 	abs := s.peer.Path(path)
 	switch {

@@ -40,7 +40,7 @@ func (s *Session) offerAll(ctx context.Context, w *peering.Updates) error {
 			}
 			continue
 		}
-		s.peer.Admitted.Egress.Announced(ev.Change)
+		s.peer.Announced(ev.Change)
 		old := offers[ev.Path]
 		if old != nil && ev.Change == moq.Updated {
 			old.change(s.route(ev))

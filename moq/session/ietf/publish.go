@@ -28,6 +28,10 @@ func (s *Session) takePublish(ctx context.Context, x exchange, m moqt.Publish) e
 		s.refuse(x, moqt.ForPublish, errUnauthorized)
 		return nil
 	}
+	if _, found := m.Properties.Mandatory(s.v); found {
+		s.refuse(x, moqt.ForPublish, errMandatory)
+		return nil
+	}
 	if err := s.learnImplied(m.Track.Namespace); err != nil {
 		s.refuse(x, moqt.ForPublish, err)
 		return nil
@@ -128,8 +132,8 @@ func (u *subscription) publish(ctx context.Context) error {
 	}
 	defer s.pulling(ctx, u.m.Track.Namespace)(0)
 	defer s.peer.Pending.Add()()
-	u.at = s.shown(placeOf(t))
-	x, answer, err := s.request(ctx, func(id uint64) moqt.Message { return u.offer(id, info) })
+	u.at = s.shown(s.placeOf(t))
+	x, answer, err := s.request(ctx, func(id uint64) moqt.Message { return u.offer(id, t, info) })
 	if err != nil {
 		return err
 	}
@@ -151,6 +155,9 @@ func (u *subscription) publish(ctx context.Context) error {
 		x.finish()
 		return err
 	}
+	if next := u.m.Params.NewGroup; next.OK {
+		t.RequestGroup(next.V)
+	}
 	s.serving.add(x.id(), u)
 	if forwards(u.m.Params) {
 		u.v.Resume()
@@ -163,17 +170,15 @@ func (u *subscription) publish(ctx context.Context) error {
 
 // offer returns the PUBLISH for a track. From 20 on it repeats the parameters that the peer
 // requested.
-func (u *subscription) offer(id uint64, info moq.TrackInfo) moqt.Publish {
-	m := moqt.Publish{RequestID: id, Track: u.m.Track, Alias: id, Properties: u.s.describe(info)}
+func (u *subscription) offer(id uint64, t *moq.Track, info moq.TrackInfo) moqt.Publish {
+	m := moqt.Publish{RequestID: id, Track: u.m.Track, Alias: id, Properties: u.s.describe(t, info, u.m.Params)}
 	if p := u.m.Params; u.s.v >= moqt.Draft20 {
 		m.Params = moqt.Params{
 			DeliveryTimeout: p.DeliveryTimeout, SubgroupDeliveryTimeout: p.SubgroupDeliveryTimeout,
 			Priority: p.Priority, Filter: p.Filter, GroupOrder: p.GroupOrder,
 		}
 	}
-	if u.s.v <= moqt.Draft15 {
-		m.Params.GroupOrder = moqt.Descending
-	}
+	u.s.describeInParams(t, &m.Params)
 	m.Params.Forward, m.Params.Largest = u.m.Params.Forward, u.at
 	return m
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -21,18 +21,23 @@ type pull struct {
 	x        exchange
 	track    moqt.Track
 	alias    uint64
-	joined   atomic.Bool // the first group has arrived
-	stamped  bool        // objects have timestamps in the track's timescale; otherwise the time of arrival is used
+	offered  bool // it began with PUBLISH
+
+	// From the answer:
+	stamps   timestamps
+	priority uint8 // of objects that state none
+	dynamic  bool  // the publisher takes requests for a new group
+	largest  place
 
 	urgency  uint8         // last priority sent
 	updating bool          // an update was not answered yet; belongs to follow
 	answered chan struct{} // has a token when it was
 
-	in *ingress.Intake[*incoming] // what arrives
+	in        *ingress.Intake[*incoming] // what arrives
+	subgroups ingress.Subgroups
 
-	mu     sync.Mutex             // guards what follows
-	groups map[uint64]*reassembly // groups that streams are delivering, or may deliver
-	newest *incoming              // see expireOlder
+	mu     sync.Mutex // guards what follows
+	newest *incoming  // see expireOlder
 }
 
 // follow feeds the track until nobody has wanted it for a while, or the peer ends it.
@@ -47,7 +52,7 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 	begun, young := p.in.Begun(), time.After(ingress.FirstGroupWait)
 	for {
 		want, changed := p.w.Demand()
-		p.updating = p.updating || p.updatePriority(want)
+		requestDue := p.update(want)
 		var unwanted <-chan time.Time
 		switch {
 		case want.Over, young == nil && p.in.MissesNewest(want):
@@ -57,11 +62,12 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 			unwanted = idle.C
 		default:
 			idle.Reset(idlePull)
-			fetch := func(g *moq.GroupWriter) error { return p.u.fetch(reading, p.w.Key(), g, 0, want.Priority) }
-			p.in.FetchEarlier(p.w, want.Named, p.s.peer.Work.Go, fetch, p.s.breakOff)
+			fetch := func(g *moq.GroupWriter) error { return p.u.fetch(reading, p.w.Key(), g, moq.Limit{}, want.Priority) }
+			p.in.FetchEarlier(reading, p.w, want.Named, p.s.peer.Work.Go, fetch, p.s.breakOff)
 		}
 		select {
 		case <-changed:
+		case <-requestDue:
 		case <-begun:
 			begun = nil
 		case <-young:
@@ -69,6 +75,7 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 		case <-p.answered:
 			p.updating = false
 		case <-unwanted:
+			p.w.ForgetLargest()
 			p.x.cancel()
 			return false, nil
 		case err := <-ended:
@@ -90,15 +97,24 @@ func (p *pull) follow(ctx context.Context) (over bool, err error) {
 	}
 }
 
-// updatePriority sends a changed priority. It returns false if there is no answer to wait for. On
-// 14 the priority cannot be updated alone.
-func (p *pull) updatePriority(want moq.Demand) (asked bool) {
-	now := urgencyOf(want)
-	if now == p.urgency || want.Subscribers == 0 || p.s.v == moqt.Draft14 || p.s.quirks().settled {
-		return false
+// update sends a changed priority and a request for a new group. The channel, which can be nil, fires when such a request
+// is due. On 14 the priority cannot be updated alone.
+func (p *pull) update(want moq.Demand) (requestDue <-chan time.Time) {
+	if p.updating || p.s.v == moqt.Draft14 || p.s.quirks().settled {
+		return nil
 	}
-	p.urgency = now
-	return p.s.peer.Work.Begin(func(context.Context) { p.x.update(moqt.Params{Priority: moqt.Some(now)}) })
+	var params moqt.Params
+	if now := urgencyOf(want); now != p.urgency && want.Subscribers > 0 {
+		p.urgency, params.Priority = now, moqt.Some(now)
+	}
+	next, requestDue := ingress.GroupRequest(p.w)
+	if next.Set && p.dynamic {
+		params.NewGroup = moqt.Some(min(next.V, wire.MaxVarint))
+	}
+	if params.Priority.OK || params.NewGroup.OK {
+		p.updating = p.s.peer.Work.Begin(func(context.Context) { _ = p.x.update(params) }) // awaitDone notices a failure
+	}
+	return requestDue
 }
 
 // awaitDone reads messages until the peer ends the subscription.
@@ -117,6 +133,11 @@ func (p *pull) awaitDone(ctx context.Context, done *moqt.PublishDone) error {
 			case p.answered <- struct{}{}:
 			default:
 			}
+		case moqt.RequestUpdate: // of its PUBLISH, such as a new token
+			if !p.offered {
+				return unexpected(m)
+			}
+			_ = p.x.send(moqt.RequestOK{RequestID: m.RequestID}) // the next receive notices a failure
 		case moqt.PublishStateNotify: // we know that already
 		case moqt.Goaway:
 			return moq.ErrGoingAway
@@ -142,9 +163,5 @@ func (p *pull) settle(ctx context.Context, done moqt.PublishDone) error {
 		}
 		return count < done.Streams.V, 0
 	}
-	if err := p.in.Settle(ctx, moq.DefaultTrackInfo.MaxAge, rest); err != nil {
-		return err
-	}
-	p.closeGroups()
-	return nil
+	return p.in.Settle(ctx, moq.DefaultTrackInfo.MaxAge, rest)
 }

@@ -49,6 +49,13 @@ func (s *Session) quirks() quirks {
 	}
 }
 
+// takesObjects reports whether the peer gets the objects of a track or broadcast as they were published. Otherwise it gets
+// frames.
+func (s *Session) takesObjects(of interface{ IsReplay() bool }) bool {
+	q := s.quirks()
+	return !q.contiguous && !q.unfinished && !of.IsReplay()
+}
+
 // shown returns the largest object that the peer is told. One that needs whole groups is told that
 // there is none, so that it starts at the beginning of the newest group.
 func (s *Session) shown(at place) place {
@@ -57,6 +64,9 @@ func (s *Session) shown(at place) place {
 	}
 	return at
 }
+
+// unfinishedWait is how long a stream that is never ended stays open after the next group has started.
+const unfinishedWait = 500 * time.Millisecond
 
 // expireOlder ends all groups but the newest, shortly after another one has started, for a publisher
 // that never ends them.
@@ -67,7 +77,7 @@ func (p *pull) expireOlder(in *incoming) {
 		p.newest, in = in, p.newest
 	}
 	if in != nil {
-		in.stream.SetReadDeadline(time.Now().Add(subgroupWait))
+		_ = in.stream.SetReadDeadline(time.Now().Add(unfinishedWait)) // the stream may have ended
 	}
 }
 

@@ -52,6 +52,7 @@ type puppet struct {
 type heard struct {
 	said transcript
 	over atomic.Bool // it has ended, normally or not
+	fin  atomic.Bool // it has ended normally
 }
 
 // transcript can be read while it is written.
@@ -88,7 +89,8 @@ func (t *transcript) Bytes() []byte {
 func listen(r io.Reader) *heard {
 	h := new(heard)
 	go func() {
-		io.Copy(&h.said, r)
+		_, err := io.Copy(&h.said, r)
+		h.fin.Store(err == nil)
 		h.over.Store(true)
 	}()
 	return h

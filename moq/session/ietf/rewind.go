@@ -66,5 +66,5 @@ func (p *fetchReply) sendFetched(ctx context.Context, f *moq.Fetched, ready func
 		}
 	}
 	defer context.AfterFunc(ctx, p.abandon)()
-	return p.copy(ctx, f)
+	return p.copy(ctx, f.Sequence(), frames{f})
 }

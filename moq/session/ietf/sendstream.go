@@ -2,6 +2,7 @@ package ietf
 
 import (
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -42,6 +43,12 @@ var liteCodes = map[core.StreamCode]moqt.StreamCode{
 
 func (s sendStream) Reset(code core.StreamCode) {
 	s.SendStream.Reset(s.s.streamCode(liteCodes[code]))
+}
+
+// TryWriteShared implements [egress.Sharing].
+func (s sendStream) TryWriteShared(p []byte, sent func()) bool {
+	sharing, ok := s.SendStream.(egress.Sharing)
+	return ok && sharing.TryWriteShared(p, sent)
 }
 
 // endless is a stream that is never closed, for a peer that fails if it is. The peer receives as

@@ -1,9 +1,12 @@
 package ietf
 
 import (
+	"sync/atomic"
+
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/session/internal/properties"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -13,18 +16,25 @@ type served struct {
 	v        moqt.Version
 	alias    uint64
 	priority uint8 // publisher's priority, as encoded
-	renumber bool  // number objects without gaps
+	noStatus bool  // leave out objects that only have a status
 	bare     bool  // for an unfinished peer, see quirks
 
+	ended    atomic.Bool // an object has reported the end of the track
 	standing egress.Standing
 	err      error // why the track failed
 }
 
-// AppendHeader appends the header of a stream with a whole group as one subgroup.
+// AppendHeader appends the header of a stream with a subgroup, or with a whole group as one.
 func (v *served) AppendHeader(b []byte, r *moq.GroupReader, until int) []byte {
 	h := moqt.SubgroupHeader{
 		Alias: v.alias, Group: r.Sequence(), Priority: moqt.Some(v.priority), Properties: true,
 		EndOfGroup: until >= moq.MaxFrames, FirstObject: r.First()+r.Frames() == 0,
+	}
+	if sub, ok := r.Subgroup(); ok {
+		h.Priority, h.EndOfGroup, h.FirstObject = moqt.Some(255-sub.Priority), sub.EndsGroup, !sub.Partial
+		if h.Subgroup = sub.ID; sub.ID != 0 {
+			h.SubgroupID = moqt.SubgroupExplicit
+		}
 	}
 	if !v.bare {
 		return h.Append(b, v.v)
@@ -39,28 +49,42 @@ func (v *served) Raw(*moq.GroupReader) bool { return false }
 
 // AppendFrame appends an object's header.
 func (v *served) AppendFrame(b []byte, p moq.Part, first bool) []byte {
-	n := readNote(p.Note, uint64(p.Index))
-	if v.renumber {
-		n.object, n.gap = uint64(p.Index), 0
-	}
-	o := moqt.Object{Size: p.Size, Delta: n.gap}
+	o := moqt.Object{Size: p.Size, Delta: p.Skipped}
 	if first {
-		o.Delta = n.object
+		o.Delta = p.ID()
 	}
-	if v.bare {
-		return o.Append(b, v.v, false)
+	if p.Object != nil {
+		if !v.sends(p.Object.Status) {
+			return b
+		}
+		o.Status = moqt.Status(p.Object.Status)
 	}
 	var scratch [16]byte
-	o.Properties = n.append(scratch[:0], v.v, p.Timestamp)
-	return o.Append(b, v.v, true)
+	o.Properties = properties.Encode(scratch[:0], p.Object, p.Timestamp, v.v)
+	return o.Append(b, v.v, !v.bare)
 }
 
-// AppendDatagram appends a group of one object.
+// sends reports whether the peer gets an object with this status.
+func (v *served) sends(status moq.ObjectStatus) bool {
+	if status == moq.StatusEndOfTrack {
+		v.ended.Store(true)
+	}
+	return status == moq.StatusNormal || !v.noStatus && (status != moq.StatusDoesNotExist || v.v <= moqt.Draft15)
+}
+
+// AppendDatagram appends an object. One from moq-lite is a whole group.
 func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
-	return moqt.Datagram{
+	m := moqt.Datagram{
 		Alias: v.alias, Group: g.Sequence, EndOfGroup: true, Priority: moqt.Some(v.priority),
-		Properties: moqt.AppendTimestamp(nil, v.v, g.Timestamp), Payload: g.Payload,
-	}.Append(b, v.v)
+		Properties: properties.Encode(nil, g.Object, g.Timestamp, v.v), Payload: g.Payload,
+	}
+	if o := g.Object; o != nil {
+		if !v.sends(o.Status) {
+			return nil
+		}
+		m.Object, m.EndOfGroup, m.Priority, m.Status = o.ID, o.EndsGroup, moqt.Some(255-o.Priority), moqt.Status(o.Status)
+	}
+	return m.Append(b, v.v)
 }
 
 // Begins does nothing, since the subscription was already answered.

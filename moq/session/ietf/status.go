@@ -40,7 +40,7 @@ func (s *Session) status(ctx context.Context, m moqt.TrackStatus) (ok moqt.Reque
 	if err != nil {
 		return ok, err
 	}
-	ok = moqt.RequestOK{For: moqt.ForTrackStatus, Properties: s.describe(info)}
-	ok.Params.Largest = s.shown(placeOf(t))
+	ok = moqt.RequestOK{For: moqt.ForTrackStatus, Properties: s.describe(t, info, m.Params)}
+	ok.Params.Largest = s.shown(s.placeOf(t))
 	return ok, nil
 }

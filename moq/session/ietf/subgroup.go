@@ -1,14 +1,16 @@
 package ietf
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/session/internal/ingress"
 	"github.com/moqmesh/moqmesh/moq/session/internal/peering"
+	"github.com/moqmesh/moqmesh/moq/session/internal/properties"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -32,11 +34,21 @@ func (s *Session) takeSubgroup(in *incoming) error {
 	if s.quirks().unfinished {
 		p.expireOlder(in)
 	}
-	o := &objects{p: p, in: in, h: h}
-	o.g = p.reassemblyOf(o)
-	err = o.read()
+	w, err := p.copySubgroup(in, h)
+	if w != nil && peering.TimedOut(err) { // see expireOlder
+		in.stream.Stop(s.streamCode(moqt.StreamCancelled))
+		err = nil
+	}
+	if w != nil && err == nil {
+		err = w.Close()
+	}
+	err = p.judge(err)
 	cut := err != nil && !peering.IsViolation(err) && s.lost(err)
-	o.g.end(o, err, cut)
+	if w != nil && cut {
+		w.Lose(moq.ErrClosed)
+	} else if w != nil && err != nil {
+		w.Abort(s.modelError(err))
+	}
 	p.in.End(in, cut)
 	if err != nil && !cut {
 		in.stream.Stop(s.streamCode(moqt.StreamCancelled))
@@ -60,173 +72,100 @@ func (in *incoming) subgroupHeader(v moqt.Version, framed bool) (moqt.SubgroupHe
 	return header(in, moqt.ParseSubgroupHeader, v)
 }
 
-// objects copies the objects of a stream to a group as data arrives.
-type objects struct {
+// copySubgroup copies the objects of a stream to the track. The caller ends the writer, if there is one.
+func (p *pull) copySubgroup(in *incoming, h moqt.SubgroupHeader) (*moq.GroupWriter, error) {
+	f := &subgroupFormat{p: p, h: h}
+	sub := moq.Subgroup{ID: h.Subgroup, Priority: p.priorityOf(h.Priority), EndsGroup: h.EndOfGroup || p.s.quirks().unfinished}
+	first, err := ingress.FirstObject(&in.Reader, f)
+	if err == io.EOF {
+		sub.Joined = p.largest.OK && h.Group == p.largest.V.Group
+		return p.subgroups.Copy(h.Group, sub, &in.Reader, f, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if h.SubgroupID == moqt.SubgroupOfObject {
+		sub.ID = first.ID
+	}
+	sub.Joined = p.largest.OK && h.Group == p.largest.V.Group && first.ID > p.largest.V.Object
+	if p.s.v >= moqt.Draft18 {
+		sub.Partial = !h.FirstObject && first.ID > 0
+	} else {
+		sub.Partial = sub.Joined && sub.ID != first.ID
+	}
+	if first.Status == moq.StatusNormal && p.subgroups.Begins(h.Group, sub.ID) {
+		p.s.peer.Counters().Ingress.Groups.Add(1)
+	}
+	return p.subgroups.Copy(h.Group, sub, &in.Reader, f, &first)
+}
+
+// priorityOf returns the priority of a subgroup or datagram.
+func (p *pull) priorityOf(stated moqt.Optional[uint8]) uint8 {
+	if stated.OK {
+		return 255 - stated.V
+	}
+	return p.priority
+}
+
+// judge counts an object that was refused with err, which can be nil, and ends the track or the session if the drafts
+// demand it.
+func (p *pull) judge(err error) error {
+	ingress.CountRefusal(p.s.peer.Counters(), err)
+	switch {
+	case errors.Is(err, ingress.ErrTruncated):
+		return peering.Violated("%w", err)
+	case errors.Is(err, properties.ErrForbidden):
+		p.w.Abort(moq.ErrMalformed)
+	}
+	return err
+}
+
+// subgroupFormat is the [ingress.ObjectFormat] of a subgroup stream.
+type subgroupFormat struct {
 	p    *pull
-	in   *incoming
 	h    moqt.SubgroupHeader
-	g    *reassembly
 	next uint64 // id of the next object without a gap
-	left uint64 // remaining payload
-	skip bool   // the object came too late and is skipped
-	last uint64 // previous timestamp
 	over bool   // a status has reported that nothing follows
 }
 
-// empty reports whether the stream only reports the end of its group.
-func (o *objects) empty() bool { return o.h.EndOfGroup && o.next == 0 && !o.over }
-
-// read copies objects until the stream ends.
-func (o *objects) read() error {
-	for {
-		used, err := o.parse(o.in.Have)
-		o.in.Have = o.in.Have[used:]
-		if err != nil {
-			return err
-		}
-		if used > 0 && !o.in.EOF { // otherwise it becomes visible with the end
-			o.g.flush()
-		}
-		o.p.watchdog.Heard()
-		switch err := o.in.More(); {
-		case err == io.EOF && (len(o.in.Have) > 0 || o.left > 0):
-			return peering.Violated("a stream ended within an object")
-		case err == io.EOF:
-			return nil
-		case peering.TimedOut(err) && len(o.in.Have) == 0 && o.left == 0: // see outdate
-			o.in.stream.Stop(o.p.s.streamCode(moqt.StreamCancelled))
-			return nil
-		case err != nil:
-			return err
-		}
-	}
-}
-
-// parse uses as much of b as it can, and returns how much that is.
-func (o *objects) parse(b []byte) (used int, err error) {
-	for used < len(b) {
-		if o.left == 0 {
-			n, err := o.begin(b[used:])
-			if err != nil || n == 0 {
-				return used, err
-			}
-			used += n
-			if o.left == 0 {
-				continue
-			}
-		}
-		take := min(o.left, uint64(len(b)-used))
-		if err := o.write(b[used : used+int(take)]); err != nil {
-			return used, err
-		}
-		used += int(take)
-	}
-	return used, nil
-}
-
-// write copies payload.
-func (o *objects) write(b []byte) error {
-	if !o.skip {
-		if _, err := o.g.w.Write(b); err != nil {
-			return err
-		}
-	}
-	o.p.s.peer.Counters().Ingress.Bytes.Add(uint64(len(b)))
-	if o.left -= uint64(len(b)); o.left == 0 && !o.skip {
-		o.g.leave(o)
-	}
-	return nil
-}
-
-// begin reads an object's header.
-func (o *objects) begin(b []byte) (n int, err error) {
-	head, n, err := moqt.ParseObject(b, o.p.s.v, o.h.Properties)
+func (f *subgroupFormat) Parse(b []byte) (h ingress.ObjectHeader, n int, err error) {
+	o, n, err := moqt.ParseObject(b, f.p.s.v, f.h.Properties)
 	if err != nil {
-		return 0, undecodable(err)
+		return h, 0, undecodable(err)
 	}
 	if n == 0 {
-		return 0, nil
+		return h, 0, nil
 	}
-	id, ok := moqt.ObjectID(o.next, head.Delta)
-	switch {
-	case !ok || o.over:
-		return 0, peering.Violated("an object after the last one")
-	case head.Status != moqt.StatusNormal:
-		o.over = true
-		return n, o.status(head.Status, id)
+	id, ok := moqt.ObjectID(f.next, o.Delta)
+	if !ok || f.over {
+		return h, 0, peering.Violated("an object after the last one")
 	}
-	at, err := o.timestamp(head.Properties)
-	if err != nil {
-		return 0, err
-	}
-	if o.skip, err = o.g.enter(o, id, at, head.Size, head.Properties); err != nil {
-		return 0, err
-	}
-	o.next, o.left = id+1, head.Size
-	o.p.s.peer.Counters().Ingress.Frames.Add(1)
-	if head.Size == 0 && !o.skip {
-		o.g.leave(o)
-	}
-	return n, nil
+	h.ID, h.Status, h.Size = id, moq.ObjectStatus(o.Status), o.Size
+	f.next, f.over = id+1, h.Status.Final()
+	return h, n, f.p.readObject(&h, f.h.Group, o.Properties)
 }
 
-// status handles an object that only has a status.
-func (o *objects) status(status moqt.Status, id uint64) error {
-	if status != moqt.StatusEndOfTrack {
-		return nil
-	}
-	end := o.h.Group
-	if id > 0 {
-		end++
-	}
-	if err := o.p.w.SetEnd(end); err != nil {
-		return fmt.Errorf("end at group %d, below one already seen: %w", end, err)
-	}
-	return nil
+func (f *subgroupFormat) Received(objects, bytes int) {
+	received := &f.p.s.peer.Counters().Ingress
+	received.Frames.Add(uint64(objects))
+	received.Bytes.Add(uint64(bytes))
+	f.p.watchdog.Heard()
 }
 
-// timestamp returns the object's timestamp, or the previous one if it has none.
-func (o *objects) timestamp(properties []byte) (uint64, error) {
-	if !o.p.stamped {
-		return uint64(time.Now().UnixMilli()), nil
+// readObject completes a header from the object's properties, and applies its status to the track.
+func (p *pull) readObject(h *ingress.ObjectHeader, group uint64, block []byte) error {
+	if h.Status != moq.StatusNormal && len(block) > 0 && p.s.v > moqt.Draft14 {
+		return peering.Violated("properties on an object with a status")
 	}
-	at, ok, err := moqt.Timestamp(properties, o.p.s.v)
-	if err != nil {
-		return 0, undecodable(err)
-	}
-	if ok {
-		o.last = at
-	}
-	return o.last, nil
-}
-
-// receiveDatagrams passes datagrams on to their tracks.
-func (s *Session) receiveDatagrams(ctx context.Context) error {
-	for {
-		b, err := s.peer.Conn.ReceiveDatagram(ctx)
-		if err != nil {
-			return nil // the connection has ended, or has no datagrams
-		}
-		if moqt.IsPadding(b, s.v) {
-			continue
-		}
-		m, err := moqt.DecodeDatagram(b, s.v)
-		if err != nil {
-			return undecodable(err)
-		}
-		if p, ok := s.aliases.get(m.Alias); ok && m.Status == moqt.StatusNormal {
-			p.datagram(m)
+	if h.Status == moq.StatusEndOfTrack {
+		end := group + min(h.ID, 1)
+		if err := p.w.SetEnd(end); err != nil {
+			return fmt.Errorf("end at group %d, below one already seen: %w", end, err)
 		}
 	}
-}
-
-func (p *pull) datagram(m moqt.Datagram) {
-	ingress := &p.s.peer.Counters().Ingress
-	ingress.Datagrams.Add(1)
-	ingress.Bytes.Add(uint64(len(m.Payload)))
-	at := uint64(time.Now().UnixMilli())
-	if p.stamped {
-		at, _, _ = moqt.Timestamp(m.Properties, p.s.v)
+	err := p.stamps.read(h, block, p.s.v)
+	if errors.Is(err, properties.ErrTooLarge) {
+		p.w.RefuseObject(group, ingress.Clock{})
 	}
-	p.w.WriteDatagram(moq.Datagram{Sequence: m.Group, Timestamp: at, Payload: m.Payload})
+	return err
 }

@@ -44,7 +44,7 @@ func (g *subgroup) add(id uint64, payload byte) {
 }
 
 // A group of several subgroups with missing objects is a sequence of frames in package moq. Viewers
-// of MoQ Transport also get the objects' numbers and properties.
+// of MoQ Transport get the subgroups.
 func TestSubgroups(t *testing.T) {
 	eachDraft(t, func(t *testing.T, v moqt.Version) {
 		server := newSide(t, 3)
@@ -55,8 +55,9 @@ func TestSubgroups(t *testing.T) {
 		sub := server.subscribe(t, moq.SubscribeOptions{MaxAge: moq.Unlimited})
 
 		h := moqt.SubgroupHeader{Alias: 7, SubgroupID: moqt.SubgroupExplicit, Properties: true, FirstObject: true}
+		h.EndOfGroup = true
 		base := c.open(h)
-		h.Subgroup = 1
+		h.Subgroup, h.EndOfGroup = 1, false
 		detail := c.open(h)
 		base.add(0, 'a')
 		detail.add(1, 'b')
@@ -71,36 +72,14 @@ func TestSubgroups(t *testing.T) {
 		if got, want := groups(t, sub), []string{"abcde"}; !slices.Equal(got, want) {
 			t.Errorf("readers of the model get %q, want %q", got, want)
 		}
-		type object struct{ id, property uint64 }
-		want := []object{{0, 1}, {1, 2}, {2, 3}, {3, 4}, {6, 7}}
-		var got []object
-		i := 0
-		if !v.HasControlStream() {
-			i = 1 // after the setup
-		}
-		b := viewer.unis[i].said.Bytes()
-		head, n, err := moqt.ParseSubgroupHeader(b, v)
-		next := uint64(0)
-		for b = b[n:]; len(b) > 0 && err == nil; {
-			var o moqt.Object
-			if o, n, err = moqt.ParseObject(b, v, head.Properties); n == 0 {
-				break
+		var got [][2]uint64
+		for _, s := range viewer.subgroups() {
+			for _, o := range s.objects {
+				got = append(got, [2]uint64{o.subgroup, o.id})
 			}
-			id := next + o.Delta
-			p := object{id: id}
-			for r := moqt.ReadProperties(o.Properties, v); ; {
-				one, ok := r.Next()
-				if !ok {
-					break
-				}
-				if one.ID == 0x1234 {
-					p.property = one.Number
-				}
-			}
-			got, next, b = append(got, p), id+1, b[n+int(o.Size):]
 		}
-		if !slices.Equal(got, want) || err != nil {
-			t.Errorf("a viewer gets objects %v (%v), want %v", got, err, want)
+		if want := [][2]uint64{{0, 0}, {0, 2}, {0, 6}, {1, 1}, {1, 3}}; !slices.Equal(got, want) {
+			t.Errorf("a viewer gets the subgroups and ids %v, want %v", got, want)
 		}
 	})
 }
@@ -114,7 +93,7 @@ func TestStreamPerObject(t *testing.T) {
 		c.ask(func(id uint64) moqt.Message { return moqt.Publish{RequestID: id, Track: cameraTrack, Alias: 7} })
 		sub := server.subscribe(t, moq.SubscribeOptions{MaxAge: moq.Unlimited})
 		for i := range byte(4) {
-			s := c.open(moqt.SubgroupHeader{Alias: 7, SubgroupID: moqt.SubgroupOfObject, Properties: true, FirstObject: true})
+			s := c.open(moqt.SubgroupHeader{Alias: 7, SubgroupID: moqt.SubgroupOfObject, Properties: true, FirstObject: true, EndOfGroup: i == 3})
 			s.add(uint64(i), 'a'+i)
 			s.stream.Close()
 			time.Sleep(100 * time.Millisecond)

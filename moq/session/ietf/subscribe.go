@@ -83,6 +83,9 @@ func (u *subscription) run(asked context.Context, path string) {
 	egress.SubscriptionsOpened.Add(1)
 	defer egress.SubscriptionsClosed.Add(1)
 	defer u.s.peer.Viewed.Join(path, &egress.Broadcasts, &egress.BroadcastsClosed)()
+	if u.s.deliveryTimeout(u.v.Track()) < trackAge {
+		u.v.Update(u.options())
+	}
 	u.follow(asked)
 }
 
@@ -113,6 +116,13 @@ func (u *subscription) begin(ctx context.Context) error {
 	}
 	key := moq.TrackKey{Suffix: suffix, Name: u.m.Track.Name}
 	u.out = u.s.served(u.x.id())
+	if next := u.m.Params.NewGroup; next.OK {
+		t, err := b.HoldForNewGroup(key, next.V)
+		if err != nil {
+			return err
+		}
+		defer t.Drop()
+	}
 	t, drop, err := u.open(ctx, b, key)
 	if err != nil {
 		return err
@@ -128,7 +138,7 @@ func (u *subscription) begin(ctx context.Context) error {
 		u.at = u.s.shown(placeAt(u.v.Joined(beginning)))
 		cancel()
 	} else {
-		u.at = u.s.shown(placeOf(t))
+		u.at = u.s.shown(u.s.placeOf(t))
 		if err := u.deliver(b, key); err != nil {
 			return err
 		}
@@ -148,7 +158,7 @@ func (u *subscription) begin(ctx context.Context) error {
 // served returns the encoder for a track. Its alias is the request id.
 func (s *Session) served(alias uint64) served {
 	q := s.quirks()
-	return served{v: s.v, alias: alias, renumber: q.contiguous, bare: q.unfinished}
+	return served{v: s.v, alias: alias, noStatus: q.wholeGroups, bare: q.unfinished}
 }
 
 // infoOf waits for the track's info, as long as for any answer.
@@ -172,16 +182,18 @@ func (u *subscription) open(ctx context.Context, b *moq.Broadcast, key moq.Track
 
 // deliver starts to read the track, but sends nothing yet.
 func (u *subscription) deliver(b *moq.Broadcast, key moq.TrackKey) (err error) {
-	u.v, err = u.s.peer.Sender.Deliver(b, key, u.options(), &u.out, true)
+	options := u.options()
+	options.Objects = u.s.takesObjects(b)
+	u.v, err = u.s.peer.Sender.Deliver(b, key, options, &u.out, true)
 	return err
 }
 
 // accepted returns the answer to a subscription.
 func (u *subscription) accepted(info moq.TrackInfo) moqt.SubscribeOK {
-	ok := moqt.SubscribeOK{RequestID: u.x.id(), Alias: u.out.alias, Properties: u.s.describe(info)}
+	ok := moqt.SubscribeOK{RequestID: u.x.id(), Alias: u.out.alias, Properties: u.s.describe(u.v.Track(), info, u.m.Params)}
 	ok.Params.Largest = u.at
-	if u.s.v <= moqt.Draft15 {
-		ok.Params.GroupOrder = moqt.Descending
+	if !u.s.describeInParams(u.v.Track(), &ok.Params) {
+		u.v.Flattens()
 	}
 	return ok
 }
@@ -209,7 +221,11 @@ func (u *subscription) fill(ctx context.Context) {
 			ctx, cancel = context.WithTimeout(ctx, f.Timeout.V)
 			defer cancel()
 		}
-		p.run(ctx, func() error { u.filled.Add(1); return nil })
+		count := func() error { u.filled.Add(1); return nil }
+		if err := p.run(ctx, count); err != nil && err != errRange && p.stream == nil && ctx.Err() == nil && p.begin(ctx, count) == nil {
+			_ = p.flush() // only a stream that is reset after its header can report the failure
+			p.abandon()
+		}
 	})
 }
 
@@ -220,27 +236,14 @@ func orFilter(f, other moqt.Optional[moqt.Filter]) moqt.Filter {
 	return other.V
 }
 
-// describe returns the track's properties that peers use.
-func (s *Session) describe(info moq.TrackInfo) moqt.Properties {
-	if s.v < moqt.Draft17 {
-		return nil
-	}
-	var ps moqt.Properties
-	if info.MaxAge != moq.DefaultTrackInfo.MaxAge {
-		ps = append(ps, moqt.Property{ID: moqt.PropertyMaxCacheDuration, Number: uint64(info.MaxAge.Milliseconds())})
-	}
-	return append(ps, moqt.Properties{
-		{ID: moqt.PropertyTimescale, Number: info.Timescale},
-		{ID: moqt.PropertyPriority, Number: uint64(255 - info.Priority)},
-		{ID: moqt.PropertyGroupOrder, Number: uint64(moqt.Descending)},
-	}...)
-}
-
 // options decodes the parameters of the subscription.
 func (u *subscription) options() moq.SubscribeOptions {
 	p := u.m.Params
 	o := moq.SubscribeOptions{Priority: 127, MaxAge: trackAge, Start: startOf(p.Filter.V, u.at, u.s.v)}
 	o.End, o.EndFrame = endOf(p.Filter.V)
+	if u.v != nil {
+		o.MaxAge = u.s.deliveryTimeout(u.v.Track())
+	}
 	if p.Priority.OK {
 		o.Priority = 255 - p.Priority.V
 	}

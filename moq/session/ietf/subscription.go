@@ -42,7 +42,9 @@ func (u *subscription) done(left bool) moqt.PublishDone {
 			m.Status = moqt.DoneSubscriptionEnded
 		}
 	case !left && !u.s.quirks().wholeGroups:
-		u.out.sendEnd(u.s.peer.Conn)
+		if _, own := u.s.published(u.v.Track()); !own && !u.out.ended.Load() { // otherwise that is up to the publisher
+			u.out.sendEnd(u.s.peer.Conn)
+		}
 	}
 	m.Streams = moqt.Some(u.out.standing.Streams + u.filled.Load())
 	return m
@@ -63,12 +65,19 @@ func (u *subscription) update(m moqt.RequestUpdate) bool {
 	merge(&p.Forward, m.Params.Forward)
 	merge(&p.Filter, m.Params.Filter)
 	u.v.Update(u.options())
+	if next := m.Params.NewGroup; next.OK {
+		u.v.Track().RequestGroup(next.V)
+	}
 	if forwards(*p) {
 		u.v.Resume()
 	} else {
 		u.v.Pause()
 	}
-	u.x.send(moqt.RequestOK{RequestID: m.RequestID})
+	ok := moqt.RequestOK{RequestID: m.RequestID}
+	if t := u.v.Track(); u.s.v >= moqt.Draft18 && u.s.takesObjects(t) {
+		ok.Params.Largest = u.s.shown(u.s.placeOf(t))
+	}
+	_ = u.x.send(ok) // follow notices the end of the request
 	return true
 }
 

@@ -3,7 +3,6 @@ package ietf
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
@@ -26,8 +25,8 @@ type upstream struct {
 
 	watchdog *ingress.Watchdog // nil: it is not announced
 
-	stamped sync.Map // keys of tracks whose objects have timestamps
-	offered sync.Map // tracks that the peer offers, by key
+	timescales sync.Map // of the tracks that state one, by key
+	offered    sync.Map // tracks that the peer offers, by key
 }
 
 // Source pulls a path of the peer, whether it is announced or not.
@@ -65,9 +64,10 @@ func (u *upstream) track(key moq.TrackKey) moqt.Track {
 
 // run serves a track until it ends.
 func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) error {
-	defer u.stamped.Delete(w.Key())
+	defer u.timescales.Delete(w.Key())
 	wanted := func(d moq.Demand) bool { return d.Holders > 0 }
-	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) { return u.pull(ctx, w, d) })
+	keep := func() time.Duration { return ingress.IdleTrack }
+	return ingress.Supply(ctx, w, keep, wanted, func(d moq.Demand) (over bool, err error) { return u.pull(ctx, w, d) })
 }
 
 // pull subscribes to the track while it is wanted. over: the track and w have ended; otherwise
@@ -78,6 +78,10 @@ func (u *upstream) pull(ctx context.Context, w *moq.TrackWriter, want moq.Demand
 	p := &pull{
 		s: u.s, u: u, w: w, watchdog: u.watchdog, track: u.track(w.Key()), urgency: urgencyOf(want),
 		answered: make(chan struct{}, 1), in: ingress.NewIntake[*incoming](floorOf(want.Start)),
+	}
+	p.subgroups.Track, p.subgroups.Run = w, u.s.peer.Work.Begin
+	p.subgroups.Fetch = func(ctx context.Context, g *moq.GroupWriter, last moq.Limit) error {
+		return u.fetch(ctx, w.Key(), g, last, moq.DefaultTrackInfo.Priority)
 	}
 	if o, ok := u.offered.LoadAndDelete(w.Key()); ok {
 		defer close(o.(*offered).over)
@@ -92,9 +96,6 @@ func (u *upstream) pull(ctx context.Context, w *moq.TrackWriter, want moq.Demand
 		return false, err
 	}
 	defer u.s.aliases.remove(p.alias)
-	if p.stamped {
-		u.stamped.Store(w.Key(), true)
-	}
 	defer func() {
 		p.in.Stop(cmp.Or(err, context.Cause(ctx)), func(in *incoming) { in.stream.Stop(u.s.streamCode(moqt.StreamCancelled)) })
 	}()
@@ -127,6 +128,9 @@ func (p *pull) ask(ctx context.Context, want moq.Demand) error {
 	if p.s.peer.Config.Setup.Metrics && p.s.peerSetup.Metrics {
 		params.Publisher = p.w.Publisher()
 	}
+	if next, _ := ingress.GroupRequest(p.w); next.Set && p.s.takesObjects(p.w.Track()) {
+		params.NewGroup = moqt.Some(min(next.V, wire.MaxVarint))
+	}
 	x, answer, err := p.s.request(ctx, func(id uint64) moqt.Message {
 		return moqt.Subscribe{RequestID: id, Track: p.track, Params: params}
 	})
@@ -149,7 +153,7 @@ func (p *pull) accept(o *offered) error {
 	if err != nil {
 		return err
 	}
-	p.urgency, p.updating = moqt.DefaultPriority, updated
+	p.urgency, p.updating, p.offered = moqt.DefaultPriority, updated, true
 	return p.join(o.x, ok)
 }
 
@@ -192,29 +196,4 @@ func urgencyOf(d moq.Demand) uint8 {
 		return moqt.DefaultPriority
 	}
 	return 255 - d.Priority
-}
-
-// longestAge is longer than any cache keeps a group.
-const longestAge = 24 * time.Hour
-
-// take reads the track's info from the answer.
-func (p *pull) take(ok moqt.SubscribeOK) error {
-	if id, found := ok.Properties.Mandatory(p.s.v); found {
-		return fmt.Errorf("the track needs property %#x: %w", id, errUnsupported)
-	}
-	info := moq.DefaultTrackInfo
-	if n, found := ok.Properties.Number(moqt.PropertyTimescale); found && n > 0 {
-		info.Timescale, p.stamped = min(n, wire.MaxVarint), true
-	}
-	if n, found := ok.Properties.Number(moqt.PropertyMaxCacheDuration); found {
-		info.MaxAge = time.Duration(min(n, uint64(longestAge.Milliseconds()))) * time.Millisecond
-	}
-	priority := ok.Params.PublisherPriority
-	if n, found := ok.Properties.Number(moqt.PropertyPriority); found {
-		priority = moqt.Some(uint8(n))
-	}
-	if priority.OK {
-		info.Priority = 255 - priority.V
-	}
-	return p.w.SetInfo(info)
 }

@@ -82,7 +82,7 @@ func (a *announcer) preamble() []byte {
 		var init lite.AnnounceInit
 		for ev, ok := a.w.Next(); ok; ev, ok = a.w.Next() {
 			init.Suffixes = append(init.Suffixes, ev.Suffix)
-			a.s.peer.Admitted.Egress.Announced(ev.Change)
+			a.s.peer.Announced(ev.Change)
 		}
 		return init.Append(nil, a.s.v)
 	}
@@ -90,7 +90,7 @@ func (a *announcer) preamble() []byte {
 }
 
 func (a *announcer) append(b []byte, ev moq.Event) []byte {
-	a.s.peer.Admitted.Egress.Announced(ev.Change)
+	a.s.peer.Announced(ev.Change)
 	if a.s.v.HasAnnounceIDs() {
 		return a.appendTyped(b, ev)
 	}

@@ -247,3 +247,28 @@ func TestDeclinedAnnouncementsCount(t *testing.T) {
 		}
 	})
 }
+
+// TRACK and SUBSCRIBE are sent together, on two streams. A GOAWAY between them must not end the subscription.
+func TestGoawayBeforeTheTrackInfo(t *testing.T) {
+	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+		relay := newSide(3)
+		b := moq.NewBroadcast(relay.origin.Cache(), nil)
+		if _, err := b.Create("v", moq.DefaultTrackInfo); err != nil {
+			t.Fatal(err)
+		}
+		relay.origin.Publish("watched", b)
+		relay.origin.Publish("other", b)
+		peer, r := serveRaw(t, v, relay)
+		ask(t, peer, request(v, lite.StreamSubscribe, lite.Subscribe{Broadcast: "watched", Track: "v"}))
+		synctest.Wait()
+		if err := r.Goaway(t.Context(), ""); err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"watched", "other"} {
+			_, err := ask(t, peer, request(v, lite.StreamTrack, lite.Track{Broadcast: name, Name: "v"})).Read(make([]byte, 1))
+			if (err == nil) != (name == "watched") {
+				t.Errorf("the info of %s: %v", name, err)
+			}
+		}
+	})
+}

@@ -18,6 +18,9 @@ func (c *pull) readAnswers() error {
 	ended := c.s.v < lite.V05
 	var buf []byte
 	for {
+		if c.objects {
+			c.readStreamCount(r)
+		}
 		kind, body, err := lite.ReadSubscribeAnswer(r, c.s.v, buf)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("await acceptance: %w", moq.ErrTimeout)

@@ -41,7 +41,9 @@ type request struct {
 	body  []byte // of the first message
 	class core.Class
 
-	publisher uint64 // that a subscription is for; 0 = any
+	publisher  uint64 // that a subscription is for; 0 = any
+	objects    bool   // it uses the extension for objects
+	lastObject uint64 // that such a fetch wants
 }
 
 var requestClasses = map[lite.BidiStream]core.Class{
@@ -77,7 +79,13 @@ func (s *Session) readRequest(q *request) (lite.BidiStream, error) {
 	q.SetReadDeadline(time.Now().Add(s.peer.Limits.Request))
 	t, err := s.v.Encoding().ReadVarint(q.r)
 	kind := lite.BidiStream(t)
-	if kind == lite.StreamSubscribeFrom && s.peer.Config.Setup.Metrics {
+	if plain, ok := objectRequests[kind]; ok && s.peer.Config.Setup.Objects && s.v.HasSetup() {
+		kind, q.objects = plain, true
+	}
+	if kind == lite.StreamFetch && q.objects {
+		q.lastObject, err = wire.QUIC.ReadVarint(q.r)
+	}
+	if kind == lite.StreamSubscribeFrom && (s.peer.Config.Setup.Metrics || q.objects) {
 		kind = lite.StreamSubscribe
 		q.publisher, err = s.v.Encoding().ReadVarint(q.r)
 	}
@@ -204,6 +212,9 @@ func (s *Session) takeUni(stream core.ReceiveStream) error {
 	switch kind := lite.UniStream(t); {
 	case err == nil && kind.In(s.v) && kind == lite.StreamGroup:
 		in.group()
+		return nil
+	case err == nil && kind == streamSubgroup && s.carriesObjects():
+		in.subgroup()
 		return nil
 	case err == nil && kind.In(s.v) && kind == lite.StreamSetup:
 		defer s.peer.HalfOpen.End()

@@ -32,6 +32,9 @@ func (s *Session) fetchTo(ctx context.Context, q *request, m lite.Fetch) error {
 		return err
 	}
 	defer t.Drop()
+	if q.objects && !t.IsReplay() {
+		return s.fetchObjects(ctx, q, t, m)
+	}
 	f, err := s.fetch(ctx, t, m)
 	if err != nil {
 		return err

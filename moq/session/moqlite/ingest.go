@@ -31,28 +31,34 @@ func (s *Session) newIngest(stream core.ReceiveStream) *ingest {
 // group reads a group stream to its end.
 func (in *ingest) group() {
 	h, err := ingress.Header(&in.Reader, lite.ParseGroupHeader, in.s.v)
-	in.s.peer.HalfOpen.End()
-	if err != nil {
-		in.s.peer.Counters().StreamsRefused.Add(1)
-		in.stream.Stop(core.StreamMalformed)
-		return
-	}
-	in.stream.SetReadDeadline(time.Time{})
-	sub := in.s.subscription(h.Subscribe)
+	sub := in.begin(h.Subscribe, h.Sequence, err)
 	if sub == nil {
-		in.stream.Stop(core.StreamCancelled) // unsubscribed in the meantime
 		return
 	}
-	if !sub.in.Begin(h.Sequence, in) {
-		in.stream.Stop(core.StreamCancelled) // unsubscribed in the meantime
-		return
-	}
-	in.watchdog, in.broadcast = sub.watchdog, sub.broadcast
 	cut, err := in.copyGroup(sub, h)
 	sub.in.End(in, cut)
 	if err != nil {
 		in.stream.Stop(egress.StreamCode(err))
 	}
+}
+
+// begin adds a stream to its subscription, once its header has been read with err. Otherwise it stops the stream and
+// returns nil.
+func (in *ingest) begin(subscribe, group uint64, err error) *pull {
+	in.s.peer.HalfOpen.End()
+	if err != nil {
+		in.s.peer.Counters().StreamsRefused.Add(1)
+		in.stream.Stop(core.StreamMalformed)
+		return nil
+	}
+	_ = in.stream.SetReadDeadline(time.Time{}) // if the stream is gone, the next read says so
+	sub := in.s.subscription(subscribe)
+	if sub == nil || !sub.in.Begin(group, in) {
+		in.stream.Stop(core.StreamCancelled) // unsubscribed in the meantime
+		return nil
+	}
+	in.watchdog, in.broadcast = sub.watchdog, sub.broadcast
+	return sub
 }
 
 // copyGroup copies the frames into the track. cut: the group broke off because the session ended.

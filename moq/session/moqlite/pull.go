@@ -22,6 +22,9 @@ type pull struct {
 	stream core.Stream
 	in     *ingress.Intake[*ingest] // what arrives
 
+	objects   bool // it uses the extension for objects
+	subgroups ingress.Subgroups
+
 	broadcast string            // as the peer names it
 	watchdog  *ingress.Watchdog // of the broadcast; nil: none
 	waited    func()            // ends the wait for an answer; can be called again
@@ -33,7 +36,8 @@ type pull struct {
 	from    uint64        // first group according to the peer, which may be the first sent, not the lowest; valid if started
 	known   chan struct{} // closed when started
 	end     uint64        // one past the last group, according to the peer; 0 until then
-	counted uint64        // number of group streams, according to the peer; 07
+	counted uint64        // number of group streams, according to the peer; 07, or if exact
+	exact   bool          // see answerStreams
 }
 
 // errUnserved marks a subscription that was unroutable before it had started, so that another
@@ -45,7 +49,11 @@ var errUnserved = errors.New("not served")
 func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.Demand) (over bool, err error) {
 	c := &pull{
 		s: u.s, w: w, broadcast: u.broadcast(w.Key()), known: make(chan struct{}),
-		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()),
+		watchdog: u.watchdog, waited: sync.OnceFunc(u.watchdog.Request()), objects: u.s.carriesObjects(),
+	}
+	c.subgroups.Track, c.subgroups.Run = w, u.s.peer.Work.Begin
+	c.subgroups.Fetch = func(ctx context.Context, g *moq.GroupWriter, last moq.Limit) error {
+		return u.fetch(ctx, w.Key(), g, 0, last, want.Priority)
 	}
 	said := c.preferences(want)
 	c.in = ingress.NewIntake[*ingest](u.s.floor(said, want.Start))
@@ -54,11 +62,13 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 	c.id = u.s.register(c)
 	defer u.s.unregister(c)
 	kind := lite.StreamSubscribe
-	if u.s.peer.Config.Setup.Metrics && closed(u.s.setupc) && u.s.peerSetup.Metrics {
+	if c.objects {
+		kind = streamSubscribeObjects
+	} else if u.s.peer.Config.Setup.Metrics && closed(u.s.setupc) && u.s.peerSetup.Metrics {
 		kind = lite.StreamSubscribeFrom
 	}
 	c.stream, err = u.s.request(ctx, kind, core.ClassSubscribe, func(b []byte) []byte {
-		if kind == lite.StreamSubscribeFrom {
+		if kind != lite.StreamSubscribe {
 			b = u.s.v.Encoding().AppendVarint(b, w.Publisher())
 		}
 		m := lite.Subscribe{ID: c.id, Broadcast: c.broadcast, Track: w.Key().Name, Preferences: said}
@@ -90,12 +100,17 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 		if said, err = c.sendUpdate(said, next); err != nil {
 			return false, err
 		}
+		requestDue, err := c.requestGroup()
+		if err != nil {
+			return false, err
+		}
 		if u.s.v.HasFetch() {
-			fetch := func(g *moq.GroupWriter) error { return u.fetch(ctx, w.Key(), g, 0, next.Priority) }
-			c.in.FetchEarlier(w, next.Named, u.s.peer.Work.Go, fetch, u.s.breakOff)
+			fetch := func(g *moq.GroupWriter) error { return u.fetch(ctx, w.Key(), g, 0, moq.Limit{}, next.Priority) }
+			c.in.FetchEarlier(ctx, w, next.Named, u.s.peer.Work.Go, fetch, u.s.breakOff)
 		}
 		select {
 		case <-changed:
+		case <-requestDue:
 		case <-begun:
 			begun = nil
 			if u.s.v < lite.V05 { // it does not say where it starts
@@ -125,7 +140,11 @@ func (c *pull) sendUpdate(said lite.Preferences, next moq.Demand) (lite.Preferen
 	if p == said || !c.s.v.HasSubscribeUpdate() {
 		return said, nil
 	}
-	return p, c.s.send(c.stream, core.ClassSubscribe, lite.SubscribeUpdate{Preferences: p}.Append(nil, c.s.v))
+	var b []byte
+	if c.objects {
+		b = append(b, updateOptions)
+	}
+	return p, c.s.send(c.stream, core.ClassSubscribe, lite.SubscribeUpdate{Preferences: p}.Append(b, c.s.v))
 }
 
 // preferences encodes a demand. From 06 on there is no value for the newest group: the peer starts
@@ -233,15 +252,25 @@ func (s *Session) receiveDatagrams(ctx context.Context) error {
 			continue
 		}
 		if c := s.subscription(m.Subscribe); c != nil {
-			s.peer.Counters().Ingress.Datagrams.Add(1)
-			s.peer.Received(c.broadcast, len(m.Payload))
-			c.in.Arrived(m.Sequence)
-			if s.v < lite.V07WIP { // which counts only streams
-				c.in.Count(1)
-			}
-			c.w.WriteDatagram(moq.Datagram{Sequence: m.Sequence, Timestamp: m.Timestamp, Payload: m.Payload})
+			err := c.datagram(moq.Datagram{Sequence: m.Sequence, Timestamp: m.Timestamp, Payload: m.Payload})
+			ingress.CountRefusal(s.peer.Counters(), err)
 		}
 	}
+}
+
+func (c *pull) datagram(d moq.Datagram) error {
+	if c.objects {
+		if err := parseDatagramPayload(&d); err != nil {
+			return err
+		}
+	}
+	c.s.peer.Counters().Ingress.Datagrams.Add(1)
+	c.s.peer.Received(c.broadcast, len(d.Payload))
+	c.in.Arrived(d.Sequence)
+	if c.s.v < lite.V07WIP && d.Object == nil { // otherwise only streams are counted
+		c.in.Count(1)
+	}
+	return c.w.WriteObjectDatagram(d, ingress.Clock{})
 }
 
 // finish ends the track after the peer has ended it.
@@ -271,7 +300,7 @@ func (c *pull) rest(count, lowest uint64) (missing bool, quiet time.Duration) {
 	switch {
 	case c.s.v < lite.V05:
 		return false, ingress.Grace
-	case c.s.v >= lite.V07WIP:
+	case c.s.v >= lite.V07WIP || c.exact:
 		return count < c.counted, 0
 	case !c.started:
 		return false, 0

@@ -6,23 +6,30 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/session/internal/egress"
+	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
 // served is a subscription of the peer, the [egress.Subscriber] of its delivery. It belongs to the
 // sender's goroutine.
 type served struct {
-	s      *Session
-	id     uint64
-	stream core.SendStream // the subscribe stream, for answers
+	s       *Session
+	id      uint64
+	stream  core.SendStream // the subscribe stream, for answers
+	objects bool            // it uses the extension for objects
 
-	answers []byte // control messages that were not written yet
-	began   bool   // SUBSCRIBE_START was sent
-	ended   bool   // SUBSCRIBE_END was sent
+	answers   []byte // control messages that were not written yet
+	began     bool   // SUBSCRIBE_START was sent
+	ended     bool   // SUBSCRIBE_END was sent
+	uncounted bool   // streams do not match groups, and answerStreams was not sent yet
 }
 
 // AppendHeader appends the header of a group stream.
 func (v *served) AppendHeader(b []byte, r *moq.GroupReader, _ int) []byte {
+	if sub, ok := r.Subgroup(); ok {
+		v.uncounted = true
+		return subgroupHeader{v.id, r.Sequence(), sub}.append(streamSubgroup.Append(b, v.s.v))
+	}
 	h := lite.GroupHeader{Subscribe: v.id, Sequence: r.Sequence(), FrameStart: uint64(r.First() + r.Frames())}
 	return lite.AppendGroupStream(b, v.s.v, h)
 }
@@ -34,6 +41,9 @@ func (v *served) Raw(r *moq.GroupReader) bool {
 
 // AppendFrame appends a frame's header.
 func (v *served) AppendFrame(b []byte, p moq.Part, _ bool) []byte {
+	if p.Object != nil {
+		return appendObject(b, p.Object, p.Timestamp, p.Size)
+	}
 	return lite.AppendFrameHeader(b, v.s.v, int64(p.Timestamp)-int64(p.Previous), p.Size)
 }
 
@@ -41,6 +51,10 @@ func (v *served) AppendFrame(b []byte, p moq.Part, _ bool) []byte {
 func (v *served) AppendDatagram(b []byte, g moq.Datagram) []byte {
 	if !v.s.v.HasDatagrams() {
 		return nil
+	}
+	if v.objects {
+		v.uncounted = v.uncounted || g.Object != nil
+		return appendDatagramPayload(lite.Datagram{Subscribe: v.id, Sequence: g.Sequence, Timestamp: g.Timestamp}.Append(b, v.s.v), g)
 	}
 	return lite.Datagram{Subscribe: v.id, Sequence: g.Sequence, Timestamp: g.Timestamp, Payload: g.Payload}.Append(b, v.s.v)
 }
@@ -58,6 +72,10 @@ func (v *served) Settle(at egress.Standing) (over, retry bool) {
 	if at.Known && !v.ended && v.s.v >= lite.V05 && (at.Drained || v.began && v.s.v < lite.V07WIP) {
 		v.ended = true
 		v.answers = lite.SubscribeEnd{Group: at.End, Streams: at.Streams}.Append(v.answers, v.s.v)
+	}
+	if at.Drained && !at.Open && v.uncounted {
+		v.uncounted = false
+		v.answers = wire.AppendVarint(append(v.answers, answerStreams), at.Streams)
 	}
 	if !v.sendAnswers() {
 		return false, true

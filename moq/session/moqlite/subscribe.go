@@ -88,12 +88,14 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (
 	if announced && s.v.HasTrackInfo() {
 		s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 	}
-	v := &served{s: s, id: m.ID, stream: q.Stream}
+	v := &served{s: s, id: m.ID, stream: q.Stream, objects: q.objects}
 	if s.v < lite.V05 {
 		v.answers = lite.SubscribeOK{Preferences: lite.Preferences{Priority: m.Priority}}.Append(nil, s.v)
 	}
 	key := moq.TrackKey{Suffix: found.suffix, Name: m.Track}
-	return s.peer.Sender.Deliver(found.b, key, s.options(m.Preferences), v, false)
+	options := s.options(m.Preferences)
+	options.Objects = q.objects && !found.b.IsReplay()
+	return s.peer.Sender.Deliver(found.b, key, options, v, false)
 }
 
 // options decodes preferences.
@@ -123,6 +125,9 @@ func (s *Session) readUpdates(q *request, v *egress.Delivery) {
 	defer v.Leave()
 	var buf []byte
 	for s.v.HasSubscribeUpdate() {
+		if q.objects && !readGroupRequests(q, v.Track()) {
+			return
+		}
 		body, err := lite.ReadBody(q.r, s.v, buf)
 		if err != nil {
 			return

@@ -2,6 +2,7 @@ package moqlite
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
@@ -19,13 +20,16 @@ func (s *Session) serveTrack(ctx context.Context, q *request) {
 	defer s.peer.Pending.Add()()
 	ctx, leave := s.untilClosed(ctx, q)
 	defer leave()
-	info, err := s.trackInfo(ctx, m)
+	t, info, err := s.trackInfo(ctx, m)
 	if err != nil {
 		q.reject(err)
 		return
 	}
-	answer := lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}
-	if s.send(q, q.class, answer.Append(nil, s.v)) != nil {
+	answer := lite.TrackInfo{Priority: info.Priority, MaxAge: info.MaxAge, Timescale: info.Timescale}.Append(nil, s.v)
+	if q.objects {
+		answer = appendTrackProperties(answer, t)
+	}
+	if s.send(q, q.class, answer) != nil {
 		return
 	}
 	q.Close()
@@ -37,34 +41,40 @@ const subscribing = time.Second
 
 // trackInfo waits for the publisher's answer. If another publisher replaces one that did not
 // answer, it asks that one.
-func (s *Session) trackInfo(ctx context.Context, m lite.Track) (moq.TrackInfo, error) {
+func (s *Session) trackInfo(ctx context.Context, m lite.Track) (*moq.Track, moq.TrackInfo, error) {
 	var asked *moq.Broadcast
 	var refused error
 	for {
 		found, announced, err := s.findRecent(ctx, m.Broadcast)
+		if errors.Is(err, moq.ErrGoingAway) { // a refusal would end the subscription that has overtaken this request
+			if found = s.lookups.get(m.Broadcast); found.b != nil {
+				err = nil
+			}
+		}
 		if err != nil {
-			return moq.TrackInfo{}, err
+			return nil, moq.TrackInfo{}, err
 		}
 		b := found.b
 		if b == asked { // closed but still announced
-			return moq.TrackInfo{}, refused
+			return nil, moq.TrackInfo{}, refused
 		}
-		info, err := infoOf(ctx, b, moq.TrackKey{Suffix: found.suffix, Name: m.Name})
+		t, info, err := infoOf(ctx, b, moq.TrackKey{Suffix: found.suffix, Name: m.Name})
 		if err == nil && announced {
 			s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 		}
 		if err == nil || ctx.Err() != nil || b.Err() == nil {
-			return info, err
+			return t, info, err
 		}
 		asked, refused = b, err
 	}
 }
 
-func infoOf(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) (moq.TrackInfo, error) {
+func infoOf(ctx context.Context, b *moq.Broadcast, key moq.TrackKey) (*moq.Track, moq.TrackInfo, error) {
 	t, err := b.Hold(key)
 	if err != nil {
-		return moq.TrackInfo{}, err
+		return nil, moq.TrackInfo{}, err
 	}
 	defer t.Drop()
-	return t.Info(ctx)
+	info, err := t.Info(ctx)
+	return t, info, err
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
@@ -59,7 +60,7 @@ func (u *upstream) Fetch(key moq.TrackKey, g *moq.GroupWriter, frame uint64, pri
 	ctx, stop := context.WithCancel(u.s.peer.Conn.Context())
 	ok := u.s.peer.Work.Begin(func(context.Context) {
 		defer stop()
-		if err := u.fetch(ctx, key, g, frame, priority); err != nil {
+		if err := u.fetch(ctx, key, g, frame, moq.Limit{}, priority); err != nil {
 			u.s.peer.CountTimeout(err)
 			g.Abort(egress.ModelError(err))
 		}
@@ -108,7 +109,8 @@ func (u *upstream) run(ctx context.Context, w *moq.TrackWriter) (err error) {
 	}
 	settle()
 	wanted := func(d moq.Demand) bool { return d.Subscribers > 0 }
-	return ingress.Supply(ctx, w, wanted, func(d moq.Demand) (over bool, err error) {
+	keep := func() time.Duration { return keepIdle(w.Track()) }
+	return ingress.Supply(ctx, w, keep, wanted, func(d moq.Demand) (over bool, err error) {
 		over, err = u.subscribe(ctx, w, d)
 		switch {
 		case errors.Is(err, errUnserved) && !closed(described):
@@ -166,7 +168,11 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 			cancel()
 		}
 	})
-	stream, err := u.s.request(ctx, lite.StreamTrack, core.ClassTrackInfo, func(b []byte) []byte {
+	kind := lite.StreamTrack
+	if u.s.carriesObjects() {
+		kind = streamTrackObjects
+	}
+	stream, err := u.s.request(ctx, kind, core.ClassTrackInfo, func(b []byte) []byte {
 		return lite.Track{Broadcast: u.broadcast(w.Key()), Name: w.Key().Name}.Append(b, u.s.v)
 	})
 	stop()
@@ -175,7 +181,7 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 		defer cancel()
 		var info moq.TrackInfo
 		if err == nil {
-			info, err = u.readInfo(ctx, stream)
+			info, err = u.readInfo(ctx, stream, kind, w)
 		}
 		if waited(); err == nil {
 			err = w.SetInfo(info)
@@ -188,13 +194,17 @@ func (u *upstream) describe(ctx context.Context, w *moq.TrackWriter) <-chan stru
 	return described
 }
 
-// readInfo reads the answer to a request for a track's info.
-func (u *upstream) readInfo(ctx context.Context, stream core.Stream) (moq.TrackInfo, error) {
+// readInfo reads the answer to a request for a track's info, and gives w the properties in it.
+func (u *upstream) readInfo(ctx context.Context, stream core.Stream, kind lite.BidiStream, w *moq.TrackWriter) (moq.TrackInfo, error) {
 	defer context.AfterFunc(ctx, func() {
 		stream.Reset(core.StreamCancelled)
 		stream.Stop(core.StreamCancelled)
 	})()
-	body, err := lite.ReadBody(bufio.NewReaderSize(countReads{stream, u.s, core.ClassTrackInfo}, 64), u.s.v, nil)
+	r := bufio.NewReaderSize(countReads{stream, u.s, core.ClassTrackInfo}, 64)
+	body, err := lite.ReadBody(r, u.s.v, nil)
+	if err == nil && kind == streamTrackObjects {
+		err = readTrackProperties(r, w)
+	}
 	if answers(err) {
 		u.watchdog.Heard()
 	}
@@ -215,14 +225,24 @@ func (u *upstream) broadcast(key moq.TrackKey) string {
 	return wire.JoinPath(u.path, key.Suffix)
 }
 
-// fetch reads a group into g.
-func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, priority uint8) error {
+// fetch reads a group into g: its frames from one on, or its objects, up to last if that is set.
+func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWriter, frame uint64, last moq.Limit, priority uint8) error {
 	done, err := u.s.peer.BeginFetch(ctx, u.broadcast(key))
 	if err != nil {
 		return err
 	}
 	defer done()
-	stream, err := u.s.request(ctx, lite.StreamFetch, core.ClassFetch, func(b []byte) []byte {
+	kind := lite.StreamFetch
+	if t := g.Track(); u.s.carriesObjects() && !t.IsReplay() && (last.Set || t.HasObjects()) {
+		kind = streamFetchObjects
+	}
+	if !last.Set {
+		last.V = wire.MaxVarint
+	}
+	stream, err := u.s.request(ctx, kind, core.ClassFetch, func(b []byte) []byte {
+		if kind == streamFetchObjects {
+			b = wire.AppendVarint(b, last.V)
+		}
 		m := lite.Fetch{Broadcast: u.broadcast(key), Track: key.Name, Priority: priority, Group: g.Sequence(), FrameStart: frame}
 		return m.Append(b, u.s.v)
 	})
@@ -237,8 +257,14 @@ func (u *upstream) fetch(ctx context.Context, key moq.TrackKey, g *moq.GroupWrit
 	in := u.s.newIngest(stream)
 	in.watchdog, in.broadcast = u.watchdog, u.broadcast(key)
 	defer in.Release()
-	if err = in.first(); err == nil {
+	switch err = in.first(); {
+	case err != nil:
+	case kind == lite.StreamFetch:
 		err = in.frames(g, u.s.v)
+	default:
+		if err = ingress.CopyFetched(g, &in.Reader, in); err == nil {
+			err = g.Close()
+		}
 	}
 	if err == nil {
 		stream.Close()

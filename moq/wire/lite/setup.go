@@ -15,7 +15,9 @@ const (
 	paramCost  = 4
 	paramHop   = 5
 
-	paramMetrics = 0x6d6d00 // ours
+	paramExtensions  = 0x6d6d00 // ours, with these bits:
+	extensionMetrics = 1
+	extensionObjects = 2
 )
 
 // Setup says what its sender is and can do, SETUP. Both sides send one on a
@@ -30,6 +32,18 @@ type Setup struct {
 	Hop  uint64   // the sender's own hop id; 0 = withheld
 	// Metrics asks the receiver to send [AnnounceMetrics], an extension of ours for relays.
 	Metrics bool
+	// Objects says that the sender can carry the objects of MoQ Transport, another such extension.
+	Objects bool
+}
+
+func (m Setup) extensions() (bits uint64) {
+	if m.Metrics {
+		bits |= extensionMetrics
+	}
+	if m.Objects {
+		bits |= extensionObjects
+	}
+	return bits
 }
 
 // ProbeLevel is what a publisher does on a probe stream.
@@ -72,15 +86,15 @@ func (m Setup) Append(b []byte, v Version) []byte {
 	if m.Hop != 0 {
 		b = appendNumberParam(b, enc, paramHop, m.Hop)
 	}
-	if m.Metrics {
-		b = appendNumberParam(b, enc, paramMetrics, 1)
+	if bits := m.extensions(); bits != 0 {
+		b = appendNumberParam(b, enc, paramExtensions, bits)
 	}
 	return enc.PrefixLength(b, start)
 }
 
 // params returns how many parameters are present.
 func (m Setup) params() (n uint64) {
-	for _, present := range [...]bool{m.Probe != ProbeNone, m.Path != "", m.Role != RoleBoth, m.Cost.OK, m.Hop != 0, m.Metrics} {
+	for _, present := range [...]bool{m.Probe != ProbeNone, m.Path != "", m.Role != RoleBoth, m.Cost.OK, m.Hop != 0, m.extensions() != 0} {
 		if present {
 			n++
 		}
@@ -133,8 +147,9 @@ func (m *Setup) set(id uint64, value []byte, v Version) error {
 		m.Cost = Some(r.Varint())
 	case paramHop:
 		m.Hop = r.Varint()
-	case paramMetrics:
-		m.Metrics = r.Varint() != 0
+	case paramExtensions:
+		bits := r.Varint()
+		m.Metrics, m.Objects = bits&extensionMetrics != 0, bits&extensionObjects != 0
 	default:
 		return nil
 	}

@@ -33,6 +33,7 @@ func (d Dialect) appendParams(b []byte, p Params) []byte {
 	w.octet(paramGroupOrder, Optional[uint8]{uint8(p.GroupOrder), p.GroupOrder != 0})
 	w.fill(p.Fill)
 	w.ranges(p.Ranges)
+	w.varint(paramDynamicGroups, p.DynamicGroups)
 	w.varint(paramNewGroup, p.NewGroup)
 	w.prefix(p.Prefix)
 	w.includeProperties(p.IncludeProperties)

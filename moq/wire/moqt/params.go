@@ -40,11 +40,13 @@ type Params struct {
 	Fill *Fill
 	// Ranges narrow the request to some objects; 19 and later.
 	Ranges []RangeFilter
+	// DynamicGroups is 1 if the track takes NewGroup; 15 only, later a property.
+	DynamicGroups Optional[uint64]
 	// NewGroup asks the publisher for a group above this one; 15 and later.
 	NewGroup Optional[uint64]
 	// Prefix replaces the prefix of a namespace request; 18 and later.
 	Prefix Optional[TrackNamespace]
-	// IncludeProperties asks for the properties of track and objects; absent = true; 20 and later.
+	// IncludeProperties asks for the properties of the track; absent = true; 20 and later.
 	IncludeProperties Optional[bool]
 	// HopPath lists the relays an advertisement passed, origin first; nil =
 	// absent, never empty otherwise. On a [Dialect] with Cluster.
@@ -79,6 +81,7 @@ const (
 	paramFilter                  = 0x21
 	paramGroupOrder              = 0x22
 	paramFill                    = 0x23
+	paramDynamicGroups           = 0x30
 	paramNewGroup                = 0x32
 	paramPrefix                  = 0x34
 	paramIncludeProperties       = 0x35
@@ -100,7 +103,7 @@ func (d Dialect) hasParam(id uint64) bool {
 		return v != Draft16
 	case paramExpires, paramLargest, paramForward, paramPriority, paramFilter, paramGroupOrder, paramNewGroup:
 		return v >= Draft15
-	case paramPublisherPriority:
+	case paramPublisherPriority, paramDynamicGroups:
 		return v == Draft15
 	case paramSubgroupDeliveryTimeout, paramFillTimeout, paramPrefix:
 		return v >= Draft18

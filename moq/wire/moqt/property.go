@@ -165,6 +165,19 @@ func (r *reader) trackProperties() (ps Properties) {
 	return ps
 }
 
+// CheckTrack returns an error unless a message can carry ps as the properties of a track.
+func (ps Properties) CheckTrack() error {
+	if len(ps) > MaxTrackPairs {
+		return fmt.Errorf("track properties: %w", wire.ErrTooMany)
+	}
+	for _, p := range ps {
+		if err := p.check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (p Property) check() error {
 	ok := true
 	switch p.ID {

@@ -95,6 +95,9 @@ func (p *Params) read(r *reader, id uint64) {
 // readLater reads the parameters that came last.
 func (p *Params) readLater(r *reader, id uint64) {
 	switch id {
+	case paramDynamicGroups:
+		p.DynamicGroups = Some(r.Varint())
+		r.checkFlag(p.DynamicGroups.V)
 	case paramNewGroup:
 		p.NewGroup = Some(r.Varint())
 	case paramPrefix:

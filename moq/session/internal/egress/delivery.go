@@ -12,12 +12,13 @@ import (
 // Dialect encodes the content of one subscription. The sender's goroutine calls it, so it must not
 // block.
 type Dialect interface {
-	// AppendHeader appends the header of a stream that carries the group of r, from the current
+	// AppendHeader appends the header of a stream that carries the group or subgroup of r, from the current
 	// position up to the frame until; moq.MaxFrames means up to the end.
 	AppendHeader(b []byte, r *moq.GroupReader, until int) []byte
 	// Raw reports whether the bytes of [moq.GroupReader.Raw] can be sent as they are.
 	Raw(r *moq.GroupReader) bool
-	// AppendFrame appends the header of a frame. first: it is the first one on its stream.
+	// AppendFrame appends the header of a frame, or nothing for a status that the protocol lacks. first: it is the first
+	// one on its stream.
 	AppendFrame(b []byte, p moq.Part, first bool) []byte
 	// AppendDatagram appends a datagram, or returns nil if the protocol has none.
 	AppendDatagram(b []byte, g moq.Datagram) []byte
@@ -57,29 +58,32 @@ type Delivery struct {
 	sub    *moq.Subscription
 
 	replay   bool      // of a recording, so it yields to the others
+	objects  bool      // it reads subgroups
 	rewinder *rewinder // serves it in place of the sender; usually nil
 
-	queued bool                                 // guarded by Sender.mu
-	update atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
-	paused atomic.Bool                          // no new groups, and datagrams are skipped
-	left   atomic.Bool                          // the peer has ended the subscription
-	donec  chan struct{}                        // closed when the sender is done with it
+	queued    bool                                 // guarded by Sender.mu
+	update    atomic.Pointer[moq.SubscribeOptions] // new options that were not applied yet
+	paused    atomic.Bool                          // no new groups, and datagrams are skipped
+	left      atomic.Bool                          // the peer has ended the subscription
+	flattened atomic.Bool                          // see Flattens
+	donec     chan struct{}                        // closed when the sender is done with it
 
 	opts     moq.SubscribeOptions // as applied to sub
 	admitted bool
 	over     bool
 	priority uint8
 	urgency  int8
-	open     []*groupSender   // oldest first
-	lead     *groupSender     // the one with the highest priority
-	waiting  *moq.GroupReader // a group that could not be started yet
-	late     bool             // a group had to wait, and none was started since
-	skipped  moq.Amount       // as of the last count; valid if late
-	started  bool             // a group has been started
-	named    bool             // the peer knows the first group
-	newest   uint64           // highest group started; valid if started
-	streams  uint64           // group streams opened
-	since    time.Time        // start of the subscription
+	open     []*groupSender    // oldest first
+	lead     *groupSender      // the one with the highest priority
+	waiting  []moq.GroupReader // a group, or subgroups by descending priority, that could not be started yet
+	layers   layers
+	late     bool       // a group had to wait, and none was started since
+	skipped  moq.Amount // as of the last count; valid while counting
+	started  bool       // a group has been started
+	named    bool       // the peer knows the first group
+	newest   uint64     // highest group started; valid if started
+	streams  uint64     // group streams opened
+	since    time.Time  // start of the subscription
 }
 
 // Deliver starts a subscription of peer, which Run serves. Errors are those of
@@ -90,6 +94,7 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 		donec: make(chan struct{}), since: time.Now(), replay: b.IsReplay(),
 	}
 	v.paused.Store(paused)
+	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
 	if v.replay && opts.Start.Kind == moq.StartAt {
 		return d.rewind(v, b, key, opts)
@@ -170,7 +175,17 @@ func (v *Delivery) serve() (over bool) {
 	for v.beginNext() {
 	}
 	v.sendDatagrams()
+	if !v.objects && v.sub.Track().Extended() {
+		v.Flattens()
+	}
 	return v.conclude()
+}
+
+// Flattens records, once, that the peer's protocol cannot carry all that the track has.
+func (v *Delivery) Flattens() {
+	if !v.flattened.Load() && !v.flattened.Swap(true) && v.sender.OnFlatten != nil {
+		v.sender.OnFlatten(v.sub.Track().Key().Name)
+	}
 }
 
 func (v *Delivery) sendDatagrams() {
@@ -179,8 +194,13 @@ func (v *Delivery) sendDatagrams() {
 		if !ok {
 			return
 		}
+		missed := v.sub.MissedDatagrams()
 		if v.paused.Load() {
 			continue
+		}
+		v.sender.counters.Load().DatagramsLost.Add(missed)
+		if g.Object != nil {
+			v.started, v.newest = true, max(v.newest, g.Sequence)
 		}
 		b := v.peer.AppendDatagram(nil, g)
 		if b == nil {
@@ -211,8 +231,8 @@ func (v *Delivery) conclude() (over bool) {
 	}
 	at := Standing{
 		End: end, Known: known, Streams: v.streams,
-		Drained: complete && v.waiting == nil, Open: len(v.open) > 0,
-		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V,
+		Drained: complete && len(v.waiting) == 0, Open: len(v.open) > 0,
+		Reached: v.started && v.opts.End.Set && v.newest >= v.opts.End.V && len(v.waiting) == 0 && !v.sub.Awaits(),
 	}
 	over, retry := v.peer.Settle(at)
 	v.sender.retry = v.sender.retry || retry

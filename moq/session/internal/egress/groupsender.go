@@ -3,6 +3,7 @@ package egress
 import (
 	"bytes"
 	"errors"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,24 +20,26 @@ const inlineMax = 1400
 // stall is how long the peer must have accepted nothing for a group to be stuck.
 const stall = time.Second
 
-// groupSender copies a group to its stream. It belongs to the sender's goroutine, except while
+// groupSender copies a group or subgroup to its stream. It belongs to the sender's goroutine, except while
 // busy: then another goroutine waits for the peer's credit, or the transport is still sending a
 // chunk from the cache.
 type groupSender struct {
-	v       *Delivery
-	stream  core.SendStream
-	r       moq.GroupReader
-	moving  sync.Mutex // held while drain advances r
-	rest    []byte     // read from r but not written yet
-	last    bool       // rest ends the group
-	mixed   bool       // frames are re-encoded for this peer
-	until   int        // last frame wanted; only if mixed
-	piece   []byte     // a re-encoded chunk
-	frames  int        // counted so far
-	urgency int8
+	v        *Delivery
+	stream   core.SendStream
+	r        moq.GroupReader
+	moving   sync.Mutex // held while drain advances r
+	rest     []byte     // read from r but not written yet
+	last     bool       // rest ends the group
+	mixed    bool       // frames are re-encoded for this peer
+	until    int        // last frame wanted; only if mixed
+	piece    []byte     // a re-encoded chunk
+	frames   int        // counted so far
+	urgency  int8
+	nextID   uint64 // after the last frame that was started, if mixed
+	subgroup bool
+	priority uint8 // of a subgroup, from the publisher
 
 	begun    bool // some of the group has been read
-	framed   bool // a frame of it has been started, if mixed
 	borrowed bool // rest is in the sender's scratch buffer
 	busy     atomic.Bool
 	wanted   atomic.Bool  // call push again when busy ends
@@ -47,7 +50,10 @@ type groupSender struct {
 func newGroupSender(v *Delivery, stream core.SendStream, r moq.GroupReader) *groupSender {
 	g := &groupSender{v: v, stream: stream, r: r, urgency: groupUrgency, frames: r.Frames()}
 	g.until = v.lastFrame(r.Sequence())
-	g.mixed = g.until < moq.MaxFrames || !v.peer.Raw(&r)
+	if h, ok := r.Subgroup(); ok { // its reader knows the range
+		g.subgroup, g.priority, g.until = true, h.Priority, math.MaxInt
+	}
+	g.mixed = g.subgroup || g.until < moq.MaxFrames || !v.peer.Raw(&r)
 	g.rest = v.peer.AppendHeader(nil, &r, g.until)
 	g.moves()
 	return g
@@ -55,10 +61,15 @@ func newGroupSender(v *Delivery, stream core.SendStream, r moq.GroupReader) *gro
 
 func (g *groupSender) moves() { g.moved.Store(int64(time.Since(g.v.since))) }
 
+// still returns for how long the peer has accepted nothing of the group.
+func (g *groupSender) still() time.Duration {
+	return time.Since(g.v.since) - time.Duration(g.moved.Load())
+}
+
 // stuck reports whether the peer has accepted nothing of the group for a while. If it merely waits
 // behind other data, it also has to be as far behind by its timestamps: those of a burst are not.
 func (g *groupSender) stuck() bool {
-	return time.Since(g.v.since)-time.Duration(g.moved.Load()) >= stall && (g.v.sub.Behind(&g.r, stall) || g.v.sender.backlog.idle())
+	return g.still() >= stall && (g.v.sub.Behind(&g.r, stall) || g.v.sender.backlog.idle())
 }
 
 // unread returns what has not been taken from the group. It may be called while the group is busy.
@@ -100,7 +111,7 @@ func (g *groupSender) push() (done bool) {
 	}
 	// The transport may still have the end of the group queued. Since that is all that is missing,
 	// newer groups do not overtake it.
-	g.setUrgency(g.v.urgency)
+	g.setUrgency(g.v.urgencyOf(g, 0))
 	return true
 }
 
@@ -158,8 +169,11 @@ func (g *groupSender) next() (run []byte, last bool, err error) {
 	if !p.Start {
 		return p.Payload, last, nil
 	}
-	g.piece = append(g.v.peer.AppendFrame(g.piece[:0], p, !g.framed), p.Payload...)
-	g.framed = true
+	p.Skipped = p.ID() - g.nextID
+	if g.piece = g.v.peer.AppendFrame(g.piece[:0], p, g.nextID == 0); len(g.piece) == 0 {
+		return g.next()
+	}
+	g.piece, g.nextID = append(g.piece, p.Payload...), p.ID()+1
 	return g.piece, last, nil
 }
 
@@ -180,8 +194,8 @@ func (g *groupSender) queue() bool {
 	d.rate.add(len(g.rest))
 	if len(g.rest) <= inlineMax {
 		// What the transport has copied counts as sent. Behind a standing queue the group has to stay open instead, so
-		// that newer ones overtake it and it can expire.
-		if d.backlog.standing() && g.share(bytes.Clone(g.rest)) {
+		// that newer ones overtake it and it can expire. So does a lower layer, which may never get its turn.
+		if (g.subgroup && g.priority < g.v.layers.top || d.backlog.standing()) && g.share(bytes.Clone(g.rest)) {
 			return true
 		}
 		err := g.stream.TryWrite(g.rest)
@@ -206,8 +220,8 @@ func (g *groupSender) queue() bool {
 	return false
 }
 
-// sharing is implemented by the streams of some transports.
-type sharing interface {
+// Sharing is implemented by the streams of some transports.
+type Sharing interface {
 	// TryWriteShared queues p without copying it; p must not change any more. sent is called when
 	// the last byte has been sent or the peer has stopped the stream. It must not block or use the
 	// stream.
@@ -216,7 +230,7 @@ type sharing interface {
 
 // share queues chunk in place of rest, without a copy. The group is busy until it has been sent.
 func (g *groupSender) share(chunk []byte) bool {
-	s, ok := g.stream.(sharing)
+	s, ok := g.stream.(Sharing)
 	if !ok {
 		return false
 	}

@@ -110,6 +110,7 @@ func (g *rewoundGroup) copy(ctx context.Context, w io.Writer, f *moq.Fetched) er
 		over := !ok && state == moq.Done || ok && p.Index > g.until
 		if ok && !over {
 			if p.Start {
+				p.Object = nil // a replay has plain frames, whatever link they came over
 				b, first = v.peer.AppendFrame(b, p, first), false
 				g.reached.Store(max(g.reached.Load(), p.Timestamp))
 				v.sender.counters.Load().Egress.Frames.Add(1)

@@ -39,13 +39,15 @@ func (v *Delivery) order() {
 	if !slices.Contains(v.open, v.lead) || !v.lead.r.Indivisible() {
 		v.lead = v.open[len(v.open)-1]
 	}
-	urgency := v.urgency
-	v.lead.setUrgency(urgency)
+	ahead := append(make([]uint64, 0, lowestUrgency), v.lead.r.Sequence()) // a group can have several streams
 	for _, g := range slices.Backward(v.open) {
-		if g != v.lead {
-			urgency = min(urgency+1, lowestUrgency)
-			g.setUrgency(urgency)
+		behind := slices.Index(ahead, g.r.Sequence())
+		if behind < 0 {
+			if behind = len(ahead); behind < cap(ahead) {
+				ahead = append(ahead, g.r.Sequence())
+			}
 		}
+		g.setUrgency(v.urgencyOf(g, behind))
 	}
 }
 
@@ -58,7 +60,7 @@ func (v *Delivery) beginNext() bool {
 	if !ok {
 		return false
 	}
-	if !v.room() || v.sender.backlog.full() || v.sender.rate.limit > 0 && v.sender.rate.exceeded(time.Now()) {
+	if v.congested(priorityOf(&r)) || !v.room() || v.sender.backlog.full() || v.sender.rate.limit > 0 && v.sender.rate.exceeded(time.Now()) {
 		return v.postpone(r)
 	}
 	stream, err := v.sender.conn.OpenUniStream()
@@ -69,15 +71,16 @@ func (v *Delivery) beginNext() bool {
 	return true
 }
 
-// nextGroup returns the group that had to wait, unless it has expired, or the next one. Only a
-// group that has to wait is allocated on the heap.
+// nextGroup returns the group that had to wait, unless it has expired, or the next one.
 func (v *Delivery) nextGroup() (r moq.GroupReader, ok bool) {
-	if waiting := v.waiting; waiting != nil {
-		v.waiting = nil
-		if !v.sub.Stale(waiting) && waiting.Err() == nil {
-			return *waiting, true
+	v.sortWaiting()
+	for len(v.waiting) > 0 {
+		r = v.waiting[0]
+		v.waiting = slices.Delete(v.waiting, 0, 1)
+		if !v.sub.Stale(&r) && r.Err() == nil {
+			return r, true
 		}
-		skip(v.sender.counters.Load(), waiting.Rest())
+		skip(v.sender.counters.Load(), r.Rest())
 	}
 	if v.late || slices.ContainsFunc(v.open, func(g *groupSender) bool { return g.busy.Load() }) {
 		r, ok = v.sub.Next()
@@ -89,17 +92,27 @@ func (v *Delivery) nextGroup() (r moq.GroupReader, ok bool) {
 }
 
 func (v *Delivery) postpone(r moq.GroupReader) bool {
-	if !v.late {
-		v.late, v.skipped = true, v.sub.Skipped()
-	}
-	v.waiting = &r
+	v.startCounting()
+	v.late = true
+	v.waiting = slices.Insert(v.waiting, 0, r)
+	v.yieldTo(priorityOf(&r))
 	v.sender.retry = true
 	return false
 }
 
-// countSkipped counts the groups that were skipped while one had to wait.
+// counting reports whether what the subscription skips is a loss: a group has to wait, or a subgroup can come too late for
+// a group that the peer has begun.
+func (v *Delivery) counting() bool { return v.late || v.layers.split }
+
+func (v *Delivery) startCounting() {
+	if !v.counting() {
+		v.skipped = v.sub.Skipped()
+	}
+}
+
+// countSkipped counts that loss.
 func (v *Delivery) countSkipped() {
-	if v.late {
+	if v.counting() {
 		n := v.sub.Skipped()
 		skip(v.sender.counters.Load(), n.Less(v.skipped))
 		v.skipped = n
@@ -110,7 +123,7 @@ func (v *Delivery) countSkipped() {
 // has not moved for a while. In a burst many groups are in flight at a time, and the next one waits
 // briefly.
 func (v *Delivery) room() bool {
-	for len(v.open) >= v.sender.openGroups {
+	for len(v.open) >= v.sender.openGroups && (!v.layers.split || !v.sender.hasSpareStream()) {
 		oldest := v.open[0]
 		if v.sender.patient || !oldest.stuck() {
 			return false
@@ -124,11 +137,20 @@ func (v *Delivery) room() bool {
 
 // begin opens a group stream.
 func (v *Delivery) begin(stream core.SendStream, r moq.GroupReader) {
+	h, subgroup := r.Subgroup()
+	if subgroup {
+		v.startCounting()
+		if v.layers.add(r.Sequence(), h) {
+			v.sender.rank()
+		}
+	}
+	if !v.layers.split || !v.started || r.Sequence() > v.newest {
+		v.sender.counters.Load().Egress.Groups.Add(1)
+	}
 	v.late = false
 	v.started = true
 	v.newest = max(v.newest, r.Sequence())
 	v.streams++
-	v.sender.counters.Load().Egress.Groups.Add(1)
 	g := newGroupSender(v, stream, r)
 	v.open = append(v.open, g)
 	v.order()

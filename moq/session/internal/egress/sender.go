@@ -34,6 +34,8 @@ const (
 type Sender struct {
 	// ToRelay, if not nil, reports whether the peer passes on what it is sent.
 	ToRelay func() bool
+	// OnFlatten, if not nil, is called by [Delivery.Flattens]. It must not block.
+	OnFlatten func(track string)
 
 	conn       core.Conn
 	openGroups int
@@ -212,7 +214,7 @@ func (d *Sender) remove(v *Delivery) {
 // rank maps the priorities of the subscriptions to the few that transports have: the highest gets
 // groupUrgency, each lower one a step less. Replays get the last step.
 func (d *Sender) rank() {
-	slices.SortStableFunc(d.all, func(a, b *Delivery) int { return int(b.priority) - int(a.priority) })
+	slices.SortStableFunc(d.all, func(a, b *Delivery) int { return b.rank() - a.rank() })
 	urgency := groupUrgency
 	var above *Delivery
 	for _, v := range d.all {
@@ -220,7 +222,7 @@ func (d *Sender) rank() {
 			v.setUrgency(lowestUrgency - 1)
 			continue
 		}
-		if above != nil && v.priority != above.priority && urgency < lowestUrgency-1 {
+		if above != nil && v.rank() != above.rank() && urgency < lowestUrgency-1 {
 			urgency++
 		}
 		above = v

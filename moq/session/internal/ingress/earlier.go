@@ -1,6 +1,7 @@
 package ingress
 
 import (
+	"context"
 	"math"
 	"time"
 
@@ -22,10 +23,10 @@ const (
 //
 // run starts a goroutine. breakOff ends a group that could not be fetched, and returns whether the
 // session has ended.
-func (k *Intake[S]) FetchEarlier(w *moq.TrackWriter, named moq.Limit, run func(func()), fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
+func (k *Intake[S]) FetchEarlier(ctx context.Context, w *moq.TrackWriter, named moq.Limit, run func(func()), fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
 	from, first, missing := k.missing(named)
 	if missing {
-		run(func() { fetchEarlier(w, from, first, fetch, breakOff) })
+		run(func() { fetchEarlier(ctx, w, from, first, fetch, breakOff) })
 	}
 }
 
@@ -44,12 +45,17 @@ func (k *Intake[S]) missing(named moq.Limit) (from, first uint64, ok bool) {
 // fetchEarlier starts with the group that the reader needs next, and continues with the newest
 // ones. Groups are requested one by one, so that a relay that lacks one can request it from the
 // next.
-func fetchEarlier(w *moq.TrackWriter, from, first uint64, fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
+func fetchEarlier(ctx context.Context, w *moq.TrackWriter, from, first uint64, fetch func(*moq.GroupWriter) error, breakOff func(Breakable, error) (cut bool)) {
 	for sequence, absent := from, 0; absent < mostAbsent; {
-		if now, _ := w.Demand(); now.Subscribers == 0 {
+		now, _ := w.Demand()
+		if now.Subscribers == 0 {
 			return
 		}
-		if g, err := w.Group(sequence); err != nil {
+		if w.Track().HasObjects() {
+			if absent++; len(w.Track().Sequences(sequence, sequence)) > 0 || restore(ctx, w, sequence, now.Priority) == nil {
+				absent = 0
+			}
+		} else if g, err := w.Group(sequence); err != nil {
 			// it has arrived in the meantime
 		} else if err = fetch(g); err == nil {
 			absent = 0

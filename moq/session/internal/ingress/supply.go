@@ -7,14 +7,14 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// idleTrack is how long a track without readers is kept in case one returns.
-const idleTrack = 30 * time.Second
+// IdleTrack is how long a track without readers is kept in case one returns.
+const IdleTrack = 30 * time.Second
 
 // Supply calls pull whenever the track is wanted; pull returns when nobody wants it any more or,
 // with over, when the track has ended. Supply returns when the track has ended or has been idle for
-// a while. ctx is the session's.
-func Supply(ctx context.Context, w *moq.TrackWriter, wanted func(moq.Demand) bool, pull func(moq.Demand) (over bool, err error)) error {
-	idle := time.NewTimer(idleTrack)
+// as long as keep says. ctx is the session's.
+func Supply(ctx context.Context, w *moq.TrackWriter, keep func() time.Duration, wanted func(moq.Demand) bool, pull func(moq.Demand) (over bool, err error)) error {
+	idle := time.NewTimer(keep())
 	defer idle.Stop()
 	over := false
 	for {
@@ -28,7 +28,7 @@ func Supply(ctx context.Context, w *moq.TrackWriter, wanted func(moq.Demand) boo
 				return err
 			}
 			w.Idle()
-			idle.Reset(idleTrack)
+			idle.Reset(keep())
 			continue
 		}
 		select {
@@ -37,7 +37,7 @@ func Supply(ctx context.Context, w *moq.TrackWriter, wanted func(moq.Demand) boo
 			if w.Release() {
 				return nil
 			}
-			idle.Reset(idleTrack)
+			idle.Reset(keep())
 		case <-ctx.Done():
 			return moq.ErrClosed
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
-// Flags of encoded metrics. The format is the same in both protocols, see docs/protocols.md.
+// Flags of encoded metrics. The format is the same in both protocols, see docs/reference/protocols.md.
 const (
 	flagFallback = 1 << iota
 	flagPartial

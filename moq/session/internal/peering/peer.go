@@ -56,7 +56,7 @@ type Peer struct {
 
 	replayFetches chan struct{} // a token for each fetch of a replay that we have open
 
-	warnSilent, warnSurplus sync.Once
+	warnSilent, warnSurplus, warnFlattened sync.Once
 }
 
 // Init sets up a peer that has connected. Groups are sent over sending, which is conn or a wrapper
@@ -72,6 +72,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.Sender = egress.NewSender(sending, cfg.Limits, cfg.Counters)
 	p.replayFetches = make(chan struct{}, maxReplayFetches)
 	p.Sender.ToRelay = p.Link.toRelay
+	p.Sender.OnFlatten = p.flattened
 }
 
 // Serve runs a session until its connection ends, and returns the reason. All goroutines of the
@@ -251,6 +252,14 @@ func (p *Peer) Surplus(over core.Limit, why error) {
 	p.warnSurplus.Do(func() { p.Log.Warn("announcements refused", "limit", over.String(), "err", why) })
 }
 
+// flattened counts a subscription that gets less than was published, and logs the first if others depend on the peer.
+func (p *Peer) flattened(track string) {
+	p.Counters().Flattened.Add(1)
+	if p.Link.toRelay() {
+		p.warnFlattened.Do(func() { p.Log.Warn("peer cannot carry subgroups, object ids or properties", "track", track) })
+	}
+}
+
 // Violation is an error for which the session is closed with a code.
 type Violation struct {
 	Code core.SessionCode
@@ -276,4 +285,12 @@ func IsViolation(err error) bool {
 // TimedOut reports whether err is a timeout.
 func TimedOut(err error) bool {
 	return errors.Is(err, moq.ErrTimeout) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded)
+}
+
+// Announced counts a change of a broadcast that the peer was told.
+func (p *Peer) Announced(c moq.Change) {
+	p.Admitted.Egress.Announced(c)
+	if p.Config.OnAnnounce != nil {
+		p.Config.OnAnnounce()
+	}
 }
