@@ -77,6 +77,11 @@ type Config struct {
 	OnGoaway func(uri string)
 	// OnPayload is that of [session.Config].
 	OnPayload func(broadcast string, bytes int)
+	// OnAnnounce is that of [session.Config].
+	OnAnnounce func()
+	// Credentials is called for each attempt, so that renewed ones are used from the next session on. The token is for a
+	// URL that has none, and trust replaces Dial.TLS unless it is nil. Credentials can be nil.
+	Credentials func() (token string, trust *tls.Config)
 
 	// Initial, Multiplier, Max and GiveUp control retries in Run: the first wait, its growth, the
 	// longest wait, and how long Run keeps trying. Zero: 1 s, 2, 5 s, forever.
@@ -87,6 +92,12 @@ type Config struct {
 
 	// FailUntrusted ends Run if the first certificate is not trusted: waiting does not fix a wrong setting.
 	FailUntrusted bool
+	// Once ends [Run] after its first attempt. [NewRelays] then takes only one URL.
+	Once bool
+	// RetryRefused keeps [Relays.Run] going when all relays refuse us: a new token or key may be on its way.
+	RetryRefused bool
+	// ExpireCache makes [Relays.Run] drop the groups in the cache of Origin that nobody reads any more.
+	ExpireCache bool
 }
 
 func (c Config) withDefaults() Config {
@@ -103,6 +114,24 @@ func (c Config) withDefaults() Config {
 	c.Max = cmp.Or(c.Max, 5*time.Second)
 	c.Dial.ALPNs = c.Versions.ALPNs()
 	return c
+}
+
+// dial connects to url with the current credentials.
+func (c Config) dial(ctx context.Context, url string) (*transport.Dialled, error) {
+	if c.Credentials == nil {
+		return transport.Dial(ctx, url, c.Dial)
+	}
+	u, err := transport.ParseURL(url)
+	if err != nil {
+		return nil, err
+	}
+	token, trust := c.Credentials()
+	c.Dial.TLS = cmp.Or(trust, c.Dial.TLS)
+	if query := u.Query(); token != "" && !query.Has("jwt") {
+		query.Set("jwt", token)
+		u.RawQuery = query.Encode()
+	}
+	return transport.Dial(ctx, u.String(), c.Dial)
 }
 
 // Client is a session with a server. Run serves it. Shutdown ends it once everything published has
@@ -122,7 +151,7 @@ type Client struct {
 // Dial connects to url. The caller runs the client.
 func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	cfg = cfg.withDefaults()
-	d, err := transport.Dial(ctx, url, cfg.Dial)
+	d, err := cfg.dial(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -130,10 +159,11 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 	c.Engine, err = session.Open(ctx, d.Conn, d.ALPN, cfg.Versions, session.Config{
 		Setup: lite.Setup{
 			Path: d.Path, Role: cfg.Role, Cost: cfg.Cost, Hop: cfg.Origin.ID(), Probe: lite.ProbeReport,
-			Metrics: cfg.Origin.IsRelay(),
+			Metrics: cfg.Origin.IsRelay(), Objects: cfg.Origin.IsRelay(),
 		},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
 		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload,
+		OnAnnounce: cfg.OnAnnounce,
 	})
 	if err != nil {
 		d.Conn.Close(session.CodeVersion, "")
@@ -202,7 +232,7 @@ func Run(ctx context.Context, url string, cfg Config, up func(*Client)) error {
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case Refused(err), violated.final(err, time.Since(began)), cfg.FailUntrusted && last == nil && untrusted(err):
+		case cfg.Once, Refused(err), violated.final(err, time.Since(began)), cfg.FailUntrusted && last == nil && untrusted(err):
 			return err
 		case failing.IsZero():
 			failing = time.Now()

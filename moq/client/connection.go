@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/gate"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -45,12 +43,7 @@ type connection struct {
 	origin *moq.Origin
 	relays *Relays
 	stop   context.CancelCauseFunc
-	over   <-chan struct{} // closed when there will be no other session
-	why    func() error    // read after over
 	work   sync.WaitGroup
-
-	mu sync.Mutex // guards up
-	up gate.Gate  // opens with each new session
 }
 
 // errDone is a cancellation, so that the session is closed without an error code.
@@ -61,55 +54,21 @@ var errDone = fmt.Errorf("disconnected: %w", context.Canceled)
 func stayConnected(ctx context.Context, url string, role lite.Role, opts *Options, expect ...string) (context.Context, *connection, error) {
 	u := &connection{origin: moq.NewOrigin(session.RandomID(), moq.NewCache(simpleCache))}
 	cfg := Config{Dial: opts.dial, Origin: u.origin, Role: role, Log: opts.Log, Expect: expect, FailUntrusted: true}
-	cfg.Dial.TLS = opts.TLS
+	cfg.Dial.TLS, cfg.ExpireCache = opts.TLS, true
 	var err error
 	if u.relays, err = NewRelays(append([]string{url}, opts.Relays...), cfg); err != nil {
 		return nil, nil, err
 	}
 	ctx, u.stop = context.WithCancelCause(ctx)
-	u.over, u.why = ctx.Done(), func() error { return context.Cause(ctx) }
-	u.work.Go(func() { u.stop(u.relays.Run(ctx, u.connected)) })
-	u.work.Go(func() { age(ctx, u.origin.Cache()) })
-	if err := u.session(ctx); err != nil {
+	u.work.Go(func() { u.stop(u.relays.Run(ctx, nil)) })
+	if _, err := u.relays.Await(ctx); err != nil {
 		u.close()
 		return nil, nil, err
 	}
 	return ctx, u, nil
 }
 
-func (u *connection) connected(*Client) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.up.Open()
-}
-
-// session waits for a session that lives.
-func (u *connection) session(ctx context.Context) error {
-	for {
-		u.mu.Lock()
-		next := u.up.Next()
-		u.mu.Unlock()
-		if len(u.relays.Sessions()) > 0 {
-			return nil
-		}
-		select {
-		case <-next:
-		case <-u.over:
-			return u.why()
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-}
-
 func (u *connection) close() {
 	u.stop(errDone)
 	u.work.Wait()
-}
-
-// age tells a cache the time, so that it drops what nobody reads any more.
-func age(ctx context.Context, cache *moq.Cache) {
-	for now := range timing.Ticks(ctx, time.Second) {
-		cache.Advance(now)
-	}
 }

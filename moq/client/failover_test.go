@@ -437,3 +437,39 @@ func TestEndWithoutStandby(t *testing.T) {
 		}
 	})
 }
+
+// One refusal does not cost a viewer that relay: it is asked again when the other one fails or refuses.
+func TestViewerAsksAgain(t *testing.T) {
+	for _, otherRefuses := range []bool{false, true} {
+		inSite(t, protocol.Finished, func(t *testing.T, s *site) {
+			s.broadcast(s.ctx, "main", 0)
+			time.Sleep(time.Second)
+			s.relays[0].refuse.Store(true)
+			a := s.watch(s.options(client.Options{}))
+			time.Sleep(5 * time.Second)
+			s.relays[0].refuse.Store(false)
+			s.relays[1].refuse.Store(otherRefuses)
+			s.relays[1].stop()
+			time.Sleep(5 * time.Second)
+			a.check(t, time.Second)
+		})
+	}
+}
+
+// Asking a relay again that still refuses does not cost a viewer the session that it has.
+func TestRefusalKeepsTheOtherSession(t *testing.T) {
+	inSite(t, protocol.Finished, func(t *testing.T, s *site) {
+		s.relays[0].refuse.Store(true)
+		s.watch(s.options(client.Options{})) // nobody publishes, so it keeps looking
+		sessions := make(map[any]bool)
+		for range 600 {
+			time.Sleep(100 * time.Millisecond)
+			for e := range s.relays[1].up.Load().sessions.Range {
+				sessions[e] = true
+			}
+		}
+		if len(sessions) != 1 {
+			t.Errorf("%d sessions at the relay that accepts, want 1", len(sessions))
+		}
+	})
+}

@@ -142,6 +142,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		}
 		giveUp.Stop()
 		p.pass(time.Now(), frame, v)
+		p.same = identified
 		if v != repeated {
 			f.progress()
 		}

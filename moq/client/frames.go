@@ -18,13 +18,18 @@ type Frame struct {
 	Index     int    // within the group
 }
 
-// Frames subscribes to a track of b and yields its frames in order until the track ends, followed by the error
+// Frames subscribes to a track of b and yields each frame once, in order, until the track ends, followed by the error
 // if it ended early. It waits up to 3 s for groups that arrive out of order, and skips those that are too old or
 // arrive after a later one has begun. Of a replay it reads every group from opts.Start on, if that names one, as fast
 // as the caller takes them.
 func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
+		group, next := uint64(0), 0
 		err := read(ctx, b, key, opts, false, func(f Frame) error {
+			if f.Group == group && f.Index < next { // the group was reset and is being sent again
+				return nil
+			}
+			group, next = f.Group, f.Index+1
 			if !yield(f, nil) {
 				return errEnough
 			}

@@ -181,3 +181,37 @@ func TestReadNeverGoesBack(t *testing.T) {
 		})
 	}
 }
+
+// A relay resets the open group when its last subscriber leaves, and sends it again if another has joined meanwhile.
+func TestGroupThatIsSentAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, track := newTrack(t)
+		go func() {
+			defer track.Finish()
+			synctest.Wait()
+			cut, err := track.Group(0)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			for _, f := range frames("a", "b") {
+				err = errors.Join(err, cut.WriteFrame(f))
+			}
+			synctest.Wait()
+			cut.Abort(moq.ErrCancelled)
+			if err := errors.Join(err, track.WriteGroup(0, frames("a", "b", "c")...), track.WriteGroup(1, frames("d")...)); err != nil {
+				t.Error(err)
+			}
+		}()
+		got := ""
+		for f, err := range Frames(t.Context(), b, moq.TrackKey{Name: "data"}, moq.SubscribeOptions{MaxAge: time.Minute}) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			got += string(f.Payload)
+		}
+		if got != "abcd" {
+			t.Errorf("read %q, want each frame once", got)
+		}
+	})
+}

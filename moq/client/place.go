@@ -18,6 +18,7 @@ type place struct {
 	newest uint64              // the highest of them
 	at     time.Time           // of the last frame
 	lost   bool                // the numbers may be those of another publisher
+	same   bool                // the publisher is known, and has not changed since the last frame
 	stuck  time.Duration       // how long subscriptions at this place have brought nothing
 
 	// earlier is the place with the publisher earlierOf, until another one has delivered a frame; nil: none.
@@ -27,12 +28,12 @@ type place struct {
 
 // progress is what was handed on of a group.
 type progress struct {
-	first mark
-	next  int // index of the frame that follows
-	at    time.Time
+	first, last mark
+	next        int // index of the frame that follows
+	at          time.Time
 }
 
-// mark recognises the first frame of a group. Another publisher uses the same numbers for other groups.
+// mark recognises a frame. Another publisher uses the same numbers for other groups.
 type mark struct {
 	timestamp uint64
 	checksum  uint32
@@ -70,6 +71,7 @@ func (p *place) start(first moq.Start, unordered bool) moq.Start {
 // without a hop id of its own gets a new one with each session.
 func (p *place) lose() {
 	p.doubt()
+	p.same = false
 	maps.DeleteFunc(p.groups, func(group uint64, _ progress) bool { return group != p.newest })
 }
 
@@ -96,7 +98,7 @@ func (p *place) judge(f Frame) verdict {
 	switch {
 	case !known || f.Index >= g.next:
 		return fresh
-	case f.Index > 0:
+	case f.Index > 0 || p.same && f.Timestamp != g.first.timestamp && g.precedesLast(f):
 		return repeated
 	}
 	// Up to moq-lite-04 a timestamp is the time of arrival, so it counts only where the publisher is in doubt.
@@ -106,18 +108,28 @@ func (p *place) judge(f Frame) verdict {
 	return repeated
 }
 
+// precedesLast reports whether f comes before the last frame that was handed on, whatever its index. A relay that merges
+// objects into frames leaves out those that are late, so the next relay can have more.
+func (g progress) precedesLast(f Frame) bool {
+	return f.Timestamp < g.last.timestamp && markOf(f).checksum != g.last.checksum
+}
+
 // pass records a frame that has arrived, and that is not foreign unless the place is lost.
 func (p *place) pass(now time.Time, f Frame, v verdict) {
 	if p.groups == nil || p.lost && v != repeated {
 		*p = place{groups: make(map[uint64]progress)}
 	}
 	p.lost, p.stuck, p.earlier = false, 0, nil
+	g := p.groups[f.Group]
 	if v == repeated {
+		if f.Index == g.next-1 && g.precedesLast(f) {
+			g.next++
+			p.groups[f.Group] = g
+		}
 		return
 	}
-	g := p.groups[f.Group]
-	if f.Index == 0 {
-		g.first = markOf(f)
+	if g.last = markOf(f); f.Index == 0 {
+		g.first = g.last
 	}
 	g.next, g.at = f.Index+1, now
 	p.groups[f.Group], p.newest, p.at = g, max(p.newest, f.Group), now

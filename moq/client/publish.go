@@ -70,7 +70,7 @@ func (p *Publisher) Close() error {
 	defer p.connection.close()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
-	if err := p.connection.session(ctx); err != nil {
+	if _, err := p.connection.relays.Await(ctx); err != nil {
 		return fmt.Errorf("no session to deliver the rest: %w", err)
 	}
 	return p.connection.relays.Shutdown(ctx)

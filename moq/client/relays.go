@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/gate"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -35,8 +36,10 @@ type Relays struct {
 	urls []string
 	cfg  Config
 
-	mu     sync.Mutex // guards newest
-	newest []*Client  // for each URL; nil before its first session
+	mu      sync.Mutex // guards what follows
+	newest  []*Client  // for each URL; nil before its first session
+	failure error      // why Run has ended
+	changed gate.Gate  // opens with each new session, and when Run ends
 }
 
 // NewRelays takes the URLs of 1 to [MaxRelays] relays, the best first.
@@ -53,36 +56,73 @@ func NewRelays(urls []string, cfg Config) (*Relays, error) {
 	if len(distinct) == 0 {
 		return nil, errors.New("no relay")
 	}
+	if len(distinct) > 1 && cfg.Once {
+		return nil, errors.New("several relays for a single attempt")
+	}
 	if len(distinct) > 1 { // the next relay to fail may be the last one
 		cfg.Initial, cfg.Max = cmp.Or(cfg.Initial, 250*time.Millisecond), cmp.Or(cfg.Max, 2*time.Second)
 	}
 	return &Relays{urls: distinct, cfg: cfg.withDefaults(), newest: make([]*Client, len(distinct))}, nil
 }
 
-// Run is like [Run]. It returns an error when all relays refuse us. up is called for each new session,
-// one call at a time; it can be nil.
-func (r *Relays) Run(ctx context.Context, up func(*Client)) error {
+// Run is like [Run]. A relay that refuses us is asked again now and then, since it may not have heard of a new
+// key yet; Run returns an error when all refuse us at the same time. up is called for each new session, one call at a
+// time; it can be nil.
+func (r *Relays) Run(ctx context.Context, up func(*Client)) (err error) {
+	r.setFailure(nil)
+	defer func() { r.setFailure(err) }()
+	var expiring sync.WaitGroup
+	defer expiring.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if r.cfg.ExpireCache {
+		expiring.Go(func() {
+			for now := range timing.Ticks(ctx, time.Second) {
+				r.cfg.Origin.Cache().Advance(now)
+			}
+		})
+	}
 	var calling sync.Mutex
 	connected := func(i int, c *Client) {
 		r.mu.Lock()
 		r.newest[i] = c
+		r.changed.Open()
 		r.mu.Unlock()
-		if calling.Lock(); up != nil {
+		calling.Lock()
+		defer calling.Unlock()
+		if up != nil {
 			up(c)
 		}
-		calling.Unlock()
 	}
 	switch {
-	case len(r.urls) == 1:
+	case len(r.urls) == 1 && !r.cfg.RetryRefused:
 		return Run(ctx, r.urls[0], r.cfg, func(c *Client) { connected(0, c) })
-	case r.cfg.Role == lite.RoleSubscriber:
+	case len(r.urls) > 1 && r.cfg.Role == lite.RoleSubscriber:
 		return roam(ctx, r.urls, r.cfg, connected)
 	}
 	return r.runAll(ctx, connected)
 }
 
-// runAll keeps a session with each relay. One that refuses us is asked again now and then: it may not have heard of a new
-// key yet, and nothing else would restore the second route.
+func (r *Relays) setFailure(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.failure = err
+	r.changed.Open()
+}
+
+// refusalBackoff counts the refusals of one relay in a row.
+type refusalBackoff int
+
+// next returns how long to wait after a refusal, which ended an attempt or a session of the given length.
+func (b *refusalBackoff) next(lived time.Duration) time.Duration {
+	if lived >= stable {
+		*b = 0
+	}
+	*b++
+	return backoff.After(int(*b), time.Second, 30*time.Second)
+}
+
+// runAll keeps a session with each relay.
 func (r *Relays) runAll(ctx context.Context, connected func(index int, c *Client)) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -98,16 +138,18 @@ func (r *Relays) runAll(ctx context.Context, connected func(index int, c *Client
 			cfg.Cost = lite.Some(min(cfg.Cost.V, wire.MaxVarint-spareCost) + spareCost)
 		}
 		running.Go(func() {
-			for refusals := 1; ctx.Err() == nil; refusals++ {
+			var refusals refusalBackoff
+			for ctx.Err() == nil {
+				began := time.Now()
 				err := Run(ctx, u, cfg, func(c *Client) { connected(i, c) })
 				if err == nil {
 					finished.Store(true)
 					return
 				}
-				if int(refusing.Add(1)) == len(r.urls) {
+				if int(refusing.Add(1)) == len(r.urls) && !cfg.RetryRefused {
 					stop(err)
 				}
-				if wait := backoff.After(refusals, time.Second, 30*time.Second); ctx.Err() == nil {
+				if wait := refusals.next(time.Since(began)); ctx.Err() == nil {
 					cfg.Log.Warn("relay refuses; will retry", "err", err, "wait", wait)
 					_ = timing.Sleep(ctx, wait) // the loop looks at ctx
 				}
@@ -119,6 +161,26 @@ func (r *Relays) runAll(ctx context.Context, connected func(index int, c *Client
 		return nil
 	}
 	return context.Cause(ctx)
+}
+
+// Await waits until a session is open, and returns the first of [Relays.Sessions]. It fails once Run has failed.
+func (r *Relays) Await(ctx context.Context) (*Client, error) {
+	for {
+		r.mu.Lock()
+		changed, failure := r.changed.Next(), r.failure
+		r.mu.Unlock()
+		if sessions := r.Sessions(); len(sessions) > 0 {
+			return sessions[0], nil
+		}
+		if failure != nil {
+			return nil, failure
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
 }
 
 // Sessions returns the sessions that are open, in the order of their URLs.

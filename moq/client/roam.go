@@ -35,21 +35,26 @@ type candidate struct {
 	reached    bool          // there has been a session
 	lacked     time.Time     // when it was last found without an expected broadcast
 	violations violations
-	refused    error // why it is not tried again
+	refused    error // why the last attempt was refused; nil = it was not
+	refusals   refusalBackoff
 }
+
+// refusing reports whether the relay has refused us, and it is too early to ask again.
+func (c *candidate) refusing(now time.Time) bool { return c.refused != nil && now.Before(c.notBefore) }
 
 // visit is an attempt to connect, and the session that follows.
 type visit struct {
 	*candidate
-	began   time.Time
-	stop    context.CancelFunc
-	client  *Client     // nil while it is dialled
-	goaway  atomic.Bool // the relay has asked us to leave
-	pulse   pulse
-	silent  bool
-	lacking time.Duration // for how long it has not announced an expected broadcast
-	lacks   bool          // that was too long
-	retired time.Time     // when it is or was stopped; zero = it is wanted
+	began    time.Time
+	stop     context.CancelFunc
+	client   *Client     // nil while it is dialled
+	goaway   atomic.Bool // the relay has asked us to leave
+	pulse    pulse
+	silent   bool
+	lacking  time.Duration // for how long it has not announced an expected broadcast
+	lacks    bool          // that was too long
+	retired  time.Time     // when it is or was stopped; zero = it is wanted
+	replaced *visit        // the session before this one, which comes back if this one is refused
 }
 
 // news is what a visit reports: first its session, if there is one, then its end.
@@ -92,7 +97,7 @@ func roam(ctx context.Context, urls []string, cfg Config, up func(index int, c *
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-beats.C:
-			r.listen()
+			r.listen(time.Now())
 		case n := <-r.newsc:
 			switch v := n.visit; {
 			case ctx.Err() != nil:
@@ -112,9 +117,9 @@ func roam(ctx context.Context, urls []string, cfg Config, up func(index int, c *
 }
 
 // listen takes the pulse of the current session.
-func (r *roamer) listen() {
+func (r *roamer) listen(now time.Time) {
 	v := r.current
-	if v == nil || !slices.ContainsFunc(r.relays, func(c *candidate) bool { return c != v.candidate && c.refused == nil }) {
+	if v == nil || !slices.ContainsFunc(r.relays, func(c *candidate) bool { return c != v.candidate && !c.refusing(now) }) {
 		return
 	}
 	r.look(v)
@@ -159,7 +164,7 @@ func (r *roamer) steer(ctx context.Context, now time.Time) {
 	for _, c := range order {
 		switch v := c.visit; {
 		case v == nil:
-			if needed && c.refused == nil && !now.Before(c.notBefore) && !now.Before(r.nextDial) {
+			if needed && !now.Before(c.notBefore) && !now.Before(r.nextDial) {
 				r.dial(ctx, now, c)
 			}
 		case v.retired.IsZero() && v != r.current && !needed:
@@ -195,7 +200,8 @@ func (r *roamer) arrive(now time.Time, v *visit, c *Client) (taken bool) {
 		return false
 	}
 	if old := r.current; old != nil {
-		if old.retired = now; !old.silent {
+		v.replaced, old.replaced, old.retired = old, nil, now
+		if !old.silent || v.refused != nil { // a refusal can follow the handshake
 			old.retired = now.Add(handover)
 		}
 	}
@@ -207,9 +213,12 @@ func (r *roamer) arrive(now time.Time, v *visit, c *Client) (taken bool) {
 // ended takes note of the end of a visit. It returns an error if there will be no other.
 func (r *roamer) ended(now time.Time, v *visit, err error) error {
 	c, lived := v.candidate, now.Sub(v.began)
-	c.visit = nil
+	c.visit, c.refused = nil, nil
 	if v == r.current {
 		r.current, r.failing = nil, now
+		if old := v.replaced; Refused(err) && old != nil && old.visit == old && now.Before(old.retired) {
+			r.current, old.retired = old, time.Time{}
+		}
 	}
 	if v.client != nil && lived >= stable {
 		c.wait = r.cfg.Initial
@@ -221,13 +230,13 @@ func (r *roamer) ended(now time.Time, v *visit, err error) error {
 	}
 	r.nextDial = now
 	if Refused(err) || c.violations.final(err, lived) || r.cfg.FailUntrusted && !c.reached && untrusted(err) {
-		c.refused = err
-		c.cfg.Log.Warn("relay given up", "err", err)
+		c.refused, c.notBefore = err, now.Add(c.refusals.next(lived))
+		c.cfg.Log.Warn("relay refuses; will retry", "err", err, "wait", c.notBefore.Sub(now))
 	} else {
 		c.cfg.Log.Warn("session ended; will retry", "err", err, "wait", c.notBefore.Sub(now))
 	}
 	switch {
-	case !slices.ContainsFunc(r.relays, func(c *candidate) bool { return c.refused == nil }):
+	case !r.cfg.RetryRefused && !slices.ContainsFunc(r.relays, func(c *candidate) bool { return !c.refusing(now) }):
 		return r.relays[0].refused
 	case r.current == nil && r.cfg.GiveUp > 0 && now.Sub(r.failing) >= r.cfg.GiveUp:
 		return err

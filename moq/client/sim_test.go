@@ -18,6 +18,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -26,7 +27,10 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testtool.TuneForSimulation()
+	goleak.VerifyTestMain(m)
+}
 
 // Links of the scenarios "clean" and "lossy".
 var (
