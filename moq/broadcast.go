@@ -237,9 +237,13 @@ func (b *Broadcast) Subscribe(key TrackKey, opts SubscribeOptions, wake func()) 
 
 // Hold opens a track without reading it, to get its info or to fetch groups. The caller must call
 // Drop.
-func (b *Broadcast) Hold(key TrackKey) (t *Track, err error) {
+func (b *Broadcast) Hold(key TrackKey) (t *Track, err error) { return b.hold(key, func(*Track) {}) }
+
+// hold calls prepare with the track locked, before its source sees it.
+func (b *Broadcast) hold(key TrackKey, prepare func(*Track)) (t *Track, err error) {
 	err = b.open(key, func(held *Track) {
 		t = held
+		prepare(t)
 		t.unread = t.unread || t.holders == 0 && len(t.groups) == 0
 		t.holders++
 		t.updateDemandLocked()

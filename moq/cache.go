@@ -22,6 +22,7 @@ type Cache struct {
 	groups   atomic.Int64
 	evicted  atomic.Int64 // groups dropped to free memory
 	expired  atomic.Int64 // groups dropped because of their age
+	unmerged atomic.Int64 // see CacheStats
 	head     int          // bytes of each payload that are stored; 0 = all
 
 	spawn   func(job func()) // see Origin.WakeWith; nil = none
@@ -101,6 +102,7 @@ type CacheStats struct {
 	Groups   int64 // current number
 	Evicted  int64 // dropped to free memory
 	Expired  int64 // dropped because of their age
+	Unmerged int64 // objects that did not become frames: they came too late, or their group had broken off
 }
 
 // Stats returns the current statistics.
@@ -111,6 +113,7 @@ func (c *Cache) Stats() CacheStats {
 		Groups:   c.groups.Load(),
 		Evicted:  c.evicted.Load(),
 		Expired:  c.expired.Load(),
+		Unmerged: c.unmerged.Load(),
 	}
 }
 

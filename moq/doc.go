@@ -1,6 +1,7 @@
 // Package moq is the data model of relays and clients: an [Origin] has broadcasts by path, a
 // [Broadcast] has tracks, a [Track] is a sequence of groups, and a [Group] is an append-only
-// sequence of frames.
+// sequence of frames. A group that is published over MoQ Transport arrives as objects ([Object]) in subgroups and
+// datagrams. Readers get either those, or frames that are merged from them; docs/internals/architecture.md has the design.
 //
 // Writers ([TrackWriter], [GroupWriter]) append to one shared copy, which readers ([Subscription],
 // [GroupReader]) read with a cursor. An additional viewer costs only a cursor, and a slow viewer
@@ -13,7 +14,7 @@
 // track, others share it, and [Demand] tells the source what all of them need.
 //
 // The package uses no sockets, clocks or goroutines. Groups that expire by wall-clock time are
-// removed when the owner calls [Cache.Advance]. All types are safe for concurrent use, and only
+// removed when the owner calls [Cache.Advance], and writers of objects bring a [Clock]. All types are safe for concurrent use, and only
 // methods that take a context block.
 //
 // # Lock order

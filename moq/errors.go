@@ -23,7 +23,7 @@ var (
 	ErrWrongSize = errors.New("frame of wrong size")
 	// ErrFrameTooLarge: a frame is larger than MaxFrame.
 	ErrFrameTooLarge = errors.New("frame too large")
-	// ErrGroupTooLarge: a group exceeds MaxGroup or MaxFrames.
+	// ErrGroupTooLarge: a group exceeds MaxGroup, MaxFrames or MaxOpenSubgroups.
 	ErrGroupTooLarge = errors.New("group too large")
 	// ErrTimestamp: a timestamp is outside 0 … 2^62-1.
 	ErrTimestamp = errors.New("timestamp out of range")
@@ -40,4 +40,6 @@ const (
 	MaxFrame  = 32 << 20 // payload bytes of a frame
 	MaxGroup  = 32 << 20 // bytes of a group, with frame headers and notes
 	MaxFrames = 8192     // frames of a group
+
+	MaxOpenSubgroups = 1024 // unfinished subgroups of a group
 )

@@ -22,12 +22,18 @@ func (t *Track) staleLocked(g *Group, budget uint64) bool {
 		return false
 	}
 	next := t.framed[indexOf(t.framed, g.Sequence+1)]
-	at, reach := edge.frames[len(edge.frames)-1].timestamp, next.frames[0].timestamp
+	_, at := edge.spanLocked()
+	reach, _ := next.spanLocked()
 	return at >= reach && at-reach >= budget
 }
 
-// staleLocked reports whether g has expired for this reader.
-func (s *Subscription) staleLocked(g *Group) bool { return s.behindLocked(g, s.opts.MaxAge) }
+// staleLocked reports whether g has expired for this reader. A subgroup may continue a group that it has started.
+func (s *Subscription) staleLocked(g *Group) bool {
+	if g.sub != nil && s.lowest <= g.Sequence && g.Sequence < s.above {
+		return s.behindLocked(g, max(s.opts.MaxAge, finishGrace))
+	}
+	return s.behindLocked(g, s.opts.MaxAge)
+}
 
 // behindLocked reports whether g is further behind the live edge than age.
 func (s *Subscription) behindLocked(g *Group, age time.Duration) bool {

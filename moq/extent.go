@@ -9,7 +9,62 @@ func (t *Track) Largest() (sequence uint64, frame int, ok bool) {
 	if g == nil {
 		return 0, 0, false
 	}
-	return g.Sequence, g.first + len(g.frames) - 1, true
+	return g.Sequence, g.largestLocked(false), true
+}
+
+// largestObject is the largest object of a track that need not be among its groups.
+type largestObject struct {
+	position
+	known    bool
+	outdated bool // the feed has stopped, and reports again when the track is held
+}
+
+func (r *largestObject) raise(p position) {
+	if !r.known || r.before(p) {
+		r.position, r.known = p, true
+	}
+}
+
+// within reports whether it lies in a group, from one id on and below another.
+func (r *largestObject) within(group, from, below uint64) bool {
+	return r.known && r.group == group && from <= uint64(r.frame) && uint64(r.frame) < below
+}
+
+// LargestObject is Largest with the object's id in place of the index. It includes datagrams, and what the source has
+// reported.
+func (t *Track) LargestObject() (sequence uint64, id int, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := t.largestObjectLocked()
+	return r.group, r.frame, r.known
+}
+
+func (t *Track) largestObjectLocked() largestObject {
+	r := t.reported
+	if g := t.edgeLocked(); g != nil {
+		r.raise(position{g.Sequence, g.largestLocked(true)})
+	}
+	return r
+}
+
+// SetLargest passes on the largest object that the source has; ok is false if it has none. Call it before SetInfo.
+func (w *TrackWriter) SetLargest(sequence, id uint64, ok bool) {
+	t := w.t
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if ok {
+		t.reported.raise(position{sequence, frameOf(id)})
+	}
+}
+
+// ForgetLargest is for a source that has stopped, and starts again when the track is held. Until it has described the
+// track again, Info waits.
+func (w *TrackWriter) ForgetLargest() {
+	w.t.mu.Lock()
+	defer w.t.mu.Unlock()
+	if w.t.feeds.sole(w.feed) && w.t.holders == 0 && w.t.properties != nil {
+		w.t.reported = largestObject{outdated: true}
+	}
 }
 
 // Sequences returns the available groups in the range, both ends included, in ascending order.
@@ -33,8 +88,8 @@ type Amount struct {
 // add adds what is available of a group.
 func (a *Amount) add(g *Group) {
 	a.Groups++
-	a.Frames += uint64(len(g.frames))
-	a.Bytes += uint64(g.size)
+	a.Frames += uint64(len(g.storage().frames))
+	a.Bytes += uint64(g.storage().size)
 }
 
 // Less subtracts o.
@@ -50,5 +105,6 @@ func (r *GroupReader) Rest() Amount {
 	if r.g.err != nil {
 		return Amount{Groups: 1}
 	}
-	return Amount{1, uint64(len(r.g.frames) - r.frame), uint64(r.g.size) - uint64(r.pos)}
+	data := r.g.storage()
+	return Amount{1, uint64(len(data.frames) - r.frame), uint64(data.size) - uint64(r.pos)}
 }

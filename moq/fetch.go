@@ -7,6 +7,8 @@ type fetch struct {
 	g       *Group
 	readers int
 	cancel  func() // nil until the source has returned it
+	// growing: the publisher may still add objects to the group, and a fetch of those ends with what there is so far.
+	growing bool
 }
 
 // Fetched reads one group, which may still be arriving.
@@ -23,9 +25,22 @@ type Fetched struct {
 // the group has to arrive in the live feed, and Fetch waits until that has started. It returns
 // ErrNotFound if the group does not exist. The caller closes the result.
 func (t *Track) Fetch(ctx context.Context, sequence, frame uint64, priority uint8) (*Fetched, error) {
-	if f := t.cached(sequence, frame); f != nil {
+	return t.fetch(ctx, sequence, frame, priority, false)
+}
+
+// fetch with objects also returns a group whose frames cannot be read.
+func (t *Track) fetch(ctx context.Context, sequence, frame uint64, priority uint8, objects bool) (*Fetched, error) {
+	if f := t.cached(sequence, frame, objects); f != nil {
 		return f, nil
 	}
+	if f, err := t.fetchFromSource(sequence, frame, priority); f != nil || err != nil {
+		return f, err
+	}
+	return t.awaitLive(ctx, sequence, frame, objects)
+}
+
+// fetchFromSource returns nil and no error if the source cannot fetch.
+func (t *Track) fetchFromSource(sequence, frame uint64, priority uint8) (*Fetched, error) {
 	f, g := t.startFetch(sequence, frame)
 	if g == nil {
 		return f, nil // joined another fetch, or there is no source
@@ -40,7 +55,7 @@ func (t *Track) Fetch(ctx context.Context, sequence, frame uint64, priority uint
 		return nil, ErrUnroutable
 	}
 	t.dropGroup(g, ErrNotFound)
-	return t.awaitLive(ctx, sequence, frame)
+	return nil, nil
 }
 
 // supply returns the source to fetch groups from, or nil.
@@ -55,7 +70,7 @@ func (t *Track) supply() Source {
 }
 
 // cached returns a reader for a group that is available from its start.
-func (t *Track) cached(sequence, frame uint64) *Fetched {
+func (t *Track) cached(sequence, frame uint64, objects bool) *Fetched {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.unread = false
@@ -64,6 +79,9 @@ func (t *Track) cached(sequence, frame uint64) *Fetched {
 		return nil
 	}
 	r, ok := newGroupReaderLocked(g, int(min(frame, MaxFrames)))
+	if g.set != nil {
+		ok, r.fetch = objects || ok && g.readableLocked(), true
+	}
 	if !ok {
 		return nil
 	}
@@ -80,14 +98,15 @@ func (t *Track) cached(sequence, frame uint64) *Fetched {
 func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if f := t.fetched[sequence]; f != nil {
+	if f := t.fetched[sequence]; f != nil && (!f.growing || !f.g.finished) {
 		if r, ok := newGroupReaderLocked(f.g, int(min(frame, MaxFrames))); ok {
 			f.readers++
 			return &Fetched{GroupReader: r, t: t, f: f}, nil
 		} // otherwise its readers keep it, and new ones get ours
 	}
 	g = &Group{Sequence: sequence, track: t, first: int(min(frame, MaxFrames)), backfill: true}
-	f := &fetch{g: g, readers: 1}
+	live, latest := t.findLocked(sequence), t.largestObjectLocked().group <= sequence
+	f := &fetch{g: g, readers: 1, growing: t.properties != nil && latest && (live == nil || !live.finished)}
 	r, _ := newGroupReaderLocked(g, g.first)
 	if t.err != nil || !t.b.sourced {
 		g.endLocked(ErrNotFound)
@@ -103,7 +122,7 @@ func (t *Track) startFetch(sequence, frame uint64) (_ *Fetched, g *Group) {
 
 // keepFetchableLocked moves a finished group to those that can only be fetched.
 func (t *Track) keepFetchableLocked(g *Group) {
-	if t.fetched[g.Sequence] != nil {
+	if t.fetched[g.Sequence] != nil || !g.readableLocked() {
 		t.removeLocked(g, ErrExpired)
 		return
 	}
@@ -128,12 +147,12 @@ func (t *Track) armFetch(f *fetch, cancel func()) {
 }
 
 // awaitLive waits until the live feed has started, and looks for the group there.
-func (t *Track) awaitLive(ctx context.Context, sequence, frame uint64) (*Fetched, error) {
+func (t *Track) awaitLive(ctx context.Context, sequence, frame uint64, objects bool) (*Fetched, error) {
 	err := t.wait(ctx, func() bool { return t.arrived > 0 || t.err != nil || t.complete })
 	if err != nil {
 		return nil, err
 	}
-	if f := t.cached(sequence, frame); f != nil {
+	if f := t.cached(sequence, frame, objects); f != nil {
 		return f, nil
 	}
 	return nil, ErrNotFound
@@ -154,7 +173,7 @@ func (f *Fetched) Close() {
 	}
 	f.f.readers--
 	cancel := f.f.cancel
-	idle := f.f.readers == 0 && !f.f.g.finished
+	idle := f.f.readers == 0 && (!f.f.g.finished || f.f.growing)
 	if idle {
 		f.t.removeLocked(f.f.g, ErrCancelled)
 	}

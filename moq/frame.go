@@ -18,6 +18,9 @@ type Datagram struct {
 	Sequence  uint64 // in the same sequence as the track's groups
 	Timestamp uint64 // see Frame.Timestamp
 	Payload   []byte // shared by all readers, so it must not be changed
+	// Object is set for a subscription with Objects, if the datagram came over MoQ Transport. Then it can be one of several
+	// in its group.
+	Object *Object
 }
 
 // TrackInfo describes a track. It does not change during the track's life.

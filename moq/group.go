@@ -18,21 +18,27 @@ type Group struct {
 	track    *Track
 	first    int // index of the first available frame; above 0 if the start is missing
 
+	set *objectSet // if its frames are merged from objects
+	sub *subgroup  // if it is only one sequence of such objects
+
 	published atomic.Pointer[groupSnapshot] // nil before the first flush
 
 	// Guarded by track.mu:
 	frames    []frameMark // frames started
 	chunks    [][]byte    // encoded frames; a chunk never grows beyond its capacity
 	size      int         // bytes in chunks
+	allocated int         // their capacity, without those shared with a subgroup
+	objects   []Object    // for each frame of a subgroup, or of a group that was fetched as objects
 	pending   uint64      // missing payload bytes of the last frame
 	finished  bool        // no more frames will follow
 	err       error       // why it ended early; chunks are gone
 	notes     []frameNote // what protocols keep with frames, in their order
-	noted     int         // bytes in notes, with their overhead
+	noted     int         // bytes in notes and objects, with their overhead
 	writers   []*feed     // feeds that write it; two while a route changes
 	backfill  bool        // fetched: never the live edge
 	framed    bool        // it is in track.framed
 	arrival   uint64      // position in the track's arrival order
+	ordinal   uint64      // how many whole groups arrived before it
 	arrivedAt time.Time   // when it started to arrive; zero = unknown
 
 	entry cacheEntry
@@ -67,7 +73,7 @@ func (g *Group) beginLocked(timestamp, size uint64) error {
 		return ErrTimestamp
 	case size > MaxFrame:
 		return ErrFrameTooLarge
-	case len(g.frames) >= MaxFrames || g.size+g.noted+maxHeader+int(size) > MaxGroup:
+	case g.sub == nil && (len(g.frames) >= MaxFrames || g.size+g.noted+maxHeader+int(size) > MaxGroup): // see objectSet.reserve
 		return ErrGroupTooLarge
 	}
 	var prev uint64
@@ -117,6 +123,7 @@ func (g *Group) appendZerosLocked(n int) {
 	for g.size += n; n > 0; n -= len(zeros) {
 		part := min(n, len(zeros))
 		g.chunks = append(g.chunks, zeros[:part:part])
+		g.allocated += part
 	}
 }
 
@@ -137,6 +144,7 @@ func (g *Group) appendLocked(p []byte, expected int) {
 	chunk := make([]byte, len(p), len(p)+room)
 	copy(chunk, p)
 	g.chunks = append(g.chunks, chunk)
+	g.allocated += cap(chunk)
 }
 
 // frameNote is a note, and the index of its frame in Group.frames.
@@ -156,11 +164,61 @@ func (g *Group) noteLocked(note []byte) {
 
 // memoryLocked is the memory that the cache counts for the group.
 func (g *Group) memoryLocked() int64 {
-	n := int64(groupOverhead+g.noted) + 24*int64(cap(g.frames)+cap(g.chunks))
-	for _, c := range g.chunks {
-		n += int64(cap(c))
+	n := int64(groupOverhead+g.noted+g.allocated) + 24*int64(cap(g.frames)+cap(g.chunks))
+	if g.set != nil {
+		n += g.set.memory
 	}
 	return n
+}
+
+// failureLocked returns why readers get no more of the frames, or nil.
+func (g *Group) failureLocked() error {
+	switch {
+	case g.err != nil:
+		return g.err
+	case g.sub != nil:
+		return g.sub.reset
+	case g.set != nil:
+		return g.set.failed
+	}
+	return nil
+}
+
+// readableLocked reports whether a new reader can have the frames.
+func (g *Group) readableLocked() bool {
+	return g.failureLocked() == nil && (g.set == nil || g.set.listed)
+}
+
+// emptyLocked reports whether no frame or object has begun.
+func (g *Group) emptyLocked() bool { return len(g.frames) == 0 && (g.set == nil || !g.set.largest.Set) }
+
+// spanLocked returns the first and the last timestamp of a group that is not empty.
+func (g *Group) spanLocked() (first, last uint64) {
+	if g.set != nil {
+		return g.set.start, g.set.top
+	}
+	return g.frames[0].timestamp, g.frames[len(g.frames)-1].timestamp
+}
+
+// largestLocked returns the index of the last frame of such a group or, with objects, the highest id.
+func (g *Group) largestLocked(objects bool) int {
+	if objects && g.set != nil {
+		return frameOf(g.set.largest.V)
+	}
+	return max(g.first+len(g.frames)-1, 0)
+}
+
+// firstArrivalLocked returns a place in the order of arrival that no part of g comes before.
+func (g *Group) firstArrivalLocked() uint64 {
+	if g.set != nil {
+		return g.set.arrival
+	}
+	return g.arrival
+}
+
+// arrivingLocked reports whether the group is known to lack data. One with a complete subgroup may just wait for its end.
+func (g *Group) arrivingLocked() bool {
+	return len(g.writers) > 0 && (g.set == nil || len(g.set.open) > 0 && g.set.closed == 0)
 }
 
 // endLocked drops the data and stores the reason, which readers get from now on.
@@ -169,7 +227,10 @@ func (g *Group) endLocked(err error) {
 		return
 	}
 	g.err = err
-	g.chunks, g.frames, g.notes = nil, nil, nil
+	g.chunks, g.frames, g.notes, g.objects = nil, nil, nil, nil
+	if g.set != nil {
+		g.set.drop(err)
+	}
 	g.publishLocked()
 }
 
@@ -185,12 +246,16 @@ func indexOf(groups []*Group, sequence uint64) int {
 func without(groups []*Group, g *Group) []*Group { return cut(groups, indexOf(groups, g.Sequence)) }
 
 // cut removes the group at i.
-func cut(groups []*Group, i int) []*Group {
-	if i > 0 {
-		return slices.Delete(groups, i, i+1)
+func cut(groups []*Group, i int) []*Group { return cutRange(groups, i, i+1) }
+
+// cutRange removes groups[from:to], and moves the shorter side.
+func cutRange(groups []*Group, from, to int) []*Group {
+	if from > len(groups)-to {
+		return slices.Delete(groups, from, to)
 	}
-	groups[0] = nil
-	return groups[1:]
+	copy(groups[to-from:], groups[:from])
+	clear(groups[:to-from])
+	return groups[to-from:]
 }
 
 // newest returns the last of groups, or nil.

@@ -13,6 +13,18 @@ type GroupReader struct {
 	pos   uint32 // next byte to read
 	chunk int    // index of the chunk that contains pos
 	base  uint32 // position of that chunk's first byte
+
+	from, below uint64 // the ids wanted of a subgroup; below = 0: no limit
+	fetch       bool   // it ends when the group is idle
+}
+
+func (r *GroupReader) snapshot() *groupSnapshot {
+	g := r.g.snapshot()
+	if r.fetch && g.idle {
+		g = new(*g)
+		g.finished = true
+	}
+	return g
 }
 
 // newGroupReaderLocked starts at frame start of the group. ok is false if that frame is missing.
@@ -50,7 +62,7 @@ const (
 // nothing new. After state Done nothing follows. Raw works only for cursors that start at the first
 // available frame.
 func (r *GroupReader) Raw() (run []byte, state State, err error) {
-	g := r.g.snapshot()
+	g := r.snapshot()
 	if g.err != nil {
 		return nil, Aborted, g.err
 	}
@@ -74,7 +86,10 @@ func (r *GroupReader) First() int { return r.g.first }
 // Indivisible reports whether the group has one frame and will not get more, so that a part of it
 // is useless.
 func (r *GroupReader) Indivisible() bool {
-	g := r.g.snapshot()
+	g := r.snapshot()
+	if sub := r.g.sub; sub != nil && (!sub.EndsGroup || sub.First > 0) {
+		return false
+	}
 	return g.finished && r.g.first+len(g.frames) == 1
 }
 
@@ -107,14 +122,32 @@ type Part struct {
 	// Note is additional data that the writer's protocol keeps with a frame. It is set only with
 	// Start, and usually nil. Other protocols ignore it.
 	Note []byte
+	// Object is set with Start for readers of a subgroup or of fetched objects. It must not be changed.
+	Object *Object
+	// Skipped is set by a sender for its encoder: how many ids its stream leaves out before this one.
+	Skipped uint64
+}
+
+// ID returns the id of the object that a part starts. That of a plain frame is its index.
+func (p Part) ID() uint64 {
+	if p.Object != nil {
+		return p.Object.ID
+	}
+	return uint64(p.Index)
 }
 
 // Next returns the next part. ok is false if there is nothing new. After state Done nothing
 // follows.
 func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
-	g := r.g.snapshot()
+	g := r.snapshot()
 	if g.err != nil {
 		return p, Aborted, false, g.err
+	}
+	for r.frame < len(g.objects) && g.objects[r.frame].ID < r.from {
+		r.frame++
+	}
+	if r.below > 0 && r.pastRange(g) {
+		return p, Done, false, nil
 	}
 	if r.frame >= len(g.frames) {
 		return p, g.restState(), false, nil
@@ -124,6 +157,9 @@ func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
 	if r.pos < f.body {
 		p.Start, p.Timestamp, p.Size = true, f.timestamp, uint64(f.size)
 		p.Note = g.note(r.frame)
+		if r.frame < len(g.objects) {
+			p.Object = &g.objects[r.frame]
+		}
 		if r.pos > 0 {
 			p.Previous = g.frames[r.frame-1].timestamp
 		}
@@ -141,13 +177,18 @@ func (r *GroupReader) Next() (p Part, state State, ok bool, err error) {
 	return p, state, p.Start || len(p.Payload) > 0, nil
 }
 
+// pastRange reports whether no further object of a subgroup can be wanted.
+func (r *GroupReader) pastRange(g *groupSnapshot) bool {
+	return r.frame < len(g.objects) && g.objects[r.frame].ID >= r.below || r.frame > 0 && g.objects[r.frame-1].ID+1 >= r.below
+}
+
 // Err returns why the group ended early, or nil.
 func (r *GroupReader) Err() error { return r.g.snapshot().err }
 
 // Wait blocks until there may be something new to read.
 func (r *GroupReader) Wait(ctx context.Context) error {
 	return r.g.track.wait(ctx, func() bool {
-		g := r.g.snapshot()
+		g := r.snapshot()
 		return g.err != nil || g.finished || r.pos < g.size && (r.pos > 0 || r.frame < len(g.frames))
 	})
 }
@@ -167,13 +208,13 @@ func (r *GroupReader) ReadFrame(ctx context.Context) (f Frame, ok bool, err erro
 
 // frameReady reports whether frameNow has a result.
 func (r *GroupReader) frameReady() bool {
-	g := r.g.snapshot()
+	g := r.snapshot()
 	return g.err != nil || g.finished || r.frame < g.whole
 }
 
 // frameNow returns the next frame if it is complete; then Payload is not nil.
 func (r *GroupReader) frameNow() (f Frame, state State, err error) {
-	g := r.g.snapshot()
+	g := r.snapshot()
 	switch {
 	case g.err != nil:
 		return f, Aborted, g.err

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// GroupWriter writes a group. Only one goroutine can use it at a time.
+// GroupWriter writes a group or a subgroup. Only one goroutine can use it at a time.
 //
 // While a route changes, two feeds can deliver the same group. Each has its own writer, which skips
 // what the other has already written, so the group continues without gaps or duplicates.
@@ -14,10 +14,15 @@ type GroupWriter struct {
 	feed *feed  // nil for a fetched group
 	at   int    // index into g.frames of the next frame; negative before the first available one
 	left uint64 // missing payload of the last frame
+
+	stream *objectStream // nil unless it writes objects; then at is an index into the frames of stream.in
 }
 
 // Sequence is the group's number.
 func (w *GroupWriter) Sequence() uint64 { return w.g.Sequence }
+
+// Track returns the group's track.
+func (w *GroupWriter) Track() *Track { return w.g.track }
 
 // Arrives sets when the group started to arrive. Only the first call counts.
 func (w *GroupWriter) Arrives(now time.Time) {
@@ -41,6 +46,8 @@ func (w *GroupWriter) BeginFrame(timestamp, size uint64) error {
 
 // BeginNoted is like BeginFrame, and stores additional data of the writer's protocol, see [Part].
 // The group keeps note.
+//
+// Deprecated: sessions do not read notes. Use [GroupWriter.BeginObject].
 func (w *GroupWriter) BeginNoted(timestamp, size uint64, note []byte) error {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
@@ -59,6 +66,8 @@ func (w *GroupWriter) beginLocked(timestamp, size uint64) error {
 	switch {
 	case g.err != nil:
 		return g.err
+	case g.set != nil: // a route that carries only frames continues the group
+		return w.beginObjectLocked(timestamp, size, Object{ID: w.stream.next, Stamped: true})
 	case w.left > 0 || w.at > len(g.frames):
 		return ErrWrongSize
 	case w.at == len(g.frames):
@@ -92,29 +101,64 @@ func (w *GroupWriter) writeLocked(p []byte) error {
 		return ErrWrongSize
 	}
 	w.left -= uint64(len(p))
-	if f := w.feed; f != nil && !f.caughtUp {
-		f.wrote = true
-		if at := (position{g.Sequence, g.first + w.at - 1}); w.left == 0 && !at.before(f.target) {
-			g.track.feeds.catchUp(f)
+	w.deliveredLocked()
+	data := g
+	if g.set != nil {
+		if w.stream.in == nil || w.stream.in.endedLocked() {
+			return nil
 		}
+		data = w.stream.in.storage()
 	}
-	if w.at < len(g.frames) || g.pending <= w.left {
+	if w.at < len(data.frames) || data.pending <= w.left {
 		return nil // already there
 	}
-	fresh := p[uint64(len(p))-(g.pending-w.left):]
+	fresh := p[uint64(len(p))-(data.pending-w.left):]
 	g.track.meter.bytes += uint64(len(fresh))
-	return g.writeLocked(fresh)
+	err := data.writeLocked(fresh)
+	if g.set != nil && w.left == 0 {
+		g.set.queue(w.stream.in)
+	}
+	return err
+}
+
+// deliveredLocked tells a feed that has not caught up how far it is.
+func (w *GroupWriter) deliveredLocked() {
+	g, f := w.g, w.feed
+	if f == nil || f.caughtUp {
+		return
+	}
+	f.wrote = true
+	at := position{g.Sequence, g.first + w.at - 1}
+	if g.set != nil {
+		at.frame = frameOf(w.stream.next - 1)
+	}
+	if w.left == 0 && !at.before(f.target) {
+		g.track.feeds.catchUp(f)
+	}
 }
 
 // Flush makes new data visible to readers. Unlike the other methods, it can be called by any
 // goroutine at any time.
-func (w *GroupWriter) Flush() { w.g.track.groupChanged(w.g, false) }
+func (w *GroupWriter) Flush() { w.flush(false) }
 
 // Forward is Flush for a writer that gets its frames packet by packet. Other relays are woken at
 // once, so that delays do not add up along a route. Viewers, if there are more than a few, are
 // woken only if a frame has become whole. Otherwise Forward returns true, and the writer owes them
 // a Flush if the rest of the frame is slow to come.
-func (w *GroupWriter) Forward() (owed bool) { return w.g.track.groupChanged(w.g, true) }
+func (w *GroupWriter) Forward() (owed bool) { return w.flush(true) }
+
+func (w *GroupWriter) flush(gather bool) (deferred bool) {
+	t := w.g.track
+	t.mu.Lock()
+	var sub *Group
+	if w.stream != nil {
+		sub = w.stream.in
+	}
+	deferred = t.changedLocked(w.g, sub, gather)
+	t.mu.Unlock()
+	t.cache.enforce()
+	return deferred
+}
 
 // WriteFrame appends a whole frame and flushes.
 func (w *GroupWriter) WriteFrame(f Frame) error {
@@ -152,15 +196,15 @@ func (w *GroupWriter) finish() error {
 	switch {
 	case w.g.err != nil:
 		return w.g.err
+	case w.left == 0 && w.g.set != nil:
+		return w.closeSubgroupLocked()
 	case w.left > 0 || w.at != len(w.g.frames):
 		return ErrWrongSize
+	case w.stream != nil && !w.stream.EndsGroup && (t.layered || w.at == 1): // other subgroups may follow
+		w.g.leaveLocked(w.feed)
+		return nil
 	}
-	w.g.finished = true
-	for _, f := range w.g.writers {
-		f.open--
-	}
-	w.g.writers = nil
-	delete(t.feeds.broken, w.g)                               // its writer's feed may be gone
+	w.g.finishLocked()
 	if w.feed != nil && w.g.Sequence >= w.feed.target.group { // its frames may all be empty
 		t.feeds.catchUp(w.feed)
 	}
@@ -180,6 +224,10 @@ func (w *GroupWriter) leave(err error, keep bool) {
 	g, t := w.g, w.g.track
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if g.err == nil && g.set != nil {
+		w.leaveSubgroupLocked(err, keep)
+		return
+	}
 	if g.err != nil || g.finished {
 		return
 	}
@@ -196,6 +244,16 @@ func (w *GroupWriter) Err() error {
 	w.g.track.mu.Lock()
 	defer w.g.track.mu.Unlock()
 	return w.g.err
+}
+
+// finishLocked records that no more frames will follow.
+func (g *Group) finishLocked() {
+	g.finished = true
+	for _, f := range g.writers {
+		f.open--
+	}
+	g.writers = nil
+	delete(g.track.feeds.broken, g) // its writer's feed may be gone
 }
 
 // joinLocked adds f to the group's writers.

@@ -35,7 +35,7 @@ func (s *feedSet) resumePoint() (start *Start, due Limit) {
 			missing := s.t.groups[i-1].Sequence + 1
 			return &Start{Kind: StartAt, Group: missing}, Limit{Set: true, V: missing}
 		}
-		if !g.finished {
+		if !g.finished || s.mayGrow(g) {
 			return &Start{Kind: StartAt, Group: g.Sequence}, Limit{Set: true, V: g.Sequence}
 		}
 	}
@@ -43,6 +43,12 @@ func (s *feedSet) resumePoint() (start *Start, due Limit) {
 		return &Start{Kind: StartAt, Group: last.Sequence}, Limit{Set: true, V: last.Sequence + 1}
 	}
 	return nil, Limit{}
+}
+
+// mayGrow reports whether objects of a finished group may have been lost with the route: the wait for them ended after the
+// newest group had begun.
+func (s *feedSet) mayGrow(g *Group) bool {
+	return g.set != nil && !g.set.complete() && (len(g.set.open) > 0 || s.t.lastLocked().arrivedAt.Sub(g.set.active) < reorderWait)
 }
 
 // hasOvertaken reports whether groups between two neighbouring ones may still arrive.

@@ -9,6 +9,14 @@ import "time"
 // orphanTimeout is how long such an orphan is kept without data.
 const orphanTimeout = 10 * time.Second
 
+// OnOrphanTimeout sets a function that is told the path of each broadcast that is closed because it has neither a route
+// nor data, from the goroutine that calls Advance. It needs MonitorLinks.
+func (o *Origin) OnOrphanTimeout(f func(path string)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.monitor.onOrphan = f
+}
+
 // orphan detaches a broadcast from its routes.
 func (o *Origin) orphan(b *Broadcast) {
 	if rerouted := b.detach(); !rerouted || !b.carried.on() {
@@ -34,9 +42,14 @@ func (o *Origin) sampleOrphans(now time.Time, orphans []*Broadcast) {
 		if expired || !b.carried.on() {
 			delete(o.monitor.orphans, b)
 		}
+		report := o.monitor.onOrphan
 		o.mu.Unlock()
-		if expired {
-			b.Close(ErrClosed)
+		if !expired {
+			continue
+		}
+		b.Close(ErrClosed)
+		if path, ok := b.path.Load().(string); ok && report != nil {
+			report(path)
 		}
 	}
 }

@@ -66,6 +66,7 @@ func (b *Broadcast) moveToOther(w *TrackWriter, others []Source) (Source, *Track
 		}
 		t.feeds.keepOnly(nil)
 		t.feeds.lacking, t.info, t.start = lacking, nil, origins{}
+		t.properties, t.reported = nil, largestObject{}
 		return source, t.feeds.open(source, feedActive)
 	}
 	return nil, nil

@@ -13,9 +13,11 @@ type groupSnapshot struct {
 	sealed   [][]byte // all chunks but the last
 	tail     []byte   // the last one, which may grow
 	notes    []frameNote
+	objects  []Object
 	size     uint32
 	whole    int // frames that have all of their payload
 	finished bool
+	idle     bool // its only subgroup ended a while ago, but nothing has said that the group ends there
 	err      error
 }
 
@@ -24,11 +26,16 @@ var emptyGroup groupSnapshot
 
 // publishLocked makes what has been written visible.
 func (g *Group) publishLocked() {
-	s := &groupSnapshot{frames: g.frames, notes: g.notes, size: uint32(g.size), whole: len(g.frames), finished: g.finished, err: g.err}
-	if n := len(g.chunks); n > 0 {
-		s.sealed, s.tail = g.chunks[:n-1], g.chunks[n-1]
+	data := g.storage()
+	s := &groupSnapshot{
+		frames: data.frames, notes: g.notes, objects: g.objects, size: uint32(data.size), whole: len(data.frames),
+		finished: g.finished, err: g.failureLocked(),
 	}
-	if g.pending > 0 {
+	s.idle = g.set != nil && g.set.closed > 0 && !g.track.layered && g.set.idle()
+	if n := len(data.chunks); n > 0 {
+		s.sealed, s.tail = data.chunks[:n-1], data.chunks[n-1]
+	}
+	if data.pending > 0 {
 		s.whole--
 	}
 	g.published.Store(s)
@@ -79,7 +86,7 @@ func (t *Track) publishLocked() {
 		arrived: t.arrived, reached: t.reached, recent: old.recent, datagrams: t.datagrams.count,
 		end: t.end, ended: t.ended, over: t.complete || t.err != nil,
 	}
-	if s.arrived > old.arrived { // by one, as insertLocked publishes each
+	if s.arrived > old.arrived { // by one, as arriveLocked publishes each
 		s.recent[old.arrived%recentGroups] = newest(t.arrivals)
 	}
 	if s != *old {
@@ -103,12 +110,16 @@ func (s *Subscription) nextPublished(inTime bool) (r GroupReader, ok, known bool
 		return r, false, false
 	}
 	g := at.recent[s.next%recentGroups]
-	partly := g.first > 0 || s.opts.Start.Kind == StartAt && g.Sequence == s.opts.Start.Group
-	if partly || g.Sequence < max(s.floor, s.above) || s.aboveLocked(g) || g.snapshot().err != nil {
+	if !s.reads(g) {
+		s.advance(g)
+		return s.nextPublished(inTime)
+	}
+	partly := g.first > 0 || s.opts.Start.Kind == StartAt && g.Sequence == s.opts.Start.Group || s.endsWithin(g)
+	if partly || g.Sequence < s.floor || !s.inOrder(g) || s.aboveLocked(g) || g.snapshot().err != nil {
 		return r, false, false
 	}
 	// The group has just been written, so its place in the cache need not change.
-	s.next++
+	s.advance(g)
 	s.lowest, s.above = min(s.lowest, g.Sequence), g.Sequence+1
 	return GroupReader{g: g}, true, true
 }

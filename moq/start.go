@@ -70,12 +70,13 @@ func (s *Subscription) seekLocked() {
 	case StartLatest:
 		s.first = s.viewer
 		if edge := t.edgeLocked(); edge != nil && !t.unread {
-			s.floor, s.next = edge.Sequence, edge.arrival
+			s.floor, s.next = edge.Sequence, edge.firstArrivalLocked()
 			for _, g := range t.groups[indexOf(t.groups, edge.Sequence):] {
-				s.next = min(s.next, g.arrival) // a later group may have arrived before it
+				s.next = min(s.next, g.firstArrivalLocked()) // a later group may have arrived before it
 			}
 		}
 	}
+	s.passed = t.ordinalOf(s.next)
 }
 
 // firstLocked is the lowest group that the track has or that its source has promised. It is unset until the source has
@@ -154,12 +155,18 @@ func (w *TrackWriter) SkipStart() {
 
 // Joined returns the newest frame that existed when the reader subscribed. ok is false if there was
 // none. If the source had more than this process, it is the first frame of what the source sends;
-// Joined waits until that is known or ctx ends.
+// Joined waits until that is known or ctx ends. A source of objects reports its own largest.
 func (s *Subscription) Joined(ctx context.Context) (sequence uint64, frame int, ok bool) {
 	if s.met {
 		return s.group, s.frame, true
 	}
 	t := s.t
+	t.mu.Lock()
+	reported, stated := t.reported, s.objects && t.properties != nil
+	t.mu.Unlock()
+	if stated && !reported.known {
+		return 0, 0, false
+	}
 	if t.b.sourced {
 		t.wait(ctx, func() bool {
 			return t.start.known || len(t.groups) > 0 && !t.start.due || t.complete || t.err != nil
@@ -168,6 +175,9 @@ func (s *Subscription) Joined(ctx context.Context) (sequence uint64, frame int, 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	named := t.start.named
+	if stated && (!named.Set || named.V == reported.group) { // otherwise the reader starts in another group
+		return reported.group, reported.frame, true
+	}
 	return named.V, 0, named.Set && named.V > 0
 }
 
@@ -181,7 +191,7 @@ func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 	floor := s.floorLocked()
 	first, owed := s.lowest, max(floor, t.start.gone)
 	for _, g := range t.groups[indexOf(t.groups, floor):] {
-		if !s.staleLocked(g) {
+		if !s.staleLocked(g) && (s.objects || g.set == nil || !g.set.headless()) {
 			first = min(first, g.Sequence)
 			break
 		}
@@ -191,4 +201,23 @@ func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 		first = min(first, max(owed, t.start.named.V))
 	}
 	return first, t.start.named.Set, first != math.MaxUint64 && !(t.start.due && !t.complete)
+}
+
+// notePromisedLocked remembers an expired group that First may have promised before it arrived. A reader that asks for the
+// newest group in moq-lite-06 does so with MaxAge 0, raises that when it is told its start, and then waits for all groups
+// from there.
+func (s *Subscription) notePromisedLocked(g *Group) {
+	if !g.arrivedAt.IsZero() && s.earlyLocked(g) && len(s.promised) < maxOvertaken {
+		s.promised = append(s.promised, g)
+	}
+}
+
+// returnPromisedLocked parks those groups, so that they are judged again.
+func (s *Subscription) returnPromisedLocked() {
+	for _, g := range s.promised {
+		if g.err == nil && !s.staleLocked(g) {
+			s.parked = append(s.parked, g)
+		}
+	}
+	s.promised = nil
 }

@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -127,5 +128,37 @@ func TestFirst(t *testing.T) {
 				t.Errorf("First() = %d, %v, %v, want %d, %v, true", first, stated, ok, tt.want, tt.start.Set)
 			}
 		})
+	}
+}
+
+// A reader of the newest group is told where the source starts, and then asks for all groups from there.
+func TestPromisedGroupsFollowALongerMaxAge(t *testing.T) {
+	src := &opener{}
+	s, err := NewBroadcast(NewCache(0), src).Subscribe(TrackKey{Name: "video"}, SubscribeOptions{Start: Start{Kind: StartFresh}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := src.opened[0]
+	if err := w.SetInfo(TrackInfo{MaxAge: time.Hour, Timescale: 1}); err != nil {
+		t.Fatal(err)
+	}
+	w.SetStart(1)
+	var got []uint64
+	for _, n := range []uint64{1, 5, 4, 3, 2} {
+		g, err := w.Group(n)
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.Arrives(moved)
+		if err := g.WriteFrame(Frame{Timestamp: n, Payload: []byte("x")}); err != nil {
+			t.Fatal(err)
+		}
+		g.Close()
+		got = append(got, served(s)...)
+	}
+	s.Update(SubscribeOptions{Start: Start{Kind: StartAt, Group: 1}, MaxAge: time.Minute})
+	got = append(got, served(s)...)
+	if slices.Sort(got); !slices.Equal(got, []uint64{1, 2, 3, 4, 5}) {
+		t.Errorf("the reader got the groups %v, want 1 to 5", got)
 	}
 }

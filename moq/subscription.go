@@ -40,14 +40,18 @@ type SubscribeOptions struct {
 	EndFrame Limit
 	// Relayed: the reader is another relay, not a viewer. Update does not change it.
 	Relayed bool
+	// Objects: of a group that arrives as objects, Next returns each subgroup and NextDatagram each datagram, in place of the
+	// merged frames. Start.Frame and EndFrame are then object ids. Update does not change it.
+	Objects bool
 }
 
 // Subscription is a reader's cursor in a track. Only one goroutine can use it at a time.
 type Subscription struct {
-	t      *Track
-	wake   func()
-	viewer bool // it is not relayed
-	batch  *batch
+	t       *Track
+	wake    func()
+	viewer  bool // it is not relayed
+	objects bool // see SubscribeOptions
+	batch   *batch
 
 	// The newest frame when the reader subscribed; valid if met.
 	group uint64
@@ -55,24 +59,27 @@ type Subscription struct {
 	met   bool
 
 	// mu guards what follows, and is taken after t.mu. Methods that end in Locked need both.
-	mu            sync.Mutex
-	opts          SubscribeOptions
-	next          uint64    // next arrival to look at
-	floor         uint64    // lowest group wanted; see floorLocked
-	first         bool      // it is a viewer who begins where the source does
-	lowest        uint64    // lowest group served; MaxUint64 before the first
-	above         uint64    // one past the highest group served
-	joined        uint64    // arrival number of the first group that came
-	inTime        bool      // see NextInTime
-	since         time.Time // when the first group after that arrived; see earlyLocked
-	parked        []*Group  // above End or below an earlier floor, in order of arrival
-	recall        bool      // some of them may be wanted now
-	sweep         int       // length at which removed groups are dropped from parked
-	datagramsSeen uint64    // datagrams already seen
-	closed        bool
-	skipped       Amount    // groups that expired, or were removed before their turn
-	below         time.Time // when the live edge was first seen below the start; see aheadLocked
-	err           error     // why it ended while the track continues
+	mu              sync.Mutex
+	opts            SubscribeOptions
+	next            uint64    // next arrival to look at
+	passed          uint64    // whole groups among the arrivals before that
+	floor           uint64    // lowest group wanted; see floorLocked
+	first           bool      // it is a viewer who begins where the source does
+	lowest          uint64    // lowest group served; MaxUint64 before the first
+	above           uint64    // one past the highest group served
+	joined          uint64    // arrival number of the first group that came
+	inTime          bool      // see NextInTime
+	since           time.Time // when the first group after that arrived; see earlyLocked
+	promised        []*Group  // see notePromisedLocked
+	parked          []*Group  // above End or below an earlier floor, in order of arrival
+	recall          bool      // some of them may be wanted now
+	sweep           int       // length at which removed groups are dropped from parked
+	datagramsSeen   uint64    // datagrams already seen
+	datagramsMissed uint64    // see MissedDatagrams
+	closed          bool
+	skipped         Amount    // groups that expired, or were removed before their turn
+	below           time.Time // when the live edge was first seen below the start; see aheadLocked
+	err             error     // why it ended while the track continues
 }
 
 // lock takes the track's mutex and the subscription's.
@@ -88,10 +95,10 @@ func (s *Subscription) unlock() {
 
 // subscribeLocked adds a reader.
 func (t *Track) subscribeLocked(opts SubscribeOptions, wake func()) *Subscription {
-	s := &Subscription{t: t, wake: wake, viewer: !opts.Relayed, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
+	s := &Subscription{t: t, wake: wake, viewer: !opts.Relayed, objects: opts.Objects, opts: opts, datagramsSeen: t.datagrams.count, lowest: math.MaxUint64, joined: t.arrived}
 	s.seekLocked()
 	if edge := t.edgeLocked(); edge != nil && !t.unread {
-		s.group, s.frame, s.met = edge.Sequence, edge.first+len(edge.frames)-1, true
+		s.group, s.frame, s.met = edge.Sequence, edge.largestLocked(s.objects), true
 	}
 	if t.unread { // as if it had subscribed earlier
 		s.joined = 0
@@ -112,6 +119,9 @@ func (s *Subscription) Update(opts SubscribeOptions) {
 	defer s.unlock()
 	old, floor := s.opts, s.floor
 	s.opts, s.recall = opts, true
+	if opts.MaxAge > old.MaxAge {
+		s.returnPromisedLocked()
+	}
 	if opts.Start != old.Start {
 		s.below = time.Time{}
 		s.moveFloorLocked()
@@ -134,7 +144,7 @@ func (s *Subscription) returnLocked(upTo uint64) {
 		parked[g] = true
 	}
 	for _, g := range s.t.arrivals {
-		if g.arrival < s.next && g.Sequence >= s.floor && g.Sequence < upTo && !parked[g] && !s.staleLocked(g) {
+		if g.arrival < s.next && s.reads(g) && g.Sequence >= s.floor && g.Sequence < upTo && !parked[g] && !s.staleLocked(g) {
 			s.parked = append(s.parked, g)
 		}
 	}
@@ -210,7 +220,10 @@ func (s *Subscription) nextLocked() (r GroupReader, ok bool) {
 		}
 		g := s.t.arrivals[i]
 		s.passLocked(g.arrival)
-		s.next++
+		s.advance(g)
+		if !s.reads(g) {
+			continue
+		}
 		if s.aboveLocked(g) {
 			s.parkLocked(g)
 		} else if r, ok = s.serveLocked(g); ok {
@@ -222,8 +235,23 @@ func (s *Subscription) nextLocked() (r GroupReader, ok bool) {
 
 // passLocked skips to arrival n. The groups in between have been removed.
 func (s *Subscription) passLocked(n uint64) {
-	s.skipped.Groups += n - s.next
-	s.next = n
+	if n > s.next {
+		passed := s.t.ordinalOf(n)
+		s.skipped.Groups += passed - s.passed
+		s.next, s.passed = n, passed
+	}
+}
+
+// advance moves the cursor past g.
+func (s *Subscription) advance(g *Group) {
+	if s.next, s.passed = g.arrival+1, g.ordinal; g.sub == nil {
+		s.passed++
+	}
+}
+
+// inOrder reports whether no later group than g has been served.
+func (s *Subscription) inOrder(g *Group) bool {
+	return g.Sequence >= s.above || g.sub != nil && g.Sequence+1 == s.above
 }
 
 func (s *Subscription) aboveLocked(g *Group) bool {
@@ -263,15 +291,25 @@ func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
 		s.aheadLocked(g)
 		return r, false
 	}
-	if prompt := s.inTime && g.arrival >= s.joined && g.Sequence >= s.above; !prompt && s.staleLocked(g) {
+	if prompt := s.inTime && g.arrival >= s.joined && s.inOrder(g); !prompt && s.staleLocked(g) {
 		s.skipped.add(g)
+		s.notePromisedLocked(g)
 		return r, false
 	}
 	start := 0
 	if s.opts.Start.Kind == StartAt && g.Sequence == s.opts.Start.Group {
 		start = int(min(s.opts.Start.Frame, MaxFrames))
 	}
-	if r, ok = newGroupReaderLocked(g, start); !ok {
+	if g.sub != nil {
+		r, ok = s.subgroupReaderLocked(g)
+	} else {
+		r, ok = newGroupReaderLocked(g, start)
+	}
+	if !ok {
+		return r, false
+	}
+	if !g.readableLocked() {
+		s.skipped.add(g)
 		return r, false
 	}
 	s.lowest, s.above = min(s.lowest, g.Sequence), max(s.above, g.Sequence+1)
@@ -284,26 +322,12 @@ func (s *Subscription) serveLocked(g *Group) (r GroupReader, ok bool) {
 // another relay can request a number of an earlier subscription.
 func (s *Subscription) aheadLocked(g *Group) {
 	switch {
-	case s.opts.Start.Kind != StartAt || s.floor > s.t.reached || g != s.t.lastLocked() || g.arrivedAt.IsZero():
+	case s.opts.Start.Kind != StartAt || s.floor > s.t.reached || s.t.lastLocked() == nil || g.Sequence != s.t.lastLocked().Sequence || g.arrivedAt.IsZero():
 	case s.below.IsZero():
 		s.below = g.arrivedAt
 	case g.arrivedAt.Sub(s.below) >= overlap: // not just a late group
 		s.err = ErrCancelled
 	}
-}
-
-// NextDatagram returns the next available datagram.
-func (s *Subscription) NextDatagram() (d Datagram, ok bool) {
-	s.mu.Lock()
-	seen := s.datagramsSeen
-	s.mu.Unlock()
-	if seen >= s.t.published.Load().datagrams {
-		return d, false
-	}
-	s.lock()
-	defer s.unlock()
-	d, s.datagramsSeen, ok = s.t.datagrams.after(s.datagramsSeen)
-	return d, ok
 }
 
 // End reports the end of the track for this reader. known: the publisher has announced it; end is
@@ -321,9 +345,14 @@ func (s *Subscription) End() (end uint64, known, complete bool, err error) {
 	if err := cmp.Or(t.err, s.err); err != nil {
 		return 0, false, false, err
 	}
-	complete = t.complete && s.next >= t.arrived &&
+	complete = t.complete && !s.hasUnreadLocked() &&
 		!slices.ContainsFunc(s.parked, func(g *Group) bool { return g.err == nil })
 	return t.end, t.ended, complete, nil
+}
+
+// hasUnreadLocked reports whether Next has arrivals left to look at.
+func (s *Subscription) hasUnreadLocked() bool {
+	return slices.ContainsFunc(s.t.arrivals[s.t.arrivalOf(s.next):], s.reads)
 }
 
 // NextGroup waits for the next group. ok is false, without an error, at the end of the track.

@@ -55,8 +55,12 @@ func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) 
 		return
 	}
 	if switched {
-		f.forgive, f.whole, f.asked = true, false, o.now
-		if f.pending == nil {
+		f.forgive, f.whole = true, false
+		if len(f.hops) == 0 || f.hops[0] != to.Publisher() {
+			f.late = time.Time{}
+		}
+		f.ask(o.now)
+		if f.pending == nil && (!f.idle || o.now.Sub(f.unused) < gapLongest) {
 			f.pending = &Switch{Path: path, At: o.now, Cause: o.table.Cause(path), From: f.hops, Gap: f.stall}
 		}
 	}

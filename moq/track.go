@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sort"
@@ -17,12 +18,14 @@ type Track struct {
 	cache *Cache
 
 	published atomic.Pointer[trackSnapshot]
+	extended  atomic.Bool // see Extended
 
 	mu        sync.Mutex
 	info      *TrackInfo // nil until known
 	groups    []*Group   // by sequence
-	arrivals  []*Group   // available groups by arrival
-	arrived   uint64     // number of groups that ever arrived
+	arrivals  []*Group   // available groups and subgroups by arrival
+	arrived   uint64     // number of those that ever arrived
+	listed    uint64     // the groups among them
 	reached   uint64     // one past the highest group that ever arrived
 	start     origins    // where its feed begins
 	framed    []*Group   // groups with a visible frame; the newest is the live edge
@@ -43,6 +46,12 @@ type Track struct {
 	holders   int  // open subscriptions and handles
 	unread    bool // it was opened for its info and has not been read yet; some sources already send
 	orphan    bool // its broadcast has been removed, so nothing is kept
+
+	properties *TrackProperties // nil for a track of plain frames
+	request    groupRequest
+	reported   largestObject
+	layered    bool // it has had objects whose id may not be the index of their frame
+	endMarked  bool // WriteEndOfTrack has been called
 }
 
 // TrackKey identifies a track in a broadcast.
@@ -68,23 +77,25 @@ func (t *Track) IsReplay() bool { return t.b.IsReplay() }
 // Info waits until the publisher has described the track. Meanwhile a relay probes the route, and leaves a dead one.
 func (t *Track) Info(ctx context.Context) (TrackInfo, error) {
 	t.mu.Lock()
-	waits := t.info == nil && t.err == nil
+	waits := !t.answeredLocked()
 	t.mu.Unlock()
 	if waits {
 		t.b.carried.wait(1)
 		defer t.b.carried.wait(-1)
 	}
-	err := t.wait(ctx, func() bool { return t.info != nil || t.err != nil })
+	err := t.wait(ctx, t.answeredLocked)
 	if err != nil {
 		return TrackInfo{}, err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.info == nil {
+	if t.info == nil || t.reported.outdated {
 		return TrackInfo{}, t.err
 	}
 	return *t.info, nil
 }
+
+func (t *Track) answeredLocked() bool { return t.info != nil && !t.reported.outdated || t.err != nil }
 
 // Err returns why the track ended early, or nil.
 func (t *Track) Err() error {
@@ -120,33 +131,36 @@ func (t *Track) wakeReadersLocked(g *Group) {
 // receiving the piece did.
 const fewViewers = 2
 
-// groupChanged makes new data of g visible and updates its memory. With gather, many viewers are not
-// woken unless a frame has become whole; then it returns true.
-func (t *Track) groupChanged(g *Group, gather bool) (deferred bool) {
-	t.mu.Lock()
+// changedLocked makes new data of g, and of a subgroup of it unless that is nil, visible and updates its memory. With
+// gather, many viewers are not woken unless a frame has become whole; then it returns true.
+func (t *Track) changedLocked(g, sub *Group, gather bool) (deferred bool) {
 	if g.err != nil {
-		t.mu.Unlock()
 		return false
 	}
-	whole := g.snapshot().whole
+	written := cmp.Or(sub, g)
+	whole := written.snapshot().whole
+	if sub != nil {
+		g.set.publish(sub)
+	}
+	if g.set != nil {
+		g.set.merge(false)
+	}
 	g.publishLocked()
 	t.frameLocked(g)
 	t.cache.charge(g, g.memoryLocked())
 	t.expireLocked()
 	t.feeds.abandon()
-	if deferred = gather && !g.backfill && t.viewers.size > fewViewers && g.snapshot().whole == whole; deferred {
+	if deferred = gather && !g.backfill && t.viewers.size > fewViewers && written.snapshot().whole == whole; deferred {
 		t.relays.wake(t.cache.spawn)
 	} else {
 		t.wakeReadersLocked(g)
 	}
-	t.mu.Unlock()
-	t.cache.enforce()
 	return deferred
 }
 
 // frameLocked handles a group's first frame, which can make it the live edge.
 func (t *Track) frameLocked(g *Group) {
-	if g.framed || g.backfill || len(g.frames) == 0 {
+	if g.framed || g.backfill || g.emptyLocked() {
 		return
 	}
 	g.framed = true
@@ -165,12 +179,36 @@ func (t *Track) insertLocked(g *Group) {
 	if last := t.lastLocked(); last != nil && last.Sequence < g.Sequence {
 		t.cache.free(last)
 	}
-	t.groups = slices.Insert(t.groups, indexOf(t.groups, g.Sequence), g)
-	g.arrival = t.arrived
-	t.arrived++
+	i := indexOf(t.groups, g.Sequence)
+	t.groups = slices.Insert(t.groups, i, g)
 	t.reached = max(t.reached, g.Sequence+1)
+	t.request.begun(g.Sequence)
+	if older := min(i, len(t.groups)-2); older >= 0 && t.groups[older].set != nil {
+		t.groups[older].set.supersede()
+	}
+	if g.set == nil {
+		t.arriveLocked(g)
+	} else if g.arrivedAt.Sub(t.groups[0].arrivedAt) >= overlap {
+		t.unread = false // its publisher sends without being asked, so the first reader is not about to come
+	}
+}
+
+// arriveLocked offers a group or subgroup to the subscriptions.
+func (t *Track) arriveLocked(g *Group) {
+	g.arrival, g.ordinal = t.arrived, t.listed
+	if t.arrived++; g.sub == nil {
+		t.listed++
+	}
 	t.arrivals = append(t.arrivals, g)
 	t.publishLocked()
+}
+
+// ordinalOf returns how many groups came before the first available arrival from n on.
+func (t *Track) ordinalOf(n uint64) uint64 {
+	if i := t.arrivalOf(n); i < len(t.arrivals) {
+		return t.arrivals[i].ordinal
+	}
+	return t.listed
 }
 
 // arrivalOf returns the position in arrivals of the group that arrived as number n, or of the next
@@ -213,7 +251,12 @@ func (t *Track) unlistLocked(g *Group) {
 	if g.framed {
 		t.framed = without(t.framed, g)
 	}
-	t.arrivals = cut(t.arrivals, t.arrivalOf(g.arrival))
+	if g.set != nil {
+		g.set.unlist()
+	}
+	if g.set == nil || g.set.listed {
+		t.arrivals = cut(t.arrivals, t.arrivalOf(g.arrival))
+	}
 	t.start.gone = max(t.start.gone, g.Sequence+1)
 }
 
@@ -270,36 +313,8 @@ func (t *Track) dropOpenLocked(err error) {
 	for i := len(t.groups) - 1; i >= 0; i-- {
 		if g := t.groups[i]; !g.finished {
 			t.removeLocked(g, err)
+		} else if g.set != nil {
+			g.set.abandonOpen(err)
 		}
 	}
-}
-
-// maxDatagrams is how many datagrams a track keeps for subscribers that have not read them yet.
-// Older ones are lost.
-const maxDatagrams = 64
-
-// datagrams is a ring of a track's newest datagrams.
-type datagrams struct {
-	ring  []Datagram
-	count uint64 // total number added
-}
-
-func (d *datagrams) add(g Datagram) {
-	if len(d.ring) < maxDatagrams {
-		d.ring = append(d.ring, g)
-	} else {
-		d.ring[d.count%maxDatagrams] = g
-	}
-	d.count++
-}
-
-// after returns the first available datagram after the first n, and its number.
-func (d *datagrams) after(n uint64) (g Datagram, seen uint64, ok bool) {
-	if oldest := d.count - uint64(len(d.ring)); n < oldest {
-		n = oldest
-	}
-	if n >= d.count {
-		return g, n, false
-	}
-	return d.ring[n%maxDatagrams], n + 1, true
 }
