@@ -4,10 +4,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/moqmesh/moqmesh/cluster/peers"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // listed returns the newest document of ConnectAPI, or the cached one while there is none.
@@ -40,28 +40,12 @@ func (c Config) readListCache(own peers.Key) (d peers.Document) {
 	return d
 }
 
-// writeListCache saves a valid document.
+// writeListCache saves a valid document. Only its owner can read it, since a list may contain tokens.
 func (c Config) writeListCache(doc []byte) {
 	if c.ConnectAPICache == "" {
 		return
 	}
-	if err := replaceFile(c.ConnectAPICache, doc); err != nil {
+	if err := fsutil.WriteFile(c.ConnectAPICache, doc, fsutil.Options{Mode: 0o600}); err != nil {
 		c.Log.Warn("failed to write cluster.connect_api_cache; a restart needs the list's server", "err", err)
 	}
-}
-
-// replaceFile replaces a file atomically. Only its owner can read it, since a list may contain tokens.
-func replaceFile(name string, content []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(content)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), name)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name()) // the first error says more
-	}
-	return err
 }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// See docs/simulator.md.
+// See docs/internals/simulator.md.
 var (
 	seedsFlag  = flag.String("seeds", "", "seeds for TestRandomFaults, such as 7,100-199")
 	scriptFlag = flag.String("script", "", "a script for TestScripts, in place of those in testdata")
@@ -65,15 +64,8 @@ func mustPass(t *testing.T, text string) simmesh.Verdict {
 	return v
 }
 
-// collectLess trades memory for CPU time until the test ends.
-func collectLess(t *testing.T) {
-	before := debug.SetGCPercent(400)
-	t.Cleanup(func() { debug.SetGCPercent(before) })
-}
-
 func TestScripts(t *testing.T) {
-	testtool.SlowWithRace(t)
-	collectLess(t)
+	testtool.Slow(t)
 	if *scriptFlag != "" {
 		mustPass(t, *scriptFlag)
 		return
@@ -96,7 +88,6 @@ func TestScripts(t *testing.T) {
 // No seed may break an invariant, and one in a hundred may end too expensive.
 func TestRandomFaults(t *testing.T) {
 	testtool.Slow(t)
-	collectLess(t)
 	var (
 		mu           sync.Mutex // guards what follows
 		runs, broken int

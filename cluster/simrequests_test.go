@@ -2,11 +2,13 @@ package cluster_test
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
 )
 
@@ -66,4 +68,56 @@ func TestCatalogAfterARequestBeyondIt(t *testing.T) {
 			}
 		}
 	})
+}
+
+// idleSource remembers the track that was last requested, and sends no group.
+type idleSource struct {
+	opened atomic.Pointer[moq.TrackWriter]
+}
+
+func (s *idleSource) Open(w *moq.TrackWriter) {
+	s.opened.Store(w)
+	if err := w.SetInfo(moq.DefaultTrackInfo); err != nil {
+		w.Abort(err)
+	}
+}
+
+func (*idleSource) Fetch(moq.TrackKey, *moq.GroupWriter, uint64, uint8) func() { return nil }
+
+func (s *idleSource) subscribed() bool {
+	w := s.opened.Load()
+	if w == nil {
+		return false
+	}
+	d, _ := w.Demand()
+	return d.Subscribers > 0
+}
+
+// A subscription that crosses the announcement of another publisher does not reach that one.
+func TestSubscriptionNamesItsPublisher(t *testing.T) {
+	const delay, first, second = 40 * time.Millisecond, 901, 902
+	for _, transport := range []bool{false, true} {
+		for _, next := range []uint64{first, second} {
+			inBubble(t, func(t *testing.T) {
+				m := simmesh.Prepare(t, delay, "a-b")
+				if transport {
+					m.Speak(moqt.Draft22)
+				}
+				m.Start()
+				source, n := new(idleSource), m.Relay("a").Origin().Join(time.Now(), route.Link{})
+				n.Announce(time.Now(), cam, source, route.Route{Hops: []uint64{first}})
+				s, err := findAt(t, m, "b").Subscribe(moq.TrackKey{Name: "video"}, moq.SubscribeOptions{}, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer s.Close()
+				time.Sleep(delay / 2)
+				n.Announce(time.Now(), cam, source, route.Route{Hops: []uint64{next}})
+				time.Sleep(delay)
+				if got, want := source.subscribed(), next == first; got != want {
+					t.Errorf("MoQ Transport %v: publisher %d has a subscriber: %v, want %v", transport, next, got, want)
+				}
+			})
+		}
+	}
 }

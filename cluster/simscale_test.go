@@ -55,7 +55,7 @@ func chorded(relays int) (links []string) {
 	return links
 }
 
-// tiered are the links of regions of 100 relays, as docs/routes.md lays out a large mesh: two relays in each region are
+// tiered are the links of regions of 100 relays, as docs/tasks/routes.md lays out a large mesh: two relays in each region are
 // linked to all such relays, and the others to those two alone.
 func tiered(relays int) (links []string) {
 	const region = 100
@@ -82,9 +82,10 @@ const (
 	// settled is what it takes, beyond the way of the news, until all relays have a route.
 	settled = time.Second
 	// hunt is the longest time in which relays may tell each other of routes that are gone: each round of it takes as
-	// long as a dearer chain is held and a link, and makes the chains longer, up to the bound of 32 hops. Now and then there
-	// is one that costs the same, which is held for longer.
-	hunt = 32*(20*time.Millisecond+latency) + 3*300*time.Millisecond
+	// long as a dearer chain is held and a link, and makes the chains longer, up to the bound of 32 hops. A chain that costs the
+	// same is held for longer. How many of those follow each other depends on the order in which goroutines run: among 200 relays,
+	// the slowest of 20 broadcasts meets about three. Without the short delay for dearer chains, all 32 rounds would take that long.
+	hunt = 32*(20*time.Millisecond+latency) + 8*300*time.Millisecond
 	// silent is how long a dead peer may count as there: 10 s after a sign of life was sent last, which is every 3 s.
 	silent = 13*time.Second + settled
 	// redial is the longest wait before a peer is dialled again, and the dial.

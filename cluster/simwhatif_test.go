@@ -10,8 +10,8 @@ import (
 	"github.com/moqmesh/moqmesh/cluster/internal/simmesh"
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/cli/whatif"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
-	"github.com/moqmesh/moqmesh/internal/whatif"
 )
 
 // nineRelays returns a fleet of three regions, each with an origin of its name and two edges.
@@ -47,7 +47,7 @@ func linksOf(file *fleet.File) (names []string, entries map[string]peers.Entry) 
 // TestWhatIfNamesRealRoutes: nine real relays take the routes that the what-if names, before and after each change, and
 // the broadcast flows over the links that it names and no others.
 func TestWhatIfNamesRealRoutes(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	const priced, plain, bare = `"link_costs": ` + allPairs, `"link_costs": {}`, `"spare_links": false`
 	lose := func(ids ...string) whatif.Trouble { return whatif.Trouble{Lost: ids} }
 	cut := func(a, b string) whatif.Trouble { return whatif.Trouble{Cut: [][2]string{{a, b}}} }

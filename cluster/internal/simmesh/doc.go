@@ -6,5 +6,5 @@
 // others cause failures, and [Mesh.Until] measures how long they last.
 //
 // [Judge] instead builds a mesh from a script, plays its faults and checks invariants; see
-// docs/simulator.md.
+// docs/internals/simulator.md.
 package simmesh

@@ -20,8 +20,9 @@ func (id trackID) continuous() bool { return id.name == simscript.Video || id.na
 type format struct {
 	trackID
 	interval      time.Duration
-	groupSize     int // frames
-	size, keySize int // bytes of a frame, and of the first in a group
+	groupSize     int    // frames
+	size, keySize int    // bytes of a frame, and of the first in a group
+	layout        string // "" = plain frames
 }
 
 func formatOf(id trackID, set simscript.Args) format {
@@ -29,6 +30,7 @@ func formatOf(id trackID, set simscript.Args) format {
 	switch id.name {
 	case simscript.Video:
 		f.interval, f.groupSize = time.Second/time.Duration(set.Int("fps", 10)), set.Int("gop", 10)
+		f.layout = set["layout"]
 		f.size = set.Int("size", 200)
 		f.keySize = set.Int("key", f.size)
 	case simscript.Audio:

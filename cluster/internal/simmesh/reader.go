@@ -13,6 +13,7 @@ const nobody = -1
 // reader checks the sequence of frames that a viewer gets on one track.
 type reader struct {
 	format
+	subgroups bool          // it reads objects as they arrive
 	publisher int           // of the last frame
 	since     time.Duration // when the frames of that publisher began to arrive
 	frame     int           // the highest of them
@@ -31,6 +32,9 @@ func newReader(f format) *reader { return &reader{format: f, publisher: nobody, 
 // take records a frame, and returns the check that it fails, or "".
 func (r *reader) take(now time.Duration, f client.Frame) (failed Check) {
 	n := int(f.Group)*r.groupSize + f.Index
+	if r.layout != "" && !r.subgroups {
+		n = r.mergedFrame(f)
+	}
 	if len(f.Payload) == 0 || !bytes.Equal(f.Payload, r.payload(int(f.Payload[0]), n)) {
 		return Corrupt
 	}
@@ -43,7 +47,7 @@ func (r *reader) take(now time.Duration, f client.Frame) (failed Check) {
 		clear(r.seen)
 	case r.seen[n]:
 		failed = Duplicate
-	case n < r.frame:
+	case n < r.frame && !r.subgroups:
 		failed = Order
 	}
 	for missing := r.frame + 1; missing < n; missing++ {

@@ -24,16 +24,17 @@ type scriptPublisher struct {
 // writer is one track of a publisher.
 type writer struct {
 	format
-	track *moq.TrackWriter
-	group *moq.GroupWriter
-	sent  []time.Duration // when each frame was written
+	track  *moq.TrackWriter
+	group  *moq.GroupWriter
+	layers [2]*moq.GroupWriter // in place of group, with a layout
+	sent   []time.Duration     // when each frame was written
 }
 
 func (j *judge) addPublisher(s simscript.Step) *scriptPublisher {
 	index := len(j.publishers)
 	id := 1<<40 + uint64(index)
 	p := &scriptPublisher{
-		scriptClient: j.connect(s, id, lite.RolePublisher),
+		scriptClient: j.connect(j.overObjects(s), id, lite.RolePublisher),
 		index:        index, cost: s.Int("cost", 0), began: j.now(), writers: map[trackID]*writer{},
 	}
 	j.publishers, j.names[id] = append(j.publishers, p), fmt.Sprint("P", index)
@@ -67,6 +68,10 @@ func (j *judge) write(p *scriptPublisher, w *writer) {
 	}
 	n := len(w.sent)
 	w.sent = append(w.sent, j.now())
+	if w.layout != "" {
+		j.m.check(w.writeObject(p.index, n, uint64((j.now() - p.began).Microseconds())))
+		return
+	}
 	if n%w.groupSize == 0 {
 		var err error
 		w.group, err = w.track.Group(uint64(n / w.groupSize))

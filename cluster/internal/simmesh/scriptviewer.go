@@ -52,6 +52,10 @@ func (in *inbox) take() (list []delivery) {
 }
 
 func (j *judge) addViewer(s simscript.Step) *scriptViewer {
+	subgroups := len(j.viewers)%2 == 0 && !s.Has("proto") // the others get merged frames
+	if subgroups {
+		s = j.overObjects(s)
+	}
 	v := &scriptViewer{
 		scriptClient: j.connect(s, 1<<50+uint64(len(j.viewers)), lite.RoleSubscriber),
 		covered:      map[time.Duration]time.Duration{},
@@ -62,7 +66,7 @@ func (j *judge) addViewer(s simscript.Step) *scriptViewer {
 	for _, path := range j.paths {
 		for _, track := range j.tracks {
 			r := newReader(formatOf(trackID{path, track}, j.settings))
-			r.last = j.now()
+			r.last, r.subgroups = j.now(), subgroups && r.layout != ""
 			v.readers = append(v.readers, r)
 			reading.Go(func() { j.subscribe(ctx, v, r) })
 		}
@@ -76,13 +80,19 @@ func (j *judge) addViewer(s simscript.Step) *scriptViewer {
 // subscribe reads a track as [client.Subscribe] does, but over a shared session, and reports each end.
 func (j *judge) subscribe(ctx context.Context, v *scriptViewer, r *reader) {
 	follower := &client.Follower{Origin: v.origin, Name: r.path}
+	objects := &objectViewer{format: r.format, origin: v.origin, seen: map[string]bool{}}
 	opts := moq.SubscribeOptions{Priority: 128, MaxAge: v.step.Duration("age", 5*time.Second)}
 	for {
-		if _, _, _, err := follower.Find(ctx); err != nil {
+		b, _, _, err := follower.Find(ctx)
+		if err != nil {
 			return
 		}
+		frames := follower.Frames(ctx, r.name, opts)
+		if r.subgroups {
+			frames = objects.read(ctx, b, opts)
+		}
 		end := delivery{viewer: v, reader: r}
-		for f, err := range follower.Frames(ctx, r.name, opts) {
+		for f, err := range frames {
 			end.err = err
 			if err == nil {
 				j.inbox.put(delivery{viewer: v, reader: r, at: j.now(), frame: &f})

@@ -19,6 +19,12 @@ const (
 	Empty   = "empty"   // no group until a step writes one
 )
 
+// The layouts of video that is published as objects of MoQ Transport.
+const (
+	ByLayer  = "layers"  // two subgroups of different priorities, and nothing says where a group ends
+	ByObject = "objects" // a stream for each object
+)
+
 const allTracks = Video + "," + Audio + "," + Catalog + "," + Chat + "," + Empty
 
 // Tracks returns the tracks of each broadcast. Video is first; it and the catalog cannot be left out.
@@ -46,7 +52,7 @@ type verb struct {
 }
 
 var verbs = map[string]verb{
-	"set": {true, nothing, "tracks fps gop size key audio chat catalog n proto protect gossip api public " +
+	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n proto protect gossip api public " +
 		"gap drain alarms stall loop rest tail quick resets"},
 	"link":  {true, listedLink, "cost ms proto cap upstream"},
 	"relay": {true, oneRelay, "cache"},
@@ -88,6 +94,10 @@ func (v verb) check(key, value string) (err error) {
 			if !slices.Contains(strings.Split(allTracks, ","), track) {
 				return errors.New("not among " + allTracks)
 			}
+		}
+	case "layout":
+		if value != ByLayer && value != ByObject {
+			return errors.New("neither " + ByLayer + " nor " + ByObject)
 		}
 	case "proto":
 		_, err = protocol.ParseVersions([]string{value})

@@ -21,6 +21,9 @@ func Random(seed uint64) Script {
 	for range 2 + g.IntN(5) {
 		g.addFault()
 	}
+	if g.chance(25) {
+		g.add("set layout=" + g.oneOf(ByLayer, ByObject))
+	}
 	s, err := Parse(strings.Join(g.steps, ";"))
 	if err != nil {
 		panic(fmt.Sprintf("simscript: seed %d: %v", seed, err))
