@@ -12,7 +12,8 @@
 // below a field tagged key:"quic" is the key quic.idle_timeout, the flag
 // --quic-idle-timeout and the variable MOQ_QUIC_IDLE_TIMEOUT. Tags:
 //
-//	key     the TOML key; a struct so tagged is a table
+//	key     the TOML key; a struct so tagged is a table; with "/" in front it is not below the enclosing table
+//	was     an earlier key, in full; it still works, and so do the flag and variable that follow from it
 //	flag    the flag without its dashes, "-" for none; the variable follows it
 //	help    one line for people
 //	reload  "live" when a change needs no restart; on a table, for all below it

@@ -15,6 +15,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 	"github.com/pelletier/go-toml/v2/unstable"
 
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -183,8 +184,14 @@ const MaxFile = 4 << 20
 
 // ReadFile is [os.ReadFile] for files named by people. A device or a recording named by mistake is an error and does
 // not fill the memory. Pipes are read to the end. Text is converted by [text.Decode].
-func ReadFile(name string) ([]byte, error) {
-	f, err := os.Open(name)
+func ReadFile(name string) ([]byte, error) { return readWith(os.Open, name) }
+
+// ReadAgain is like [ReadFile] for a file that has been read before. It refuses a pipe, which would block: nobody writes
+// into it twice.
+func ReadAgain(name string) ([]byte, error) { return readWith(fsutil.OpenRegular, name) }
+
+func readWith(open func(string) (*os.File, error), name string) ([]byte, error) {
+	f, err := open(name)
 	if err != nil {
 		return nil, text.FileError(err)
 	}

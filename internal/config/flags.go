@@ -9,7 +9,8 @@ import (
 
 // arguments are the parts of the command line that are not settings.
 type arguments struct {
-	file                 string // positional argument
+	file                 string   // positional argument
+	operands             []string // all positional arguments
 	help, version, print bool
 }
 
@@ -29,10 +30,11 @@ func (l *loader[T]) readArgs(args []string) (a arguments) {
 		case guessed:
 			guessed = false
 		case a.file != "":
+			a.operands = append(a.operands, arg)
 			l.failUsage("command line", "one configuration file at most, "+text.FileName(a.file)+" is given already")
 			l.unread = true
 		default:
-			a.file = arg
+			a.file, a.operands = arg, []string{arg}
 		}
 	}
 	return a

@@ -34,6 +34,9 @@ func (s *Schema[T]) Help() string {
 			fmt.Fprintf(&b, "\n%s\n", heading(table))
 		}
 		writeHelp(&b, k)
+		if k.Was != "" {
+			fmt.Fprintf(&b, "      Deprecated: --%s  [key %s, env %s]\n", flagName(k.Was), k.Was, s.options.Prefix+envName(k.Was))
+		}
 	}
 	return b.String()
 }
@@ -89,6 +92,7 @@ type Key struct {
 	Live    bool     // a reload applies a change
 	Inert   string   // why it has no effect, "" = it has
 	Old     []string // released keys that mean the same
+	Was     string   // its earlier key, which works without a warning; "" = none
 
 	table string
 }
@@ -101,9 +105,10 @@ func (s *Schema[T]) Keys() []Key {
 		keys[i] = Key{
 			Name: f.Key, Flag: f.Flag, Env: f.Env, Form: form(f.typ), Help: f.Help,
 			Default: f.write(defaults.FieldByIndex(f.index)), Live: f.live, Inert: f.inert, table: f.table,
+			Was: f.was,
 		}
 		for _, sp := range s.spellings {
-			if sp.field == f && sp.alias != nil && sp.key != "" {
+			if sp.field == f && sp.alias != nil && !sp.alias.silent && sp.key != "" {
 				keys[i].Old = append(keys[i].Old, sp.key)
 			}
 		}

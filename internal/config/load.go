@@ -1,9 +1,11 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/manual"
 )
@@ -19,17 +21,26 @@ type Sources struct {
 // Report describes how a configuration was assembled.
 type Report struct {
 	File     string            // the configuration file, "" for none
+	Operands []string          // arguments that belong to no flag; they may hold secrets
 	Origins  map[string]Origin // by canonical key; keys left at their default are absent
 	Warnings Problems          // deprecated spellings and keys without effect
 	Hidden   Problems          // settings of the file that a variable overrides with another value
 	Unread   bool              // the file could not be read, or it is unclear which one: missing settings may be in it
+
+	document *document // nil = none was read
 }
 
 // Locate adds the places of their keys to problems found in the merged configuration.
 func (r *Report) Locate(ps Problems) Problems {
 	out := slices.Clone(ps)
 	for i := range out {
-		out[i].Origin = r.Origins[out[i].Key]
+		key := out[i].Key
+		out[i].Origin = r.Origins[key]
+		if table, _, nested := strings.Cut(key, "."); nested && out[i].Origin.Source == Default && r.Origins[table].Source == File { // in a [Table]
+			if out[i].Origin = r.document.origin(key); out[i].Origin.Line == 0 {
+				out[i].Origin = r.Origins[table]
+			}
+		}
 	}
 	return out
 }
@@ -49,6 +60,7 @@ type loader[T any] struct {
 	problems Problems
 	warnings Problems
 	hidden   Problems
+	document *document
 	unread   bool // see [Report]
 }
 
@@ -77,7 +89,7 @@ func (s *Schema[T]) Load(src Sources, check func(*T, *Report) Problems) (T, *Rep
 	l.problems.sort()
 	l.warnings.sort()
 	l.hidden.sort()
-	r := &Report{File: args.file, Origins: origins, Warnings: l.warnings, Hidden: l.hidden, Unread: l.unread}
+	r := &Report{File: args.file, Operands: args.operands, Origins: origins, Warnings: l.warnings, Hidden: l.hidden, Unread: l.unread, document: l.document}
 	if check != nil {
 		if found := check(&cfg, r); !r.Unread {
 			l.problems = append(l.problems, r.Locate(found)...)
@@ -92,6 +104,9 @@ func (s *Schema[T]) Load(src Sources, check func(*T, *Report) Problems) (T, *Rep
 
 func (l *loader[T]) openFile(name string, read func(string) ([]byte, error)) {
 	data, err := read(name)
+	if err != nil && strings.Contains(name, "://") {
+		err = errors.New("found a URL, want the name of a file")
+	}
 	if err != nil {
 		l.problems, l.unread = append(l.problems, Problem{Text: fmt.Sprintf("read the configuration: %v", err)}), true
 		return
@@ -101,6 +116,7 @@ func (l *loader[T]) openFile(name string, read func(string) ([]byte, error)) {
 		l.problems, l.unread = append(l.problems, err.(Problem)), true
 		return
 	}
+	l.document = d
 	l.readFile(d, nil, d.tree)
 }
 
@@ -188,7 +204,7 @@ func (l *loader[T]) conflict(a, b *entry) {
 
 // remark warns about deprecated spellings and about tables without effect.
 func (l *loader[T]) remark(e *entry) {
-	if e.alias != nil {
+	if e.alias != nil && !e.alias.silent {
 		l.warn(e.origin, e.key, "released spelling, write "+e.modern())
 	}
 	inert := e.field.inert

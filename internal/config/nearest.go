@@ -63,7 +63,10 @@ func substitution(a, b byte) int {
 
 // Meant returns a hint for an unknown name, "" = none is similar.
 func Meant(name string, known []string) string {
-	guess := cmp.Or(sameLast(name, known), nearest(name, known))
+	guess := nearest(name, known)
+	if guess == "" || edits(name, guess) > 2 { // one wrong letter is likelier than a wrong table
+		guess = cmp.Or(sameLast(name, known), guess)
+	}
 	if guess == "" {
 		return ""
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 )
@@ -45,6 +46,8 @@ type Problem struct {
 	Key    string // key as written in TOML; empty if the problem is not about a key
 	Text   string // what is wrong and what is accepted
 	Usage  bool   // the command line is wrong
+	// Later says how the problem will be solved before the program starts, so that "moqmesh check" only warns; "" = it will not.
+	Later string
 }
 
 // Error returns the place, the key if the place does not contain it, and the text.
@@ -69,6 +72,36 @@ func (ps Problems) Error() string {
 		lines[i] = p.Error()
 	}
 	return strings.Join(lines, "\n")
+}
+
+// Add records each error that is not nil as a problem with a key.
+func (ps *Problems) Add(key string, errs ...error) {
+	for _, err := range errs {
+		if err != nil {
+			*ps = append(*ps, Problem{Key: key, Text: err.Error(), Later: providedLater(key, err)})
+		}
+	}
+}
+
+// providedLater says who provides a missing file, if that is not the operator. The paths are those of our systemd units.
+func providedLater(key string, err error) string {
+	missing, ok := errors.AsType[*fs.PathError](err)
+	switch {
+	case !ok || !errors.Is(missing, fs.ErrNotExist):
+		return ""
+	case strings.HasPrefix(missing.Path, "/run/credentials/"), missing.Path == "/var/log/moqmesh":
+		return "systemd provides it when the unit starts"
+	case key == "auth.scope_file":
+		return "the agent writes it, so start that first"
+	}
+	return ""
+}
+
+// AddIf records a problem with a key if wrong is true.
+func (ps *Problems) AddIf(wrong bool, key, format string, args ...any) {
+	if wrong {
+		ps.Add(key, fmt.Errorf(format, args...))
+	}
 }
 
 // Err is ps as an error, nil when there is none.

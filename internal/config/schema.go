@@ -28,6 +28,8 @@ type Alias struct {
 	Flag, Env string
 	// Convert converts an old value, parsed with the type of the new key; nil = no change.
 	Convert func(any) any
+
+	silent bool // no warning, so that "check --strict" still accepts the files of earlier releases
 }
 
 // Unsupported is a key of other programs that has no counterpart here.
@@ -43,6 +45,7 @@ type field struct {
 	Key, Flag, Env, Help string
 	table                string // its table's key, "" at the top
 	inert                string
+	was                  string
 	live                 bool
 	secret               string
 	index                []int
@@ -76,6 +79,7 @@ func New[T any](defaults T, o Options) *Schema[T] {
 		unsupported: map[string]Unsupported{},
 	}
 	s.collect(reflect.TypeFor[T](), field{})
+	s.groupByTable()
 	for _, f := range s.fields {
 		s.add(spelling{key: f.Key, flag: f.Flag, env: f.Env, field: f})
 	}
@@ -105,8 +109,12 @@ func (s *Schema[T]) collect(t reflect.Type, above field) {
 }
 
 func (s *Schema[T]) describe(sf reflect.StructField, name string, above field) field {
+	key, absolute := strings.CutPrefix(name, "/")
+	if !absolute {
+		key = join(above.Key, name)
+	}
 	f := field{
-		Key: join(above.Key, name), table: above.Key, typ: sf.Type,
+		Key: key, table: key[:max(strings.LastIndexByte(key, '.'), 0)], typ: sf.Type, was: sf.Tag.Get("was"),
 		Help: sf.Tag.Get("help"), secret: sf.Tag.Get("secret"),
 		live: above.live || sf.Tag.Get("reload") == "live", inert: above.inert,
 	}
@@ -123,6 +131,15 @@ func (s *Schema[T]) describe(sf reflect.StructField, name string, above field) f
 		f.Flag, f.Env = "", ""
 	}
 	return f
+}
+
+// groupByTable moves each field up to the first one of its table.
+func (s *Schema[T]) groupByTable() {
+	first := make(map[string]int)
+	for i, f := range slices.Backward(s.fields) {
+		first[f.table] = i
+	}
+	slices.SortStableFunc(s.fields, func(a, b *field) int { return first[a.table] - first[b.table] })
 }
 
 // isTable reports whether the fields of t are settings themselves.
@@ -148,6 +165,16 @@ func (s *Schema[T]) add(sp spelling) {
 }
 
 func (s *Schema[T]) addAliases() {
+	for _, f := range s.fields {
+		if f.was == "" {
+			continue
+		}
+		sp := s.aliasOf(&Alias{Old: f.was, silent: true}, f)
+		if sp.key == f.Key { // only the flag and the variable have changed
+			sp.key = ""
+		}
+		s.add(sp)
+	}
 	for i := range s.options.Aliases {
 		a := &s.options.Aliases[i]
 		f, ok := s.byKey[a.New]
@@ -183,6 +210,8 @@ func (s *Schema[T]) tables() []string {
 	for _, key := range s.keys() {
 		if i := strings.LastIndexByte(key, '.'); i > 0 && !slices.Contains(out, key[:i]) {
 			out = append(out, key[:i])
+		} else if s.byKey[key].field.typ == reflect.TypeFor[Table]() {
+			out = append(out, key)
 		}
 	}
 	return out
@@ -244,3 +273,6 @@ func (s *Schema[T]) Changes(before, after T) []Change {
 	}
 	return out
 }
+
+// Program is the name of the command.
+func (s *Schema[T]) Program() string { return s.options.Program }

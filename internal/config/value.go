@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,9 +109,15 @@ func decodeList(t reflect.Type, v any) (reflect.Value, error) {
 	var elems []any
 	switch v := v.(type) {
 	case texts:
-		for _, s := range split(v) {
-			if s != "" {
-				elems = append(elems, texts{s})
+		for _, written := range v {
+			parts := split(texts{written})
+			if len(parts) > 1 && commaInURL.MatchString(written) && !manyURLs(parts) {
+				parts = []string{text.Trim(written)}
+			}
+			for _, s := range parts {
+				if s != "" {
+					elems = append(elems, texts{s})
+				}
 			}
 		}
 	case []any:
@@ -262,6 +269,9 @@ func split(ts texts) []string {
 	}
 	return out
 }
+
+// commaInURL matches a URL with a comma inside a segment of its path, or in its query.
+var commaInURL = regexp.MustCompile(`^\w+://[^/,]*/[^,]*[^/,],`)
 
 // manyURLs reports whether the parts are separate URLs and not one URL that contains commas.
 func manyURLs(parts []string) bool {

@@ -1,4 +1,5 @@
-package access
+// Package forwarded finds the address of an HTTP client behind trusted proxies.
+package forwarded
 
 import (
 	"net"
@@ -18,7 +19,7 @@ func (p Proxies) Client(r *http.Request) netip.Addr {
 	addr, _ := netip.ParseAddr(host)
 	addr = addr.Unmap().WithZone("")
 	hops := strings.Split(strings.Join(r.Header.Values("X-Forwarded-For"), ","), ",")
-	for i := len(hops) - 1; i >= 0 && p.trusts(addr); i-- {
+	for i := len(hops) - 1; i >= 0 && p.Trusts(addr); i-- {
 		hop := strings.TrimSpace(hops[i])
 		next, err := netip.ParseAddr(hop)
 		if err != nil { // some proxies append the port
@@ -33,6 +34,7 @@ func (p Proxies) Client(r *http.Request) netip.Addr {
 	return addr
 }
 
-func (p Proxies) trusts(addr netip.Addr) bool {
-	return slices.ContainsFunc(p, func(network netip.Prefix) bool { return network.Contains(addr) })
+// Trusts reports whether an address is that of a proxy.
+func (p Proxies) Trusts(addr netip.Addr) bool {
+	return slices.ContainsFunc(p, func(network netip.Prefix) bool { return network.Contains(addr.WithZone("")) })
 }

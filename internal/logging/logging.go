@@ -10,8 +10,8 @@ import (
 
 // Config is the configuration of a logger.
 type Config struct {
-	Level  Level  `key:"level" reload:"live" help:"least severe messages to write"`
-	Format Format `key:"format" help:"format of log lines"`
+	Level  Level  `key:"level" was:"logging.level" reload:"live" help:"least severe messages to write"`
+	Format Format `key:"format" was:"logging.format" help:"format of log lines"`
 }
 
 // Default is the default configuration.

@@ -39,7 +39,10 @@ var finishPidfdCheck = sync.OnceFunc(func() {
 })
 
 // Free finds n ports of this machine's address host that are free for UDP and TCP.
-func Free(host string, n int) (addrs []string, err error) {
+func Free(host string, n int) ([]string, error) { return FreeAmong(host, n, nextPort) }
+
+// FreeAmong is like [Free], and tries the ports that next returns.
+func FreeAmong(host string, n int, next func() int) (addrs []string, err error) {
 	// A child process holds copies of our sockets between fork and exec, so they would outlive Close. Elsewhere
 	// package net takes this lock itself.
 	if runtime.GOOS == "linux" {
@@ -52,7 +55,7 @@ func Free(host string, n int) (addrs []string, err error) {
 			break
 		}
 		var ln net.Listener
-		addr := net.JoinHostPort(host, strconv.Itoa(nextPort()))
+		addr := net.JoinHostPort(host, strconv.Itoa(next()))
 		if ln, err = net.Listen("tcp", addr); err != nil {
 			continue
 		}

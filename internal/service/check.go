@@ -1,14 +1,14 @@
-package conf
+package service
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"slices"
-	"time"
+	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/hostcheck"
@@ -18,12 +18,12 @@ import (
 const checkUsage = `Usage: moqmesh check [--host] [--json] [--strict] [FILE.toml]
        moqmesh check [--json] [--strict] FILE.json   a fleet file
 
-Validates a relay's configuration file as moqmesh-relay does when it starts, and the
-files that it names. An ingest's file is known by its keys, and checked as that, without
---host. Environment variables are ignored. For the control API and the
-agent, use --print-config of moqmesh-control and moqmesh-meter.
+Validates the configuration file of a relay, control API, agent, ingest, archive, HLS
+server or "moqmesh up", and the files that it names. The program is recognised by the
+file's keys. Environment variables are ignored. A missing file that the agent or systemd
+provides later is only a warning.
 
-  --host    also compare the limits of this machine with the configuration;
+  --host    also compare the limits of this machine with a relay's configuration;
             the file is then optional
   --json    print one JSON object
   --strict  treat warnings and findings about the machine as problems
@@ -38,6 +38,8 @@ type result struct {
 	Problems []line              `json:"problems"`
 	Warnings []line              `json:"warnings"`
 	Host     []hostcheck.Finding `json:"host,omitempty"`
+
+	what string // see Settings.What
 }
 
 // line is a problem in JSON. Line and Column are 0 when it has no place.
@@ -59,9 +61,9 @@ func lines(ps config.Problems) []line {
 	return out
 }
 
-// CheckMain is "moqmesh check": args are the words after "check". It prints
-// every problem and returns the exit status.
-func CheckMain(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+// Check is "moqmesh check" for the given programs, of which the first is the default. args are the words after "check".
+// It prints every problem and returns the exit status.
+func Check(ctx context.Context, args []string, stdout, stderr io.Writer, programs ...Checker) int {
 	fs := flag.NewFlagSet("check", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
 	toggle := func(name string) *bool {
@@ -76,61 +78,40 @@ func CheckMain(ctx context.Context, args []string, stdout, stderr io.Writer) int
 		return on
 	}
 	host, asJSON, strict := toggle("host"), toggle("json"), toggle("strict")
-	switch err := fs.Parse(args); {
+	var files []string
+	err := fs.Parse(args)
+	for ; err == nil && fs.NArg() > 0; err = fs.Parse(fs.Args()[1:]) { // flags may follow the file
+		files = append(files, fs.Arg(0))
+	}
+	switch {
 	case errors.Is(err, flag.ErrHelp):
-		io.WriteString(stdout, checkUsage)
+		_, _ = io.WriteString(stdout, checkUsage)
 		return 0
 	case err != nil:
 		return misused(stderr, err.Error())
-	case fs.NArg() > 1:
+	case len(files) > 1:
 		var shown []string
-		for _, arg := range fs.Args() {
+		for _, arg := range files {
 			shown = append(shown, text.FileName(arg))
 		}
-		return misused(stderr, fmt.Sprintf("one file at most, after the options; found %q", shown))
-	case fs.NArg() == 0 && !*host:
+		return misused(stderr, fmt.Sprintf("one file at most; found %q", shown))
+	case len(files) == 0 && !*host:
 		return misused(stderr, "no FILE to check")
 	}
-	res := check(fs.Arg(0), *host)
+	file := newCheckedFile(cmp.Or(files...))
+	res := recognise(file, programs).check(ctx, file, *host)
 	res.Valid = len(res.Problems) == 0 && !(*strict && len(res.Warnings)+len(res.Host) > 0)
 	if err := ctx.Err(); err != nil {
-		fmt.Fprintln(stderr, context.Cause(ctx))
+		_, _ = fmt.Fprintln(stderr, context.Cause(ctx))
 		return 1
 	}
 	return res.print(*asJSON, stdout)
 }
 
 func misused(stderr io.Writer, why string) int {
-	fmt.Fprintf(stderr, "moqmesh check: %s\n\n%s", why, checkUsage)
+	_, _ = fmt.Fprintf(stderr, "moqmesh check: %s\n\n%s", why, checkUsage)
 	return 2
 }
-
-// check looks at one file, or with an empty name at the defaults.
-func check(name string, host bool) result {
-	r, rep := Default(), Report{}
-	var problems config.Problems
-	if name != "" {
-		var err error
-		r, rep, err = Load([]string{"--", name}, noEnv, config.ReadFile)
-		errors.As(err, &problems)
-		if !rep.Unread {
-			problems = append(problems, rep.Locate(slices.Concat(MissingFiles(r), absentFiles(r)))...)
-			rep.Warnings = append(rep.Warnings, rep.Locate(EndedCertificates(r, time.Now()))...)
-		}
-	}
-	res := result{File: name, Problems: lines(problems), Warnings: lines(rep.Warnings)}
-	if !host {
-		return res
-	}
-	readings, err := hostcheck.Read()
-	if err != nil {
-		res.Problems = append(res.Problems, line{Text: err.Error(), human: err.Error()})
-	}
-	res.Host = hostcheck.Evaluate(readings, hostcheck.Demand{Sessions: r.Limits.Sessions, GSO: r.QUIC.GSO})
-	return res
-}
-
-func noEnv(string) (string, bool) { return "", false }
 
 func (res result) print(asJSON bool, w io.Writer) int {
 	if asJSON {
@@ -150,15 +131,15 @@ func (res result) print(asJSON bool, w io.Writer) int {
 
 func (res result) printText(w io.Writer) {
 	for _, p := range res.Problems {
-		fmt.Fprintln(w, p.human)
+		_, _ = fmt.Fprintln(w, p.human)
 	}
 	for _, p := range res.Warnings {
-		fmt.Fprintln(w, "warning:", p.human)
+		_, _ = fmt.Fprintln(w, "warning:", p.human)
 	}
 	for _, f := range res.Host {
-		fmt.Fprintln(w, "host:", f)
+		_, _ = fmt.Fprintln(w, "host:", f)
 	}
 	if res.Valid && res.File != "" {
-		fmt.Fprintf(w, "%s is valid\n", res.File)
+		_, _ = fmt.Fprintln(w, strings.TrimSuffix(res.File+" is valid for "+res.what, " for "))
 	}
 }

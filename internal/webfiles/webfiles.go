@@ -1,4 +1,5 @@
-package web
+// Package webfiles serves the embedded files of package web, compressed and with validators.
+package webfiles
 
 import (
 	"bytes"
@@ -44,8 +45,8 @@ var pageFiles = sync.OnceValue(func() map[string]pageFile {
 	return files
 })
 
-// servePageFile answers with a file, compressed if the client accepts that, or with 304 if the client has it.
-func servePageFile(w http.ResponseWriter, req *http.Request, name string) {
+// Serve answers with a file that exists, compressed if the client accepts that, or with 304 if the client has it.
+func Serve(w http.ResponseWriter, req *http.Request, name string) {
 	f, h := pageFiles()[name], w.Header()
 	content, tag := f.plain, f.digest
 	if acceptsGzip(req.Header.Get("Accept-Encoding")) {

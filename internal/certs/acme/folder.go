@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // folder holds, readable by their owner alone:
@@ -76,19 +78,15 @@ const room = 32 << 10
 // reserve takes the room for a certificate, so that none is asked for that a full disk would lose. keep replaces the file
 // of the name, drop gives the room back.
 func (f folder) reserve(name, directory string) (keep func(chain, key []byte) error, drop func(), err error) {
-	file, err := os.CreateTemp(string(f), "."+name+".*") // for its owner alone
+	file, err := fsutil.Create(f.path(name+".pem"), fsutil.Options{Mode: 0o600})
 	if err != nil {
 		return nil, nil, err
-	}
-	drop = func() {
-		file.Close()
-		os.Remove(file.Name())
 	}
 	if _, err = file.Write(make([]byte, room)); err == nil {
 		err = file.Sync()
 	}
 	if err != nil {
-		drop()
+		file.Discard()
 		return nil, nil, err
 	}
 	return func(chain, key []byte) error {
@@ -99,11 +97,11 @@ func (f folder) reserve(name, directory string) (keep func(chain, key []byte) er
 		if _, err := file.WriteAt(text, 0); err != nil {
 			return err
 		}
-		if err := errors.Join(file.Truncate(int64(len(text))), file.Sync(), file.Close()); err != nil {
+		if err := file.Truncate(int64(len(text))); err != nil {
 			return err
 		}
-		return os.Rename(file.Name(), f.path(name+".pem"))
-	}, drop, nil
+		return file.Commit()
+	}, file.Discard, nil
 }
 
 // newKey returns a key and its PEM form.
@@ -144,16 +142,20 @@ func (f folder) accountKey() (crypto.Signer, error) {
 
 // write replaces a file as a whole.
 func (f folder) write(name string, text []byte) error {
-	file, err := os.CreateTemp(string(f), "."+name+".*")
+	return fsutil.WriteFile(f.path(name), text, fsutil.Options{Mode: 0o600})
+}
+
+// lock makes this the only program that asks the authority, until unlock. It returns fsutil.ErrLocked while another
+// one does. On a system without locks, the folder cannot be shared.
+func (f folder) lock() (unlock func(), err error) {
+	file, err := os.OpenFile(f.path("lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer os.Remove(file.Name())
-	_, err = file.Write(text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
+	if err := fsutil.TryLock(file, fsutil.Exclusive); err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		return nil, errors.Join(err, file.Close())
 	}
-	return os.Rename(file.Name(), f.path(name))
+	return func() { _ = file.Close() }, nil
 }
 
 // challenge returns what the authority wants to read at a host; "" = nothing.

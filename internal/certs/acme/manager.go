@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // Config configures a Manager.
@@ -193,8 +194,8 @@ const turn = 2 * time.Second
 
 // obtain asks for a certificate, if it is our turn and no other program has got one.
 func (m *Manager) obtain(ctx context.Context, h *held) {
-	unlock, ours, err := m.folder.lock()
-	if err == nil && !ours {
+	unlock, err := m.folder.lock()
+	if errors.Is(err, fsutil.ErrLocked) {
 		h.wait = time.Now().Add(turn)
 		return
 	}

@@ -1,8 +1,12 @@
 package httpgate
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"log/slog"
+	"os"
+	"path/filepath"
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -17,11 +21,19 @@ type Auth struct {
 	Public     conf.Rules `key:"public" help:"patterns that everybody may watch, such as \"anon/**\""`
 	RequireExp bool       `key:"require_exp" help:"refuse tokens that never expire"`
 	ScopeFile  string     `key:"scope_file" help:"file of accounts, signing keys and closed tokens that the agent of a control API writes; reloaded when it changes"`
+
+	managed bool
+}
+
+// Managed returns the settings of a program that writes the scope file itself, if on. That file may be missing or damaged.
+func (a Auth) Managed(on bool) Auth {
+	a.managed = on
+	return a
 }
 
 // SessionLog is the table "session_log" of a program's settings.
 type SessionLog struct {
-	File      string       `key:"file" help:"log of what clients have read, which 'moqmesh-meter --log' uploads; not the file of a relay; empty = none"`
+	File      string       `key:"file" help:"log of what clients have read, which 'moqmesh-meter --session-log-file' (or --log) uploads; not the file of a relay; empty = none"`
 	MaxSize   config.Bytes `key:"max_size" help:"size at which the log is renamed to FILE.1 and a new one begins; at least 64KiB"`
 	Keep      int          `key:"keep" help:"how many full logs to keep"`
 	Addresses bool         `key:"addresses" help:"include the IP addresses of clients"`
@@ -55,11 +67,20 @@ func (a Auth) Validate() (found config.Problems) {
 }
 
 // CheckFiles reads the files that valid settings name, and reports those that cannot be used.
-func (a Auth) CheckFiles(ctx context.Context) config.Problems {
-	if _, err := New(ctx, a, SessionLog{}, slog.New(slog.DiscardHandler)); err != nil {
-		return config.Problems{{Text: err.Error()}}
-	}
-	return nil
+func (a Auth) CheckFiles(ctx context.Context) (found config.Problems) {
+	log := slog.New(slog.DiscardHandler)
+	_, err := New(ctx, Auth{ScopeFile: a.ScopeFile, managed: a.managed}, SessionLog{}, log)
+	found.Add("auth.scope_file", cmp.Or(errors.Unwrap(err), err)) // without the key, which New puts in front
+	_, err = New(ctx, Auth{Key: a.Key, KeyDir: a.KeyDir}, SessionLog{}, log)
+	found.Add("", err)
+	return found
+}
+
+// CheckFiles reports a missing folder.
+func (l SessionLog) CheckFiles() (found config.Problems) {
+	_, err := os.Stat(filepath.Dir(l.File))
+	found.Add("session_log.file", err)
+	return found
 }
 
 // Validate reports everything that is wrong with l.

@@ -9,12 +9,15 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -41,6 +44,7 @@ type Gate struct {
 	records    *sessionlog.Writer               // nil = none
 	meter      *usage.Meter                     // nil = none
 	addresses  bool
+	sent       atomic.Uint64
 
 	mu     sync.Mutex // guards the cache, which is emptied every reverify
 	grants map[question]auth.Grant
@@ -59,7 +63,9 @@ func New(ctx context.Context, a Auth, l SessionLog, log *slog.Logger) (*Gate, er
 			Locations: []string{a.ScopeFile}, Parse: source.One(token.ParseScopeFile), MaxBytes: token.MaxScopeFile, Log: log,
 		})
 		if err == nil {
-			err = g.scopes.Load(ctx)
+			if err = g.scopes.Load(ctx); err != nil && a.managed {
+				_, err = os.Stat(filepath.Dir(a.ScopeFile))
+			}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("auth.scope_file: %w", err)
@@ -101,14 +107,31 @@ func (g *Gate) FollowScopes(ctx context.Context, apply func(previous, file *toke
 	var previous *token.ScopeFile
 	for g.scopes != nil && ctx.Err() == nil {
 		changed := g.scopes.Changed() // first, so that no change is missed
-		file := g.scopes.Get()
-		apply(previous, file)
-		previous = file
+		if file := g.scopes.Get(); file != nil {
+			apply(previous, file)
+			previous = file
+		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
 		}
 	}
+}
+
+// ScopeRev returns the revision of the scope file in use: 0 before the first, and nil if none is configured.
+func (g *Gate) ScopeRev() *uint64 {
+	if g.scopes == nil {
+		return nil
+	}
+	return new(cmp.Or(g.scopes.Get(), new(token.ScopeFile)).Rev)
+}
+
+// Ready returns an error while the scope file has yet to be written.
+func (g *Gate) Ready() error {
+	if g.scopes != nil && g.scopes.Get() == nil {
+		return errors.New("there is no scope file yet")
+	}
+	return nil
 }
 
 // Token returns the token of a request, from "Authorization: Bearer" or else from ?jwt=; "" = it has none.

@@ -17,7 +17,7 @@ type Response struct {
 	// Sent is the number of bytes of the body so far.
 	Sent int64
 
-	meter   *usage.Meter
+	gate    *Gate
 	client  usage.Client
 	head    bool
 	metered *usage.Request
@@ -36,7 +36,7 @@ func (g *Gate) Meter(w http.ResponseWriter, r *http.Request, grant auth.Grant) *
 			c.Address = remote.Addr().Unmap().String()
 		}
 	}
-	return &Response{ResponseWriter: w, meter: g.meter, client: c, head: r.Method == http.MethodHead}
+	return &Response{ResponseWriter: w, gate: g, client: c, head: r.Method == http.MethodHead}
 }
 
 // Unwrap is for [http.ResponseController].
@@ -48,15 +48,25 @@ func (r *Response) Write(p []byte) (int, error) {
 		return n, err
 	}
 	if r.Sent == 0 {
-		r.metered = r.meter.Request(r.client)
+		r.metered = r.gate.meter.Request(r.client)
 	}
 	r.Sent += int64(n)
 	r.metered.Sent(n)
+	r.gate.sent.Add(uint64(n))
 	return n, err
 }
 
 // End stops metering.
 func (r *Response) End() { r.metered.End() }
+
+// Transfer meters what a service sends outside a response. The caller counts bytes with sent, and must call end.
+func (g *Gate) Transfer(c usage.Client) (sent func(bytes int), end func()) {
+	metered := g.meter.Request(c)
+	return func(n int) { metered.Sent(n); g.sent.Add(uint64(n)) }, metered.End
+}
+
+// Sent returns the bytes of all responses and transfers so far.
+func (g *Gate) Sent() uint64 { return g.sent.Load() }
 
 // CORS lets pages of any origin read a response, errors included, and answers preflight requests. It reports whether the
 // request has been answered. methods are those that the service allows, such as "GET, HEAD".

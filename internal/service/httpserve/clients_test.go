@@ -16,7 +16,7 @@ import (
 // limitedServer takes 8 connections. The path of a request names its account; with ?wait the response stays open.
 func limitedServer(t *testing.T) (*httptest.Server, *atomic.Uint64) {
 	log, evicted := slog.New(slog.DiscardHandler), new(atomic.Uint64)
-	l, err := Port{Addr: "127.0.0.1:0", Clients: NewClients(8, evicted, log)}.Listen(t.Context(), log)
+	g, err := Listen(t.Context(), log, Port{Addr: "127.0.0.1:0", Clients: NewClients(8, evicted, log)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func limitedServer(t *testing.T) (*httptest.Server, *atomic.Uint64) {
 			<-r.Context().Done()
 		}
 	})
-	s := &httptest.Server{Listener: l, Config: NewServer(handler, time.Minute, time.Minute, log), EnableHTTP2: true}
+	s := &httptest.Server{Listener: g.ports[0].listener, Config: Server{Handler: handler}.httpServer(log), EnableHTTP2: true}
 	t.Cleanup(s.Close)
 	return s, evicted
 }

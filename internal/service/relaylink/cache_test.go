@@ -9,7 +9,7 @@ import (
 
 func TestLossAtTheCeilingIsReported(t *testing.T) {
 	var log testlog.Log
-	l, err := New(t.Context(), Config{}, Options{CacheCeiling: 100_000, Log: log.Logger()})
+	l, err := New(t.Context(), Config{URLs: []string{"https://relay.example/"}}, Options{CacheCeiling: 100_000, Log: log.Logger()})
 	if err != nil {
 		t.Fatal(err)
 	}

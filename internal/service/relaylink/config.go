@@ -1,15 +1,14 @@
 package relaylink
 
 import (
-	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/transport"
 )
@@ -17,7 +16,7 @@ import (
 // Config is the table "connect" of a program's settings.
 type Config struct {
 	URLs      []string `key:"urls" flag:"connect" secret:"url" help:"URLs of relays, the best first, such as https://relay.example/; broadcast names are relative to their path"`
-	TokenFile string   `key:"token_file" help:"file with a token from 'moqmesh token sign --cluster'; read again when the relays refuse it"`
+	TokenFile string   `key:"token_file" help:"file with a token from 'moqmesh token sign --cluster'; read again for each connection"`
 	TLS       TLS      `key:"tls"`
 }
 
@@ -32,39 +31,41 @@ type TLS struct {
 
 // Validate reports everything that is wrong with c. It reads no files.
 func (c Config) Validate() (found config.Problems) {
-	fail := func(holds bool, key, text string) {
-		if holds {
-			found = append(found, config.Problem{Key: "connect." + key, Text: text})
-		}
-	}
-	fail(len(c.URLs) == 0, "urls", "missing: want the URL of a relay, such as https://relay.example/")
-	fail(len(c.URLs) > client.MaxRelays, "urls", fmt.Sprintf("want at most %d URLs", client.MaxRelays))
+	found.AddIf(len(c.URLs) == 0, "connect.urls", "missing: want the URL of a relay, such as https://relay.example/")
+	found.AddIf(len(c.URLs) > client.MaxRelays, "connect.urls", "want at most %d URLs", client.MaxRelays)
 	for _, relay := range c.URLs {
 		_, err := transport.ParseURL(relay)
-		fail(err != nil, "urls", "want URLs such as https://relay.example/")
+		found.AddIf(err != nil, "connect.urls", "want URLs such as https://relay.example/")
 	}
-	fail((c.TLS.Cert == "") != (c.TLS.Key == ""), "tls.cert", "needs connect.tls.key, and the other way round")
+	found.AddIf((c.TLS.Cert == "") != (c.TLS.Key == ""), "connect.tls.cert", "needs connect.tls.key, and the other way round")
 	for _, f := range c.TLS.Fingerprint {
 		if _, err := certs.ParseFingerprint(f); err != nil {
-			fail(true, "tls.fingerprint", err.Error())
+			found.Add("connect.tls.fingerprint", err)
 		}
 	}
 	return found
 }
 
 // CheckFiles reads the files that c names, and reports those that cannot be used.
-func (c Config) CheckFiles(ctx context.Context) (found config.Problems) {
-	if _, err := c.token(); err != nil {
-		found = append(found, config.Problem{Key: "connect.token_file", Text: err.Error()})
+func (c Config) CheckFiles() (found config.Problems) {
+	_, err := c.token()
+	found.Add("connect.token_file", err)
+	found.Add("connect.tls.root", certs.CheckRoots(c.TLS.Root)...)
+	if c.TLS.Cert != "" {
+		found.Add("connect.tls.cert", certs.CheckPairs([]string{c.TLS.Cert}, []string{c.TLS.Key})...)
 	}
-	if _, err := certs.ClientTLS(ctx, c.TLS.client()); err != nil {
-		found = append(found, config.Problem{Key: "connect.tls", Text: err.Error()})
-	}
+	_, err = certs.NewClient(c.TLS.client())
+	found.Add("connect.tls", err)
 	return found
 }
 
 func (t TLS) client() certs.ClientConfig {
 	return certs.ClientConfig{Roots: t.Root, Fingerprints: t.Fingerprint, Insecure: t.Insecure, Cert: t.Cert, Key: t.Key}
+}
+
+// Tokens returns those in the file and in the URLs that expire.
+func (c Config) Tokens() []expiry.Credential {
+	return append(expiry.TokenFile("connect.token_file", c.TokenFile), expiry.Tokens("connect.urls", c.URLs...)...)
 }
 
 // token reads the token's file; "" = there is none.
@@ -88,25 +89,4 @@ func claimsCluster(token string) bool {
 	var claims struct{ Cluster bool }
 	payload, err := base64.RawURLEncoding.DecodeString(strings.Split(token, ".")[1])
 	return err == nil && json.Unmarshal(payload, &claims) == nil && claims.Cluster
-}
-
-// addresses returns the URLs to dial. Those without a token of their own get the one from the file.
-func (c Config) addresses() ([]string, error) {
-	token, err := c.token()
-	if err != nil || token == "" {
-		return c.URLs, err
-	}
-	all := make([]string, len(c.URLs))
-	for i, relay := range c.URLs {
-		u, err := url.Parse(relay)
-		if err != nil {
-			return nil, fmt.Errorf("URL %d of connect.urls cannot be read", i+1) // the error would show its token
-		}
-		if q := u.Query(); !q.Has("jwt") {
-			q.Set("jwt", token)
-			u.RawQuery = q.Encode()
-		}
-		all[i] = u.String()
-	}
-	return all, nil
 }

@@ -6,6 +6,7 @@ package relaylink
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,11 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/throttle"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -45,7 +45,8 @@ type Link struct {
 	cfg    Config
 	opts   Options
 	trust  *certs.Client
-	relays atomic.Pointer[client.Relays]
+	token  atomic.Pointer[string] // the last one that was read
+	relays *client.Relays
 
 	dropped  atomic.Uint64
 	warnings throttle.Lines
@@ -75,7 +76,30 @@ func New(ctx context.Context, cfg Config, opts Options) (*Link, error) {
 	if opts.CacheCeiling > 0 {
 		cache.Share(opts.CacheCeiling, share.Account, l.noteDropped)
 	}
-	return l, nil
+	// Upstream keeps relays from routing each other's broadcasts through us. The short waits are for publishers' caches,
+	// which have what we missed for only 30 s.
+	sessions := client.Config{
+		Origin: l.Origin, Upstream: true, Log: opts.Log, Initial: 250 * time.Millisecond, Max: 2 * time.Second,
+		Credentials: l.dialWith, RetryRefused: true, ExpireCache: true,
+		Limits: session.Limits{Subscriptions: maxRequests, Requests: maxRequests, Opening: maxRequests / 10},
+	}
+	if !opts.Publishes {
+		sessions.Role = lite.RoleSubscriber
+	}
+	l.token.Store(&token)
+	l.relays, err = client.NewRelays(cfg.URLs, sessions)
+	return l, err
+}
+
+// dialWith returns what the files hold now. While the token's file cannot be read, the last token stays in use.
+func (l *Link) dialWith() (string, *tls.Config) {
+	token, err := l.cfg.token()
+	if err == nil {
+		l.token.Store(&token)
+	} else if _, ok := l.warnings.Allow(time.Now(), "token", ""); ok {
+		l.opts.Log.Warn("token not read; keeping the last one", "key", "connect.token_file", "err", err)
+	}
+	return *l.token.Load(), l.trust.TLS()
 }
 
 // Dropped is the number of groups that accounts have lost at the ceiling of the cache.
@@ -94,56 +118,11 @@ func (l *Link) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { _ = l.trust.Run(ctx) }) // until ctx ends
-	work.Go(func() {
-		for now := range timing.Ticks(ctx, time.Second) {
-			l.Origin.Cache().Advance(now)
-		}
-	})
-	const longestWait = 30 * time.Second
-	for failures := 1; ; failures++ {
-		began := time.Now()
-		err := l.connect(ctx)
-		if ctx.Err() != nil {
-			return
-		}
-		if time.Since(began) > longestWait {
-			failures = 1
-		}
-		wait := backoff.After(failures, time.Second, longestWait)
-		l.opts.Log.Warn("relays refuse; will retry", "err", err, "wait", wait, "cure", "check connect.token_file and connect.tls")
-		_ = timing.Sleep(ctx, wait) // the next round looks at ctx
-	}
-}
-
-// connect runs sessions with the token that the file has now, until all relays refuse it.
-func (l *Link) connect(ctx context.Context) error {
-	addresses, err := l.cfg.addresses()
-	if err != nil {
-		return err
-	}
-	// Upstream keeps relays from routing each other's broadcasts through us. The short waits are for publishers' caches,
-	// which have what we missed for only 30 s.
-	cfg := client.Config{Origin: l.Origin, Role: lite.RoleSubscriber, Upstream: true, Log: l.opts.Log, Initial: 250 * time.Millisecond, Max: 2 * time.Second}
-	cfg.Limits = session.Limits{Subscriptions: maxRequests, Requests: maxRequests, Opening: maxRequests / 10}
-	if l.opts.Publishes {
-		cfg.Role = 0
-	}
-	cfg.Dial.TLS = l.trust.TLS()
-	relays, err := client.NewRelays(addresses, cfg)
-	if err != nil {
-		return err
-	}
-	l.relays.Store(relays)
-	return relays.Run(ctx, nil)
+	_ = l.relays.Run(ctx, nil)               // likewise
 }
 
 // Sessions is the number of relays that are connected.
-func (l *Link) Sessions() int {
-	if relays := l.relays.Load(); relays != nil {
-		return len(relays.Sessions())
-	}
-	return 0
-}
+func (l *Link) Sessions() int { return len(l.relays.Sessions()) }
 
 // Ready returns nil while a relay is connected.
 func (l *Link) Ready() error {
@@ -151,4 +130,9 @@ func (l *Link) Ready() error {
 		return errors.New("no relay is connected")
 	}
 	return nil
+}
+
+// Credentials lists the tokens and the client certificate for an [expiry.Watch].
+func (l *Link) Credentials() []expiry.Credential {
+	return append(l.cfg.Tokens(), expiry.ClientCertificate(l.trust)...)
 }
