@@ -8,7 +8,7 @@ import (
 	"iter"
 	"math"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 func boxes(b []byte) iter.Seq2[string, []byte]  { return cmaf.Boxes(b) }

@@ -4,11 +4,14 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
+	"strings"
 
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
 // The tracks that hold a broadcast's catalogs.
@@ -34,21 +37,25 @@ type (
 		Renditions map[string]hangAudioRendition `json:"renditions"`
 	}
 	hangVideoRendition struct {
-		Codec       string          `json:"codec"`
-		Description string          `json:"description,omitempty"` // hex
-		Width       int             `json:"codedWidth,omitempty"`
-		Height      int             `json:"codedHeight,omitempty"`
-		FrameRate   float64         `json:"framerate,omitempty"`
-		Bitrate     int             `json:"bitrate,omitempty"`
-		Jitter      int             `json:"jitter,omitempty"` // ms that a player has to buffer at least
-		Container   hangContainer   `json:"container"`
-		HLS         *hlsindex.Field `json:"hls,omitempty"`
+		Codec        string          `json:"codec"`
+		Description  string          `json:"description,omitempty"` // hex
+		Width        int             `json:"codedWidth,omitempty"`
+		Height       int             `json:"codedHeight,omitempty"`
+		AspectWidth  int             `json:"displayAspectWidth,omitempty"`
+		AspectHeight int             `json:"displayAspectHeight,omitempty"`
+		Colour       *colorSpace     `json:"colorSpace,omitempty"` // ours
+		FrameRate    float64         `json:"framerate,omitempty"`
+		Bitrate      int             `json:"bitrate,omitempty"`
+		Jitter       int             `json:"jitter,omitempty"` // ms that a player has to buffer at least
+		Container    hangContainer   `json:"container"`
+		HLS          *hlsindex.Field `json:"hls,omitempty"`
 	}
 	hangAudioRendition struct {
 		Codec       string          `json:"codec"`
 		Description string          `json:"description,omitempty"`
 		SampleRate  int             `json:"sampleRate"`
 		Channels    int             `json:"numberOfChannels"`
+		Language    string          `json:"language,omitempty"` // ours
 		Jitter      int             `json:"jitter,omitempty"`
 		Container   hangContainer   `json:"container"`
 		HLS         *hlsindex.Field `json:"hls,omitempty"`
@@ -74,6 +81,7 @@ func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
 			}
 			root.Video.Renditions[t.name] = hangVideoRendition{
 				Codec: t.Codec, Description: hex.EncodeToString(t.Description), Width: t.Width, Height: t.Height,
+				AspectWidth: t.displaySize().Width, AspectHeight: t.displaySize().Height, Colour: t.Colour.space(),
 				FrameRate: round(t.FrameRate), Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
 			}
 			continue
@@ -83,42 +91,64 @@ func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
 		}
 		root.Audio.Renditions[t.name] = hangAudioRendition{
 			Codec: t.Codec, Description: hex.EncodeToString(t.Description), SampleRate: t.SampleRate, Channels: t.Channels,
-			Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
+			Language: t.Language, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
 		}
 	}
 	return encode(root)
 }
 
-// The catalog of MSF, in the form of its draft 00, which most players read.
+// CheckMSFVersion reports a value that [Writer.MSFVersion] cannot have.
+func CheckMSFVersion(version string) error {
+	if !slices.Contains([]string{"", "1", "draft-01", "draft-02"}, version) {
+		return errors.New("want 1, draft-01 or draft-02")
+	}
+	return nil
+}
+
+// The catalog of MSF. It has each init segment twice: in its track for readers of draft 00, and in a list for those of later drafts.
 type (
 	msfRoot struct {
-		Version  int        `json:"version"`
+		Version  any        `json:"version"`
 		Complete bool       `json:"isComplete,omitempty"`
 		Tracks   []msfTrack `json:"tracks"`
+		Inits    []msfInit  `json:"initDataList,omitempty"`
 		Run      string     `json:"run,omitempty"` // as in the hang catalog
 	}
+	msfInit struct {
+		ID   string `json:"id"`
+		Type string `json:"type"`
+		Data string `json:"data"`
+	}
 	msfTrack struct {
-		Name        string  `json:"name"`
-		Packaging   string  `json:"packaging"`
-		Live        bool    `json:"isLive"`
-		Role        string  `json:"role"`
-		RenderGroup int     `json:"renderGroup"`        // played together
-		AltGroup    int     `json:"altGroup,omitempty"` // qualities of one thing
-		Codec       string  `json:"codec"`
-		Width       int     `json:"width,omitempty"`
-		Height      int     `json:"height,omitempty"`
-		FrameRate   float64 `json:"framerate,omitempty"`
-		Bitrate     int     `json:"bitrate,omitempty"`
-		Jitter      int     `json:"jitter,omitempty"` // not in the draft: @moq/watch reads it
-		SampleRate  int     `json:"samplerate,omitempty"`
-		Channels    string  `json:"channelConfig,omitempty"`
-		Timescale   uint32  `json:"timescale"`
-		Init        string  `json:"initData"`
+		Name          string      `json:"name"`
+		Packaging     string      `json:"packaging"`
+		Live          bool        `json:"isLive"`
+		Role          string      `json:"role"`
+		RenderGroup   int         `json:"renderGroup"`        // played together
+		AltGroup      int         `json:"altGroup,omitempty"` // qualities of one thing
+		Codec         string      `json:"codec"`
+		Width         int         `json:"width,omitempty"`
+		Height        int         `json:"height,omitempty"`
+		DisplayWidth  int         `json:"displayWidth,omitempty"`
+		DisplayHeight int         `json:"displayHeight,omitempty"`
+		Colour        *colorSpace `json:"colorSpace,omitempty"` // ours
+		Language      string      `json:"lang,omitempty"`
+		FrameRate     float64     `json:"framerate,omitempty"`
+		Bitrate       int         `json:"bitrate,omitempty"`
+		Jitter        int         `json:"jitter,omitempty"` // not in the draft: @moq/watch reads it
+		SampleRate    int         `json:"samplerate,omitempty"`
+		Channels      string      `json:"channelConfig,omitempty"`
+		Timescale     uint32      `json:"timescale"`
+		Init          string      `json:"initData"`
+		InitRef       string      `json:"initRef"`
 	}
 )
 
-func msfCatalog(tracks []*outgoing, complete bool, run string) []byte {
+func msfCatalog(tracks []*outgoing, complete bool, run, version string) []byte {
 	root := msfRoot{Version: 1, Complete: complete, Tracks: []msfTrack{}, Run: run}
+	if strings.HasPrefix(version, "draft-") {
+		root.Version = version
+	}
 	if complete {
 		return encode(root)
 	}
@@ -129,9 +159,11 @@ func msfCatalog(tracks []*outgoing, complete bool, run string) []byte {
 		}
 		if t.Video {
 			m.Role, m.AltGroup, m.Width, m.Height, m.FrameRate = "video", 1, t.Width, t.Height, round(t.FrameRate)
+			m.DisplayWidth, m.DisplayHeight, m.Colour = t.displaySize().Width, t.displaySize().Height, t.Colour.space()
 		} else {
-			m.SampleRate, m.Channels = t.SampleRate, strconv.Itoa(t.Channels)
+			m.SampleRate, m.Channels, m.Language = t.SampleRate, strconv.Itoa(t.Channels), t.Language
 		}
+		m.InitRef, root.Inits = t.name, append(root.Inits, msfInit{t.name, "inline", m.Init})
 		root.Tracks = append(root.Tracks, m)
 	}
 	return encode(root)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
 // indexer publishes where the HLS segments of a Writer's tracks begin.
@@ -26,7 +26,10 @@ func newIndexer(w *Writer) *indexer {
 				"have the encoder send key frames at a fixed interval, such as 2 s"})
 		}
 	}
-	return &indexer{Author: hlsindex.NewAuthor(w.b, hlsindex.Options{Target: w.HLSTarget, Part: w.HLSPart, LongGroup: longGroup})}
+	badTime := func(track string, err error) {
+		w.warn(Warning{WarnTimestamp, track + ": " + err.Error(), "have the encoder keep sending audio and video when its input pauses"})
+	}
+	return &indexer{Author: hlsindex.NewAuthor(w.b, hlsindex.Options{Target: w.HLSTarget, Part: w.HLSPart, LongGroup: longGroup, BadTime: badTime})}
 }
 
 func (x *indexer) list(tracks []*outgoing) error {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
 )
 
 // LiveClock is the timescale of the times that a [Live] takes.
@@ -52,12 +54,21 @@ type Stream struct {
 	started bool
 	absent  bool // nobody waits for its format
 
+	language string // as the source has it
+	colour   Colour // of VP9, whose frames do not tell
+
+	zero time.Time // the sender's time at the stream's time 0, by a report since the last sample
+
 	codec   VideoCodec
 	format  format
 	lengths int // the size of NAL lengths in frames; 0 = 4
 	dts     int64
 	silent  time.Duration // how far other renditions have advanced since dts, together
 	stalled bool
+	written bool // dts is that of a frame
+
+	assembly assembly
+	reorder  int // by the newest parameter sets
 
 	config   string                    // of audio, to notice a change
 	duration func(packet []byte) int64 // in samples
@@ -109,6 +120,9 @@ func (l *Live) Flush() error {
 func (l *Live) write(from *Stream, s Sample) error {
 	if !slices.Contains(l.streams, from) {
 		return nil
+	}
+	if !from.zero.IsZero() {
+		s.Captured, from.zero = from.zero.Add(from.track.Time(s.PTS)), time.Time{}
 	}
 	t, all, unknown := from.track, make([]*Track, 0, 8), false
 	for _, s := range l.streams {
@@ -178,13 +192,19 @@ func (s *Stream) admit(sample Sample) bool {
 		s.in.drop(WarnNoKey, "have the encoder send its parameter sets with each key frame", "%s: pictures before the first key frame with valid parameters are left out", s.label())
 	case len(sample.Payload) > MaxFrame:
 		s.in.tooLarge()
-	case !sample.Key && (!s.started || s.stalled):
+	case !sample.Key && s.NeedsKey():
 		s.in.drop(WarnNoKey, adviceKeys, "%s: pictures before the first key frame are left out", s.label())
 	default:
 		s.started = true
 		return true
 	}
 	return false
+}
+
+// Report takes what a sender report says (RFC 3550, section 6.4.1): the time of the sender's clock at a recent time of the stream.
+// Streams with reports are brought in sync by them, wherever their times begin.
+func (s *Stream) Report(pts int64, sent time.Time) {
+	s.zero = sent.Add(-time.Duration(rescale(pts, LiveClock, int64(time.Second))))
 }
 
 var errNoCodec = errors.New("media: the codec of the stream is not set")
@@ -202,24 +222,48 @@ func (s *Stream) WriteVideo(pts, dts int64, units [][]byte) error {
 	if s.format == nil {
 		return errNoCodec
 	}
+	sample, ok := s.unpack(units)
+	if !ok {
+		return nil
+	}
+	sample.PTS, sample.DTS = pts, dts
+	return s.writeVideo(sample)
+}
+
+// unpack returns the sample of a frame, without its times, if a decoder can use it.
+func (s *Stream) unpack(units [][]byte) (Sample, bool) {
 	payload, key, codec, err := s.format.take(units)
 	if err == nil && codec != nil {
-		s.track, err = newTrack(LiveClock, codec)
-		s.started = s.started && err == nil
+		err = s.describe(codec)
 	}
 	if err != nil {
 		s.damaged(err)
-		return nil
+		return Sample{}, false
 	}
-	sample, started := Sample{DTS: dts, PTS: pts, Key: key, Payload: payload}, s.started
-	if len(payload) == 0 || !s.admit(sample) {
-		return nil
-	}
-	if step := s.track.Time(dts - s.dts); started && step > 0 {
+	sample := Sample{Key: key, Payload: payload}
+	return sample, len(payload) > 0 && s.admit(sample)
+}
+
+func (s *Stream) writeVideo(sample Sample) error {
+	if step := s.track.Time(sample.DTS - s.dts); s.written && step > 0 {
 		s.in.advance(min(step, stallTime/10)) // a pause of all renditions is no stall
 	}
-	s.stalled, s.silent, s.dts = false, 0, dts
+	s.written, s.stalled, s.silent, s.dts = true, false, 0, sample.DTS
 	return s.in.write(s, sample)
+}
+
+// describe gives a video stream another track, unless the one that it has can go on.
+func (s *Stream) describe(codec codecs.Codec) error {
+	t, err := newTrack(LiveClock, codec)
+	if err != nil {
+		s.track, s.started = nil, false
+		return err
+	}
+	s.reorder = t.reorder
+	if t.setColour(s.colour); s.track == nil || !t.continues(s.track) {
+		s.track = t
+	}
+	return nil
 }
 
 // WriteConfig takes the content of an avcC, hvcC, av1C or vpcC, as the codec has it, for the frames of [Stream.WriteFrame]. If it
@@ -228,7 +272,10 @@ func (s *Stream) WriteConfig(config []byte) error {
 	switch {
 	case s.codec == AV1 && len(config) > av1CFields:
 		return s.WriteFrame(0, 0, config[av1CFields:])
-	case s.codec == AV1, s.codec == VP9:
+	case s.codec == AV1:
+		return nil
+	case s.codec == VP9:
+		s.colour = vp9Colour(config)
 		return nil
 	}
 	var units [][]byte

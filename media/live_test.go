@@ -43,7 +43,7 @@ func TestLiveListsWhatArrives(t *testing.T) {
 // TestLiveKeepsParameterSets: a second PPS reaches the decoder, and one within a group starts no new track.
 func TestLiveKeepsParameterSets(t *testing.T) {
 	c := new(collector)
-	s, second, third := addH264(NewLive(c)), []byte{0x68, 2}, []byte{0x68, 3}
+	s, second, third := addH264(NewLive(c)), []byte{0x68, 0x53}, []byte{0x68, 0x73} // ids 1 and 2
 	for i, units := range [][][]byte{{testSPS, testPPS, second}, {{0x65}}, {third, {0x41}}} {
 		if err := s.WriteVideo(int64(i), int64(i), units); err != nil {
 			t.Fatal(err)

@@ -42,7 +42,8 @@ func (s *Stream) setAudio(a audioFormat, err error) error {
 	}
 	t, err := a.track(uint32(a.rate))
 	if err == nil {
-		*s = Stream{in: s.in, name: s.name, mp3: s.mp3, track: t, config: config, duration: a.samples}
+		t.setLanguage(s.language)
+		*s = Stream{in: s.in, name: s.name, language: s.language, mp3: s.mp3, track: t, config: config, duration: a.samples}
 	}
 	return err
 }
@@ -57,7 +58,11 @@ func (s *Stream) WriteAudio(pts int64, packets ...[]byte) error {
 	if s.duration == nil {
 		return errNoCodec
 	}
-	s.clock.stamp(s.track, rescale(pts, LiveClock, int64(s.track.Timescale)))
+	at := rescale(pts, LiveClock, int64(s.track.Timescale))
+	s.clock.stamp(s.track, at)
+	if !s.zero.IsZero() { // a report is about the timestamps, and samples get the count
+		s.zero = s.zero.Add(s.track.Time(at - s.clock.next))
+	}
 	return s.continueAudio(packets)
 }
 

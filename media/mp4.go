@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // maxBox bounds a box that is held in memory: the moov of a film of a day, or a fragment of 10 s at 200 Mbit/s.
@@ -252,8 +252,11 @@ func (r *mp4Reader) deliver(s mp4Sample, last int64) error {
 	if t.out == nil {
 		return nil
 	}
-	if e.track == nil && e.err == nil {
-		e.learn(s.Payload)
+	if e.err == nil {
+		if err := e.unpack(&s.Sample); err != nil {
+			t.out.damaged(err)
+			return nil
+		}
 	}
 	if e.err != nil {
 		if !e.named {
@@ -263,8 +266,7 @@ func (r *mp4Reader) deliver(s mp4Sample, last int64) error {
 		}
 		return nil
 	}
-	if err := e.normalize(&s.Sample); err != nil {
-		t.out.damaged(err)
+	if len(s.Payload) == 0 {
 		return nil
 	}
 	s.Delay = t.time(last - s.DTS)

@@ -22,6 +22,7 @@ type sampleEntry struct {
 	name      string
 	content   []byte
 	timescale uint32
+	language  string
 	samples   func(packet []byte) int64 // of audio, see audioFormat
 
 	codec      VideoCodec
@@ -40,8 +41,8 @@ var videoEntries = map[string]struct {
 	"avc1": {H264, "avcC"}, "avc3": {H264, "avcC"}, "hvc1": {H265, "hvcC"}, "hev1": {H265, "hvcC"}, "av01": {AV1, "av1C"}, "vp09": {VP9, "vpcC"},
 }
 
-func parseEntry(name string, b, tkhd []byte, timescale uint32) *sampleEntry {
-	e := &sampleEntry{name: name, content: b, timescale: timescale, tkhd: tkhd}
+func parseEntry(name string, b, tkhd []byte, timescale uint32, language string) *sampleEntry {
+	e := &sampleEntry{name: name, content: b, timescale: timescale, tkhd: tkhd, language: language}
 	_, video := videoEntries[name]
 	switch {
 	case timescale == 0:
@@ -96,6 +97,9 @@ func (e *sampleEntry) setAudio(a audioFormat, err error) error {
 		e.samples = a.samples
 		e.track, err = a.track(e.timescale)
 	}
+	if err == nil {
+		e.track.setLanguage(e.language)
+	}
 	return err
 }
 
@@ -117,7 +121,7 @@ func (e *sampleEntry) parseVideo(name string, inside []byte) error {
 	var units [][]byte
 	switch e.codec {
 	case VP9: // the size of the pictures is in the first key frame
-		if len(config) >= 12 {
+		if len(config) >= vpcCSize {
 			e.display = append(e.display, box("vpcC", config)...)
 		}
 		return nil
@@ -200,21 +204,47 @@ func (e *sampleEntry) setVideo(codec codecs.Codec, name string, config []byte) e
 		}
 		return out
 	})
-	t.orient(e.tkhd)
-	e.track = t
+	t.setColour(vp9Colour(child(display, "vpcC")))
+	if colr := child(display, "colr"); colr != nil {
+		t.setColour(t.Colour) // in case this box says nothing
+		t.setColour(Colour{colr[5], colr[7], colr[9], colr[10]&0x80 != 0})
+	}
+	pasp := fields{b: child(display, "pasp")}
+	t.setPixelAspect(Ratio{int(pasp.uint32()), int(pasp.uint32())})
+	if t.orient(e.tkhd); e.track == nil || !t.continues(e.track) {
+		e.track = t
+	}
 	return nil
 }
 
-// learn describes the track by a sample, if that has what the entry lacks.
-func (e *sampleEntry) learn(payload []byte) {
-	if e.format == nil {
-		e.err = e.setAudio(parseMPEGFrame(payload).format())
-		return
+// unpack treats a sample as a [Stream] treats a frame, and describes the track by it where the entry does not. A sample without
+// a frame loses its payload.
+func (e *sampleEntry) unpack(s *Sample) error {
+	switch f := e.format.(type) {
+	case nil:
+		if s.Key = true; e.track == nil {
+			e.err = e.setAudio(parseMPEGFrame(s.Payload).format())
+		}
+		return nil
+	case *obus:
+		if e.track != nil { // an MP4 has the frames as they are carried, also those with layers
+			return nil
+		}
+	case *nalUnits:
+		f.flagged = s.Key
 	}
-	units, _ := e.codec.splitSized(payload, e.lengthSize) // a damaged sample tells nothing
-	if _, _, codec, _ := e.format.take(units); codec != nil {
+	units, err := e.codec.splitSized(s.Payload, e.lengthSize)
+	if err != nil {
+		return err
+	}
+	if len(units) == 0 {
+		return errors.New("an empty frame")
+	}
+	var codec codecs.Codec
+	if s.Payload, s.Key, codec, err = e.format.take(units); codec != nil {
 		e.err = e.setVideo(codec, "", nil)
 	}
+	return err
 }
 
 // assume describes the track without a sample, for a recording: it keeps the entry as it is.
@@ -236,6 +266,8 @@ func (e *sampleEntry) assume() error {
 	init = rewrite(init, stsdPath, func(stsd []byte) []byte { return slices.Concat(stsd[:8], entry) })
 	if e.track = (&Track{Video: e.format != nil, Codec: e.name, Timescale: e.timescale, Init: init}); e.track.Video {
 		e.track.orient(e.tkhd)
+	} else {
+		e.track.setLanguage(e.language)
 	}
 	return nil
 }

@@ -1,6 +1,6 @@
 package media
 
-import "github.com/moqmesh/moqmesh/internal/cmaf"
+import "github.com/moqmesh/moqmesh/internal/media/cmaf"
 
 // mp4Sample is a sample with its track.
 type mp4Sample struct {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // mp4Track is a track of an MP4 as it is read.
@@ -51,7 +51,7 @@ func parseMovie(moov []byte) (m movie, err error) {
 			m.data = append(m.data[:min(len(m.data), MaxTracks)], fmt.Sprintf("track %d is of the kind %q", t.id, kind))
 			continue
 		}
-		if err := t.describe(tkhd); err != nil {
+		if err := t.describe(tkhd, languageOf(child(trak, "mdia", "mdhd"))); err != nil {
 			m.skipped = append(m.skipped, t.fault(err))
 			continue
 		}
@@ -67,10 +67,10 @@ func parseMovie(moov []byte) (m movie, err error) {
 }
 
 // describe reads the sample descriptions. The first decides whether the track is carried.
-func (t *mp4Track) describe(tkhd []byte) error {
+func (t *mp4Track) describe(tkhd []byte, language string) error {
 	stsd := child(t.stbl, "stsd")
 	for name, b := range boxes(stsd[min(8, len(stsd)):]) {
-		e := parseEntry(name, b, tkhd, t.timescale)
+		e := parseEntry(name, b, tkhd, t.timescale, language)
 		if e.err == nil && t.video != (e.format != nil) {
 			e.err = fmt.Errorf("codec %q is not of the track's kind", name)
 		}

@@ -109,3 +109,6 @@ func parsePictureOrder(slice []byte, sps *h264.SPS) pictureOrder {
 	}
 	return o
 }
+
+// baseLayer says whether a unit of H.265 has a nuh_layer_id of 0.
+func baseLayer(unit []byte) bool { return len(unit) > 1 && unit[0]&1 == 0 && unit[1]>>3 == 0 }

@@ -16,7 +16,8 @@ import (
 
 // outgoing is a track that we publish. Its times are the broadcast's.
 type outgoing struct {
-	*Track
+	*Track        // as in the catalog
+	source *Track // of its samples, which continues that
 	name   string
 	w      *moq.TrackWriter
 	warn   func(Warning)
@@ -100,8 +101,8 @@ func (o *outgoing) measureJitter(s Sample) bool {
 	jitter := s.Delay
 	if !o.Video {
 		jitter += 2 * o.Time(int64(s.Duration))
-	} else if o.continuous && !o.jumped && !s.Key {
-		jitter += o.Time(max(o.maxPTS-s.PTS, 0))
+	} else if overtaken := o.maxPTS - s.PTS; o.continuous && !o.jumped && !s.Key && overtaken <= (maxReorder+1)*int64(o.step) { // more is a pause
+		jitter += o.Time(max(overtaken, 0))
 	}
 	if jitter = min(jitter, forward); jitter <= o.jitter+o.jitter/8 {
 		return false

@@ -81,6 +81,7 @@ func load(t testing.TB, dir, name string) []byte {
 
 // TestReadAgreesWithFFprobe: the same samples, key frames and presentation times, in every layout of a file.
 func TestReadAgreesWithFFprobe(t *testing.T) {
+	testtool.Slow(t)
 	files := map[string]string{
 		"plain.mp4":             x264,
 		"no-edit-list.mp4":      x264 + "-use_editlist 0 -movflags faststart",
@@ -260,7 +261,7 @@ func TestReadTSLoss(t *testing.T) {
 		"garbage":  {slices.Concat(b[:at], []byte("noise"), b[at:]), 3},
 	} {
 		c := collect(t, tc.in)
-		if got := c.samples[c.tracks[0]]; len(got) != tc.want || len(got[0].Payload) != 2004 {
+		if got := c.samples[c.tracks[0]]; len(got) != tc.want || len(got[0].Payload) != 3*4+len(testSPS)+len(testPPS)+2000 {
 			t.Errorf("%s: %d frames, want %d whole ones", name, len(got), tc.want)
 		}
 	}

@@ -2,8 +2,6 @@ package media
 
 import (
 	"bytes"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -12,7 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	mediacatalog "github.com/moqmesh/moqmesh/internal/media/catalog"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // Recorder writes tracks of a broadcast as one fragmented MP4, which ffmpeg and players read while it grows. It begins at time 0,
@@ -27,6 +26,7 @@ type Recorder struct {
 	sequence uint32
 	started  bool
 	changed  bool          // there has been a second moov
+	replaced bool          // the frames of an earlier publisher can have changed the parameter sets
 	offset   time.Duration // of the recording's time to the broadcast's
 	end      time.Duration // of what was written
 	inits    map[string][]byte
@@ -75,35 +75,22 @@ var ErrCatalog = errors.New("the catalog has no track in CMAF")
 // Playable lists the tracks of a hang catalog that a Recorder takes, by name, each with its init segment. A catalog without
 // any track, as some publishers start with, is no error.
 func Playable(catalog []byte) (inits map[string][]byte, err error) {
-	var root hangRoot
-	if err := json.Unmarshal(catalog, &root); err != nil {
+	doc, err := mediacatalog.Apply(HangCatalog, nil, 0, catalog, mediacatalog.MaxReplaySize)
+	if err != nil {
 		return nil, fmt.Errorf("read catalog: %w", err)
 	}
 	inits = make(map[string][]byte)
-	others := false
-	add := func(name string, c hangContainer) error {
-		if c.Kind != "cmaf" {
-			others = true
-			return nil
-		}
-		init, err := base64.StdEncoding.DecodeString(c.Init)
-		if err != nil {
-			return fmt.Errorf("read catalog: init segment of track %q: %w", name, err)
-		}
-		inits[name] = init
-		return nil
-	}
-	if root.Video != nil {
-		for name, r := range root.Video.Renditions {
-			err = errors.Join(err, add(name, r.Container))
+	all := mediacatalog.Documents{Hang: doc}.Renditions()
+	for _, r := range all {
+		switch {
+		case r.Container != mediacatalog.CMAF:
+		case r.Init == nil:
+			err = errors.Join(err, fmt.Errorf("read catalog: track %q has no valid init segment", r.Name))
+		default:
+			inits[r.Name] = r.Init
 		}
 	}
-	if root.Audio != nil {
-		for name, r := range root.Audio.Renditions {
-			err = errors.Join(err, add(name, r.Container))
-		}
-	}
-	if err == nil && len(inits) == 0 && others {
+	if err == nil && len(inits) == 0 && len(all) > 0 {
 		err = ErrCatalog
 	}
 	return inits, err
@@ -189,6 +176,7 @@ func (r *Recorder) Empty() bool { return r.sequence == 0 }
 // Replace says that another publisher follows after the next Change. A standby may play the same film later, so only
 // the last few frames are still recognised.
 func (r *Recorder) Replace() {
+	r.replaced = true
 	for _, t := range r.tracks {
 		t.recent = t.recent[max(0, len(t.recent)-lastFew):]
 	}
@@ -204,7 +192,7 @@ func (r *Recorder) Add(now time.Time, name string, frame []byte) error {
 	}
 	r.unsaid = nil
 	t := r.find(name)
-	if t == nil || t.slot == nil || r.repeated(t, frame) {
+	if t == nil || t.slot == nil || len(frame) == 0 || r.repeated(t, frame) {
 		return r.Advance(now)
 	}
 	f := fragment{arrived: now, size: len(frame)}
@@ -324,13 +312,20 @@ func (r *Recorder) write(t *recorded, f fragment) error {
 		s := &f.samples[i]
 		r.end = max(r.end, t.Time(max(s.DTS, s.PTS)+offset+int64(s.Duration)))
 		s.DTS, s.PTS, s.Duration = to.units(t, s.DTS+offset), to.units(t, s.PTS+offset), uint32(to.units(t, int64(s.Duration)))
-		if s.Key && r.changed {
+		if s.Key && (r.changed || r.replaced) {
 			s.Payload = append(t.source.entries[0].inBand(), s.Payload...)
 		}
 		t.written, to.next = true, s.DTS+1
 	}
+	if !t.Video {
+		return r.writeAudio(t, f.samples)
+	}
+	return r.writeFragment(to, f.samples)
+}
+
+func (r *Recorder) writeFragment(to *slot, samples []Sample) error {
 	r.sequence++
-	b, err := marshalFragment(r.sequence, slices.Index(r.slots, to)+1, f.samples)
+	b, err := marshalFragment(r.sequence, slices.Index(r.slots, to)+1, samples)
 	if err == nil {
 		_, err = r.w.Write(b)
 	}

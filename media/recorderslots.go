@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/media/silence"
 )
 
 // slot is a track of the MP4. It keeps its ID, kind and timescale whichever track of the broadcast fills it, as ffmpeg goes by
@@ -15,6 +17,8 @@ type slot struct {
 	first, now *Track // in the first moov and in the last
 	name       string // of the track that has filled it last
 	next       int64  // least DTS
+	filler     silence.Filler
+	filled     *Track // whose format the filler has
 }
 
 // units converts a time of a track.

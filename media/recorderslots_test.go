@@ -20,7 +20,7 @@ func TestRecorderTracksComeAndGo(t *testing.T) {
 		pictures, sound int
 		warnings        uint64
 	}{
-		"late audio":           {[]string{"video*", "audio* video"}, false, 10, packets, 0},
+		"late audio":           {[]string{"video*", "audio* video"}, false, 10, 56 + packets, 0}, // after 1.2 s of silence
 		"late video":           {[]string{"audio*", "audio video*"}, false, 10, packets, 0},
 		"audio ends":           {[]string{"audio* video", "video*"}, true, 10, packets, 0},
 		"late audio in a pipe": {[]string{"video*", "audio* video"}, true, 10, 0, 1},

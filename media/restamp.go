@@ -16,7 +16,10 @@ const (
 
 // Restamper gives a stray sample the time between its neighbours, so that nothing else moves. A sample whose time jumps is held
 // until the next one of its track says whether the source has jumped, unless the time of its arrival or another track says so
-// first. A [Writer] has one; whoever paces samples needs another before that. One goroutine uses a Restamper.
+// first. It also keeps audio and video in sync when the clock of one of them steps or drifts; the samples after a step wait for
+// about half a second.
+//
+// A [Writer] has one; whoever paces samples needs one before that instead. One goroutine uses a Restamper.
 type Restamper struct {
 	// Next takes the samples, each with the time when it arrived.
 	Next func(arrived time.Time, t *Track, s Sample) error
@@ -24,6 +27,7 @@ type Restamper struct {
 	Warn func(Warning)
 
 	tracks []*stamps // those that hold samples in the order in which they began to
+	sync   lipSync
 }
 
 // stamps is the time of a track.
@@ -43,6 +47,7 @@ type stamps struct {
 func (r *Restamper) Sample(now time.Time, t *Track, s Sample) error {
 	i := slices.IndexFunc(r.tracks, func(k *stamps) bool { return k.Track == t })
 	if i < 0 {
+		r.sync.next, r.sync.warn = r.Next, r.report
 		k := &stamps{Track: t, last: Sample{DTS: s.DTS}}
 		r.tracks = append(r.tracks, k)
 		return r.pass(now, k, s)
@@ -100,8 +105,12 @@ func (r *Restamper) judge(k *stamps, next Sample) {
 }
 
 func (r *Restamper) warn(k *stamps) {
+	r.report(Warning{WarnTimestamp, k.kind() + ": a frame with a stray timestamp gets the time between its neighbours", adviceClock})
+}
+
+func (r *Restamper) report(w Warning) {
 	if r.Warn != nil {
-		r.Warn(Warning{WarnTimestamp, k.kind() + ": a frame with a stray timestamp gets the time between its neighbours", adviceClock})
+		r.Warn(w)
 	}
 }
 
@@ -157,11 +166,14 @@ func (r *Restamper) pass(now time.Time, k *stamps, s Sample) error {
 		k.inOrder = 0
 	}
 	k.last, k.arrived = Sample{DTS: s.DTS, PTS: s.PTS, Duration: s.Duration}, now
-	return r.Next(now, k.Track, s)
+	return r.sync.sample(now, k.Track, s)
 }
 
-// Flush hands on what is held and forgets the tracks. Call it before they change, and at the end.
-func (r *Restamper) Flush() error {
+// Flush hands on what is held and forgets the tracks. Call it when the source starts anew, and at the end.
+func (r *Restamper) Flush() error { return r.Tracks(nil) }
+
+// Tracks hands on what is held. Call it before the tracks change to these, which stay in sync.
+func (r *Restamper) Tracks(all []*Track) error {
 	tracks := r.tracks
 	r.tracks = nil
 	for _, k := range tracks {
@@ -169,5 +181,5 @@ func (r *Restamper) Flush() error {
 			return err
 		}
 	}
-	return nil
+	return r.sync.keep(all)
 }

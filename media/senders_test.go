@@ -78,6 +78,7 @@ func TestRecoveryPoints(t *testing.T) {
 
 // TestOpenGOPIsReported: not every browser can begin at a key frame that is no IDR picture.
 func TestOpenGOPIsReported(t *testing.T) {
+	testtool.Slow(t)
 	for params, want := range map[string]uint64{"open-gop=1": 1, "intra-refresh=1": 1, "open-gop=0": 0} {
 		for _, name := range []string{"a.ts", "a.mp4"} {
 			dir := ffmpeg(t, "-f lavfi -i testsrc2=size=64x48:rate=10:d=3 -c:v libx264 -g 6 -x264-params scenecut=0:"+params+" "+name)

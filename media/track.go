@@ -37,10 +37,26 @@ type Track struct {
 	Rotation int  // by how many degrees the pictures are turned clockwise to be shown: 0, 90, 180 or 270
 	Flip     bool // after that, left and right are swapped
 
+	PixelAspect Ratio  // the shape of a pixel; zero = square
+	Colour      Colour // of video
+	Language    string // of audio, as in BCP 47, such as "en"; "" = unknown
+
 	// Description is what a decoder needs beside the samples: avcC, hvcC, AudioSpecificConfig or OpusHead; nil for some codecs.
 	Description []byte
 	// Init is the head (ftyp and moov) of an MP4 with this track alone.
 	Init []byte
+
+	profile    string // of H.264 or H.265, with chroma format and bit depth
+	interlaced bool   // frames of H.264 may come as two fields
+	reorder    int    // see reorderOf
+}
+
+// continues says whether a player of another track can go on with the samples of t: at most their parameter sets differ, and key
+// frames carry those.
+func (t *Track) continues(o *Track) bool {
+	return bytes.Equal(t.Init, o.Init) || t.profile != "" && t.profile == o.profile && t.Timescale == o.Timescale &&
+		t.Width == o.Width && t.Height == o.Height && t.Rotation == o.Rotation && t.Flip == o.Flip &&
+		t.PixelAspect == o.PixelAspect && t.Colour == o.Colour
 }
 
 // Sample is one picture, or one packet of sound. Pictures come in the order in which they are decoded.
@@ -52,6 +68,8 @@ type Sample struct {
 
 	// Delay is how long the source held it back, to send it together with later samples.
 	Delay time.Duration
+	// Captured is the time of PTS by a clock that the sender has for all tracks. Only the sample after a [Stream.Report] has it.
+	Captured time.Time
 }
 
 // Sink takes what a source brings. Its errors end the source.
@@ -119,6 +137,12 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 		t.Codec = "avc1." + hex.EncodeToString(c.SPS[1:4])
 		t.Width, t.Height, t.FrameRate = sps.Width(), sps.Height(), sps.FPS()
 		t.Description = inner(t.Init, "avcC")
+		t.interlaced, t.reorder = !sps.FrameMbsOnlyFlag, reorderOf(&sps)
+		t.profile = fmt.Sprint(H264, sps.ProfileIdc, sps.ChromaFormatIdc, sps.BitDepthLumaMinus8, sps.FrameMbsOnlyFlag)
+		if v := sps.VUI; v != nil {
+			t.setPixelAspect(vuiAspect(v.AspectRatioIdc, v.SarWidth, v.SarHeight))
+			t.setColour(Colour{v.ColourPrimaries, v.TransferCharacteristics, v.MatrixCoefficients, v.VideoFullRangeFlag})
+		}
 	case *codecs.H265:
 		var sps h265.SPS
 		if err := sps.Unmarshal(c.SPS); err != nil {
@@ -127,6 +151,14 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 		t.Codec = hevcName(c.SPS)
 		t.Width, t.Height, t.FrameRate = sps.Width(), sps.Height(), sps.FPS()
 		t.Description = inner(t.Init, "hvcC")
+		for _, n := range sps.MaxNumReorderPics {
+			t.reorder = max(t.reorder, int(min(n, maxReorder)))
+		}
+		t.profile = fmt.Sprint(H265, sps.ProfileTierLevel.GeneralProfileIdc, sps.ChromaFormatIdc, sps.BitDepthLumaMinus8)
+		if v := sps.VUI; v != nil {
+			t.setPixelAspect(vuiAspect(v.AspectRatioIdc, v.SarWidth, v.SarHeight))
+			t.setColour(Colour{v.ColourPrimaries, v.TransferCharacteristics, v.MatrixCoefficients, v.VideoFullRangeFlag})
+		}
 	case *codecs.AV1:
 		var head av1.SequenceHeader
 		if err := head.Unmarshal(plainSequenceHeader(c.SequenceHeader)); err != nil {
@@ -139,6 +171,8 @@ func newTrack(timescale uint32, codec codecs.Codec) (*Track, error) {
 		t.Codec = fmt.Sprintf("av01.%d.%02d%s.%02d", head.SeqProfile, head.SeqLevelIdx[0], tier, head.ColorConfig.BitDepth)
 		t.Width, t.Height = head.Width(), head.Height()
 		t.Description = inner(t.Init, "av1C")
+		v := head.ColorConfig
+		t.setColour(Colour{uint8(v.ColorPrimaries), uint8(v.TransferCharacteristics), uint8(v.MatrixCoefficients), v.ColorRange})
 	case *codecs.VP9:
 		t.Codec = fmt.Sprintf("vp09.%02d.%d.%02d", c.Profile, vp9Level(c.Width*c.Height), c.BitDepth)
 		t.Width, t.Height = c.Width, c.Height

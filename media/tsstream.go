@@ -45,6 +45,7 @@ const maxMarks = 1 << 16
 func newTSStream(r *tsReader, e tsEntry) *tsStream {
 	s := &tsStream{tsEntry: e, r: r, out: r.live.Add()}
 	s.out.name = fmt.Sprintf("PID %d", e.pid)
+	s.out.SetLanguage(e.language)
 	switch e.codec {
 	case tsH264:
 		s.out.SetVideo(H264)

@@ -22,6 +22,7 @@ type tsEntry struct {
 	pid      uint16
 	codec    tsCodec // 0 = it is left out
 	channels int     // of Opus
+	language string  // of ISO 639-2
 	name     string  // of what is left out
 	media    bool    // that is video or audio
 }
@@ -233,12 +234,25 @@ func parseProgramMap(table []byte) (entries []tsEntry) {
 	f.take(10)
 	for f.take(int(f.uint(2) & 0xFFF)); len(f.b) >= 5; {
 		kind, pid := byte(f.uint(1)), uint16(f.uint(2)&0x1FFF)
-		e := describeStream(kind, f.take(int(f.uint(2)&0xFFF)))
+		descriptors := f.take(int(f.uint(2) & 0xFFF))
+		e := describeStream(kind, descriptors)
+		e.language = streamLanguage(descriptors)
 		if e.pid = pid; !slices.ContainsFunc(entries, func(e tsEntry) bool { return e.pid == pid }) {
 			entries = append(entries, e)
 		}
 	}
 	return entries
+}
+
+// streamLanguage reads an ISO_639_language_descriptor (section 2.6.18).
+func streamLanguage(descriptors []byte) string {
+	const iso639 = 0x0A
+	for f := (fields{b: descriptors}); len(f.b) > 0; {
+		if tag, d := f.uint(1), f.take(int(f.uint(1))); tag == iso639 && len(d) >= 3 {
+			return string(d[:3])
+		}
+	}
+	return ""
 }
 
 // describeStream reads the type and the descriptors of a stream.

@@ -47,8 +47,7 @@ func role(unit []byte, hevc bool) int {
 	kind, first := unit[0]&0x1F, unit[1]&0x80 != 0
 	slice, delimiter, prefix := kind == 1 || kind == 2 || kind == 5, kind == 9, kind >= 6 && kind <= 8 || kind >= 14 && kind <= 18
 	if hevc {
-		baseLayer := unit[0]&1 == 0 && unit[1]>>3 == 0
-		kind, first = unit[0]>>1&0x3F, unit[2]&0x80 != 0 && baseLayer
+		kind, first = unit[0]>>1&0x3F, unit[2]&0x80 != 0 && baseLayer(unit)
 		slice, delimiter, prefix = kind < 32, kind == 35, kind >= 32 && kind <= 34 || kind == 39 || kind >= 41 && kind <= 44 || kind >= 48 && kind <= 55
 	}
 	switch {

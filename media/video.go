@@ -92,9 +92,9 @@ func splitOBUs(b []byte) (units [][]byte, err error) {
 func (c VideoCodec) format() format {
 	switch c {
 	case H264:
-		return &nalUnits{params: make([][]byte, 2)}
+		return new(nalUnits)
 	case H265:
-		return &nalUnits{params: make([][]byte, 3), hevc: true}
+		return &nalUnits{parameterSets: parameterSets{hevc: true}}
 	case AV1:
 		return new(obus)
 	case VP9:
@@ -110,12 +110,14 @@ type format interface {
 	take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error)
 }
 
-// nalUnits is H.264 or H.265.
+// nalUnits is H.264 or H.265. Each key frame gets the parameter sets in use: they may change within a track, and ffmpeg reads
+// only the first init segment of a playlist.
 type nalUnits struct {
-	params [][]byte // VPS, SPS and PPS, or SPS and PPS
-	extra  [][]byte // further parameter sets, which go before each key frame
-	hevc   bool
-	marks  bool // the stream has had an IDR picture or a recovery point
+	parameterSets
+	described [][]byte // the parameter sets of the last codec
+	unsent    bool     // some have changed since the last frame
+	marks     bool     // the stream has had an IDR picture or a recovery point
+	flagged   bool     // the container calls the next frame a key frame
 }
 
 func (f *nalUnits) take(units [][]byte) (payload []byte, key bool, codec codecs.Codec, err error) {
@@ -124,52 +126,43 @@ func (f *nalUnits) take(units [][]byte) (payload []byte, key bool, codec codecs.
 		if len(u) == 0 || f.delimits(u) {
 			continue
 		}
-		if _, ok := f.parameter(u); ok {
+		if _, ok := f.kind(u); ok && (!f.hevc || baseLayer(u)) {
 			params = append(params, u)
 		} else {
 			frame = append(frame, u)
 		}
 	}
-	hasSlice := slices.ContainsFunc(frame, f.isSlice)
-	key = hasSlice && randomAccess(frame, f.hevc)
-	f.marks = f.marks || key
-	// Some broadcasters mark nothing: there decoders begin at an I picture that has parameter sets before it.
-	key = key || !f.marks && !f.hevc && len(params) > 0 && intraPicture(frame)
-	if key || !hasSlice || f.codec() == nil { // within a group they stay in band: another track could not start there
-		if codec, err = f.configure(params); err != nil || !hasSlice {
-			return nil, false, codec, err
-		}
-		params = f.extra
+	changed, err := f.keep(params)
+	if err != nil {
+		return nil, false, nil, err
 	}
+	f.unsent = f.unsent || changed
+	if slice := slices.IndexFunc(frame, f.isSlice); slice < 0 {
+		frame = nil
+	} else if key = f.isKey(frame, len(params) > 0); key {
+		f.activate(frame[slice])
+	}
+	if key || f.unsent {
+		var now codecs.Codec
+		// Within a group no other track can start.
+		if params, now = f.inUse(); (key || f.described == nil) && !slices.EqualFunc(params, f.described, bytes.Equal) {
+			f.described, codec = params, now
+		}
+	}
+	if frame == nil {
+		return nil, false, codec, nil
+	}
+	f.unsent = false
 	payload, err = h264.AVCC(slices.Concat(params, frame)).Marshal() // H.265 has the same length prefixes
 	return payload, key, codec, err
 }
 
-// configure keeps parameter sets, and returns the codec if they change it.
-func (f *nalUnits) configure(params [][]byte) (codec codecs.Codec, err error) {
-	size := 0
-	for _, u := range params {
-		if size += len(u); size > maxParameters {
-			return nil, errParameters
-		}
-	}
-	if len(params) > 0 {
-		f.extra = nil
-	}
-	var seen [3]bool
-	for _, u := range params {
-		i, _ := f.parameter(u)
-		switch {
-		case bytes.Equal(f.params[i], u):
-		case seen[i]:
-			f.extra = append(f.extra, bytes.Clone(u))
-		default:
-			f.params[i] = bytes.Clone(u)
-			codec = f.codec()
-		}
-		seen[i] = true
-	}
-	return codec, nil
+// isKey says whether decoding can begin at a frame. Some broadcasters mark nothing: there decoders begin at an I frame that has
+// parameter sets before it.
+func (f *nalUnits) isKey(frame [][]byte, hasParameters bool) bool {
+	marked := randomAccess(frame, f.hevc)
+	f.marks = f.marks || marked
+	return marked || !f.hevc && (f.flagged || !f.marks && hasParameters) && intraPicture(frame)
 }
 
 func (f *nalUnits) isSlice(unit []byte) bool {
@@ -179,34 +172,11 @@ func (f *nalUnits) isSlice(unit []byte) bool {
 	return h264.NALUType(unit[0]&0x1F) <= h264.NALUTypeIDR
 }
 
-// parameter says whether a unit is a parameter set, and which.
-func (f *nalUnits) parameter(unit []byte) (int, bool) {
-	if f.hevc {
-		i := int(h265.NALUType(unit[0]>>1&0x3F)) - int(h265.NALUType_VPS_NUT)
-		return i, i >= 0 && i < 3
-	}
-	i := int(h264.NALUType(unit[0]&0x1F)) - int(h264.NALUTypeSPS)
-	return i, i == 0 || i == 1
-}
-
 func (f *nalUnits) delimits(unit []byte) bool {
 	if f.hevc {
 		return h265.NALUType(unit[0]>>1&0x3F) == h265.NALUType_AUD_NUT
 	}
 	return h264.NALUType(unit[0]&0x1F) == h264.NALUTypeAccessUnitDelimiter
-}
-
-// codec is nil until all parameter sets are there.
-func (f *nalUnits) codec() codecs.Codec {
-	for _, p := range f.params {
-		if p == nil {
-			return nil
-		}
-	}
-	if f.hevc {
-		return &codecs.H265{VPS: f.params[0], SPS: f.params[1], PPS: f.params[2]}
-	}
-	return &codecs.H264{SPS: f.params[0], PPS: f.params[1]}
 }
 
 // obus is AV1.

@@ -19,6 +19,7 @@ const (
 	WarnDamaged   = "damaged_frame" // a frame was lost on the way, or cannot be read
 	WarnNoKey     = "no_key_frame"  // pictures came that no key frame precedes
 	WarnTimestamp = "timestamp"     // a frame got another time, or was dropped for its time
+	WarnSync      = "lip_sync"      // the clock of a track has stepped or drifted, and the track was moved
 	WarnOpenGOP   = "open_gop"      // groups of H.264 begin without an IDR picture
 	WarnLongGroup = "long_group"    // a group is longer than an HLS segment may be
 	WarnTooLarge  = "size_limit"    // a frame or group is beyond a limit

@@ -1,7 +1,6 @@
 package media
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -42,6 +41,10 @@ type Writer struct {
 	// HLSTarget is the target duration of HLS segments, 2 to 10 s; 0 = that of the first video group. HLSPart is the part target
 	// of Low-Latency HLS, from 0.2 s; 0 = 0.5 s. Set them before the first call of Tracks.
 	HLSTarget, HLSPart time.Duration
+	// MSFVersion is the version that the MSF catalog states: "1", "draft-01" or "draft-02"; "" = "1". No value suits all players.
+	MSFVersion string
+	// Restamped says that the samples come from a [Restamper], so that nothing is corrected twice.
+	Restamped bool
 
 	b         *moq.Broadcast
 	run       string // set by the first call of Tracks
@@ -93,13 +96,13 @@ func NewWriter(b *moq.Broadcast) (*Writer, error) {
 	return w, nil
 }
 
-// Tracks says what follows. A track that stays as it is keeps its name; one that changes gets another, so that no player
-// feeds a decoder with what it was not made for.
+// Tracks says what follows. A track keeps its name if at most its parameter sets change. Otherwise it gets another, so that no
+// player feeds a decoder with what it was not made for.
 func (w *Writer) Tracks(now time.Time, all []*Track) error {
 	if len(all) > MaxTracks {
 		return errTracks
 	}
-	if err := w.strays.Flush(); err != nil {
+	if err := w.strays.Tracks(all); err != nil {
 		return err
 	}
 	if w.run == "" {
@@ -108,12 +111,11 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 	w.retire()
 	var next []*outgoing
 	for _, t := range all {
-		if i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.same(t) && !slices.Contains(next, o) }); i >= 0 {
-			w.tracks[i].Track = t
-			next = append(next, w.tracks[i])
+		if o := w.continued(t, all); o != nil && !slices.Contains(next, o) {
+			o.source, next = t, append(next, o)
 			continue
 		}
-		o := &outgoing{Track: t, name: w.name(t), warn: w.warn, index: w.index}
+		o := &outgoing{Track: t, source: t, name: w.name(t), warn: w.warn, index: w.index}
 		priority := uint8(audioPriority)
 		if t.Video {
 			priority = videoPriority
@@ -143,9 +145,15 @@ func (w *Writer) Tracks(now time.Time, all []*Track) error {
 	return w.publish(now)
 }
 
-// same says whether a track goes on in this one.
-func (o *outgoing) same(t *Track) bool {
-	return o.Track == t || bytes.Equal(o.Init, t.Init)
+// continued returns the track in which one of a new list goes on; nil = none.
+func (w *Writer) continued(t *Track, all []*Track) *outgoing {
+	found := w.find(t)
+	for _, o := range w.tracks {
+		if found == nil && t.continues(o.Track) && !slices.Contains(all, o.source) {
+			found = o
+		}
+	}
+	return found
 }
 
 func (w *Writer) name(t *Track) string {
@@ -167,7 +175,7 @@ func (w *Writer) publish(now time.Time) error {
 	if err := w.hang.write(now, hangCatalog(w.tracks, w.clock.hang(), w.run)); err != nil {
 		return err
 	}
-	return w.msf.write(now, msfCatalog(w.tracks, false, w.run))
+	return w.msf.write(now, msfCatalog(w.tracks, false, w.run, w.MSFVersion))
 }
 
 // Restart says that the source starts anew, as an encoder does that reconnects. The broadcast's time continues after the real gap.
@@ -188,11 +196,14 @@ func (w *Writer) Sample(now time.Time, t *Track, s Sample) error {
 	if w.failed != nil {
 		return w.failed
 	}
+	if w.Restamped {
+		return w.place(now, t, s)
+	}
 	return w.strays.Sample(now, t, s)
 }
 
 func (w *Writer) find(t *Track) *outgoing {
-	if i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.Track == t }); i >= 0 {
+	if i := slices.IndexFunc(w.tracks, func(o *outgoing) bool { return o.source == t }); i >= 0 {
 		return w.tracks[i]
 	}
 	return nil
@@ -223,7 +234,7 @@ func (w *Writer) place(now time.Time, t *Track, s Sample) error {
 	if changed || w.index.Decided() && !w.index.named {
 		err = w.publish(now)
 	} else if now.Sub(w.msf.written) >= msfInterval {
-		err = w.msf.write(now, msfCatalog(w.tracks, false, w.run))
+		err = w.msf.write(now, msfCatalog(w.tracks, false, w.run, w.MSFVersion))
 	}
 	switch {
 	case err != nil:
@@ -338,7 +349,7 @@ func (w *Writer) Close() error {
 	if w.index != nil {
 		held = cmp.Or(held, w.index.close(w))
 	}
-	err := w.msf.write(time.Time{}, msfCatalog(nil, true, w.run))
+	err := w.msf.write(time.Time{}, msfCatalog(nil, true, w.run, w.MSFVersion))
 	w.hang.Finish()
 	w.msf.Finish()
 	return cmp.Or(held, err)

@@ -187,3 +187,42 @@ func BenchmarkWriter(b *testing.B) {
 		b.Fatal(err)
 	}
 }
+
+// TestMSFCatalog: readers of every draft find the init segments, and the version that was asked for.
+func TestMSFCatalog(t *testing.T) {
+	for version, want := range map[string]any{"": 1.0, "1": 1.0, "draft-02": "draft-02"} {
+		b := newBench(t)
+		var root struct {
+			Version      any
+			Tracks       []struct{ InitData, InitRef string }
+			InitDataList []struct{ ID, Type, Data string }
+		}
+		b.check(json.Unmarshal(msfCatalog(b.w.tracks, false, "run", version), &root))
+		inits := make(map[string]string)
+		for _, init := range root.InitDataList {
+			inits[init.Type+" "+init.ID] = init.Data
+		}
+		if root.Version != want || len(inits) != 3 || len(root.Tracks) != 3 {
+			t.Errorf("version %q: %+v", version, root)
+		}
+		for _, track := range root.Tracks {
+			if got := inits["inline "+track.InitRef]; got == "" || got != track.InitData {
+				t.Errorf("%s refers to %q, want %q", track.InitRef, got, track.InitData)
+			}
+		}
+	}
+}
+
+// A B-frame from before a pause of the input refers to a frame after it. That is no reason for players to buffer more from then on.
+func TestJitterLeavesOutAPause(t *testing.T) {
+	b := newBench(t)
+	for _, at := range [][2]int64{{0, 40}, {40, 120}, {80, 80}, {120, 4200}, {160, 160}, {4200, 4280}, {4240, 4240}} {
+		b.check(b.w.Sample(b.now, b.video, Sample{DTS: at[0], PTS: at[1], Key: at[0] == 0, Payload: []byte{1}}))
+	}
+	b.check(b.w.Close())
+	var root hangRoot
+	b.check(json.Unmarshal(catalog(t, b.b), &root))
+	if got := root.Video.Renditions["video"].Jitter; got != 40 {
+		t.Errorf("the jitter is %d ms, want 40", got)
+	}
+}

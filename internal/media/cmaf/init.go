@@ -7,9 +7,13 @@ type Init struct {
 	ID        uint32
 	Video     bool
 	Timescale uint32 // units of time in a second; not 0
+	Language  string // a tag of BCP 47; "" = undetermined
+	Transfer  int    // the transfer characteristics of video, such as TransferPQ; 0 = unspecified
 	// Trak is the content of the track's box, and Entry its first sample description as a whole box. Both alias the input.
 	Trak, Entry []byte
-	defaults    Defaults
+	// Note is the content of a free box in the moov, which players skip.
+	Note     []byte
+	defaults Defaults
 }
 
 // ParseInit reads an init segment: an ftyp and a moov.
@@ -19,7 +23,7 @@ func ParseInit(b []byte) (*Init, error) {
 	if trak == nil {
 		return nil, errors.New("the init segment has no track")
 	}
-	init := &Init{ID: afterTimes(Child(trak, "tkhd")), Timescale: afterTimes(Child(trak, "mdia", "mdhd")), Trak: trak}
+	init := &Init{ID: afterTimes(Child(trak, "tkhd")), Timescale: afterTimes(Child(trak, "mdia", "mdhd")), Trak: trak, Note: Child(moov, "free")}
 	if init.Timescale == 0 {
 		return nil, errors.New("the init segment has no timescale")
 	}
@@ -34,6 +38,7 @@ func ParseInit(b []byte) (*Init, error) {
 	if init.Entry == nil {
 		return nil, errors.New("the init segment has no sample description")
 	}
+	init.Language, init.Transfer = languageOf(Child(trak, "mdia")), init.transfer()
 	for name, trex := range Boxes(Child(moov, "mvex")) {
 		if f, _, _ := fullBox(trex); name == "trex" && f.uint32() == init.ID {
 			init.defaults = Defaults{f.uint32(), f.uint32(), f.uint32(), f.uint32()}

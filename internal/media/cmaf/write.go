@@ -58,3 +58,11 @@ func AppendFragment(b []byte, sequence, track uint32, samples []Sample) []byte {
 	}
 	return b
 }
+
+// Shift adds units to the timestamps of a fragment that AppendFragment has written. The result is head followed by rest, which
+// aliases the fragment.
+func Shift(fragment []byte, units int64) (head, rest []byte) {
+	const time, end = 60, 68 // of the tfdt
+	shifted := max(int64(binary.BigEndian.Uint64(fragment[time:]))+units, 0)
+	return binary.BigEndian.AppendUint64(fragment[:time:time], uint64(shifted)), fragment[end:]
+}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -23,7 +22,7 @@ type Track struct {
 
 // Options are the settings of an Author.
 type Options struct {
-	// Target is the target duration. 0 = the duration of the first video group, rounded up.
+	// Target is the target duration. 0 = the key frame interval, rounded up.
 	Target time.Duration
 	// Part is the part target, before it is rounded up to whole frames. 0 = DefaultPart.
 	Part time.Duration
@@ -36,12 +35,16 @@ type Options struct {
 	BadTime func(track string, err error)
 }
 
-// ForeignSuffix ends the names of the indexes of somebody else's broadcast.
-const ForeignSuffix = ".moqmesh.hls"
+// Suffix ends the names of all indexes, and ForeignSuffix those of somebody else's broadcast.
+const (
+	Suffix        = ".hls"
+	ForeignSuffix = ".moqmesh" + Suffix
+)
 
 // What Options.BadTime is told.
 var (
 	errBack  = errors.New("timestamps go back; playlists continue after a discontinuity")
+	errLate  = errors.New("frames are left out of HLS up to the next key frame: they arrived after their time was listed as a gap")
 	errRange = errors.New("a frame is left out: its timestamps are out of range, or it lasts too long")
 )
 
@@ -70,6 +73,8 @@ type arrival struct {
 	now   time.Time
 	to    *rendition
 	track *Track
+
+	deferred Deferral // has moved it
 }
 
 func (f arrival) time() time.Duration { return Time(f.DTS, f.track.Timescale) }
@@ -161,7 +166,7 @@ func (a *Author) Frame(now time.Time, track string, f Frame) error {
 		a.badTime(track, errRange)
 		return nil
 	}
-	in := arrival{f, now, r, r.listed}
+	in := arrival{Frame: f, now: now, to: r, track: r.listed}
 	if a.Decided() {
 		return a.place(in)
 	}
@@ -177,64 +182,14 @@ func (a *Author) badTime(track string, err error) {
 	}
 }
 
-// measured reports whether enough frames have come to decide on the target duration and the part target.
-func (a *Author) measured(newest arrival) bool {
-	if len(a.waiting) == maxWaiting || !slices.ContainsFunc(a.renditions, func(r *rendition) bool { return r.video }) {
-		return true
-	}
-	r := newest.to
-	if r.first == nil || newest.time() < r.first.time() {
-		r.first = &newest
-	}
-	elapsed := newest.time() - r.first.time()
-	if r.video && elapsed >= shortest && (newest.BeginsGroup() || a.opts.Target > 0) {
-		return true
-	}
-	return elapsed > MaxTarget+cutSlack
-}
-
-// Decide fixes the target duration and the part target by the rendition of the newest frame, and places the frames that waited.
-// Frame calls it when the first video group is complete.
-func (a *Author) Decide() (err error) {
-	if len(a.waiting) == 0 {
-		return nil
-	}
-	const rounding = 100 * time.Millisecond // a group of 2.002 s has the target 2
-	newest, samples := a.waiting[len(a.waiting)-1], 0
-	var elapsed time.Duration
-	for _, f := range a.waiting {
-		if zero := f.now.Add(-f.time()); a.timeline.zero.IsZero() || zero.Before(a.timeline.zero) { // by the frame that was delayed least
-			a.timeline.zero = zero
-		}
-		if f.to == newest.to && f.to.video {
-			samples, elapsed = samples+f.Samples, max(elapsed, newest.time()-f.time())
-		}
-	}
-	a.target = (cmp.Or(a.opts.Target, elapsed-rounding) + time.Second - 1).Truncate(time.Second)
-	a.target = min(max(a.target, MinTarget), MaxTarget)
-	a.part = max(cmp.Or(a.opts.Part, DefaultPart), MinPart)
-	if samples -= newest.Samples; samples > 0 && elapsed > 0 {
-		// Whole frames, or parts would fall short of 85 %. The extra millisecond is for timestamps that were rounded.
-		step := float64(elapsed) / float64(samples)
-		frames := math.Ceil(float64(a.part)/step - 0.05)
-		a.part = max(time.Duration(frames*step).Round(time.Millisecond)+time.Millisecond, MinPart)
-	}
-	a.part = min(a.part, a.target)
-	for _, f := range a.waiting {
-		err = cmp.Or(err, a.place(f))
-	}
-	a.waiting = nil
-	return err
-}
-
 // place gives a frame to its rendition, and fills the playlists of those that have stalled.
 func (a *Author) place(f arrival) error {
 	// The pieces of a frame come at once, and say nothing about whether other tracks are late.
-	if err := f.to.add(f); err != nil || f.Sample > 0 {
+	if err := f.to.take(f); err != nil || f.Sample > 0 {
 		return err
 	}
 	t := cmp.Or(f.to.timeline, a.timeline)
-	t.clock = max(t.clock, f.time())
+	t.advance(f.now, f.time())
 	for _, r := range a.renditions {
 		if err := r.keepUp(f.now); err != nil {
 			return err
@@ -247,7 +202,7 @@ func (a *Author) place(f arrival) error {
 func (a *Author) Close() error {
 	err := a.Decide()
 	for _, r := range a.renditions {
-		err = cmp.Or(err, r.finish())
+		err = cmp.Or(err, r.release(Deferral{}), r.finish())
 	}
 	a.renditions = nil
 	return err

@@ -49,9 +49,9 @@ func indexOf(t testing.TB, groups int64) [][][]byte {
 // The frames are those of the draft, with our fields beside its own.
 func TestWireFormat(t *testing.T) {
 	const ours = `"track":"v","timescale":1000,`
-	want := `{"offset":0,"records":[{"sequence":0,"group":1,"pts":0,` + ours + `"dts":0,"date":1000000000000,"init":"dmlkZW8="}]}
-{"push":{"sequence":1,"group":2,"pts":2000,` + ours + `"dts":2000,"date":1000000002000,"previous":{"end":2000,"frames":4,"bytes":40}}}
-{"push":{"sequence":2,"group":3,"pts":4000,"duration":0,` + ours + `"dts":4000,"date":1000000004000,"previous":{"end":4000,"frames":4,"bytes":40},"end":true}}
+	want := `{"offset":1,"records":[{"sequence":1,"group":1,"pts":0,` + ours + `"dts":0,"date":1000000000000,"init":"dmlkZW8="}]}
+{"push":{"sequence":2,"group":2,"pts":2000,` + ours + `"dts":2000,"date":1000000002000,"previous":{"end":2000,"frames":4,"bytes":40}}}
+{"push":{"sequence":3,"group":3,"pts":4000,"duration":0,` + ours + `"dts":4000,"date":1000000004000,"previous":{"end":4000,"frames":4,"bytes":40},"end":true}}
 `
 	got := ""
 	for _, frame := range indexOf(t, 2)[0] {
@@ -74,7 +74,7 @@ func TestLateReader(t *testing.T) {
 		}
 		all = append(all, records...)
 	}
-	if last := all[len(all)-1]; len(all) != 39 || last.Sequence != 1000 || !last.End || string(last.Init) != "video" {
+	if last := all[len(all)-1]; len(all) != 39 || last.Sequence != 1001 || !last.End || string(last.Init) != "video" {
 		t.Errorf("%d records, the last %+v", len(all), last)
 	}
 }
@@ -82,7 +82,7 @@ func TestLateReader(t *testing.T) {
 func TestDecoderRefuses(t *testing.T) {
 	frames := indexOf(t, 2)[0]
 	for _, c := range [][2]string{
-		{`"sequence":1`, `"sequence":2`}, {`"timescale":1000`, `"timescale":0`}, {`"end":2000`, `"end":0`}, {`"end":2000`, `"end":99000`},
+		{`"sequence":2`, `"sequence":3`}, {`"timescale":1000`, `"timescale":0`}, {`"end":2000`, `"end":0`}, {`"end":2000`, `"end":99000`},
 		{`"dts":2000`, `"dts":-1`}, {`"frames":4`, `"frames":9999`}, {`"dts"`, `"discontinuity":2,"dts"`}, {`"push"`, `"offset":1,"push"`},
 	} {
 		var d Decoder
@@ -162,9 +162,9 @@ func FuzzDecoder(f *testing.F) {
 		var first, second Decoder
 		list, _ := first.Decode(checkpoint)
 		more, _ := first.Decode(push)
-		list, _ = Join(list, more, MinTarget)
+		list, _ = Join(list, more, MinTarget, 10_000)
 		more, _ = second.Decode(later)
-		list, _ = Join(list, more, MinTarget)
+		list, _ = Join(list, more, MinTarget, 10_000)
 		for i := 1; i < len(list); i++ {
 			if d := list[i-1].Length(list[i]); list[i].Sequence != list[i-1].Sequence+1 || d < 0 || d > time.Minute {
 				t.Fatalf("record %d follows %d after %v", list[i].Sequence, list[i-1].Sequence, d)

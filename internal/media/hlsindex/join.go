@@ -2,13 +2,10 @@ package hlsindex
 
 import "time"
 
-// maxMissing bounds the records that Join makes up.
-const maxMissing = 10_000
-
 // Join appends to a list of consecutive records those of more that come after it. Records that are missing between the two become
-// gaps of at most the target duration, and so does the last of the list, whose end is unknown. If too many are missing, ok is
+// gaps of at most the target duration, and so does the last of the list, whose end is unknown. If more than maxMissing are, ok is
 // false and the list is unchanged.
-func Join(list, more []*Record, target time.Duration) (joined []*Record, ok bool) {
+func Join(list, more []*Record, target time.Duration, maxMissing uint64) (joined []*Record, ok bool) {
 	if len(list) == 0 {
 		return more, true
 	}

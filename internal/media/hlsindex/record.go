@@ -2,7 +2,7 @@
 //
 // A server that joins late cannot know sequence numbers, past discontinuities or the target duration. So one [Author] decides them,
 // and all servers follow its index. The format is that of "HLS Records" in draft-lcurley-moq-hang-04, with further fields;
-// docs/hls.md describes them.
+// docs/reference/hls.md describes them.
 package hlsindex
 
 import (
@@ -10,6 +10,10 @@ import (
 	"errors"
 	"time"
 )
+
+// FirstSequence is the number of the first segment of a playlist, except in indexes of 0.3.0, which begin at 0. hls.js 1.7 forgets
+// which parts of a segment 0 it has loaded (detectEvictedFragments takes 0 for none). It loads them again, and then freezes.
+const FirstSequence = 1
 
 // Record is the start of a segment. The segment is complete when the next record is known.
 type Record struct {
@@ -30,7 +34,8 @@ type Record struct {
 	// Discontinuity counts the discontinuities up to this segment.
 	Discontinuity uint64 `json:"discontinuity,omitempty"`
 	// Restarted says that timestamps have gone back before this segment, so that PTS does not tell its place in the run.
-	Restarted bool `json:"restarted,omitempty"`
+	Restarted bool     `json:"restarted,omitempty"`
+	Deferred  Deferral `json:"deferred,omitzero"`
 	// Init is the track's init segment. On the wire it is left out if it is that of the record before in the same group.
 	Init     []byte  `json:"init,omitempty"`
 	Previous Summary `json:"previous,omitzero"`
@@ -42,13 +47,26 @@ type Summary struct {
 	End    int64 `json:"end"` // in the segment's own timescale
 	Frames int   `json:"frames,omitempty"`
 	Bytes  int64 `json:"bytes,omitempty"` // of the frames
+	// Cut says that a takeover has ended the segment. Its own run may yet complete it with more frames.
+	Cut bool `json:"cut,omitempty"`
 }
+
+// Valid reports whether a segment is within the limits.
+func (s Summary) Valid() bool {
+	return s.Frames >= 0 && s.Frames <= MaxFrames && s.Bytes >= 0 && s.Bytes <= MaxBytes
+}
+
+// Start returns the decode time at which the segment begins.
+func (r *Record) Start() time.Duration { return Time(r.DTS, r.Timescale) }
+
+// BeginsGroup reports whether the segment begins with a group, and so with a key frame.
+func (r *Record) BeginsGroup() bool { return r.Frame == 0 && r.Sample == 0 }
 
 // Gap reports whether the record has no media.
 func (r *Record) Gap() bool { return r.Duration != nil && *r.Duration == 0 }
 
 // Begins reports whether a frame at the record's place is the one that the author saw there.
-func (r *Record) Begins(f Frame) bool { return r.PTS == f.millis(r.Timescale) }
+func (r *Record) Begins(f Frame) bool { return r.PTS == r.Deferred.frame(f).millis(r.Timescale) }
 
 // Compare tells whether the record's place in its track is before (-1), at (0) or after (+1) a frame.
 func (r *Record) Compare(f Frame) int {
@@ -80,14 +98,15 @@ func maxTime(timescale uint32) time.Duration {
 }
 
 func (r *Record) check() error {
-	switch p := r.Previous; {
+	switch {
 	case r.Sequence > maxNumber || r.Group > maxNumber || r.Frame < 0 || r.Frame > MaxFrames || r.Sample < 0 || r.Discontinuity > maxNumber:
 		return errors.New("a number is out of range")
-	case !validTime(r.DTS, r.Timescale) || r.Date < 0 || r.Date/1000 >= maxSeconds:
+	case !validTime(r.DTS, r.Timescale) || r.Date < 0 || r.Date/1000 >= maxSeconds,
+		!validTime(r.Deferred.From, r.Timescale) || !validTime(r.Deferred.By, r.Timescale):
 		return errors.New("a time is out of range")
 	case r.Track == "" || len(r.Init) == 0 || len(r.Init) > maxInit:
 		return errors.New("no track or no init segment")
-	case p.Frames < 0 || p.Frames > MaxFrames || p.Bytes < 0 || p.Bytes > MaxBytes:
+	case !r.Previous.Valid():
 		return errors.New("the previous segment is too large")
 	}
 	return nil
@@ -100,8 +119,8 @@ func (r *Record) follows(before *Record) error {
 		return errors.New("a record after the end")
 	case !validTime(r.Previous.End, before.Timescale) || r.Previous.End <= before.DTS || before.Length(r) > time.Minute:
 		return errors.New("the previous segment has no valid duration")
-	case r.Discontinuity-before.Discontinuity > 1:
-		return errors.New("discontinuities are not counted one by one")
+	case r.Discontinuity < before.Discontinuity:
+		return errors.New("the count of discontinuities goes back")
 	}
 	return nil
 }

@@ -15,12 +15,12 @@ const (
 
 // rendition is a playlist as its author sees it. It lasts as long as the run, whatever tracks come and go.
 type rendition struct {
-	author *Author
-	name   string
-	video  bool
-	listed *Track   // nil = the catalog has none for it
-	first  *arrival // while the target duration is measured
-	out    writer
+	author  *Author
+	name    string
+	video   bool
+	listed  *Track  // nil = the catalog has none for it
+	cadence cadence // until the target duration is decided
+	out     writer
 
 	timeline *timeline     // of open
 	latest   time.Duration // the time of the last frame in it
@@ -31,11 +31,15 @@ type rendition struct {
 	// lead is how long after its DTS the first frame of the track is shown. Players align renditions by the date of what they show.
 	lead  time.Duration
 	heard time.Time // when the last frame came
+
+	held    []arrival // may straddle a pause
+	stalled bool      // keepUp has listed gaps since the last segment with media
+	broken  bool      // video has been left out since then, so only a key frame can follow
 }
 
 func (r *rendition) field() Field {
 	a := r.author
-	f := Field{Track: r.name + ".hls", Duration: a.target.Milliseconds(), Name: r.name, Part: a.part.Milliseconds(), Shortest: shortest.Milliseconds()}
+	f := Field{Track: r.name + Suffix, Duration: a.target.Milliseconds(), Name: r.name, Part: a.part.Milliseconds(), Shortest: shortest.Milliseconds()}
 	if a.opts.Foreign {
 		if f.Track = r.name + ForeignSuffix; !r.video {
 			f.Shortest = shortestForeignAudio.Milliseconds()
@@ -59,7 +63,7 @@ func (r *rendition) add(f arrival) error {
 		}
 	}
 	var err error
-	if r.span != nil && !changed && !r.span.EndsAt(f.Frame) {
+	if r.span != nil && !changed && !r.span.endsAt(f.Frame) && (f.deferred == Deferral{} || f.deferred == r.open.Deferred) {
 		r.span.Add(f.Frame)
 	} else {
 		err = r.cut(f)
@@ -73,7 +77,7 @@ func (r *rendition) cut(f arrival) error {
 	a := r.author
 	if r.open == nil {
 		r.timeline = a.timeline
-		return r.begin(f, Record{DTS: f.DTS})
+		return r.begin(f, Record{Sequence: FirstSequence, DTS: f.DTS})
 	}
 	if follows := r.timeline != a.timeline && a.timeline.covers(f.time()); follows || r.goesBack(f) {
 		if !follows {
@@ -81,12 +85,16 @@ func (r *rendition) cut(f arrival) error {
 		}
 		return r.begin(f, Record{DTS: f.DTS, Previous: r.final(), Discontinuity: r.join(f.time())})
 	}
-	if r.span == nil && f.time() <= r.time(r.open.DTS+1) { // listed as a gap already
+	if listed := r.span == nil && f.time() <= r.time(r.open.DTS+1); listed || r.broken && !f.BeginsGroup() {
+		if r.stalled { // otherwise an earlier author has listed the frame
+			r.broken = r.video
+			a.badTime(f.track.Name, errLate)
+		}
 		return nil
 	}
 	if r.span != nil && f.track == r.track && !r.span.hole(f.Frame) {
 		if previous := r.summary(f.DTS); r.span.fits(previous.End, f.Last+1) {
-			if !f.BeginsGroup() && r.video && a.opts.LongGroup != nil {
+			if !f.BeginsGroup() && r.video && f.deferred == (Deferral{}) && a.opts.LongGroup != nil {
 				a.opts.LongGroup(f.track.Name, a.target)
 			}
 			return r.begin(f, Record{DTS: previous.End, Previous: previous})
@@ -102,7 +110,11 @@ func (r *rendition) resume(f arrival) error {
 	if from := max(t.clock, r.latest); f.time()-from > r.author.target+maxOverrun {
 		t.breaks.add(pause{from, f.time()})
 	}
-	previous, err := r.fill(f.time())
+	dropout := maxDropout
+	if r.video && f.track != r.track { // as within a track, the last frame stays for a while
+		dropout = r.author.target
+	}
+	previous, err := r.fill(f.time(), dropout)
 	if err != nil {
 		return err
 	}
@@ -112,17 +124,21 @@ func (r *rendition) resume(f arrival) error {
 	return r.begin(f, Record{DTS: f.DTS, Previous: previous})
 }
 
-// fill pushes gaps up to a time, and returns the summary of the last segment before it.
-func (r *rendition) fill(until time.Duration) (Summary, error) {
+// fill pushes gaps up to a time, and returns the summary of the last segment before it. The last frame is stretched over a
+// hole of up to dropout.
+func (r *rendition) fill(until, dropout time.Duration) (Summary, error) {
 	for steps := 0; steps < maxSteps && r.reaches(until); steps++ {
 		from := r.time(r.open.DTS)
 		if r.span != nil {
-			if from = r.time(r.span.last.End); until-from <= maxDropout {
+			if from = r.time(r.span.last.End); until-from <= dropout {
 				return r.summary(max(r.units(until), r.span.last.Last)), nil
 			}
 		}
 		previous, next := r.step(until)
 		if until-next <= maxDropout && (r.span == nil || next > from+maxDropout) {
+			if r.span == nil && next == r.time(previous.End) { // no pause follows, so the gap takes the rest
+				previous.End = max(previous.End, r.units(until))
+			}
 			return previous, nil
 		}
 		if err := r.gap(next, previous); err != nil {
@@ -175,7 +191,7 @@ func (r *rendition) keepUp(now time.Time) error {
 			return nil
 		}
 		gap := r.empty(r.units(t.start), r.final())
-		gap.Discontinuity = r.join(t.start)
+		gap.Discontinuity, r.stalled = r.join(t.start), true
 		if err := r.push(gap); err != nil {
 			return err
 		}
@@ -185,6 +201,7 @@ func (r *rendition) keepUp(now time.Time) error {
 		if !late(next) {
 			break
 		}
+		r.stalled = true
 		if err := r.gap(next, previous); err != nil {
 			return err
 		}
@@ -213,6 +230,7 @@ func (r *rendition) begin(f arrival, next Record) error {
 		r.track, r.lead = f.track, Time(min(max(f.PTS-f.DTS, 0), int64(f.track.Timescale)), f.track.Timescale)
 	}
 	next.Group, next.Frame, next.Sample, next.PTS = f.Group, f.Index, f.Sample, f.millis(f.track.Timescale)
+	next.Deferred, r.stalled, r.broken = f.deferred, false, false
 	err := r.push(next)
 	r.span = NewSpan(r.field(), r.video, r.open)
 	r.span.Add(f.Frame)
@@ -262,4 +280,6 @@ func (r *rendition) finish() (err error) {
 }
 
 func (r *rendition) time(units int64) time.Duration { return Time(units, r.track.Timescale) }
-func (r *rendition) units(d time.Duration) int64    { return Units(d, r.track.Timescale) }
+
+// units undoes time. Both conversions round down.
+func (r *rendition) units(d time.Duration) int64 { return Units(d+time.Nanosecond, r.track.Timescale) }

@@ -19,7 +19,7 @@ func (a *Author) Resume(group uint64, frames [][]byte) error {
 			recent = append(recent, *r)
 		}
 	}
-	if d.about == nil || !d.about.valid() || d.last == nil || d.last.End {
+	if d.about == nil || !d.about.Valid() || d.last == nil || d.last.End {
 		return errors.New("HLS index: it has ended, or is not that of an archive")
 	}
 	a.target, a.part = d.about.Target(), d.about.PartTarget()

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // Frame describes a frame of a media track, or a piece of a long one. Its times are in units of the track's timescale.
@@ -88,14 +88,26 @@ func NewSpan(field Field, video bool, r *Record) *Span {
 
 // Add takes the next frame of the segment.
 func (s *Span) Add(f Frame) {
+	f = s.first.Deferred.frame(f)
 	s.Frames++
 	s.Bytes += int64(f.Size)
 	f.Last, f.End = max(f.Last, s.last.Last), min(f.End, s.longest())
 	s.last = f
 }
 
-// EndsAt reports whether a frame does not belong to the segment any more.
-func (s *Span) EndsAt(f Frame) bool {
+// Cut describes the segment if a takeover ends it after the frames so far.
+func (s *Span) Cut() Summary {
+	return Summary{End: s.end(s.last.End), Frames: s.Frames, Bytes: s.Bytes, Cut: true}
+}
+
+// MayEndAt reports whether a frame may begin the next segment. Only the next record tells for certain.
+func (s *Span) MayEndAt(f Frame) bool {
+	f = s.first.Deferred.frame(f)
+	return s.endsAt(f) || s.video && s.Frames > 0 && straddles(f, s.time(s.last.DTS), s.first.Timescale)
+}
+
+// endsAt reports whether a frame does not belong to the segment any more.
+func (s *Span) endsAt(f Frame) bool {
 	switch {
 	case s.Frames == 0:
 		return false

@@ -17,6 +17,37 @@ type timeline struct {
 	clock     time.Duration // the latest time of any of its renditions
 	breaks    breaks
 	restarted bool // it is not the first
+
+	sampled  time.Time     // since when earliest has been measured
+	earliest time.Time     // the zero that the frame with the least delay suggests
+	drift    time.Duration // by how much zero has yet to move
+}
+
+const (
+	// driftWindow is how long arrivals are watched for one estimate of the source's clock. Errors up to minDrift are ignored.
+	driftWindow, minDrift = 30 * time.Second, 20 * time.Millisecond
+	// slew is how much media time it takes to move dates by one unit: 500 ppm, as NTP does. Players align renditions by their
+	// dates, so these must not jump.
+	slew = 2000
+)
+
+// advance takes the time of a frame that arrives at now, and keeps dates in line with arrivals when the source's clock drifts.
+func (t *timeline) advance(now time.Time, at time.Duration) {
+	if t.sampled.IsZero() {
+		t.sampled = now
+	}
+	if zero := now.Add(-at); t.earliest.IsZero() || zero.Before(t.earliest) {
+		t.earliest = zero
+	}
+	if now.Sub(t.sampled) >= driftWindow {
+		if t.drift = t.earliest.Sub(t.zero); t.drift.Abs() <= minDrift {
+			t.drift = 0
+		}
+		t.sampled, t.earliest = now, time.Time{}
+	}
+	limit := min(max(at-t.clock, 0), MaxTarget) / slew
+	step := min(max(t.drift, -limit), limit)
+	t.zero, t.drift, t.clock = t.zero.Add(step), t.drift-step, max(t.clock, at)
 }
 
 // covers reports whether a frame of that time may belong to the timeline.

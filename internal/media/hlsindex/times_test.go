@@ -3,10 +3,11 @@ package hlsindex
 import (
 	"errors"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -49,7 +50,7 @@ func TestLongFrames(t *testing.T) {
 		check(t, a.Close())
 		var all []*Record
 		for _, frames := range written(t, b, "video.hls") {
-			all, _ = Join(all, checkGroup(t, frames, MinTarget), MinTarget)
+			all, _ = Join(all, checkGroup(t, frames, MinTarget), MinTarget, 10_000)
 		}
 		listed := -1 // the frame after it
 		for _, r := range all {
@@ -160,5 +161,30 @@ func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// After a hole in the audio, segments continue to the sample, whether it is short or a little longer than whole gaps.
+func TestSegmentsAroundAHoleAreAdjacent(t *testing.T) {
+	for _, hole := range []int64{5, 94, 95} { // packets
+		b := moq.NewBroadcast(moq.NewCache(0), nil)
+		a := NewAuthor(b, Options{})
+		tracks := slices.Clone(testTracks)
+		tracks[1].Timescale = 48000
+		check(t, a.Tracks(tracks))
+		for n := range int64(500) {
+			ms, at := n*1024/48, n*1024
+			now := time.UnixMilli(1e12 + ms)
+			check(t, a.Frame(now, "v", Frame{Group: uint64(n / 48), Index: int(n % 48), DTS: ms, PTS: ms, Last: ms, End: ms + 21, Samples: 1, Size: 1}))
+			if n < 337-hole || n >= 337 {
+				check(t, a.Frame(now, "a", Frame{Group: uint64(n), DTS: at, PTS: at, Last: at, End: at + 1024, Samples: 1, Size: 1}))
+			}
+		}
+		check(t, a.Close())
+		for _, r := range checkGroup(t, written(t, b, "audio.hls")[0], MinTarget)[1:] {
+			if r.Previous.End != r.DTS {
+				t.Errorf("hole of %d packets: segment %d begins at %d, after one that ends at %d", hole, r.Sequence, r.DTS, r.Previous.End)
+			}
+		}
 	}
 }

@@ -167,6 +167,8 @@ func (d *Decoder) accept(r *Record) (err error) {
 		err = fmt.Errorf("it has the number %d", r.Sequence)
 	case d.last == nil:
 		err = r.check()
+	case r.Discontinuity > d.last.Discontinuity+1:
+		err = errors.New("discontinuities are not counted one by one")
 	default:
 		if len(r.Init) == 0 {
 			r.Init = d.last.Init

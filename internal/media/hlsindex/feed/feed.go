@@ -1,4 +1,4 @@
-// Package feed reads what HLS is made of from a broadcast: its catalog, its indexes, and the frames of its media.
+// Package feed reads a broadcast: its catalogs for every live output, and for HLS its indexes and the frames of its media.
 package feed
 
 import (
@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -19,6 +19,7 @@ type Source struct {
 
 // Priorities of requests.
 const (
+	catalogPriority  = 255
 	metadataPriority = 90
 	mediaPriority    = 60
 )
@@ -35,7 +36,11 @@ func (s Source) subscribe(track string, priority uint8) (*moq.Subscription, erro
 // Follow reads a track whose newest group makes the others obsolete. It calls take for each frame, one call at a time. It returns
 // nil at the end of the track, or else the error of the track or of take.
 func (s Source) Follow(ctx context.Context, track string, take func(group uint64, index int, frame []byte) error) error {
-	sub, err := s.subscribe(track, metadataPriority)
+	return s.follow(ctx, track, metadataPriority, take)
+}
+
+func (s Source) follow(ctx context.Context, track string, priority uint8, take func(group uint64, index int, frame []byte) error) error {
+	sub, err := s.subscribe(track, priority)
 	if err != nil {
 		return err
 	}
@@ -86,20 +91,6 @@ func (s Source) Follow(ctx context.Context, track string, take func(group uint64
 	}
 }
 
-// Catalogs calls take with each version of the hang catalog. It returns as Follow does.
-func (s Source) Catalogs(ctx context.Context, take func(hlsindex.Catalog) error) error {
-	return s.Follow(ctx, hlsindex.CatalogTrack, func(_ uint64, index int, frame []byte) error {
-		if index > 0 { // a merge patch, which no publisher of CMAF is known to send
-			return nil
-		}
-		c, err := hlsindex.ParseCatalog(frame)
-		if err != nil {
-			return err
-		}
-		return take(c)
-	})
-}
-
 // Done ends Follow and its relatives without a fault, when take returns it.
 var Done = errors.New("done") //nolint:staticcheck // like fs.SkipAll, it is no error
 
@@ -136,8 +127,8 @@ func (s Source) Records(ctx context.Context, track string, take func(group uint6
 	})
 }
 
-// FetchRecords returns the records of a group of an index. With an error they are those before it.
-func (s Source) FetchRecords(ctx context.Context, track string, group uint64) (all []*hlsindex.Record, err error) {
+// FetchRecords returns the records of a group of an index, up to the number last. With an error they are those before it.
+func (s Source) FetchRecords(ctx context.Context, track string, group, last uint64) (all []*hlsindex.Record, err error) {
 	const maxRecords = 4096
 	t, err := s.Broadcast.Hold(s.key(track))
 	if err != nil {
@@ -156,7 +147,12 @@ func (s Source) FetchRecords(ctx context.Context, track string, group uint64) (a
 			return all, err
 		}
 		records, err := d.Decode(f.Payload)
-		if all = append(all, records...); err != nil {
+		for _, r := range records {
+			if all = append(all, r); r.Sequence == last {
+				return all, nil
+			}
+		}
+		if err != nil {
 			return all, err
 		}
 	}

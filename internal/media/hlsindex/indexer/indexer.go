@@ -6,13 +6,15 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 )
 
 const (
@@ -22,19 +24,23 @@ const (
 	drainTimeout = 3 * time.Second
 	// leaveTimeout is the same for a track that has left the catalog, which overtakes its last frames.
 	leaveTimeout = 250 * time.Millisecond
+	// A track that is refused is requested again after firstRetry, and then ever more rarely.
+	firstRetry, lastRetry = 100 * time.Millisecond, 5 * time.Second
 )
 
 type indexer struct {
-	source  feed.Source
-	publish func(hlsindex.Catalog)
-	fail    context.CancelCauseFunc
-	readers sync.WaitGroup
-	reading map[string]reader // by track; only list uses it
+	source   feed.Source
+	publish  func(hlsindex.Catalog)
+	fail     context.CancelCauseFunc
+	readers  sync.WaitGroup
+	reading  map[string]reader // by track; only list uses it
+	unlisted chan struct{}     // closed when the catalog has ended
 
 	mu       sync.Mutex // guards what follows
 	author   *hlsindex.Author
 	catalog  hlsindex.Catalog
-	finished bool // the publisher has ended the track that was read last
+	skews    map[string]time.Duration // by track, from its first frame
+	finished bool                     // the publisher has ended the track that was read last
 }
 
 type reader struct {
@@ -50,8 +56,10 @@ type reader struct {
 func Run(ctx context.Context, source feed.Source, author *hlsindex.Author, publish func(hlsindex.Catalog)) error {
 	reading, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	x := &indexer{source: source, publish: publish, fail: fail, author: author, reading: make(map[string]reader)}
+	x := &indexer{source: source, publish: publish, fail: fail, author: author, reading: make(map[string]reader), skews: make(map[string]time.Duration)}
+	x.unlisted = make(chan struct{})
 	err := source.Catalogs(reading, func(c hlsindex.Catalog) error { return x.list(reading, c) })
+	close(x.unlisted)
 	drained := time.AfterFunc(drainTimeout, func() { fail(feed.Done) })
 	defer drained.Stop()
 	x.readers.Wait()
@@ -88,6 +96,7 @@ func (x *indexer) list(ctx context.Context, c hlsindex.Catalog) error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	maps.DeleteFunc(x.skews, func(name string, _ time.Duration) bool { return x.reading[name].stop == nil })
 	if err := x.author.Tracks(tracks); err != nil {
 		return err
 	}
@@ -113,7 +122,7 @@ func (x *indexer) publishLocked() {
 	c := x.catalog
 	c.Renditions = slices.Clone(c.Renditions)
 	for i, r := range c.Renditions {
-		c.Renditions[i].HLS = x.author.Field(r.Name)
+		c.Renditions[i].HLS, c.Renditions[i].Skew = x.author.Field(r.Name), x.skews[r.Name]
 	}
 	x.publish(c)
 }
@@ -125,9 +134,22 @@ func (x *indexer) read(ctx context.Context, t hlsindex.Track) {
 		x.fail(err)
 		return
 	}
+	for failures := 1; !x.readTrack(ctx, t, init); failures++ { // meanwhile the author lists gaps for it, or no playlist
+		select {
+		case <-time.After(backoff.After(failures, firstRetry, lastRetry)):
+		case <-x.unlisted:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// readTrack subscribes once. It returns false if that is refused, as when a publisher lists a track before it has it.
+func (x *indexer) readTrack(ctx context.Context, t hlsindex.Track, init *cmaf.Init) bool {
 	track, err := x.source.Subscribe(ctx, t.Name)
-	if err != nil { // the author lists gaps for it, or no playlist
-		return
+	if err != nil {
+		return false
 	}
 	defer track.Close()
 	x.mu.Lock()
@@ -139,9 +161,13 @@ func (x *indexer) read(ctx context.Context, t hlsindex.Track) {
 	for ; ok; frame = 0 {
 		group, ok = track.First(ctx, x.readFrom(ctx, track, t.Name, init, group, frame)+1)
 	}
+	if track.Refused() {
+		return false
+	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.finished = track.Finished()
+	return true
 }
 
 // readFrom reads consecutive groups, and returns the number of the one at which that failed.
@@ -159,7 +185,7 @@ func (x *indexer) readFrom(ctx context.Context, track *feed.Track, name string, 
 		if group = f.Group; err != nil {
 			break
 		}
-		x.add(ctx, name, f.Frame)
+		x.add(ctx, name, f.Frame, (f.Timestamp - hlsindex.Time(f.PTS, init.Timescale)).Truncate(time.Millisecond))
 		select {
 		case progress <- group:
 		case <-reading.Done():
@@ -186,7 +212,7 @@ func watch(ctx context.Context, track *feed.Track, group uint64, progress <-chan
 	}
 }
 
-func (x *indexer) add(ctx context.Context, track string, f hlsindex.Frame) {
+func (x *indexer) add(ctx context.Context, track string, f hlsindex.Frame, skew time.Duration) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if ctx.Err() != nil { // the name may belong to another format by now
@@ -196,7 +222,11 @@ func (x *indexer) add(ctx context.Context, track string, f hlsindex.Frame) {
 	if err := x.author.Frame(time.Now(), track, f); err != nil {
 		x.fail(err)
 	}
-	if !decided {
+	_, known := x.skews[track]
+	if !known {
+		x.skews[track] = skew
+	}
+	if !decided || !known && skew != 0 {
 		x.publishLocked()
 	}
 }
