@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -21,7 +22,7 @@ import (
 // encoders then connect over HTTPS.
 func TestWHIPGetsACertificate(t *testing.T) {
 	testtool.Slow(t)
-	defer func(tls, http string) { challengeTLS, challengeHTTP = tls, http }(challengeTLS, challengeHTTP)
+	defer func(tls, http string) { servertls.ChallengeTLS, servertls.ChallengeHTTP = tls, http }(servertls.ChallengeTLS, servertls.ChallengeHTTP)
 	// A port that is taken on 127.0.0.2 is not given to outgoing connections, and can still be opened on 127.0.0.1.
 	reserved, err := net.Listen("tcp", "127.0.0.2:0")
 	if err != nil {
@@ -31,11 +32,11 @@ func TestWHIPGetsACertificate(t *testing.T) {
 	port := reserved.Addr().(*net.TCPAddr).Port
 	open, elsewhere := "127.0.0.1:"+strconv.Itoa(port), "127.0.0.1:0"
 
-	challengeTLS, challengeHTTP = elsewhere, elsewhere
+	servertls.ChallengeTLS, servertls.ChallengeHTTP = elsewhere, elsewhere
 	t.Run("forwarded to WHIP", func(t *testing.T) { getCertificate(t, 1, 0) })
-	challengeTLS, challengeHTTP = open, elsewhere
+	servertls.ChallengeTLS, servertls.ChallengeHTTP = open, elsewhere
 	t.Run("TLS-ALPN-01", func(t *testing.T) { getCertificate(t, 1, port) })
-	challengeTLS, challengeHTTP = elsewhere, open
+	servertls.ChallengeTLS, servertls.ChallengeHTTP = elsewhere, open
 	t.Run("HTTP-01", func(t *testing.T) { getCertificate(t, port, 1) })
 }
 

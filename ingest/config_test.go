@@ -13,9 +13,9 @@ func TestValidate(t *testing.T) {
 	}{
 		"a relay":        {Config{Connect: "https://relay.example/", RTMP: ":1935"}, nil},
 		"an API":         {Config{API: "https://api.example/", WHIP: ":8889"}, nil},
-		"nothing":        {Config{}, []string{"connect", "rtmp"}},
-		"no URLs":        {Config{Connect: "relay", API: "api", RTMP: ":1935"}, []string{"connect", "api"}},
-		"a wrong relay":  {Config{Connect: "relay", API: "https://api.example/", RTMP: ":1935"}, []string{"connect"}},
+		"nothing":        {Config{}, []string{"connect.urls", "rtmp"}},
+		"no URLs":        {Config{Connect: "relay", API: "api.url", RTMP: ":1935"}, []string{"connect.urls", "api.url"}},
+		"a wrong relay":  {Config{Connect: "relay", API: "https://api.example/", RTMP: ":1935"}, []string{"connect.urls"}},
 		"WHIP in part":   {Config{Connect: "https://relay.example/", RTMP: ":1935", WHIPUDP: ":8889"}, []string{"whip"}},
 		"RTMPS alone":    {Config{Connect: "https://relay.example/", RTMPS: ":1936"}, []string{"rtmps"}},
 		"half a secret":  {Config{Connect: "https://relay.example/", WHIP: ":8889", TLS: TLS{Cert: []string{"a"}}}, []string{"tls.cert"}},

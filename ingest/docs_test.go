@@ -1,4 +1,4 @@
-package main
+package ingest
 
 import (
 	"testing"
@@ -8,5 +8,5 @@ import (
 
 // TestIngestDocument checks the manual's table of settings, and the Helm chart's list of them, against the code.
 func TestIngestDocument(t *testing.T) {
-	golden.Settings(t, schema().Keys(), "../../docs/ingest.md", "../../deploy/helm/moqmesh/settings/ingest.txt")
+	golden.Settings(t, Settings().Schema.Keys(), "../docs/reference/ingest.md", "../deploy/helm/moqmesh/settings/ingest.txt")
 }

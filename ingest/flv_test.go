@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -28,6 +28,7 @@ func received(t *testing.T, messages ...[]byte) *warnedList {
 
 // TestRTMPFormsOfVideo: however a picture is wrapped, the same sample comes out.
 func TestRTMPFormsOfVideo(t *testing.T) {
+	sets := word(len(testSPS)) + testSPS + word(len(testPPS)) + testPPS
 	unit := strings.Repeat("\x65", 200)
 	picture, large := idr(200), idr(2*rtmpchunk.MaxCommand)
 	sized := func(n byte) string { return videoConfig[:9] + string([]byte{0xFB + n}) + videoConfig[10:] }
@@ -53,7 +54,7 @@ func TestRTMPFormsOfVideo(t *testing.T) {
 		"many codecs": {"\x96\x20" + inMany("avc1\x07", avcC), "\x96\x23" + inMany("avc1\x07", picture), []string{picture}},
 	} {
 		got := received(t, video(0, tc.config), video(40, tc.frame))
-		if !slices.EqualFunc(got.all, tc.want, func(s media.Sample, want string) bool { return string(s.Payload) == want && s.PTS == 3600 }) || len(got.List()) > 0 {
+		if !slices.EqualFunc(got.all, tc.want, func(s media.Sample, want string) bool { return string(s.Payload) == sets+want && s.PTS == 3600 }) || len(got.List()) > 0 {
 			t.Errorf("%s: %d pictures, want %d unchanged; warnings %v", name, len(got.all), len(tc.want), got.List())
 		}
 	}

@@ -3,18 +3,18 @@ package ingest
 import (
 	"bytes"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/bluenviron/gortmplib/pkg/message"
+	"github.com/bluenviron/gortsplib/v5/pkg/base"
 	"github.com/bluenviron/gortsplib/v5/pkg/format"
 	"github.com/pion/rtp"
 	"github.com/pion/sdp/v3"
 	"github.com/pion/webrtc/v4"
-
-	"github.com/moqmesh/moqmesh/media"
 )
 
 func FuzzRTMP(f *testing.F) {
@@ -60,17 +60,16 @@ func FuzzStreamID(f *testing.F) {
 // FuzzRTP takes packets that are separated by "|": sequence number, timestamp and marker in three bytes, and the payload.
 func FuzzRTP(f *testing.F) {
 	f.Add([]byte("\x00\x01\x00\x78\x00\x07" + testSPS + "\x00\x04" + testPPS + "|\x00\x03\x01\x5c\x45b|\x00\x02\x00\x5c\x85a|\x00\x09\x03\x41c"))
-	f.Fuzz(func(_ *testing.T, packets []byte) {
-		s := media.NewLive(new(pictureList)).Add()
-		s.SetVideo(media.H264)
-		q, frames, now := &reorderBuffer{maxWait: 2 * time.Second}, newDepacketizer(), time.Unix(0, 0)
+	f.Fuzz(func(t *testing.T, packets []byte) {
+		track, _ := listedTrack(t, new(format.H264))
+		q, now := &reorderBuffer{maxWait: 2 * time.Second}, time.Unix(0, 0)
 		for b := range bytes.SplitSeq(packets, []byte("|")) {
 			if now = now.Add(time.Second); len(b) < 3 {
 				continue
 			}
 			p := &rtp.Packet{Header: rtp.Header{SequenceNumber: uint16(b[0])<<8 | uint16(b[1]), Timestamp: uint32(b[2] >> 1), Marker: b[2]&1 != 0}, Payload: b[3:]}
 			if q.put(now, p, func(p *rtp.Packet, lost bool) error {
-				return frames.add(p, lost, func(at uint32, units [][]byte) error { return s.WriteVideo(int64(at), int64(at), units) })
+				return track.take(0, p, lost)
 			}) != nil {
 				return
 			}
@@ -98,17 +97,22 @@ func FuzzWHIP(f *testing.F) {
 	})
 }
 
-// FuzzCamera takes a description, and the payloads of video packets separated by "|".
+// FuzzCamera takes a description that also serves as a challenge, and the payloads of video packets separated by "|".
 func FuzzCamera(f *testing.F) {
 	f.Add("v=0\r\nm=video 0 RTP/AVP 96\r\na=rtpmap:96 H264/90000\r\nm=audio 0 RTP/AVP 0\r\n", testSPS+"|"+testPPS+"|\x65\x88\x84|\x41\x9a\x20")
-	f.Fuzz(func(_ *testing.T, description, payloads string) {
-		new(camera).repair([]byte(description))
+	f.Add(`Digest realm="a", nonce="b", qop="auth"`+"\nm=video 0 RTP/AVP 96\na=rtpmap:96 H265/90000\na=fmtp:96 sprop-pps=RAHA,\na=lang:de", "")
+	f.Fuzz(func(t *testing.T, description, payloads string) {
+		login := digest{user: url.User("user")}
+		login.hear(&base.Response{StatusCode: base.StatusUnauthorized, Header: base.Header{"WWW-Authenticate": {description}}})
+		login.answer("PLAY", "/", "")
+		_, extras, _ := repairDescription([]byte(description))
 		for _, f := range []format.Format{&format.H264{PacketizationMode: 1}, new(format.H265)} {
-			_, track := chooseFormat([]format.Format{f})
-			to := new(pictureList)
-			_ = track.begin(media.NewLive(to).Add(), to)
+			track, _ := listedTrack(t, f)
+			for _, x := range extras {
+				track.out.Preset(x.parameters)
+			}
 			for i, p := range strings.Split(payloads, "|") {
-				_ = track.take(int64(i)*3000, &rtp.Packet{Header: rtp.Header{SequenceNumber: uint16(i), Timestamp: uint32(i), Marker: true}, Payload: []byte(p)}, false)
+				_ = track.take(0, &rtp.Packet{Header: rtp.Header{SequenceNumber: uint16(i), Timestamp: uint32(i), Marker: true}, Payload: []byte(p)}, false)
 			}
 		}
 	})

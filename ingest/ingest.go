@@ -21,7 +21,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -46,8 +49,8 @@ type Server struct {
 	cfg    Config
 	log    *slog.Logger
 	tls    *tls.Config
-	api    *http.Client // that exchanges stream keys
-	webTLS *tls.Config  // for that, and for the sources that are pulled
+	api    *http.Transport // that exchanges stream keys
+	webTLS *tls.Config     // for that, and for the sources that are pulled
 
 	conns    chan struct{}  // holds one for each connection
 	refused  throttle.Lines // by host
@@ -72,18 +75,36 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Server, error) {
 
 // Run serves until ctx ends.
 func (s *Server) Run(ctx context.Context) error {
-	defer s.endAll()
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return s.listen(ctx, g) })
-	return g.Wait()
+	run, err := s.start(ctx)
+	if err != nil {
+		return err
+	}
+	return run(ctx)
+}
+
+// start opens the listeners, which serve until the context of run ends. The caller must call run.
+func (s *Server) start(ctx context.Context) (run func(context.Context) error, err error) {
+	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
+	g, serving := errgroup.WithContext(serving)
+	run = func(ctx context.Context) error {
+		defer s.endAll()
+		defer context.AfterFunc(ctx, stop)()
+		return g.Wait()
+	}
+	if err := s.listen(serving, g); err != nil {
+		stop()
+		return nil, errors.Join(err, run(ctx))
+	}
+	return run, nil
 }
 
 // listen opens the listeners, and serves them in g.
 func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
-	store, err := s.certificates(ctx, g)
+	certificates, err := s.cfg.serverTLS().Open(ctx, s.log)
 	if err != nil {
-		return fmt.Errorf("TLS: %w", err)
+		return err
 	}
+	store := certificates.Store
 	if err := s.listenTCP(ctx, g, "rtmp", s.cfg.RTMP, s.serveRTMP); err != nil {
 		return fmt.Errorf("RTMP: %w", err)
 	}
@@ -108,8 +129,17 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 			return fmt.Errorf("WHIP: %w", err)
 		}
 	}
-	if err := s.listenTCP(ctx, g, "internal", s.cfg.InternalListen, s.serveInside); err != nil { // last: it says that all are open
-		return fmt.Errorf("internal_listen: %w", err)
+	// The internal port comes last: it says that all are open.
+	credentials := expiry.Watch{Log: s.log, List: func() []expiry.Credential {
+		return append(certificates.Credentials(), s.cfg.tokens()...)
+	}}
+	internal, err := httpserve.Listen(ctx, s.log, httpserve.InternalPort(config.HostPort(s.cfg.InternalListen), s.inside(ctx, credentials)))
+	if err != nil {
+		return err
+	}
+	g.Go(func() error { return internal.Run(ctx, certificates.Run, credentials.Run) })
+	if err := s.join(ctx, g); err != nil {
+		return err
 	}
 	for _, src := range s.cfg.sources(func(key, text string) { err = fmt.Errorf("%s: %s", key, text) }) {
 		g.Go(func() error {
@@ -117,13 +147,11 @@ func (s *Server) listen(ctx context.Context, g *errgroup.Group) error {
 			return nil
 		})
 	}
-	if s.cfg.Connect != "" {
-		for _, relay := range append([]string{s.cfg.Connect}, s.cfg.ConnectAlso...) {
-			g.Go(func() error {
-				s.probe(ctx, relay)
-				return nil
-			})
-		}
+	for _, relay := range s.cfg.relays() {
+		g.Go(func() error {
+			s.probe(ctx, relay)
+			return nil
+		})
 	}
 	return err
 }
@@ -225,7 +253,10 @@ func (s *Server) open(ctx context.Context, name, token string, cost uint64, from
 	if cost > maxCost {
 		return nil, errCost
 	}
-	p := place{relay: s.cfg.Connect, others: s.cfg.ConnectAlso, name: strings.Trim(name, "/"), token: token, trust: s.tls}
+	p := place{name: strings.Trim(name, "/"), token: token, trust: s.tls}
+	if relays := s.cfg.relays(); len(relays) > 0 {
+		p.relay, p.others = relays[0], relays[1:]
+	}
 	credential := token
 	for _, key := range []string{token, p.name} { // a key says which broadcast it is for
 		if isKey(key) {
@@ -335,10 +366,14 @@ func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 	first, cancel := context.WithTimeoutCause(ctx, handshakeTimeout, errRelay)
 	defer cancel()
 	b.up = newUplink(s.log.With("broadcast", b.name), s.cfg.Cost+b.cost)
+	if isKey(b.credential) {
+		b.up.refused = func(p place) { s.replaceRevoked(b, p) }
+	}
 	var err error
 	if b.w, err = media.NewWriter(b.up.b); err == nil {
-		b.w.HLSTarget, b.w.HLSPart = s.cfg.HLS.Target, s.cfg.HLS.Part
-		b.up.announcement = b.up.origin.PublishAt("", b.up.b, b.up.cost)
+		b.w.HLSTarget, b.w.HLSPart, b.w.MSFVersion = s.cfg.HLS.Target, s.cfg.HLS.Part, s.cfg.MSFVersion
+		// Until there is media, a standby stays on the air.
+		b.stalled, b.up.announcement = true, b.up.origin.PublishAt("", b.up.b, b.up.cost+stalledCost)
 		err = b.up.connect(first, p)
 	}
 	if err != nil {
@@ -351,8 +386,15 @@ func (s *Server) publish(ctx context.Context, b *broadcast, p place) error {
 	return nil
 }
 
-// leave says that an encoder is gone. Its broadcast waits for it.
-func (s *Server) leave(e *encoder) { s.leaveFor(e, ReconnectWindow) }
+// leave says that an encoder is gone. Its broadcast waits for it, except an idle standby: that has no viewers to keep, and would
+// show its stale last group if the primary ended meanwhile.
+func (s *Server) leave(e *encoder) {
+	wait := ReconnectWindow
+	if up := e.b.up; up.cost > 0 && !up.watched() {
+		wait = 0
+	}
+	s.leaveFor(e, wait)
+}
 
 // leaveFor is leave with the time that the broadcast waits.
 func (s *Server) leaveFor(e *encoder, wait time.Duration) {

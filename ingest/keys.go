@@ -6,16 +6,19 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/client"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // Why a stream key is refused.
@@ -30,28 +33,16 @@ type forbiddenError string
 
 func (e forbiddenError) Error() string { return "the stream key may not publish: " + string(e) }
 
-// forbidden reads the reason in a problem document (RFC 9457).
-func forbidden(body io.Reader) error {
-	var problem struct {
-		Detail string `json:"detail"`
-	}
-	if err := json.NewDecoder(io.LimitReader(body, 4<<10)).Decode(&problem); err != nil || problem.Detail == "" {
-		return forbiddenError("the control API answers with status 403")
-	}
-	return forbiddenError(holdsSecret.ReplaceAllString(problem.Detail, "…"))
-}
-
 // isKey says whether a secret is a stream key of the control API, and no token.
 func isKey(secret string) bool { return strings.HasPrefix(secret, "sk_") }
 
 // holdsSecret finds a token or a stream key in the name of a broadcast. The header of a JWT begins with {" in base64.
 var holdsSecret = regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w-]{16,}|sk_[a-z0-9]{26,}`)
 
-// newAPI is a client for the control API. It follows no redirects: they would get the key.
-func newAPI(trust *tls.Config) *http.Client {
-	return &http.Client{
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+// newAPI returns the transport for calls to the control API.
+func newAPI(trust *tls.Config) *http.Transport {
+	return &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute,
 	}
 }
 
@@ -82,47 +73,40 @@ func (s *Server) exchange(ctx context.Context, key string) (place, error) {
 
 // ask makes one call. again: it may succeed later.
 func (s *Server) ask(ctx context.Context, key string) (p place, again bool, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(s.cfg.API, "/")+"/v1/tokens/ingest", strings.NewReader("{}"))
+	base, err := url.Parse(s.cfg.API)
 	if err != nil {
 		return place{}, false, errAPI
 	}
-	r.Header.Set("Authorization", "Bearer "+key)
-	r.Header.Set("Content-Type", "application/json")
-	answer, err := s.api.Do(r)
-	if err != nil {
+	api := controlapi.Client{Base: base, Key: key, Transport: s.api, MaxAnswer: 64 << 10}
+	answer, err := api.Post(ctx, "/v1/tokens/ingest", []byte("{}"), exchangeTimeout)
+	problem, refused := errors.AsType[controlapi.Problem](err)
+	switch {
+	case problem.Status == http.StatusUnauthorized:
+		return place{}, false, errKey
+	case problem.Status == http.StatusForbidden:
+		return place{}, false, forbiddenError(holdsSecret.ReplaceAllString(problem.Detail, "…"))
+	case refused && problem.Status != http.StatusTooManyRequests && problem.Status < 500:
+		return place{}, false, fmt.Errorf("%w of use: %w", errAPI, err)
+	case err != nil:
 		return place{}, true, fmt.Errorf("%w: %w", errAPI, err)
 	}
-	defer answer.Body.Close()
-	switch status := answer.StatusCode; {
-	case status == http.StatusUnauthorized:
-		return place{}, false, errKey
-	case status == http.StatusForbidden:
-		return place{}, false, forbidden(answer.Body)
-	case status == http.StatusTooManyRequests, status >= 500:
-		return place{}, true, fmt.Errorf("%w: status %d", errAPI, status)
-	case status != http.StatusOK:
-		return place{}, false, fmt.Errorf("%w of use: status %d", errAPI, status)
-	}
-	var got struct {
-		URL       string   `json:"url"`
-		URLs      []string `json:"urls"` // of all origins that can take it, the best first
-		Broadcast string   `json:"broadcast"`
-		Token     string   `json:"token"`
-		ExpiresAt int64    `json:"expires_at"`
-		Pins      string   `json:"relay_cert_sha256"` // separated by commas
-	}
-	if err := json.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(&got); err != nil || got.URL == "" || got.Broadcast == "" {
+	var got apitypes.PublisherAnswerBody
+	if err := json.Unmarshal(answer, &got); err != nil || got.URL == "" || got.Broadcast == "" {
 		return place{}, false, fmt.Errorf("%w of use", errAPI)
 	}
-	p = place{relay: got.URL, name: strings.Trim(got.Broadcast, "/"), token: got.Token, trust: s.tls}
+	for i, named := range got.URLs {
+		got.URLs[i] = s.cfg.innerURL(named)
+	}
+	p = place{relay: s.cfg.innerURL(got.URL), name: strings.Trim(got.Broadcast, "/"), token: got.Token, trust: s.tls}
 	if len(got.URLs) > 0 {
 		p.relay, p.others = got.URLs[0], got.URLs[1:min(len(got.URLs), client.MaxRelays)]
 	}
 	if got.ExpiresAt > 0 {
 		p.expires = time.Unix(got.ExpiresAt, 0)
 	}
-	if got.Pins != "" {
-		if p.trust, err = certs.ClientTLS(ctx, certs.ClientConfig{Fingerprints: strings.Split(got.Pins, ",")}); err != nil {
+	if got.RelayCertSHA256 != "" {
+		pins := strings.Split(got.RelayCertSHA256, ",")
+		if p.trust, err = certs.ClientTLS(ctx, certs.ClientConfig{Fingerprints: pins}); err != nil {
 			return place{}, false, fmt.Errorf("%w of use: relay_cert_sha256: %w", errAPI, err)
 		}
 	}
@@ -147,7 +131,7 @@ func (u *uplink) awaitRenewal(expires time.Time) bool {
 		defer cancel()
 	}
 	for range timing.Ticks(ctx, offAirCheck) {
-		if u.sessions() == 0 && u.b.Err() == nil {
+		if u.sessions() == 0 && !u.replacing.Load() && u.b.Err() == nil {
 			break
 		}
 	}
@@ -174,6 +158,26 @@ func (s *Server) renew(b *broadcast, p place) {
 			s.log.Warn("token not renewed; will retry", "broadcast", b.name, "err", err)
 		}
 	}
+}
+
+// replaceRevoked connects with a new token if the API has stopped signing with the key of a refused one, as after revoke-keys.
+// Otherwise the token itself was closed, and the publisher stays off the air. Relays give the same reason for both.
+func (s *Server) replaceRevoked(b *broadcast, refused place) {
+	next, err := s.exchange(b.up.ctx, b.credential)
+	if err == nil && signerOf(next) != signerOf(refused) {
+		ctx, cancel := context.WithTimeoutCause(b.up.ctx, handshakeTimeout, errRelay)
+		defer cancel()
+		err = b.up.connect(ctx, next)
+	}
+	if err != nil && b.up.ctx.Err() == nil {
+		s.log.Info("refused token not replaced", "broadcast", b.name, "err", err)
+	}
+}
+
+// signerOf returns the id of the key that has signed a place's token; "" = unknown.
+func signerOf(p place) string {
+	id, _ := token.KeyID(p.token)
+	return id
 }
 
 // disconnect disconnects the encoder.

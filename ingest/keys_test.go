@@ -37,7 +37,7 @@ func TestExchange(t *testing.T) {
 			var calls atomic.Int32
 			api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				n := int(calls.Add(1))
-				if body, _ := io.ReadAll(r.Body); r.Method != "POST" || r.URL.Path != "/v1/tokens/ingest" || r.Header.Get("Authorization") != "Bearer sk_1" || string(body) != "{}" {
+				if body, _ := io.ReadAll(r.Body); r.Method != "POST" || r.URL.Path != "/api/v1/tokens/ingest" || r.Header.Get("Authorization") != "Bearer sk_1" || string(body) != "{}" {
 					t.Errorf("%s %s with %q", r.Method, r.URL, body)
 				}
 				w.Header().Set("Location", "/elsewhere")
@@ -45,7 +45,7 @@ func TestExchange(t *testing.T) {
 				io.WriteString(w, tc.body)
 			}))
 			defer api.Close()
-			s, err := New(t.Context(), Config{API: api.URL + "/"}, new(testlog.Log).Logger())
+			s, err := New(t.Context(), Config{API: api.URL + "/api/"}, new(testlog.Log).Logger())
 			if err != nil {
 				t.Fatal(err)
 			}

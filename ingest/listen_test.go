@@ -15,7 +15,7 @@ import (
 
 	srt "github.com/datarhei/gosrt"
 
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/moqmesh/moqmesh/internal/build"
 )
@@ -33,12 +32,6 @@ var (
 
 // collector reads the metrics of a server when they are asked for.
 type collector struct{ s *Server }
-
-func (s *Server) registry() *prometheus.Registry {
-	r := prometheus.NewRegistry()
-	r.MustRegister(collector{s}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return r
-}
 
 // Describe names no series: they come and go.
 func (collector) Describe(chan<- *prometheus.Desc) {}

@@ -29,5 +29,5 @@ func (s *Server) probe(ctx context.Context, relay string) {
 	if u, err := url.Parse(relay); err == nil {
 		host = u.Host
 	}
-	s.log.Warn("relay cannot be used now", "peer", host, "err", err, "cure", "check connect and the settings of tls; each encoder tries again")
+	s.log.Warn("relay cannot be used now", "peer", host, "err", err, "cure", "check connect.urls and connect.tls; each encoder tries again")
 }

@@ -3,6 +3,7 @@ package ingest
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -42,6 +44,8 @@ type source struct {
 	cost        uint64
 	url         *url.URL // secret, but for its scheme and host
 	onDemand    bool
+	transport   string        // of RTSP: "tcp" or "udp"; "" = TCP if the camera has it
+	pinned      *certs.Client // trusts its certificate by a fingerprint; nil = by an authority
 }
 
 // sourceForm is NAME=URL. Both may hold "=" themselves.
@@ -68,12 +72,19 @@ func parseSource(entry string) (*source, error) {
 	}
 	name, query, _ := strings.Cut(m[1], "?")
 	q, _ := url.ParseQuery(query) // what is malformed holds no token
-	src := &source{name: strings.Trim(name, "/"), token: queryToken(q), cost: queryCost(q), url: u}
+	src := &source{name: strings.Trim(name, "/"), token: queryToken(q), cost: queryCost(q), url: u, transport: q.Get("transport")}
 	switch {
 	case src.name == "":
 		return nil, errors.New("want the name of a broadcast before the =")
 	case src.cost > maxCost:
 		return nil, errCost
+	case src.transport != "" && (u.Scheme != "rtsp" || src.transport != "tcp" && src.transport != "udp"):
+		return nil, errors.New("want transport=tcp or transport=udp, and only with rtsp")
+	case q.Has("fingerprint"):
+		pin := strings.ReplaceAll(q.Get("fingerprint"), ":", "")
+		if src.pinned, err = certs.NewClient(certs.ClientConfig{Fingerprints: []string{pin}}); err != nil || u.Scheme != "rtsps" && u.Scheme != "rtmps" {
+			return nil, errors.New("want the SHA-256 of a certificate in hex as fingerprint, and only with rtsps or rtmps")
+		}
 	}
 	return src, nil
 }
@@ -119,8 +130,10 @@ var anyURL = regexp.MustCompile(`[a-zA-Z]+://\S*`)
 
 // redact removes the secrets of the URL from an error. Libraries quote URLs, and servers quote what they were asked for.
 func (src *source) redact(err error) error {
-	if errors.Is(err, errPassword) { // a gap in known words would tell the secret
-		return errPassword
+	for _, known := range []error{errPassword, errLoginMethod, errStaleNonce, errTransport, errNoUDP} {
+		if errors.Is(err, known) { // a gap in known words would tell the secret
+			return known
+		}
 	}
 	text := anyURL.ReplaceAllString(err.Error(), "(URL)")
 	password, _ := src.url.User.Password()
@@ -161,7 +174,7 @@ func (s *Server) pull(ctx context.Context, src *source) {
 			failures = 1
 		}
 		wait := backoff.Jitter(backoff.After(failures, pullRetry, maxPullRetry))
-		if errors.Is(err, errPassword) || errors.Is(err, errKey) || client.Refused(err) {
+		if errors.Is(err, errPassword) || errors.Is(err, errLoginMethod) || errors.Is(err, errKey) || client.Refused(err) {
 			wait = refusedRetry
 		}
 		s.reportPull(name, src, err)
@@ -197,6 +210,7 @@ func (s *Server) pullOnce(ctx context.Context, src *source) error {
 		if err := open(); err != nil {
 			return err
 		}
+		e.b.offer()
 		for !e.b.up.watched() {
 			if err := e.why(timing.Sleep(ctx, viewerCheck)); err != nil {
 				return err
@@ -265,7 +279,10 @@ func (s *Server) reportPull(name string, src *source, err error) {
 	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, errFinished) {
 		err = errors.New("the source has ended the connection")
 	}
-	err = src.redact(err)
+	untrusted := errors.As(err, new(*tls.CertificateVerificationError))
+	if err = src.redact(err); untrusted {
+		err = fmt.Errorf("%w; to trust a source's own certificate, add ?fingerprint=SHA256 to its name", err)
+	}
 	if repeats, ok := s.refused.Allow(time.Now(), src.String()+" "+name, logging.Steady(err.Error())); ok {
 		s.log.Warn("source not pulled; will retry", "kind", src.Network(), "peer", src.String(), "broadcast", name, "err", err, "repeats", repeats)
 	}

@@ -18,7 +18,7 @@ import (
 	tscodecs "github.com/bluenviron/mediacommon/v2/pkg/formats/mpegts/codecs"
 	srt "github.com/datarhei/gosrt"
 
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )

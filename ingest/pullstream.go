@@ -12,7 +12,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 	srt "github.com/datarhei/gosrt"
 
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 )
 
 // srtCaller reads the options in srt://HOST:PORT?streamid=…&passphrase=…&latency=MILLISECONDS.
@@ -108,9 +108,13 @@ func (s *Server) pullRTMP(ctx context.Context, src *source, open func() (*encode
 	}, conn.limiter, e, func() { _ = conn.SetDeadline(time.Now().Add(pullTimeout)) })
 }
 
-// sourceTLS trusts the authorities of tls.root or the system. The fingerprints and tls.insecure are for relays.
+// sourceTLS trusts the source's fingerprint, or else the authorities of tls.root or the system. The settings tls.fingerprint and
+// tls.insecure are for relays.
 func (s *Server) sourceTLS(src *source) *tls.Config {
 	c := s.webTLS.Clone()
+	if src.pinned != nil {
+		c = src.pinned.TLS()
+	}
 	c.ServerName = src.url.Hostname()
 	return c
 }

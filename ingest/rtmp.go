@@ -19,7 +19,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/message"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 )
 

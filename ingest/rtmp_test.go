@@ -13,7 +13,7 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/amf0"
 	"github.com/bluenviron/gortmplib/pkg/message"
 
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -71,10 +71,10 @@ func (r *rtmpTracks) takeVideo(dts time.Duration, p flvPacket) error {
 
 // takeAudio leaves a track out from when its format has an error until it gets another.
 func (r *rtmpTracks) takeAudio(dts time.Duration, p flvPacket) error {
-	if p.config && p.codec == "mp4a" && len(p.data) == 0 { // ffmpeg sends this until it knows the configuration
+	s := r.stream(r.audio, p.track)
+	if p.config && p.codec == "mp4a" && len(p.data) == 0 { // ffmpeg sends this until it knows the configuration, which the video waits for
 		return nil
 	}
-	s := r.stream(r.audio, p.track)
 	if known := r.audioCodecs[p.track]; p.config || known == "" || known != p.codec {
 		if setAudio(s, p) != nil {
 			why := warnAudioCodec

@@ -1,12 +1,13 @@
 package ingest
 
 import (
-	"math/rand/v2"
+	"bytes"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
+	"github.com/bluenviron/gortsplib/v5/pkg/format"
+	"github.com/pion/rtcp"
 	"github.com/pion/rtp"
 
 	"github.com/moqmesh/moqmesh/media"
@@ -52,106 +53,83 @@ func TestReorderBuffer(t *testing.T) {
 	}
 }
 
-// TestDepacketizer: pictures that are cut in packets come out whole, and after a loss only from the next key frame on.
-func TestDepacketizer(t *testing.T) {
-	packet := func(timestamp uint32, marker bool, payload ...byte) *rtp.Packet {
-		return &rtp.Packet{Header: rtp.Header{Timestamp: timestamp, Marker: marker}, Payload: payload}
+// listedTrack returns a track that delivers to a list.
+func listedTrack(t *testing.T, f format.Format) (*rtpTrack, *warnedList) {
+	t.Helper()
+	track, got := newRTPTrack(f), new(warnedList)
+	if err := track.begin(media.NewLive(got).Add(), got); err != nil {
+		t.Fatal(err)
 	}
-	type out struct {
-		Stamp uint32
-		Units [][]byte
-	}
-	var got []out
-	f := newDepacketizer()
-	for _, in := range []struct {
-		p    *rtp.Packet
-		lost bool
+	return track, got
+}
+
+// TestRTPFrames: frames come out whole, without waiting once markers have proved right, and after a loss from the next key frame
+// on. Timestamps wrap around.
+func TestRTPFrames(t *testing.T) {
+	const sets = testSPS + testPPS
+	track, got := listedTrack(t, new(format.H264))
+	for i, in := range []struct {
+		frame         uint32
+		marker, lost  bool
+		payload, want string
 	}{
-		{packet(1, true, 0x41, 1), false},                          // nobody could decode it
-		{packet(2, false, 0x78, 0, 2, 0x67, 1, 0, 1, 0x68), false}, // two parameter sets in one packet
-		{packet(2, false, 0x7C, 0x85, 1, 2), false},                // a key frame in two
-		{packet(2, true, 0x7C, 0x45, 3), false},
-		{packet(3, true), false},           // padding
-		{packet(4, false, 0x41, 4), false}, // its marker is missing
-		{packet(5, true, 0x41, 5), false},
-		{packet(6, true, 0x41, 6), true}, // it needs what is lost
-		{packet(7, true, 0x41, 7), false},
-		{packet(8, true, 0x65, 8), false},
-		{packet(9, true, 0x41, 9), false},
-		{packet(10, true, 0xFF), false}, // nonsense
-		{packet(11, true, 0x41, 11), false},
+		{1, true, false, "A\x9a1", ""}, // nobody could decode it
+		{2, true, false, "\x78\x00\x07" + testSPS + "\x00\x04" + testPPS, ""},
+		{2, false, false, "\x7c\x85\x88", ""},
+		{2, true, false, "\x7c\x452", ""},
+		{3, true, false, "", ""},                     // padding
+		{4, false, false, "A\x9a4", sets + "e\x882"}, // its marker is missing
+		{5, true, false, "A\x9a5", "A\x9a4A\x9a5"},
+		{6, true, true, "A\x9a6", ""},
+		{7, true, true, "e\x407", ""}, // the rest of a key frame
+		{8, true, false, "e\x888", sets + "e\x888"},
+		{9, true, false, "\x78\xff", ""}, // nonsense
+		{10, true, false, "A\x9a0", ""},
 	} {
-		if err := f.add(in.p, in.lost, func(timestamp uint32, units [][]byte) error {
-			got = append(got, out{timestamp, units})
-			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want := []out{
-		{2, [][]byte{{0x67, 1}, {0x68}, {0x65, 1, 2, 3}}}, {4, [][]byte{{0x41, 4}}}, {5, [][]byte{{0x41, 5}}}, {8, [][]byte{{0x65, 8}}}, {9, [][]byte{{0x41, 9}}},
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
-	}
-	if !f.waiting {
-		t.Error("a picture was nonsense, and no key frame is awaited")
-	}
-}
-
-// TestPictureWithoutEnd: a picture that never ends takes no more than any may.
-func TestPictureWithoutEnd(t *testing.T) {
-	f := newDepacketizer()
-	p := &rtp.Packet{Payload: make([]byte, 64<<10)}
-	p.Payload[0], p.Payload[1] = 0x7C, 0x05
-	for range media.MaxFrame/len(p.Payload) + 1 {
-		if err := f.add(p, false, nil); err != nil {
-			return
-		}
-	}
-	t.Error("it is still taken")
-}
-
-// TestAlign: sound that left the encoder together with a picture is played with it, whatever took longer on the way. Stamps wrap
-// around.
-func TestAlign(t *testing.T) {
-	const second = 1 << 32 // in a sender's report
-	video, audio := &rtpClock{rate: 90_000}, &rtpClock{rate: 48_000}
-	video.at(200*time.Millisecond, 1<<32-90_000) // sent at 10 s
-	audio.at(100*time.Millisecond, 48_000)       // sent at 10 s
-	video.report(11*second, 0)
-	audio.report(10*second, 48_000)
-	if before := audio.at(0, 2*48_000); before != 11*media.LiveClock/10 {
-		t.Errorf("sound of a second later is played at %d", before)
-	}
-	align([]*rtpClock{video, audio})
-	if v, a := video.at(0, 90_000), audio.at(0, 3*48_000); v != a || v != 22*media.LiveClock/10 {
-		t.Errorf("picture at %d, sound at %d, want both 2 s after the first picture", v, a)
-	}
-}
-
-// TestInexactReports: ten minutes of reports that are up to 20 ms off move no clock after the first, and a real drift is followed.
-func TestInexactReports(t *testing.T) {
-	for _, drift := range []time.Duration{0, time.Millisecond} { // of the audio, each second
-		random := rand.New(rand.NewPCG(1, 2))
-		all := []*rtpClock{{rate: 90_000}, {rate: 48_000}}
-		var first int64
-		for n := range int64(600) {
-			for i, c := range all {
-				c.at(0, uint32(n*c.rate))
-				wall := time.Duration(n+1)*time.Second + time.Duration(int64(i)*n)*drift + time.Duration(random.IntN(41)-20)*time.Millisecond
-				c.report(uint64(wall.Seconds()*(1<<32)), uint32(n*c.rate))
-				align(all)
-			}
-			if n == 0 {
-				first = all[0].shift + all[1].shift
+		got.all = nil
+		h := rtp.Header{SequenceNumber: uint16(i), Timestamp: 3000*in.frame - 10_000, Marker: in.marker}
+		err := track.take(0, &rtp.Packet{Header: h, Payload: []byte(in.payload)}, in.lost)
+		out := ""
+		for _, s := range got.all {
+			units, _ := media.H264.Split(s.Payload)
+			if out += string(slices.Concat(units...)); s.PTS != 3000*int64(out[len(out)-1]-'1') {
+				t.Errorf("packet %d: a frame at %d", i, s.PTS)
 			}
 		}
-		if moved := all[0].shift + all[1].shift - first; drift == 0 && moved != 0 {
-			t.Errorf("the clocks have moved by %d ms", moved/90)
+		if err != nil || out != in.want {
+			t.Errorf("packet %d: %q, %v, want %q", i, out, err, in.want)
 		}
-		if off := all[1].shift - all[0].shift - at(600*drift); off < -minDrift || off > minDrift {
-			t.Errorf("with a drift of %v, the audio is %d ms off", drift, off/90)
+	}
+	if !track.out.NeedsKey() {
+		t.Error("a packet was nonsense, and no key frame is awaited")
+	}
+}
+
+// TestFrameWithoutEnd: a frame that never ends takes no more than any may.
+func TestFrameWithoutEnd(t *testing.T) {
+	for name, p := range map[string]*rtp.Packet{
+		"slices":    {Payload: bytes.Repeat([]byte{0x65}, 64<<10)},
+		"fragments": {Payload: bytes.Repeat([]byte{0x7C, 0x05}, 32<<10)},
+		"padding":   {Header: rtp.Header{Padding: true, PaddingSize: 255}, Payload: []byte{0x7C, 0x05}},
+	} {
+		track, got := listedTrack(t, new(format.H264))
+		err := track.take(0, &rtp.Packet{Payload: []byte{0x7C, 0x85, 0x88}}, false)
+		for n := media.MaxFrame/p.MarshalSize() + 2; n > 0 && err == nil; n-- {
+			p.SequenceNumber++
+			err = track.take(0, p, false)
 		}
+		if err == nil && len(got.List()) == 0 {
+			t.Errorf("%s are still taken", name)
+		}
+	}
+}
+
+// TestRTPSenderReport: the next sample says when it was captured.
+func TestRTPSenderReport(t *testing.T) {
+	track, got := listedTrack(t, &format.Opus{ChannelCount: 2})
+	track.report = &rtcp.SenderReport{NTPTime: 10<<32 | 1<<31, RTPTime: 1<<32 - 24_000}
+	err := track.take(3*time.Second, &rtp.Packet{Header: rtp.Header{Timestamp: 24_000}, Payload: []byte{0xFC}}, false)
+	if err != nil || len(got.all) != 1 || got.all[0].PTS != 3*48_000 || !got.all[0].Captured.Equal(time.UnixMilli(11_500)) {
+		t.Errorf("%+v, %v, want a sample at 3 s that was captured at 11.5 s", got.all, err)
 	}
 }

@@ -1,54 +1,81 @@
 package ingest
 
 import (
-	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
-	"reflect"
-	"slices"
+	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/bluenviron/gortsplib/v5"
 	"github.com/bluenviron/gortsplib/v5/pkg/base"
-	"github.com/bluenviron/gortsplib/v5/pkg/description"
 	"github.com/bluenviron/gortsplib/v5/pkg/liberrors"
-	"github.com/bluenviron/gortsplib/v5/pkg/sdpunmarshaler"
-	"github.com/pion/rtp"
 
 	"github.com/moqmesh/moqmesh/media"
 )
 
 var (
-	errRedirect = errors.New("the camera redirects to another host, which would get the password: configure that address instead")
-	errNoTracks = errors.New("the camera sends nothing that can be carried: set it to H.264 or H.265, and AAC or Opus")
+	errRedirect  = errors.New("the camera redirects to another host, which would get the password: configure that address instead")
+	errTransport = errors.New("the camera refuses the transport: enable RTP over TCP or unicast UDP in it")
+	errNoUDP     = errors.New("nothing arrives from the camera over UDP: check firewalls and NAT on the way, or use TCP")
 )
 
-// maxCameraTracks bounds the tracks that are taken from a camera.
-const maxCameraTracks = 8
-
-// pullRTSP plays a camera over TCP, which loses nothing and passes firewalls. It calls open when the camera has agreed.
+// pullRTSP plays a camera. It calls open when the camera has agreed.
 func (s *Server) pullRTSP(ctx context.Context, src *source, open func() (*encoder, error)) error {
+	return playRTSP(ctx, src, s.sourceTLS(src), func() (media.Sink, error) { return open() })
+}
+
+// playRTSP prefers TCP, which loses nothing and passes firewalls. What is to be encrypted never goes over UDP.
+func playRTSP(ctx context.Context, src *source, trust *tls.Config, open func() (media.Sink, error)) error {
+	if src.transport != "udp" {
+		err := playOver(ctx, gortsplib.ProtocolTCP, src, trust, open)
+		if !errors.Is(err, errTransport) || src.transport == "tcp" || src.url.Scheme == "rtsps" {
+			return err
+		}
+	}
+	return playOver(ctx, gortsplib.ProtocolUDP, src, trust, open)
+}
+
+// transportSource is where a camera says that its packets come from (RFC 2326, section 12.39). The library would send there.
+var transportSource = regexp.MustCompile(`(?i)(^|;)\s*source=[^;]*`)
+
+func playOver(ctx context.Context, protocol gortsplib.Protocol, src *source, trust *tls.Config, open func() (media.Sink, error)) error {
 	u, err := base.ParseURL(src.url.String())
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	cam := new(camera)
+	cam, login := &camera{fail: cancel}, &digest{user: src.url.User, refusal: errPassword}
+	defer cam.end()
 	c := &gortsplib.Client{
-		Scheme: u.Scheme, Host: u.Host, Protocol: new(gortsplib.ProtocolTCP), UserAgent: "moqmesh-ingest",
-		ReadTimeout: pullTimeout, WriteTimeout: pullTimeout, TLSConfig: s.sourceTLS(src),
+		Scheme: u.Scheme, Host: u.Host, Protocol: &protocol, UserAgent: "moqmesh-ingest", AnyPortEnable: true,
+		ReadTimeout: pullTimeout, InitialUDPReadTimeout: pullTimeout, WriteTimeout: pullTimeout, TLSConfig: trust,
 		DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			if host, _, _ := net.SplitHostPort(addr); !strings.EqualFold(host, src.url.Hostname()) {
 				return nil, errRedirect
 			}
 			return new(net.Dialer).DialContext(ctx, network, addr)
 		},
-		OnResponse: func(r *base.Response) { r.Body = cam.repair(r.Body) },
+		ListenPacket: func(network, addr string) (net.PacketConn, error) {
+			conn, err := new(net.ListenConfig).ListenPacket(ctx, network, addr)
+			if udp, ok := conn.(*net.UDPConn); ok {
+				_ = udp.SetReadBuffer(4 << 20) // a key frame comes at once; the library's own setting fails where the system allows less
+			}
+			return conn, err
+		},
+		OnRequest: login.sign,
+		OnResponse: func(r *base.Response) {
+			if login.hear(r); len(r.Body) > 0 {
+				r.Body = cam.described(r.Body)
+			}
+			for i, t := range r.Header["Transport"] {
+				r.Header["Transport"][i] = transportSource.ReplaceAllString(t, "")
+			}
+		},
 		// Without these the library writes to the standard logger. Each track counts its own losses.
 		OnPacketsLost: func(uint64) {}, OnTransportSwitch: func(error) {}, OnDecodeError: func(error) { cam.warn(warnPacket) },
 	}
@@ -59,11 +86,13 @@ func (s *Server) pullRTSP(ctx context.Context, src *source, open func() (*encode
 	defer context.AfterFunc(ctx, c.Close)()
 	starting := time.AfterFunc(3*handshakeTimeout, func() { cancel(errIdle) }) // redirects can go in a circle
 	defer starting.Stop()
-	err = cam.setup(c, u, cancel)
+	if err = cam.setup(c, u); refusesTransport(err) {
+		return errTransport
+	}
 	if err == nil {
-		var e *encoder
-		if e, err = open(); err == nil {
-			err = cam.begin(e)
+		var to media.Sink
+		if to, err = open(); err == nil {
+			err = cam.begin(to)
 		}
 	}
 	if err == nil {
@@ -73,119 +102,30 @@ func (s *Server) pullRTSP(ctx context.Context, src *source, open func() (*encode
 		starting.Stop()
 		err = c.Wait()
 	}
-	if ctx.Err() != nil {
+	if c.Close(); ctx.Err() != nil { // the client no longer uses login
 		return context.Cause(ctx)
 	}
-	if status, ok := errors.AsType[liberrors.ErrClientBadStatusCode](err); ok {
-		if status.Code == base.StatusUnauthorized || status.Code == base.StatusForbidden {
-			return errPassword
-		}
+	return explainRTSP(err, login.refusal)
+}
+
+func refusesTransport(err error) bool {
+	status, _ := errors.AsType[liberrors.ErrClientBadStatusCode](err)
+	return status.Code == base.StatusUnsupportedTransport ||
+		errors.Is(err, liberrors.ErrClientServerRequestedUDP{}) || errors.Is(err, liberrors.ErrClientServerRequestedTCP{})
+}
+
+// explainRTSP says what an error of the library means. refusal is the reason for a login that has failed.
+func explainRTSP(err, refusal error) error {
+	status, answered := errors.AsType[liberrors.ErrClientBadStatusCode](err)
+	switch {
+	case status.Code == base.StatusUnauthorized, errors.As(err, new(liberrors.ErrClientAuthSetup)):
+		return refusal
+	case status.Code == base.StatusForbidden:
+		return errPassword
+	case answered:
 		return fmt.Errorf("the camera answers with status %d %s", status.Code, base.StatusMessages[status.Code])
+	case errors.Is(err, liberrors.ErrClientUDPTimeout{}):
+		return errNoUDP
 	}
 	return err
-}
-
-// camera is what one RTSP session brings.
-type camera struct {
-	tracks []cameraTrack
-
-	mu    sync.Mutex // guards what follows, and the tracks once they play
-	to    media.Sink // nil until begin
-	early []media.Warning
-}
-
-// warn keeps the first warnings until there is a sink.
-func (cam *camera) warn(w media.Warning) {
-	cam.mu.Lock()
-	defer cam.mu.Unlock()
-	if cam.to != nil {
-		warn(cam.to, w)
-	} else if len(cam.early) < media.MaxTracks {
-		cam.early = append(cam.early, w)
-	}
-}
-
-// repair removes the media that the library cannot read from a description (RFC 8866): one would spoil all.
-func (cam *camera) repair(body []byte) []byte {
-	const mark = "\nm="
-	sections := bytes.Split(body, []byte(mark))
-	kept := sections[:1:1]
-	for _, section := range sections[1:] {
-		alone, err := sdpunmarshaler.Unmarshal(slices.Concat([]byte("v=0\r\ns=-\r\nt=0 0\r"+mark), section, []byte("\n")))
-		if err == nil {
-			err = new(description.Session).Unmarshal2(alone)
-		}
-		if err != nil {
-			cam.warn(media.Warning{Kind: media.WarnTrack, Reason: "the camera's description of a track cannot be read", Advice: "choose another codec for it"})
-			continue
-		}
-		kept = append(kept, section)
-	}
-	if len(kept) == len(sections) {
-		return body
-	}
-	return append(bytes.Join(kept, []byte(mark)), '\n')
-}
-
-// setup asks for the tracks that can be carried. fail is told what ends them.
-func (cam *camera) setup(c *gortsplib.Client, u *base.URL, fail func(error)) error {
-	desc, _, err := c.Describe(u)
-	if err != nil {
-		return err
-	}
-	for _, m := range desc.Medias {
-		if m.IsBackChannel || m.Type == description.MediaTypeApplication { // its loudspeaker, and events of ONVIF
-			continue
-		}
-		f, track := chooseFormat(m.Formats)
-		if track == nil || len(cam.tracks) == maxCameraTracks {
-			cam.warn(media.Warning{
-				Kind: media.WarnTrack, Reason: "a track of the camera is not carried: " + reflect.TypeOf(m.Formats[0]).Elem().Name(),
-				Advice: "set the camera to H.264 or H.265, and AAC or Opus, with 8 tracks at most",
-			})
-			continue
-		}
-		if _, err := c.Setup(desc.BaseURL, m, 0, 0); err != nil {
-			return err
-		}
-		cam.tracks = append(cam.tracks, track)
-		var numbers sequence
-		c.OnPacketRTP(m, f, func(p *rtp.Packet) {
-			pts, ok := c.PacketPTS(m, p)
-			cam.mu.Lock()
-			defer cam.mu.Unlock()
-			if !ok || cam.to == nil { // before its first key frame
-				return
-			}
-			missing := numbers.missing(p.SequenceNumber)
-			lose(cam.to, missing)
-			rate := int64(f.ClockRate())
-			if err := contain(func() error {
-				return track.take(pts/rate*media.LiveClock+pts%rate*media.LiveClock/rate, p, missing > 0)
-			}); err != nil {
-				fail(err)
-			}
-		})
-	}
-	if len(cam.tracks) == 0 {
-		return errNoTracks
-	}
-	return nil
-}
-
-// begin connects the tracks to a sink.
-func (cam *camera) begin(to media.Sink) error {
-	cam.mu.Lock()
-	defer cam.mu.Unlock()
-	for _, w := range cam.early {
-		warn(to, w)
-	}
-	live := media.NewLive(to)
-	for _, t := range cam.tracks {
-		if err := t.begin(live.Add(), to); err != nil {
-			return err
-		}
-	}
-	cam.to = to
-	return nil
 }

@@ -1,10 +1,8 @@
 package ingest
 
 import (
-	"bytes"
 	"errors"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -152,42 +150,4 @@ func TestCameraOnDemand(t *testing.T) {
 		t.Fatalf("%v after %d calls, want none", err, c.calls.Load())
 	}
 	watch(t, o, media.HangCatalog, "video")
-}
-
-// TestCameraPictures: those of an encoder with B-frames come out with their times, in order, with or without marker bits.
-func TestCameraPictures(t *testing.T) {
-	h264 := film(t, "-c:v", "libx264", "-bf", "2")
-	for _, marker := range []bool{true, false} {
-		f := &format.H264{PayloadTyp: 96, PacketizationMode: 1}
-		size := int(h264.track.Description[7]) // of the SPS in avcC, and the PPS behind it
-		f.SPS, f.PPS = h264.track.Description[8:8+size], h264.track.Description[11+size:][:h264.track.Description[10+size]]
-		packer, err := f.CreateEncoder()
-		var got pictureList
-		_, track := chooseFormat([]format.Format{f})
-		if err := errors.Join(err, track.begin(media.NewLive(&got).Add(), &got)); err != nil {
-			t.Fatal(err)
-		}
-		for _, s := range h264.all {
-			units, _ := media.H264.Split(bytes.Clone(s.Payload))
-			packets, err := packer.Encode(units)
-			for _, p := range packets {
-				pts := at(h264.track.Time(s.PTS))
-				p.Timestamp, p.Marker = uint32(pts), p.Marker && marker
-				err = errors.Join(err, track.take(pts, p, false))
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		want := h264.all
-		if !marker {
-			want = want[:len(want)-1] // nothing says that the last has ended
-		}
-		if !slices.EqualFunc(got.all, want, func(g, w media.Sample) bool {
-			return g.PTS == at(h264.track.Time(w.PTS)) && g.DTS <= g.PTS && g.Key == w.Key
-		}) ||
-			!slices.IsSortedFunc(got.all, func(a, b media.Sample) int { return int(a.DTS - b.DTS) }) {
-			t.Errorf("marker %v: %d pictures of %d, or at wrong times", marker, len(got.all), len(want))
-		}
-	}
 }

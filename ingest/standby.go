@@ -33,12 +33,25 @@ func queryCost(q url.Values) uint64 {
 	return cost
 }
 
-// sendingLocked is called for each sample.
-func (b *broadcast) sendingLocked() {
+// offer gives a new broadcast its own price before it has media. A source on demand sends only once it has been chosen.
+func (b *broadcast) offer() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.wait == nil { // no encoder has left it
+		b.unstallLocked()
+	}
+}
+
+func (b *broadcast) unstallLocked() {
 	if b.stalled {
 		b.stalled = false
 		b.up.announcement.SetCost(b.up.cost)
 	}
+}
+
+// sendingLocked is called for each sample.
+func (b *broadcast) sendingLocked() {
+	b.unstallLocked()
 	if b.stall == nil {
 		b.stall = time.AfterFunc(stallTime, func() {
 			b.mu.Lock()

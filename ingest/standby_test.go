@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/moq"
@@ -52,6 +53,8 @@ func TestBackupEncoder(t *testing.T) {
 	}
 	first, backup := open(0), open(10_000_000)
 	defer s.leave(backup)
+	keepSending(first)
+	keepSending(backup)
 	o := view(t, s, s.cfg.Connect)
 	awaitEncoder(t, o, first)
 	b, _, err := client.Find(t.Context(), o, "cam")
@@ -75,11 +78,55 @@ func TestBackupEncoder(t *testing.T) {
 
 	first = open(0)
 	defer s.leave(first)
-	first.b.mu.Lock()
-	first.b.sendingLocked()
-	first.b.stall.Stop() // as if samples kept coming
-	first.b.mu.Unlock()
+	keepSending(first)
 	awaitEncoder(t, o, first)
+}
+
+// keepSending acts as if samples kept coming.
+func keepSending(e *encoder) {
+	e.b.mu.Lock()
+	defer e.b.mu.Unlock()
+	e.b.sendingLocked()
+	e.b.stall.Stop()
+}
+
+func TestBackupServesUntilThePrimaryHasMedia(t *testing.T) {
+	s := newServer(t)
+	defer s.endAll()
+	open := func(cost uint64) *encoder {
+		e, err := s.open(t.Context(), "cam", "", cost, host(1), func() {})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return e
+	}
+	o, first := view(t, s, s.cfg.Connect), open(0)
+	defer s.leave(first)
+	awaitEncoder(t, o, first)
+	backup := open(10_000_000)
+	defer s.leave(backup)
+	keepSending(backup)
+	awaitEncoder(t, o, backup)
+	first.b.offer() // as a source on demand does
+	awaitEncoder(t, o, first)
+}
+
+func TestIdleBackupEndsWithItsEncoder(t *testing.T) {
+	s := newServer(t)
+	defer s.endAll()
+	backup, err := s.open(t.Context(), "cam", "", 10_000_000, host(1), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.leave(backup)
+	testproc.EventuallyWithin(t, ReconnectWindow-time.Second, "the broadcast ends", func() error {
+		backup.b.mu.Lock()
+		defer backup.b.mu.Unlock()
+		if !backup.b.over {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
 }
 
 func TestCost(t *testing.T) {

@@ -4,22 +4,18 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io"
-	"log/slog"
+	"errors"
 	"maps"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-	"golang.org/x/net/netutil"
-)
+	"github.com/prometheus/client_golang/prometheus"
 
-// maxOperators bounds the connections of the internal listener.
-const maxOperators = 64
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+)
 
 // encoderStatus is an entry of /encoders.
 type encoderStatus struct {
@@ -88,24 +84,22 @@ func (b *broadcast) status(now time.Time) (encoderStatus, bool) {
 	return status, true
 }
 
-// inside is the handler of the internal listener. The ingest is ready from when its listeners are open until ctx ends.
-func (s *Server) inside(ctx context.Context) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(s.registry(), promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok\n") })
-	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, _ *http.Request) {
-		s.mu.Lock()
-		full := len(s.live) >= maxBroadcasts
-		s.mu.Unlock()
-		switch {
-		case ctx.Err() != nil:
-			http.Error(w, "the ingest is stopping", http.StatusServiceUnavailable)
-		case full:
-			http.Error(w, errFull.Error(), http.StatusServiceUnavailable)
-		default:
-			_, _ = io.WriteString(w, "ok\n")
-		}
-	})
+// ready returns why the ingest takes no encoders, or nil. It takes them from when its listeners are open until ctx ends.
+func (s *Server) ready(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case ctx.Err() != nil:
+		return errors.New("the ingest is stopping")
+	case len(s.live) >= maxBroadcasts:
+		return errFull
+	}
+	return nil
+}
+
+// inside is the handler of the internal listener.
+func (s *Server) inside(ctx context.Context, metrics ...prometheus.Collector) http.Handler {
+	mux := httpserve.Monitoring(func(context.Context) error { return s.ready(ctx) }, append(metrics, collector{s})...)
 	mux.HandleFunc("GET /encoders", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		out := json.NewEncoder(w)
@@ -113,17 +107,4 @@ func (s *Server) inside(ctx context.Context) http.Handler {
 		_ = out.Encode(s.encoders(time.Now())) // the caller has gone
 	})
 	return mux
-}
-
-func (s *Server) serveInside(ctx context.Context, l net.Listener) error {
-	server := &http.Server{
-		Handler:     s.inside(ctx),
-		ReadTimeout: handshakeTimeout, WriteTimeout: 2 * handshakeTimeout, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
-		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
-	if err := server.Serve(netutil.LimitListener(l, maxOperators)); ctx.Err() == nil {
-		return err
-	}
-	return nil
 }

@@ -61,8 +61,9 @@ func TestMetrics(t *testing.T) {
 		in := newRTMPTracks(e)
 		_ = in.takeVideo(0, flvPacket{codec: "avc1", config: true, data: []byte(avcC)})
 		for n := range 40 {
-			frame := []byte(idr(4996))
+			frame := []byte(idr(4996 - 8 - len(testSPS+testPPS))) // it gets the parameter sets
 			if n%12 != 0 {
+				frame = []byte(idr(4996))
 				frame[4] = 0x41
 			}
 			if err := in.takeVideo(time.Duration(n)*time.Second/2, flvPacket{codec: "avc1", data: frame}); err != nil {
@@ -98,7 +99,7 @@ func TestMetrics(t *testing.T) {
 	for _, m := range regexp.MustCompile(`# HELP (moqmesh_\S+) (.*)\n# TYPE \S+ (.*)`).FindAllStringSubmatch(text, -1) {
 		table += fmt.Sprintf("| `%s` | %s | %s |\n", m[1], m[3], m[2])
 	}
-	golden.Table(t, "../docs/ingest.md", "series", table)
+	golden.Table(t, "../docs/reference/ingest.md", "series", table)
 }
 
 // addrOf is the address of a listener.

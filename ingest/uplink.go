@@ -8,9 +8,9 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -65,6 +65,10 @@ type uplink struct {
 	announcement *moq.Announcement
 	cost         uint64 // while its encoder sends
 
+	// refused, if not nil, is called when all relays refuse the token in use. The broadcast ends unless it connects anew.
+	refused   func(place)
+	replacing atomic.Bool // it is running
+
 	mu  sync.Mutex // guards now
 	now *link
 }
@@ -80,11 +84,6 @@ func newUplink(log *slog.Logger, cost uint64) *uplink {
 	u := &uplink{log: log, cost: cost, origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheSize))}
 	u.b = moq.NewBroadcast(u.origin.Cache(), nil)
 	u.ctx, u.stop = context.WithCancelCause(context.Background())
-	u.work.Go(func() { // the cache drops what nobody reads any more
-		for now := range timing.Ticks(u.ctx, time.Second) {
-			u.origin.Cache().Advance(now)
-		}
-	})
 	return u
 }
 
@@ -101,7 +100,14 @@ func (u *uplink) connect(ctx context.Context, p place) error {
 	}
 	l := new(link)
 	cfg := client.Config{Origin: u.origin, Role: lite.RolePublisher, Log: u.log, Counters: &l.counters}
-	cfg.Dial.TLS = p.trust
+	cfg.Dial.TLS, cfg.ExpireCache = p.trust, true
+	announced := make(chan struct{}, 1)
+	cfg.OnAnnounce = func() {
+		select {
+		case announced <- struct{}{}:
+		default:
+		}
+	}
 	var err error
 	if l.relays, err = client.NewRelays(addresses, cfg); err != nil {
 		return err
@@ -112,18 +118,23 @@ func (u *uplink) connect(ctx context.Context, p place) error {
 	u.work.Go(func() {
 		err := l.relays.Run(live, nil)
 		over <- err
+		if u.refused != nil && client.Refused(err) && u.uses(l) {
+			u.replacing.Store(true)
+			defer u.replacing.Store(false)
+			u.refused(p)
+		}
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		if u.now == l { // the relay takes it no more, and whoever writes is told
 			u.b.Close(err)
 		}
 	})
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	accepted, wanted := &l.counters.Egress.AnnouncesStarted, uint64(min(u.sessions(), len(addresses)))
-	for began := time.Now(); accepted.Load() == 0 || accepted.Load() < wanted && time.Since(began) < overlapTimeout; {
+	overlap := time.After(overlapTimeout)
+	for wanted := max(min(u.sessions(), len(addresses)), 1); l.counters.Egress.AnnouncesStarted.Load() < uint64(wanted); {
 		select {
-		case <-tick.C:
+		case <-announced:
+		case <-overlap:
+			wanted = 1
 		case err := <-over:
 			stop()
 			return err
@@ -145,6 +156,12 @@ func (u *uplink) connect(ctx context.Context, p place) error {
 		before.stop()
 	}
 	return nil
+}
+
+func (u *uplink) uses(l *link) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.now == l
 }
 
 // sessions is the number of relays that are connected.

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluenviron/gortsplib/v5/pkg/format"
 	"github.com/pion/ice/v4"
 	"github.com/pion/interceptor"
 	"github.com/pion/interceptor/pkg/nack"
@@ -84,6 +85,7 @@ type call struct {
 	pc         *webrtc.PeerConnection
 	answer     string
 	ufrag      string // of the encoder's ICE
+	language   string // of the audio
 	disconnect context.CancelCauseFunc
 	began      time.Time
 	to         media.Sink
@@ -94,7 +96,7 @@ type call struct {
 	video  *media.Stream // for the layer that arrives first; nil = taken, or none is offered
 	audio  *media.Stream
 	layers []webrtc.SSRC
-	clocks []*rtpClock
+	tracks int
 	asked  time.Time // for a key frame
 }
 
@@ -129,7 +131,7 @@ func (c *calls) take(ctx context.Context, offer string) (*call, error) {
 	if err != nil {
 		return nil, fmt.Errorf("prepare WebRTC: %w", err)
 	}
-	out := &call{pc: pc, ufrag: attribute(&desc, "ice-ufrag")}
+	out := &call{pc: pc, ufrag: attribute(&desc, "ice-ufrag"), language: attribute(&desc, "lang")}
 	if out.answer, err = c.negotiate(ctx, pc, offer); err != nil {
 		pc.Close()
 		return nil, err
@@ -184,8 +186,8 @@ func codecsOf(desc *sdp.SessionDescription) (*webrtc.MediaEngine, error) {
 		}
 		found := false
 		for _, wanted := range []string{mime, webrtc.MimeTypeRTX} { // those sent again come behind what they repeat
-			for _, format := range m.MediaName.Formats {
-				number, _ := strconv.ParseUint(format, 10, 8)
+			for _, payload := range m.MediaName.Formats {
+				number, _ := strconv.ParseUint(payload, 10, 8)
 				codec, ok := all[uint8(number)]
 				if !ok || !strings.EqualFold(kind.String()+"/"+codec.Name, wanted) {
 					continue
@@ -296,6 +298,7 @@ func (c *call) run(ctx context.Context, to media.Sink, sent func()) error {
 			continue
 		}
 		c.audio = c.live.Add()
+		c.audio.SetLanguage(c.language)
 		if err := c.audio.SetOpus(2); err != nil {
 			return errors.Join(err, c.pc.Close())
 		}
@@ -305,15 +308,19 @@ func (c *call) run(ctx context.Context, to media.Sink, sent func()) error {
 	defer c.pc.Close()
 	defer c.end()
 	c.pc.OnTrack(func(t *webrtc.TrackRemote, r *webrtc.RTPReceiver) {
-		clock := &rtpClock{rate: clockRate(t.Kind())}
+		var f format.Format = &format.H264{PacketizationMode: 1}
+		if t.Kind() == webrtc.RTPCodecTypeAudio {
+			f = &format.Opus{ChannelCount: 2}
+		}
+		track := newRTPTrack(f)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.over || len(c.clocks) > maxLayers {
+		if c.over || c.tracks > maxLayers {
 			return
 		}
-		c.clocks = append(c.clocks, clock)
-		reading.Go(func() { c.reports(t, r, clock) })
-		reading.Go(func() { c.disconnect(contain(func() error { return c.read(t, clock) })) })
+		c.tracks++
+		reading.Go(func() { c.reports(t, r, track) })
+		reading.Go(func() { c.disconnect(contain(func() error { return c.read(t, track) })) })
 	})
 	c.pc.OnConnectionStateChange(func(s webrtc.PeerConnectionState) {
 		switch s {
@@ -335,46 +342,47 @@ func (c *call) end() {
 }
 
 // read hands on a track until it ends.
-func (c *call) read(t *webrtc.TrackRemote, clock *rtpClock) error {
-	if t.Kind() == webrtc.RTPCodecTypeAudio {
-		q := &reorderBuffer{maxWait: audioReorderWait}
-		return c.packets(t, q, func(p *rtp.Packet, _ bool) error {
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			if len(p.Payload) == 0 {
-				return nil
-			}
-			return c.audio.WriteAudio(clock.at(time.Since(c.began), p.Timestamp), p.Payload)
-		})
+func (c *call) read(t *webrtc.TrackRemote, track *rtpTrack) error {
+	if err := c.begin(t.SSRC(), track); err != nil {
+		return err
 	}
-	video := c.addLayer(t.SSRC())
-	q, frames := &reorderBuffer{maxWait: videoReorderWait}, newDepacketizer()
-	return c.packets(t, q, func(p *rtp.Packet, lost bool) error {
+	q := &reorderBuffer{maxWait: audioReorderWait}
+	if track.video {
+		q.maxWait = videoReorderWait
+	}
+	take := func(p *rtp.Packet, lost bool) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		err := frames.add(p, lost, func(timestamp uint32, units [][]byte) error {
-			pts := clock.at(time.Since(c.began), timestamp)
-			return video.WriteVideo(pts, pts, units) // WebRTC has no B-frames
-		})
-		if wait := time.Since(c.asked); err == nil && (wait >= keyInterval || frames.waiting && wait >= keyRetry) {
+		err := track.take(time.Since(c.began), p, lost)
+		if wait := time.Since(c.asked); err == nil && track.video && (wait >= keyInterval || track.out.NeedsKey() && wait >= keyRetry) {
 			err = c.requestKeyFramesLocked()
 		}
 		return err
-	})
+	}
+	for {
+		p, _, err := t.ReadRTP()
+		if err != nil {
+			return err
+		}
+		if err := q.put(time.Now(), p, take); err != nil {
+			return err
+		}
+	}
 }
 
-// addLayer returns the stream for a video track. Each layer of simulcast becomes a rendition when it arrives: an encoder sends
-// the higher ones only while it has the bandwidth.
-func (c *call) addLayer(ssrc webrtc.SSRC) *media.Stream {
+// begin gives a track its stream. Each layer of simulcast becomes a rendition when it arrives: an encoder sends the higher ones
+// only while it has the bandwidth.
+func (c *call) begin(ssrc webrtc.SSRC, track *rtpTrack) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.video
+	s := c.audio
+	if track.video {
+		s, c.video, c.layers = c.video, nil, append(c.layers, ssrc)
+	}
 	if s == nil {
 		s = c.live.Add()
 	}
-	s.SetVideo(media.H264)
-	c.video, c.layers = nil, append(c.layers, ssrc)
-	return s
+	return track.begin(s, c.to)
 }
 
 // requestKeyFramesLocked asks all layers at once, so that their groups start together.
@@ -387,25 +395,8 @@ func (c *call) requestKeyFramesLocked() error {
 	return c.pc.WriteRTCP(requests)
 }
 
-func (c *call) packets(t *webrtc.TrackRemote, q *reorderBuffer, take func(p *rtp.Packet, lost bool) error) error {
-	var numbers sequence
-	counted := func(p *rtp.Packet, lost bool) error {
-		lose(c.to, numbers.missing(p.SequenceNumber))
-		return take(p, lost)
-	}
-	for {
-		p, _, err := t.ReadRTP()
-		if err != nil {
-			return err
-		}
-		if err := q.put(time.Now(), p, counted); err != nil {
-			return err
-		}
-	}
-}
-
 // reports reads what the sender says about its clock.
-func (c *call) reports(t *webrtc.TrackRemote, r *webrtc.RTPReceiver, clock *rtpClock) {
+func (c *call) reports(t *webrtc.TrackRemote, r *webrtc.RTPReceiver, track *rtpTrack) {
 	read := r.ReadRTCP
 	if rid := t.RID(); rid != "" {
 		read = func() ([]rtcp.Packet, interceptor.Attributes, error) { return r.ReadSimulcastRTCP(rid) }
@@ -418,8 +409,7 @@ func (c *call) reports(t *webrtc.TrackRemote, r *webrtc.RTPReceiver, clock *rtpC
 		for _, p := range all {
 			if s, ok := p.(*rtcp.SenderReport); ok && s.SSRC == uint32(t.SSRC()) { // a compound packet has those of other tracks too
 				c.mu.Lock()
-				clock.report(s.NTPTime, s.RTPTime)
-				align(c.clocks)
+				track.report = s
 				c.mu.Unlock()
 			}
 		}

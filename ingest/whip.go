@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"errors"
 	"io"
-	"log/slog"
 	"mime"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
 const (
@@ -71,20 +71,8 @@ func (s *Server) serveWHIP(ctx context.Context, l net.Listener, udp net.PacketCo
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	h.ctx = ctx
-	server := &http.Server{
-		Handler:     h,
-		ReadTimeout: 2 * handshakeTimeout, WriteTimeout: 2 * handshakeTimeout, IdleTimeout: time.Minute, MaxHeaderBytes: 32 << 10,
-		ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	defer context.AfterFunc(ctx, func() { server.Close() })()
-	l = netutil.LimitListener(l, maxConns)
-	if store != nil {
-		l = tls.NewListener(l, store.TLS("h2", "http/1.1"))
-	}
-	if err := server.Serve(l); ctx.Err() == nil {
-		return err
-	}
-	return nil
+	server := httpserve.Server{Handler: h, TLS: store, ReadTimeout: 2 * handshakeTimeout, WriteTimeout: 2 * handshakeTimeout}
+	return server.Serve(ctx, netutil.LimitListener(l, maxConns), s.log)
 }
 
 func (h *whip) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -124,7 +112,7 @@ func cutLast(path string) (before, last string) {
 	return path[:max(i, 0)], path[i+1:]
 }
 
-// endpoint reads the name in /whip/NAME or /NAME/whip.
+// endpoint reads the name in /whip/NAME or /NAME/whip, or a stream key alone, from a proxy that strips /whip.
 func endpoint(path string) (name string, ok bool) {
 	path = strings.Trim(path, "/")
 	if path == "whip" {
@@ -132,6 +120,9 @@ func endpoint(path string) (name string, ok bool) {
 	}
 	if name, ok = strings.CutPrefix(path, "whip/"); ok {
 		return name, true
+	}
+	if isKey(path) && !strings.Contains(path, "/") {
+		return path, true
 	}
 	return strings.CutSuffix(path, "/whip")
 }
@@ -180,7 +171,7 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 	select {
 	case c := <-answered:
 		w.Header().Set("Content-Type", "application/sdp")
-		w.Header().Set("Location", strings.TrimSuffix(r.URL.EscapedPath(), "/")+"/"+secret)
+		w.Header().Set("Location", sessionLocation(r, secret))
 		w.Header().Set("ETag", c.tag())
 		w.WriteHeader(http.StatusCreated)
 		io.WriteString(w, c.answer)
@@ -191,6 +182,21 @@ func (h *whip) post(w http.ResponseWriter, r *http.Request, name string) {
 		}
 		http.Error(w, text, status)
 	}
+}
+
+// proxyPrefix matches a path in X-Forwarded-Prefix. It cannot begin with "//", which would name a host.
+var proxyPrefix = regexp.MustCompile(`^(/[\w.~%-]+)+$`)
+
+// sessionLocation returns the address of a new session. It is relative to the request (RFC 9110, section 10.2.2), so
+// that it holds below a path of a proxy. OBS resolves it against the root instead, which gives the same address without
+// such a path, since it climbs to the root first; with one, the proxy has to name it in X-Forwarded-Prefix.
+func sessionLocation(r *http.Request, secret string) string {
+	path := r.URL.EscapedPath()
+	session := strings.TrimSuffix(path, "/") + "/" + secret
+	if prefix := strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/"); proxyPrefix.MatchString(prefix) {
+		return prefix + session
+	}
+	return "." + strings.Repeat("/..", max(strings.Count(path, "/")-1, 0)) + session
 }
 
 // take serves one encoder, from its offer to its end.

@@ -155,3 +155,31 @@ func TestPatch(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionLocation(t *testing.T) {
+	for _, path := range []string{"/whip", "/whip/cam", "/whip/a/b:c/", "/http%2Fcam/whip"} {
+		for _, proxy := range []struct{ path, header string }{{"", ""}, {"/in/a", ""}, {"/in", "/in/"}, {"", "//other.example"}} {
+			r := httptest.NewRequest("POST", path+"?token=t", nil)
+			r.Header.Set("X-Forwarded-Prefix", proxy.header)
+			bases := []string{proxy.path + path}
+			if proxy.path == "" || proxy.header != "" {
+				bases = append(bases, "/") // as OBS does
+			}
+			for _, base := range bases {
+				request := httptest.NewRequest("POST", "https://ingest.example"+base, nil)
+				got, err := request.URL.Parse(sessionLocation(r, "S"))
+				if want := "https://ingest.example" + proxy.path + strings.TrimSuffix(path, "/") + "/S"; err != nil || got.String() != want {
+					t.Errorf("%s behind %+v: session at %v, %v; want %s", path, proxy, got, err, want)
+				}
+			}
+		}
+	}
+}
+
+func TestWHIPEndpointOfAStreamKey(t *testing.T) {
+	for path, want := range map[string]bool{"/whip/sk_x": true, "/sk_x": true, "/sk_x/whip": true, "/sk_x/session": false, "/cam": false} {
+		if name, ok := endpoint(path); ok != want || ok && name != "sk_x" {
+			t.Errorf("endpoint(%q) = %q, %t", path, name, ok)
+		}
+	}
+}

@@ -70,9 +70,9 @@ func TestWHIPWithLoss(t *testing.T) {
 	defer tick.Stop()
 	next := func() {
 		const start = "\x00\x00\x01"
-		head := start + "\x41"
+		head := start + "\x41\x9a"
 		if n%(2*rate) == 0 {
-			head = start + testSPS + start + testPPS + start + "\x65"
+			head = start + testSPS + start + testPPS + start + "\x65\x88"
 		}
 		<-tick.C
 		for _, p := range packer.Packetize([]byte(head+idr(6e6 / 8 / rate)[4:]), 90_000/rate) {

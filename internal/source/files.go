@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
+
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // files reads local files. It reads them at every check, because changed content can have the same size and time stamp.
@@ -36,14 +37,7 @@ func (f files) shares() bool { return false }
 
 // readFile reads a regular file of at most limit bytes. Opening anything else might block forever.
 func readFile(path string, limit int64) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s: not a regular file", path)
-	}
-	file, err := os.Open(path)
+	file, err := fsutil.OpenRegular(path)
 	if err != nil {
 		return nil, err
 	}
