@@ -1,4 +1,4 @@
-package main
+package archive
 
 import (
 	"bytes"
@@ -9,15 +9,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/archive"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/server"
+	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
 func TestExitStatus(t *testing.T) {
 	const connect = "--connect https://127.0.0.1:1/"
 	usual := connect + " --folder " + t.TempDir()
-	const recorded = "../../internal/archive/store/testdata/format-1"
+	const recorded = "internal/store/testdata/format-1"
 	damaged := t.TempDir()
 	if err := errors.Join(os.CopyFS(damaged, os.DirFS(recorded)), os.RemoveAll(damaged+"/tn_a%2Fcam%2Ehang/first/video/0946684800")); err != nil {
 		t.Fatal(err)
@@ -47,7 +48,7 @@ func TestExitStatus(t *testing.T) {
 		dry + " --retention-bytes 500": {1, "less than one chunk"},
 	} {
 		var out bytes.Buffer
-		if status := run(t.Context(), strings.Fields(args), nil, &out, &out); status != want.status || !strings.Contains(out.String(), want.says) {
+		if status := run(t.Context(), &service.Process{Args: strings.Fields(args), Stdout: &out, Stderr: &out}); status != want.status || !strings.Contains(out.String(), want.says) {
 			t.Errorf("%s: status %d, want %d and %q:\n%s", args, status, want.status, want.says, &out)
 		}
 	}
@@ -55,11 +56,11 @@ func TestExitStatus(t *testing.T) {
 
 // TestDocuments checks the manual's tables, and the Helm chart's list of settings, against the code.
 func TestDocuments(t *testing.T) {
-	golden.Settings(t, conf.Schema().Keys(), "../../docs/recording.md", "../../deploy/helm/moqmesh/settings/archive.txt")
+	golden.Settings(t, conf.Schema().Keys(), "../docs/reference/archive.md", "../deploy/helm/moqmesh/settings/archive.txt")
 	var table strings.Builder
 	table.WriteString("| series | labels | meaning |\n|---|---|---|\n")
-	for _, m := range archive.Metrics {
+	for _, m := range server.Metrics {
 		fmt.Fprintf(&table, "| `%s` | %s | %s |\n", m.Name, strings.Join(m.Labels, ", "), m.Help)
 	}
-	golden.Table(t, "../../docs/recording.md", "metrics", table.String())
+	golden.Table(t, "../docs/reference/archive.md", "metrics", table.String())
 }

@@ -1,4 +1,4 @@
-package main
+package archive
 
 import (
 	"context"
@@ -10,19 +10,14 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/server"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
-
-const commandsHelp = `
-Commands, which come before the settings, change nothing, and work while the archive runs:
-  dry-run   say what these settings would hide and delete
-  verify    read every chunk of the folder or bucket, and name what is missing or damaged
-`
 
 // command looks at an archive, and prints what it finds.
 type command func(context.Context, conf.Config, *store.Inspection, io.Writer) error
@@ -30,25 +25,27 @@ type command func(context.Context, conf.Config, *store.Inspection, io.Writer) er
 var commands = map[string]command{"dry-run": dryRun, "verify": verify}
 
 // run returns the exit status.
-func (c command) run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	cfg, _, err := load(args, storageProblems)
+func (c command) run(ctx context.Context, p *service.Process) int {
+	settings := Settings()
+	settings.Validate = storageProblems
+	cfg, _, err := settings.Load(p)
 	if err != nil {
-		return config.Exit(err, stdout, stderr)
+		return config.Exit(err, p.Stdout, p.Stderr)
 	}
-	log, _ := logging.New(stderr, cfg.Logging)
-	in, err := archive.Inspect(ctx, cfg, log)
+	log, _ := logging.New(p.Stderr, cfg.Logging)
+	in, err := server.Inspect(ctx, cfg, log)
 	if err == nil {
-		err = errors.Join(c(ctx, cfg, in, stdout), in.Close())
+		err = errors.Join(c(ctx, cfg, in, p.Stdout), in.Close())
 	}
 	if err != nil {
-		_, _ = fmt.Fprintln(stderr, "moqmesh-archive:", err)
+		_, _ = fmt.Fprintln(p.Stderr, "moqmesh-archive:", err)
 		return 1
 	}
 	return 0
 }
 
 // storageProblems validates what a command needs: a folder or a bucket, and no relay.
-func storageProblems(c conf.Config) config.Problems {
+func storageProblems(c *conf.Config, _ *config.Report) config.Problems {
 	return slices.DeleteFunc(c.Validate(), func(p config.Problem) bool {
 		section, _, _ := strings.Cut(p.Key, ".")
 		return section != "s3" && section != "retention" && (section != "folder" || c.S3.URL != "")
@@ -59,7 +56,7 @@ func dryRun(ctx context.Context, cfg conf.Config, in *store.Inspection, out io.W
 	if absurd := cfg.CheckLimits(); len(absurd) > 0 {
 		return absurd
 	}
-	f, err := archive.DryRun(ctx, cfg, in)
+	f, err := server.DryRun(ctx, cfg, in)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0) // Flush reports its errors
 	if len(f.Deleted)+len(f.Hidden) > 0 {
 		_, _ = fmt.Fprintln(w, "ACCOUNT\tRULE\tBYTES\tEFFECT")

@@ -1,22 +1,25 @@
-// Package testrecording writes recordings straight into a store, faster than they could be published.
-package testrecording
+package archivetest
 
 import (
+	"context"
 	"encoding/base64"
 	"encoding/binary"
+	"errors"
 	"fmt"
-	"testing"
+	"os"
+	"time"
 
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// Recording is CMAF with 25 frames of video and 50 packets of audio a second. Its samples cannot be decoded.
+// Recording is written straight into a store, faster than it could be published.
+// It is CMAF with 25 frames of video and 50 packets of audio a second. Its samples cannot be decoded.
 type Recording struct {
 	Seconds, GroupSeconds int
 	Bitrate               int  // of the video, in bit/s
@@ -32,7 +35,7 @@ func Payload(number, size int) []byte {
 }
 
 // Write stores the recording as the ended run "r" of a broadcast.
-func (r Recording) Write(t testing.TB, s *store.Store, broadcast string) *store.Run {
+func (r Recording) Write(t TB, s *store.Store, broadcast string) *store.Run {
 	t.Helper()
 	run, err := s.Begin(broadcast, "r")
 	check(t, err)
@@ -42,7 +45,7 @@ func (r Recording) Write(t testing.TB, s *store.Store, broadcast string) *store.
 	return run
 }
 
-func begin(t testing.TB, run *store.Run, kind string, codec codecs.Codec) *store.Writer {
+func begin(t TB, run *store.Run, kind string, codec codecs.Codec) *store.Writer {
 	var init seekablebuffer.Buffer
 	check(t, (&fmp4.Init{Tracks: []*fmp4.InitTrack{{ID: 1, TimeScale: 1000, Codec: codec}}}).Marshal(&init))
 	w, err := run.Record(kind, moq.TrackInfo{Timescale: 1000})
@@ -51,7 +54,7 @@ func begin(t testing.TB, run *store.Run, kind string, codec codecs.Codec) *store
 	return w
 }
 
-func (r Recording) writeTrack(t testing.TB, w *store.Writer, rate, bitrate int) {
+func (r Recording) writeTrack(t TB, w *store.Writer, rate, bitrate int) {
 	inGroup, step := rate*r.GroupSeconds, 1000/rate
 	for group := range uint64(r.Seconds / r.GroupSeconds) {
 		_, _, err := w.Resume(t.Context(), group)
@@ -60,6 +63,9 @@ func (r Recording) writeTrack(t testing.TB, w *store.Writer, rate, bitrate int) 
 		for i := range inGroup {
 			n := int(group)*inGroup + i
 			samples = append(samples, cmaf.Sample{DTS: int64(n * step), PTS: int64(n * step), Duration: uint32(step), Key: i == 0, Payload: Payload(n, bitrate/8/rate)})
+			if w.Name == "audio" {
+				samples[len(samples)-1].Payload[0] = 0xf8 // in Opus, this byte says 20 ms
+			}
 			if !r.Fragments || i == inGroup-1 {
 				check(t, w.Append(group, moq.Frame{Timestamp: uint64(samples[0].PTS), Payload: cmaf.AppendFragment(nil, uint32(n), 1, samples)}))
 				samples = nil
@@ -70,9 +76,49 @@ func (r Recording) writeTrack(t testing.TB, w *store.Writer, rate, bitrate int) 
 	check(t, w.Close())
 }
 
-func check(t testing.TB, err error) {
+func check(t TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Seed writes the recording into the folder of an archive that has not started yet.
+func (r Recording) Seed(t TB, folder, broadcast string) {
+	s, err := store.Open(t.Context(), folder, store.Options{Log: discard})
+	check(t, err)
+	r.Write(t, s, broadcast)
+	check(t, s.Close())
+}
+
+// SeedHistory gives a broadcast a run with a page for each hour, of video, audio and their HLS indexes.
+func SeedHistory(ctx context.Context, folder, broadcast string, hours int) (err error) {
+	now := time.Now().Add(-time.Duration(hours) * time.Hour)
+	s, err := store.Open(ctx, folder, store.Options{Log: discard, Clock: func() time.Time { return now }, Sync: func(*os.File) error { return nil }})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	for hour := range uint64(hours) {
+		run, err := s.Begin(broadcast, "run")
+		if err != nil {
+			return err
+		}
+		for _, name := range []string{"video", "audio", "video.hls", "audio.hls"} {
+			w, err := run.Record(name, moq.TrackInfo{Timescale: 90000})
+			if err != nil {
+				return err
+			}
+			group := 1800 * hour
+			_, _, err = w.Resume(ctx, group)
+			if err := errors.Join(err, w.Append(group, moq.Frame{Timestamp: 2 * 90000 * group}), w.Finish(group, true), w.Close()); err != nil {
+				return err
+			}
+		}
+		if err := run.End(); err != nil { // so that the next Begin reads the clock
+			return err
+		}
+		now = now.Add(time.Hour)
+	}
+	return nil
 }

@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/catalog"
 )
 
 const (
@@ -21,28 +21,13 @@ func TestTracks(t *testing.T) {
 	tracks := Tracks(c)
 	var got []string
 	for _, name := range slices.Sorted(maps.Keys(tracks)) {
-		got = append(got, name+":"+tracks[name].Kind+":"+string(Init(tracks[name])))
+		got = append(got, name+":"+tracks[name].Kind+":"+string(Rendition(name, tracks[name]).Init))
 	}
 	if want := []string{"events::", "hd:video:init", "hd.hls::", "sound:audio:", "subtitles::", "timeline.z::"}; !slices.Equal(got, want) || Run(c) != "r1" {
 		t.Errorf("run %q, tracks %q, want %q", Run(c), got, want)
 	}
 	if id := Run(store.Catalogs{Hang: []byte(`{"run":"../x"}`)}); id != "" {
 		t.Errorf("the run is %q", id)
-	}
-}
-
-func TestApply(t *testing.T) {
-	doc, err := Apply(nil, 0, []byte(`{ "a": {"b": 1, "c": 2}, "d": [1] }`))
-	if err == nil {
-		doc, err = Apply(doc, 1, []byte(`{"a":{"b":null,"e":{"f":null}},"d":"x"}`))
-	}
-	if want := `{"a":{"c":2,"e":{}},"d":"x"}`; string(doc) != want || err != nil {
-		t.Errorf("got %s, %v; want %s", doc, err, want)
-	}
-	for _, frame := range []string{"", "null", "[]", "{", `{"a":"` + strings.Repeat("x", MaxSize) + `"}`} {
-		if _, err := Apply(doc, 0, []byte(frame)); err == nil {
-			t.Errorf("%.20q is taken for a catalog", frame)
-		}
 	}
 }
 
@@ -57,17 +42,17 @@ func FuzzCatalogs(f *testing.F) {
 	f.Add([]byte(hang), []byte(`{"video":null}`))
 	f.Add([]byte(msf), []byte(`{"tracks":[null]}`))
 	f.Fuzz(func(t *testing.T, first, patch []byte) {
-		doc, err := Apply(nil, 0, first)
+		doc, err := catalog.Apply(catalog.HangTrack, nil, 0, first, catalog.MaxSize)
 		if err != nil {
 			return
 		}
-		if patched, err := Apply(doc, 1, patch); err == nil {
+		if patched, err := catalog.Apply(catalog.HangTrack, doc, 1, patch, catalog.MaxSize); err == nil {
 			doc = patched
 		}
 		r := Replay{Run: "run", Ended: true, Catalogs: store.Catalogs{Hang: doc, MSF: doc}, Tracks: make(map[string]Track)}
 		for name, format := range Tracks(r.Catalogs) {
 			r.Tracks[name] = Track{Format: format}
-			Init(format)
+			Rendition(name, format)
 		}
 		if !json.Valid(r.Hang()) || !json.Valid(r.MSF()) {
 			t.Errorf("the replay has %s and %s", r.Hang(), r.MSF())

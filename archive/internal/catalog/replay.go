@@ -3,10 +3,10 @@ package catalog
 import (
 	"encoding/json"
 	"maps"
-	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
@@ -43,40 +43,40 @@ func (r Replay) Hang() []byte {
 		}
 		tracks[name] = e
 	}
-	root := object{}
-	maps.Copy(root, parse(r.Catalogs.Hang))
-	root["run"] = encode(r.Run)
-	root["replay"] = encode(map[string]any{"run": r.Run, "ended": r.Ended, "tracks": tracks})
-	return encode(root)
+	root := catalog.Object{}
+	maps.Copy(root, catalog.Fields(r.Catalogs.Hang))
+	root["run"] = catalog.Encode(r.Run)
+	root["replay"] = catalog.Encode(map[string]any{"run": r.Run, "ended": r.Ended, "tracks": tracks})
+	return catalog.Encode(root)
 }
 
 // MSF returns the publisher's MSF catalog with a media timeline for each track; nil = the publisher has none. Once the run has
 // ended it describes a recording: MSF wants "isLive" false and "trackDuration" then.
 func (r Replay) MSF() []byte {
-	root := parse(r.Catalogs.MSF)
+	root := catalog.Fields(r.Catalogs.MSF)
 	if root == nil {
 		return nil
 	}
-	entries := slices.DeleteFunc(get[[]object](root, "tracks"), func(entry object) bool { return entry == nil })
-	var timelines []object
+	entries := root.List("tracks")
+	var timelines []catalog.Object
 	for _, entry := range entries {
-		name := get[string](entry, "name")
+		name := catalog.Get[string](entry, "name")
 		t, recorded := r.Tracks[name]
-		if entry["isLive"] = encode(!r.Ended); r.Ended {
+		if entry["isLive"] = catalog.Encode(!r.Ended); r.Ended {
 			delete(entry, "targetLatency") // MSF forbids it for a track that is not live
 		}
 		if !recorded {
 			continue
 		}
 		if r.Ended {
-			entry["trackDuration"] = encode((t.End - t.Start).Milliseconds())
+			entry["trackDuration"] = catalog.Encode((t.End - t.Start).Milliseconds())
 		}
-		timelines = append(timelines, object{
-			"name": encode(replay.Timeline(name)), "packaging": encode("mediatimeline"), "mimeType": encode("application/json"),
-			"isLive": encode(!r.Ended), "depends": encode([]string{name}),
+		timelines = append(timelines, catalog.Object{
+			"name": catalog.Encode(replay.Timeline(name)), "packaging": catalog.Encode("mediatimeline"), "mimeType": catalog.Encode("application/json"),
+			"isLive": catalog.Encode(!r.Ended), "depends": catalog.Encode([]string{name}),
 		})
 	}
-	root["run"], root["tracks"] = encode(r.Run), encode(append(append([]object{}, entries...), timelines...))
+	root["run"], root["tracks"] = catalog.Encode(r.Run), catalog.Encode(append(append([]catalog.Object{}, entries...), timelines...))
 	delete(root, "isComplete")
-	return encode(root)
+	return catalog.Encode(root)
 }

@@ -31,7 +31,7 @@ func build() (data []byte, after []Summary) {
 	return data, after
 }
 
-// The bytes are the example in docs/archive-format.md, and must never change.
+// The bytes are the example in docs/reference/archive-format.md, and must never change.
 func TestBytesOfARecord(t *testing.T) {
 	const want = "0000000f" + "553ed181" + "01" + "07" + "00" + "90bf05" + "80a0f1c2b134" + "6b6579"
 	if got := hex.EncodeToString(records[0].Append(nil)); got != want {

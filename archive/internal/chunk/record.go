@@ -1,4 +1,4 @@
-// Package chunk is the file format in which an archive keeps frames; docs/archive-format.md specifies it.
+// Package chunk is the file format in which an archive keeps frames; docs/reference/archive-format.md specifies it.
 //
 // A chunk is a header, records in the order in which they arrived, and a footer that locates each group. It is only ever
 // appended to, and each record has a checksum, so a chunk that was cut off anywhere is valid up to there.

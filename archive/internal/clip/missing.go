@@ -5,13 +5,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 )
 
 // Hole is a span of a track that was recorded, but cannot be read.
 type Hole struct {
 	Kind     string        // video or audio
-	From, To time.Duration // since the start of the run
+	From, To time.Duration // positions
 }
 
 // Missing lists the holes of a clip. It is the error of Cut unless the request allows for them.

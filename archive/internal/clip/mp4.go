@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 // This file writes the boxes of ISO/IEC 14496-12. mediacommon's writer has 32-bit offsets and no edit lists that hide a lead-in.
@@ -73,14 +73,15 @@ func (t *track) trak(id uint32, from, to time.Duration, base int64, wide bool) [
 	if t.init.Video {
 		handler, header = "vide", full("vmhd", 0, 1, be32(0, 0))
 	}
-	const enabledInMovie, undetermined = 3, 0x55c4 << 16
+	const enabledInMovie = 3
+	language, elng := t.init.LanguageBoxes()
 	duration := t.samples[len(t.samples)-1].dts - t.samples[0].dts + int64(t.lastDuration)
 	return cmaf.Box("trak",
 		full("tkhd", 1, enabledInMovie, make([]byte, 16), be32(id, 0), be64((end-from).Microseconds()), tail),
 		cmaf.Box("edts", full("elst", 1, 0, be32(uint32(len(edits))), slices.Concat(edits...))),
 		cmaf.Box("mdia",
-			full("mdhd", 1, 0, make([]byte, 16), be32(t.init.Timescale), be64(duration), be32(undetermined)),
-			full("hdlr", 0, 0, be32(0), []byte(handler), make([]byte, 13)),
+			full("mdhd", 1, 0, make([]byte, 16), be32(t.init.Timescale), be64(duration), language),
+			full("hdlr", 0, 0, be32(0), []byte(handler), make([]byte, 13)), elng,
 			cmaf.Box("minf", header, cmaf.Box("dinf", full("dref", 0, 0, be32(1), full("url ", 0, 1))), t.stbl(base, wide))))
 }
 

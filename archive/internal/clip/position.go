@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/config"
 )
 
@@ -59,18 +59,6 @@ func parseClock(text string) (time.Duration, error) {
 		}
 	}
 	return time.Duration(math.Round(seconds*1e6)) * time.Microsecond, nil
-}
-
-// In returns the timestamp of a position that is set. It can lie outside the run.
-func (p Position) In(ctx context.Context, run *store.Run) (time.Duration, error) {
-	_, end, _ := run.Span()
-	switch {
-	case !p.Date.IsZero():
-		return timestampAt(ctx, run, p.Date.UnixMilli())
-	case p.FromEnd:
-		return end - p.Offset, nil
-	}
-	return run.Zero() + p.Offset, nil
 }
 
 // timestampAt converts a date by the group that was live closest to it, because the publisher's clock drifts.

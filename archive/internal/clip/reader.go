@@ -7,8 +7,9 @@ import (
 	"io"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/container"
 )
 
 const (
@@ -23,6 +24,7 @@ var errChanged = errors.New("a part of the clip has changed since it was cut")
 // block is consecutive samples that lie together in the store: the least that a download reads.
 type block struct {
 	init        *cmaf.Init
+	timescale   uint64 // of the frames' timestamps
 	frames      store.Range
 	skip, count int    // samples of those frames
 	at, size    int64  // in the media data
@@ -30,7 +32,13 @@ type block struct {
 }
 
 // cost is the memory that loading the block takes.
-func (b *block) cost() int64 { return b.frames.Size() + int64(rangeCost+sampleCost*b.count) }
+func (b *block) cost() int64 {
+	size := b.frames.Size() + int64(rangeCost+sampleCost*b.count)
+	if container.Repackaged(b.init) { // its samples are copies
+		size += b.size
+	}
+	return size
+}
 
 // extend reports whether the next sample can be in the block, and then adds its frame.
 func (b *block) extend(next found) bool {
@@ -50,9 +58,9 @@ type extent struct {
 // appendExtents appends the samples of the block, which alias its content.
 func (b *block) appendExtents(ctx context.Context, extents []extent, content store.Content) ([]extent, error) {
 	var samples []cmaf.Sample
-	at, index := b.at, 0
-	err := content.Each(ctx, func(_ store.Range, payload []byte) error {
-		samples, _ = b.init.Samples(samples[:0], payload) // as when it was cut
+	at, index, frames := b.at, 0, container.NewReader(b.init)
+	err := content.Each(ctx, func(frame store.Range, payload []byte) error {
+		samples, _ = frames.Samples(samples[:0], storedFrame(frame, b.timescale, payload)) // as when it was cut
 		for _, s := range samples {
 			if index++; b.skip < index && index <= b.skip+b.count {
 				extents, at = append(extents, extent{at, s.Payload}), at+int64(len(s.Payload))
@@ -86,7 +94,7 @@ type reader struct {
 }
 
 func (r *reader) ReadAt(p []byte, offset int64) (n int, err error) {
-	if r.clip.run.Deleted() {
+	if r.clip.Deleted() {
 		return 0, store.ErrDeleted
 	}
 	for n < len(p) {

@@ -16,8 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/test/testrecording"
+	"github.com/moqmesh/moqmesh/archive/archivetest"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -54,7 +54,7 @@ func (*slowBucket) List(context.Context, string) ([]store.Entry, error) { return
 func (*slowBucket) Delete(context.Context, string) error                { return nil }
 
 // inBucket returns a run whose chunks have left the disk.
-func inBucket(t *testing.T, r testrecording.Recording) (*store.Run, *slowBucket) {
+func inBucket(t *testing.T, r archivetest.Recording) (*store.Run, *slowBucket) {
 	b := &slowBucket{dir: t.TempDir()}
 	s := must(store.Open(t.Context(), t.TempDir(), store.Options{Bucket: b, Log: slog.New(slog.DiscardHandler), Sync: func(*os.File) error { return nil }}))
 	var uploading sync.WaitGroup
@@ -79,12 +79,12 @@ func TestRequestsToASlowBucket(t *testing.T) {
 		cases = append([]figures{{3600, 600, 1000, 5 * time.Second}}, cases...)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		run, b := inBucket(t, testrecording.Recording{Seconds: cases[0].seconds, GroupSeconds: 2, Bitrate: 6e6})
+		run, b := inBucket(t, archivetest.Recording{Seconds: cases[0].seconds, GroupSeconds: 2, Bitrate: 6e6})
 		buffers := NewBuffers(100 << 20) // as under a cap of 1 GiB
 		for _, want := range cases {
 			b.gets.Store(0)
 			began := time.Now()
-			c := must(Cut(t.Context(), run, Request{To: time.Duration(want.seconds) * time.Second}, buffers, unlimited))
+			c := must(Cut(t.Context(), OfRun(run).Parts(Request{To: time.Duration(want.seconds) * time.Second}), buffers, unlimited))
 			cutting, waited := b.gets.Swap(0), time.Since(began)
 			file, done := c.Open(t.Context())
 			must(io.Copy(io.Discard, file))
@@ -101,9 +101,9 @@ func TestRequestsToASlowBucket(t *testing.T) {
 // That is how a bucket looks with a wrong prefix: it has neither indexes nor chunks.
 func TestEmptyBucketIsNoEmptyRecording(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		run, b := inBucket(t, testrecording.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5})
+		run, b := inBucket(t, archivetest.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5})
 		must(0, os.RemoveAll(b.dir))
-		if _, err := Cut(t.Context(), run, Request{To: time.Hour, Partial: true}, NewBuffers(1<<20), unlimited); !errors.Is(err, store.ErrUnreadable) {
+		if _, err := Cut(t.Context(), OfRun(run).Parts(Request{To: time.Hour, Partial: true}), NewBuffers(1<<20), unlimited); !errors.Is(err, store.ErrUnreadable) {
 			t.Errorf("Cut = %v, want %v", err, store.ErrUnreadable)
 		}
 	})
@@ -113,16 +113,16 @@ func TestEmptyBucketIsNoEmptyRecording(t *testing.T) {
 func TestSameBytesWithAnyBuffers(t *testing.T) {
 	for _, fragments := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			run, _ := inBucket(t, testrecording.Recording{Seconds: 12, GroupSeconds: 2, Bitrate: 2e6, Fragments: fragments})
+			run, _ := inBucket(t, archivetest.Recording{Seconds: 12, GroupSeconds: 2, Bitrate: 2e6, Fragments: fragments})
 			var want []byte
 			for _, size := range []int64{100 << 20, 8 << 20, 1 << 10} {
-				c := must(Cut(t.Context(), run, Request{From: 2500 * time.Millisecond, To: 9 * time.Second}, NewBuffers(size), unlimited))
+				c := must(Cut(t.Context(), OfRun(run).Parts(Request{From: 2500 * time.Millisecond, To: 9 * time.Second}), NewBuffers(size), unlimited))
 				file, done := c.Open(t.Context())
 				got := must(io.ReadAll(file))
 				if want == nil {
 					want = got
 				}
-				if !bytes.Equal(got, want) || !bytes.Contains(got, testrecording.Payload(224, 10_000)) {
+				if !bytes.Equal(got, want) || !bytes.Contains(got, archivetest.Payload(224, 10_000)) {
 					t.Fatalf("with %d bytes of buffers the clip differs, or lacks its last frame", size)
 				}
 				random, part := rand.New(rand.NewPCG(1, 2)), make([]byte, 50_000)

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/container"
 )
 
 // found is a sample of the group that is being scanned. It has its payload only if the clip keeps its media.
@@ -15,16 +17,18 @@ type found struct {
 	cmaf.Sample
 	size  int
 	frame store.Range
-	index int // in the frame
+	index int     // in the frame
+	head  [2]byte // of the payload, which says how long a packet of Opus is
 }
 
 // scanner reads a track once, and keeps the samples that are needed to present the span of a cut.
 type scanner struct {
 	*cutter
-	track *track
-	keep  bool // the media stays in memory
+	track  *track
+	reader *container.Reader
+	keep   bool // the media stays in memory
 
-	group   int // index in track.groups
+	group   int // index in track.in.groups
 	samples []found
 	broken  bool // the rest of the group cannot be decoded
 	parsed  []cmaf.Sample
@@ -32,7 +36,7 @@ type scanner struct {
 }
 
 func (c *cutter) scan(ctx context.Context, t *track) error {
-	ranges, err := t.source.Ranges(ctx, t.groups[0].Number, t.groups[len(t.groups)-1].Number)
+	ranges, err := t.in.source.Ranges(ctx, t.in.groups[0].Number, t.in.groups[len(t.in.groups)-1].Number)
 	if err != nil {
 		return err
 	}
@@ -40,21 +44,18 @@ func (c *cutter) scan(ctx context.Context, t *track) error {
 	for _, r := range ranges {
 		frames, size = frames+r.Frames(), size+r.Size()
 	}
-	if err := c.budget.add(frames*sampleCost + len(ranges)*rangeCost); err != nil { // so a refusal comes before the work
+	if err := c.budget.add(frames*sampleCost + len(ranges)*rangeCost + cap(t.in.init.Trak)); err != nil { // so a refusal comes before the work
 		return err
 	}
-	t.samples = make([]sample, 0, min(frames, MaxSamples))
-	s := scanner{cutter: c, track: t, keep: c.clip.keep(size)}
+	t.samples = slices.Grow(t.samples, min(frames, MaxSamples-len(t.samples)))
+	c.clip.inits += cap(t.in.init.Trak)
+	s := scanner{cutter: c, track: t, reader: container.NewReader(t.in.init), keep: c.clip.keep(size)}
 	for len(ranges) > 0 {
 		if ranges, err = s.readBatch(ctx, ranges); err != nil {
 			return err
 		}
 	}
-	err = s.endGroup()
-	if _, end := t.presented(); end <= c.req.From+c.skew {
-		t.samples, t.pieces = nil, nil
-	}
-	return err
+	return s.endGroup()
 }
 
 // readBatch scans the first ranges, and returns the others.
@@ -78,7 +79,7 @@ func (s *scanner) readBatch(ctx context.Context, ranges []store.Range) (rest []s
 }
 
 func (s *scanner) take(ctx context.Context, content store.Content) error {
-	groups := s.track.groups
+	groups := s.track.in.groups
 	for ; groups[s.group].Number < content.Group(); s.group++ {
 		if err := s.endGroup(); err != nil {
 			return err
@@ -98,10 +99,12 @@ func (s *scanner) take(ctx context.Context, content store.Content) error {
 }
 
 func (s *scanner) takeFrame(frame store.Range, payload []byte) error {
-	s.parsed, _ = s.track.init.Samples(s.parsed[:0], payload) // a frame that cannot be parsed has none
-	defer clear(s.parsed)                                     // which would hold on to the batch
+	stored := storedFrame(frame, s.track.in.source.Info.Timescale, payload)
+	s.parsed, _ = s.reader.Samples(s.parsed[:0], stored) // a frame that cannot be parsed has none
+	defer clear(s.parsed)                                // which would hold on to the batch
 	for i, sample := range s.parsed {
-		f := found{sample, len(sample.Payload), frame, i}
+		f := found{Sample: sample, size: len(sample.Payload), frame: frame, index: i}
+		copy(f.head[:], sample.Payload)
 		if f.Payload = nil; s.keep {
 			f.Payload = bytes.Clone(sample.Payload)
 		}
@@ -118,15 +121,15 @@ func (s *scanner) takeFrame(frame store.Range, payload []byte) error {
 // noteHole notes that the rest of the group is missing, if that is within the span.
 func (s *scanner) noteHole() {
 	t := s.track
-	from, to := t.source.Time(t.groups[s.group].Timestamp), t.source.Time(t.source.Extent().MaxTime+1)
+	from, to := t.in.source.Time(t.in.groups[s.group].Timestamp), t.in.source.Time(t.in.source.Extent().MaxTime+1)
 	if n := len(s.samples); n > 0 {
-		from += t.scale.Time(s.samples[n-1].DTS - s.samples[0].PTS)
+		from += t.in.scale.Time(s.samples[n-1].DTS - s.samples[0].PTS)
 	}
-	if s.group+1 < len(t.groups) {
-		to = t.source.Time(t.groups[s.group+1].Timestamp)
+	if s.group+1 < len(t.in.groups) {
+		to = t.in.source.Time(t.in.groups[s.group+1].Timestamp)
 	}
-	if zero := s.clip.run.Zero(); from < s.to && to > s.req.From {
-		s.clip.Missing = s.clip.Missing.add(Hole{t.source.Format().Kind, max(from, s.req.From, zero) - zero, min(to, s.to) - zero})
+	if zero := s.part.Origin; from < s.to && to > s.part.From {
+		s.clip.Missing = s.clip.Missing.add(Hole{t.in.source.Format().Kind, max(from, s.part.From, zero) - zero, min(to, s.to) - zero})
 	}
 }
 
@@ -137,9 +140,18 @@ func (s *scanner) endGroup() error {
 		return nil
 	}
 	if !s.skewKnown {
-		s.skew, s.skewKnown = (t.scale.Time(samples[0].PTS) - t.source.Time(t.groups[s.group].Timestamp)).Round(time.Millisecond), true
+		s.skew, s.skewKnown = (t.in.scale.Time(samples[0].PTS) - t.in.source.Time(t.in.groups[s.group].Timestamp)).Round(time.Millisecond), true
 	}
-	p := t.pick(samples, s.req.From+s.skew, s.to+s.skew)
+	if s.joined {
+		t.move(samples, s.inFile(0)-s.skew)
+	}
+	if len(s.tracks) > 0 { // there is video
+		t.filler.Begin(t.scale.Units(s.start))
+	}
+	p, err := t.pick(samples, s.inFile(s.part.From), s.inFile(s.to), &s.budget)
+	if err != nil {
+		return err
+	}
 	if len(t.samples) > MaxSamples {
 		return ErrTooLong
 	}

@@ -1,4 +1,4 @@
-// Package clip presents a span of a recording as an ordinary MP4 file.
+// Package clip presents a span of a run, or of a timeline of several runs, as an ordinary MP4 file.
 //
 // A clip is a view, not a copy. [Cut] reads the span once to build the sample tables, which come first in the file. The media
 // is then read again, in small blocks, for whichever bytes a client wants. Only a short clip keeps its media in memory.
@@ -11,8 +11,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	mediacatalog "github.com/moqmesh/moqmesh/internal/media/catalog"
 )
 
 // None, as the name of a track, leaves that kind out.
@@ -25,8 +26,8 @@ const handover = time.Second
 var (
 	// ErrEmpty is the error for a span without a frame.
 	ErrEmpty = errors.New("nothing is recorded in this span")
-	// ErrContainer is the error for tracks that are not in CMAF.
-	ErrContainer = errors.New("clips need tracks in the container cmaf")
+	// ErrContainer is the error for tracks whose container or codec cannot be read.
+	ErrContainer = errors.New("no clip can be made of this track")
 	// ErrTooLong is the error for a span with more than MaxSamples.
 	ErrTooLong = errors.New("the span is too long for one clip")
 )
@@ -34,7 +35,8 @@ var (
 // Request names a span of a run.
 type Request struct {
 	From, To time.Duration // timestamps; To is not included
-	// Video and Audio name the tracks. "": the one that is there first, and of several the one with the highest bitrate.
+	// Video and Audio name the tracks. "": the one that is there first, and of several the video with the highest bitrate and
+	// the first audio.
 	Video, Audio string
 	// Partial leaves out what cannot be read, where Cut would otherwise fail.
 	Partial bool
@@ -63,6 +65,7 @@ func choose(run *store.Run, kind, name string, req Request) (chosen *store.Track
 		return nil, 0, fmt.Errorf("%w: the recording has no %s track %q", ErrEmpty, kind, name)
 	}
 	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.start, b.start) })
+	listed := mediacatalog.Documents(run.Catalogs()).Entries()
 	var best *candidate
 	first := req.To
 	for _, c := range all {
@@ -70,7 +73,7 @@ func choose(run *store.Run, kind, name string, req Request) (chosen *store.Track
 		if c.end < req.From || next <= req.From || start >= req.To || start-first > handover {
 			continue
 		}
-		if first = min(first, start); best == nil || c.rate > best.rate {
+		if first = min(first, start); best == nil || c.beats(best, listed) {
 			best, until = &c, next
 		}
 	}
@@ -78,6 +81,20 @@ func choose(run *store.Run, kind, name string, req Request) (chosen *store.Track
 		return nil, req.To, nil
 	}
 	return best.Track, until, nil
+}
+
+// beats reports whether c is the better default. Audio goes by the order of the catalog, or by name if that no longer has both.
+func (c candidate) beats(o *candidate, listed []mediacatalog.Entry) bool {
+	if c.Format().Kind == catalog.Video {
+		return c.rate > o.rate
+	}
+	place := func(name string) int {
+		return slices.IndexFunc(listed, func(e mediacatalog.Entry) bool { return e.Name == name })
+	}
+	if a, b := place(c.Name), place(o.Name); a >= 0 && b >= 0 {
+		return a < b
+	}
+	return c.Name < o.Name
 }
 
 // successor returns when another of the sorted tracks takes over from c, or to if none does before.
@@ -95,8 +112,8 @@ func (c candidate) successor(all []candidate, to time.Duration) time.Duration {
 	return to
 }
 
-// formatOf returns the init segment for a group of a track, and the first later group that needs another; ok is false if none does.
-func formatOf(t *store.Track, group uint64) (init []byte, next uint64, ok bool) {
+// formatOf returns the rendition for a group of a track, and the first later group that needs another; ok is false if none does.
+func formatOf(t *store.Track, group uint64) (r mediacatalog.Rendition, next uint64, ok bool) {
 	formats := t.Formats()
 	i := max(len(formats)-1, 0)
 	for i > 0 && formats[i].From > group {
@@ -106,7 +123,7 @@ func formatOf(t *store.Track, group uint64) (init []byte, next uint64, ok bool) 
 		next, ok = formats[i+1].From, true
 	}
 	if i < len(formats) {
-		init = catalog.Init(formats[i])
+		r = catalog.Rendition(t.Name, formats[i])
 	}
-	return init, next, ok
+	return r, next, ok
 }

@@ -11,6 +11,7 @@ func TestDestinations(t *testing.T) {
 	for entry, want := range map[string]Destination{
 		"cam.hang=rtmp://a.example/live2/KEY":       {"cam.hang", "rtmp://a.example/live2", "KEY", "a.example"},
 		" /a/cam = rtmps://a:443/x/y/KEY?s=1/2&t=3": {"a/cam", "rtmps://a:443/x/y", "KEY?s=1/2&t=3", "a:443"},
+		"cam=rtmp://a/live2?backup=1/KEY":           {"cam", "rtmp://a/live2?backup=1", "KEY", "a"},
 		"cam=rtmp://a/live#b/KEY":                   {"cam", "rtmp://a/live", "b/KEY", "a"},
 		"cam=rtmp://a/cam?token=KEY":                {"cam", "rtmp://a/cam?token=KEY", "", "a"},
 	} {

@@ -47,6 +47,7 @@ func (p Push) Destinations() (all []Destination, err error) {
 }
 
 // parseDestination splits a URL as OBS and ffmpeg do: the key is what follows the last slash of the path, with the query.
+// If the path is only the application, that keeps the query up to a slash, as in "live2?backup=1/KEY".
 // A key that has slashes itself can follow a "#" instead.
 func parseDestination(entry string) (d Destination, err error) {
 	malformed := errors.New("want NAME=rtmp://HOST/APP/KEY, or rtmps")
@@ -61,6 +62,8 @@ func parseDestination(entry string) (d Destination, err error) {
 	if path, _, _ := strings.Cut(d.Server, "?"); d.Key == "" && strings.Count(path, "/") > 3 {
 		slash := strings.LastIndexByte(path, '/')
 		d.Server, d.Key = d.Server[:slash], d.Server[slash+1:]
+	} else if query, key, ok := strings.Cut(d.Server[len(path):], "/"); d.Key == "" && ok {
+		d.Server, d.Key = path+query, key
 	}
 	u, err := url.Parse(d.Server)
 	if err != nil || u.Scheme != "rtmp" && u.Scheme != "rtmps" || u.Hostname() == "" || strings.Trim(u.Path, "/") == "" {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/config"
 )
 

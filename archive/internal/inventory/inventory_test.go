@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 func TestReportsNameOnlyWhatHasChanged(t *testing.T) {

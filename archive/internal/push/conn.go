@@ -19,8 +19,8 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/handshake"
 	"github.com/bluenviron/gortmplib/pkg/rawmessage"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/rtmpchunk"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/internal/media/rtmpchunk"
 )
 
 // The commands are sent here, not by gortmplib.Client: that fails at the onFCPublish of ffmpeg, and cannot answer pings beside a
@@ -29,6 +29,8 @@ import (
 const (
 	// timeout is how long a server may take to accept a stream, and to take a message.
 	timeout = 10 * time.Second
+	// farewell is how long it may take over the end of a stream.
+	farewell = time.Second
 
 	pingRequest, pingResponse = 6, 7
 )
@@ -38,7 +40,6 @@ var errClosed = errors.New("the server has closed the connection")
 // conn is a connection to an RTMP server. One goroutine reads it.
 type conn struct {
 	socket  net.Conn
-	stop    func() bool
 	limiter *rtmpchunk.Limiter
 	in      *rawmessage.Reader
 	stream  uint32 // that the server has made for the media
@@ -61,7 +62,7 @@ func overTCP(trust *tls.Config) connector {
 	}
 }
 
-// dial publishes at a destination. The connection is closed when ctx ends.
+// dial publishes at a destination. The connection outlasts ctx.
 func dial(ctx context.Context, d conf.Destination, connect connector) (*conn, error) {
 	u, err := url.Parse(d.Server)
 	if err != nil {
@@ -73,7 +74,7 @@ func dial(ctx context.Context, d conf.Destination, connect connector) (*conn, er
 	}
 	c := &conn{socket: socket, limiter: rtmpchunk.NewLimiter(socket)}
 	c.limiter.NoMedia = true
-	c.stop = context.AfterFunc(ctx, func() { _ = socket.Close() })
+	defer context.AfterFunc(ctx, c.close)()
 	if err := c.publish(strings.TrimPrefix(u.RequestURI(), "/"), d.Server, d.Key); err != nil {
 		if c.close(); errors.Is(err, errClosed) {
 			err = errors.New("the server refuses the stream: check the key, and that nobody else sends with it")
@@ -227,7 +228,16 @@ func (c *conn) write(m message) error {
 	return err
 }
 
+// unpublish ends the stream with the commands that ffmpeg sends. Platforms take a bare close for a lost line, and stay on the air.
+func (c *conn) unpublish(key string) {
+	id := float64(c.stream)
+	c.stream = 0 // both are commands of the connection
+	err := errors.Join(c.command(6, "FCUnpublish", nil, key), c.command(7, "deleteStream", nil, id))
+	if half, ok := c.socket.(interface{ CloseWrite() error }); err != nil || !ok || half.CloseWrite() != nil {
+		c.close()
+	}
+}
+
 func (c *conn) close() {
-	c.stop()
 	_ = c.socket.Close() // nothing waits to be sent
 }

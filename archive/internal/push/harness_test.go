@@ -11,7 +11,9 @@ import (
 	"net/url"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,8 +23,8 @@ import (
 	"github.com/bluenviron/gortmplib/pkg/handshake"
 	"github.com/bluenviron/gortmplib/pkg/rawmessage"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -40,11 +42,16 @@ func check(t *testing.T, err error) {
 
 // rig is a broadcast, a pusher and an RTMP server, in a bubble.
 type rig struct {
+	metered, metering atomic.Int64 // bytes, and connections
+
 	*Pusher
 	t            *testing.T
 	log          testlog.Log
+	broadcast    *moq.Broadcast
 	announcement *moq.Announcement
 	video, audio *source
+	catalog      *moq.TrackWriter
+	version      uint64 // of the catalog
 
 	mu       sync.Mutex // guards sessions and their times
 	sessions []*session
@@ -53,7 +60,9 @@ type rig struct {
 // session is a connection that the server has taken.
 type session struct {
 	net.Conn
-	times map[byte][]time.Duration // of the samples, by the type of their messages
+	times    map[byte][]time.Duration // of the samples, by the type of their messages
+	commands []any
+	silent   int // frames
 }
 
 // pipeSocket is a pipe that fails like a socket once it is closed.
@@ -88,6 +97,10 @@ type source struct {
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t}
 	r.Pusher = New(moq.NewOrigin(1, moq.NewCache(64<<20)), nil, r.log.Logger())
+	r.Meter = func(string) (func(int), func()) {
+		r.metering.Add(1)
+		return func(n int) { r.metered.Add(int64(n)) }, func() { r.metering.Add(-1) }
+	}
 	r.connect = func(context.Context, *url.URL) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		go r.serve(theirs)
@@ -114,13 +127,29 @@ func (r *rig) publish() {
 		return w
 	}
 	r.video, r.audio = &source{TrackWriter: create("video"), clock: time.Hour}, &source{TrackWriter: create("audio"), clock: time.Hour}
-	rendition := func(kind, fields string, init []byte) string {
-		return fmt.Sprintf(`%q:{"renditions":{%[1]q:{%s,"container":{"kind":"cmaf","init":%q}}}}`, kind, fields, base64.StdEncoding.EncodeToString(init))
-	}
-	check(r.t, create(media.HangCatalog).WriteGroup(0, moq.Frame{Payload: fmt.Appendf(nil, "{%s,%s}",
-		rendition("video", `"codec":"avc1.42001e"`, initSegment("vide", cmaf.Box("avc1", make([]byte, 78), cmaf.Box("avcC", []byte{1})))),
-		rendition("audio", `"codec":"mp4a.40.2","description":"1190"`, initSegment("soun", cmaf.Box("mp4a", make([]byte, 28)))))}))
-	r.announcement = r.origin.Publish("cam.hang", b)
+	r.catalog = create(media.HangCatalog)
+	r.list(videoSection(""), audioSection("mp4a.40.2"))
+	r.broadcast, r.announcement = b, r.origin.Publish("cam.hang", b)
+}
+
+func section(kind, fields string, init []byte) string {
+	return fmt.Sprintf(`%q:{"renditions":{%[1]q:{%s,"container":{"kind":"cmaf","init":%q}}}}`, kind, fields, base64.StdEncoding.EncodeToString(init))
+}
+
+func videoSection(fields string) string {
+	return section("video", `"codec":"avc1.42001e"`+fields, initSegment("vide", cmaf.Box("avc1", make([]byte, 78), cmaf.Box("avcC", []byte{1}))))
+}
+
+// audioSection has an entry of AAC at 10,240 Hz, whose frames last sampleTime.
+func audioSection(codec string) string {
+	esds := []byte{4: 3, 25, 9: 4, 20, 0x40, 24: 5, 5, 0x17, 0x80, 0x14, 0x00, 0x10}
+	return section("audio", fmt.Sprintf(`"codec":%q`, codec), initSegment("soun", cmaf.Box("mp4a", make([]byte, 28), cmaf.Box("esds", esds))))
+}
+
+// list publishes a catalog.
+func (r *rig) list(sections ...string) {
+	r.version++
+	check(r.t, r.catalog.WriteGroup(r.version, moq.Frame{Payload: []byte("{" + strings.Join(sections, ",") + "}")}))
 }
 
 // play publishes in real time.
@@ -154,7 +183,7 @@ func (s *source) write() (err error) {
 // serve accepts a stream, and notes its samples.
 func (r *rig) serve(socket net.Conn) {
 	defer func() { _ = socket.Close() }()
-	s := &session{socket, make(map[byte][]time.Duration)}
+	s := &session{Conn: socket, times: make(map[byte][]time.Duration)}
 	r.mu.Lock()
 	r.sessions = append(r.sessions, s)
 	r.mu.Unlock()
@@ -174,10 +203,17 @@ func (r *rig) serve(socket net.Conn) {
 		case (m.Type == audioMessage || m.Type == videoMessage) && m.Body[1] == codedFrames:
 			r.mu.Lock()
 			s.times[m.Type] = append(s.times[m.Type], m.Timestamp)
+			if len(m.Body) < sampleSize {
+				s.silent++
+			}
 			r.mu.Unlock()
 		case m.Type != commandMessage:
 		case command[0] == "connect", command[0] == "createStream":
 			reply("_result", command[1], nil, 1.0)
+		case command[0] == "FCUnpublish", command[0] == "deleteStream":
+			r.mu.Lock()
+			s.commands = append(s.commands, command[0], command[3])
+			r.mu.Unlock()
 		case command[0] == "publish":
 			reply("onStatus", 0.0, nil, amf0.Object{{Key: "code", Value: "NetStream.Publish.Start"}})
 		}
@@ -197,6 +233,7 @@ func (r *rig) expect(sending bool, failures uint64, sessions int) {
 	r.t.Helper()
 	want := Status{Broadcast: "cam.hang", Sending: sending, Failures: failures}
 	for _, s := range r.taken() {
+		want.Bytes -= uint64(s.silent) * sampleSize
 		for kind, times := range s.times {
 			if want.Bytes += uint64(len(times)) * sampleSize; !slices.IsSorted(times) {
 				r.t.Errorf("messages of type %d have the times %v", kind, times)

@@ -14,9 +14,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
@@ -28,6 +29,9 @@ const minRetry, maxRetry = 500 * time.Millisecond, 15 * time.Second
 
 // Pusher keeps a list of destinations supplied.
 type Pusher struct {
+	// Meter is called for each connection, which then reports the bytes of its media and its end. Set it before Run.
+	Meter Meter
+
 	origin   *moq.Origin
 	connect  connector
 	log      *slog.Logger
@@ -36,6 +40,11 @@ type Pusher struct {
 	mu      sync.Mutex // guards targets
 	targets []*target
 }
+
+// Meter begins to meter a connection that restreams a broadcast.
+type Meter func(broadcast string) (sent func(bytes int), end func())
+
+func unmetered(string) (func(int), func()) { return func(int) {}, func() {} }
 
 // target is a destination with its state.
 type target struct {
@@ -48,7 +57,7 @@ type target struct {
 
 // New returns a pusher without destinations. trust is for RTMPS.
 func New(origin *moq.Origin, trust *tls.Config, log *slog.Logger) *Pusher {
-	return &Pusher{origin: origin, connect: overTCP(trust), log: log, changedc: make(chan struct{}, 1)}
+	return &Pusher{Meter: unmetered, origin: origin, connect: overTCP(trust), log: log, changedc: make(chan struct{}, 1)}
 }
 
 // Set replaces the destinations. Those that stay keep their connections.
@@ -121,26 +130,29 @@ func (p *Pusher) Run(ctx context.Context) {
 func (p *Pusher) supply(ctx context.Context, t *target) {
 	log := p.log.With("broadcast", t.Broadcast, "peer", t.Host)
 	repeats := throttle.Lines{Every: time.Minute}
-	s := new(stream)
+	out := &output{target: t, connect: p.connect, meter: p.Meter, log: log, warnings: throttle.Lines{Every: time.Minute}}
+	out.onStop = func(f func()) func() bool { return context.AfterFunc(ctx, f) }
+	out.muxer.warn = func(message string) { out.warn(message) }
+	defer out.hangUp()
 	for failures := 0; ; {
-		b, suffix, err := client.Find(ctx, p.origin, t.Broadcast)
+		source, err := p.find(ctx, out)
 		if err != nil {
 			return
 		}
-		if s.broadcast != b {
-			s = &stream{target: t, broadcast: b, suffix: suffix, connect: p.connect, log: log}
-		}
 		began := time.Now()
-		err = s.run(ctx)
+		err = (&stream{output: out, source: source}).run(ctx, p.origin)
 		was := t.sending.Swap(false)
+		if was {
+			out.lost = time.Now()
+		}
 		if time.Since(began) > maxRetry {
 			failures = 0
 		}
 		failures++
 		wait := backoff.Jitter(backoff.After(failures, minRetry, maxRetry))
 		if ctx.Err() != nil || errors.Is(err, errEnded) {
-			if s.again, wait = true, minRetry; was {
-				log.Info("restream ended")
+			if wait = minRetry; was && out.conn != nil { // a successor may be on the air already
+				wait = 0
 			}
 		} else {
 			t.failures.Add(1)
@@ -148,8 +160,25 @@ func (p *Pusher) supply(ctx context.Context, t *target) {
 				log.Warn("restream failed; will retry", "err", err, "wait", wait)
 			}
 		}
-		if timing.Sleep(ctx, wait) != nil {
+		if out.conn != nil {
+			wait = min(wait, minRetry)
+		}
+		if ctx.Err() != nil || timing.Sleep(ctx, wait) != nil {
 			return
 		}
 	}
+}
+
+// find waits for the broadcast of an output, and hangs up if that has lacked a source for too long.
+func (p *Pusher) find(ctx context.Context, out *output) (s feed.Source, err error) {
+	if out.conn != nil {
+		waiting, cancel := context.WithDeadline(ctx, out.deadline())
+		defer cancel()
+		if s.Broadcast, s.Suffix, err = client.Find(waiting, p.origin, out.Broadcast); waiting.Err() == nil {
+			return s, err
+		}
+		out.hangUp()
+	}
+	s.Broadcast, s.Suffix, err = client.Find(ctx, p.origin, out.Broadcast)
+	return s, err
 }

@@ -4,12 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/media/catalog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -53,11 +52,10 @@ func (r *recording) readCatalog(ctx context.Context, track string, out chan<- ca
 			if failed = err; err != nil {
 				break
 			}
-			if f.Index > 0 && track == media.MSFCatalog {
-				r.warn("catalog not understood", track, errors.New("delta updates of MSF are not read"))
-				continue
+			if wait := catalog.Cost(doc, f.Payload); wait > 0 && timing.Sleep(ctx, wait) != nil {
+				return
 			}
-			next, err := catalog.Apply(doc, f.Index, f.Payload)
+			next, err := catalog.Apply(track, doc, f.Index, f.Payload, catalog.MaxSize)
 			if err != nil {
 				r.warn("catalog not understood", track, err)
 			} else if !bytes.Equal(next, doc) {

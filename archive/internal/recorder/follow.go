@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
 	"github.com/moqmesh/moqmesh/internal/gate"
 )
@@ -24,6 +24,9 @@ type follower struct {
 	changed gate.Gate
 
 	lacksRoom bool
+	cameBack  time.Time  // when the name last came on the air after nobody had it; zero = unknown
+	lastRun   *store.Run // of the last recording that had frames
+	lastFrame time.Time  // when that stored its last
 }
 
 // current returns the source, and a channel that is closed when it has another broadcast or owner.
@@ -45,7 +48,7 @@ func (f *follower) follow(ctx context.Context) {
 			if s.halt != evicted && f.awaitReturn(ctx, changed) {
 				continue
 			}
-			if f.endRuns(nil); f.retire() {
+			if f.endRuns(ctx, nil); f.retire() {
 				return
 			}
 			continue
@@ -58,11 +61,11 @@ func (f *follower) follow(ctx context.Context) {
 		var retry <-chan time.Time
 		switch {
 		case err == nil:
-			f.endRuns(nil)
+			f.endRuns(ctx, nil)
 		case errors.Is(err, errDeleted):
 			continue
 		case errors.Is(err, errNoRoom):
-			f.giveWay()
+			f.giveWay(ctx)
 			retry = time.After(maxRetry)
 		case ctx.Err() == nil && !errors.Is(err, errMoved):
 			failures++
@@ -108,11 +111,16 @@ func (f *follower) pause() {
 	}
 }
 
-// endRuns ends the runs of the name, except one.
-func (f *follower) endRuns(except *store.Run) {
+// endRuns ends the runs of the name, except the one that takes over; nil = none does.
+func (f *follower) endRuns(ctx context.Context, next *store.Run) {
+	end := (*store.Run).Replaced
+	if next == nil {
+		end = (*store.Run).End
+	}
 	for _, run := range f.cfg.Store.Runs(f.name) {
-		if run != except && !run.Ended() {
-			_ = run.End() // the store has logged it, and saves it with the next pass of retention
+		if run != next && unfinished(run) {
+			_ = end(run) // the store has logged it, and saves it with the next pass of retention
+			f.closeSpan(ctx, run, next == nil)
 			f.log.Info("recording ended", "run", run.ID, "bytes", run.Extent().Bytes)
 		}
 	}

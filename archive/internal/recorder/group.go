@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -48,7 +48,8 @@ type groupCopy struct {
 	w      *store.Writer
 	limit  fetchLimit
 	group  uint64
-	stored int // frames
+	stored int    // frames
+	heard  func() // is called for each
 }
 
 // outcome is how the copy of a group has ended.
@@ -142,6 +143,7 @@ func (g *groupCopy) read(ctx context.Context, r frameReader) error {
 			return err
 		}
 		g.stored++
+		g.heard()
 	}
 }
 

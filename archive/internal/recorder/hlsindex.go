@@ -3,16 +3,17 @@ package recorder
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hls/indexer"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/indexer"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -54,7 +55,10 @@ func (r *recording) writeIndex(ctx context.Context) (again bool) {
 		}
 	}
 	err := indexer.Run(ctx, feed.Source{Broadcast: r.source.broadcast}, author, func(c hlsindex.Catalog) {
-		r.index.catalog.Store(&c)
+		for _, err := range c.Skipped {
+			r.warn("track left out of HLS", "", err)
+		}
+		r.index.update(c)
 		signal(r.index.changed)
 	})
 	return err != nil
@@ -75,6 +79,28 @@ func resumeIndex(ctx context.Context, author *hlsindex.Author, t *store.Track) e
 	return author.Resume(group, frames)
 }
 
+// update takes the indexer's catalog. A rendition stays until another track fills it: publishers take their tracks out of the
+// catalog as they leave, and the recording still needs them.
+func (x *hlsIndex) update(c hlsindex.Catalog) {
+	var all []hlsindex.Rendition
+	if before := x.catalog.Load(); before != nil {
+		all = slices.Clone(before.Renditions)
+	}
+	for _, r := range c.Renditions {
+		if r.HLS == nil {
+			continue
+		}
+		all = slices.DeleteFunc(all, func(o hlsindex.Rendition) bool { return o.Name == r.Name && o.HLS.Name != r.HLS.Name })
+		if i := slices.IndexFunc(all, func(o hlsindex.Rendition) bool { return o.HLS.Name == r.HLS.Name }); i >= 0 {
+			all[i] = r
+		} else {
+			all = append(all, r)
+		}
+	}
+	c.Renditions = all
+	x.catalog.Store(&c)
+}
+
 // has reports whether a track is one of the index.
 func (x *hlsIndex) has(track string) bool {
 	return x.tracks != nil && strings.HasSuffix(track, hlsindex.ForeignSuffix)
@@ -83,17 +109,22 @@ func (x *hlsIndex) has(track string) bool {
 // extend returns a hang catalog whose renditions name their indexes, and adds these to the tracks that are to be recorded.
 func (x *hlsIndex) extend(hang json.RawMessage, listed map[string]store.Format) json.RawMessage {
 	c := x.catalog.Load()
-	if c == nil {
+	if c == nil || len(c.Renditions) == 0 {
 		return hang
 	}
+	var described []hlsindex.Described
+	native := !slices.ContainsFunc(c.Renditions, func(r hlsindex.Rendition) bool { return !r.Native || r.Skew != 0 })
 	for _, r := range c.Renditions {
 		section := catalog.Audio
 		if r.Video {
 			section = catalog.Video
 		}
-		if r.HLS != nil {
-			hang, listed[r.HLS.Track] = catalog.Extend(hang, section, r.Key, "hls", r.HLS), store.Format{}
+		if listed[r.HLS.Track] = (store.Format{}); r.Native {
+			hang = catalog.Extend(hang, section, r.Key, "hls", r.HLS)
+		}
+		if !native {
+			described = append(described, r.Describe())
 		}
 	}
-	return hang
+	return catalog.WithSection(hang, hlsindex.DescribedSection, described)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 )
 
 // refuseAll lets a publisher lack every group that is due, and returns those that were asked for.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 )

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
@@ -38,9 +38,11 @@ type Config struct {
 	MaxBroadcasts, MaxTracks int
 	// Informed reports whether we would hear of a broadcast that is on the air. Runs do not end while it is false.
 	Informed func() bool
-	// Begun is called when a run begins or continues.
-	Begun func(*store.Run)
-	Log   *slog.Logger
+	// Begun is called when a run begins or continues. again says that it had ended.
+	Begun func(run *store.Run, again bool)
+	// Read returns the replay of a run, which need not be announced.
+	Read func(*store.Run) (replay *moq.Broadcast, release func())
+	Log  *slog.Logger
 }
 
 // Recorder records broadcasts.
@@ -118,7 +120,7 @@ func (r *Recorder) Run(ctx context.Context) {
 		return r.offer(name, s, func(f *follower) { work.Go(func() { f.follow(ctx) }) })
 	}
 	for _, run := range r.cfg.Store.All() {
-		if !run.Ended() {
+		if unfinished(run) {
 			offer(run.Broadcast, source{})
 		}
 	}

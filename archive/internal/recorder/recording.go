@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -23,8 +26,12 @@ import (
 const (
 	// catalogTimeout is how long a recording waits for catalogs before it begins without.
 	catalogTimeout = 3 * time.Second
+	// catalogWarning is when a missing catalog is logged. An encoder with a long SRT latency takes seconds to send a frame.
+	catalogWarning = 20 * time.Second
 	// drainTimeout is how long tracks can still deliver after their broadcast was withdrawn, or the catalogs dropped them.
 	drainTimeout = 5 * time.Second
+	// handoverTimeout takes its place once the name has another source.
+	handoverTimeout = 250 * time.Millisecond
 	// minRetry and maxRetry bound the wait before a track is requested again.
 	minRetry, maxRetry = 250 * time.Millisecond, 10 * time.Second
 	// maxTracks bounds the tracks of a broadcast that are recorded at a time.
@@ -42,6 +49,8 @@ type recording struct {
 	*follower
 	source     source
 	renumbered bool // the recording before has found that the newest run is not this publisher's
+	again      bool // its run had ended
+	returned   bool // another run has been on the air since
 
 	catalogs store.Catalogs
 	answered map[string]error // the catalog tracks that have no more versions for now; nil = that one has ended
@@ -53,6 +62,7 @@ type recording struct {
 	limit    fetchLimit
 	room     *quota.Lease // see reserve
 	reserved int64
+	heard    atomic.Int64 // when its copies last stored a frame, in Unix ns
 
 	work    sync.WaitGroup
 	newsc   chan catalogNews
@@ -92,7 +102,7 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	var drained <-chan time.Time
-	for !r.complete(changed == nil) {
+	for !r.complete(drained != nil) {
 		select {
 		case news := <-r.newsc:
 			r.note(news)
@@ -112,10 +122,15 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 			}
 			r.advance(now)
 		case <-changed:
-			if next, _ := r.current(); next.broadcast != nil || next.halt != 0 || r.source.broadcast.Err() != nil && !r.anyFinished() {
+			var next source
+			if next, changed = r.current(); drained != nil { // a standby was announced just after the withdrawal, and is on the air
+				changed, drained = nil, time.After(handoverTimeout)
+				continue
+			}
+			if next.broadcast != nil || next.halt != 0 || r.source.broadcast.Err() != nil && !r.anyFinished() {
 				return errMoved
 			}
-			changed, drained = nil, time.After(drainTimeout)
+			drained = time.After(drainTimeout)
 		case <-drained:
 			return errMoved
 		case <-ctx.Done():
@@ -127,19 +142,8 @@ func (r *recording) run(ctx context.Context, changed <-chan struct{}) error {
 
 // begin waits for the catalogs, and opens the run.
 func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
-	heard := make(map[string]bool)
-	for timeout := time.After(catalogTimeout); len(heard) < len(catalogTracks) && catalog.Run(r.catalogs) == "" && timeout != nil; {
-		select {
-		case news := <-r.newsc:
-			r.note(news)
-			heard[news.track] = true
-		case <-timeout:
-			timeout = nil
-		case <-changed:
-			return errMoved
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
+	if err := r.awaitCatalogs(ctx, changed); err != nil {
+		return err
 	}
 	id := r.identify(ctx)
 	if next, _ := r.current(); ctx.Err() != nil || r.source.broadcast.Err() != nil || next.broadcast != r.source.broadcast {
@@ -149,12 +153,15 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 		return errNoRoom
 	}
 	r.setRefused(false)
+	previous := r.cfg.Store.Run(r.name, "")
 	var err error
 	if r.target, err = r.open(id); err != nil {
 		return err
 	}
 	r.target.SetPublisher(r.source.publisher)
-	r.endRuns(r.target)
+	r.endRuns(ctx, r.target)
+	r.returned, r.cameBack = r.again && previous != r.target, r.source.since
+	r.join(previous)
 	r.startIndex(ctx)
 	r.log.Info("recording", "run", r.target.ID)
 	for _, t := range r.target.Tracks() { // the catalogs may have dropped it while we were away
@@ -163,10 +170,34 @@ func (r *recording) begin(ctx context.Context, changed <-chan struct{}) error {
 		}
 	}
 	r.applyCatalogs(ctx)
-	if len(r.tracks) == 0 && r.catalogs.Hang == nil && r.catalogs.MSF == nil {
-		r.warn("nothing to record", "", errors.New("no catalog has arrived: if its publisher has none, name its tracks in record.tracks"))
+	r.work.Go(func() { r.enter(ctx) })
+	r.cfg.Begun(r.target, r.again)
+	return nil
+}
+
+// awaitCatalogs waits until the catalogs have answered or had their time. If there is nothing to record without one, it waits on.
+func (r *recording) awaitCatalogs(ctx context.Context, changed <-chan struct{}) error {
+	heard := make(map[string]bool)
+	timeout, overdue := time.After(catalogTimeout), time.After(catalogWarning)
+	for catalog.Run(r.catalogs) == "" {
+		named := len(r.cfg.Tracks) > 0 || r.catalogs.Hang != nil || r.catalogs.MSF != nil
+		if named && (timeout == nil || len(heard) == len(catalogTracks)) {
+			break
+		}
+		select {
+		case news := <-r.newsc:
+			r.note(news)
+			heard[news.track] = true
+		case <-timeout:
+			timeout = nil
+		case <-overdue:
+			r.warn("nothing to record", "", errors.New("no catalog has arrived: if its publisher has none, name its tracks in record.tracks"))
+		case <-changed:
+			return errMoved
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
 	}
-	r.cfg.Begun(r.target)
 	return nil
 }
 
@@ -200,15 +231,17 @@ func (r *recording) applyCatalogs(ctx context.Context) {
 	}
 	listed := catalog.Tracks(r.catalogs)
 	kept.Hang = r.index.extend(kept.Hang, listed)
+	r.target.Expect(maps.Clone(listed))
 	r.target.SetCatalogs(kept)
 	r.formats = catalog.Tracks(kept)
 	for _, name := range r.cfg.Tracks {
 		listed[name] = store.Format{}
 	}
 	for name, t := range r.tracks {
+		// An index goes on with gaps when its rendition leaves the catalog.
 		if _, ok := listed[name]; !ok && t.stop == nil {
 			delete(r.tracks, name)
-		} else if !ok && t.dropped.IsZero() {
+		} else if !ok && t.dropped.IsZero() && !strings.HasSuffix(name, hlsindex.Suffix) {
 			t.dropped = time.Now()
 		}
 	}
@@ -248,6 +281,9 @@ func (r *recording) start(ctx context.Context, name string) {
 		r.warn("track not recorded", "", fmt.Errorf("the broadcast has more than %d tracks", maxTracks))
 		return
 	}
+	if t := r.target.Track(name); t != nil {
+		t.Reopen(ctx)
+	}
 	copying, stop := context.WithCancel(ctx)
 	r.tracks[name] = &trackState{stop: stop}
 	from, format, invented := r.source.broadcast, r.formats[name], catalog.Run(r.catalogs) == ""
@@ -260,6 +296,8 @@ func (r *recording) start(ctx context.Context, name string) {
 		var err error
 		for failures := 1; ; failures++ {
 			c := trackCopy{broadcast: from, run: r.target, limit: r.limit, name: name, format: format, prove: invented && failures > 1, generated: generated}
+			c.heard = func() { r.heard.Store(time.Now().UnixNano()) }
+			c.returned = r.returned && failures == 1
 			if err = c.copy(copying); err == nil || copying.Err() != nil || invented && errors.Is(err, errRenumbered) {
 				break
 			}
@@ -338,7 +376,11 @@ func (r *recording) close(cancel context.CancelFunc) {
 			_ = v.w.Close() // the store logs its errors
 		}
 	}
+	if heard := r.heard.Load(); heard != 0 {
+		r.lastRun, r.lastFrame = r.target, time.Unix(0, heard)
+	}
 	if r.target != nil {
+		r.target.Expect(nil)
 		_ = r.target.Save()
 	}
 }

@@ -1,10 +1,11 @@
 package recorder
 
 import (
+	"context"
 	"errors"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
 )
 
 // catalogBytesPerTrack is the size of a catalog whose copies take as much memory as the recording of a track.
@@ -37,9 +38,9 @@ func (f *follower) setRefused(refused bool) {
 }
 
 // giveWay ends the run of a broadcast for which there is no room. It continues when there is.
-func (f *follower) giveWay() {
+func (f *follower) giveWay(ctx context.Context) {
 	f.setRefused(true)
-	f.endRuns(nil)
+	f.endRuns(ctx, nil)
 	if skipped, ok := f.repeats.Allow(time.Now(), errNoRoom.Error(), ""); ok {
 		f.log.Warn("too many tracks to record", "cure", "give the archive more memory, or share the names among several", "repeats", skipped)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/moq"
@@ -54,6 +54,7 @@ func (r *recording) open(id string) (*store.Run, error) {
 
 // resume continues a run. It reaches back for what a failure has cost, but not for what was left out or deleted on purpose.
 func (r *recording) resume(run *store.Run, late bool, deleted time.Time) (*store.Run, error) {
+	r.again = run.Ended()
 	if last := run.Extent().Last; last != 0 {
 		late = r.source.rule.Since.UnixMilli() > last || run.Ended() && deleted.UnixMilli() > last
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -31,7 +31,9 @@ type trackCopy struct {
 	name      string
 	format    store.Format // for a track that has none yet
 	prove     bool         // the publisher has to show that this is the track that was recorded so far
+	heard     func()       // is called for each frame that is stored
 	generated bool         // by the archive itself
+	returned  bool         // the run was off the air, so the groups since its last copy are not missing
 
 	floor uint64 // no lower group is stored
 	track *moq.Track
@@ -63,7 +65,7 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	// Relayed, so that it gets earlier groups also if a restream has subscribed first.
 	opts := moq.SubscribeOptions{MaxAge: maxAge, Start: moq.Start{Kind: moq.StartFresh}, Relayed: true}
 	recorded, resumed := c.run.Track(c.name), false
-	if recorded != nil {
+	if recorded != nil && !c.returned {
 		var highest uint64
 		// The oldest groups come last, so a track that has only just begun may lack them, and asks for all again.
 		extent := recorded.Extent()
@@ -107,10 +109,11 @@ func (c *trackCopy) copy(ctx context.Context) error {
 	if resumed {
 		c.recall(ctx)
 	}
+	c.recallPending(ctx)
 	return c.loop(ctx, sub, wakec)
 }
 
-// recall finds what earlier copies have left incomplete in their last minutes.
+// recall finds the groups that earlier copies have missed in their last minutes.
 func (c *trackCopy) recall(ctx context.Context) {
 	since := c.w.Extent().Last - store.Recent.Milliseconds()
 	groups, _ := c.w.Groups(ctx, store.Query{Pages: func(e store.Extent) bool { return e.Last >= since }}) // the store logs its errors
@@ -120,6 +123,10 @@ func (c *trackCopy) recall(ctx context.Context) {
 		}
 	}
 	c.holes.forget(c.w.Gaps())
+}
+
+// recallPending finds the groups that earlier copies have left incomplete.
+func (c *trackCopy) recallPending(ctx context.Context) {
 	for _, group := range c.w.Pending() {
 		if group >= c.floor {
 			c.pending = append(c.pending, group)
@@ -220,7 +227,7 @@ func (c *trackCopy) start(ctx context.Context, group uint64, live frameReader) {
 	}
 	c.work.Go(func() {
 		defer cancel(nil)
-		g := groupCopy{track: c.track, w: c.w, limit: c.limit, group: group}
+		g := groupCopy{track: c.track, w: c.w, limit: c.limit, group: group, heard: c.heard}
 		c.donec <- groupResult{group, live == nil, g.copy(ctx, live)}
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
@@ -20,14 +20,14 @@ const (
 	minRewrite = 5 * time.Second
 )
 
-// timeline writes the media timeline of MSF for a recorded track. The first frame of a group has all records, and each later one
+// groupList writes the media timeline of MSF for a recorded track. The first frame of a group has all records, and each later one
 // those that follow.
-type timeline struct {
+type groupList struct {
 	*source
 	track *store.Track
 }
 
-func (l *timeline) feed(ctx context.Context, w *moq.TrackWriter) error {
+func (l *groupList) feed(ctx context.Context, w *moq.TrackWriter) error {
 	for ctx.Err() == nil {
 		serial := l.track.Since(1<<64 - 1).Serial
 		start := l.track.Time(l.track.Extent().MinTime)
@@ -54,7 +54,7 @@ func (l *timeline) feed(ctx context.Context, w *moq.TrackWriter) error {
 
 // extend adds the groups that have begun since serial, until the timeline has to be written anew. latest are the last that it
 // has, and start is its first timestamp.
-func (l *timeline) extend(ctx context.Context, g *moq.GroupWriter, latest []store.Group, serial uint64, start time.Duration) error {
+func (l *groupList) extend(ctx context.Context, g *moq.GroupWriter, latest []store.Group, serial uint64, start time.Duration) error {
 	began, frames, stale := time.Now(), 1, false
 	for now := range timing.Ticks(ctx, additionsEvery) {
 		news := l.track.Since(serial)
@@ -84,7 +84,7 @@ func (l *timeline) extend(ctx context.Context, g *moq.GroupWriter, latest []stor
 }
 
 // encode returns records of the form [timestamp in ms, [group, object], Unix time in ms].
-func (l *timeline) encode(groups []store.Group) moq.Frame {
+func (l *groupList) encode(groups []store.Group) moq.Frame {
 	b := []byte{'['}
 	for i, g := range groups {
 		if i > 0 {

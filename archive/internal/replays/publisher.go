@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
@@ -24,7 +24,7 @@ const (
 	// MaxEnded bounds the ended runs that are announced because they were opened, and likewise those that are the newest of their
 	// broadcast. Each announcement burdens every relay. Accounts share both limits.
 	MaxEnded = 1000
-	// Handover is how long a run stays announced after its last frame although a newer one has begun. HLS servers take its
+	// Handover is how long a run stays announced after its last frame although a newer timeline has begun. HLS servers take its
 	// withdrawal for a deletion, and their viewers have yet to reach its end.
 	Handover = time.Minute
 	// maxReads bounds the reads of the store at a time; others wait.
@@ -37,7 +37,7 @@ var ErrTooMany = errors.New("too many recordings are open, and this account has 
 // ErrWithheld is the error of Open for a run that Publisher.Withheld names.
 var ErrWithheld = errors.New("the name of this recording has passed to another stream, so relays cannot serve it; download it as a clip")
 
-// Publisher announces the runs that are live, the newest of each broadcast for a while, and those that were opened.
+// Publisher announces the runs that are live, those of the newest timeline of each broadcast for a while, and those that were opened.
 type Publisher struct {
 	origin   *moq.Origin
 	store    *store.Store
@@ -111,7 +111,7 @@ func (p *Publisher) lingering(now time.Time, runs []*store.Run) (chosen []*store
 			continue
 		}
 		linger := p.linger
-		if p.store.Run(run.Broadcast, "") != run {
+		if !run.Current() {
 			linger = min(linger, Handover)
 		}
 		if last := run.Extent().Last; now.Sub(time.UnixMilli(last)) < linger {
@@ -175,12 +175,29 @@ func (p *Publisher) holdLocked(run *store.Run) bool {
 func (p *Publisher) withdrawLocked(s *source) {
 	p.opened.Release(s.run)
 	delete(p.replays, s.run)
+	s.withdraw()
+}
+
+func (s *source) withdraw() {
 	s.announcement.Withdraw()
 	s.broadcast.Close(moq.ErrClosed)
 	s.stop()
 }
 
-// Announce announces a run that is being recorded.
+// Begin announces a run that is being recorded. With again, the run had ended. It then gets a new announcement, since relays and
+// HLS servers have seen its tracks end.
+func (p *Publisher) Begin(run *store.Run, again bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.replays[run]; s != nil && again {
+		p.opened.Release(run)
+		delete(p.replays, run)
+		defer s.withdraw() // afterwards, or it would look like a deletion
+	}
+	p.announceLocked(run)
+}
+
+// Announce announces a run.
 func (p *Publisher) Announce(run *store.Run) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -209,13 +226,27 @@ func (p *Publisher) Open(run *store.Run) (path string, err error) {
 
 func (p *Publisher) announceLocked(run *store.Run) *source {
 	if p.replays[run] == nil && !p.stopped && !p.withheld(run) {
-		s := &source{Publisher: p, run: run, nextGroup: make(map[string]uint64)}
-		s.ctx, s.stop = context.WithCancel(context.Background())
-		s.broadcast = moq.NewBroadcast(p.origin.Cache(), s)
+		s := p.newSource(run)
 		s.announcement = p.origin.Publish(replay.Path(run.Broadcast, run.ID), s.broadcast)
 		p.replays[run] = s
 	}
 	return p.replays[run]
+}
+
+func (p *Publisher) newSource(run *store.Run) *source {
+	s := &source{Publisher: p, run: run, nextGroup: make(map[string]uint64)}
+	s.ctx, s.stop = context.WithCancel(context.Background())
+	s.broadcast = moq.NewBroadcast(p.origin.Cache(), s)
+	return s
+}
+
+// Read returns a replay of a run that only the caller sees, until it calls release.
+func (p *Publisher) Read(run *store.Run) (replay *moq.Broadcast, release func()) {
+	s := p.newSource(run)
+	return s.broadcast, func() {
+		s.broadcast.Close(moq.ErrClosed)
+		s.stop()
+	}
 }
 
 // Announced is the number of runs that are announced.

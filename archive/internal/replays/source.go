@@ -8,7 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
@@ -16,8 +17,12 @@ import (
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-// idleTime is how long a track stays open without readers, with the groups that were fetched from it.
-const idleTime = 10 * time.Second
+const (
+	// idleTime is how long a track stays open without readers, with the groups that were fetched from it.
+	idleTime = 10 * time.Second
+	// trackTimeout is how long a request waits for a track that the catalog lists before its recording has begun.
+	trackTimeout = 3 * time.Second
+)
 
 // source is the [moq.Source] of one run.
 type source struct {
@@ -38,10 +43,11 @@ type source struct {
 func (s *source) spawn(job func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ctx.Err() == nil {
-		s.work.Go(job)
+	if s.ctx.Err() != nil || s.stopped {
+		return false
 	}
-	return s.ctx.Err() == nil
+	s.work.Go(job)
+	return true
 }
 
 // feed writes a track for its subscribers until ctx ends, or returns why the track cannot go on.
@@ -55,8 +61,10 @@ func (s *source) find(key moq.TrackKey) (feed, moq.TrackInfo) {
 	case key.Suffix != "":
 	case key.Name == media.HangCatalog || key.Name == media.MSFCatalog && s.run.Catalogs().MSF != nil:
 		return s.feedCatalog, generated
+	case key.Name == timeline.Track:
+		return s.feedSpans, generated
 	case isTimeline && s.run.Track(described) != nil:
-		return (&timeline{source: s, track: s.run.Track(described)}).feed, generated
+		return (&groupList{source: s, track: s.run.Track(described)}).feed, generated
 	case s.run.Track(key.Name) != nil:
 		t := s.run.Track(key.Name)
 		return func(ctx context.Context, w *moq.TrackWriter) error { return s.feedNewest(ctx, t, w) }, t.Info
@@ -66,6 +74,26 @@ func (s *source) find(key moq.TrackKey) (feed, moq.TrackInfo) {
 
 // Open implements [moq.Source].
 func (s *source) Open(w *moq.TrackWriter) {
+	if key := w.Key(); key.Suffix != "" || !s.run.Awaits(key.Name) {
+		s.open(w)
+	} else if !s.spawn(func() { s.awaitTrack(key.Name); s.open(w) }) {
+		w.Abort(moq.ErrClosed)
+	}
+}
+
+func (s *source) awaitTrack(name string) {
+	ctx, cancel := context.WithTimeout(s.ctx, trackTimeout)
+	defer cancel()
+	for changed := s.run.Changed(); s.run.Awaits(name); changed = s.run.Changed() {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *source) open(w *moq.TrackWriter) {
 	f, info := s.find(w.Key())
 	if f == nil {
 		w.Abort(moq.ErrNotFound)

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"cmp"
@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 

@@ -1,6 +1,6 @@
-// Package archive is the service behind moqmesh-archive. It joins a store, a recorder, the replays and restreaming to the relays,
+// Package server is the service behind moqmesh-archive. It joins a store, a recorder, the replays and restreaming to the relays,
 // and answers HTTP requests for lists of recordings and for clips.
-package archive
+package server
 
 import (
 	"context"
@@ -11,15 +11,19 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/bucket"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/push"
-	"github.com/moqmesh/moqmesh/internal/archive/recorder"
-	"github.com/moqmesh/moqmesh/internal/archive/replays"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/archive/internal/bucket"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/push"
+	"github.com/moqmesh/moqmesh/archive/internal/recorder"
+	"github.com/moqmesh/moqmesh/archive/internal/replays"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/proc"
-	"github.com/moqmesh/moqmesh/internal/relaylink"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/service/relaylink"
+	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -29,23 +33,25 @@ const drainTimeout = 10 * time.Second
 
 // Server is an archive.
 type Server struct {
-	log       *slog.Logger
-	settings  atomic.Pointer[conf.Config]
-	rules     atomic.Pointer[rules]
-	notes     notes
-	applied   atomic.Uint64   // revision of the owners by which replays are announced
-	serving   atomic.Bool     // the start has waited for the control API
-	newsc     chan *store.Run // see tell
-	link      link
-	gate      *httpgate.Gate
-	store     *store.Store
-	recorder  *recorder.Recorder
-	replays   *replays.Publisher
-	pusher    *push.Pusher
-	listeners listeners
-	clips     clipCache
-	counts    counts
-	reloadc   chan struct{} // wakes retention
+	log      *slog.Logger
+	settings atomic.Pointer[conf.Config]
+	rules    atomic.Pointer[rules]
+	notes    notes
+	applied  atomic.Uint64   // revision of the owners by which replays are announced
+	serving  atomic.Bool     // the start has waited for the control API
+	newsc    chan *store.Run // see tell
+	link     link
+	gate     *httpgate.Gate
+	member   *member.Member
+	store    *store.Store
+	recorder *recorder.Recorder
+	replays  *replays.Publisher
+	pusher   *push.Pusher
+	ports    httpserve.Group
+	certs    servertls.Certificates
+	clips    clipCache
+	counts   counts
+	reloadc  chan struct{} // wakes retention
 }
 
 // link is the sessions with the relays.
@@ -54,6 +60,7 @@ type link interface {
 	Ready() error
 	Sessions() int
 	Dropped() uint64
+	Credentials() []expiry.Credential
 }
 
 // New opens the folder and the listeners of a valid configuration. The caller must call Run, which closes them.
@@ -84,6 +91,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 		return nil, fmt.Errorf("push.root: %w", err)
 	}
 	s := &Server{log: log, link: l, pusher: push.New(origin, trust, log), reloadc: make(chan struct{}, 1), newsc: make(chan *store.Run, maxNews)}
+	s.pusher.Meter = s.meterRestream
 	memory := s.fitMemory(cfg)
 	s.clips.init(memory.Clips)
 	opts.IndexBytes = memory.Indexes
@@ -103,7 +111,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	s.recorder = recorder.New(recorder.Config{
 		Origin: origin, Store: s.store, Rule: s.rule, Deleted: s.notes.deleted, Tracks: cfg.Record.Tracks,
 		MaxBroadcasts: cfg.Record.MaxBroadcasts, MaxTracks: memory.Tracks,
-		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Log: log,
+		Informed: func() bool { return s.link.Ready() == nil && s.rules.Load() != nil }, Begun: s.begun, Read: s.replays.Read, Log: log,
 	})
 	if err := s.loadRules(cfg.API); err != nil {
 		return nil, err
@@ -119,7 +127,10 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	if err := s.listen(ctx, cfg); err != nil {
 		return nil, err
 	}
-	if s.gate, err = httpgate.New(ctx, cfg.Auth, cfg.SessionLog, log); err != nil {
+	if s.gate, err = httpgate.New(ctx, cfg.Auth.Managed(cfg.Member.Enabled()), cfg.SessionLog, log); err != nil {
+		return nil, err
+	}
+	if s.member, err = member.New(ctx, cfg.Member, s.asMember(cfg)); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -130,13 +141,13 @@ func (s *Server) fitMemory(cfg conf.Config) conf.Memory {
 	budget := proc.Budget()
 	memory := cfg.MemoryWithin(budget)
 	if memory.Clips+memory.CacheCeiling > budget/3*2 {
-		s.log.Warn("configuration", "warning", "cache and clips.memory take more than two thirds of the memory: lower them, or load may kill the archive")
+		s.log.Warn("configuration", "warning", "cache.capacity and clips.memory take more than two thirds of the memory: lower them, or load may kill the archive")
 	}
 	return memory
 }
 
 func (s *Server) close() error {
-	s.listeners.close()
+	s.ports.Close()
 	return s.store.Close()
 }
 
@@ -168,8 +179,8 @@ func (s *Server) rulesChanged() {
 	}
 }
 
-func (s *Server) begun(run *store.Run) {
-	s.replays.Announce(run)
+func (s *Server) begun(run *store.Run, again bool) {
+	s.replays.Begin(run, again)
 	s.tell(run)
 }
 
@@ -180,6 +191,7 @@ func (s *Server) Run(ctx context.Context) error {
 	// Sessions, uploads and the session log outlast those who need them.
 	lasting, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var support, work sync.WaitGroup
+	leave := s.member.Start(ctx)
 	support.Go(func() { s.link.Run(lasting) })
 	support.Go(func() { s.store.Upload(lasting) })
 	support.Go(func() { s.gate.Run(lasting) })
@@ -190,7 +202,7 @@ func (s *Server) Run(ctx context.Context) error {
 	work.Go(func() { s.replays.Run(ctx) })
 	work.Go(func() { s.store.Scrub(ctx) })
 	work.Go(func() { s.retain(ctx) })
-	err := s.serve(ctx)
+	err := s.ports.Run(ctx, s.certs.Run, s.expiry().Run)
 	fail(err)
 	work.Wait()
 
@@ -201,5 +213,6 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	stop()
 	support.Wait()
+	leave()
 	return errors.Join(err, s.close())
 }

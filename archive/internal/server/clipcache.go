@@ -1,15 +1,17 @@
-package archive
+package server
 
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/clip"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/clip"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
@@ -48,25 +50,25 @@ func (c *clipCache) init(memory int64) {
 	c.clips, c.idle, c.cutting = make(map[clipKey]*cachedClip), share.New[*cachedClip](c.memory.Limit()), make(map[string]int)
 }
 
-type clipKey struct {
-	run    *store.Run
-	req    clip.Request
-	oldest uint64 // sum of the first timestamps of the tracks that begin after the span does
-}
+type clipKey [sha256.Size]byte
 
-// keyOf names the clip for a request. A span whose start retention has deleted begins later, and is then another clip.
-func keyOf(run *store.Run, req clip.Request) clipKey {
-	key := clipKey{run: run, req: req}
-	for _, t := range run.Tracks() {
-		if e := t.Extent(); t.Format().Kind != "" && e.Groups > 0 && t.Time(e.MinTime) > req.From {
-			key.oldest += e.MinTime
+// keyOf names the clip of some parts. It is another clip once retention has deleted the start of one, or its run has gone on.
+func keyOf(parts []clip.Part) clipKey {
+	var b []byte
+	for _, p := range parts {
+		b = fmt.Appendf(b, "\n%p %#v %d %t %d", p.Run, p.Request, p.Origin, p.Ends, min(p.Run.MediaEnd(), p.To))
+		for _, t := range p.Run.Tracks() {
+			if e := t.Extent(); t.Format().Kind != "" && e.Groups > 0 && t.Time(e.MinTime) > p.From {
+				b = fmt.Appendf(b, " %d", e.MinTime)
+			}
 		}
 	}
-	return key
+	return sha256.Sum256(b)
 }
 
 type cachedClip struct {
 	key     clipKey
+	parts   []clip.Part
 	account string
 	lease   *quota.Lease
 	held    context.Context // ends when the lease is evicted
@@ -79,11 +81,15 @@ type cachedClip struct {
 	expiry *time.Timer // nil = it has never been idle
 }
 
+// deleted reports whether one of the runs that were asked for has been deleted.
+func (e *cachedClip) deleted() bool {
+	return slices.ContainsFunc(e.parts, func(p clip.Part) bool { return p.Run.Deleted() })
+}
+
 // get returns the entry of a clip that is cut. The caller must call put.
-func (c *clipCache) get(ctx context.Context, run *store.Run, req clip.Request) (*cachedClip, error) {
-	key := keyOf(run, req)
+func (c *clipCache) get(ctx context.Context, parts []clip.Part) (*cachedClip, error) {
 	for {
-		e, ours, err := c.claim(key)
+		e, ours, err := c.claim(parts)
 		if err != nil {
 			return nil, err
 		}
@@ -92,7 +98,7 @@ func (c *clipCache) get(ctx context.Context, run *store.Run, req clip.Request) (
 		}
 		select {
 		case <-e.done:
-			if err = e.err; run.Deleted() {
+			if err = e.err; e.deleted() {
 				err = store.ErrDeleted
 			} else if e.clip != nil {
 				return e, nil
@@ -107,7 +113,8 @@ func (c *clipCache) get(ctx context.Context, run *store.Run, req clip.Request) (
 }
 
 // claim adds a user to the entry of a clip. ours: the caller has to cut it.
-func (c *clipCache) claim(key clipKey) (e *cachedClip, ours bool, err error) {
+func (c *clipCache) claim(parts []clip.Part) (e *cachedClip, ours bool, err error) {
+	key := keyOf(parts)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if e = c.clips[key]; e != nil && e.held.Err() == nil {
@@ -115,13 +122,13 @@ func (c *clipCache) claim(key clipKey) (e *cachedClip, ours bool, err error) {
 		c.idle.Release(e)
 		return e, false, nil
 	}
-	account := share.Account(key.run.Broadcast)
+	account := share.Account(parts[0].Run.Broadcast)
 	if c.cutting[account] == maxCutting {
 		return nil, false, errCuts
 	}
 	c.cutting[account]++
 	held, evict := context.WithCancel(context.Background())
-	c.clips[key] = &cachedClip{key: key, account: account, lease: c.memory.Lease(account, evict), held: held, done: make(chan struct{}), users: 1}
+	c.clips[key] = &cachedClip{key: key, parts: parts, account: account, lease: c.memory.Lease(account, evict), held: held, done: make(chan struct{}), users: 1}
 	return c.clips[key], true, nil
 }
 
@@ -129,7 +136,7 @@ func (c *clipCache) cut(ctx context.Context, e *cachedClip) {
 	cutting, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	defer context.AfterFunc(e.held, func() { stop(errEvicted) })()
-	cut, err := clip.Cut(cutting, e.key.run, e.key.req, c.buffers, func(total int64) error { return c.resize(e, total) })
+	cut, err := clip.Cut(cutting, e.parts, c.buffers, func(total int64) error { return c.resize(e, total) })
 	if err == nil {
 		if err = c.resize(e, max(cut.Memory(), minClipMemory)); err != nil {
 			cut.Close()
@@ -178,7 +185,7 @@ func (c *clipCache) put(e *cachedClip) {
 	if e.users--; e.users > 0 {
 		return
 	}
-	if c.clips[e.key] != e || e.held.Err() != nil || e.key.run.Deleted() {
+	if c.clips[e.key] != e || e.held.Err() != nil || e.deleted() {
 		c.dropLocked(e)
 		return
 	}

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"bytes"
@@ -11,12 +11,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -60,11 +61,11 @@ func ffmpeg(t *testing.T, program string, args ...string) []byte {
 	return out
 }
 
-func newFilm(t *testing.T, size string) *film {
+func newFilm(t *testing.T, size string, options ...string) *film {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "film.mp4")
-	ffmpeg(t, "ffmpeg", "-f", "lavfi", "-i", "testsrc2=rate=10:size="+size, "-f", "lavfi", "-i", "anoisesrc=r=16000:seed=1", "-t", "8",
-		"-c:v", "libx264", "-preset", "veryfast", "-g", "20", "-sc_threshold", "0", "-c:a", "aac", "-b:a", "16k", name)
+	ffmpeg(t, "ffmpeg", slices.Concat([]string{"-f", "lavfi", "-i", "testsrc2=rate=10:size=" + size, "-f", "lavfi", "-i", "anoisesrc=r=16000:seed=1", "-t", "8",
+		"-c:v", "libx264", "-preset", "veryfast", "-g", "20", "-sc_threshold", "0", "-c:a", "aac", "-b:a", "16k"}, options, []string{name})...)
 	file, err := os.Open(name)
 	check(t, err)
 	defer func() { _ = file.Close() }()
@@ -75,10 +76,11 @@ func newFilm(t *testing.T, size string) *film {
 
 // studio publishes films in a loop, through media.Writer.
 type studio struct {
-	t      *testing.T
-	w      *media.Writer
-	end    func()
-	played time.Duration
+	t         *testing.T
+	w         *media.Writer
+	broadcast *moq.Broadcast
+	end       func()
+	played    time.Duration
 	// sent has the times of the samples so far in seconds, by the hash of their payload.
 	sent map[string][]float64
 }
@@ -88,7 +90,7 @@ func (r *rig) studio(path string) *studio {
 	w, err := media.NewWriter(b)
 	check(r.t, err)
 	announcement := r.origin.Publish(path, b)
-	return &studio{t: r.t, w: w, sent: make(map[string][]float64), end: func() {
+	return &studio{t: r.t, w: w, broadcast: b, sent: make(map[string][]float64), end: func() {
 		check(r.t, w.Close())
 		time.Sleep(media.WithdrawDelay)
 		announcement.Withdraw()
@@ -156,17 +158,22 @@ func (c savedClip) expect(t *testing.T, s *studio, from, to float64, pictures in
 		}
 		Packets []struct {
 			Time float64 `json:"pts_time,string"`
+			Size int     `json:",string"`
 			Hash string  `json:"data_hash"`
 		}
 	}
-	check(t, json.Unmarshal(ffmpeg(t, "ffprobe", "-of", "json", "-show_data_hash", "MD5", "-show_entries", "format=duration:stream=codec_type:packet=pts_time,data_hash", c.file), &found))
+	check(t, json.Unmarshal(ffmpeg(t, "ffprobe", "-of", "json", "-show_data_hash", "MD5", "-show_entries", "format=duration:stream=codec_type:packet=pts_time,size,data_hash", c.file), &found))
 	if got := fmt.Sprint(found.Streams); got != kinds || math.Abs(found.Format.Duration-(to-from)) > 0.01 {
 		t.Errorf("%s for %.3f s, want %s for %.3f s", got, found.Format.Duration, kinds, to-from)
 	}
 	if got := bytes.Count(decoded, []byte("\n0,")); pictures > 0 && got != pictures {
 		t.Errorf("%d pictures, want %d", got, pictures)
 	}
+	const silentSize = 4 // of a frame of AAC in mono that fills a hole
 	for _, p := range found.Packets {
+		if p.Size <= silentSize && s.sent[p.Hash] == nil {
+			continue
+		}
 		nearest := math.Inf(1)
 		for _, sent := range s.sent[p.Hash] {
 			nearest = min(nearest, math.Abs(sent-from-p.Time))

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"context"
@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -67,7 +67,7 @@ func (s *Server) poll(ctx context.Context, api conf.API, call func(context.Conte
 }
 
 func clientOf(api conf.API) (c *controlapi.Client, err error) {
-	c = new(controlapi.Client)
+	c = &controlapi.Client{SafeRedirects: true}
 	if c.Base, err = url.Parse(api.URL); err == nil {
 		c.Key, err = api.Key()
 	}

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"context"
@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 

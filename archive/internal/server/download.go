@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"context"
@@ -8,9 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/clip"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/archive/internal/clip"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
@@ -33,22 +32,22 @@ type download struct {
 }
 
 // download admits a request and gets its clip. The caller must call close.
-func (c *clipCache) download(ctx context.Context, run *store.Run, req clip.Request) (*download, error) {
-	d, account := &download{cache: c}, share.Account(run.Broadcast)
+func (c *clipCache) download(ctx context.Context, parts []clip.Part) (*download, error) {
+	d, account := &download{cache: c}, share.Account(parts[0].Run.Broadcast)
 	d.ctx, d.cancel = context.WithCancelCause(ctx)
 	d.slot, d.memory = c.downloads.Lease(account, d.evict), c.memory.Lease(account, d.evict)
-	if err := d.prepare(run, req); err != nil {
+	if err := d.prepare(parts); err != nil {
 		d.close()
 		return nil, err
 	}
 	return d, nil
 }
 
-func (d *download) prepare(run *store.Run, req clip.Request) (err error) {
+func (d *download) prepare(parts []clip.Part) (err error) {
 	if !d.slot.Take(1) {
 		return errDownloads
 	}
-	if d.entry, err = d.cache.get(d.ctx, run, req); err != nil {
+	if d.entry, err = d.cache.get(d.ctx, parts); err != nil {
 		return err
 	}
 	d.unwatch = context.AfterFunc(d.entry.held, d.evict)

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"context"
@@ -13,13 +13,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/clip"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/archive/archivetest"
+	"github.com/moqmesh/moqmesh/archive/internal/clip"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
-	"github.com/moqmesh/moqmesh/internal/test/testrecording"
 )
 
-var tenSeconds = testrecording.Recording{Seconds: 10, GroupSeconds: 2, Bitrate: 1e6}
+var tenSeconds = archivetest.Recording{Seconds: 10, GroupSeconds: 2, Bitrate: 1e6}
 
 func littleMemory(c *conf.Config) { c.Clips.Memory = 16 << 20 }
 
@@ -93,7 +93,7 @@ func TestCutsOfOneAccount(t *testing.T) {
 		run := tenSeconds.Write(t, r.store, "a/cam")
 		tenSeconds.Write(t, r.store, "b/cam")
 		for i := range maxCutting {
-			_, _, err := r.clips.claim(keyOf(run, clip.Request{To: time.Duration(i)}))
+			_, _, err := r.clips.claim(clip.OfRun(run).Parts(clip.Request{To: time.Duration(i + 1)}))
 			check(t, err)
 		}
 		if got := r.call("GET", "/clip/a/cam"); got.Code != http.StatusServiceUnavailable || r.clipFailures("cuts") != 1 {
@@ -112,7 +112,7 @@ func TestClipCacheIsBounded(t *testing.T) {
 		tenSeconds.Write(t, r.store, "b/cam")
 		r.save("/clip/b/cam")
 		get := func(to time.Duration) error {
-			e, err := r.clips.get(context.Background(), run, clip.Request{To: to})
+			e, err := r.clips.get(context.Background(), clip.OfRun(run).Parts(clip.Request{To: to}))
 			if err == nil {
 				r.clips.put(e)
 			}

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"context"
@@ -13,9 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
@@ -53,6 +54,8 @@ func (l *fakeLink) Ready() error {
 func (*fakeLink) Sessions() int { return 1 }
 
 func (*fakeLink) Dropped() uint64 { return 0 }
+
+func (*fakeLink) Credentials() []expiry.Credential { return nil }
 
 // rig is an origin with an archive that can be stopped and started.
 type rig struct {

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"context"
@@ -6,9 +6,9 @@ import (
 	"errors"
 	"log/slog"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Inspect opens the folder and the bucket of a configuration without changing them.

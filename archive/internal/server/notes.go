@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"cmp"
@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/inventory"
-	"github.com/moqmesh/moqmesh/internal/archive/recorder"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/inventory"
+	"github.com/moqmesh/moqmesh/archive/internal/recorder"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/token"
 )
 

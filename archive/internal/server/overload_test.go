@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"strconv"
@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/recorder"
+	"github.com/moqmesh/moqmesh/archive/internal/recorder"
 	"github.com/moqmesh/moqmesh/moq"
 )
 

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"cmp"
@@ -9,12 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/replays"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/archive/internal/replays"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
@@ -30,6 +31,9 @@ func (s *Server) publicHandler() http.Handler {
 	mux.HandleFunc("GET /recordings", s.list)
 	mux.HandleFunc("GET /recordings/{name...}", s.list)
 	mux.HandleFunc("DELETE /recordings/{name...}", s.remove)
+	// The mux would redirect these to the form with a slash, and out of the path of a proxy.
+	mux.HandleFunc("/open", http.NotFound)
+	mux.HandleFunc("/clip", http.NotFound)
 	mux.HandleFunc("POST /open/{name...}", s.open)
 	mux.HandleFunc("GET /clip/{name...}", s.clip)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -133,19 +137,15 @@ func describe(run *store.Run) apitypes.Recording {
 	return entry
 }
 
-// open has a run announced at the relays.
+// open has a run announced at the relays, or all runs of the newest timeline.
 func (s *Server) open(w http.ResponseWriter, r *http.Request) {
 	broadcast, grant, ok := s.authorise(w, r)
 	if !ok {
 		return
 	}
-	var run *store.Run
 	id := r.URL.Query().Get("run")
-	for _, candidate := range s.readable(grant, broadcast) {
-		if candidate.ID == id || id == "" && (run == nil || !s.withheld(candidate)) {
-			run = candidate
-		}
-	}
+	runs := slices.DeleteFunc(s.readable(grant, broadcast), func(run *store.Run) bool { return id != "" && run.ID != id })
+	run := cmp.Or(store.Newest(slices.DeleteFunc(slices.Clone(runs), s.withheld)), store.Newest(runs))
 	if run == nil {
 		s.refuse(w, http.StatusNotFound, "no such recording")
 		return
@@ -157,6 +157,10 @@ func (s *Server) open(w http.ResponseWriter, r *http.Request) {
 	} else if err != nil {
 		s.refuse(w, http.StatusServiceUnavailable, err.Error())
 		return
+	}
+	runs = slices.DeleteFunc(runs, func(other *store.Run) bool { return other == run || other.TimelineID() != run.TimelineID() })
+	for _, earlier := range runs[max(len(runs)-timeline.MaxSpans, 0):] {
+		_, _ = s.replays.Open(earlier) // a refusal is counted, and players skip the run
 	}
 	answer(w, apitypes.OpenRecording{Path: path, Run: run.ID})
 }

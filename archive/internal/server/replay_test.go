@@ -1,7 +1,8 @@
-package archive
+package server
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -11,8 +12,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/replays"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/replays"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -161,27 +163,29 @@ func TestWhichRunsAreAnnounced(t *testing.T) {
 				t.Errorf("%s: %q, want %q", when, got, runs)
 			}
 		}
-		for _, run := range []string{"run1", "run2"} {
+		show := func(run string, length time.Duration, announced ...string) {
 			p := r.publish("cam", "a", run)
-			p.send(time.Second)
-			if run == "run2" {
-				expect("just after a takeover", "run1", "run2")
-				p.send(replays.Handover)
-			}
-			expect("live", run)
+			p.send(length)
+			expect("live", announced...)
 			p.end()
 		}
+		show("run0", time.Second, "run0")
+		time.Sleep(timeline.MaxBreak)
+		show("run1", time.Second, "run1")
+		show("run2", 2*replays.Handover, "run1", "run2")
 		r.stop()
 		r.start()
-		expect("after a restart", "run2")
-		r.call("POST", "/open/cam?run=run1")
-		expect("opened", "run1", "run2")
+		expect("after a restart", "run1", "run2")
+		r.call("POST", "/open/cam?run=run0")
+		expect("opened", "run0", "run1", "run2")
 		time.Sleep(replays.OpenFor)
-		expect("an hour later", "run2")
+		expect("an hour later", "run1", "run2")
 		r.cfg.Linger = time.Hour
 		r.stop()
 		r.start()
 		expect("beyond linger")
+		r.call("POST", "/open/cam")
+		expect("the newest timeline opened", "run1", "run2")
 	})
 }
 
@@ -193,6 +197,36 @@ func TestNameTooDeepForAReplay(t *testing.T) {
 		r.publish(name, "a", "run1").send(time.Second)
 		if paths := r.origin.Paths("", moq.Reader{Hidden: true}); len(paths) != 1 || r.log.Count("too long for its replays") != 1 || len(r.store.All()) > 0 {
 			t.Errorf("announced: %q", paths)
+		}
+	})
+}
+
+// A replay's catalog can list a track before the archive has it. Requests for it wait, but not for good.
+func TestListedTrackIsAwaited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, run := newRig(t), replay.NewRun(time.Now())
+		p := r.publish("cam", "a", run)
+		p.send(2 * time.Second)
+		listing := `{"run":%q,"video":{"renditions":{"data":{"codec":"x"},"late":{"codec":"x"},"never":{"codec":"x"}}}}`
+		check(t, p.catalog.WriteGroup(1, moq.Frame{Payload: fmt.Appendf(nil, listing, run)}))
+		synctest.Wait()
+		recorded := r.replay(r.only().Path)
+		frames, _ := r.watch(recorded, "late")
+		synctest.Wait()
+		late, err := p.broadcast.Create("late", moq.TrackInfo{Timescale: 1000})
+		check(t, err)
+		check(t, late.WriteGroup(0, moq.Frame{Payload: []byte("here")}))
+		if p.send(time.Second); len(frames()) != 1 {
+			t.Errorf("the track has the frames %v, want one", frames())
+		}
+		for name, want := range map[string]time.Duration{"never": 3 * time.Second, "unlisted": 0} {
+			track, err := recorded.Hold(moq.TrackKey{Name: name})
+			check(t, err)
+			began := time.Now()
+			if _, err := track.Info(t.Context()); !errors.Is(err, moq.ErrNotFound) || time.Since(began) != want {
+				t.Errorf("%s: %v after %v, want \"not found\" after %v", name, err, time.Since(began), want)
+			}
+			track.Drop()
 		}
 	})
 }

@@ -1,13 +1,13 @@
-package archive
+package server
 
 import (
 	"context"
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/replays"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/replays"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 )
 
 // retainEvery is how often retention runs while the disk has room. Chunks are sealed as often.
@@ -40,7 +40,7 @@ func (s *Server) retain(ctx context.Context) {
 func (s *Server) announceAgain(runs []*store.Run) {
 	linger := s.settings.Load().Linger
 	runs = slices.DeleteFunc(runs, func(r *store.Run) bool {
-		return s.store.Run(r.Broadcast, "") != r || time.Since(time.UnixMilli(r.Extent().Last)) >= linger
+		return !r.Current() || time.Since(time.UnixMilli(r.Extent().Last)) >= linger
 	})
 	for _, r := range runs[:min(len(runs), replays.MaxEnded)] {
 		s.replays.Announce(r)

@@ -1,4 +1,4 @@
-package archive
+package server
 
 import (
 	"os"
@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/conf"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 func TestAbsurdLimitIsNotApplied(t *testing.T) {

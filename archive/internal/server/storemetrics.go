@@ -1,4 +1,4 @@
-package archive
+package server
 
 import "sync/atomic"
 

@@ -8,7 +8,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 )
 
 // maxDamaged bounds the groups of a page whose failed reads are remembered.

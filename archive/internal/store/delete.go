@@ -7,7 +7,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/archive/internal/retention"
 	"github.com/moqmesh/moqmesh/internal/share"
 )
 

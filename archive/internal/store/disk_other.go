@@ -7,8 +7,6 @@ import (
 	"os"
 )
 
-func tryLock(*os.File) (bool, error) { return false, errors.ErrUnsupported }
-
 func diskSpace(*os.File) (free, total int64, err error) { return 0, 0, errors.ErrUnsupported }
 
 func inodeOf(*os.File) uint64 { return 0 }

@@ -3,19 +3,9 @@
 package store
 
 import (
-	"errors"
 	"os"
 	"syscall"
 )
-
-// tryLock takes flock(2), unless another descriptor has it.
-func tryLock(f *os.File) (bool, error) {
-	err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return false, nil
-	}
-	return err == nil, err
-}
 
 // diskSpace returns the bytes that a user other than root can still write to the file system of f, and its size.
 func diskSpace(f *os.File) (free, total int64, err error) {

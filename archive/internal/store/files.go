@@ -14,7 +14,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // Bucket is object storage, to which sealed chunks move from the disk. Keys are paths as in the archive's folder.
@@ -147,22 +148,7 @@ func (f *files) replace(key string, data []byte) error {
 	if f.readOnly {
 		return nil
 	}
-	temp := key + tempSuffix
-	file, err := f.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
-	if err != nil {
-		return err
-	}
-	if _, err = file.Write(data); err == nil {
-		err = f.sync(file)
-	}
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = f.root.Rename(temp, key)
-	}
-	if err != nil {
-		_ = f.root.Remove(temp) // the next attempt overwrites it anyway
-		return err
-	}
-	return f.syncFolder(path.Dir(key))
+	return fsutil.WriteFile(key, data, fsutil.Options{Mode: 0o640, TempSuffix: tempSuffix, Root: f.root, Sync: f.sync})
 }
 
 // makeFolder creates a folder and those above it, so that they survive a power failure.
@@ -187,11 +173,7 @@ func (f *files) makeFolder(key string) error {
 
 // syncFolder makes the names in a folder durable, which syncing a file does not (fsync(2)).
 func (f *files) syncFolder(key string) error {
-	dir, err := f.root.Open(key)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.sync(dir), dir.Close())
+	return fsutil.SyncDir(key, fsutil.Options{Root: f.root, Sync: f.sync})
 }
 
 // remove deletes files on the disk and in the bucket.

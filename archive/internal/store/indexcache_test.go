@@ -3,7 +3,7 @@ package store
 import (
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 )
 
 func TestAccountsShareTheIndexCache(t *testing.T) {

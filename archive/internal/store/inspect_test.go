@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/archive/internal/retention"
 )
 
 func inspect(t *testing.T, dir string, b Bucket) *Inspection {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The judge of TestRetentionModel. It is written from docs/retention.md, and uses nothing of the product. It knows the true time,
+// The judge of TestRetentionModel. It is written from docs/tasks/retention.md, and uses nothing of the product. It knows the true time,
 // and sees which chunks have a file and which can be read.
 
 const (

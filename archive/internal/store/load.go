@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 

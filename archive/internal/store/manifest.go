@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 )
 
 // maxManifest bounds the files run.json, track.json and chunks.index.
@@ -20,6 +22,10 @@ type runManifest struct {
 	Catalogs  Catalogs       `json:"catalogs"`
 	Tracks    []string       `json:"tracks,omitempty"` // their folders, so that a missing one is noticed
 	Provenance
+
+	Aired    int64           `json:"aired,omitempty"` // when it last came on the air
+	Timeline string          `json:"timeline,omitempty"`
+	Spans    []timeline.Span `json:"spans,omitempty"`
 }
 
 // Catalogs are the newest catalogs of a run; nil = it has none of that kind.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 )
 
 // A page is closed after this time, or when its index has this many spans.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 )
 
 const (
@@ -22,6 +22,8 @@ const (
 
 // Range locates consecutive frames of a group in one chunk. Chunks are only appended to, so it stays valid until they are deleted.
 type Range struct {
+	Timestamp uint64 // of the frame, in a range from [Content.Each]
+
 	track *Track
 	part  part
 	whole bool // it has all that the chunk has of the group
@@ -29,6 +31,9 @@ type Range struct {
 
 // Group returns the number of the group.
 func (r Range) Group() uint64 { return r.part.Group }
+
+// First returns the index of the first frame in its group.
+func (r Range) First() int { return int(r.part.First) }
 
 // Frames returns the number of frames.
 func (r Range) Frames() int { return int(r.part.Frames) }
@@ -53,7 +58,7 @@ func (t *Track) Ranges(ctx context.Context, first, last uint64) (ranges []Range,
 		}
 		if end := p.First + p.Frames; p.First <= next && next < end {
 			p.First, p.Frames, next = next, end-next, end
-			ranges = append(ranges, Range{t, p, true})
+			ranges = append(ranges, Range{track: t, part: p, whole: true})
 		}
 	}
 	return ranges, err
@@ -128,6 +133,7 @@ func (c Content) Each(ctx context.Context, take func(frame Range, payload []byte
 		if p.End = p.Offset + uint32(size); r.Kind != chunk.Frame || r.Group != p.Group || r.Index != int(p.First) {
 			continue
 		}
+		frame.Timestamp = r.Timestamp
 		if err := take(frame, r.Payload); err != nil {
 			return err
 		}

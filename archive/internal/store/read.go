@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 	"github.com/moqmesh/moqmesh/moq"
 )
 

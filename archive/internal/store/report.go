@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/archive/internal/retention"
 )
 
 // warnEvery is how often a warning of retention is repeated.

@@ -70,7 +70,7 @@ func (s *Store) restoreRunFile(ctx context.Context, key string, outdated bool) e
 	}
 	var local, remote runManifest
 	if s.readManifest(key, &local) != nil ||
-		json.Unmarshal(data, &remote) == nil && (remote.Ended && !local.Ended || outdated && remote.Ended == local.Ended) {
+		json.Unmarshal(data, &remote) == nil && remote.follows(local, outdated) {
 		return s.restoreFile(key, data)
 	}
 	return nil
@@ -81,4 +81,15 @@ func (s *Store) restoreFile(key string, data []byte) error {
 		return err
 	}
 	return s.files.replace(key, data)
+}
+
+// follows reports whether a manifest is a later version than another. If they do not show that, it returns assumed.
+func (m runManifest) follows(other runManifest, assumed bool) bool {
+	switch {
+	case m.Aired != other.Aired:
+		return m.Aired > other.Aired
+	case m.Ended != other.Ended:
+		return m.Ended
+	}
+	return assumed
 }

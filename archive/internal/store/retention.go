@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/archive/internal/retention"
 )
 
 const (

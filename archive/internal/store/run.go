@@ -37,6 +37,7 @@ type Run struct {
 	mu       sync.Mutex // guards what follows
 	state    runManifest
 	tracks   map[string]*Track
+	expected map[string]Format // see Expect
 	changed  gate.Gate
 	opened   time.Time // monotonic; zero = this process has not recorded the run
 	openedAt int64     // the run's clock then
@@ -71,9 +72,9 @@ func (r *Run) reopen() {
 	})
 }
 
-// now is the run's clock, in milliseconds since 1970. While the run is recorded it advances steadily from the time of day at
+// Now is the run's clock, in milliseconds since 1970. While the run is recorded it advances steadily from the time of day at
 // its start, so setting the system's clock neither tears the recording nor makes it expire.
-func (r *Run) now() int64 {
+func (r *Run) Now() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.opened.IsZero() || r.state.Ended {
@@ -82,7 +83,8 @@ func (r *Run) now() int64 {
 	return r.openedAt + time.Since(r.opened).Milliseconds()
 }
 
-// Changed returns a channel that is closed when the run's catalogs, its tracks or their formats change, or a track begins or ends.
+// Changed returns a channel that is closed when the run's catalogs, its tracks or their formats change, a track begins or ends,
+// or a span of its broadcast does.
 func (r *Run) Changed() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,6 +112,21 @@ func (r *Run) Catalogs() Catalogs { return r.snapshot().Catalogs }
 // SetCatalogs replaces the catalogs with valid JSON. Save stores them.
 func (r *Run) SetCatalogs(c Catalogs) { r.update(func() { r.state.Catalogs = c }) }
 
+// Expect notes the tracks that a recorder is about to record, or nil when it stops. The caller must not change the map afterwards.
+func (r *Run) Expect(tracks map[string]Format) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.expected = tracks
+}
+
+// Awaits reports whether a track is expected and has not begun.
+func (r *Run) Awaits(track string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, expected := r.expected[track]
+	return expected && r.tracks[track] == nil
+}
+
 // Publisher returns what SetPublisher was given.
 func (r *Run) Publisher() uint64 { return r.snapshot().Publisher }
 
@@ -122,10 +139,15 @@ func (r *Run) Save() error {
 }
 
 // End ends the run and its tracks. Close their writers first.
-func (r *Run) End() error {
+func (r *Run) End() error { return r.end(false) }
+
+// Replaced is End for a run whose name another publisher has taken over.
+func (r *Run) Replaced() error { return r.end(true) }
+
+func (r *Run) end(replaced bool) error {
 	var err error
 	for _, t := range r.Tracks() {
-		err = errors.Join(err, t.End())
+		err = errors.Join(err, t.end(replaced))
 	}
 	r.update(func() { r.state.Ended = true })
 	return errors.Join(err, r.Save())

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 

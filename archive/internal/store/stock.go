@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
-	"github.com/moqmesh/moqmesh/internal/archive/retention"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/retention"
 	"github.com/moqmesh/moqmesh/internal/share"
 )
 

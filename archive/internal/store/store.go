@@ -1,4 +1,4 @@
-// Package store keeps recordings in a folder, and optionally moves them on to a bucket. docs/archive-format.md describes the
+// Package store keeps recordings in a folder, and optionally moves them on to a bucket. docs/reference/archive-format.md describes the
 // files.
 //
 // A Store has runs, a Run has tracks, and a Track has pages: about an hour of chunks each, with an index. Only the totals of
@@ -23,6 +23,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -91,6 +92,7 @@ type Store struct {
 	mu      sync.Mutex
 	erasing map[string]*Run   // by key: deleted on purpose, with files left
 	runs    map[string][]*Run // by broadcast, the oldest first
+	newest  map[string]*Run   // by broadcast, the one that was on the air last
 }
 
 // Open opens the archive in dir, or creates one. It repairs what a crash has left. A folder that is new or a copy takes over
@@ -127,7 +129,7 @@ func newStore(dir string, opts Options) (*Store, error) {
 		files: files{root: root, bucket: opts.Bucket, sync: opts.Sync, deleting: make(semaphore, deleters)}, log: opts.Log, clock: opts.Clock,
 		space: opts.Space, retainer: retainer{warned: make(map[cause]time.Time)},
 		repeats: throttle.Lines{Every: time.Minute, Change: time.Minute}, layout: newLock(), newTracks: quota.NewSemaphore(1, 1),
-		runs:    make(map[string][]*Run),
+		runs: make(map[string][]*Run), newest: make(map[string]*Run),
 		erasing: make(map[string]*Run), duec: make(chan struct{}, 1), indexes: newIndexCache(cmp.Or(opts.IndexBytes, 32<<20)),
 	}
 	if s.space == nil {
@@ -148,8 +150,8 @@ func (s *Store) takeLock() error {
 		return err
 	}
 	s.lock = lock
-	locked, err := tryLock(lock)
-	if err == nil && !locked {
+	err = fsutil.TryLock(lock, fsutil.Exclusive)
+	if errors.Is(err, fsutil.ErrLocked) {
 		err = errors.New("another archive uses this folder: stop it, or give each its own")
 	}
 	return err
@@ -222,12 +224,15 @@ func (s *Store) Runs(broadcast string) []*Run {
 	return slices.Clone(s.runs[broadcast])
 }
 
-// Run returns a run of a broadcast, the newest if id is ""; nil = there is none.
+// Run returns a run of a broadcast, the one that was on the air last if id is ""; nil = there is none.
 func (s *Store) Run(broadcast, id string) *Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if id == "" {
+		return s.newest[broadcast]
+	}
 	for _, r := range slices.Backward(s.runs[broadcast]) {
-		if id == "" || r.ID == id {
+		if r.ID == id {
 			return r
 		}
 	}
@@ -266,18 +271,22 @@ func (s *Store) BeginAs(broadcast, id string, p Provenance) (*Run, error) {
 	}
 	s.layout.acquire()
 	defer s.layout.release()
+	now := s.clock().UnixMilli()
+	if newest := s.Run(broadcast, ""); newest != nil {
+		now = max(now, newest.aired()+1) // the clock may have been set back
+	}
 	if r := s.Run(broadcast, id); r != nil {
+		r.update(func() { r.state.Aired = now })
 		r.reopen()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.rankLocked(r)
 		return r, nil
 	}
 	if s.isErasing(folder(broadcast) + "/" + id) {
 		return nil, ErrDeleted
 	}
-	started := s.clock().UnixMilli()
-	if newest := s.Run(broadcast, ""); newest != nil {
-		started = max(started, newest.started+1) // the clock may have been set back
-	}
-	r := s.newRun(folder(broadcast)+"/"+id, broadcast, id, runManifest{Provenance: p, Started: started})
+	r := s.newRun(folder(broadcast)+"/"+id, broadcast, id, runManifest{Provenance: p, Started: now, Aired: now})
 	r.reopen()
 	if err := s.files.makeFolder(r.key); err != nil {
 		return nil, s.writeFailed(err)
@@ -295,6 +304,12 @@ func (s *Store) add(r *Run) {
 	runs := s.runs[r.Broadcast]
 	i, _ := slices.BinarySearchFunc(runs, r, func(a, b *Run) int { return cmp.Compare(a.started, b.started) })
 	s.runs[r.Broadcast] = slices.Insert(runs, i, r)
+	s.rankLocked(r)
+}
+
+// rankLocked notes a run as the newest of its broadcast, if it is.
+func (s *Store) rankLocked(r *Run) {
+	s.newest[r.Broadcast] = Newest([]*Run{cmp.Or(s.newest[r.Broadcast], r), r})
 }
 
 func (s *Store) forget(r *Run) {
@@ -302,6 +317,9 @@ func (s *Store) forget(r *Run) {
 	defer s.mu.Unlock()
 	if s.runs[r.Broadcast] = slices.DeleteFunc(s.runs[r.Broadcast], func(o *Run) bool { return o == r }); len(s.runs[r.Broadcast]) == 0 {
 		delete(s.runs, r.Broadcast)
+		delete(s.newest, r.Broadcast)
+	} else if s.newest[r.Broadcast] == r {
+		s.newest[r.Broadcast] = Newest(s.runs[r.Broadcast])
 	}
 }
 

@@ -2,13 +2,16 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 	"github.com/moqmesh/moqmesh/internal/gate"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -28,12 +31,13 @@ type Track struct {
 	key  string
 	file manifest
 
-	mu      sync.Mutex // guards what follows
-	state   trackManifest
-	pending map[uint64]struct{} // groups that may get more frames
-	begun   []Group             // the latest to begin in this process, in that order
-	serial  uint64              // how many have
-	changed gate.Gate           // opens after each record
+	mu       sync.Mutex // guards what follows
+	state    trackManifest
+	pending  map[uint64]struct{} // groups that may get more frames
+	reopened *Gap                // the group that Reopen has made pending; End has decided whether its rest counts as lost
+	begun    []Group             // the latest to begin in this process, in that order
+	serial   uint64              // how many have
+	changed  gate.Gate           // opens after each record
 }
 
 func (r *Run) newTrack(key, name string, state trackManifest) *Track {
@@ -62,10 +66,14 @@ func (t *Track) save() error {
 }
 
 // End says that no more groups will come. Close the writer first.
-func (t *Track) End() error {
+func (t *Track) End() error { return t.end(false) }
+
+// end is End. replaced says that another publisher has taken over, so the rest of the newest group was never on the air.
+func (t *Track) end(replaced bool) error {
 	if !t.Ended() {
+		newest, _ := t.Highest()
 		for _, group := range t.Pending() {
-			if !t.run.Provenance().Paused { // else its rest was left out on purpose
+			if !t.run.Provenance().Paused && (!replaced || group < newest) { // else its rest was left out on purpose
 				t.Lose(Gap{group, group})
 			}
 		}
@@ -76,6 +84,20 @@ func (t *Track) End() error {
 		t.run.notify()
 	}
 	return t.save()
+}
+
+// Reopen undoes End. Readers then wait for more groups, and for the rest of the group that was open at the end.
+func (t *Track) Reopen(ctx context.Context) {
+	if !t.Ended() {
+		return
+	}
+	group, _ := t.Highest()
+	parts, _ := t.parts(ctx, group, group) // the store logs its errors
+	t.update(func() {
+		if t.state.Ended = false; len(parts) > 0 && parts[len(parts)-1].Last == chunk.Frame {
+			t.pending[group], t.reopened = struct{}{}, &Gap{group, group}
+		}
+	})
 }
 
 // Ended reports whether End was called.
@@ -97,12 +119,7 @@ func (t *Track) Extent() (sum Extent) {
 
 // Time converts a timestamp of the track.
 func (t *Track) Time(timestamp uint64) time.Duration {
-	seconds := float64(timestamp) / float64(t.Info.Timescale)
-	if seconds >= float64(moq.Unlimited/time.Second) {
-		return moq.Unlimited
-	}
-	fraction := float64(timestamp%t.Info.Timescale) / float64(t.Info.Timescale)
-	return time.Duration(timestamp/t.Info.Timescale)*time.Second + time.Duration(fraction*float64(time.Second)+0.5)
+	return timeline.Time(timestamp, t.Info.Timescale)
 }
 
 // Highest returns the highest group that is stored; ok is false if there is none.
@@ -162,7 +179,10 @@ func (t *Track) Describe(f Format, anew bool) {
 
 // Lose notes groups that stay missing or cut.
 func (t *Track) Lose(g Gap) {
-	if t.run.Deleted() {
+	t.mu.Lock()
+	settled := t.reopened != nil && *t.reopened == g
+	t.mu.Unlock()
+	if settled || t.run.Deleted() {
 		return
 	}
 	t.run.store.Counters.Lost.Add(g.To - g.From + 1)

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/chunk"
+	"github.com/moqmesh/moqmesh/archive/internal/chunk"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -80,7 +80,7 @@ func (w *Writer) write(r chunk.Record) error {
 }
 
 func (w *Writer) writeRecord(r chunk.Record) error {
-	r.Arrival = w.run.now()
+	r.Arrival = w.run.Now()
 	w.lock.acquire()
 	defer w.lock.release()
 	index, ok := w.unfinished[r.Group]
@@ -133,7 +133,7 @@ func (w *Writer) create(r chunk.Record) error {
 	}
 	if w.page == nil {
 		p := &page{Number: r.Arrival / 1000, MinGroup: r.Group, Open: true, Local: true, chunks: []chunk.Summary{}}
-		p.Boot, p.began, p.beganAt = w.run.store.boot, time.Now(), w.run.now()
+		p.Boot, p.began, p.beganAt = w.run.store.boot, time.Now(), w.run.Now()
 		w.update(func() {
 			if pages := w.state.Pages; len(pages) > 0 {
 				p.Number = max(p.Number, pages[len(pages)-1].Number+1)
@@ -201,7 +201,7 @@ func (w *Writer) index(r chunk.Record, size, grown int, fresh bool) (first, full
 func (w *Writer) Advance() error { return w.run.writing(w.advance) }
 
 func (w *Writer) advance() error {
-	now := w.run.now()
+	now := w.run.Now()
 	w.lock.acquire()
 	defer w.lock.release()
 	var err error

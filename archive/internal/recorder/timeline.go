@@ -1,0 +1,195 @@
+package recorder
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/internal/media/timeline/splice"
+	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/timing"
+)
+
+// This file writes the timeline of a broadcast. The store logs the errors of PutSpan, and saves the change later.
+
+// closeTimeout bounds the reads that close a span. The next run waits for them.
+const closeTimeout = 5 * time.Second
+
+// join decides which timeline the run belongs to. previous was on the air before it, and may be the same run; nil = none was.
+func (r *recording) join(previous *store.Run) {
+	run := r.target
+	if previous != nil && (previous == run || r.continues(previous)) {
+		if last, ok := timeline.Last(r.spans(previous), nil); ok {
+			if run.Join(last.Timeline); last.Run == run.ID {
+				_ = run.PutSpan(last.Resume())
+			}
+			return
+		}
+	}
+	if previous != nil {
+		if last, ok := timeline.Last(r.spans(previous), nil); ok && !last.Ended {
+			last.Ended = true
+			r.put(last)
+		}
+	}
+	_ = run.PutSpan(timeline.First(replay.NewRun(time.Now()), run.ID, SourceID(run)))
+}
+
+// continues reports whether the run goes on with the show of another.
+func (r *recording) continues(previous *store.Run) bool {
+	silence := time.Duration(r.target.Now()-max(previous.Extent().Last, previous.Started().UnixMilli())) * time.Millisecond
+	return r.mayContinue(previous) && (silence <= timeline.MaxBreak || len(r.target.Spans()) > 0)
+}
+
+func (f *follower) spans(run *store.Run) []timeline.Span {
+	return f.cfg.Store.Timeline(f.name, run.TimelineID())
+}
+
+// enter gives a live run its span, as soon as its media and its index allow.
+func (r *recording) enter(ctx context.Context) {
+	for failures := 1; r.openSpan(ctx, r.target, r.source) != nil; failures++ {
+		if timing.Sleep(ctx, backoff.After(failures, minRetry, maxRetry)) != nil {
+			return
+		}
+	}
+}
+
+// openSpan adds and numbers the span of a run, as far as that has not been done. Without a live source it reads the recording.
+func (f *follower) openSpan(ctx context.Context, run *store.Run, live source) error {
+	spans := f.spans(run)
+	s, ok := timeline.Last(spans, nil)
+	if !ok { // the earlier runs have been deleted
+		_ = run.PutSpan(timeline.First(run.TimelineID(), run.ID, SourceID(run)))
+		return nil
+	}
+	if s.Run == run.ID && s.HLS != nil {
+		return nil
+	}
+	recorded, release := f.cfg.Read(run)
+	defer release()
+	if s.Run == run.ID {
+		spans = spans[:len(spans)-1]
+	} else {
+		media := feed.Source{Broadcast: cmp.Or(live.broadcast, recorded)}
+		entry, from, err := splice.Entry(ctx, media, mediaTracks(run), f.takeover(run, s))
+		if err != nil {
+			return err
+		}
+		s = s.Next(run.ID, SourceID(run), entry, from)
+		_ = run.PutSpan(s)
+	}
+	return f.number(ctx, feed.Source{Broadcast: recorded}, run, s, spans)
+}
+
+// takeover describes how a run follows the last span of its timeline.
+func (f *follower) takeover(run *store.Run, last timeline.Span) (t splice.Takeover) {
+	if own, ok := timeline.Last(run.Spans(), nil); ok {
+		t.Floor = own.To
+		t.LeftOut = func(err error) { f.warn("frames left out of the timeline", "", err) }
+	}
+	previous, now := f.cfg.Store.Run(f.name, last.Run), run.Now()
+	if previous == nil {
+		return t
+	}
+	if run.Ended() { // its last frame is read as if it arrived now
+		now = run.Extent().Last
+	}
+	// Nothing is stored from before recording was switched on.
+	ended, resumed := previous.Extent().Last, run.Provenance().Resumed
+	if previous == f.lastRun { // its extent includes the cut of its last group, which comes only with the takeover
+		ended = min(ended, run.Now()-time.Since(f.lastFrame).Milliseconds())
+	}
+	if resumed > ended || f.cameBack.UnixMilli() < ended {
+		t.Since = time.Now().Add(time.Duration(max(ended, resumed)-now) * time.Millisecond)
+	}
+	return t
+}
+
+// mediaTracks returns the names of the video tracks in a run's catalogs, and then those of the audio.
+func mediaTracks(run *store.Run) (names []string) {
+	all := catalog.Tracks(run.Catalogs())
+	for _, kind := range []string{catalog.Video, catalog.Audio} {
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			if all[name].Kind == kind {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// number places the HLS segments of a span after those of the earlier ones.
+func (f *follower) number(ctx context.Context, recorded feed.Source, run *store.Run, s timeline.Span, earlier []timeline.Span) error {
+	c, err := indexedCatalog(ctx, recorded)
+	if err != nil {
+		return err
+	}
+	heads, err := splice.Heads(ctx, recorded, c.Renditions, s, earlier)
+	if err != nil {
+		return err
+	}
+	var before timeline.Numbering
+	if previous, ok := timeline.Last(earlier, func(s timeline.Span) bool { return s.HLS != nil }); ok {
+		before = *previous.HLS
+	}
+	if s.HLS, err = before.Next(s.Number, heads); err != nil {
+		f.warn("HLS playlists end at this takeover", "", err)
+	}
+	if s.HLS.Playlist == s.Number {
+		s.Edition++
+	}
+	_ = run.PutSpan(s)
+	return nil
+}
+
+func indexedCatalog(ctx context.Context, recorded feed.Source) (hlsindex.Catalog, error) {
+	return recorded.Catalog(ctx, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Ended })
+}
+
+// closeSpan closes the span of a run that has just ended. offAir says that no other run follows.
+func (f *follower) closeSpan(ctx context.Context, run *store.Run, offAir bool) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+	defer cancel()
+	if err := f.openSpan(ctx, run, source{}); errors.Is(err, context.DeadlineExceeded) { // otherwise it has nothing new
+		f.warn("run left out of the timeline", "", err)
+	}
+	s, ok := timeline.Last(f.spans(run), nil)
+	if !ok {
+		return
+	}
+	if s.Ended = offAir || s.Ended && s.Run != run.ID; s.Run == run.ID {
+		if s.Open, s.To = false, run.MediaEnd(); s.HLS != nil {
+			s.HLS = s.HLS.Close(f.ends(ctx, run))
+		}
+	}
+	f.put(s)
+}
+
+// put stores a span with its run.
+func (f *follower) put(s timeline.Span) {
+	if owner := f.cfg.Store.Run(f.name, s.Run); owner != nil {
+		_ = owner.PutSpan(s)
+	}
+}
+
+func (f *follower) ends(ctx context.Context, run *store.Run) map[string]timeline.End {
+	recorded, release := f.cfg.Read(run)
+	defer release()
+	c, _ := indexedCatalog(ctx, feed.Source{Broadcast: recorded}) // without it, the next span begins new playlists
+	return splice.Ends(ctx, feed.Source{Broadcast: recorded}, slices.Concat(c.Renditions, c.Former))
+}
+
+// unfinished reports whether a run or its span is still open. A crash can come between the two ends.
+func unfinished(run *store.Run) bool {
+	s, _ := timeline.Last(run.Spans(), nil)
+	return !run.Ended() || s.Open
+}

@@ -1,0 +1,91 @@
+package replays
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/moqmesh/moqmesh/archive/internal/catalog"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
+	"github.com/moqmesh/moqmesh/media"
+	"github.com/moqmesh/moqmesh/moq"
+)
+
+// feedCatalog writes a replay's catalog. That of MSF is repeated each second, as media.Writer does for Shaka Player.
+func (s *source) feedCatalog(ctx context.Context, w *moq.TrackWriter) error {
+	var state catalog.Replay
+	msf := w.Key().Name == media.MSFCatalog
+	return s.feedVersions(ctx, w, time.Second, msf, func() ([]byte, error) {
+		if state = describe(s.run, state); msf {
+			return state.MSF(), nil
+		}
+		return state.Hang(), nil
+	})
+}
+
+// feedSpans writes the timeline that the run belongs to.
+func (s *source) feedSpans(ctx context.Context, w *moq.TrackWriter) error {
+	const period = 10 * time.Second // for runs that are deleted, which readers notice anyway
+	return s.feedVersions(ctx, w, period, false, func() ([]byte, error) {
+		t := timeline.Timeline{ID: s.run.TimelineID(), Newest: s.run.ID, Spans: []timeline.Span{}}
+		if newest := s.store.Run(s.run.Broadcast, ""); newest != nil && !s.withheld(newest) {
+			t.Newest = newest.ID
+		}
+		spans := s.store.Timeline(s.run.Broadcast, t.ID)
+		for _, span := range spans[max(len(spans)-timeline.MaxSpans, 0):] {
+			if run := s.store.Run(s.run.Broadcast, span.Run); run != nil && !s.withheld(run) {
+				t.Spans = append(t.Spans, span)
+			}
+		}
+		return json.Marshal(t)
+	})
+}
+
+// feedVersions writes a group for each version of a document about the run. It looks when the run changes, and once a period.
+// With repeat, it writes each time.
+func (s *source) feedVersions(ctx context.Context, w *moq.TrackWriter, period time.Duration, repeat bool, current func() ([]byte, error)) error {
+	tick := time.NewTicker(period)
+	defer tick.Stop()
+	var written []byte
+	for {
+		changed := s.run.Changed()
+		doc, err := current()
+		if err == nil && (repeat || !bytes.Equal(doc, written)) {
+			written, err = doc, w.WriteGroup(s.number(w.Key().Name), moq.Frame{Payload: doc})
+		}
+		if err != nil {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// describe returns what the catalogs say about a run, given what they said before.
+func describe(run *store.Run, before catalog.Replay) catalog.Replay {
+	now := catalog.Replay{Run: run.ID, Ended: run.Ended(), Catalogs: run.Catalogs(), Tracks: make(map[string]catalog.Track)}
+	for _, t := range run.Tracks() {
+		ended, format, e := t.Ended(), t.Format(), t.Extent()
+		if format.Kind == "" || e.Groups == 0 {
+			continue
+		}
+		track := catalog.Track{Format: format, Start: t.Time(e.MinTime), End: t.Time(e.MaxTime), Ended: ended}
+		if old, ok := before.Tracks[t.Name]; ok && !outdated(old.Start, track.Start, track.End) {
+			track.Start = old.Start
+		}
+		now.Tracks[t.Name] = track
+	}
+	return now
+}
+
+// outdated reports whether viewers who know of one start of a track are to be told the true one. While retention deletes, that is
+// after each hundredth of the track: a timeline has to be sent whole then, and some players restart their audio with each catalog.
+func outdated(told, start, end time.Duration) bool {
+	return start < told || start-told > (end-start)/100
+}
