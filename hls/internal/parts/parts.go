@@ -5,8 +5,9 @@ package parts
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/silence"
 )
 
 // Part is a partial segment: one fragment, whose samples have their true durations.
@@ -14,6 +15,7 @@ type Part struct {
 	Data        []byte // nil = it is a gap
 	Duration    time.Duration
 	Independent bool // it begins with a key frame
+	Trailing    bool // its bytes depend on where its segment ends
 }
 
 // minPercent is how much of the part target a part has to last, unless it is independent or the last of its segment
@@ -29,38 +31,65 @@ type Builder struct {
 	record            *hlsindex.Record
 	longest, shortest int64 // of a part, in units of the timescale
 	pending           []cmaf.Sample
+	silence           silence.Frame // the zero value for video
 }
 
 // NewBuilder begins the segment of a record.
 func NewBuilder(init *cmaf.Init, r *hlsindex.Record, target time.Duration) *Builder {
 	longest := hlsindex.Units(target, r.Timescale)
-	return &Builder{init: init, record: r, longest: longest, shortest: min(longest, hlsindex.Units(target*minPercent/100, r.Timescale)+1)}
+	quiet, _ := silence.For(init)
+	return &Builder{init: init, silence: quiet, record: r, longest: longest, shortest: min(longest, hlsindex.Units(target*minPercent/100, r.Timescale)+1)}
 }
 
 // Add takes the samples of the next frame. It keeps their payloads.
 func (b *Builder) Add(samples []cmaf.Sample) {
 	for _, s := range samples {
-		if len(b.pending) == 0 {
-			s.DTS = b.record.DTS
-		} else {
-			s.DTS = b.lastUntil(s.DTS)
-			length, step := s.DTS-b.pending[0].DTS, int64(b.pending[len(b.pending)-1].Duration)
-			if length >= b.longest || length+step > b.longest && (length >= b.shortest || b.pending[0].Key) {
-				b.emit(len(b.pending))
-			}
-		}
-		if !b.init.Video {
-			s.PTS = s.DTS
-		}
-		b.pending = append(b.pending, s)
+		s.DTS, s.PTS = b.record.Deferred.Apply(s.DTS), b.record.Deferred.Apply(s.PTS)
+		b.fill(s.DTS)
+		b.add(s)
 	}
+}
+
+// fill adds silence up to a time. Browsers play audio frames one after the other, so a frame that merely lasts longer would make
+// all later audio early.
+func (b *Builder) fill(until int64) {
+	if n := len(b.pending); n > 0 && b.pending[n-1].Duration > 0 {
+		end := b.pending[n-1].DTS + int64(b.pending[n-1].Duration)
+		for s := range b.silence.Samples(end, min(until, b.record.DTS+hlsindex.Units(maxSilence, b.record.Timescale))) {
+			b.add(s)
+		}
+	}
+}
+
+func (b *Builder) add(s cmaf.Sample) {
+	if len(b.pending) == 0 {
+		s.DTS = b.record.DTS
+	} else {
+		s.DTS = b.lastUntil(s.DTS)
+		length, step := s.DTS-b.pending[0].DTS, int64(b.pending[len(b.pending)-1].Duration)
+		if length >= b.longest || length+step > b.longest && (length >= b.shortest || b.pending[0].Key) {
+			b.emit(len(b.pending))
+		}
+	}
+	if !b.init.Video {
+		s.PTS = s.DTS
+	}
+	b.pending = append(b.pending, s)
 }
 
 // Finish makes the last parts of a segment that ends at a time.
 func (b *Builder) Finish(end int64) {
-	if len(b.pending) > 0 {
+	b.fill(end)
+	b.finish(end)
+}
+
+func (b *Builder) finish(end int64) {
+	if first := len(b.Parts); len(b.pending) > 0 {
 		b.lastUntil(end)
 		b.emit(len(b.pending))
+		for i := first; i < len(b.Parts); i++ {
+			b.Parts[i].Trailing = true
+		}
 	}
 }
 
@@ -99,13 +128,18 @@ func (b *Builder) emit(n int) {
 
 // Pad appends gaps to the parts of a segment that has lost the rest of its length.
 func Pad(parts []Part, length, target time.Duration) []Part {
-	for _, p := range parts {
-		length -= p.Duration
-	}
-	for ; length >= time.Millisecond; length -= target {
+	for length -= Length(parts); length >= time.Millisecond; length -= target {
 		parts = append(parts, Part{Duration: min(length, target)})
 	}
 	return parts
+}
+
+// Length is the duration of all parts.
+func Length(parts []Part) (d time.Duration) {
+	for _, p := range parts {
+		d += p.Duration
+	}
+	return d
 }
 
 // Size is the number of bytes of all parts.

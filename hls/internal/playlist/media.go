@@ -3,23 +3,15 @@
 package playlist
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
-
-// Segment is a segment as it is listed.
-type Segment struct {
-	*hlsindex.Record
-	Next     *hlsindex.Record // nil while it is open
-	Map      string           // URI of its init segment
-	Duration time.Duration
-	Missing  bool         // it is a gap, or its frames are lost
-	Parts    []parts.Part // nil in a recording
-}
 
 // Report is the newest part of another rendition.
 type Report struct {
@@ -30,12 +22,15 @@ type Report struct {
 
 // Media is one version of a media playlist.
 type Media struct {
+	Folder Folder
+	File   string // "" = media.m3u8
 	Target time.Duration
 	// PartTarget is 0 for a recording, which has no parts.
 	PartTarget time.Duration
 	Segments   []Segment // complete, and at least one
 	Open       []Segment // the one that follows in a live playlist; none if that is a gap, or the end
 	Ended      bool
+	Finished   bool // it has never had fewer segments at this URL
 	Reports    []Report
 }
 
@@ -45,14 +40,20 @@ const (
 	skipUntil  = 6 // a delta update has this much
 )
 
-// WindowStart returns the index of the first segment that a live playlist lists. It has at least six segments (A8.11), and three
-// target durations more than players start from the end, as far as publishers keep that much.
+// holdBack is how many part targets from the end players start (A14.3).
+const holdBack = 3
+
+// WindowStart returns the index of the first segment that a live playlist lists. It has at least six segments (A8.11). As far as
+// publishers keep that much, it also has three key frames, and three target durations more than players start from the end.
 func WindowStart(segments []Segment, target time.Duration) int {
-	const minSegments, kept = 6, 24 * time.Second
+	const minSegments, minKeyFrames, kept = 6, 3, 24 * time.Second
 	want := max(3*target, min(6*target, kept))
-	first := len(segments)
-	for ; first > 0 && (want > 0 || len(segments)-first < minSegments); first-- {
-		want -= segments[first-1].Duration
+	first, keyFrames, length := len(segments), 0, time.Duration(0)
+	for first > 0 && (length < want || len(segments)-first < minSegments || keyFrames < minKeyFrames && length < kept) {
+		first--
+		if length += segments[first].Duration; segments[first].BeginsGroup() {
+			keyFrames++
+		}
 	}
 	return first
 }
@@ -94,15 +95,36 @@ func (m *Media) Report(name string) Report {
 // since returns the index of the oldest segment that begins at most d before the end.
 func (m *Media) since(d time.Duration) int {
 	for _, s := range m.Open {
-		for _, p := range s.Parts {
-			d -= p.Duration
-		}
+		d -= parts.Length(s.Parts)
 	}
 	first := len(m.Segments)
 	for ; first > 0 && d >= m.Segments[first-1].Duration; first-- {
 		d -= m.Segments[first-1].Duration
 	}
 	return first
+}
+
+// Start returns how long before the end of a live playlist a player has to start to get a key frame; 0 = its usual place will do.
+// hls.js 1.7 does not go back for one, and waits until its place has left the playlist. The answer is the middle of a segment,
+// since the playlist grows until the player reads it.
+func (m *Media) Start() time.Duration {
+	var start, after time.Duration
+	needed := false
+	for _, s := range slices.Backward(slices.Concat(m.Segments, m.Open)) {
+		length := s.Duration
+		if s.Next == nil {
+			length = parts.Length(s.Parts)
+		}
+		if start == 0 && s.BeginsGroup() && !s.Missing && length > 0 {
+			start = after + length/2
+		}
+		needed = needed || !s.BeginsGroup() && after <= (holdBack+1)*m.PartTarget
+		after += length
+	}
+	if !needed || m.Ended {
+		return 0
+	}
+	return start
 }
 
 // Append writes the playlist. With delta, a recording that still grows leaves out what the client has already.
@@ -119,11 +141,11 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 	}
 	before := Segment{Record: m.Segments[max(first-1, 0)].Record} // without a map, so that the first segment gets one
 	for i, s := range m.Segments[first:] {
-		b = s.appendStart(b, before)
+		b = m.appendStart(b, s, before)
 		if first+i >= withParts {
-			b = s.appendParts(b)
+			b = m.appendParts(b, s)
 		}
-		b, before = s.appendEnd(b), s
+		b, before = m.appendEnd(b, s), s
 	}
 	if m.Ended {
 		return append(b, "#EXT-X-ENDLIST\n"...)
@@ -131,12 +153,12 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 	// Shaka Player plays the hinted part: it needs the map of that first, and gives up if there is no such part.
 	for _, open := range m.Open {
 		if len(open.Parts) > 0 || open.Discontinuity != before.Discontinuity {
-			b = open.appendParts(open.appendStart(b, before))
+			b = m.appendParts(m.appendStart(b, open, before), open)
 		}
-		b = fmt.Appendf(b, "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"%d.%d.m4s\"\n", m.Next(), m.OpenParts())
+		b = fmt.Appendf(b, "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"%s\"\n", m.appendURI(nil, open, len(open.Parts)))
 	}
 	for _, r := range m.Reports {
-		b = fmt.Appendf(b, "#EXT-X-RENDITION-REPORT:URI=\"../%s/media.m3u8\",LAST-MSN=%d", r.Name, r.Sequence)
+		b = fmt.Appendf(b, "#EXT-X-RENDITION-REPORT:URI=\"../%s/%s\",LAST-MSN=%d", r.Name, cmp.Or(m.File, "media.m3u8"), r.Sequence)
 		if m.PartTarget > 0 {
 			b = fmt.Appendf(b, ",LAST-PART=%d", r.Part)
 		}
@@ -147,37 +169,50 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 
 func (m *Media) appendHeader(b []byte) []byte {
 	first, target := m.Segments[0], int(m.Target/time.Second)
-	if m.PartTarget > 0 { // version 6 is the lowest with maps, for old devices; the hold-back is that of A14.3
+	if m.PartTarget > 0 { // version 6 is the lowest with maps, for old devices
 		b = fmt.Appendf(b, "#EXTM3U\n#EXT-X-VERSION:6\n#EXT-X-TARGETDURATION:%d\n"+
 			"#EXT-X-SERVER-CONTROL:CAN-BLOCK-RELOAD=YES,PART-HOLD-BACK=%.3f\n#EXT-X-PART-INF:PART-TARGET=%.3f\n",
-			target, 3*m.PartTarget.Seconds(), m.PartTarget.Seconds())
+			target, holdBack*m.PartTarget.Seconds(), m.PartTarget.Seconds())
 	} else {
 		b = fmt.Appendf(b, "#EXTM3U\n#EXT-X-VERSION:9\n#EXT-X-TARGETDURATION:%d\n"+
 			"#EXT-X-SERVER-CONTROL:CAN-BLOCK-RELOAD=YES,CAN-SKIP-UNTIL=%d\n", target, skipUntil*target)
-		if m.Ended {
+		if m.Finished {
 			b = append(b, "#EXT-X-PLAYLIST-TYPE:VOD\n"...)
-		} else if first.Sequence == 0 { // otherwise retention may be moving its start, which an EVENT must not do
+		} else if first.Sequence <= hlsindex.FirstSequence { // otherwise retention may be moving its start, which an EVENT must not do
 			b = append(b, "#EXT-X-PLAYLIST-TYPE:EVENT\n"...)
 		}
 	}
 	return fmt.Appendf(b, "#EXT-X-MEDIA-SEQUENCE:%d\n#EXT-X-DISCONTINUITY-SEQUENCE:%d\n", first.Sequence, first.Discontinuity)
 }
 
-func (s Segment) appendStart(b []byte, before Segment) []byte {
-	if s.Discontinuity != before.Discontinuity {
+// appendFolder writes the way from the playlist to the files of a segment.
+func (m *Media) appendFolder(b []byte, s Segment) []byte {
+	if s.Folder == m.Folder {
+		return b
+	}
+	return fmt.Appendf(b, "../../%s/%s/", s.Folder.Run, s.Folder.Rendition)
+}
+
+func (m *Media) appendURI(b []byte, s Segment, part int) []byte {
+	return s.FileOf(part).Append(m.appendFolder(b, s), part)
+}
+
+func (m *Media) appendStart(b []byte, s, before Segment) []byte {
+	const most = 16
+	for range min(s.Discontinuity-before.Discontinuity, most) { // several if a span has nothing of this rendition
 		b = append(b, "#EXT-X-DISCONTINUITY\n"...)
 	}
-	if s.Map != before.Map {
-		b = fmt.Appendf(b, "#EXT-X-MAP:URI=%q\n", s.Map)
+	if s.Map != before.Map || s.Folder != before.Folder {
+		b = fmt.Appendf(b, "#EXT-X-MAP:URI=\"%s%s\"\n", m.appendFolder(nil, s), s.Map)
 	}
 	b = append(b, "#EXT-X-PROGRAM-DATE-TIME:"...)
 	return time.UnixMilli(s.Date).UTC().AppendFormat(b, "2006-01-02T15:04:05.000Z\n")
 }
 
-func (s Segment) appendParts(b []byte) []byte {
+func (m *Media) appendParts(b []byte, s Segment) []byte {
 	for i, p := range s.Parts {
-		b = appendSeconds(append(b, "#EXT-X-PART:DURATION="...), p.Duration)
-		b = fmt.Appendf(b, ",URI=\"%d.%d.m4s\"", s.Sequence, i)
+		b = appendSeconds(append(b, "#EXT-X-PART:DURATION="...), min(p.Duration, m.PartTarget)) // a later run may have a frame more
+		b = append(m.appendURI(append(b, `,URI="`...), s, i), '"')
 		if p.Independent {
 			b = append(b, ",INDEPENDENT=YES"...)
 		} else if p.Data == nil {
@@ -188,12 +223,12 @@ func (s Segment) appendParts(b []byte) []byte {
 	return b
 }
 
-func (s Segment) appendEnd(b []byte) []byte {
+func (m *Media) appendEnd(b []byte, s Segment) []byte {
 	if s.Missing {
 		b = append(b, "#EXT-X-GAP\n"...)
 	}
 	b = appendSeconds(append(b, "#EXTINF:"...), s.Duration)
-	return append(strconv.AppendUint(append(b, ",\n"...), s.Sequence, 10), ".m4s\n"...)
+	return append(m.appendURI(append(b, ",\n"...), s, -1), '\n')
 }
 
 func appendSeconds(b []byte, d time.Duration) []byte {

@@ -1,12 +1,14 @@
 package playlist
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
 // Variant is a rendition with its bitrates.
@@ -39,10 +41,37 @@ func Measure(r hlsindex.Rendition, segments []Segment) Variant {
 	return v
 }
 
-// Multivariant writes the playlist that lists the renditions, which are in a folder below it; "" = beside it.
-func Multivariant(folder string, variants []Variant) []byte {
+// Compare orders renditions as their source has them, video first. The first audio rendition is the default.
+func Compare(a, b hlsindex.Rendition) int {
+	switch {
+	case a.Video == b.Video: // "audio2" comes before "audio10"
+		return cmp.Or(cmp.Compare(len(a.HLS.Name), len(b.HLS.Name)), cmp.Compare(a.HLS.Name, b.HLS.Name))
+	case a.Video:
+		return -1
+	}
+	return 1
+}
+
+// Index is a multivariant playlist.
+type Index struct {
+	Folder      string // that has the folders of the renditions, with a slash; "" = they are beside the playlist
+	File        string // of their media playlists
+	Variants    []Variant
+	Independent bool          // all segments begin with a key frame
+	Start       time.Duration // before the end, where players are to start; 0 = where they like
+}
+
+// Bytes writes the playlist.
+func (x Index) Bytes() []byte {
 	b := []byte("#EXTM3U\n#EXT-X-VERSION:6\n")
-	uri := func(v Variant) string { return folder + v.HLS.Name + "/media.m3u8" }
+	if x.Independent {
+		b = append(b, "#EXT-X-INDEPENDENT-SEGMENTS\n"...)
+	}
+	if x.Start > 0 {
+		b = fmt.Appendf(b, "#EXT-X-START:TIME-OFFSET=-%.3f\n", x.Start.Seconds())
+	}
+	variants := slices.SortedFunc(slices.Values(x.Variants), func(a, b Variant) int { return Compare(a.Rendition, b.Rendition) })
+	uri := func(v Variant) string { return x.Folder + v.HLS.Name + "/" + x.File }
 	hasVideo := slices.ContainsFunc(variants, func(v Variant) bool { return v.Video })
 	var audio Variant // the most that any takes
 	var codecs []string
@@ -54,8 +83,8 @@ func Multivariant(folder string, variants []Variant) []byte {
 		if codecs == nil {
 			standard = "YES"
 		}
-		b = fmt.Appendf(b, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=%q,DEFAULT=%s,AUTOSELECT=YES,CHANNELS=\"%d\",URI=%q\n",
-			v.HLS.Name, standard, max(v.Channels, 1), uri(v))
+		b = fmt.Appendf(b, "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=%q,LANGUAGE=%q,DEFAULT=%s,AUTOSELECT=YES,CHANNELS=\"%d\",URI=%q\n",
+			v.HLS.Name, language(v), standard, max(v.Channels, 1), uri(v))
 		audio.Peak, audio.Average = max(audio.Peak, v.Peak), max(audio.Average, v.Average)
 		if c := codec(v); !slices.Contains(codecs, c) {
 			codecs = append(codecs, c)
@@ -73,6 +102,9 @@ func Multivariant(folder string, variants []Variant) []byte {
 		if v.FrameRate > 0 {
 			b = fmt.Appendf(b, ",FRAME-RATE=%.3f", v.FrameRate)
 		}
+		if v.Video {
+			b = append(append(b, ",VIDEO-RANGE="...), videoRange(v)...)
+		}
 		if codecs != nil {
 			b = append(b, `,AUDIO="audio"`...)
 		}
@@ -81,7 +113,26 @@ func Multivariant(folder string, variants []Variant) []byte {
 	return b
 }
 
-// codec returns the name that HLS has for a codec of WebCodecs. It comes from a publisher, so only what can be in a name is kept.
+// language returns the language tag of a rendition, which A8.10 requires.
+func language(v Variant) string {
+	if init, err := cmaf.ParseInit(v.Init); err == nil && init.Language != "" {
+		return sanitise(init.Language)
+	}
+	return "und"
+}
+
+// videoRange names the transfer function of a rendition (section 4.4.6.2).
+func videoRange(v Variant) string {
+	switch init, err := cmaf.ParseInit(v.Init); {
+	case err == nil && init.Transfer == cmaf.TransferPQ:
+		return "PQ"
+	case err == nil && init.Transfer == cmaf.TransferHLG:
+		return "HLG"
+	}
+	return "SDR"
+}
+
+// codec returns the name that HLS has for a codec of WebCodecs.
 func codec(v Variant) string {
 	switch v.Codec {
 	case "mp3":
@@ -89,10 +140,15 @@ func codec(v Variant) string {
 	case "flac":
 		return "fLaC"
 	}
+	return sanitise(v.Codec)
+}
+
+// sanitise keeps only what can be in a codec string or a language tag, since these come from a publisher.
+func sanitise(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '.' || r == '-' || r >= '0' && r <= '9' || r >= 'A' && r <= 'Z' || r >= 'a' && r <= 'z' {
 			return r
 		}
 		return -1
-	}, v.Codec[:min(len(v.Codec), 64)])
+	}, text[:min(len(text), 64)])
 }

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"cmp"
@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/source"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
@@ -76,10 +76,16 @@ func (s *Service) authorizeViewer(r *http.Request, q *request) (grant auth.Grant
 	if q.token == "" && r.Header["Authorization"] != nil { // not ?jwt=, which players drop from the URIs in a playlist
 		q.token = httpgate.Token(r)
 	}
-	if q.recorded {
+	switch {
+	case q.timeline: // it lists other runs as well
+		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, "")
+	case q.recorded:
 		grant, err = s.gate.Rewind(r.Context(), q.token, q.broadcast, q.run)
-	} else {
-		grant, err = s.gate.Watch(r.Context(), q.token, q.broadcast)
+	default:
+		grant, err = s.authorizeLive(r.Context(), q)
+	}
+	if err == nil {
+		err = s.countViewer(r, grant)
 	}
 	if grant.Scope != "" { // tokens that name no stream count as one stream of their account
 		q.stream = cmp.Or(tokenid.Stream(grant.TokenID), grant.Scope)

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"compress/gzip"
@@ -37,8 +37,8 @@ func TestTokensAndCaches(t *testing.T) {
 		s.secrets = secrets // once the service runs, so that it does not watch the file, which takes real time
 		watch, rewind := sign("**"), sign("cam/.rewind/*")
 		in := func(jwt, path string) string { return "/t/" + jwt + path }
-		segment := strings.TrimPrefix(w.folder(s, "t/"+watch+"/cam"), "/t/"+watch) + "0.m4s"
-		const recorded = "/cam/.rewind/r/video/0.m4s"
+		segment := strings.TrimPrefix(w.folder(s, "t/"+watch+"/cam"), "/t/"+watch) + "1.m4s"
+		const recorded = "/cam/.rewind/r/video/1.m4s"
 		for _, c := range []struct {
 			name, url string
 			header    []string

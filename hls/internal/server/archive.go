@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"cmp"
@@ -12,12 +12,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
 // openTimeout is how long an archive may take to open a recording, and its announcement to arrive.
 const openTimeout = 10 * time.Second
+
+// reannounceTime is how long that announcement may be missing while it is replaced.
+const reannounceTime = 500 * time.Millisecond
 
 // maxArchiveConns bounds the connections to the archive. Further requests wait, within openTimeout.
 const maxArchiveConns = 64
@@ -37,9 +40,23 @@ func (s *Service) announcedRecording(ctx context.Context, q request) (id string,
 		id = s.newestRun(q.broadcast)
 	}
 	if _, err = s.lookUp(replay.Path(q.broadcast, id)); errors.Is(err, errNotFound) {
+		if s.reappears(ctx, runKey{q.broadcast, id}) {
+			return id, nil
+		}
 		return s.openRecording(ctx, q.broadcast, q.run, q.token)
 	}
 	return id, err
+}
+
+// reappears waits for a recording that was being served until a moment ago. A run that goes on after its end gets a new
+// announcement, which relays may pass on as an end and a start.
+func (s *Service) reappears(ctx context.Context, key runKey) bool {
+	s.mu.Lock()
+	served := key.recording != "" && len(s.runs[key]) > 0
+	s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, reannounceTime)
+	defer cancel()
+	return served && s.origin.Appears(ctx, key.path(), everything)
 }
 
 // openRecording has the archive announce a run, the newest for "", and returns its id.

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"context"
@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -30,10 +30,12 @@ type assembly struct {
 	progress func([]parts.Part)
 	// admit is told the bytes of the segment with each further frame. Its error ends the assembly.
 	admit func(size int64) error
+	// cut is given the segment as far as it has come, if the assembly fails; nil = nobody is.
+	cut func(hlsindex.Summary, []parts.Part)
 }
 
 // run reads the frames of the segment, and returns its parts.
-func (a assembly) run(ctx context.Context, track *feed.Track) ([]parts.Part, error) {
+func (a assembly) run(ctx context.Context, track *feed.Track) (_ []parts.Part, err error) {
 	init, err := cmaf.ParseInit(a.record.Init)
 	if err != nil || init.Timescale != a.record.Timescale {
 		return nil, errors.Join(errMismatch, err)
@@ -41,6 +43,12 @@ func (a assembly) run(ctx context.Context, track *feed.Track) ([]parts.Part, err
 	in := readFrames(ctx, track, init, a.record)
 	defer in.stop()
 	span, builder := hlsindex.NewSpan(a.field, init.Video, a.record), parts.NewBuilder(init, a.record, a.field.PartTarget())
+	defer func() {
+		if err != nil && a.cut != nil && span.Frames > 0 {
+			builder.Finish(span.Cut().End)
+			a.cut(span.Cut(), builder.Parts)
+		}
+	}()
 	stalled := time.NewTimer(a.timeout)
 	defer stalled.Stop()
 	var held *feed.Frame // read, and not yet known to belong to the segment
@@ -53,7 +61,7 @@ func (a assembly) run(ctx context.Context, track *feed.Track) ([]parts.Part, err
 			}
 			builder.Finish(next.Previous.End)
 			return builder.Parts, nil
-		case held != nil && (next != nil || !span.EndsAt(held.Frame)):
+		case held != nil && (next != nil || !span.MayEndAt(held.Frame)):
 			if span.Frames == 0 && !a.record.Begins(held.Frame) || span.Bytes+int64(held.Size) > hlsindex.MaxBytes {
 				return nil, errMismatch
 			}

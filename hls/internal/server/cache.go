@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"cmp"
@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
@@ -27,6 +27,8 @@ type cache struct {
 type cacheKey struct {
 	rendition *rendition
 	sequence  uint64
+	joined    int // further segments
+	cut       int // frames of the last one; 0 = all
 }
 
 func (k cacheKey) account() string { return share.Account(k.rendition.run.broadcast) }

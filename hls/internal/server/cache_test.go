@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"errors"
@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
 )
 
 // Many viewers of one segment cause one load. The cache keeps within its capacity, and keeps no failure.
@@ -17,7 +17,7 @@ func TestCache(t *testing.T) {
 		c, x := newCache(250), &rendition{run: &run{}}
 		var loads atomic.Int32
 		get := func(sequence uint64, fail error) error {
-			_, err := c.get(t.Context(), cacheKey{x, sequence}, 1, time.Minute, func() ([]parts.Part, error) {
+			_, err := c.get(t.Context(), cacheKey{rendition: x, sequence: sequence}, 1, time.Minute, func() ([]parts.Part, error) {
 				loads.Add(1)
 				time.Sleep(time.Second)
 				return []parts.Part{{Data: make([]byte, 100)}}, fail

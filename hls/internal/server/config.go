@@ -1,29 +1,33 @@
-package hls
+package server
 
 import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
 	"github.com/moqmesh/moqmesh/internal/logging"
-	"github.com/moqmesh/moqmesh/internal/relaylink"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/relaylink"
+	"github.com/moqmesh/moqmesh/internal/service/servertls"
 )
 
 // Config configures an HLS server.
 type Config struct {
 	Listen         config.HostPort `key:"listen" help:"TCP address for plain HTTP, such as :8888, for a CDN or a proxy in front"`
-	InternalListen config.HostPort `key:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
+	InternalListen config.HostPort `key:"internal.listen" was:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
 
 	Connect    relaylink.Config    `key:"connect"`
+	API        memberconf.API      `key:"api"`
+	Member     memberconf.Config   `key:"member"`
 	TLS        TLS                 `key:"tls"`
 	ACME       certs.Authority     `key:"acme"`
 	Auth       httpgate.Auth       `key:"auth"`
@@ -32,7 +36,7 @@ type Config struct {
 	Index      Index               `key:"index"`
 	Limits     Limits              `key:"limits"`
 	SessionLog httpgate.SessionLog `key:"session_log"`
-	Logging    logging.Config      `key:"logging"`
+	Logging    logging.Config      `key:"log"`
 }
 
 // TLS is the listener for HTTPS.
@@ -42,6 +46,10 @@ type TLS struct {
 	Key      []string        `key:"key" help:"PEM files of private keys"`
 	ACME     []string        `key:"acme" help:"host names to get certificates for from the authority of [acme], which connects to port 443 or 80"`
 	Generate []string        `key:"generate" help:"host names for a self-signed certificate, for tests"`
+}
+
+func (c Config) serverTLS() servertls.Config {
+	return servertls.Config{Cert: c.TLS.Cert, Key: c.TLS.Key, ACME: c.TLS.ACME, Generate: c.TLS.Generate, Authority: c.ACME}
 }
 
 // CDN says how a CDN that verifies tokens itself is recognised.
@@ -57,9 +65,9 @@ type Archive struct {
 
 // Index is for broadcasts that come without an HLS index.
 type Index struct {
-	Own    bool          `key:"own" help:"cut segments here if neither the publisher nor an archive does; switch it off if several servers feed one CDN"`
-	Target time.Duration `key:"target" help:"target duration of such segments, 2s to 10s; 0 = the first interval between key frames"`
-	Part   time.Duration `key:"part" help:"part target of such segments, from 200ms; it is rounded up to whole frames"`
+	Own    bool          `key:"own" help:"cut segments and number takeovers here if neither the publisher nor an archive does; switch it off if several servers feed one CDN"`
+	Target time.Duration `key:"/hls.target" was:"index.target" help:"target duration of such segments, 2s to 10s; 0 = the interval between key frames"`
+	Part   time.Duration `key:"/hls.part" was:"index.part" help:"part target of such segments, from 200ms; it is rounded up to whole frames"`
 }
 
 // Limits bound what clients can make the server use.
@@ -108,58 +116,37 @@ func Schema(version string) *config.Schema[Config] {
 
 // Validate reports everything that is wrong with c. It reads no files.
 func (c Config) Validate() config.Problems {
-	found := append(append(c.Connect.Validate(), c.Auth.Validate()...), c.SessionLog.Validate()...)
-	fail := func(holds bool, key, text string) {
-		if holds {
-			found = append(found, config.Problem{Key: key, Text: text})
-		}
-	}
-	certificates := len(c.TLS.Cert) + len(c.TLS.ACME) + len(c.TLS.Generate)
-	fail(c.Listen == "" && c.TLS.Listen == "", "listen", "missing: want an address such as :8888, or tls.listen")
-	fail(c.TLS.Listen != "" && certificates == 0, "tls.listen", "needs tls.cert, tls.acme or tls.generate")
-	fail(c.TLS.Listen == "" && certificates > 0, "tls.listen", "missing: no other listener shows a certificate")
-	fail(len(c.TLS.Cert) != len(c.TLS.Key), "tls.cert", fmt.Sprintf("%d certificates and %d keys", len(c.TLS.Cert), len(c.TLS.Key)))
-	if err := certs.CheckNames(c.TLS.ACME); err != nil {
-		fail(true, "tls.acme", err.Error())
-	}
-	for key, err := range c.ACME.Check("acme.", c.TLS.ACME) {
-		fail(true, key, err.Error())
-	}
-	fail(c.Auth.Empty() && c.CDN.SecretFile == "", "auth.key", "missing: without auth.key, auth.key_dir, auth.scope_file, auth.public and cdn.secret_file nobody may watch")
+	found := slices.Concat(c.Connect.Validate(), c.Auth.Validate(), c.SessionLog.Validate(), c.serverTLS().Validate())
+	found = append(found, c.Member.Validate(c.API)...)
+	found.AddIf(!c.Member.Enabled() && c.API != memberconf.API{}, "member.id", "missing: api.url and api.key_file belong to it")
+	found.AddIf(c.Member.Enabled() && c.Auth.ScopeFile == "", "auth.scope_file", "missing: a member keeps the keys of the control API there")
+	secure := c.serverTLS().Enabled()
+	found.AddIf(c.Listen == "" && c.TLS.Listen == "", "listen", "missing: want an address such as :8888, or tls.listen")
+	found.AddIf(c.TLS.Listen != "" && !secure, "tls.listen", "needs tls.cert, tls.acme or tls.generate")
+	found.AddIf(c.TLS.Listen == "" && secure, "tls.listen", "missing: no other listener shows a certificate")
+	found.AddIf(c.Auth.Empty() && c.CDN.SecretFile == "", "auth.key", "missing: without auth.key, auth.key_dir, auth.scope_file, auth.public and cdn.secret_file nobody may watch")
 	u, err := url.Parse(c.Archive.URL)
-	fail(c.Archive.URL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https"), "archive.url", "want a URL such as http://archive.example:8891/")
-	fail(c.Archive.URL == "" && c.Archive.TokenFile != "", "archive.url", "missing: archive.token_file belongs to it")
-	if err := hlsindex.CheckTarget(c.Index.Target); err != nil {
-		fail(true, "index.target", err.Error())
-	}
-	if err := hlsindex.CheckPart(c.Index.Part); err != nil {
-		fail(true, "index.part", err.Error())
-	}
-	fail(c.Limits.Memory != 0 && c.Limits.Memory < minMemory, "limits.memory", "want at least 16MiB, or 0")
-	fail(c.Limits.Broadcasts < 1, "limits.broadcasts", "want at least 1")
-	fail(c.Limits.Connections < 0, "limits.connections", "want at least 1, or 0")
+	found.AddIf(c.Archive.URL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https"), "archive.url", "want a URL such as http://archive.example:8891/")
+	found.AddIf(c.Archive.URL == "" && c.Archive.TokenFile != "", "archive.url", "missing: archive.token_file belongs to it")
+	found.Add("hls.target", hlsindex.CheckTarget(c.Index.Target))
+	found.Add("hls.part", hlsindex.CheckPart(c.Index.Part))
+	found.AddIf(c.Limits.Memory != 0 && c.Limits.Memory < minMemory, "limits.memory", "want at least 16MiB, or 0")
+	found.AddIf(c.Limits.Broadcasts < 1, "limits.broadcasts", "want at least 1")
+	found.AddIf(c.Limits.Connections < 0, "limits.connections", "want at least 1, or 0")
 	return found
 }
 
 // CheckFiles reads the files that a valid configuration names, and reports those that cannot be used.
 func (c Config) CheckFiles(ctx context.Context) config.Problems {
-	found := append(c.Connect.CheckFiles(ctx), c.Auth.CheckFiles(ctx)...)
-	check := func(key string, err error) {
-		if err != nil {
-			found = append(found, config.Problem{Key: key, Text: err.Error()})
-		}
+	if len(c.Validate()) > 0 {
+		return nil // the same mistakes would be reported again
 	}
+	found := slices.Concat(c.Connect.CheckFiles(), c.Auth.Managed(c.Member.Enabled()).CheckFiles(ctx), c.API.CheckFiles(),
+		c.SessionLog.CheckFiles(), c.serverTLS().CheckFiles())
 	_, err := openSecrets(ctx, c.CDN.SecretFile, nil)
-	check("cdn.secret_file", err)
+	found.Add("cdn.secret_file", err)
 	_, err = c.Archive.token()
-	check("archive.token_file", err)
-	if len(c.TLS.Cert) > 0 {
-		store, err := certs.New(certs.Config{Certs: c.TLS.Cert, Keys: c.TLS.Key})
-		if err == nil {
-			err = store.Load(ctx)
-		}
-		check("tls.cert", err)
-	}
+	found.Add("archive.token_file", err)
 	return found
 }
 

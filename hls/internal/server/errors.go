@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ func (e *statusError) Error() string { return e.text }
 
 var (
 	errNotFound   error = &statusError{http.StatusNotFound, "not found"}
-	errNoCMAF     error = &statusError{http.StatusNotFound, "the broadcast has no HLS: its video and audio are not in CMAF"}
+	errNoCMAF     error = &statusError{http.StatusNotFound, "the broadcast has no HLS: it has no video or audio in CMAF, legacy or LOC with a supported codec"}
 	errMethod     error = &statusError{http.StatusMethodNotAllowed, "only GET and HEAD are allowed"}
 	errDirectives error = &statusError{http.StatusBadRequest, "want _HLS_msn at most two segments ahead, and _HLS_part only with it"}
 	errLate       error = &statusError{http.StatusServiceUnavailable, "the broadcast has brought nothing new in time"}

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"context"
@@ -8,13 +8,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 )
 
 const (
 	// maxRecords is more than a live window and the segments that stay available after it.
 	maxRecords = 512
+	// maxMissing bounds the records that are listed as gaps because the index has skipped them.
+	maxMissing = 10_000
 	// catchUpTimeout is how long the first playlist waits for the newest records.
 	catchUpTimeout = 2 * time.Second
 )
@@ -30,12 +32,12 @@ type follower struct {
 	firstGroup    uint64 // of the index, that was read; the mutex of the run guards it
 }
 
-// serve keeps the playlist up to date. It returns nil when that has ended. For a live one it can be called again after an error.
+// serve keeps the playlist up to date. It returns nil when the index has ended. For a live one it can be called again after an error.
 func (x *rendition) serve(ctx context.Context, from sources) error {
 	f := &follower{rendition: x, source: from.media, index: from.index, indexEnded: make(chan struct{})}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		err := from.index.Records(ctx, x.field.Track, f.addRecords)
+		err := from.index.Records(ctx, x.field.Track, func(group uint64, records []*hlsindex.Record) { f.take(ctx, group, records) })
 		if err == nil {
 			close(f.indexEnded)
 		}
@@ -52,17 +54,38 @@ func (x *rendition) serve(ctx context.Context, from sources) error {
 	}
 	x.run.mu.Lock()
 	defer x.run.mu.Unlock()
-	x.endLocked()
+	if x.drained = true; x.run.recorded {
+		x.endLocked()
+	}
+	x.run.reviewLocked()
 	return nil
 }
 
-func (f *follower) addRecords(group uint64, more []*hlsindex.Record) {
+// take adds records of the current run. If they begin its span, it first gets what is missing of the spans before.
+func (f *follower) take(ctx context.Context, group uint64, records []*hlsindex.Record) {
+	f.run.mu.Lock()
+	spans := f.run.spans
+	first := spans[len(spans)-1].HLS.Starts[f.field.Name].Sequence()
+	joined := len(f.records) > 0 && f.records[len(f.records)-1].Sequence+1 >= first
+	f.run.mu.Unlock()
+	if records = place(spans, f.field.Name, records); len(records) == 0 {
+		return
+	}
+	var before []*hlsindex.Record
+	if !joined && records[0].Sequence == first {
+		before = f.earlier(ctx, spans[:len(spans)-1])
+	}
 	f.run.mu.Lock()
 	defer f.run.mu.Unlock()
+	f.addLocked(group, before)
+	f.addLocked(group, records)
+}
+
+func (f *follower) addLocked(group uint64, more []*hlsindex.Record) {
 	if len(f.records) == 0 {
 		f.firstGroup = group
 	}
-	joined, ok := hlsindex.Join(f.records, more, f.field.Target())
+	joined, ok := hlsindex.Join(f.records, more, f.field.Target(), maxMissing)
 	if !ok {
 		joined = more
 	}

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"context"
@@ -7,23 +7,23 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
 // timelineTimeout is how long a playlist waits for the timeline of a track.
 const timelineTimeout = 2 * time.Second
 
-// timeline has the groups that an archive has of a track, in ascending order.
-type timeline struct{ groups []uint64 }
+// groupList has the groups that an archive has of a track, in ascending order.
+type groupList struct{ groups []uint64 }
 
 // maxTimeline is the number of groups from which an archive thins a timeline out.
 const maxTimeline = 100_000
 
 // lacks reports whether a group is known to be missing.
-func (t *timeline) lacks(group uint64) bool {
+func (t *groupList) lacks(group uint64) bool {
 	if t == nil || len(t.groups) == 0 || len(t.groups) >= maxTimeline/2 || group > t.groups[len(t.groups)-1] {
 		return false
 	}
@@ -31,12 +31,29 @@ func (t *timeline) lacks(group uint64) bool {
 	return !found
 }
 
+// endBefore returns the number after the highest group that is below one; ok is false if there is none.
+func (t *groupList) endBefore(group uint64) (end uint64, ok bool) {
+	if i, _ := slices.BinarySearch(t.groups, group); i > 0 {
+		return t.groups[i-1] + 1, true
+	}
+	return 0, false
+}
+
+// readGroups returns the groups that an archive has of a track, at least up to one.
+func readGroups(ctx context.Context, source feed.Source, track string, until uint64) *groupList {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	t := &groupList{}
+	t.read(ctx, source, track, until)
+	return t
+}
+
 // backfillTime is how long publishers keep a group, and so how long an archive may still get one that it lacks.
 const backfillTime = 30 * time.Second
 
 // settled returns how many of the segments that records complete can be listed. A playlist may only grow (RFC 8216bis, section
 // 6.2.1), so it stops before a hole that the archive may still fill.
-func settled(records []*hlsindex.Record, stored map[string]*timeline) int {
+func settled(records []*hlsindex.Record, stored map[string]*groupList) int {
 	n, age := len(records)-1, time.Duration(0)
 	if records[n].End {
 		return n
@@ -52,7 +69,7 @@ func settled(records []*hlsindex.Record, stored map[string]*timeline) int {
 }
 
 // readTimelines reads the timelines of the tracks that records name, as far as these go.
-func readTimelines(ctx context.Context, source feed.Source, records []*hlsindex.Record) map[string]*timeline {
+func readTimelines(ctx context.Context, source feed.Source, records []*hlsindex.Record) map[string]*groupList {
 	last := make(map[string]uint64)
 	for _, r := range records {
 		if _, known := last[r.Track]; !r.Gap() && !r.End && (known || len(last) < hlsindex.MaxRenditions) {
@@ -61,10 +78,10 @@ func readTimelines(ctx context.Context, source feed.Source, records []*hlsindex.
 	}
 	ctx, cancel := context.WithTimeout(ctx, timelineTimeout)
 	defer cancel()
-	all := make(map[string]*timeline)
+	all := make(map[string]*groupList)
 	var reading sync.WaitGroup
 	for track, group := range last {
-		t := &timeline{}
+		t := &groupList{}
 		all[track] = t
 		reading.Go(func() { t.read(ctx, source, track, group) })
 	}
@@ -73,7 +90,7 @@ func readTimelines(ctx context.Context, source feed.Source, records []*hlsindex.
 }
 
 // read follows an MSF media timeline until it lists a group. After an error it has what came before.
-func (t *timeline) read(ctx context.Context, source feed.Source, track string, until uint64) {
+func (t *groupList) read(ctx context.Context, source feed.Source, track string, until uint64) {
 	_ = source.Follow(ctx, replay.Timeline(track), func(_ uint64, _ int, frame []byte) error {
 		var records [][2]json.RawMessage // time, place
 		if err := json.Unmarshal(frame, &records); err != nil {
@@ -97,7 +114,7 @@ func (t *timeline) read(ctx context.Context, source feed.Source, track string, u
 
 // dropCutGroups takes the groups out of timelines in which a recording was interrupted, the newest first and for at most
 // timelineTimeout. Such a group comes before a missing one, and has too few frames for its segment.
-func dropCutGroups(ctx context.Context, source feed.Source, records []*hlsindex.Record, stored map[string]*timeline) {
+func dropCutGroups(ctx context.Context, source feed.Source, records []*hlsindex.Record, stored map[string]*groupList) {
 	ctx, cancel := context.WithTimeout(ctx, timelineTimeout)
 	defer cancel()
 	for i, r := range slices.Backward(records[:len(records)-1]) {

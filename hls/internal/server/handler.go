@@ -1,18 +1,21 @@
-package hls
+package server
 
 import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
-	"github.com/moqmesh/moqmesh/internal/hls/playlist"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/auth"
@@ -23,6 +26,8 @@ type response struct {
 	playlist *document
 	maxAge   time.Duration // of a playlist
 	media    []parts.Part  // which never changes
+	shift    int64         // is added to its timestamps
+	lateStep int64         // unless it is 0, the first part is decoded late, with this step
 }
 
 // ServeHTTP answers a player, or a CDN.
@@ -85,14 +90,33 @@ func (s *Service) send(w http.ResponseWriter, r *http.Request, q request, grant 
 	a.describe(w.Header(), parts.Size(body), compressed, grant.Public)
 	metered := s.gate.Meter(w, r, grant)
 	defer metered.End()
-	for _, p := range body {
-		if _, err := metered.Write(p.Data); err != nil {
+	for i, p := range body {
+		if err := a.write(metered, p.Data, i == 0); err != nil {
 			break // the client has left
 		}
 	}
 	s.counts.served[q.kind].Add(1)
 	s.counts.bytes.Add(uint64(metered.Sent))
 	return nil
+}
+
+// write writes one part of the body, with the timestamps that the request has asked for.
+func (a response) write(w io.Writer, data []byte, first bool) (err error) {
+	var head []byte
+	switch {
+	case first && a.lateStep > 0:
+		head, data = cmaf.DecodeLate(data, a.lateStep)
+		head = slices.Concat(cmaf.Shift(head, a.shift))
+	case a.shift != 0:
+		head, data = cmaf.Shift(data, a.shift)
+	}
+	if head != nil {
+		if _, err = w.Write(head); err != nil {
+			return err
+		}
+	}
+	_, err = w.Write(data)
+	return err
 }
 
 func (s *Service) refuse(w http.ResponseWriter, err error) {
@@ -122,7 +146,6 @@ func patiently[T any](ctx context.Context, q request, attempt func() (T, error))
 }
 
 func (s *Service) answer(ctx context.Context, q request, query string) (a response, err error) {
-	below := q.run == ""
 	if q.recorded {
 		if q.run, err = s.announcedRecording(ctx, q); err != nil {
 			return a, err
@@ -132,49 +155,60 @@ func (s *Service) answer(ctx context.Context, q request, query string) (a respon
 	if err != nil {
 		return a, err
 	}
-	a, err = r.answer(ctx, q, query, below)
+	if q.recorded && (q.kind == multivariantFile || q.kind == mediaPlaylistFile && (q.timeline || q.finished)) {
+		a, err = s.answerRecording(ctx, r, q, query)
+	} else {
+		a, err = r.answer(ctx, q, query)
+	}
 	return a, cmp.Or(r.validate(), err)
 }
 
-// answer returns a file of the run. With below, the URIs of a multivariant playlist begin with the id of the run.
-func (r *run) answer(ctx context.Context, q request, query string, below bool) (a response, err error) {
+// answer returns a file of the run.
+func (r *run) answer(ctx context.Context, q request, query string) (a response, err error) {
 	if q.kind == multivariantFile {
-		d, target, err := r.index(ctx, below)
+		d, target, err := r.index(ctx)
 		return response{playlist: d, maxAge: target / 2}, err
 	}
 	x, err := r.rendition(ctx, q.rendition)
 	if err != nil {
 		return a, err
 	}
-	switch q.kind {
-	case mediaPlaylistFile:
-		return x.answerPlaylist(ctx, query)
-	case initFile:
+	switch {
+	case q.kind == mediaPlaylistFile:
+		return x.answerPlaylist(ctx, q, query)
+	case r.deleted(q.run):
+		return a, errNotFound
+	case q.kind == initFile:
 		a.media, err = x.init(q.file)
-	case segmentFile:
-		a.media, err = x.segment(ctx, q.sequence, -1)
-	default:
-		a.media, err = x.segment(ctx, q.sequence, q.part)
+		return a, err
 	}
-	return a, err
+	return x.answerMedia(ctx, q)
 }
 
-// answerPlaylist follows the rules for blocking reloads (RFC 8216bis, section 6.2.5.2), and those for caches (appendix B.1).
-func (x *rendition) answerPlaylist(ctx context.Context, query string) (response, error) {
+func (x *rendition) answerPlaylist(ctx context.Context, q request, query string) (response, error) {
 	d, valid := parseDirectives(query)
 	m, err := x.await(ctx, func(m *playlist.Media) bool {
 		valid = valid && d.sequence <= m.Next()+1
-		return !valid || !d.blocking || m.Has(d.sequence, d.part)
+		return !valid || d.metBy(m)
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return response{}, err
+	}
+	return d.answer(&m, valid, x.playlist(version{q.run, q.file, d.skip && q.recorded}))
+}
+
+// metBy reports whether a request need not wait for a later version of a playlist.
+func (d directives) metBy(m *playlist.Media) bool { return !d.blocking || m.Has(d.sequence, d.part) }
+
+// answer follows the rules for blocking reloads (RFC 8216bis, section 6.2.5.2), and those for caches (appendix B.1).
+func (d directives) answer(m *playlist.Media, valid bool, text *document) (response, error) {
+	switch {
 	case !valid && !m.Ended:
 		return response{}, errDirectives
 	case d.blocking || m.Ended:
-		return response{playlist: x.playlist(d.skip), maxAge: 6 * m.Target}, nil
+		return response{playlist: text, maxAge: 6 * m.Target}, nil
 	}
-	return response{playlist: x.playlist(d.skip), maxAge: m.Target / 2}, nil
+	return response{playlist: text, maxAge: m.Target / 2}, nil
 }
 
 func (x *rendition) init(file string) ([]parts.Part, error) {
@@ -184,90 +218,6 @@ func (x *rendition) init(file string) ([]parts.Part, error) {
 		return []parts.Part{{Data: init}}, nil
 	}
 	return nil, errNotFound
-}
-
-// segment returns the parts of a segment, or only one if part is not negative. It waits for what is about to come: a hinted part,
-// or what another server has listed a moment earlier.
-func (x *rendition) segment(ctx context.Context, sequence uint64, part int) ([]parts.Part, error) {
-	if part >= 0 && x.run.recorded {
-		return nil, errNotFound
-	}
-	m, err := x.await(ctx, func(m *playlist.Media) bool {
-		next := m.Next()
-		return m.Ended || sequence < next || sequence > next+1 || sequence == next && part >= 0 && part < m.OpenParts()
-	})
-	if errors.Is(err, errLate) {
-		err = errNotFound
-	}
-	if err != nil {
-		return nil, err
-	}
-	s, ok := listed(&m, sequence)
-	switch {
-	case !ok && sequence == m.Next() && m.OpenParts() > 0:
-		s = m.Open[0]
-	case !ok:
-		s = x.former(sequence)
-	}
-	if s.Record == nil || s.Missing && part < 0 {
-		return nil, errNotFound
-	}
-	if s.Parts == nil && !s.Missing {
-		if s.Parts, err = x.load(ctx, s); err != nil {
-			return nil, err
-		}
-	}
-	if part < 0 {
-		return s.Parts, nil
-	}
-	if part >= len(s.Parts) || s.Parts[part].Data == nil {
-		return nil, errNotFound
-	}
-	return []parts.Part{s.Parts[part]}, nil // a subslice would keep the other parts in memory
-}
-
-// former returns a segment that has left a live playlist and is still available; otherwise the zero value. Older ones take the right
-// to rewind.
-func (x *rendition) former(sequence uint64) playlist.Segment {
-	x.run.mu.Lock()
-	defer x.run.mu.Unlock()
-	r, next, first := x.recordLocked(sequence), x.recordLocked(sequence+1), x.media.Segments[0]
-	if r == nil || next == nil || sequence >= first.Sequence {
-		return playlist.Segment{}
-	}
-	var since time.Duration // it left the playlist
-	for n := sequence + 1; n < first.Sequence && x.recordLocked(n+1) != nil; n++ {
-		since += x.recordLocked(n).Length(x.recordLocked(n + 1))
-	}
-	if since > x.availabilityLocked() {
-		return playlist.Segment{}
-	}
-	return x.segmentLocked(r, next)
-}
-
-// keepLoaded is how long a segment that was fetched for a request stays in memory, for others who watch the same place.
-const keepLoaded = 30 * time.Second
-
-// load returns the parts of a segment that no playlist holds.
-func (x *rendition) load(ctx context.Context, s playlist.Segment) ([]parts.Part, error) {
-	r := x.run
-	return r.service.cache.get(ctx, cacheKey{x, s.Sequence}, s.Next.Previous.Bytes, keepLoaded, func() ([]parts.Part, error) {
-		r.mu.Lock()
-		from := r.attached
-		r.mu.Unlock()
-		if from == nil && r.recorded {
-			return nil, errDetached
-		} else if from == nil {
-			return nil, errNotFound
-		}
-		made, err := fetchSegment(from.ctx, from.media, x.field, s.Record, s.Next, fetchTimeout)
-		if err != nil && r.recorded && (interrupted(err) || from.ctx.Err() != nil || from.media.Broadcast.Err() != nil) {
-			return nil, errDetached
-		} else if err != nil && from.ctx.Err() == nil {
-			r.service.lost(r, s.Track, err)
-		}
-		return made, err
-	})
 }
 
 // Values of headers, shared by all responses.

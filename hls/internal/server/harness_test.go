@@ -1,12 +1,14 @@
-package hls
+package server
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -18,12 +20,16 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	testtool.TuneForSimulation()
+	goleak.VerifyTestMain(m)
+}
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -109,9 +115,15 @@ func (w *world) playlist(s *Service, url string) *hlscheck.Playlist {
 // folder returns the URL of the folder of the video rendition of a live broadcast.
 func (w *world) folder(s *Service, name string) string {
 	w.Helper()
+	url := w.videoURL(s, name)
+	return url[:strings.LastIndexByte(url, '/')+1]
+}
+
+// videoURL returns that of the video playlist that index.m3u8 in a folder lists.
+func (w *world) videoURL(s *Service, name string) string {
+	w.Helper()
 	uris := must(hlscheck.Renditions(w.want(s, "/"+name+"/index.m3u8", http.StatusOK).Body.String()))
-	uri := uris[len(uris)-1]
-	return "/" + name + "/" + uri[:len(uri)-len("media.m3u8")]
+	return "/" + name + "/" + uris[len(uris)-1]
 }
 
 // watch follows a broadcast with the checker. The function that it returns waits for the end of the playlists.
@@ -157,8 +169,10 @@ type encoder struct {
 	audio  *media.Track
 
 	step, keyInterval func() time.Duration // to the next frame, and to the next key frame
+	reorder           time.Duration        // by which video is decoded before it is shown
 	mute              bool
-	frameSize         int // of the video, at least; 0 = tiny
+	mark              byte // begins each payload, before the number of the video frame
+	frameSize         int  // of the video, at least; 0 = tiny
 
 	began                         time.Time
 	nextVideo, nextKey, nextAudio time.Duration
@@ -197,7 +211,8 @@ func (e *encoder) list() {
 
 func (e *encoder) payload(size int) []byte {
 	b := make([]byte, size+e.random.IntN(size))
-	b[0] = byte(e.random.Uint32())
+	b[0] = e.mark
+	binary.BigEndian.PutUint32(b[1:], uint32(e.videoSamples))
 	return b
 }
 
@@ -212,7 +227,7 @@ func (e *encoder) play(length time.Duration) {
 				e.nextKey = at + e.keyInterval()
 			}
 			for _, t := range e.videos {
-				must(0, e.writer.Sample(time.Now(), t, media.Sample{DTS: t.Units(at), PTS: t.Units(at), Key: key, Payload: e.payload(max(e.frameSize, 50))}))
+				must(0, e.writer.Sample(time.Now(), t, media.Sample{DTS: t.Units(at), PTS: t.Units(at + e.reorder), Key: key, Payload: e.payload(max(e.frameSize, 50))}))
 			}
 			e.nextVideo += e.step()
 			e.videoSamples++
@@ -242,6 +257,7 @@ type path struct {
 	lose    func(track string, group uint64) bool          // nil = nothing
 	late    func(track string, group uint64) time.Duration // by how much later groups overtake it; nil = none do
 	catalog func(root map[string]any)                      // changes it; nil = no
+	absent  string                                         // a track that is not found for the first 50 ms
 	keep    bool                                           // groups never expire, and the catalog does not end
 }
 
@@ -292,6 +308,9 @@ func (w *world) copyTrack(from, to *moq.Broadcast, key moq.TrackKey, p path) {
 	isCatalog := key.Name == media.HangCatalog
 	if p.keep && !isCatalog {
 		info.MaxAge = moq.Unlimited
+	}
+	if key.Name == p.absent {
+		time.Sleep(ms(50))
 	}
 	out, err := to.Create(key.Name, info)
 	if err != nil {
@@ -359,8 +378,10 @@ func (w *world) copyTrack(from, to *moq.Broadcast, key moq.TrackKey, p path) {
 // publishOver starts an encoder whose broadcast arrives over a path.
 func (w *world) publishOver(name string, p path) *encoder {
 	e := w.encoder()
-	w.origin.Publish(name, w.relay(e.b, p))
+	b := w.relay(e.b, p)
 	e.list()
+	synctest.Wait() // until the copy has all tracks
+	w.origin.Publish(name, b)
 	synctest.Wait()
 	return e
 }

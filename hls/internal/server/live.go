@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"bytes"
@@ -9,11 +9,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
-	"github.com/moqmesh/moqmesh/internal/hls/playlist"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
-	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -39,13 +38,15 @@ func (w *liveWorker) work(ctx context.Context) error {
 	if t, ok := w.listedTrack(); ok {
 		w.subscribe(ctx, t.Name)
 	}
-	w.catchUp(ctx)
+	if open, _, _ := w.position(); open == nil {
+		w.catchUp(ctx)
+	}
 	for {
 		open, window, changed := w.position()
 		var err error
 		switch {
 		case open != nil && open.End:
-			return w.finish(ctx)
+			return feed.Done
 		case open != nil:
 			err = w.extend(ctx, open)
 		case window != nil:
@@ -59,16 +60,6 @@ func (w *liveWorker) work(ctx context.Context) error {
 	}
 }
 
-// finish ends the playlist when players have got to its last parts, which they are three parts behind. hls.js 1.7 loads no further
-// part of a segment once it has seen EXT-X-ENDLIST.
-func (w *liveWorker) finish(ctx context.Context) error {
-	_ = timing.Sleep(ctx, 3*w.field.PartTarget()) // it has ended either way
-	w.run.mu.Lock()
-	defer w.run.mu.Unlock()
-	w.endLocked()
-	return feed.Done
-}
-
 // position returns the record of the segment to make next. If the playlist is empty or far behind, it returns the newest window
 // instead. If there is neither, changed is closed when there may be.
 func (w *liveWorker) position() (open *hlsindex.Record, window []playlist.Segment, changed <-chan struct{}) {
@@ -80,13 +71,13 @@ func (w *liveWorker) position() (open *hlsindex.Record, window []playlist.Segmen
 			return open, nil, nil
 		}
 	}
-	if n < 2 {
+	if n < 2 || w.readyLocked() && w.records[n-1].Sequence < w.media.Next() { // the latter after a takeover
 		return nil, nil, w.indexed.Next()
 	}
 	for i, r := range w.records[:n-1] {
 		window = append(window, w.segmentLocked(r, w.records[i+1]))
 	}
-	return nil, window[playlist.WindowStart(window, w.field.Target()):], nil
+	return nil, window[playlist.WindowStart(window, w.media.Target):], nil
 }
 
 // fill fetches the segments of a window side by side, and replaces the playlist with them.
@@ -104,7 +95,7 @@ func (w *liveWorker) fill(ctx context.Context, window []playlist.Segment) error 
 		if s := &window[i]; !s.Missing {
 			fetching.Go(func() error {
 				var err error
-				s.Parts, err = fetchSegment(ctx, w.source, w.field, s.Record, s.Next, windowTimeout)
+				s.Parts, err = w.fetch(ctx, w.source, *s, windowTimeout)
 				return w.judge(ctx, s, err)
 			})
 		}
@@ -149,9 +140,13 @@ func (w *liveWorker) extend(ctx context.Context, r *hlsindex.Record) error {
 		return nil, w.indexed.Next()
 	}
 	var made []parts.Part
-	var failed error
-	if !r.Gap() {
-		made, failed = w.assemble(ctx, r, next)
+	w.run.mu.Lock()
+	_, _, current := w.spanLocked(r.Sequence)
+	s := w.segmentLocked(r, nil)
+	w.run.mu.Unlock()
+	failed := errMismatch
+	if current && !r.Gap() {
+		made, failed = w.assemble(ctx, s, next)
 	}
 	after, changed := next()
 	for ; after == nil; after, changed = next() {
@@ -163,9 +158,12 @@ func (w *liveWorker) extend(ctx context.Context, r *hlsindex.Record) error {
 		}
 	}
 	w.run.mu.Lock()
-	s := w.segmentLocked(r, after)
+	if u := w.unfinished; u.sequence == r.Sequence && u.summary == after.Previous {
+		made, failed = u.parts, nil
+	}
 	w.run.mu.Unlock()
-	if s.Parts = made; !s.Missing {
+	s = s.Until(after)
+	if s.Parts = made; !s.Missing && !s.File.Silent() {
 		if errors.Is(failed, errMismatch) {
 			s.Parts, failed = w.redo(ctx, s)
 		}
@@ -181,13 +179,13 @@ func (w *liveWorker) extend(ctx context.Context, r *hlsindex.Record) error {
 	return nil
 }
 
-// redo makes a segment again of which more frames were read than its author has taken, as when the track was replaced. That helps
-// unless they are in a part that is listed.
+// redo makes a segment again of which other frames were read than its author has taken, as when the track or the publisher was
+// replaced. That helps unless they are in a part that is listed.
 func (w *liveWorker) redo(ctx context.Context, s playlist.Segment) ([]parts.Part, error) {
 	if err := w.making.raise(w.making.bytes + s.Next.Previous.Bytes); err != nil {
 		return nil, err
 	}
-	made, err := fetchSegment(ctx, w.source, w.field, s.Record, s.Next, liveTimeout)
+	made, err := w.fetch(ctx, w.source, s, liveTimeout)
 	w.run.mu.Lock()
 	defer w.run.mu.Unlock()
 	if n := w.media.OpenParts(); err == nil && n > 0 &&
@@ -198,7 +196,8 @@ func (w *liveWorker) redo(ctx context.Context, s playlist.Segment) ([]parts.Part
 }
 
 // assemble reads the frames of an open segment. It gives up when the index ends or jumps before the segment does.
-func (w *liveWorker) assemble(ctx context.Context, r *hlsindex.Record, next func() (*hlsindex.Record, <-chan struct{})) ([]parts.Part, error) {
+func (w *liveWorker) assemble(ctx context.Context, s playlist.Segment, next func() (*hlsindex.Record, <-chan struct{})) ([]parts.Part, error) {
+	r := s.Record
 	if w.subscribe(ctx, r.Track); w.track == nil {
 		return nil, moq.ErrNotFound
 	}
@@ -217,11 +216,26 @@ func (w *liveWorker) assemble(ctx context.Context, r *hlsindex.Record, next func
 	var made []parts.Part
 	g.Go(func() (err error) {
 		list := func(so []parts.Part) { w.list(r, so) }
-		made, err = assembly{field: w.field, record: r, timeout: liveTimeout, next: next, progress: list, admit: w.making.raise}.run(ctx, w.track)
+		cut := func(summary hlsindex.Summary, so []parts.Part) { w.keep(unfinished{r.Sequence, summary, so}) }
+		made, err = assembly{field: w.field, record: s.Own(), timeout: liveTimeout, next: next, progress: list, admit: w.admit, cut: cut}.run(ctx, w.track)
 		return err
 	})
 	err := g.Wait()
 	return made, err
+}
+
+func (w *liveWorker) admit(size int64) error {
+	w.run.heard.Store(time.Now().UnixNano())
+	return w.making.raise(size)
+}
+
+// keep remembers how far the open segment has come, in case its publisher does not return.
+func (x *rendition) keep(u unfinished) {
+	x.run.mu.Lock()
+	defer x.run.mu.Unlock()
+	if u.sequence != x.unfinished.sequence || u.summary.Frames > x.unfinished.summary.Frames {
+		x.unfinished = u
+	}
 }
 
 // list shows the parts of the open segment. After a lost connection they are made again, and are the same.
@@ -254,6 +268,9 @@ func (w *liveWorker) closeTrack() {
 // listed already.
 func (x *rendition) appendLocked(s playlist.Segment) {
 	m := &x.media
+	if x.unfinished = (unfinished{}); s.Missing || s.File.Silent() {
+		s = x.replaceLocked(s)
+	}
 	if s.Missing {
 		if s.Parts = nil; len(m.Open) > 0 {
 			s.Parts = slices.Clip(m.Open[0].Parts)
@@ -265,8 +282,8 @@ func (x *rendition) appendLocked(s playlist.Segment) {
 	}
 	first := playlist.WindowStart(m.Segments, m.Target)
 	for _, old := range m.Segments[:first] {
-		if !old.Missing {
-			x.run.service.cache.put(cacheKey{x, old.Sequence}, old.Parts, x.availabilityLocked())
+		if !old.Missing && !old.File.Silent() {
+			x.run.service.cache.put(cacheKey{rendition: x, sequence: old.Sequence, cut: old.File.Frames}, old.Parts, x.availabilityLocked())
 		}
 	}
 	m.Segments = slices.Clone(m.Segments[first:]) // so that nothing holds the old ones
@@ -275,6 +292,17 @@ func (x *rendition) appendLocked(s playlist.Segment) {
 		pinned += parts.Size(s.Parts)
 	}
 	x.pinLocked(int64(pinned))
+}
+
+// replaceLocked returns what stands in for a segment without media: silence, unless some of its parts are listed already.
+func (x *rendition) replaceLocked(s playlist.Segment) playlist.Segment {
+	if s = s.Lost(); s.File.Silent() {
+		_, field, _ := x.spanLocked(s.Sequence)
+		if s.Parts = silentParts(s, field); s.Parts == nil || x.media.OpenParts() > 0 {
+			s.Missing, s.File.Silence = true, [2]int64{}
+		}
+	}
+	return s
 }
 
 // availabilityLocked is how long a segment is served after it has left the playlist: its own duration and that of the playlist
@@ -287,17 +315,14 @@ func (x *rendition) availabilityLocked() time.Duration {
 	return d
 }
 
-// endLocked ends the playlist. A segment that is still open will never be complete, and is listed as a gap.
+// endLocked ends the playlist. A segment that is still open is listed as far as it has come.
 func (x *rendition) endLocked() {
 	if x.media.Ended {
 		return
 	}
-	if x.media.OpenParts() > 0 {
-		s := x.media.Open[0]
-		s.Next, s.Missing = &hlsindex.Record{}, true
-		for _, p := range s.Parts {
-			s.Duration += p.Duration
-		}
+	if u := x.unfinished; len(x.media.Open) > 0 && u.sequence == x.media.Next() {
+		s := x.media.Open[0].Until(&hlsindex.Record{Previous: u.summary})
+		s.Parts = u.parts
 		x.appendLocked(s)
 	}
 	x.media.Ended = true

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"bytes"
@@ -17,7 +17,6 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
-	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -83,8 +82,8 @@ func TestVariedSources(t *testing.T) {
 func TestTargets(t *testing.T) {
 	testtool.SlowWithRace(t)
 	for _, c := range []struct {
-		step, keys, setTarget, setPart time.Duration
-		target, part                   float64
+		step, first, keys, setTarget, setPart time.Duration
+		target, part                          float64
 	}{
 		{step: ms(40), keys: ms(2000), target: 2, part: 0.521},
 		{step: 1001 * time.Second / 30_000, keys: ms(2002), setPart: ms(200), target: 2, part: 0.201},
@@ -92,6 +91,9 @@ func TestTargets(t *testing.T) {
 		{step: ms(50), keys: ms(100), target: 2, part: 0.501},
 		{step: ms(50), keys: time.Minute, target: 10, part: 0.501},
 		{step: ms(50), keys: ms(1000), setTarget: ms(6000), target: 6, part: 0.501},
+		{step: ms(50), first: ms(1200), keys: ms(10_000), target: 10, part: 0.501},
+		{step: ms(50), first: ms(1000), keys: ms(4000), target: 4, part: 0.501},
+		{step: ms(50), first: ms(600), keys: ms(2000), target: 2, part: 0.501},
 		{step: ms(1000), keys: ms(2000), target: 2, part: 1.001},
 	} {
 		simulate(t, func(w *world) {
@@ -100,6 +102,8 @@ func TestTargets(t *testing.T) {
 			e.step, e.keyInterval = func() time.Duration { return c.step }, func() time.Duration { return c.keys }
 			w.origin.Publish("cam", e.b)
 			e.list()
+			e.play(c.first)
+			e.nextKey = 0 // a scene changes
 			e.play(12 * time.Second)
 			if p := w.playlist(s, w.folder(s, "cam")+"media.m3u8"); p.Target != c.target || p.PartTarget != c.part {
 				t.Errorf("%+v: target %v, part target %v", c, p.Target, p.PartTarget)
@@ -158,7 +162,8 @@ func agree(w *world, all []*hlscheck.Rendition, want int) {
 	}
 }
 
-// A change of resolution and a reconnection are discontinuities of all renditions. A lost group and a silence are gaps in one.
+// A change of resolution and a reconnection are discontinuities of all renditions. A lost group is a gap in one, and missing
+// audio is silence.
 func TestInterruptions(t *testing.T) {
 	for name, p := range map[string]path{"the publisher's index": {}, "our own index": {catalog: foreign}} {
 		t.Run(name, func(t *testing.T) {
@@ -181,7 +186,7 @@ func TestInterruptions(t *testing.T) {
 				e.play(6 * time.Second)
 				e.mute = true
 				e.play(15 * time.Second)
-				if audio := w.playlist(s, strings.Replace(w.folder(s, "cam"), "video", "audio", 1)+"media.m3u8"); !audio.Segments[len(audio.Segments)-1].Gap {
+				if audio := w.playlist(s, strings.Replace(w.folder(s, "cam"), "video", "audio", 1)+"media.m3u8"); time.Since(audio.Segments[len(audio.Segments)-1].Date) > 8*time.Second {
 					t.Error("the playlist of the silent audio stands still")
 				}
 				e.mute = false
@@ -190,7 +195,7 @@ func TestInterruptions(t *testing.T) {
 				all := seen()
 				agree(w, all, 2)
 				audio, video := all[0], all[1]
-				if math.Abs(audio.Gaps()-15) > 0.1 || math.Abs(video.Gaps()-2) > 0.1 || audio.Samples != e.audioSamples || video.Samples != e.videoSamples-60 {
+				if audio.Gaps() > 0 || math.Abs(video.Gaps()-2) > 0.1 || audio.Samples != e.audioSamples+15*50 || video.Samples != e.videoSamples-60 {
 					t.Errorf("gaps of %v s in the audio and %v s in the video; %d of %d packets, %d of %d frames",
 						audio.Gaps(), video.Gaps(), audio.Samples, e.audioSamples, video.Samples, e.videoSamples)
 				}
@@ -246,36 +251,6 @@ func alternate(t *testing.T, servers ...*Service) hlscheck.Get {
 	}
 }
 
-// A new publisher is a new run. The playlists of the old one end, and its URLs keep their bytes or have none.
-func TestNewPublisher(t *testing.T) {
-	for _, crash := range []bool{false, true} {
-		simulate(t, func(w *world) {
-			e, s := w.encoder(), w.server()
-			announcement := w.origin.Publish("cam", e.b)
-			e.list()
-			seen := w.watch(&hlscheck.Viewer{Get: getter(s)}, index)
-			e.play(ms(7300))
-			old := w.folder(s, "cam")
-			first := w.want(s, old+"0.m4s", http.StatusOK).Body.Bytes()
-			if !crash {
-				e.close()
-				time.Sleep(media.WithdrawDelay)
-			}
-			announcement.Withdraw()
-			e.b.Close(moq.ErrClosed)
-			e = w.publish("cam")
-			e.step = func() time.Duration { return ms(40) }
-			e.play(5 * time.Second)
-			seen()
-			if w.folder(s, "cam") == old || !bytes.Equal(w.want(s, old+"0.m4s", http.StatusOK).Body.Bytes(), first) {
-				t.Error("the new run has the old URLs, or an old URL has new bytes")
-			}
-			w.want(s, old+"4.m4s", http.StatusNotFound)
-			w.want(w.server(), old+"0.m4s", http.StatusNotFound)
-		})
-	}
-}
-
 // The same publisher comes back over another relay: nothing ends and nothing is missing.
 func TestChangeOfRelay(t *testing.T) {
 	simulate(t, func(w *world) {
@@ -302,14 +277,14 @@ func TestBlockingRequests(t *testing.T) {
 		e.play(ms(20_700))
 		folder := w.folder(s, "cam")
 		synctest.Wait()
-		if sequence, part := w.playlist(s, folder+"media.m3u8").Next(); sequence != 10 || part != 1 {
+		if sequence, part := w.playlist(s, folder+"media.m3u8").Next(); sequence != 11 || part != 1 {
 			t.Fatalf("the next part is %d.%d", sequence, part)
 		}
 		goroutines := runtime.NumGoroutine()
 		abandoned, leave := context.WithCancel(w.ctx)
 		for range 100 {
-			w.work.Go(func() { ask(abandoned, s, folder+"media.m3u8?_HLS_msn=11") })
-			w.work.Go(func() { ask(abandoned, s, folder+"10.1.m4s") })
+			w.work.Go(func() { ask(abandoned, s, folder+"media.m3u8?_HLS_msn=12") })
+			w.work.Go(func() { ask(abandoned, s, folder+"11.1.m4s") })
 		}
 		synctest.Wait()
 		waiting := s.counts.open.Load()
@@ -330,29 +305,29 @@ func TestBlockingRequests(t *testing.T) {
 		}
 		const blocked, forever = "public, max-age=12", "public, max-age=31536000, immutable"
 		expect("media.m3u8", 200, 0, "public, max-age=1")
-		expect("media.m3u8?_HLS_msn=2", 200, 0, blocked)
-		expect("media.m3u8?_HLS_msn=10&_HLS_part=0", 200, 0, blocked)
-		expect("media.m3u8?_HLS_msn=10&_HLS_part=1", 200, ms(21_000), blocked)
-		expect("media.m3u8?_HLS_msn=10", 200, ms(22_000), blocked)
-		expect("media.m3u8?_HLS_msn=10&_HLS_part=9", 200, ms(22_500), blocked)
-		expect("media.m3u8?_HLS_msn=11", 200, ms(24_000), blocked)
-		expect("media.m3u8?_HLS_msn=12", 400, 0, "no-store")
+		expect("media.m3u8?_HLS_msn=3", 200, 0, blocked)
+		expect("media.m3u8?_HLS_msn=11&_HLS_part=0", 200, 0, blocked)
+		expect("media.m3u8?_HLS_msn=11&_HLS_part=1", 200, ms(21_000), blocked)
+		expect("media.m3u8?_HLS_msn=11", 200, ms(22_000), blocked)
+		expect("media.m3u8?_HLS_msn=11&_HLS_part=9", 200, ms(22_500), blocked)
+		expect("media.m3u8?_HLS_msn=12", 200, ms(24_000), blocked)
+		expect("media.m3u8?_HLS_msn=13", 400, 0, "no-store")
 		expect("media.m3u8?_HLS_part=1", 400, 0, "no-store")
 		expect("media.m3u8?_HLS_msn=x", 400, 0, "no-store")
-		expect("10.1.m4s", 200, ms(21_000), forever)
-		expect("10.9.m4s", 404, ms(22_000), "no-store")
+		expect("11.1.m4s", 200, ms(21_000), forever)
+		expect("11.9.m4s", 404, ms(22_000), "no-store")
 		expect("99.0.m4s", 404, 0, "no-store")
-		expect("0.m4s", 200, 0, forever) // it left the playlist before this server came
+		expect("1.m4s", 200, 0, forever) // it left the playlist before this server came
 		expect("init-0.mp4", 404, 0, "no-store")
 		synctest.Wait()
 		e.play(ms(3500))
 		asking.Wait()
 		stalled := time.Since(e.began) + 6*time.Second
-		expect("media.m3u8?_HLS_msn=12", 503, stalled, "no-store")
-		expect("12.0.m4s", 404, stalled, "no-store")
+		expect("media.m3u8?_HLS_msn=13", 503, stalled, "no-store")
+		expect("13.0.m4s", 404, stalled, "no-store")
 		asking.Wait()
 		e.close()
-		time.Sleep(2 * time.Second)
+		time.Sleep(returnTimeout + time.Second)
 		expect("media.m3u8?_HLS_msn=99&_HLS_part=3", 200, 0, blocked)
 		expect("media.m3u8?_HLS_part=3", 200, 0, blocked)
 		asking.Wait()
@@ -366,11 +341,11 @@ func TestAvailability(t *testing.T) {
 		e, s := w.publish("cam"), w.server()
 		e.play(3 * time.Second)
 		folder := w.folder(s, "cam")
-		e.play(ms(25_000)) // segment 0 left at 14 s
-		w.want(s, folder+"0.m4s", http.StatusOK)
-		w.want(s, folder+"0.1.m4s", http.StatusOK)
+		e.play(ms(25_000)) // segment 1 left at 14 s
+		w.want(s, folder+"1.m4s", http.StatusOK)
+		w.want(s, folder+"1.1.m4s", http.StatusOK)
 		e.play(ms(5000))
-		w.want(s, folder+"0.m4s", http.StatusNotFound)
+		w.want(s, folder+"1.m4s", http.StatusNotFound)
 	})
 }
 
@@ -429,5 +404,40 @@ func TestOwnIndex(t *testing.T) {
 				t.Errorf("%v broadcasts of the kind %s", n, kind)
 			}
 		})
+	})
+}
+
+func TestDatesFollowArrival(t *testing.T) {
+	for _, fast := range []time.Duration{-300, 300} { // ppm
+		simulate(t, func(w *world) {
+			e, s := w.encoder().slow(), w.server()
+			w.origin.Publish("cam", e.b)
+			e.list()
+			for range 100 {
+				e.play(20 * time.Second)
+				e.began = e.began.Add(-20 * fast * time.Microsecond)
+			}
+			e.play(e.nextKey - time.Since(e.began) + ms(10)) // up to the next key frame
+			all := w.playlist(s, w.folder(s, "cam")+"media.m3u8").Segments
+			if off := time.Since(all[len(all)-1].Date) - 2*time.Second; off.Abs() > ms(60) {
+				t.Errorf("at %d ppm the dates are %v off", fast, off)
+			}
+		})
+	}
+}
+
+// GStreamer quits at a gap, so the moment that an encoder needs for another size must not become one.
+func TestPauseAtAChangeOfFormat(t *testing.T) {
+	simulate(t, func(w *world) {
+		e := w.publish("cam")
+		seen := w.watch(&hlscheck.Viewer{Get: getter(w.server())}, index)
+		e.play(3 * time.Second)
+		e.videos[0], e.nextVideo = videoTrack(720), e.nextVideo+ms(300)
+		e.list()
+		e.play(3 * time.Second)
+		e.close()
+		if video := seen()[1]; video.Gaps() > 0 || video.Samples != e.videoSamples {
+			t.Errorf("%d of %d frames, and %v s of gaps", video.Samples, e.videoSamples, video.Gaps())
+		}
 	})
 }

@@ -1,6 +1,6 @@
 //go:build long && linux
 
-package hls
+package server
 
 import (
 	"encoding/json"
@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
@@ -39,7 +39,7 @@ func TestLongRecording(t *testing.T) {
 		const url = "/cam/.rewind/r/video/media.m3u8"
 		text := w.want(s, url, http.StatusOK).Body.String()
 		t.Logf("the first playlist has %d bytes, and took %v of CPU", len(text), must(proc.ReadProcess(os.Getpid())).CPU-before)
-		if p := must(hlscheck.Parse(text)); len(p.Segments) != maxRecorded || p.Segments[0].Sequence != segments-maxRecorded || p.Type != "" {
+		if p := must(hlscheck.Parse(text)); len(p.Segments) != 100_000 || p.Segments[0].Sequence != segments-100_000+1 || p.Type != "" {
 			t.Errorf("%d segments from %d, type %q", len(p.Segments), p.Segments[0].Sequence, p.Type)
 		}
 		if size := w.want(s, url+"?_HLS_skip=YES", http.StatusOK).Body.Len(); size > 1000 {

@@ -1,12 +1,12 @@
-package hls
+package server
 
 import (
 	"context"
 	"net/http"
 	"sync"
 
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 )
 

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"errors"
@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
 )
 
 // crowd publishes three broadcasts of the account a and one of b, each with about 900 kB in its window.

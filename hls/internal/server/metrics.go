@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"net/http"
@@ -22,6 +22,7 @@ type counts struct {
 	errors               [len(statuses)]atomic.Uint64
 	refused, bytes, lost atomic.Uint64
 	full, evicted        atomic.Uint64
+	takeovers, misfits   atomic.Uint64
 	evictedClients       atomic.Uint64
 	open                 atomic.Int64
 	dropped              func() uint64 // see relaylink.Link.Dropped; nil = there is no link
@@ -67,6 +68,10 @@ var Metrics = []Metric{
 	}},
 	{"moqmesh_hls_sent_bytes_total", "", "Bytes of playlists and media.", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.bytes.Load()))
+	}},
+	{"moqmesh_hls_takeovers_total", "playlists", "Changes of publisher, by what happened to the live playlists: continued or ended.", true, func(s *Service, put func(float64, ...string)) {
+		put(float64(s.counts.takeovers.Load()), "continued")
+		put(float64(s.counts.misfits.Load()), "ended")
 	}},
 	{"moqmesh_hls_lost_segments_total", "", "Segments that the index lists and that this server could not get.", true, func(s *Service, put func(float64, ...string)) {
 		put(float64(s.counts.lost.Load()))

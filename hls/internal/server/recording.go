@@ -1,23 +1,23 @@
-package hls
+package server
 
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hls/playlist"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/hls/internal/recorded"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 )
 
 const (
-	// maxRecorded bounds the segments in the playlist of a recording: 55 hours, at 2 s each. Beyond it the oldest are left out.
-	maxRecorded = 100_000
-	// recordedSize is about the memory for each of them, and initSize that for each format, in bytes.
+	// recordedSize is about the memory for each segment of a recording, and initSize that for each format, in bytes.
 	recordedSize, initSize = 400, 2048
-	// historyBatch is how many groups of an index are fetched at once. If none of them exists, the history ends there.
+	// historyBatch is how many groups of an index are fetched at once.
 	historyBatch = 32
 )
 
@@ -26,7 +26,7 @@ func (f *follower) listRecording(ctx context.Context) error {
 	f.catchUp(ctx)
 	var last []*hlsindex.Record // the newest that has been taken
 	var held []*hlsindex.Record // from that one on, while the archive may still fill a hole
-	var stored map[string]*timeline
+	var stored map[string]*groupList
 	for interrupted := false; ; {
 		f.run.mu.Lock()
 		more, group, changed := f.records, f.firstGroup, f.indexed.Next()
@@ -35,7 +35,7 @@ func (f *follower) listRecording(ctx context.Context) error {
 			if last == nil {
 				more = f.history(ctx, f.index, group, more)
 				stored = readTimelines(ctx, f.source, more[:len(more)-1])
-			} else if joined, ok := hlsindex.Join(slices.Clip(held), more, f.field.Target()); ok {
+			} else if joined, ok := hlsindex.Join(slices.Clip(held), more, f.field.Target(), recorded.MaxSegments); ok {
 				more = joined
 			}
 			if last != nil && interrupted {
@@ -70,7 +70,8 @@ func (f *follower) listRecording(ctx context.Context) error {
 // history returns the records of the groups before one, followed by those of that group.
 func (x *rendition) history(ctx context.Context, source feed.Source, group uint64, newest []*hlsindex.Record) []*hlsindex.Record {
 	groups, oldest := [][]*hlsindex.Record{slices.Clip(newest)}, newest[0]
-	for found := true; found && group > 0 && oldest.Sequence > 0 && newest[0].Sequence-oldest.Sequence < maxRecorded && !x.deleted(oldest); {
+	var stored *groupList
+	for found := true; found && group > 0 && oldest.Sequence > 0 && newest[0].Sequence-oldest.Sequence < recorded.MaxSegments && !x.deleted(oldest); {
 		batch := make([][]*hlsindex.Record, min(group, historyBatch))
 		var fetching sync.WaitGroup
 		for i := range batch {
@@ -79,7 +80,7 @@ func (x *rendition) history(ctx context.Context, source feed.Source, group uint6
 			fetching.Go(func() {
 				ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 				defer cancel()
-				batch[i], _ = source.FetchRecords(ctx, x.field.Track, n) // what is missing is listed as gaps
+				batch[i], _ = source.FetchRecords(ctx, x.field.Track, n, math.MaxUint64) // what is missing is listed as gaps
 			})
 		}
 		fetching.Wait()
@@ -90,11 +91,17 @@ func (x *rendition) history(ctx context.Context, source feed.Source, group uint6
 				groups, oldest = append(groups, records), records[0]
 			}
 		}
+		if !found { // the archive may have been down for long
+			if stored == nil {
+				stored = readGroups(ctx, source, x.field.Track, group)
+			}
+			group, found = stored.endBefore(group)
+		}
 	}
 	var all []*hlsindex.Record
 	for _, records := range slices.Backward(groups) {
 		var ok bool
-		if all, ok = hlsindex.Join(all, records, x.field.Target()); !ok || len(all) > 2*maxRecorded {
+		if all, ok = hlsindex.Join(all, records, x.field.Target(), recorded.MaxSegments); !ok || len(all) > 2*recorded.MaxSegments {
 			all = records
 		}
 	}
@@ -109,17 +116,17 @@ func (x *rendition) deleted(r *hlsindex.Record) bool {
 
 // deletedLocked reports whether a segment is older than the recording of its track.
 func (x *rendition) deletedLocked(r *hlsindex.Record) bool {
-	start, recorded := x.run.catalog.Starts[r.Track]
-	return !recorded && len(x.run.catalog.Starts) > 0 || !r.Restarted && r.PTS < start.Milliseconds()-1 // both are rounded
+	start, known := x.run.catalog.Starts[r.Track]
+	return !known && len(x.run.catalog.Starts) > 0 || !r.Restarted && r.PTS < start.Milliseconds()-1 // both are rounded
 }
 
 // addRecorded lists the segments that more completes after last, and returns the new last record. Segments whose groups a timeline
 // lacks are gaps.
-func (x *rendition) addRecorded(last, more []*hlsindex.Record, stored map[string]*timeline) []*hlsindex.Record {
+func (x *rendition) addRecorded(last, more []*hlsindex.Record, stored map[string]*groupList) []*hlsindex.Record {
 	x.run.mu.Lock()
 	defer x.run.mu.Unlock()
 	m := &x.media
-	records, ok := hlsindex.Join(last, more, x.field.Target())
+	records, ok := hlsindex.Join(last, more, x.field.Target(), recorded.MaxSegments)
 	if !ok && len(more) < 2 {
 		return last
 	} else if !ok {
@@ -127,11 +134,13 @@ func (x *rendition) addRecorded(last, more []*hlsindex.Record, stored map[string
 	}
 	for i, r := range records[:len(records)-1] {
 		s := x.segmentLocked(r, records[i+1])
-		s.Missing = s.Missing || stored[r.Track].lacks(r.Group)
+		if stored[r.Track].lacks(r.Group) {
+			s = s.Lost()
+		}
 		m.Segments = append(m.Segments, s)
 	}
 	last = slices.Clone(records[len(records)-1:])
-	for len(m.Segments) > maxRecorded || len(m.Segments) > 1 && x.deletedLocked(m.Segments[0].Record) {
+	for len(m.Segments) > recorded.MaxSegments || len(m.Segments) > 1 && x.deletedLocked(m.Segments[0].Record) {
 		m.Segments = m.Segments[1:]
 	}
 	m.Ended = last[0].End

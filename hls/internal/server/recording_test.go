@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"bytes"
@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -33,7 +33,7 @@ func (e *encoder) slow() *encoder {
 	return e
 }
 
-// A recording is an EVENT from its first segment on, with delta updates, and at the end VOD. Its media is that of the live run.
+// A recording is an EVENT from its first segment on, with delta updates, and stays one at its end. Its media is that of the live run.
 func TestRecording(t *testing.T) {
 	testtool.SlowWithRace(t)
 	simulate(t, func(w *world) {
@@ -44,26 +44,26 @@ func TestRecording(t *testing.T) {
 		w.origin.Publish(replay.Path("cam", "r2"), w.relay(e.b, archived(map[string]any{"run": "r2"})))
 		e.list()
 		e.play(3 * time.Second)
-		live := w.want(s, w.folder(s, "cam")+"0.m4s", http.StatusOK).Body.Bytes()
+		live := w.want(s, w.folder(s, "cam")+"1.m4s", http.StatusOK).Body.Bytes()
 		e.play(70 * time.Second)
 		e.videos[0] = videoTrack(720)
 		e.list()
 		e.play(70 * time.Second)
 		synctest.Wait()
 		const folder = "/cam/.rewind/r2/video/"
-		if p := w.playlist(s, folder+"media.m3u8"); p.Type != "EVENT" || p.Segments[0].Sequence != 0 || p.Length() < 140 || p.Hint != "" {
+		if p := w.playlist(s, folder+"media.m3u8"); p.Type != "EVENT" || p.Segments[0].Sequence != 1 || p.Length() < 140 || p.Hint != "" {
 			t.Errorf("a playlist of the type %q with %v s from segment %d", p.Type, p.Length(), p.Segments[0].Sequence)
 		}
-		if !bytes.Equal(w.want(s, folder+"0.m4s", http.StatusOK).Body.Bytes(), live) {
+		if !bytes.Equal(w.want(s, folder+"1.m4s", http.StatusOK).Body.Bytes(), live) {
 			t.Error("the recording has other bytes than the live run")
 		}
-		w.want(s, folder+"0.0.m4s", http.StatusNotFound)
+		w.want(s, folder+"1.0.m4s", http.StatusNotFound)
 		seen := w.watch(&hlscheck.Viewer{Get: getter(s)}, "/cam/.rewind/index.m3u8")
 		e.play(10 * time.Second)
 		e.close()
 		all := seen()
 		agree(w, all, 1)
-		if all[0].Samples != e.audioSamples || all[1].Samples != e.videoSamples || all[1].Playlist.Type != "VOD" {
+		if all[0].Samples != e.audioSamples || all[1].Samples != e.videoSamples || all[1].Playlist.Type != "EVENT" {
 			t.Errorf("%d of %d packets, %d of %d frames, type %s", all[0].Samples, e.audioSamples, all[1].Samples, e.videoSamples, all[1].Playlist.Type)
 		}
 		if text := w.want(s, "/cam/.rewind/r2/index.m3u8", http.StatusOK).Body.String(); !strings.Contains(text, "\nvideo/media.m3u8\n") {
@@ -104,7 +104,7 @@ func TestRecordingWithAPause(t *testing.T) {
 				gaps = append(gaps, segment.Sequence)
 			}
 		}
-		if fmt.Sprint(gaps) != "[7 8 9]" {
+		if fmt.Sprint(gaps) != "[8 9 10]" {
 			t.Errorf("gaps %v", gaps)
 		}
 	})
@@ -132,7 +132,7 @@ func TestRecordingWithHoles(t *testing.T) {
 		w.origin.Publish(replay.Path("cam", "r"), recorded)
 		synctest.Wait()
 		s := w.server()
-		if first := w.playlist(s, "/cam/.rewind/r/video/media.m3u8"); first.Type != "VOD" {
+		if first := w.playlist(s, w.videoURL(s, "cam/.rewind/r")); first.Type != "VOD" {
 			t.Errorf("the first playlist has the type %q", first.Type)
 		}
 		r := w.watch(&hlscheck.Viewer{Get: getter(s)}, "/cam/.rewind/r/index.m3u8")()[0]
@@ -142,8 +142,8 @@ func TestRecordingWithHoles(t *testing.T) {
 				gaps = append(gaps, segment.Sequence)
 			}
 		}
-		// Group 4 of the index restates the minute before record 128.
-		if r.Segments[0].Sequence != 10 || len(r.Segments) != 160 || len(gaps) != 36 || gaps[0] != 19 || gaps[1] != 63 || gaps[35] != 97 {
+		// Group 4 of the index restates the minute before record 129.
+		if r.Segments[0].Sequence != 11 || len(r.Segments) != 160 || len(gaps) != 36 || gaps[0] != 20 || gaps[1] != 64 || gaps[35] != 98 {
 			t.Errorf("%d segments from %d, gaps %v", len(r.Segments), r.Segments[0].Sequence, gaps)
 		}
 	})
@@ -158,18 +158,18 @@ func TestRecordingThroughAnotherRelay(t *testing.T) {
 		e.play(10 * time.Second)
 		e.close()
 		announcement, s := w.origin.Publish(replay.Path("cam", "r"), first), w.server()
-		w.want(s, "/cam/.rewind/r/video/0.m4s", http.StatusOK)
+		w.want(s, "/cam/.rewind/r/video/1.m4s", http.StatusOK)
 
 		first.Close(moq.ErrClosed)
 		time.AfterFunc(time.Second, func() {
 			w.origin.Publish(replay.Path("cam", "r"), second)
 			announcement.Withdraw()
 		})
-		w.want(s, "/cam/.rewind/r/video/1.m4s", http.StatusOK)
+		w.want(s, "/cam/.rewind/r/video/2.m4s", http.StatusOK)
 
 		second.Close(moq.ErrClosed)
 		began := time.Now()
-		if w.want(s, "/cam/.rewind/r/video/2.m4s", http.StatusServiceUnavailable); time.Since(began) != returnTimeout {
+		if w.want(s, "/cam/.rewind/r/video/3.m4s", http.StatusServiceUnavailable); time.Since(began) != returnTimeout {
 			t.Errorf("without another relay the answer took %v", time.Since(began))
 		}
 	})
@@ -213,7 +213,7 @@ func TestOpeningARecording(t *testing.T) {
 		w.want(s, "/refused/.rewind/index.m3u8", http.StatusBadGateway)
 		w.want(s, "/relay/.rewind/index.m3u8", http.StatusBadGateway)
 		w.want(s, "/a%20b/.rewind/index.m3u8", http.StatusOK)
-		w.want(s, "/a%20b/.rewind/r/video/1.m4s", http.StatusOK)
+		w.want(s, "/a%20b/.rewind/r/video/2.m4s", http.StatusOK)
 		if calls.Load() != 4 {
 			t.Errorf("%d calls of the archive", calls.Load())
 		}

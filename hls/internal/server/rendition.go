@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"bytes"
@@ -9,32 +9,51 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/gate"
-	"github.com/moqmesh/moqmesh/internal/hls/playlist"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 )
 
 // rendition is one media playlist of a run. The mutex of the run guards it.
 type rendition struct {
 	run   *run
-	field hlsindex.Field
+	entry hlsindex.Rendition // in the last catalog that had it
+	field hlsindex.Field     // of the current span; it changes only while no follower runs
 
 	records []*hlsindex.Record // consecutive
 	indexed gate.Gate          // opens when records changes
 
-	media    playlist.Media // without segments until it is ready; those that it has never change
-	changed  gate.Gate      // opens when media does
-	versions [2]*document   // of media, in full and as a delta update; nil = not asked for yet
-	pinned   int64          // bytes
+	media    playlist.Media        // without segments until it is ready; those that it has never change
+	changed  gate.Gate             // opens when media does
+	versions map[version]*document // of media, as far as they were asked for
+	pinned   int64                 // bytes
 
-	inits    map[string][]byte // by URI
-	lastInit []byte
-	lastMap  string
+	drained    bool // the index of the current span has ended, and all of it is listed
+	unfinished unfinished
+
+	inits      map[string][]byte // by URI
+	lastInit   []byte
+	lastMap    string
+	hasSilence bool // for lastInit
 }
 
-func newRendition(r *run, f hlsindex.Field) *rendition {
-	x := &rendition{run: r, field: f, media: playlist.Media{Target: f.Target()}, inits: make(map[string][]byte)}
-	if !r.recorded {
+// version is one way to write a playlist: its URIs depend on its own URL.
+type version struct {
+	run, file string
+	delta     bool
+}
+
+// maxVersions bounds those that are kept of a playlist.
+const maxVersions = 4
+
+func newRendition(r *run, f hlsindex.Field, n *timeline.Numbering) *rendition {
+	x := &rendition{run: r, field: f, inits: make(map[string][]byte), versions: make(map[version]*document)}
+	if n.Target >= f.Duration {
+		f.Duration, f.Part = n.Target, n.Part
+	}
+	if x.media.Target = f.Target(); !r.recorded {
 		x.media.PartTarget = f.PartTarget()
 	}
 	return x
@@ -52,11 +71,31 @@ func (x *rendition) recordLocked(sequence uint64) *hlsindex.Record {
 
 // segmentLocked describes the segment of a record. next is nil while it is open.
 func (x *rendition) segmentLocked(r, next *hlsindex.Record) playlist.Segment {
-	s := playlist.Segment{Record: r, Next: next, Map: x.mapLocked(r.Init)}
-	if next != nil {
-		s.Duration, s.Missing = r.Length(next), r.Gap() || next.Previous.Frames == 0
+	span, _, _ := x.spanLocked(r.Sequence)
+	s := playlist.Segment{
+		Record: r, Map: x.mapLocked(r.Init), Folder: playlist.Folder{Run: span.Source, Rendition: x.field.Name},
+		File: playlist.File{Sequence: r.Sequence - uint64(span.HLS.Starts[x.field.Name].Offset), Shift: span.HLS.Shift},
+	}
+	if x.entry.Video && x.discontinuousLocked(r, span) {
+		s = s.AfterDiscontinuity()
+	}
+	if s.HasSilence = x.hasSilence; next != nil {
+		s = s.Until(next)
 	}
 	return s
+}
+
+// discontinuousLocked reports whether a discontinuity comes just before a segment of a span.
+func (x *rendition) discontinuousLocked(r *hlsindex.Record, span timeline.Span) bool {
+	if span.Number > 0 && r.Sequence == span.HLS.Starts[x.field.Name].Sequence() {
+		return true
+	}
+	before := x.recordLocked(r.Sequence - 1)
+	if before == nil && x.readyLocked() {
+		s, _ := listed(&x.media, r.Sequence-1)
+		before = s.Record
+	}
+	return before != nil && before.Discontinuity != r.Discontinuity
 }
 
 // maxInits is how many init segments a rendition has before it forgets those that no record needs.
@@ -69,6 +108,7 @@ func (x *rendition) mapLocked(init []byte) string {
 	}
 	sum := sha256.Sum256(init)
 	x.lastInit, x.lastMap = init, fmt.Sprintf("init-%x.mp4", sum[:8])
+	x.hasSilence = parts.HasSilence(init)
 	if len(x.inits) >= maxInits+len(x.records) && !x.run.recorded {
 		listed := make(map[string][]byte)
 		for _, s := range x.media.Segments {
@@ -82,7 +122,7 @@ func (x *rendition) mapLocked(init []byte) string {
 
 // publishLocked makes a change of media visible.
 func (x *rendition) publishLocked() {
-	x.versions = [2]*document{}
+	clear(x.versions)
 	x.changed.Open()
 	x.run.reviewLocked()
 }
@@ -122,25 +162,25 @@ func (x *rendition) await(ctx context.Context, want func(*playlist.Media) bool) 
 	}
 }
 
-// playlist returns the newest version of the playlist.
-func (x *rendition) playlist(delta bool) *document {
+// playlist returns the playlist as it is now.
+func (x *rendition) playlist(v version) *document {
 	r := x.run
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	version := &x.versions[0]
-	if delta = delta && r.recorded; delta {
-		version = &x.versions[1]
-	}
-	if *version == nil {
+	if x.versions[v] == nil {
 		m := x.media
+		m.Folder, m.File = playlist.Folder{Run: v.run, Rendition: x.field.Name}, v.file
 		for _, other := range r.renditions {
 			if other != x && other.readyLocked() {
 				m.Reports = append(m.Reports, other.media.Report(other.field.Name))
 			}
 		}
-		*version = newDocument(func() []byte { return m.Append(make([]byte, 0, 4096), delta) })
+		if len(x.versions) == maxVersions {
+			clear(x.versions)
+		}
+		x.versions[v] = newDocument(func() []byte { return m.Append(make([]byte, 0, 4096), v.delta) })
 	}
-	return *version
+	return x.versions[v]
 }
 
 // document is a version of a playlist, which is written and compressed once, without a lock.

@@ -1,10 +1,11 @@
-package hls
+package server
 
 import (
 	"net/url"
 	"strconv"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -25,7 +26,7 @@ const (
 //	[/t/TOKEN]/NAME/index.m3u8                   live
 //	[/t/TOKEN]/NAME/RUN/RENDITION/FILE
 //	[/t/TOKEN]/NAME/.rewind[/RUN]/index.m3u8     recorded
-//	[/t/TOKEN]/NAME/.rewind/RUN/RENDITION/FILE
+//	[/t/TOKEN]/NAME/.rewind/RUN[~EDITION]/RENDITION/FILE
 type request struct {
 	token     string // "" = none in the path
 	stream    string // of the control API, to which its token is limited; "" = none
@@ -35,8 +36,12 @@ type request struct {
 	rendition string
 	kind      kind
 	file      string
-	sequence  uint64 // of a segment or part
-	part      int
+	media     playlist.File // of a segment or part
+	part      int           // of a segment: -1
+
+	timeline bool // it is for the recorded timeline that has the run
+	edition  int  // of that timeline, or else of the run
+	finished bool // it is for a playlist of the type VOD
 }
 
 // isToken reports whether a text has the form of a JWT. That tells the prefix /t/TOKEN from a broadcast whose name begins with t.
@@ -54,13 +59,17 @@ func parseRequest(path string) (q request, ok bool) {
 	}
 	if q.kind != multivariantFile {
 		path, q.rendition = cutLast(path)
-		if path, q.run = cutLast(path); !replay.ValidRun(q.run) || !replay.ValidRun(q.rendition) {
+		if path, q.run = cutLast(path); !q.parseEdition() || !replay.ValidRun(q.run) || !replay.ValidRun(q.rendition) {
 			return q, false
 		}
 	} else if before, last := cutLast(path); strings.HasSuffix(before, "/"+replay.Segment) && replay.ValidRun(last) {
 		path, q.run = before, last
 	}
 	path, q.recorded = strings.CutSuffix(path, "/"+replay.Segment)
+	if !q.recorded && (q.timeline || q.kind == mediaPlaylistFile && q.file != playlistName(false, 0)) {
+		return q, false
+	}
+	q.timeline = q.timeline || q.recorded && q.run == ""
 	q.broadcast = strings.TrimPrefix(path, "/")
 	// Only the one spelling of a name is served. A proxy that verifies tokens may read dots and slashes in another way.
 	clean, err := wire.ParsePath(q.broadcast)
@@ -74,26 +83,44 @@ func cutLast(path string) (before, last string) {
 	return path[:max(i, 0)], path[i+1:]
 }
 
+func (q *request) parseEdition() bool {
+	var text string
+	q.run, text, q.timeline = strings.Cut(q.run, "~")
+	edition, ok := parseNumber(text, 30)
+	ok = ok && q.edition == 0
+	q.edition += int(edition)
+	return ok || !q.timeline
+}
+
+// playlistName returns the file of a media playlist. That of a single run changes whenever the run goes on after an end.
+func playlistName(finished bool, continuations int) string {
+	name := "media"
+	if finished {
+		name = "vod"
+	}
+	if continuations > 0 {
+		name += "-" + strconv.Itoa(continuations)
+	}
+	return name + ".m3u8"
+}
+
 func (q *request) parseFile() (ok bool) {
-	numbers, media := strings.CutSuffix(q.file, ".m4s")
-	switch {
+	switch name, isPlaylist := strings.CutSuffix(q.file, ".m3u8"); {
 	case q.file == "index.m3u8":
 		q.kind = multivariantFile
-	case q.file == "media.m3u8":
-		q.kind = mediaPlaylistFile
+	case isPlaylist:
+		name, number, _ := strings.Cut(name, "-")
+		continuations, _ := parseNumber(number, 30)
+		q.kind, q.finished, q.edition = mediaPlaylistFile, name == "vod", int(continuations)
+		return q.file == playlistName(q.finished, q.edition)
 	case strings.HasPrefix(q.file, "init-") && strings.HasSuffix(q.file, ".mp4"):
 		q.kind = initFile
-	case !media:
-		return false
 	default:
-		sequence, part, isPart := strings.Cut(numbers, ".")
-		if q.sequence, ok = parseNumber(sequence, 53); !isPart {
+		q.media, q.part, ok = playlist.ParseFile(q.file)
+		if q.kind = partFile; q.part < 0 {
 			q.kind = segmentFile
-			return ok
 		}
-		n, partOK := parseNumber(part, 30)
-		q.kind, q.part = partFile, int(n)
-		return ok && partOK
+		return ok
 	}
 	return true
 }

@@ -1,9 +1,11 @@
-package hls
+package server
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
 
@@ -12,11 +14,18 @@ var requests = map[string]*request{
 	"/t/eyA.b.c/cam/r/video/media.m3u8":  {token: "eyA.b.c", broadcast: "cam", run: "r", rendition: "video", kind: mediaPlaylistFile},
 	"/t/cam/index.m3u8":                  {broadcast: "t/cam"},
 	"/cam/r/audio/init-00.mp4":           {broadcast: "cam", run: "r", rendition: "audio", kind: initFile},
-	"/cam/r/video/12.m4s":                {broadcast: "cam", run: "r", rendition: "video", kind: segmentFile, sequence: 12},
-	"/cam/r/video/12.0.m4s":              {broadcast: "cam", run: "r", rendition: "video", kind: partFile, sequence: 12},
-	"/cam/.rewind/index.m3u8":            {broadcast: "cam", recorded: true},
+	"/cam/r/video/12.m4s":                {broadcast: "cam", run: "r", rendition: "video", kind: segmentFile, part: -1, media: playlist.File{Sequence: 12}},
+	"/cam/r/video/12s5d.0.m4s":           {broadcast: "cam", run: "r", rendition: "video", kind: partFile, media: playlist.File{Sequence: 12, Shift: 5, DecodeLate: true}},
+	"/cam/r/video/12.0.m4s":              {broadcast: "cam", run: "r", rendition: "video", kind: partFile, media: playlist.File{Sequence: 12}},
+	"/cam/.rewind/index.m3u8":            {broadcast: "cam", recorded: true, timeline: true},
+	"/cam/.rewind/r~2/v/vod.m3u8":        {broadcast: "cam", recorded: true, run: "r", timeline: true, edition: 2, rendition: "v", kind: mediaPlaylistFile, finished: true},
+	"/cam/r/v/1t3c9z0-5s-7.2.m4s":        {broadcast: "cam", run: "r", rendition: "v", kind: partFile, part: 2, media: playlist.File{Sequence: 1, Through: 3, Frames: 9, Silence: [2]int64{0, 5}, Shift: -7}},
+	"/cam/r~0/video/media.m3u8":          nil,
+	"/cam/r/video/vod.m3u8":              nil,
+	"/cam/r/video/1s0.m4s":               nil,
+	"/cam/.rewind/r/v/media-0.m3u8":      nil,
 	"/cam/.rewind/r/index.m3u8":          {broadcast: "cam", recorded: true, run: "r"},
-	"/cam/.rewind/r/video/1.m4s":         {broadcast: "cam", recorded: true, run: "r", rendition: "video", kind: segmentFile, sequence: 1},
+	"/cam/.rewind/r/video/1.m4s":         {broadcast: "cam", recorded: true, run: "r", rendition: "video", kind: segmentFile, part: -1, media: playlist.File{Sequence: 1}},
 	"/cam/.rewind/r.hang/index.m3u8":     nil, // a replay as a live broadcast
 	"/cam/.rewind/r.hang/r/video/1.m4s":  nil,
 	"/.rewind/index.m3u8":                nil,
@@ -53,6 +62,9 @@ func FuzzRequest(f *testing.F) {
 		q, ok := parseRequest(path)
 		if !ok {
 			return
+		}
+		if q.timeline && q.run != "" {
+			q.run += fmt.Sprint("~", q.edition)
 		}
 		var spelled strings.Builder
 		for _, piece := range []struct {

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"context"
@@ -8,36 +8,23 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
 	"github.com/moqmesh/moqmesh/internal/gate"
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hls/playlist"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
-	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
-const (
-	// returnTimeout is how long a live broadcast may be gone, as during a change of relays, before its playlists end.
-	returnTimeout = 10 * time.Second
-	// archiveTimeout is the same while only the archive is gone that writes the index. It can continue for as long.
-	archiveTimeout = 30 * time.Second
-	retryPeriod    = 250 * time.Millisecond
-	// drainTimeout is how long playlists may go on after the catalog has ended.
-	drainTimeout = 5 * time.Second
-)
-
-// errReplaced is why a run ends whose broadcast has another publisher.
-var errReplaced = errors.New("another publisher has the broadcast")
-
-// run serves one life of a publisher, live or recorded.
+// run serves the recording of one run, or a live broadcast through all the runs that continue its playlists.
 type run struct {
 	service   *Service
 	broadcast string
 	path      string // of the broadcast, or of the replay of a recording
 	recorded  bool
+	began     time.Time
+	recording string       // its id
+	heard     atomic.Int64 // Unix ns of the last live frame; 0 = the broadcast has been off the air since
 	used      atomic.Int64 // Unix ns of the last request
 	stop      context.CancelCauseFunc
 	memory    *quota.Lease
@@ -45,7 +32,7 @@ type run struct {
 
 	mu         sync.Mutex // guards what follows, and the renditions
 	changed    gate.Gate
-	id         string               // "" = not known yet
+	id         string               // of the current publisher's run; "" = not known yet
 	stream     string               // of the control API, whose tokens it answers; "" = none has asked
 	source     *moq.Broadcast       // what path led to at the last catalog; nil = none has come
 	replays    map[string]time.Time // of a live run: their paths, and when they were last seen
@@ -53,118 +40,60 @@ type run struct {
 	renditions []*rendition
 	attached   *attachment // nil = the source is gone
 	ownIndex   bool
+	borrowed   bool        // an archive writes the index
 	patience   *time.Timer // set when the first rendition is ready
 	settled    bool        // all renditions are ready, or have had their time
 	over       error       // why it has ended
 	overSince  time.Time
+
+	spans      []timeline.Span // that the playlists are made of, each with its numbering; a recording has one
+	archived   bool            // an archive has numbered them
+	continued  bool            // this server has continued the playlists with another publisher
+	handedOver bool            // the name has passed to another stream, which must not continue them
+
+	timeline *timeline.Timeline // of a recording; nil = not known yet
+	version  int                // counts its changes, and those of the playlists
+	views    map[viewKey]*view
 }
 
-// attachment is a run's use of its sources, until they fail.
-type attachment struct {
-	sources
-	ctx context.Context //nolint:containedctx // loads that requests begin end with it, not with the request
-}
-
-// serve keeps the playlists of the run up to date until it has ended, or ctx has.
-func (r *run) serve(ctx context.Context) {
-	var lost time.Time
-	for {
-		from, err := r.find(ctx)
-		if err == nil {
-			began := time.Now()
-			if err = r.follow(ctx, from); time.Since(began) > returnTimeout {
-				lost = time.Time{}
-			}
-		}
-		wait := retryPeriod
-		if lost.IsZero() {
-			wait = 0 // a new publisher is there already
-		}
-		if lost.IsZero() || r.service.ready() != nil { // without a relay nothing is known
-			lost = time.Now()
-		}
-		final := err == nil || errors.Is(err, errReplaced) || r.recorded || from.own || !r.isSettled()
-		patience := returnTimeout
-		if errors.Is(err, errNoIndex) {
-			patience = archiveTimeout
-		}
-		if final || time.Since(lost) > patience || timing.Sleep(ctx, wait) != nil || ctx.Err() != nil {
-			r.end(err)
-			return
-		}
-	}
-}
-
-// follow serves the renditions of each catalog. It returns nil when the run has ended.
-func (r *run) follow(ctx context.Context, from sources) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	noCatalog := time.AfterFunc(startTimeout, func() { stop(errLate) })
-	defer noCatalog.Stop()
-	g, ctx := errgroup.WithContext(ctx)
-	r.attach(&attachment{from, ctx})
-	defer r.attach(nil)
-	serving := make(map[*rendition]bool)
-	take := func(c hlsindex.Catalog) error {
-		noCatalog.Stop()
-		all, err := r.setCatalog(c, from)
-		for _, x := range all {
-			if !serving[x] {
-				serving[x] = true
-				g.Go(func() error { return x.serve(ctx, from) })
-			}
-		}
-		return err
-	}
-	g.Go(func() error {
-		if err := from.catalogs(ctx, take); err != nil {
-			return err
-		}
-		if err := timing.Sleep(ctx, drainTimeout); err != nil {
-			return err
-		}
-		return feed.Done
-	})
-	if !r.recorded { // the segments of a recording are read from its source after the end as well
-		g.Go(func() error {
-			if err := r.changed.Wait(ctx, &r.mu, r.allEndedLocked); err != nil {
-				return err
-			}
-			return feed.Done
-		})
-	}
-	if err := g.Wait(); !errors.Is(err, feed.Done) {
-		return err
-	}
-	return nil
-}
-
-func (r *run) attach(a *attachment) {
+// setCatalog takes a catalog, and returns the renditions. first says that it is the first from its source.
+func (r *run) setCatalog(c hlsindex.Catalog, from sources, first bool) ([]*rendition, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.attached = a
-	r.noteReplayLocked(time.Now())
-}
-
-// setCatalog takes a catalog, and returns the renditions whose playlists have not ended.
-func (r *run) setCatalog(c hlsindex.Catalog, from sources) (open []*rendition, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.id != "" && c.Run != r.id {
-		return nil, errReplaced
+	if c.Run != r.id {
+		return nil, errors.New("the catalog names another run")
 	}
-	if r.id, r.ownIndex = c.Run, from.own; len(c.Renditions) > 0 { // some publishers end with an empty one
-		r.catalog = c
+	r.catalog, r.source, r.ownIndex, r.borrowed = c, from.announced, from.own, from.borrowed
+	entries := c.Renditions
+	if r.recorded {
+		entries = slices.Concat(c.Former, entries)
 	}
-	for _, entry := range c.Renditions {
-		if f := entry.HLS; f != nil && r.renditionLocked(f.Name) == nil && len(r.renditions) < hlsindex.MaxRenditions {
-			r.renditions = append(r.renditions, newRendition(r, *f))
+	for _, entry := range entries {
+		if entry.HLS == nil {
+			continue
+		}
+		x := r.renditionLocked(entry.HLS.Name)
+		if x == nil && len(r.renditions) < hlsindex.MaxRenditions {
+			x = newRendition(r, *entry.HLS, r.spans[len(r.spans)-1].HLS)
+			r.renditions = append(r.renditions, x)
+		} else if x == nil {
+			continue
+		}
+		if x.entry = entry; first {
+			x.field = *entry.HLS
 		}
 	}
-	r.source = from.announced
 	r.noteReplayLocked(time.Now())
-	r.changed.Open()
-	return slices.DeleteFunc(slices.Clone(r.renditions), func(x *rendition) bool { return x.media.Ended }), nil
+	r.reviewLocked()
+	return slices.Clone(r.renditions), nil
+}
+
+// hasLocked reports whether the playlists have a span of the run that a request names. Players keep the URL of a playlist after its
+// run has been deleted or forgotten, so any is accepted once that has happened to a span.
+func (r *run) hasLocked(q request) bool {
+	last, ok := timeline.Last(r.spans, nil)
+	return slices.ContainsFunc(r.spans, func(s timeline.Span) bool { return s.Source == q.run }) ||
+		ok && q.kind == mediaPlaylistFile && r.over == nil && len(r.spans) <= last.Number-last.HLS.Playlist
 }
 
 func (r *run) renditionLocked(name string) *rendition {
@@ -176,15 +105,16 @@ func (r *run) renditionLocked(name string) *rendition {
 	return nil
 }
 
-func (r *run) allEndedLocked() bool {
-	return len(r.renditions) > 0 && !slices.ContainsFunc(r.renditions, func(x *rendition) bool { return !x.media.Ended })
+func (r *run) allDrainedLocked() bool {
+	return len(r.renditions) > 0 && !slices.ContainsFunc(r.renditions, func(x *rendition) bool { return !x.drained })
 }
 
 // reviewLocked is called when a playlist has changed. A track that is in the catalog may never bring a frame, so the others wait
 // for it only two target durations.
 func (r *run) reviewLocked() {
+	r.version++
 	if i := slices.IndexFunc(r.renditions, (*rendition).readyLocked); !r.settled && i >= 0 {
-		r.settled = !slices.ContainsFunc(r.renditions, func(x *rendition) bool { return !x.readyLocked() && !x.media.Ended })
+		r.settled = !slices.ContainsFunc(r.renditions, func(x *rendition) bool { return !x.readyLocked() && !x.drained })
 		if !r.settled && r.patience == nil {
 			r.patience = time.AfterFunc(2*r.renditions[i].field.Target(), func() {
 				r.mu.Lock()
@@ -272,8 +202,8 @@ func (r *run) rendition(ctx context.Context, name string) (x *rendition, err err
 	return x, err
 }
 
-// index returns the multivariant playlist, and the target duration. With below, its URIs begin with the id of the run.
-func (r *run) index(ctx context.Context, below bool) (d *document, target time.Duration, err error) {
+// index returns the multivariant playlist of a live run, and the target duration.
+func (r *run) index(ctx context.Context) (d *document, target time.Duration, err error) {
 	if err := r.await(ctx, func() bool { return r.settled }); err != nil {
 		return nil, 0, err
 	}
@@ -281,26 +211,27 @@ func (r *run) index(ctx context.Context, below bool) (d *document, target time.D
 	defer r.mu.Unlock()
 	var entries []hlsindex.Rendition
 	var segments [][]playlist.Segment
+	var start time.Duration
 	for _, entry := range r.catalog.Renditions {
 		if entry.HLS == nil {
 			continue
 		}
 		if x := r.renditionLocked(entry.HLS.Name); x != nil && x.readyLocked() {
 			entries, segments, target = append(entries, entry), append(segments, x.media.Segments), x.field.Target()
+			if entry.Video {
+				start = max(start, x.media.Start())
+			}
 		}
 	}
 	if entries == nil {
 		return nil, 0, errLate
 	}
-	folder := ""
-	if below {
-		folder = r.id + "/"
-	}
+	folder := r.id + "/"
 	return newDocument(func() []byte {
 		variants := make([]playlist.Variant, len(entries))
 		for i, entry := range entries {
 			variants[i] = playlist.Measure(entry, segments[i])
 		}
-		return playlist.Multivariant(folder, variants)
+		return playlist.Index{Folder: folder, File: playlistName(false, 0), Variants: variants, Start: start}.Bytes()
 	}), target, nil
 }

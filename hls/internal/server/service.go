@@ -1,9 +1,9 @@
-// Package hls serves the broadcasts of a relay as HLS and Low-Latency HLS.
+// Package server serves the broadcasts of a relay as HLS and Low-Latency HLS.
 //
 // A [Service] starts to read a broadcast at the first request for it, and stops when nobody asks. It decides nothing about
 // segments: it follows the index of package hlsindex, so that all servers answer a URL with the same bytes. A [Server] is the
 // program around it.
-package hls
+package server
 
 import (
 	"context"
@@ -14,10 +14,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/hls/internal/audience"
 	"github.com/moqmesh/moqmesh/internal/handover"
-	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/internal/share"
 	"github.com/moqmesh/moqmesh/internal/share/quota"
 	"github.com/moqmesh/moqmesh/internal/source"
@@ -49,6 +51,7 @@ type Service struct {
 	slots    *quota.Quota // of runs
 	sending  transfers
 	counts   counts
+	audience audience.Audience
 	working  sync.WaitGroup
 
 	mu     sync.Mutex // guards what follows; it comes before that of a run
@@ -83,7 +86,7 @@ func NewService(ctx context.Context, cfg Config, origin *moq.Origin, ready func(
 	if _, err := cfg.Archive.token(); err != nil {
 		return nil, fmt.Errorf("archive.token_file: %w", err)
 	}
-	if s.gate, err = httpgate.New(ctx, cfg.Auth, cfg.SessionLog, log); err != nil {
+	if s.gate, err = httpgate.New(ctx, cfg.Auth.Managed(cfg.Member.Enabled()), cfg.SessionLog, log); err != nil {
 		return nil, err
 	}
 	return s, nil
@@ -96,7 +99,10 @@ func (s *Service) Run(ctx context.Context) {
 	defer s.Drain()
 	s.working.Go(func() { s.gate.Run(ctx) })
 	s.working.Go(func() {
-		s.gate.FollowScopes(ctx, func(previous, file *token.ScopeFile) { handover.Flush(s.origin, previous, file) })
+		s.gate.FollowScopes(ctx, func(previous, file *token.ScopeFile) {
+			s.handOver(previous, file)
+			handover.Flush(s.origin, previous, file)
+		})
 	})
 	if s.secrets != nil {
 		s.working.Go(func() { _ = s.secrets.Run(ctx) }) // until ctx ends
@@ -134,11 +140,13 @@ func (s *Service) open(ctx context.Context, q request) (*run, error) {
 	if err != nil || q.run == "" || q.recorded {
 		return r, err
 	}
-	var id string
-	if err := r.await(ctx, func() bool { id = r.id; return id != "" }); err != nil {
+	var known bool // another server may have listed the next publisher a moment earlier
+	if err := r.await(ctx, func() bool { known = r.hasLocked(q); return known || r.attached != nil }); errors.Is(err, errReplaced) {
+		return nil, errDetached
+	} else if err != nil {
 		return nil, err
 	}
-	if id != q.run {
+	if !known {
 		return nil, errNotFound
 	}
 	return r, nil
@@ -153,12 +161,10 @@ func (s *Service) find(q request) (*run, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var found *run
+	best := 0
 	for _, r := range s.runs[key] {
-		id, over, stopped := r.state()
-		if !stopped && (!over || id == q.run) && r.admit(q.stream) {
-			if found = r; id == q.run {
-				break
-			}
+		if rank := r.rank(q); (rank > best || rank == best && rank == rankEnded) && r.admit(q.stream) {
+			found, best = r, rank
 		}
 	}
 	if s.closed {
@@ -169,6 +175,29 @@ func (s *Service) find(q request) (*run, error) {
 	}
 	found.used.Store(time.Now().UnixNano())
 	return found, nil
+}
+
+// Ranks of a run. Of two that go on, the older is taken, so that viewers keep their numbers.
+const (
+	rankLive = iota + 1
+	rankEnded
+	rankNamed
+)
+
+// rank says how well a run suits a request; 0 = not at all. A publisher that is on the air again is not answered for by playlists
+// that have ended.
+func (r *run) rank(q request) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch has := r.hasLocked(q); {
+	case r.isStopped() || (r.over != nil || r.handedOver) && !has:
+		return 0
+	case !has:
+		return rankLive
+	case r.over != nil || r.handedOver:
+		return rankEnded
+	}
+	return rankNamed
 }
 
 func (r *run) isStopped() bool {
@@ -199,7 +228,10 @@ func (s *Service) startLocked(key runKey, stream string) (*run, error) {
 	}
 	r := &run{
 		service: s, broadcast: key.broadcast, path: key.path(), recorded: key.recording != "", stop: stop, stopped: ctx.Done(),
-		id: key.recording, stream: stream, replays: make(map[string]time.Time), memory: s.cache.pinned.Lease(account, evict),
+		began: time.Now(), id: key.recording, stream: stream, replays: make(map[string]time.Time), memory: s.cache.pinned.Lease(account, evict),
+	}
+	if r.recorded {
+		r.recording, r.spans, r.views = r.id, []timeline.Span{timeline.First("", r.id, r.id)}, make(map[viewKey]*view)
 	}
 	r.used.Store(time.Now().UnixNano())
 	s.runs[key] = append(s.runs[key], r)
@@ -209,6 +241,9 @@ func (s *Service) startLocked(key runKey, stream string) (*run, error) {
 		<-ctx.Done()
 		slot.Release()
 		s.retire(r, context.Cause(ctx))
+		if r.recorded && interrupted(context.Cause(ctx)) {
+			time.Sleep(reannounceTime) // see reappears
+		}
 		s.remove(key, r)
 	})
 	return r, nil
@@ -217,7 +252,7 @@ func (s *Service) startLocked(key runKey, stream string) (*run, error) {
 // retire frees a run that has stopped, and reports why if an operator has to know.
 func (s *Service) retire(r *run, cause error) {
 	served := r.isSettled()
-	if statusOf(cause) == http.StatusBadGateway {
+	if statusOf(cause) == http.StatusBadGateway && (!r.recorded || !interrupted(cause)) { // else requests begin it anew
 		s.warn("source", "broadcast cannot be served", "broadcast", r.broadcast, "err", cause)
 	} else if errors.Is(cause, errFull) && served {
 		s.evicted()

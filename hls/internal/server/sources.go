@@ -1,17 +1,19 @@
-package hls
+package server
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hls/feed"
-	"github.com/moqmesh/moqmesh/internal/hls/indexer"
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/indexer"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -28,15 +30,18 @@ type sources struct {
 	// catalogs calls take with each catalog, as [feed.Source.Catalogs] does. All have an index.
 	catalogs func(ctx context.Context, take func(hlsindex.Catalog) error) error
 	own      bool // this server is the author of the index
+	borrowed bool // an archive is, and the media comes from its replay
 }
 
 func sourcesOf(b feed.Source) sources { return sources{media: b, index: b, catalogs: b.Catalogs} }
 
-// find returns the sources of the run.
-func (r *run) find(ctx context.Context) (from sources, err error) {
+// find returns the sources of the run, unless that is a broadcast which has finished.
+func (r *run) find(ctx context.Context, finished *moq.Broadcast) (from sources, err error) {
 	b, err := r.service.lookUp(r.path)
 	switch {
 	case err != nil:
+	case b.Broadcast == finished:
+		err = errNotFound
 	case r.recorded:
 		from, err = recordedSources(ctx, b)
 	default:
@@ -58,15 +63,33 @@ func (r *run) liveSources(ctx context.Context, live feed.Source) (sources, error
 	case len(c.Renditions) == 0:
 		return sources{}, errNoCMAF
 	}
-	if recorded, err := s.lookUp(replay.Path(r.broadcast, s.newestRun(r.broadcast))); err == nil {
-		if c, _ := firstCatalog(ctx, recorded, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Ended }); c.Indexed() && !c.Ended {
-			return sourcesOf(recorded), nil
-		}
+	if from, ok := r.archiveSources(ctx); ok {
+		return from, nil
 	}
-	if !s.cfg.Index.Own || r.isSettled() { // a run whose author is away waits for it
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !s.cfg.Index.Own || r.borrowed || r.archived { // a run whose author is away waits for it
 		return sources{}, errNoIndex
 	}
 	return s.ownSources(live, r.broadcast), nil
+}
+
+// archiveSources returns those of an archive that writes the index. It may have heard of the broadcast only just now, so the first
+// playlist gives it a moment.
+func (r *run) archiveSources(ctx context.Context) (from sources, ok bool) {
+	s := r.service
+	for began := time.Now(); ; {
+		if recorded, err := s.lookUp(replay.Path(r.broadcast, s.newestRun(r.broadcast))); err == nil {
+			if c, _ := firstCatalog(ctx, recorded, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Ended }); c.Indexed() && !c.Ended {
+				from = sourcesOf(recorded)
+				from.borrowed = true
+				return from, true
+			}
+		}
+		if r.isSettled() || time.Since(began) >= announceTimeout || timing.Sleep(ctx, retryPeriod) != nil {
+			return from, false
+		}
+	}
 }
 
 func firstCatalog(ctx context.Context, b feed.Source, want func(hlsindex.Catalog) bool) (hlsindex.Catalog, error) {
@@ -87,12 +110,21 @@ func (s *Service) lookUp(path string) (feed.Source, error) {
 	return feed.Source{}, errNotFound
 }
 
-// newestRun returns the id of the newest run of a broadcast that an archive announces; "" = none.
-func (s *Service) newestRun(broadcast string) string {
-	for _, path := range slices.Backward(s.origin.Paths(replay.Prefix(broadcast), everything)) {
-		if name, run, ok := replay.Split(path); ok && name == broadcast {
-			return run
+// announcedRuns yields the ids of the runs of a broadcast that an archive announces, the last to have started first.
+func (s *Service) announcedRuns(broadcast string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, path := range slices.Backward(s.origin.Paths(replay.Prefix(broadcast), everything)) {
+			if name, run, ok := replay.Split(path); ok && name == broadcast && !yield(run) {
+				return
+			}
 		}
+	}
+}
+
+// newestRun returns the first of announcedRuns; "" = none.
+func (s *Service) newestRun(broadcast string) string {
+	for id := range s.announcedRuns(broadcast) {
+		return id
 	}
 	return ""
 }
@@ -120,7 +152,7 @@ func (s *Service) ownSources(live feed.Source, broadcast string) sources {
 		context.AfterFunc(ctx, func() { local.Close(moq.ErrClosed) })
 		return indexer.Run(ctx, live, hlsindex.NewAuthor(local, opts), func(c hlsindex.Catalog) {
 			c.Run = id
-			_ = take(c) // it fails only for another id
+			_ = take(c) // it does not fail
 		})
 	}
 	return sources{media: live, index: feed.Source{Broadcast: local}, catalogs: catalogs, own: true}

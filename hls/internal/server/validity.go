@@ -1,10 +1,15 @@
-package hls
+package server
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/handover"
+	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/moq/wire"
+	"github.com/moqmesh/moqmesh/token"
 )
 
 // This file decides whether what a run has in memory may still be served, and to whom.
@@ -13,12 +18,12 @@ import (
 const replayMemory = 2 * time.Minute
 
 // admit reports whether a run may answer a token of a stream; "" = the request is not limited to one. A run belongs to the first
-// stream that asks for it while its broadcast is announced. Another stream that has the name later gets a run of its own, and so
+// stream that asks for it while its first publisher is announced. Another stream that has the name later gets a run of its own, and so
 // only what the relays would give it.
 func (r *run) admit(stream string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.stream == "" && stream != "" && r.announcedLocked() {
+	if r.stream == "" && stream != "" && !r.continued && r.announcedLocked() {
 		r.stream = stream
 	}
 	return stream == "" || stream == r.stream
@@ -68,11 +73,41 @@ func (r *run) validate() error {
 
 func (r *run) replayWithdrawnLocked() bool {
 	for path := range r.replays {
-		if _, err := r.service.lookUp(path); errors.Is(err, errNotFound) {
+		_, id, _ := replay.Split(path)
+		earlier := slices.ContainsFunc(r.spans, func(s timeline.Span) bool { return s.Run == id && s.Source != r.id }) // see deleted
+		if _, err := r.service.lookUp(path); !earlier && errors.Is(err, errNotFound) {
 			return true
 		}
 	}
 	return false
+}
+
+// deleted reports whether a live playlist has an earlier span of a run whose recording has been withdrawn since.
+func (r *run) deleted(id string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if id == r.id || r.service.newestRun(r.broadcast) == "" { // an archive that is down withdraws everything
+		return false
+	}
+	s, _ := timeline.Last(r.spans, func(s timeline.Span) bool { return s.Source == id })
+	path := replay.Path(r.broadcast, s.Run)
+	_, err := r.service.lookUp(path)
+	return (r.archived || !r.replays[path].IsZero()) && errors.Is(err, errNotFound)
+}
+
+// handOver keeps the next owner of a name from continuing the live playlists of the former one.
+func (s *Service) handOver(previous, file *token.ScopeFile) {
+	handover.Each(previous, file, func(stream string, opens time.Time, owns func(string) bool) {
+		for _, r := range s.all() {
+			if !r.recorded && r.began.Before(opens) && wire.HasPathPrefix(r.broadcast, stream) && owns(r.broadcast) {
+				r.mu.Lock()
+				if r.handedOver = true; r.continued { // the news may be late
+					r.stop(errDetached)
+				}
+				r.mu.Unlock()
+			}
+		}
+	})
 }
 
 // sweep stops a run that nobody asks for, or that may no longer be served.

@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"log/slog"
@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/httpgate"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -54,7 +54,7 @@ func TestWithdrawnRecordingIsNotServed(t *testing.T) {
 		e.play(6 * time.Second)
 		e.close()
 		init := w.playlist(s, "/cam/.rewind/r/video/media.m3u8").Segments[0].Map
-		files := []string{"r/video/0.m4s", "r/video/" + init, "r/video/media.m3u8", "r/index.m3u8", "index.m3u8"}
+		files := []string{"r/video/1.m4s", "r/video/" + init, "r/video/media.m3u8", "r/index.m3u8", "index.m3u8"}
 		w.served(s, true, "/cam/.rewind/", files...)
 		announcement.Withdraw()
 		w.served(s, false, "/cam/.rewind/", files...)
@@ -77,7 +77,7 @@ func TestSuccessorGetsNothingOfAStream(t *testing.T) {
 				announcement := w.origin.Publish("tn/cam", e.b)
 				e.list()
 				e.play(6 * time.Second)
-				folder, files := w.folder(s, first), []string{"0.m4s", "0.0.m4s", "media.m3u8"}
+				folder, files := w.folder(s, first), []string{"1.m4s", "1.0.m4s", "media.m3u8"}
 				if c.ends {
 					e.close()
 					time.Sleep(3 * time.Second)
@@ -108,9 +108,9 @@ func TestLastWindowIsDeletedWithItsRecording(t *testing.T) {
 				end(e)
 				live.Withdraw()
 				time.Sleep(3 * time.Second)
-				w.served(s, true, folder, "0.m4s", "media.m3u8")
+				w.served(s, true, folder, "1.m4s", "media.m3u8")
 				recorded.Withdraw()
-				w.served(s, false, folder, "0.m4s", "media.m3u8")
+				w.served(s, false, folder, "1.m4s", "media.m3u8")
 			})
 		})
 	}
@@ -123,8 +123,8 @@ func TestVerifyingAnOldSegment(t *testing.T) {
 		e.play(6 * time.Second)
 		folder := w.folder(s, "cam")
 		e.play(36 * time.Second)
-		w.served(s, false, folder, "0.m4s", "0.0.m4s")
-		w.served(s, true, folder, "12.m4s", "18.m4s")
+		w.served(s, false, folder, "1.m4s", "1.0.m4s")
+		w.served(s, true, folder, "13.m4s", "19.m4s")
 	})
 }
 
@@ -136,6 +136,6 @@ func TestBlockingRequestOutlivesItsToken(t *testing.T) {
 		e.play(9 * time.Second)
 		w.work.Go(func() { e.play(20 * time.Second) })
 		folder := w.folder(s, prefix("a", time.Second)+"/tn/cam")
-		w.want(s, folder+"media.m3u8?_HLS_msn=2", http.StatusUnauthorized)
+		w.want(s, folder+"media.m3u8?_HLS_msn=3", http.StatusUnauthorized)
 	})
 }

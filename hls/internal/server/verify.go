@@ -1,4 +1,4 @@
-package hls
+package server
 
 import (
 	"cmp"
@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/moqmesh/moqmesh/internal/hls/playlist"
-	"github.com/moqmesh/moqmesh/internal/httpserve"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/relay/auth"
 )
 
@@ -65,7 +65,7 @@ func (s *Service) servedRun(ctx context.Context, q request) (id string, err erro
 	if err != nil {
 		return "", err
 	}
-	err = r.await(ctx, func() bool { id = r.id; return id != "" })
+	err = r.await(ctx, func() bool { id = cmp.Or(q.run, r.id); return id != "" })
 	if err == nil && (q.kind == segmentFile || q.kind == partFile) {
 		err = r.checkAvailable(ctx, q)
 	}
@@ -79,7 +79,8 @@ func (r *run) checkAvailable(ctx context.Context, q request) error {
 		return err
 	}
 	m, err := x.await(ctx, func(*playlist.Media) bool { return true })
-	if err == nil && q.sequence < m.Segments[0].Sequence && x.former(q.sequence).Record == nil {
+	sequence, ok := x.sequenceOf(q.run, q.media.Sequence)
+	if err == nil && (!ok || r.deleted(q.run) || sequence < m.Segments[0].Sequence && x.former(sequence).Record == nil) {
 		return errNotFound
 	}
 	return err

@@ -1,0 +1,96 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"hash/maphash"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"github.com/moqmesh/moqmesh/hls/internal/audience"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
+	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/relay/auth"
+)
+
+// asMember describes the service as a member of a fleet.
+func (s *Service) asMember() member.Service {
+	return member.Service{
+		Kind: apitypes.HLSService, API: s.cfg.API, ScopeFile: s.cfg.Auth.ScopeFile, SessionLog: s.cfg.SessionLog.File,
+		Ready: s.readiness, Describe: s.describe, Obey: s.obey, Sent: s.gate.Sent, Log: s.log,
+	}
+}
+
+// readiness returns why the service cannot serve, or nil.
+func (s *Service) readiness() error { return cmp.Or(s.ready(), s.gate.Ready()) }
+
+func (s *Service) describe(r *apitypes.ServiceReport) {
+	r.ScopeRev = s.gate.ScopeRev()
+	s.audience.Describe(time.Now(), r)
+}
+
+func (s *Service) obey(orders apitypes.ServiceOrders) {
+	if orders.Public != nil {
+		s.audience.Follow(time.Now(), *orders.Public)
+	}
+}
+
+// publicHolder stands in the session log for all viewers of a stream who have no token.
+const publicHolder = "public"
+
+// authorizeLive decides about a request for a live broadcast. A public stream of the control API needs no token.
+func (s *Service) authorizeLive(ctx context.Context, q *request) (auth.Grant, error) {
+	if now := time.Now(); q.token == "" && s.gate.Ready() == nil {
+		if stream := s.audience.Public(now, q.broadcast); stream != "" {
+			grant := auth.Grant{
+				Root: q.broadcast, Scope: share.Account(q.broadcast), Public: true, Issued: now,
+				TokenID: tokenid.New(stream, publicHolder), Holder: publicHolder,
+			}
+			if s.gate.Holds(now, grant) { // the account is not suspended
+				return grant, nil
+			}
+		}
+	}
+	return s.gate.Watch(ctx, q.token, q.broadcast)
+}
+
+// countViewer notes a request for a stream of the control API. It refuses viewers without a token whose account is at a limit.
+func (s *Service) countViewer(r *http.Request, grant auth.Grant) error {
+	if !s.cfg.Member.Enabled() || grant.Scope == "" || tokenid.IsClip(grant.TokenID) {
+		return nil
+	}
+	v := audience.Viewer{Scope: grant.Scope, Stream: tokenid.Stream(grant.TokenID), Token: grant.TokenID}
+	if grant.Public {
+		v.Token, v.Client = "", clientOf(r)
+	}
+	err := s.audience.Admit(time.Now(), v)
+	if errors.Is(err, audience.ErrFull) {
+		return &auth.Refusal{Status: http.StatusForbidden, Code: "account-limit", Err: err}
+	}
+	if err != nil {
+		s.warn("audience", "viewer not counted", "scope", v.Scope, "err", err, "cure", "add a server")
+	}
+	return nil
+}
+
+// localProxies may say whom they forward for. A client that lies gains no more than by changing its User-Agent.
+var localProxies = forwarded.Proxies{
+	netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("172.16.0.0/12"),
+	netip.MustParsePrefix("192.168.0.0/16"), netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("fc00::/7"),
+}
+
+var clientSeed = maphash.MakeSeed()
+
+// clientOf tells viewers without a token apart, without keeping their addresses.
+func clientOf(r *http.Request) uint64 {
+	type client struct {
+		address netip.Addr
+		agent   string
+	}
+	return maphash.Comparable(clientSeed, client{localProxies.Client(r), r.UserAgent()})
+}

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"cmp"
+	"sync"
+
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/hls/internal/recorded"
+)
+
+// view is a version of one playlist of an edition, which is made once for all viewers.
+type view struct {
+	version string
+	once    sync.Once
+	held    int64 // bytes; the mutex of the run guards it
+
+	media       playlist.Media
+	full, delta *document
+
+	variants    []playlist.Variant // of a multivariant playlist
+	independent bool
+}
+
+type viewKey struct {
+	rendition          string // "" = the multivariant playlist
+	timeline, finished bool
+}
+
+// view returns the playlist of an edition that a request names. It has no segments if there is no such rendition.
+func (r *run) view(e *edition, q request) *view {
+	key, size := viewKey{q.rendition, q.timeline, q.finished}, int64(recorded.Count(e.spans, q.rendition))*recordedSize
+	if size == 0 && q.rendition != "" {
+		return &view{}
+	}
+	r.mu.Lock()
+	v := cmp.Or(r.views[key], &view{})
+	if v.version != e.version {
+		_ = r.hold(size - v.held) // without it the run stops
+		v = &view{version: e.version, held: size}
+		r.views[key] = v
+	}
+	r.mu.Unlock()
+	v.once.Do(func() { v.make(e, q) })
+	return v
+}
+
+func (v *view) make(e *edition, q request) {
+	switch {
+	case q.kind == multivariantFile:
+		v.variants, v.independent = recorded.Variants(e.spans), q.finished && recorded.Independent(e.spans)
+		return
+	case q.finished:
+		v.media = recorded.Finished(e.spans, q.rendition)
+	default:
+		v.media = recorded.Growing(e.spans, q.rendition)
+		v.media.Ended = e.ended
+	}
+	v.media.Folder = playlist.Folder{Run: q.run, Rendition: q.rendition}
+	v.full = newDocument(func() []byte { return v.media.Append(nil, false) })
+	v.delta = newDocument(func() []byte { return v.media.Append(nil, true) })
+}
+
+func (v *view) document(delta bool) *document {
+	if delta {
+		return v.delta
+	}
+	return v.full
+}
