@@ -43,11 +43,11 @@ func TestEndsOfClientCertificates(t *testing.T) {
 		says string
 	}{{n, "key=connect.tls.cert"}, {h, `subject="certificate b"`}} {
 		warned := &throttle.Lines{Every: 24 * time.Hour}
-		tt.of.ops.WarnOfExpiry(end.Add(-endsSoon-time.Hour), warned)
+		tt.of.ops.Expiry().Warn(end.Add(-endsSoon-time.Hour), warned)
 		for _, left := range []time.Duration{endsSoon - time.Hour, endsSoon - 2*time.Hour, time.Hour} {
-			tt.of.ops.WarnOfExpiry(end.Add(-left), warned)
+			tt.of.ops.Expiry().Warn(end.Add(-left), warned)
 		}
-		tt.of.ops.WarnOfExpiry(end.Add(time.Hour), warned)
+		tt.of.ops.Expiry().Warn(end.Add(time.Hour), warned)
 		if got := tt.of.log.Count("has expired"); got != 1 {
 			t.Errorf("that it has ended is said %d times, want once:\n%s", got, tt.of.log.String())
 		}

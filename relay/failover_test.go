@@ -142,3 +142,20 @@ func TestOperatorSeesWaste(t *testing.T) {
 		t.Errorf("the page lacks %q", note)
 	}
 }
+
+// A relay's price for a peer also holds on the session that the peer has dialled.
+func TestPriceHoldsOnInboundSession(t *testing.T) {
+	t.Parallel()
+	edge := hub(t, dialling())
+	origin := hub(t, dialling(edge))
+	dial(t, origin.url("moqt", "/")).publish(t, "demo/cam", "video")
+	next := *edge.cfg.Load()
+	next.Cluster.Connect = conf.Peers{{URL: origin.url("moqt", "/?cost=50")}}
+	if err := edge.Reload(next); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the price on both sessions", func() bool {
+		routes := edge.why(t, "demo/cam").Candidates
+		return len(routes) == 2 && routes[0].Price == 50 && routes[1].Price == 50
+	})
+}

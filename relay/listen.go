@@ -84,7 +84,7 @@ func (r *Relay) listenWeb(cfg *conf.Relay) error {
 			return bindError(l.key, l.addr, err)
 		}
 		if l.name == "https" {
-			s.Refuse = r.sessions.Flooded
+			s.Refuse = public.Flooded
 		}
 		r.http = append(r.http, s)
 		r.log.Info("listening", "addr", s.Addr().String(), "kind", l.name)

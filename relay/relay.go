@@ -189,7 +189,7 @@ func (r *Relay) tasks() []task {
 	all := []task{
 		{"scope file", func(ctx context.Context) error { return r.scopes.keep(ctx, r.sessions) }},
 		{"client certificates", r.dials.Run},
-		{"certificate expiry", r.ops.WatchCerts},
+		{"credential expiry", r.ops.Expiry().Run},
 		{"certificates of the authority", r.acme.Run},
 		{"cache", r.keepCache},
 		{"admission", r.sessions.WatchLoad},

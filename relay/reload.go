@@ -38,6 +38,7 @@ func withLive(running, next conf.Relay) conf.Relay {
 	c.Auth, c.Limits, c.Cache, c.Admission = next.Auth, next.Limits, next.Cache, next.Admission
 	c.Listen.TLS, c.Connect.TLS = next.Listen.TLS, next.Connect.TLS
 	c.Web.HTTPS, c.Web.Page, c.Web.Ingest = next.Web.HTTPS, next.Web.Page, next.Web.Ingest
+	c.Web.TrustedProxies = next.Web.TrustedProxies
 	c.Web.HTTPS.Listen = running.Web.HTTPS.Listen
 	c.Cluster.Connect, c.Cluster.InternalPeers = next.Cluster.Connect, next.Cluster.InternalPeers
 	c.Cluster.Protect = next.Cluster.Protect

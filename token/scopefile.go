@@ -22,6 +22,8 @@ type ScopeFile struct {
 	Scopes map[string]Account
 	// Restored is set for a while after the API's store was restored from a backup.
 	Restored *Restore
+	// Members has the public keys of the relays that have joined the fleet, by kid.
+	Members map[string]*Key
 }
 
 // Restore closes the tokens of the streams that a backup lacks.
@@ -61,6 +63,7 @@ type scopeFileJSON struct {
 	Keys     []json.RawMessage  `json:"keys"`
 	Scopes   map[string]Account `json:"scopes"`
 	Restored *Restore           `json:"restored,omitempty"`
+	Members  []json.RawMessage  `json:"members,omitempty"`
 }
 
 // ParseScopeFile reads a scope file. Members that it does not know are ignored, so that
@@ -93,19 +96,28 @@ func parseScopeFile(data []byte) (*ScopeFile, error) {
 		slices.Sort(account.Held)
 	}
 	for i, object := range in.Keys {
-		k, err := parseJWK(object)
+		k, err := parsePublicJWK(object)
 		if errors.Is(err, errUnsupported) {
 			continue
-		}
-		if err == nil {
-			k, err = k.Public()
 		}
 		if err != nil {
 			return nil, fmt.Errorf("key %d: %w", i+1, err)
 		}
 		f.Keys = append(f.Keys, k)
 	}
+	var err error
+	if f.Members, err = parseMembers(in.Members); err != nil {
+		return nil, err
+	}
 	return f, f.check()
+}
+
+func parsePublicJWK(object []byte) (*Key, error) {
+	k, err := parseJWK(object)
+	if err != nil {
+		return nil, err
+	}
+	return k.Public()
 }
 
 func (f *ScopeFile) check() error {
@@ -137,7 +149,9 @@ func (f *ScopeFile) Encode() ([]byte, error) {
 	if out.Scopes == nil {
 		out.Scopes = map[string]Account{}
 	}
-	err := f.check()
+	var err error
+	out.Members, err = encodeMembers(f.Members)
+	err = errors.Join(err, f.check())
 	for _, k := range f.Keys {
 		public, keyErr := k.Public()
 		if keyErr != nil {

@@ -1,12 +1,11 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/moq/transport"
 	"github.com/moqmesh/moqmesh/token"
@@ -200,11 +200,10 @@ func TestConfigurationChangesDuringStart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "relay.toml")
 	const head = "[listen]\nbind = \"127.0.0.1:0\"\ntls.generate = [\"localhost\"]\n[auth]\n"
 	write(t, file, head+"public = \"anon/**\"\n")
-	signals := make(chan os.Signal, 1)
-	stop := sync.OnceFunc(func() { signals <- syscall.SIGTERM })
+	ctx, stop := context.WithCancel(t.Context())
 	defer time.AfterFunc(patience, stop).Stop()
 	var reloaded atomic.Bool
-	status := run([]string{file}, io.Discard, lineFunc(func(line string) {
+	status := run(ctx, &service.Process{Args: []string{file}, Stderr: lineFunc(func(line string) {
 		switch {
 		case strings.Contains(line, "certificate generated"):
 			replace(t, file, []byte(head+"public = \"demo/**\"\n"))
@@ -212,7 +211,7 @@ func TestConfigurationChangesDuringStart(t *testing.T) {
 			reloaded.Store(true)
 			stop()
 		}
-	}), signals)
+	})})
 	if status != 0 || !reloaded.Load() {
 		t.Errorf("status %d, reloaded %v; want 0 and true", status, reloaded.Load())
 	}

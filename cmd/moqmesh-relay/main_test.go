@@ -286,6 +286,8 @@ func TestSignalDrains(t *testing.T) {
 		if status, body := get(t, "http://"+c.addr(t, "internal")+"/ready"); status != 503 || body != "draining\n" {
 			t.Errorf("/ready = %d %q", status, body)
 		}
+		c.signal(t, syscall.SIGHUP)
+		c.says(t, 0, "configuration reloaded")
 		p.alive(t)
 		p.leave()
 		if status := c.exit(t); status != 0 {

@@ -12,9 +12,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/rights"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -87,7 +87,7 @@ func (a *Authorizer) decide(ctx context.Context, now time.Time, r Request) (Gran
 	if !utf8.ValidString(path) { // others could not be told of what is below
 		return Grant{}, refuse(CodePath, "the dialled path %q is not UTF-8", path)
 	}
-	if a.internal(r.Remote) {
+	if !r.Proxy && a.internal(r.Remote) {
 		return peerGrantAt(everything, path, "internal peer")
 	}
 	if a.service != nil {
@@ -123,6 +123,11 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 	if err != nil {
 		return Grant{}, err
 	}
+	if a.cfg.ScopeFile != nil {
+		if f := a.cfg.ScopeFile(); f != nil && f.Members[kid] != nil {
+			return memberGrant(now, f, tok, kid, path)
+		}
+	}
 	claims, scope, err := a.verify(ctx, now, tok, kid, keys)
 	if err == nil && a.cfg.RequireExp {
 		err = claims.RequireExpiry()
@@ -150,6 +155,20 @@ func (a *Authorizer) tokenGrant(ctx context.Context, now time.Time, tok, path st
 		return Grant{}, refuse(CodePath, "the stream %q is named like the recordings of another", g.Stream)
 	}
 	return g, nil
+}
+
+// memberGrant returns the grant of a relay that has joined the fleet. It lasts while the scope file has the relay's key.
+func memberGrant(now time.Time, f *token.ScopeFile, tok, kid, path string) (Grant, error) {
+	claims, err := f.VerifyMember(now, tok)
+	if err == nil {
+		err = claims.RequireExpiry()
+	}
+	if err != nil {
+		return Grant{}, err
+	}
+	g, err := peerGrantAt(claims.Scope, path, "member "+cmp.Or(claims.Subject, kid))
+	g.Expires, g.Holder, g.KeyID = claims.Expires, claims.Subject, kid
+	return g, err
 }
 
 // verify checks a token with the key that it names. Keys of the scope file come first; keys may be

@@ -1,10 +1,11 @@
 package auth
 
 import (
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -41,6 +42,9 @@ func (g Grant) MaySubscribe(path string) bool { return g.covers(g.Subscribe, pat
 
 // ClosedBy reports whether a scope file, which may be nil, no longer accepts the grant's token or the key that signed it.
 func (g Grant) ClosedBy(file *token.ScopeFile) bool {
+	if g.Peer && g.Scope == "" && strings.HasPrefix(g.KeyID, token.MemberKeyPrefix) {
+		return file != nil && file.Members[g.KeyID] == nil
+	}
 	return g.Scope != "" && file != nil && (!file.Open(g.Scope, g.TokenID) || file.Lost(g.TokenID, g.Issued) || g.KeyID != "" && !file.Knows(g.KeyID))
 }
 

@@ -32,6 +32,8 @@ type Request struct {
 	ALPN        string         // the agreed protocol
 	ServerName  string         // SNI, or the host of the URL; no port
 	Role        Role
+	// Proxy says that Remote is the address of a proxy and not of its client, so it makes nobody an internal peer.
+	Proxy bool
 }
 
 // presented returns the one token of the request, "" when there is none.

@@ -151,7 +151,14 @@ func TestCheckJSON(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "relay.toml", "[server]\nbind = \":1\"\ntls.generate = \"a\"\n[quic]\nidle = 3\n[auth]\npublic = \"**\"")
 	got := runCheck(t, "--json", "--host", "relay.toml")
-	var res result
+	var res struct {
+		File               string
+		Valid              bool
+		Problems, Warnings []struct {
+			File, Key    string
+			Line, Column int
+		}
+	}
 	if err := json.Unmarshal([]byte(got.stdout), &res); err != nil {
 		t.Fatalf("%v in %s", err, got.stdout)
 	}
@@ -192,7 +199,7 @@ func TestCheckUsage(t *testing.T) {
 			t.Errorf("check %q: %+v, want the usage on stderr and 2", args, got)
 		}
 	}
-	if got := runCheck(t, "a.toml", "b.toml"); !strings.Contains(got.stderr, `one file at most, after the options; found ["a.toml" "b.toml"]`) {
+	if got := runCheck(t, "a.toml", "b.toml"); !strings.Contains(got.stderr, `one file at most; found ["a.toml" "b.toml"]`) {
 		t.Errorf("check of two files says %q", got.stderr)
 	}
 	if got := runCheck(t, "a.toml", "https://h/?jwt=hush"); got.status != 2 || strings.Contains(got.stderr, "hush") {

@@ -14,7 +14,7 @@ func TestHelp(t *testing.T) {
 }
 
 func TestConfigurationDocument(t *testing.T) {
-	golden.Table(t, "../../docs/configuration.md", "keys", keyTable())
+	golden.Table(t, "../../docs/reference/configuration.md", "keys", keyTable())
 }
 
 func keyTable() string {
@@ -70,9 +70,5 @@ func TestEveryKeyHasHelp(t *testing.T) {
 
 // The Helm chart refuses settings that are not in its list.
 func TestChartListsEveryKey(t *testing.T) {
-	var names strings.Builder
-	for _, k := range Keys() {
-		names.WriteString(k.Name + "\n")
-	}
-	golden.File(t, "../../deploy/helm/moqmesh/settings/relay.txt", names.String())
+	golden.ChartList(t, Keys(), "../../deploy/helm/moqmesh/settings/relay.txt")
 }

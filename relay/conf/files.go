@@ -1,7 +1,7 @@
 package conf
 
 import (
-	"crypto/tls"
+	"context"
 	"crypto/x509"
 	"encoding/pem"
 	"os"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
@@ -18,19 +19,19 @@ import (
 // be there. [Report.Locate] gives the problems their places.
 func MissingFiles(r Relay) config.Problems {
 	var c checker
-	c.keyPairs("listen.tls.cert", r.Listen.TLS.Cert, r.Listen.TLS.Key)
-	c.keyPairs("web.https.cert", r.Web.HTTPS.Cert, r.Web.HTTPS.Key)
+	c.found.Add("listen.tls.cert", certs.CheckPairs(r.Listen.TLS.Cert, r.Listen.TLS.Key)...)
+	c.found.Add("web.https.cert", certs.CheckPairs(r.Web.HTTPS.Cert, r.Web.HTTPS.Key)...)
 	if r.Connect.TLS.Cert != "" && r.Connect.TLS.Key != "" {
-		c.keyPairs("connect.tls.cert", []string{r.Connect.TLS.Cert}, []string{r.Connect.TLS.Key})
+		c.found.Add("connect.tls.cert", certs.CheckPairs([]string{r.Connect.TLS.Cert}, []string{r.Connect.TLS.Key})...)
 	}
 	if r.Admin.Cert != "" && r.Admin.Key != "" {
-		c.keyPairs("admin.cert", []string{r.Admin.Cert}, []string{r.Admin.Key})
+		c.found.Add("admin.cert", certs.CheckPairs([]string{r.Admin.Cert}, []string{r.Admin.Key})...)
 	}
-	c.roots("listen.tls.root", r.Listen.TLS.Root)
-	c.roots("web.https.root", r.Web.HTTPS.Root)
-	c.roots("connect.tls.root", r.Connect.TLS.Root)
+	c.found.Add("listen.tls.root", certs.CheckRoots(r.Listen.TLS.Root)...)
+	c.found.Add("web.https.root", certs.CheckRoots(r.Web.HTTPS.Root)...)
+	c.found.Add("connect.tls.root", certs.CheckRoots(r.Connect.TLS.Root)...)
 	if len(r.Listen.TLS.ACME) > 0 && r.ACME.Root != "" {
-		c.roots("acme.root", []string{r.ACME.Root})
+		c.found.Add("acme.root", certs.CheckRoots([]string{r.ACME.Root})...)
 	}
 	c.exists("acme.eab_key_file", r.ACME.KeyFile, false)
 	c.exists("auth.key", local(r.Auth.Key), false)
@@ -44,9 +45,14 @@ func MissingFiles(r Relay) config.Problems {
 	return c.found
 }
 
-// absentFiles looks at files that a relay waits for, or makes.
-func absentFiles(r Relay) config.Problems {
-	var c checker
+// checkFiles is MissingFiles, and also looks at files that a relay waits for, or makes.
+func checkFiles(_ context.Context, r Relay) config.Problems {
+	c := checker{found: MissingFiles(r)}
+	for i, p := range c.found {
+		if p.Key == "auth.scope_file" && r.Admin.Listen == "" {
+			c.found[i].Later = "" // a relay with an agent has an admin port
+		}
+	}
 	c.exists("cluster.connect_api", strings.TrimPrefix(local(r.Cluster.ConnectAPI), "file://"), false)
 	c.exists("quic.qlog", r.QUIC.QLog, true)
 	return c.found
@@ -63,7 +69,7 @@ func EndedCertificates(r Relay, now time.Time) config.Problems {
 	return c.found
 }
 
-// valid leaves what it cannot read to keyPairs.
+// valid leaves what it cannot read to MissingFiles.
 func (c *checker) valid(key string, certs []string, now time.Time) {
 	for _, name := range certs {
 		text, _ := config.ReadFile(name)
@@ -80,45 +86,13 @@ func (c *checker) valid(key string, certs []string, now time.Time) {
 	}
 }
 
-// keyPairs leaves lists of different lengths to the validation.
-func (c *checker) keyPairs(key string, certs, keys []string) {
-	for i := range min(len(certs), len(keys)) {
-		err := keyPair(certs[i], keys[i])
-		c.fail(err != nil, key, "read %s with %s: %v", certs[i], keys[i], err)
-	}
-}
-
-func keyPair(cert, key string) error {
-	certPEM, err := config.ReadFile(cert)
-	if err != nil {
-		return err
-	}
-	keyPEM, err := config.ReadFile(key)
-	if err != nil {
-		return err
-	}
-	_, err = tls.X509KeyPair(certPEM, keyPEM)
-	return err
-}
-
-func (c *checker) roots(key string, files []string) {
-	for _, name := range files {
-		pem, err := config.ReadFile(name)
-		if err != nil {
-			c.fail(true, key, "read the CA file: %v", err)
-			continue
-		}
-		c.fail(!x509.NewCertPool().AppendCertsFromPEM(pem), key, "%s holds no certificate in PEM form", name)
-	}
-}
-
 func (c *checker) exists(key, name string, directory bool) {
 	if name == "" {
 		return
 	}
 	info, err := os.Stat(name)
 	if err != nil {
-		c.fail(true, key, "%v", text.FileError(err))
+		c.found.Add(key, text.FileError(err))
 		return
 	}
 	c.fail(info.IsDir() && !directory, key, "%s is a directory, want a file", name)

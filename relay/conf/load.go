@@ -1,10 +1,17 @@
 package conf
 
 import (
+	"context"
+	"io"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/hostcheck"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/service"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -50,11 +57,33 @@ func schema() *config.Schema[Relay] {
 // [*config.Stop] when the command line asks for an answer; [config.Exit]
 // handles both. The report is valid in either case.
 func Load(args []string, env func(string) (string, bool), readFile func(string) ([]byte, error)) (Relay, Report, error) {
-	r, rep, err := schema().Load(config.Sources{Args: args, Env: env, ReadFile: readFile}, func(r *Relay, rep *Report) config.Problems {
-		settle(r, rep)
-		return r.problems()
-	})
+	r, rep, err := schema().Load(config.Sources{Args: args, Env: env, ReadFile: readFile}, validate)
 	return r, *rep, err
+}
+
+func validate(r *Relay, rep *Report) config.Problems {
+	settle(r, rep)
+	return r.problems()
+}
+
+// Settings describes the configuration to the programs of this module.
+func Settings() service.Settings[Relay] {
+	return service.Settings[Relay]{
+		Schema: schema(), Validate: validate, Check: checkFiles,
+		Logging: func(r Relay) logging.Config { return r.Log },
+		Warnings: func(r Relay) config.Problems {
+			token := expiry.TokenFile("cluster.token", r.Cluster.Token)
+			return append(EndedCertificates(r, time.Now()), expiry.Expired(token)...)
+		},
+		Demand:  func(r Relay) hostcheck.Demand { return hostcheck.Demand{Sessions: r.Limits.Sessions, GSO: r.QUIC.GSO} },
+		URLHint: func(string) string { return "give another relay as --cluster-connect URL" },
+	}
+}
+
+// CheckMain is "moqmesh check" for the file of a relay: args are the words after "check". It prints
+// every problem and returns the exit status.
+func CheckMain(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	return service.Check(ctx, args, stdout, stderr, Settings())
 }
 
 // clearShare of admission.busy is admission.clear, unless that is given or lower.

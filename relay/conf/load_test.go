@@ -471,3 +471,5 @@ func TestFileAfterAFlag(t *testing.T) {
 		}
 	}
 }
+
+func noEnv(string) (string, bool) { return "", false }

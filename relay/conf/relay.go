@@ -175,6 +175,8 @@ type Web struct {
 	Page  bool     `key:"page" reload:"live" help:"show browsers that open the relay's address what is live, as far as they may watch it"`
 	// Ingest is only shown: the relay connects to none of them.
 	Ingest []string `key:"ingest" reload:"live" help:"public addresses of moqmesh-ingest, such as rtmp://ingest.example.com/live, from which that page makes lines for OBS and ffmpeg"`
+
+	TrustedProxies []AddressRange `key:"trusted_proxies" reload:"live" help:"addresses or CIDR ranges of HTTP proxies whose X-Forwarded-For header names the client"`
 }
 
 // WebHTTP is the plain listener.

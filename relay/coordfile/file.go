@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // mode is that of a file that Update makes: its relay may run as another user of the group.
@@ -18,8 +20,8 @@ func Read(ctx context.Context, name string) (*Document, error) {
 		return nil, fmt.Errorf("coordinator file: %w", err)
 	}
 	defer f.Close()
-	if err := lockShared(ctx, f); err != nil {
-		return nil, err
+	if err := fsutil.Lock(ctx, f, fsutil.Shared); err != nil {
+		return nil, fmt.Errorf("lock coordinator file: %w", err)
 	}
 	data, err := load(f)
 	if err != nil {
@@ -53,8 +55,8 @@ func Update(ctx context.Context, name string, change func(*Document) (changed bo
 		return Outcome{}, fmt.Errorf("coordinator file: %w", err)
 	}
 	defer f.Close() // lets go of the lock
-	if err := lockAlone(ctx, f); err != nil {
-		return Outcome{}, err
+	if err := fsutil.Lock(ctx, f, fsutil.Exclusive); err != nil {
+		return Outcome{}, fmt.Errorf("lock coordinator file: %w", err)
 	}
 	return update(f, change)
 }

@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 )
 
 // OpenFile returns the name of the file beside a log that lists the open sessions and the links of the relay, as
@@ -26,12 +28,8 @@ func (w *Writer) WriteOpen(records []Record) error {
 	for _, r := range records {
 		lines = append(lines, lineOf(r)...)
 	}
-	name := OpenFile(w.file.name)
-	err := os.WriteFile(name+".new", lines, mode)
-	if err == nil {
-		err = os.Rename(name+".new", name)
-	}
-	return err
+	noSync := func(*os.File) error { return nil }
+	return fsutil.WriteFile(OpenFile(w.file.name), lines, fsutil.Options{Mode: mode, TempSuffix: ".new", Sync: noSync})
 }
 
 // ReadOpen reads the [OpenFile] of a log, and counts the lines that are not records. A missing file has no records.

@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagerecord"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
 
 type (
 	// Record describes a session that has ended, or in the [OpenFile] a session or link so far. Its fields are those of a line
-	// of the log, see docs/agent.md.
+	// of the log, see docs/reference/agent.md.
 	Record = usagerecord.Record
 	// Metered is what a relay found out while a session or link was open.
 	Metered = usagerecord.Metered

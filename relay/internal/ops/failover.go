@@ -28,6 +28,7 @@ type failover struct {
 	*Relay
 	switches *prometheus.CounterVec
 	gaps     prometheus.Histogram
+	orphans  prometheus.Counter
 	lines    throttle.Lines
 }
 
@@ -42,13 +43,24 @@ func watchSwitches(r *Relay) *failover {
 			Name: prefix + "route_switch_gap_seconds", Help: "Longest time around a switch in which a broadcast got no further, to 0.1 s.",
 			Buckets: []float64{0, 0.1, 0.3, 0.5, 0.7, 1, 2, 5},
 		}),
+		orphans: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: prefix + "orphan_timeouts_total", Help: "Broadcasts with readers that were closed after 10 s without a route and without data.",
+		}),
 		lines: throttle.Lines{Every: time.Second, Burst: switchLines},
 	}
 	for cause := range route.Causes {
 		f.switches.WithLabelValues(cause.String())
 	}
 	r.Origin.OnSwitch(f.switched)
+	r.Origin.OnOrphanTimeout(f.orphanTimedOut)
 	return f
+}
+
+func (f *failover) orphanTimedOut(path string) {
+	f.orphans.Inc()
+	if skipped, ok := f.lines.Allow(time.Now(), "orphan", ""); ok {
+		f.Log.Info("broadcast closed: no route and no data", "broadcast", path, "skipped", skipped)
+	}
 }
 
 func (f *failover) switched(s moq.Switch) {
@@ -76,6 +88,7 @@ func (f *failover) Describe(chan<- *prometheus.Desc) {}
 func (f *failover) Collect(ch chan<- prometheus.Metric) {
 	f.switches.Collect(ch)
 	f.gaps.Collect(ch)
+	f.orphans.Collect(ch)
 	f.collectBills(ch)
 	counts := f.Origin.Protections()
 	for state := route.Protected; state <= route.Unsettled; state++ {

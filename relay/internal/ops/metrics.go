@@ -56,7 +56,9 @@ var eventSeries = []struct {
 	{series("stale_groups_total", "Groups that viewers did not get whole: skipped or reset.", "tier"), func(c *session.Counters) uint64 { return c.GroupsSkipped.Load() + c.GroupsReset.Load() }},
 	{series("stale_frames_total", "Frames of those groups that the relay had and did not send.", "tier"), func(c *session.Counters) uint64 { return c.StaleFrames.Load() }},
 	{series("stale_bytes_total", "Bytes of those frames, with their headers.", "tier"), func(c *session.Counters) uint64 { return c.StaleBytes.Load() }},
-	{series("datagrams_lost_total", "Datagrams dropped: too large for the path, or the queue was full.", "tier"), func(c *session.Counters) uint64 { return c.DatagramsLost.Load() }},
+	{series("datagrams_lost_total", "Datagrams dropped: too large for the path, the queue was full, or they belong to no subscription.", "tier"), func(c *session.Counters) uint64 { return c.DatagramsLost.Load() }},
+	{series("objects_refused_total", "Objects that were over a limit, too old, or in conflict with the cache. Each ends its stream.", "tier"), func(c *session.Counters) uint64 { return c.ObjectsRefused.Load() }},
+	{series("subscriptions_flattened_total", "Subscriptions whose protocol cannot carry the track's subgroups, object ids or properties.", "tier"), func(c *session.Counters) uint64 { return c.Flattened.Load() }},
 	{series("streams_refused_total", "Streams of unknown type or with a malformed request.", "tier"), func(c *session.Counters) uint64 { return c.StreamsRefused.Load() }},
 	{series("violations_total", "Sessions closed for a protocol violation.", "tier"), func(c *session.Counters) uint64 { return c.Violations.Load() }},
 	{series("silent_routes_total", "Routes avoided for a while because requests over them were not answered.", "tier"), func(c *session.Counters) uint64 { return c.SilentRoutes.Load() }},
@@ -81,6 +83,7 @@ var (
 	cacheBytesDesc      = series("cache_bytes", "Memory used by cached groups, bookkeeping included.")
 	cacheCapacityDesc   = series("cache_capacity_bytes", "Limit on the memory of cached groups; 0 = none.")
 	cacheGroupsDesc     = series("cache_groups", "Groups in the cache.")
+	unmergedDesc        = series("objects_unmerged_total", "Objects that moq-lite viewers do not get: they came too late, or their group had broken off.")
 	cacheDroppedDesc    = series("cache_dropped_groups_total", "Groups dropped from the cache.", "reason")
 	rttDesc             = series("session_rtt_seconds", "Deprecated: its counts fall when sessions end. Use moqmesh_relay_sessions_by_rtt_seconds.")
 	byRTTDesc           = series("sessions_by_rtt_seconds", "Open sessions whose round trip time is at most le, for histogram_quantile.", "le")
@@ -248,6 +251,7 @@ func (c collector) collectCache(ch chan<- prometheus.Metric) {
 	ch <- gauge(cacheGroupsDesc, float64(s.Groups))
 	ch <- counter(cacheDroppedDesc, uint64(s.Evicted), "memory")
 	ch <- counter(cacheDroppedDesc, uint64(s.Expired), "age")
+	ch <- counter(unmergedDesc, uint64(s.Unmerged))
 }
 
 // collectListeners collects failures to accept, which only TCP and Unix listeners have. "web" stands

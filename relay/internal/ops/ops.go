@@ -13,12 +13,9 @@ import (
 	"os"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"github.com/moqmesh/moqmesh/cluster"
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/relay/conf"
@@ -50,10 +47,7 @@ type Relay struct {
 
 // Handle registers the pages of the internal listener, and begins to log switches of routes.
 func (r *Relay) Handle(mux *http.ServeMux) {
-	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{r}, linkCollector{r, newLinkTotals()}, watchSwitches(r), collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{}))
+	mux.Handle("GET /metrics", httpserve.Metrics(collector{r}, linkCollector{r, newLinkTotals()}, watchSwitches(r), r.Expiry()))
 	mux.HandleFunc("GET /nodes", r.serveNodes)
 	mux.HandleFunc("GET /routes", r.serveRoutes)
 	mux.HandleFunc("GET /sessions", r.serveSessions)

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 

@@ -64,7 +64,7 @@ func (r *Relay) serveFetch(w http.ResponseWriter, req *http.Request) {
 		text(w, http.StatusForbidden, "not granted\n")
 		return
 	}
-	found, reason := r.Sessions.AdmitFetch(g, requestOf(req, "", "http").Remote.Addr())
+	found, reason := r.Sessions.AdmitFetch(g, r.requestOf(req, "", "http").Remote.Addr())
 	if reason != "" {
 		r.tryLater(w, reason)
 		return

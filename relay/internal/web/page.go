@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/webfiles"
 	pages "github.com/moqmesh/moqmesh/web"
 )
 
@@ -44,7 +45,7 @@ func (r *Relay) servePage(w http.ResponseWriter, req *http.Request) bool {
 		return false
 	}
 	r.pageHeaders(w, req)
-	servePageFile(w, req, name)
+	webfiles.Serve(w, req, name)
 	return true
 }
 

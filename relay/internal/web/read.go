@@ -49,7 +49,7 @@ func (d *read) client() usage.Client {
 	if g.Peer {
 		c.Kind = sessionlog.Peer
 	}
-	if remote := requestOf(d.req, "", "http").Remote; d.relay.Config().SessionLog.Addresses && remote.IsValid() {
+	if remote := d.relay.requestOf(d.req, "", "http").Remote; d.relay.Config().SessionLog.Addresses && remote.IsValid() {
 		c.Address = remote.Addr().String()
 	}
 	return c

@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
 	"strconv"
 	"strings"
 	"sync"
@@ -57,6 +56,7 @@ func (r *Relay) Handler() http.Handler {
 	mux.HandleFunc("GET /certificates.json", r.serveCertificates)
 	mux.HandleFunc("GET /announced", r.serveAnnounced)
 	mux.HandleFunc("GET /announced/{prefix...}", r.serveAnnounced)
+	mux.HandleFunc("GET /fetch", r.serveFetch) // or the mux redirects, out of the path of a proxy
 	mux.HandleFunc("GET /fetch/{path...}", r.serveFetch)
 	mux.HandleFunc("/", r.serveOther)
 	return withCORS(mux)
@@ -119,15 +119,17 @@ func (r *Relay) serveCertificates(w http.ResponseWriter, req *http.Request) {
 }
 
 // requestOf is the request for authorisation of an HTTP request.
-func requestOf(req *http.Request, path, transport string) auth.Request {
+func (r *Relay) requestOf(req *http.Request, path, transport string) auth.Request {
 	var state tls.ConnectionState
 	if req.TLS != nil {
 		state = *req.TLS
 	}
 	a := sessions.RequestOf(transport, nil, state)
 	a.Path, a.Query, a.ServerName = path, req.URL.RawQuery, hostName(req.Host)
-	if p, err := netip.ParseAddrPort(req.RemoteAddr); err == nil {
-		a.Remote = netip.AddrPortFrom(p.Addr().Unmap(), p.Port())
+	var proxied bool
+	if a.Remote, proxied = r.clientOf(req); proxied {
+		a.Certificate = nil // it is the proxy's
+		a.Proxy = r.proxies().Trusts(a.Remote.Addr())
 	}
 	return a
 }
@@ -141,7 +143,7 @@ func hostName(host string) string {
 
 // authorise authorises an HTTP request, or answers it with the refusal.
 func (r *Relay) authorise(w http.ResponseWriter, req *http.Request, path, transport string) (auth.Grant, bool) {
-	asked := requestOf(req, path, transport)
+	asked := r.requestOf(req, path, transport)
 	decided, ok := r.Sessions.Requests.Begin(asked.Remote.Addr())
 	if !ok {
 		r.tryLater(w, sessions.RefusedPending)
@@ -164,6 +166,11 @@ func (r *Relay) authorise(w http.ResponseWriter, req *http.Request, path, transp
 // tryLater refuses a request for want of room.
 func (r *Relay) tryLater(w http.ResponseWriter, reason string) {
 	r.Sessions.Refusals.Add(reason)
+	r.unavailable(w, reason)
+}
+
+// unavailable is tryLater for a refusal that is counted already.
+func (r *Relay) unavailable(w http.ResponseWriter, reason string) {
 	w.Header().Set("Retry-After", strconv.FormatUint(r.Config().Admission.RetryMS/1000+1, 10))
 	text(w, http.StatusServiceUnavailable, reason+"\n")
 }
@@ -198,7 +205,7 @@ func readable(g auth.Grant, path string) bool {
 // landing answers requests for nothing in particular.
 const landing = `<!doctype html><html lang="en"><meta charset="utf-8"><title>moqmesh relay</title>
 <p>This is a <strong>moqmesh</strong> Media over QUIC relay. Sessions connect here over WebTransport, QUIC or WebSocket;
-<a href="/health">/health</a> and <a href="/announced">/announced</a> answer plain requests.</p></html>
+<code>/health</code> and <code>/announced</code> answer plain requests.</p></html>
 `
 
 // serveOther upgrades WebSockets, and shows pages to browsers.
@@ -219,6 +226,10 @@ func (r *Relay) serveOther(w http.ResponseWriter, req *http.Request) {
 func (r *Relay) serveWebSocket(w http.ResponseWriter, req *http.Request) {
 	r.Handlers.Add(1)
 	defer r.Handlers.Done()
+	if client, proxied := r.clientOf(req); proxied && r.Sessions.Flooded(net.TCPAddrFromAddrPort(client)) {
+		r.unavailable(w, sessions.RefusedFlood)
+		return
+	}
 	g, ok := r.authorise(w, req, req.URL.Path, "websocket")
 	if !ok {
 		return
@@ -240,7 +251,7 @@ func (r *Relay) serveWebSocket(w http.ResponseWriter, req *http.Request) {
 		listener = "https"
 	}
 	r.Serve(req.Context(), sessions.Arrival{
-		Conn: conn, Listener: listener, ALPN: agreed.ALPN, Request: requestOf(req, req.URL.Path, "websocket"), Grant: &g,
+		Conn: conn, Listener: listener, ALPN: agreed.ALPN, Request: r.requestOf(req, req.URL.Path, "websocket"), Grant: &g,
 	})
 	<-moved
 }
