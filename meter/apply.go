@@ -10,10 +10,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/relay/coordfile"
 	"github.com/moqmesh/moqmesh/token"
 )
+
+// sharedFile lets the group read: the relay may run as another user.
+var sharedFile = fsutil.Options{Mode: 0o640, Preserve: true}
 
 // applyTime limits one round, which may wait for the lock of the coordinator file.
 const applyTime = 5 * time.Second
@@ -88,7 +92,7 @@ func (a *applier) keepScopes(d document) error {
 	if _, err := token.ParseScopeFile(d.want.Content); err != nil { // the relay would refuse it
 		return fmt.Errorf("the API sent none: %w", err)
 	}
-	if err := writeFile(a.scopeFile, d.want.Content, 0o640); err != nil {
+	if err := fsutil.WriteFile(a.scopeFile, d.want.Content, sharedFile); err != nil {
 		return err
 	}
 	a.orders.wrote(d.want.Rev, 0)
@@ -148,7 +152,7 @@ func (a *applier) keepRoutes(ctx context.Context, d document) error {
 // entries of others.
 func (a *applier) keepDamaged(d *coordfile.Damage) {
 	kept := a.coordinator + ".damaged"
-	if err := writeFile(kept, d.Content, 0o640); err != nil {
+	if err := fsutil.WriteFile(kept, d.Content, sharedFile); err != nil {
 		kept = ""
 	}
 	a.failures.log.Warn("coordinator file was invalid and has been replaced", "source", a.coordinator, "kept", kept, "err", d.Err)
@@ -170,7 +174,7 @@ func (a *applier) remember(want heartbeat.Document, next coordfile.Routes) error
 	ours := append(a.ours[max(0, len(a.ours)-maxOurs+1):len(a.ours):len(a.ours)], next)
 	content, err := json.Marshal(memory{Ours: ours, Want: want})
 	if err == nil {
-		err = writeFile(a.memoryFile(), content, 0o640)
+		err = fsutil.WriteFile(a.memoryFile(), content, sharedFile)
 	}
 	if err == nil {
 		a.ours, a.noted = ours, want.Rev

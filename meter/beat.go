@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // beater sends the heartbeats for one API, with a goroutine and a connection of its own.
 type beater struct {
 	api      int // index in orders
-	to       *endpoint
+	to       *controlapi.Client
 	builder  beatBuilder
 	compat   compat
 	watch    *watcher
@@ -37,7 +38,7 @@ func (b *beater) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		b.failures.note("no heartbeat", b.to.url, err)
+		b.failures.note(noHeartbeat, b.to.Base.String(), err)
 		if failures++; err != nil {
 			wait = min(retryAfter(failures), max(b.usual, period)) // longer intervals would look like silence
 		} else {
@@ -64,8 +65,8 @@ func (b *beater) once(ctx context.Context) (wait time.Duration, err error) {
 		return 0, err
 	}
 	b.builder.acknowledged(reply)
-	b.failures.note("files of an API are ignored", b.to.url, b.orders.take(b.api, beat, reply))
-	b.failures.note("the API warns", b.to.url, warning(reply))
+	b.failures.note("files of an API are ignored", b.to.Base.String(), b.orders.take(b.api, beat, reply))
+	b.failures.note("the API warns", b.to.Base.String(), warning(reply))
 	b.usual = nextBeat(reply)
 	return b.usual - time.Since(began), nil
 }
@@ -76,7 +77,7 @@ func (b *beater) exchange(ctx context.Context, beat heartbeat.Beat) (r heartbeat
 		if err != nil {
 			return r, fmt.Errorf("encode heartbeat: %w", err)
 		}
-		answer, err := b.to.post(ctx, "v1/fleet/heartbeat", body, beatTime)
+		answer, err := b.to.Post(ctx, "/v1/fleet/heartbeat", body, beatTime)
 		if b.compat.refuses(time.Now(), err) {
 			continue
 		}
@@ -133,11 +134,11 @@ func (o *compat) encode(now time.Time, b heartbeat.Beat) ([]byte, error) {
 
 // refuses reports whether a heartbeat was rejected because of a field that can still be left out.
 func (o *compat) refuses(now time.Time, err error) bool {
-	var answer *statusError
-	if !errors.As(err, &answer) || answer.status != http.StatusBadRequest {
+	var answer controlapi.Problem
+	if !errors.As(err, &answer) || answer.Status != http.StatusBadRequest {
 		return false
 	}
-	name := heartbeat.Unknown(answer.detail)
+	name := heartbeat.Unknown(answer.Detail)
 	if name == "" || o.unknown[name] || len(o.unknown) >= maxUnknown {
 		return false
 	}

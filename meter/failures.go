@@ -2,6 +2,7 @@ package meter
 
 import (
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
@@ -13,15 +14,24 @@ import (
 type failureLog struct {
 	log   *slog.Logger
 	lines throttle.Lines
+
+	mu    sync.Mutex         // guards works
+	works map[operation]bool // by its last result
 }
 
+// operation is something that an agent does again and again, by the arguments of note.
+type operation struct{ failure, source string }
+
 func newFailureLog(log *slog.Logger) *failureLog {
-	return &failureLog{log: log, lines: throttle.Lines{Every: throttle.Once, Change: time.Minute}}
+	return &failureLog{log: log, works: make(map[operation]bool), lines: throttle.Lines{Every: throttle.Once, Change: time.Minute}}
 }
 
 // note records the result of an operation. failure is a constant message for the case that it failed, source the file
 // or address.
 func (f *failureLog) note(failure, source string, err error) {
+	f.mu.Lock()
+	f.works[operation{failure, source}] = err == nil
+	f.mu.Unlock()
 	key := failure + " " + source
 	if err == nil {
 		if f.lines.Clear(key) {
@@ -32,6 +42,19 @@ func (f *failureLog) note(failure, source string, err error) {
 	if _, ok := f.lines.Allow(time.Now(), key, logging.Steady(err.Error())); ok {
 		f.log.Warn(failure, "source", source, "err", err)
 	}
+}
+
+// count returns how many operations failed last time, and whether the one with this failure works with any source.
+func (f *failureLog) count(failure string) (failing int, works bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for op, ok := range f.works {
+		works = works || ok && op.failure == failure
+		if !ok {
+			failing++
+		}
+	}
+	return failing, works
 }
 
 // longestWait is the longest backoff for anything that is not urgent.

@@ -15,7 +15,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/source"
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
@@ -29,15 +31,16 @@ type Options struct {
 
 // Meter is an agent. Create it with New.
 type Meter struct {
-	cfg     Config
-	keys    []*source.Source[string]
-	watch   *watcher
-	beats   []*beater // one for each API; none without a node id
-	apply   *applier
-	scopes  *scopePoller     // nil with a node id, or without a scope file
-	usage   *reporter        // nil without a session log
-	running *runningReporter // likewise
-	version string
+	cfg      Config
+	keys     []*source.Source[string]
+	watch    *watcher
+	beats    []*beater // one for each API; none without a node id
+	apply    *applier
+	scopes   *scopePoller     // nil with a node id, or without a scope file
+	usage    *reporter        // nil without a session log
+	running  *runningReporter // likewise
+	version  string
+	failures *failureLog
 }
 
 // New reads the key files of a valid configuration. It makes no requests.
@@ -45,36 +48,44 @@ func New(ctx context.Context, cfg Config, opts Options) (*Meter, error) {
 	cfg = cfg.WithDefaults()
 	log := cmp.Or(opts.Log, slog.New(slog.DiscardHandler))
 	m := &Meter{cfg: cfg, version: opts.Version}
-	apiKey, err1 := m.key(ctx, "key_file", cfg.KeyFile, log)
-	adminKey, err2 := m.key(ctx, "admin_key_file", cfg.AdminKeyFile, log)
+	apiKey, err1 := m.key(ctx, "api.key_file", cfg.KeyFile, log)
+	adminKey, err2 := m.key(ctx, "admin.key_file", cfg.AdminKeyFile, log)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
 	failures, orders := newFailureLog(log), newOrders(len(cfg.API))
-	relay := func() *admin.Client { // separate connections for each task
-		return &admin.Client{URL: cfg.AdminURL, Key: adminKey, HTTP: newEndpoint("", nil, opts.Transport).http}
+	m.failures = failures
+	clients := clients{adminURL: cfg.AdminURL, apiKey: apiKey, adminKey: adminKey, transport: opts.Transport}
+	for _, api := range cfg.API {
+		base, err := text.WebURL(api)
+		if err != nil {
+			return nil, fmt.Errorf("api.url: %w", err)
+		}
+		clients.apiURLs = append(clients.apiURLs, base)
 	}
+	relay := clients.relay
 	m.watch = &watcher{
 		relay: relay(), pidFile: cfg.RelayPIDFile, failures: failures, seen: make(chan struct{}),
 		gauge: gauge{cores: cfg.CPUCores, memBytes: cfg.MemLimitMB << 20, byPID: cfg.RelayPIDFile != ""},
 	}
 	m.apply = &applier{orders: orders, relay: relay(), scopeFile: cfg.ScopeFile, coordinator: cfg.CoordinatorFile, failures: failures}
 	m.apply.recall()
-	for i, at := range cfg.API {
+	for i, api := range clients.apis() {
 		if cfg.Node != "" {
 			m.beats = append(m.beats, &beater{
-				api: i, to: newEndpoint(at, apiKey, opts.Transport), watch: m.watch, orders: orders, failures: failures, builder: m.newBuilder(),
+				api: i, to: api, watch: m.watch, orders: orders, failures: failures, builder: m.newBuilder(),
 			})
 		}
 	}
 	if cfg.Node == "" && cfg.ScopeFile != "" {
-		m.scopes = newScopePoller(cfg, apiKey, opts.Transport, m.apply)
+		m.scopes = &scopePoller{apis: clients.apis(), apply: m.apply}
 	}
 	if cfg.Log != "" {
 		m.usage = &reporter{
-			uploader: newUploader(cfg, apiKey, opts.Transport), tail: tail{name: cfg.Log}, offsetFile: cfg.OffsetFile, failures: failures, log: log,
+			uploader: newUploader(cfg, clients.apis()), tail: tail{name: cfg.Log},
+			offsetFile: cfg.OffsetFile, failures: failures, log: log,
 		}
-		m.running = &runningReporter{uploader: newUploader(cfg, apiKey, opts.Transport), log: cfg.Log, failures: failures}
+		m.running = &runningReporter{uploader: newUploader(cfg, clients.apis()), log: cfg.Log, failures: failures}
 	}
 	return m, nil
 }
@@ -103,7 +114,16 @@ func (m *Meter) key(ctx context.Context, setting, name string, log *slog.Logger)
 
 // Run runs the agent until ctx ends.
 func (m *Meter) Run(ctx context.Context) error {
+	ports, err := m.listen(ctx)
+	if err != nil {
+		return err
+	}
+	return m.serve(ctx, ports)
+}
+
+func (m *Meter) serve(ctx context.Context, ports httpserve.Group) error {
 	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return ports.Run(ctx) })
 	for _, key := range m.keys {
 		g.Go(func() error { return key.Run(ctx) })
 	}
@@ -145,7 +165,7 @@ func (m *Meter) Once(ctx context.Context) error {
 	}
 	for _, b := range m.beats {
 		if _, err := b.once(ctx); err != nil {
-			errs = append(errs, fmt.Errorf("no heartbeat to %s: %w", b.to.url, err))
+			errs = append(errs, fmt.Errorf("no heartbeat to %s: %w", b.to.Base.String(), err))
 		}
 	}
 	if !m.apply.round(ctx) {

@@ -1,4 +1,4 @@
-package main
+package meter
 
 import (
 	"context"
@@ -12,15 +12,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/service"
 )
 
-func noEnv(string) (string, bool) { return "", false }
-
-// call runs the program and returns its status and what it wrote.
-func call(t *testing.T, args ...string) (status int, stdout, stderr string) {
+// runProgram runs the program and returns its status and what it wrote.
+func runProgram(t *testing.T, args ...string) (status int, stdout, stderr string) {
 	t.Helper()
 	var out, err strings.Builder
-	status = run(t.Context(), args, noEnv, &out, &err)
+	status = run(t.Context(), &service.Process{Args: args, Stdout: &out, Stderr: &err})
 	return status, out.String(), err.String()
 }
 
@@ -36,19 +36,19 @@ func TestFaults(t *testing.T) {
 		status int
 		want   string
 	}{
-		{nil, 1, "api: missing: want the URL of the control API\nnode: missing: without node, log and scope_file there is nothing to do\n"},
+		{nil, 1, "api.url: missing: want the URL of the control API\nnode: missing: without node, session_log.file and auth.scope_file there is nothing to do\n"},
 		{[]string{"--nod=a"}, 2, "--nod: unknown flag; did you mean --node?"},
 		{[]string{"--node=A!", "--api=ftp://x/", "--admin-url=relay:1", "--cpu-cores=-1"}, 1, `--api: want an http or https URL without user, query or fragment
-key_file: missing: the API asks for its meter key
+api.key_file: missing: the API asks for its meter key
 --node: found "A!", want a-z, 0-9 and -, at most 63 of them
 --admin-url: want a URL such as http://127.0.0.1:4480
-admin_key_file: missing: the admin port asks for its key
+admin.key_file: missing: the admin port asks for its key
 --cpu-cores: found -1, want a number of cores
 `},
 		{[]string{file, "--log=a"}, 1, file + ":2:1: noed: unknown key; did you mean node?"},
-		{[]string{"--node=a", "--api=http://127.0.0.1/", "--key-file=" + dir + "/none", "--admin-url=http://127.0.0.1/", "--admin-key-file=" + file}, 1, "key_file: read "},
+		{[]string{"--node=a", "--api=http://127.0.0.1/", "--key-file=" + dir + "/none", "--admin-url=http://127.0.0.1/", "--admin-key-file=" + file}, 1, "api.key_file: read "},
 	} {
-		status, _, stderr := call(t, tc.args...)
+		status, _, stderr := runProgram(t, tc.args...)
 		if status != tc.status || !strings.Contains(stderr, tc.want) || strings.Contains(stderr, "ak_secret") {
 			t.Errorf("%q: status %d, said\n%s\nwant %d and\n%s", tc.args, status, stderr, tc.status, tc.want)
 		}
@@ -56,13 +56,13 @@ admin_key_file: missing: the admin port asks for its key
 }
 
 func TestAnswers(t *testing.T) {
-	if status, out, _ := call(t, "--version"); status != 0 || !strings.HasPrefix(out, "moqmesh-meter ") {
+	if status, out, _ := runProgram(t, "--version"); status != 0 || !strings.HasPrefix(out, "moqmesh-meter ") {
 		t.Errorf("--version: %d %q", status, out)
 	}
-	status, out, _ := call(t, "--help")
+	status, out, _ := runProgram(t, "--help")
 	for _, flag := range []string{"log", "api", "key-file", "relay-id", "node", "admin-url", "admin-key-file", "scope-file",
 		"coordinator-file", "relay-pid-file", "cpu-cores", "mem-limit-mb", "once", "dry-run"} {
-		if status != 0 || !strings.Contains(out, "  --"+flag+"  ") {
+		if status != 0 || !strings.Contains(out, " --"+flag+"  ") {
 			t.Errorf("--help (%d) does not tell of --%s", status, flag)
 		}
 	}
@@ -84,23 +84,23 @@ func TestOnce(t *testing.T) {
 	}))
 	defer srv.Close()
 	args := []string{"--node=a", "--api=" + srv.URL, "--key-file=" + key, "--admin-key-file=" + key}
-	if status, out, _ := call(t, append(args, "--dry-run", "--admin-url="+srv.URL)...); status != 0 || beats != 0 || !strings.Contains(out, `"relay_ok": true`) {
+	if status, out, _ := runProgram(t, append(args, "--dry-run", "--admin-url="+srv.URL)...); status != 0 || beats != 0 || !strings.Contains(out, `"relay_ok": true`) {
 		t.Errorf("--dry-run: %d, %d beats, %s", status, beats, out)
 	}
 	full := append(args, "--dry-run", "--admin-url="+srv.URL, "--log="+key+".jsonl", "--relay-id=r", "--scope-file="+key+".scope", "--coordinator-file="+key+".routes",
 		"--relay-pid-file="+pid, "--cpu-cores=4", "--mem-limit-mb=3072")
-	if status, out, stderr := call(t, full...); status != 0 || !regexp.MustCompile(`"cpu": 0.*\n *"mem": 0\.0`).MatchString(out) {
+	if status, out, stderr := runProgram(t, full...); status != 0 || !regexp.MustCompile(`"cpu": 0.*\n *"mem": 0\.0`).MatchString(out) {
 		t.Errorf("with everything that the guide names: %d, %s%s", status, out, stderr)
 	}
-	if status, _, stderr := call(t, append(args, "--once", "--admin-url="+srv.URL)...); status != 0 || beats != 1 {
+	if status, _, stderr := runProgram(t, append(args, "--once", "--admin-url="+srv.URL)...); status != 0 || beats != 1 {
 		t.Errorf("--once: %d, %d beats, %s", status, beats, stderr)
 	}
-	if status, _, stderr := call(t, append(args, "--once", "--admin-url=http://127.0.0.1:1")...); status != 1 || !strings.Contains(stderr, "does not answer") {
+	if status, _, stderr := runProgram(t, append(args, "--once", "--admin-url=http://127.0.0.1:1")...); status != 1 || !strings.Contains(stderr, "does not answer") {
 		t.Errorf("--once without a relay: %d, %s", status, stderr)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // as a signal does
-	if status := run(ctx, append(args, "--admin-url="+srv.URL), noEnv, io.Discard, io.Discard); status != 0 {
+	if status := run(ctx, &service.Process{Args: append(args, "--admin-url="+srv.URL), Stdout: io.Discard, Stderr: io.Discard}); status != 0 {
 		t.Errorf("after a signal to stop: status %d", status)
 	}
 }

@@ -10,8 +10,9 @@ import (
 	"os"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/usagewire"
+	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -101,12 +102,12 @@ func (r *runningReporter) upload(ctx context.Context, records []sessionlog.Recor
 		if size < limit && i < len(records)-1 || size == 0 {
 			continue
 		}
-		err := r.post(ctx, "v1/usage/running", batch)
-		if status, ok := errors.AsType[*statusError](err); ok {
-			if status.status == http.StatusNotFound {
+		err := r.post(ctx, "/v1/usage/running", batch)
+		if refusal, ok := errors.AsType[controlapi.Problem](err); ok {
+			if refusal.Status == http.StatusNotFound {
 				return errNoRunningMeter
 			}
-			r.small = r.small || status.status == http.StatusRequestEntityTooLarge
+			r.small = r.small || refusal.Status == http.StatusRequestEntityTooLarge
 		}
 		if err != nil {
 			return err

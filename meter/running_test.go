@@ -10,7 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagewire"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
@@ -55,7 +56,7 @@ func TestOpenSessionsAreUploaded(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if err := writeFile(sessionlog.OpenFile(cfg.Log), []byte(lines.String()), 0o600); err != nil {
+			if err := fsutil.WriteFile(sessionlog.OpenFile(cfg.Log), []byte(lines.String()), sharedFile); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Minute)

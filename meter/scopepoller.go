@@ -5,25 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 // scopePoller keeps the scope file of a program that is no relay, whose agent sends no heartbeats.
 type scopePoller struct {
-	apis  []*endpoint
+	apis  []*controlapi.Client
 	apply *applier
-}
-
-func newScopePoller(cfg Config, key func() string, transport http.RoundTripper, apply *applier) *scopePoller {
-	p := &scopePoller{apply: apply}
-	for _, at := range cfg.API {
-		p.apis = append(p.apis, newEndpoint(at, key, transport))
-	}
-	return p
 }
 
 // run asks every period until ctx ends. While no API answers, the file stays.
@@ -34,7 +26,7 @@ func (p *scopePoller) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		p.apply.failures.note("no scope file from the API", p.apply.scopeFile, err)
+		p.apply.failures.note(noScopeFile, p.apply.scopeFile, err)
 		if err == nil && newest.Rev != file.want.Rev {
 			file.want = newest
 		}
@@ -54,12 +46,12 @@ func (p *scopePoller) ask(ctx context.Context, have uint64) (newest heartbeat.Do
 	var asking sync.WaitGroup
 	for i, api := range p.apis {
 		asking.Go(func() {
-			body, err := api.post(ctx, "v1/fleet/scope-file", fmt.Appendf(nil, `{"rev":%d}`, have), beatTime)
+			body, err := api.Post(ctx, "/v1/fleet/scope-file", fmt.Appendf(nil, `{"rev":%d}`, have), beatTime)
 			if err == nil {
 				err = json.Unmarshal(body, &answers[i])
 			}
 			if err != nil {
-				errs[i] = fmt.Errorf("%s: %w", api.url, err)
+				errs[i] = fmt.Errorf("%s: %w", api.Base, err)
 			}
 		})
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
 // usageTime limits one report.
@@ -16,18 +18,14 @@ const usageTime = 30 * time.Second
 type uploader struct {
 	relayID string
 	node    string // in the fleet file; "" = none, or the same as relayID
-	to      []*endpoint
+	to      []*controlapi.Client
 	next    int // index in to of the API to try first
 }
 
-// newUploader has connections of its own.
-func newUploader(cfg Config, key func() string, transport http.RoundTripper) uploader {
-	u := uploader{relayID: cfg.RelayID}
+func newUploader(cfg Config, to []*controlapi.Client) uploader {
+	u := uploader{relayID: cfg.RelayID, to: to}
 	if cfg.Node != cfg.RelayID {
 		u.node = cfg.Node
-	}
-	for _, at := range cfg.API {
-		u.to = append(u.to, newEndpoint(at, key, transport))
 	}
 	return u
 }
@@ -44,12 +42,12 @@ func (u *uploader) post(ctx context.Context, path string, records any) error {
 	}
 	for range u.to {
 		to := u.to[u.next]
-		_, postErr := to.post(ctx, path, body, usageTime)
+		_, postErr := to.Post(ctx, path, body, usageTime)
 		if postErr == nil {
 			return nil
 		}
-		err = fmt.Errorf("%s: %w", to.url, postErr)
-		if status, ok := errors.AsType[*statusError](postErr); ok && status.status == http.StatusBadRequest {
+		err = fmt.Errorf("%s: %w", to.Base, postErr)
+		if refusal, ok := errors.AsType[controlapi.Problem](postErr); ok && refusal.Status == http.StatusBadRequest {
 			return err
 		}
 		u.next = (u.next + 1) % len(u.to)

@@ -9,6 +9,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -39,7 +41,7 @@ func (r *reporter) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		r.failures.note("usage not uploaded", r.tail.name, err)
+		r.failures.note(noUpload, r.tail.name, err)
 		if r.failed++; err != nil {
 			wait = retryAfter(r.failed)
 		} else {
@@ -86,7 +88,7 @@ func (r *reporter) round(ctx context.Context) (more bool, err error) {
 		r.log.Warn("skipped invalid lines of the session log", "source", r.tail.name, "skipped", b.skipped)
 	}
 	if len(b.records) > 0 {
-		if err := r.post(ctx, "v1/usage", b.records); err != nil {
+		if err := r.post(ctx, "/v1/usage", b.records); err != nil {
 			return r.refused(b, err)
 		}
 		r.limit = min(2*r.limit, maxRecords)
@@ -97,9 +99,9 @@ func (r *reporter) round(ctx context.Context) (more bool, err error) {
 // refused handles a failed report. If the API rejects its content, smaller reports follow until the invalid record is
 // alone and can be skipped.
 func (r *reporter) refused(b batch, err error) (more bool, _ error) {
-	var status *statusError
-	if !errors.As(err, &status) || status.status != http.StatusBadRequest &&
-		status.status != http.StatusRequestEntityTooLarge && status.status != http.StatusUnprocessableEntity {
+	var refusal controlapi.Problem
+	if !errors.As(err, &refusal) || refusal.Status != http.StatusBadRequest &&
+		refusal.Status != http.StatusRequestEntityTooLarge && refusal.Status != http.StatusUnprocessableEntity {
 		return false, err
 	}
 	if len(b.records) > 1 {
@@ -118,7 +120,7 @@ func (r *reporter) advance(to position) error {
 	r.at = to
 	text, err := json.Marshal(to)
 	if err == nil {
-		err = writeFile(r.offsetFile, text, 0o600)
+		err = fsutil.WriteFile(r.offsetFile, text, fsutil.Options{Mode: 0o600, Preserve: true})
 	}
 	r.failures.note("offset not written", r.offsetFile, err)
 	return nil

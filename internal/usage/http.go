@@ -1,10 +1,11 @@
 package usage
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagerecord"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 )
 
 // HTTP requests with the same token count as one session, so that a client that asks for every group does not cause a
@@ -21,6 +22,7 @@ type Client struct {
 	Scope, TokenID, Subject string
 	Kind                    usagerecord.Kind
 	Address                 string // "" = not logged
+	Transport               string // "" = http
 }
 
 // reader is the session of a client that reads over HTTP.
@@ -60,7 +62,7 @@ func (m *Meter) Request(c Client) *Request {
 	if q.reader == nil {
 		q.reader = &reader{record: usagerecord.Record{
 			ID: m.newIDLocked(), At: now.UTC(), Started: now.UTC(), Scope: c.Scope, TokenID: c.TokenID, Subject: c.Subject, Kind: c.Kind,
-			Transport: "http", Address: c.Address,
+			Transport: cmp.Or(c.Transport, "http"), Address: c.Address,
 		}}
 		if q.alone = len(m.readers) >= maxReaders; !q.alone {
 			m.readers[c] = q.reader

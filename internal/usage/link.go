@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagerecord"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 

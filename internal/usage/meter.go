@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/usagerecord"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 )
 
 const (

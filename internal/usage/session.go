@@ -3,7 +3,7 @@ package usage
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagerecord"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
 	"github.com/moqmesh/moqmesh/moq/session"
 )
 

@@ -57,4 +57,6 @@ const (
 	// Link is what the sessions that the relay dialled to one peer have carried for the account in Scope. It is in the
 	// file of open sessions only.
 	Link Kind = "link"
+	// Restream is what an archive has sent to another platform.
+	Restream Kind = "restream"
 )
