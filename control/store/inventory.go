@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Inventory is the part of a store that knows the archives, their recordings, and the orders to delete those.
@@ -39,11 +39,29 @@ func (s Inventory) Recordings(ctx context.Context, scope, stream, after string, 
 	return page, explain("list recordings", err)
 }
 
-// IsRecording reports whether an archive that still reports has a live run of a stream.
-func (s Inventory) IsRecording(ctx context.Context, now time.Time, stream string) (is bool, err error) {
-	err = s.db.read.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM recordings JOIN archives ON archives.id = archive WHERE owner = $1 AND live = 1 AND seen_ms > $2)`,
-		stream, toMs(now.Add(-2*seenEvery))).Scan(&is)
-	return is, explain("read recordings", err)
+// Locate returns the names of a recording and the archives that have it. ErrNotFound: none has, or it is being deleted.
+func (s Inventory) Locate(ctx context.Context, id string) (r apitypes.ListedRecording, archives []string, err error) {
+	archives, err = list(ctx, s.db.read, func(scan func(...any) error) (archive string, err error) {
+		err = scan(&archive, &r.Stream, &r.Broadcast, &r.Run)
+		return archive, err
+	}, `SELECT archive, CASE WHEN owner = scope THEN '' ELSE owner END, broadcast, run FROM recordings WHERE id = $1 AND ordered_by = ''`, id)
+	if err == nil && len(archives) == 0 {
+		err = ErrNotFound
+	}
+	return r, archives, explain("find recording", err)
+}
+
+// Recorded says which of some streams have a live run at an archive that still reports, and is not known to have stopped.
+func (s Inventory) Recorded(ctx context.Context, now time.Time, stopped map[string]bool, streams ...string) (map[string]bool, error) {
+	recorded := make(map[string]bool)
+	among, arg := s.db.among("owner", streams)
+	_, err := list(ctx, s.db.read, func(scan func(...any) error) (stream string, err error) {
+		var archive string
+		err = scan(&stream, &archive)
+		recorded[stream] = recorded[stream] || !stopped[archive]
+		return stream, err
+	}, `SELECT owner, archive FROM recordings JOIN archives ON archives.id = archive WHERE `+among+` AND live = 1 AND seen_ms > $2`, arg, toMs(now.Add(-2*seenEvery)))
+	return recorded, explain("read recordings", err)
 }
 
 // ScopeOf returns the account of a recording, a stream or an account by its id, also if that has been deleted; or ErrNotFound.

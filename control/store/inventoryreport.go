@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/share"
 )
 
@@ -99,7 +99,15 @@ func (s Inventory) save(ctx context.Context, tx *sql.Tx, now time.Time, archive 
 	if _, err := tx.ExecContext(ctx, `DELETE FROM recordings WHERE `+gone+` AND archive = $2`, ids, archive); err != nil {
 		return err
 	}
-	if err := s.saveRuns(ctx, tx, archive, r.Epoch, withOwners(now, r, orders.Owners)); err != nil || !r.Complete {
+	runs := withOwners(now, r, orders.Owners)
+	ended, err := s.justEnded(ctx, tx, r, runs)
+	if err != nil {
+		return err
+	}
+	if err := s.saveRuns(ctx, tx, archive, r.Epoch, runs); err != nil {
+		return err
+	}
+	if err := s.announceReady(ctx, tx, now, archive, ended); err != nil || !r.Complete {
 		return err
 	}
 	_, err = tx.ExecContext(ctx, `DELETE FROM recordings WHERE archive = $1 AND epoch <> $2`, archive, r.Epoch)

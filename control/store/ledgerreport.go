@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // view runs do on one state of the data.

@@ -125,6 +125,7 @@ func openPostgres(at string) (*Store, error) {
 	if err != nil { // err may contain the URL
 		return nil, errors.New("open store: a PostgreSQL URL with a wrong host, port or option")
 	}
+	cfg.RuntimeParams["client_encoding"] = "UTF8" // pgx needs it, and the default is the database's encoding
 	cfg.DialFunc = (&net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveAfter, Interval: keepAliveAfter / 5, Count: 5}}).DialContext
 	db := stdlib.OpenDB(*cfg, stdlib.OptionAfterConnect(prepare))
 	db.SetMaxOpenConns(maxConns)

@@ -14,7 +14,7 @@ import (
 // Revisions count the changes of what agents are told. They follow the clock, so they increase even when an older
 // backup is restored.
 type Revisions struct {
-	Scope   uint64 // accounts, signing keys, closed token ids
+	Scope   uint64 // accounts, signing keys, closed token ids, members
 	Routes  uint64 // streams
 	Cordons uint64
 }
@@ -41,6 +41,7 @@ type Shared struct {
 	Retention map[string]Retention // of accounts that have their own, by scope; nil = none has
 	Deleted   map[string]Retention // the same of all deleted accounts
 	Handovers []ownership.Handover
+	Members   []Member  // in the order in which they joined
 	Restored  time.Time // from a backup; zero = never
 }
 
@@ -60,6 +61,7 @@ type Route struct {
 	OneViewer        bool      // for each seat, as the stream or its account says
 	Record, Rewind   bool      // see [Stream]
 	RecordSince      time.Time // when Record was last switched on; zero = unknown
+	Seats            bool      // their number is limited; up to date only if Public
 }
 
 // Revisions returns the current revisions with one small query.
@@ -121,7 +123,7 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
-			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms FROM streams ORDER BY scope, namespace`)
+			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats IS NOT NULL FROM streams ORDER BY scope, namespace`)
 		if err == nil {
 			v.Handovers, err = handovers(ctx, tx)
 		}
@@ -146,6 +148,9 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 	}
 	v.Restored = timeOrZero(restored)
 	if v.Deleted, err = deletedAccounts(ctx, q); err != nil {
+		return err
+	}
+	if v.Members, err = members(ctx, q); err != nil {
 		return err
 	}
 	v.Scopes, v.Suspended = nil, nil
@@ -196,7 +201,7 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
 	var since sql.Null[int64]
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &r.Seats)
 	r.RecordSince = timeOrZero(since)
 	return r, err
 }

@@ -99,6 +99,7 @@ func testBackup(t *testing.T, from, to *Store) {
 	ask(t, from, viewer("a1", "a", noon), "")
 	must(t, from.Kick(t.Context(), noon, "", "a1"))
 	ask(t, from, viewer("b1", "b", noon), "")
+	addMember(t, from, "edge", noon)
 	name, err := from.Identity(t.Context())
 	must(t, err)
 	_, err = from.AddSigningKey(t.Context(), SigningKey{ID: "k", JWK: `{"d":"x"}`, Created: noon}, time.Hour, time.Hour)

@@ -38,13 +38,17 @@ func (s streamTables) AddStreamKey(ctx context.Context, scope string, k StreamKe
 		if err := lockOwnStream(ctx, tx, scope, k.Stream); err != nil {
 			return err
 		}
-		if err := room(ctx, tx, MaxStreamKeys, `SELECT COUNT(*) FROM stream_keys WHERE stream = $1`, k.Stream); err != nil {
-			return err
-		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO stream_keys (`+streamKeyColumns+`) VALUES ($1, $2, $3, $4, $5)`,
-			k.ID, k.Stream, k.Name, k.SecretHash, toMs(k.Created))
-		return err
+		return addStreamKey(ctx, tx, k)
 	})
+}
+
+func addStreamKey(ctx context.Context, tx *sql.Tx, k StreamKey) error {
+	if err := room(ctx, tx, MaxStreamKeys, `SELECT COUNT(*) FROM stream_keys WHERE stream = $1`, k.Stream); err != nil {
+		return err
+	}
+	_, err := tx.ExecContext(ctx, `INSERT INTO stream_keys (`+streamKeyColumns+`) VALUES ($1, $2, $3, $4, $5)`,
+		k.ID, k.Stream, k.Name, k.SecretHash, toMs(k.Created))
+	return err
 }
 
 // StreamKeys returns the keys of a stream, oldest first.

@@ -33,6 +33,11 @@ const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms,
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
+	return s.AddStreamWithKeys(ctx, v, nil)
+}
+
+// AddStreamWithKeys adds a stream together with its first keys, or nothing.
+func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []StreamKey) error {
 	return s.change(ctx, "add stream", func(tx *sql.Tx) error {
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
@@ -47,6 +52,11 @@ func (s streamTables) AddStream(ctx context.Context, v Stream) error {
 			flag(v.Record), flag(v.Rewind), opens, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
 		if err != nil {
 			return err
+		}
+		for _, k := range keys {
+			if err := addStreamKey(ctx, tx, k); err != nil {
+				return err
+			}
 		}
 		if shared {
 			return handOver(ctx, tx, v.Created, v.Scope, v.Namespace)
@@ -111,7 +121,7 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 		was := v
 		edit(&v)
 		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
-			was.Record != v.Record || was.Rewind != v.Rewind {
+			was.Record != v.Record || was.Rewind != v.Rewind || v.Public && (was.Seats != nil) != (v.Seats != nil) {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}

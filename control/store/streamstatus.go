@@ -15,7 +15,7 @@ type OnAir struct{ db *database }
 // OnAir returns that part.
 func (s *Store) OnAir() OnAir { return OnAir{s.database} }
 
-const statusColumns = `stream, scope, namespace, live, since_ms, encoder, viewers, peak, peak_ms, bitrate, open_ms, open_viewers, open_bitrate`
+const statusColumns = `stream, scope, namespace, live, since_ms, encoder, viewers, peak, peak_ms, bitrate, open_ms, open_viewers, open_bitrate, unrecorded`
 
 // optionalMs and optionalTime convert times that may be zero.
 func optionalMs(t time.Time) int64 {
@@ -34,7 +34,9 @@ func optionalTime(ms int64) time.Time {
 
 func scanStatus(scan func(...any) error) (s onair.Status, err error) {
 	var live, since, peak, open int64
-	err = scan(&s.Stream, &s.Scope, &s.Namespace, &live, &since, &s.Encoder, &s.Viewers, &s.Peak, &peak, &s.Bitrate, &open, &s.Open.Viewers, &s.Open.Bitrate)
+	var unrecorded sql.Null[int64]
+	err = scan(&s.Stream, &s.Scope, &s.Namespace, &live, &since, &s.Encoder, &s.Viewers, &s.Peak, &peak, &s.Bitrate, &open, &s.Open.Viewers, &s.Open.Bitrate, &unrecorded)
+	s.Unrecorded = live != 0 && unrecorded.V != 0 // an older instance does not reset it
 	s.Live, s.Since, s.PeakAt, s.Open.Start = live != 0, optionalTime(since), optionalTime(peak), optionalTime(open)
 	return s, err
 }
@@ -53,6 +55,12 @@ func (o OnAir) Statuses(ctx context.Context, streams ...string) (map[string]onai
 // Active returns the streams that are live or watched, or were in a minute that is not in their history yet.
 func (o OnAir) Active(ctx context.Context) ([]onair.Status, error) {
 	all, err := list(ctx, o.db.read, scanStatus, `SELECT `+statusColumns+` FROM stream_status WHERE live <> 0 OR open_ms <> 0`)
+	return all, explain("read status of streams", err)
+}
+
+// Unrecorded returns the paths of up to limit live streams that should be recorded and are not.
+func (o OnAir) Unrecorded(ctx context.Context, limit int) ([]string, error) {
+	all, err := list(ctx, o.db.read, text, `SELECT scope || '/' || namespace FROM stream_status WHERE unrecorded = 1 AND live <> 0 ORDER BY scope, namespace LIMIT $1`, limit)
 	return all, explain("read status of streams", err)
 }
 
@@ -94,7 +102,7 @@ func (w *Watch) Save(ctx context.Context, updates []onair.Update, events ...webh
 			live = 1
 		}
 		statuses = append(statuses, []any{u.Stream, u.Scope, u.Namespace, live, optionalMs(u.Since), u.Encoder, u.Viewers, u.Peak, optionalMs(u.PeakAt),
-			u.Bitrate, optionalMs(u.Open.Start), u.Open.Viewers, u.Open.Bitrate})
+			u.Bitrate, optionalMs(u.Open.Start), u.Open.Viewers, u.Open.Bitrate, flag(u.Unrecorded)})
 		if p := u.Closed; !p.Start.IsZero() {
 			for _, step := range []onair.Step{onair.Minutes, onair.Hours} {
 				points = append(points, []any{u.Stream, step.Length.Milliseconds(), toMs(p.Start.Truncate(step.Length)), p.Viewers, p.Bitrate})
@@ -107,7 +115,8 @@ func (w *Watch) Save(ctx context.Context, updates []onair.Update, events ...webh
 	return w.change(ctx, "save status of streams", func(tx *sql.Tx) error {
 		err := w.db.insertAll(ctx, tx, `stream_status (`+statusColumns+`)`, `ON CONFLICT (stream) DO UPDATE SET live = excluded.live,
 			since_ms = excluded.since_ms, encoder = excluded.encoder, viewers = excluded.viewers, peak = excluded.peak, peak_ms = excluded.peak_ms,
-			bitrate = excluded.bitrate, open_ms = excluded.open_ms, open_viewers = excluded.open_viewers, open_bitrate = excluded.open_bitrate`, statuses)
+			bitrate = excluded.bitrate, open_ms = excluded.open_ms, open_viewers = excluded.open_viewers, open_bitrate = excluded.open_bitrate,
+			unrecorded = excluded.unrecorded`, statuses)
 		if err == nil {
 			err = Webhooks{w.db}.publish(ctx, tx, events)
 		}

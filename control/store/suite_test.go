@@ -25,6 +25,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"signing keys":          testSigningKeys,
 	"revisions":             testRevisions,
 	"cordons":               testCordons,
+	"members":               testMembers,
 	"seats":                 testSeats,
 	"waiting room":          testWaitingRoom,
 	"hidden pages":          testHiddenPages,
@@ -76,6 +77,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("one watches", func(t *testing.T) { testWatch(t, open(t, server.Copy(migrated))) })
 	t.Run("frozen", func(t *testing.T) { testFrozen(t, server.Database()) })
 	t.Run("pools", func(t *testing.T) { testPools(t, server) })
+	t.Run("encodings", func(t *testing.T) { testEncodings(t, server) })
 	t.Run("circle", func(t *testing.T) { testCircle(t, open(t, server.Database())) })
 	t.Run("not compiled", func(t *testing.T) { testCompiled(t, open(t, server.Database())) })
 	t.Run("clock", func(t *testing.T) { testEarlier(t, open(t, server.Database())) })

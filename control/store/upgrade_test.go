@@ -241,7 +241,7 @@ var earlierRows = []struct {
 
 // TestEarlierSchemas: a store of any schema since the third, or its backup, loses nothing.
 func TestEarlierSchemas(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	newest := latest(t)
 	for schema := int64(3); schema <= newest; schema++ {
 		t.Run(fmt.Sprintf("sqlite %d", schema), func(t *testing.T) { testEarlierSchema(t, schema, func() string { return newFile(t) }) })

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // Usage is a session that has ended.
