@@ -9,12 +9,15 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/web"
 )
 
 // pages registers the HTML pages.
 func (s *Server) pages(mux *http.ServeMux) {
-	g := gate{s.backend}
+	g := s.gate
 	status := func(now time.Time) (fleet.Status, map[string][]fleet.Sample, bool) {
 		v, ok := s.tracker.Status(now)
 		return v, s.tracker.History(), ok
@@ -24,7 +27,9 @@ func (s *Server) pages(mux *http.ServeMux) {
 		w.Header().Set("Location", "status") // relative, because a proxy may serve this below another path
 		w.WriteHeader(http.StatusFound)
 	})
-	operator := g.limited(g.signedIn(web.Operator(s.cfg.StatusName, desk{s.backend})))
+	web.HandleWatch(mux, s.cfg.StatusName)
+	desk := &streamDesk{desk: s.desk, viewers: s.viewers, recordings: s.recordings}
+	operator := g.limited(g.signedIn(web.Operator(s.cfg.StatusName, desk)))
 	mux.Handle("/operator", operator)
 	mux.Handle("/operator/", operator)
 }
@@ -33,7 +38,7 @@ func (s *Server) pages(mux *http.ServeMux) {
 func (s gate) limited(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !s.limiter.Allow(s.proxies.Client(r), time.Now()) {
-			s.metrics.limited.Inc()
+			s.limitedCalls.Inc()
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, errTooMany.Error(), http.StatusTooManyRequests)
 			return
@@ -54,23 +59,37 @@ func (s gate) signedIn(next http.Handler) http.Handler {
 	})
 }
 
-// desk implements the operator's page.
-type desk struct{ s *backend }
+// desk implements the operator's pages, mostly by calling the handlers of the API.
+type desk struct {
+	*accountPages
+	auditTrail
+	playbackAPI
+	relays  fleetAPI
+	tokens  tokenAPI
+	streams streamAPI
+	costs   costAPI
 
-func (d desk) Admits(key string) bool { _, ok := d.s.operators.Find(key); return ok }
+	docs        *agentdocs.Cache
+	tracker     *tracker.Tracker
+	operators   *access.Operators
+	explain     func(error) *Problem
+	recentCosts *recentCosts
+}
+
+func (d desk) Admits(key string) bool { _, ok := d.operators.Find(key); return ok }
 
 func (d desk) MayOperate(ctx context.Context) bool {
 	return callerOf(ctx).operator.Role.Includes(Operate)
 }
 
 func (d desk) Fleet(now time.Time) (v fleet.Overview, history map[string][]fleet.Sample, ok bool) {
-	v, ok = d.s.fleetOverview(now)
-	return v, d.s.tracker.History(), ok
+	v, ok = d.relays.fleetOverview(now)
+	return v, d.tracker.History(), ok
 }
 
 func (d desk) Acknowledge(ctx context.Context, name string) error {
 	return d.does(ctx, "acknowledge", "fleet/alerts/"+name, func(ctx context.Context) (err error) {
-		_, err = fleetAPI{d.s}.acknowledge(ctx, &ackRequest{name})
+		_, err = d.relays.acknowledge(ctx, &ackRequest{name})
 		return err
 	})
 }
@@ -78,7 +97,10 @@ func (d desk) Acknowledge(ctx context.Context, name string) error {
 // TestAlerts fails if a channel did not take the alert.
 func (d desk) TestAlerts(ctx context.Context) error {
 	var out *channelTest
-	err := d.does(ctx, "test-alert", "fleet/alerts/test", func(ctx context.Context) (err error) { out, err = fleetAPI{d.s}.testAlert(ctx, nil); return err })
+	err := d.does(ctx, "test-alert", "fleet/alerts/test", func(ctx context.Context) (err error) {
+		out, err = d.relays.testAlert(ctx, nil)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -99,9 +121,9 @@ func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more boo
 	} else {
 		filter.Scope = q.Of
 	}
-	list, err := tokenAPI{d.s}.listTokens(ctx, &filter)
+	list, err := d.tokens.listTokens(ctx, &filter)
 	if err != nil {
-		return nil, false, d.s.explain(err)
+		return nil, false, d.explain(err)
 	}
 	all := make([]web.Token, len(list.Body.Tokens))
 	for i, t := range list.Body.Tokens {
@@ -112,11 +134,17 @@ func (d desk) Tokens(ctx context.Context, q web.Search) (_ []web.Token, more boo
 
 func (d desk) Cordon(ctx context.Context, node string, on bool) error {
 	in := &cordonRequest{Node: node, Body: &cordonBody{On: &on}}
-	return d.does(ctx, "cordon", fmt.Sprintf("fleet/%s/cordon?on=%v", node, on), func(ctx context.Context) (err error) { _, err = fleetAPI{d.s}.cordon(ctx, in); return err })
+	return d.does(ctx, "cordon", fmt.Sprintf("fleet/%s/cordon?on=%v", node, on), func(ctx context.Context) (err error) {
+		_, err = d.relays.cordon(ctx, in)
+		return err
+	})
 }
 
 func (d desk) Kick(ctx context.Context, token string) error {
-	return d.does(ctx, "kick", "tokens/"+token, func(ctx context.Context) (err error) { _, err = tokenAPI{d.s}.kick(ctx, &tokenPath{token}); return err })
+	return d.does(ctx, "kick", "tokens/"+token, func(ctx context.Context) (err error) {
+		_, err = d.tokens.kick(ctx, &tokenPath{token})
+		return err
+	})
 }
 
 // does runs an action like a call of the API, for those who may operate.
@@ -127,8 +155,8 @@ func (d desk) does(ctx context.Context, call, target string, action func(context
 		return errRole(o, Operate)
 	}
 	about(ctx, target)
-	if err := d.s.recorded(ctx, call, action); err != nil {
-		return d.s.explain(err)
+	if err := d.recorded(ctx, call, action); err != nil {
+		return d.explain(err)
 	}
 	return nil
 }

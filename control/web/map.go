@@ -40,7 +40,7 @@ type mapView struct {
 	Costs   *costTable // nil = the fleet file has no prices
 }
 
-func (v mapView) Tone() fleet.NodeStatus { return tone(v.Condition, v.Relays(), v.Store) }
+func (v mapView) Tone() fleet.NodeStatus { return overviewTone(v.Overview) }
 
 // Title names a stream for people.
 func (v mapView) Title(s Stream) string {
@@ -50,6 +50,7 @@ func (v mapView) Title(s Stream) string {
 // branch is a relay on the map, with those that pull from it.
 type branch struct {
 	fleet.NodeFull
+	Serves   bool // it is an origin that serves viewers
 	Region   string
 	Home     bool
 	Page     template.URL // address of its own page; "" = none
@@ -144,6 +145,7 @@ func grow(v fleet.Overview, shown *Stream) []branch {
 	for _, r := range v.Regions {
 		for _, n := range r.Nodes {
 			b := branch{NodeFull: n, Region: r.Name, Home: r.ID == cmp.Or(v.StandIn, v.Home) && n.Role == fleet.Origin, Link: links[n.ID], Page: pageOf(n, shown), currency: v.Currency}
+			b.Serves = n.Role == fleet.Origin && r.OriginServes()
 			if shown != nil {
 				b.Here = shown.Sessions[n.ID]
 				b.Source = b.Here > 0 && n.Publishers[shown.Scope] > 0

@@ -6,8 +6,10 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 )
@@ -89,6 +91,7 @@ func Operator(name string, d Desk) http.Handler {
 	o.protect, _ = d.(ProtectDesk)
 	o.usage, _ = d.(usageDesk)
 	o.players, _ = d.(playerDesk)
+	o.setup, _ = d.(setupDesk)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /operator", o.show)
 	if o.maps != nil {
@@ -100,6 +103,9 @@ func Operator(name string, d Desk) http.Handler {
 	if o.usage != nil {
 		mux.HandleFunc("GET /operator/accounts", o.showAccounts)
 		mux.HandleFunc("GET /operator/streams", o.showStreams)
+	}
+	if o.setup != nil {
+		o.handleSetup(mux)
 	}
 	if o.players != nil {
 		mux.HandleFunc("GET /operator/players", o.showPlayers)
@@ -133,6 +139,7 @@ type operator struct {
 	protect ProtectDesk // nil = streams have no switch
 	usage   usageDesk   // nil = there are no pages of accounts and streams
 	players playerDesk  // nil = there is no page of players
+	setup   setupDesk   // nil = streams cannot be set up
 }
 
 func (o *operator) guard(next http.Handler) http.Handler {
@@ -165,7 +172,7 @@ type operatorView struct {
 	Next             template.URL // URL of the next page of tokens; "" = none
 }
 
-func (v operatorView) Tone() fleet.NodeStatus            { return tone(v.Condition, v.Relays(), v.Store) }
+func (v operatorView) Tone() fleet.NodeStatus            { return overviewTone(v.Overview) }
 func (v operatorView) Figures(n fleet.NodeBrief) figures { return newFigures(v.At, n, v.history[n.ID]) }
 func (v operatorView) Subject(a fleet.Alert) string      { return subject(a, v.accounts) }
 func (v operatorView) Sent() []sentAlert                 { return newSentAlerts(v.Overview) }
@@ -173,8 +180,7 @@ func (v operatorView) Recovered(a fleet.Alert) string    { return recovered(v.Ov
 
 func (o *operator) show(w http.ResponseWriter, r *http.Request) {
 	v := operatorView{frame: operatorPage.frameWith(o.nav("")), Name: o.name, Mapped: o.maps != nil, Detailed: o.usage != nil}
-	roles, limited := o.desk.(roleDesk)
-	v.Acts = !limited || roles.MayOperate(r.Context())
+	v.Acts = o.acts(r)
 	v.Alerting = v.Acts && o.alerts != nil
 	if o.maps != nil {
 		v.accounts = o.maps.Accounts(r.Context())
@@ -189,31 +195,63 @@ func (o *operator) show(w http.ResponseWriter, r *http.Request) {
 		v.Streams = o.protect.Protectable(v.Search.Of)
 	}
 	tokens, more, err := o.desk.Tokens(r.Context(), v.Search)
-	v.Viewers, v.ViewersFail = tokens, err != nil
+	v.ViewersFail = err != nil
 	if more && len(tokens) > 0 {
 		v.Next = template.URL("operator?" + url.Values{"of": {v.Search.Of}, "after": {tokens[len(tokens)-1].ID}}.Encode())
 	}
+	v.Viewers = slices.SortedStableFunc(slices.Values(tokens), connectedFirst)
 	operatorPage.serve(w, v)
+}
+
+func connectedFirst(a, b Token) int { return min(len(b.Nodes), 1) - min(len(a.Nodes), 1) }
+
+// acts reports whether the operator may take actions.
+func (o *operator) acts(r *http.Request) bool {
+	roles, limited := o.desk.(roleDesk)
+	return !limited || roles.MayOperate(r.Context())
 }
 
 // act runs the action of a form and redirects to the page.
 func (o *operator) act(do func(context.Context, url.Values) error) http.HandlerFunc {
+	return form(func(w http.ResponseWriter, r *http.Request) error {
+		return redirect(w, "../operator", do(r.Context(), r.PostForm))
+	})
+}
+
+// redirect sends the browser to a relative address, unless an action has failed. It returns the failure.
+func redirect(w http.ResponseWriter, to string, failure error) error {
+	if failure == nil {
+		w.Header().Set("Location", to)
+		w.WriteHeader(http.StatusSeeOther)
+	}
+	return failure
+}
+
+// isText reports whether all values of a form can be stored.
+func isText(f url.Values) bool {
+	for _, values := range f {
+		if all := strings.Join(values, " "); !utf8.ValidString(all) || strings.ContainsRune(all, 0) {
+			return false
+		}
+	}
+	return true
+}
+
+// form reads a form for a handler, and answers for it if it fails.
+func form(handle func(http.ResponseWriter, *http.Request) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-		if err := r.ParseForm(); err != nil {
+		if err := r.ParseForm(); err != nil || !isText(r.PostForm) {
 			http.Error(w, "This is no form of the page.", http.StatusBadRequest)
 			return
 		}
-		if err := do(r.Context(), r.PostForm); err != nil {
+		if err := handle(w, r); err != nil {
 			status := http.StatusConflict
 			var refusal interface{ GetStatus() int }
 			if errors.As(err, &refusal) && refusal.GetStatus() == http.StatusForbidden {
 				status = http.StatusForbidden
 			}
 			http.Error(w, "That did not work: "+err.Error(), status)
-			return
 		}
-		w.Header().Set("Location", "../operator")
-		w.WriteHeader(http.StatusSeeOther)
 	}
 }

@@ -92,3 +92,33 @@ func TestStoredNamesAreEscaped(t *testing.T) {
 		}
 	}
 }
+
+func TestServicesOnThePage(t *testing.T) {
+	v := mesh()
+	v.Services = []fleet.Service{
+		{ID: "archive1", Kind: "archive", Status: fleet.Down, Reason: string(fleet.ServiceSilent)},
+		{ID: "hls1", Kind: "hls", Status: fleet.Up, Warning: "<disk> is full"},
+	}
+	v.Unrecorded = []string{"<cam>"}
+	for _, a := range []fleet.Alert{{Type: fleet.ServiceDown, Node: "archive1"}, {Type: fleet.ServiceDown, Node: "hls1"}, {Type: fleet.RecordingMissing}} {
+		v.Ongoing = append(v.Ongoing, fleet.Trouble{Alert: a})
+	}
+	holds(t, get(t, Operator("mesh", fixedDesk{&fakeDesk{}, v}), request("GET", "/operator", "")),
+		`role="status" data-state="degraded"`, `id="service-archive1"`, "<b>archive1</b> is down</span>", "<b>hls1</b> was down",
+		"<b>Recording</b> is missing", "&lt;disk&gt; is full", "&lt;cam&gt;")
+}
+
+// crowdedDesk has more tokens than fit a page.
+type crowdedDesk struct{ *fakeDesk }
+
+func (crowdedDesk) Tokens(context.Context, Search) ([]Token, bool, error) {
+	return []Token{{ID: "t1"}, {ID: "t2", Nodes: []string{"east-edge1"}}}, true, nil
+}
+
+func TestConnectedTokensComeFirst(t *testing.T) {
+	w := get(t, Operator("mesh", crowdedDesk{&fakeDesk{}}), request("GET", "/operator", ""))
+	holds(t, w, "kick-t1", "kick-t2", "after=t2")
+	if page := w.Body.String(); strings.Index(page, "kick-t1") < strings.Index(page, "kick-t2") {
+		t.Error("an unused token comes before a connected one")
+	}
+}

@@ -22,15 +22,23 @@ type page struct {
 
 // newPage reads a page. styles are files of its own, beside the style of all pages.
 func newPage(name string, styles ...string) *page {
+	return newPageWith(name, text("live.js"), "", styles...)
+}
+
+// newPageWith is newPage with another script, and further directives for its Content Security Policy.
+func newPageWith(name, script, directives string, styles ...string) *page {
 	p := &page{
-		template: template.Must(template.New(name+".html").Funcs(functions).ParseFS(files, name+".html", "parts.html")),
-		style:    text("page.css"), script: text("live.js"),
+		template: template.Must(template.New(name+".html").Funcs(functions).ParseFS(files, name+".html", "parts.html", "setup.html")),
+		style:    text("page.css"), script: script,
 	}
 	for _, more := range styles {
 		p.style += text(more)
 	}
 	p.policy = "default-src 'none'; style-src " + hash(p.style) + "; script-src " + hash(p.script) +
 		"; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+	if directives != "" {
+		p.policy += "; " + directives
+	}
 	return p
 }
 

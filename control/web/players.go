@@ -3,7 +3,7 @@ package web
 import (
 	"net/http"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 var playersPage = newPage("players", "usage.css")

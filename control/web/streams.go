@@ -11,14 +11,26 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/onair"
 )
 
-var streamsPage, streamPage = newPage("streams", "usage.css"), newPage("stream", "usage.css")
+var (
+	streamsPage = newPage("streams", "usage.css", "setup.css")
+	streamPage  = newPageWith("stream", text("live.js")+text("copy.js"), "frame-src 'self'", "usage.css", "setup.css")
+)
 
 // streamsView is the data of the list of streams that are live or watched.
 type streamsView struct {
 	heading
 	accounts
 	OnAir   *accountuse.OnAir
-	Missing string // the id that was asked for, if there is no such stream
+	Missing string   // the id that was asked for, if there is no such stream
+	Some    []Stream // of all, live or not
+	Count   int      // of all
+	Owners  *owners  // nil = the operator cannot create streams
+}
+
+// owners are the accounts to choose from for a new stream.
+type owners struct {
+	Some  []*accountuse.Account
+	Count int
 }
 
 // streamView is the data of the page of one stream.
@@ -26,6 +38,7 @@ type streamView struct {
 	heading
 	accounts
 	Stream *accountuse.Audience
+	Setup  *setupView // nil = none
 	Period period
 	Mapped bool
 }
@@ -57,6 +70,7 @@ func (o *operator) showStreams(w http.ResponseWriter, r *http.Request) {
 		v.Period = periods[max(slices.IndexFunc(periods, func(p period) bool { return p.Key == r.FormValue("last") }), 0)]
 		if err == nil && s != nil {
 			v.At, v.Stream = s.At, s
+			o.addSetup(r, &v)
 		}
 		if err != nil || s != nil {
 			streamPage.serve(w, v)
@@ -67,8 +81,35 @@ func (o *operator) showStreams(w http.ResponseWriter, r *http.Request) {
 	v := streamsView{heading: o.heading(streamsPage, "streams", err), accounts: names, Missing: id}
 	if err == nil {
 		v.At, v.OnAir = all.At, all
+		o.addCreation(r, &v)
 	}
 	streamsPage.serve(w, v)
+}
+
+func (o *operator) addSetup(r *http.Request, v *streamView) {
+	if o.setup == nil {
+		return
+	}
+	s, err := o.setup.Setup(r.Context(), v.Stream.Stream)
+	if v.Failed = err != nil; err == nil && s != nil {
+		v.Setup = o.viewOf(r, s)
+	}
+}
+
+// addCreation adds the streams that have been created, and the form for another.
+func (o *operator) addCreation(r *http.Request, v *streamsView) {
+	if o.setup == nil {
+		return
+	}
+	if v.Some, v.Count = o.setup.SomeStreams(); !o.acts(r) {
+		return
+	}
+	list, err := o.usage.AccountList(r.Context())
+	if v.Failed = err != nil; err == nil {
+		some, count := list.Find(accountuse.Search{Limit: shownAccounts})
+		byScope := func(a, b *accountuse.Account) int { return strings.Compare(a.Scope, b.Scope) } // stable while the page updates
+		v.Owners = &owners{slices.SortedFunc(slices.Values(some), byScope), count}
+	}
 }
 
 // plot is a figure over time: the outline of bars, each as high as the figure was at most in its time.

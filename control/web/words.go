@@ -164,12 +164,15 @@ var alerts = map[fleet.AlertType]string{
 	fleet.PublisherGone: "no longer has a publisher", fleet.PublisherBack: "has a publisher again", fleet.AlertsMore: "more alerts at once than were sent",
 	fleet.FleetDown: "takes no new viewers in any region", fleet.FleetUp: "takes viewers again",
 	fleet.StoreDown: "seats nobody new", fleet.StoreUp: "seats viewers again",
+	fleet.ServiceDown: "is down", fleet.ServiceUp: "is up again",
+	fleet.RecordingMissing: "is missing for live streams", fleet.RecordingResumed: "is no longer missing",
 }
 
 // pastAlerts describe the alerts that stay active for a while after their cause has gone.
 var pastAlerts = map[fleet.AlertType]string{
 	fleet.RelayDown: "was down", fleet.RelaySaturated: "was full", fleet.RegionDown: "took no new viewers",
 	fleet.FleetDown: "took no new viewers in any region", fleet.PublisherGone: "had no publisher", fleet.StoreDown: "seated nobody new",
+	fleet.ServiceDown: "was down", fleet.RecordingMissing: "was missing for live streams",
 }
 
 // recovered is [report] for an active alert whose cause has gone; "" = it has not.
@@ -187,6 +190,9 @@ func subject(a fleet.Alert, names accounts) string {
 	}
 	if a.Subject() == "fleet" {
 		return "The fleet"
+	}
+	if a.Subject() == "recording" {
+		return "Recording"
 	}
 	if a.Scope != "" {
 		return names.Account(a.Scope)
@@ -228,6 +234,16 @@ func tone(is fleet.NodeStatus, relays []fleet.NodeBrief, store *fleet.StoreTroub
 	return is
 }
 
+// overviewTone is tone for operators, who also see the services.
+func overviewTone(v fleet.Overview) fleet.NodeStatus {
+	is := tone(v.Condition, v.Relays(), v.Store)
+	down := func(s fleet.Service) bool { return s.Status == fleet.Down }
+	if is != fleet.Down && (len(v.Unrecorded) > 0 || slices.ContainsFunc(v.Services, down)) {
+		return fleet.Partly
+	}
+	return is
+}
+
 // sentAlert is an alert that was delivered.
 type sentAlert struct {
 	fleet.Alert
@@ -248,6 +264,14 @@ func newSentAlerts(v fleet.Overview) []sentAlert {
 
 // current reports whether an alert agrees with the current state.
 func current(v fleet.Overview, a fleet.Alert) bool {
+	switch a.Type {
+	case fleet.RecordingMissing, fleet.RecordingResumed:
+		return (len(v.Unrecorded) > 0) == (a.Type == fleet.RecordingMissing)
+	case fleet.ServiceDown, fleet.ServiceUp:
+		return slices.ContainsFunc(v.Services, func(s fleet.Service) bool {
+			return s.ID == a.Node && (s.Status == fleet.Unknown || (s.Status == fleet.Down) == (a.Type == fleet.ServiceDown))
+		})
+	}
 	if a.Subject() == "store" {
 		return (v.Store != nil) == (a.Type == fleet.StoreDown)
 	}

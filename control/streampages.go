@@ -1,0 +1,165 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"github.com/moqmesh/moqmesh/control/internal/accountuse"
+	"github.com/moqmesh/moqmesh/control/web"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
+
+const (
+	shownRecordings   = 100
+	maxRecordingPages = 50   // that are read to find the newest
+	maxNamespace      = 1024 // as in the schema of newStream, which forms do not pass through
+)
+
+// streamDesk adds the setup of streams to the operator's pages.
+type streamDesk struct {
+	desk
+	viewers    viewerAPI
+	recordings recordingAPI
+	setups     pageCache[*accountuse.Setup]
+}
+
+// SomeStreams returns the first streams, live or not, and the number of all.
+func (d *streamDesk) SomeStreams() (some []web.Stream, count int) {
+	known := d.docs.Snapshot()
+	if known == nil {
+		return nil, 0
+	}
+	for _, r := range known.Streams[:min(len(known.Streams), maxShownStreams)] {
+		some = append(some, web.Stream{ID: r.Stream, Scope: r.Scope, Namespace: r.Namespace})
+	}
+	return some, len(known.Streams)
+}
+
+// Setup returns nil if there is no such stream.
+func (d *streamDesk) Setup(ctx context.Context, id string) (*accountuse.Setup, error) {
+	return d.setups.get(ctx, id, func(ctx context.Context, _ time.Time) (*accountuse.Setup, error) {
+		path := &streamPath{id}
+		stream, err := d.streams.oneStream(ctx, path)
+		if err != nil {
+			return nil, unlessMissing(err)
+		}
+		keys, err := d.streams.listStreamKeys(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		v := &accountuse.Setup{Stream: stream.Body, Keys: keys.Body.Keys}
+		v.Recordings, v.More, err = d.newestRecordings(ctx, id)
+		return v, err
+	})
+}
+
+// newestRecordings lists a recording once, however many archives have it.
+func (d *streamDesk) newestRecordings(ctx context.Context, stream string) (all []apitypes.ListedRecording, more bool, err error) {
+	filter, seen := recordingFilter{Stream: stream}, make(map[string]bool)
+	for range maxRecordingPages {
+		page, err := d.recordings.listRecordings(ctx, &filter)
+		if err != nil {
+			return nil, false, err
+		}
+		for _, r := range page.Body.Recordings {
+			if !seen[r.ID] {
+				seen[r.ID], all = true, append(all, r)
+			}
+		}
+		all = slices.Clone(all[max(0, len(all)-shownRecordings):])
+		if filter.After = page.Body.Next; filter.After == "" {
+			break
+		}
+	}
+	slices.Reverse(all)
+	return all, len(seen) > len(all), nil
+}
+
+// AddStream creates a stream with a key.
+func (d *streamDesk) AddStream(ctx context.Context, v accountuse.NewStream) (made Stream, err error) {
+	defer d.details.forget(v.Scope)
+	err = d.does(ctx, "add-stream", "streams", func(ctx context.Context) error {
+		if v.Namespace == "" || utf8.RuneCountInString(v.Namespace) > maxNamespace {
+			return problem(http.StatusBadRequest, "the name is empty or too long")
+		}
+		if err := json.NewEncoder(callerOf(ctx).request).Encode(v); err != nil { // the details in the audit trail
+			return err
+		}
+		in := &newStream{Scope: v.Scope}
+		in.Body.Namespace, in.Body.Public, in.Body.Record, in.Body.Rewind, in.Body.WithKey = v.Namespace, v.Public, v.Record, v.Rewind, true
+		out, err := d.streams.addStream(ctx, in)
+		if err == nil {
+			made = out.Body
+		}
+		return err
+	})
+	return made, err
+}
+
+// AddKey returns a stream with a new key.
+func (d *streamDesk) AddKey(ctx context.Context, stream string) (made Stream, err error) {
+	defer d.setups.forget(stream)
+	err = d.does(ctx, "add-stream-key", "streams/"+stream+"/keys", func(ctx context.Context) error {
+		v, err := d.streams.oneStream(ctx, &streamPath{stream})
+		if err != nil {
+			return err
+		}
+		key, err := d.streams.addStreamKey(ctx, &newStreamKey{ID: stream})
+		if err == nil {
+			made = v.Body
+			made.Key, made.Ingest = key.Body.Key, key.Body.Ingest
+		}
+		return err
+	})
+	return made, err
+}
+
+func (d *streamDesk) RemoveKey(ctx context.Context, stream, key string) error {
+	defer d.setups.forget(stream)
+	return d.does(ctx, "remove-stream-key", "streams/"+stream+"/keys/"+key, func(ctx context.Context) (err error) {
+		_, err = d.streams.removeStreamKey(ctx, &streamKeyPath{stream, key})
+		return err
+	})
+}
+
+// ViewerToken gives the operator a seat, the same one each time.
+func (d *streamDesk) ViewerToken(ctx context.Context, stream string) (token string, err error) {
+	in := new(viewerRequest)
+	in.Body.Stream, in.Body.Subject = stream, "operator:"+callerOf(ctx).operator.Name
+	err = d.does(ctx, "viewer-token", "streams/"+stream, func(ctx context.Context) error {
+		out, err := d.viewers.viewerToken(ctx, in)
+		if err != nil {
+			return err
+		}
+		seat, ok := out.Body.(Descriptor)
+		if !ok {
+			return problem(http.StatusConflict, "all seats of this stream are taken")
+		}
+		token = seat.Token
+		return nil
+	})
+	return token, err
+}
+
+func (d *streamDesk) Clip(ctx context.Context, recording string) (clip apitypes.Clip, err error) {
+	err = d.does(ctx, "clip", "recordings/"+recording, func(ctx context.Context) error {
+		out, err := d.recordings.clip(ctx, &clipRequest{ID: recording})
+		if err == nil {
+			clip = out.Body
+		}
+		return err
+	})
+	return clip, err
+}
+
+func (d *streamDesk) RemoveRecording(ctx context.Context, stream, recording string) error {
+	defer d.setups.forget(stream)
+	return d.does(ctx, "remove-recording", "recordings/"+recording, func(ctx context.Context) (err error) {
+		_, err = d.recordings.removeRecording(ctx, &recordingPath{recording})
+		return err
+	})
+}

@@ -1,0 +1,150 @@
+package web
+
+import (
+	"context"
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/control/internal/accountuse"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
+
+// These pages answer a form, so they do not update themselves.
+var (
+	keyPage       = newPageWith("key", text("copy.js"), "frame-src 'self'", "usage.css", "setup.css")
+	recordingPage = newPageWith("recording", "", "media-src https: http:", "usage.css", "setup.css")
+)
+
+// setupDesk is implemented by a [Desk] that can create streams, and reach their keys and recordings.
+type setupDesk interface {
+	SomeStreams() (some []Stream, count int)
+	Setup(ctx context.Context, stream string) (*accountuse.Setup, error)
+	AddStream(ctx context.Context, v accountuse.NewStream) (apitypes.Stream, error)
+	AddKey(ctx context.Context, stream string) (apitypes.Stream, error)
+	RemoveKey(ctx context.Context, stream, key string) error
+	ViewerToken(ctx context.Context, stream string) (string, error)
+	Clip(ctx context.Context, recording string) (apitypes.Clip, error)
+	RemoveRecording(ctx context.Context, stream, recording string) error
+}
+
+func (o *operator) handleSetup(mux *http.ServeMux) {
+	mux.HandleFunc("POST /operator/add-stream", form(o.addStream))
+	mux.HandleFunc("POST /operator/add-key", form(o.addKey))
+	mux.HandleFunc("POST /operator/remove-key", form(removal(o.setup.RemoveKey, "keys")))
+	mux.HandleFunc("POST /operator/watch", form(o.watch))
+	mux.HandleFunc("POST /operator/recording", form(o.showRecording))
+	mux.HandleFunc("POST /operator/remove-recording", form(removal(o.setup.RemoveRecording, "recordings")))
+}
+
+func (o *operator) addStream(w http.ResponseWriter, r *http.Request) error {
+	f := r.PostForm
+	made, err := o.setup.AddStream(r.Context(), accountuse.NewStream{
+		Scope: strings.TrimSpace(f.Get("scope")), Namespace: strings.TrimSpace(f.Get("namespace")),
+		Public: f.Has("public"), Record: f.Has("record"), Rewind: f.Has("rewind"),
+	})
+	if err == nil {
+		o.showKey(w, r, made)
+	}
+	return err
+}
+
+func (o *operator) addKey(w http.ResponseWriter, r *http.Request) error {
+	made, err := o.setup.AddKey(r.Context(), r.PostForm.Get("stream"))
+	if err == nil {
+		o.showKey(w, r, made)
+	}
+	return err
+}
+
+func (o *operator) showKey(w http.ResponseWriter, r *http.Request, made apitypes.Stream) {
+	keyPage.serve(w, struct {
+		heading
+		Setup *setupView
+	}{o.heading(keyPage, "streams", nil), o.viewOf(r, &accountuse.Setup{Stream: made})})
+}
+
+// removal returns the handler that removes something of a stream, and leads back to a section of its page.
+func removal(remove func(ctx context.Context, stream, id string) error, section string) func(http.ResponseWriter, *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error {
+		stream := r.PostForm.Get("stream")
+		return redirect(w, "streams?id="+url.QueryEscape(stream)+"#"+section, remove(r.Context(), stream, r.PostForm.Get("item")))
+	}
+}
+
+func (o *operator) watch(w http.ResponseWriter, r *http.Request) error {
+	stream := r.PostForm.Get("stream")
+	token, err := o.setup.ViewerToken(r.Context(), stream)
+	return redirect(w, "../watch/"+url.PathEscape(stream)+"#token="+token, err)
+}
+
+func (o *operator) showRecording(w http.ResponseWriter, r *http.Request) error {
+	id := r.PostForm.Get("item")
+	clip, err := o.setup.Clip(r.Context(), id)
+	if err == nil {
+		recordingPage.serve(w, struct {
+			heading
+			apitypes.Clip
+			ID, Stream string
+		}{o.heading(recordingPage, "streams", nil), clip, id, r.PostForm.Get("stream")})
+	}
+	return err
+}
+
+// setupView is the data of the templates in setup.html.
+type setupView struct {
+	*accountuse.Setup
+	Acts bool
+	api  string // public URL, with a slash at the end
+}
+
+func (o *operator) viewOf(r *http.Request, s *accountuse.Setup) *setupView {
+	v := &setupView{Setup: s, Acts: o.acts(r), api: strings.TrimSuffix(s.Watch, "watch/"+s.ID)}
+	if v.api == "" { // public_url is not set
+		if v.api = "https://" + r.Host + "/"; r.TLS == nil {
+			v.api = "http://" + r.Host + "/"
+		}
+	}
+	return v
+}
+
+// field is a text to copy. One without a text is not shown.
+type field struct{ ID, Label, Text string }
+
+// HasIngest reports whether any ingest has told the API its address.
+func (v setupView) HasIngest() bool { return v.Ingest != apitypes.IngestAddresses{} }
+
+// Publishing returns the settings for encoders. OBS takes the key apart from the rest of an RTMP address.
+func (v setupView) Publishing() []field {
+	server := func(address string) string { return address[:max(strings.LastIndexByte(address, '/'), 0)] }
+	return []field{
+		{"server", "OBS server", server(v.Ingest.RTMP)}, {"server-tls", "OBS server with TLS", server(v.Ingest.RTMPS)},
+		{"key", "Stream key", v.Key}, {"srt", "SRT", v.Ingest.SRT}, {"whip", "WHIP", v.Ingest.WHIP},
+	}
+}
+
+// Sharing returns the addresses for viewers, and the embed code.
+func (v setupView) Sharing() []field {
+	link, token := v.api+"watch/"+v.ID, ""
+	if !v.Public {
+		link, token = link+"#token="+apitypes.TokenPlaceholder, ` token="`+apitypes.TokenPlaceholder+`"`
+	}
+	const embed = `<script type="module" src="%splay/bundle/moq-player.js"></script>
+<moq-player api="%[1]s" stream="%s"%s></moq-player>`
+	return []field{
+		{"link", "Watch page", link}, {"hls", "HLS", v.HLS},
+		{"embed", "Embed code", fmt.Sprintf(embed, html.EscapeString(v.api), v.ID, token)},
+	}
+}
+
+// NeedsToken reports whether an address has a placeholder for a viewer's token.
+func (v setupView) NeedsToken() bool {
+	return !v.Public || strings.Contains(v.HLS, "/"+apitypes.TokenPlaceholder+"/")
+}
+
+// Length is the time from the first arrival to the last, which includes any wait for an encoder that has vanished.
+func (setupView) Length(r apitypes.ListedRecording) string {
+	return span(int(r.Last.Sub(r.First).Seconds()))
+}
