@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -13,9 +14,17 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/danielgtaylor/huma/v2/queryparam"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/forwarded"
+	"github.com/moqmesh/moqmesh/internal/throttle"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -32,6 +41,7 @@ const (
 	ownerKey    credential = "owner"    // an account key or an operator key
 	accountCall credential = "either"   // the same, for calls that once took account keys only; the API document names both
 	meterKey    credential = "meter"    // the key shared by the agents
+	memberKey   credential = "member"   // mk_…, of a relay that has joined
 	relayAccess credential = "relay"    // a client certificate or a node token
 )
 
@@ -41,7 +51,8 @@ type caller struct {
 	operator access.Operator // without a name for everybody else
 	request  *request        // for the audit trail; nil = nothing is recorded
 	key      store.StreamKey
-	tokenID  string // of a viewer's token
+	member   *store.Member // nil = the caller is no relay that has joined
+	tokenID  string        // of a viewer's token
 	claims   token.Claims
 	viewer   selection.Viewer
 	address  netip.Addr // of a viewer
@@ -64,7 +75,23 @@ func bearer(r *http.Request) string {
 }
 
 // gate decides who is let through to a handler.
-type gate struct{ *backend }
+type gate struct {
+	store     *store.Store
+	docs      *agentdocs.Cache
+	limits    *limits.Limiter
+	operators *access.Operators
+	meters    *access.AgentKeys
+	proxies   forwarded.Proxies
+	locator   locator
+	services  *services.Registry
+	explain   func(error) *Problem
+	log       *slog.Logger
+
+	limiter      *access.AddressLimiter // calls without a key
+	wrongKeys    *access.AddressLimiter
+	limitedCalls prometheus.Counter
+	refused      *throttle.Lines // refused credentials, by address
+}
 
 // admit checks the credential before the rest of the request is read.
 func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
@@ -73,12 +100,12 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		r, _ := humago.Unwrap(ctx)
 		c, err := s.identify(r, called)
 		if err == nil && c.scope != "" && who != viewerToken {
-			err = s.limitAccount(c.scope, called.forToken())
+			err = s.limits.AllowCall(c.scope, called.forToken())
 		}
 		if err == nil {
 			if who == everybody || who == viewerToken {
 				c.address = s.proxies.Client(r)
-				c.viewer = s.place(c.address)
+				c.viewer = s.locator.locate(c.address)
 			}
 			if called.changes() {
 				c.request = s.keepRequest(r)
@@ -88,9 +115,12 @@ func (s gate) admit(called call) func(huma.Context, func(huma.Context)) {
 		}
 		if errors.Is(err, access.ErrDenied) {
 			s.logRefused(r, who)
+			if called.name == serviceReportCall {
+				s.services.Refuse(time.Now(), r.PathValue("id"))
+			}
 			// Every key is checked first, so wrong ones lock nobody out. Viewers act on their 401, and have a limit anyway.
 			if who != viewerToken && !s.wrongKeys.Allow(s.proxies.Client(r), time.Now()) {
-				s.metrics.limited.Inc()
+				s.limitedCalls.Inc()
 				err = errWrongKeys
 			}
 		}
@@ -108,7 +138,7 @@ func (s gate) identify(r *http.Request, called call) (c caller, err error) {
 	who := called.who
 	if who == everybody || who == viewerToken {
 		if !s.limiter.Allow(s.proxies.Client(r), time.Now()) {
-			s.metrics.limited.Inc()
+			s.limitedCalls.Inc()
 			return c, errTooMany
 		}
 	}
@@ -130,7 +160,11 @@ func (s gate) identify(r *http.Request, called call) (c caller, err error) {
 		}
 		return s.operator(key, called.needs())
 	case meterKey:
-		ok = s.meters.Has(key)
+		if ok = s.meters.Has(key); !ok && called.members {
+			return s.member(key)
+		}
+	case memberKey:
+		return s.member(key)
 	case relayAccess:
 		ok = s.isRelay(r, key)
 	}
@@ -150,7 +184,8 @@ func (s gate) isRelay(r *http.Request, key string) bool {
 	if key == "" {
 		key = queryparam.Get(q, "token")
 	}
-	return s.meters.OwnsToken(queryparam.Get(q, "node"), key)
+	node := queryparam.Get(q, "node")
+	return s.meters.OwnsToken(node, key) || s.isMemberToken(node, key)
 }
 
 // viewer checks a viewer's token the way a relay does.
@@ -163,7 +198,7 @@ func (s gate) viewer(key string) (c caller, err error) {
 	if refused, ok := errors.AsType[*token.Error](err); ok && refused.Code == token.Closed {
 		return c, store.ErrEnded
 	}
-	if err != nil || claims.ID == "" || len(claims.Publish) > 0 { // it is a publisher's token
+	if err != nil || claims.ID == "" || len(claims.Publish) > 0 || tokenid.IsClip(claims.ID) { // those have no seat
 		return c, access.ErrDenied
 	}
 	if t.IsSuspended(scope) {

@@ -20,6 +20,9 @@ const (
 
 // accountPages has the data of the pages of accounts and streams.
 type accountPages struct {
+	store    *store.Store
+	accounts accountAPI
+
 	list     pageCache[*accountuse.List]
 	details  pageCache[*accountuse.Detail]
 	onAir    pageCache[*accountuse.OnAir]
@@ -27,15 +30,15 @@ type accountPages struct {
 }
 
 // AccountList returns all accounts with what they use.
-func (d desk) AccountList(ctx context.Context) (*accountuse.List, error) {
-	return d.s.accountPages.list.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.List, error) {
+func (d *accountPages) AccountList(ctx context.Context) (*accountuse.List, error) {
+	return d.list.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.List, error) {
 		var all []*accountuse.Account
 		var scopes []string
-		accounts, err := d.s.store.Accounts(ctx, "", store.MaxAccounts)
+		accounts, err := d.store.Accounts(ctx, "", store.MaxAccounts)
 		if err != nil {
 			return nil, err
 		}
-		streams, viewers, err := d.s.store.AccountCounts(ctx, at)
+		streams, viewers, err := d.store.AccountCounts(ctx, at)
 		if err != nil {
 			return nil, err
 		}
@@ -43,7 +46,7 @@ func (d desk) AccountList(ctx context.Context) (*accountuse.List, error) {
 			all = append(all, &accountuse.Account{Account: showAccount(a), Streams: streams[a.Scope], Viewers: viewers[a.Scope]})
 			scopes = append(scopes, a.Scope)
 		}
-		sent, err := d.s.store.Ledger().MonthBytes(ctx, at, scopes...)
+		sent, err := d.store.Ledger().MonthBytes(ctx, at, scopes...)
 		for _, a := range all {
 			a.MonthBytes = sent[a.Scope]
 		}
@@ -52,15 +55,15 @@ func (d desk) AccountList(ctx context.Context) (*accountuse.List, error) {
 }
 
 // AccountDetail returns an account with its days and streams; nil = there is no such account.
-func (d desk) AccountDetail(ctx context.Context, scope string) (*accountuse.Detail, error) {
-	return d.s.accountPages.details.get(ctx, scope, func(ctx context.Context, at time.Time) (*accountuse.Detail, error) {
-		a, err := accountAPI{d.s}.oneAccount(ctx, &accountPath{scope})
+func (d *accountPages) AccountDetail(ctx context.Context, scope string) (*accountuse.Detail, error) {
+	return d.details.get(ctx, scope, func(ctx context.Context, at time.Time) (*accountuse.Detail, error) {
+		a, err := d.accounts.oneAccount(ctx, &accountPath{scope})
 		if err != nil {
 			return nil, unlessMissing(err)
 		}
 		v := &accountuse.Detail{At: at, Account: accountuse.Account{Account: a.Body.Account, Streams: a.Body.Streams, Viewers: a.Body.Viewers, MonthBytes: a.Body.MonthBytes}}
 		tomorrow := at.Truncate(24*time.Hour).AddDate(0, 0, 1)
-		days, err := d.s.store.Ledger().Report(ctx, at, ledger.Query{Scope: scope, From: tomorrow.AddDate(0, 0, -shownDays), To: tomorrow, Period: ledger.Day}, maxPageRows)
+		days, err := d.store.Ledger().Report(ctx, at, ledger.Query{Scope: scope, From: tomorrow.AddDate(0, 0, -shownDays), To: tomorrow, Period: ledger.Day}, maxPageRows)
 		if err != nil {
 			return nil, err
 		}
@@ -71,8 +74,8 @@ func (d desk) AccountDetail(ctx context.Context, scope string) (*accountuse.Deta
 }
 
 // busiestOf returns the busiest streams of the account of a query, with their usage.
-func (d desk) busiestOf(ctx context.Context, at time.Time, q ledger.Query) ([]accountuse.Stream, error) {
-	streams, err := d.s.store.Streams(ctx, q.Scope, "", maxPageStreams)
+func (d *accountPages) busiestOf(ctx context.Context, at time.Time, q ledger.Query) ([]accountuse.Stream, error) {
+	streams, err := d.store.Streams(ctx, q.Scope, "", maxPageStreams)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +83,7 @@ func (d desk) busiestOf(ctx context.Context, at time.Time, q ledger.Query) ([]ac
 	for i, s := range streams {
 		ids[i] = s.ID
 	}
-	statuses, err := d.s.store.OnAir().Statuses(ctx, ids...)
+	statuses, err := d.store.OnAir().Statuses(ctx, ids...)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +91,7 @@ func (d desk) busiestOf(ctx context.Context, at time.Time, q ledger.Query) ([]ac
 	for i, s := range streams {
 		all[i].Status, byID[s.ID] = statusOf(s, statuses), &all[i]
 	}
-	usage, err := d.s.store.Ledger().Report(ctx, at, q, maxPageRows)
+	usage, err := d.store.Ledger().Report(ctx, at, q, maxPageRows)
 	for _, r := range usage.Rows {
 		if s := byID[r.Stream]; s != nil {
 			s.Add(r)
@@ -105,9 +108,9 @@ func statusOf(s store.Stream, saved map[string]onair.Status) onair.Status {
 }
 
 // OnAir returns the streams that are live or watched.
-func (d desk) OnAir(ctx context.Context) (*accountuse.OnAir, error) {
-	return d.s.accountPages.onAir.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.OnAir, error) {
-		active, err := d.s.store.OnAir().Active(ctx)
+func (d *accountPages) OnAir(ctx context.Context) (*accountuse.OnAir, error) {
+	return d.onAir.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.OnAir, error) {
+		active, err := d.store.OnAir().Active(ctx)
 		var all []accountuse.Stream
 		for _, s := range active {
 			if s.Live || s.Viewers > 0 {
@@ -119,21 +122,21 @@ func (d desk) OnAir(ctx context.Context) (*accountuse.OnAir, error) {
 }
 
 // Audience returns a stream with its history; nil = there is no such stream.
-func (d desk) Audience(ctx context.Context, id string) (*accountuse.Audience, error) {
-	return d.s.accountPages.audience.get(ctx, id, func(ctx context.Context, at time.Time) (*accountuse.Audience, error) {
-		s, err := d.s.store.Stream(ctx, id)
+func (d *accountPages) Audience(ctx context.Context, id string) (*accountuse.Audience, error) {
+	return d.audience.get(ctx, id, func(ctx context.Context, at time.Time) (*accountuse.Audience, error) {
+		s, err := d.store.Stream(ctx, id)
 		if err != nil {
 			return nil, unlessMissing(err)
 		}
-		saved, err := d.s.store.OnAir().Statuses(ctx, id)
+		saved, err := d.store.OnAir().Statuses(ctx, id)
 		if err != nil {
 			return nil, err
 		}
 		v := &accountuse.Audience{Status: statusOf(s, saved), At: at}
-		if v.Minutes, err = d.s.store.OnAir().History(ctx, at, id, onair.Minutes); err != nil {
+		if v.Minutes, err = d.store.OnAir().History(ctx, at, id, onair.Minutes); err != nil {
 			return nil, err
 		}
-		v.Hours, err = d.s.store.OnAir().History(ctx, at, id, onair.Hours)
+		v.Hours, err = d.store.OnAir().History(ctx, at, id, onair.Hours)
 		return v, err
 	})
 }

@@ -142,8 +142,8 @@ func BenchmarkAccountsPage(b *testing.B) {
 	i := start(b, cfg)
 	b.Run("read", func(b *testing.B) {
 		for b.Loop() {
-			i.s.accountPages.list.entries = nil
-			if _, err := (desk{i.s.backend}).AccountList(context.Background()); err != nil {
+			i.s.desk.list.entries = nil
+			if _, err := i.s.desk.AccountList(context.Background()); err != nil {
 				b.Fatal(err)
 			}
 		}

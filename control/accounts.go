@@ -6,12 +6,18 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // accountAPI has the handlers for accounts and their keys.
-type accountAPI struct{ *backend }
+type accountAPI struct {
+	store  *store.Store
+	docs   *agentdocs.Cache
+	limits *limits.Limiter
+}
 
 // pageSize is the most entries a list returns; "after" continues behind the last one.
 const pageSize = 1000
@@ -184,7 +190,7 @@ func (s accountAPI) removeAccount(ctx context.Context, in *accountPath) (*struct
 	if err := s.store.RemoveAccount(ctx, now(), in.Scope); err != nil {
 		return nil, err
 	}
-	s.holdings.Forget(in.Scope)
+	s.limits.Forget(in.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
@@ -94,8 +95,10 @@ func TestSuspension(t *testing.T) {
 }
 
 // TestAccountLimits: what exceeds a limit is refused with its number, and those who have a seat keep it.
-func TestAccountLimits(t *testing.T) {
-	i := start(t, settings(t))
+func TestAccountLimits(t *testing.T) { synctest.Test(t, testAccountLimits) }
+
+func testAccountLimits(t *testing.T) {
+	i := startStepped(t, settings(t))
 	made := read[struct{ Scope, Key string }](i.call("POST", "/v1/accounts", testOperator, `{"name":"A","max_streams":1,"max_viewers":2}`).want(201))
 	stream := i.stream(made.Key, `{"namespace":"demo/cam"}`)
 	if a := i.call("POST", "/v1/streams", made.Key, `{"namespace":"demo/other"}`).want(409); !strings.Contains(a.body, "limit of 1 streams") {
@@ -119,7 +122,7 @@ func TestAccountLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	i.call("POST", "/v1/usage", testMeter, string(report)).want(200)
-	i.s.allowances.of(made.Scope).bytes = figure{} // as after a minute
+	time.Sleep(time.Second) // the count of bytes is cached
 	if a := seat("d").want(503); !strings.Contains(a.body, "limit of 1000 bytes") {
 		t.Error(a.body)
 	}
@@ -144,7 +147,7 @@ func TestViewerLimitInARush(t *testing.T) {
 	var seated atomic.Int64
 	for range 100 {
 		all.Go(func() {
-			if _, err := (viewerAPI{i.s.backend}).play(t.Context(), &playRequest{ID: stream}); err == nil {
+			if _, err := i.s.viewers.play(t.Context(), &playRequest{ID: stream}); err == nil {
 				seated.Add(1)
 			}
 		})

@@ -9,7 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 type channelTest struct{ Body apitypes.ChannelTestBody }
@@ -38,7 +38,7 @@ func (s fleetAPI) testAlert(ctx context.Context, _ *nothing) (*channelTest, erro
 }
 
 type ackRequest struct {
-	Name string `path:"name" maxLength:"63" doc:"id of the relay or region, store or fleet"`
+	Name string `path:"name" maxLength:"63" doc:"id of the relay, service or region; or store, fleet or recording"`
 }
 
 func (s fleetAPI) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, error) {
@@ -50,7 +50,7 @@ func (s fleetAPI) acknowledge(ctx context.Context, in *ackRequest) (*struct{}, e
 }
 
 // raise passes on the tracker's alerts, with names for those about accounts.
-func (s *backend) raise(all []fleet.Alert) {
+func (s *Server) raise(all []fleet.Alert) {
 	if t := s.docs.Snapshot(); t != nil && slices.ContainsFunc(all, func(a fleet.Alert) bool { return a.Scope != "" }) {
 		alerting.Name(all, t.Shared, s.tracker.Published())
 	}

@@ -23,6 +23,7 @@ const smallBody = 64 << 10
 type call struct {
 	method, path string
 	who          credential
+	members      bool   // a relay that has joined may use its key in place of the meter key
 	role         Role   // of operators; "" = Read for GET, else Administer
 	name         string // operationId, and its label in metrics
 	summary      string
@@ -58,7 +59,9 @@ func (c call) changes() bool {
 }
 
 // forToken reports whether accounts get a token with the call.
-func (c call) forToken() bool { return c.name == "publisher-token" || c.name == "viewer-token" }
+func (c call) forToken() bool {
+	return c.name == "publisher-token" || c.name == "viewer-token" || c.name == "clip"
+}
 
 // refusals are descriptions by status code.
 type refusals map[string]string
@@ -74,14 +77,8 @@ var (
 
 // register adds every operation of the API.
 func (s *Server) register(api huma.API) {
-	accounts := accountAPI{s.backend}
-	streams := streamAPI{s.backend}
-	tokens := tokenAPI{s.backend}
-	hooks := webhookAPI{s.backend}
-	viewers := viewerAPI{s.backend}
-	agents := agentAPI{s.backend}
-	relays := fleetAPI{s.backend}
-	recordings := recordingAPI{s.backend}
+	accounts, streams, recordings, hooks := s.accounts, s.streams, s.recordings, s.hooks
+	tokens, viewers, agents, relays := s.tokens, s.viewers, s.agents, s.relays
 
 	add(s, api, call{method: "POST", path: "/v1/accounts", who: operatorKey, name: "add-account", summary: "Create an account. Its key is in this response only", status: 201}, accounts.addAccount)
 	add(s, api, call{method: "GET", path: "/v1/accounts", who: operatorKey, name: "list-accounts", summary: "List accounts"}, accounts.listAccounts)
@@ -105,6 +102,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/keys/{key}", who: accountCall, role: Operate, name: "remove-stream-key", summary: "Withdraw a key, and end what is published with it"}, streams.removeStreamKey)
 
 	add(s, api, call{method: "GET", path: "/v1/recordings", who: accountCall, name: "list-recordings", summary: "List the recordings of an account or a stream"}, recordings.listRecordings)
+	add(s, api, call{method: "POST", path: "/v1/recordings/{id}/clip", who: accountCall, role: Operate, name: "clip", summary: "Get addresses at which a recording, or a part of it, can be played and downloaded"}, recordings.clip)
 	add(s, api, call{method: "DELETE", path: "/v1/recordings/{id}", who: accountCall, role: Operate, name: "remove-recording", summary: "Have archives delete a recording", status: 202}, recordings.removeRecording)
 	add(s, api, call{method: "DELETE", path: "/v1/streams/{id}/recordings", who: accountCall, role: Operate, name: "remove-stream-recordings", summary: "Have archives delete what a stream has recorded so far", status: 202}, recordings.removeOfStream)
 	add(s, api, call{method: "DELETE", path: "/v1/accounts/{scope}/recordings", who: accountCall, name: "remove-account-recordings", summary: "Have archives delete what an account has recorded so far", status: 202}, recordings.removeOfAccount)
@@ -124,29 +122,37 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "POST", path: "/v1/tokens/refresh", who: viewerToken, name: "refresh", summary: "Renew the token of a seat", refused: seatLost}, viewers.refresh)
 	add(s, api, call{method: "GET", path: "/v1/tokens", who: ownerKey, name: "list-tokens", summary: "List valid tokens and the relays where they are in use"}, tokens.listTokens)
 	add(s, api, call{method: "DELETE", path: "/v1/tokens/{id}", who: ownerKey, role: Operate, name: "kick", summary: "Close a token, end its sessions on all relays, and end its seat"}, tokens.kick)
-	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, viewers.measure)
+	add(s, api, call{method: "POST", path: "/v1/measurements", who: viewerToken, name: "measure", summary: "Report measured latencies of relays, or stalls"}, s.players.measure)
 
-	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
+	add(s, api, call{method: "POST", path: "/v1/fleet/heartbeat", who: meterKey, members: true, name: "heartbeat", summary: "Report the state of a relay and get orders for it",
 		body: heartbeat.MaxBody, sent: reflect.TypeFor[heartbeat.Beat]()}, agents.heartbeat)
 	add(s, api, call{method: "POST", path: "/v1/fleet/scope-file", who: meterKey, name: "scope-file", summary: "Get the scope file, for an agent without a relay"}, agents.scopeFile)
+	add(s, api, call{method: "POST", path: "/v1/fleet/services/{id}/report", who: meterKey, name: serviceReportCall, summary: "Report the state of an ingest, an archive or an HLS server", body: maxServiceBody}, s.services.report)
+	add(s, api, call{method: "DELETE", path: "/v1/fleet/services/{id}", who: operatorKey, role: Operate, name: "forget-service", summary: "Forget a service that is gone for good"}, s.services.forgetService)
 	add(s, api, call{method: "GET", path: "/v1/fleet/recordings", who: meterKey, name: "recording-rules", summary: "Get the streams to record and the limits of accounts, for an archive"}, recordings.recordingRules)
-	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
+	add(s, api, call{method: "POST", path: "/v1/usage", who: meterKey, members: true, name: "add-usage", summary: "Upload records of ended sessions; duplicates are ignored",
 		body: maxUsageBody, sent: reflect.TypeFor[usageReport]()}, s.usage.addUsage)
-	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",
+	add(s, api, call{method: "POST", path: "/v1/usage/running", who: meterKey, members: true, name: "add-running-usage", summary: "Upload the totals of open sessions and links; what is known is ignored",
 		body: maxRunningBody, sent: reflect.TypeFor[runningReport]()}, s.usage.addRunning)
 	add(s, api, call{method: "GET", path: "/v1/usage", who: ownerKey, name: "usage", summary: "Sum up the usage of an account within a period, as JSON or CSV",
 		csv: reflect.TypeFor[UsageDocumentBody]()}, s.usage.report)
 	add(s, api, call{method: "GET", path: "/v1/cluster/connect", who: relayAccess, name: "connect", summary: "List the relays that a relay pulls from",
 		mesh: reflect.TypeFor[meshDocument]()}, agents.connect)
 
+	add(s, api, call{method: "POST", path: "/v1/members/tickets", who: operatorKey, name: "invite", summary: "Create a ticket with which one relay can join within an hour", status: 201}, s.joins.invite)
+	add(s, api, call{method: "POST", path: "/v1/members", who: everybody, name: "join", summary: "Join the fleet with a ticket"}, s.joins.join)
+	add(s, api, call{method: "POST", path: "/v1/members/check-in", who: memberKey, name: "check-in", summary: "Confirm a membership", refused: refusals{"410": "The relay was removed"}}, s.joins.checkIn)
+	add(s, api, call{method: "GET", path: "/v1/members", who: operatorKey, name: "list-members", summary: "List the relays that have joined"}, s.joins.list)
+	add(s, api, call{method: "DELETE", path: "/v1/members/{id}", who: operatorKey, name: "remove-member", summary: "End the access of a relay that has joined"}, s.joins.remove)
+
 	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, relays.overview)
-	add(s, api, call{method: "GET", path: "/v1/costs", who: operatorKey, name: "costs", summary: "Show what the traffic of regions and links has cost, and each account's share"}, relays.costs)
-	add(s, api, call{method: "GET", path: "/v1/playback", who: operatorKey, name: "playback", summary: "Show what players report in each region: time to the first frame, and stalls"}, relays.playbackFigures)
+	add(s, api, call{method: "GET", path: "/v1/costs", who: operatorKey, name: "costs", summary: "Show what the traffic of regions and links has cost, and each account's share"}, s.costs.costs)
+	add(s, api, call{method: "GET", path: "/v1/playback", who: operatorKey, name: "playback", summary: "Show what players report in each region: time to the first frame, and stalls"}, s.players.playbackFigures)
 	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, relays.cordon)
 	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/test", who: operatorKey, role: Operate, name: "test-alert", summary: "Send a test alert to every channel"}, relays.testAlert)
 	add(s, api, call{method: "POST", path: "/v1/fleet/alerts/{name}/acknowledge", who: operatorKey, role: Operate, name: "acknowledge", summary: "Stop the reminders of what goes on"}, relays.acknowledge)
 	add(s, api, call{method: "GET", path: "/v1/changes", who: operatorKey, name: "changes", summary: "Show the audit trail as JSON lines, oldest first",
-		lines: reflect.TypeFor[Change]()}, relays.changes)
+		lines: reflect.TypeFor[Change]()}, s.audit.changes)
 	add(s, api, call{method: "GET", path: "/v1/status", who: everybody, name: "status", summary: "Show the public status of the fleet"}, relays.status)
 	add(s, api, call{method: "GET", path: "/health", who: probes, name: "health", summary: "Respond while this instance is running"}, s.health)
 }
@@ -156,7 +162,7 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	op := huma.Operation{
 		Method: c.method, Path: c.path, OperationID: c.name, Summary: c.summary, DefaultStatus: c.status,
 		MaxBodyBytes: cmp.Or(c.body, smallBody),
-		Middlewares:  huma.Middlewares{s.metrics.measure, gate{s.backend}.admit(c)},
+		Middlewares:  huma.Middlewares{s.metrics.measure, s.gate.admit(c)},
 	}
 	switch c.who {
 	case everybody, probes:
@@ -164,6 +170,9 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 		op.Security = []map[string][]string{{string(accountKey): {}}, {string(operatorKey): {}}}
 	default:
 		op.Security = []map[string][]string{{string(c.who): {}}}
+	}
+	if c.members {
+		op.Security = append(op.Security, map[string][]string{string(memberKey): {}})
 	}
 	if c.byOperators() {
 		op.Extensions = map[string]any{"x-role": c.needs()}
@@ -204,17 +213,19 @@ func add[I, O any](s *Server, api huma.API, c call, handle func(context.Context,
 	s.metrics.expose(c.name)
 	huma.Register(api, op, func(ctx context.Context, in *I) (*O, error) {
 		if scope := callerOf(ctx).scope; scope != "" && c.who != viewerToken { // renewals must go on while the store hangs
-			leave, ok := s.running.Enter(ctx, scope)
-			if !ok {
-				s.metrics.limited.Inc()
-				return nil, s.explain(errAccountCalls)
+			leave, err := s.limits.Enter(ctx, scope)
+			if err != nil {
+				return nil, s.explain(err)
 			}
 			defer leave()
 		}
 		ctx, cancel := context.WithTimeout(store.WithAccount(ctx, callerOf(ctx).scope), storeTime)
 		defer cancel()
 		var out *O
-		err := s.recorded(ctx, c.name, func(ctx context.Context) (err error) { out, err = handle(ctx, in); return err })
+		err := s.audit.recorded(ctx, c.name, func(ctx context.Context) (err error) {
+			out, err = handle(ctx, in)
+			return err
+		})
 		if err != nil {
 			return nil, s.explain(err)
 		}
@@ -227,7 +238,7 @@ func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	schemes := map[string]*huma.SecurityScheme{string(relayAccess): {Type: "http", Scheme: "bearer", Description: "a node token; or a client certificate"}}
 	for who, description := range map[credential]string{
-		viewerToken: "the token of a descriptor", accountKey: "ak_…", streamKey: "sk_…", operatorKey: "ok_…", ownerKey: "ak_… or ok_…", meterKey: "the key of the agents",
+		viewerToken: "the token of a descriptor", accountKey: "ak_…", streamKey: "sk_…", operatorKey: "ok_…", ownerKey: "ak_… or ok_…", memberKey: "mk_…", meterKey: "the key of the agents",
 	} {
 		schemes[string(who)] = &huma.SecurityScheme{Type: "http", Scheme: "bearer", Description: description}
 	}

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // maxReportBody holds a full report of an archive with the longest names.

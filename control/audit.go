@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"log/slog"
 	"net/http"
 	"regexp"
 	"slices"
@@ -14,7 +15,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/control/web"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // maxDetails bounds what of a request is kept in the audit trail, in bytes. What the calls accept is shorter.
@@ -57,8 +58,14 @@ func withoutDetails(ctx context.Context) {
 	}
 }
 
+// auditTrail records who changed what, and lists those changes.
+type auditTrail struct {
+	store *store.Store
+	log   *slog.Logger
+}
+
 // recorded runs a call and records its change in the audit trail and the log. The entry is saved with the change.
-func (s *backend) recorded(ctx context.Context, call string, run func(context.Context) error) error {
+func (s auditTrail) recorded(ctx context.Context, call string, run func(context.Context) error) error {
 	c := callerOf(ctx)
 	if c.request == nil {
 		return run(ctx)
@@ -89,7 +96,7 @@ func (s *backend) recorded(ctx context.Context, call string, run func(context.Co
 
 // secret is a key or a token, wherever people put one by mistake. Within a word it has to be whole, or names such as
 // event_christmas would be taken for one.
-var secret = regexp.MustCompile(`(\b(ok|ak|sk|nt)|whsec)_[\w+/=-]{8,}|(ok|ak_[a-z2-7]+|sk|nt)_[a-z0-9]{26,}|eyJ[\w.-]{16,}`)
+var secret = regexp.MustCompile(`(\b(ok|ak|sk|nt|jt|mk)|whsec)_[\w+/=-]{8,}|(ok|ak_[a-z2-7]+|sk|nt|jt|mk)_[a-z0-9]{26,}|eyJ[\w.-]{16,}`)
 
 func withoutSecrets(s string) string { return secret.ReplaceAllString(s, "(secret)") }
 
@@ -122,7 +129,7 @@ type lines struct {
 // linesType is the media type of JSON lines.
 const linesType = "application/x-ndjson"
 
-func (s fleetAPI) changes(ctx context.Context, in *changesRequest) (*lines, error) {
+func (s auditTrail) changes(ctx context.Context, in *changesRequest) (*lines, error) {
 	all, err := s.store.Changes(ctx, in.After, in.Since, pageSize)
 	if err != nil {
 		return nil, err
@@ -140,10 +147,10 @@ func (s fleetAPI) changes(ctx context.Context, in *changesRequest) (*lines, erro
 }
 
 // Changes implements [web.AuditDesk].
-func (d desk) Changes(ctx context.Context, limit int) (newest []web.Change, err error) {
+func (s auditTrail) Changes(ctx context.Context, limit int) (newest []web.Change, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
-	all, err := d.s.store.Changes(ctx, "", time.Time{}, limit)
+	all, err := s.store.Changes(ctx, "", time.Time{}, limit)
 	for _, c := range slices.Backward(all) {
 		newest = append(newest, web.Change(c))
 	}

@@ -3,12 +3,14 @@ package control
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/ownership"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -22,7 +24,13 @@ const (
 )
 
 // boundaryWatcher completes handovers, and tells the operator where the boundaries between streams do not hold.
-type boundaryWatcher struct{ *backend }
+type boundaryWatcher struct {
+	store     *store.Store
+	docs      *agentdocs.Cache
+	enforcers *agentdocs.Enforcers
+	log       *slog.Logger
+	warn      warnFunc
+}
 
 func (s boundaryWatcher) run(ctx context.Context) error {
 	reissued, began := false, time.Now()
@@ -31,6 +39,7 @@ func (s boundaryWatcher) run(ctx context.Context) error {
 		if known == nil {
 			continue
 		}
+		s.enforcers.ForgetRemoved(known)
 		step, cancel := context.WithTimeout(ctx, storeTime)
 		var err error
 		switch {
@@ -124,7 +133,7 @@ var errHandover = &Problem{
 }
 
 // awaitOpening holds back the first tokens of a stream until relays can tell it from the streams that have or had its names.
-func (s *backend) awaitOpening(v store.Stream) error {
+func (s signer) awaitOpening(v store.Stream) error {
 	if wait := time.Until(v.Opens); wait <= ownership.Settle+maxSkew { // else a clock was set
 		time.Sleep(wait)
 	}
@@ -137,7 +146,7 @@ func (s *backend) awaitOpening(v store.Stream) error {
 }
 
 // checkOpening reports whether all relays have closed the tokens of a stream's predecessor. It fails if their reports are overdue.
-func (s *backend) checkOpening(v store.Stream) (open bool, err error) {
+func (s signer) checkOpening(v store.Stream) (open bool, err error) {
 	rev := s.docs.Snapshot().PredecessorRev(v.Scope, v.Namespace)
 	if rev == 0 || len(s.enforcers.Behind(time.Now(), rev)) == 0 {
 		return true, nil

@@ -11,14 +11,21 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/costs"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // maxCostRows limits the sums that are read for the costs of regions, and likewise of links.
 const maxCostRows = 500_000
 
 var errNoPrices = problem(http.StatusNotFound, "the fleet file has no prices_per_gb")
+
+// costAPI has the handler for the costs of traffic.
+type costAPI struct {
+	store   *store.Store
+	tracker *tracker.Tracker
+}
 
 type costsRequest struct {
 	From string `query:"from" doc:"the first day (UTC), such as 2026-12-01, or a month; default: 30 days before to"`
@@ -28,7 +35,7 @@ type costsRequest struct {
 
 type costsDocument struct{ Body apitypes.Costs }
 
-func (s fleetAPI) costs(ctx context.Context, in *costsRequest) (*costsDocument, error) {
+func (s costAPI) costs(ctx context.Context, in *costsRequest) (*costsDocument, error) {
 	from, to, err := parsePeriod(in.From, in.To, now())
 	if err != nil {
 		return nil, problem(http.StatusBadRequest, err.Error())
@@ -52,11 +59,11 @@ func (s fleetAPI) costs(ctx context.Context, in *costsRequest) (*costsDocument, 
 }
 
 // readCosts returns the costs of the days that [from, to) touches.
-func (s *backend) readCosts(ctx context.Context, from, to time.Time, split costs.Split) (v apitypes.Costs, err error) {
+func (s costAPI) readCosts(ctx context.Context, from, to time.Time, split costs.Split) (v apitypes.Costs, err error) {
 	if s.tracker.File() == nil {
 		return v, errNoFleet
 	}
-	file := s.tracker.File().Get()
+	file := s.tracker.Fleet()
 	if file.Currency == "" {
 		return v, errNoPrices
 	}
@@ -78,7 +85,7 @@ func (s *backend) readCosts(ctx context.Context, from, to time.Time, split costs
 	return v, s.nameShares(ctx, v.Items)
 }
 
-func (s *backend) nameShares(ctx context.Context, items []apitypes.CostItem) error {
+func (s costAPI) nameShares(ctx context.Context, items []apitypes.CostItem) error {
 	var scopes []string
 	seen := make(map[string]bool)
 	for _, item := range items {
@@ -110,15 +117,17 @@ const recentCostsAge = 30 * time.Second
 
 // Costs returns those of today and the days before it, by day and account.
 func (d desk) Costs(ctx context.Context, days int) (apitypes.Costs, error) {
-	c := &d.s.recentCosts
+	c := d.recentCosts
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if at := time.Now(); at.Sub(c.read) >= recentCostsAge {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTime) // others get the result, too
 		defer cancel()
 		c.read = at
-		if c.costs, c.err = d.s.readCosts(ctx, at.UTC().AddDate(0, 0, 1-days), at, costs.Split{Days: true, Accounts: true}); c.err != nil {
-			c.err = d.s.explain(c.err)
+		from := at.UTC().AddDate(0, 0, 1-days)
+		c.costs, c.err = d.costs.readCosts(ctx, from, at, costs.Split{Days: true, Accounts: true})
+		if c.err != nil {
+			c.err = d.explain(c.err)
 		}
 	}
 	return c.costs, c.err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 

@@ -9,9 +9,9 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/rights"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -66,8 +66,14 @@ func viewerTokenID(known *agentdocs.Snapshot, stream, subject string) string {
 	return newTokenID(stream)
 }
 
+// signer signs the tokens of viewers and publishers.
+type signer struct {
+	docs      *agentdocs.Cache
+	enforcers *agentdocs.Enforcers
+}
+
 // sign returns the JWT of t for a stream, once that is open.
-func (s *backend) sign(t store.Token, v store.Stream) (string, error) {
+func (s signer) sign(t store.Token, v store.Stream) (string, error) {
 	if replay.Within(v.Namespace) {
 		return "", errReservedName
 	}
@@ -96,7 +102,7 @@ func (s *backend) sign(t store.Token, v store.Stream) (string, error) {
 
 // describe returns the descriptor for a viewer who has a seat.
 func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, fresh bool) (*seated, error) {
-	signed, err := s.sign(t, v)
+	signed, err := s.signer.sign(t, v)
 	if err != nil {
 		return nil, err
 	}
@@ -116,10 +122,10 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 	if known.IsSuspended(v.Scope) {
 		return nil, errSuspended
 	}
-	if _, err := s.checkOpening(v); err != nil { // before anything is saved
+	if _, err := s.signer.checkOpening(v); err != nil { // before anything is saved
 		return nil, err
 	}
-	settle, err := s.reserve(ctx, v, t.Subject)
+	settle, err := s.limits.ReserveViewer(ctx, v, t.Subject)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +136,7 @@ func (s viewerAPI) seat(ctx context.Context, at selection.Viewer, v store.Stream
 		ticket = access.NewID("tk_")
 	}
 	t.ID, t.Scope, t.Stream = viewerTokenID(known, v.ID, t.Subject), v.Scope, v.ID
-	place, err := s.saveSeat(ctx, v, t, ticket)
+	place, err := s.limits.Seat(ctx, v, t, ticket)
 	settle(err == nil && place.Seated)
 	if err != nil {
 		return nil, err

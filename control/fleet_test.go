@@ -297,13 +297,13 @@ func TestPages(t *testing.T) {
 	}
 	o, _ := i.s.operators.Find(testOperator)
 	signedIn := context.WithValue(t.Context(), callerKey{}, caller{operator: o, request: new(request)})
-	if err := (desk{i.s.backend}).Cordon(signedIn, "west-edge1", true); err != nil {
+	if err := i.s.desk.Cordon(signedIn, "west-edge1", true); err != nil {
 		t.Error(err)
 	}
-	if v, _, ok := (desk{i.s.backend}).Fleet(time.Now()); !ok || !v.Regions[1].Nodes[1].Cordoned {
+	if v, _, ok := i.s.desk.Fleet(time.Now()); !ok || !v.Regions[1].Nodes[1].Cordoned {
 		t.Errorf("not cordoned: %+v", v)
 	}
-	if err := (desk{i.s.backend}).Kick(signedIn, "none"); err == nil {
+	if err := i.s.desk.Kick(signedIn, "none"); err == nil {
 		t.Error("a token that is not there was closed")
 	}
 }

@@ -7,11 +7,24 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/alerting"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
-// fleetAPI has the handlers for the state of the fleet, its alerts and the audit trail.
-type fleetAPI struct{ *backend }
+// fleetAPI has the handlers for the state of the fleet and its alerts.
+type fleetAPI struct {
+	store      *store.Store
+	docs       *agentdocs.Cache
+	tracker    *tracker.Tracker
+	alerts     *alerting.Manager
+	operators  *access.Operators
+	boundaries boundaryWatcher
+	services   *serviceAPI
+}
 
 type fleetDocument struct{ Body fleet.Overview }
 
@@ -24,10 +37,12 @@ func (s fleetAPI) overview(context.Context, *nothing) (*fleetDocument, error) {
 }
 
 // fleetOverview returns what operators see; false without a fleet file.
-func (s *backend) fleetOverview(now time.Time) (fleet.Overview, bool) {
+func (s fleetAPI) fleetOverview(now time.Time) (fleet.Overview, bool) {
 	v, ok := s.tracker.Overview(now)
 	v.KeysRefused, v.Webhook, v.Ongoing = s.operators.Refused(), s.alerts.Status(), s.alerts.Active()
-	v.Access = boundaryWatcher{s}.advice(now)
+	v.Access = s.boundaries.advice(now)
+	v.AddServices(s.tracker.Fleet(), s.services.rows(now))
+	v.Unrecorded = s.services.unrecordedStreams()
 	return v, ok
 }
 
@@ -76,20 +91,15 @@ func (s *Server) health(context.Context, *nothing) (*healthDocument, error) {
 
 // inside serves the internal listener.
 func (s *Server) inside() http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", s.metrics.handler())
-	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("ok\n")) })
-	mux.HandleFunc("GET /ready", func(w http.ResponseWriter, r *http.Request) {
-		if err := s.unready(r.Context(), time.Now()); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		w.Write([]byte("ok\n"))
-	})
+	ready := func(ctx context.Context) error { return s.unready(ctx, time.Now()) }
+	mux := httpserve.Monitoring(ready, s.metrics.registry, s.expiry())
+	// This is the probe for load balancers. /ready fails at all instances at once when their store does, and viewers
+	// would have nowhere to renew their tokens.
+	mux.Handle("GET /ready/renewals", httpserve.Probe(func(ctx context.Context) error { return s.cannotRenew(ctx, time.Now()) }))
 	return mux
 }
 
-// unready returns why a load balancer should send no viewers to this instance; nil = it is ready.
+// unready returns why this instance cannot seat new viewers; nil = it is ready.
 func (s *Server) unready(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
@@ -101,7 +111,7 @@ func (s *Server) unready(ctx context.Context, now time.Time) error {
 		return errors.New(store.Cause(err))
 	}
 	if now.Sub(agreed) > minJump { // seats given by other instances would look free here
-		return errors.New("the clock of this machine is ahead of the database's")
+		return errClockAhead
 	}
 	return nil
 }

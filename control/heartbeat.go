@@ -6,11 +6,26 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 )
 
 // agentAPI has the handlers for what agents and relays call.
-type agentAPI struct{ *backend }
+type agentAPI struct {
+	docs      *agentdocs.Cache
+	tracker   *tracker.Tracker
+	pins      *tracker.Pins
+	enforcers *agentdocs.Enforcers
+	handouts  *agentdocs.Handouts
+	agents    *onair.Agents
+	playback  *playback.Reports
+	raise     func([]fleet.Alert)
+	warn      warnFunc
+}
 
 type rawBody struct{ RawBody []byte }
 
@@ -20,10 +35,13 @@ type beatReply struct{ Body heartbeat.Reply }
 const maxSkew = time.Second
 
 // heartbeat is answered from memory.
-func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) {
+func (s agentAPI) heartbeat(ctx context.Context, in *rawBody) (*beatReply, error) {
 	b, err := heartbeat.Decode(bytes.NewReader(in.RawBody))
 	if err != nil {
 		return nil, problem(http.StatusBadRequest, err.Error())
+	}
+	if err := checkNode(ctx, b.Node); err != nil {
+		return nil, err
 	}
 	now, read := time.Now(), s.docs.LastRead()
 	t, has := s.docs.Snapshot(), s.handouts.Reported(b, read)
@@ -35,6 +53,9 @@ func (s agentAPI) heartbeat(_ context.Context, in *rawBody) (*beatReply, error) 
 	}
 	s.pins.Record(b)
 	s.enforcers.Heard(now, b)
+	if m := callerOf(ctx).member; m != nil {
+		s.enforcers.HeardMember(m.ID, m.SecretHash)
+	}
 	s.agents.Heard(now, b.Node, b.RelayOK)
 	if b.Live != nil {
 		s.playback.Listed(now, b.Node, b.Live.Added)

@@ -1,15 +1,13 @@
 package control
 
 import (
-	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -53,13 +51,8 @@ func newMetrics() *metrics {
 	for _, t := range fleet.AlertTypes {
 		m.alerts.WithLabelValues(string(t))
 	}
-	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.webhookAttempts, m.webhookFailures, info,
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m.registry.MustRegister(m.calls, m.seconds, m.alerts, m.limited, m.storeErrors, m.usageIgnored, m.webhookAttempts, m.webhookFailures, info)
 	return m
-}
-
-func (m *metrics) handler() http.Handler {
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 
 // expose creates the series of a call at zero.
@@ -131,4 +124,18 @@ func (m *metrics) exposure(exposed func(now time.Time) map[string]string) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: prefix + "exposed_streams", Help: "Streams that an outdated relay or archive opens to the tokens of a stream above them.",
 	}, func() float64 { return float64(len(exposed(time.Now()))) }))
+}
+
+// members registers the gauges of the services and of the streams that nobody records.
+func (m *metrics) members(s *serviceAPI) {
+	for _, status := range []fleet.NodeStatus{fleet.Unknown, fleet.Up, fleet.Down} {
+		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: prefix + "services", Help: "Ingests, archives and HLS servers of the fleet, by status.", ConstLabels: prometheus.Labels{"status": string(status)},
+		}, func() float64 {
+			return float64(len(slices.DeleteFunc(s.rows(time.Now()), func(row fleet.Service) bool { return row.Status != status })))
+		}))
+	}
+	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: prefix + "unrecorded_streams", Help: "Live streams that should be recorded and are not, up to 100.",
+	}, func() float64 { return float64(len(s.unrecordedStreams())) }))
 }

@@ -153,6 +153,10 @@ func TestAuditTrail(t *testing.T) {
 	do("DELETE", stream+"/recordings", bertsKey, "")
 	do("DELETE", at+"/recordings", carlsKey, "")
 	do("DELETE", "/v1/archives/one", carlsKey, "")
+	i.joinAs(i.applicant("south", "a.example")).want(200)
+	do("DELETE", "/v1/members/a", carlsKey, "")
+	i.reportService("hls1", anHLSServer)
+	do("DELETE", "/v1/fleet/services/hls1", bertsKey, "")
 	do("DELETE", stream, bertsKey, "")
 	do("DELETE", at, testOperator, "")
 	i.call("DELETE", at, carlsKey, "").want(404) // no change
@@ -183,7 +187,7 @@ func TestAuditTrail(t *testing.T) {
 		found[c.Call] = true
 	}
 	for call, op := range i.forOperators() {
-		if issues := op.OperationID == "publisher-token" || op.OperationID == "viewer-token"; found[op.OperationID] != (call[0] != "GET" && !issues) {
+		if issues := op.OperationID == "publisher-token" || op.OperationID == "viewer-token" || op.OperationID == "clip"; found[op.OperationID] != (call[0] != "GET" && !issues) {
 			t.Errorf("%v is in the trail: %v", call, found[op.OperationID])
 		}
 	}

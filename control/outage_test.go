@@ -1,6 +1,7 @@
 package control
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -54,9 +55,9 @@ func TestInstancesShare(t *testing.T) {
 }
 
 // ready returns what a load balancer sees.
-func (i *instance) ready() int {
+func (i *instance) ready(path string) int {
 	i.t.Helper()
-	res, err := http.Get("http://" + i.s.Addrs()["internal"] + "/ready")
+	res, err := http.Get("http://" + i.s.Addrs()["internal"] + path)
 	if err != nil {
 		i.t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func TestStoreOutage(t *testing.T) {
 	i.beat(heartbeat.Beat{Node: "west-edge1", Seq: 2, Admission: &heartbeat.Admission{Enabled: true, Saturated: true, Busy: 1}})
 	eventually(t, "the alerts are kept", func() bool { all, err := i.s.store.Alerts(t.Context()); return err == nil && len(all) == 2 })
 
-	if got := i.ready(); got != 200 {
+	if got := i.ready("/ready"); got != 200 {
 		t.Errorf("ready is answered %d", got)
 	}
 	const ahead = "the clock of this machine is ahead of the database's"
@@ -87,8 +88,12 @@ func TestStoreOutage(t *testing.T) {
 		t.Errorf("with a clock that is a minute ahead: %v", err)
 	}
 
+	if err := i.s.cannotRenew(t.Context(), time.Now().Add(minJump+time.Second)); !errors.Is(err, errClockAhead) {
+		t.Errorf("cannotRenew with a clock that is a minute ahead = %v", err)
+	}
+
 	server.Kill()
-	if got := i.ready(); got != 503 {
+	if got := i.ready("/ready"); got != 503 {
 		t.Errorf("without the store ready is answered %d", got)
 	}
 	i.beatAll(3)
@@ -111,6 +116,14 @@ func TestStoreOutage(t *testing.T) {
 	i.call("POST", "/v1/tokens/refresh", d.Token, "").want(200)
 
 	late := start(t, cfg) // an instance started during the outage
+	if got, gotLate := i.ready("/ready/renewals"), late.ready("/ready/renewals"); got != 200 || gotLate != 503 {
+		t.Errorf("/ready/renewals = %d, and %d at an instance without keys; want 200 and 503", got, gotLate)
+	}
+	for after, renews := range map[time.Duration]bool{maxOffline: true, maxOffline + time.Second: false} {
+		if err := i.s.cannotRenew(t.Context(), i.s.docs.LastRead().Add(after)); (err == nil) != renews {
+			t.Errorf("cannotRenew %v into the outage = %v", after, err)
+		}
+	}
 	late.beatAll(1)
 	works(late)
 	late.call("POST", "/v1/play/"+stream+"/admit", "", "").want(503)
@@ -175,7 +188,7 @@ func TestStoreTakesNoChanges(t *testing.T) {
 			i.call("GET", "/v1/streams", key, "").want(200)
 			i.saysStore(tc.want)
 			end()
-			eventually(t, "the store is ready again", func() bool { return i.ready() == 200 && i.storeUp() == "1" })
+			eventually(t, "the store is ready again", func() bool { return i.ready("/ready") == 200 && i.storeUp() == "1" })
 			i.saysStore("")
 			i.call("POST", "/v1/play/"+stream+"/admit", "", "").want(200)
 		})

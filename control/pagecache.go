@@ -20,6 +20,7 @@ type cached[V any] struct {
 
 const (
 	pageAge        = 10 * time.Second // of what a page shows, unless reading takes long: see countShare
+	countShare     = 20               // reading takes at most one part in this many of the time
 	maxCachedPages = 64
 )
 
@@ -43,4 +44,11 @@ func (c *pageCache[V]) get(ctx context.Context, key string, read func(ctx contex
 	}
 	c.entries[key] = e
 	return e.value, e.err
+}
+
+// forget makes the next get of a key read again, so that operators see what they have changed.
+func (c *pageCache[V]) forget(key string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.entries, key)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/geo"
 	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/probe"
 	"github.com/moqmesh/moqmesh/control/selection"
 )
@@ -23,8 +24,14 @@ func (s *Server) openGeo(ctx context.Context) (err error) {
 	return s.geo.Load(ctx)
 }
 
-// place returns where an address is, as far as is known. The address is not stored.
-func (s *backend) place(addr netip.Addr) (v selection.Viewer) {
+// locator geolocates viewers.
+type locator struct {
+	geo     *geo.Locator // nil = viewers are not located
+	tracker *tracker.Tracker
+}
+
+// locate returns where an address is, as far as is known. The address is not stored.
+func (s locator) locate(addr netip.Addr) (v selection.Viewer) {
 	if s.geo == nil || !addr.IsValid() {
 		return v
 	}
@@ -61,7 +68,7 @@ type measurement struct {
 	}
 }
 
-func (s viewerAPI) measure(ctx context.Context, in *measurement) (*struct{}, error) {
+func (s playbackAPI) measure(ctx context.Context, in *measurement) (*struct{}, error) {
 	c := callerOf(ctx)
 	for _, t := range in.Body.Timings {
 		if t.FirstFrameMs > 0 {

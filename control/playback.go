@@ -7,9 +7,16 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/playback"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
+
+// playbackAPI has the handlers for what players measure.
+type playbackAPI struct {
+	tracker  *tracker.Tracker
+	playback *playback.Reports
+}
 
 // watchedPeriod is what a player says about the time since its last such report. APIs of earlier releases refuse the
 // field, so players send it in a request of its own.
@@ -21,11 +28,11 @@ type watchedPeriod struct {
 }
 
 // notePlayback adds a viewer's report about a relay to the figures of its region.
-func (s *backend) notePlayback(c caller, v playback.Report) {
+func (s playbackAPI) notePlayback(c caller, v playback.Report) {
 	if s.tracker.File() == nil {
 		return
 	}
-	if v.Region = s.tracker.File().Get().RegionOf(v.Node); v.Region == "" {
+	if v.Region = s.tracker.Fleet().RegionOf(v.Node); v.Region == "" {
 		return
 	}
 	v.Scope, v.Token, v.Address = c.scope, c.tokenID, c.address
@@ -35,8 +42,8 @@ func (s *backend) notePlayback(c caller, v playback.Report) {
 
 type playbackDocument struct{ Body apitypes.Playback }
 
-func (s fleetAPI) playbackFigures(context.Context, *struct{}) (*playbackDocument, error) {
-	v, ok := desk{s.backend}.Playback()
+func (s playbackAPI) playbackFigures(context.Context, *struct{}) (*playbackDocument, error) {
+	v, ok := s.Playback()
 	if !ok {
 		return nil, errNoFleet
 	}
@@ -44,13 +51,13 @@ func (s fleetAPI) playbackFigures(context.Context, *struct{}) (*playbackDocument
 }
 
 // Playback returns what players report; false without a fleet file.
-func (d desk) Playback() (v apitypes.Playback, ok bool) {
-	if d.s.tracker.File() == nil {
+func (s playbackAPI) Playback() (v apitypes.Playback, ok bool) {
+	if s.tracker.File() == nil {
 		return v, false
 	}
 	var regions []apitypes.RegionPlayback
-	for _, r := range d.s.tracker.File().Get().Regions {
+	for _, r := range s.tracker.Fleet().Regions {
 		regions = append(regions, apitypes.RegionPlayback{ID: r.ID, Name: cmp.Or(r.Name, r.ID)})
 	}
-	return d.s.playback.Figures(time.Now(), regions), true
+	return s.playback.Figures(time.Now(), regions), true
 }

@@ -4,13 +4,18 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net/http"
 	"strconv"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
@@ -54,10 +59,12 @@ func problem(status int, detail string) *Problem {
 
 // Errors that do not come from the store.
 var (
-	errTooMany   = errors.New("too many calls from this address")
-	errWrongKeys = errors.New("too many calls with a wrong key from this address")
-	errNotReady  = errors.New("the store has not been read yet")
-	errNoFleet   = errors.New("there is no fleet file")
+	errTooMany    = errors.New("too many calls from this address")
+	errWrongKeys  = errors.New("too many calls with a wrong key from this address")
+	errNotReady   = errors.New("the store has not been read yet")
+	errSuspended  = errors.New("the account is suspended")
+	errClockAhead = errors.New("the clock of this machine is ahead of the database's")
+	errNoFleet    = errors.New("there is no fleet file")
 )
 
 func init() {
@@ -80,12 +87,22 @@ func init() {
 	}
 }
 
+// explainer turns errors into responses, and reports failures of the store.
+type explainer struct {
+	docs        *agentdocs.Cache
+	log         *slog.Logger
+	warn        warnFunc
+	storeErrors prometheus.Counter
+}
+
 // explain turns an error into a response. Details that are only for the operator are logged.
-func (s *backend) explain(err error) *Problem {
+func (s explainer) explain(err error) *Problem {
 	var p *Problem
 	var full *store.LimitError
 	switch {
 	case errors.As(err, &p):
+	case errors.As(err, new(limits.FullError)):
+		p = problem(http.StatusConflict, err.Error())
 	case errors.As(err, &full) && full.What == store.StreamsLimit:
 		p = problem(http.StatusConflict, full.Error())
 	case errors.As(err, &full):
@@ -96,7 +113,7 @@ func (s *backend) explain(err error) *Problem {
 		p.retry = 30
 	case errors.Is(err, access.ErrDenied):
 		p = problem(http.StatusUnauthorized, "the credential for this call is missing or wrong")
-	case errors.Is(err, errTooMany), errors.Is(err, errWrongKeys), errors.Is(err, errAccountCalls):
+	case errors.Is(err, errTooMany), errors.Is(err, errWrongKeys), errors.Is(err, limits.ErrCalls):
 		p = problem(http.StatusTooManyRequests, err.Error())
 		p.retry = 1
 	case errors.Is(err, store.ErrNotFound):
@@ -117,7 +134,7 @@ func (s *backend) explain(err error) *Problem {
 	case errors.Is(err, context.Canceled): // the client is gone
 		p = problem(http.StatusServiceUnavailable, "the request was given up")
 	default:
-		s.metrics.storeErrors.Inc()
+		s.storeErrors.Inc()
 		s.logFailure(err)
 		p = problem(http.StatusServiceUnavailable, store.Cause(err))
 		p.retry = 2
@@ -127,7 +144,7 @@ func (s *backend) explain(err error) *Problem {
 
 // logFailure logs a failure of the store. An outage is logged once by the cache. If that still reads the store, as
 // when another program has it locked, a warning is logged here from time to time.
-func (s *backend) logFailure(err error) {
+func (s explainer) logFailure(err error) {
 	if !store.Unreachable(err) && !errors.Is(err, errNotReady) {
 		s.log.Warn("request failed", "err", err)
 		return

@@ -39,8 +39,9 @@ func TestStoreTroubleIsLogged(t *testing.T) {
 		if tc.failing {
 			s.docs.Polled(time.Now(), tc.err)
 		}
+		e := explainer{s.docs, s.log, s.warn, s.metrics.storeErrors}
 		for range 2 {
-			if p := s.explain(tc.err); p.Status != 503 || p.retry == 0 {
+			if p := e.explain(tc.err); p.Status != 503 || p.retry == 0 {
 				t.Errorf("%s: answered %+v", name, p)
 			}
 		}

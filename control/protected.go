@@ -13,7 +13,7 @@ import (
 // and protected ones.
 func (d desk) Protectable(id string) []web.Stream {
 	all := d.Streams(id)
-	t := d.s.docs.Snapshot()
+	t := d.docs.Snapshot()
 	if t == nil {
 		return nil
 	}
@@ -33,7 +33,7 @@ func (d desk) Protect(ctx context.Context, stream string, on bool) error {
 	in := &streamChange{ID: stream}
 	in.Body.Protected = &on
 	return d.does(ctx, "change-stream", fmt.Sprintf("streams/%s?protected=%v", stream, on), func(ctx context.Context) (err error) {
-		_, err = streamAPI{d.s}.changeStream(ctx, in)
+		_, err = d.streams.changeStream(ctx, in)
 		return err
 	})
 }

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // recordingBytes and recordingAge bound an account's retention. Zero would read as "no limit" at an archive.
@@ -32,7 +34,13 @@ func setRetention(v *store.Retention, bytes limit[recordingBytes], age limit[rec
 }
 
 // recordingAPI has the handlers for recordings and archives.
-type recordingAPI struct{ *backend }
+type recordingAPI struct {
+	store     *store.Store
+	docs      *agentdocs.Cache
+	enforcers *agentdocs.Enforcers
+	addresses addressBook
+	limits    *limits.Limiter
+}
 
 // ownScope returns the account of a recording, stream or account, if that is the caller or an operator calls. kind is the prefix
 // that the id must have.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 )
 
 func TestRecordingRules(t *testing.T) {
@@ -95,7 +95,7 @@ func TestDeletedAccountKeepsItsLimits(t *testing.T) {
 // reportRun has the archive "one" report the live run "rc_a".
 func (i *instance) reportRun(broadcast string) {
 	report, _ := json.Marshal(apitypes.ArchiveReport{Epoch: "x", Now: now(), Runs: []apitypes.ReportedRun{
-		{RunSummary: apitypes.RunSummary{ID: "rc_a", Broadcast: broadcast, Live: true}, Started: now()},
+		{RunSummary: apitypes.RunSummary{ID: "rc_a", Broadcast: broadcast, Run: "r1", Live: true}, Started: now()},
 	}})
 	i.call("POST", "/v1/archives/one/report", testMeter, string(report)).want(200)
 }

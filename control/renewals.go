@@ -57,7 +57,7 @@ func (r *renewals) remove(all []store.Token) {
 }
 
 // saveRenewals saves all renewals once the store takes changes.
-func (s *backend) saveRenewals(ctx context.Context) error {
+func (s viewerAPI) saveRenewals(ctx context.Context) error {
 	for {
 		all := s.renewals.batch(time.Now(), store.HoldBatch)
 		if len(all) == 0 {
@@ -112,4 +112,25 @@ func (s viewerAPI) renewOffline(ctx context.Context, t store.Token, failure erro
 	}
 	s.renewals.add(t.ID, t.Expires)
 	return v, t, nil
+}
+
+// clockCheckTimeout keeps a store that hangs from making a probe time out.
+const clockCheckTimeout = 500 * time.Millisecond
+
+// cannotRenew returns why viewers should not renew their tokens at this instance; nil = they can.
+func (s *Server) cannotRenew(ctx context.Context, now time.Time) error {
+	switch {
+	case s.docs.Snapshot() == nil:
+		return errNotReady
+	case now.Sub(s.docs.LastRead()) > maxOffline:
+		return errors.New("the store has not been read for a day")
+	case !s.docs.Up():
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, clockCheckTimeout)
+	defer cancel()
+	if agreed, err := s.store.Earlier(ctx, now); err == nil && now.Sub(agreed) > minJump {
+		return errClockAhead
+	}
+	return nil
 }

@@ -29,7 +29,7 @@ func restored(t *testing.T, backup []byte) (at string) {
 	return at
 }
 
-// TestAfterARestore: what clients experience that were added after the backup, as described in docs/fleet.md.
+// TestAfterARestore: what clients experience that were added after the backup, as described in docs/tasks/fleet.md.
 func TestAfterARestore(t *testing.T) {
 	cfg := settings(t)
 	i := start(t, cfg)

@@ -4,13 +4,28 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
+	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 )
 
-// viewerAPI has the handlers for viewers: seats, renewals and measurements.
-type viewerAPI struct{ *backend }
+// viewerAPI has the handlers for viewers: seats and renewals.
+type viewerAPI struct {
+	store    *store.Store
+	docs     *agentdocs.Cache
+	tracker  *tracker.Tracker
+	limits   *limits.Limiter
+	pins     *tracker.Pins
+	signer   signer
+	locator  locator
+	renewals *renewals
+	tokenTTL time.Duration
+	warn     warnFunc
+}
 
 type viewerRequest struct {
 	Body struct {
@@ -24,18 +39,18 @@ type viewerRequest struct {
 }
 
 func (s viewerAPI) viewerToken(ctx context.Context, in *viewerRequest) (*seated, error) {
-	v, err := s.ownStream(ctx, in.Body.Stream)
+	v, err := ownStream(ctx, s.store, in.Body.Stream)
 	if err != nil {
 		return nil, err
 	}
 	v.Rewind = v.Rewind || in.Body.Rewind
 	t := store.Token{Subject: in.Body.Subject}
-	t.Issued, t.Expires = tokenTimes(in.Body.TTL, s.cfg.TokenTTL)
+	t.Issued, t.Expires = tokenTimes(in.Body.TTL, s.tokenTTL)
 	addr, err := netip.ParseAddr(in.Body.Address)
 	if err != nil && in.Body.Address != "" {
 		return nil, problem(http.StatusBadRequest, "address is no IP address")
 	}
-	return s.seat(ctx, s.place(addr), v, t, in.Body.Ticket)
+	return s.seat(ctx, s.locator.locate(addr), v, t, in.Body.Ticket)
 }
 
 type playRequest struct {
@@ -54,7 +69,7 @@ func (s viewerAPI) play(ctx context.Context, in *playRequest) (*seated, error) {
 		return nil, err
 	}
 	t := store.Token{Subject: access.NewID(store.AnonymousPrefix)}
-	t.Issued, t.Expires = tokenTimes(0, s.cfg.TokenTTL)
+	t.Issued, t.Expires = tokenTimes(0, s.tokenTTL)
 	ticket := ""
 	if in.Body != nil {
 		ticket = in.Body.Ticket
@@ -77,7 +92,7 @@ type described struct{ Body Descriptor }
 func (s viewerAPI) refresh(ctx context.Context, _ *nothing) (*described, error) {
 	c := callerOf(ctx)
 	t := store.Token{ID: viewerTokenID(s.docs.Snapshot(), store.StreamOfToken(c.tokenID), c.claims.Subject)}
-	t.Issued, t.Expires = tokenTimes(0, s.cfg.TokenTTL)
+	t.Issued, t.Expires = tokenTimes(0, s.tokenTTL)
 	v, t, err := s.renew(ctx, t)
 	if err != nil {
 		return nil, err

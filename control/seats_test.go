@@ -14,7 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/token"
 )
 

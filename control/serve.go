@@ -1,14 +1,15 @@
 package control
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"io"
-	"log/slog"
-	"net"
 	"net/http"
-	"runtime/debug"
+	"net/netip"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 )
 
 // Limits of a connection. Bodies are limited by each call.
@@ -16,44 +17,28 @@ const (
 	headerTime  = 10 * time.Second
 	requestTime = 30 * time.Second
 	idleTime    = 2 * time.Minute
-	maxHeader   = 32 << 10
 )
 
-// serve answers requests on a listener until ctx ends, and then finishes those in progress.
-func (s *Server) serve(ctx context.Context, l net.Listener, h http.Handler) error {
-	server := &http.Server{
-		Handler: s.logPanics(clearReadDeadline(h)), ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: idleTime,
-		MaxHeaderBytes: maxHeader, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	stopped := make(chan struct{})
-	unasked := context.AfterFunc(ctx, func() {
-		defer close(stopped)
-		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.ShutdownPatience)
-		defer cancel()
-		if err := server.Shutdown(patience); err != nil {
-			server.Close()
-		}
-	})
-	err := server.Serve(l)
-	if unasked() {
+// Listen binds the configured addresses.
+func (s *Server) Listen() (err error) {
+	public := httpserve.Port{Key: "listen", Kind: "public", Addr: cmp.Or(s.cfg.Listen, ":0"), Server: httpserve.Server{
+		Handler: clearReadDeadline(s.api), TLS: s.certs.Store, Grace: s.cfg.ShutdownPatience,
+		ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: idleTime,
+	}}
+	s.ports, err = httpserve.Listen(context.Background(), s.log, public, httpserve.InternalPort(s.cfg.InternalListen, s.inside()))
+	if err != nil {
 		return err
 	}
-	<-stopped
+	if addr, _ := netip.ParseAddrPort(s.Addrs()["public"]); s.certs.Store == nil && !addr.Addr().IsLoopback() {
+		s.log.Warn("serving plain HTTP to other machines: keys and tokens are not encrypted", "addr", addr.String())
+	}
 	return nil
 }
 
-// logPanics logs a panic of a handler; net/http reports it at debug level only.
-func (s *Server) logPanics(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		defer func() {
-			if cause := recover(); cause != nil {
-				s.log.Error("request handler panicked; please report this", "err", fmt.Sprintf("%v\n%s", cause, debug.Stack()))
-				panic(http.ErrAbortHandler)
-			}
-		}()
-		next.ServeHTTP(w, r)
-	})
-}
+// Addrs returns the bound addresses, by "public" and "internal".
+func (s *Server) Addrs() map[string]string { return s.ports.Addrs() }
+
+func (s *Server) expiry() expiry.Watch { return expiry.Watch{List: s.certs.Credentials, Log: s.log} }
 
 // clearReadDeadline removes the read deadline once the body has been read. net/http keeps reading to notice that a
 // client disconnects, and a deadline that expires while the store is slow would cancel this call and every later one on

@@ -2,12 +2,11 @@ package control
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"time"
 
@@ -15,55 +14,63 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/alert"
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/control/geo"
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/alerting"
 	"github.com/moqmesh/moqmesh/control/internal/checkpoint"
-	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/certs"
-	"github.com/moqmesh/moqmesh/internal/certs/acme"
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/internal/throttle"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/service/servertls"
 )
 
 // Server is one instance of the control API.
 type Server struct {
-	*backend
+	cfg     conf.Control
+	log     *slog.Logger
+	warn    warnFunc
+	metrics *metrics
 
-	usage      *usageAPI
+	store     *store.Store
+	watch     *store.Watch
+	docs      *agentdocs.Cache
+	tracker   *tracker.Tracker
+	alerts    *alerting.Manager
+	pins      tracker.Pins
+	geo       *geo.Locator // nil = viewers are not located
+	operators access.Operators
+	meters    access.AgentKeys
+	handlers
+
 	checkpoint *checkpoint.Saver
-	lock       *os.File      // on an SQLite store; nil = none
-	restoreDue bool          // the store was down at the start; used only by watchStore
-	certs      *certs.Store  // nil = plain HTTP
-	acme       *acme.Manager // nil = all certificates are from files
+	lock       *os.File // on an SQLite store; nil = none
+	restoreDue bool     // the store was down at the start; used only by watchStore
 
-	public, internal net.Listener
-	api              http.Handler
+	certs servertls.Certificates
+	ports httpserve.Group
+	api   http.Handler
 }
 
 // New reads the files that cfg names and opens the store. An error means that the program cannot start; PostgreSQL
 // being down is not an error.
 func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, error) {
-	s := &Server{backend: &backend{cfg: cfg, log: log, metrics: newMetrics(), pins: tracker.Pins{Configured: cfg.RelayCertSHA256},
-		warnings: throttle.Lines{Every: time.Hour, Change: time.Minute}, refused: throttle.Lines{Every: time.Minute, Keys: 100}}}
+	s := &Server{cfg: cfg, log: log, warn: newWarnFunc(log), metrics: newMetrics()}
+	s.pins.Configured = cfg.RelayCertSHA256
 	err := errors.Join(s.openKeys(ctx), s.openFleet(ctx), s.openCerts(ctx), s.openGeo(ctx))
 	if err != nil {
 		return nil, err
 	}
-	for _, network := range cfg.TrustedProxies {
-		p, err := conf.ParseNetwork(network)
-		if err != nil {
-			return nil, err
-		}
-		s.proxies = append(s.proxies, p)
-	}
-	if s.guard, err = newGuard(cfg); err != nil {
+	proxies, err := parseNetworks(cfg.TrustedProxies)
+	if err != nil {
 		return nil, err
 	}
-	s.limiter, s.wrongKeys = access.NewAddressLimiter(cfg.CallsPerAddress), access.NewAddressLimiter(cfg.WrongKeysPerAddress)
-	s.accountCalls, s.tokenCalls = access.NewLimiter[string](cfg.Account.Calls), access.NewLimiter[string](cfg.Account.TokenCalls)
+	webhookNetworks, err := parseNetworks(cfg.WebhookNetworks)
+	if err != nil {
+		return nil, err
+	}
 	at, warning, err := FindStore(cfg)
 	if err != nil {
 		return nil, err
@@ -78,8 +85,7 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		s.Close()
 		return nil, fmt.Errorf("store %s: %w", at, err)
 	}
-	s.holdings.Store = s.store
-	s.watch, s.agents = s.store.NewWatch(), onair.NewAgents(time.Now())
+	s.watch = s.store.NewWatch()
 	s.alerts = alerting.New(alerting.Config{
 		Store: s.store, Tracker: s.tracker, Raised: s.metrics.alerts, Log: log,
 		Webhook: alerting.Webhook{URLFile: cfg.AlertURLFile, SecretFile: cfg.AlertSecretFile, Format: alert.Format(cfg.AlertFormat)},
@@ -94,12 +100,25 @@ func New(ctx context.Context, cfg conf.Control, log *slog.Logger) (*Server, erro
 		s.Close()
 		return nil, fmt.Errorf("store %s: %w", config.RedactURL(at), err)
 	}
+	s.wire(proxies, webhook.Guard{Allowed: webhookNetworks})
+	s.services.round(ctx) // so that the first answers have addresses
 	s.metrics.watch(s.tracker, s.docs)
-	s.metrics.exposure(boundaryWatcher{s.backend}.exposed)
+	s.metrics.members(s.services)
+	s.metrics.exposure(s.boundaries.exposed)
 	s.metrics.deliveries(s.alerts.Counts)
-	s.usage = newUsageAPI(s.backend)
 	s.api = s.handler()
 	return s, nil
+}
+
+func parseNetworks(networks []string) (all []netip.Prefix, err error) {
+	for _, network := range networks {
+		p, err := conf.ParseNetwork(network)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, p)
+	}
+	return all, nil
 }
 
 func (s *Server) openKeys(ctx context.Context) error {
@@ -113,49 +132,8 @@ func (s *Server) openKeys(ctx context.Context) error {
 }
 
 func (s *Server) openCerts(ctx context.Context) (err error) {
-	if len(s.cfg.TLSCert)+len(s.cfg.TLSACME) == 0 {
-		return nil
-	}
-	c := certs.Config{Certs: s.cfg.TLSCert, Keys: s.cfg.TLSKey, Roots: s.cfg.TLSRoots, Web: true, Log: s.log}
-	if len(s.cfg.TLSACME) > 0 {
-		s.acme = acme.New(acme.Config{Authority: s.cfg.ACME, Names: s.cfg.TLSACME, ListenTLS: ":443", ListenHTTP: ":80", Forwarded: true, Log: s.log})
-		if err := s.acme.Load(); err != nil {
-			return err
-		}
-		c.Managed = s.acme
-	}
-	if s.certs, err = certs.New(c); err != nil {
-		return err
-	}
-	return s.certs.Load(ctx)
-}
-
-// Listen binds the configured addresses.
-func (s *Server) Listen() (err error) {
-	if s.public, err = net.Listen("tcp", string(s.cfg.Listen)); err != nil {
-		return fmt.Errorf("listen: %w", err)
-	}
-	if s.certs != nil {
-		s.public = tls.NewListener(s.public, s.certs.TLS("h2", "http/1.1"))
-	} else if addr := s.public.Addr().(*net.TCPAddr); !addr.IP.IsLoopback() {
-		s.log.Warn("serving plain HTTP to other machines: keys and tokens are not encrypted", "addr", addr.String())
-	}
-	if s.cfg.InternalListen != "" {
-		if s.internal, err = net.Listen("tcp", string(s.cfg.InternalListen)); err != nil {
-			s.public.Close()
-			return fmt.Errorf("listen: %w", err)
-		}
-	}
-	return nil
-}
-
-// Addrs returns the bound addresses, by "public" and "internal".
-func (s *Server) Addrs() map[string]string {
-	all := map[string]string{"public": s.public.Addr().String()}
-	if s.internal != nil {
-		all["internal"] = s.internal.Addr().String()
-	}
-	return all
+	s.certs, err = s.cfg.ServerTLS().Open(ctx, s.log)
+	return err
 }
 
 // Reload reads the fleet file, the keys and the certificates now. They are also watched. Invalid content is an error,
@@ -165,8 +143,8 @@ func (s *Server) Reload(ctx context.Context) error {
 	if file := s.tracker.File(); file != nil {
 		err = errors.Join(file.Load(ctx), err)
 	}
-	if s.certs != nil {
-		err = errors.Join(err, s.certs.Load(ctx))
+	if s.certs.Store != nil {
+		err = errors.Join(err, s.certs.Store.Load(ctx))
 	}
 	return errors.Join(err, s.alerts.UseChannels())
 }
@@ -186,9 +164,8 @@ func (s *Server) Run(ctx context.Context) error {
 	lead, leave := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx until delivered alerts are saved
 	background := []func(context.Context) error{
 		s.operators.Run, s.meters.Run, s.watchFleet, s.alerts.FollowAcks, s.watchStore, s.sweep, s.prober().Run,
-		s.usage.writer.Run, s.usage.settle, (&quotaWatcher{backend: s.backend}).run,
-		(&streamWatcher{backend: s.backend}).run, (&limitWatcher{backend: s.backend}).run, webhookAPI{s.backend}.sendEvents,
-		boundaryWatcher{s.backend}.run,
+		s.usage.writer.Run, s.usage.settle, s.limits.WatchTraffic, s.limits.Notifier(s.watch).Run,
+		s.streamWatcher.run, s.sendEvents, s.boundaries.run, s.services.run,
 		func(ctx context.Context) error { defer leave(); return s.alerts.Run(ctx) },
 	}
 	// An instance that cannot send alerts must not lead.
@@ -201,22 +178,10 @@ func (s *Server) Run(ctx context.Context) error {
 	if s.tracker.File() != nil {
 		background = append(background, s.tracker.File().Run, s.checkpoint.SaveMeasurements, s.checkpoint.SaveMemory)
 	}
-	if s.certs != nil {
-		background = append(background, s.certs.Run)
-	}
-	if s.acme != nil {
-		background = append(background, s.acme.Run)
-	}
 	for _, run := range background {
 		g.Go(func() error { return ended(ctx, run(ctx)) })
 	}
-	g.Go(func() error { return s.serve(ctx, s.public, s.api) })
-	if s.internal != nil {
-		g.Go(func() error { return s.serve(ctx, s.internal, s.inside()) })
-	}
-	for kind, addr := range s.Addrs() {
-		s.log.Info("listening", "kind", kind, "addr", addr)
-	}
+	g.Go(func() error { return s.ports.Run(ctx, s.certs.Run, s.expiry().Run) })
 	err := g.Wait()
 	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()

@@ -3,32 +3,16 @@ package control
 import (
 	"crypto/tls"
 	"net/http"
-	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
-	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
-
-// TestPanicIsLogged: a panic ends one call, and is logged with its stack.
-func TestPanicIsLogged(t *testing.T) {
-	log := new(testlog.Log)
-	s := &Server{backend: &backend{log: log.Logger()}}
-	calls := httptest.NewServer(s.logPanics(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("no such number") })))
-	defer calls.Close()
-	if _, err := http.Get(calls.URL); err == nil {
-		t.Error("the call was answered")
-	}
-	for _, want := range []string{"level=ERROR", "no such number", "server_test.go"} {
-		if log.Count(want) == 0 {
-			t.Errorf("the log lacks %q: %s", want, log)
-		}
-	}
-}
 
 // TestTLS: the API serves HTTPS. With a client certificate a relay can read its peers, but nothing else.
 func TestTLS(t *testing.T) {
@@ -65,7 +49,7 @@ func TestCertificateFromAnAuthority(t *testing.T) {
 	cfg.TLSACME = []string{"api.example"}
 	cfg.ACME = certs.Authority{Directory: a.Directory, Root: a.Root, Folder: t.TempDir()}
 	i := start(t, cfg)
-	a.Start(t, 1, testacme.Port(i.s.public.Addr()))
+	a.Start(t, 1, int(netip.MustParseAddrPort(i.s.Addrs()["public"]).Port()))
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: a.Issuers(t), ServerName: "api.example"}, DisableKeepAlives: true}
 	client := &http.Client{Transport: transport}
 	eventually(t, "HTTPS", func() bool {
@@ -78,8 +62,8 @@ func TestCertificateFromAnAuthority(t *testing.T) {
 	})
 }
 
-// TestHeadersAreBounded: headers over maxHeader are rejected.
+// TestHeadersAreBounded: headers over httpserve.MaxHeaderBytes are rejected.
 func TestHeadersAreBounded(t *testing.T) {
 	i := start(t, settings(t))
-	i.call("GET", "/health", "", "", "X-Long", strings.Repeat("x", maxHeader+8<<10)).want(431)
+	i.call("GET", "/health", "", "", "X-Long", strings.Repeat("x", httpserve.MaxHeaderBytes+8<<10)).want(431)
 }

@@ -85,7 +85,7 @@ func (s *Server) pollStore(ctx context.Context) error {
 	if err := s.docs.Refresh(ctx); err != nil {
 		return err
 	}
-	if err := s.saveRenewals(ctx); err != nil {
+	if err := s.viewers.saveRenewals(ctx); err != nil {
 		return err
 	}
 	return s.docs.CheckWrite(ctx, time.Now())

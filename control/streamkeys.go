@@ -5,7 +5,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // StreamKey is a key of a stream without its secret.
@@ -21,12 +21,13 @@ type newStreamKey struct {
 type madeStreamKey struct {
 	Body struct {
 		StreamKey
-		Key string `json:"key" doc:"sk_…; it is not stored and cannot be shown again"`
+		Key    string                   `json:"key" doc:"sk_…; it is not stored and cannot be shown again"`
+		Ingest apitypes.IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where an encoder publishes with it"`
 	}
 }
 
 func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStreamKey, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -39,11 +40,11 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 		return nil, err
 	}
 	out.Body.Key = access.NewStreamKey()
+	out.Body.Ingest = s.addresses.directory().Ingest(out.Body.Key)
 	about(ctx, "streams", v.ID, "keys", out.Body.ID)
-	err = s.within(ctx, v.Scope, store.HeldStreamKeys, 1, s.cfg.Account.StreamKeys, func() error {
-		return s.store.AddStreamKey(ctx, v.Scope, store.StreamKey{
-			ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name, SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
-		})
+	err = s.limits.AddStreamKey(ctx, v.Scope, store.StreamKey{
+		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name,
+		SecretHash: access.Hash(out.Body.Key), Created: out.Body.Created,
 	})
 	if err != nil {
 		return nil, err
@@ -58,7 +59,7 @@ type streamKeyList struct {
 }
 
 func (s streamAPI) listStreamKeys(ctx context.Context, in *streamPath) (*streamKeyList, error) {
-	if _, err := s.ownStream(ctx, in.ID); err != nil {
+	if _, err := ownStream(ctx, s.store, in.ID); err != nil {
 		return nil, err
 	}
 	all, err := s.store.StreamKeys(ctx, in.ID)
@@ -76,14 +77,14 @@ type streamKeyPath struct {
 }
 
 func (s streamAPI) removeStreamKey(ctx context.Context, in *streamKeyPath) (*struct{}, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.store.RemoveStreamKey(ctx, now(), v.Scope, v.ID, in.Key); err != nil {
 		return nil, err
 	}
-	s.holdings.Forget(v.Scope)
+	s.limits.Forget(v.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

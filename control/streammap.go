@@ -13,8 +13,8 @@ const maxShownStreams = 100
 
 // Streams counts the sessions of each stream by the ids of their tokens.
 func (d desk) Streams(id string) (all []web.Stream) {
-	sessions := d.s.tracker.SessionsByStream()
-	t := d.s.docs.Snapshot()
+	sessions := d.tracker.SessionsByStream()
+	t := d.docs.Snapshot()
 	if t == nil {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (d desk) Streams(id string) (all []web.Stream) {
 
 // Accounts returns the names of accounts by scope.
 func (d desk) Accounts(context.Context) map[string]string {
-	if t := d.s.docs.Snapshot(); t != nil {
+	if t := d.docs.Snapshot(); t != nil {
 		return t.Names
 	}
 	return nil

@@ -12,29 +12,57 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/token"
 )
 
 // streamAPI has the handlers for streams and their keys.
-type streamAPI struct{ *backend }
+type streamAPI struct {
+	store     *store.Store
+	docs      *agentdocs.Cache
+	limits    *limits.Limiter
+	enforcers *agentdocs.Enforcers
+	addresses addressBook
+}
 
 // Stream is a stream as its account sees it.
 type Stream = apitypes.Stream
 
 func (s streamAPI) showStream(ctx context.Context, v store.Stream) Stream {
+	return s.showStreamWith(ctx, v, s.addresses.directory())
+}
+
+func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d services.Directory) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
 	out.Record, out.Rewind = v.Record, v.Rewind
+	s.addresses.fill(&out, v, d)
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
-		out.Exposed = s.docs.Snapshot().Nested()[v.ID] != "" && s.enforcers.State(time.Now()).Outdated()
 	}
+	out.Exposed = s.exposed(ctx, v)
 	if v.Turn != nil {
 		out.TurnS = new(int64(*v.Turn / time.Second))
 	}
 	return out
+}
+
+// exposed tells an operator whether the tokens of another stream open this one somewhere.
+func (s streamAPI) exposed(ctx context.Context, v store.Stream) bool {
+	return callerOf(ctx).scope == "" && s.docs.Snapshot().Nested()[v.ID] != "" && s.enforcers.State(time.Now()).Outdated()
+}
+
+// ownStream returns a stream if it belongs to the calling account, or an operator calls.
+func ownStream(ctx context.Context, from *store.Store, id string) (store.Stream, error) {
+	v, err := from.Stream(ctx, id)
+	if own := callerOf(ctx).scope; err == nil && own != "" && v.Scope != own {
+		err = store.ErrNotFound
+	}
+	return v, err
 }
 
 // maxTurn is the longest turn, in seconds.
@@ -59,6 +87,7 @@ type newStream struct {
 		OneViewer bool         `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 		Record    bool         `json:"record,omitempty" doc:"archives record it"`
 		Rewind    bool         `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+		WithKey   bool         `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
 	}
 }
 
@@ -78,11 +107,19 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 		Record: in.Body.Record, Rewind: in.Body.Rewind,
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
-	if err := s.saveStream(ctx, v); err != nil {
+	out := s.showStream(ctx, v)
+	var keys []store.StreamKey
+	if in.Body.WithKey {
+		out.Key, out.KeyID = access.NewStreamKey(), access.NewID("key_")
+		out.Ingest = s.addresses.directory().Ingest(out.Key)
+		keys = append(keys, store.StreamKey{ID: out.KeyID, Stream: v.ID, SecretHash: access.Hash(out.Key), Created: v.Created})
+	}
+	if err := s.limits.AddStream(ctx, v, keys...); err != nil {
 		return nil, err
 	}
 	s.docs.RefreshNow(ctx)
-	return &oneStream{s.showStream(ctx, v)}, nil
+	out.Exposed = s.exposed(ctx, v)
+	return &oneStream{out}, nil
 }
 
 // checkNamespace accepts paths that a token can grant.
@@ -116,8 +153,9 @@ func (s streamAPI) listStreams(ctx context.Context, in *streamFilter) (*streamLi
 	all, err := s.store.Streams(ctx, cmp.Or(callerOf(ctx).scope, in.Scope), in.After, pageSize)
 	out := new(streamList)
 	out.Body.Streams = make([]Stream, len(all))
+	directory := s.addresses.directory()
 	for i, v := range all {
-		out.Body.Streams[i] = s.showStream(ctx, v)
+		out.Body.Streams[i] = s.showStreamWith(ctx, v, directory)
 	}
 	return out, err
 }
@@ -140,12 +178,12 @@ type streamChange struct {
 }
 
 func (s streamAPI) oneStream(ctx context.Context, in *streamPath) (*oneStream, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	return &oneStream{s.showStream(ctx, v)}, err
 }
 
 func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStream, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -179,14 +217,14 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 }
 
 func (s streamAPI) removeStream(ctx context.Context, in *streamPath) (*struct{}, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.store.RemoveStream(ctx, now(), v.Scope, v.ID); err != nil {
 		return nil, err
 	}
-	s.holdings.Forget(v.Scope)
+	s.limits.Forget(v.Scope)
 	s.docs.RefreshNow(ctx)
 	return nil, nil
 }

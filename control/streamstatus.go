@@ -7,7 +7,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // encoderMark begins the subject of a publisher's token that names its encoder, to tell it from the id of a key or a seat.
@@ -20,6 +20,7 @@ func showStatus(s onair.Status) apitypes.StreamStatus {
 	return apitypes.StreamStatus{
 		Stream: s.Stream, Namespace: s.Namespace, Live: s.Live, Since: s.Since.UTC().Truncate(time.Second), Encoder: s.Encoder,
 		Viewers: s.Viewers, PeakViewers: s.Peak, PeakAt: s.PeakAt.UTC().Truncate(time.Second), Bitrate: showBitrate(s.Bitrate),
+		RecordingMissing: s.Unrecorded,
 	}
 }
 
@@ -33,7 +34,7 @@ func showBitrate(bitrate int64) *int64 {
 type oneStatus struct{ Body apitypes.StreamStatus }
 
 func (s streamAPI) streamStatus(ctx context.Context, in *streamPath) (*oneStatus, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +45,8 @@ func (s streamAPI) streamStatus(ctx context.Context, in *streamPath) (*oneStatus
 	status := saved[v.ID]
 	status.Stream, status.Namespace = v.ID, v.Namespace
 	out := showStatus(status)
-	out.Recording, err = s.store.Inventory().IsRecording(ctx, now(), v.ID)
+	recorded, err := s.store.Inventory().Recorded(ctx, now(), s.addresses.services.States(time.Now()).Stopped(), v.ID)
+	out.Recording = recorded[v.ID]
 	return &oneStatus{out}, err
 }
 
@@ -56,7 +58,7 @@ type audienceQuery struct {
 type oneAudience struct{ Body apitypes.Audience }
 
 func (s streamAPI) streamAudience(ctx context.Context, in *audienceQuery) (*oneAudience, error) {
-	v, err := s.ownStream(ctx, in.ID)
+	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
@@ -33,7 +33,7 @@ func startStepped(t testing.TB, cfg conf.Control) *steppedAPI {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := &steppedAPI{instance: &instance{t: t, s: s, url: "http://api.test", log: said}, watcher: &streamWatcher{backend: s.backend}}
+	i := &steppedAPI{instance: &instance{t: t, s: s, url: "http://api.test", log: said}, watcher: s.streamWatcher}
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = s.usage.writer.Run(ctx) }) // until it is cancelled

@@ -1,16 +1,20 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/services"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 const (
@@ -23,7 +27,16 @@ const (
 
 // streamWatcher keeps the status of streams up to date while this instance holds the watch.
 type streamWatcher struct {
-	*backend
+	store     *store.Store
+	docs      *agentdocs.Cache
+	tracker   *tracker.Tracker
+	watch     *store.Watch
+	agents    *onair.Agents
+	rates     *onair.Rates
+	services  *services.Registry
+	enforcers *agentdocs.Enforcers
+	warn      warnFunc
+
 	board *onair.Board // nil = it has to be read from the store
 
 	publishers map[string]store.Token // that have a session, by id; zero = the store has none
@@ -86,13 +99,19 @@ func (s *streamWatcher) round(ctx context.Context, now time.Time) error {
 	var events []webhook.Event
 	for _, u := range updates {
 		if u.Change != onair.None {
-			events = append(events, newEvent(apitypes.Event{Type: eventTypes[u.Change], At: now, Scope: u.Scope, Status: new(showStatus(u.Status)), PreviousEncoder: u.Previous}))
+			events = append(events, webhook.NewEvent(apitypes.Event{
+				Type: eventTypes[u.Change], At: now, Scope: u.Scope,
+				Status: new(showStatus(u.Status)), PreviousEncoder: u.Previous,
+			}))
 		}
 	}
 	return s.watch.Save(ctx, updates, events...)
 }
 
-var eventTypes = map[onair.Change]string{onair.WentLive: apitypes.StreamLive, onair.WentIdle: apitypes.StreamIdle, onair.EncoderChanged: apitypes.EncoderChanged}
+var eventTypes = map[onair.Change]string{
+	onair.WentLive: apitypes.StreamLive, onair.WentIdle: apitypes.StreamIdle, onair.EncoderChanged: apitypes.EncoderChanged,
+	onair.RecordingMissing: apitypes.RecordingMissing, onair.RecordingResumed: apitypes.RecordingResumed,
+}
 
 // look returns what relays report, and the bitrates, by stream. rates has them by token.
 func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View, rates map[string]int64) (map[string]*onair.Sight, map[string]int64, error) {
@@ -133,7 +152,36 @@ func (s *streamWatcher) look(ctx context.Context, now time.Time, view onair.View
 			bitrates[t.Stream] = max(bitrates[t.Stream], rate)
 		}
 	}
-	return sights, bitrates, nil
+	return sights, bitrates, s.askServices(ctx, now, sights, bitrates)
+}
+
+// askServices adds what relays do not know: the viewers of HLS servers, the bitrates at ingests, and what archives record.
+func (s *streamWatcher) askServices(ctx context.Context, now time.Time, sights map[string]*onair.Sight, bitrates map[string]int64) error {
+	states := s.services.States(now)
+	overHLS, _ := states.Viewers()
+	for id, n := range overHLS {
+		sights[id] = cmp.Or(sights[id], new(onair.Sight))
+		sights[id].Viewers += n
+	}
+	var wanted []string
+	ingested := states.Bitrates()
+	for id := range sights {
+		r := s.route(id)
+		if rate, measured := ingested[r.Scope+"/"+r.Namespace]; measured {
+			bitrates[id] = rate
+		}
+		if r.Record {
+			wanted = append(wanted, id)
+		}
+	}
+	if len(wanted) == 0 || s.enforcers.State(now).OldArchive { // which does not say what it records
+		return nil
+	}
+	recorded, err := s.store.Inventory().Recorded(ctx, now, states.Stopped(), wanted...)
+	for _, id := range wanted {
+		sights[id].Record, sights[id].Recorded = true, recorded[id]
+	}
+	return err
 }
 
 func (s *streamWatcher) readUnmarked(ctx context.Context, now time.Time) error {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
 )
 
 // BenchmarkStreamWatch measures a round, of which there is one in each watchPeriod, for 100,000 sessions.
@@ -50,10 +50,10 @@ func BenchmarkStreamWatch(b *testing.B) {
 				for n := int64(1); b.Loop(); n++ {
 					at = at.Add(watchPeriod)
 					for node := range sessions {
-						i.s.agents.Heard(at, fmt.Sprint(node), true)
+						i.watcher.agents.Heard(at, fmt.Sprint(node), true)
 					}
 					for _, id := range publishers {
-						i.s.rates.Add(at, id, id, 4000*n, 1000*n*n)
+						i.watcher.rates.Add(at, id, id, 4000*n, 1000*n*n)
 					}
 					must(i.watcher.round(ctx, at))
 				}

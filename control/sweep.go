@@ -43,6 +43,9 @@ func (s *Server) sweep(ctx context.Context) error {
 			continue
 		}
 		pruned = now
+		if err := s.bookStorage(ctx, now); err != nil && ctx.Err() == nil {
+			s.warn(now, "storage", "", "size of recordings not added to usage yet", "err", err)
+		}
 		if err := s.prune(ctx, now); err != nil {
 			s.log.Debug("store not pruned", "err", err)
 		}
@@ -77,6 +80,16 @@ func (s *Server) endSeats(ctx context.Context, now time.Time) error {
 		absent = absent[len(some):]
 	}
 	return nil
+}
+
+func (s *Server) bookStorage(ctx context.Context, now time.Time) error {
+	ctx, cancel := context.WithTimeout(ctx, storeTime)
+	defer cancel()
+	agreed, err := s.store.Earlier(ctx, now)
+	if err != nil {
+		return err
+	}
+	return s.store.Ledger().BookStorage(ctx, agreed)
 }
 
 func (s *Server) prune(ctx context.Context, now time.Time) error {

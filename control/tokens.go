@@ -7,14 +7,24 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/limits"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // tokenAPI has the handlers for publishers' tokens, and the list of all tokens.
-type tokenAPI struct{ *backend }
+type tokenAPI struct {
+	store   *store.Store
+	docs    *agentdocs.Cache
+	tracker *tracker.Tracker
+	limits  *limits.Limiter
+	pins    *tracker.Pins
+	signer  signer
+}
 
 type publisherRequest struct {
 	Body struct {
@@ -30,7 +40,7 @@ const publisherLife = 24 * time.Hour
 type publisherAnswer struct{ Body apitypes.PublisherAnswerBody }
 
 func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*publisherAnswer, error) {
-	v, err := s.ownStream(ctx, in.Body.Stream)
+	v, err := ownStream(ctx, s.store, in.Body.Stream)
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +52,7 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 		t.Subject = encoderMark + in.Body.Encoder
 	}
 	return s.publish(v, t, func(t store.Token) (store.Token, error) {
-		return t, s.within(ctx, v.Scope, store.HeldPublisherTokens, 1, s.cfg.Account.Tokens, func() error { return s.store.AddToken(ctx, t) })
+		return t, s.limits.AddPublisher(ctx, v.Scope, func() error { return s.store.AddToken(ctx, t) })
 	})
 }
 
@@ -53,13 +63,13 @@ func (s tokenAPI) ingestToken(ctx context.Context, _ *nothing) (*publisherAnswer
 	if err != nil {
 		return nil, withdrawn(err)
 	}
-	if err := s.limitAccount(v.Scope, true); err != nil {
+	if err := s.limits.AllowCall(v.Scope, true); err != nil {
 		return nil, err
 	}
 	t := newPublisher(v, 0)
 	t.Subject = key.ID
 	return s.publish(v, t, func(t store.Token) (store.Token, error) {
-		err := s.within(ctx, v.Scope, store.HeldPublisherTokens, 1, s.cfg.Account.Tokens, func() (err error) {
+		err := s.limits.AddPublisher(ctx, v.Scope, func() (err error) {
 			t, err = s.store.AddKeyToken(store.WithAccount(ctx, v.Scope), t)
 			return err
 		})
@@ -90,14 +100,14 @@ func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) 
 	if known.IsSuspended(v.Scope) {
 		return nil, problem(http.StatusForbidden, errSuspended.Error())
 	}
-	if _, err := s.checkOpening(v); err != nil { // before anything is saved
+	if _, err := s.signer.checkOpening(v); err != nil { // before anything is saved
 		return nil, err
 	}
 	t, err := save(t)
 	if err != nil {
 		return nil, err
 	}
-	signed, err := s.sign(t, v)
+	signed, err := s.signer.sign(t, v)
 	if err != nil {
 		return nil, err
 	}

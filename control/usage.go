@@ -5,17 +5,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
+	"github.com/moqmesh/moqmesh/control/internal/onair"
+	"github.com/moqmesh/moqmesh/control/internal/services"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/usagewire"
+	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
@@ -33,15 +40,17 @@ const (
 
 // usageAPI has the handlers that take usage from agents and report it.
 type usageAPI struct {
-	*backend
+	store    *store.Store
+	docs     *agentdocs.Cache
+	tracker  *tracker.Tracker
+	rates    *onair.Rates
+	services *services.Registry
+	log      *slog.Logger
+	warn     warnFunc
+	ignored  prometheus.Counter
+
 	writer *ledger.Writer
 	places atomic.Pointer[places]
-}
-
-func newUsageAPI(b *backend) *usageAPI {
-	s := &usageAPI{backend: b}
-	s.writer = ledger.NewWriter(b.store.Ledger(), s.booked)
-	return s
 }
 
 // usageReport is what an agent uploads: lines of its relay's session log.
@@ -70,7 +79,10 @@ func (s *usageAPI) addUsage(ctx context.Context, in *rawBody) (*usageTaken, erro
 	if err := decodeReport(in.RawBody, &report, &report.Records, maxRecords); err != nil {
 		return nil, err
 	}
-	now, region := time.Now(), s.placesNow().regions[cmp.Or(report.FleetNode, report.Node)]
+	if err := checkNode(ctx, cmp.Or(report.FleetNode, report.Node)); err != nil {
+		return nil, err
+	}
+	now, region := time.Now(), s.regionOf(cmp.Or(report.FleetNode, report.Node))
 	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
 		sessions[i] = ledger.OfRecord(r, now)
@@ -85,11 +97,15 @@ func (s *usageAPI) addRunning(ctx context.Context, in *rawBody) (*usageTaken, er
 	if err := decodeReport(in.RawBody, &report, &report.Records, maxRunningRecords); err != nil {
 		return nil, err
 	}
+	if err := checkNode(ctx, cmp.Or(report.FleetNode, report.Node)); err != nil {
+		return nil, err
+	}
 	now, at, node := time.Now(), s.placesNow(), cutText(cmp.Or(report.FleetNode, report.Node, "unknown"))
+	region := s.regionOf(node)
 	sessions := make([]ledger.Session, len(report.Records))
 	for i, r := range report.Records {
 		v, kind := ledger.OfOpen(r, now), cmp.Or(sessionlog.Kind(r.Kind), sessionlog.Viewer)
-		switch v.Key = usageKey(r.Scope, r.TokenID, at.regions[node], kind); kind {
+		switch v.Key = usageKey(r.Scope, r.TokenID, region, kind); kind {
 		case sessionlog.Link:
 			v.Node, v.Peer = node, cutText(at.nodeAt(r.Peer))
 		case sessionlog.Publisher:
@@ -138,7 +154,7 @@ func (s *usageAPI) take(ctx context.Context, sessions []ledger.Session) (*usageT
 
 // booked tells of reports that were ignored.
 func (s *usageAPI) booked(o ledger.Outcome) {
-	s.metrics.usageIgnored.Add(float64(o.TooOld + o.Full))
+	s.ignored.Add(float64(o.TooOld + o.Full))
 	if o.TooOld > 0 {
 		s.warn(time.Now(), "old usage", "", "reports older than usage_keep ignored, since they may have been counted", "skipped", o.TooOld)
 	}
@@ -167,6 +183,11 @@ func (s *usageAPI) settle(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
+// regionOf returns the region of a relay or a service; "" = unknown.
+func (s *usageAPI) regionOf(node string) string {
+	return cmp.Or(s.placesNow().regions[node], s.services.Region(node))
+}
+
 // places is an index of a fleet file.
 type places struct {
 	file    *fleet.File
@@ -176,10 +197,7 @@ type places struct {
 
 // placesNow returns the index of the fleet file in force, which is empty without one.
 func (s *usageAPI) placesNow() *places {
-	var file *fleet.File
-	if source := s.tracker.File(); source != nil {
-		file = source.Get()
-	}
+	file := s.tracker.Fleet()
 	if p := s.places.Load(); p != nil && p.file == file {
 		return p
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagewire"
+	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 

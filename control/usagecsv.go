@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ const csvType = "text/csv"
 // columns go last, for programs that read them by position.
 func usageCSV(parts []UsagePart, q ledger.Query) []byte {
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
+	stores := slices.ContainsFunc(parts, func(p UsagePart) bool { return p.Kind == ledger.Storage })
 	columns := []struct {
 		name  string
 		shown bool
@@ -36,6 +38,7 @@ func usageCSV(parts []UsagePart, q ledger.Query) []byte {
 		{"name", true, func(p UsagePart) string { return nameCell(p.Name) }},
 		{"region", q.Regions, func(p UsagePart) string { return plainCell(p.Region) }},
 		{"start", q.Period != 0, func(p UsagePart) string { return p.Start.Format(time.RFC3339) }},
+		{"stored_byte_hours", stores, func(p UsagePart) string { return number(p.StoredByteHours) }},
 	}
 	b := bytes.NewBufferString("\ufeff")
 	w := csv.NewWriter(b)

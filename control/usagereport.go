@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -40,6 +40,9 @@ type (
 )
 
 func usageOf(kind string, c ledger.Counts) Usage {
+	if kind == ledger.Storage {
+		return Usage{Kind: kind, StoredByteHours: c.Received}
+	}
 	return Usage{Kind: kind, Sessions: c.Sessions, Seconds: float64(c.Millis) / 1000, SentBytes: c.Sent, ReceivedBytes: c.Received}
 }
 
@@ -78,6 +81,9 @@ func (s *usageAPI) report(ctx context.Context, in *usageRequest) (*usageDocument
 	sum := usageBodyOf(q, r, names)
 	if in.Format == "csv" || in.Format == "" && in.Accept == csvType {
 		return usageSheet(sum, q), nil
+	}
+	if sum.StoredBytes, err = s.store.Ledger().StoredBytes(ctx, q); err != nil {
+		return nil, err
 	}
 	if in.By == "" {
 		sum.Parts = nil

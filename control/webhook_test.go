@@ -65,7 +65,9 @@ func (i *instance) operatorPage() string {
 
 // TestAlertsInTheLog: the log contains what each alert is about, also if it was not delivered.
 func TestAlertsInTheLog(t *testing.T) {
-	hook := httptest.NewServer(http.NotFoundHandler())
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusGone)
+	}))
 	defer hook.Close()
 	cfg := fleetSettings(t)
 	cfg.AlertURLFile = write(t, "hook", hook.URL)

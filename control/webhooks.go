@@ -5,41 +5,29 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"time"
 
-	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // webhookAPI has the handlers for the webhooks of accounts.
-type webhookAPI struct{ *backend }
-
-// newGuard returns the guard that the settings ask for.
-func newGuard(cfg conf.Control) (g webhook.Guard, err error) {
-	for _, network := range cfg.WebhookNetworks {
-		p, err := conf.ParseNetwork(network)
-		if err != nil {
-			return g, err
-		}
-		g.Allowed = append(g.Allowed, p)
-	}
-	return g, nil
+type webhookAPI struct {
+	store *store.Store
+	guard webhook.Guard
 }
 
 // sendEvents delivers the events of accounts until ctx ends, whenever this instance holds the watch.
-func (s webhookAPI) sendEvents(ctx context.Context) error {
+func (s *Server) sendEvents(ctx context.Context) error {
 	return webhook.NewSender(webhook.Config{
-		Store: s.store.Webhooks(), Client: s.guard.Client(), Log: s.log,
+		Store: s.store.Webhooks(), Client: s.hooks.guard.Client(), Log: s.log,
 		Sends: func() bool { return s.docs.Up() && s.watch.Held() },
 		Tried: func(delivered bool) {
 			if s.metrics.webhookAttempts.Inc(); !delivered {
@@ -47,13 +35,6 @@ func (s webhookAPI) sendEvents(ctx context.Context) error {
 			}
 		},
 	}).Run(ctx)
-}
-
-// newEvent encodes an event and gives it an id.
-func newEvent(e apitypes.Event) webhook.Event {
-	e.At = e.At.UTC().Truncate(time.Second)
-	body, _ := json.Marshal(e) // it has only texts, numbers and times of this clock
-	return webhook.Event{Scope: e.Scope, ID: "msg_" + rand.Text(), Body: string(body)}
 }
 
 func showWebhook(h webhook.Hook) apitypes.AccountWebhook {
@@ -158,5 +139,6 @@ func (s webhookAPI) testWebhook(ctx context.Context, in *webhookPath) (*struct{}
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.store.Webhooks().Send(ctx, h.ID, newEvent(apitypes.Event{Type: apitypes.WebhookTest, At: now(), Scope: h.Scope}))
+	event := webhook.NewEvent(apitypes.Event{Type: apitypes.WebhookTest, At: now(), Scope: h.Scope})
+	return nil, s.store.Webhooks().Send(ctx, h.ID, event)
 }

@@ -16,7 +16,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
@@ -44,6 +44,8 @@ func (i *steppedAPI) queued(id string) (lines []string) {
 		}
 		if taken.Outcomes = append(taken.Outcomes, webhook.Outcome{Seq: queued.Seq}); e.Limit != nil {
 			lines = append(lines, fmt.Sprint(e.Type, " ", *e.Limit))
+		} else if e.Recording != nil {
+			lines = append(lines, fmt.Sprint(e.Type, " ", e.Recording.ID, " ", e.Recording.Stream))
 		} else {
 			lines = append(lines, fmt.Sprint(e.Type, " ", e.Status.Namespace, " ", e.PreviousEncoder, ">", e.Status.Encoder))
 		}
@@ -95,11 +97,11 @@ func TestEventsOfLimits(t *testing.T) {
 		cfg := settings(t)
 		i := startStepped(t, cfg)
 		scope, key := i.account()
-		cam, hook, limits := i.stream(key, `{"namespace":"cam"}`), i.addWebhook(key, "https://hooks.test/").ID, &limitWatcher{backend: i.s.backend}
+		cam, hook, limits := i.stream(key, `{"namespace":"cam"}`), i.addWebhook(key, "https://hooks.test/").ID, i.s.limits.Notifier(i.s.watch)
 		step := func(what string, want ...string) {
 			t.Helper()
 			for range 2 {
-				if err := limits.round(t.Context(), time.Now()); err != nil {
+				if err := limits.Round(t.Context(), time.Now()); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -123,7 +125,7 @@ func TestEventsOfLimits(t *testing.T) {
 		step("all", "limit.reached {max_viewers 5 5}", "limit.reached {max_month_bytes 1000 1000}")
 		i.stop()
 		i = startStepped(t, cfg)
-		limits = &limitWatcher{backend: i.s.backend}
+		limits = i.s.limits.Notifier(i.s.watch)
 		step("a restart")
 		i.call("DELETE", "/v1/tokens/"+last, key, "").want(204)
 		step("one leaves")

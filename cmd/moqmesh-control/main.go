@@ -2,8 +2,8 @@
 //
 //	moqmesh-control [COMMAND] [flags]
 //
-// Without a command it serves. SIGINT and SIGTERM stop it after requests in progress, SIGHUP reloads the fleet file and
-// the keys.
+// Without a command it serves. SIGINT and SIGTERM stop it after requests in progress, SIGHUP reloads the settings,
+// the fleet file and the keys.
 package main
 
 import (
@@ -12,25 +12,33 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"text/tabwriter"
 
+	"github.com/moqmesh/moqmesh/control"
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/manual"
+	"github.com/moqmesh/moqmesh/internal/service"
 )
 
-func main() {
-	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP)
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal ends the program at once
-	os.Exit(run(ctx, os.Args[1:], program{os.LookupEnv, os.Stdin, os.Stdout, os.Stderr, hangup}))
+func main() { service.Main(run) }
+
+func start(ctx context.Context, cfg conf.Control, out service.Output) (none service.Instance[conf.Control], err error) {
+	s, err := control.New(ctx, cfg, out.Log)
+	if problems, ok := errors.AsType[fleet.Problems](err); ok {
+		return none, config.Problems{{Text: problems.Error()}} // printed as they are: each line names the file
+	}
+	if err != nil {
+		return none, err
+	}
+	if err := s.Listen(); err != nil {
+		return none, errors.Join(err, s.Close())
+	}
+	return service.Instance[conf.Control]{Run: s.Run, ReloadFiles: s.Reload}, nil
 }
 
 // program is the environment of a command.
@@ -38,17 +46,16 @@ type program struct {
 	env      func(string) (string, bool)
 	in       io.Reader
 	out, err io.Writer
-	hangup   <-chan os.Signal
 }
 
 type command struct {
 	name, argument, summary string
-	main                    func(ctx context.Context, p program, argument string, flags []string) error
+	main                    func(ctx context.Context, p program, argument string, flags []string) error // nil = it serves
 }
 
 func commands() []command {
 	return []command{
-		{"serve", "", "run the API; the default command", serve},
+		{"serve", "", "run the API; the default command", nil},
 		{"migrate", "", "update the store to this program's schema", migrate},
 		{"backup", "FILE", "write the whole store, secrets included, to a new file; - = standard output", backup},
 		{"restore", "FILE", "fill an empty store from a backup, - = standard input", restore},
@@ -65,7 +72,8 @@ type usageError struct{ text string }
 func (e usageError) Error() string { return e.text }
 
 // run returns the exit status.
-func run(ctx context.Context, args []string, p program) int {
+func run(ctx context.Context, process *service.Process) int {
+	args, p := process.Args, program{process.LookupEnv, process.Stdin, process.Stdout, process.Stderr}
 	if text, asked := manual.Answer(args, build.Read().Version, describe); asked {
 		io.WriteString(p.out, text)
 		return 0
@@ -82,6 +90,10 @@ func run(ctx context.Context, args []string, p program) int {
 	if slices.Contains(args, "-h") || slices.Contains(args, "--help") {
 		p.help()
 		return 0
+	}
+	if c.main == nil {
+		process.Args = args
+		return service.Program[conf.Control]{Settings: conf.Settings(), Start: start}.Run(ctx, process)
 	}
 	argument := ""
 	if c.argument != "" {
@@ -109,16 +121,12 @@ func misspelt(list []command, word string) string {
 func (p program) end(c command, err error) int {
 	var stop *config.Stop
 	var problems config.Problems
-	var fleet fleet.Problems
 	var usage usageError
 	switch {
 	case err == nil:
 		return 0
 	case errors.As(err, &stop), errors.As(err, &problems):
 		return config.Exit(err, p.out, p.err)
-	case errors.As(err, &fleet): // each line names the file
-		fmt.Fprintln(p.err, fleet)
-		return 1
 	}
 	fmt.Fprintf(p.err, "moqmesh-control %s: %v\n", c.name, err)
 	if errors.As(err, &usage) {

@@ -7,14 +7,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/service"
 )
 
 // invoke runs a command line and returns its exit status and what it printed.
 func invoke(t *testing.T, in string, args ...string) (status int, out, err string) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	none := func(string) (string, bool) { return "", false }
-	status = run(context.Background(), args, program{none, strings.NewReader(in), &stdout, &stderr, nil})
+	status = run(context.Background(), &service.Process{Args: args, Stdin: strings.NewReader(in), Stdout: &stdout, Stderr: &stderr})
 	return status, stdout.String(), stderr.String()
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -70,23 +71,19 @@ func backup(ctx context.Context, p program, file string, flags []string) error {
 		if _, err := os.Lstat(file); err == nil {
 			return taken
 		}
-		part := file + ".part"
-		f, err := os.OpenFile(part, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		f, err := fsutil.Create(file, fsutil.Options{Mode: 0o600, Exclusive: true, TempSuffix: ".part"})
 		if errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("%s exists: another backup is being written, or one was cut short; remove it then", part)
+			return fmt.Errorf("%s exists: another backup is being written, or one was cut short; remove it then",
+				file+".part")
 		}
 		if err != nil {
 			return err
 		}
-		defer os.Remove(part)
-		defer f.Close()
+		defer f.Discard()
 		if err := s.Backup(ctx, time.Now(), f); err != nil {
 			return err
 		}
-		if err := f.Sync(); err != nil {
-			return err
-		}
-		err = os.Link(part, file) // unlike a rename it overwrites nothing
+		err = f.Commit()
 		if errors.Is(err, fs.ErrExist) {
 			return taken
 		}

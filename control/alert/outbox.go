@@ -40,7 +40,10 @@ type outbox struct {
 }
 
 // weights order alert types; the lowest is sent first.
-var weights = map[fleet.AlertType]int{fleet.FleetDown: 1, fleet.StoreDown: 1, fleet.RegionDown: 1, fleet.RelayDown: 3, fleet.PublisherGone: 4, fleet.RelaySaturated: 5}
+var weights = map[fleet.AlertType]int{
+	fleet.FleetDown: 1, fleet.StoreDown: 1, fleet.RegionDown: 1, fleet.RecordingMissing: 2,
+	fleet.RelayDown: 3, fleet.ServiceDown: 3, fleet.PublisherGone: 4, fleet.RelaySaturated: 5,
+}
 
 func weight(a fleet.Alert) int {
 	if a.Type == fleet.RelayDown && a.Role == fleet.Origin { // its region is down, too

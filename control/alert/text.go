@@ -28,6 +28,7 @@ var marks = map[fleet.AlertType]string{
 	fleet.RelayDown: "🔴", fleet.RegionDown: "🔴", fleet.RelayUp: "🟢", fleet.RegionUp: "🟢",
 	fleet.RelaySaturated: "🟠", fleet.RelayAdmitting: "🟢", fleet.PublisherGone: "⚪", fleet.PublisherBack: "🟢", fleet.AlertsMore: "🟠",
 	fleet.StoreDown: "🔴", fleet.StoreUp: "🟢", fleet.FleetDown: "🔴", fleet.FleetUp: "🟢", fleet.AlertsTest: "🔔",
+	fleet.ServiceDown: "🔴", fleet.ServiceUp: "🟢", fleet.RecordingMissing: "🔴", fleet.RecordingResumed: "🟢",
 }
 
 // sentence describes an alert for people. bold is the service's markup for bold text.
@@ -41,11 +42,15 @@ func sentence(a fleet.Alert, bold string) string {
 		b.WriteString(" of the control API: nobody new is seated")
 	case a.Type == fleet.StoreUp:
 		b.WriteString(" of the control API: viewers are seated again")
-	case a.Type == fleet.FleetDown, a.Type == fleet.FleetUp, a.Type == fleet.AlertsTest: // the reason says it, if there is one
+	case a.Type == fleet.FleetDown, a.Type == fleet.FleetUp, a.Type == fleet.AlertsTest, a.Type == fleet.RecordingResumed: // the reason says it, if there is one
+	case a.Type == fleet.RecordingMissing:
+		b.WriteString(" " + code(a.Streams))
 	case a.Type == fleet.PublisherBack:
 		fmt.Fprintf(&b, " %s, now at %s", publisher(a), a.Node)
 	case a.Scope != "":
 		fmt.Fprintf(&b, " %s, last at %s", publisher(a), a.Node)
+	case a.Node != "" && a.Region == "":
+		fmt.Fprintf(&b, " %s (%s)", a.Node, a.Role)
 	case a.Node != "":
 		fmt.Fprintf(&b, " %s (%s of %s)", a.Node, a.Role, a.Region)
 	default:

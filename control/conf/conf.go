@@ -8,17 +8,19 @@ import (
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/service/servertls"
 )
 
 // Control is the configuration of one instance of the control API. The credentials are
 // in files, so that neither the environment nor a command line shows them.
 type Control struct {
-	Listen         config.HostPort `key:"listen" help:"TCP address of the API; plain HTTP unless tls_cert or tls_acme is set, for use behind a proxy"`
-	TLSCert        []string        `key:"tls_cert" reload:"live" help:"PEM files of certificate chains, in the same order as tls_key; reloaded when they change"`
-	TLSKey         []string        `key:"tls_key" reload:"live" help:"PEM files of private keys"`
-	TLSACME        []string        `key:"tls_acme" help:"host names to get certificates for from the authority of acme, which connects to port 443 or 80"`
-	TLSRoots       []string        `key:"tls_roots" reload:"live" help:"PEM files of the CAs whose client certificates allow relays to ask for their peers"`
-	InternalListen config.HostPort `key:"internal_listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
+	Listen         config.HostPort `key:"listen" help:"TCP address of the API; plain HTTP unless tls.cert or tls.acme is set, for use behind a proxy"`
+	TLSCert        []string        `key:"tls.cert" was:"tls_cert" help:"PEM files of certificate chains, in the same order as tls.key; reloaded when they change"`
+	TLSKey         []string        `key:"tls.key" was:"tls_key" help:"PEM files of private keys"`
+	TLSACME        []string        `key:"tls.acme" was:"tls_acme" help:"host names to get certificates for from the authority of acme, which connects to port 443 or 80"`
+	TLSRoots       []string        `key:"tls.root" was:"tls_roots" help:"PEM files of the CAs whose client certificates allow relays to ask for their peers"`
+	PublicURL      string          `key:"public_url" secret:"url" help:"URL at which customers and viewers reach the API, such as https://live.example.com/; streams have no watch address without it"`
+	InternalListen config.HostPort `key:"internal.listen" was:"internal_listen" help:"TCP address for /metrics, /health, /ready and /ready/renewals in plain HTTP; keep it on loopback"`
 
 	FleetFile string `key:"fleet_file" help:"JSON file of regions and relays; reloaded when it changes"`
 	// Relays are used in the order written, without a fleet.
@@ -48,7 +50,12 @@ type Control struct {
 	AlertSecretFile     string          `key:"operator_alert_secret_file" help:"file of the secret that signs alerts in json format"`
 	ACME                certs.Authority `key:"acme"`
 	Log                 logging.Config  `key:"log"`
-	ShutdownPatience    time.Duration   `key:"shutdown_patience" help:"how long running requests may continue after a stop signal"`
+	ShutdownPatience    time.Duration   `key:"drain_timeout" was:"shutdown_patience" help:"how long running requests may continue after a stop signal"`
+}
+
+// ServerTLS returns the settings of the listener's certificates.
+func (v Control) ServerTLS() servertls.Config {
+	return servertls.Config{Cert: v.TLSCert, Key: v.TLSKey, ACME: v.TLSACME, Root: v.TLSRoots, Authority: v.ACME}
 }
 
 // AccountLimits keep one account from using up what all share. An account that is above one keeps what it has.

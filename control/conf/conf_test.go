@@ -118,7 +118,7 @@ func TestControlDocument(t *testing.T) {
 		}
 		fmt.Fprintf(&table, "| `%s` | %s | %s | %s |\n", k.Env, k.Help, k.Form, value)
 	}
-	golden.Table(t, "../../docs/control.md", "keys", table.String())
+	golden.Table(t, "../../docs/reference/control.md", "keys", table.String())
 }
 
 func TestStore(t *testing.T) {
@@ -156,9 +156,5 @@ func TestStore(t *testing.T) {
 
 // The Helm chart refuses settings that are not in its list.
 func TestChartListsEveryKey(t *testing.T) {
-	var names strings.Builder
-	for _, k := range Keys() {
-		names.WriteString(k.Name + "\n")
-	}
-	golden.File(t, "../../deploy/helm/moqmesh/settings/control.txt", names.String())
+	golden.ChartList(t, Keys(), "../../deploy/helm/moqmesh/settings/control.txt")
 }

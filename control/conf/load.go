@@ -3,7 +3,9 @@ package conf
 import (
 	"github.com/moqmesh/moqmesh/internal/build"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/logging"
 	"github.com/moqmesh/moqmesh/internal/manual"
+	"github.com/moqmesh/moqmesh/internal/service"
 )
 
 // Prefix begins the name of every variable.
@@ -26,9 +28,17 @@ func schema() *config.Schema[Control] {
 // The error holds every problem of every source, each with its place, or is a
 // [*config.Stop] when the command line asks for an answer; [config.Exit] handles both.
 func Load(args []string, env func(string) (string, bool), readFile func(string) ([]byte, error)) (Control, *config.Report, error) {
-	return schema().Load(config.Sources{Args: args, Env: env, ReadFile: readFile}, func(c *Control, _ *config.Report) config.Problems {
-		return c.problems()
-	})
+	return schema().Load(config.Sources{Args: args, Env: env, ReadFile: readFile}, Settings().Validate)
+}
+
+// Settings describes the configuration to the programs of this module.
+func Settings() service.Settings[Control] {
+	return service.Settings[Control]{
+		Schema: schema(), What: "a control API", Check: checkFiles,
+		Validate: func(c *Control, _ *config.Report) config.Problems { return c.problems() },
+		Logging:  func(c Control) logging.Config { return c.Log },
+		URLHint:  func(string) string { return "give a relay as --relays URL, or a database as --store URL" },
+	}
 }
 
 // LoadStore is Load for commands that only use the store: they need no relays.

@@ -28,11 +28,19 @@ const (
 	StoreUp        AlertType = "store.up"
 	AlertsMore     AlertType = "alerts.more" // sums up the rest when there are too many at once
 	AlertsTest     AlertType = "alerts.test" // an operator asked for it
+
+	// Alerts about a service have its id as the node, and its kind as the role.
+	ServiceDown AlertType = "service.down"
+	ServiceUp   AlertType = "service.up"
+
+	RecordingMissing AlertType = "recording.missing" // live streams should be recorded and are not
+	RecordingResumed AlertType = "recording.resumed" // there are no such streams any more
 )
 
 // AlertTypes are those of events.
 var AlertTypes = []AlertType{
 	RelayDown, RelayUp, RelaySaturated, RelayAdmitting, RegionDown, RegionUp, FleetDown, FleetUp, PublisherGone, PublisherBack, StoreDown, StoreUp,
+	ServiceDown, ServiceUp, RecordingMissing, RecordingResumed,
 }
 
 // Alert is an event that the operator is notified of. Its JSON is the body sent to the webhook; empty fields are
@@ -95,9 +103,13 @@ func (a Alert) compare(b Alert) int { return cmp.Or(a.At.Compare(b.At), cmp.Comp
 
 func (a Alert) after(b Alert) bool { return a.compare(b) > 0 }
 
-// Subject identifies what the alert is about: a node, a region, a scope, the store or the fleet.
+// Subject identifies what the alert is about: a node, a region, a scope, a service, recording, the store or the fleet.
 func (a Alert) Subject() string {
 	switch {
+	case a.ofService():
+		return "service " + a.Node
+	case a.Type == RecordingMissing, a.Type == RecordingResumed:
+		return "recording"
 	case a.Scope != "":
 		return "scope " + a.Scope
 	case a.Node != "":
@@ -109,3 +121,5 @@ func (a Alert) Subject() string {
 	}
 	return "region " + a.Region
 }
+
+func (a Alert) ofService() bool { return a.Type == ServiceDown || a.Type == ServiceUp }

@@ -29,7 +29,7 @@ type Severity string
 const (
 	Info     Severity = "info"     // broadcasts come and go
 	Warning  Severity = "warning"  // a relay fails or is full, and others serve
-	Critical Severity = "critical" // viewers or publishers are turned away
+	Critical Severity = "critical" // viewers or publishers are turned away, or recordings are lost
 )
 
 // severities are in rising order.
@@ -38,7 +38,7 @@ var severities = []Severity{Info, Warning, Critical}
 // Severity returns how urgent the alert is.
 func (a Alert) Severity() Severity {
 	switch a.Type {
-	case RegionDown, RegionUp, StoreDown, StoreUp, FleetDown, FleetUp:
+	case RegionDown, RegionUp, StoreDown, StoreUp, FleetDown, FleetUp, RecordingMissing, RecordingResumed:
 		return Critical
 	case RelayDown, RelayUp:
 		if a.Role == Origin { // its region is down, too

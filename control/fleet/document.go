@@ -115,6 +115,10 @@ type Overview struct {
 	ViewerRelays []selection.Relay `json:"viewer_relays"`
 	Degraded     bool              `json:"degraded,omitempty"` // no edge is known to work
 	Currency     string            `json:"currency,omitempty"` // of cost_per_hour; absent = the fleet file has no prices
+
+	Services []Service `json:"services,omitempty"` // by id
+	// Unrecorded are the paths of live streams that should be recorded and are not; at most 100.
+	Unrecorded []string `json:"unrecorded,omitempty"`
 }
 
 // Webhook is the state of this API instance's alert webhook.

@@ -24,9 +24,10 @@ type File struct {
 	linkCosts    map[[2]string]uint64
 	capacities   map[[2]string]uint64 // in bit/s
 	// Currency is the ISO 4217 code of the prices in money; "" = the file gives none.
-	Currency string
-	tariffs  map[string]tariff // by region
-	regionOf map[string]string // by node
+	Currency    string
+	tariffs     map[string]tariff // by region
+	usualTariff tariff            // of regions that the file does not have
+	regionOf    map[string]string // by node
 	// Warnings list what is valid but probably not intended, in no order.
 	Warnings Problems
 }
@@ -36,7 +37,17 @@ type Region struct {
 	ID     string
 	Name   string // for people; the id if the file gives none
 	Origin Node
-	Edges  []Node // at least one
+	Edges  []Node // at least one, unless OriginServes
+	// OriginServes: viewers are offered the origin like an edge.
+	OriginServes bool
+}
+
+// Serving returns the relays that viewers connect to, in the order of the file.
+func (r *Region) Serving() []Node {
+	if r.OriginServes {
+		return append([]Node{r.Origin}, r.Edges...)
+	}
+	return r.Edges
 }
 
 // Node is one relay.
@@ -48,6 +59,9 @@ type Node struct {
 	Cost  uint64 // cost of pulling from it; 1 if the file does not say
 	// Routes is the URL of its page of links and routes for operators' browsers; "" = none.
 	Routes string
+	// Joined: it is not in the file, see [File.With]. Publishers and the file's relays never connect to it, so its
+	// removal cuts it off from every broadcast.
+	Joined bool
 }
 
 // Selection is a rule for choosing the edges offered to viewers.

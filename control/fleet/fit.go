@@ -97,7 +97,7 @@ func (s *State) fit(now time.Time, n *node) verdict {
 	if n.scopeSync.stale {
 		return down(StaleScopes, n.beat.ScopeTrouble)
 	}
-	if s.file.Selection == Measured && n.role == Edge && !s.speeds.Answers(now, n.ID) && !s.speeds.Blind() {
+	if s.file.Selection == Measured && (n.role == Edge || n.region.OriginServes) && !s.speeds.Answers(now, n.ID) && !s.speeds.Blind() {
 		return down(Unreachable, "")
 	}
 	return n.room()

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -55,7 +56,7 @@ func (s *topology) others(n *node) []Peer {
 // spareOfEdge returns the first origin that an edge does not pull from. Home comes first, since any other may pull
 // through the edge's own origin and then be no second route.
 func (s *topology) spareOfEdge(n *node) []Peer {
-	i := slices.IndexFunc(s.origins, func(to *node) bool { return to != s.upstream(n) && !to.cordoned })
+	i := slices.IndexFunc(s.origins, func(to *node) bool { return to != s.upstream(n) && !to.cordoned && (n.Joined || !to.Joined) })
 	if i < 0 || s.file.NoSpareLinks {
 		return nil
 	}
@@ -78,7 +79,8 @@ func (s *topology) peer(n, to *node, spare bool) Peer {
 	return p
 }
 
-// rankOrigins orders the origins: home, then by the price of their link with it, then as in the file.
+// rankOrigins orders the origins: home, then by the price of their link with it, then as in the file. Those that
+// have joined come last.
 func (s *topology) rankOrigins() {
 	s.origins = []*node{s.home}
 	for _, r := range s.regions {
@@ -86,9 +88,13 @@ func (s *topology) rankOrigins() {
 			s.origins = append(s.origins, r.nodes[0])
 		}
 	}
-	slices.SortStableFunc(s.origins[1:], func(a, b *node) int {
-		return cmp.Compare(s.file.LinkCost(a.region.ID, s.file.Home), s.file.LinkCost(b.region.ID, s.file.Home))
-	})
+	price := func(n *node) uint64 {
+		if n.Joined {
+			return math.MaxUint64
+		}
+		return s.file.LinkCost(n.region.ID, s.file.Home)
+	}
+	slices.SortStableFunc(s.origins[1:], func(a, b *node) int { return cmp.Compare(price(a), price(b)) })
 	s.spareCost = max(SpareCost, s.file.dearestRoute()+1)
 }
 

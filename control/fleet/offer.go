@@ -19,7 +19,7 @@ func (s *offers) Regions() []selection.Region {
 	source := s.source()
 	for i, r := range s.regions {
 		regions[i] = selection.Region{ID: r.ID, OriginDown: source.lost || r.stranded()}
-		for _, n := range r.nodes[1:] {
+		for _, n := range r.serving() {
 			e := n.edge()
 			if !regions[i].OriginDown && r.nodes[0].failed() && !n.cordoned && !n.bypasses(s.origins) {
 				e.Status = selection.Down // other edges of the region have a working origin
@@ -46,7 +46,7 @@ func (n *node) edge() selection.Edge {
 // Open reports whether any edge takes new viewers.
 func (s *offers) Open() bool {
 	for _, r := range s.regions {
-		for _, n := range r.nodes[1:] {
+		for _, n := range r.serving() {
 			if n.status == Up {
 				return true
 			}
@@ -55,11 +55,11 @@ func (s *offers) Open() bool {
 	return false
 }
 
-// Edges yields the ids of the edges.
+// Edges yields the ids of the edges, and of the origins that serve viewers.
 func (s *offers) Edges() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, r := range s.regions {
-			for _, n := range r.nodes[1:] {
+			for _, n := range r.serving() {
 				if !yield(n.ID) {
 					return
 				}

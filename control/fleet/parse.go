@@ -73,7 +73,7 @@ func (p *parser) whole(root value) {
 func (p *parser) idle(f fields) {
 	placed := false
 	for _, r := range p.file.Regions {
-		placed = placed || slices.ContainsFunc(r.Edges, func(n Node) bool { return n.Metro != "" })
+		placed = placed || slices.ContainsFunc(r.Serving(), func(n Node) bool { return n.Metro != "" })
 	}
 	switch {
 	case p.file.Selection == Measured && !placed:

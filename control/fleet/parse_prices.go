@@ -25,7 +25,7 @@ func (p *parser) prices(root fields) {
 	}
 	p.currency(f)
 	usual := p.tariff(f, pricesKey, tariff{})
-	p.file.tariffs = make(map[string]tariff)
+	p.file.usualTariff, p.file.tariffs = usual, make(map[string]tariff)
 	for _, r := range p.file.Regions {
 		p.file.tariffs[r.ID] = usual
 	}

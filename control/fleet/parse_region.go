@@ -38,25 +38,42 @@ func (p *parser) region(v value) (r Region, ok bool) {
 	what := "region " + r.ID
 	r.Name = p.text(f, what, "name", r.ID)
 	if f.has("origin") {
-		r.Origin = p.node(f.values["origin"].value)
+		r.Origin, r.OriginServes = p.origin(f.values["origin"].value)
 	} else {
 		p.add(f.start, "%s: no origin", what)
 	}
 	edges, listed := p.list(f, what, "edges")
-	if listed && len(edges) == 0 {
+	if listed && len(edges) == 0 && !r.OriginServes {
 		p.add(f.start, "%s: no edges", what)
 	}
 	for _, e := range edges {
-		r.Edges = append(r.Edges, p.node(e))
+		r.Edges = append(r.Edges, p.edge(e))
 	}
 	return r, true
 }
 
-func (p *parser) node(v value) (n Node) {
-	f, ok := p.fields(v, "a node", "id", "url", "metro", "asn", "cost", "routes")
+var nodeKeys = []string{"id", "url", "metro", "asn", "cost", "routes", "viewers"}
+
+func (p *parser) origin(v value) (n Node, serves bool) {
+	f, ok := p.fields(v, "a node", nodeKeys...)
+	if !ok {
+		return n, false
+	}
+	return p.node(f), p.boolean(f, "viewers", false)
+}
+
+func (p *parser) edge(v value) (n Node) {
+	f, ok := p.fields(v, "a node", nodeKeys...)
 	if !ok {
 		return n
 	}
+	if n = p.node(f); f.has("viewers") {
+		p.add(f.at("viewers"), "node %s: viewers is for origins; an edge always serves viewers", n.ID)
+	}
+	return n
+}
+
+func (p *parser) node(f fields) (n Node) {
 	n.ID = p.id(f, "node")
 	what := "node " + n.ID
 	n.ASN = uint32(p.integer(f, what, "asn", 0, 1, 1<<32-1))

@@ -5,6 +5,17 @@ import (
 	"time"
 )
 
+// serving returns the nodes that viewers connect to. An origin among them counts as an edge in the region's state.
+func (r *region) serving() []*node {
+	if r.OriginServes {
+		return r.nodes
+	}
+	return r.nodes[1:]
+}
+
+// OriginServes reports whether viewers connect to the region's origin, which is then counted in Edges.
+func (r RegionFull) OriginServes() bool { return r.Edges == len(r.Nodes) }
+
 // judge returns the region's state for alerts, and the reason. Cordoned nodes are ignored, because the operator knows
 // about them. If all edges are cordoned there is nothing to report.
 func (r *region) judge() (is NodeStatus, reason string) {
@@ -22,7 +33,7 @@ func (r *region) judge() (is NodeStatus, reason string) {
 		return Unknown, ""
 	}
 	is = Up
-	for _, n := range r.nodes[1:] {
+	for _, n := range r.serving() {
 		switch {
 		case n.cordoned:
 		case n.known() == Up:
@@ -46,12 +57,12 @@ func (r *region) turned() (last time.Time) {
 
 // closed reports whether all edges are cordoned.
 func (r *region) closed() bool {
-	return !slices.ContainsFunc(r.nodes[1:], func(n *node) bool { return !n.cordoned })
+	return !slices.ContainsFunc(r.serving(), func(n *node) bool { return !n.cordoned })
 }
 
 // condition returns the health with its reason: see RegionStatus.
 func (r *region) condition() NodeStatus {
-	edges := r.nodes[1:]
+	edges := r.serving()
 	is := func(status NodeStatus) func(*node) bool { return func(n *node) bool { return n.status == status } }
 	switch h, _ := r.health(); {
 	case !slices.ContainsFunc(r.nodes, func(n *node) bool { return n.status != Unknown }):
@@ -70,7 +81,7 @@ func (r *region) condition() NodeStatus {
 // cordoned and saturated ones do not.
 func (r *region) health() (h Health, up int) {
 	hope := false
-	for _, n := range r.nodes[1:] {
+	for _, n := range r.serving() {
 		switch n.status {
 		case Up:
 			up++
@@ -79,7 +90,7 @@ func (r *region) health() (h Health, up int) {
 		}
 	}
 	switch origin := r.nodes[0]; {
-	case origin.status == Up && up == len(r.nodes)-1:
+	case origin.status == Up && up == len(r.serving()):
 		return Well, up
 	case r.stranded() || up == 0 && !hope:
 		return Failed, up

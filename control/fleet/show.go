@@ -12,7 +12,7 @@ func (s *State) Status(now time.Time) Status {
 	doc := Status{State: s.health(), Condition: s.condition(), Home: s.file.Home, StandIn: s.standIn(), At: clock(now), Incidents: s.incidents(), Events: s.listEvents()}
 	for _, r := range s.regions {
 		h, up := r.health()
-		status := RegionStatus{ID: r.ID, Name: r.Name, State: h, Condition: r.condition(), Edges: len(r.Edges), EdgesUp: up}
+		status := RegionStatus{ID: r.ID, Name: r.Name, State: h, Condition: r.condition(), Edges: len(r.serving()), EdgesUp: up}
 		for _, n := range r.nodes {
 			status.Nodes = append(status.Nodes, n.brief(now))
 		}
@@ -68,7 +68,7 @@ func (s *State) Overview(now time.Time) Overview {
 	}
 	for _, r := range s.regions {
 		h, up := r.health()
-		full := RegionFull{ID: r.ID, Name: r.Name, State: h, Condition: r.condition(), Edges: len(r.Edges), EdgesUp: up}
+		full := RegionFull{ID: r.ID, Name: r.Name, State: h, Condition: r.condition(), Edges: len(r.serving()), EdgesUp: up}
 		for _, n := range r.nodes {
 			full.Nodes = append(full.Nodes, s.full(now, n))
 			for _, p := range s.peers(n) {
@@ -80,7 +80,7 @@ func (s *State) Overview(now time.Time) Overview {
 		}
 		doc.Regions = append(doc.Regions, full)
 	}
-	s.file.addCosts(&doc)
+	s.addCosts(&doc)
 	return doc
 }
 

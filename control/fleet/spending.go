@@ -5,12 +5,26 @@ import "math"
 // gigabytesAnHour is what 1 Mbit/s amounts to.
 const gigabytesAnHour = 1e6 / 8 * 3600 / Gigabyte
 
+func perHour(mbps, price float64) *float64 {
+	return new(math.Round(mbps*gigabytesAnHour*price*1e6) / 1e6)
+}
+
+// toPeers returns the Mbit/s that a relay sends to those who pull from it: relays, archives and HLS servers.
+func (n *node) toPeers() (mbps float64) {
+	for _, l := range n.beat.Links {
+		if l.Inbound && l.Mbps != nil {
+			mbps += *l.Mbps
+		}
+	}
+	return mbps
+}
+
 // addCosts adds what links and regions cost at their present rates, if the file has prices.
-func (f *File) addCosts(doc *Overview) {
+func (s *State) addCosts(doc *Overview) {
+	f := s.file
 	if doc.Currency = f.Currency; doc.Currency == "" {
 		return
 	}
-	perHour := func(mbps, price float64) *float64 { return new(math.Round(mbps*gigabytesAnHour*price*1e6) / 1e6) }
 	toRelays := make(map[string]float64) // by node
 	for _, links := range [][]Link{doc.Links, doc.OtherLinks} {
 		for i := range links {
@@ -24,10 +38,22 @@ func (f *File) addCosts(doc *Overview) {
 		r, toViewers := &doc.Regions[i], 0.0
 		for _, n := range r.Nodes {
 			if !n.Brief().Lost() {
-				toViewers += max(0, n.SendMbps-toRelays[n.ID])
+				toViewers += max(0, n.SendMbps-max(toRelays[n.ID], s.nodes[n.ID].toPeers()))
 			}
 		}
 		r.CostPerHour = perHour(toViewers, f.ViewerPrice(r.ID))
+	}
+}
+
+// AddServices adds the services of the fleet f, and what their traffic costs in each region.
+func (o *Overview) AddServices(f *File, all []Service) {
+	o.Services = all
+	for _, r := range o.Regions {
+		for _, s := range all {
+			if s.Region == r.ID && r.CostPerHour != nil {
+				*r.CostPerHour += *perHour(s.SendMbps, f.ViewerPrice(r.ID))
+			}
+		}
 	}
 }
 

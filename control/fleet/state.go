@@ -104,7 +104,7 @@ func (s *State) recall(alerts []Alert, known func(Alert) bool) {
 		if a.Scope != "" {
 			s.recallScope(a)
 		}
-		if known(a) {
+		if known(a) || a.ofService() {
 			continue
 		}
 		if b := s.damperOf(a); b != nil && !lost {
@@ -132,7 +132,7 @@ func (s *State) dropOpenEvents() {
 }
 
 func (s *State) damperOf(a Alert) *damper {
-	if a.Scope != "" {
+	if a.Scope != "" || a.ofService() {
 		return nil
 	}
 	if n := s.nodes[a.Node]; n != nil {

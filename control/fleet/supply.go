@@ -13,7 +13,7 @@ const MaxOrigins = 4
 // then the nearest to it. If there is none, or the fleet has no spare links, it returns home.
 func (s *topology) Origins() (list []selection.Relay) {
 	for _, n := range s.origins {
-		if n.condition != Down && !n.cordoned && !s.file.NoSpareLinks && len(list) < MaxOrigins {
+		if n.condition != Down && !n.cordoned && !n.Joined && !s.file.NoSpareLinks && len(list) < MaxOrigins {
 			list = append(list, n.relay())
 		}
 	}
@@ -37,7 +37,7 @@ func (s *topology) source() *node {
 		return s.home
 	}
 	for _, n := range s.origins[1:] {
-		if !n.cordoned && (n.condition != Down || n.why == CutOff) { // without home it has nothing to pull from
+		if !n.cordoned && !n.Joined && (n.condition != Down || n.why == CutOff) { // without home it has nothing to pull from
 			return n
 		}
 	}

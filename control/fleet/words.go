@@ -23,6 +23,11 @@ var advices = map[Reason]string{
 	Unreachable:  "Open the relay's port to the outside, for UDP and TCP.",
 	TurnsAway:    "Nothing is to be done while it shuts down. Otherwise raise limits.sessions, or lift the cordon at its admin port.",
 	Busy:         "Current viewers stay. If it lasts, add relays.",
+
+	ServiceSilent:     "Check the service and its log. If it is gone for good, run 'moqmesh fleet forget' with its id.",
+	ServiceKeyRefused: "Put a key of the API's meter_key_file into the service's api.key_file. Until then it follows its old rules.",
+	ServiceUnready:    "Check the service's log, and that it reaches its relays.",
+	ServiceStale:      "Closed tokens and changed streams do not reach it. Check its log, and that it can write its auth.scope_file.",
 }
 
 // Advice returns what to do about a reason; "" = nothing to say.
@@ -91,7 +96,15 @@ func (o Overview) Headline() string {
 			return originDownHeadline(r.Nodes[0].ID)
 		}
 	}
-	return headline(o.Condition, o.State, o.Relays())
+	relays := headline(o.Condition, o.State, o.Relays())
+	switch trouble := o.serviceTrouble(); {
+	case trouble == "":
+		return relays
+	case o.Condition == Up:
+		return relays + ", but " + trouble
+	default:
+		return relays + "; " + trouble
+	}
 }
 
 // Hopes explains why viewers are offered relays although none is known to work; "" = one is.

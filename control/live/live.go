@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // MaxIDs limits the token ids kept for each node; others are ignored.

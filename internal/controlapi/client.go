@@ -3,6 +3,7 @@
 package controlapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -17,51 +18,124 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// Bounds on an answer.
+// Bounds on a call.
 const (
-	controlTime  = 30 * time.Second
-	controlBytes = 64 << 20
+	callTimeout      = 30 * time.Second
+	defaultMaxAnswer = 64 << 20
+	maxDetail        = 1000 // bytes of a refusal that are shown
+	maxRedirects     = 10
 )
 
-// Client calls one control API.
+// Client calls one control API. Its errors hold neither the key nor the user and query of a URL.
 type Client struct {
-	Base *url.URL
-	Key  string // of an operator or an account
+	Base *url.URL // has a path if the API is below one at a proxy
+	Key  string   // of an operator, an account, a stream or the agents
+
+	CurrentKey func() string     // replaces Key, for a key that can change
+	Transport  http.RoundTripper // nil = http.DefaultTransport
+	MaxAnswer  int               // in bytes; 0 = 64 MiB
+
+	// SafeRedirects allows redirects that keep the method, stay on the host of Base or its subdomains, and do not drop
+	// TLS. Every other redirect is a [Problem].
+	SafeRedirects bool
 }
 
-// Ask makes a call and decodes its answer into v, unless that is nil.
+// Ask makes a call and decodes its answer into v, unless that is nil. A refusal is a [Problem].
 func (a *Client) Ask(ctx context.Context, method, path, body string, v any) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, controlTime)
-	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, strings.TrimRight(a.Base.String(), "/")+path, strings.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Authorization", "Bearer "+a.Key)
-	r.Header.Set("Content-Type", "application/json")
-	res, err := http.DefaultClient.Do(r)
-	if err != nil {
-		if about, ok := errors.AsType[*url.Error](err); ok { // without the URL, which may hold user info
-			err = about.Err
-		}
-		return nil, fmt.Errorf("ask %s: %w", a.Base.Host, err)
-	}
-	defer res.Body.Close()
-	doc, err := io.ReadAll(io.LimitReader(res.Body, controlBytes+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
-	case res.StatusCode/100 != 2:
-		return nil, decodeProblem(res.StatusCode, doc)
-	case len(doc) > controlBytes:
-		return nil, fmt.Errorf("%s answers more than %d bytes", a.Base.Host, controlBytes)
-	case v == nil:
-		return doc, nil
+	_, doc, err := a.exchange(ctx, method, path, []byte(body), callTimeout)
+	if err != nil || v == nil {
+		return doc, err
 	}
 	if err := json.Unmarshal(doc, v); err != nil {
 		return nil, fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
 	}
 	return doc, nil
+}
+
+// Post makes a call for a service. Any status but 200 is a [Problem], so that a proxy's empty answer is not taken for
+// an acknowledgement. The error names the status, for the log.
+func (a *Client) Post(ctx context.Context, path string, body []byte, timeout time.Duration) ([]byte, error) {
+	status, doc, err := a.exchange(ctx, http.MethodPost, path, body, timeout)
+	if err == nil && status != http.StatusOK {
+		err = Problem{status, http.StatusText(status)}
+	}
+	if errors.As(err, new(Problem)) {
+		return nil, fmt.Errorf("status %d: %w", status, err)
+	}
+	return doc, err
+}
+
+func (a *Client) exchange(
+	ctx context.Context, method, path string, body []byte, timeout time.Duration,
+) (status int, doc []byte, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	key := a.Key
+	if a.CurrentKey != nil {
+		key = a.CurrentKey()
+	}
+	res, target, err := a.request(ctx, method, path, key, body)
+	if err != nil {
+		return 0, nil, fmt.Errorf("ask %s: %w", a.Base.Host, err)
+	}
+	defer func() { _ = res.Body.Close() }() // it was only read
+	status, limit := res.StatusCode, cmp.Or(a.MaxAnswer, defaultMaxAnswer)
+	doc, err = io.ReadAll(io.LimitReader(res.Body, int64(limit)+1))
+	switch {
+	case target != nil:
+		detail := fmt.Sprintf("%s redirects to %s: use the control API's own URL", a.Base.Host, redact(target))
+		return status, nil, newProblem(status, detail, key)
+	case status/100 != 2:
+		return status, nil, newProblem(status, detailOf(status, doc), key)
+	case err != nil:
+		return status, nil, fmt.Errorf("read the answer of %s: %w", a.Base.Host, err)
+	case len(doc) > limit:
+		return status, nil, fmt.Errorf("%s answers more than %d bytes", a.Base.Host, limit)
+	}
+	return status, doc, nil
+}
+
+// request returns the final response, and its target if it is a redirect that was not followed. It bypasses
+// http.Client, whose errors quote URLs.
+func (a *Client) request(ctx context.Context, method, path, key string, body []byte) (*http.Response, *url.URL, error) {
+	address := strings.TrimRight(redact(a.Base.JoinPath()), "/") + path
+	for redirects := 0; ; redirects++ {
+		r, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
+		if err != nil {
+			return nil, nil, err
+		}
+		r.Header.Set("Authorization", "Bearer "+key)
+		r.Header.Set("Content-Type", "application/json")
+		res, err := cmp.Or(a.Transport, http.DefaultTransport).RoundTrip(r)
+		if err != nil || res.StatusCode/100 != 3 {
+			return res, nil, err
+		}
+		location := res.Header.Get("Location")
+		target, err := r.URL.Parse(location)
+		if err != nil || location == "" { // the status is all there is to report
+			return res, nil, nil
+		}
+		if redirects == maxRedirects || !a.follows(r, res.StatusCode, target) {
+			return res, target, nil
+		}
+		_ = res.Body.Close() // it is not needed
+		address = target.String()
+	}
+}
+
+// follows reports whether r, with its key, is repeated at the target of a redirect.
+func (a *Client) follows(r *http.Request, status int, target *url.URL) bool {
+	keepsMethod := r.Method == http.MethodGet ||
+		status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
+	keepsTLS := target.Scheme == "https" || target.Scheme == r.URL.Scheme
+	from, to := strings.ToLower(a.Base.Hostname()), strings.ToLower(target.Hostname())
+	subdomain := strings.HasSuffix(to, "."+from) && !strings.Contains(to, ":") // and not the zone of an IPv6 address
+	return a.SafeRedirects && keepsMethod && keepsTLS && (to == from || subdomain)
+}
+
+// redact returns a URL without its user, query and fragment.
+func redact(u *url.URL) string {
+	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath}).String()
 }
 
 // Problem is how the API says what is wrong.
@@ -72,18 +146,27 @@ type Problem struct {
 
 func (p Problem) Error() string { return text.Printable(p.Detail) }
 
-func decodeProblem(status int, doc []byte) error {
+// newProblem shortens detail and removes the key from it: a proxy may echo the request.
+func newProblem(status int, detail, key string) Problem {
+	if len(key) >= text.MinKey {
+		detail = strings.ReplaceAll(detail, key, "…")
+	}
+	return Problem{status, strings.ToValidUTF8(detail[:min(len(detail), maxDetail)], "")}
+}
+
+// detailOf returns the reason in a problem document (RFC 9457).
+func detailOf(status int, doc []byte) string {
 	var v struct {
 		Detail string
 		Errors []string
 	}
 	_ = json.Unmarshal(doc, &v) // a proxy may answer anything
-	p := Problem{status, cmp.Or(v.Detail, http.StatusText(status))}
+	detail := cmp.Or(v.Detail, http.StatusText(status))
 	if len(v.Errors) > 0 {
-		p.Detail += ": " + strings.Join(v.Errors, "; ")
+		detail += ": " + strings.Join(v.Errors, "; ")
 	}
-	if status == http.StatusNotFound && p.Detail == "no such call" || strings.Contains(p.Detail, "unexpected property") {
-		p.Detail += " (the API may be older than this program)"
+	if status == http.StatusNotFound && detail == "no such call" || strings.Contains(detail, "unexpected property") {
+		detail += " (the API may be older than this program)"
 	}
-	return p
+	return detail
 }

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Cordon closes a relay to new viewers, or reopens it.
@@ -59,4 +59,9 @@ func (a *Client) UsageCSV(ctx context.Context, q url.Values) ([]byte, error) {
 // Costs returns what traffic has cost; q has the parameters of GET /v1/costs.
 func (a *Client) Costs(ctx context.Context, q url.Values) (apitypes.Costs, []byte, error) {
 	return call[apitypes.Costs](ctx, a, http.MethodGet, "/v1/costs?"+q.Encode(), nil)
+}
+
+// ForgetService drops a service from the fleet.
+func (a *Client) ForgetService(ctx context.Context, id string) error {
+	return a.do(ctx, http.MethodDelete, "/v1/fleet/services/"+url.PathEscape(id))
 }

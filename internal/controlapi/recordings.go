@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Recordings returns those of a stream, or of an account if stream is "". scope is "" for the account of the key.
@@ -39,4 +39,9 @@ func (a *Client) Archives(ctx context.Context) ([]apitypes.Archive, []byte, erro
 // ForgetArchive drops an archive from the API's lists.
 func (a *Client) ForgetArchive(ctx context.Context, id string) error {
 	return a.do(ctx, http.MethodDelete, "/v1/archives/"+url.PathEscape(id))
+}
+
+// Clip returns addresses of a recording.
+func (a *Client) Clip(ctx context.Context, id string, fields Fields) (apitypes.Clip, []byte, error) {
+	return call[apitypes.Clip](ctx, a, http.MethodPost, "/v1/recordings/"+url.PathEscape(id)+"/clip", fields)
 }

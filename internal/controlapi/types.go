@@ -1,6 +1,6 @@
 package controlapi
 
-import "github.com/moqmesh/moqmesh/internal/apitypes"
+import "github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 
 // The documents of the API, as its server declares them.
 type (

@@ -52,3 +52,6 @@ func NewID(prefix string) string { return newName(prefix, shortName) }
 
 // NewStreamKey returns a new key for an encoder.
 func NewStreamKey() string { return newName("sk_", typedName) }
+
+// NewTicket returns a ticket for joining a fleet.
+func NewTicket() string { return newName("jt_", typedName) }

@@ -10,7 +10,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
 	"github.com/moqmesh/moqmesh/control/internal/onair"
 	"github.com/moqmesh/moqmesh/control/internal/quota"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Account is an account with what its limits count.

@@ -23,7 +23,7 @@ type Cache struct {
 	log         *slog.Logger
 	rotate      time.Duration // age at which the signing key is replaced
 	closedShare int
-	tracker     *tracker.Tracker // is given the closed tokens and the cordoned relays
+	tracker     *tracker.Tracker // is given the closed tokens, and the joined and cordoned relays
 
 	reading sync.Mutex                // held while reading, so that an older state cannot replace a newer one
 	reads   atomic.Uint64             // counts the reads that have begun
@@ -169,6 +169,7 @@ func (c *Cache) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.tracker.SetJoined(time.Now(), Joined(v.Members))
 	c.now.Store(next)
 	if next.truncated() && (before == nil || !before.truncated()) {
 		c.log.Warn("too many closed tokens or streams for the relays; omitting some of the accounts with the most")

@@ -20,7 +20,8 @@ const (
 type Enforcers struct {
 	mu         sync.Mutex // guards what follows
 	relays     map[string]enforcer
-	oldArchive time.Time // when one last asked for rules without owners
+	members    map[string]string // hashes of the keys of relays that have joined, by node
+	oldArchive time.Time         // when one last asked for rules without owners
 }
 
 type enforcer struct {
@@ -38,6 +39,28 @@ func (e *Enforcers) Heard(now time.Time, b heartbeat.Beat) {
 	}
 	if e.relays[b.Node] = (enforcer{now, b.ScopeRev, b.RelayBoundaries}); !b.RelayOK || b.ScopeRev == 0 { // it takes none of our tokens
 		delete(e.relays, b.Node)
+	}
+}
+
+// HeardMember notes the key with which a relay that has joined reports.
+func (e *Enforcers) HeardMember(node, secretHash string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.members == nil {
+		e.members = make(map[string]string)
+	}
+	e.members[node] = secretHash
+}
+
+// ForgetRemoved stops waiting for members that were removed: they get neither scope files nor broadcasts any more.
+func (e *Enforcers) ForgetRemoved(known *Snapshot) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for node, hash := range e.members {
+		if m := known.Member(hash); m == nil || m.Removed {
+			delete(e.relays, node)
+			delete(e.members, node)
+		}
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/token"
 )
 

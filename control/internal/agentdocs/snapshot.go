@@ -10,7 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -31,7 +31,8 @@ type Snapshot struct {
 type accountDocs struct {
 	file      *token.ScopeFile // with private keys, in the order of Keys, and suspended accounts, which relays are not told
 	scope     *heartbeat.Document
-	allClosed bool // no closed token was left out
+	members   map[string]*store.Member // by the hash of their key
+	allClosed bool                     // no closed token was left out
 }
 
 // truncated reports whether something did not fit into the documents.
@@ -93,11 +94,15 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 	for _, scope := range v.Suspended {
 		delete(active.Scopes, scope)
 	}
+	var err error
+	if active.Members, err = memberKeys(v.Members); err != nil {
+		return nil, err
+	}
 	content, err := active.Encode()
 	if err != nil {
 		return nil, err
 	}
-	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, allClosed}, nil
+	return &accountDocs{file, &heartbeat.Document{Rev: v.Revisions.Scope, Content: content}, membersByHash(v.Members), allClosed}, nil
 }
 
 // Written are the revisions of the documents that an agent has written.
@@ -147,7 +152,7 @@ func (t *Snapshot) Foreign(has Written) bool {
 }
 
 func (t *Snapshot) Empty() bool {
-	return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed)+len(t.Deleted) == 0
+	return t != nil && len(t.Scopes)+len(t.Suspended)+len(t.Closed)+len(t.Deleted)+len(t.Members) == 0
 }
 
 // StreamOf finds the stream that a viewer's token is for.

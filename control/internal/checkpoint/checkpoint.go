@@ -29,6 +29,7 @@ type Saver struct {
 func (s *Saver) Restore(ctx context.Context) error {
 	all, err := s.Alerts.Delivered(ctx)
 	if err != nil || s.Tracker.File() == nil {
+		s.Tracker.RecallServices(all)
 		return err
 	}
 	memory, waiting, err := s.loadMemory(ctx, all)

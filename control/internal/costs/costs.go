@@ -9,7 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/control/internal/ledger"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Split says what items are divided by, besides region or link.
@@ -43,7 +43,7 @@ func Items(file *fleet.File, usage []ledger.Row, links []ledger.LinkDay, split S
 		all[key][scope] = amount{had.bytes + bytes, had.cost + float64(bytes)/fleet.Gigabyte*price}
 	}
 	for _, r := range usage {
-		if r.Kind == "viewer" {
+		if r.Kind == "viewer" || r.Kind == "restream" {
 			add(itemKey{day: r.Start, region: r.Region}, r.Scope, r.Sent, file.ViewerPrice(r.Region))
 		}
 	}

@@ -92,7 +92,8 @@ func Post(ctx context.Context, client *http.Client, m Message) error {
 	switch code := resp.StatusCode; {
 	case code/100 == 2:
 		return nil
-	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
+	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout,
+		code == http.StatusNotFound: // as from a proxy while the receiver is being deployed
 		return &refusal{status: code, after: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
 	default:
 		return &refusal{status: code, final: true}

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/usagewire"
+	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 

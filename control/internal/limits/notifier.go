@@ -1,4 +1,4 @@
-package control
+package limits
 
 import (
 	"context"
@@ -9,38 +9,47 @@ import (
 	"github.com/moqmesh/moqmesh/control/internal/quota"
 	"github.com/moqmesh/moqmesh/control/internal/webhook"
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// limitTime is how long one round may count.
-const limitTime = 30 * time.Second
+const (
+	notifyPeriod  = 2 * time.Second
+	notifyTimeout = 30 * time.Second // of one round
+)
 
-// limitWatcher tells accounts that have a webhook when they come near a limit or reach it, while this instance holds
-// the watch.
-type limitWatcher struct {
-	*backend
+// Notifier tells accounts that have a webhook when they come near a limit or reach it.
+type Notifier struct {
+	cfg     Config
+	watch   *store.Watch
 	notices quota.Notices
+	viewers func(ctx context.Context, now time.Time, scope string) (int64, error)
 }
 
-// run watches until ctx ends.
-func (s *limitWatcher) run(ctx context.Context) error {
-	for wait := watchPeriod; timing.Sleep(ctx, wait) == nil; {
+// Notifier returns a Notifier that is active while this instance holds watch.
+func (l *Limiter) Notifier(watch *store.Watch) *Notifier {
+	return &Notifier{cfg: l.cfg, watch: watch, viewers: l.countViewers}
+}
+
+// Run calls Round regularly until ctx ends.
+func (s *Notifier) Run(ctx context.Context) error {
+	for wait := notifyPeriod; timing.Sleep(ctx, wait) == nil; {
 		began := time.Now()
-		if err := s.round(ctx, began); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) {
-			s.warn(began, "limit events", "", "accounts not told of their limits", "err", err)
+		if err := s.Round(ctx, began); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) {
+			s.cfg.Warn(began, "limit events", "", "accounts not told of their limits", "err", err)
 		}
-		wait = min(max(watchPeriod, countShare*time.Since(began)), time.Minute)
+		wait = min(max(notifyPeriod, countShare*time.Since(began)), time.Minute)
 	}
 	return context.Cause(ctx)
 }
 
-func (s *limitWatcher) round(ctx context.Context, now time.Time) error {
-	if !s.docs.Up() || !s.watch.Held() {
+// Round compares what accounts use with their limits, and queues the events.
+func (s *Notifier) Round(ctx context.Context, now time.Time) error {
+	if !s.cfg.Docs.Up() || !s.watch.Held() {
 		s.notices = quota.Notices{}
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, limitTime)
+	ctx, cancel := context.WithTimeout(ctx, notifyTimeout)
 	defer cancel()
 	uses, err := s.count(ctx, now)
 	if err != nil || len(uses) == 0 {
@@ -60,7 +69,8 @@ func (s *limitWatcher) round(ctx context.Context, now time.Time) error {
 		}
 		if news {
 			kind := map[quota.Level]string{quota.Near: apitypes.LimitNear, quota.Reached: apitypes.LimitReached}[next.Level]
-			events = append(events, newEvent(apitypes.Event{Type: kind, At: now, Scope: u.scope, Limit: &u.LimitUse}))
+			event := apitypes.Event{Type: kind, At: now, Scope: u.scope, Limit: &u.LimitUse}
+			events = append(events, webhook.NewEvent(event))
 		}
 	}
 	if len(changed) == 0 {
@@ -77,12 +87,12 @@ type limitUse struct {
 }
 
 // count returns the use of the limits on viewers and traffic, of the accounts that have a webhook.
-func (s *limitWatcher) count(ctx context.Context, now time.Time) (uses []limitUse, err error) {
-	limited := s.docs.Snapshot().Limited
+func (s *Notifier) count(ctx context.Context, now time.Time) (uses []limitUse, err error) {
+	limited := s.cfg.Docs.Snapshot().Limited
 	if len(limited) == 0 {
 		return nil, nil
 	}
-	scopes, err := s.store.Webhooks().Scopes(ctx)
+	scopes, err := s.cfg.Store.Webhooks().Scopes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +102,7 @@ func (s *limitWatcher) count(ctx context.Context, now time.Time) (uses []limitUs
 			metered = append(metered, scope)
 		}
 		if most := limited[scope].Viewers; most != nil {
-			n, err := s.store.Viewers(ctx, now, scope)
+			n, err := s.viewers(ctx, now, scope)
 			if err != nil {
 				return nil, err
 			}
@@ -102,7 +112,7 @@ func (s *limitWatcher) count(ctx context.Context, now time.Time) (uses []limitUs
 	if len(metered) == 0 {
 		return uses, nil
 	}
-	sent, err := s.store.Ledger().MonthBytes(ctx, now, metered...)
+	sent, err := s.cfg.Store.Ledger().MonthBytes(ctx, now, metered...)
 	for _, scope := range metered {
 		uses = append(uses, limitUse{scope, apitypes.LimitUse{Name: "max_month_bytes", Max: *limited[scope].MonthBytes, Used: sent[scope]}, ledger.Month(now).UnixMilli()})
 	}

@@ -1,24 +1,12 @@
-package control
+package limits
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/internal/quota"
 	"github.com/moqmesh/moqmesh/control/store"
-)
-
-// errSuspended refuses viewers and publishers of a suspended account.
-var errSuspended = errors.New("the account is suspended")
-
-// How old the figures that are compared with the limits of an account may be. Counting takes longer in a large store, so
-// it is done less often there: countShare of the time at most.
-const (
-	viewersAge = time.Second
-	bytesAge   = time.Second
-	countShare = 20
 )
 
 // allowances know how much of their limits accounts use. There is one for each account with a limit that viewers have
@@ -58,9 +46,9 @@ type figure struct {
 	took time.Duration
 }
 
-func (f *figure) refresh(age time.Duration, count func(now time.Time) (int64, error)) error {
+func (f *figure) refresh(count func(now time.Time) (int64, error)) error {
 	began := time.Now()
-	if !f.at.IsZero() && began.Sub(f.at) < max(age, countShare*f.took) {
+	if !f.at.IsZero() && began.Sub(f.at) < max(maxAge, countShare*f.took) {
 		return nil
 	}
 	n, err := count(began)
@@ -70,33 +58,51 @@ func (f *figure) refresh(age time.Duration, count func(now time.Time) (int64, er
 	return err
 }
 
-// reserve holds room for a viewer within the limits of a stream's account until settle is called. It returns a
+// ReserveViewer holds room for a viewer within the limits of a stream's account until settle is called. It returns a
 // [store.LimitError] if there is none.
-func (s *backend) reserve(ctx context.Context, v store.Stream, subject string) (settle func(seated bool), err error) {
-	limits, limited := s.docs.Snapshot().Limited[v.Scope]
+func (l *Limiter) ReserveViewer(
+	ctx context.Context, v store.Stream, subject string,
+) (settle func(seated bool), err error) {
+	limits, limited := l.cfg.Docs.Snapshot().Limited[v.Scope]
 	if !limited || quota.Action(limits.OverLimit) == quota.Warn {
 		return func(bool) {}, nil
 	}
-	a := s.allowances.of(v.Scope)
+	a := l.allowances.of(v.Scope)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for {
-		if err := s.admitsLocked(ctx, a, limits, v, subject); err != nil {
+		if err := l.admitsLocked(ctx, a, limits, v, subject); err != nil {
 			return nil, err
 		}
 		if most := limits.Viewers; most == nil || a.viewers.n >= *most || a.viewers.n+a.pending < *most {
 			a.pending++
 			return a.settle, nil
 		}
-		a.settled.Wait() // others may be taking the last seats, for storeTime at most
+		a.settled.Wait() // others may be taking the last seats, until their calls time out
 	}
 }
 
+// CheckTraffic returns a [store.LimitError] if an account has used up its traffic, and is refused for that.
+func (l *Limiter) CheckTraffic(ctx context.Context, scope string) error {
+	limits, limited := l.cfg.Docs.Snapshot().Limited[scope]
+	if !limited || quota.Action(limits.OverLimit) == quota.Warn {
+		return nil
+	}
+	limits.Viewers = nil
+	a := l.allowances.of(scope)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return l.admitsLocked(ctx, a, limits, store.Stream{Scope: scope}, "")
+}
+
 // admitsLocked returns a [store.LimitError] if an account can have no more viewers. Those who have a seat keep it.
-func (s *backend) admitsLocked(ctx context.Context, a *allowance, limits store.Limits, v store.Stream, subject string) error {
+func (l *Limiter) admitsLocked(
+	ctx context.Context, a *allowance, limits store.Limits, v store.Stream, subject string,
+) error {
 	var full *store.LimitError
 	if most := limits.Viewers; most != nil {
-		if err := a.viewers.refresh(viewersAge, func(now time.Time) (int64, error) { return s.store.Viewers(ctx, now, v.Scope) }); err != nil {
+		count := func(now time.Time) (int64, error) { return l.countViewers(ctx, now, v.Scope) }
+		if err := a.viewers.refresh(count); err != nil {
 			return err
 		}
 		if a.viewers.n >= *most {
@@ -104,8 +110,8 @@ func (s *backend) admitsLocked(ctx context.Context, a *allowance, limits store.L
 		}
 	}
 	if most := limits.MonthBytes; most != nil && full == nil {
-		if err := a.bytes.refresh(bytesAge, func(now time.Time) (int64, error) {
-			sent, err := s.store.Ledger().MonthBytes(ctx, now, v.Scope)
+		if err := a.bytes.refresh(func(now time.Time) (int64, error) {
+			sent, err := l.cfg.Store.Ledger().MonthBytes(ctx, now, v.Scope)
 			return sent[v.Scope], err
 		}); err != nil {
 			return err
@@ -118,7 +124,7 @@ func (s *backend) admitsLocked(ctx context.Context, a *allowance, limits store.L
 		return nil
 	}
 	if subject != "" {
-		if seated, err := s.store.Seated(ctx, time.Now(), v.ID, subject); err != nil || seated {
+		if seated, err := l.cfg.Store.Seated(ctx, time.Now(), v.ID, subject); err != nil || seated {
 			return err
 		}
 	}

@@ -11,6 +11,8 @@ const (
 	IdleAfter = 15 * time.Second
 	// changeAfter is how long an encoder may be away before another one that is connected counts as its successor.
 	changeAfter = 5 * time.Second
+	// recordAfter is how long an archive may take to begin or continue a recording.
+	recordAfter = 10 * time.Second
 	// maxUpdates bounds what one round saves. Other streams wait for a later one.
 	maxUpdates = 1000
 )
@@ -20,6 +22,8 @@ type Sight struct {
 	Viewers  int64
 	Encoders []string // of its publishers
 	Nameless bool     // it has a publisher whose token the store has no more
+	Record   bool     // an archive should be recording it
+	Recorded bool     // and one is
 }
 
 func (s Sight) published() bool { return s.Nameless || len(s.Encoders) > 0 }
@@ -34,6 +38,7 @@ type entry struct {
 	sight   Sight
 	gone    time.Time // since when it has no publisher
 	away    time.Time // since when its encoder is not among them
+	missing time.Time // since when it is published and not recorded
 }
 
 // NewBoard returns a board without streams.
@@ -107,6 +112,10 @@ func (e *entry) observe(now time.Time, s Sight, rate int64, partial bool) {
 	e.sight = s
 	e.gone = since(e.gone, now, !partial && !s.published())
 	e.away = since(e.away, now, !partial && !s.Nameless && !slices.Contains(s.Encoders, e.Encoder))
+	e.missing = since(e.missing, now, s.published() && s.Record && !s.Recorded)
+	if s.published() && !s.Record {
+		e.Unrecorded = false
+	}
 	if partial {
 		s.Viewers = max(s.Viewers, e.Viewers)
 	}
@@ -144,6 +153,10 @@ func (e *entry) change(now time.Time) Change {
 		return WentIdle
 	case e.Live && len(e.sight.Encoders) > 0 && !e.away.IsZero() && now.Sub(e.away) >= changeAfter:
 		return EncoderChanged
+	case e.Live && !e.Unrecorded && !e.missing.IsZero() && now.Sub(e.missing) >= recordAfter:
+		return RecordingMissing
+	case e.Unrecorded && e.sight.Recorded:
+		return RecordingResumed
 	}
 	return None
 }
@@ -158,9 +171,11 @@ func (e *entry) update(now time.Time) Update {
 			e.Encoder = slices.Min(e.sight.Encoders)
 		}
 	case WentIdle:
-		e.Live, e.Since = false, e.gone
+		e.Live, e.Since, e.Unrecorded = false, e.gone, false
 	case EncoderChanged:
 		u.Previous, e.Encoder, e.away = e.Encoder, slices.Min(e.sight.Encoders), time.Time{}
+	case RecordingMissing, RecordingResumed:
+		e.Unrecorded = u.Change == RecordingMissing
 	case None:
 	}
 	if !e.Open.Start.Equal(minute(now)) {

@@ -15,9 +15,11 @@ const Unknown = -1
 type Status struct {
 	Stream, Scope, Namespace string
 
-	Live    bool
-	Since   time.Time // when it went live or idle; zero = it was never live
-	Encoder string    // of the present or the last broadcast; "" = its token names none
+	Live       bool
+	Since      time.Time // when it went live or idle; zero = it was never live
+	Encoder    string    // of the present or the last broadcast; "" = its token names none
+	Unrecorded bool      // it is live and should be recorded, but is not
+
 	Viewers int64
 	Peak    int64 // most viewers at once since it last went live
 	PeakAt  time.Time
@@ -62,6 +64,8 @@ const (
 	WentLive
 	WentIdle
 	EncoderChanged
+	RecordingMissing
+	RecordingResumed
 )
 
 // Update is a status to be saved.

@@ -12,8 +12,8 @@ package ownership
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 )
 
 // Settle is how long a change takes to reach a working relay: a second to every instance of the API, two to the agent's next

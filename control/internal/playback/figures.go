@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // histogram counts times in buckets that grow by a tenth, from 1 ms to a minute. So a quantile is within 5 %.

@@ -12,15 +12,12 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/text"
-	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
-// A start waits this long for a process that is stopping, and looks every pause.
-const (
-	patience = 5 * time.Second
-	pause    = 50 * time.Millisecond
-)
+// lockTimeout is how long a start waits for a process that is stopping.
+const lockTimeout = 5 * time.Second
 
 // ErrInUse means that another process has the lock.
 var ErrInUse = errors.New("another API serves this file")
@@ -52,13 +49,10 @@ func Take(ctx context.Context, store string) (*os.File, error) {
 }
 
 func await(ctx context.Context, f *os.File) error {
-	for end := time.Now().Add(patience); time.Now().Before(end); {
-		if locked, err := tryLock(f); locked || err != nil {
-			return err
-		}
-		if err := timing.Sleep(ctx, pause); err != nil {
-			return err
-		}
+	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
+	defer cancel()
+	if err := fsutil.Lock(waiting, f, fsutil.Exclusive); !errors.Is(err, fsutil.ErrLocked) || ctx.Err() != nil {
+		return err
 	}
 	holder, _ := io.ReadAll(io.LimitReader(f, 300))
 	return fmt.Errorf("%w: %s. Stop it, or let several instances share PostgreSQL", ErrInUse, cmp.Or(text.Printable(text.FirstLine(holder)), "an unknown process"))

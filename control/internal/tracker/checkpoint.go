@@ -53,6 +53,8 @@ func (t *Tracker) Resume(now time.Time, c Checkpoint) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.store.Restored(c.Restored)
+	t.services.Restored = c.Restored
+	t.services.MarkDelivered(c.Alerts)
 	raised := t.fleet.Overview(now).Alerts
 	if !slices.ContainsFunc(raised, func(a fleet.Alert) bool { return a.Subject() != storeSubject }) {
 		t.fleet.Restored(c.Restored)

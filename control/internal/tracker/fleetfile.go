@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ type Config struct {
 
 // Open reads the fleet file, if one is configured.
 func Open(ctx context.Context, cfg Config) (*Tracker, error) {
-	t := &Tracker{live: live.New(), urls: make(map[string]string), clocks: make(map[string]*fleet.Drift)}
+	t := &Tracker{live: live.New(), readers: make(map[string]readerList), urls: make(map[string]string), clocks: make(map[string]*fleet.Drift)}
 	for _, relay := range cfg.Relays {
 		if r := (selection.Relay{URL: strings.TrimRight(relay, "/") + "/"}); !slices.Contains(t.standalone.Relays, r) {
 			t.standalone.Relays = append(t.standalone.Relays, r)
@@ -66,20 +67,49 @@ func (t *Tracker) Changed() <-chan struct{} { return t.changed }
 // Replace puts the changed fleet file in use. It returns the file, and the alerts that this raises.
 func (t *Tracker) Replace(now time.Time) (*fleet.File, []fleet.Alert) {
 	t.changed = t.file.Changed()
-	f := t.file.Get()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return t.mergeLocked(now)
+}
+
+// SetJoined replaces the relays that have joined with a ticket. Advance returns the alerts that this raises.
+func (t *Tracker) SetJoined(now time.Time, joined []fleet.Joined) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.fleet != nil && !slices.Equal(t.joined, joined) {
+		t.joined = joined
+		_, raised := t.mergeLocked(now)
+		t.raised = append(t.raised, raised...)
+	}
+}
+
+// Fleet returns the fleet file with the relays that have joined; nil = there is none.
+func (t *Tracker) Fleet() *fleet.File { return t.merged.Load() }
+
+// Silent returns the ids of the relays whose agents do not report, sorted.
+func (t *Tracker) Silent() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.fleet == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.urls)), t.fleet.Reports)
+}
+
+func (t *Tracker) mergeLocked(now time.Time) (*fleet.File, []fleet.Alert) {
+	f := t.file.Get().With(t.joined)
 	all := t.fleet.Replace(now, f)
 	t.name(f)
-	t.live.Forget(now, func(node string) bool { return t.urls[node] != "" })
+	t.live.Forget(now, func(node string) bool { return t.urls[node] != "" || isReader(node) })
 	for _, node := range t.cordoned { // the node may be new in the file
 		_ = t.fleet.Cordon(now, node, true)
 	}
 	return f, all
 }
 
-// name indexes the nodes' URLs by id.
+// name keeps the fleet, and indexes the nodes' URLs by id.
 func (t *Tracker) name(f *fleet.File) {
+	t.merged.Store(f)
 	clear(t.urls)
 	for _, r := range f.Regions {
 		for _, n := range append([]fleet.Node{r.Origin}, r.Edges...) {

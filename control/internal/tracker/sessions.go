@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/store"
-	"github.com/moqmesh/moqmesh/internal/tokenid"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
 )
 
 // NoShow is how long a seat taken without a key is kept for a viewer who does not connect. Otherwise one page could
@@ -22,7 +22,11 @@ func (t *Tracker) Absent(now time.Time) []string {
 	if now.Sub(t.noEdgeAt) < store.Absence {
 		return nil
 	}
-	return append(t.live.Ended(now.Add(-store.Absence)), t.missingLocked(now.Add(-NoShow))...)
+	ended := t.live.Ended(now.Add(-store.Absence))
+	if !t.readersKnownLocked(now) {
+		return ended
+	}
+	return append(ended, t.missingLocked(now.Add(-NoShow))...)
 }
 
 // Recheck is live.Sessions.Recheck.

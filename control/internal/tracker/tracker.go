@@ -3,9 +3,11 @@ package tracker
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/services"
 	"github.com/moqmesh/moqmesh/control/live"
 	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/internal/source"
@@ -18,19 +20,24 @@ const Period = 250 * time.Millisecond
 type Tracker struct {
 	file       *source.Source[*fleet.File] // nil = no fleet file
 	changed    <-chan struct{}             // closed when the file has changed
-	standalone selection.Offer             // what is offered without a fleet file
+	merged     atomic.Pointer[fleet.File]
+	standalone selection.Offer // what is offered without a fleet file
 
 	mu         sync.Mutex   // guards the following fields
 	fleet      *fleet.State // nil = no fleet file
 	urls       map[string]string
 	live       *live.Sessions
+	readers    map[string]readerList // by id of the HLS server
 	cordoned   []string
+	joined     []fleet.Joined
+	raised     []fleet.Alert           // by SetJoined
 	clocks     map[string]*fleet.Drift // of agents, without a fleet file
 	noEdgeAt   time.Time               // last time at which no edge took viewers, or this instance was cut off; zero = never
 	lastTick   time.Time               // last call of Advance; zero = not running
 	graceUntil time.Time               // until then agents may not have reported what happened while this instance was frozen or cut off
 	lastBeat   time.Time               // last heartbeat of any agent, or the start
 	store      fleet.StoreWatch
+	services   services.Alerts
 	trouble    *fleet.StoreTrouble // why the store takes no changes; nil = it does
 	foreign    time.Time           // last time an agent had accounts while the store had none; zero = never
 	isolated   bool                // this instance is cut off and must not judge relays
@@ -42,9 +49,10 @@ func (t *Tracker) Advance(now time.Time) (all []fleet.Alert) {
 	defer t.mu.Unlock()
 	t.noticeFreezeLocked(now)
 	t.lastTick = now
+	all, t.raised = t.raised, nil
 	if t.fleet != nil && !t.isolated {
 		if at := t.fleet.Next(); !at.IsZero() && !now.Before(at) {
-			all = t.fleet.Advance(now)
+			all = append(all, t.fleet.Advance(now)...)
 		}
 	}
 	return all
@@ -55,6 +63,7 @@ func (t *Tracker) MarkDelivered(all []fleet.Alert) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.store.MarkDelivered(all)
+	t.services.MarkDelivered(all)
 	if t.fleet != nil {
 		t.fleet.MarkDelivered(time.Now(), all)
 	}
@@ -92,7 +101,7 @@ func (t *Tracker) Cordon(nodes []string) {
 func (t *Tracker) Ongoing() []fleet.Alert {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	all := t.store.Ongoing()
+	all := append(t.store.Ongoing(), t.services.Ongoing()...)
 	if t.fleet != nil {
 		all = append(all, t.fleet.Ongoing()...)
 	}

@@ -115,7 +115,7 @@ const unavailable = "the webhook answered 503 Service Unavailable"
 func TestEventsArriveInOrderAcrossOutagesAndRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.account("a", "200", "404")
+		r.account("a", "200", "410")
 		r.account("b", "201")
 		r.down.Store(true)
 		ids, stop := r.publish(0, 50, "a"), r.run()
@@ -137,7 +137,25 @@ func TestEventsArriveInOrderAcrossOutagesAndRestarts(t *testing.T) {
 			t.Errorf("attempts: %v", got)
 		}
 		r.counts("a0", 0, 50, 0, unavailable)
-		r.counts("a1", 0, 0, 50, "the webhook answered 404 Not Found")
+		r.counts("a1", 0, 0, 50, "the webhook answered 410 Gone")
+	})
+}
+
+// A receiver may answer 404 while it is being deployed.
+func TestNotFoundIsRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const notFound = "the webhook answered 404 Not Found"
+		r := newRig(t)
+		r.account("a", "404")
+		r.publish(0, 1, "a")
+		r.run()
+		time.Sleep(14 * time.Minute)
+		r.counts("a0", 1, 0, 0, notFound)
+		time.Sleep(time.Minute)
+		r.counts("a0", 0, 0, 1, notFound)
+		if got := len(r.attempts("404")); got != 20 {
+			t.Errorf("%d attempts, want 20", got)
+		}
 	})
 }
 

@@ -5,7 +5,13 @@
 // it away from the operator's own networks.
 package webhook
 
-import "time"
+import (
+	"crypto/rand"
+	"encoding/json"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+)
 
 // Limits.
 const (
@@ -33,6 +39,13 @@ type Event struct {
 	ID    string // the same for all attempts
 	Body  string
 	Seq   int64 // its number, once it is in a queue
+}
+
+// NewEvent encodes an event and gives it an id.
+func NewEvent(e apitypes.Event) Event {
+	e.At = e.At.UTC().Truncate(time.Second)
+	body, _ := json.Marshal(e) // it has only texts, numbers and times of this clock
+	return Event{Scope: e.Scope, ID: "msg_" + rand.Text(), Body: string(body)}
 }
 
 // Progress is what has become of the oldest events of a webhook.

@@ -76,3 +76,11 @@ type Archive struct {
 	Bytes    int64     `json:"bytes"`
 	Deleting int64     `json:"deleting" doc:"recordings that it has yet to delete"`
 }
+
+// Clip has addresses of one recording that work without another credential.
+type Clip struct {
+	URL       string `json:"url" doc:"an MP4 file, for a player or a video element"`
+	Download  string `json:"download" doc:"the same, which browsers save"`
+	HLS       string `json:"hls,omitempty" doc:"playlist of the whole recording; absent = the fleet has no HLS server with an address"`
+	ExpiresAt int64  `json:"expires_at" doc:"expiry of the addresses, in Unix seconds"`
+}

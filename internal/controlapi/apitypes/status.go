@@ -9,11 +9,13 @@ type StreamStatus struct {
 	Live        bool      `json:"live" doc:"a publisher is connected, or was a moment ago"`
 	Since       time.Time `json:"since,omitzero" required:"false" doc:"when it went live or idle; absent = it was never live"`
 	Encoder     string    `json:"encoder,omitempty" doc:"id of the stream key, or name in the token, of the present or last publisher"`
-	Viewers     int64     `json:"viewers" doc:"connected now"`
+	Viewers     int64     `json:"viewers" doc:"connected now, or reading HLS"`
 	PeakViewers int64     `json:"peak_viewers" doc:"most at once since it last went live"`
 	PeakAt      time.Time `json:"peak_at,omitzero" required:"false"`
-	Bitrate     *int64    `json:"bitrate" doc:"bits per second that the relay gets from the encoder; null = not measured"`
+	Bitrate     *int64    `json:"bitrate" doc:"bits per second that the ingest, or else the relay, gets from the encoder; null = not measured"`
 	Recording   bool      `json:"recording,omitempty" doc:"an archive records it now; not in events"`
+
+	RecordingMissing bool `json:"recording_missing,omitempty" doc:"it is live and has record, but no archive records it"`
 }
 
 // Audience is the viewers of a stream over time.

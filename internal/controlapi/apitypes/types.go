@@ -39,6 +39,23 @@ type Stream struct {
 	Rewind    bool      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 	Created   time.Time `json:"created"`
 	Exposed   bool      `json:"exposed,omitempty" doc:"an outdated relay or archive opens it to the tokens of a stream above it; only for operators"`
+
+	Ingest IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
+	HLS    string          `json:"hls,omitempty" doc:"its playlist; TOKEN in it stands for a viewer's token"`
+	Watch  string          `json:"watch,omitempty" doc:"a page that plays it; unless it is public, append #token= and a viewer's token"`
+	Key    string          `json:"key,omitempty" doc:"sk_…; only in the answer to with_key, and it cannot be shown again"`
+	KeyID  string          `json:"key_id,omitempty" doc:"key_…, the id of that key"`
+}
+
+// KeyPlaceholder and TokenPlaceholder stand in an address for a secret that the API does not have.
+const KeyPlaceholder, TokenPlaceholder = "STREAM_KEY", "TOKEN"
+
+// IngestAddresses are the URLs at which an encoder publishes a stream. Each ends with a stream key.
+type IngestAddresses struct {
+	RTMP  string `json:"rtmp,omitempty" doc:"ends with the key that was just created, or else with STREAM_KEY"`
+	RTMPS string `json:"rtmps,omitempty" doc:"likewise"`
+	SRT   string `json:"srt,omitempty" doc:"likewise"`
+	WHIP  string `json:"whip,omitempty" doc:"likewise"`
 }
 
 // StreamKey is a key of a stream without its secret.

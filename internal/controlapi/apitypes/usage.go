@@ -4,11 +4,13 @@ import "time"
 
 // Usage is the total of all sessions of one kind.
 type Usage struct {
-	Kind          string  `json:"kind" doc:"viewer, publisher or peer"`
+	Kind          string  `json:"kind" doc:"viewer, publisher, peer, restream or storage"`
 	Sessions      int64   `json:"sessions" doc:"how many ended; seconds and bytes include those that are still open"`
 	Seconds       float64 `json:"duration_s"`
 	SentBytes     int64   `json:"sent_bytes"`
 	ReceivedBytes int64   `json:"received_bytes"`
+
+	StoredByteHours int64 `json:"stored_byte_hours,omitempty" doc:"of the kind storage: the size of recordings times the hours that they were kept"`
 }
 
 // UsagePart is the usage of one account, or of what else was asked for with by.
@@ -40,4 +42,6 @@ type UsageDocumentBody struct {
 	Rounded   *UsagePeriod `json:"rounded,omitempty" doc:"the period that was added up, if from or to had to be rounded to a whole hour, or an old one to a day"`
 	KeptFrom  time.Time    `json:"kept_from,omitzero" doc:"present if from is earlier: the store has no usage from before this time"`
 	HoursFrom time.Time    `json:"hours_from,omitzero" doc:"present if by has hour and from is earlier: before this time, a part is a whole day"`
+
+	StoredBytes int64 `json:"stored_bytes,omitempty" doc:"size of the recordings now, whatever the period"`
 }

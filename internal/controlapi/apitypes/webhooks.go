@@ -41,16 +41,21 @@ const (
 	LimitNear      = "limit.near"
 	LimitReached   = "limit.reached"
 	WebhookTest    = "webhook.test"
+
+	RecordingReady   = "recording.ready"
+	RecordingMissing = "recording.missing"
+	RecordingResumed = "recording.resumed"
 )
 
 // Event is what a webhook is sent.
 type Event struct {
-	Type            string        `json:"type"`
-	At              time.Time     `json:"at"`
-	Scope           string        `json:"scope"`
-	Status          *StreamStatus `json:"status,omitempty"`
-	PreviousEncoder string        `json:"previous_encoder,omitempty"`
-	Limit           *LimitUse     `json:"limit,omitempty"`
+	Type            string           `json:"type"`
+	At              time.Time        `json:"at"`
+	Scope           string           `json:"scope"`
+	Status          *StreamStatus    `json:"status,omitempty"`
+	PreviousEncoder string           `json:"previous_encoder,omitempty"`
+	Limit           *LimitUse        `json:"limit,omitempty"`
+	Recording       *ListedRecording `json:"recording,omitempty"`
 }
 
 // LimitUse is how much of a limit an account uses.

@@ -41,6 +41,14 @@ func ForPublisher(random string) string { return publisherMark + random }
 // IsPublisher reports whether an id has that mark. Those of earlier releases do not.
 func IsPublisher(id string) bool { return strings.Contains(id, "."+publisherMark) }
 
+const clipMark = "c-"
+
+// ForClip marks the random text of a token that reads one recording and has no seat.
+func ForClip(random string) string { return clipMark + random }
+
+// IsClip reports whether an id has that mark.
+func IsClip(id string) bool { return strings.HasPrefix(id[strings.IndexByte(id, '.')+1:], clipMark) }
+
 // Tokens of a seat for one viewer end with seatMark and the key of the seat. A seat's id is seatPrefix and that key.
 const (
 	seatMark   = "~"

@@ -1,0 +1,37 @@
+package control
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/services"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// addressBook tells customers where to publish and where to watch.
+type addressBook struct {
+	services  *services.Registry
+	tracker   *tracker.Tracker
+	publicURL string // "" = not set
+}
+
+func (b addressBook) directory() services.Directory {
+	return b.services.States(time.Now()).Directory(cmp.Or(b.tracker.Fleet(), new(fleet.File)).Home)
+}
+
+// fill adds the addresses of a stream to its document.
+func (b addressBook) fill(out *Stream, v store.Stream, d services.Directory) {
+	credential := apitypes.TokenPlaceholder
+	if v.Public && v.Seats == nil && v.Turn == nil { // seats and turns need tokens
+		credential = ""
+	}
+	out.Ingest, out.HLS = d.Ingest(apitypes.KeyPlaceholder), d.HLS(token.Join(v.Scope, v.Namespace), credential)
+	if b.publicURL != "" {
+		out.Watch = strings.TrimRight(b.publicURL, "/") + "/watch/" + v.ID
+	}
+}

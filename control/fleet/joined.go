@@ -1,0 +1,73 @@
+package fleet
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// Joined is a relay that has joined with a ticket, and so need not be in the fleet file.
+type Joined struct{ ID, Region, URL string }
+
+// With returns the fleet with more relays, which are in the order in which they joined. The first of a new region is
+// its origin and serves viewers; all others are edges. Where the file has a relay with the same id, the file wins.
+func (f *File) With(joined []Joined) *File {
+	all := *f
+	all.Regions, all.regionOf, all.tariffs = slices.Clone(f.Regions), maps.Clone(f.regionOf), maps.Clone(f.tariffs)
+	for _, j := range joined {
+		if all.regionOf[j.ID] != "" {
+			continue
+		}
+		all.regionOf[j.ID] = j.Region
+		n := Node{ID: j.ID, URL: j.URL, Cost: DefaultCost, Joined: true}
+		if i := slices.IndexFunc(all.Regions, func(r Region) bool { return r.ID == j.Region }); i >= 0 {
+			all.Regions[i].Edges = append(slices.Clip(all.Regions[i].Edges), n)
+			continue
+		}
+		all.Regions = append(all.Regions, Region{ID: j.Region, Name: j.Region, Origin: n, OriginServes: true})
+		if all.tariffs != nil {
+			all.tariffs[j.Region] = f.usualTariff
+		}
+	}
+	return &all
+}
+
+// CheckID reports what is wrong with the id of a region or a relay.
+func CheckID(id string) error {
+	if !idForm.MatchString(id) {
+		return errors.New(idText)
+	}
+	return nil
+}
+
+// CheckURL returns the URL of a relay as a fleet has it.
+func CheckURL(s string) (string, error) { return parseURL(s) }
+
+// NewID chooses an unused id for a relay that joins a region, from the first label of its host name. It fails if
+// the fleet has a relay at that URL.
+func (f *File) NewID(region, relayURL string) (string, error) {
+	for _, r := range f.Regions {
+		for _, n := range r.nodes() {
+			if sameURL(n.URL, relayURL) {
+				return "", fmt.Errorf("the relay %s has the address %s already: remove it first", n.ID, n.URL)
+			}
+		}
+	}
+	u, err := url.Parse(relayURL)
+	if err != nil {
+		return "", err
+	}
+	label, _, _ := strings.Cut(strings.ToLower(u.Hostname()), ".")
+	if _, err := netip.ParseAddr(u.Hostname()); err == nil || CheckID(label) != nil {
+		label = region
+	}
+	id := label
+	for n := 2; f.RegionOf(id) != ""; n++ {
+		id = fmt.Sprintf("%.56s-%d", label, n)
+	}
+	return id, nil
+}

@@ -1,0 +1,46 @@
+package agentdocs
+
+import (
+	"fmt"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// memberKeys returns the keys of the members that were not removed, by kid.
+func memberKeys(all []store.Member) (map[string]*token.Key, error) {
+	keys := make(map[string]*token.Key)
+	for _, m := range all {
+		if m.Removed {
+			continue
+		}
+		key, err := token.ParseKey([]byte(m.PublicKey))
+		if err != nil {
+			return nil, fmt.Errorf("key of the member %s: %w", m.ID, err)
+		}
+		keys[key.ID()] = key
+	}
+	return keys, nil
+}
+
+// Joined returns the members that were not removed, as relays of a fleet.
+func Joined(all []store.Member) (relays []fleet.Joined) {
+	for _, m := range all {
+		if !m.Removed {
+			relays = append(relays, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL})
+		}
+	}
+	return relays
+}
+
+func membersByHash(all []store.Member) map[string]*store.Member {
+	index := make(map[string]*store.Member, len(all))
+	for i := range all {
+		index[all[i].SecretHash] = &all[i]
+	}
+	return index
+}
+
+// Member returns the member whose key has a hash, even if it was removed; nil = none.
+func (t *Snapshot) Member(secretHash string) *store.Member { return t.members[secretHash] }

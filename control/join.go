@@ -1,0 +1,182 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/control/internal/agentdocs"
+	"github.com/moqmesh/moqmesh/control/internal/tracker"
+	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// ticketLife is how long a ticket for joining is valid.
+const ticketLife = time.Hour
+
+// joinAPI has the handlers with which relays join and leave the fleet.
+type joinAPI struct {
+	store     store.Members
+	docs      *agentdocs.Cache
+	tracker   *tracker.Tracker
+	enforcers *agentdocs.Enforcers
+	publicURL string
+	log       *slog.Logger
+}
+
+type inviteRequest struct {
+	Body struct {
+		Region string `json:"region" maxLength:"200" doc:"id of a region, which is created if the fleet lacks it"`
+	}
+}
+
+type invitation struct{ Body apitypes.Invitation }
+
+func (s joinAPI) invite(ctx context.Context, in *inviteRequest) (*invitation, error) {
+	if s.tracker.File() == nil {
+		return nil, errNoFleet
+	}
+	if err := fleet.CheckID(in.Body.Region); err != nil {
+		return nil, problem(http.StatusUnprocessableEntity, "region: "+err.Error())
+	}
+	v := apitypes.Invitation{
+		Ticket: access.NewTicket(), Region: in.Body.Region, Expires: now().Add(ticketLife), API: s.publicURL,
+		OlderRelays: s.enforcers.State(time.Now()).OldRelays,
+	}
+	return &invitation{v}, s.store.Invite(ctx, now(), access.Hash(v.Ticket), v.Region, v.Expires)
+}
+
+type joinRequest struct{ Body apitypes.JoinRequest }
+
+type membership struct{ Body apitypes.Membership }
+
+func memberOf(m store.Member) apitypes.Member {
+	return apitypes.Member{ID: m.ID, Region: m.Region, URL: m.URL, Joined: m.Joined}
+}
+
+func membershipOf(m store.Member) *membership {
+	return &membership{apitypes.Membership{Member: memberOf(m), NodeToken: access.NodeToken(m.SecretHash, m.URL)}}
+}
+
+func (s joinAPI) join(ctx context.Context, in *joinRequest) (*membership, error) {
+	if s.tracker.File() == nil {
+		return nil, errNoFleet
+	}
+	address, err := fleet.CheckURL(in.Body.URL)
+	if err != nil {
+		return nil, problem(http.StatusUnprocessableEntity, err.Error())
+	}
+	key, err := token.ParseKey([]byte(in.Body.PublicKey))
+	if err == nil {
+		key, err = key.Public()
+	}
+	if err != nil || !strings.HasPrefix(key.ID(), token.MemberKeyPrefix) || !strings.HasPrefix(in.Body.Key, memberKeyPrefix) {
+		return nil, problem(http.StatusUnprocessableEntity, fmt.Sprintf("want a key that begins with %s, and a public_key whose kid begins with %s", memberKeyPrefix, token.MemberKeyPrefix))
+	}
+	m := store.Member{URL: address, SecretHash: access.Hash(in.Body.Key), PublicKey: string(key.JSON()), Joined: now()}
+	var conflict error
+	m, err = s.store.Join(ctx, access.Hash(in.Body.Ticket), m, func(region string, others []store.Member) (id string, _ error) {
+		if id, conflict = s.tracker.File().Get().With(agentdocs.Joined(others)).NewID(region, address); hasKeyID(others, key.ID()) {
+			conflict = errors.New("another member has a key with this kid")
+		}
+		return id, conflict
+	})
+	switch {
+	case conflict != nil:
+		return nil, problem(http.StatusConflict, conflict.Error())
+	case errors.Is(err, store.ErrTicket):
+		return nil, problem(http.StatusUnauthorized, store.ErrTicket.Error())
+	case err != nil:
+		return nil, err
+	case m.Removed:
+		return nil, errRemoved
+	}
+	s.log.Info("relay joined", "node", m.ID, "region", m.Region, "peer", callerOf(ctx).address.String())
+	s.docs.RefreshNow(ctx)
+	return membershipOf(m), nil
+}
+
+func hasKeyID(members []store.Member, kid string) bool {
+	return slices.ContainsFunc(members, func(m store.Member) bool {
+		key, err := token.ParseKey([]byte(m.PublicKey))
+		return err == nil && key.ID() == kid
+	})
+}
+
+type checkInRequest struct{ Body apitypes.CheckIn }
+
+func (s joinAPI) checkIn(ctx context.Context, in *checkInRequest) (*membership, error) {
+	m := callerOf(ctx).member
+	if certificate := in.Body.Certificate; certificate != "" && certificate != m.Certificate { // one that is no longer presented is still valid
+		if err := checkName("certificate", certificate); err != nil {
+			return nil, err
+		}
+		if err := s.store.SetCertificate(ctx, now(), m.SecretHash, certificate); err != nil {
+			return nil, err
+		}
+	}
+	out := membershipOf(*m)
+	out.Body.Pending = len(s.enforcers.Behind(time.Now(), uint64(m.Joined.UnixMilli()))) > 0 // revisions follow the clock
+	return out, nil
+}
+
+// current returns the members that were not removed, as the store has them now.
+func (s joinAPI) current(ctx context.Context) ([]store.Member, error) {
+	if err := s.docs.Refresh(ctx); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(s.docs.Snapshot().Members), func(m store.Member) bool { return m.Removed }), nil
+}
+
+type memberList struct{ Body apitypes.MemberList }
+
+func (s joinAPI) list(ctx context.Context, _ *nothing) (*memberList, error) {
+	all, err := s.current(ctx)
+	out := apitypes.MemberList{Members: make([]apitypes.Member, len(all))}
+	for i, m := range all {
+		out.Members[i] = memberOf(m)
+	}
+	return &memberList{out}, err
+}
+
+type memberPath struct {
+	ID string `path:"id" maxLength:"300"`
+}
+
+type removal struct{ Body apitypes.Removal }
+
+func (s joinAPI) remove(ctx context.Context, in *memberPath) (*removal, error) {
+	all, err := s.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.tracker.File() == nil {
+		return nil, errNoFleet
+	}
+	file := s.tracker.File().Get()
+	out := apitypes.Removal{ID: in.ID, InFile: file.RegionOf(in.ID) != ""}
+	i := slices.IndexFunc(all, func(m store.Member) bool { return m.ID == in.ID })
+	switch {
+	case i < 0 && len(file.Regions) == 1 && file.Regions[0].Origin.ID == in.ID:
+		return nil, problem(http.StatusConflict, "every broadcast enters the fleet at "+in.ID+", so it cannot be removed")
+	case i < 0 && out.InFile:
+		return nil, problem(http.StatusConflict, in.ID+" is in the fleet file and did not join with a ticket, so its access cannot be ended here. "+
+			"Take it out of the file and disable its services. Its client certificate or cluster token, and the meter key, stay valid until you replace them")
+	case i < 0:
+		return nil, problem(http.StatusNotFound, "the fleet has no such relay")
+	}
+	if err := s.store.Remove(ctx, now(), in.ID); err != nil {
+		return nil, err
+	}
+	s.docs.RefreshNow(ctx)
+	out.Certificate, out.OlderRelays, out.SilentRelays = all[i].Certificate, s.enforcers.State(time.Now()).OldRelays, s.tracker.Silent()
+	return &removal{out}, nil
+}

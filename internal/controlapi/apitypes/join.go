@@ -1,0 +1,54 @@
+package apitypes
+
+import "time"
+
+// Invitation lets one relay join a fleet.
+type Invitation struct {
+	Ticket      string    `json:"ticket" doc:"jt_…; it is not stored and cannot be shown again"`
+	Region      string    `json:"region"`
+	Expires     time.Time `json:"expires"`
+	API         string    `json:"api,omitempty" doc:"the setting public_url"`
+	OlderRelays []string  `json:"older_relays,omitempty" doc:"relays of 0.3.0 or older, which do not accept the key of a member"`
+}
+
+// JoinRequest is what a relay sends to join. It creates both of its keys, so the call can be repeated.
+type JoinRequest struct {
+	Ticket    string `json:"ticket" maxLength:"200"`
+	URL       string `json:"url" maxLength:"300" doc:"https:// address at which viewers reach the relay"`
+	Key       string `json:"key" minLength:"29" maxLength:"200" doc:"mk_ and at least 26 random characters: the key with which it will call this API"`
+	PublicKey string `json:"public_key" maxLength:"400" doc:"ES256 JWK whose kid begins with member-; it verifies the tokens that it presents to other relays"`
+}
+
+// Member is a relay that has joined.
+type Member struct {
+	ID     string    `json:"id"`
+	Region string    `json:"region"`
+	URL    string    `json:"url"`
+	Joined time.Time `json:"joined"`
+}
+
+// MemberList has the members in the order in which they joined.
+type MemberList struct {
+	Members []Member `json:"members" nullable:"false"`
+}
+
+// Membership is what a member is told about itself.
+type Membership struct {
+	Member
+	NodeToken string `json:"node_token" doc:"for GET /v1/cluster/connect"`
+	Pending   bool   `json:"pending,omitempty" doc:"some relays have not been given its key yet"`
+}
+
+// CheckIn is what a member reports about its credentials.
+type CheckIn struct {
+	Certificate string `json:"certificate,omitempty" maxLength:"200" doc:"describes the client certificate that its relay presents"`
+}
+
+// Removal says where a removed member may still have access.
+type Removal struct {
+	ID           string   `json:"id"`
+	Certificate  string   `json:"certificate,omitempty" doc:"its client certificate, which stays valid"`
+	OlderRelays  []string `json:"older_relays,omitempty" doc:"relays of 0.3.0 or older, which know nothing of members and go by certificates and shared tokens"`
+	SilentRelays []string `json:"silent_relays,omitempty" doc:"relays whose agents do not report; they accept the member until they do"`
+	InFile       bool     `json:"in_file,omitempty" doc:"the fleet file lists it too, so relays and publishers still connect to it"`
+}

@@ -1,0 +1,61 @@
+package apitypes
+
+import (
+	"net/url"
+	"strings"
+)
+
+// The kinds of services.
+const (
+	IngestService  = "ingest"
+	ArchiveService = "archive"
+	HLSService     = "hls"
+)
+
+// Limits of a [ServiceReport].
+const (
+	MaxServiceURLs    = 8
+	MaxServiceText    = 500 // bytes of a URL or a reason
+	MaxServiceViewers = 100_000
+)
+
+// ServiceReport is what an ingest, an archive or an HLS server tells the control API every two seconds.
+type ServiceReport struct {
+	Kind    string   `json:"kind" pattern:"^[a-z]{1,20}$" doc:"ingest, archive or hls"`
+	Region  string   `json:"region,omitempty" maxLength:"63"`
+	URLs    []string `json:"urls,omitempty" maxItems:"8" doc:"its public addresses"`
+	Version string   `json:"version,omitempty" maxLength:"500"`
+	Unready string   `json:"unready,omitempty" maxLength:"500" doc:"why it cannot do its work; absent = it can"`
+
+	ScopeRev *uint64 `json:"scope_rev,omitempty" doc:"revision of the scope file in use; absent = it needs none"`
+	RulesRev *uint64 `json:"rules_rev,omitempty" doc:"revision of the streams that it knows; absent = it needs none"`
+	Archive  string  `json:"archive,omitempty" maxLength:"64" doc:"id under which an archive reports its recordings"`
+
+	SendMbps float64          `json:"send_mbps,omitempty" minimum:"0" maximum:"1000000000" doc:"to viewers and other platforms"`
+	Bitrates map[string]int64 `json:"bitrates,omitempty" doc:"bits per second that an ingest receives, by path of the broadcast"`
+
+	Viewers  map[string]int64 `json:"viewers,omitempty" doc:"of an HLS server, by id of the stream"`
+	Seatless map[string]int64 `json:"seatless,omitempty" doc:"those of them without a token, by scope of the account"`
+	Tokens   []string         `json:"tokens,omitzero" required:"false" maxItems:"100000" doc:"ids of the tokens of the others; absent = as before"`
+
+	_ struct{} `additionalProperties:"true"` // a newer service may say more
+}
+
+// ServiceOrders is the answer to a [ServiceReport].
+type ServiceOrders struct {
+	Warning string       `json:"warning,omitempty" doc:"for the service's log"`
+	Public  *PublicRules `json:"public,omitempty" doc:"for an HLS server; absent = this instance does not know"`
+}
+
+// PublicRules say what an HLS server serves without a token.
+type PublicRules struct {
+	Rev     uint64            `json:"rev" doc:"revision of the streams"`
+	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path; left out if the report has this revision"`
+	Full    map[string]bool   `json:"full,omitempty" doc:"accounts that get no new viewers, by scope; true = their present ones are cut off too"`
+}
+
+// ParseServiceURL reads a public address of a service. It has a host, and no user, query or fragment.
+func ParseServiceURL(address string) (u *url.URL, ok bool) {
+	u, err := url.Parse(address)
+	return u, err == nil && len(address) <= MaxServiceText && u.Hostname() != "" && u.User == nil && !strings.ContainsAny(address, "?#")
+}
