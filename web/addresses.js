@@ -57,7 +57,8 @@ export function linesOf(relay, { certificate, ingest = [] }, name, token) {
  * @param {string} origin of the page @param {string} relay @param {Config} config @param {string} name
  * @param {boolean} token whether the relay wants one: it is not shown @returns {Line[]} */
 export function sharesOf(origin, relay, { certificate }, name, token) {
-  const attributes = { src: sourceOf(relay, name), certificate, websocket: relay === `${origin}/` ? "" : origin, token: token ? "TOKEN" : "" };
+  const socket = new URL(origin).pathname === "/" ? origin : `${origin}/`; // proxies match their path with the slash
+  const attributes = { src: sourceOf(relay, name), certificate, websocket: relay === `${origin}/` ? "" : socket, token: token ? "TOKEN" : "" };
   const written = Object.entries(attributes).filter(([, value]) => value).map(([key, value]) => ` ${key}="${value}"`).join(""); // URLs, hex: no quotes
   return [
     { label: "Link", text: `${sourceOf(`${origin}/#`, name)}${token ? "?jwt=TOKEN" : ""}` },

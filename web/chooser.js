@@ -11,6 +11,7 @@
 //   });
 //   chooser.addEventListener("relay", ({ detail }) => …);    // { url, region, id, rttMs, failover, full }
 //   chooser.addEventListener("waiting", ({ detail }) => …);  // { full, waitMs, position }: the last in a queue for seats
+//   chooser.addEventListener("token", ({ detail }) => …);    // { token }: after each renewal
 //   await chooser.run();
 //
 // It connects to all relays of the list at once, or to as many as the API says, and plays from the first
@@ -349,6 +350,7 @@ export class Chooser extends EventTarget {
   async #ask() {
     try {
       this.#take(await (this.#refusal ? this.#seat() : this.#options.api.refresh(this.#descriptor.token)));
+      this.#tell("token", { token: this.#descriptor.token });
       const { relays, ahead } = this.#descriptor, unknown = this.#relays.unmeasured(relays.slice(0, ahead));
       if (unknown.length > 0) this.#probe(unknown, false);
     } catch (err) {

@@ -4,6 +4,9 @@ import { linesOf, relayOf, sharesOf, sourceOf, visit } from "./addresses.js";
 import "./moq-player.js";
 import "./moq-publisher.js";
 
+/** The address of this page, without the last slash: a proxy may serve it below a path. */
+const BASE = new URL(".", location.href).href.slice(0, -1);
+
 /** Milliseconds until the relay is asked again what is live. */
 const REFRESH = 3000;
 
@@ -23,7 +26,7 @@ function say(text) {
 /** @param {string} tag @param {string} name */
 function element(tag, name) {
   const made = document.createElement(tag);
-  const attributes = { src: sourceOf(relay, name), token, certificate: config.certificate, websocket: location.origin };
+  const attributes = { src: sourceOf(relay, name), token, certificate: config.certificate, websocket: `${BASE}/` };
   for (const [key, value] of Object.entries(attributes)) if (value) made.setAttribute(key, value);
   return made;
 }
@@ -44,7 +47,7 @@ function sharing(name) {
   const details = document.createElement("details"), summary = document.createElement("summary"), lines = document.createElement("dl");
   summary.textContent = "Share";
   summary.setAttribute("aria-label", `Share ${name}`);
-  lines.append(...sharesOf(location.origin, relay, config, name, token !== "").map(rowOf));
+  lines.append(...sharesOf(BASE, relay, config, name, token !== "").map(rowOf));
   details.append(summary, lines);
   return details;
 }
@@ -113,7 +116,7 @@ function showLines() {
   const name = $("name").value.trim() || "cam.hang";
   const publisher = $("publisher").querySelector("moq-publisher");
   publisher.setAttribute("src", sourceOf(relay, name));
-  publisher.setAttribute("share", `/#${encodeURIComponent(name)}`);
+  publisher.setAttribute("share", `${BASE}/#${encodeURIComponent(name)}`);
   $("lines").replaceChildren(...linesOf(relay, config, name, token !== "").map(rowOf));
   $("hint").hidden = token === "";
 }

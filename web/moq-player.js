@@ -1,16 +1,18 @@
 // <moq-player src="https://relay.example/cam.hang"></moq-player> plays a broadcast. With api and stream instead of src it
-// asks the control API for a seat, and moves to another relay when the nearest fails.
+// asks the control API for a seat, and moves to another relay when the nearest fails. A private stream takes api and token.
 //
 //   <script type="module" src="https://relay.example/play/bundle/moq-player.js"></script>
 //   <moq-player src="https://relay.example/cam.hang"></moq-player>
 //
-// It behaves like a media element, and can seek where an archive records the broadcast. docs/embedding.md lists its attributes, properties and events.
+// It behaves like a media element, and can seek where an archive records the broadcast. docs/reference/embedding.md lists its attributes, properties and events.
 
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
+import { audioLabels } from "./media/metadata.js";
 import { Awake } from "./player/awake.js";
 import { Controls } from "./player/controls.js";
 import { factsOf } from "./player/facts.js";
 import { NativeHLS, needsHLS, playsHLS } from "./player/hls.js";
+import { Pass } from "./player/pass.js";
 import { decodes, Screen } from "./player/screen.js";
 import { Seat } from "./player/seat.js";
 import { isError, isPlaying, stateOf } from "./player/state.js";
@@ -21,16 +23,20 @@ import { Connection } from "./qmux/connection.js";
 const REFRESH = 250;
 
 /** Attributes that say what to play: a change starts anew. */
-const SOURCE = ["src", "also", "api", "stream", "token", "certificate", "websocket", "run", "hls"];
+const SOURCE = ["src", "also", "api", "stream", "certificate", "websocket", "run", "hls"];
 
 /** Milliseconds until everything is tried again when HLS has failed, too. */
 const AGAIN = 5000;
 
 export class MoqPlayer extends BaseElement {
-  static observedAttributes = ["muted", "volume", "poster", "controls", ...SOURCE];
+  static observedAttributes = ["muted", "volume", "poster", "controls", "token", ...SOURCE];
   #controls = /** @type {Controls | null} */ (null);
   #screen = /** @type {Screen | null} */ (null);
   #seat = /** @type {Seat | null} */ (null);
+  #previous = /** @type {Seat | null} */ (null); // plays on until the seat of a new token does
+  #name = ""; // of what the screen plays
+  #pass = new Pass("");
+  #descriptor = /** @type {import("./player/pass.js").Descriptor | null} */ (null);
   #hls = /** @type {NativeHLS | null} */ (null); // plays in place of the screen, which is closed then
   #failing = /** @type {number | null} */ (null); // since when nothing answers
   #awake = new Awake();
@@ -52,19 +58,15 @@ export class MoqPlayer extends BaseElement {
   constructor() {
     super();
     adoptProperties(this);
+    if (!this.#pass.token) this.#pass = new Pass(this.token); // attributes that are set during an upgrade cause no callback
   }
 
   connectedCallback() {
     const controls = this.#controls ??= this.#makeControls();
     const { signal } = this.#over = new AbortController();
     const screen = this.#screen = new Screen(controls, () => queueMicrotask(() => this.#refresh()), this.run);
-    const seat = this.#seat = new Seat({
-      attribute: (name) => this.getAttribute(name), webSocket: () => this.#webSocket, play: (link, name) => screen.film.play(link, name),
-      tell: (type, detail) => {
-        this.#refresh();
-        this.dispatchEvent(new CustomEvent(type, { detail }));
-      },
-    });
+    const seat = this.#seat = this.#makeSeat();
+    this.#name = "";
     screen.rewind.paused = this.#paused;
     screen.rewind.seek(this.#start);
     screen.film.audioTrack = this.#audioTrack;
@@ -90,6 +92,7 @@ export class MoqPlayer extends BaseElement {
   disconnectedCallback() {
     this.#over.abort();
     this.#seat?.close();
+    this.#closePrevious();
     if (this.#hls) this.#hls.close();
     else this.#screen?.close();
     this.#hls = null;
@@ -98,6 +101,7 @@ export class MoqPlayer extends BaseElement {
 
   /** @param {string} name @param {string | null} before @param {string | null} now */
   attributeChangedCallback(name, before, now) {
+    if (name === "token" && before !== now) return this.#setPass(new Pass(this.token || (this.#descriptor?.token ?? "")));
     if (!this.#screen || before === now) return;
     if (name === "muted" || name === "volume") {
       this.#setVolume();
@@ -105,6 +109,44 @@ export class MoqPlayer extends BaseElement {
     }
     if (SOURCE.includes(name)) this.#restart();
     else this.#refresh();
+  }
+
+  #makeSeat() {
+    const seat = new Seat({
+      attribute: (name) => this.getAttribute(name), webSocket: () => this.#webSocket, pass: this.#pass,
+      play: async (link, name) => {
+        if (seat !== this.#seat) return seat.close();
+        this.#name ||= seat.name;
+        return this.#name === seat.name ? this.#screen.film.play(link, name) : this.#restart(); // a token for another stream
+      },
+      tell: (type, detail) => {
+        if (seat !== this.#seat) return;
+        if (type !== "token") this.#closePrevious();
+        this.#refresh();
+        this.dispatchEvent(new CustomEvent(type, { detail }));
+      },
+    });
+    return seat;
+  }
+
+  /** Connects with another credential. The screen stays, and with it the position. @param {Pass} pass */
+  #setPass(pass) {
+    if (pass.token === this.#pass.token) return; // the page may pass a renewal back
+    this.#pass = pass;
+    if (!this.#screen || this.#over.signal.aborted || this.#hls) return;
+    if (!pass.token || !this.#name) return this.#restart();
+    const seat = this.#seat;
+    queueMicrotask(() => { // the source may be about to change, too
+      if (this.#stale || seat !== this.#seat || this.#over.signal.aborted) return;
+      if (this.#previous) seat.close();
+      this.#previous ??= seat;
+      (this.#seat = this.#makeSeat()).run();
+    });
+  }
+
+  #closePrevious() {
+    this.#previous?.close();
+    this.#previous = null;
   }
 
   #restart() {
@@ -141,6 +183,14 @@ export class MoqPlayer extends BaseElement {
   set poster(value) { reflect(this, "poster", value); }
   get muted() { return this.hasAttribute("muted"); }
   set muted(value) { this.toggleAttribute("muted", Boolean(value) || String(value) === ""); } // "" is how templates say yes
+
+  /** The answer of POST /v1/tokens/viewer, in place of stream and token. */
+  get descriptor() { return this.#descriptor; }
+  set descriptor(value) {
+    const before = this.#descriptor;
+    this.#descriptor = value ?? null;
+    if (value?.token !== before?.token) this.#setPass(value?.token ? new Pass(value.token, value) : new Pass(this.token));
+  }
 
   /** From 0 to 1. */
   get volume() {
@@ -252,7 +302,7 @@ export class MoqPlayer extends BaseElement {
   }
 
   get #chosen() {
-    return Boolean(this.src || this.stream);
+    return Boolean(this.src || this.stream || this.#descriptor?.token || this.api && this.token);
   }
 
   get #rendition() {
@@ -347,6 +397,7 @@ export class MoqPlayer extends BaseElement {
     const rewound = this.#screen.rewind.playback !== null;
     if (this.#hls || !this.hls || !this.#chosen || !needsHLS({ decodes, state, unreachable, rewound }) || !playsHLS(this.#controls.video)) return state;
     this.#seat.close();
+    this.#closePrevious();
     this.#screen.close();
     this.#hls = new NativeHLS(this.#controls, this.hls, () => this.#refresh());
     this.#failing = null;
@@ -363,7 +414,7 @@ export class MoqPlayer extends BaseElement {
     return {
       blocked: mayHear && !screen.audible && audioTracks.now >= 0 && !audio, silent: audio, floats: screen.floats,
       qualities: qualities.list.map((r) => r.label || `${r.height}p`), quality: screen.film.quality.fixed,
-      audioTracks: audioTracks.list.map((r) => r.label || r.name), audioTrack: audioTracks.now,
+      audioTracks: audioLabels(audioTracks.list), audioTrack: audioTracks.now,
     };
   }
 

@@ -3,12 +3,12 @@
 //   <script type="module" src="https://relay.example/play/bundle/moq-publisher.js"></script>
 //   <moq-publisher src="https://relay.example/cam.hang"></moq-publisher>
 //
-// docs/embedding.md lists its attributes, properties and events.
+// docs/reference/embedding.md lists its attributes, properties and events.
 
 import { Broadcast } from "./broadcast.js";
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
 import { Panel } from "./publish/panel.js";
-import { missing, open } from "./publish/source.js";
+import { missing, open, release } from "./publish/source.js";
 import { Studio } from "./publish/studio.js";
 import { serve } from "./publish/uplink.js";
 import { serveAll } from "./publish/uplinks.js";
@@ -16,9 +16,6 @@ import { sources } from "./sources.js";
 
 /** Attributes that choose the devices. */
 const DEVICES = ["camera", "microphone", "facing", "height"];
-
-/** @param {MediaStream | null} stream */
-const release = (stream) => stream?.getTracks().forEach((track) => track.stop());
 
 export class MoqPublisher extends BaseElement {
   static observedAttributes = ["muted", ...DEVICES];
@@ -117,7 +114,7 @@ export class MoqPublisher extends BaseElement {
     try {
       if (previewed) stream = await previewed;
       const { urls, name } = this.#place();
-      if (source !== "camera") release(stream);
+      if (source !== "camera" || !stream?.active) release(stream);
       this.#panel.say("Waiting for your permission");
       if (!stream?.active) stream = await this.#open(source);
       over.signal.addEventListener("abort", () => release(stream));

@@ -1,5 +1,7 @@
 // Catalogs in the format of hang: which pictures and sounds a broadcast has.
 
+import { displayOf } from "./metadata.js";
+
 /** One quality of the pictures or the sound.
  * @typedef {object} Rendition
  * @property {string} name of its track
@@ -15,6 +17,8 @@
  * @property {number} channels
  * @property {number} hold milliseconds that a player has to buffer at least
  * @property {string} label
+ * @property {string} [language] of audio, as in BCP 47
+ * @property {import("./metadata.js").Display} [display] aspect ratio and colour space of video
  * @property {number} [rotation] by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
  * @property {boolean} [flip] after that, left and right are swapped */
 
@@ -50,7 +54,7 @@ export function newestOnly() {
 /** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
 export function alike(a, b) {
   return a.name === b.name && a.codec === b.codec && a.container === b.container && same(a.description, b.description) && same(a.init, b.init) &&
-    a.rotation === b.rotation && a.flip === b.flip;
+    a.rotation === b.rotation && a.flip === b.flip && JSON.stringify(a.display) === JSON.stringify(b.display);
 }
 
 /** @param {Uint8Array} [a] @param {Uint8Array} [b] */
@@ -82,6 +86,7 @@ function rendition(kind, name, r) {
     name, kind, codec: r.codec, description: r.description ? bytesOf(r.description) : undefined, container, init: head, timescale,
     width: number(r.codedWidth), height: number(r.codedHeight), sampleRate: number(r.sampleRate), channels: number(r.numberOfChannels),
     hold: Math.min(number(r.jitter) + number(r.delay), LONGEST), label: String(r.label ?? ""),
+    language: String(r.language ?? ""), display: displayOf(r),
   };
 }
 

@@ -46,8 +46,8 @@ export class Picture {
 
   /** Prepares for a rendition. What is on goes on until that has caught up. @param {import("./catalog.js").Rendition} rendition */
   async begin(rendition) {
-    const { codec, description, width, height } = rendition;
-    const config = { codec, description, codedWidth: width || undefined, codedHeight: height || undefined, optimizeForLatency: true };
+    const { codec, description, width, height, display } = rendition;
+    const config = { codec, description, codedWidth: width || undefined, codedHeight: height || undefined, optimizeForLatency: true, ...display };
     const { supported } = await VideoDecoder.isConfigSupported(config);
     if (!supported) throw new Error(`this browser does not decode ${codec}`);
     this.#next = { rendition, config, backlog: new Backlog() };

@@ -38,8 +38,10 @@ const KINDS = /** @type {const} */ (["audio", "video"]);
 export class Playback {
   /** Whether the media at the position that was sought is still on its way. */
   seeking = true;
-  /** Whether it has played to the end of a run that is over. */
+  /** Whether it has played to the end of a run that is over, or up to until. */
   finished = false;
+  /** Where the run went off the air. No frame from there on is played. */
+  until = Infinity;
   #at = 0; // the position, at #since if it runs
   #since = /** @type {number | null} */ (null);
   #paused = false;
@@ -212,8 +214,8 @@ export class Playback {
     const next = Math.min(...lanes.map((lane) => this.#nextOf(lane) ?? Infinity));
     const later = Math.min(...this.#replay.tracks.map((t) => t.start).filter((start) => start > position));
     const target = Math.min(next, later);
-    if (target === Infinity) {
-      this.finished = this.#replay.ended;
+    if (target >= this.until) {
+      this.finished = this.#replay.ended || this.until < Infinity && (target < Infinity || lanes.length > 0);
       this.seeking &&= !this.finished;
       this.#run(false);
       if (this.finished) this.#options.changed();
@@ -234,6 +236,7 @@ export class Playback {
     const { reader } = lane, { rendition } = reader.track, position = this.position, skew = this.#skew;
     if (skew === null || !lane.begun) return;
     for (let frame = reader.peek(); frame && frame.from - skew <= position + FEED && !this.#rests(lane); frame = reader.peek()) {
+      if (frame.from - skew >= this.until) break;
       reader.take();
       lane.fed = Math.max(lane.fed, frame.to - skew);
       if (rendition.kind === "audio" && frame.to - skew < position - PREROLL) continue;

@@ -2,10 +2,14 @@
 // and its groups. Times are in milliseconds.
 
 import { alike, read } from "./catalog.js";
+import { readListing } from "./spans.js";
 import { Timeline } from "./timeline.js";
 
 /** Milliseconds for which a track that is not there is left alone. */
 const PAUSE = 500;
+
+/** The longest such pause for timeline.json, which older archives do not have. */
+const LONG_PAUSE = 60_000;
 
 /** Recorded tracks that are read. Each change of format adds one. */
 const MOST = 1024;
@@ -24,6 +28,9 @@ export class Replay {
   tracks = [];
   /** Whether the run is over. */
   ended = false;
+  /** The spans of the broadcast; null: the archive lists none; undefined: it has not answered on this connection.
+   * @type {import("./spans.js").Listing | null | undefined} */
+  listing = undefined;
   #connection = /** @type {Connection | null} */ (null);
   #over = new AbortController(); // of the connection
   #timelines = /** @type {Map<string, Timeline>} */ (new Map());
@@ -49,6 +56,8 @@ export class Replay {
     this.#over.abort();
     this.#over = new AbortController();
     this.#connection = connection;
+    this.listing = undefined;
+    this.#follow("timeline.json", (json) => { this.listing = readListing(json); }, () => { this.listing ??= null; });
     this.#follow("catalog.json", (catalog) => this.#describe(catalog));
     for (const [name, timeline] of this.#timelines) this.#follow(name, (records, whole) => timeline.add(records, whole));
   }
@@ -138,10 +147,11 @@ export class Replay {
   }
 
   /** Hands on the frames of the newest group of a track of JSON, for as long as the connection lasts.
-   * @param {string} name @param {(value: any, first: boolean) => void} take */
-  async #follow(name, take) {
+   * @param {string} name @param {(value: any, first: boolean) => void} take
+   * @param {() => void} [absent] is called when a track that may not exist is refused, which is then asked for less and less often */
+  async #follow(name, take, absent) {
     const { signal } = this.#over, session = this.#connection?.session;
-    while (session && !signal.aborted) {
+    for (let pause = PAUSE; session && !signal.aborted;) {
       let newest = /** @type {import("../moq.js").Group | null} */ (null);
       try {
         const track = await session.subscribe(this.#path, name, { priority: 100 }), stop = () => { newest?.close(); track.close(); };
@@ -156,7 +166,9 @@ export class Replay {
       } catch {
         // not there yet, or no more
       }
-      await this.#clock.sleep(PAUSE, signal);
+      if (!newest && !signal.aborted) absent?.();
+      pause = absent && !newest ? Math.min(2 * pause, LONG_PAUSE) : PAUSE;
+      await this.#clock.sleep(pause, signal);
     }
   }
 

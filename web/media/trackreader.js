@@ -136,7 +136,7 @@ export class TrackReader {
       } catch (err) {
         const moved = connection !== this.#replay.connection;
         failures = moved || !connection || connection.link.signal.aborted ? 0 : failures + 1;
-        if (/** @type {Error} */ (err).name === "NotFoundError" || failures >= ATTEMPTS) group.state = "missing";
+        if (!moved && /** @type {Error} */ (err).name === "NotFoundError" || failures >= ATTEMPTS) group.state = "missing";
         else if (!moved) await this.#clock.sleep(PAUSE, signal);
       }
     }

@@ -23,7 +23,7 @@ export function tokenDenial(token, wall) {
 export async function askDenial(relay, name, { token, pinned, admitted }) {
   const base = new URL(relay.replace(/^ws/, "http")), plain = base.origin.replace(/^https/, "http");
   const tries = base.protocol === "https:" && mayBePlain(base.href);
-  const question = `/announced/${name.split("/").map(encodeURIComponent).join("/")}`;
+  const question = `${base.pathname.replace(/\/$/, "")}/announced/${name.split("/").map(encodeURIComponent).join("/")}`;
   const ask = (/** @type {string} */ origin) => statusOf(withToken(origin + question, token));
 
   let status = await ask(base.origin);

@@ -1,8 +1,8 @@
 // Decides whether the player shows the live broadcast or a recording of it, and which. To the page, times are in seconds from
-// the start that the recording had when the player found it; inside they are milliseconds, as its timelines count them.
+// the start that the recording had when the player found it; inside they are milliseconds, as positions in the broadcast's timeline.
 
 import { Playback } from "../media/playback.js";
-import { Replay } from "../media/replay.js";
+import { Recordings } from "./recordings.js";
 
 /** Milliseconds: a seek that ends closer to live goes to the live broadcast; by how much the live edge is believed over the
  * timelines; and how long a recording that plays may be gone, as while its archive restarts. */
@@ -19,14 +19,14 @@ const MOST = 2000;
 export class Rewind {
   /** What plays in place of the live broadcast. @type {Playback | null} */
   playback = null;
-  #runs = /** @type {Set<string>} */ (new Set()); // that are announced
-  #connection = /** @type {import("../media/replay.js").Connection | null} */ (null);
-  #run = "";
-  #replay = /** @type {Replay | null} */ (null);
+  #recordings;
+  #playing = /** @type {import("../media/spans.js").Span | null} */ (null); // what the playback is in
+  #timeline = ""; // that #origin is of
+  #edgeOf = ""; // the span that #edge is of
   #origin = /** @type {number | null} */ (null); // where the page's time begins
-  #edge = /** @type {{ time: number, at: number } | null} */ (null); // of a run that goes on
+  #edge = /** @type {{ time: number, at: number } | null} */ (null); // a timestamp of a run that goes on
   #listed = -Infinity; // the newest time of the timelines
-  #seen = 0; // when the replay was last announced
+  #seen = 0; // when the replay that plays was last announced
   #pinned; // the run that the page has asked for, until the viewer goes live
   #fresh = true; // nothing has played yet
   #start = 0; // where a recording begins that plays by itself
@@ -41,13 +41,14 @@ export class Rewind {
     this.#live = live;
     this.#engine = engine;
     this.#options = options;
+    this.#recordings = new Recordings(options.clock, () => this.tick());
     this.#pinned = options.run;
     live.suspended = this.#pinned !== "";
   }
 
   /** The ids of the runs that are announced, the oldest first. */
   get runs() {
-    return [...this.#runs].sort();
+    return [...this.#recordings.runs].sort();
   }
 
   /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */
@@ -79,7 +80,7 @@ export class Rewind {
   /** @returns {import("./state.js").Recording | null} null: it shows the live broadcast, if there is one */
   get state() {
     if (!this.playback) return this.#pinned ? "absent" : null;
-    return this.playback.finished ? "finished" : this.playback.running ? "running" : "waiting";
+    return this.playback.finished && !this.#next ? "finished" : this.playback.running ? "running" : "waiting";
   }
 
   /** A pause keeps the position, if there is a recording. @param {boolean} paused */
@@ -102,8 +103,8 @@ export class Rewind {
    * @param {Omit<import("../media/replay.js").Connection, "prefix">} connection @param {string} broadcast */
   async watch({ session, link }, broadcast) {
     const prefix = broadcast ? `${broadcast}/.rewind` : ".rewind";
-    this.#connection = { session, link, prefix };
-    const runs = this.#runs = new Set();
+    this.#recordings.connection = { session, link, prefix };
+    const runs = this.#recordings.runs = new Set();
     try {
       for await (const { name, live } of session.announced(prefix)) {
         const run = /^([\w-]+)\.hang$/.exec(name)?.[1];
@@ -119,7 +120,8 @@ export class Rewind {
 
   /** Begins to load what a seek needs. */
   prepare() {
-    for (const track of this.#replay?.tracks.filter((t) => t.end === Infinity) ?? []) this.#replay?.timeline(track);
+    const replay = this.#replay;
+    for (const track of replay?.tracks.filter((t) => t.end === Infinity) ?? []) replay?.timeline(track);
   }
 
   /** Returns whether it seeks. Before anything has played, it sets where a recording begins. @param {number} seconds */
@@ -140,7 +142,7 @@ export class Rewind {
   seekToLive() {
     if (!this.playback && !this.#pinned) return false;
     this.playback?.close();
-    this.playback = this.#held = null;
+    this.playback = this.#playing = this.#held = null;
     this.#pinned = "";
     this.#engine.follow(null);
     this.#live.paused = this.#paused;
@@ -159,41 +161,48 @@ export class Rewind {
       this.#play(Math.min(Math.max(Number(this.#origin) + this.#start * 1000, span[0]), span[1]));
     }
     this.playback?.tick();
-    const over = this.playback?.finished ? live.announced !== null : now - this.#seen > ABSENT && this.#connection?.link.signal.aborted === false;
-    if (this.playback && over && !this.#pinned) this.seekToLive();
+    const playing = this.#playing, next = this.#next, recordings = this.#recordings;
+    if (!playing || this.#pinned) return;
+    const finished = this.playback?.finished, absent = now - this.#seen > ABSENT && recordings.connection?.link.signal.aborted === false;
+    const deleted = !recordings.listed(playing) && !recordings.runs.has(playing.run);
+    if (next && (finished || absent || deleted)) this.#cross(next);
+    else if (finished ? live.announced !== null : absent) this.seekToLive();
   }
 
   close() {
     this.playback?.close();
-    this.#runs = new Set();
-    this.#connection = null;
-    if (this.#replay) this.#replay.connection = null;
+    this.#playing = null;
+    this.#recordings.close();
   }
 
-  /** An archive adds a suffix to a run that goes on after its recording was deleted. @param {string} run */
-  #recordingOf(run) {
-    if (!run || this.#runs.has(run)) return run;
-    return [...this.#runs].filter((other) => other.startsWith(`${run}_`)).sort().at(-1) ?? run;
+  /** The replay with which the timeline ends. */
+  get #replay() {
+    const last = this.#recordings.spans.at(-1);
+    return last && this.#recordings.replay(last.run);
   }
 
-  /** Follows the run that is live, or else the newest. One that plays stays. @param {number} now */
+  /** The span after the one that plays. */
+  get #next() {
+    return this.#playing && this.#recordings.after(this.#playing);
+  }
+
+  /** Follows the timeline of the run that is live, or else of the newest. One that plays stays. @param {number} now */
   #select(now) {
-    const live = this.#live.announced !== null, newest = [...this.#runs].reduce((a, b) => (a > b ? a : b), "");
-    const run = this.playback ? this.#run : this.#pinned || (live && this.#recordingOf(this.#live.run)) || newest;
-    if (run !== this.#run) {
-      if (this.#replay) this.#replay.connection = null;
-      this.#replay = run ? new Replay(run, this.#options.clock, () => this.tick()) : null;
-      [this.#run, this.#origin, this.#edge, this.#listed] = [run, null, null, -Infinity];
-    }
-    if (!this.#replay) return;
-    this.#replay.connection = this.#runs.has(run) ? this.#connection : null;
-    if (this.#replay.connection || this.#connection?.link.signal.aborted) this.#seen = now;
-    if (this.#replay.tracks.length > 0) this.#origin ??= Math.min(...this.#replay.tracks.map((t) => t.start));
+    const recordings = this.#recordings, playing = this.#playing;
+    recordings.update(now, { pinned: this.#pinned, live: this.#live.announced === null ? "" : this.#live.run, playing });
+    if (!playing || recordings.runs.has(playing.run) || recordings.connection?.link.signal.aborted) this.#seen = now;
+    if (playing && this.playback) this.playback.until = (this.#playing = recordings.listed(playing) ?? playing).to;
+    const { id, spans } = recordings, [first] = spans, last = spans.at(-1);
+    if (!last) return;
+    const edgeOf = `${id} ${last.number}`;
+    if (id !== this.#timeline) [this.#timeline, this.#origin] = [id, null];
+    if (edgeOf !== this.#edgeOf) [this.#edgeOf, this.#edge, this.#listed] = [edgeOf, null, -Infinity];
+    if (recordings.replay(first.run).tracks.length > 0) this.#origin ??= first.from + first.shift;
   }
 
   /** Estimates how far a run has come: by the live frames, or by the timelines while there are none. @param {number} now */
   #followEdge(now) {
-    if (this.#pinned) this.prepare();
+    if (this.#pinned || this.#next) this.prepare();
     const edge = this.#edge, listed = this.#replay?.newest ?? -Infinity, { announced, edge: live } = this.#live;
     const time = edge ? edge.time + (announced === null ? 0 : now - edge.at) : -Infinity;
     if (!this.playback && live !== null) this.#edge = { time: live, at: now };
@@ -204,12 +213,13 @@ export class Rewind {
 
   /** What is recorded. @returns {[number, number] | null} */
   get #span() {
-    const replay = this.#replay;
-    if (!replay || this.#origin === null || replay.tracks.length === 0) return null;
-    if (!this.playback && (!replay.connection || replay.ended && this.#live.announced !== null && !this.#pinned)) return null;
-    const start = Math.min(...replay.tracks.map((t) => t.start));
-    const end = replay.ended ? Math.max(start, ...replay.tracks.map((t) => t.end).filter(Number.isFinite)) : this.#edge?.time;
-    return end === undefined ? null : [start, Math.max(start, end)];
+    const replay = this.#replay, { spans, head } = this.#recordings, last = spans.at(-1);
+    if (!replay || !last || this.#origin === null) return null;
+    const otherIsLive = this.#live.announced !== null && !this.#pinned && (replay.ended || last.run !== head || last.to < Infinity);
+    if (!this.playback && (!replay.connection || replay.tracks.length === 0 || otherIsLive)) return null;
+    const edge = last.to < Infinity ? last.to : this.#edge?.time ?? (this.playback ? last.from : undefined);
+    const end = replay.ended ? Math.max(...replay.tracks.map((t) => t.end).filter(Number.isFinite)) : edge;
+    return end === undefined ? null : [spans[0].from + spans[0].shift, Math.min(Math.max(end, last.from), last.to) + last.shift];
   }
 
   /** Where the viewer is; null: there is no recording. The engine's clock runs on when frames are late, so it is clamped. */
@@ -217,7 +227,8 @@ export class Rewind {
     const span = this.#span;
     if (!span) return null;
     if (this.#held !== null && !this.playback?.finished) return Math.max(this.#held, span[0]);
-    const time = this.playback?.position ?? (this.#live.announced === null ? span[1] : this.#live.position ?? span[1]);
+    const { to, shift } = this.#playing ?? this.#recordings.at(Infinity);
+    const time = Math.min(this.playback?.position ?? (this.#live.announced === null ? null : this.#live.position) ?? Infinity, to) + shift;
     return Math.min(Math.max(time, span[0]), span[1]);
   }
 
@@ -230,11 +241,29 @@ export class Rewind {
   #play(time, hold = false) {
     this.#held = hold ? time : null;
     this.#fresh = false;
+    const span = this.#recordings.at(time);
+    this.#enter(span, Math.max(time - span.shift, span.from));
+  }
+
+  /** @param {import("../media/spans.js").Span} span */
+  #cross(span) {
+    this.#held = null;
+    this.#enter(span, span.from);
+  }
+
+  /** @param {import("../media/spans.js").Span} span @param {number} timestamp of its run */
+  #enter(span, timestamp) {
     if (!this.playback) {
       this.#live.suspended = true;
       this.#engine.paused = false; // the clock pauses it
-      this.playback = new Playback(/** @type {Replay} */ (this.#replay), this.#engine, this.#options);
     }
-    this.playback.seek(time, this.#paused);
+    if (!this.playback || span.run !== this.#playing?.run) {
+      this.playback?.close();
+      this.playback = new Playback(this.#recordings.replay(span.run), this.#engine, this.#options);
+      this.#seen = this.#options.clock.now();
+    }
+    this.#playing = span;
+    this.playback.until = span.to;
+    this.playback.seek(timestamp, this.#paused);
   }
 }

@@ -5,6 +5,7 @@ import { API } from "../api.js";
 import { Chooser } from "../chooser.js";
 import { sources } from "../sources.js";
 import { askDenial, tokenDenial } from "./denial.js";
+import { Pass } from "./pass.js";
 
 /** Milliseconds until a seat is asked for again, on average, and between two questions why a relay keeps the player out. */
 const AGAIN = 3000, BETWEEN = 30_000;
@@ -14,8 +15,9 @@ const AGAIN = 3000, BETWEEN = 30_000;
 /** @typedef {object} Options
  * @property {(name: string) => string | null} attribute of the element
  * @property {() => ((url: string) => string) | undefined} webSocket the element's property
+ * @property {Pass} [pass] for the control API
  * @property {(link: Link, broadcast: string) => Promise<void>} play
- * @property {(type: "relay" | "waiting" | "refused", detail: any) => void} tell is called after each change */
+ * @property {(type: "relay" | "waiting" | "refused" | "token", detail: any) => void} tell is called after each change */
 
 export class Seat {
   /** The URL of the relay in use, and the name of the broadcast. */
@@ -29,6 +31,7 @@ export class Seat {
   position = 0;
   reason = "";
   #options;
+  #pass;
   #over = new AbortController();
   #chooser = /** @type {Chooser | null} */ (null);
   #link = /** @type {Link | null} */ (null); // the newest
@@ -39,6 +42,7 @@ export class Seat {
   /** @param {Options} options */
   constructor(options) {
     this.#options = options;
+    this.#pass = options.pass ?? new Pass("");
   }
 
   /** The newest session, and when it began; null: there is none. */
@@ -52,19 +56,22 @@ export class Seat {
 
   /** Takes a seat and plays, again and again, until close. */
   async run() {
-    const { signal } = this.#over;
+    const { signal } = this.#over, { attribute } = this.#options, byAPI = attribute("stream") || !attribute("src");
     while (!signal.aborted) {
       try {
-        const chooser = this.#options.attribute("stream") ? await this.#byAPI() : this.#bySource();
+        const chooser = byAPI ? await this.#byAPI() : this.#bySource();
         if (signal.aborted) return;
         this.#chooser = chooser;
         chooser.addEventListener("relay", (event) => this.#served(/** @type {CustomEvent} */ (event).detail));
         chooser.addEventListener("waiting", (event) => this.#wait(/** @type {CustomEvent} */ (event).detail));
+        chooser.addEventListener("token", (event) => this.#renewed(/** @type {CustomEvent} */ (event).detail.token));
         await chooser.run();
       } catch (err) {
         if (signal.aborted) return;
         this.obstacle = "refused";
         this.reason = /** @type {Error} */ (err).message;
+        const invalid = this.#pass.token && /** @type {{ status?: number }} */ (err).status === 401;
+        if (byAPI) this.denial = invalid ? tokenDenial(this.#pass.token, Date.now()) : null;
         this.#options.tell("refused", err);
         await new Promise((wake) => { setTimeout(wake, AGAIN * (0.5 + Math.random())); }); // a crowd does not return at once
       }
@@ -87,9 +94,16 @@ export class Seat {
 
   async #byAPI() {
     const { attribute } = this.#options, api = new API(new URL(attribute("api") ?? "/", location.href).href);
-    const descriptor = await api.admit(attribute("stream") ?? "", { signal: this.#over.signal, waiting: (place) => this.#wait(place) });
-    this.name = attribute("stream") ?? "";
+    const descriptor = await this.#pass.seat(api, attribute("stream") ?? "", { signal: this.#over.signal, waiting: (place) => this.#wait(place) });
+    this.name = attribute("stream") || (descriptor.stream ?? "");
+    this.#renewed(descriptor.token ?? "");
     return new Chooser(descriptor, { api, webSocket: this.#sockets, play: (link) => this.#play(link, descriptor.broadcast) });
+  }
+
+  /** Keeps the successor of a token that the page has given. @param {string} token */
+  #renewed(token) {
+    if (this.#over.signal.aborted || !this.#pass.keep(token)) return;
+    this.#options.tell("token", { token });
   }
 
   #bySource() {

@@ -107,7 +107,9 @@ export class Packager {
       this.#flush();
       this.#start(audio, time);
     }
-    audio.waiting.push({ time: this.#place(audio, time), data });
+    const at = this.#place(audio, time);
+    if (audio.step > (2 * audio.format.timescale * PACKET) / 1000) this.#flush(); // within a fragment a hole would look like a long packet
+    audio.waiting.push({ time: at, data });
     if (audio.waiting.length === TOGETHER) this.#flush();
   }
 
@@ -162,12 +164,13 @@ function hang(tracks, wall) {
   return { video: of("video"), audio: of("audio"), clock: { wall: Math.round((wall - EPOCH) * 1000), timescale: 1e6 } };
 }
 
-/** Draft 00, which most players read. @param {Outgoing[]} tracks */
+/** With init segments in the tracks for draft 00, and in a list for later ones. @param {Outgoing[]} tracks */
 function msf(tracks) {
   return {
     version: 1,
+    initDataList: tracks.map(({ name, init }) => ({ id: name, type: "inline", data: init })),
     tracks: tracks.map(({ name, format, init }) => ({
-      name, packaging: "cmaf", isLive: true, role: format.kind, renderGroup: 1, codec: format.codec, timescale: format.timescale, initData: init,
+      name, packaging: "cmaf", isLive: true, role: format.kind, renderGroup: 1, codec: format.codec, timescale: format.timescale, initData: init, initRef: name,
       ...(format.kind === "audio" ? { samplerate: format.sampleRate, channelConfig: String(format.channels) }
         : { altGroup: 1, width: format.width, height: format.height, framerate: format.framerate }),
     })),

@@ -1,5 +1,6 @@
 // Asks for the camera, the screen and the microphone, and says in plain words why there is none.
 
+import { holdAudioSession, releaseAudioSession } from "./audiosession.js";
 import { works } from "./encoders.js";
 
 /** @typedef {"camera" | "screen"} Kind */
@@ -14,7 +15,7 @@ export function missing() {
   return "";
 }
 
-/** What to publish: pictures, and sound where there is some. Throws an error for people to read.
+/** What to publish: pictures, and sound where there is some. Throws an error for people to read. Call release when it is done with.
  * @param {Kind} kind @param {number} height of the camera's picture, which may have another
  * @param {{ camera?: string, microphone?: string, facing?: string }} [choice] ids of devices; facing: "user" or "environment"
  * @returns {Promise<MediaStream>} */
@@ -26,21 +27,34 @@ export async function open(kind, height, { camera, microphone, facing } = {}) {
   if (camera) video.deviceId = { exact: camera }; // browsers ignore a mere wish
   else if (facing) video.facingMode = facing;
   const audio = microphone ? { deviceId: { exact: microphone } } : true;
-  if (navigator.audioSession?.type === "playback") navigator.audioSession.type = "auto"; // a player's, which allows no microphone
+  const request = {};
+  holdAudioSession(request);
   try {
     if (kind === "camera") {
-      return await devices.getUserMedia({ video, audio }).catch((err) => {
+      const stream = await devices.getUserMedia({ video, audio }).catch((err) => {
         if (err.name !== "NotFoundError") throw err;
         return devices.getUserMedia({ video }); // without a microphone
       });
+      holdAudioSession(stream);
+      return stream;
     }
     const screen = await devices.getDisplayMedia({ video: SCREEN, audio: true });
     const voice = await devices.getUserMedia({ audio }).catch(() => new MediaStream());
     for (const track of voice.getTracks()) screen.addTrack(track);
+    holdAudioSession(screen);
     return screen;
   } catch (err) {
     throw new Error(wordsFor(err.name, kind) ?? `The ${kind} does not work: ${err.message}`, { cause: err });
+  } finally {
+    releaseAudioSession(request);
   }
+}
+
+/** Stops capturing. @param {MediaStream | null | undefined} stream */
+export function release(stream) {
+  if (!stream) return;
+  for (const track of stream.getTracks()) track.stop();
+  releaseAudioSession(stream);
 }
 
 /** @param {string} name of the browser's error @param {Kind} kind */

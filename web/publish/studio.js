@@ -1,9 +1,11 @@
 // Publishes what a camera or a screen and a microphone bring. The clock of the sound is that of the broadcast: sound cannot
 // skip unheard, pictures can.
 
+import { AudioClock } from "./audioclock.js";
 import { Anchor } from "./clocks.js";
 import { Pictures, Sound } from "./encoders.js";
 import { Packager } from "./packager.js";
+import { release as releaseDevices } from "./source.js";
 
 /** Milliseconds: how long sound may take to begin, how often the time is checked, and after how long without a new picture (a
  * screen on which nothing moves) the last is sent again. */
@@ -16,7 +18,7 @@ export class Studio {
   #sound = /** @type {Sound | null} */ (null);
   #pictures;
   #packager;
-  #heard = new Anchor(); // from the sound's clock to ours
+  #heard = new AudioClock(); // from the sound's clock to ours
   #seen = new Anchor(); // from the camera's clock to ours
   #zero = performance.now() * 1000; // of the broadcast where there is no sound, in microseconds
   #last = /** @type {VideoFrame | null} */ (null);
@@ -95,14 +97,16 @@ export class Studio {
     context.resume();
     const begun = new Promise((begin) => {
       node.port.onmessage = ({ data }) => {
-        this.#heard.place(data.time + 20_000, performance.now() * 1000); // its last sample has just come
+        this.#heard.arrived(data.time + 20_000, performance.now() * 1000); // its last sample has just come
         this.#sound?.put(data);
         this.#tick(); // timers of hidden pages are slow
         begin(true);
       };
     });
     if (!await Promise.race([begun, new Promise((late) => { setTimeout(late, PATIENCE, false); })])) return;
-    this.#sound = new Sound(context.sampleRate, { begin: (format) => this.#formats.push(format), put: (chunk) => this.#packager.sound(chunk), failed });
+    // Lost time is added after the encoder, which may count samples and ignore a step in their timestamps.
+    const put = (/** @type {import("./packager.js").Chunk} */ chunk) => this.#packager.sound({ ...chunk, time: chunk.time + this.#heard.lost });
+    this.#sound = new Sound(context.sampleRate, { begin: (format) => this.#formats.push(format), put, failed });
   }
 
   /** @param {MediaStreamVideoTrack} track */
@@ -156,7 +160,7 @@ export class Studio {
   close() {
     if (this.#over.signal.aborted) return;
     this.#over.abort();
-    for (const track of this.#stream.getTracks()) track.stop();
+    releaseDevices(this.#stream);
     this.#pictures.close();
     this.#sound?.close();
     this.#last?.close();

@@ -85,9 +85,43 @@ class FakeSession {
   }
 }
 
+/** A relay with several runs. spans: the run of each, and from which second of it to which; the last may be open. */
+class FakeArchive {
+  broadcast = "cam";
+  #listings = [];
+  #version = 0;
+
+  constructor(clock, { runs, spans, hidden = "" }) {
+    this.runs = Object.fromEntries(Object.entries(runs).map(([run, recording]) => [run, new FakeSession(clock, recording)]));
+    this.names = feed(Object.keys(runs).filter((run) => run !== hidden).map((run) => ({ name: `${run}.hang`, live: true })));
+    this.list(spans);
+  }
+
+  list(spans, deleted = "") {
+    let position = 0;
+    const all = spans.map(([run, from, to], number) => {
+      const span = { run, number, from_ns: ZERO * 1e6 + from * 1e9, to_ns: to ? ZERO * 1e6 + to * 1e9 : 0, position_ns: position * 1e9, open: !to };
+      position += to - from;
+      return span;
+    });
+    this.listing = json({ id: "t", newest: all.at(-1).run, spans: [null, ...all.filter(({ run }) => run !== deleted)] });
+    for (const track of this.#listings) track.push(feed([this.listing], { sequence: ++this.#version }));
+  }
+
+  announced() { return this.names; }
+  fetch(path, ...rest) { return this.runs[/r\d/.exec(path)[0]].fetch(path, ...rest); }
+
+  async subscribe(path, name, options) {
+    if (name !== "timeline.json") return this.runs[/r\d/.exec(path)[0]].subscribe(path, name, options);
+    this.#listings.push(feed([feed([this.listing], { sequence: 0 })]));
+    return this.#listings.at(-1);
+  }
+}
+
 /** Notes the seconds of the frames that it gets, by track. */
 class FakeEngine {
   got = {};
+  earlier = []; // what it got before each seek
   clock = null;
   refuses = "";
   settled = true;
@@ -103,7 +137,8 @@ class FakeEngine {
   steer() {}
   open(_rendition, payload) { return new DataView(payload.buffer).getUint32(payload.length - 5) & 0x3fffffff; }
   put({ name }, micros) { (this.got[name] ??= []).push((micros / 1000 - ZERO) / 1000); }
-  follow(clock) { Object.assign(this, { clock, got: {} }); }
+  get video() { return [...this.earlier, this.got].flatMap((got) => got.video ?? []); }
+  follow(clock) { Object.assign(this, { clock, earlier: [...this.earlier, this.got], got: {} }); }
   async begin({ codec }) { if (codec === this.refuses) throw new Error("no decoder"); }
 }
 
@@ -114,7 +149,7 @@ async function watching(recording = {}, { pinned: run = "", connecting = 0, ...f
   const rewind = new Rewind(live, engine, { clock, run, quality: new Quality(), audioTrack: () => "", came() {}, changed() {}, failed: (r) => failed.push(r.name) });
   const link = { signal: new AbortController().signal, awaits: false, frame() { link.awaits = true; }, idle() { link.awaits = false; } };
   const connect = (session) => rewind.watch({ session, link }, session.broadcast);
-  const session = new FakeSession(clock, recording);
+  const session = recording.spans ? new FakeArchive(clock, recording) : new FakeSession(clock, recording);
   const pass = async (ms) => {
     for (let t = 0; t < ms; t += RTT) {
       await clock.pass(RTT);
@@ -368,6 +403,58 @@ test("a track that cannot be decoded is reported, and the other plays", async ()
   rewind.seek(10);
   await pass(1000);
   assert.deepEqual([failed, rewind.state, engine.got.video], [["video"], "running", undefined]);
+});
+
+const RETURN = { runs: { r1: {}, r2: {} }, spans: [["r1", 0, 3], ["r2", 50, 55], ["r1", 8, 10]] };
+
+for (const [what, recording, facts, length, video] of [
+  ["what was on the air plays once and in order", {}, {}, 10, [...steps(0, 2.75), ...steps(50, 54.75), ...steps(8, 9.75)]],
+  ["a run that is not announced is skipped", { hidden: "r2" }, {}, 10, [...steps(0, 2.75), ...steps(8, 9.75)]],
+  ["a token for one run plays its spans", { hidden: "r1" }, {}, 5, steps(50, 54.75)],
+  ["spans that have expired are not offered", { runs: { r1: { tracks: { video: [3, 9] } }, r2: { tracks: { video: [26, 40] } } } }, {}, 5, [...steps(52, 54.75), ...steps(8, 9.75)]],
+  ["a run that the page names plays whole", { runs: { r1: {}, r2: { tracks: { video: [24, 27] } } } }, { pinned: "r2" }, 7.75, steps(48, 55.75)],
+]) {
+  test(`after takeovers, ${what}`, async () => {
+    const { rewind, engine, pass } = await watching({ ...RETURN, ...recording }, facts);
+    const states = [];
+    for (let i = 0; i < 120; i++) states.push(await pass(RTT) ?? rewind.state);
+    assert.deepEqual([rewind.seekable, engine.video, rewind.complete], [[0, length], video, true]);
+    assert.deepEqual(new Set(states.slice(states.indexOf("finished"))), new Set(["finished"]));
+  });
+}
+
+test("a live viewer seeks into an earlier run, and moves on when that is deleted", async () => {
+  const spans = [["r1", 0, 30], ["r2", 50, 150], ["r1", 120]];
+  const { rewind, session, engine, pass } = await watching({ runs: { r1: { ended: false }, r2: {} }, spans }, LIVE);
+  assert.deepEqual([rewind.seekable, rewind.currentTime], [[0, 210], 209.9]);
+  rewind.seek(40);
+  await pass(1000);
+  assert.deepEqual([engine.got.video[0], rewind.complete, session.runs.r1.fetched], [60, false, []]);
+  session.names.push({ name: "r2.hang", live: false });
+  session.list(spans, "r2");
+  await pass(1000);
+  near(rewind.currentTime, 130.8);
+  assert.equal(engine.got.video[0], 120);
+});
+
+test("a viewer who has rewound plays on through a takeover, and a return that announces the run anew", async () => {
+  const { rewind, session, engine, live, pass } = await watching({ runs: { r1: { ended: false }, r2: { ended: false } }, spans: [["r1", 0]] }, LIVE);
+  rewind.seek(10);
+  await pass(1000);
+  session.runs.r1.end();
+  session.list([["r1", 0, 21], ["r2", 50]]);
+  live.run = "r2";
+  await pass(1000);
+  session.names.push({ name: "r1.hang", live: false });
+  await pass(500);
+  session.runs.r1.ended = false;
+  session.names.push({ name: "r1.hang", live: true });
+  session.list([["r1", 0, 21], ["r2", 50, 53], ["r1", 24]]);
+  live.run = "r1";
+  await pass(14_000);
+  assert.deepEqual(engine.video, [...steps(10, 20.75), ...steps(50, 52.75), ...steps(24, engine.video.at(-1))]);
+  near(rewind.currentTime, 26.4, 0.6);
+  assert.ok(rewind.seek(rewind.seekable[1]) && rewind.state === null);
 });
 
 test("a timeline estimates between its records, and leaves out what is wrong", () => {

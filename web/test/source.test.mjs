@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
 Object.assign(globalThis, { VideoEncoder: class {}, AudioEncoder: class {} });
-const { missing, open } = await import("../publish/source.js");
+const { missing, open, release } = await import("../publish/source.js");
 
 /** What a browser answers to each question for devices: a stream, or the name of an error. */
 let answers, asked;
@@ -45,4 +45,18 @@ test("a page over plain HTTP", async () => {
   assert.match(missing(), /over HTTPS/);
   await assert.rejects(open("camera", 720), /over HTTPS/);
   assert.deepEqual(asked, []);
+});
+
+test("the audio session allows a microphone until the last capture ends", async () => {
+  const session = navigator.audioSession = { type: "playback" };
+  answers = [{ getTracks: () => [] }, { getTracks: () => [] }, "NotAllowedError"];
+  const asking = open("camera", 360);
+  assert.equal(session.type, "play-and-record");
+  const first = await asking, second = await open("camera", 360);
+  await assert.rejects(open("camera", 360));
+  release(first);
+  release(first);
+  assert.equal(session.type, "play-and-record");
+  release(second);
+  assert.equal(session.type, "playback");
 });

@@ -26,6 +26,9 @@ export class MoqPlayer extends HTMLElement {
     get poster(): string;
     set muted(value: boolean);
     get muted(): boolean;
+    set descriptor(value: import("./player/pass.js").Descriptor);
+    /** The answer of POST /v1/tokens/viewer, in place of stream and token. */
+    get descriptor(): import("./player/pass.js").Descriptor;
     set volume(value: number);
     /** From 0 to 1. */
     get volume(): number;

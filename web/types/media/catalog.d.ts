@@ -52,6 +52,14 @@ export type Rendition = {
     hold: number;
     label: string;
     /**
+     * of audio, as in BCP 47
+     */
+    language?: string;
+    /**
+     * aspect ratio and colour space of video
+     */
+    display?: import("./metadata.js").Display;
+    /**
      * by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
      */
     rotation?: number;

@@ -14,8 +14,10 @@ export class Playback {
     constructor(replay: import("./replay.js").Replay, engine: import("./film.js").Engine, options: Options);
     /** Whether the media at the position that was sought is still on its way. */
     seeking: boolean;
-    /** Whether it has played to the end of a run that is over. */
+    /** Whether it has played to the end of a run that is over, or up to until. */
     finished: boolean;
+    /** Where the run went off the air. No frame from there on is played. */
+    until: number;
     /** @returns {number} */
     get position(): number;
     get running(): boolean;

@@ -12,6 +12,9 @@ export class Replay {
     tracks: RecordedTrack[];
     /** Whether the run is over. */
     ended: boolean;
+    /** The spans of the broadcast; null: the archive lists none; undefined: it has not answered on this connection.
+     * @type {import("./spans.js").Listing | null | undefined} */
+    listing: import("./spans.js").Listing | null | undefined;
     set connection(connection: Connection);
     /** Where it is announced; null: nowhere at the moment. */
     get connection(): Connection;

@@ -2,8 +2,9 @@
 /** @typedef {object} Options
  * @property {(name: string) => string | null} attribute of the element
  * @property {() => ((url: string) => string) | undefined} webSocket the element's property
+ * @property {Pass} [pass] for the control API
  * @property {(link: Link, broadcast: string) => Promise<void>} play
- * @property {(type: "relay" | "waiting" | "refused", detail: any) => void} tell is called after each change */
+ * @property {(type: "relay" | "waiting" | "refused" | "token", detail: any) => void} tell is called after each change */
 export class Seat {
     /** @param {Options} options */
     constructor(options: Options);
@@ -40,9 +41,14 @@ export type Options = {
      * the element's property
      */
     webSocket: () => ((url: string) => string) | undefined;
+    /**
+     * for the control API
+     */
+    pass?: Pass;
     play: (link: Link, broadcast: string) => Promise<void>;
     /**
      * is called after each change
      */
-    tell: (type: "relay" | "waiting" | "refused", detail: any) => void;
+    tell: (type: "relay" | "waiting" | "refused" | "token", detail: any) => void;
 };
+import { Pass } from "./pass.js";
