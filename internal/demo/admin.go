@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
@@ -21,7 +23,7 @@ import (
 func ServeAdmin(ctx context.Context, ln net.Listener, port string, wires []*Wire) error {
 	var pairs []string
 	for _, w := range wires {
-		pairs = append(pairs, "//"+w.Addr()+"/", "//"+w.target.String()+"/")
+		pairs = append(pairs, "//"+w.Addr()+"/", "//"+w.Server()+"/")
 	}
 	addresses := strings.NewReplacer(pairs...)
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: port})
@@ -33,10 +35,5 @@ func ServeAdmin(ctx context.Context, ln net.Listener, port string, wires []*Wire
 		res.Header.Del("Content-Length")
 		return err
 	}
-	srv := &http.Server{Handler: proxy, ReadHeaderTimeout: 10 * time.Second}
-	defer context.AfterFunc(ctx, func() { _ = srv.Close() })()
-	if err := srv.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
+	return httpserve.Server{Handler: proxy, ReadHeaderTimeout: 10 * time.Second}.Serve(ctx, ln, slog.Default())
 }

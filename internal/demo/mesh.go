@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -37,6 +38,13 @@ type Relay struct {
 	Region string `json:"region"`
 	Edge   bool   `json:"edge"`
 	Routes string `json:"-"` // URL of its /routes
+}
+
+// Wire is a link between two relays. It runs through a proxy, so that the page can cut it.
+type Wire struct {
+	*udpproxy.Proxy
+	From, To string // names of the relays; From dials
+	Spare    bool
 }
 
 // meshState is mesh.json.
@@ -94,7 +102,7 @@ func (m *Mesh) look(ctx context.Context) (s meshState) {
 	for _, w := range m.Wires {
 		peer, there := of[w.To]
 		up := there && slices.ContainsFunc(of[w.From].Links, func(l topology.Link) bool { return l.Up() && l.HopID == peer.OriginID })
-		s.Links = append(s.Links, linkState{From: w.From, To: w.To, Spare: w.Spare, Cut: w.IsCut(), Up: up})
+		s.Links = append(s.Links, linkState{From: w.From, To: w.To, Spare: w.Spare, Cut: w.Down.IsCut(), Up: up})
 	}
 	return s
 }
@@ -134,7 +142,7 @@ func (m *Mesh) serveCut(w http.ResponseWriter, r *http.Request) {
 	case i < 0:
 		http.Error(w, "there is no such link", http.StatusNotFound)
 		return
-	case m.Wires[i].IsCut():
+	case m.Wires[i].Down.IsCut():
 		m.Wires[i].Cut(0)
 	default:
 		m.Wires[i].Cut(m.CutFor)

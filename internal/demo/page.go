@@ -3,16 +3,15 @@ package demo
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
 	"github.com/moqmesh/moqmesh/web"
 )
 
@@ -56,14 +55,7 @@ func (p Page) Serve(ctx context.Context, ln net.Listener) error {
 		ln.Close()
 		return err
 	}
-	// Phones that have not accepted the certificate yet are no fault.
-	srv := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, ErrorLog: log.New(io.Discard, "", 0)}
-	stop := context.AfterFunc(ctx, func() { srv.Close() })
-	defer stop()
-	if err := srv.Serve(ln); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serve the page: %w", err)
-	}
-	return nil
+	return httpserve.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second}.Serve(ctx, ln, slog.Default())
 }
 
 // Handler serves the page, its config.json, the time, and what is behind it.

@@ -1,8 +1,9 @@
-package demo
+package launch
 
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"sync"
@@ -15,29 +16,40 @@ const logBytes = 8 << 20
 // tailBytes and tailLines bound what is shown of the end of a log.
 const tailBytes, tailLines = 4 << 10, 10
 
-// Log is the log file of a process.
+// Log takes the output of a process. The zero value keeps only the end, in memory; [CreateLog] adds a file.
 type Log struct {
 	also io.Writer // gets the same
 
 	mu   sync.Mutex // guards the rest
-	f    *os.File
+	tail []byte
+	f    *os.File // nil = none
 	size int
 }
 
-// CreateLog creates the file. also gets everything, too, unless it is nil.
+// CreateLog opens the file, and continues it if it exists. also gets everything, too, unless it is nil.
 func CreateLog(name string, also io.Writer) (*Log, error) {
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
+	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	return &Log{also: also, f: f}, nil
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return &Log{also: also, f: f, size: int(size)}, nil
 }
 
 // Write never keeps the process that writes from its work: what the disk does not take is lost.
 func (l *Log) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.size += len(p); l.size > logBytes {
+	l.tail = append(l.tail, p[max(0, len(p)-tailBytes):]...)
+	l.tail = l.tail[max(0, len(l.tail)-tailBytes):]
+	if l.f == nil {
+		return len(p), nil
+	}
+	l.size += len(p)
+	if l.size > logBytes {
 		l.turnLocked(len(p))
 	}
 	_, _ = l.f.Write(p)
@@ -55,7 +67,7 @@ func (l *Log) turnLocked(size int) {
 	if errors.Join(err, err2) != nil {
 		return
 	}
-	l.f.Close()
+	_ = l.f.Close()
 	l.f, l.size = f, size
 }
 
@@ -63,16 +75,16 @@ func (l *Log) turnLocked(size int) {
 func (l *Log) Tail() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	end, err := l.f.Seek(0, io.SeekEnd)
-	if err != nil {
-		return ""
-	}
-	b := make([]byte, min(end, tailBytes))
-	if _, err := l.f.ReadAt(b, end-int64(len(b))); err != nil {
-		return ""
-	}
-	lines := bytes.Split(bytes.TrimSpace(b), []byte("\n"))
+	lines := bytes.Split(bytes.TrimSpace(l.tail), []byte("\n"))
 	return string(bytes.Join(lines[max(0, len(lines)-tailLines):], []byte("\n")))
+}
+
+// explain adds the last lines to an error.
+func (l *Log) explain(err error) error {
+	if tail := l.Tail(); tail != "" {
+		return fmt.Errorf("%w; the end of its log:\n%s", err, tail)
+	}
+	return err
 }
 
 // Close closes the file.

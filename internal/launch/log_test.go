@@ -1,4 +1,4 @@
-package demo
+package launch
 
 import (
 	"fmt"
@@ -51,7 +51,7 @@ func TestLogIsBounded(t *testing.T) {
 		}
 		size += info.Size()
 	}
-	if size > 2*logBytes || l.Tail() != "the end" {
+	if size > 2*logBytes || !strings.HasSuffix(l.Tail(), "x\nthe end") || len(l.Tail()) > tailBytes {
 		t.Errorf("%d bytes are kept, at most %d wanted; the end is %.20q", size, 2*logBytes, l.Tail())
 	}
 }

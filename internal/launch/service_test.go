@@ -1,4 +1,4 @@
-package demo
+package launch
 
 import (
 	"bufio"
@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestProcessIsInterrupted(t *testing.T) {
+func TestServiceIsInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	pid := filepath.Join(t.TempDir(), "child.pid")
 	r, w := io.Pipe()
@@ -22,7 +22,7 @@ func TestProcessIsInterrupted(t *testing.T) {
 	defer log.Close()
 	done := make(chan error, 1)
 	go func() {
-		done <- Process{
+		done <- Service{
 			Name: "child", Program: "sh", Log: log, PIDFile: pid,
 			Args: []string{"-c", "trap 'echo bye; exit 0' INT; echo up; while :; do sleep 0.05; done"},
 		}.Run(ctx)
@@ -46,7 +46,7 @@ func TestProcessIsInterrupted(t *testing.T) {
 	}
 }
 
-func TestProcessThatEnds(t *testing.T) {
+func TestServiceThatEnds(t *testing.T) {
 	tests := map[string]struct {
 		command []string
 		want    string
@@ -57,7 +57,7 @@ func TestProcessThatEnds(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			err := Process{Name: "child", Program: tt.command[0], Args: tt.command[1:], Log: testLog(t, new(strings.Builder))}.Run(t.Context())
+			err := Service{Name: "child", Program: tt.command[0], Args: tt.command[1:], Log: testLog(t, new(strings.Builder))}.Run(t.Context())
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("error %v, want %q in it", err, tt.want)
 			}
@@ -65,13 +65,13 @@ func TestProcessThatEnds(t *testing.T) {
 	}
 }
 
-func TestProcessStartsAgain(t *testing.T) {
+func TestServiceStartsAgain(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r, w := io.Pipe()
 	done := make(chan error, 1)
 	log := testLog(t, new(strings.Builder))
 	go func() {
-		done <- Process{
+		done <- Service{
 			Name: "child", Program: "sh", Args: []string{"-c", "echo $LIFE; sleep 0.05"}, Env: []string{"LIFE=good"},
 			Log: log, Notices: w, Again: time.Millisecond,
 		}.Run(ctx)
@@ -91,20 +91,20 @@ func TestProcessStartsAgain(t *testing.T) {
 }
 
 // The demo may be interrupted at the moment at which a program starts, or starts again.
-func TestProcessIsInterruptedBeforeItStarts(t *testing.T) {
+func TestServiceIsInterruptedBeforeItStarts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := (Process{Name: "child", Program: "true", Log: testLog(t, new(strings.Builder))}).Run(ctx); err != nil {
+	if err := (Service{Name: "child", Program: "true", Log: testLog(t, new(strings.Builder))}).Run(ctx); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestProcessIsKilled(t *testing.T) {
+func TestServiceIsKilled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r, w := io.Pipe()
 	kill, done := make(chan struct{}), make(chan error, 1)
 	go func() {
-		done <- Process{
+		done <- Service{
 			Name: "child", Program: "sleep", Args: []string{"60"}, Log: testLog(t, new(strings.Builder)), Notices: w, Again: time.Hour, Kill: kill,
 		}.Run(ctx)
 		w.Close()
@@ -122,11 +122,11 @@ func TestProcessIsKilled(t *testing.T) {
 }
 
 // A program that is killed soon after its start comes back, one that gives up does not.
-func TestProcessIsKilledEarly(t *testing.T) {
+func TestServiceIsKilledEarly(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	flag := filepath.Join(t.TempDir(), "was here")
-	err := Process{
+	err := Service{
 		Name: "child", Program: "sh", Log: testLog(t, new(strings.Builder)), Notices: io.Discard, Again: 200 * time.Millisecond,
 		Args: []string{"-c", `[ -e "$0" ] && exit 7; touch "$0"; kill -9 $$`, flag},
 	}.Run(ctx)

@@ -1,0 +1,134 @@
+// Package upcmd is "moqmesh up" and "moqmesh join".
+package upcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/up"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// Up is "moqmesh up".
+var Up = cli.Command{Name: "up", Summary: "run a complete streaming service on this machine", Main: upMain}
+
+const upAbout = `Runs a relay, the control API, an ingest, an archive and an HLS server, and prints where
+to stream, where to watch, and the operator's page. With the public host NAME of this
+machine it gets a certificate from Let's Encrypt. Without one, only this machine can
+connect.
+
+Keys, accounts and recordings are kept in the state folder. So are NAME and the settings
+among the flags, so "moqmesh up" alone continues as before, also on a machine that has
+joined a fleet. An empty value, as in --tls-cert=, removes a remembered flag.
+`
+
+// pathFlags name files, and are remembered as absolute paths.
+var pathFlags = []string{"config", "tls-cert", "tls-key", "acme-root", "acme-folder", "acme-eab-key-file"}
+
+// command is what the command lines of up and join share.
+type command struct {
+	flags   *cli.FlagSet
+	options up.Options
+	folder  string
+	json    bool
+	std     cli.Streams
+}
+
+// newCommand has a flag for each setting, except those whose keys are in without.
+func newCommand(f *cli.FlagSet, std cli.Streams, without ...string) *command {
+	c := &command{flags: f, std: std, options: up.Options{Flags: make(map[string]string), Notices: std.Err}}
+	f.StringVar(&c.folder, "state", "", "state `FOLDER` (default: /var/lib/moqmesh-up for root, otherwise ~/.local/state/moqmesh)")
+	f.StringVar(&c.options.Bin, "bin", "", "`FOLDER` of the other programs (default: the one of this program)")
+	f.BoolVar(&c.json, "json", false, "print the addresses and keys as one line of JSON")
+	f.BoolVar(&c.options.Verbose, "verbose", false, "print the whole logs of the programs, and not only their warnings")
+	c.setting("config", "settings `FILE` (default: up.toml in the state folder, if it exists)")
+	for _, key := range up.Schema.Keys() {
+		if key.Flag == "" || slices.Contains(without, key.Name) {
+			continue
+		}
+		if value := strings.Trim(key.Default, `"`); value != "" && value != "0" {
+			key.Help += " (default: " + value + ")"
+		}
+		c.setting(key.Flag, key.Help)
+	}
+	return c
+}
+
+func (c *command) setting(name, help string) {
+	c.flags.Func(name, help, func(value string) (err error) {
+		if value != "" && slices.Contains(pathFlags, name) {
+			value, err = filepath.Abs(value)
+		}
+		c.options.Flags[name] = value
+		return err
+	})
+}
+
+// parse returns the one argument that is not a flag; "" = there is none.
+func (c *command) parse(args []string) (string, error) {
+	rest, err := c.flags.ParseArgs(args, 1)
+	if err != nil {
+		return "", err
+	}
+	if c.options.Folder, err = state.Find(c.folder); err != nil {
+		return "", err
+	}
+	if c.options.Bin == "" {
+		self, err := os.Executable()
+		if err != nil {
+			return "", err
+		}
+		c.options.Bin = filepath.Dir(self)
+	}
+	c.options.Bin, err = filepath.Abs(c.options.Bin)
+	return strings.Join(rest, ""), err
+}
+
+func (c *command) run(ctx context.Context) error {
+	signal.Ignore(syscall.SIGPIPE) // the service outlasts a reader of its output
+	c.options.Ready, c.options.Secrets = c.print, c.json || cli.IsTerminal(c.std.Out)
+	return up.Run(ctx, c.options)
+}
+
+// report returns the exit status. The unit does not restart a member that exits with ExitRefused.
+func (c *command) report(err error) int {
+	if status := cli.Report(c.std, c.flags.Name(), err); !errors.Is(err, up.ErrRemoved) {
+		return status
+	}
+	return cli.ExitRefused
+}
+
+func upMain(ctx context.Context, args []string, std cli.Streams) int {
+	c := newCommand(cli.NewFlags("moqmesh up", "[NAME]", upAbout), std)
+	show := c.flags.Bool("show", false, "print the addresses and keys of the running service, and exit")
+	export := c.flags.String("write", "", "write configuration files for running the programs on their own into this `FOLDER`, and exit")
+	name, err := c.parse(args)
+	if name != "" {
+		c.options.Flags["name"] = name
+	}
+	switch {
+	case err != nil:
+	case strings.HasSuffix(name, ".toml"):
+		err = c.flags.UsageErrorf("give a settings file as --config FILE")
+	case *show:
+		var s up.Summary
+		if s, err = up.Show(ctx, c.options); err == nil {
+			c.print(s)
+		}
+	case *export != "":
+		if err = up.Export(c.options, *export); err == nil {
+			_, err = fmt.Fprintf(std.Out, exported, *export, c.options.Folder)
+		}
+	default:
+		err = c.run(ctx)
+	}
+	return c.report(err)
+}

@@ -1,0 +1,98 @@
+package launch
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/fsutil"
+)
+
+// serviceTimeout is how long a program may take to start, or to end before it is killed.
+const serviceTimeout = 15 * time.Second
+
+// Service is a program that is restarted when it exits.
+type Service struct {
+	Name    string // for errors
+	Program string // path
+	Args    []string
+	Env     []string  // besides that of this program, as NAME=VALUE
+	Log     *Log      // gets all that it writes; errors show its end
+	Notices io.Writer // gets a line when it has ended, and when it starts again
+	PIDFile string    // gets its process id; "" = none
+	// Again is how long after its end it is started again; 0 = its end is an error. So is one
+	// within that time of its start, unless somebody has killed it.
+	Again time.Duration
+	// MaxAgain, unless 0, has it restarted whatever went wrong. While it runs for less than this, the wait doubles up to it.
+	MaxAgain time.Duration
+	Files    []*os.File // that it inherits
+	// Kill kills the program with each value, as "kill -9" does.
+	Kill <-chan struct{}
+}
+
+// Run runs the program until ctx ends, then interrupts it, waits and returns nil. That it
+// cannot be started, or ends for good by itself, is an error that names it.
+func (s Service) Run(ctx context.Context) error {
+	for wait := time.Duration(0); ; {
+		began := time.Now()
+		killed, err := s.once(ctx)
+		if err == nil {
+			return nil
+		}
+		ran := time.Since(began)
+		if s.MaxAgain == 0 && (s.Again == 0 || !killed && ran < s.Again) {
+			return s.Log.explain(err)
+		}
+		if wait = max(min(2*wait, s.MaxAgain), s.Again); ran >= s.MaxAgain {
+			wait = s.Again
+		}
+		_, _ = fmt.Fprintf(s.Notices, "%v; it starts again in %v\n", err, wait)
+		select {
+		case <-time.After(wait):
+			_, _ = fmt.Fprintf(s.Notices, "%s starts again\n", s.Name)
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// once runs the program until it exits, which is an error, or ctx ends. killed reports that a signal ended it.
+func (s Service) once(ctx context.Context) (killed bool, err error) {
+	if ctx.Err() != nil {
+		return false, nil
+	}
+	cmd := exec.Command(s.Program, s.Args...)
+	cmd.Env, cmd.Stderr, cmd.WaitDelay = append(os.Environ(), s.Env...), s.Log, serviceTimeout
+	cmd.ExtraFiles = s.Files
+	p, err := Start(s.Name, cmd)
+	if err != nil {
+		return false, err
+	}
+	defer p.Stop(os.Interrupt, serviceTimeout)
+	if s.PIDFile != "" {
+		if err := writePID(s.PIDFile, p.PID()); err != nil && s.MaxAgain == 0 {
+			return false, err
+		} else if err != nil { // a full disk must not keep a relay down
+			_, _ = fmt.Fprintf(s.Notices, "%s: %v\n", s.Name, err)
+		}
+	}
+	select {
+	case <-s.Kill:
+		p.Kill()
+	case <-p.Exited:
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		return false, nil
+	}
+	return !cmd.ProcessState.Exited(), fmt.Errorf("%s has ended (%v)", s.Name, cmd.ProcessState)
+}
+
+// writePID replaces the file at once: agents and people read it at any time, and must not find it empty.
+func writePID(name string, pid int) error {
+	noSync := func(*os.File) error { return nil } // the id means nothing after a reboot
+	return fsutil.WriteFile(name, fmt.Appendln(nil, pid), fsutil.Options{Mode: 0o600, Sync: noSync})
+}

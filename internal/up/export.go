@@ -1,0 +1,99 @@
+package up
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+
+	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// Without the front each program needs a TCP port. The API keeps the main one, since members and embedded players have
+// its address, and learn all others from it.
+const (
+	ownRelayPort   = 4444
+	ownHLSPort     = 8888
+	ownArchivePort = 8891
+)
+
+// Export writes configuration files with which the programs of a server run on their own, into a folder that is new or
+// empty. They use the data and keys in the state folder.
+func Export(o Options, dir string) error {
+	record, p, err := load(o)
+	switch {
+	case err != nil:
+		return err
+	case record.Stream.ID == "":
+		return fmt.Errorf("%s holds no server: run 'moqmesh up' once first", o.Folder)
+	}
+	if dir, err = filepath.Abs(dir); err != nil {
+		return err
+	}
+	if found, _ := os.ReadDir(dir); len(found) > 0 {
+		return errors.New(dir + " is not empty")
+	}
+	if p.inner, err = p.freePorts(); err != nil {
+		return err
+	}
+	if p.local() { // with any pin, the API adds the one that the agent reports
+		pair, err := tls.LoadX509KeyPair(p.folder.Path(state.Certificate), p.folder.Path(state.Certificate))
+		if err != nil {
+			return err
+		}
+		p.pin = certs.Fingerprint(pair.Leaf.Raw)
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return writeFiles(state.Folder(dir), p.standalone(dir))
+}
+
+// standalone returns the settings of parts that have public ports and certificates of their own.
+func (p *plan) standalone(dir string) map[string]layers {
+	all, api, relayURL := p.layers(), p.webURL(p.Port), p.url("https", ownRelayPort)+"/"
+	relayWeb, hlsListen := "web.https.listen", "tls.listen"
+	if p.local() {
+		relayWeb, hlsListen = "web.http.listen", "listen"
+	}
+	set := func(part string, changes ...values) {
+		for _, v := range changes {
+			maps.Copy(all[part].fixed, v)
+		}
+	}
+	set(relayPart, values{"web.http.listen": nil, "web.trusted_proxies": nil}, p.ownTLS("listen.tls."),
+		values{"listen.bind": p.listen(ownRelayPort), relayWeb: p.listen(ownRelayPort), "cluster.node": relayURL})
+	if p.local() {
+		set(relayPart, values{"listen.tls.generate": p.tls().Generate})
+		set(ingestPart, values{"rtmps": nil})
+	} else if p.Cert != "" {
+		set(relayPart, p.ownTLS("web.https."))
+	}
+	set(meterPart, values{"api.url": []string{api}, "relay_pid_file": nil})
+	set(controlPart, p.ownTLS("tls."), values{"listen": p.listen(p.Port), "trusted_proxies": nil, "fleet_file": filepath.Join(dir, "fleet.json")})
+	set(ingestPart, p.ownTLS("tls."), values{"api.url": api, "whip": p.listen(p.WHIPPort), "connect.inner": []string{relayURL + "=tcp://" + p.inner.relayTCP + "/"}})
+	set(archivePart, p.ownTLS("tls."), values{"api.url": api, "listen": p.listen(ownArchivePort)})
+	set(hlsPart, p.ownTLS("tls."), values{"listen": nil}, values{"api.url": api, hlsListen: p.listen(ownHLSPort), "archive.url": p.webURL(ownArchivePort)})
+	all[ingestPart].defaults["member.urls"] = p.ingestURLs(p.webURL(p.WHIPPort))
+	all[archivePart].defaults["member.urls"] = []string{p.webURL(ownArchivePort)}
+	all[hlsPart].defaults["member.urls"] = []string{p.webURL(ownHLSPort)}
+	all[fleetPart] = p.fleet(relayURL)
+	return all
+}
+
+// ownTLS returns the settings with which a program gets the certificate itself. prefix names their table.
+func (p *plan) ownTLS(prefix string) values {
+	v := values{prefix + "cert": nil, prefix + "key": nil}
+	if t := p.tls(); t.Cert != nil {
+		v[prefix+"cert"], v[prefix+"key"] = t.Cert, t.Key
+	} else if a := t.Authority; t.ACME != nil {
+		maps.Copy(v, values{
+			prefix + "acme": t.ACME, "acme.directory": a.Directory, "acme.root": a.Root, "acme.email": a.Email,
+			"acme.folder": a.Folder, "acme.eab_key_id": a.KeyID, "acme.eab_key_file": a.KeyFile,
+		})
+	}
+	return v
+}

@@ -1,0 +1,119 @@
+package up
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/service"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+)
+
+// Options are the command line.
+type Options struct {
+	Folder state.Folder
+	// Flags are the settings on the command line by the names of their flags, and "config" for their file. They are
+	// added to those that the folder remembers; "" makes it forget one.
+	Flags map[string]string
+	// API and Ticket are set to join a fleet.
+	API, Ticket string
+	DefaultName string // used, and remembered, if no setting has a name
+	Bin         string // folder of the programs
+	Verbose     bool   // pass on the whole logs, and not only warnings
+	Notices     io.Writer
+	// Ready is called once everything has started. Its summary has keys and links only with Secrets.
+	Ready   func(Summary)
+	Secrets bool
+}
+
+// load returns the record of the folder with the new flags, and the plan that follows from it, without inner
+// ports. It writes nothing.
+func load(o Options) (state.Record, *plan, error) {
+	record, err := o.Folder.Load()
+	if err != nil {
+		return record, nil, err
+	}
+	flags := make(map[string]string)
+	maps.Copy(flags, record.Flags)
+	maps.Copy(flags, o.Flags)
+	maps.DeleteFunc(flags, func(_, value string) bool { return value == "" })
+	record.Flags = flags
+
+	var args []string
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
+		if name != "config" {
+			args = append(args, "--"+name+"="+flags[name])
+		}
+	}
+	if flags["config"] != "" {
+		args = append(args, flags["config"])
+	} else if o.Folder.Has(state.SettingsFile) {
+		args = append(args, o.Folder.Path(state.SettingsFile))
+	}
+	p := &plan{folder: o.Folder, member: record.Member}
+	_, report, err := Schema.Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile}, func(s *Settings, _ *config.Report) config.Problems {
+		if s.Name == "" && o.DefaultName != "" {
+			s.Name, flags["name"] = o.DefaultName, o.DefaultName
+		}
+		return p.take(s)
+	})
+	if report.File != "" {
+		p.overriding = overriding(flags, report.File)
+	}
+	return record, p, err
+}
+
+func overriding(flags map[string]string, file string) (found []string) {
+	noVariables := func(string) (string, bool) { return "", false }
+	_, report, _ := Schema.Load(config.Sources{Args: []string{file}, Env: noVariables, ReadFile: config.ReadFile}, nil) // load reports its mistakes
+	for _, key := range Schema.Keys() {
+		if _, inFile := report.Origins[key.Name]; inFile && flags[key.Flag] != "" {
+			found = append(found, key.Flag)
+		}
+	}
+	return found
+}
+
+// take completes the settings, and reports what is wrong with them or with the files that follow from them. A member
+// is judged like a server, so that one settings file can serve both.
+func (p *plan) take(s *Settings) config.Problems {
+	found := s.complete(p.folder.Path("acme"))
+	if p.Settings = *s; found != nil {
+		return found
+	}
+	return validate(exampleServer(*s, p.folder))
+}
+
+// exampleServer returns the settings of a server's parts, to be judged and not run.
+func exampleServer(s Settings, folder state.Folder) map[string]layers {
+	var examples []string // looking for free ports could keep a running part from one
+	for i := range innerPortCount {
+		examples = append(examples, fmt.Sprint(loopback, ":", i+1))
+	}
+	server := plan{Settings: s, folder: folder, inner: innerPortsAt(examples)}
+	return server.layers()
+}
+
+// Checker lets "moqmesh check" validate a settings file.
+func Checker() service.Checker {
+	return service.Settings[Settings]{
+		Schema: Schema, What: "moqmesh up",
+		Validate: func(s *Settings, r *config.Report) config.Problems {
+			if len(r.Origins) == 0 && filepath.Base(r.File) != state.SettingsFile { // or every empty file would be taken for ours
+				return config.Problems{{Text: "no settings"}}
+			}
+			if s.Name == "" { // it may be on the command line
+				s.Name = "live.example.com"
+			}
+			return (&plan{folder: "/"}).take(s)
+		},
+		Check: func(ctx context.Context, s Settings) config.Problems {
+			return checkFiles(ctx, exampleServer(s, "/"))
+		},
+	}
+}

@@ -1,0 +1,40 @@
+package parts
+
+import (
+	"crypto/tls"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// Forward passes the requests below a path on to a part on this machine. target takes the place of the path. The part
+// gets the client's address in X-Forwarded-For, whatever the client has put there. If it does not answer, the client
+// gets the status 502 and the text down.
+func Forward(path string, target *url.URL, down string) http.Handler {
+	return &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			to := *target
+			to.Path += strings.TrimPrefix(r.In.URL.Path, path)
+			to.RawPath = target.EscapedPath() + strings.TrimPrefix(r.In.URL.EscapedPath(), path)
+			to.RawQuery = r.In.URL.RawQuery
+			r.Out.URL = &to
+			r.SetXForwarded()
+			r.Out.Header.Set("X-Forwarded-Prefix", strings.TrimSuffix(path, target.Path))
+		},
+		Transport: &http.Transport{
+			DisableCompression: true, MaxIdleConnsPerHost: 1024,
+			IdleConnTimeout: 30 * time.Second,                      // the parts close idle connections after a minute
+			TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // its certificate is not for a loopback address
+		},
+		FlushInterval: -1, // parts of Low-Latency HLS must not wait in a buffer
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) {
+			w.Header().Set("Retry-After", "1")
+			http.Error(w, down, http.StatusBadGateway)
+		},
+		ErrorLog: log.New(io.Discard, "", 0), // it would have a line for each client that leaves early
+	}
+}

@@ -1,0 +1,178 @@
+package up
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/state"
+	"github.com/moqmesh/moqmesh/token"
+)
+
+// The names of what the first start creates.
+const (
+	firstAccount = "default"
+	firstStream  = "live"
+)
+
+// settleTimeout is how long the summary waits for all parts to report to the API.
+const settleTimeout = 15 * time.Second
+
+// runServer runs the first server of a fleet until ctx ends.
+func (m *machine) runServer(ctx context.Context) error {
+	if err := errors.Join(writeServerKeys(m.folder), m.writeFiles(), m.folder.Write(state.APIAddress, m.apiURL())); err != nil {
+		return err
+	}
+	api, err := m.folder.API()
+	if err != nil {
+		return err
+	}
+	control := m.part(controlPart, "/health")
+	control.Command = "serve"
+	if err := m.require(ctx, control); err != nil {
+		return err
+	}
+	// Before the other parts, so that their first scope file has the account.
+	if err := m.retry(ctx, "create the first stream", func() error { return m.provision(ctx, api) }); err != nil {
+		return err
+	}
+	if err := m.startRelay(ctx); err != nil {
+		return err
+	}
+	// The ingest has a stage of its own to stop first: recordings and playlists then get their ends.
+	readers, err := m.runner.Start(m.part(archivePart, "/ready"), m.part(hlsPart, "/ready"))
+	if err != nil {
+		return err
+	}
+	ingest, err := m.runner.Start(m.part(ingestPart, "/ready"))
+	if err != nil {
+		return err
+	}
+	late := errors.Join(readers.Await(ctx), ingest.Await(ctx))
+	if err := m.awaitCertificate(ctx); err != nil {
+		return err
+	}
+	if late == nil {
+		late = awaitReports(ctx, api)
+	}
+	if late != nil && ctx.Err() == nil {
+		m.say("Continuing, although not everything works. %v", late)
+	}
+	summary := m.baseSummary()
+	if m.options.Secrets {
+		if err := m.retry(ctx, "read the addresses", func() (err error) { summary, err = m.summarize(ctx, m.record); return err }); err != nil {
+			return err
+		}
+	}
+	m.ready(summary)
+	<-ctx.Done()
+	return context.Cause(ctx)
+}
+
+// retry repeats a step until it succeeds, since the API may be restarting.
+func (m *machine) retry(ctx context.Context, what string, step func() error) error {
+	for said := ""; ; {
+		err := step()
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() == nil && err.Error() != said {
+			said = err.Error()
+			m.say("Cannot %s yet, and will keep trying: %s", what, said)
+		}
+		if err := timing.Sleep(ctx, time.Second); err != nil {
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// writeServerKeys creates the keys that are missing, and the token with which the archive and the HLS server connect
+// to the relay. That does not expire: it never leaves this machine, and lies beside the key that signs it.
+func writeServerKeys(f state.Folder) error {
+	_, operatorErr := f.Ensure(state.OperatorKey, parts.NewKey("ok_"))
+	_, meterErr := f.Ensure(state.MeterKey, parts.NewKey(""))
+	key, public, err := clusterKey(f)
+	if err := errors.Join(operatorErr, meterErr, err); err != nil {
+		return err
+	}
+	signed, err := parts.ClusterToken(key, "services", time.Time{}, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Write(state.PublicKey, public), f.Write(state.ClusterToken, signed))
+}
+
+// clusterKey returns the key with which this machine signs its cluster tokens, and the public half as a JWK.
+func clusterKey(f state.Folder) (key *token.Key, public string, err error) {
+	if key, err = token.GenerateKey("ES256", parts.NewKey(token.MemberKeyPrefix), nil); err != nil {
+		return nil, "", err
+	}
+	jwk, err := f.Ensure(state.ClusterKey, string(key.JSON()))
+	if err != nil {
+		return nil, "", err
+	}
+	if key, err = token.ParseKey([]byte(jwk)); err != nil {
+		return nil, "", fmt.Errorf("%s: %w", f.Path(state.ClusterKey), err)
+	}
+	half, err := key.Public()
+	if err != nil {
+		return nil, "", err
+	}
+	return key, string(half.JSON()), nil
+}
+
+// provision creates the first account and stream, once. It takes over what an interrupted start has left.
+func (m *machine) provision(ctx context.Context, api *controlapi.Client) error {
+	if m.record.Stream.ID != "" {
+		return m.folder.Save(m.record) // in case that has failed before
+	}
+	accounts, err := api.Accounts(ctx)
+	if err != nil {
+		return err
+	}
+	scopes := controlapi.ScopesOf(accounts, firstAccount)
+	if len(scopes) == 0 {
+		account, _, err := api.AddAccount(ctx, controlapi.Fields{"name": firstAccount})
+		if err != nil {
+			return err
+		}
+		m.record.Account = state.Credential{ID: account.Scope, KeyID: "first", Key: account.Key}
+	} else if m.record.Account.ID == "" {
+		if m.record.Account, err = addKey(ctx, scopes[0], api.Account(scopes[0])); err != nil {
+			return err
+		}
+	}
+	streams, err := api.Streams(ctx, m.record.Account.ID)
+	if err != nil {
+		return err
+	}
+	if streams = slices.DeleteFunc(streams, func(s controlapi.Stream) bool { return s.Namespace != firstStream }); len(streams) == 0 {
+		stream, _, err := api.AddStream(ctx, m.record.Account.ID, controlapi.Fields{"namespace": firstStream, "record": true, "rewind": true})
+		if err != nil {
+			return err
+		}
+		streams = append(streams, stream)
+	}
+	if m.record.Stream, err = addKey(ctx, streams[0].ID, api.Stream(streams[0].ID).Resource); err != nil {
+		return err
+	}
+	return m.folder.Save(m.record)
+}
+
+func addKey[T any](ctx context.Context, id string, to controlapi.Resource[T]) (state.Credential, error) {
+	var made struct{ ID, Key string }
+	doc, err := to.AddKey(ctx, "moqmesh up")
+	if err == nil {
+		err = json.Unmarshal(doc, &made)
+	}
+	if err != nil {
+		return state.Credential{}, err
+	}
+	return state.Credential{ID: id, KeyID: made.ID, Key: made.Key}, nil
+}

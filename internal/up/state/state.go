@@ -1,0 +1,165 @@
+// Package state is the folder in which "moqmesh up" and "moqmesh join" keep everything. docs/reference/up.md has its
+// format.
+package state
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/fsutil"
+	"github.com/moqmesh/moqmesh/internal/text"
+)
+
+// Format is the newest format of a folder.
+const Format = 1
+
+// Variable names the folder in place of the flag --state.
+const Variable = "MOQMESH_UP_STATE"
+
+// The files in a folder. Those below run are written again at each start.
+const (
+	RecordFile   = "state.json"
+	SettingsFile = "up.toml"
+	Store        = "control.db"
+	OperatorKey  = "secrets/operator.key"
+	MeterKey     = "secrets/meter.key"
+	AdminKey     = "secrets/admin.key"
+	MemberKey    = "secrets/member.key"
+	ClusterKey   = "secrets/cluster.jwk"
+	PeerCache    = "cache/peers.json"
+	APIAddress   = "run/api.url"
+	PublicKey    = "run/cluster.jwk"
+	ClusterToken = "run/cluster.jwt"
+	Certificate  = "run/certificate.pem"
+)
+
+// ScopeFile returns the scope file of a part.
+func ScopeFile(part string) string { return "cache/" + part + "-scope.json" }
+
+// Folder is the absolute path of a state folder.
+type Folder string
+
+// Find returns the named folder or, for "", the default of this user.
+func Find(name string) (Folder, error) {
+	switch xdg := os.Getenv("XDG_STATE_HOME"); {
+	case name != "":
+	case os.Getenv(Variable) != "":
+		name = config.Unwrap(os.Getenv(Variable))
+	case runtime.GOOS == "linux" && os.Geteuid() == 0:
+		name = "/var/lib/moqmesh-up"
+	case filepath.IsAbs(xdg):
+		name = filepath.Join(xdg, "moqmesh")
+	default:
+		home, err := os.UserHomeDir()
+		if err != nil {
+			return "", fmt.Errorf("%w: name a folder with --state", err)
+		}
+		name = filepath.Join(home, ".local", "state", "moqmesh")
+	}
+	name, err := filepath.Abs(name)
+	return Folder(name), err
+}
+
+// ShowCommand returns the shell command that prints the addresses of this folder's service.
+func (f Folder) ShowCommand() string {
+	if usual, _ := Find(""); f == usual {
+		return "moqmesh up --show"
+	}
+	return "moqmesh up --show --state '" + strings.ReplaceAll(string(f), "'", `'\''`) + "'"
+}
+
+// Path returns the path of a file in the folder.
+func (f Folder) Path(name string) string { return filepath.Join(string(f), name) }
+
+// Has reports whether a file exists.
+func (f Folder) Has(name string) bool {
+	_, err := os.Stat(f.Path(name))
+	return err == nil
+}
+
+// Read returns a file without surrounding white space.
+func (f Folder) Read(name string) (string, error) {
+	b, err := config.ReadFile(f.Path(name))
+	return text.Trim(string(b)), err
+}
+
+// Write replaces a file atomically with a text and a line end. Only its owner can read it. A file that has this
+// content already is left alone.
+func (f Folder) Write(name, content string) error {
+	if old, err := os.ReadFile(f.Path(name)); err == nil && string(old) == content+"\n" {
+		return nil
+	}
+	return fsutil.WriteFile(f.Path(name), []byte(content+"\n"), fsutil.Options{Mode: 0o600, TempSuffix: ".new"})
+}
+
+// Ensure returns the content of a file, which it first creates if there is none.
+func (f Folder) Ensure(name, content string) (string, error) {
+	old, err := f.Read(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return content, f.Write(name, content)
+	}
+	return old, err
+}
+
+// Record is the content of state.json.
+type Record struct {
+	Format int `json:"format"`
+	// Flags are the settings that were given on the command line, by the names of their flags.
+	Flags map[string]string `json:"flags,omitempty"`
+	// The first account and stream of a server.
+	Account Credential `json:"account,omitzero"`
+	Stream  Credential `json:"stream,omitzero"`
+	// Member is set on a machine that joins another one's fleet.
+	Member *Member `json:"member,omitempty"`
+}
+
+// Credential is an account or a stream, with one of its keys.
+type Credential struct {
+	ID    string `json:"id"`
+	KeyID string `json:"key_id"`
+	Key   string `json:"key"`
+}
+
+// Member is the place of a relay in a fleet.
+type Member struct {
+	API       string `json:"api"`
+	ID        string `json:"id,omitempty"` // "" = the API has not answered yet
+	Region    string `json:"region,omitempty"`
+	URL       string `json:"url,omitempty"`
+	NodeToken string `json:"node_token,omitempty"`
+	Removed   bool   `json:"removed,omitempty"`
+}
+
+// Load reads the record. That of a new folder is empty.
+func (f Folder) Load() (r Record, err error) {
+	doc, err := f.Read(RecordFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r, nil
+	} else if err != nil {
+		return r, err
+	}
+	switch err := json.Unmarshal([]byte(doc), &r); {
+	case r.Format > Format:
+		return r, fmt.Errorf("%s has format %d and this program knows %d: use a newer program", f.Path(RecordFile), r.Format, Format)
+	case err != nil || r.Format < 1:
+		return r, fmt.Errorf("%s is damaged: restore it from a backup", f.Path(RecordFile))
+	}
+	return r, nil
+}
+
+// Save writes the record.
+func (f Folder) Save(r Record) error {
+	r.Format = Format
+	doc, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	return f.Write(RecordFile, string(doc))
+}
