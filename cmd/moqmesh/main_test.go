@@ -14,6 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/relay"
@@ -125,12 +126,12 @@ func startRelay(args ...string) (addrs map[string]string, stop func(), err error
 // TestHelp compares every -h with its golden file.
 func TestHelp(t *testing.T) {
 	for _, words := range []string{
-		"", "publish", "subscribe", "announced", "routes", "fleet", "fleet relays", "fleet tokens", "fleet cordon", "fleet kick", "fleet usage", "fleet costs", "fleet alert",
+		"", "up", "join", "fleet invite", "fleet remove", "publish", "subscribe", "announced", "routes", "fleet", "fleet relays", "fleet tokens", "fleet cordon", "fleet kick", "fleet usage", "fleet costs", "fleet alert",
 		"fleet alert test", "fleet alert ack", "fetch", "token", "token generate", "token sign", "token verify", "version", "account", "account create", "account suspend", "stream", "stream change", "recording", "recording delete-stream", "apply", "audit", "what-if",
 	} {
 		var out, stderr strings.Builder
-		status := run(t.Context(), append(strings.Fields(words), "-h"), streams{strings.NewReader(""), &out, &stderr})
-		if status != exitOK || stderr.Len() > 0 {
+		status := run(t.Context(), append(strings.Fields(words), "-h"), cli.Streams{In: strings.NewReader(""), Out: &out, Err: &stderr})
+		if status != cli.ExitOK || stderr.Len() > 0 {
 			t.Errorf("moqmesh %s -h = %d, %q, want 0 and no complaint", words, status, stderr.String())
 		}
 		file := strings.ReplaceAll(strings.TrimSpace("moqmesh "+words), " ", "-") + ".txt"

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -11,7 +12,7 @@ import (
 func ask(t *testing.T, args ...string) string {
 	t.Helper()
 	var out, stderr strings.Builder
-	if status := run(t.Context(), args, streams{strings.NewReader(""), &out, &stderr}); status != exitOK || stderr.Len() > 0 {
+	if status := run(t.Context(), args, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &stderr}); status != cli.ExitOK || stderr.Len() > 0 {
 		t.Errorf("%q: status %d, %s", args, status, stderr.String())
 	}
 	return out.String()

@@ -1,4 +1,4 @@
-package main
+package cli
 
 import (
 	"errors"
@@ -17,42 +17,42 @@ import (
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// flagSet is the flags of one command, which may stand before, between and after
+// FlagSet is the flags of one command, which may stand before, between and after
 // its other arguments.
-type flagSet struct {
+type FlagSet struct {
 	*flag.FlagSet
-	synopsis string // the other arguments
+	Synopsis string // the other arguments
 	about    string // what the command does
 }
 
-func newFlags(command, synopsis, about string) *flagSet {
-	f := &flagSet{flag.NewFlagSet(command, flag.ContinueOnError), synopsis, about}
+func NewFlags(command, synopsis, about string) *FlagSet {
+	f := &FlagSet{flag.NewFlagSet(command, flag.ContinueOnError), synopsis, about}
 	f.SetOutput(io.Discard)
 	f.Usage = func() {}
 	return f
 }
 
 // DurationVar, BoolVar and Bool take what settings take: those of package flag know fewer forms.
-func (f *flagSet) DurationVar(p *time.Duration, name string, value time.Duration, usage string) {
+func (f *FlagSet) DurationVar(p *time.Duration, name string, value time.Duration, usage string) {
 	*p = value
 	f.Var((*duration)(p), name, usage)
 }
 
-// BoolVar is like [flagSet.DurationVar].
-func (f *flagSet) BoolVar(p *bool, name string, value bool, usage string) {
+// BoolVar is like [FlagSet.DurationVar].
+func (f *FlagSet) BoolVar(p *bool, name string, value bool, usage string) {
 	*p = value
 	f.Var((*toggle)(p), name, usage)
 }
 
-// Bool is like [flagSet.DurationVar].
-func (f *flagSet) Bool(name string, value bool, usage string) *bool {
+// Bool is like [FlagSet.DurationVar].
+func (f *FlagSet) Bool(name string, value bool, usage string) *bool {
 	p := new(bool)
 	f.BoolVar(p, name, value, usage)
 	return p
 }
 
-// sizeVar is IntVar for a number of bytes, which may have a unit.
-func (f *flagSet) sizeVar(p *int, name string, value int, usage string) {
+// SizeVar is IntVar for a number of bytes, which may have a unit.
+func (f *FlagSet) SizeVar(p *int, name string, value int, usage string) {
 	*p = value
 	f.Var((*size)(p), name, usage)
 }
@@ -66,7 +66,7 @@ func (n *size) Set(s string) error {
 	}
 	v, err := config.ParseBytes(s)
 	if err != nil || v > math.MaxInt {
-		return errParse
+		return ErrParse
 	}
 	*n = size(v)
 	return nil
@@ -75,15 +75,15 @@ func (n *size) Set(s string) error {
 func (n *size) Get() any       { return config.Bytes(*n) }
 func (n *size) String() string { return strconv.Itoa(int(*n)) }
 
-// errParse is what explain looks for.
-var errParse = errors.New("parse error")
+// ErrParse is what explain looks for.
+var ErrParse = errors.New("parse error")
 
 type duration time.Duration
 
 func (d *duration) Set(s string) error {
 	v, err := config.ParseDuration(s)
 	if err != nil {
-		return errParse
+		return ErrParse
 	}
 	*d = duration(v)
 	return nil
@@ -97,7 +97,7 @@ type toggle bool
 func (b *toggle) Set(s string) error {
 	v, ok := config.ParseBool(s)
 	if !ok {
-		return errParse
+		return ErrParse
 	}
 	*b = toggle(v)
 	return nil
@@ -113,7 +113,7 @@ var dashes = strings.NewReplacer("for flag -", "for flag --", "argument: -", "ar
 var parseError = regexp.MustCompile(`^invalid (?:boolean )?value (".*") for (?:flag )?-(\S+): (?:parse error|value out of range)$`)
 
 // explain rewords an error of package flag, which does not say what is accepted.
-func (f *flagSet) explain(err error) string {
+func (f *FlagSet) explain(err error) string {
 	m := parseError.FindStringSubmatch(err.Error())
 	if m == nil {
 		return dashes.Replace(err.Error())
@@ -134,8 +134,8 @@ func (f *flagSet) explain(err error) string {
 	return fmt.Sprintf("--%s: found %s, want %s", m[2], m[1], want)
 }
 
-// parse returns the arguments that are not flags, at most max.
-func (f *flagSet) parse(args []string, max int) (others []string, err error) {
+// ParseArgs returns the arguments that are not flags, at most max.
+func (f *FlagSet) ParseArgs(args []string, max int) (others []string, err error) {
 	args, literal := cut(args)
 	for {
 		err := f.Parse(args)
@@ -143,10 +143,10 @@ func (f *flagSet) parse(args []string, max int) (others []string, err error) {
 			return nil, &helpError{f}
 		}
 		if name, unknown := strings.CutPrefix(fmt.Sprint(err), "flag provided but not defined: -"); unknown {
-			return nil, f.wrong("unknown flag --%s%s", name, config.Meant("--"+name, f.names()))
+			return nil, f.UsageErrorf("unknown flag --%s%s", name, config.Meant("--"+name, f.names()))
 		}
 		if err != nil {
-			return nil, f.wrong("%s", f.explain(err))
+			return nil, f.UsageErrorf("%s", f.explain(err))
 		}
 		if f.NArg() == 0 {
 			break
@@ -155,13 +155,13 @@ func (f *flagSet) parse(args []string, max int) (others []string, err error) {
 		args = f.Args()[1:]
 	}
 	if others = append(others, literal...); len(others) > max {
-		return nil, f.wrong("unexpected argument %q", text.FileName(others[max]))
+		return nil, f.UsageErrorf("unexpected argument %q", text.FileName(others[max]))
 	}
 	return others, nil
 }
 
 // names lists the flags as they are written.
-func (f *flagSet) names() (all []string) {
+func (f *FlagSet) names() (all []string) {
 	f.VisitAll(func(fl *flag.Flag) { all = append(all, "--"+fl.Name) })
 	return all
 }
@@ -174,15 +174,15 @@ func cut(args []string) (before, after []string) {
 	return args, nil
 }
 
-// wrong says what is not right with the command line.
-func (f *flagSet) wrong(format string, args ...any) error {
-	return &usageError{f.Name(), fmt.Errorf(format, args...)}
+// UsageErrorf says what is not right with the command line.
+func (f *FlagSet) UsageErrorf(format string, args ...any) error {
+	return &UsageError{f.Name(), fmt.Errorf(format, args...)}
 }
 
 // help is the answer to -h.
-func (f *flagSet) help() string {
+func (f *FlagSet) help() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: %s\n\n%s", strings.Join(strings.Fields(f.Name()+" [flags] "+f.synopsis), " "), f.about)
+	fmt.Fprintf(&b, "Usage: %s\n\n%s", strings.Join(strings.Fields(f.Name()+" [flags] "+f.Synopsis), " "), f.about)
 	w := tabwriter.NewWriter(&b, 0, 8, 2, ' ', 0)
 	heading := "\nFlags:\n"
 	f.VisitAll(func(fl *flag.Flag) {
@@ -191,7 +191,7 @@ func (f *flagSet) help() string {
 		heading = ""
 	})
 	w.Flush()
-	return b.String() + statuses
+	return b.String() + ExitStatusHelp
 }
 
 // described returns the word for the flag's value, "" if it takes none, and what it does.
@@ -212,21 +212,10 @@ func initial(fl *flag.Flag) string {
 	return " (default " + fl.DefValue + ")"
 }
 
-// usage lists the commands of a program.
-func usage(program string, list []command) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Usage: %s COMMAND [arguments]\n\n", program)
-	w := tabwriter.NewWriter(&b, 0, 8, 2, ' ', 0)
-	for _, c := range list {
-		fmt.Fprintf(w, "  %s\t%s\n", c.name, c.summary)
-	}
-	w.Flush()
-	fmt.Fprintf(&b, "\nRun \"%s COMMAND -h\" for details.\n", program)
-	return b.String()
-}
-
-// texts is a flag that may be repeated. With a separator one value may also hold
+// ListFlag returns a flag that may be repeated. With a separator one value may also hold
 // several.
+func ListFlag(list *[]string, separator string) flag.Value { return texts{list, separator} }
+
 type texts struct {
 	list      *[]string
 	separator string
@@ -247,8 +236,8 @@ func (t texts) Set(value string) error {
 
 func (t texts) String() string { return "" }
 
-// given says whether a flag was on the command line.
-func (f *flagSet) given(name string) (found bool) {
+// Given says whether a flag was on the command line.
+func (f *FlagSet) Given(name string) (found bool) {
 	f.Visit(func(fl *flag.Flag) { found = found || fl.Name == name })
 	return found
 }

@@ -1,23 +1,26 @@
-package main
+package cli
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-// addShortOutput adds -o for --output, but only if args have it: the help would list it as --o.
-func addShortOutput(f *flagSet, args []string, output *string) {
+// AddShortOutput adds -o for --output, but only if args have it: the help would list it as --o.
+func AddShortOutput(f *FlagSet, args []string, output *string) {
 	if slices.ContainsFunc(args, func(arg string) bool { return arg == "-o" || strings.HasPrefix(arg, "-o=") }) {
 		f.StringVar(output, "o", "", "short for --output")
 	}
 }
 
-// openOutput checks that a file can be written. It is created, or replaced, only when there is something to write.
-func openOutput(name string) (io.WriteCloser, error) {
+// OpenOutput checks that a file can be written. It is created, or replaced, only when there is something to write.
+func OpenOutput(name string) (io.WriteCloser, error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &lateFile{name: name}, tryCreate(name)
@@ -82,4 +85,32 @@ func (f *lateFile) Close() error {
 		return nil
 	}
 	return f.file.Close()
+}
+
+// ReadFile reads a file, or standard input for "-", of at most limit bytes.
+func ReadFile(name string, stdin io.Reader, limit int64) ([]byte, error) {
+	r := stdin
+	if name != "-" {
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, text.FileError(err)
+		}
+		defer f.Close()
+		r = f
+	}
+	data, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if err == nil && int64(len(data)) > limit {
+		err = fmt.Errorf("%s: more than %d bytes", name, limit)
+	}
+	return text.Decode(data), err
+}
+
+// IsTerminal says whether a person may be watching w.
+func IsTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0 && takesEscapes(f)
 }

@@ -1,4 +1,4 @@
-package main
+package archivecmd
 
 import (
 	"context"
@@ -10,11 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-const clipAbout = `Saves a span of a recording as an MP4 file. Where the format changes or another publisher
-takes over, the span continues in further files: clip.mp4, clip-2.mp4 and so on.
+const clipAbout = `Saves a span of a recording as an MP4 file. It has what was on the air, across takeovers and
+restarts. Where the format changes, it continues in further files: clip-2.mp4 and so on.
 
 A POSITION counts from the start of the recording (90, 1m30s, 1:30), from its end (-5m), or
 is a time (2026-12-29T18:30:00Z; UTC unless it says otherwise).
@@ -22,7 +23,7 @@ is a time (2026-12-29T18:30:00Z; UTC unless it says otherwise).
 
 // clip is the command line of "moqmesh clip".
 type clip struct {
-	flags   *flagSet
+	flags   *cli.FlagSet
 	archive *archiveClient
 	query   url.Values
 	output  string
@@ -30,12 +31,12 @@ type clip struct {
 }
 
 func newClip() *clip {
-	f := newFlags("moqmesh clip", "URL", clipAbout)
+	f := cli.NewFlags("moqmesh clip", "URL", clipAbout)
 	c := &clip{flags: f, archive: addArchive(f, "`PATH` of the broadcast"), query: url.Values{}}
 	for name, usage := range map[string]string{
 		"from":  "`POSITION` at which the clip begins; default: the oldest frame",
 		"to":    "`POSITION` at which it ends; default: the newest frame",
-		"run":   "`ID` of the run; default: the newest, or the one at the time of --from",
+		"run":   "`ID` of one run; default: the newest timeline, or the one at the time of --from",
 		"video": "`NAME` of the video track, or none; default: the best",
 		"audio": "`NAME` of the audio track, or none; default: the best",
 	} {
@@ -49,20 +50,23 @@ func newClip() *clip {
 	return c
 }
 
-func (c *clip) parse(args []string) error {
-	addShortOutput(c.flags, args, &c.output)
+func (c *clip) Parse(args []string) error {
+	cli.AddShortOutput(c.flags, args, &c.output)
 	switch err := c.archive.parse(args); {
 	case err != nil:
 		return err
 	case !c.archive.named():
-		return c.flags.wrong("--name is missing")
+		return c.flags.UsageErrorf("--name is missing")
 	case c.output == "":
-		return c.flags.wrong("--output is missing")
+		return c.flags.UsageErrorf("--output is missing")
 	}
 	return nil
 }
 
-func (c *clip) run(ctx context.Context, std streams) error {
+func (c *clip) Run(ctx context.Context, std cli.Streams) error {
+	if err := c.archive.connect(ctx, true); err != nil {
+		return err
+	}
 	if c.partial {
 		c.query.Set("partial", "1")
 	}
@@ -70,7 +74,7 @@ func (c *clip) run(ctx context.Context, std streams) error {
 		name := c.output
 		if part > 1 {
 			if name == "-" {
-				return errors.New("the span continues in another format or run, which needs another file: give --output a name")
+				return errors.New("the span continues in another format or timeline, which needs another file: give --output a name")
 			}
 			name = fmt.Sprintf("%s-%d%s", strings.TrimSuffix(name, filepath.Ext(name)), part, filepath.Ext(name))
 		}
@@ -83,10 +87,10 @@ func (c *clip) run(ctx context.Context, std streams) error {
 }
 
 // save downloads a clip, and returns the address of the next part; nil = there is none.
-func (c *clip) save(ctx context.Context, from *url.URL, name string, std streams) (next *url.URL, err error) {
-	out := std.out
+func (c *clip) save(ctx context.Context, from *url.URL, name string, std cli.Streams) (next *url.URL, err error) {
+	out := std.Out
 	if name != "-" {
-		file, err := openOutput(name)
+		file, err := cli.OpenOutput(name)
 		if err != nil {
 			return nil, fmt.Errorf("--output: %w", text.FileError(err))
 		}
@@ -105,10 +109,14 @@ func (c *clip) save(ctx context.Context, from *url.URL, name string, std streams
 	if err != nil {
 		return nil, fmt.Errorf("%s is incomplete: %w", name, err)
 	}
-	_, _ = fmt.Fprintln(std.err, text.Printable(fmt.Sprintf("%s: %s, run %s from %s s to %s s",
-		name, traffic(&size), res.Header.Get("Moqmesh-Run"), res.Header.Get("Moqmesh-From"), res.Header.Get("Moqmesh-To"))))
+	source := "run " + res.Header.Get("Moqmesh-Run")
+	if id := res.Header.Get("Moqmesh-Timeline"); id != "" {
+		source = "timeline " + id
+	}
+	_, _ = fmt.Fprintln(std.Err, text.Printable(fmt.Sprintf("%s: %s, %s from %s s to %s s",
+		name, cli.FormatBytes(&size), source, res.Header.Get("Moqmesh-From"), res.Header.Get("Moqmesh-To"))))
 	if missing := res.Header.Get("Moqmesh-Missing"); missing != "" {
-		_, _ = fmt.Fprintln(std.err, text.Printable(name+" lacks these seconds, which are missing or damaged in the archive: "+missing))
+		_, _ = fmt.Fprintln(std.Err, text.Printable(name+" lacks these seconds, which are missing or damaged in the archive: "+missing))
 	}
 	query, _, ok := strings.Cut(strings.TrimPrefix(res.Header.Get("Link"), "<?"), `>; rel="next"`)
 	if !ok || query == from.RawQuery {

@@ -1,4 +1,4 @@
-package main
+package archivecmd
 
 import (
 	"context"
@@ -9,7 +9,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
@@ -22,7 +23,7 @@ With --delete it deletes for good: one run, --all runs of the broadcast, or all 
 
 // recordings is the command line of "moqmesh recordings".
 type recordings struct {
-	flags              *flagSet
+	flags              *cli.FlagSet
 	archive            *archiveClient
 	json, open         bool
 	remove, all, below bool
@@ -30,7 +31,7 @@ type recordings struct {
 }
 
 func newRecordings() *recordings {
-	f := newFlags("moqmesh recordings", "URL", recordingsAbout)
+	f := cli.NewFlags("moqmesh recordings", "URL", recordingsAbout)
 	c := &recordings{flags: f, archive: addArchive(f, "only the broadcasts at and below this `PATH`")}
 	f.BoolVar(&c.json, "json", false, "print a JSON object for each recording")
 	f.BoolVar(&c.open, "open", false, "announce a recording of the broadcast that --name names")
@@ -41,18 +42,18 @@ func newRecordings() *recordings {
 	return c
 }
 
-func (c *recordings) parse(args []string) error {
+func (c *recordings) Parse(args []string) error {
 	switch err := c.archive.parse(args); {
 	case err != nil:
 		return err
 	case c.open && !c.archive.named():
-		return c.flags.wrong("--open needs --name")
+		return c.flags.UsageErrorf("--open needs --name")
 	case c.remove && (c.open || !c.archive.named() || len(c.selection()) != 1 || c.all && c.below):
-		return c.flags.wrong("--delete needs --name, and one of --run, --all and --below")
+		return c.flags.UsageErrorf("--delete needs --name, and one of --run, --all and --below")
 	case !c.remove && (c.all || c.below):
-		return c.flags.wrong("--all and --below need --delete")
+		return c.flags.UsageErrorf("--all and --below need --delete")
 	case !c.open && !c.remove && c.runID != "":
-		return c.flags.wrong("--run needs --open or --delete")
+		return c.flags.UsageErrorf("--run needs --open or --delete")
 	}
 	return nil
 }
@@ -79,12 +80,15 @@ func (c *recordings) delete(ctx context.Context, out io.Writer) error {
 	if c.json {
 		return json.NewEncoder(out).Encode(deleted)
 	}
-	return printDeleted(out, "deleted", deleted)
+	return PrintDeleted(out, "deleted", deleted)
 }
 
-func (c *recordings) run(ctx context.Context, std streams) error {
+func (c *recordings) Run(ctx context.Context, std cli.Streams) error {
+	if err := c.archive.connect(ctx, c.open || c.remove); err != nil {
+		return err
+	}
 	if c.remove {
-		return c.delete(ctx, std.out)
+		return c.delete(ctx, std.Out)
 	}
 	if c.open {
 		var opened apitypes.OpenRecording
@@ -92,9 +96,9 @@ func (c *recordings) run(ctx context.Context, std streams) error {
 			return err
 		}
 		if c.json {
-			return json.NewEncoder(std.out).Encode(opened)
+			return json.NewEncoder(std.Out).Encode(opened)
 		}
-		_, err := fmt.Fprintln(std.out, text.Printable(opened.Path))
+		_, err := fmt.Fprintln(std.Out, text.Printable(opened.Path))
 		return err
 	}
 	var all []apitypes.Recording
@@ -105,10 +109,10 @@ func (c *recordings) run(ctx context.Context, std streams) error {
 		}
 		if all = append(all, page.Recordings...); page.Next == "" || page.Next == after {
 			if len(all) == 0 && !c.json {
-				_, err := fmt.Fprintln(std.err, "no recordings, or none that this token may rewind")
+				_, err := fmt.Fprintln(std.Err, "no recordings, or none that this token may rewind")
 				return err
 			}
-			return c.print(std.out, all)
+			return c.print(std.Out, all)
 		}
 		after = page.Next
 	}
@@ -137,7 +141,7 @@ func (c *recordings) print(out io.Writer, all []apitypes.Recording) error {
 		}
 		return nil
 	}
-	w := newTable(out, "BROADCAST\tRUN\tSTATE\tSINCE\tFROM\tTO\tSIZE\tGAPS\tUNREADABLE")
+	w := cli.NewTable(out, "BROADCAST\tRUN\tSTATE\tSINCE\tFROM\tTO\tSIZE\tGAPS\tUNREADABLE")
 	position := func(seconds float64) time.Duration { return time.Duration(seconds) * time.Second }
 	for _, r := range all {
 		state, gaps := "ended", 0
@@ -148,7 +152,16 @@ func (c *recordings) print(out io.Writer, all []apitypes.Recording) error {
 			gaps += len(t.Gaps)
 		}
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%v\t%v\t%s\t%d\t%d\n", // Flush reports errors
-			text.Printable(r.Broadcast), text.Printable(r.Run), state, r.First.Format(time.RFC3339), position(r.From), position(r.To), traffic(&r.Bytes), gaps, r.Unreadable)
+			text.Printable(r.Broadcast), text.Printable(r.Run), state, r.First.Format(time.RFC3339), position(r.From), position(r.To), cli.FormatBytes(&r.Bytes), gaps, r.Unreadable)
 	}
 	return w.Flush()
+}
+
+func PrintDeleted(out io.Writer, verb string, d apitypes.DeletedRecordings) error {
+	noun := "recordings"
+	if d.Runs == 1 {
+		noun = "recording"
+	}
+	_, err := fmt.Fprintf(out, "%s %d %s, %s\n", verb, d.Runs, noun, cli.FormatBytes(&d.Bytes))
+	return err
 }

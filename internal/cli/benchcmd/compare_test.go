@@ -1,4 +1,4 @@
-package main
+package benchcmd
 
 import (
 	"io"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/bench"
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // TestFormerBuild: another build of our relay is one of those that are compared.
@@ -17,7 +18,7 @@ func TestFormerBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	var cfg bench.CompareConfig
-	err := findPrograms(t.Context(), newFlags("", "", ""), &cfg, programs{peers: t.TempDir(), former: former}, []string{"moqmesh-relay-former"}, true, streams{err: io.Discard})
+	err := findPrograms(t.Context(), cli.NewFlags("", "", ""), &cfg, programs{peers: t.TempDir(), former: former}, []string{"moqmesh-relay-former"}, true, cli.Streams{Err: io.Discard})
 	if err != nil || len(cfg.Relays) != 1 || cfg.Relays[0].Program != former {
 		t.Errorf("relays %+v, %v; want %s alone", cfg.Relays, err, former)
 	}
@@ -27,7 +28,7 @@ func TestFormerBuild(t *testing.T) {
 func TestRelaysThatAreNotThere(t *testing.T) {
 	var said strings.Builder
 	find := func(name string) error {
-		_, err := findRelays(newFlags("", "", ""), t.TempDir(), "", []string{name}, streams{err: &said})
+		_, err := findRelays(cli.NewFlags("", "", ""), t.TempDir(), "", []string{name}, cli.Streams{Err: &said})
 		return err
 	}
 	if err := find("nope"); err == nil || !strings.Contains(err.Error(), "moq-relay, moq-relay-0.14.12") {

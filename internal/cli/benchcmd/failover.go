@@ -1,4 +1,4 @@
-package main
+package benchcmd
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 const benchFailoverAbout = `Breaks meshes of real relays and prints the worst that viewers at two relays see of video
@@ -24,21 +25,21 @@ each way. The meshes are:
   mixed      moq-relay, but ours directly below the fault
   former     the moqmesh-relay of --former
 
-bench/README.md explains the scenarios and the figures.
+docs/internals/benchmarking.md explains the scenarios and the figures.
 `
 
 // benchFailoverMain is "moqmesh bench failover".
-func benchFailoverMain(ctx context.Context, args []string, std streams) int {
-	return report(std, "moqmesh bench failover", benchFailover(ctx, args, std))
+func benchFailoverMain(ctx context.Context, args []string, std cli.Streams) int {
+	return cli.Report(std, "moqmesh bench failover", benchFailover(ctx, args, std))
 }
 
-func benchFailover(ctx context.Context, args []string, std streams) (err error) {
-	cfg := bench.FailoverConfig{Progress: std.err}
+func benchFailover(ctx context.Context, args []string, std cli.Streams) (err error) {
+	cfg := bench.FailoverConfig{Progress: std.Err}
 	var meshes []string
 	peers, former, out, asJSON := os.Getenv("MOQ_PEERS"), "", "", false
-	f := newFlags("moqmesh bench failover", "", benchFailoverAbout)
-	f.Var(texts{&cfg.Scenarios, ","}, "scenarios", "`NAMES`, separated by commas (default all): "+strings.Join(bench.Scenarios(), ", "))
-	f.Var(texts{&meshes, ","}, "meshes", "`NAMES` of meshes, separated by commas (default: all whose programs are found)")
+	f := cli.NewFlags("moqmesh bench failover", "", benchFailoverAbout)
+	f.Var(cli.ListFlag(&cfg.Scenarios, ","), "scenarios", "`NAMES`, separated by commas (default all): "+strings.Join(bench.Scenarios(), ", "))
+	f.Var(cli.ListFlag(&meshes, ","), "meshes", "`NAMES` of meshes, separated by commas (default: all whose programs are found)")
 	f.IntVar(&cfg.Runs, "runs", 5, "`NUMBER` of times to measure everything")
 	f.IntVar(&cfg.AtOnce, "at-once", 1, "`NUMBER` of meshes to run at a time")
 	f.DurationVar(&cfg.Watch, "watch", 15*time.Second, "least `TIME` to watch after a fault; longer until the stream is back")
@@ -46,7 +47,7 @@ func benchFailover(ctx context.Context, args []string, std streams) (err error) 
 	f.StringVar(&former, "former", "", "`FILE` of another build of moqmesh-relay to compare with")
 	f.StringVar(&out, "out", "", "`FOLDER` to write the report to, as JSON and Markdown")
 	f.BoolVar(&asJSON, "json", false, "print everything as JSON")
-	if _, err := f.parse(args, 0); err != nil {
+	if _, err := f.ParseArgs(args, 0); err != nil {
 		return err
 	}
 	if cfg.Tool, err = os.Executable(); err != nil {
@@ -56,7 +57,7 @@ func benchFailover(ctx context.Context, args []string, std streams) (err error) 
 		err = cfg.Check()
 	}
 	if err != nil {
-		return f.wrong("%w", err)
+		return f.UsageErrorf("%w", err)
 	}
 	cfg.Meshes = slices.DeleteFunc(cfg.Meshes, func(m bench.Mesh) bool {
 		return !present(m.Relay.Program, std) || m.Below.Program != "" && !present(m.Below.Program, std)
@@ -66,9 +67,9 @@ func benchFailover(ctx context.Context, args []string, std streams) (err error) 
 		return err
 	}
 	if asJSON {
-		err = errors.Join(err, json.NewEncoder(std.out).Encode(result))
+		err = errors.Join(err, json.NewEncoder(std.Out).Encode(result))
 	} else {
-		fmt.Fprint(std.out, result.Table())
+		fmt.Fprint(std.Out, result.Table())
 	}
 	if out != "" {
 		err = errors.Join(err, writeReport(result.Write, out, std))

@@ -1,4 +1,4 @@
-package main
+package benchcmd
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
 )
 
@@ -18,7 +19,7 @@ const benchPathAbout = `Plays a live stream to a viewer behind a bad network and
 frames arrive. Without a URL it starts and compares several relays: the moqmesh-relay
 beside this program, and moq-relay and moq-relay-0.14.12 if the folder of --peers has
 them. The network is a UDP proxy on this machine that delays, queues and loses packets.
-Trusts every certificate. bench/README.md explains the figures.
+Trusts every certificate. docs/internals/benchmarking.md explains the figures.
 With --open it measures nothing, but keeps the first of the paths open to the relay at
 URL, for a browser or another viewer of your own, until you interrupt it.
 `
@@ -27,35 +28,35 @@ URL, for a browser or another viewer of your own, until you interrupt it.
 const pathMemory = 512 << 20
 
 // benchPathMain is "moqmesh bench path".
-func benchPathMain(ctx context.Context, args []string, std streams) int {
+func benchPathMain(ctx context.Context, args []string, std cli.Streams) int {
 	defer collectLate(pathMemory)()
-	return report(std, "moqmesh bench path", benchPath(ctx, args, std))
+	return cli.Report(std, "moqmesh bench path", benchPath(ctx, args, std))
 }
 
-func benchPath(ctx context.Context, args []string, std streams) error {
-	cfg := bench.PathConfig{Progress: std.err, Rows: bench.PathRows, RTTs: []time.Duration{20 * time.Millisecond, 80 * time.Millisecond, 150 * time.Millisecond}}
+func benchPath(ctx context.Context, args []string, std cli.Streams) error {
+	cfg := bench.PathConfig{Progress: std.Err, Rows: bench.PathRows, RTTs: []time.Duration{20 * time.Millisecond, 80 * time.Millisecond, 150 * time.Millisecond}}
 	var protocols, relays []string
 	peers, former, out, open, asJSON := os.Getenv("MOQ_PEERS"), "", "", false, false
-	f := newFlags("moqmesh bench path", "[URL]", benchPathAbout)
+	f := cli.NewFlags("moqmesh bench path", "[URL]", benchPathAbout)
 	f.Var((*pathRows)(&cfg.Rows), "rows", "`MBITS/PERCENT` of each stream: its bitrate and the packets lost on the way to the viewer")
 	f.Var((*durations)(&cfg.RTTs), "rtts", "round-trip `TIMES` of the paths")
 	f.Float64Var(&cfg.Burst, "burst", 0, "average `NUMBER` of packets lost in a row (default: each is lost independently)")
 	f.Float64Var(&cfg.Bottleneck, "bottleneck", 0, "limit the path to this rate in `MBITS` a second")
-	f.sizeVar(&cfg.Queue, "queue", 64<<10, "`BYTES` that can wait at the bottleneck")
+	f.SizeVar(&cfg.Queue, "queue", 64<<10, "`BYTES` that can wait at the bottleneck")
 	f.Float64Var(&cfg.Then, "then", 0, "change the bottleneck to `MBITS` a second halfway through, and measure how long the relay takes to find it")
 	f.IntVar(&cfg.Beside, "beside", 0, "`NUMBER` of greedy downloads (New Reno) that share the bottleneck")
 	f.DurationVar(&cfg.Window, "duration", 30*time.Second, "`TIME` to measure each path")
 	f.DurationVar(&cfg.Warmup, "warmup", 2*time.Second, "`TIME` that frames flow before the measurement")
 	f.IntVar(&cfg.AtOnce, "at-once", 1, "`NUMBER` of measurements to run at a time, fewer if the machine is too slow")
 	f.StringVar(&cfg.Scheme, "scheme", "moqt", "transport to relays that are started: `SCHEME` moqt (raw QUIC) or https (WebTransport)")
-	f.Var(texts{&protocols, ""}, "protocol", "`VERSION` to speak (default moq-lite-05)")
+	f.Var(cli.ListFlag(&protocols, ""), "protocol", "`VERSION` to speak (default moq-lite-05)")
 	f.StringVar(&peers, "peers", peers, "`FOLDER` of the other relays (MOQ_PEERS)")
 	f.StringVar(&former, "former", "", "`FILE` of another build of moqmesh-relay to compare with, as moqmesh-relay-former")
-	f.Var(texts{&relays, ","}, "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
+	f.Var(cli.ListFlag(&relays, ","), "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
 	f.BoolVar(&open, "open", false, "keep the first path open for viewers of your own")
 	f.StringVar(&out, "out", "", "`FOLDER` to write the report to, as JSON and Markdown")
 	f.BoolVar(&asJSON, "json", false, "print everything as JSON")
-	rest, err := f.parse(args, 1)
+	rest, err := f.ParseArgs(args, 1)
 	if err != nil {
 		return err
 	}
@@ -65,15 +66,15 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 	if len(rest) > 0 {
 		cfg.URL = rest[0]
 	} else if open {
-		return f.wrong("--open needs the URL of a relay")
+		return f.UsageErrorf("--open needs the URL of a relay")
 	} else if cfg.Relays, err = findRelays(f, peers, former, relays, std); err != nil {
 		return err
 	}
 	if open && cfg.Then > 0 {
-		return f.wrong("--then needs a measurement, and --open makes none")
+		return f.UsageErrorf("--then needs a measurement, and --open makes none")
 	}
 	if err := cfg.Check(); err != nil {
-		return f.wrong("%w", err)
+		return f.UsageErrorf("%w", err)
 	}
 	warnOfIgnored(f, cfg, open, std)
 	if !open {
@@ -84,18 +85,18 @@ func benchPath(ctx context.Context, args []string, std streams) error {
 		if cfg.Bottleneck > 0 {
 			rate = fmt.Sprintf("%v Mbit/s", cfg.Bottleneck)
 		}
-		fmt.Fprintf(std.err, "open with a round trip of %v (--rtts), %.6g %% loss (--rows) and %s (--bottleneck); connect with moqt:// or https://\n",
+		fmt.Fprintf(std.Err, "open with a round trip of %v (--rtts), %.6g %% loss (--rows) and %s (--bottleneck); connect with moqt:// or https://\n",
 			cfg.RTTs[0], 100*cfg.Rows[0].Loss, rate)
-		fmt.Fprintln(std.out, addr)
+		fmt.Fprintln(std.Out, addr)
 	})
 }
 
 // warnOfIgnored names the options that were given and have no effect.
-func warnOfIgnored(f *flagSet, cfg bench.PathConfig, open bool, std streams) {
+func warnOfIgnored(f *cli.FlagSet, cfg bench.PathConfig, open bool, std cli.Streams) {
 	ignored := func(applies bool, when string, names ...string) {
 		for _, name := range names {
-			if applies && f.given(name) {
-				fmt.Fprintf(std.err, "--%s has no effect %s\n", name, when)
+			if applies && f.Given(name) {
+				fmt.Fprintf(std.Err, "--%s has no effect %s\n", name, when)
 			}
 		}
 	}
@@ -106,15 +107,15 @@ func warnOfIgnored(f *flagSet, cfg bench.PathConfig, open bool, std streams) {
 }
 
 // pathsAndWrite keeps what was measured also when the rest fails.
-func pathsAndWrite(ctx context.Context, cfg bench.PathConfig, out string, asJSON bool, std streams) error {
+func pathsAndWrite(ctx context.Context, cfg bench.PathConfig, out string, asJSON bool, std cli.Streams) error {
 	result, err := bench.BadPaths(ctx, cfg)
 	if result == nil || len(result.Measurements) == 0 {
 		return err
 	}
 	if asJSON {
-		err = errors.Join(err, json.NewEncoder(std.out).Encode(result))
+		err = errors.Join(err, json.NewEncoder(std.Out).Encode(result))
 	} else {
-		fmt.Fprint(std.out, result.Table())
+		fmt.Fprint(std.Out, result.Table())
 	}
 	if out != "" {
 		err = errors.Join(err, writeReport(result.Write, out, std))

@@ -1,4 +1,4 @@
-package main
+package benchcmd
 
 import (
 	"cmp"
@@ -10,31 +10,33 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/bench"
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/cli/mediacmd"
 )
 
 const benchStormAbout = `Starts the moqmesh-relay beside this program with its default admission, seats some
 viewers, and lets a crowd arrive that tries again when it is refused. Reports when the
 crowd is in, and what the first viewers noticed. Needs taskset and nice.
-bench/README.md explains the figures.
+docs/internals/benchmarking.md explains the figures.
 `
 
 const browsersHelp = "viewers cannot read when to return after a refused handshake, as in browsers"
 
 // benchStormMain is "moqmesh bench storm".
-func benchStormMain(ctx context.Context, args []string, std streams) int {
+func benchStormMain(ctx context.Context, args []string, std cli.Streams) int {
 	defer collectLate(loadMemory)()
-	return report(std, "moqmesh bench storm", benchStorm(ctx, args, std))
+	return cli.Report(std, "moqmesh bench storm", benchStorm(ctx, args, std))
 }
 
-func benchStorm(ctx context.Context, args []string, std streams) error {
+func benchStorm(ctx context.Context, args []string, std cli.Streams) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	cfg := bench.StormConfig{Relay: ourRelay(self), Protocol: usual, Load: bench.StormLoad, Progress: std.err, Tool: []string{self, "bench"}}
+	cfg := bench.StormConfig{Relay: ourRelay(self), Protocol: usual, Load: bench.StormLoad, Progress: std.Err, Tool: []string{self, "bench"}}
 	cfg.Relay.Config = bench.NewerConfig
 	program, out, watchers := "", "", 0
-	f := newFlags("moqmesh bench storm", "", benchStormAbout)
+	f := cli.NewFlags("moqmesh bench storm", "", benchStormAbout)
 	f.IntVar(&cfg.Viewers, "viewers", 5000, "`NUMBER` of viewers who arrive; with --overload, up to twice the capacity")
 	f.IntVar(&watchers, "watchers", cfg.Load.Viewers, "`NUMBER` of viewers who watch before; 20 with --overload")
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "the viewers arrive over this `TIME`")
@@ -47,19 +49,19 @@ func benchStorm(ctx context.Context, args []string, std streams) error {
 	f.StringVar(&cfg.RelayCPUs, "relay-cpus", "0", "`PROCESSORS` for the relay, as taskset takes them")
 	f.StringVar(&cfg.LoadCPUs, "load-cpus", "1", "`PROCESSORS` for the load")
 	f.StringVar(&out, "out", "", "also write the report to this `FOLDER`")
-	if _, err := f.parse(args, 0); err != nil {
+	if _, err := f.ParseArgs(args, 0); err != nil {
 		return err
 	}
 	if cfg.Relay.Program = cmp.Or(program, cfg.Relay.Program); cfg.Overload {
-		if cfg.Load = bench.OverloadLoad; !f.given("viewers") {
+		if cfg.Load = bench.OverloadLoad; !f.Given("viewers") {
 			cfg.Viewers = 0
 		}
 	}
-	if f.given("watchers") {
+	if f.Given("watchers") {
 		cfg.Load.Viewers = watchers
 	}
 	if err := cfg.Check(); err != nil {
-		return f.wrong("%w", err)
+		return f.UsageErrorf("%w", err)
 	}
 	result, err := bench.Storm(ctx, cfg)
 	if result == nil || len(result.Rounds) == 0 {
@@ -68,25 +70,25 @@ func benchStorm(ctx context.Context, args []string, std streams) error {
 	if out != "" {
 		err = errors.Join(err, writeReport(result.Write, out, std))
 	}
-	_, printErr := fmt.Fprint(std.out, result.Table())
+	_, printErr := fmt.Fprint(std.Out, result.Table())
 	return errors.Join(err, printErr)
 }
 
 const benchArriveAbout = `Is the crowd of "moqmesh bench storm": viewers who arrive at once and try again when they
 are refused. Prints their counts as a line of JSON four times a second, until you
 interrupt it.
-` + connectAbout
+` + mediacmd.ConnectAbout
 
 // benchArriveMain is "moqmesh bench arrive".
-func benchArriveMain(ctx context.Context, args []string, std streams) int {
+func benchArriveMain(ctx context.Context, args []string, std cli.Streams) int {
 	defer collectLate(loadMemory)()
-	return report(std, "moqmesh bench arrive", benchArrive(ctx, args, std))
+	return cli.Report(std, "moqmesh bench arrive", benchArrive(ctx, args, std))
 }
 
-func benchArrive(ctx context.Context, args []string, std streams) error {
+func benchArrive(ctx context.Context, args []string, std cli.Streams) error {
 	var cfg bench.HoldConfig
-	f := newFlags("moqmesh bench arrive", "[URL]", benchArriveAbout)
-	conn := addConnection(f)
+	f := cli.NewFlags("moqmesh bench arrive", "[URL]", benchArriveAbout)
+	conn := mediacmd.AddConnection(f)
 	f.IntVar(&cfg.Sessions, "viewers", 100, "`NUMBER` of viewers")
 	f.DurationVar(&cfg.Ramp, "ramp", time.Second, "they arrive over this `TIME`")
 	f.BoolVar(&cfg.Browsers, "browsers", false, browsersHelp)
@@ -97,11 +99,11 @@ func benchArrive(ctx context.Context, args []string, std streams) error {
 	}
 	cfg.URL, cfg.Dial, cfg.Protocol = t.url, t.dial, t.protocol
 	if err := cfg.Check(); err != nil {
-		return f.wrong("%w", err)
+		return f.UsageErrorf("%w", err)
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	lines := json.NewEncoder(std.out)
+	lines := json.NewEncoder(std.Out)
 	var printErr error
 	err = bench.Arrive(ctx, cfg, func(a bench.Arrivals) {
 		if printErr = lines.Encode(a); printErr != nil {

@@ -1,42 +1,29 @@
-package main
+package checkcmd
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/cli/whatif"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
-	"github.com/moqmesh/moqmesh/internal/whatif"
-	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
-// checkMain is "moqmesh check": of a fleet file where the name ends in .json, else of a service's or a relay's.
-func checkMain(ctx context.Context, args []string, std streams) int {
-	if !slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(filepath.Ext(arg), ".json") }) {
-		for _, arg := range args {
-			if s, ok := serviceOf(ctx, arg); ok {
-				return s.check(ctx, args, std)
-			}
-		}
-		return conf.CheckMain(ctx, args, std.out, std.err)
-	}
-	flags := newFlags("moqmesh check", "FILE.json", "Validates a fleet file as moqmesh-control would.\n")
+func checkFleet(args []string, std cli.Streams) int {
+	flags := cli.NewFlags("moqmesh check", "FILE.json", "Validates a fleet file as moqmesh-control would.\n")
 	asJSON := flags.Bool("json", false, "print one JSON object")
 	strict := flags.Bool("strict", false, "treat warnings as problems")
-	rest, err := flags.parse(args, 1)
+	rest, err := flags.ParseArgs(args, 1)
 	if err != nil {
-		return report(std, flags.Name(), err)
+		return cli.Report(std, flags.Name(), err)
 	}
 	doc, err := config.ReadFile(rest[0])
 	if err != nil {
-		return report(std, flags.Name(), err)
+		return cli.Report(std, flags.Name(), err)
 	}
 	res := checkedFleet{File: rest[0], Problems: fleet.Problems{}, Warnings: fleet.Problems{}, SinglePoints: []whatif.SinglePoint{}}
 	f, err := fleet.Parse(text.Decode(doc))
@@ -47,13 +34,13 @@ func checkMain(ctx context.Context, args []string, std streams) int {
 		res.Problems = found.In(res.File)
 	}
 	res.Valid = err == nil && !(*strict && len(res.Warnings) > 0)
-	if err := res.print(std.out, *asJSON); err != nil {
-		return report(std, flags.Name(), err)
+	if err := res.print(std.Out, *asJSON); err != nil {
+		return cli.Report(std, flags.Name(), err)
 	}
 	if !res.Valid {
-		return exitFailed
+		return cli.ExitFailed
 	}
-	return exitOK
+	return cli.ExitOK
 }
 
 // checkedFleet is what was found in a fleet file.

@@ -1,4 +1,4 @@
-package main
+package checkcmd
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 func TestCheckRefusesAbsurdRetention(t *testing.T) {
@@ -20,8 +22,7 @@ func TestCheckRefusesAbsurdRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out strings.Builder
-		s, _ := serviceOf(t.Context(), file)
-		if status := s.check(t.Context(), []string{file}, streams{out: &out, err: &out}); !strings.Contains(out.String(), want) || (status == exitOK) != (want == "is valid") {
+		if status := checkMain(t.Context(), []string{file}, cli.Streams{Out: &out, Err: &out}); !strings.Contains(out.String(), want) || (status == cli.ExitOK) != (want == "is valid") {
 			t.Errorf("%s: status %d, want %q:\n%s", setting, status, want, &out)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"os"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // controlTool runs moqmesh against one control API.
@@ -21,7 +22,7 @@ func (c controlTool) run(args string) (status int, out, stderr string) {
 	c.t.Helper()
 	var o, e strings.Builder
 	all := append(strings.Split(args, "|"), "--api", c.api, "--key-file", c.key)
-	status = run(c.t.Context(), all, streams{strings.NewReader(""), &o, &e})
+	status = cli.Dispatch(c.t.Context(), "moqmesh", commands, all, cli.Streams{In: strings.NewReader(""), Out: &o, Err: &e})
 	return status, o.String(), e.String()
 }
 
@@ -29,7 +30,7 @@ func (c controlTool) run(args string) (status int, out, stderr string) {
 func (c controlTool) do(args string) string {
 	c.t.Helper()
 	status, out, stderr := c.run(args)
-	if status != exitOK || stderr != "" {
+	if status != cli.ExitOK || stderr != "" {
 		c.t.Fatalf("moqmesh %s = %d\n%s%s", args, status, out, stderr)
 	}
 	return out
@@ -62,34 +63,34 @@ func TestAccounts(t *testing.T) {
 		status int
 		want   string // in the output or the complaint
 	}{
-		{"account", exitOK, "Example TV  active  -            10           5000 GB"},
-		{"account|--json", exitOK, `"max_viewers":10`},
-		{"account|show|Example TV", exitOK, "viewers          0 of 10"},
-		{"account|show|" + scope[1] + "|--json", exitOK, `"streams":1`},
-		{"account|change|Example TV|--max-viewers|none|--max-streams|1", exitOK, ""},
-		{"stream|create|demo/other|--account|" + scope[1], exitFailed, "limit of 1 streams"},
-		{"account|create|Example TV", exitFailed, "already"},
-		{"fleet|usage|--scope|Example TV", exitOK, "ACCOUNT"},
-		{"account|change|Example TV", exitUsage, "nothing to change"},
-		{"account|change|Example TV|--max-viewers|many", exitUsage, "want a whole number, or none"},
-		{"account|suspend|Example TV", exitOK, ""},
-		{"account|list", exitOK, "suspended"},
-		{"stream|token|demo/cam", exitRefused, "suspended"},
-		{"account|resume|Example TV", exitOK, ""},
-		{"stream|token|demo/cam", exitOK, "relay      https://o.example/" + scope[1]},
-		{"account|keys|Example TV", exitOK, "next"},
-		{"account|delete-key|Example TV|first", exitOK, ""},
-		{"account|delete-key|Example TV|first", exitNotFound, ""},
-		{"stream", exitOK, "demo/cam   3      30m0s  public"},
-		{"stream|change|demo/cam|--seats|none|--public=no", exitOK, ""},
-		{"stream|show|demo/cam", exitOK, "demo/cam   -      30m0s  with a token"},
-		{"stream|change|demo/cam|--protected", exitOK, ""},
-		{"stream|show|demo/cam", exitOK, "with a token, protected"},
-		{"stream|keys|demo/cam", exitOK, "camera 1"},
-		{"stream|create|x", exitUsage, "--account is missing"},
-		{"stream|show|nothing", exitNotFound, "no stream has the namespace"},
-		{"account|show|Nobody", exitNotFound, "no account is called"},
-		{"account|delete|Example TV", exitFailed, "--with-streams"},
+		{"account", cli.ExitOK, "Example TV  active  -            10           5000 GB"},
+		{"account|--json", cli.ExitOK, `"max_viewers":10`},
+		{"account|show|Example TV", cli.ExitOK, "viewers          0 of 10"},
+		{"account|show|" + scope[1] + "|--json", cli.ExitOK, `"streams":1`},
+		{"account|change|Example TV|--max-viewers|none|--max-streams|1", cli.ExitOK, ""},
+		{"stream|create|demo/other|--account|" + scope[1], cli.ExitFailed, "limit of 1 streams"},
+		{"account|create|Example TV", cli.ExitFailed, "already"},
+		{"fleet|usage|--scope|Example TV", cli.ExitOK, "ACCOUNT"},
+		{"account|change|Example TV", cli.ExitUsage, "nothing to change"},
+		{"account|change|Example TV|--max-viewers|many", cli.ExitUsage, "want a whole number, or none"},
+		{"account|suspend|Example TV", cli.ExitOK, ""},
+		{"account|list", cli.ExitOK, "suspended"},
+		{"stream|token|demo/cam", cli.ExitRefused, "suspended"},
+		{"account|resume|Example TV", cli.ExitOK, ""},
+		{"stream|token|demo/cam", cli.ExitOK, "relay      https://o.example/" + scope[1]},
+		{"account|keys|Example TV", cli.ExitOK, "next"},
+		{"account|delete-key|Example TV|first", cli.ExitOK, ""},
+		{"account|delete-key|Example TV|first", cli.ExitNotFound, ""},
+		{"stream", cli.ExitOK, "demo/cam   3      30m0s  public"},
+		{"stream|change|demo/cam|--seats|none|--public=no", cli.ExitOK, ""},
+		{"stream|show|demo/cam", cli.ExitOK, "demo/cam   -      30m0s  with a token"},
+		{"stream|change|demo/cam|--protected", cli.ExitOK, ""},
+		{"stream|show|demo/cam", cli.ExitOK, "with a token, protected"},
+		{"stream|keys|demo/cam", cli.ExitOK, "camera 1"},
+		{"stream|create|x", cli.ExitUsage, "--account is missing"},
+		{"stream|show|nothing", cli.ExitNotFound, "no stream has the namespace"},
+		{"account|show|Nobody", cli.ExitNotFound, "no account is called"},
+		{"account|delete|Example TV", cli.ExitFailed, "--with-streams"},
 	} {
 		status, out, stderr := c.run(tc.args)
 		if status != tc.status || !strings.Contains(out+stderr, tc.want) {
@@ -101,7 +102,7 @@ func TestAccounts(t *testing.T) {
 	if out := own.do("stream|list"); !strings.Contains(out, "demo/cam") {
 		t.Errorf("an account lists\n%s", out)
 	}
-	if status, _, stderr := own.run("account|list"); status != exitRefused {
+	if status, _, stderr := own.run("account|list"); status != cli.ExitRefused {
 		t.Errorf("an account lists accounts: %d %s", status, stderr)
 	}
 	id := regexp.MustCompile(`key_\w+`).FindString(encoder)
@@ -138,9 +139,11 @@ func TestCommandsNeedTheirRole(t *testing.T) {
 		c.key = save("own", line)
 		c.do("stream|list")
 		for _, args := range commands {
-			if status, _, stderr := c.run(args); status != exitRefused || !strings.Contains(stderr, "takes the role") {
+			if status, _, stderr := c.run(args); status != cli.ExitRefused || !strings.Contains(stderr, "takes the role") {
 				t.Errorf("moqmesh %s as %s = %d: %s", args, strings.Fields(line)[2], status, stderr)
 			}
 		}
 	}
 }
+
+var commands = []cli.Command{Fleet, WhatIf, Account, Stream, Webhook, Apply, Audit, Recording}

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"cmp"
@@ -9,8 +9,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -23,7 +24,7 @@ func (c *fleetCall) print(out io.Writer, v any, err error) error {
 }
 
 func printKeys(out io.Writer, keys []apitypes.StreamKey) error {
-	w := newTable(out, "KEY\tNAME\tCREATED")
+	w := cli.NewTable(out, "KEY\tNAME\tCREATED")
 	for _, k := range keys {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", k.ID, cmp.Or(topology.Printable(k.Name), "-"), k.Created.Format(time.RFC3339))
 	}
@@ -31,10 +32,10 @@ func printKeys(out io.Writer, keys []apitypes.StreamKey) error {
 }
 
 func printAccounts(out io.Writer, all []controlapi.Account) error {
-	w := newTable(out, "ACCOUNT\tNAME\tSTATE\tMAX STREAMS\tMAX VIEWERS\tMAX PER MONTH\tCREATED")
+	w := cli.NewTable(out, "ACCOUNT\tNAME\tSTATE\tMAX STREAMS\tMAX VIEWERS\tMAX PER MONTH\tCREATED")
 	for _, a := range all {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", a.Scope, cmp.Or(topology.Printable(a.Name), "-"), stateOf(a),
-			number(a.MaxStreams), number(a.MaxViewers), traffic(a.MaxMonthBytes), a.Created.Format(time.RFC3339))
+			number(a.MaxStreams), number(a.MaxViewers), cli.FormatBytes(a.MaxMonthBytes), a.Created.Format(time.RFC3339))
 	}
 	return w.Flush()
 }
@@ -51,7 +52,7 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 	for _, line := range [][2]string{
 		{"account", a.Scope}, {"name", cmp.Or(topology.Printable(a.Name), "-")}, {"state", stateOf(a.Account)}, {"created", a.Created.Format(time.RFC3339)},
 		{"streams", of(strconv.FormatInt(a.Streams, 10), number(a.MaxStreams))}, {"viewers", of(strconv.FormatInt(a.Viewers, 10), number(a.MaxViewers))},
-		{"sent this month", of(traffic(&a.MonthBytes), traffic(a.MaxMonthBytes))}, {"over limit", cmp.Or(topology.Printable(a.OverLimit), "refuse")},
+		{"sent this month", of(cli.FormatBytes(&a.MonthBytes), cli.FormatBytes(a.MaxMonthBytes))}, {"over limit", cmp.Or(topology.Printable(a.OverLimit), "refuse")},
 	} {
 		fmt.Fprintf(w, "%s\t%s\n", line[0], line[1])
 	}
@@ -59,7 +60,7 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 		fmt.Fprint(w, "viewers per seat\t1\n")
 	}
 	if a.MaxRecordingBytes != nil {
-		_, _ = fmt.Fprintf(w, "recordings up to\t%s\n", traffic(a.MaxRecordingBytes)) // Flush reports errors
+		_, _ = fmt.Fprintf(w, "recordings up to\t%s\n", cli.FormatBytes(a.MaxRecordingBytes)) // Flush reports errors
 	}
 	if a.MaxRecordingAgeS != nil {
 		_, _ = fmt.Fprintf(w, "recordings for\t%v\n", time.Duration(*a.MaxRecordingAgeS)*time.Second)
@@ -76,7 +77,7 @@ func of(used, most string) string {
 }
 
 func printStreams(out io.Writer, all []controlapi.Stream) error {
-	w := newTable(out, "STREAM\tACCOUNT\tNAMESPACE\tSEATS\tTURN\tACCESS\tCREATED")
+	w := cli.NewTable(out, "STREAM\tACCOUNT\tNAMESPACE\tSEATS\tTURN\tACCESS\tCREATED")
 	for _, v := range all {
 		turn, access := "-", "with a token"
 		if v.TurnS != nil {
@@ -111,21 +112,6 @@ func number(n *int64) string {
 		return "-"
 	}
 	return strconv.FormatInt(*n, 10)
-}
-
-// traffic is a number of bytes in the largest unit of which there are ten.
-func traffic(n *int64) string {
-	if n == nil {
-		return "-"
-	}
-	v, unit := *n, "B"
-	for _, next := range []string{"kB", "MB", "GB", "TB"} {
-		if v < 10_000 {
-			break
-		}
-		v, unit = v/1000, next
-	}
-	return fmt.Sprintf("%d %s", v, unit)
 }
 
 // withNulls returns accounts for --json, which prints null where the API leaves a field out.

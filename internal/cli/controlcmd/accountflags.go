@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"encoding/json"
@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
@@ -63,7 +64,7 @@ func parseOverLimit(written string) (string, error) {
 }
 
 // addLimits and addStreamFlags add flags, and return the request in which those that are given end up.
-func addLimits(flags *flagSet) body {
+func addLimits(flags *cli.FlagSet) body {
 	sent := body{}
 	flags.Var(limitFlag{sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
 	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
@@ -78,7 +79,7 @@ func addLimits(flags *flagSet) body {
 	return sent
 }
 
-func addStreamFlags(flags *flagSet) body {
+func addStreamFlags(flags *cli.FlagSet) body {
 	sent := body{}
 	flags.Var(limitFlag{sent, "seats", wholeNumber, "a whole number"}, "seats", "`NUMBER` of viewers at once, or none for no limit")
 	flags.Var(limitFlag{sent, "turn_s", seconds, `a duration such as "30m"`}, "turn", "`DURATION` that one viewer may stay, such as 30m, or none for no limit")
@@ -99,7 +100,7 @@ type switchFlag struct {
 func (f switchFlag) Set(written string) error {
 	on, ok := config.ParseBool(written)
 	if !ok {
-		return errParse
+		return cli.ErrParse
 	}
 	f.sent[f.field] = on
 	return nil
@@ -112,7 +113,7 @@ func (f switchFlag) IsBoolFlag() bool { return true }
 // keyOut is where a new key goes: to the terminal, or to a file.
 type keyOut struct{ file string }
 
-func addKeyOut(flags *flagSet) *keyOut {
+func addKeyOut(flags *cli.FlagSet) *keyOut {
 	k := new(keyOut)
 	flags.StringVar(&k.file, "out", "", "write the key to a new `FILE` that only you can read, and do not print it")
 	return k

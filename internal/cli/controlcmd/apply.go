@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 )
 
@@ -34,13 +35,13 @@ stays suspended, or active, unless the file sets suspended. New keys are printed
 const maxExtra = 20
 
 // applyMain is "moqmesh apply".
-func applyMain(ctx context.Context, args []string, std streams) int {
+func applyMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh apply", "FILE", applyAbout)
 	dry := c.flags.Bool("dry-run", false, "only show what would change")
 	prune := c.flags.Bool("prune", false, "delete accounts, streams and stream keys that the file does not list")
 	dir := c.flags.String("keys-dir", "", "write each new key to a file in `DIR` that only you can read, and do not print it")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		want, err := readWanted(rest[0], std.in)
+		want, err := readWanted(rest[0], std.In)
 		if err != nil {
 			return err
 		}
@@ -52,9 +53,9 @@ func applyMain(ctx context.Context, args []string, std streams) int {
 		if err != nil {
 			return err
 		}
-		a := application{api: api, out: std.out, dir: *dir, ids: ids(have)}
+		a := application{api: api, out: std.Out, dir: *dir, ids: ids(have)}
 		for i, s := range steps {
-			fmt.Fprintln(std.out, s)
+			fmt.Fprintln(std.Out, s)
 			if *dry {
 				continue
 			}
@@ -63,10 +64,10 @@ func applyMain(ctx context.Context, args []string, std streams) int {
 			}
 		}
 		for _, what := range extra[:min(len(extra), maxExtra)] {
-			fmt.Fprintf(std.out, "  %s is not in the file; --prune deletes it\n", what)
+			fmt.Fprintf(std.Out, "  %s is not in the file; --prune deletes it\n", what)
 		}
 		if more := len(extra) - maxExtra; more > 0 {
-			fmt.Fprintf(std.out, "  and %d more\n", more)
+			fmt.Fprintf(std.Out, "  and %d more\n", more)
 		}
 		changes := fmt.Sprintf("%d changes", len(steps))
 		if len(steps) == 1 {
@@ -74,11 +75,11 @@ func applyMain(ctx context.Context, args []string, std streams) int {
 		}
 		switch {
 		case len(steps) == 0:
-			fmt.Fprintln(std.out, "Nothing to change.")
+			fmt.Fprintln(std.Out, "Nothing to change.")
 		case *dry:
-			fmt.Fprintf(std.out, "%s, none made.\n", changes)
+			fmt.Fprintf(std.Out, "%s, none made.\n", changes)
 		default:
-			fmt.Fprintf(std.out, "%s made.\n", changes)
+			fmt.Fprintf(std.Out, "%s made.\n", changes)
 		}
 		return nil
 	})

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"bytes"
@@ -16,8 +16,9 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -103,7 +104,7 @@ func (v *countValue) UnmarshalJSON(doc []byte) error {
 
 // readWanted reads a file: JSON if its content begins like that, else TOML.
 func readWanted(name string, stdin io.Reader) (*wanted, error) {
-	doc, err := readFile(name, stdin, config.MaxFile)
+	doc, err := cli.ReadFile(name, stdin, config.MaxFile)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"context"
@@ -8,13 +8,14 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
 // auditMain is "moqmesh audit".
-func auditMain(ctx context.Context, args []string, std streams) int {
+func auditMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh audit", "", "Shows who changed what, when and from where: the newest 1,000 changes, oldest first.\n")
 	c.flags.BoolVar(&c.json, "json", false, "print JSON lines")
 	var since time.Duration
@@ -29,7 +30,7 @@ func auditMain(ctx context.Context, args []string, std streams) int {
 			q.Set("after", *after)
 		}
 		all := len(q) > 0
-		w := tabwriter.NewWriter(std.out, 0, 8, 2, ' ', 0)
+		w := tabwriter.NewWriter(std.Out, 0, 8, 2, ' ', 0)
 		if !c.json {
 			fmt.Fprintln(w, "TIME\tWHO\tCALL\tTARGET\tFROM\tDETAILS")
 		}
@@ -39,7 +40,7 @@ func auditMain(ctx context.Context, args []string, std streams) int {
 				return err
 			}
 			if c.json {
-				_, err = std.out.Write(doc)
+				_, err = std.Out.Write(doc)
 			} else {
 				printChanges(w, changes)
 			}

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control"
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // startControl runs a control API with a fleet of one region, and returns its URL and
@@ -58,7 +59,7 @@ func TestFailedTestAlert(t *testing.T) {
 	}
 	api, key := startControl(t, func(cfg *conf.Control) { cfg.AlertURLFile = file })
 	for _, args := range []string{"fleet|alert|test", "fleet|alert|test|--json"} {
-		if status, out, _ := (controlTool{t, api, key}).run(args); status != exitFailed || !strings.Contains(out, "404") {
+		if status, out, _ := (controlTool{t, api, key}).run(args); status != cli.ExitFailed || !strings.Contains(out, "404") {
 			t.Errorf("moqmesh %s = %d\n%s", args, status, out)
 		}
 	}
@@ -81,37 +82,37 @@ func TestFleet(t *testing.T) {
 		status      int
 		out, stderr string
 	}{
-		{"", exitOK, "Viewers are offered: east-edge2, east-edge1", ""},
-		{"", exitOK, "east-edge1: wrong cluster.node: it takes itself for east-origin", ""},
-		{"", exitOK, "cluster.node in the relay's configuration and its url in the fleet file have to be the same: correct the one that is wrong.\n", ""},
-		{"", exitOK, "\nWorking, but 1 of 3 relays is down, and 2 are not heard from yet. Viewers", ""},
-		{"relays --json", exitOK, `"id":"east-edge1"`, ""},
-		{"cordon east-edge1", exitOK, "", ""},
-		{"relays", exitOK, "cordoned", ""},
-		{"uncordon east-edge1", exitOK, "", ""},
-		{"", exitOK, "25%", ""},
-		{"cordon nobody", exitNotFound, "", "no such node"},
-		{"cordon", exitUsage, "", "want NODE"},
-		{"tokens", exitOK, "TOKEN", ""},
-		{"kick none", exitNotFound, "", "no such token"},
-		{"alert test", exitFailed, "", "no channel for alerts"},
-		{"alert ack east-edge1", exitOK, "", ""},
-		{"", exitOK, "Z, acknowledged\n", ""},
-		{"alert ack nobody", exitNotFound, "", "no alert of that name is active"},
-		{"usage --scope Nobody", exitNotFound, "", "no account is called"},
-		{"tokens --scope Nobody", exitNotFound, "", "no account is called"},
-		{"usage --by stream --from 2026-12-01", exitOK, "BROADCAST", ""},
-		{"usage --csv --scope tn_a", exitOK, "\ufeffscope,kind,sessions,duration_s", ""},
-		{"usage --from yesterday", exitUsage, "", "such as 2026-12-01"},
-		{"usage --by node", exitFailed, "", "query.by"},
-		{"explode", exitUsage, "", "unknown command"},
+		{"", cli.ExitOK, "Viewers are offered: east-edge2, east-edge1", ""},
+		{"", cli.ExitOK, "east-edge1: wrong cluster.node: it takes itself for east-origin", ""},
+		{"", cli.ExitOK, "cluster.node in the relay's configuration and its url in the fleet file have to be the same: correct the one that is wrong.\n", ""},
+		{"", cli.ExitOK, "\nWorking, but 1 of 3 relays is down, and 2 are not heard from yet. Viewers", ""},
+		{"relays --json", cli.ExitOK, `"id":"east-edge1"`, ""},
+		{"cordon east-edge1", cli.ExitOK, "", ""},
+		{"relays", cli.ExitOK, "cordoned", ""},
+		{"uncordon east-edge1", cli.ExitOK, "", ""},
+		{"", cli.ExitOK, "25%", ""},
+		{"cordon nobody", cli.ExitNotFound, "", "no such node"},
+		{"cordon", cli.ExitUsage, "", "want NODE"},
+		{"tokens", cli.ExitOK, "TOKEN", ""},
+		{"kick none", cli.ExitNotFound, "", "no such token"},
+		{"alert test", cli.ExitFailed, "", "no channel for alerts"},
+		{"alert ack east-edge1", cli.ExitOK, "", ""},
+		{"", cli.ExitOK, "Z, acknowledged\n", ""},
+		{"alert ack nobody", cli.ExitNotFound, "", "no alert of that name is active"},
+		{"usage --scope Nobody", cli.ExitNotFound, "", "no account is called"},
+		{"tokens --scope Nobody", cli.ExitNotFound, "", "no account is called"},
+		{"usage --by stream --from 2026-12-01", cli.ExitOK, "BROADCAST", ""},
+		{"usage --csv --scope tn_a", cli.ExitOK, "\ufeffscope,kind,sessions,duration_s", ""},
+		{"usage --from yesterday", cli.ExitUsage, "", "such as 2026-12-01"},
+		{"usage --by node", cli.ExitFailed, "", "query.by"},
+		{"explode", cli.ExitUsage, "", "unknown command"},
 	} {
 		args := append([]string{"fleet"}, strings.Fields(tc.args)...)
 		if tc.args != "explode" {
 			args = append(args, "--api", api, "--key-file", key)
 		}
 		var out, stderr strings.Builder
-		status := run(t.Context(), args, streams{strings.NewReader(""), &out, &stderr})
+		status := cli.Dispatch(t.Context(), "moqmesh", commands, args, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &stderr})
 		if status != tc.status || !strings.Contains(out.String(), tc.out) || !strings.Contains(stderr.String(), tc.stderr) || strings.Contains(out.String()+stderr.String(), "ok_0123") {
 			t.Errorf("moqmesh fleet %s = %d\n%s%s", tc.args, status, out.String(), stderr.String())
 		}
@@ -121,7 +122,7 @@ func TestFleet(t *testing.T) {
 	if err := os.WriteFile(wrong, []byte("ok_another-key-0123456789"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if status := run(t.Context(), []string{"fleet", "--api", api, "--key-file", wrong}, streams{strings.NewReader(""), &out, &stderr}); status != exitRefused {
+	if status := cli.Dispatch(t.Context(), "moqmesh", commands, []string{"fleet", "--api", api, "--key-file", wrong}, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &stderr}); status != cli.ExitRefused {
 		t.Errorf("with another key: %d %s", status, stderr.String())
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"cmp"
@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-func fleetCostsMain(ctx context.Context, args []string, std streams) int {
+func fleetCostsMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newFleetCall("costs", "", "Shows what the traffic of each region and link has cost, at the prices in the fleet\nfile. \"moqmesh fleet\" shows what it costs now.\n")
 	q := url.Values{}
 	c.flags.Func("by", "divide by `KIND`: day, account, or both with a comma", func(value string) error { q.Set("by", value); return nil })
@@ -23,9 +24,9 @@ func fleetCostsMain(ctx context.Context, args []string, std streams) int {
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		v, doc, err := api.Costs(ctx, q)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		return printCosts(std.out, v)
+		return printCosts(std.Out, v)
 	})
 }
 
@@ -39,7 +40,7 @@ func trafficName(region, from, to string) string {
 
 func printCosts(out io.Writer, v apitypes.Costs) error {
 	currency := text.Printable(v.Currency)
-	w := newTable(out, "DAY\tTRAFFIC\tACCOUNT\tSHARE\tGB\t"+currency)
+	w := cli.NewTable(out, "DAY\tTRAFFIC\tACCOUNT\tSHARE\tGB\t"+currency)
 	for _, item := range v.Items {
 		day := "-"
 		if !item.Day.IsZero() {
@@ -69,7 +70,7 @@ func printPresentCosts(out io.Writer, v fleet.Overview) error {
 	if _, err := fmt.Fprintln(out); err != nil {
 		return err
 	}
-	w := newTable(out, "TRAFFIC\t"+text.Printable(v.Currency)+" AN HOUR")
+	w := cli.NewTable(out, "TRAFFIC\t"+text.Printable(v.Currency)+" AN HOUR")
 	line := func(name string, cost float64) { _, _ = fmt.Fprintf(w, "%s\t%s\n", name, text.Money(cost)) } // Flush reports errors
 	for _, r := range v.Regions {
 		if r.CostPerHour != nil {

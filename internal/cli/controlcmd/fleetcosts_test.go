@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 func TestPrintCosts(t *testing.T) {

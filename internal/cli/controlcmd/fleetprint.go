@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"cmp"
@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
 // printFleet prints one line for each relay.
 func printFleet(out io.Writer, v fleet.Overview) error {
-	w := newTable(out, "REGION\tRELAY\tROLE\tSTATUS\tCPU\tMEMORY\tSESSIONS\tMBIT/S\tLAST BEAT")
+	w := cli.NewTable(out, "REGION\tRELAY\tROLE\tSTATUS\tCPU\tMEMORY\tSESSIONS\tMBIT/S\tLAST BEAT")
 	for _, r := range v.Regions {
 		for _, n := range r.Nodes {
 			status := string(n.Status)
@@ -39,6 +40,9 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		}
 	}
 	if err := w.Flush(); err != nil {
+		return err
+	}
+	if err := printServices(out, v); err != nil {
 		return err
 	}
 	if err := printPresentCosts(out, v); err != nil {
@@ -106,7 +110,7 @@ func percent(share *float64) string {
 }
 
 func printTokens(out io.Writer, all []controlapi.Token) error {
-	w := newTable(out, "TOKEN\tACCOUNT\tSTREAM\tBROADCAST\tWHO\tON\tEXPIRES")
+	w := cli.NewTable(out, "TOKEN\tACCOUNT\tSTREAM\tBROADCAST\tWHO\tON\tEXPIRES")
 	for _, t := range all {
 		who := topology.Printable(t.Subject)
 		if t.Publisher {

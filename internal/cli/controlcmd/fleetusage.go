@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"cmp"
@@ -6,15 +6,17 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-func fleetUsageMain(ctx context.Context, args []string, std streams) int {
+func fleetUsageMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newFleetCall("usage", "", "Adds up the usage of accounts: how many sessions ended, and the time and bytes of\nall sessions, open ones too.\n")
 	q := url.Values{"scope": {"*"}, "by": {"account"}}
 	c.flags.Func("scope", "only this `ACCOUNT`: its scope (tn_…) or its name", func(value string) error { q.Set("scope", value); return nil })
@@ -28,21 +30,21 @@ func fleetUsageMain(ctx context.Context, args []string, std streams) int {
 		}
 		if *table {
 			doc, err := api.UsageCSV(ctx, q)
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
 		v, doc, err := api.Usage(ctx, q)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
 		if !q.Has("from") { // nobody has asked for what is not kept
 			v.KeptFrom = time.Time{}
 		}
-		return printUsage(std.out, v, q.Get("by"))
+		return printUsage(std.Out, v, q.Get("by"))
 	})
 }
 
 // addPeriod adds the flags --from and --to, which set q in the form that every release of the API reads.
-func addPeriod(flags *flagSet, q url.Values, fromHelp, toHelp string) {
+func addPeriod(flags *cli.FlagSet, q url.Values, fromHelp, toHelp string) {
 	for name, help := range map[string]string{"from": fromHelp, "to": toHelp} {
 		flags.Func(name, help, func(value string) error {
 			at, err := text.ParseTime(value)
@@ -56,7 +58,11 @@ func addPeriod(flags *flagSet, q url.Values, fromHelp, toHelp string) {
 func printUsage(out io.Writer, v apitypes.UsageDocumentBody, by string) error {
 	cell := func(s string) string { return cmp.Or(text.Printable(s), "-") }
 	regions, periods := strings.Contains(by, "region"), strings.Contains(by, "hour") || strings.Contains(by, "day")
-	last := func(region, start, name string) string {
+	stores := slices.ContainsFunc(v.Parts, func(p apitypes.UsagePart) bool { return p.StoredByteHours > 0 })
+	last := func(region, start, name, stored string) string {
+		if stores {
+			name += "\t" + stored
+		}
 		if periods {
 			name = start + "\t" + name
 		}
@@ -65,12 +71,16 @@ func printUsage(out io.Writer, v apitypes.UsageDocumentBody, by string) error {
 		}
 		return name
 	}
-	w := newTable(out, "ACCOUNT\tSTREAM\tBROADCAST\tKIND\tSESSIONS\tHOURS\tSENT GB\tRECEIVED GB\t"+last("REGION", "START", "NAME"))
+	w := cli.NewTable(out, "ACCOUNT\tSTREAM\tBROADCAST\tKIND\tSESSIONS\tHOURS\tSENT GB\tRECEIVED GB\t"+last("REGION", "START", "NAME", "STORED GB-HOURS"))
 	for _, p := range v.Parts {
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%.1f\t%.3f\t%.3f\t%s\n", cell(p.Scope), cell(p.Stream), cell(p.Namespace), cell(p.Kind), // Flush reports errors
-			p.Sessions, p.Seconds/3600, float64(p.SentBytes)/1e9, float64(p.ReceivedBytes)/1e9, last(cell(p.Region), p.Start.Format(time.RFC3339), cell(p.Name)))
+			p.Sessions, p.Seconds/3600, float64(p.SentBytes)/1e9, float64(p.ReceivedBytes)/1e9,
+			last(cell(p.Region), p.Start.Format(time.RFC3339), cell(p.Name), fmt.Sprintf("%.3f", float64(p.StoredByteHours)/1e9)))
 	}
 	err := w.Flush()
+	if v.StoredBytes > 0 && err == nil {
+		_, err = fmt.Fprintf(out, "\nRecordings take %s now.\n", cli.FormatBytes(&v.StoredBytes))
+	}
 	if r := v.Rounded; r != nil && err == nil {
 		_, err = fmt.Fprintf(out, "\nThe period was rounded: %s to %s.\n", r.From.Format(time.RFC3339), r.To.Format(time.RFC3339))
 	}

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"encoding/json"
@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
-	"github.com/moqmesh/moqmesh/moq"
 )
 
 const badName = "a\x1b[2J\nb\u202ec"
@@ -50,13 +50,6 @@ func TestNamesStayText(t *testing.T) {
 	} {
 		wantEscaped(t, args, controlTool{t, api.URL, key}.do(strings.Replace(args, "|X", "|"+badName, 1)))
 	}
-	for _, once := range []bool{true, false} {
-		var out strings.Builder
-		if err := (&announced{once: once}).print(moq.Event{Path: badName}, &out); err != nil {
-			t.Fatal(err)
-		}
-		wantEscaped(t, "announced", out.String())
-	}
 }
 
 // TestAccountsOfOneName: the API accepts them, and commands list the scopes to choose from.
@@ -78,7 +71,7 @@ func TestAccountsOfOneName(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range []string{"account|show|Twin", "stream|list|--account|Twin", "account|create|Twin", "apply|" + file} {
-		if status, _, stderr := c.run(args); status != exitFailed || !strings.Contains(stderr, made[0].Scope) || !strings.Contains(stderr, made[1].Scope) {
+		if status, _, stderr := c.run(args); status != cli.ExitFailed || !strings.Contains(stderr, made[0].Scope) || !strings.Contains(stderr, made[1].Scope) {
 			t.Errorf("moqmesh %s = %d: %s", args, status, stderr)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"cmp"
@@ -8,27 +8,30 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/cli/archivecmd"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // recordingMain is "moqmesh recording". Without a command it lists recordings.
-func recordingMain(ctx context.Context, args []string, std streams) int {
-	list := []command{
-		{"list", "list the recordings of an account or a stream; the default command", recordingListMain},
-		{"delete", "delete one recording", recordingDeleteMain},
-		{"delete-stream", "delete all recordings of a stream", recordingDeleteStreamMain},
-		{"delete-account", "delete all recordings of an account", recordingDeleteAccountMain},
-		{"archives", "list the archives, and when each has last reported", listArchivesMain},
-		{"forget-archive", "forget an archive that is gone for good", forgetArchiveMain},
+func recordingMain(ctx context.Context, args []string, std cli.Streams) int {
+	list := []cli.Command{
+		{Name: "list", Summary: "list the recordings of an account or a stream; the default command", Main: recordingListMain},
+		{Name: "clip", Summary: "print the address of a recording as an MP4 file", Main: recordingClipMain},
+		{Name: "delete", Summary: "delete one recording", Main: recordingDeleteMain},
+		{Name: "delete-stream", Summary: "delete all recordings of a stream", Main: recordingDeleteStreamMain},
+		{Name: "delete-account", Summary: "delete all recordings of an account", Main: recordingDeleteAccountMain},
+		{Name: "archives", Summary: "list the archives, and when each has last reported", Main: listArchivesMain},
+		{Name: "forget-archive", Summary: "forget an archive that is gone for good", Main: forgetArchiveMain},
 	}
-	return dispatchOrFirst(ctx, "moqmesh recording", list, args, std)
+	return cli.DispatchOrFirst(ctx, "moqmesh recording", list, args, std)
 }
 
 const ownKey = "An account can give its own key in place of an operator's.\n"
 
-func recordingListMain(ctx context.Context, args []string, std streams) int {
+func recordingListMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCommand("moqmesh recording list", "", "Lists the recordings that archives have reported to the control API. An operator names\nan account or a stream; a deleted one by its id.\n"+ownKey)
 	c.withJSON()
 	stream := c.flags.String("stream", "", "only those of this `STREAM`: its id (st_…) or its namespace")
@@ -40,21 +43,21 @@ func recordingListMain(ctx context.Context, args []string, std streams) int {
 		case c.account != "":
 			scope, err = api.ScopeOf(ctx, c.account)
 		case !strings.HasPrefix(api.Key, "ak_"):
-			err = c.flags.wrong("--account or --stream is missing")
+			err = c.flags.UsageErrorf("--account or --stream is missing")
 		}
 		if err != nil {
 			return err
 		}
 		all, err := api.Recordings(ctx, scope, id)
 		if err != nil || c.json {
-			return c.print(std.out, map[string]any{"recordings": all}, err)
+			return c.print(std.Out, map[string]any{"recordings": all}, err)
 		}
-		return printListed(std.out, all)
+		return printListed(std.Out, all)
 	})
 }
 
 func printListed(out io.Writer, all []apitypes.ListedRecording) error {
-	w := newTable(out, "RECORDING\tSTREAM\tBROADCAST\tRUN\tSTATE\tSINCE\tLENGTH\tSIZE")
+	w := cli.NewTable(out, "RECORDING\tSTREAM\tBROADCAST\tRUN\tSTATE\tSINCE\tLENGTH\tSIZE")
 	for _, r := range all {
 		state := "ended"
 		if r.Deleting {
@@ -64,9 +67,23 @@ func printListed(out io.Writer, all []apitypes.ListedRecording) error {
 		}
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%v\t%s\n", // Flush reports errors
 			text.Printable(r.ID), text.Printable(cmp.Or(r.Stream, "-")), text.Printable(r.Broadcast), text.Printable(r.Run), state,
-			r.First.Format(time.RFC3339), r.Last.Sub(r.First).Round(time.Second), traffic(&r.Bytes))
+			r.First.Format(time.RFC3339), r.Last.Sub(r.First).Round(time.Second), cli.FormatBytes(&r.Bytes))
 	}
 	return w.Flush()
+}
+
+func recordingClipMain(ctx context.Context, args []string, std cli.Streams) int {
+	c := newCall("moqmesh recording clip", "RECORDING", "Prints the address of a recording (rc_…) as an MP4 file. It works for an hour.\n"+ownKey).withJSON()
+	from := c.flags.String("from", "", "`POSITION` of the start, such as 1m30s, or -5m from the end")
+	to := c.flags.String("to", "", "`POSITION` of the end")
+	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
+		v, doc, err := api.Clip(ctx, rest[0], controlapi.Fields{"from": *from, "to": *to})
+		if err != nil || c.json {
+			return c.dump(std.Out, doc, err)
+		}
+		_, err = fmt.Fprintln(std.Out, text.Printable(v.URL))
+		return err
+	})
 }
 
 const deletionAbout = " This cannot be undone.\nAn archive that is down does it when it is back. A live broadcast goes on in a new run.\n" + ownKey
@@ -77,58 +94,49 @@ func (c *fleetCall) ordered(out io.Writer) func(apitypes.DeletedRecordings, []by
 		if err != nil || c.json {
 			return c.dump(out, doc, err)
 		}
-		return printDeleted(out, "deleting", d)
+		return archivecmd.PrintDeleted(out, "deleting", d)
 	}
 }
 
-func printDeleted(out io.Writer, verb string, d apitypes.DeletedRecordings) error {
-	noun := "recordings"
-	if d.Runs == 1 {
-		noun = "recording"
-	}
-	_, err := fmt.Fprintf(out, "%s %d %s, %s\n", verb, d.Runs, noun, traffic(&d.Bytes))
-	return err
-}
-
-func recordingDeleteMain(ctx context.Context, args []string, std streams) int {
+func recordingDeleteMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh recording delete", "RECORDING", "Deletes a recording, by its id (rc_…)."+deletionAbout).withJSON()
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
-		return c.ordered(std.out)(api.DeleteRecording(ctx, rest[0]))
+		return c.ordered(std.Out)(api.DeleteRecording(ctx, rest[0]))
 	})
 }
 
-func recordingDeleteStreamMain(ctx context.Context, args []string, std streams) int {
+func recordingDeleteStreamMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCommand("moqmesh recording delete-stream", "STREAM", "Deletes what a stream has recorded so far; the stream stays."+deletionAbout)
 	c.withJSON()
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
-		return c.ordered(std.out)(stream.DeleteRecordings(ctx))
+		return c.ordered(std.Out)(stream.DeleteRecordings(ctx))
 	})
 }
 
-func recordingDeleteAccountMain(ctx context.Context, args []string, std streams) int {
+func recordingDeleteAccountMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh recording delete-account", "ACCOUNT", "Deletes what an account has recorded so far; the account stays."+deletionAbout+accountArgument).withJSON()
 	return accountCall(ctx, c, args, std, 1, func(account controlapi.AccountResource, _ []string) error {
-		return c.ordered(std.out)(account.DeleteRecordings(ctx))
+		return c.ordered(std.Out)(account.DeleteRecordings(ctx))
 	})
 }
 
-func listArchivesMain(ctx context.Context, args []string, std streams) int {
+func listArchivesMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh recording archives", "", "Lists the archives that have reported to the control API.\n").withJSON()
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		all, doc, err := api.Archives(ctx)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		w := newTable(std.out, "ARCHIVE\tHOST\tLAST REPORT\tRECORDINGS\tSIZE\tTO DELETE")
+		w := cli.NewTable(std.Out, "ARCHIVE\tHOST\tLAST REPORT\tRECORDINGS\tSIZE\tTO DELETE")
 		for _, a := range all {
 			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%d\t%s\t%d\n", // Flush reports errors
-				a.ID, cmp.Or(text.Printable(a.Host), "-"), a.Seen.Format(time.RFC3339), a.Runs, traffic(&a.Bytes), a.Deleting)
+				a.ID, cmp.Or(text.Printable(a.Host), "-"), a.Seen.Format(time.RFC3339), a.Runs, cli.FormatBytes(&a.Bytes), a.Deleting)
 		}
 		return w.Flush()
 	})
 }
 
-func forgetArchiveMain(ctx context.Context, args []string, std streams) int {
+func forgetArchiveMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh recording forget-archive", "ARCHIVE", "Drops an archive and its recordings from the lists of the control API, which stops\nwaiting for it. No recording is deleted, and an archive that still runs reports again.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error { return api.ForgetArchive(ctx, rest[0]) })
 }

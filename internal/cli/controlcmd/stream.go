@@ -1,31 +1,33 @@
-package main
+package controlcmd
 
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // streamMain is "moqmesh stream". Without a command it lists the streams.
-func streamMain(ctx context.Context, args []string, std streams) int {
-	list := []command{
-		{"list", "list streams; the default command", streamListMain},
-		{"show", "show a stream", streamShowMain},
-		{"status", "show whether a stream is live, and how many watch", streamStatusMain},
-		{"audience", "list the viewers of a stream over time", streamAudienceMain},
-		{"create", "create a stream", streamCreateMain},
-		{"change", "change seats, turn or access of a stream", streamChangeMain},
-		{"delete", "delete a stream and close its tokens", streamDeleteMain},
-		{"token", "print an address and a token for publishing a stream", streamTokenMain},
-		{"keys", "list the keys with which encoders publish a stream", streamKeysMain},
-		{"add-key", "create a key for an encoder and print it", streamAddKeyMain},
-		{"delete-key", "withdraw a key and end what is published with it", streamDeleteKeyMain},
+func streamMain(ctx context.Context, args []string, std cli.Streams) int {
+	list := []cli.Command{
+		{Name: "list", Summary: "list streams; the default command", Main: streamListMain},
+		{Name: "show", Summary: "show a stream", Main: streamShowMain},
+		{Name: "status", Summary: "show whether a stream is live, and how many watch", Main: streamStatusMain},
+		{Name: "audience", Summary: "list the viewers of a stream over time", Main: streamAudienceMain},
+		{Name: "create", Summary: "create a stream", Main: streamCreateMain},
+		{Name: "change", Summary: "change seats, turn or access of a stream", Main: streamChangeMain},
+		{Name: "delete", Summary: "delete a stream and close its tokens", Main: streamDeleteMain},
+		{Name: "token", Summary: "print an address and a token for publishing a stream", Main: streamTokenMain},
+		{Name: "keys", Summary: "list the keys with which encoders publish a stream", Main: streamKeysMain},
+		{Name: "add-key", Summary: "create a key for an encoder and print it", Main: streamAddKeyMain},
+		{Name: "delete-key", Summary: "withdraw a key and end what is published with it", Main: streamDeleteKeyMain},
 	}
-	return dispatchOrFirst(ctx, "moqmesh stream", list, args, std)
+	return cli.DispatchOrFirst(ctx, "moqmesh stream", list, args, std)
 }
 
 // streamCommand is the command line of one of these commands.
@@ -48,7 +50,7 @@ func newStreamCommand(name, synopsis, about string) *streamCommand {
 }
 
 // one runs a command about one stream.
-func (c *streamCommand) one(ctx context.Context, args []string, std streams, arguments int, do func(stream controlapi.StreamResource, rest []string) error) int {
+func (c *streamCommand) one(ctx context.Context, args []string, std cli.Streams, arguments int, do func(stream controlapi.StreamResource, rest []string) error) int {
 	return c.run(args, std, arguments, func(api *controlapi.Client, rest []string) error {
 		id, err := c.idOf(ctx, api, rest[0])
 		if err != nil {
@@ -85,7 +87,7 @@ func (c *streamCommand) find(ctx context.Context, api *controlapi.Client, namesp
 	case 1:
 		return v, nil
 	}
-	return v, c.flags.wrong("%d accounts have a stream %q: add --account", found, namespace)
+	return v, c.flags.UsageErrorf("%d accounts have a stream %q: add --account", found, namespace)
 }
 
 // list returns the streams of the account, or of all.
@@ -100,34 +102,55 @@ func (c *streamCommand) list(ctx context.Context, api *controlapi.Client) ([]con
 	return api.Streams(ctx, scope)
 }
 
-func streamListMain(ctx context.Context, args []string, std streams) int {
+func streamListMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("list", "", "Lists the streams of an account, or of all accounts.\n")
 	c.withJSON()
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
 		all, err := c.list(ctx, api)
 		if err != nil || c.json {
-			return c.print(std.out, map[string]any{"streams": all}, err)
+			return c.print(std.Out, map[string]any{"streams": all}, err)
 		}
-		return printStreams(std.out, all)
+		return printStreams(std.Out, all)
 	})
 }
 
-func streamShowMain(ctx context.Context, args []string, std streams) int {
-	c := newStreamCall("show", "STREAM", "Shows a stream.\n")
+func streamShowMain(ctx context.Context, args []string, std cli.Streams) int {
+	c := newStreamCall("show", "STREAM", "Shows a stream, where to publish it and where to watch it.\n")
 	c.withJSON()
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		v, doc, err := stream.Get(ctx)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		return printStreams(std.out, []controlapi.Stream{v})
+		return printStream(std.Out, v)
 	})
 }
 
-func streamCreateMain(ctx context.Context, args []string, std streams) int {
+// printStream prints a stream with its addresses.
+func printStream(out io.Writer, v controlapi.Stream) error {
+	if err := printStreams(out, []controlapi.Stream{v}); err != nil {
+		return err
+	}
+	var lines strings.Builder
+	for _, line := range [][2]string{
+		{"key", v.Key}, {"rtmp", v.Ingest.RTMP}, {"rtmps", v.Ingest.RTMPS}, {"srt", v.Ingest.SRT}, {"whip", v.Ingest.WHIP}, {"hls", v.HLS}, {"watch", v.Watch},
+	} {
+		if line[1] != "" {
+			fmt.Fprintf(&lines, "\n%-6s %s", line[0], text.Printable(line[1]))
+		}
+	}
+	if lines.Len() == 0 {
+		return nil
+	}
+	_, err := fmt.Fprintln(out, lines.String())
+	return err
+}
+
+func streamCreateMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("create", "NAMESPACE", "Creates a stream and prints it. NAMESPACE is the name of the broadcast below the\naccount's scope, such as demo/cam.\n")
 	c.withJSON()
 	body := addStreamFlags(c.flags)
+	withKey := c.flags.Bool("with-key", false, "also create a stream key, and print it with addresses that are ready to use")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		scope := ""
 		if c.account != "" {
@@ -136,36 +159,39 @@ func streamCreateMain(ctx context.Context, args []string, std streams) int {
 				return err
 			}
 		} else if !strings.HasPrefix(api.Key, "ak_") {
-			return c.flags.wrong("--account is missing")
+			return c.flags.UsageErrorf("--account is missing")
 		}
 		body["namespace"] = rest[0]
+		if *withKey { // older APIs refuse the field
+			body["with_key"] = true
+		}
 		v, doc, err := api.AddStream(ctx, scope, body)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		return printStreams(std.out, []controlapi.Stream{v})
+		return printStream(std.Out, v)
 	})
 }
 
-func streamChangeMain(ctx context.Context, args []string, std streams) int {
+func streamChangeMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("change", "STREAM", "Changes only the settings given as flags. Viewers who have a seat keep it.\n")
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.wrong("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record or --rewind")
+			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record or --rewind")
 		}
 		return stream.Change(ctx, body)
 	})
 }
 
-func streamDeleteMain(ctx context.Context, args []string, std streams) int {
+func streamDeleteMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("delete", "STREAM", "Deletes a stream. Its viewers and publishers are sent away. Its recordings stay, closed\nto all other streams; \"moqmesh recording delete-stream\" deletes them.\n")
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		return stream.Delete(ctx)
 	})
 }
 
-func streamTokenMain(ctx context.Context, args []string, std streams) int {
+func streamTokenMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
 	c.withJSON()
 	encoder := c.flags.String("encoder", "", "`NAME` of the encoder, for the status of the stream and for webhooks")
@@ -176,39 +202,39 @@ func streamTokenMain(ctx context.Context, args []string, std streams) int {
 		}
 		v, doc, err := stream.PublisherToken(ctx, body)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
 		lines := fmt.Sprintf("relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, text.Printable(v.Broadcast), v.Token)
 		if len(v.URLs) > 1 {
 			lines += "origins    " + strings.Join(v.URLs, " ") + "\n"
 		}
-		_, err = fmt.Fprint(std.out, lines)
+		_, err = fmt.Fprint(std.Out, lines)
 		return err
 	})
 }
 
-func streamKeysMain(ctx context.Context, args []string, std streams) int {
+func streamKeysMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("keys", "STREAM", "Lists the keys of a stream, without their secrets.\n")
 	c.withJSON()
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		keys, doc, err := stream.Keys(ctx)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		return printKeys(std.out, keys)
+		return printKeys(std.Out, keys)
 	})
 }
 
-func streamAddKeyMain(ctx context.Context, args []string, std streams) int {
+func streamAddKeyMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("add-key", "STREAM", "Creates a stream key for an encoder and prints it; it cannot be shown again.\n")
 	c.withJSON()
 	name, out := c.flags.String("name", "", "`NAME` of the key, such as the encoder's"), addKeyOut(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
-		return out.create(std.out, c.json, func() ([]byte, error) { return stream.AddKey(ctx, *name) })
+		return out.create(std.Out, c.json, func() ([]byte, error) { return stream.AddKey(ctx, *name) })
 	})
 }
 
-func streamDeleteKeyMain(ctx context.Context, args []string, std streams) int {
+func streamDeleteKeyMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("delete-key", "STREAM KEY_ID", "Withdraws a stream key: what is published with it ends, and its encoder is refused.\n")
 	return c.one(ctx, args, std, 2, func(stream controlapi.StreamResource, rest []string) error {
 		return stream.DeleteKey(ctx, rest[0])

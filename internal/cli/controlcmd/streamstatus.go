@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"context"
@@ -7,17 +7,18 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
-func streamStatusMain(ctx context.Context, args []string, std streams) int {
+func streamStatusMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("status", "STREAM", "Shows whether a stream is live and since when, its viewers, and the encoder's bitrate.\n")
 	c.withJSON()
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		v, doc, err := stream.Status(ctx)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
 		state := "idle"
 		if v.Live {
@@ -28,31 +29,33 @@ func streamStatusMain(ctx context.Context, args []string, std streams) int {
 		}
 		if v.Recording {
 			state += ", being recorded"
+		} else if v.RecordingMissing {
+			state += ", NOT being recorded"
 		}
 		lines := fmt.Sprintf("state    %s\nviewers  %d\npeak     %d\nbitrate  %s\n", state, v.Viewers, v.PeakViewers, kilobits(v.Bitrate))
 		if v.Encoder != "" {
 			lines += "encoder  " + text.Printable(v.Encoder) + "\n"
 		}
-		_, err = io.WriteString(std.out, lines)
+		_, err = io.WriteString(std.Out, lines)
 		return err
 	})
 }
 
-func streamAudienceMain(ctx context.Context, args []string, std streams) int {
+func streamAudienceMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("audience", "STREAM", "Lists the most viewers and the highest bitrate in each minute of the last 24 hours.\n")
 	c.withJSON()
 	hours := c.flags.Bool("hours", false, "list the hours of the last 31 days")
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		v, doc, err := stream.Audience(ctx, *hours)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
 		var lines strings.Builder
 		fmt.Fprintf(&lines, "%-20s  %7s  BITRATE\n", "START", "VIEWERS")
 		for _, p := range v.Points {
 			fmt.Fprintf(&lines, "%-20s  %7d  %s\n", p.Start.Format(time.RFC3339), p.Viewers, kilobits(p.Bitrate))
 		}
-		_, err = io.WriteString(std.out, lines.String())
+		_, err = io.WriteString(std.Out, lines.String())
 		return err
 	})
 }

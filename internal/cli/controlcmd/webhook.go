@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"cmp"
@@ -7,19 +7,20 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
 
 // webhookMain is "moqmesh webhook". Without a command it lists the webhooks.
-func webhookMain(ctx context.Context, args []string, std streams) int {
-	list := []command{
-		{"list", "list webhooks and their last failures; the default command", webhookListMain},
-		{"create", "create a webhook and print its secret", webhookCreateMain},
-		{"test", "send a test event", webhookTestMain},
-		{"delete", "delete a webhook", webhookDeleteMain},
+func webhookMain(ctx context.Context, args []string, std cli.Streams) int {
+	list := []cli.Command{
+		{Name: "list", Summary: "list webhooks and their last failures; the default command", Main: webhookListMain},
+		{Name: "create", Summary: "create a webhook and print its secret", Main: webhookCreateMain},
+		{Name: "test", Summary: "send a test event", Main: webhookTestMain},
+		{Name: "delete", Summary: "delete a webhook", Main: webhookDeleteMain},
 	}
-	return dispatchOrFirst(ctx, "moqmesh webhook", list, args, std)
+	return cli.DispatchOrFirst(ctx, "moqmesh webhook", list, args, std)
 }
 
 // addWebhookAccount adds the flag --account, and returns a function that finds its scope; "" = the key is an account's.
@@ -30,13 +31,13 @@ func addWebhookAccount(c *fleetCall) func(context.Context, *controlapi.Client) (
 			return "", nil
 		}
 		if *account == "" {
-			return "", c.flags.wrong("--account is missing")
+			return "", c.flags.UsageErrorf("--account is missing")
 		}
 		return api.ScopeOf(ctx, *account)
 	}
 }
 
-func webhookListMain(ctx context.Context, args []string, std streams) int {
+func webhookListMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh webhook list", "", "Lists the webhooks of an account, what became of their events, and the last failure of each.\n").withJSON()
 	scopeOf := addWebhookAccount(c)
 	return c.run(args, std, 0, func(api *controlapi.Client, _ []string) error {
@@ -46,9 +47,9 @@ func webhookListMain(ctx context.Context, args []string, std streams) int {
 		}
 		v, doc, err := api.Webhooks(ctx, scope)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		w := newTable(std.out, "WEBHOOK\tNAME\tHOST\tWAITING\tSENT\tDROPPED\tLAST FAILURE")
+		w := cli.NewTable(std.Out, "WEBHOOK\tNAME\tHOST\tWAITING\tSENT\tDROPPED\tLAST FAILURE")
 		for _, h := range v.Webhooks {
 			failure := "-"
 			if f := h.LastFailure; f != nil {
@@ -61,7 +62,7 @@ func webhookListMain(ctx context.Context, args []string, std streams) int {
 	})
 }
 
-func webhookCreateMain(ctx context.Context, args []string, std streams) int {
+func webhookCreateMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh webhook create", "URL", "Creates a webhook and prints the secret that signs its events; it cannot be shown again.\n").withJSON()
 	scopeOf, name := addWebhookAccount(c), c.flags.String("name", "", "`NAME` of the webhook")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
@@ -71,21 +72,21 @@ func webhookCreateMain(ctx context.Context, args []string, std streams) int {
 		}
 		v, doc, err := api.AddWebhook(ctx, scope, rest[0], *name)
 		if err != nil || c.json {
-			return c.dump(std.out, doc, err)
+			return c.dump(std.Out, doc, err)
 		}
-		_, err = fmt.Fprintf(std.out, "webhook  %s\nsecret   %s\n", v.ID, v.Secret)
+		_, err = fmt.Fprintf(std.Out, "webhook  %s\nsecret   %s\n", v.ID, v.Secret)
 		return err
 	})
 }
 
-func webhookTestMain(ctx context.Context, args []string, std streams) int {
+func webhookTestMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh webhook test", "WEBHOOK", "Queues a test event for a webhook (wh_…). \"moqmesh webhook list\" shows whether it arrived.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		return api.TestWebhook(ctx, rest[0])
 	})
 }
 
-func webhookDeleteMain(ctx context.Context, args []string, std streams) int {
+func webhookDeleteMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newCall("moqmesh webhook delete", "WEBHOOK", "Deletes a webhook (wh_…) and the events that wait for it.\n")
 	return c.run(args, std, 1, func(api *controlapi.Client, rest []string) error {
 		return api.DeleteWebhook(ctx, rest[0])

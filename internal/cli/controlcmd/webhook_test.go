@@ -1,9 +1,11 @@
-package main
+package controlcmd
 
 import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 func TestWebhooksAndStatus(t *testing.T) {
@@ -21,14 +23,14 @@ func TestWebhooksAndStatus(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"webhook|list|--account|TV", exitOK, id + "  shop  hooks.test  0"},
-		{"webhook", exitUsage, "--account is missing"},
-		{"webhook|create|http://10.0.0.1/|--account|TV", exitFailed, "private"},
-		{"webhook|delete|" + id, exitOK, ""},
-		{"webhook|test|" + id, exitNotFound, "no such thing"},
-		{"stream|status|cam", exitOK, "state    idle\nviewers  0"},
-		{"stream|audience|cam|--hours|--json", exitOK, `"step_s":3600`},
-		{"stream|token|cam|--encoder|van", exitOK, "token"},
+		{"webhook|list|--account|TV", cli.ExitOK, id + "  shop  hooks.test  0"},
+		{"webhook", cli.ExitUsage, "--account is missing"},
+		{"webhook|create|http://10.0.0.1/|--account|TV", cli.ExitFailed, "private"},
+		{"webhook|delete|" + id, cli.ExitOK, ""},
+		{"webhook|test|" + id, cli.ExitNotFound, "no such thing"},
+		{"stream|status|cam", cli.ExitOK, "state    idle\nviewers  0"},
+		{"stream|audience|cam|--hours|--json", cli.ExitOK, `"step_s":3600`},
+		{"stream|token|cam|--encoder|van", cli.ExitOK, "token"},
 	} {
 		status, out, stderr := c.run(tc.args)
 		if status != tc.status || !strings.Contains(out+stderr, tc.want) {

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"context"
@@ -11,9 +11,10 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/cli/whatif"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
-	"github.com/moqmesh/moqmesh/internal/whatif"
 )
 
 const whatIfAbout = `Runs the routing tables of a fleet in memory, makes a change, and says who is cut off,
@@ -43,8 +44,8 @@ func newWhatIf() *whatIf {
 	f.Float64Var(&c.mbps, "mbps", 5, "`RATE` of each stream in Mbit/s")
 	f.IntVar(&c.viewers, "viewers", 100, "`NUMBER` of viewers at each edge")
 	f.StringVar(&c.changed, "with", "", "the fleet becomes what this `FILE` says")
-	f.Var(texts{&q.Then.Lost, ","}, "lose", "this `RELAY` fails")
-	f.Var(texts{&c.lostRegions, ","}, "lose-region", "all relays of this `REGION` fail")
+	f.Var(cli.ListFlag(&q.Then.Lost, ","), "lose", "this `RELAY` fails")
+	f.Var(cli.ListFlag(&c.lostRegions, ","), "lose-region", "all relays of this `REGION` fail")
 	c.change("cut", "RELAY,RELAY", "the link between two relays fails", func(v []string) error {
 		q.Then.Cut = append(q.Then.Cut, [2]string(v))
 		return nil
@@ -107,22 +108,22 @@ func (c *whatIf) edit(name, form, help string, do func(*whatif.Draft, []string) 
 	})
 }
 
-func (c *whatIf) parse(args []string) error {
-	rest, err := c.flags.parse(args, 1)
+func (c *whatIf) Parse(args []string) error {
+	rest, err := c.flags.ParseArgs(args, 1)
 	switch {
 	case err != nil:
 		return err
 	case len(rest) == 0:
-		return c.flags.wrong("want %s", c.flags.synopsis)
+		return c.flags.UsageErrorf("want %s", c.flags.Synopsis)
 	case c.streams < 1 || c.viewers < 0 || !(c.mbps > 0 && c.mbps <= 1e5):
-		return c.flags.wrong("want --streams of 1 or more, --viewers of 0 or more, and --mbps above 0, up to 100000")
+		return c.flags.UsageErrorf("want --streams of 1 or more, --viewers of 0 or more, and --mbps above 0, up to 100000")
 	}
 	c.file = rest[0]
 	return nil
 }
 
-func (c *whatIf) run(ctx context.Context, std streams) error {
-	if err := c.readFiles(); err != nil {
+func (c *whatIf) Run(ctx context.Context, std cli.Streams) error {
+	if err := c.readFiles(ctx); err != nil {
 		return err
 	}
 	load, err := c.load(ctx)
@@ -131,13 +132,13 @@ func (c *whatIf) run(ctx context.Context, std streams) error {
 	}
 	answer, err := whatif.Ask(c.question)
 	if err != nil {
-		return c.flags.wrong("%w", err)
+		return c.flags.UsageErrorf("%w", err)
 	}
 	res := prediction{Load: load, Trouble: c.question.Now, Answer: answer}
 	if c.json {
-		return json.NewEncoder(std.out).Encode(res)
+		return json.NewEncoder(std.Out).Encode(res)
 	}
-	return res.print(std.out)
+	return res.print(std.Out)
 }
 
 func readFleet(name string) ([]byte, *fleet.File, error) {
@@ -153,7 +154,7 @@ func readFleet(name string) ([]byte, *fleet.File, error) {
 }
 
 // readFiles puts the fleet into the question, as it is and as it will be.
-func (c *whatIf) readFiles() error {
+func (c *whatIf) readFiles(ctx context.Context) error {
 	q := &c.question
 	doc, f, err := readFleet(c.file)
 	if q.File = f; err == nil && c.changed != "" {
@@ -168,16 +169,19 @@ func (c *whatIf) readFiles() error {
 	}
 	for _, edit := range c.edits {
 		if err := edit(draft); err != nil {
-			return c.flags.wrong("%w", err)
+			return c.flags.UsageErrorf("%w", err)
 		}
 	}
 	if q.Changed, err = draft.File(); err != nil {
-		return c.flags.wrong("%w", err)
+		return c.flags.UsageErrorf("%w", err)
+	}
+	if err := c.addJoined(ctx); err != nil {
+		return err
 	}
 	for _, id := range c.lostRegions {
 		i := slices.IndexFunc(q.Changed.Regions, func(r fleet.Region) bool { return r.ID == id })
 		if i < 0 {
-			return c.flags.wrong("the fleet has no region %q", id)
+			return c.flags.UsageErrorf("the fleet has no region %q", id)
 		}
 		for _, n := range append([]fleet.Node{q.Changed.Regions[i].Origin}, q.Changed.Regions[i].Edges...) {
 			q.Then.Lost = append(q.Then.Lost, n.ID)
@@ -186,13 +190,41 @@ func (c *whatIf) readFiles() error {
 	return nil
 }
 
+func (c *whatIf) statesLoad() bool {
+	return slices.ContainsFunc([]string{"streams", "mbps", "viewers"}, c.flags.Given)
+}
+
+func (c *whatIf) asksAPI() bool {
+	return c.flags.Given("api") || c.key != "" || c.state != "" || !c.statesLoad() && os.Getenv(operatorKeyFile) != ""
+}
+
+// addJoined adds the relays that are in no file. An API of an earlier release has none, and answers 404.
+func (c *whatIf) addJoined(ctx context.Context) error {
+	if !c.asksAPI() {
+		return nil
+	}
+	api, err := c.open()
+	if err != nil {
+		return err
+	}
+	members, err := api.Members(ctx)
+	if err != nil && cli.ExitStatus(err) != cli.ExitNotFound {
+		return err
+	}
+	var joined []fleet.Joined
+	for _, m := range members {
+		joined = append(joined, fleet.Joined{ID: m.ID, Region: m.Region, URL: m.URL})
+	}
+	c.question.File, c.question.Changed = c.question.File.With(joined), c.question.Changed.With(joined)
+	return nil
+}
+
 // load puts the load into the question, and says in words which it is.
 func (c *whatIf) load(ctx context.Context) (string, error) {
 	q := &c.question
 	q.Load = whatif.EvenLoad(q.File, c.streams, c.mbps, c.viewers)
 	even := fmt.Sprintf("assumed: %d viewers at each edge, %d streams of %g Mbit/s", c.viewers, c.streams, c.mbps)
-	stated := slices.ContainsFunc([]string{"streams", "mbps", "viewers"}, c.flags.given)
-	if !c.flags.given("api") && c.key == "" && (stated || os.Getenv(operatorKeyFile) == "") {
+	if !c.asksAPI() {
 		return even, nil
 	}
 	api, err := c.open()
@@ -205,7 +237,7 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 	}
 	present, trouble, flows := whatif.Present(v)
 	switch q.Now = trouble; {
-	case stated:
+	case c.statesLoad():
 		return even, nil
 	case !flows:
 		return even + ", as the API reports no traffic on the links of edges", nil

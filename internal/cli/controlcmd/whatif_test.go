@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"encoding/json"
@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/conf"
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // TestWhatIfAsksTheAPI: cordons and rates come from the API; without traffic the load is assumed, and that is said.
@@ -43,7 +44,7 @@ func TestWhatIfAsksTheAPI(t *testing.T) {
 	if err == nil {
 		err = os.WriteFile(other, []byte(strings.Replace(string(doc), "east-edge1", "renamed", 1)), 0o600)
 	}
-	if status, _, stderr := c.run("what-if|" + other); err != nil || status != exitFailed || !strings.Contains(stderr, "--with") {
+	if status, _, stderr := c.run("what-if|" + other); err != nil || status != cli.ExitFailed || !strings.Contains(stderr, "--with") {
 		t.Errorf("another fleet's file: %d, %s, %v", status, stderr, err)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package controlcmd
 
 import (
 	"bufio"
@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/cli/whatif"
 	"github.com/moqmesh/moqmesh/internal/text"
-	"github.com/moqmesh/moqmesh/internal/whatif"
 )
 
 // prediction is what "moqmesh what-if" prints.
@@ -27,7 +28,7 @@ func (p prediction) print(to io.Writer) error {
 	table := func(head string, rows []string) {
 		if len(rows) > 0 {
 			say("")
-			w := newTable(out, head)
+			w := cli.NewTable(out, head)
 			_, _ = fmt.Fprintln(w, strings.Join(rows, "\n"))
 			_ = w.Flush()
 		}

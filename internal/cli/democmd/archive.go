@@ -1,22 +1,22 @@
-package main
+package democmd
 
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 
-	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/launch"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 )
 
 // The configuration files of the archive and the HLS server. Both take the film's name, and end with demoConnectConfig.
 const (
 	demoArchiveConfig = `folder = "DIR/recordings"
-internal_listen = %[2]q
+internal.listen = %[2]q
 record.broadcasts = [%[1]q]  # and not the visitors' cameras
 retention = { age = "1h", min_free = "8MB" }
 `
 	demoHLSConfig = `listen = %[3]q
-internal_listen = %[2]q
+internal.listen = %[2]q
 auth.public = ["%[1]s/**", "%[1]s/.rewind/*"]
 limits.memory = "64MiB"
 `
@@ -32,8 +32,9 @@ tls.fingerprint = [%q]
 type demoServices struct{ archiveInternal, hlsInternal, hls string }
 
 // startServices starts the archive and the HLS server at both origins, and waits until they are connected.
-func (d *demoRun) startServices(ctx context.Context, start func(demo.Process)) error {
+func (d *demoRun) startServices(ctx context.Context) error {
 	connect := fmt.Sprintf(demoConnectConfig, d.relay("eu-origin").public, d.relay("us-origin").public, d.certificate)
+	var services []parts.Part
 	for _, s := range []struct {
 		name, program, internal, config string
 	}{
@@ -43,16 +44,9 @@ func (d *demoRun) startServices(ctx context.Context, start func(demo.Process)) e
 		if err := d.write(s.program+".toml", "%s", s.config+connect); err != nil {
 			return err
 		}
-		p, err := d.process(s.name, s.program, filepath.Join(d.bin, "moqmesh-"+s.program), d.file(s.program+".toml"))
-		if err != nil {
-			return err
-		}
-		start(p)
-		if err := demo.AwaitReady(ctx, "http://"+s.internal+"/ready"); err != nil {
-			return p.Explain(fmt.Errorf("%s: %w", s.name, err))
-		}
+		services = append(services, parts.Part{Name: s.name, File: s.program, Program: "moqmesh-" + s.program, Ready: launch.Serves("http://" + s.internal + "/ready")})
 	}
-	return nil
+	return d.start(ctx, services...)
 }
 
 // hlsPath is where the page's server has the film as HLS.

@@ -1,4 +1,4 @@
-package main
+package democmd
 
 import (
 	"context"
@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
@@ -32,7 +32,7 @@ func (d *demoRun) openStream(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 	api := controlapi.Client{Base: &url.URL{Scheme: "http", Host: d.api}, Key: key}
-	account, _, err := api.AddAccount(ctx, body{"name": "demo"})
+	account, _, err := api.AddAccount(ctx, map[string]any{"name": "demo"})
 	if err != nil {
 		return "", fmt.Errorf("open an account: %w", err)
 	}
@@ -66,12 +66,12 @@ type place struct {
 
 // openPublic makes a stream for everybody.
 func openPublic(ctx context.Context, api *controlapi.Client, namespace string) (p place, err error) {
-	stream, _, err := api.AddStream(ctx, "", body{"namespace": namespace, "public": true, "rewind": true})
+	stream, _, err := api.AddStream(ctx, "", map[string]any{"namespace": namespace, "public": true, "rewind": true})
 	if err != nil {
 		return p, fmt.Errorf("open a stream: %w", err)
 	}
 	p.stream = stream.ID
-	if p.PublisherAnswerBody, _, err = api.Stream(stream.ID).PublisherToken(ctx, body{"ttl_s": 604800}); err != nil {
+	if p.PublisherAnswerBody, _, err = api.Stream(stream.ID).PublisherToken(ctx, map[string]any{"ttl_s": 604800}); err != nil {
 		return p, fmt.Errorf("get a publisher's token: %w", err)
 	}
 	return p, nil

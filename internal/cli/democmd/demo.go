@@ -1,6 +1,8 @@
-package main
+// Package democmd is "moqmesh demo", which runs a small fleet on one machine.
+package democmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +16,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/launch"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 )
+
+// Command is "moqmesh demo".
+var Command = cli.Command{Name: "demo", Summary: "run a small fleet on this machine, and a page to watch it", Main: demoMain}
 
 const demoAbout = `
 Runs a small fleet as processes on this machine: two regions with an origin and an
@@ -42,26 +50,27 @@ type demoRun struct {
 	api, metrics string // addresses of the control API
 	certificate  string // SHA-256 of the relays'
 	services     demoServices
+	runner       parts.Runner
 	mesh         demo.Mesh
 	camera       *demo.Camera
 	asJSON       bool
 	verbose      bool
-	std          streams
+	std          cli.Streams
 	notices      io.Writer // standard error, one writer at a time
 }
 
 // demoMain is "moqmesh demo".
-func demoMain(ctx context.Context, args []string, std streams) int {
-	d := demoRun{std: std, relays: demoRelays(), host: "127.0.0.1", notices: demo.OneByOne(std.err)}
-	f := newFlags("moqmesh demo", "", demoAbout)
+func demoMain(ctx context.Context, args []string, std cli.Streams) int {
+	d := demoRun{std: std, relays: demoRelays(), host: "127.0.0.1", notices: launch.OneByOne(std.Err)}
+	f := cli.NewFlags("moqmesh demo", "", demoAbout)
 	f.BoolVar(&d.asJSON, "json", false, "print the URLs as one line of JSON")
 	f.StringVar(&d.bin, "bin", "", "`FOLDER` of the other programs (default: the one of this program)")
 	f.BoolVar(&d.verbose, "verbose", false, "also print the configuration files, and all logs to standard error")
 	page := f.String("page", "127.0.0.1:0", "`ADDRESS` of the page on this machine")
 	listen := f.String("listen", "", "let phones and other machines watch too, at this `ADDRESS` of this machine, such as 192.168.1.20 or 192.168.1.20:8443; 0.0.0.0 = its address in the local network")
-	_, err := f.parse(args, 0)
+	_, err := f.ParseArgs(args, 0)
 	var network netip.AddrPort
-	if err == nil && f.given("listen") {
+	if err == nil && f.Given("listen") {
 		if network, err = demoNetwork(f, *listen); err == nil {
 			d.host = network.Addr().String()
 		}
@@ -77,7 +86,7 @@ func demoMain(ctx context.Context, args []string, std streams) int {
 	if err == nil {
 		err = d.run(ctx)
 	}
-	return report(std, "moqmesh demo", err)
+	return cli.Report(std, "moqmesh demo", err)
 }
 
 // prepare finds programs and addresses, and writes the configuration files.
@@ -99,81 +108,82 @@ func (d *demoRun) prepare(page string, network netip.AddrPort) (err error) {
 
 // run runs everything until ctx ends, or a part of it does.
 func (d *demoRun) run(ctx context.Context) error {
-	parts, ctx := errgroup.WithContext(ctx)
-	start := func(p demo.Process) { parts.Go(func() error { return p.Run(ctx) }) }
-	d.runLinks(ctx, parts)
-	parts.Go(func() error {
-		d.say("Starting a control API, four relays, an archive, an HLS server and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
-		if err := d.startFleet(ctx, start); err != nil {
-			return err
-		}
-		stream, err := d.openStream(ctx)
-		if err != nil {
-			return err
-		}
-		if err := d.startServices(ctx, start); err != nil {
-			return err
-		}
-		publisher, err := d.process("publisher", "publisher", d.self, "demo-publisher", d.file("publisher.toml"))
-		if err != nil {
-			return err
-		}
-		start(publisher)
-		d.print()
-		return d.servePage(ctx, stream)
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	d.runner = parts.Runner{
+		Bin: d.bin, Dir: d.dir, Logs: d.dir, Failed: fail, Policy: launch.Service{Notices: d.notices, Again: demoAgain},
+		Echo: func(parts.Part) io.Writer {
+			if d.verbose {
+				return d.notices
+			}
+			return nil
+		},
+	}
+	tasks, running := errgroup.WithContext(ctx)
+	d.runLinks(running, tasks)
+	tasks.Go(func() error {
+		defer d.runner.Stop()
+		return d.serve(running)
 	})
-	if err := parts.Wait(); !errors.Is(err, context.Canceled) {
+	err := tasks.Wait()
+	if err = cmp.Or(context.Cause(ctx), err); !errors.Is(err, context.Canceled) {
 		return err
 	}
-	return nil // interrupted while it started
+	return nil // interrupted
 }
 
-// process describes a part of the demo, whose log and process id are in files called after it.
-func (d *demoRun) process(name, file, program string, args ...string) (demo.Process, error) {
-	var also io.Writer
-	if d.verbose {
-		also = d.notices
+// serve starts the parts, and serves the page until ctx ends.
+func (d *demoRun) serve(ctx context.Context) error {
+	d.say("Starting a control API, four relays, an archive, an HLS server and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
+	if err := d.startFleet(ctx); err != nil {
+		return err
 	}
-	log, err := demo.CreateLog(d.file(file+".log"), also)
-	return demo.Process{
-		Name: name, Program: program, Args: args, PIDFile: d.file(file + ".pid"), Log: log, Notices: d.notices, Again: demoAgain,
-	}, err
+	stream, err := d.openStream(ctx)
+	if err != nil {
+		return err
+	}
+	if err := d.startServices(ctx); err != nil {
+		return err
+	}
+	if _, err := d.runner.Start(parts.Part{Name: "publisher", File: "publisher", Program: d.self, Command: "demo-publisher"}); err != nil {
+		return err
+	}
+	d.print()
+	return d.servePage(ctx, stream)
+}
+
+// start starts parts, and waits until they are ready.
+func (d *demoRun) start(ctx context.Context, all ...parts.Part) error {
+	stage, err := d.runner.Start(all...)
+	if err != nil {
+		return err
+	}
+	return stage.Await(ctx)
 }
 
 // startFleet starts the control API, then the agents, then the relays, which need the
 // accounts that their agents fetch.
-func (d *demoRun) startFleet(ctx context.Context, start func(demo.Process)) error {
-	api, err := d.process("control API", "control", filepath.Join(d.bin, "moqmesh-control"), "serve", d.file("control.toml"))
-	if err != nil {
+func (d *demoRun) startFleet(ctx context.Context) error {
+	api := parts.Part{Name: "control API", File: "control", Program: "moqmesh-control", Command: "serve", Ready: launch.Serves("http://" + d.metrics + "/health")}
+	if err := d.start(ctx, api); err != nil {
 		return err
 	}
-	start(api)
-	if err := demo.AwaitReady(ctx, "http://"+d.metrics+"/health"); err != nil {
-		return api.Explain(fmt.Errorf("control API: %w", err))
-	}
 	d.say("The control API is ready.\n")
-	agents, relays := make([]demo.Process, len(d.relays)), make([]demo.Process, len(d.relays))
-	for i, r := range d.relays {
-		if agents[i], err = d.process(r.name+"'s agent", r.name+"-agent", filepath.Join(d.bin, "moqmesh-meter"), d.file(r.name+"-agent.toml")); err != nil {
-			return err
-		}
-		if relays[i], err = d.process(r.name, r.name, filepath.Join(d.bin, "moqmesh-relay"), d.file(r.name+".toml")); err != nil {
-			return err
-		}
-		relays[i].Kill = r.kill
-		relays[i].Env = []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", demoRelayMB)}
-		start(agents[i])
+	var agents, relays []parts.Part
+	for _, r := range d.relays {
+		agents = append(agents, parts.Part{
+			Name: r.name + "'s agent", File: r.name + "-agent", Program: "moqmesh-meter", Ready: launch.FileExists(d.file(r.name + ".scope.json")),
+		})
+		relays = append(relays, parts.Part{
+			Name: r.name, File: r.name, Program: "moqmesh-relay", Ready: launch.Serves("http://" + r.public + "/ready"),
+			Kill: r.kill, Env: []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", demoRelayMB)},
+		})
 	}
-	for i, r := range d.relays {
-		if err := demo.AwaitFile(ctx, d.file(r.name+".scope.json")); err != nil {
-			return agents[i].Explain(fmt.Errorf("%s's agent: %w", r.name, err))
-		}
-		start(relays[i])
+	if err := d.start(ctx, agents...); err != nil {
+		return err
 	}
-	for i, r := range d.relays {
-		if err := demo.AwaitReady(ctx, "http://"+r.public+"/ready"); err != nil {
-			return relays[i].Explain(fmt.Errorf("%s: %w", r.name, err))
-		}
+	if err := d.start(ctx, relays...); err != nil {
+		return err
 	}
 	d.say("The relays are ready.\n")
 	return nil

@@ -1,4 +1,4 @@
-package main
+package democmd
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // A part that fails says why, although its log is gone with the folder.
@@ -21,9 +23,9 @@ func TestDemoPartFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out, errs strings.Builder
-	status := run(t.Context(), []string{"demo", "--bin", bin}, streams{out: &out, err: &errs})
+	status := cli.Dispatch(t.Context(), "moqmesh", []cli.Command{Command}, []string{"demo", "--bin", bin}, cli.Streams{Out: &out, Err: &errs})
 	const want = "moqmesh demo: control API has ended (exit status 3); the end of its log:\nreading settings\nno room on the disk\n"
-	if status != exitFailed || errs.String() != want {
+	if status != cli.ExitFailed || errs.String() != want {
 		t.Errorf("status %d, said\n%s\nwant\n%s", status, errs.String(), want)
 	}
 	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
@@ -32,7 +34,7 @@ func TestDemoPartFails(t *testing.T) {
 }
 
 func TestDemoNetwork(t *testing.T) {
-	f := newFlags("moqmesh demo", "", "")
+	f := cli.NewFlags("moqmesh demo", "", "")
 	for text, want := range map[string]string{
 		"192.168.1.20": "192.168.1.20:0", "192.168.1.20:8443": "192.168.1.20:8443", "fd00::2": "[fd00::2]:0", "[fd00::2]:8443": "[fd00::2]:8443",
 		"laptop": "", "192.168.1.20:": "", "192.168.1.20:99999": "", "192.168.1.300": "", "fe80::1%eth0": "", "https://192.168.1.20/": "",
@@ -43,7 +45,7 @@ func TestDemoNetwork(t *testing.T) {
 		}
 	}
 	var errs strings.Builder
-	if status := run(t.Context(), []string{"demo", "--listen", "203.0.113.9"}, streams{out: &errs, err: &errs}); status != exitFailed ||
+	if status := cli.Dispatch(t.Context(), "moqmesh", []cli.Command{Command}, []string{"demo", "--listen", "203.0.113.9"}, cli.Streams{Out: &errs, Err: &errs}); status != cli.ExitFailed ||
 		!strings.Contains(errs.String(), "203.0.113.9 is no address of this machine") {
 		t.Errorf("an address of another machine: status %d, %s", status, errs.String())
 	}
@@ -52,7 +54,7 @@ func TestDemoNetwork(t *testing.T) {
 // The operator's page sends other machines to HTTPS at the same port, which --page opens to them as --listen does.
 func TestDemoPageTakesTLS(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	d := demoRun{relays: demoRelays(), host: "127.0.0.1", std: streams{out: io.Discard, err: io.Discard}}
+	d := demoRun{relays: demoRelays(), host: "127.0.0.1", std: cli.Streams{Out: io.Discard, Err: io.Discard}}
 	if err := d.prepare("127.0.0.1:0", netip.AddrPort{}); err != nil {
 		t.Fatal(err)
 	}

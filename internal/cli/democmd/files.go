@@ -1,7 +1,6 @@
-package main
+package democmd
 
 import (
-	"crypto/rand"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/ports"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -84,17 +84,17 @@ connect = [
 token = "DIR/relays.jwt"
 `
 	demoAgentConfig = `node = %[1]q
-api = ["http://%[2]s/"]
-key_file = "DIR/meter.key"
-admin_url = "http://%[3]s"
-admin_key_file = "DIR/admin.key"
-scope_file = "DIR/%[1]s.scope.json"
+api.url = ["http://%[2]s/"]
+api.key_file = "DIR/meter.key"
+admin.url = "http://%[3]s"
+admin.key_file = "DIR/admin.key"
+auth.scope_file = "DIR/%[1]s.scope.json"
 relay_pid_file = "DIR/%[1]s.pid"
 mem_limit_mb = %[4]d
-logging.level = "warn"
+log.level = "warn"
 `
 	demoControlConfig = `listen = %q
-internal_listen = %q
+internal.listen = %q
 status_name = "moqmesh demo"
 fleet_file = "DIR/fleet.json"
 relay_cert_sha256 = [%q]
@@ -217,7 +217,7 @@ func (d *demoRun) writeSecrets() (certificate string, err error) {
 	}
 	for name, content := range map[string]string{
 		"relays.pem": string(cert), "relays.key": string(key), "relays.jwk": jwk, "relays.jwt": jwt,
-		"admin.key": rand.Text(), "meter.key": rand.Text(), "operator.key": "ok_" + rand.Text(),
+		"admin.key": parts.NewKey(""), "meter.key": parts.NewKey(""), "operator.key": parts.NewKey("ok_"),
 	} {
 		if err := d.keep(name, content+"\n"); err != nil {
 			return "", err
@@ -232,13 +232,6 @@ func relayToken() (jwk, jwt string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	all, err := token.ParsePattern("**")
-	if err != nil {
-		return "", "", err
-	}
-	both := token.Patterns{all}
-	jwt, err = key.Sign(token.Claims{
-		Scope: token.Scope{Publish: both, Subscribe: both}, Cluster: true, Expires: time.Now().AddDate(0, 0, 7),
-	})
+	jwt, err = parts.ClusterToken(key, "", time.Time{}, 0)
 	return string(key.JSON()), jwt, err
 }

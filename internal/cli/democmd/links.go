@@ -1,4 +1,4 @@
-package main
+package democmd
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 )
 
 // link gives a relay the links that the control API would, each over a wire that the page can cut. It returns them as
@@ -16,10 +17,11 @@ import (
 func (d *demoRun) link(r *demoRelay, state *fleet.State) (entries string, err error) {
 	list, _ := state.Mesh("https://" + r.public)
 	for _, p := range list {
-		w := &demo.Wire{From: r.name, To: p.ID, Spare: p.Spare}
-		if err := w.Open(d.relay(p.ID).public); err != nil {
+		proxy, err := udpproxy.Listen(udpproxy.Config{Server: d.relay(p.ID).public})
+		if err != nil {
 			return "", err
 		}
+		w := &demo.Wire{Proxy: proxy, From: r.name, To: p.ID, Spare: p.Spare}
 		d.mesh.Wires = append(d.mesh.Wires, w)
 		entries += fmt.Sprintf("  { url = \"moqt://%s/\", cost = %d, upstream = %v },  # to %s\n", w.Addr(), p.Cost, p.Upstream, p.ID)
 	}

@@ -1,4 +1,4 @@
-package main
+package democmd
 
 import (
 	"cmp"
@@ -12,20 +12,21 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/demo"
 )
 
 // demoNetwork reads the address at which other devices reach the demo; without a port any will do.
-func demoNetwork(f *flagSet, text string) (at netip.AddrPort, err error) {
+func demoNetwork(f *cli.FlagSet, text string) (at netip.AddrPort, err error) {
 	host, port := text, "0"
 	if addr, err := netip.ParseAddr(text); err != nil || addr.Zone() != "" { // a port follows
 		if host, port, err = net.SplitHostPort(text); err != nil {
-			return at, f.wrong("--listen: found %q, want an address of this machine such as 192.168.1.20 or 192.168.1.20:8443, or 0.0.0.0", text)
+			return at, f.UsageErrorf("--listen: found %q, want an address of this machine such as 192.168.1.20 or 192.168.1.20:8443, or 0.0.0.0", text)
 		}
 	}
 	at, err = netip.ParseAddrPort(net.JoinHostPort(cmp.Or(host, "0.0.0.0"), port))
 	if err != nil || at.Addr().Zone() != "" {
-		return at, f.wrong("--listen: found %q, want an address of this machine such as 192.168.1.20 or 192.168.1.20:8443, or 0.0.0.0", text)
+		return at, f.UsageErrorf("--listen: found %q, want an address of this machine such as 192.168.1.20 or 192.168.1.20:8443, or 0.0.0.0", text)
 	}
 	if !at.Addr().IsUnspecified() {
 		return at, nil

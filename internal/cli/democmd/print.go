@@ -1,4 +1,4 @@
-package main
+package democmd
 
 import (
 	"encoding/json"
@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/demo"
 )
 
@@ -26,7 +27,7 @@ type demoURLs struct {
 // say tells a person how far it is.
 func (d *demoRun) say(format string, args ...any) {
 	if !d.asJSON {
-		fmt.Fprintf(d.std.out, format, args...)
+		fmt.Fprintf(d.std.Out, format, args...)
 	}
 }
 
@@ -45,15 +46,15 @@ func (d *demoRun) print() {
 		u.Routes[r.name] = "http://" + r.internal + "/routes"
 	}
 	if d.asJSON {
-		json.NewEncoder(d.std.out).Encode(u)
+		_ = json.NewEncoder(d.std.Out).Encode(u)
 		return
 	}
-	if u.Network != "" && isTerminal(d.std.out) {
+	if u.Network != "" && cli.IsTerminal(d.std.Out) {
 		if code, err := demo.QR(u.Network); err == nil {
 			d.say("\n%s", code)
 		}
 	}
-	io.WriteString(d.std.out, u.text(edge.name))
+	_, _ = io.WriteString(d.std.Out, u.text(edge.name))
 }
 
 // text ends with what to open.

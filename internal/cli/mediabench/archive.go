@@ -8,11 +8,11 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -52,7 +52,7 @@ type recorder interface {
 	// prepare starts what the recorder needs beside it.
 	prepare(ctx context.Context, p *programs) error
 	// start starts the recorder, or starts it again, and returns when it answers.
-	start(ctx context.Context, p *programs) (*exec.Cmd, error)
+	start(ctx context.Context, p *programs) (*launch.Process, error)
 	// feed has it record the film as cam0, cam1 and so on. It is called after each start.
 	feed(ctx context.Context, p *programs, broadcasts int) error
 	// lost returns how much video is missing within the recording of cam0.
@@ -118,24 +118,24 @@ func trial(ctx context.Context, p *programs, rec recorder, measure func(context.
 func (p *programs) folder() string { return filepath.Join(p.dir, "recordings") }
 
 // record starts a recorder and its broadcasts, and lets them run for a time.
-func record(ctx context.Context, p *programs, rec recorder, broadcasts int, d time.Duration) (*exec.Cmd, error) {
-	cmd, err := rec.start(ctx, p)
+func record(ctx context.Context, p *programs, rec recorder, broadcasts int, d time.Duration) (*launch.Process, error) {
+	process, err := rec.start(ctx, p)
 	if err == nil {
 		err = rec.feed(ctx, p, broadcasts)
 	}
 	if err == nil {
 		err = timing.Sleep(ctx, d)
 	}
-	return cmd, err
+	return process, err
 }
 
 func (r *ArchiveResult) measureLoad(ctx context.Context, p *programs, rec recorder, cfg ArchiveConfig, f *film) error {
-	cmd, err := record(ctx, p, rec, cfg.Broadcasts, settleTime)
+	process, err := record(ctx, p, rec, cfg.Broadcasts, settleTime)
 	if err != nil {
 		return err
 	}
 	began, size := time.Now(), folderSize(p.folder())
-	before, err := proc.ReadProcess(cmd.Process.Pid)
+	before, err := proc.ReadProcess(process.PID())
 	if err == nil {
 		err = timing.Sleep(ctx, time.Until(began.Add(max(cfg.Duration.Round(f.length), f.length))))
 	}
@@ -143,7 +143,7 @@ func (r *ArchiveResult) measureLoad(ctx context.Context, p *programs, rec record
 		return err
 	}
 	elapsed, grown := time.Since(began), folderSize(p.folder())-size
-	after, err := proc.ReadProcess(cmd.Process.Pid)
+	after, err := proc.ReadProcess(process.PID())
 	r.Cores, r.Memory = (after.CPU-before.CPU).Seconds()/elapsed.Seconds(), after.RSS
 	r.Stored = float64(grown) / (float64(cfg.Broadcasts) * float64(f.bytes) * elapsed.Seconds() / f.length.Seconds())
 	return err
@@ -151,31 +151,27 @@ func (r *ArchiveResult) measureLoad(ctx context.Context, p *programs, rec record
 
 // measureCrash also measures the history, which it makes of the recording.
 func (r *ArchiveResult) measureCrash(ctx context.Context, p *programs, rec recorder, history int) error {
-	kill := func(cmd *exec.Cmd) {
-		_ = cmd.Process.Kill() // if it has ended, the next start says why
-		_, _ = cmd.Process.Wait()
-	}
-	cmd, err := record(ctx, p, rec, 1, settleTime+time.Second/2)
+	process, err := record(ctx, p, rec, 1, settleTime+time.Second/2)
 	if err != nil {
 		return err
 	}
-	kill(cmd)
+	process.Kill()
 	if err := timing.Sleep(ctx, downTime); err != nil {
 		return err
 	}
-	if cmd, err = record(ctx, p, rec, 1, settleTime); err != nil {
+	if process, err = record(ctx, p, rec, 1, settleTime); err != nil {
 		return err
 	}
 	if r.Lost, err = rec.lost(ctx); err != nil {
 		return err
 	}
-	kill(cmd)
+	process.Kill()
 	url, err := rec.makeHistory(ctx, p.folder(), history)
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	if cmd, err = rec.start(ctx, p); err != nil {
+	if process, err = rec.start(ctx, p); err != nil {
 		return err
 	}
 	r.Start = time.Since(began)
@@ -189,7 +185,7 @@ func (r *ArchiveResult) measureCrash(ctx context.Context, p *programs, rec recor
 	}
 	slices.Sort(lists[:])
 	r.List = lists[len(lists)/2]
-	idle, err := proc.ReadProcess(cmd.Process.Pid)
+	idle, err := proc.ReadProcess(process.PID())
 	r.IdleMemory = idle.RSS
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -53,17 +52,13 @@ func startOurs(ctx context.Context, p *programs, cfg HLSConfig) (string, int, er
 	publish := p.command(ctx, "", p.program("moqmesh"), "publish", "http://"+relay+"/cam.hang", "--media", "--hls-part", cfg.Part.String())
 	source.Stdout, publish.Stdin = in, out
 	server := p.command(ctx, p.cfg.ServerCPUs, p.program("moqmesh-hls"), append(listen, "--connect", "http://"+relay+"/", "--auth-public", "**")...)
-	if err := errors.Join(p.start(ctx, server, addrs[1]), p.start(ctx, publish, ""), p.start(ctx, source, ""), closeAll(in, out)); err != nil {
+	_, serverErr := p.start(ctx, "the HLS server", server, addrs[1])
+	_, publishErr := p.start(ctx, "the publisher", publish, "")
+	_, sourceErr := p.start(ctx, "ffmpeg", source, "")
+	if err := errors.Join(serverErr, publishErr, sourceErr, in.Close(), out.Close()); err != nil {
 		return "", 0, err
 	}
 	return cfg.url(addrs[1], "cam.hang"), server.Process.Pid, nil
-}
-
-func closeAll(all ...io.Closer) (err error) {
-	for _, c := range all {
-		err = errors.Join(err, c.Close())
-	}
-	return err
 }
 
 // mediamtxConfig is for mediamtx 1.17. It opens only the two listeners that are needed.
@@ -95,9 +90,10 @@ func startMediamtx(ctx context.Context, p *programs, cfg HLSConfig) (string, int
 	if err != nil {
 		return "", 0, err
 	}
-	server := p.mediamtx(ctx)
-	if err := p.start(ctx, server, addrs[1]); err != nil {
+	server, err := p.start(ctx, "mediamtx", p.mediamtx(ctx), addrs[1])
+	if err != nil {
 		return "", 0, err
 	}
-	return cfg.url(addrs[1], "cam"), server.Process.Pid, p.start(ctx, p.play(ctx, "-f", "flv", "rtmp://"+addrs[0]+"/cam"), "")
+	_, err = p.start(ctx, "ffmpeg", p.play(ctx, "-f", "flv", "rtmp://"+addrs[0]+"/cam"), "")
+	return cfg.url(addrs[1], "cam"), server.PID(), err
 }

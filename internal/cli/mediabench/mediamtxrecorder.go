@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/push"
+	"github.com/moqmesh/moqmesh/archive/archivetest"
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -39,7 +37,7 @@ type mediamtxRecorder struct {
 	film           *film
 	rtmp, playback string
 	origin         *moq.Origin
-	pusher         *push.Pusher
+	pusher         *archivetest.Pusher
 }
 
 func (*mediamtxRecorder) name() string { return "mediamtx" }
@@ -53,16 +51,16 @@ func (r *mediamtxRecorder) prepare(_ context.Context, p *programs) error {
 	return os.WriteFile(filepath.Join(p.dir, "mediamtx.yml"), fmt.Appendf(nil, recorderConfig, r.rtmp, r.playback), 0o600)
 }
 
-func (r *mediamtxRecorder) start(ctx context.Context, p *programs) (*exec.Cmd, error) {
+func (r *mediamtxRecorder) start(ctx context.Context, p *programs) (*launch.Process, error) {
 	cmd := p.mediamtx(ctx)
-	return cmd, p.start(ctx, cmd, r.rtmp) // which it opens after the other
+	return p.start(ctx, r.name(), cmd, r.rtmp) // which it opens after the other
 }
 
 // feed dials at once after a restart, as the best of encoders would.
 func (r *mediamtxRecorder) feed(ctx context.Context, p *programs, broadcasts int) error {
-	var destinations []conf.Destination
+	var destinations []archivetest.Destination
 	for i := range broadcasts {
-		destinations = append(destinations, conf.Destination{Broadcast: camera(i), Server: "rtmp://" + r.rtmp + "/" + camera(i)})
+		destinations = append(destinations, archivetest.Destination{Broadcast: camera(i), Server: "rtmp://" + r.rtmp + "/" + camera(i)})
 	}
 	if r.pusher != nil {
 		r.pusher.Set(nil)
@@ -70,7 +68,7 @@ func (r *mediamtxRecorder) feed(ctx context.Context, p *programs, broadcasts int
 		return nil
 	}
 	r.origin = moq.NewOrigin(session.RandomID(), moq.NewCache(feedCache))
-	r.pusher = push.New(r.origin, nil, slog.New(slog.DiscardHandler))
+	r.pusher = archivetest.NewPusher(r.origin)
 	r.pusher.Set(destinations)
 	p.feeding.Go(func() { r.pusher.Run(ctx) })
 	return r.film.publish(ctx, p, r.origin, broadcasts)

@@ -5,15 +5,14 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/archivetest"
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -45,10 +44,10 @@ func (r *ourRecorder) prepare(ctx context.Context, p *programs) error {
 	return p.startRelay(ctx, r.relay, "--internal-peer", "127.0.0.1", "--cache-capacity", "256MiB")
 }
 
-func (r *ourRecorder) start(ctx context.Context, p *programs) (*exec.Cmd, error) {
+func (r *ourRecorder) start(ctx context.Context, p *programs) (*launch.Process, error) {
 	cmd := p.command(ctx, p.cfg.ServerCPUs, p.program("moqmesh-archive"), "--connect", "moqt://"+r.relay+"/", "--connect-tls-insecure", "--folder", p.folder(),
 		"--record", "cam*", "--retention-min-free", "0", "--linger", "0", "--listen", r.listen, "--auth-public", "**/.rewind/*")
-	return cmd, p.start(ctx, cmd, r.listen)
+	return p.start(ctx, r.name(), cmd, r.listen)
 }
 
 func (r *ourRecorder) feed(ctx context.Context, p *programs, broadcasts int) error {
@@ -80,7 +79,7 @@ func (r *ourRecorder) lost(ctx context.Context) (time.Duration, error) {
 // makeHistory records a chunk in each hour for one broadcast. The others get copies of its manifests alone: a start and a listing
 // read nothing else.
 func (r *ourRecorder) makeHistory(ctx context.Context, folder string, broadcasts int) (string, error) {
-	if err := recordHistory(ctx, folder, "old0"); err != nil {
+	if err := archivetest.SeedHistory(ctx, folder, "old0", historyHours); err != nil {
 		return "", err
 	}
 	manifests, err := filepath.Glob(filepath.Join(folder, "old0", "run", "*", "track.json"))
@@ -93,36 +92,4 @@ func (r *ourRecorder) makeHistory(ctx context.Context, folder string, broadcasts
 		}
 	}
 	return "http://" + r.listen + "/recordings/old0", err
-}
-
-// recordHistory gives a broadcast a run with a page for each hour, of video, audio and their HLS indexes.
-func recordHistory(ctx context.Context, folder, broadcast string) (err error) {
-	now := time.Now().Add(-historyHours * time.Hour)
-	s, err := store.Open(ctx, folder, store.Options{Log: slog.New(slog.DiscardHandler), Clock: func() time.Time { return now }, Sync: func(*os.File) error { return nil }})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, s.Close()) }()
-	for hour := range uint64(historyHours) {
-		run, err := s.Begin(broadcast, "run")
-		if err != nil {
-			return err
-		}
-		for _, name := range []string{"video", "audio", "video.hls", "audio.hls"} {
-			w, err := run.Record(name, moq.TrackInfo{Timescale: 90000})
-			if err != nil {
-				return err
-			}
-			group := 1800 * hour
-			_, _, err = w.Resume(ctx, group)
-			if err := errors.Join(err, w.Append(group, moq.Frame{Timestamp: 2 * 90000 * group}), w.Finish(group, true), w.Close()); err != nil {
-				return err
-			}
-		}
-		if err := run.End(); err != nil { // so that the next Begin reads the clock
-			return err
-		}
-		now = now.Add(time.Hour)
-	}
-	return nil
 }

@@ -2,20 +2,19 @@
 package mediabench
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/launch"
 )
 
 // Config is what all benchmarks have.
@@ -36,7 +35,7 @@ func prepare(ctx context.Context, cfg Config) (dir, film string, err error) {
 		return "", "", err
 	}
 	film = filepath.Join(dir, "film.mp4")
-	if err = pinSelf(ctx, cfg.LoadCPUs); err == nil {
+	if err = launch.PinSelf(ctx, cfg.LoadCPUs); err == nil {
 		err = encode(ctx, film, cfg.Bitrate)
 	}
 	return dir, film, err
@@ -46,7 +45,7 @@ func prepare(ctx context.Context, cfg Config) (dir, film string, err error) {
 type programs struct {
 	cfg       Config
 	dir, film string
-	running   []*exec.Cmd
+	running   []*launch.Process
 	feeding   sync.WaitGroup // publishers within this process
 }
 
@@ -60,62 +59,31 @@ func encode(ctx context.Context, file string, kbps int) error {
 	return nil
 }
 
-func pinSelf(ctx context.Context, cpus string) error {
-	if cpus == "" {
-		return nil
-	}
-	if out, err := exec.CommandContext(ctx, "taskset", "-a", "-p", "-c", cpus, strconv.Itoa(os.Getpid())).CombinedOutput(); err != nil {
-		return fmt.Errorf("taskset: %w: %s", err, out)
-	}
-	runtime.SetDefaultGOMAXPROCS()
-	return nil
-}
-
 // command prepares a program that runs on some processors; "" = on ours.
 func (p *programs) command(ctx context.Context, cpus, program string, args ...string) *exec.Cmd {
-	if cpus != "" {
-		program, args = "taskset", append([]string{"-c", cpus, program}, args...)
-	}
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := launch.Pinned(ctx, cpus, program, args...)
 	cmd.Dir = p.dir
 	return cmd
 }
 
 // start starts a program, and waits until it listens on an address, if it has one.
-func (p *programs) start(ctx context.Context, cmd *exec.Cmd, addr string) error {
-	log, err := os.Create(p.logOf(len(p.running)))
+func (p *programs) start(ctx context.Context, name string, cmd *exec.Cmd, addr string) (*launch.Process, error) {
+	process, err := launch.Start(name, cmd)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer func() { _ = log.Close() }() // the program has its own
-	if cmd.Stderr = log; cmd.Stdout == nil {
-		cmd.Stdout = log
+	p.running = append(p.running, process)
+	if addr != "" {
+		err = process.Await(ctx, 2*time.Minute, launch.Listens(addr))
 	}
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	if p.running = append(p.running, cmd); addr == "" {
-		return nil
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, 2*time.Minute, fmt.Errorf("nothing listens on %s", addr))
-	defer cancel()
-	for range timing.Ticks(ctx, 10*time.Millisecond) {
-		if conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr); err == nil {
-			return conn.Close()
-		}
-	}
-	return context.Cause(ctx)
+	return process, err
 }
 
-func (p *programs) logOf(i int) string { return filepath.Join(p.dir, strconv.Itoa(i)+".log") }
-
-// stop ends all programs, and returns the ends of their logs.
+// stop kills all programs, and returns the ends of their logs.
 func (p *programs) stop() (said string) {
-	for i, cmd := range p.running {
-		_ = cmd.Process.Kill() // it may have ended
-		_ = cmd.Wait()
-		log, _ := os.ReadFile(p.logOf(i))
-		said += string(log[max(len(log)-1000, 0):])
+	for _, process := range p.running {
+		process.Kill()
+		said += fmt.Sprintln(process.Explain(cmp.Or(process.Err, errors.New("exited"))))
 	}
 	return said
 }
@@ -127,7 +95,8 @@ func (p *programs) startRelay(ctx context.Context, addr string, args ...string) 
 	args = append(args, "--listen", addr, "--listen-tls-generate", "localhost", "--web-http-listen", addr, "--auth-public", "**", "--admission=false")
 	cmd := p.command(ctx, "", p.program("moqmesh-relay"), args...)
 	cmd.Env = append(os.Environ(), "GOGC=50") // or its heap would still be growing, and faulting in pages, when we measure
-	return p.start(ctx, cmd, addr)
+	_, err := p.start(ctx, "the relay", cmd, addr)
+	return err
 }
 
 // mediamtx prepares it to run with the file mediamtx.yml.

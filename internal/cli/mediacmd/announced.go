@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/wire"
@@ -16,12 +17,12 @@ import (
 const announcedAbout = `Prints the broadcasts at and below PREFIX as they start and end: what happened, and
 the path. With --once it prints the current paths and exits, with status 4 if there
 are none.
-` + connectAbout
+` + ConnectAbout
 
 // announced is the command line of "moqmesh announced".
 type announced struct {
-	flags *flagSet
-	conn  *connection
+	flags *cli.FlagSet
+	conn  *Connection
 
 	prefix             string
 	once, json, hidden bool
@@ -29,8 +30,8 @@ type announced struct {
 }
 
 func newAnnounced() *announced {
-	f := newFlags("moqmesh announced", "URL [PREFIX]", announcedAbout)
-	a := &announced{flags: f, conn: addConnection(f)}
+	f := cli.NewFlags("moqmesh announced", "URL [PREFIX]", announcedAbout)
+	a := &announced{flags: f, conn: AddConnection(f)}
 	f.BoolVar(&a.once, "once", false, "print the current paths and exit")
 	f.DurationVar(&a.settle, "settle", 500*time.Millisecond, "with --once, exit when nothing new has arrived for this long")
 	f.BoolVar(&a.hidden, "hidden", false, "include names that begin with a dot")
@@ -38,34 +39,34 @@ func newAnnounced() *announced {
 	return a
 }
 
-func (a *announced) parse(args []string) error {
+func (a *announced) Parse(args []string) error {
 	rest, err := a.conn.parse(args, 1)
 	if err != nil {
 		return err
 	}
 	if len(rest) > 0 {
 		if a.prefix, err = wire.CleanPath(rest[0]); err != nil {
-			return a.flags.wrong("prefix: %w", err)
+			return a.flags.UsageErrorf("prefix: %w", err)
 		}
 	}
 	return nil
 }
 
-func (a *announced) run(ctx context.Context, std streams) error {
-	l, err := a.conn.link(ctx, lite.RoleSubscriber, a.once, std.err)
+func (a *announced) Run(ctx context.Context, std cli.Streams) error {
+	l, err := a.conn.link(ctx, lite.RoleSubscriber, a.once, std.Err)
 	if err != nil {
 		return err
 	}
 	return l.during(ctx, func(ctx context.Context) error {
-		if _, err := l.session(ctx); err != nil {
+		if _, err := l.relays.Await(ctx); err != nil {
 			return err
 		}
 		w := l.cfg.Origin.Watch(a.prefix, moq.Reader{Hidden: a.hidden})
 		defer w.Close()
 		if a.once {
-			return a.list(ctx, w, std.out)
+			return a.list(ctx, w, std.Out)
 		}
-		return a.follow(ctx, w, std.out)
+		return a.follow(ctx, w, std.Out)
 	})
 }
 
@@ -94,9 +95,9 @@ func (a *announced) list(ctx context.Context, w *moq.Watcher, out io.Writer) err
 			return context.Cause(ctx)
 		case err != nil && !found:
 			if a.prefix == "" {
-				return absent("nothing is announced")
+				return cli.NotFoundError("nothing is announced")
 			}
-			return absent(fmt.Sprintf("nothing is announced at or below %q", a.prefix))
+			return cli.NotFoundError(fmt.Sprintf("nothing is announced at or below %q", a.prefix))
 		case err != nil:
 			return nil
 		case ev.Change == moq.Ended:

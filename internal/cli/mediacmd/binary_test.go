@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"bytes"
@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 func TestBinaryKind(t *testing.T) {
@@ -109,10 +111,10 @@ func TestPublishRefusesMedia(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	status := run(t.Context(), []string{"publish", "moqt://127.0.0.1:1/", "--name", "film", file}, streams{in: strings.NewReader(""), out: &out, err: &out})
+	status := cli.Dispatch(t.Context(), "moqmesh", []cli.Command{Publish}, []string{"publish", "moqt://127.0.0.1:1/", "--name", "film", file}, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &out})
 	want := "moqmesh publish: " + file + " is MP4, which has no lines: --media publishes its video and audio, and --raw its bytes as they are\n"
-	if status != exitFailed || out.String() != want {
-		t.Errorf("status %d, %q; want %d, %q", status, out.String(), exitFailed, want)
+	if status != cli.ExitFailed || out.String() != want {
+		t.Errorf("status %d, %q; want %d, %q", status, out.String(), cli.ExitFailed, want)
 	}
 
 	var frames []string

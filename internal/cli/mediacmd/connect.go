@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -6,9 +6,12 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/moq"
@@ -20,8 +23,8 @@ import (
 	"github.com/moqmesh/moqmesh/moq/wire/protocol"
 )
 
-// connectAbout is what the help of every command that dials says of it.
-const connectAbout = `
+// ConnectAbout is what the help of every command that dials says of it.
+const ConnectAbout = `
 URL is the address of the relay: https:// (WebTransport), moqt:// (raw QUIC), wss://
 or ws:// (WebSocket), http:// (like https://, and trusts the certificate that the relay
 names there), tls:// (TCP), or tcp:// and unix:///path/of/socket?path=room (plain text).
@@ -35,29 +38,31 @@ const severalAbout = `For several relays repeat URL, or separate them by spaces 
 
 var listOfURLs = regexp.MustCompile(`,\s*(https?|moqt|wss?|tcp|tls|unix)://`)
 
+var cameraURL = regexp.MustCompile(`(?i)^(rtsps?|rtmps?|srt)://`)
+
 // cacheBytes bounds what a command keeps in memory beyond the newest groups.
 const cacheBytes = 64 << 20
 
-// connection is how a command reaches the relay.
-type connection struct {
-	flags     *flagSet
-	url       string
+// Connection is how a command reaches the relay.
+type Connection struct {
+	flags     *cli.FlagSet
+	URL       string
 	several   bool     // the command takes more than one relay
 	others    []string // URLs of those after the first
 	jwt       string
-	protocols []string
+	Protocols []string
 	tls       certs.ClientConfig
 	verbose   bool
 }
 
-// addConnection adds the flags of a connection to a command's.
-func addConnection(f *flagSet) *connection {
-	c := &connection{flags: f}
-	f.StringVar(&c.url, "connect", "", "`URL` of the relay, in place of the argument (MOQ_CONNECT)")
+// AddConnection adds the flags of a connection to a command's.
+func AddConnection(f *cli.FlagSet) *Connection {
+	c := &Connection{flags: f}
+	f.StringVar(&c.URL, "connect", "", "`URL` of the relay, in place of the argument (MOQ_CONNECT)")
 	f.StringVar(&c.jwt, "jwt", "", "`TOKEN` to present (MOQ_JWT)")
-	f.Var(texts{&c.protocols, ","}, "protocol", "offer only this `VERSION`, such as moq-lite-05 or moq-transport-18; repeat or separate by commas")
-	f.Var(texts{&c.tls.Roots, ""}, "tls-root", "PEM `FILE` of CAs to trust; repeat for several")
-	f.Var(texts{&c.tls.Fingerprints, ","}, "tls-fingerprint", "trust only the certificate of this SHA-256 in `HEX`; repeat for several")
+	f.Var(cli.ListFlag(&c.Protocols, ","), "protocol", "offer only this `VERSION`, such as moq-lite-05 or moq-transport-18; repeat or separate by commas")
+	f.Var(cli.ListFlag(&c.tls.Roots, ""), "tls-root", "PEM `FILE` of CAs to trust; repeat for several")
+	f.Var(cli.ListFlag(&c.tls.Fingerprints, ","), "tls-fingerprint", "trust only the certificate of this SHA-256 in `HEX`; repeat for several")
 	f.BoolVar(&c.tls.Insecure, "tls-insecure", false, "trust every certificate")
 	f.StringVar(&c.tls.Cert, "tls-cert", "", "PEM `FILE` of the client certificate")
 	f.StringVar(&c.tls.Key, "tls-key", "", "PEM `FILE` of the client certificate's key")
@@ -67,27 +72,30 @@ func addConnection(f *flagSet) *connection {
 }
 
 // addRelays is addConnection for a command that takes several relays.
-func addRelays(f *flagSet) *connection {
-	c := addConnection(f)
+func addRelays(f *cli.FlagSet) *Connection {
+	c := AddConnection(f)
 	c.several = true
 	return c
 }
 
 // add takes the URL of a relay.
-func (c *connection) add(url string) {
-	if c.url != "" {
+func (c *Connection) add(url string) {
+	if c.URL != "" {
 		c.others = append(c.others, url)
 	} else {
-		c.url = url
+		c.URL = url
 	}
 }
 
 // parse reads a command line that begins with the URL, and returns the arguments behind it, at most max.
-func (c *connection) parse(args []string, max int) (rest []string, err error) {
-	if rest, err = c.flags.parse(args, len(args)); err != nil {
+func (c *Connection) parse(args []string, max int) (rest []string, err error) {
+	if rest, err = c.flags.ParseArgs(args, len(args)); err != nil {
 		return nil, err
 	}
-	if rest, err = c.take(rest); err != nil {
+	if slices.ContainsFunc(rest, cameraURL.MatchString) {
+		return nil, c.flags.UsageErrorf("unexpected argument: RTSP, RTMP and SRT sources need moqmesh-ingest --connect RELAY --pull NAME=URL")
+	}
+	if rest, err = c.Take(rest); err != nil {
 		return nil, err
 	}
 	if len(rest) > max {
@@ -95,54 +103,54 @@ func (c *connection) parse(args []string, max int) (rest []string, err error) {
 		if strings.Contains(shown, "://") {
 			shown = config.RedactURL(shown)
 		}
-		return nil, c.flags.wrong("unexpected argument %q", shown)
+		return nil, c.flags.UsageErrorf("unexpected argument %q", shown)
 	}
-	if listOfURLs.MatchString(c.url) {
-		return nil, c.flags.wrong("the relay's URL has another after a comma: give each as an argument")
+	if listOfURLs.MatchString(c.URL) {
+		return nil, c.flags.UsageErrorf("the relay's URL has another after a comma: give each as an argument")
 	}
 	if len(c.others) >= client.MaxRelays {
-		return nil, c.flags.wrong("more than %d relays", client.MaxRelays)
+		return nil, c.flags.UsageErrorf("more than %d relays", client.MaxRelays)
 	}
 	return rest, nil
 }
 
-// take removes the URL from the front of a command's arguments, if it is there.
-func (c *connection) take(args []string) (rest []string, err error) {
+// Take removes the URL from the front of a command's arguments, if it is there.
+func (c *Connection) Take(args []string) (rest []string, err error) {
 	switch {
 	case len(args) > 0 && strings.Contains(args[0], "://"):
-		if c.url != "" {
-			return nil, c.flags.wrong("a URL is given twice: as an argument and by --connect")
+		if c.URL != "" {
+			return nil, c.flags.UsageErrorf("a URL is given twice: as an argument and by --connect")
 		}
-		c.url, args = args[0], args[1:]
+		c.URL, args = args[0], args[1:]
 		for ; c.several && len(args) > 0 && strings.Contains(args[0], "://"); args = args[1:] {
 			c.add(args[0])
 		}
-	case c.url == "" && c.several && strings.Count(os.Getenv("MOQ_CONNECT"), "://") > 1:
+	case c.URL == "" && c.several && strings.Count(os.Getenv("MOQ_CONNECT"), "://") > 1:
 		for url := range strings.FieldsSeq(config.Unwrap(os.Getenv("MOQ_CONNECT"))) {
 			c.add(url)
 		}
-	case c.url == "":
-		c.url = config.Unwrap(os.Getenv("MOQ_CONNECT"))
+	case c.URL == "":
+		c.URL = config.Unwrap(os.Getenv("MOQ_CONNECT"))
 	}
-	if c.url == "" {
+	if c.URL == "" {
 		found := ""
 		if len(args) > 0 {
 			shown, _, _ := strings.Cut(args[0], "?") // behind it is the token
 			found = fmt.Sprintf("%q is ", shown)
 		}
-		return nil, c.flags.wrong("%sno URL of a relay: want one that begins with https://, http:// or another scheme", found)
+		return nil, c.flags.UsageErrorf("%sno URL of a relay: want one that begins with https://, http:// or another scheme", found)
 	}
 	return args, nil
 }
 
 // link returns the link to the relay, which is not dialled yet. once: it does not reconnect.
-func (c *connection) link(ctx context.Context, role lite.Role, once bool, stderr io.Writer) (*link, error) {
+func (c *Connection) link(ctx context.Context, role lite.Role, once bool, stderr io.Writer) (*link, error) {
 	con := newConsole(stderr)
 	if once && len(c.others) > 0 {
-		return nil, c.flags.wrong("--once goes with one relay only")
+		return nil, c.flags.UsageErrorf("--once goes with one relay only")
 	}
 	var urls []string
-	for _, relay := range append([]string{c.url}, c.others...) {
+	for _, relay := range append([]string{c.URL}, c.others...) {
 		target, err := c.withToken(relay)
 		if err != nil {
 			return nil, err
@@ -154,18 +162,22 @@ func (c *connection) link(ctx context.Context, role lite.Role, once bool, stderr
 		Origin: moq.NewOrigin(session.RandomID(), moq.NewCache(cacheBytes)),
 		Role:   role,
 		Log:    con.log(c.verbose),
+		Once:   once,
+
+		FailUntrusted: true,
+		Initial:       250 * time.Millisecond,
 	}
-	if cfg.Versions, err = protocol.ParseVersions(c.protocols); err != nil {
-		return nil, c.flags.wrong("--protocol: %w", err)
+	if cfg.Versions, err = protocol.ParseVersions(c.Protocols); err != nil {
+		return nil, c.flags.UsageErrorf("--protocol: %w", err)
 	}
-	if cfg.Dial, err = c.dial(ctx); err != nil {
+	if cfg.Dial, err = c.Dial(ctx); err != nil {
 		return nil, err
 	}
-	return &link{urls: urls, cfg: cfg, once: once, con: con, upc: make(chan struct{})}, nil
+	return &link{urls: urls, cfg: cfg, con: con}, nil
 }
 
-// dial says whom to trust.
-func (c *connection) dial(ctx context.Context) (d transport.DialConfig, err error) {
+// Dial says whom to trust.
+func (c *Connection) Dial(ctx context.Context) (d transport.DialConfig, err error) {
 	if d.TLS, err = certs.ClientTLS(ctx, c.tls); err != nil {
 		return d, fmt.Errorf("TLS: %w", err)
 	}
@@ -173,7 +185,7 @@ func (c *connection) dial(ctx context.Context) (d transport.DialConfig, err erro
 }
 
 // path is where names begin at the relay; "" = at its root.
-func (c *connection) path() string { return pathOf(c.url) }
+func (c *Connection) path() string { return pathOf(c.URL) }
 
 func pathOf(relay string) string {
 	u, err := transport.ParseURL(relay)
@@ -186,13 +198,13 @@ func pathOf(relay string) string {
 	return u.Path
 }
 
-// target is the URL with the token in it. Its errors show neither.
-func (c *connection) target() (string, error) { return c.withToken(c.url) }
+// Target is the URL with the token in it. Its errors show neither.
+func (c *Connection) Target() (string, error) { return c.withToken(c.URL) }
 
-func (c *connection) withToken(relay string) (string, error) {
+func (c *Connection) withToken(relay string) (string, error) {
 	u, err := transport.ParseURL(relay)
 	if err != nil {
-		return "", c.flags.wrong("the relay's URL: %w", err)
+		return "", c.flags.UsageErrorf("the relay's URL: %w", err)
 	}
 	jwt := c.jwt
 	if jwt == "" && !u.Query().Has("jwt") {

@@ -1,11 +1,12 @@
-package main
+package mediacmd
 
 import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"sync"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // console is standard error: lines that stay, and on a terminal one at the bottom
@@ -19,17 +20,7 @@ type console struct {
 	status bool // the replaceable line is there
 }
 
-func newConsole(w io.Writer) *console { return &console{w: w, terminal: isTerminal(w)} }
-
-// isTerminal says whether a person may be watching w.
-func isTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	if !ok {
-		return false
-	}
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0 && takesEscapes(f)
-}
+func newConsole(w io.Writer) *console { return &console{w: w, terminal: cli.IsTerminal(w)} }
 
 // eraseLine goes to the beginning of the line and clears it.
 const eraseLine = "\r\x1b[K"

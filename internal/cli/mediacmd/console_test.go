@@ -1,9 +1,11 @@
-package main
+package mediacmd
 
 import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 func TestConsoleKeepsTheStatusApart(t *testing.T) {
@@ -39,7 +41,7 @@ func TestIsTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if isTerminal(f) || isTerminal(&strings.Builder{}) {
+	if cli.IsTerminal(f) || cli.IsTerminal(&strings.Builder{}) {
 		t.Error("a file or a buffer is taken for a terminal")
 	}
 }

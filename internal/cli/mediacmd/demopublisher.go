@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -27,12 +28,12 @@ type demoPublisher struct {
 	Fingerprints []string `toml:"tls_fingerprints"` // of certificates to trust; none = as usual
 }
 
-// demoPublisherMain is "moqmesh demo-publisher FILE", a process of the demo.
-func demoPublisherMain(ctx context.Context, args []string, std streams) int {
+// DemoPublisherMain is "moqmesh demo-publisher FILE", a process of the demo.
+func DemoPublisherMain(ctx context.Context, args []string, std cli.Streams) int {
 	if len(args) != 1 {
-		return report(std, "moqmesh demo-publisher", &usageError{"moqmesh demo", errors.New("takes a configuration file")})
+		return cli.Report(std, "moqmesh demo-publisher", &cli.UsageError{Command: "moqmesh demo", Err: errors.New("takes a configuration file")})
 	}
-	return report(std, "moqmesh demo-publisher", publishDemo(ctx, args[0]))
+	return cli.Report(std, "moqmesh demo-publisher", publishDemo(ctx, args[0]))
 }
 
 func publishDemo(ctx context.Context, file string) error {
@@ -81,7 +82,7 @@ func readDemoPublisher(file string) (cfg demoPublisher, err error) {
 
 // connection says where to connect, and how.
 func (p demoPublisher) connection(ctx context.Context) (targets []string, dial transport.DialConfig, err error) {
-	c := connection{flags: newFlags("moqmesh demo-publisher", "", ""), url: p.URL, tls: certs.ClientConfig{Fingerprints: p.Fingerprints}}
+	c := Connection{flags: cli.NewFlags("moqmesh demo-publisher", "", ""), URL: p.URL, tls: certs.ClientConfig{Fingerprints: p.Fingerprints}}
 	if p.TokenFile != "" {
 		jwt, err := os.ReadFile(p.TokenFile)
 		if err != nil {
@@ -89,15 +90,15 @@ func (p demoPublisher) connection(ctx context.Context) (targets []string, dial t
 		}
 		c.jwt = strings.TrimSpace(string(jwt))
 	}
-	for _, c.url = range append([]string{p.URL}, p.Also...) {
-		target, err := c.target()
+	for _, c.URL = range append([]string{p.URL}, p.Also...) {
+		target, err := c.Target()
 		if err != nil {
 			return nil, dial, err
 		}
 		targets = append(targets, target)
 	}
-	c.url = p.URL
-	dial, err = c.dial(ctx)
+	c.URL = p.URL
+	dial, err = c.Dial(ctx)
 	dial.WebSocketDelay = -1
 	return targets, dial, err
 }

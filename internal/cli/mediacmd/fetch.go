@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -15,12 +16,12 @@ import (
 
 const fetchAbout = `Prints the frames of one group, one per line: the group that --group names, or the
 newest one. A group that is still open is printed until it ends.
-` + connectAbout
+` + ConnectAbout
 
 // fetch is the command line of "moqmesh fetch".
 type fetch struct {
-	flags *flagSet
-	conn  *connection
+	flags *cli.FlagSet
+	conn  *Connection
 
 	name, track  string
 	raw, json    bool
@@ -29,8 +30,8 @@ type fetch struct {
 }
 
 func newFetch() *fetch {
-	f := newFlags("moqmesh fetch", "URL", fetchAbout)
-	c := &fetch{flags: f, conn: addConnection(f)}
+	f := cli.NewFlags("moqmesh fetch", "URL", fetchAbout)
+	c := &fetch{flags: f, conn: AddConnection(f)}
 	f.StringVar(&c.name, "name", "", "`PATH` of the broadcast")
 	f.StringVar(&c.track, "track", synthetic.Track, "`NAME` of the track")
 	f.Uint64Var(&c.group, "group", 0, "print group `N` and not the newest one")
@@ -41,34 +42,34 @@ func newFetch() *fetch {
 	return c
 }
 
-func (c *fetch) parse(args []string) error {
+func (c *fetch) Parse(args []string) error {
 	_, err := c.conn.parse(args, 0)
 	if err != nil {
 		return err
 	}
 	switch {
 	case c.name == "":
-		return c.flags.wrong("--name is missing")
+		return c.flags.UsageErrorf("--name is missing")
 	case c.raw && c.json:
-		return c.flags.wrong("--raw and --json exclude each other")
+		return c.flags.UsageErrorf("--raw and --json exclude each other")
 	case c.timeout < 0:
-		return c.flags.wrong("--timeout is negative")
-	case c.flags.given("frame") && !c.flags.given("group"):
-		return c.flags.wrong("--frame needs --group")
+		return c.flags.UsageErrorf("--timeout is negative")
+	case c.flags.Given("frame") && !c.flags.Given("group"):
+		return c.flags.UsageErrorf("--frame needs --group")
 	}
 	if c.name, err = wire.CleanPath(c.name); err != nil {
-		return c.flags.wrong("--name: %w", err)
+		return c.flags.UsageErrorf("--name: %w", err)
 	}
 	return nil
 }
 
-func (c *fetch) run(ctx context.Context, std streams) error {
-	l, err := c.conn.link(ctx, lite.RoleSubscriber, true, std.err)
+func (c *fetch) Run(ctx context.Context, std cli.Streams) error {
+	l, err := c.conn.link(ctx, lite.RoleSubscriber, true, std.Err)
 	if err != nil {
 		return err
 	}
 	l.cfg.Expect = []string{c.name}
-	p := &printer{w: std.out, raw: c.raw, json: c.json, meter: &meter{}, now: time.Now}
+	p := &printer{w: std.Out, raw: c.raw, json: c.json, meter: &meter{}, now: time.Now}
 	return l.during(ctx, func(ctx context.Context) error {
 		if c.timeout > 0 {
 			var cancel context.CancelFunc
@@ -81,7 +82,7 @@ func (c *fetch) run(ctx context.Context, std streams) error {
 
 // get prints the group.
 func (c *fetch) get(ctx context.Context, l *link, p *printer) error {
-	session, err := l.session(ctx)
+	session, err := l.relays.Await(ctx)
 	if err != nil {
 		return err
 	}
@@ -91,7 +92,7 @@ func (c *fetch) get(ctx context.Context, l *link, p *printer) error {
 	}
 	key := moq.TrackKey{Suffix: suffix, Name: c.track}
 	switch {
-	case !c.flags.given("group"):
+	case !c.flags.Given("group"):
 		err = c.newest(ctx, b, key, p)
 	case session.Version() != 0 && !session.Version().HasFetch():
 		err = fmt.Errorf("%s cannot fetch a group by its number", session.Protocol())

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"cmp"
@@ -24,6 +24,7 @@ type film struct {
 	options  media.ReadOptions
 	warningLog
 	hlsTarget, hlsPart time.Duration
+	msfVersion         string
 
 	mu     sync.Mutex    // guards w and closed
 	w      *media.Writer // nil before there is anything to announce
@@ -44,7 +45,7 @@ type span struct{ first, last, end int64 }
 // that reads is left to the end of the process.
 func (p *publish) play(ctx context.Context, b *moq.Broadcast, announce func(), m *meter, log *slog.Logger, in io.Reader) error {
 	f := &film{ctx: ctx, b: b, announce: announce, meter: m, options: media.ReadOptions{Program: p.program}, pace: pace{ahead: lead}}
-	f.hlsTarget, f.hlsPart = p.hlsTarget, p.hlsPart
+	f.hlsTarget, f.hlsPart, f.msfVersion = p.hlsTarget, p.hlsPart, p.msfVersion
 	f.log = log
 	defer f.summarize()
 	file, isFile := in.(*os.File)
@@ -69,7 +70,7 @@ func (p *publish) play(ctx context.Context, b *moq.Broadcast, announce func(), m
 		err = end
 	}
 	if advice := media.Advice(err); advice != "" {
-		return p.flags.wrong("%w; %s", err, advice)
+		return p.flags.UsageErrorf("%w; %s", err, advice)
 	}
 	return err
 }
@@ -119,7 +120,7 @@ func (f *film) read(in io.Reader) error {
 
 // Tracks implements [media.Sink]. The broadcast is announced when there is something to see.
 func (f *film) Tracks(all []*media.Track) error {
-	if err := f.strays.Flush(); err != nil {
+	if err := f.strays.Tracks(all); err != nil {
 		return err
 	}
 	clear(f.pace.tracks)
@@ -134,7 +135,8 @@ func (f *film) Tracks(all []*media.Track) error {
 		if f.w, err = media.NewWriter(f.b); err != nil {
 			return err
 		}
-		f.w.Warn, f.w.HLSTarget, f.w.HLSPart = f.Warn, f.hlsTarget, f.hlsPart
+		f.w.Warn, f.w.HLSTarget, f.w.HLSPart, f.w.MSFVersion = f.Warn, f.hlsTarget, f.hlsPart, f.msfVersion
+		f.w.Restamped = true
 	}
 	if err := f.w.Tracks(time.Now(), all); err != nil {
 		return err

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ func TestLoopKeepsPace(t *testing.T) {
 		announced := make(chan struct{})
 		f := &film{ctx: ctx, b: moq.NewBroadcast(moq.NewCache(0), nil), announce: func() { close(announced) }, meter: new(meter)}
 		in, began := demo.Film(), time.Now()
-		go f.reel(in, in)
+		go func() { _ = f.reel(in, in) }()
 		<-announced
 		var ahead []time.Duration // of each key frame
 		for frame, err := range client.Frames(ctx, f.b, moq.TrackKey{Name: "video"}, moq.SubscribeOptions{MaxAge: time.Minute}) {

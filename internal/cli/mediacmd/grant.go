@@ -1,18 +1,18 @@
-package main
+package mediacmd
 
 import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/replay"
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/address"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -22,9 +22,6 @@ import (
 	"github.com/moqmesh/moqmesh/relay/auth"
 	"github.com/moqmesh/moqmesh/token"
 )
-
-// errNotGranted ends a publisher whose broadcast the relay would ignore.
-var errNotGranted = errors.New("not allowed to publish")
 
 // probeTimeout is how long a publisher waits for the relay's verdict on its name before it goes ahead.
 const probeTimeout = 5 * time.Second
@@ -46,13 +43,13 @@ func (p *publish) checkGrant(ctx context.Context, l *link, c *client.Client) err
 	stream := rights.Stream(token.Scope{Publish: granted})
 	switch {
 	case replay.Within(path) && refused():
-		return fmt.Errorf("%w %q: the segment %s is reserved for recordings", errNotGranted, path, replay.Segment)
+		return fmt.Errorf("%w %q: the segment %s is reserved for recordings", cli.ErrNotGranted, path, replay.Segment)
 	case stream != "" && strings.HasPrefix(path, stream+"/") && outside(ask()):
-		return fmt.Errorf("%w %q: it belongs to another stream than the token, which is for %q", errNotGranted, path, stream)
+		return fmt.Errorf("%w %q: it belongs to another stream than the token, which is for %q", cli.ErrNotGranted, path, stream)
 	case readable && !granted.Match(path) && (granted.At(path) != nil || refused()): // the relay accepts a session above the grant
-		return fmt.Errorf("%w %q: the token grants %q", errNotGranted, path, granted.Strings())
+		return fmt.Errorf("%w %q: the token grants %q", cli.ErrNotGranted, path, granted.Strings())
 	case jwt == "" && p.media && refused():
-		return fmt.Errorf("%w %q without a token", errNotGranted, path)
+		return fmt.Errorf("%w %q without a token", cli.ErrNotGranted, path)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"errors"
@@ -104,7 +104,7 @@ func TestNameIsTooLong(t *testing.T) {
 		strings.Repeat("x", 8190):      "https://relay.example/room",
 		strings.Repeat("x/", 31) + "x": "unix:///run/moq.sock?path=room",
 	} {
-		err := newPublish().parse([]string{url, "--name", name, "--synthetic"})
+		err := newPublish().Parse([]string{url, "--name", name, "--synthetic"})
 		if err == nil || !strings.Contains(err.Error(), "limit") {
 			t.Errorf("%d bytes behind %s: %v, want the limit", len(name), url, err)
 		}
@@ -114,10 +114,10 @@ func TestNameIsTooLong(t *testing.T) {
 // TestLargeFramesOfInput: the group of 30 is that of made-up frames alone.
 func TestLargeFramesOfInput(t *testing.T) {
 	large := []string{"https://relay.example/", "--name", "film", "--frame-size", "2000000"}
-	if err := newPublish().parse(append(large, "--raw", "film.mp4")); err != nil {
+	if err := newPublish().Parse(append(large, "--raw", "film.mp4")); err != nil {
 		t.Errorf("--raw: %v", err)
 	}
-	if err := newPublish().parse(append(large, "--synthetic")); err == nil {
+	if err := newPublish().Parse(append(large, "--synthetic")); err == nil {
 		t.Error("--synthetic: 30 frames of 2 MB are taken for a group")
 	}
 }

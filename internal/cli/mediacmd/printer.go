@@ -1,10 +1,8 @@
-package main
+package mediacmd
 
 import (
 	"encoding/json"
-	"fmt"
 	"io"
-	"text/tabwriter"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -49,11 +47,4 @@ func (p *printer) frame(f client.Frame) error {
 	}
 	_, err := p.w.Write(append(f.Payload, '\n'))
 	return err
-}
-
-// newTable begins a table with its heading. Tabs separate the columns; Flush prints it.
-func newTable(out io.Writer, heading string) *tabwriter.Writer {
-	w := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(w, heading)
-	return w
 }

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -9,7 +9,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/hlsindex"
+	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -31,12 +32,12 @@ ffmpeg writes it. Browsers play them, and "moqmesh subscribe --media" records th
   ffmpeg -re -i in.mp4 -c copy -f mpegts - | moqmesh publish URL --name cam.hang --media
 
 With several relays it is connected to all of them, and stays on the air while one lives.
-` + connectAbout + severalAbout
+` + ConnectAbout + severalAbout
 
 // publish is the command line of "moqmesh publish".
 type publish struct {
-	flags *flagSet
-	conn  *connection
+	flags *cli.FlagSet
+	conn  *Connection
 
 	name, track        string
 	cost               uint64
@@ -45,6 +46,7 @@ type publish struct {
 	media, loop        bool
 	program            int
 	hlsTarget, hlsPart time.Duration
+	msfVersion         string
 	rate               float64
 	frameSize          int
 	groupSize          int
@@ -55,7 +57,7 @@ type publish struct {
 }
 
 func newPublish() *publish {
-	f := newFlags("moqmesh publish", "URL... [FILE]", publishAbout)
+	f := cli.NewFlags("moqmesh publish", "URL... [FILE]", publishAbout)
 	p := &publish{flags: f, conn: addRelays(f)}
 	f.StringVar(&p.name, "name", "", "`PATH` of the broadcast, unless URL ends in /NAME.hang or #NAME")
 	f.StringVar(&p.track, "track", synthetic.Track, "`NAME` of the track")
@@ -65,10 +67,11 @@ func newPublish() *publish {
 	f.BoolVar(&p.media, "media", false, "publish the video and audio of an MP4 or MPEG-TS")
 	f.BoolVar(&p.loop, "loop", false, "repeat the FILE of --media until you interrupt it")
 	f.IntVar(&p.program, "program", 0, "`NUMBER` of the program of an MPEG-TS, with --media; 0 = the first that can be played")
-	f.DurationVar(&p.hlsTarget, "hls-target", 0, "target `DURATION` of HLS segments, with --media, 2s to 10s; 0 = the first interval between key frames")
+	f.DurationVar(&p.hlsTarget, "hls-target", 0, "target `DURATION` of HLS segments, with --media, 2s to 10s; 0 = the interval between key frames")
 	f.DurationVar(&p.hlsPart, "hls-part", hlsindex.DefaultPart, "`DURATION` of the parts of Low-Latency HLS, with --media, from 200ms")
+	f.StringVar(&p.msfVersion, "msf-version", "1", "`VERSION` that the MSF catalog states, with --media: 1, draft-01 or draft-02; players accept different ones")
 	f.Float64Var(&p.rate, "rate", 0, "`FRAMES` per second; 0 = 30 with --synthetic, otherwise as fast as the input arrives")
-	f.sizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame, with --synthetic or --raw")
+	f.SizeVar(&p.frameSize, "frame-size", 1000, "`BYTES` of a frame, with --synthetic or --raw")
 	f.IntVar(&p.groupSize, "group-size", 0, "`FRAMES` in a group; 0 = 30 with --synthetic, otherwise 1")
 	f.BoolVar(&p.onDemand, "on-demand", false, "start when somebody subscribes")
 	f.BoolVar(&p.once, "once", false, "exit when the session ends; do not reconnect")
@@ -76,7 +79,7 @@ func newPublish() *publish {
 	return p
 }
 
-func (p *publish) parse(args []string) error {
+func (p *publish) Parse(args []string) error {
 	rest, err := p.conn.parse(args, 1)
 	if err != nil {
 		return err
@@ -88,37 +91,39 @@ func (p *publish) parse(args []string) error {
 	}
 	switch {
 	case p.synthetic && (p.raw || p.onDemand || len(rest) > 0):
-		return p.flags.wrong("--synthetic takes no input to wait for or cut")
-	case p.media && (p.synthetic || p.raw || p.onDemand || p.flags.given("track") || p.flags.given("rate")):
-		return p.flags.wrong("--media goes with neither --synthetic, --raw, --on-demand, --track nor --rate: the film says all that")
+		return p.flags.UsageErrorf("--synthetic takes no input to wait for or cut")
+	case p.media && (p.synthetic || p.raw || p.onDemand || p.flags.Given("track") || p.flags.Given("rate")):
+		return p.flags.UsageErrorf("--media goes with neither --synthetic, --raw, --on-demand, --track nor --rate: the film says all that")
 	case p.loop && (!p.media || len(rest) == 0 || rest[0] == "-"):
-		return p.flags.wrong("--loop needs --media and a FILE")
+		return p.flags.UsageErrorf("--loop needs --media and a FILE")
 	case p.program != 0 && (!p.media || p.program < 0 || p.program > math.MaxUint16):
-		return p.flags.wrong("--program needs --media and a number from 1 to %d", math.MaxUint16)
+		return p.flags.UsageErrorf("--program needs --media and a number from 1 to %d", math.MaxUint16)
 	case hlsindex.CheckTarget(p.hlsTarget) != nil:
-		return p.flags.wrong("--hls-target: %v", hlsindex.CheckTarget(p.hlsTarget))
+		return p.flags.UsageErrorf("--hls-target: %v", hlsindex.CheckTarget(p.hlsTarget))
 	case hlsindex.CheckPart(p.hlsPart) != nil:
-		return p.flags.wrong("--hls-part: %v", hlsindex.CheckPart(p.hlsPart))
+		return p.flags.UsageErrorf("--hls-part: %v", hlsindex.CheckPart(p.hlsPart))
+	case media.CheckMSFVersion(p.msfVersion) != nil:
+		return p.flags.UsageErrorf("--msf-version: %v", media.CheckMSFVersion(p.msfVersion))
 	case p.cost > moq.MaxCost:
-		return p.flags.wrong("--cost is at most %d", uint64(moq.MaxCost))
+		return p.flags.UsageErrorf("--cost is at most %d", uint64(moq.MaxCost))
 	case p.name == "":
-		return p.flags.wrong("--name is missing")
+		return p.flags.UsageErrorf("--name is missing")
 	case p.frameSize < 1:
-		return p.flags.wrong("--frame-size is below 1")
+		return p.flags.UsageErrorf("--frame-size is below 1")
 	case p.rate < 0 || math.IsNaN(p.rate):
-		return p.flags.wrong("--rate is negative")
+		return p.flags.UsageErrorf("--rate is negative")
 	}
 	if len(rest) > 0 && rest[0] != "-" {
 		p.file = rest[0]
 	}
 	if err := p.check(); err != nil {
-		return p.flags.wrong("%w", err)
+		return p.flags.UsageErrorf("%w", err)
 	}
 	if p.name, err = wire.ParsePath(p.name); err != nil {
-		return p.flags.wrong("--name: %w", err)
+		return p.flags.UsageErrorf("--name: %w", err)
 	}
 	if _, err := wire.ParsePath(p.conn.path() + "/" + p.name); err != nil {
-		return p.flags.wrong("--name behind the URL's path: %w", err)
+		return p.flags.UsageErrorf("--name behind the URL's path: %w", err)
 	}
 	return nil
 }
@@ -145,17 +150,17 @@ func (p *publish) made(m *meter) synthetic.Config {
 	return cfg
 }
 
-func (p *publish) run(ctx context.Context, std streams) error {
-	l, err := p.conn.link(ctx, lite.RolePublisher, p.once, std.err)
+func (p *publish) Run(ctx context.Context, std cli.Streams) error {
+	l, err := p.conn.link(ctx, lite.RolePublisher, p.once, std.Err)
 	if err != nil {
 		return err
 	}
-	in, err := p.open(std.in)
+	in, err := p.open(std.In)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	out := json.NewEncoder(std.out)
+	out := json.NewEncoder(std.Out)
 	if p.json {
 		l.connected = func(c *client.Client) { _ = out.Encode(sessionEvent{"connected", c.Transport, c.Protocol()}) }
 	}

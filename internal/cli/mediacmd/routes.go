@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
@@ -34,14 +35,14 @@ const (
 
 // routes is the command line of "moqmesh routes".
 type routes struct {
-	flags *flagSet
+	flags *cli.FlagSet
 	base  *url.URL
 	query topology.Query
 	json  bool
 }
 
 func newRoutes() *routes {
-	f := newFlags("moqmesh routes", "[URL]", routesAbout)
+	f := cli.NewFlags("moqmesh routes", "[URL]", routesAbout)
 	r := &routes{flags: f}
 	f.StringVar(&r.query.Why, "why", "", "explain the broadcast `NAME`")
 	f.StringVar(&r.query.Prefix, "prefix", "", "list the broadcasts at and below `PATH`")
@@ -50,8 +51,8 @@ func newRoutes() *routes {
 	return r
 }
 
-func (r *routes) parse(args []string) error {
-	rest, err := r.flags.parse(args, 1)
+func (r *routes) Parse(args []string) error {
+	rest, err := r.flags.ParseArgs(args, 1)
 	if err != nil {
 		return err
 	}
@@ -63,15 +64,15 @@ func (r *routes) parse(args []string) error {
 		at = "http://" + at
 	}
 	if r.base, err = text.WebURL(at); err != nil {
-		return r.flags.wrong("the address is not a URL of a relay's internal listener")
+		return r.flags.UsageErrorf("the address is not a URL of a relay's internal listener")
 	}
 	if _, err := topology.ParseQuery(r.query.Values()); err != nil {
-		return r.flags.wrong("%w", err)
+		return r.flags.UsageErrorf("%w", err)
 	}
 	return nil
 }
 
-func (r *routes) run(ctx context.Context, std streams) error {
+func (r *routes) Run(ctx context.Context, std cli.Streams) error {
 	doc, err := r.ask(ctx)
 	if err != nil {
 		return err
@@ -82,14 +83,14 @@ func (r *routes) run(ctx context.Context, std streams) error {
 	}
 	switch {
 	case r.json:
-		_, err = std.out.Write(doc)
+		_, err = std.Out.Write(doc)
 	case d.Why != nil:
-		err = printWhy(std.out, *d.Why)
+		err = printWhy(std.Out, *d.Why)
 	default:
-		err = printRoutes(std.out, d)
+		err = printRoutes(std.Out, d)
 	}
 	if err == nil && d.Why != nil && len(d.Why.Candidates) == 0 {
-		return absent(fmt.Sprintf("no route to %s is known", topology.Printable(d.Why.Name)))
+		return cli.NotFoundError(fmt.Sprintf("no route to %s is known", topology.Printable(d.Why.Name)))
 	}
 	return err
 }

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"cmp"
@@ -7,12 +7,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
 // printRoutes prints one line for each broadcast.
 func printRoutes(out io.Writer, d topology.Routes) error {
-	w := newTable(out, "BROADCAST\tPULLED\tCOST (WARM / COLD)\tRULE\tROUTES")
+	w := cli.NewTable(out, "BROADCAST\tPULLED\tCOST (WARM / COLD)\tRULE\tROUTES")
 	for _, r := range d.Routes {
 		via, costs, rule := "not any more", "", ""
 		if s := r.Serving; s != nil {
@@ -45,7 +46,7 @@ func printWhy(out io.Writer, y topology.Why) error {
 	if len(y.Candidates) == 0 {
 		return nil
 	}
-	w := newTable(out, "ROUTE\tSTATE\tRULE\tRECEIVED (WARM / COLD)\tLINK\tSUM\tHOPS, THE OLDEST FIRST")
+	w := cli.NewTable(out, "ROUTE\tSTATE\tRULE\tRECEIVED (WARM / COLD)\tLINK\tSUM\tHOPS, THE OLDEST FIRST")
 	words := make(map[string]string)
 	for _, c := range y.Candidates {
 		words[c.State], words[c.Rule] = topology.StateTexts[c.State], topology.RuleTexts[c.Rule]

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/synthetic"
 	"github.com/moqmesh/moqmesh/media"
 	"github.com/moqmesh/moqmesh/moq"
@@ -36,12 +37,12 @@ A recording is read from its beginning with --name NAME/.rewind/RUN.hang --start
 
 With several relays it moves to the next when its own fails. It continues after the last
 frame or, if a standby replaces the publisher, at the standby's newest group.
-` + connectAbout + severalAbout
+` + ConnectAbout + severalAbout
 
 // subscribe is the command line of "moqmesh subscribe".
 type subscribe struct {
-	flags *flagSet
-	conn  *connection
+	flags *cli.FlagSet
+	conn  *Connection
 
 	name, track string
 	output      string // "" and "-" = standard output
@@ -60,7 +61,7 @@ type subscribe struct {
 }
 
 func newSubscribe() *subscribe {
-	f := newFlags("moqmesh subscribe", "URL...", subscribeAbout)
+	f := cli.NewFlags("moqmesh subscribe", "URL...", subscribeAbout)
 	s := &subscribe{flags: f, conn: addRelays(f)}
 	f.StringVar(&s.name, "name", "", "`PATH` of the broadcast, unless URL ends in /NAME.hang or #NAME")
 	f.StringVar(&s.track, "track", synthetic.Track, "`NAME` of the track")
@@ -77,8 +78,8 @@ func newSubscribe() *subscribe {
 	return s
 }
 
-func (s *subscribe) parse(args []string) error {
-	addShortOutput(s.flags, args, &s.output)
+func (s *subscribe) Parse(args []string) error {
+	cli.AddShortOutput(s.flags, args, &s.output)
 	_, err := s.conn.parse(args, 0)
 	if err == nil && s.name == "" {
 		s.name, err = s.conn.takeName()
@@ -88,58 +89,63 @@ func (s *subscribe) parse(args []string) error {
 	}
 	switch {
 	case s.name == "":
-		return s.flags.wrong("--name is missing")
+		return s.flags.UsageErrorf("--name is missing")
 	case s.raw && s.json:
-		return s.flags.wrong("--raw and --json exclude each other")
-	case s.media && (s.raw || s.json || s.flags.given("track")):
-		return s.flags.wrong("--media goes with neither --raw, --json nor --track")
+		return s.flags.UsageErrorf("--raw and --json exclude each other")
+	case s.media && (s.raw || s.json || s.flags.Given("track")):
+		return s.flags.UsageErrorf("--media goes with neither --raw, --json nor --track")
 	case s.priority > math.MaxUint8:
-		return s.flags.wrong("--priority is not 0 to 255")
+		return s.flags.UsageErrorf("--priority is not 0 to 255")
 	case s.timeout < 0 || s.maxAge < 0:
-		return s.flags.wrong("--timeout and --max-age are not negative")
+		return s.flags.UsageErrorf("--timeout and --max-age are not negative")
 	}
 	if s.name, err = wire.CleanPath(s.name); err != nil {
-		return s.flags.wrong("--name: %w", err)
+		return s.flags.UsageErrorf("--name: %w", err)
 	}
 	return nil
 }
 
 func (s *subscribe) options() moq.SubscribeOptions {
 	opts := moq.SubscribeOptions{Priority: uint8(s.priority), MaxAge: s.maxAge}
-	if s.flags.given("start") {
+	if s.flags.Given("start") {
 		opts.Start = moq.Start{Kind: moq.StartAt, Group: s.start}
 	}
 	return opts
 }
 
-func (s *subscribe) run(ctx context.Context, std streams) (err error) {
-	if s.media && s.output == "" && isScreen(std.out) {
-		return s.flags.wrong(`an MP4 would garble the terminal: write it to a file with "-o FILE", pipe it, or insist with "-o -"`)
+func (s *subscribe) Run(ctx context.Context, std cli.Streams) (err error) {
+	if s.media && s.output == "" && isScreen(std.Out) {
+		return s.flags.UsageErrorf(`an MP4 would garble the terminal: write it to a file with "-o FILE", pipe it, or insist with "-o -"`)
 	}
-	l, err := s.conn.link(ctx, lite.RoleSubscriber, s.once, std.err)
+	l, err := s.conn.link(ctx, lite.RoleSubscriber, s.once, std.Err)
 	if err != nil {
 		return err
 	}
 	if s.output != "" && s.output != "-" {
 		var file io.WriteCloser
-		if file, err = openOutput(s.output); err != nil {
+		if file, err = cli.OpenOutput(s.output); err != nil {
 			return err
 		}
 		defer func() { err = cmp.Or(err, file.Close()) }()
-		std.out = file
+		std.Out = file
 	}
 	l.cfg.Expect, s.warnings.log = []string{s.name}, l.cfg.Log
 	m := &meter{}
-	p := &printer{w: std.out, raw: s.raw, json: s.json, meter: m, now: time.Now}
-	return m.watched(ctx, l.con, !isTerminal(std.out), func() error {
-		return l.during(ctx, func(ctx context.Context) error { return s.follow(ctx, l, p) })
+	p := &printer{w: std.Out, raw: s.raw, json: s.json, meter: m, now: time.Now}
+	return m.watched(ctx, l.con, !cli.IsTerminal(std.Out), func() error {
+		return l.during(ctx, func(ctx context.Context) error {
+			if err := s.connected(ctx, l); err != nil {
+				return err
+			}
+			return s.follow(ctx, l, p)
+		})
 	})
 }
 
 // isScreen says whether w is a terminal, and not the null device, which looks like one.
 func isScreen(w io.Writer) bool {
 	f, ok := w.(*os.File)
-	if !ok || !isTerminal(f) {
+	if !ok || !cli.IsTerminal(f) {
 		return false
 	}
 	info, err := f.Stat()
@@ -149,9 +155,6 @@ func isScreen(w io.Writer) bool {
 
 // follow reads the track for as long and as often as there is one.
 func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
-	if err := s.connected(ctx, l); err != nil {
-		return err
-	}
 	defer s.warnings.summarize()
 	s.follower = &client.Follower{Origin: l.cfg.Origin, Name: s.name, Repeats: s.media} // a recorder needs them to keep its time
 	began := time.Now()
@@ -189,7 +192,7 @@ func (s *subscribe) follow(ctx context.Context, l *link, p *printer) error {
 			if s.media {
 				return fmt.Errorf("record %q: %w", s.name, err)
 			}
-			if errors.Is(err, moq.ErrNotFound) && !s.flags.given("track") && strings.HasSuffix(s.name, mediaSuffix) {
+			if errors.Is(err, moq.ErrNotFound) && !s.flags.Given("track") && strings.HasSuffix(s.name, mediaSuffix) {
 				return fmt.Errorf("track %q of %q: %w; --media records its video and audio", s.track, s.name, err)
 			}
 			return fmt.Errorf("track %q of %q: %w", s.track, s.name, err)
@@ -253,5 +256,5 @@ func announcedWithin(ctx context.Context, path string, patience time.Duration) (
 }
 
 func notAnnounced(path string) error {
-	return absent(fmt.Sprintf("broadcast %q is not announced", path))
+	return cli.NotFoundError(fmt.Sprintf("broadcast %q is not announced", path))
 }

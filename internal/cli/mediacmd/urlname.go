@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"net/url"
@@ -9,21 +9,21 @@ import (
 const mediaSuffix = ".hang"
 
 // takeName takes the name of a broadcast out of the URLs of the relays; "" = they have none.
-func (c *connection) takeName() (name string, err error) {
-	c.url, name = cutName(c.url)
+func (c *Connection) takeName() (name string, err error) {
+	c.URL, name = CutName(c.URL)
 	for i, relay := range c.others {
 		var other string
-		if c.others[i], other = cutName(relay); name == "" {
+		if c.others[i], other = CutName(relay); name == "" {
 			name = other
 		} else if other != "" && other != name {
-			return "", c.flags.wrong("the URLs name two broadcasts, %q and %q", name, other)
+			return "", c.flags.UsageErrorf("the URLs name two broadcasts, %q and %q", name, other)
 		}
 	}
 	return name, nil
 }
 
-// cutName splits a link to a relay's page (URL#NAME?jwt=TOKEN) or the src of an element (URL/NAME.hang?jwt=TOKEN).
-func cutName(link string) (relay, name string) {
+// CutName splits a link to a relay's page (URL#NAME?jwt=TOKEN) or the src of an element (URL/NAME.hang?jwt=TOKEN).
+func CutName(link string) (relay, name string) {
 	relay, fragment, _ := strings.Cut(link, "#")
 	relay, query, _ := strings.Cut(relay, "?")
 	name, more, _ := strings.Cut(fragment, "?")

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import "testing"
 
@@ -12,7 +12,7 @@ func TestCutName(t *testing.T) {
 		"https://r.hang":                  {"https://r.hang", ""},
 		"unix:///run/a.hang":              {"unix:///run/a.hang", ""},
 	} {
-		if relay, name := cutName(link); [2]string{relay, name} != want {
+		if relay, name := CutName(link); [2]string{relay, name} != want {
 			t.Errorf("%s: %q and %q, want %q", link, relay, name, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func (l *link) firstSession(ctx context.Context) (*client.Client, error) {
 			}
 		}
 	}).Stop()
-	return l.session(ctx)
+	return l.relays.Await(ctx)
 }
 
 // explainWait says which broadcast is awaited and which are live, unless stop is called soon.

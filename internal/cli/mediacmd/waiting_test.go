@@ -1,4 +1,4 @@
-package main
+package mediacmd
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq"
+	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -15,13 +16,14 @@ import (
 func TestWaitsAreExplained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		l, err := (&connection{url: "moqt://127.0.0.1:1/room?jwt=secret"}).link(t.Context(), lite.RoleSubscriber, false, &log)
+		l, err := (&Connection{URL: "moqt://127.0.0.1:1/room?jwt=secret"}).link(t.Context(), lite.RoleSubscriber, false, &log)
 		if err != nil {
 			t.Fatal(err)
 		}
 		l.cfg.Origin.Publish("film.hang", moq.NewBroadcast(l.cfg.Origin.Cache(), nil))
 		l.explainWait("found")()
 		defer l.explainWait("film")()
+		l.relays = new(client.Relays) // never connects
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		if _, err := l.firstSession(ctx); err == nil {

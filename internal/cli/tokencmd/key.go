@@ -1,4 +1,4 @@
-package main
+package tokencmd
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -16,7 +17,7 @@ and the other commands read. Existing files are not overwritten.
 
 // generate is the command line of "moqmesh token generate".
 type generate struct {
-	flags             *flagSet
+	flags             *cli.FlagSet
 	algorithm, id     string
 	out, outDir       string
 	public, publicDir string
@@ -24,8 +25,8 @@ type generate struct {
 }
 
 // tokenGenerateMain is "moqmesh token generate".
-func tokenGenerateMain(_ context.Context, args []string, std streams) int {
-	f := newFlags("moqmesh token generate", "", generateAbout)
+func tokenGenerateMain(_ context.Context, args []string, std cli.Streams) int {
+	f := cli.NewFlags("moqmesh token generate", "", generateAbout)
 	g := &generate{flags: f}
 	f.StringVar(&g.algorithm, "algorithm", "HS256", "`NAME`: HS, RS or PS with 256, 384 or 512, ES256, ES384, EdDSA")
 	f.StringVar(&g.id, "id", "", "`ID` of the key (default: a random one)")
@@ -34,29 +35,29 @@ func tokenGenerateMain(_ context.Context, args []string, std streams) int {
 	f.StringVar(&g.public, "public", "", "write the public key to `FILE`; - = standard output")
 	f.StringVar(&g.publicDir, "public-dir", "", "write the public key to ID.jwk in `DIR`")
 	g.ceiling = addScope(f, "its tokens")
-	_, err := f.parse(args, 0)
+	_, err := f.ParseArgs(args, 0)
 	if err == nil {
-		err = g.run(std.out)
+		err = g.run(std.Out)
 	}
-	return report(std, f.Name(), err)
+	return cli.Report(std, f.Name(), err)
 }
 
 func (g *generate) run(stdout io.Writer) error {
 	if g.id != "" && !token.ValidKeyID(g.id) {
-		return g.flags.wrong("--id is not 1 to 128 of A-Z a-z 0-9 _ and -")
+		return g.flags.UsageErrorf("--id is not 1 to 128 of A-Z a-z 0-9 _ and -")
 	}
 	scope, err := g.scope()
 	if err != nil {
-		return g.flags.wrong("%w", err)
+		return g.flags.UsageErrorf("%w", err)
 	}
 	key, err := token.GenerateKey(g.algorithm, g.id, scope)
 	if err != nil {
-		return g.flags.wrong("%w", err)
+		return g.flags.UsageErrorf("%w", err)
 	}
 	public := key
 	if g.public != "" || g.publicDir != "" {
 		if public, err = key.Public(); err != nil {
-			return g.flags.wrong("--public: %w", err)
+			return g.flags.UsageErrorf("--public: %w", err)
 		}
 	}
 	if g.out == "" && g.outDir == "" {

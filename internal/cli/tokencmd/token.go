@@ -1,4 +1,5 @@
-package main
+// Package tokencmd is "moqmesh token", which creates keys, and signs and verifies tokens.
+package tokencmd
 
 import (
 	"context"
@@ -6,24 +7,27 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/config"
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/token"
 )
 
+// Command is "moqmesh token".
+var Command = cli.Command{Name: "token", Summary: "create keys, sign and verify tokens", Main: tokenMain}
+
 // tokenMain is "moqmesh token".
-func tokenMain(ctx context.Context, args []string, std streams) int {
-	list := []command{
-		{"generate", "create a signing key", tokenGenerateMain},
-		{"sign", "sign a token", tokenSignMain},
-		{"verify", "verify a token and print its claims", tokenVerifyMain},
+func tokenMain(ctx context.Context, args []string, std cli.Streams) int {
+	list := []cli.Command{
+		{Name: "generate", Summary: "create a signing key", Main: tokenGenerateMain},
+		{Name: "sign", Summary: "sign a token", Main: tokenSignMain},
+		{Name: "verify", Summary: "verify a token and print its claims", Main: tokenVerifyMain},
 	}
-	return dispatch(ctx, "moqmesh token", list, args, std)
+	return cli.Dispatch(ctx, "moqmesh token", list, args, std)
 }
 
 // scopeFlags are the rights on a command line.
@@ -37,12 +41,12 @@ A PATTERN selects paths below the root: "cam" is that path alone, "cam/*" are th
 one segment below it, and "cam/**" is the path and everything below it.
 `
 
-func addScope(f *flagSet, whose string) *scopeFlags {
+func addScope(f *cli.FlagSet, whose string) *scopeFlags {
 	s := &scopeFlags{}
 	f.StringVar(&s.root, "root", "", "`PATH` that the patterns are relative to")
-	f.Var(texts{&s.publish, ""}, "publish", "`PATTERN` of what "+whose+" may publish; repeat for several")
-	f.Var(texts{&s.subscribe, ""}, "subscribe", "`PATTERN` of what "+whose+" may subscribe to; repeat for several")
-	f.Var(texts{&s.rewind, ""}, "rewind", "`PATTERN` of broadcasts whose recordings "+whose+" may watch; short for --subscribe 'PATTERN/.rewind/*'")
+	f.Var(cli.ListFlag(&s.publish, ""), "publish", "`PATTERN` of what "+whose+" may publish; repeat for several")
+	f.Var(cli.ListFlag(&s.subscribe, ""), "subscribe", "`PATTERN` of what "+whose+" may subscribe to; repeat for several")
+	f.Var(cli.ListFlag(&s.rewind, ""), "rewind", "`PATTERN` of broadcasts whose recordings "+whose+" may watch; short for --subscribe 'PATTERN/.rewind/*'")
 	return s
 }
 
@@ -72,8 +76,8 @@ const signAbout = `Prints a token that grants the rights given by the flags.
 ` + patternAbout
 
 // tokenSignMain is "moqmesh token sign".
-func tokenSignMain(_ context.Context, args []string, std streams) int {
-	f := newFlags("moqmesh token sign", "", signAbout)
+func tokenSignMain(_ context.Context, args []string, std cli.Streams) int {
+	f := cli.NewFlags("moqmesh token sign", "", signAbout)
 	keyFile := f.String("key", "", "`FILE` of the signing key; - = standard input")
 	grant := addScope(f, "the holder")
 	var expires, issued date
@@ -81,34 +85,34 @@ func tokenSignMain(_ context.Context, args []string, std streams) int {
 	f.Var(&issued, "issued", "`TIME` at which the token was issued, in the same forms")
 	cluster := f.Bool("cluster", false, "the holder is a relay of the cluster")
 	signed, err := func() (string, error) {
-		if _, err := f.parse(args, 0); err != nil {
+		if _, err := f.ParseArgs(args, 0); err != nil {
 			return "", err
 		}
 		if *keyFile == "" {
-			return "", f.wrong("--key is missing")
+			return "", f.UsageErrorf("--key is missing")
 		}
 		scope, err := grant.scope()
 		if err == nil && scope.Empty() {
 			err = errors.New("--publish and --subscribe are missing: the token would grant nothing")
 		}
 		if err != nil {
-			return "", f.wrong("%w", err)
+			return "", f.UsageErrorf("%w", err)
 		}
-		key, err := readKey(*keyFile, std.in)
+		key, err := readKey(*keyFile, std.In)
 		if err != nil {
 			return "", err
 		}
 		claims := token.Claims{Scope: scope, Expires: time.Time(expires), IssuedAt: time.Time(issued), Cluster: *cluster}
 		signed, err := key.Sign(claims)
 		if useless := claims.CheckTime(time.Now()); err == nil && useless != nil {
-			fmt.Fprintf(std.err, "%s: warning: no relay takes this token now: %v\n", f.Name(), useless)
+			fmt.Fprintf(std.Err, "%s: warning: no relay takes this token now: %v\n", f.Name(), useless)
 		}
 		return signed, err
 	}()
 	if err == nil {
-		fmt.Fprintln(std.out, signed)
+		fmt.Fprintln(std.Out, signed)
 	}
-	return report(std, f.Name(), err)
+	return cli.Report(std, f.Name(), err)
 }
 
 const verifyAbout = `Verifies a token and prints its claims as a JSON object.
@@ -116,31 +120,31 @@ Exits with status 3 if the token is not valid.
 `
 
 // tokenVerifyMain is "moqmesh token verify".
-func tokenVerifyMain(_ context.Context, args []string, std streams) int {
-	f := newFlags("moqmesh token verify", "", verifyAbout)
+func tokenVerifyMain(_ context.Context, args []string, std cli.Streams) int {
+	f := cli.NewFlags("moqmesh token verify", "", verifyAbout)
 	keyFile := f.String("key", "", "`FILE` of the key, or of a set of keys; - = standard input, if --in names a file")
 	in := f.String("in", "-", "`FILE` of the token; - = standard input")
 	err := func() error {
-		if _, err := f.parse(args, 0); err != nil {
+		if _, err := f.ParseArgs(args, 0); err != nil {
 			return err
 		}
 		switch {
 		case *keyFile == "":
-			return f.wrong("--key is missing")
+			return f.UsageErrorf("--key is missing")
 		case *keyFile == "-" && *in == "-":
-			return f.wrong("key and token cannot both come from standard input")
+			return f.UsageErrorf("key and token cannot both come from standard input")
 		}
-		claims, err := verify(*keyFile, *in, std.in)
+		claims, err := verify(*keyFile, *in, std.In)
 		if err != nil {
 			return err
 		}
-		return json.NewEncoder(std.out).Encode(claims)
+		return json.NewEncoder(std.Out).Encode(claims)
 	}()
-	return report(std, f.Name(), err)
+	return cli.Report(std, f.Name(), err)
 }
 
 func verify(keyFile, tokenFile string, stdin io.Reader) (*claimsLine, error) {
-	data, err := readFile(keyFile, stdin, token.MaxKeyBytes)
+	data, err := cli.ReadFile(keyFile, stdin, token.MaxKeyBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +152,7 @@ func verify(keyFile, tokenFile string, stdin io.Reader) (*claimsLine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", keyFile, err)
 	}
-	signed, err := readFile(tokenFile, stdin, token.MaxBytes)
+	signed, err := cli.ReadFile(tokenFile, stdin, token.MaxBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +188,7 @@ func unix(t time.Time) int64 {
 }
 
 func readKey(name string, stdin io.Reader) (*token.Key, error) {
-	data, err := readFile(name, stdin, token.MaxKeyBytes)
+	data, err := cli.ReadFile(name, stdin, token.MaxKeyBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -193,24 +197,6 @@ func readKey(name string, stdin io.Reader) (*token.Key, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return key, nil
-}
-
-// readFile reads a file, or standard input for "-", of at most limit bytes.
-func readFile(name string, stdin io.Reader, limit int64) ([]byte, error) {
-	r := stdin
-	if name != "-" {
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, text.FileError(err)
-		}
-		defer f.Close()
-		r = f
-	}
-	data, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if err == nil && int64(len(data)) > limit {
-		err = fmt.Errorf("%s: more than %d bytes", name, limit)
-	}
-	return text.Decode(data), err
 }
 
 // date is a point in time on a command line; zero = not given.

@@ -1,4 +1,4 @@
-package main
+package tokencmd
 
 import (
 	"bytes"
@@ -8,13 +8,15 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"github.com/moqmesh/moqmesh/internal/cli"
 )
 
 // tool runs the program and returns its exit status and what it wrote.
 func tool(t *testing.T, stdin string, args ...string) (status int, stdout, stderr string) {
 	t.Helper()
 	var out, err bytes.Buffer
-	status = run(t.Context(), args, streams{strings.NewReader(stdin), &out, &err})
+	status = cli.Dispatch(t.Context(), "moqmesh", []cli.Command{Command}, args, cli.Streams{In: strings.NewReader(stdin), Out: &out, Err: &err})
 	return status, out.String(), err.String()
 }
 

@@ -31,7 +31,7 @@ func (a audience) spread(viewers EdgeLoad, over []string) {
 
 func edgesOf(f *fleet.File, region string) (ids []string) {
 	for _, r := range f.Regions {
-		for _, e := range r.Edges {
+		for _, e := range r.Serving() {
 			if r.ID == region || region == "" {
 				ids = append(ids, e.ID)
 			}

@@ -63,7 +63,8 @@ func (d *Draft) SetLinkCost(a, b, cost string) {
 func (d *Draft) SetRelayCost(id, cost string) error {
 	for _, r := range d.root["regions"].([]any) {
 		region := r.(object)
-		for _, n := range append([]any{region["origin"]}, region["edges"].([]any)...) {
+		edges, _ := region["edges"].([]any) // an origin that serves viewers needs none
+		for _, n := range append([]any{region["origin"]}, edges...) {
 			if node := n.(object); text.Trim(node["id"].(string)) == id {
 				node["cost"] = cost
 				return nil

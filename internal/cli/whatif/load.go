@@ -49,7 +49,7 @@ func streamsOf(mbps float64, count int) []Stream {
 func EvenLoad(f *fleet.File, streams int, mbps float64, viewers int) Load {
 	l := Load{Streams: streamsOf(float64(streams)*mbps, min(streams, MaxStreams)), Edges: make(map[string]EdgeLoad)}
 	for _, r := range f.Regions {
-		for _, e := range r.Edges {
+		for _, e := range r.Serving() {
 			pulls, _ := l.take(0, float64(min(streams, viewers))*mbps, float64(streams)*mbps)
 			l.Edges[e.ID] = EdgeLoad{float64(viewers) * mbps, pulls}
 		}
@@ -73,19 +73,22 @@ func (l Load) take(first int, mbps, outOf float64) (pulls []float64, next int) {
 	return pulls, next
 }
 
-// Present returns the load and the trouble that the control API reports. ok is false if no edge pulls anything.
+// Present returns the load and the trouble that the control API reports. ok is false if no edge pulls anything and
+// no origin sends to viewers.
 //
 // The API knows the rates of links, not which streams they carry. So the edges of a region are taken to pull different
 // streams as far as the traffic into their origin shows it, and a region to pull a part of what any busier one pulls.
 func Present(v fleet.Overview) (l Load, t Trouble, ok bool) {
-	pulled := make(map[string]float64)
+	pulled, relayed := make(map[string]float64), make(map[string]float64)
 	for _, link := range slices.Concat(v.Links, v.OtherLinks) {
 		if link.Up != nil && !*link.Up {
 			t.Cut = append(t.Cut, [2]string{link.From, link.To})
 		} else if link.Mbps != nil {
 			pulled[link.From] += *link.Mbps
+			relayed[link.To] += *link.Mbps
 		}
 	}
+	toViewers := func(n fleet.NodeFull) float64 { return max(0, n.SendMbps-relayed[n.ID]) }
 	distinct, most := make([]float64, len(v.Regions)), 0.0
 	for i, r := range v.Regions {
 		var origin, edges float64
@@ -96,8 +99,12 @@ func Present(v fleet.Overview) (l Load, t Trouble, ok bool) {
 			switch {
 			case n.Brief().Lost():
 				t.Lost, pulled[n.ID] = append(t.Lost, n.ID), 0
-			case n.Role == fleet.Origin:
+			case n.Role == fleet.Origin && !r.OriginServes():
 				origin = pulled[n.ID]
+			case n.Role == fleet.Origin: // its own viewers need no more than it sends them
+				origin, pulled[n.ID] = pulled[n.ID], min(pulled[n.ID], toViewers(n))
+				ok = ok || toViewers(n) > 0
+				fallthrough
 			default:
 				edges, distinct[i] = edges+pulled[n.ID], max(distinct[i], pulled[n.ID])
 			}
@@ -110,12 +117,12 @@ func Present(v fleet.Overview) (l Load, t Trouble, ok bool) {
 	for i, r := range v.Regions {
 		next := 0
 		for _, n := range r.Nodes {
-			if n.Role == fleet.Edge && !n.Brief().Lost() {
-				e := EdgeLoad{Viewers: n.SendMbps}
+			if (n.Role == fleet.Edge || r.OriginServes()) && !n.Brief().Lost() {
+				e := EdgeLoad{Viewers: toViewers(n)}
 				e.Pulls, next = l.take(next, pulled[n.ID], distinct[i])
 				l.Edges[n.ID] = e
 			}
 		}
 	}
-	return l, t, most > 0
+	return l, t, ok || most > 0
 }

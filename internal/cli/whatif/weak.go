@@ -42,7 +42,7 @@ func SinglePoints(f *fleet.File) []SinglePoint {
 		p.Edges, p.Regions = []string{}, []string{}
 		for _, r := range f.Regions {
 			served := false
-			for _, e := range r.Edges {
+			for _, e := range r.Serving() {
 				if served = served || reached[e.ID]; !reached[e.ID] && e.ID != p.Relay {
 					p.Edges = append(p.Edges, e.ID)
 				}
