@@ -13,6 +13,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
+	"github.com/moqmesh/moqmesh/internal/lab/gro"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -88,7 +89,7 @@ type seat struct {
 
 func newAudience(cfg HoldConfig) *audience {
 	if cfg.Dial.Listen == nil {
-		cfg.Dial.Listen = listenCoalesced
+		cfg.Dial.Listen = gro.Listen
 	}
 	return &audience{
 		cfg: cfg, began: time.Now(), turns: make(chan struct{}, dialsAtOnce*runtime.GOMAXPROCS(0)),

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/moqmesh/moqmesh/bench/internal/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 )
 
 // Bottleneck is what went through one during a measurement.
@@ -24,17 +24,17 @@ type Bottleneck struct {
 	Steps []Bottleneck `json:"half_seconds_after_change,omitempty"`
 }
 
-// counted is what the bottleneck and the endpoints had counted at some time.
+// counted is what the bottleneck and the proxies had counted at some time.
 type counted struct {
 	at    time.Duration
 	way   netpath.Count
-	bytes []int64 // through each endpoint
+	bytes []int64 // through each proxy
 }
 
 func (l *live) count() counted {
-	c := counted{at: l.clock.now(), way: l.bad.toClient.count()}
-	for _, d := range l.bad.endpoints {
-		c.bytes = append(c.bytes, d.bytes.Load())
+	c := counted{at: l.clock.now(), way: l.proxies[0].Down.Count()}
+	for _, p := range l.proxies {
+		c.bytes = append(c.bytes, p.DownBytes.Load())
 	}
 	return c
 }
@@ -52,7 +52,7 @@ func (l *live) observe(ctx context.Context, m *PathMeasurement) error {
 		if err := l.clock.until(ctx, begin+(end-begin)/2); err != nil {
 			return err
 		}
-		l.bad.toClient.setRate(bytesPerSecond(l.cfg.Then))
+		l.proxies[0].Down.SetRate(bytesPerSecond(l.cfg.Then))
 		var err error
 		if steps, err = l.follow(ctx, end); err != nil {
 			return err

@@ -33,3 +33,9 @@ func (c *clock) now() time.Duration {
 func (c *clock) until(ctx context.Context, t time.Duration) error {
 	return timing.Sleep(ctx, t-c.now())
 }
+
+// wallClock is the clock that package moq needs for objects.
+type wallClock struct{}
+
+func (wallClock) Now() time.Time                      { return time.Now() }
+func (wallClock) AfterFunc(d time.Duration, f func()) { time.AfterFunc(d, f) }

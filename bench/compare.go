@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/launch"
 )
 
 // CompareConfig says what is compared, with what, and for how long.
@@ -67,7 +69,7 @@ func Compare(ctx context.Context, cfg CompareConfig) (*Report, error) {
 	}
 	c := &comparison{cfg: cfg, report: newReport(ctx, cfg)}
 	if slices.ContainsFunc(cfg.Loads, func(l Load) bool { return l.Paths }) {
-		if err := pinSelf(ctx, cfg.LoadCPUs); err != nil {
+		if err := launch.PinSelf(ctx, cfg.LoadCPUs); err != nil {
 			return nil, err
 		}
 	}
@@ -159,15 +161,21 @@ func (c *comparison) fanoutOn(ctx context.Context, s stage, at cell) (*FanoutRes
 		"--group-size", strconv.Itoa(load.GroupFrames), "--viewers", strconv.Itoa(load.Viewers),
 		"--duration", c.cfg.Window.String(), "--warmup", c.cfg.Warmup.String(),
 		"--ramp", c.cfg.Ramp.String(), "--grace", c.grace(load).String(), "--tls-insecure", "--json")
+	if load.ObjectStreams {
+		args = append(args, "--object-streams")
+	}
 	if s.publisher != s.viewers {
 		args = append(args, "--ingest", urlOf(at.scheme, s.publisher))
 	}
-	cmd := pinned(ctx, c.cfg.LoadCPUs, c.cfg.Fanout[0], args...)
+	cmd := launch.Pinned(ctx, c.cfg.LoadCPUs, c.cfg.Fanout[0], args...)
 	var out bytes.Buffer
-	stderr := &tail{}
-	cmd.Stdout, cmd.Stderr = &out, stderr
-	if err := cmd.Run(); err != nil {
-		return nil, fmt.Errorf("measure: %w: %s", err, stderr)
+	cmd.Stdout = &out
+	p, err := launch.Start("the generator", cmd)
+	if err == nil {
+		err = p.Wait()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("measure: %w", err)
 	}
 	var result FanoutResult
 	if err := json.Unmarshal(out.Bytes(), &result); err != nil {

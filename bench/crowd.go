@@ -2,42 +2,37 @@ package bench
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"io"
 	"os"
-	"os/exec"
 	"strconv"
-	"time"
+	"syscall"
+
+	"github.com/moqmesh/moqmesh/internal/launch"
 )
 
 // crowd is a process of its own with many sessions, which can be stopped.
 type crowd struct {
-	cmd    *exec.Cmd
-	lines  *bufio.Scanner // a Held each
-	stderr *tail
+	process *launch.Process
+	out     io.Closer
+	lines   *bufio.Scanner // of out, a Held each
 }
 
 // startCrowd runs the command that holds sessions and waits until all are up.
 func startCrowd(ctx context.Context, command []string, cfg HoldConfig) (*crowd, error) {
 	args := append(command[1:len(command):len(command)], cfg.URL, "--protocol", cfg.Protocol,
 		"--sessions", strconv.Itoa(cfg.Sessions), "--ramp", cfg.Ramp.String(), "--watch", cfg.Watch, "--tls-insecure")
-	c := &crowd{cmd: exec.CommandContext(ctx, command[0], args...), stderr: &tail{}}
-	c.cmd.Stderr = c.stderr
-	c.cmd.WaitDelay = 3 * time.Second
-	out, err := c.cmd.StdoutPipe()
+	p, out, err := launch.StartPiped("a process of sessions", launch.Pinned(ctx, "", command[0], args...))
 	if err != nil {
 		return nil, err
 	}
-	c.lines = bufio.NewScanner(out)
-	if err := c.cmd.Start(); err != nil {
-		return nil, err
-	}
+	c := &crowd{process: p, out: out, lines: bufio.NewScanner(out)}
 	if _, err := c.next(); err != nil {
-		c.cmd.Cancel()
-		c.cmd.Wait()
-		return nil, fmt.Errorf("%w; it said: %s", err, c.stderr)
+		p.Kill()
+		return nil, errors.Join(p.Explain(err), out.Close())
 	}
 	return c, nil
 }
@@ -50,17 +45,10 @@ func (c *crowd) next() (h Held, err error) {
 	return h, json.Unmarshal(c.lines.Bytes(), &h)
 }
 
-// freeze stops the process in its tracks, as if its machine were gone. A nil
-// crowd is one of no sessions.
-func (c *crowd) freeze() { c.signal(freeze) }
-
-// thaw lets it go on.
-func (c *crowd) thaw() { c.signal(thaw) }
-
-// signal fails only when the process has ended, which end tells.
-func (c *crowd) signal(send func(*os.Process) error) {
+// signal does nothing for a nil crowd, which is one of no sessions.
+func (c *crowd) signal(s os.Signal) {
 	if c != nil {
-		send(c.cmd.Process)
+		c.process.Signal(s)
 	}
 }
 
@@ -69,14 +57,8 @@ func (c *crowd) end(held *Held) (err error) {
 	if c == nil {
 		return nil
 	}
-	c.thaw()
-	c.signal(terminate)
+	c.signal(launch.Thaw)
+	c.signal(syscall.SIGTERM)
 	*held, err = c.next()
-	if waitErr := c.cmd.Wait(); err == nil {
-		err = waitErr
-	}
-	if err != nil {
-		return fmt.Errorf("a process of sessions: %w; it said: %s", err, c.stderr)
-	}
-	return nil
+	return cmp.Or(c.process.Wait(), c.process.Explain(err), c.out.Close())
 }

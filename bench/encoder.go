@@ -13,7 +13,7 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/mp4/codecs"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -27,6 +27,11 @@ const (
 	// The trailer of each sample has the time when it was due, and its number. It is text, since zero bytes have a
 	// meaning in H.264.
 	trailerFormat, trailerSize = "%016x %08x", 25
+
+	// The parameter sets of the video: High profile, 640x360.
+	sps = "\x67\x64\x00\x1f\xac\x4c\x22\x05\x01\x7f\xcb\x80\x88\x00" +
+		"\x00\x03\x00\x08\x00\x00\x03\x01\xe0\x78\xc1\x90\x8c"
+	pps = "\x68\xe8\x43\x0b\x2c\x8b"
 )
 
 // mediaTrack is a track of the simulated encoder. Its samples have their codec's framing around filler.
@@ -41,19 +46,23 @@ type mediaTrack struct {
 var mediaTracks = [...]mediaTrack{
 	{
 		name: "video", rate: frameRate, size: frameBytes, keyInterval: groupFrames,
-		codec: &codecs.H264{ // High profile, 640x360
-			SPS: []byte("\x67\x64\x00\x1f\xac\x4c\x22\x05\x01\x7f\xcb\x80\x88\x00" +
-				"\x00\x03\x00\x08\x00\x00\x03\x01\xe0\x78\xc1\x90\x8c"),
-			PPS: []byte("\x68\xe8\x43\x0b\x2c\x8b"),
-		},
-		key:   append(binary.BigEndian.AppendUint32(nil, frameBytes-4), 0x65), // one IDR slice
-		delta: append(binary.BigEndian.AppendUint32(nil, frameBytes-4), 0x41),
+		codec: &codecs.H264{SPS: []byte(sps), PPS: []byte(pps)},
+		key:   videoHeader(0x65, sps, pps), // the publisher would add them otherwise, and change the size
+		delta: videoHeader(0x41),
 	},
 	{
 		name: "audio", rate: audioRate, size: audioBytes, keyInterval: 1,
 		codec: &codecs.Opus{ChannelCount: 2},
 		key:   []byte{0xfc}, // 20 ms of stereo
 	},
+}
+
+// videoHeader returns the start of a frame: parameter sets, then the NAL header of one slice that fills the rest.
+func videoHeader(slice byte, parameterSets ...string) (b []byte) {
+	for _, set := range parameterSets {
+		b = append(binary.BigEndian.AppendUint32(b, uint32(len(set))), set...)
+	}
+	return append(binary.BigEndian.AppendUint32(b, uint32(frameBytes-len(b)-4)), slice)
 }
 
 // offset is the time from the first sample to the one with this number.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/moqmesh/moqmesh/internal/launch"
 )
 
 // FailoverConfig says which faults to measure in which meshes.
@@ -50,7 +52,7 @@ func (c FailoverConfig) wants(scenario string) bool {
 // Failover breaks meshes of real processes, and reports what a viewer sees. Each run has a mesh of its own. After an
 // error the report has the runs that succeeded.
 func Failover(ctx context.Context, cfg FailoverConfig) (*FailoverReport, error) {
-	if err := errors.Join(cfg.Check(), errNoSignals); err != nil {
+	if err := errors.Join(cfg.Check(), launch.ErrNoSignals); err != nil {
 		return nil, err
 	}
 	report := &FailoverReport{Date: time.Now().UTC(), Machine: thisMachine(), Command: command(os.Args), AtOnce: cfg.AtOnce}
@@ -144,7 +146,7 @@ func (j job) measure(ctx context.Context, cfg FailoverConfig, run *FailoverRun) 
 		run.Bill = &bill
 		return err
 	}
-	t := &trial{network: n, cfg: cfg, mesh: j.mesh, fault: *j.fault, seed: uint64(j.round), wires: make(map[string]*wire)}
+	t := &trial{network: n, cfg: cfg, mesh: j.mesh, fault: *j.fault, seed: uint64(j.round)}
 	phase := groupFrames * time.Second / frameRate * time.Duration(j.round) / time.Duration(cfg.Runs) // faults are spread over a group
 	outcome, err := t.measure(phase)
 	run.Outcome = &outcome

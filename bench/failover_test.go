@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/cmaf"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 )
 
 func TestJudgeFrames(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -86,6 +87,8 @@ func (c FanoutConfig) Check() error {
 		return errors.New("no relay URL")
 	case c.Window <= 0 || c.Warmup < 0 || c.Ramp < 0 || c.Grace < 0:
 		return errors.New("times must not be negative, and the window not zero")
+	case c.Load.ObjectStreams && !strings.HasPrefix(c.Protocol, "moq-transport-"):
+		return fmt.Errorf("a stream for each object needs MoQ Transport, not %s", c.Protocol)
 	case c.Phases < 0 || c.Phases > maxPhases:
 		return fmt.Errorf("phases %d: want 0 to %d", c.Phases, maxPhases)
 	}

@@ -3,11 +3,15 @@ package bench
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
-	"github.com/moqmesh/moqmesh/bench/internal/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -36,13 +40,15 @@ const CostScenario = "cost"
 const flaps, flapTime = 5, 3 * time.Second
 
 var faults = []fault{
-	{name: "term", title: "a: SIGTERM", below: "edge", strike: func(t *trial) error { return terminate(t.member("a").cmd.Process) }},
+	{name: "term", title: "a: SIGTERM", below: "edge", strike: sendSignal("a", syscall.SIGTERM)},
 	{name: "kill", title: "a: kill -9", below: "edge", strike: kill("a")},
-	{name: "freeze", title: "a: SIGSTOP", below: "edge", strike: func(t *trial) error { return freeze(t.member("a").cmd.Process) }},
-	{name: "cut", title: "a–edge drops everything", below: "edge", strike: cut("edge-a", true)},
-	{name: "cut-above", title: "origin–a drops everything", below: "a", strike: cut("a-origin", true)},
-	{name: "cut-down", title: "only what goes to the edge", below: "edge", strike: onLink(func(w *wire) { w.down.cut.Store(true) })},
-	{name: "cut-up", title: "only what comes from the edge", below: "edge", strike: onLink(func(w *wire) { w.up.cut.Store(true) })},
+	{name: "freeze", title: "a: SIGSTOP", below: "edge", strike: sendSignal("a", launch.Freeze)},
+	{name: "cut", title: "a–edge drops everything", below: "edge", strike: cut("edge-a", udpproxy.Forever)},
+	{name: "cut-above", title: "origin–a drops everything", below: "a", strike: cut("a-origin", udpproxy.Forever)},
+	{name: "cut-down", title: "only what goes to the edge", below: "edge",
+		strike: onLink(func(w *udpproxy.Proxy) { w.Down.Cut(udpproxy.Forever) })},
+	{name: "cut-up", title: "only what comes from the edge", below: "edge",
+		strike: onLink(func(w *udpproxy.Proxy) { w.Up.Cut(udpproxy.Forever) })},
 	{name: "siblings", title: "siblings: their link to the origin drops everything", below: "a b", siblings: true,
 		strike: cutSharedLink},
 	{name: "mtu", title: "a–edge drops packets above 1,300 bytes", below: "edge", strike: onLink(lowerMTU)},
@@ -50,13 +56,13 @@ var faults = []fault{
 	{name: "narrow", title: "a–edge carries 60 % of the stream", below: "edge", moves: "b",
 		strike: reshape(netpath.Shape{Delay: linkDelay, Rate: 0.6 * streamRate, Queue: 16 << 10})},
 	{name: "delay", title: "400 ms more each way", below: "edge", moves: "b", strike: reshape(netpath.Shape{Delay: linkDelay + 400*time.Millisecond})},
-	{name: "flap", title: "3 s dead, 3 s well, for 30 s", below: "edge", strike: flap},
-	{name: "back", title: "the link is back", below: "edge", moves: "a", before: leaveLink, strike: cut("edge-a", false)},
+	{name: "flap", title: "3 s down, 3 s up, for 30 s", below: "edge", strike: flap},
+	{name: "back", title: "the link is back", below: "edge", moves: "a", before: leaveLink, strike: cut("edge-a", 0)},
 	{name: "price", title: "a price changes", below: "edge", moves: "b", listed: true, strike: raisePrice},
 	{name: "publisher-kill", title: "publisher: kill -9, standby at b", below: "origin", standby: true,
 		strike: func(t *trial) error { return t.publisher.Kill() }},
 	{name: "publisher-term", title: "publisher: SIGTERM, standby at b", below: "origin", standby: true,
-		strike: func(t *trial) error { return terminate(t.publisher) }},
+		strike: func(t *trial) error { return t.publisher.Signal(syscall.SIGTERM) }},
 	{name: "origin-kill", title: "origin: kill -9, the publisher has another", below: "a b", twins: []string{"origin"}, strike: kill("origin")},
 	{name: "edge-kill", title: "edge: kill -9, the viewer knows another", twins: []string{"edge"}, strike: kill("edge")},
 	{name: "edge-restart", title: "the only edge: SIGTERM, start", strike: restart("edge")},
@@ -82,19 +88,21 @@ func checkScenarios(names []string) error {
 	return nil
 }
 
-func kill(relay string) func(*trial) error {
-	return func(t *trial) error { return t.member(relay).cmd.Process.Kill() }
+func kill(relay string) func(*trial) error { return sendSignal(relay, os.Kill) }
+
+func sendSignal(relay string, s os.Signal) func(*trial) error {
+	return func(t *trial) error { return t.member(relay).process.Cmd.Process.Signal(s) }
 }
 
-func cut(link string, dead bool) func(*trial) error {
+func cut(link string, d time.Duration) func(*trial) error {
 	return func(t *trial) error {
-		t.wires[link].cut(dead)
+		t.wires[link].Cut(d)
 		return nil
 	}
 }
 
 // onLink changes the link between a and the edge.
-func onLink(change func(*wire)) func(*trial) error {
+func onLink(change func(*udpproxy.Proxy)) func(*trial) error {
 	return func(t *trial) error {
 		change(t.wires["edge-a"])
 		return nil
@@ -102,16 +110,13 @@ func onLink(change func(*wire)) func(*trial) error {
 }
 
 func reshape(s netpath.Shape) func(*trial) error {
-	return onLink(func(w *wire) {
-		w.down.reshape(s)
-		w.up.reshape(s)
-	})
+	return onLink(func(w *udpproxy.Proxy) { w.Reshape(s) })
 }
 
 func flap(t *trial) error {
-	for i := range 2 * flaps {
-		t.wires["edge-a"].cut(i%2 == 0)
-		if err := timing.Sleep(t.ctx, flapTime); err != nil {
+	for range flaps {
+		t.wires["edge-a"].Cut(flapTime)
+		if err := timing.Sleep(t.ctx, 2*flapTime); err != nil {
 			return err
 		}
 	}
@@ -120,7 +125,7 @@ func flap(t *trial) error {
 
 // leaveLink cuts the link in use, and waits until the stream flows over the other.
 func leaveLink(t *trial) error {
-	t.wires["edge-a"].cut(true)
+	t.wires["edge-a"].Cut(udpproxy.Forever)
 	if err := timing.Sleep(t.ctx, time.Second); err != nil {
 		return err
 	}
@@ -135,7 +140,7 @@ func cutSharedLink(t *trial) error {
 	}
 	for _, sibling := range []string{"a", "b"} {
 		if from[sibling] {
-			t.wires[t.routes[sibling]].cut(true)
+			t.wires[t.routes[sibling]].Cut(udpproxy.Forever)
 			return nil
 		}
 	}
@@ -145,14 +150,14 @@ func cutSharedLink(t *trial) error {
 // tunnelMTU is the largest UDP payload on a path that has moved into a tunnel.
 const tunnelMTU = 1300
 
-func lowerMTU(w *wire) {
-	w.down.mtu.Store(tunnelMTU)
-	w.up.mtu.Store(tunnelMTU)
+func lowerMTU(w *udpproxy.Proxy) {
+	w.Down.SetMTU(tunnelMTU)
+	w.Up.SetMTU(tunnelMTU)
 }
 
 func raisePrice(t *trial) error {
 	edge := t.member("edge")
-	edge.peers[0] = priced(t.wires["edge-a"].url(), 10*dearer)
+	edge.peers[0] = priced(urlOf("moqt", t.wires["edge-a"].Addr()), 10*dearer)
 	return t.configure(edge)
 }
 

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 	"sync"
 	"sync/atomic"
@@ -14,7 +13,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/moqmesh/moqmesh/bench/internal/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -31,14 +31,13 @@ const (
 
 // live is a stream with two viewers, one behind a bad path and a twin behind a clean one.
 type live struct {
-	cfg      PathConfig
-	relay    *url.URL
-	load     Load // its FrameBytes are those of all frames but the first of a group
-	win      window
-	clock    *clock // of stamps
-	bad      *badPath
-	endpoint *endpoint // of the viewer
-	clean    *badPath
+	cfg   PathConfig
+	relay *url.URL
+	load  Load // its FrameBytes are those of all frames but the first of a group
+	win   window
+	clock *clock // of stamps
+	// proxies share the bad path. The first is the viewer's, the others are those of the downloads.
+	proxies []*udpproxy.Proxy
 }
 
 // liveLoad is a stream of 30 frames a second in groups of 15.
@@ -52,44 +51,40 @@ func (p *paths) measure(ctx context.Context, m *PathMeasurement, shape netpath.S
 	load := liveLoad(m.Mbits)
 	l := &live{
 		cfg: p.cfg, relay: p.urls[m.relay], load: load, win: load.window(p.cfg.Warmup, p.cfg.Window), clock: newClock(),
-		bad: newBadPath(shape, m.seed), clean: newBadPath(netpath.Shape{}, m.seed),
 	}
-	defer l.bad.close()
-	defer l.clean.close()
 	ctx, stop := context.WithCancel(ctx)
 	g, ctx := errgroup.WithContext(ctx)
 	defer g.Wait() // what ended a session too early is play's error
 	defer stop()
-	return l.play(ctx, g, m)
+	return l.play(ctx, g, m, shape)
 }
 
-func (l *live) play(ctx context.Context, g *errgroup.Group, m *PathMeasurement) (err error) {
+func (l *live) play(ctx context.Context, g *errgroup.Group, m *PathMeasurement, shape netpath.Shape) error {
 	name := newPath()
 	track, err := l.announce(ctx, g, name)
 	if err != nil {
 		return fmt.Errorf("publish: %w", err)
 	}
-	if l.endpoint, err = l.bad.open(l.relay.Host); err != nil {
-		return err
-	}
-	twin, err := l.clean.open(l.relay.Host)
+	bad, err := startProxy(ctx, g, badPath(l.relay.Host, shape, m.seed))
 	if err != nil {
 		return err
 	}
-	downloads, err := l.serveDownloads(ctx, g)
+	clean, err := startProxy(ctx, g, udpproxy.Config{Server: l.relay.Host})
 	if err != nil {
+		return err
+	}
+	l.proxies = append(l.proxies, bad)
+	if err := l.serveDownloads(ctx, g); err != nil {
 		return fmt.Errorf("downloads: %w", err)
 	}
-	g.Go(func() error { return l.bad.run(ctx) })
-	g.Go(func() error { return l.clean.run(ctx) })
 	seen := [2]*reception{newReception(l), newReception(l)}
-	for i, d := range []*endpoint{l.endpoint, twin} {
-		if err := l.watch(ctx, g, d.addr(), name, seen[i]); err != nil {
+	for i, d := range []*udpproxy.Proxy{bad, clean} {
+		if err := l.watch(ctx, g, d.Addr(), name, seen[i]); err != nil {
 			return fmt.Errorf("view: %w", err)
 		}
 	}
-	for _, d := range downloads {
-		if err := download(ctx, g, d.addr()); err != nil {
+	for _, d := range l.proxies[1:] {
+		if err := download(ctx, g, d.Addr()); err != nil {
 			return fmt.Errorf("download: %w", err)
 		}
 	}
@@ -254,21 +249,21 @@ func (s *reception) frames(w window) (all []time.Duration) {
 	return all
 }
 
-// serveDownloads opens the endpoints to as many greedy downloads as are wanted.
-func (l *live) serveDownloads(ctx context.Context, g *errgroup.Group) (endpoints []*endpoint, err error) {
+// serveDownloads adds a proxy on the viewer's path for each greedy download.
+func (l *live) serveDownloads(ctx context.Context, g *errgroup.Group) error {
 	if l.cfg.Beside == 0 {
-		return nil, nil
+		return nil
 	}
-	var addr net.Addr
-	if addr, err = serveGreedy(ctx, g); err != nil {
-		return nil, err
+	addr, err := serveGreedy(ctx, g)
+	if err != nil {
+		return err
 	}
 	for range l.cfg.Beside {
-		d, err := l.bad.open(addr.String())
+		p, err := startProxy(ctx, g, udpproxy.Config{Server: addr.String(), Share: l.proxies[0]})
 		if err != nil {
-			return nil, err
+			return err
 		}
-		endpoints = append(endpoints, d)
+		l.proxies = append(l.proxies, p)
 	}
-	return endpoints, nil
+	return nil
 }

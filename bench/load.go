@@ -13,6 +13,8 @@ type Load struct {
 	FrameBytes  int     `json:"frame_bytes"`  // payload of one frame
 	GroupFrames int     `json:"group_frames"` // frames of one group
 	Viewers     int     `json:"viewers"`
+	// ObjectStreams sends each frame as a subgroup of its own. It needs MoQ Transport.
+	ObjectStreams bool `json:"object_streams,omitempty"`
 	// Paths puts the publisher and each viewer behind a network path of its own.
 	Paths bool `json:"paths,omitempty"`
 	// Upstream is the number of further relays between the publisher and that of the viewers. It needs Paths, and

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/ports"
 )
 
@@ -66,8 +66,8 @@ func newNetwork(ctx context.Context) (*network, error) {
 func (n *network) close() {
 	n.fail(nil)
 	for _, m := range n.members {
-		if m.cmd != nil {
-			_ = m.cmd.Wait() // it was killed, or has been waited for
+		if m.process != nil {
+			m.process.Kill()
 		}
 	}
 	n.work.Wait()
@@ -89,7 +89,8 @@ func (n *network) add(name string, r Relay) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &member{running: &running{Relay: r, addr: addrs[0], log: new(tail)}, name: name, file: filepath.Join(n.dir, name+".toml")}
+	r.env = []string{"MOQ_CONNECT_BIND=" + peerSource + ":0"}
+	m := &member{running: &running{Relay: r, addr: addrs[0]}, name: name, file: filepath.Join(n.dir, name+".toml")}
 	n.members = append(n.members, m)
 	return m, nil
 }
@@ -107,17 +108,7 @@ func (n *network) start(m *member) error {
 	if err := n.configure(m); err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(n.ctx, m.Program, m.file)
-	cmd.Env = append(os.Environ(), "MOQ_CONNECT_BIND="+peerSource+":0")
-	cmd.Stdout, cmd.Stderr = m.log, m.log
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", m.Name, err)
-	}
-	m.cmd = cmd
-	if err := m.await(n.ctx); err != nil {
-		return fmt.Errorf("start %s as %s: %w; it said: %s", m.Name, m.name, err, m.log)
-	}
-	return nil
+	return m.serve(n.ctx, m.Name+" as "+m.name, "", m.file)
 }
 
 // drainTime is how long a relay that is stopped goes on serving.
@@ -147,12 +138,10 @@ func (n *network) configure(m *member) error {
 	return replaceFile(m.file, fmt.Sprintf("%sconnect_api = %q\n", &b, list))
 }
 
-// replaceFile never lets a reader see half of the content.
+// replaceFile writes a file atomically. It does not wait for the disk, which would add to the times measured.
 func replaceFile(path, content string) error {
-	if err := os.WriteFile(path+".new", []byte(content), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	noSync := func(*os.File) error { return nil }
+	return fsutil.WriteFile(path, []byte(content), fsutil.Options{Mode: 0o600, Sync: noSync})
 }
 
 // restart stops a relay as a service manager does, and starts it again.

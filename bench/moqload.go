@@ -10,10 +10,12 @@ import (
 	"os/exec"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -83,20 +85,16 @@ func (c *comparison) moqLoadOn(ctx context.Context, s stage, at cell) (*FanoutRe
 
 // runReading runs a program that should not end, and hands its output to read.
 func runReading(cmd *exec.Cmd, read func(io.Reader) error) error {
-	stderr := &tail{}
-	cmd.Stderr = stderr
-	cmd.Cancel = func() error { return terminate(cmd.Process) } // so that it closes its sessions
-	out, err := cmd.StdoutPipe()
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it closes its sessions
+	p, out, err := launch.StartPiped("the generator", cmd)
 	if err != nil {
 		return err
 	}
-	if err := cmd.Start(); err != nil {
-		return err
-	}
 	if err = read(out); err != nil {
-		_ = cmd.Process.Kill() // it may have ended
+		p.Kill()
 	}
-	return errors.Join(err, cmd.Wait(), fmt.Errorf("the generator ended too early; it said: %s", stderr))
+	<-p.Exited
+	return p.Explain(errors.Join(errors.New("it ended too early"), err, p.Err, out.Close()))
 }
 
 func (c *comparison) moqLoadCommand(ctx context.Context, addr string, at cell, name string, more ...string) *exec.Cmd {
@@ -106,7 +104,7 @@ func (c *comparison) moqLoadCommand(ctx context.Context, addr string, at cell, n
 		"--name", name, "--fps", strconv.FormatFloat(load.Rate, 'g', -1, 64), "--report", loadReports.String(), "--output", "/dev/stdout",
 		"--frame-size", strconv.Itoa(load.FrameBytes), "--group-size", strconv.Itoa(load.GroupFrames - 1),
 	}, more...)
-	return pinned(ctx, c.cfg.LoadCPUs, c.cfg.secondProgram(), args...)
+	return launch.Pinned(ctx, c.cfg.LoadCPUs, c.cfg.secondProgram(), args...)
 }
 
 // loadLine is what moq-load writes at each report: counts since its start, and the latency

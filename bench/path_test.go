@@ -12,7 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/moqmesh/moqmesh/bench/internal/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 )
 
 func pathConfig(url string) PathConfig {
@@ -202,17 +203,17 @@ func TestObserve(t *testing.T) {
 		cfg := PathConfig{Bottleneck: 10, Then: 2, Queue: 50_000}
 		m := PathMeasurement{PathRow: PathRow{Mbits: 4}}
 		load := liveLoad(m.Mbits)
-		l := &live{cfg: cfg, load: load, win: load.window(0, 10*time.Second), clock: newClock(), bad: newBadPath(cfg.shape(m.PathRow, 0), 1)}
-		d := &endpoint{}
-		l.bad.endpoints = []*endpoint{d}
-		go l.bad.toClient.run(ctx)
+		l := &live{cfg: cfg, load: load, win: load.window(0, 10*time.Second), clock: newClock()}
+		p := &udpproxy.Proxy{Down: udpproxy.NewLane(cfg.shape(m.PathRow, 0), 1)}
+		l.proxies = append(l.proxies, p)
+		go p.Down.Run(ctx)
 		time.Sleep(time.Millisecond) // the clock does not begin at its zero
 		l.clock.begin()
 		changes := (l.load.due(l.win.first) + l.load.due(l.win.end)) / 2
 		go func() {
 			for l.clock.until(ctx, l.clock.now()+2*time.Millisecond) == nil { // 1,000 bytes each time are 4 Mbit/s
 				if now := l.clock.now(); now < changes+2*time.Second || now.Milliseconds()%4 == 0 {
-					l.bad.toClient.enter(netpath.Packet{Size: 1000, Deliver: func() { d.bytes.Add(1000) }})
+					p.Down.Send(make([]byte, 1000), func([]byte) { p.DownBytes.Add(1000) })
 				}
 			}
 		}()

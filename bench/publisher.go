@@ -82,6 +82,9 @@ func (p *publisher) run(ctx context.Context) error {
 // write adds frame n to its group and returns the group that is then open.
 func (p *publisher) write(group *moq.GroupWriter, n uint64, f moq.Frame) (*moq.GroupWriter, error) {
 	size := uint64(p.load.GroupFrames)
+	if p.load.ObjectStreams {
+		return nil, p.writeObject(p.first+n/size, n%size, f)
+	}
 	if size == 1 {
 		return nil, p.track.WriteGroup(p.first+n, f)
 	}
@@ -98,6 +101,22 @@ func (p *publisher) write(group *moq.GroupWriter, n uint64, f moq.Frame) (*moq.G
 		return nil, group.Close()
 	}
 	return group, nil
+}
+
+// writeObject writes a frame as the only object of a subgroup.
+func (p *publisher) writeObject(group, id uint64, f moq.Frame) error {
+	h := moq.Subgroup{ID: id, First: id, Priority: 128, EndsGroup: id+1 == uint64(p.load.GroupFrames)}
+	w, err := p.track.Subgroup(group, h, wallClock{})
+	if err != nil {
+		return err
+	}
+	if err := w.BeginObject(f.Timestamp, uint64(len(f.Payload)), moq.Object{ID: id, Stamped: true}); err != nil {
+		return err
+	}
+	if _, err := w.Write(f.Payload); err != nil {
+		return err
+	}
+	return w.Close()
 }
 
 // stampBytes is the size of a stamp, and the smallest frame.

@@ -131,7 +131,7 @@ func (r *Report) cells() (all []cell) {
 				}
 			}
 		}
-		if slices.Contains(r.Generators, otherGenerator) {
+		if slices.Contains(r.Generators, otherGenerator) && !load.ObjectStreams {
 			all = append(all, cell{load, r.Protocols[0], r.Schemes[0], otherGenerator})
 		}
 	}

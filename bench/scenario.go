@@ -22,20 +22,27 @@ const (
 	publisherMbps, viewerMbps, peerMbps = 20, 50, 1000
 )
 
-// Compared are all loads of a comparison. The first is the real case: video from an uplink to viewers at home.
+// Compared are the default loads of a comparison. The first is the real case: video from an uplink to viewers at home.
 var Compared = append([]Load{
 	{Name: "hd-path", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 24, Paths: true},
 	{Name: "hd-chain", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 24, Paths: true, Upstream: 2},
 }, Shapes...)
 
-// ComparedNamed picks from Compared.
+// objectLoads have a stream for each object. They are measured only on request, since they need MoQ Transport.
+var objectLoads = []Load{
+	{Name: "audio-objects", Rate: 50, FrameBytes: 240, GroupFrames: 50, Viewers: 50, ObjectStreams: true},
+	{Name: "sd-objects", Rate: 30, FrameBytes: 4000, GroupFrames: 60, Viewers: 50, ObjectStreams: true},
+}
+
+// ComparedNamed picks from Compared and from the loads with a stream for each object.
 func ComparedNamed(names []string) (picked []Load, err error) {
+	all := slices.Concat(Compared, objectLoads)
 	for _, name := range names {
-		i := slices.IndexFunc(Compared, func(l Load) bool { return l.Name == name })
+		i := slices.IndexFunc(all, func(l Load) bool { return l.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd or hd", name)
+			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd, hd, audio-objects or sd-objects", name)
 		}
-		picked = append(picked, Compared[i])
+		picked = append(picked, all[i])
 	}
 	return picked, nil
 }

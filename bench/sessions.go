@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/lab/gro"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -40,7 +41,7 @@ func dial(ctx context.Context, url string, trust transport.DialConfig, version s
 func (f *fanout) dial(ctx context.Context, g *errgroup.Group, url string, origin *moq.Origin) (*client.Client, error) {
 	trust := f.cfg.Dial
 	if trust.Listen == nil {
-		trust.Listen = listenCoalesced
+		trust.Listen = gro.Listen
 	}
 	c, err := dial(ctx, url, trust, f.cfg.Protocol, origin)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/moq/transport"
 )
@@ -77,7 +78,7 @@ func (c SoakConfig) ramp(sessions int) time.Duration {
 // Soak fills a relay with idle sessions, then sends a load through it while some
 // of its viewers stop.
 func Soak(ctx context.Context, cfg SoakConfig) (*SoakResult, error) {
-	if err := cmp.Or(cfg.Check(), errNoSignals); err != nil {
+	if err := cmp.Or(cfg.Check(), launch.ErrNoSignals); err != nil {
 		return nil, err
 	}
 	if cfg.Progress == nil {
@@ -191,8 +192,8 @@ func during(phase int) string {
 func (s *soak) enter(phase int, c *crowd) {
 	fmt.Fprintf(s.cfg.Progress, "phase %d of %d: %s\n", phase+1, s.cfg.phases(), during(phase))
 	if during(phase) == crowdStopped {
-		c.freeze()
+		c.signal(launch.Freeze)
 	} else {
-		c.thaw()
+		c.signal(launch.Thaw)
 	}
 }

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
@@ -46,16 +45,6 @@ func TestLatencyOutOfRange(t *testing.T) {
 	}
 	if got := l.quantiles().Max; got < longest.Microseconds() {
 		t.Errorf("max = %d µs, want a minute", got)
-	}
-}
-
-func TestTail(t *testing.T) {
-	var kept tail
-	kept.Write([]byte(strings.Repeat("a", 3*tailBytes)))
-	kept.Write([]byte("the end\n"))
-	got := kept.String()
-	if !strings.HasSuffix(got, "athe end") || len(got) > tailBytes {
-		t.Errorf("tail of %d bytes ends in %q", len(got), got[len(got)-8:])
 	}
 }
 

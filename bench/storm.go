@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -93,7 +94,7 @@ func Storm(ctx context.Context, cfg StormConfig) (*StormReport, error) {
 		cfg.Progress = io.Discard
 	}
 	r := newStormReport(ctx, cfg)
-	if err := pinSelf(ctx, cfg.LoadCPUs); err != nil {
+	if err := launch.PinSelf(ctx, cfg.LoadCPUs); err != nil {
 		return nil, err
 	}
 	if cfg.Overload {
@@ -196,28 +197,24 @@ func await(ctx context.Context, longest time.Duration, done func() bool) bool {
 // crowd starts the arriving viewers, and follows them until all are in or the time is over. Their process has a low
 // priority, so that their handshakes do not delay the publisher and the watchers. It ends with ctx.
 func (c StormConfig) crowd(ctx context.Context, g *errgroup.Group, to HoldConfig, relay int) (r StormRound, err error) {
-	cmd := pinned(ctx, "", "nice", slices.Concat([]string{"-n", "10"}, c.Tool, []string{
+	cmd := launch.Pinned(ctx, "", "nice", slices.Concat([]string{"-n", "10"}, c.Tool, []string{
 		"arrive", to.URL, "--protocol", to.Protocol, "--watch", to.Watch, "--tls-insecure",
 		"--viewers", strconv.Itoa(c.Viewers), "--ramp", c.Ramp.String(), "--browsers=" + strconv.FormatBool(c.Browsers),
 	})...)
-	stderr := &tail{}
-	cmd.Stderr = stderr
-	out, err := cmd.StdoutPipe()
+	p, out, err := launch.StartPiped("the viewers", cmd)
 	if err != nil {
 		return r, err
 	}
-	if err := cmd.Start(); err != nil {
-		return r, err
-	}
 	lines := bufio.NewScanner(out)
-	defer g.Go(func() error { _, _ = io.Copy(io.Discard, out); _ = cmd.Wait(); return nil }) // it is killed
-	m, generator, steady := newMeters(relay), meter{pid: cmd.Process.Pid}, meter{pid: relay}
+	defer g.Go(func() error { _, _ = io.Copy(io.Discard, out); <-p.Exited; return out.Close() }) // it is killed
+	m, generator, steady := newMeters(relay), meter{pid: p.PID()}, meter{pid: relay}
 	if err := errors.Join(m.begin(), generator.begin()); err != nil {
 		return r, err
 	}
 	for r.Crowd.Elapsed < c.Limit && (c.Overload || r.Crowd.All == 0) {
 		if !lines.Scan() {
-			return r, errors.Join(fmt.Errorf("the viewers ended too early; they said: %s", stderr), context.Cause(ctx))
+			p.Kill()
+			return r, errors.Join(p.Explain(errors.New("they ended too early")), context.Cause(ctx))
 		}
 		if err := json.Unmarshal(lines.Bytes(), &r.Crowd); err != nil {
 			return r, fmt.Errorf("read what the viewers tell: %w", err)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"slices"
@@ -12,6 +11,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
+	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -33,8 +35,8 @@ type trial struct {
 	mesh      Mesh
 	fault     fault
 	seed      uint64
-	wires     map[string]*wire // by "dialler-dialled"
-	between   []*wire          // those between relays
+	wires     map[string]*udpproxy.Proxy // by "dialler-dialled"
+	between   []*udpproxy.Proxy          // those between relays
 	publisher *os.Process
 	players   []*player
 }
@@ -70,7 +72,7 @@ func (t *trial) measure(phase time.Duration) (o Outcome, err error) {
 
 // build starts everything, upstream first.
 func (t *trial) build() error {
-	t.topology = t.fault.topology()
+	t.topology, t.wires = t.fault.topology(), make(map[string]*udpproxy.Proxy)
 	for _, s := range t.sites {
 		if err := t.startRelay(s); err != nil {
 			return err
@@ -127,13 +129,16 @@ func (t *trial) startRelay(s site) error {
 
 // connect lays a wire to each of the relays, and returns their URLs.
 func (t *trial) connect(dialler, source string, relays []string) (urls []string, err error) {
+	shape := netpath.Shape{Delay: linkDelay}
 	for _, name := range relays {
-		w, err := newWire(source, t.member(name).addr, linkDelay, t.seed)
+		w, err := udpproxy.Listen(udpproxy.Config{
+			Server: t.member(name).addr, Source: source, Up: shape, Down: shape, Seed: t.seed,
+		})
 		if err != nil {
 			return nil, err
 		}
-		t.run(w.run)
-		t.wires[dialler+"-"+name], urls = w, append(urls, w.url())
+		t.run(w.Run)
+		t.wires[dialler+"-"+name], urls = w, append(urls, urlOf("moqt", w.Addr()))
 	}
 	return urls, nil
 }
@@ -150,10 +155,11 @@ func (t *trial) publish(name string, cost int, relays ...string) (*os.Process, e
 	if err != nil {
 		return nil, err
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the %s: %w", name, err)
+	p, err := launch.Start("the "+name, cmd)
+	if err != nil {
+		return nil, err
 	}
-	t.work.Go(func() { _ = cmd.Wait() }) // it ends by a signal; if it fails, no frames come
+	t.work.Go(func() { <-p.Exited }) // it ends by a signal; if it fails, no frames come
 	t.run(func(ctx context.Context) error {
 		err := encode(ctx, input)
 		if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) { // some faults end the publisher
@@ -178,9 +184,9 @@ func (t *trial) live(since time.Time) bool {
 }
 
 // carried is the bytes that wires have delivered, in both directions.
-func (t *trial) carried(wires ...*wire) (bytes int64) {
+func (t *trial) carried(wires ...*udpproxy.Proxy) (bytes int64) {
 	for _, w := range wires {
-		bytes += w.down.bytes.Load() + w.up.bytes.Load()
+		bytes += w.Bytes()
 	}
 	return bytes
 }
@@ -190,7 +196,7 @@ const look = 250 * time.Millisecond
 
 // flows waits for a look, and reports for a and b whether at least half of the stream came over that route.
 func (t *trial) flows() (from map[string]bool, err error) {
-	a, b := &t.wires[t.routes["a"]].down.bytes, &t.wires[t.routes["b"]].down.bytes
+	a, b := &t.wires[t.routes["a"]].DownBytes, &t.wires[t.routes["b"]].DownBytes
 	fromA, fromB, began := a.Load(), b.Load(), time.Now()
 	err = timing.Sleep(t.ctx, look)
 	half := int64(streamRate * time.Since(began).Seconds() / 2)

@@ -38,15 +38,15 @@ func (r Relay) Probe(ctx context.Context) error {
 	return c.withRelays(ctx, func([]*running) error { return nil })
 }
 
-// writeCertificate makes a certificate in dir, and returns the arguments that name it.
-func writeCertificate(dir, name string) ([]string, error) {
+// writeCertificate makes a certificate in dir, and returns its files.
+func writeCertificate(dir, name string) (certFile, keyFile string, err error) {
 	cert, key, err := certs.SelfSigned([]string{"localhost"}, time.Now())
 	if err != nil {
-		return nil, err
+		return "", "", err
 	}
 	base := filepath.Join(dir, name)
 	if err := os.WriteFile(base+".crt", cert, 0o600); err != nil {
-		return nil, err
+		return "", "", err
 	}
-	return []string{"--listen-tls-cert", base + ".crt", "--listen-tls-key", base + ".key"}, os.WriteFile(base+".key", key, 0o600)
+	return base + ".crt", base + ".key", os.WriteFile(base+".key", key, 0o600)
 }

@@ -1,7 +1,8 @@
-package bench
+package gro
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -35,29 +36,29 @@ type piece struct {
 
 var pieces = sync.Pool{New: func() any { return new(piece) }}
 
-// listenCoalesced opens a socket on any port, for one reader at a time.
-func listenCoalesced(network string) (net.PacketConn, error) {
+// Listen opens a socket on any port, for one reader at a time.
+func Listen(network string) (net.PacketConn, error) {
 	conn, err := net.ListenUDP(network, nil)
 	if err != nil {
 		return nil, err
 	}
 	c, err := coalesce(conn)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, conn.Close())
 	}
 	return c, nil
 }
 
-// packetsOf returns what waits for the next packet of a socket. The packet is valid until the next call.
-func packetsOf(conn *net.UDPConn) (next func() ([]byte, error), err error) {
+// Packets returns a function that waits for the next packet of a socket. The packet is valid until the next call.
+func Packets(conn *net.UDPConn) (next func() ([]byte, error)) {
 	c, err := coalesce(conn)
 	if err != nil {
-		return nil, err
+		return plainPackets(conn)
 	}
-	return c.next, nil
+	return c.next
 }
 
-// coalesce closes the socket if it fails.
+// coalesce turns the offload on.
 func coalesce(conn *net.UDPConn) (*coalesced, error) {
 	raw, err := conn.SyscallConn()
 	if err == nil {
@@ -67,7 +68,6 @@ func coalesce(conn *net.UDPConn) (*coalesced, error) {
 		}
 	}
 	if err != nil {
-		conn.Close()
 		return nil, fmt.Errorf("ask for coalesced packets: %w", err)
 	}
 	return &coalesced{UDPConn: conn, raw: raw}, nil

@@ -1,4 +1,4 @@
-package bench
+package gro
 
 import (
 	"bytes"
@@ -13,7 +13,7 @@ import (
 
 // TestCoalesced sends packets in one system call and reads them one by one.
 func TestCoalesced(t *testing.T) {
-	pc, err := listenCoalesced("udp4")
+	pc, err := Listen("udp4")
 	if err != nil {
 		testtool.Missing(t, "UDP_GRO", "Linux 5.0 or later: "+err.Error())
 	}
