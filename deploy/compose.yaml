@@ -1,5 +1,5 @@
 # A relay's host, or with "up -d control" that of the control API, or of the "ingest", "archive" or "hls", with the files
-# of configs/fleet in /etc/moqmesh. See docs/fleet.md, which also says what the host has to allow.
+# of configs/fleet in /etc/moqmesh. See docs/tasks/fleet.md, which also says what the host has to allow.
 #
 #   docker build -f deploy/Dockerfile -t moqmesh .
 #   docker compose -f deploy/compose.yaml up -d
@@ -55,6 +55,8 @@ services:
     <<: *service
     profiles: [ingest]
     command: [moqmesh-ingest, /etc/moqmesh/ingest.toml]
+    secrets:
+      - { source: ingest-meter.key, target: /run/credentials/moqmesh-ingest.service/meter.key }
     volumes:
       - /etc/moqmesh:/etc/moqmesh:ro
       - state:/var/lib/moqmesh # certificates from an ACME authority, shared with a relay on this host
@@ -73,8 +75,8 @@ services:
   archive-agent:
     <<: *service
     profiles: [archive]
-    command: [moqmesh-meter, /etc/moqmesh/usage.toml, "--relay-id=${HOSTNAME:-compose}-archive", --key-file=/run/secrets/meter.key,
-      --log=/var/log/moqmesh/archive.jsonl, --scope-file=/var/lib/moqmesh/archive-scope.json]
+    command: [moqmesh-meter, /etc/moqmesh/usage.toml, "--relay-id=${HOSTNAME:-compose}-archive", --api-key-file=/run/secrets/meter.key,
+      --session-log-file=/var/log/moqmesh/archive.jsonl, --auth-scope-file=/var/lib/moqmesh/archive-scope.json]
     volumes: *files
     secrets: [meter.key]
 
@@ -84,13 +86,15 @@ services:
     command: [moqmesh-hls, /etc/moqmesh/hls.toml]
     depends_on: [hls-agent]
     volumes: *files
+    secrets:
+      - { source: meter.key, target: /run/credentials/moqmesh-hls.service/meter.key }
     ulimits: { nofile: 65536 }
 
   hls-agent:
     <<: *service
     profiles: [hls]
-    command: [moqmesh-meter, /etc/moqmesh/usage.toml, "--relay-id=${HOSTNAME:-compose}-hls", --key-file=/run/secrets/meter.key,
-      --log=/var/log/moqmesh/hls.jsonl, --scope-file=/var/lib/moqmesh/hls-scope.json]
+    command: [moqmesh-meter, /etc/moqmesh/usage.toml, "--relay-id=${HOSTNAME:-compose}-hls", --api-key-file=/run/secrets/meter.key,
+      --session-log-file=/var/log/moqmesh/hls.jsonl, --auth-scope-file=/var/lib/moqmesh/hls-scope.json]
     volumes: *files
     secrets: [meter.key]
 
@@ -102,5 +106,6 @@ volumes: # named, whatever the project is called
 secrets:
   admin.key: { file: /etc/moqmesh/secrets/admin.key }
   meter.key: { file: /etc/moqmesh/secrets/meter.key }
+  ingest-meter.key: { file: "${INGEST_METER_KEY:-/dev/null}" } # only an ingest with member.id needs the key
   operator.key: { file: /etc/moqmesh/secrets/operator.key }
   alert-webhook.url: { file: /etc/moqmesh/secrets/alert-webhook.url }

@@ -41,9 +41,7 @@ archives:
       - { src: README.md, info: *info }
       - { src: CHANGELOG.md, info: *info }
       - { src: SECURITY.md, info: *info }
-      - { src: docs/*.md, info: *info }
-      - { src: docs/*.svg, info: *info }
-      - { src: docs/*.png, info: *info }
+      - { src: docs/*/*, info: *info }
       - { src: configs/*.toml, info: *info }
       - { src: configs/fleet/*, info: *info }
       - { src: deploy/compose.yaml, info: *info }
@@ -95,7 +93,7 @@ nfpms:
       - { src: README.md, dst: /usr/share/doc/moqmesh/ }
       - { src: CHANGELOG.md, dst: /usr/share/doc/moqmesh/ }
       - { src: SECURITY.md, dst: /usr/share/doc/moqmesh/ }
-      - { src: docs/*.md, dst: /usr/share/doc/moqmesh/docs/ }
+      - { src: docs, dst: /usr/share/doc/moqmesh/docs, type: tree }
       - { src: configs, dst: /usr/share/moqmesh/examples, type: tree } # small systems leave out /usr/share/doc
       - { src: ../../moqmesh/examples, dst: /usr/share/doc/moqmesh/examples, type: symlink }
       - { src: ../../moqmesh/examples, dst: /usr/share/doc/moqmesh/configs, type: symlink } # for links in the documents

@@ -114,3 +114,13 @@ groups:
         expr: increase(moqmesh_archive_push_failures_total[2m]) > 0 and moqmesh_archive_push_sending == 0
         for: 1m
         annotations: { summary: "{{ $labels.host }} does not get {{ $labels.broadcast }}" }
+
+  - name: moqmesh-credentials
+    rules:
+      - alert: CredentialExpires
+        # RelayCertificateEnds covers the certificates of relays. The wait gives ACME time to renew.
+        expr: >
+          moqmesh_credential_expiring{kind="token"} == 1
+          or (moqmesh_credential_expiring == 1 unless on (instance) moqmesh_relay_build_info)
+        for: 1h
+        annotations: { summary: "the {{ $labels.kind }} in {{ $labels.key }} of {{ $labels.instance }} expires soon: replace it" }

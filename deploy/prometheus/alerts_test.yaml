@@ -207,3 +207,20 @@ tests:
         exp_alerts:
           - exp_labels: { instance: stays }
             exp_annotations: { summary: "stays pays more than its cheapest routes cost: /routes says for what, and why" }
+
+  - name: a relay's token and an archive's certificate expire soon; the relay's certificate has another alert
+    interval: 1m
+    input_series:
+      - { series: 'moqmesh_relay_build_info{instance="r"}', values: "1x70" }
+      - { series: 'moqmesh_credential_expiring{instance="r",key="cluster.token",kind="token"}', values: "1x70" }
+      - { series: 'moqmesh_credential_expiring{instance="r",key="admin.cert",kind="certificate"}', values: "1x70" }
+      - { series: 'moqmesh_credential_expiring{instance="a",key="tls.cert",kind="certificate"}', values: "1x70" }
+      - { series: 'moqmesh_credential_expiring{instance="a",key="connect.urls",kind="token"}', values: "0x70" }
+    alert_rule_test:
+      - eval_time: 65m
+        alertname: CredentialExpires
+        exp_alerts:
+          - exp_labels: { instance: r, key: cluster.token, kind: token }
+            exp_annotations: { summary: "the token in cluster.token of r expires soon: replace it" }
+          - exp_labels: { instance: a, key: tls.cert, kind: certificate }
+            exp_annotations: { summary: "the certificate in tls.cert of a expires soon: replace it" }

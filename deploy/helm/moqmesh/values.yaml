@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values. Secrets are only named here: create them first.
+# docs/tasks/kubernetes.md explains these values. Secrets are only named here: create them first.
 
 image:
   repository: "" # required: where you have pushed the image
@@ -45,6 +45,7 @@ fleet:
   enabled: false
   domain: "" # the relay with the id ID is https://ID.DOMAIN:PORT/
   secret: "" # with the keys admin.key, meter.key, operator.key and store.url
+  members: false # ingests, archive and HLS servers report to the control API; they are then StatefulSets
   file: {} # the fleet file; the relays' URLs are filled in
 
 agent:
@@ -69,6 +70,7 @@ ingest:
   rtmpPort: 1935 # 0 = off, as for the next two
   rtmpsPort: 1936
   srtPort: 8890
+  cameraSecret: "" # with MOQMESH_INGEST_PULL or MOQMESH_INGEST_PULL_ON_DEMAND; one extra pod pulls all cameras
   config: {}
   secrets: []
   envFromSecrets: []
@@ -82,6 +84,7 @@ archive:
   enabled: false
   port: 8891 # lists and clips, in plain HTTP; 0 = off
   storage: { size: 100Gi, className: "" }
+  serviceAccountName: "" # an existing ServiceAccount, for s3.role
   config: {} # without a fleet: {record: {broadcasts: ["**"]}, auth: {key: …}}
   secrets: []
   envFromSecrets: []
@@ -93,7 +96,7 @@ archive:
 
 hls:
   enabled: false
-  replicas: 2
+  replicas: 2 # with more than one, index.own is off by default
   port: 8888 # plain HTTP, for an ingress controller or a CDN in front
   archiveSecret: "" # with archive.jwt, and in a fleet archive.jwk: opens older recordings for a CDN that verifies tokens itself
   config: {} # without a fleet: {auth: {key: …}}

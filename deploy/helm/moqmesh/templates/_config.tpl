@@ -1,7 +1,12 @@
-{{/* moqmesh.toml writes a program's file: the chart's settings (.own) and those of .Values.PROGRAM.config. */}}
+{{/* moqmesh.toml writes a program's file: the chart's settings (.own) and those of .Values.PROGRAM.config, which
+override .defaults. */}}
 {{- define "moqmesh.toml" -}}
 {{- $where := printf "%s.config" .program }}
-{{- $known := .root.Files.Get (printf "settings/%s.txt" .program) | splitList "\n" }}
+{{- $known := dict }}
+{{- range .root.Files.Get (printf "settings/%s.txt" .program) | trim | splitList "\n" }}
+  {{- $names := splitList " " . }}
+  {{- range $names }}{{ $_ := set $known . (first $names) }}{{ end }}
+{{- end }}
 {{- $given := dict }}
 {{- $_ := include "moqmesh.flatten" (dict "into" $given "prefix" "" "table" (get .root.Values .program).config "known" $known "where" $where) }}
 {{- range $key, $value := $given }}
@@ -12,18 +17,22 @@
     {{- fail (printf "%s: %s holds a credential, which must not be in a ConfigMap; use a Secret, with secrets or envFromSecrets" $where $key) }}
   {{- end }}
 {{- end }}
+{{- range $key, $value := .defaults }}
+  {{- if not (hasKey $given $key) }}{{ $_ := set $given $key $value }}{{ end }}
+{{- end }}
 {{- range $key, $value := merge $given .own }}
 {{ $key }} = {{ include "moqmesh.tomlValue" $value }}
 {{- end }}
 {{- end }}
 
-{{/* moqmesh.flatten copies a nested table into .into, under dotted keys, and refuses keys that are not .known. */}}
+{{/* moqmesh.flatten copies a nested table into .into, under dotted keys, and refuses keys that are not .known.
+That maps each name of a setting to its present one. An earlier name, such as "log", can be that of a table now. */}}
 {{- define "moqmesh.flatten" -}}
 {{- range $name, $value := .table }}
   {{- $key := print $.prefix $name }}
   {{- if kindIs "invalid" $value }}
-  {{- else if has $key $.known }}
-    {{- $_ := set $.into $key $value }}
+  {{- else if and (hasKey $.known $key) (or (eq (get $.known $key) $key) (not (kindIs "map" $value))) }}
+    {{- $_ := set $.into (get $.known $key) $value }}
   {{- else if kindIs "map" $value }}
     {{- include "moqmesh.flatten" (dict "into" $.into "prefix" (print $key ".") "table" $value "known" $.known "where" $.where) }}
   {{- else }}
@@ -91,22 +100,22 @@ relay.toml: |
 {{- if .Values.fleet.enabled }}
 meter.toml: |
   {{- include "moqmesh.toml" (dict "root" . "program" "agent" "own" (dict
-    "api" (include "moqmesh.controlPods" . | fromJsonArray) "key_file" "/etc/moqmesh/keys/meter.key"
-    "admin_url" (print "http://" $admin) "admin_key_file" "/etc/moqmesh/keys/admin.key"
-    "scope_file" $scope "coordinator_file" $coordinator "log" $log)) | trim | nindent 2 }}
+    "api.url" (include "moqmesh.controlPods" . | fromJsonArray) "api.key_file" "/etc/moqmesh/keys/meter.key"
+    "admin.url" (print "http://" $admin) "admin.key_file" "/etc/moqmesh/keys/admin.key"
+    "auth.scope_file" $scope "cluster.coordinator_file" $coordinator "session_log.file" $log)) | trim | nindent 2 }}
 {{ include "moqmesh.scopeCheck" . }}
 {{- end }}
 {{- end }}
 
 {{- define "moqmesh.controlToml" -}}
 {{- include "moqmesh.toml" (dict "root" . "program" "control" "own" (dict
-  "listen" (printf "[::]:%d" (int .Values.control.port)) "internal_listen" "[::]:4490"
-  "tls_cert" (list "/etc/moqmesh/tls/public/tls.crt" "/etc/moqmesh/tls/internal/tls.crt")
-  "tls_key" (list "/etc/moqmesh/tls/public/tls.key" "/etc/moqmesh/tls/internal/tls.key")
-  "tls_roots" (list "/etc/moqmesh/tls/internal/ca.crt")
+  "listen" (printf "[::]:%d" (int .Values.control.port)) "internal.listen" "[::]:4490"
+  "tls.cert" (list "/etc/moqmesh/tls/public/tls.crt" "/etc/moqmesh/tls/internal/tls.crt")
+  "tls.key" (list "/etc/moqmesh/tls/public/tls.key" "/etc/moqmesh/tls/internal/tls.key")
+  "tls.root" (list "/etc/moqmesh/tls/internal/ca.crt")
   "fleet_file" "/etc/moqmesh/config/fleet.json" "store_file" "/etc/moqmesh/keys/store.url"
   "meter_key_file" "/etc/moqmesh/keys/meter.key" "operator_key_file" "/etc/moqmesh/keys/operator.key"
-  "shutdown_patience" "10s")) | trim }}
+  "drain_timeout" "10s")) | trim }}
 {{- end }}
 
 {{/* moqmesh.fleetFile is fleet.file with the URL of each relay. */}}
@@ -114,7 +123,7 @@ meter.toml: |
 {{- $file := deepCopy .Values.fleet.file }}
 {{- $ids := list }}
 {{- range $file.regions }}
-  {{- range prepend .edges .origin }}
+  {{- range prepend (.edges | default list) .origin }}
     {{- $url := include "moqmesh.relayURL" (list $ .id) }}
     {{- if ne (.url | default $url) $url }}
       {{- fail (printf "fleet.file: the url of %s must be %s; leave it out" .id $url) }}
@@ -136,7 +145,7 @@ meter.toml: |
 
 {{- define "moqmesh.ingestToml" -}}
 {{- $v := .Values.ingest }}
-{{- $own := dict "internal_listen" "[::]:4491" }}
+{{- $own := dict "internal.listen" "[::]:4491" }}
 {{- range $key, $port := dict "rtmp" $v.rtmpPort "rtmps" $v.rtmpsPort "srt" $v.srtPort }}
   {{- if $port }}{{ $_ := set $own $key (printf "[::]:%d" (int $port)) }}{{ end }}
 {{- end }}
@@ -144,9 +153,13 @@ meter.toml: |
   {{- $own = merge $own (dict "tls.cert" (list "/etc/moqmesh/tls/public/tls.crt") "tls.key" (list "/etc/moqmesh/tls/public/tls.key")) }}
 {{- end }}
 {{- if .Values.fleet.enabled }}
-  {{- $_ := set $own "api" (include "moqmesh.controlURL" .) }}
+  {{- $_ := set $own "api.url" (include "moqmesh.controlURL" .) }}
+  {{- if .Values.fleet.members }}
+    {{- /* The pod's name replaces the id. */}}
+    {{- $own = merge $own (dict "member.id" "ingest" "api.key_file" "/etc/moqmesh/keys/meter.key") }}
+  {{- end }}
 {{- else }}
-  {{- $_ := set $own "connect" (printf "https://%s:%d/" (include "moqmesh.host" (list . "relay")) (int .Values.relay.port)) }}
+  {{- $_ := set $own "connect.urls" (printf "https://%s:%d/" (include "moqmesh.host" (list . "relay")) (int .Values.relay.port)) }}
 {{- end }}
 {{- include "moqmesh.toml" (dict "root" . "program" "ingest" "own" $own) | trim }}
 {{- end }}
@@ -175,7 +188,7 @@ scope-check.toml: |
 {{- $v := get $values $name }}
 {{- $log := "/var/lib/moqmesh/sessions.jsonl" }}
 {{- $relays := list (printf "https://%s:%d/" (include "moqmesh.host" (list $root "relay")) (int $values.relay.port)) }}
-{{- $own := dict "internal_listen" "[::]:4492"
+{{- $own := dict "internal.listen" "[::]:4492"
   "connect.tls.cert" "/etc/moqmesh/tls/internal/tls.crt" "connect.tls.key" "/etc/moqmesh/tls/internal/tls.key" }}
 {{- if $v.port }}
   {{- $_ := set $own "listen" (printf "[::]:%d" (int $v.port)) }}
@@ -188,6 +201,10 @@ scope-check.toml: |
     {{- $relays = ternary (prepend $relays $url) (append $relays $url) (eq .id $values.fleet.file.home) }}
   {{- end }}
   {{- $own = merge $own (dict "auth.scope_file" "/var/lib/moqmesh/scope.json" "session_log.file" $log) }}
+  {{- if $values.fleet.members }}
+    {{- /* The pod's name replaces the id. */}}
+    {{- $own = merge $own (dict "member.id" $name "api.url" (include "moqmesh.controlURL" $root) "api.key_file" "/etc/moqmesh/keys/meter.key") }}
+  {{- end }}
 {{- end }}
 {{- $_ := set $own "connect.urls" (slice $relays 0 (min 16 (len $relays))) }}
 {{- if eq $name "archive" }}
@@ -201,17 +218,22 @@ scope-check.toml: |
 {{- else if and $values.archive.enabled $values.archive.port }}
   {{- $_ := set $own "archive.url" (printf "http://%s:%d/" (include "moqmesh.host" (list $root "archive")) (int $values.archive.port)) }}
 {{- end }}
+{{- $defaults := dict }}
+{{- if and (eq $name "hls") (gt (int $v.replicas) 1) }}
+  {{- /* The segments of a server's own index exist at that server only, and the Service picks any. */}}
+  {{- $_ := set $defaults "index.own" false }}
+{{- end }}
 {{- if and (eq $name "hls") $v.archiveSecret }}
   {{- $_ := set $own "archive.token_file" "/etc/moqmesh/archive/archive.jwt" }}
 {{- end -}}
 {{ $name }}.toml: |
-  {{- include "moqmesh.toml" (dict "root" $root "program" $name "own" $own) | trim | nindent 2 }}
-{{- if $values.fleet.enabled }}
+  {{- include "moqmesh.toml" (dict "root" $root "program" $name "own" $own "defaults" $defaults) | trim | nindent 2 }}
+{{- if and $values.fleet.enabled (not $values.fleet.members) }}
 meter.toml: |
-  api = {{ include "moqmesh.controlPods" $root }}
-  key_file = "/etc/moqmesh/keys/meter.key"
-  scope_file = "/var/lib/moqmesh/scope.json"
-  log = {{ quote $log }}
+  api.url = {{ include "moqmesh.controlPods" $root }}
+  api.key_file = "/etc/moqmesh/keys/meter.key"
+  auth.scope_file = "/var/lib/moqmesh/scope.json"
+  session_log.file = {{ quote $log }}
 {{ include "moqmesh.scopeCheck" $root }}
 {{- end }}
 {{- end }}

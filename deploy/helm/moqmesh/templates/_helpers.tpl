@@ -49,6 +49,9 @@ metadata:
     {{- merge (dict "checksum/config" (sha256sum .config)) $v.podAnnotations | toYaml | nindent 4 }}
 spec:
   terminationGracePeriodSeconds: {{ add .root.Values.preStopSeconds .stopSeconds 10 }}
+  {{- with $v.serviceAccountName }}
+  serviceAccountName: {{ quote . }}
+  {{- end }}
   automountServiceAccountToken: false
   {{- /* Links to a Service named moq-relay would be variables such as MOQ_RELAY_PORT, which look like settings. */}}
   enableServiceLinks: false
@@ -107,16 +110,17 @@ envFrom:
 {{- end }}
 {{- end }}
 
-{{/* moqmesh.lifecycle has the probes at the port named internal, and the preStop hook, which needs no shell. It takes
-the host to probe. The kernel completes a TCP handshake however busy the program is, so load never fails liveness. */}}
+{{/* moqmesh.lifecycle has the probes at the port named internal, and the preStop hook, which needs no shell. Optional are
+the .host to probe, the .ready path, and the .startSeconds that the program may take to open the port.
+The kernel completes a TCP handshake however busy the program is, so load never fails liveness. */}}
 {{- define "moqmesh.lifecycle" -}}
 {{- $at := dict "port" "internal" }}
-{{- with last . }}{{ $_ := set $at "host" . }}{{ end -}}
-startupProbe: { tcpSocket: {{ toJson $at }}, periodSeconds: 2, failureThreshold: 150 }
+{{- with .host }}{{ $_ := set $at "host" . }}{{ end -}}
+startupProbe: { tcpSocket: {{ toJson $at }}, periodSeconds: 2, failureThreshold: {{ div (.startSeconds | default 300) 2 }} }
 livenessProbe: { tcpSocket: {{ toJson $at }}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
-readinessProbe: { httpGet: {{ merge (dict "path" "/ready") $at | toJson }}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3 }
+readinessProbe: { httpGet: {{ merge (dict "path" (.ready | default "/ready")) $at | toJson }}, periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3 }
 lifecycle:
-  preStop: { sleep: { seconds: {{ int (first .).Values.preStopSeconds }} } }
+  preStop: { sleep: { seconds: {{ int .root.Values.preStopSeconds }} } }
 {{- end }}
 
 {{/* moqmesh.secretVolume takes the volume's name, the Secret, and the keys to show; none = all. Volumes are mounted
@@ -162,6 +166,14 @@ spec:
   selector:
     matchLabels:
       {{- include "moqmesh.selector" (initial .) | nindent 6 }}
+{{- end }}
+
+{{/* moqmesh.memberSet has the fields of a StatefulSet of members. It takes the component of their Service. A member
+has the name of its pod, so the pods of a Deployment would be reported as down after each update. */}}
+{{- define "moqmesh.memberSet" -}}
+serviceName: {{ (first .).Release.Name }}-{{ last . }}
+podManagementPolicy: Parallel
+updateStrategy: { type: RollingUpdate }
 {{- end }}
 
 {{/* moqmesh.agent is the agent as a sidecar: the program starts once the startup probe has passed, and stops before the

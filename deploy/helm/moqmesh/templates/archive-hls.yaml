@@ -4,6 +4,7 @@
 {{- if $v.enabled }}
 {{- $archive := eq $name "archive" }}
 {{- $fleet := $.Values.fleet.enabled }}
+{{- $member := and $.Values.fleet.enabled $.Values.fleet.members }}
 {{- $archiveSecret := and (or $fleet (not $archive)) $.Values.hls.archiveSecret }}
 {{- $files := include "moqmesh.serviceFiles" (list $ $name) }}
 {{- if and $v.port (not $fleet) (not $v.envFromSecrets) (not (regexMatch `(?m)^ *(auth|cdn)\.` $files)) }}
@@ -18,7 +19,7 @@ data:
   {{- $files | nindent 2 }}
 ---
 apiVersion: apps/v1
-kind: {{ ternary "StatefulSet" "Deployment" $archive }}
+kind: {{ ternary "Deployment" "StatefulSet" (not (or $archive $member)) }}
 metadata:
   {{- include "moqmesh.metadata" (list $ $name $name) | nindent 2 }}
 spec:
@@ -26,6 +27,9 @@ spec:
   replicas: 1 # the old pod is gone before the new one opens the folder
   serviceName: {{ $.Release.Name }}-archive
   updateStrategy: { type: RollingUpdate }
+  {{- else if $member }}
+  replicas: {{ int $v.replicas }}
+  {{- include "moqmesh.memberSet" (list $ $name) | nindent 2 }}
   {{- else }}
   replicas: {{ int $v.replicas }}
   strategy: { type: RollingUpdate, rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } }
@@ -35,7 +39,7 @@ spec:
       {{- include "moqmesh.selector" (list $ $name) | nindent 6 }}
   template:
     {{- include "moqmesh.pod" (dict "root" $ "component" $name "config" $files "stopSeconds" 15 "largeVolume" $archive) | nindent 4 }}
-      {{- if $fleet }}
+      {{- if and $fleet (not $member) }}
       {{- include "moqmesh.agent" (list $ "MOQMESH_METER_RELAY_ID" "metadata.name") | nindent 6 }}
       {{- end }}
       containers:
@@ -44,17 +48,21 @@ spec:
           env:
             # Go trusts this file, and the public CAs in the image's /etc/ssl/certs.
             - { name: SSL_CERT_FILE, value: /etc/moqmesh/tls/internal/ca.crt }
+            {{- if $member }}
+            - { name: MOQMESH_{{ upper $name }}_MEMBER_ID, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            {{- end }}
           ports:
             {{- if $v.port }}
             - { name: http, containerPort: {{ int $v.port }}, protocol: TCP }
             {{- end }}
             - { name: internal, containerPort: 4492, protocol: TCP }
-          {{- include "moqmesh.lifecycle" (list $ "") | nindent 10 }}
+          {{- /* An archive may first have to restore its index from the bucket. */}}
+          {{- include "moqmesh.lifecycle" (dict "root" $ "startSeconds" (ternary 3600 300 $archive)) | nindent 10 }}
           volumeMounts:
             {{- include "moqmesh.mounts" (list $ $name) | nindent 12 }}
             - { name: internal, mountPath: /etc/moqmesh/tls/internal, readOnly: true }
             - { name: state, mountPath: /var/lib/moqmesh }
-            {{- if and $fleet $archive }}
+            {{- if and $fleet (or $archive $member) }}
             - { name: agent-keys, mountPath: /etc/moqmesh/keys, readOnly: true }
             {{- end }}
             {{- if $archiveSecret }}

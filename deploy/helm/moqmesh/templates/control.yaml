@@ -34,7 +34,7 @@ spec:
           ports:
             - { name: https, containerPort: {{ int $v.port }}, protocol: TCP }
             - { name: internal, containerPort: 4490, protocol: TCP }
-          {{- include "moqmesh.lifecycle" (list . "") | nindent 10 }}
+          {{- include "moqmesh.lifecycle" (dict "root" . "ready" "/ready/renewals") | nindent 10 }}
           volumeMounts:
             {{- include "moqmesh.mounts" (list . "control") | nindent 12 }}
             - { name: public, mountPath: /etc/moqmesh/tls/public, readOnly: true }

@@ -51,7 +51,7 @@ spec:
             - { name: quic, containerPort: {{ int $v.port }}, protocol: UDP }
             - { name: https, containerPort: {{ int $v.port }}, protocol: TCP }
             - { name: internal, containerPort: {{ int $v.internalPort }}, protocol: TCP }
-          {{- include "moqmesh.lifecycle" (list . (include "moqmesh.probeHost" .)) | nindent 10 }}
+          {{- include "moqmesh.lifecycle" (dict "root" . "host" (include "moqmesh.probeHost" .)) | nindent 10 }}
           volumeMounts:
             {{- include "moqmesh.mounts" (list . "relay") | nindent 12 }}
             - { name: public, mountPath: /etc/moqmesh/tls/public, readOnly: true }
