@@ -1,4 +1,4 @@
-# What "make lint" holds the code to. The import rules are in docs/architecture.md, and test/repo checks them.
+# What "make lint" holds the code to. The import rules are in docs/internals/packages.md, and test/repo checks them.
 version: "2"
 
 run:

@@ -20,7 +20,7 @@ GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 LINTER   := bin/tools/golangci-lint
 
 # The parts of "make long", each of about 20 minutes at most. CONTRIBUTING.md says what they run.
-LONG_TESTS := $(addprefix long-,units mesh faults services e2e billing outages interop timing playback overload audience)
+LONG_TESTS := $(addprefix long-,units mesh faults services e2e matrix billing outages interop timing playback overload audience)
 LONG_RACES := long-race long-race-mesh long-race-faults
 LONG_PARTS := $(LONG_TESTS) $(LONG_RACES) racecontrol quicgo
 
@@ -34,17 +34,18 @@ race $(LONG_RACES): export GORACE := atexit_sleep_ms=0
 # RUN=REGEXP picks tests by hand, V=1 prints what they log. No result comes from Go's cache. "make lint" vets.
 TEST      = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(RUN)')
 REPORT    = | $(GO) run ./test/report $(if $(V),-v)
-E2E      := ./test/e2e ./test/access ./test/control ./test/compat ./test/release ./test/kubernetes
+E2E      := ./test/e2e ./test/access ./test/control ./test/compat ./test/release ./test/kubernetes ./test/matrix
 # The tests that -short skips or shortens, found by their calls. Such a call in a helper selects all tests.
 SHORTENS := testtool\.Slow[(]|testing\.Short
 SLOW_FILES = $(shell grep -rlE --include='*_test.go' --exclude-dir='.?*' '$(SHORTENS)' .)
 SLOW_TESTS = $(shell awk -F '[^[:alnum:]_]' '/^func / { name = $$2 ~ /^Test/ ? $$2 : ".*" } /$(SHORTENS)/ { print name }' $(SLOW_FILES) | paste -sd '|' -)
 # With -short, the race detector runs on the product's packages that start goroutines, themselves or in their tests.
 STARTS_GO := ^[[:space:]]*go [a-z]|\.Go[(]
-CONCURRENT = $(sort $(dir $(shell grep -rlE --include='*.go' '$(STARTS_GO)' ./bench ./cluster ./cmd ./control ./ingest ./internal ./meter ./moq ./relay)))
+CONCURRENT = $(sort $(dir $(shell grep -rlE --include='*.go' '$(STARTS_GO)' ./archive ./bench ./cluster ./cmd ./control ./hls ./ingest ./internal ./meter ./moq ./relay)))
 RACING    = $(if $(SHORT),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(LONGEST) $(CONCURRENT)),./...)
-# Packages start in the order given. These take longest, so they go first.
+# Packages start in the order given. These take longest, so they go first; the second list only in "make test".
 LONGEST  := ./relay ./cluster ./control ./moq/client
+LONG_TOO := ./web ./media ./cmd/moqmesh ./moq/transport/internal/bbr
 # $(call packages,PATTERN,REGEXP,FLAGS) lists the packages of a pattern, except those in the folders that REGEXP names.
 packages  = $$($(GO) list -e $3 $1 | grep -vE '^github.com/moqmesh/moqmesh/($2)(/|$$)')
 # The race detector needs cgo. Without a C compiler the rest of the command is skipped, or fails in strict mode.
@@ -60,6 +61,11 @@ $(CURDIR)/.quic/go.work: go.mod $(wildcard build/quic/*.go build/quic/_additions
 build: $(QUIC) ## programs for this machine, into bin/
 	$(GO) build $(BUILD) -o bin/ ./cmd/...
 
+up: ## a complete streaming service on this machine; ARGS go to "moqmesh up"
+	@echo "Building the programs, which takes a few minutes the first time"
+	@$(MAKE) -s build
+	@./bin/moqmesh up $(ARGS)
+
 # Built for a short wait: without inlining, debug information and the profile, which has everything compiled twice.
 demo: $(QUIC) ## a fleet of two regions and a page that watches it; LISTEN=0.0.0.0 lets phones in your network watch, too
 	@echo "Building the programs, which takes a minute or two the first time"
@@ -72,7 +78,7 @@ programs: $(QUIC)
 
 # The smoke test runs alone, since its relays have the default settings, which react to a busy machine.
 test: programs ## units, simulated meshes and one run of the real programs; needs only Go
-	@{ $(TEST) -p $(AT_ONCE) -short $(LONGEST) $(call packages,./...,test/smoke); units=$$?; \
+	@{ $(TEST) -p $(AT_ONCE) -short $(LONGEST) $(LONG_TOO) $(call packages,./...,test/smoke); units=$$?; \
 		$(TEST) -short ./test/smoke && exit $$units; } $(REPORT)
 
 full: $(QUIC) ## the tests that "make test" skips or shortens
@@ -119,10 +125,11 @@ LONG_TEST = $(TEST) -p 1 -parallel $(AT_ONCE) -timeout 2h $(LONG_TAGS)
 long-units:       PART = $(call packages,./...,cluster|interop|test,$(LONG_TAGS))
 long-mesh:        PART = ./cluster/... $(call except,$(FAULTS))
 long-faults:      PART = ./cluster/... $(call only,$(FAULTS))
-long-services:    PART = $(call packages,./test/...,test/e2e|test/timing,$(LONG_TAGS))
+long-services:    PART = $(call packages,./test/...,test/e2e|test/matrix|test/timing,$(LONG_TAGS))
 long-e2e:         PART = ./test/e2e/... $(call except,$(BILLING)|$(OUTAGES))
 long-billing:     PART = ./test/e2e/... $(call only,$(BILLING))
 long-outages:     PART = ./test/e2e/... $(call only,$(OUTAGES))
+long-matrix:      PART = ./test/matrix
 long-interop:     PART = ./interop/...
 long-timing:      PART = ./test/timing/... $(call except,$(PLAYBACK)|$(OVERLOAD)|$(AUDIENCE))
 long-playback:    PART = ./test/timing/... $(call only,$(PLAYBACK))
@@ -198,4 +205,4 @@ release: $(QUIC) ## packages for all systems, into dist/; needs buildah. TARGETS
 ci: ## what must stay green; installs what is missing, on Debian as root
 	.ci/run
 
-.PHONY: help quicgo build bundle demo programs linter $(TIERS) bench soak profile dist release ci
+.PHONY: help quicgo build up bundle demo programs linter $(TIERS) bench soak profile dist release ci

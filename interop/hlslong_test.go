@@ -40,12 +40,22 @@ func awaitPlaylist(t *testing.T, url string) (body []byte) {
 // TestHLSInterruptions: hls.js and Shaka Player continue after 4 s without video, and after a change of resolution; live and in
 // the recording.
 func TestHLSInterruptions(t *testing.T) {
+	t.Run("in order", func(t *testing.T) { playInterruptions(t, "ultrafast", "s.ended") })
+	// These two halves overlap by a frame, which leaves 33 ms without audio. hls.js 1.7 then plays to the end without reporting it;
+	// see the limits in docs/tasks/hls.md.
+	t.Run("B-frames", func(t *testing.T) {
+		playInterruptions(t, "veryfast", "document.querySelector('video').duration - s.time < 0.3")
+	})
+}
+
+// playInterruptions takes a preset of x264, and an expression that says that a player has reached the end.
+func playInterruptions(t *testing.T, preset, ended string) {
 	b, r, dir := testbrowser.Shared(t), hlsRelay(t), t.TempDir()
 	var stream []byte
 	for i, c := range []struct{ size, filter string }{{"320x180", "select=not(between(n\\,300\\,419))"}, {"480x270", "null"}} {
 		stream = append(stream, testproc.Run(t, "ffmpeg", exec.Command(testproc.Tool(t, "ffmpeg"), strings.Fields(fmt.Sprintf(
-			"-loglevel error -f lavfi -i testsrc2=size=%s:rate=30 -f lavfi -i sine=sample_rate=48000 -t 20 -vf %s -fps_mode passthrough -c:v libx264 -preset ultrafast "+
-				"-g 60 -pix_fmt yuv420p -c:a aac -ac 2 -output_ts_offset %d -f mpegts -", c.size, c.filter, 20*i))...))...)
+			"-loglevel error -f lavfi -i testsrc2=size=%s:rate=30 -f lavfi -i sine=sample_rate=48000 -t 20 -vf %s -fps_mode passthrough -c:v libx264 -preset %s "+
+				"-g 60 -pix_fmt yuv420p -c:a aac -ac 2 -output_ts_offset %d -f mpegts -", c.size, c.filter, preset, 20*i))...))...)
 	}
 	film := filepath.Join(dir, "film.ts")
 	if err := os.WriteFile(film, stream, 0o600); err != nil {
@@ -66,7 +76,7 @@ func TestHLSInterruptions(t *testing.T) {
 		for _, name := range []string{"hlsjs", "shakahls"} {
 			pages = append(pages, b.Open(t, name, map[string]string{"url": url}))
 		}
-		for _, step := range []string{"s.height == 180 && s.frames > 30", "s.height == 270", "s.ended && s.frames > 500"} {
+		for _, step := range []string{"s.height == 180 && s.frames > 30", "s.height == 270", ended + " && s.frames > 500"} {
 			for _, p := range pages {
 				t.Logf("%+v", awaitHLS(t, p, step))
 			}
@@ -137,7 +147,7 @@ func TestHLSBehindNginx(t *testing.T) {
 	r, dir, front := hlsRelay(t), t.TempDir(), testproc.FreeAddr(t)
 	key, sign := hlsKey(t)
 	const secret = "a-secret-of-the-test"
-	_, site, _ := strings.Cut(golden.Read(t, testtool.Root("docs", "hls.md")), "```nginx\n")
+	_, site, _ := strings.Cut(golden.Read(t, testtool.Root("docs", "tasks/hls.md")), "```nginx\n")
 	site, _, _ = strings.Cut(site, "```")
 	write := func(name, content string) string {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
@@ -221,7 +231,7 @@ func TestHLSBehindNginx(t *testing.T) {
 
 	// The server sees a deletion as it sees this stop: the replay is withdrawn.
 	run, _, _ := strings.Cut(cached, "/")
-	recorded := "http://" + front + "/t/" + sign("", time.Hour, "cam.hang/.rewind/*") + "/cam.hang/.rewind/" + run + "/video/2.m4s"
+	recorded := "http://" + front + "/t/" + sign("", time.Hour, "cam.hang/.rewind/*") + "/cam.hang/.rewind/" + run + "/video/3.m4s"
 	awaitPlaylist(t, recorded)
 	testproc.Terminate(t, archive.Process)
 	for _, url := range []string{recorded, at(time.Hour) + cached} {

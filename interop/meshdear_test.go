@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
@@ -37,7 +38,7 @@ func TestMeshDearLink(t *testing.T) {
 // dearCell has fifty viewers at b draw the broadcast there, then fifty at c, and weighs what
 // crosses the dear links while all are there. Of two relays of ours the hash decides which one fetches, so they may
 // change places when c gets its viewers.
-func dearCell(t *testing.T, m testrelay.Mesh, toB, toC *testrelay.Proxy, bothOurs bool) {
+func dearCell(t *testing.T, m testrelay.Mesh, toB, toC *udpproxy.Proxy, bothOurs bool) {
 	const viewers, rate = 50, 30 // little enough for a machine that has other tests to run
 	name := testproc.Unique("dear")
 	newGenerator(m["far"].Relay).publish(t, name, rate)
@@ -55,12 +56,12 @@ func dearCell(t *testing.T, m testrelay.Mesh, toB, toC *testrelay.Proxy, bothOur
 	if bothOurs {
 		awaitOneWay(t, m, broadcast)
 	}
-	before, crossed := readContent(t, m["far"]), toB.Carried.Load()+toC.Carried.Load()
+	before, crossed := readContent(t, m["far"]), toB.Bytes()+toC.Bytes()
 	for _, c := range []crowd{atB, atC} {
 		c.await(t, viewers, c.last(t).GroupsPresent+viewers*5)
 	}
 	after := readContent(t, m["far"])
-	crossed = toB.Carried.Load() + toC.Carried.Load() - crossed
+	crossed = toB.Bytes() + toC.Bytes() - crossed
 	published, sent := after.received-before.received, after.sent-before.sent
 	t.Logf("the publisher sent %.0f bytes, %.0f went into the dear links, %d crossed them with all overhead", published, sent, crossed)
 	if published == 0 || sent > 1.15*published { // a group is under way at either end

@@ -22,7 +22,8 @@ func TestShakaRewinds(t *testing.T) {
 	for _, step := range []struct{ do, until string }{
 		{"true", "window.frames() >= 30 && (window.joined = player.seekRange().start)"},
 		// Shaka 5.3.8 begins its seek range at the first segment that it has received (getSafeSeekRangeStart), whatever the timeline says.
-		{"player.getManifest().presentationTimeline.notifyMinSegmentStartTime(0)", "player.seekRange().start < joined - 12"},
+		// It passes the range to the element on a timer, and the element clamps a seek to the range that it has.
+		{"player.getManifest().presentationTimeline.notifyMinSegmentStartTime(0)", "video.seekable.length > 0 && video.seekable.start(0) < joined - 12"},
 		{"window.from = video.currentTime = player.seekRange().start + 3", "video.currentTime > from + 2 && video.currentTime < joined"},
 		{"window.from = video.currentTime = player.seekRange().end", "video.currentTime > from + 2 && video.currentTime > player.seekRange().end - 5"},
 	} {

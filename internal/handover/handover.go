@@ -7,7 +7,7 @@ package handover
 import (
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/rights"
+	"github.com/moqmesh/moqmesh/internal/replay/rights"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -20,6 +20,14 @@ const maxWait = 4 * time.Second
 // It does so now, and again when the new owner gets tokens: until then the former owner may still be publishing at a relay that
 // learns of the change later, and a reader may fill the cache again.
 func Flush(origin *moq.Origin, previous, file *token.ScopeFile) {
+	Each(previous, file, func(stream string, opens time.Time, owns func(string) bool) {
+		origin.Flush(time.Now(), stream, opens, owns)
+	})
+}
+
+// Each calls do at the times at which Flush empties the cache. opens is when the new owner gets tokens, and owns reports whether a
+// path at or below the stream is that stream's.
+func Each(previous, file *token.ScopeFile, do func(stream string, opens time.Time, owns func(path string) bool)) {
 	if file == nil {
 		return
 	}
@@ -29,12 +37,12 @@ func Flush(origin *moq.Origin, previous, file *token.ScopeFile) {
 				continue
 			}
 			stream, opens := token.Join(scope, name), time.UnixMilli(at)
-			flush := func() {
-				origin.Flush(time.Now(), stream, opens, func(path string) bool { return !rights.Separated(file, stream, path) })
+			call := func() {
+				do(stream, opens, func(path string) bool { return !rights.Separated(file, stream, path) })
 			}
-			flush()
+			call()
 			if wait := time.Until(opens); wait > 0 {
-				time.AfterFunc(min(wait, maxWait), flush)
+				time.AfterFunc(min(wait, maxWait), call)
 			}
 		}
 	}

@@ -2,9 +2,11 @@
 
 import * as Moq from "@moq/net";
 import Session from "@moq/qmux";
+import { avoidNativeStreams } from "./datagrams.mjs";
 
 // dialWebSocket pins the version by its sub-protocol; "bare" leaves it to SETUP.
 export async function dialWebSocket(url, version, steps) {
+	if (steps.includes("datagrams")) avoidNativeStreams();
 	const pinned = { protocols: [version], versions: { [version]: null }, requireProtocol: true };
 	const transport = new Session(url, version === "bare" ? {} : pinned);
 	await transport.ready;

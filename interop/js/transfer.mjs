@@ -1,6 +1,7 @@
 // The exchange that a cell runs through a relay, with the same code in Node and in a page.
 
 import * as Moq from "@moq/net";
+import { withFrozenClock } from "./datagrams.mjs";
 
 const LIMIT = 6000; // ms for any one step
 const FRAME_SIZES = [12, 3000, 70_000]; // bytes: a packet, a few, more than a qmux record
@@ -23,7 +24,7 @@ export async function transfer({ connect, name, steps }) {
 		const seen = await watch(viewer, name);
 		await groupsInOrder(source, seen, 5);
 		await lateJoin(source, seen, await open(), name);
-		if (steps.includes("datagrams")) await datagramsKeepNumbers(source, seen);
+		if (steps.includes("datagrams")) await withFrozenClock(() => datagramsKeepNumbers(source, seen));
 		if (steps.includes("end")) await endOfTrack(source, seen);
 		await endOfBroadcast(source, seen);
 		return { version: viewer.version, transport: viewer.transport };

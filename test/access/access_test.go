@@ -32,11 +32,12 @@ type world struct {
 	everything map[string]bool // that the relay has
 	behind     []*credential   // in the last try
 	verdicts   verdicts
+	links      map[string]*link // by run
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
 	return &world{
-		site: newSite(t), random: rand.New(rand.NewPCG(seed, 0)), sessions: make(map[*credential]*connection),
+		site: newSite(t), links: make(map[string]*link), random: rand.New(rand.NewPCG(seed, 0)), sessions: make(map[*credential]*connection),
 		publishers: make(map[*show]*testproc.Process), verdicts: verdicts{open: make(map[string]int), closed: make(map[string]int)},
 	}
 }
@@ -132,8 +133,12 @@ func (w *world) check() {
 		if err := w.try(w.behind...); err != nil { // which is cheaper than all
 			return err
 		}
+		if err := errors.Join(w.tryWithoutToken(), w.tryClips()); err != nil {
+			return err
+		}
 		return w.try(all...)
 	})
+	w.tryFleetCalls(all)
 	for s := range w.publishers {
 		if !s.stopped && !s.live() { // the relay has taken it off the air; it must not return with the next change
 			w.stop(s)

@@ -149,3 +149,22 @@ func TestRunsWithoutOwners(t *testing.T) {
 	w.completeHandovers()
 	w.check()
 }
+
+func TestDeletionAfterARestart(t *testing.T) {
+	testtool.LongOnly(t)
+	w := newWorld(t, 0)
+	a := w.addAccount()
+	s := w.create(a, "show", true, true)
+	w.check()
+	first, recording := a.shows[0], w.listedAtAPI(a)[0]
+	w.stop(first)
+	w.publish(s, "show")
+	w.check()
+	reader := &trial{world: w, token: a.tokens[0]}
+	if playlist := get(w.hls+"/"+first.path()+"/"+first.run+"/video/media.m3u8", reader.token.jwt); !strings.Contains(playlist, a.shows[1].run) || !reader.getsSegment(first, playlist) {
+		t.Fatalf("want a playlist with both runs:\n%s", playlist)
+	}
+	w.order("delete", recording.ID)
+	a.erase(func(other *show) bool { return other == first })
+	w.check()
+}

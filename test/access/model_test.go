@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The judge. It follows docs/streams.md, and imports nothing of the product.
+// The judge. It follows docs/tasks/streams.md, and imports nothing of the product.
 
 type account struct {
 	scope, key         string
@@ -23,6 +23,7 @@ type stream struct {
 	id, name                        string
 	account                         *account
 	public, record, rewind, deleted bool
+	wasPublic                       bool // at any time
 }
 
 // credential is a token.
@@ -110,4 +111,13 @@ func (a *account) erase(named func(*show) bool) {
 			}
 		}
 	}
+}
+
+// lasting: "A public stream's HLS address needs no token. It opens the broadcast that has the stream's own name, live."
+func (s *show) lasting() bool { return s.live() && s.stream().public && s.name == s.stream().name }
+
+// clips: "The account's key gets a clip of any of its recordings."
+func (s *show) clips(run string) bool {
+	a := s.stream().account
+	return s.runs[run] && !a.suspended && !a.deleted
 }

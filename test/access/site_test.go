@@ -19,7 +19,7 @@ import (
 
 const operatorKey, meterKey = "ok_0123456789abcdef0123456789", "meter-0123456789abcdef"
 
-// site is an API, a relay, an archive and an HLS server. The last two share an agent, so they learn of changes at other times
+// site is an API, a relay, an archive and an HLS server. The last two are members, so they learn of changes at other times
 // than the relay.
 type site struct {
 	t                        *testing.T
@@ -71,9 +71,8 @@ func newSite(t *testing.T) *site {
 	s.origin = s.start(`moqmesh-relay --listen %[1]s --web-http-listen %[1]s --listen-tls-generate localhost --auth-scope-file relay.json --auth-key key.jwk
 		--admin-listen %s --admin-key-file meter.key --admission=false --cluster-probes=false --drain-timeout 0s`, host(s.relay), host(admin))
 	s.await(s.relay + "/ready")
-	s.start("moqmesh-meter --api %s --key-file meter.key --scope-file scope.json", s.api)
-	s.awaitFile("scope.json")
-	s.start("moqmesh-hls --connect %s --connect-token-file cluster.jwt --listen %s --auth-scope-file scope.json --archive-url %s --archive-token-file cluster.jwt", s.relay, host(s.hls), s.archive)
+	s.start(`moqmesh-hls --connect %s --connect-token-file cluster.jwt --listen %s --auth-scope-file scope.json --archive-url %s --archive-token-file cluster.jwt
+		--api %s --api-key-file meter.key --member-id hls --member-region east --member-urls %s --session-log-file hls.jsonl`, s.relay, host(s.hls), s.archive, s.api, s.hls)
 	s.startArchive()
 	return s
 }
@@ -85,8 +84,9 @@ func (s *site) encode(source string) {
 }
 
 func (s *site) startArchive() {
-	s.archiver = s.start(`moqmesh-archive --connect %s --connect-token-file cluster.jwt --listen %s --auth-scope-file scope.json --auth-key key.jwk
-		--folder recordings --api-url %s --api-key-file meter.key`, s.relay, host(s.archive), s.api)
+	s.archiver = s.start(`moqmesh-archive --connect %s --connect-token-file cluster.jwt --listen %s --auth-scope-file archive.json --auth-key key.jwk
+		--folder recordings --api-url %s --api-key-file meter.key --member-id archive --member-region east --member-urls %s --session-log-file archive.jsonl`,
+		s.relay, host(s.archive), s.api, s.archive)
 	s.await(s.archive + "/recordings?jwt=" + s.member)
 }
 
@@ -102,9 +102,9 @@ func (s *site) awaitFile(name string) {
 func (s *site) informed() error {
 	for file, call := range map[string][3]string{
 		"relay.json": {"POST", "/v1/fleet/scope-file", "{}"}, "scope.json": {"POST", "/v1/fleet/scope-file", "{}"},
-		"recordings/archive.rules": {"GET", "/v1/fleet/recordings?owners=true"},
+		"recordings/archive.rules": {"GET", "/v1/fleet/recordings?owners=true"}, "archive.json": {"POST", "/v1/fleet/scope-file", "{}"},
 	} {
-		if strings.HasPrefix(file, "recordings/") && !s.archiver.Running() {
+		if strings.Contains(file, "archive") && !s.archiver.Running() {
 			continue
 		}
 		var has, want struct{ Rev any }

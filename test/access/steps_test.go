@@ -4,6 +4,7 @@ package access
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -85,14 +86,15 @@ func (w *world) suspend(a *account, on bool) {
 func (w *world) create(a *account, name string, public, record bool) *stream {
 	var made struct{ ID string }
 	w.call("POST", "/v1/streams", a.key, fmt.Sprintf(`{"namespace":%q,"public":%t,"record":%t,"rewind":true}`, name, public, record), &made)
-	s := &stream{id: made.ID, name: name, account: a, public: public, record: record, rewind: true}
+	s := &stream{id: made.ID, name: name, account: a, public: public, wasPublic: public, record: record, rewind: true}
 	w.t.Logf("create %s/%s as %s, public %t, record %t", a.scope, name, s.id, public, record)
 	a.streams, a.handedOver = append(a.streams, s), append(a.handedOver, name)
 	w.awaitOpening(s)
 	viewer := w.seat(s)
 	if !testtool.Long { // on a busy machine, agents can take longer than the API holds the token back
-		testproc.Eventually(w.t, "the agents know of the stream", w.informed)
+		testproc.Eventually(w.t, "the agents know of the stream", func() error { return errors.Join(w.informed(), w.wantsToken(s)) })
 	}
+	_ = w.tryWithoutToken()
 	_ = w.try(viewer) // only leaks count yet
 	w.publish(s, name)
 	return s
@@ -113,6 +115,7 @@ func (w *world) change(s *stream, public, record, rewind bool) {
 	w.t.Logf("change %s: public %t, record %t, rewind %t", s.id, public, record, rewind)
 	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, fmt.Sprintf(`{"public":%t,"record":%t,"rewind":%t}`, public, record, rewind), nil)
 	s.public, s.record, s.rewind = public, record, rewind
+	s.wasPublic = s.wasPublic || public
 	w.seat(s)
 }
 
@@ -158,6 +161,9 @@ func (w *world) kick(c *credential) {
 func (w *world) revokeKeys() {
 	w.t.Log("revoke the signing keys")
 	w.run("moqmesh-control", "revoke-keys", "--store", "control.db")
+	for _, l := range w.links {
+		l.revoked = true
+	}
 	for c := range w.sessions {
 		c.closed = true
 	}

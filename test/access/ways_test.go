@@ -142,8 +142,15 @@ func (t *trial) tryLive(s *show, announced []string) {
 	shows := func(way, answer string) bool { return t.own(way, s, strings.Contains(answer, s.run)) }
 	t.expect("live", path, shows("live", t.session.catalog(t.t.Context(), path)), c.watches(s))
 	// An HLS server keeps the end of a show for its viewers.
-	kept := t.own("live HLS", s, get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt) != "")
+	playlist := get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt)
+	kept := t.own("live HLS", s, playlist != "")
 	if !s.live() {
+		for _, next := range s.stream().account.shows {
+			// After a restart the playlist goes on with the next show, whatever becomes of this one's recording.
+			if next != s && t.own("live HLS", next, strings.Contains(playlist, next.run)) && c.valid() {
+				kept = t.getsSegment(s, playlist)
+			}
+		}
 		t.expect("live HLS", path, kept, kept && c.valid() && (s.recorded || len(s.runs) == 0))
 		return
 	}
@@ -151,6 +158,14 @@ func (t *trial) tryLive(s *show, announced []string) {
 	t.expect("/fetch", path, shows("/fetch", get(t.relay+"/fetch/"+path+"/catalog.json?jwt="+c.jwt, "")), c.watches(s))
 	t.expect("/announced", path, slices.Contains(announced, path), c.watches(s))
 	t.expect("announcement", path, t.session.sees(path), c.watches(s))
+}
+
+// getsSegment reports whether the token reads the first segment of a show, or any that a playlist has in its folder.
+func (t *trial) getsSegment(s *show, playlist string) bool {
+	return slices.ContainsFunc(append(strings.Fields(playlist), "1.m4s"), func(line string) bool {
+		own := strings.HasSuffix(line, ".m4s") && (!strings.Contains(line, "/") || strings.Contains(line, s.run))
+		return own && get(t.hls+"/"+s.path()+"/"+s.run+"/video/"+line[strings.LastIndex(line, "/")+1:], t.token.jwt) != ""
+	})
 }
 
 func (t *trial) tryRecording(s *show, run, list string) {

@@ -97,7 +97,7 @@ type apiWriter struct {
 }
 
 func (w *apiWriter) file() []byte {
-	head := "// Every exported name of a release, as a program outside the module uses it. Generated: see docs/compatibility.md.\n" +
+	head := "// Every exported name of a release, as a program outside the module uses it. Generated: see docs/reference/compatibility.md.\n" +
 		"\npackage main\n\nimport (\n"
 	var lines []string
 	for path, name := range w.imports {

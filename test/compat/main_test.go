@@ -1,6 +1,6 @@
 //go:build e2e
 
-// Package compat checks that what was written for a release still works; see docs/compatibility.md.
+// Package compat checks that what was written for a release still works; see docs/reference/compatibility.md.
 package compat
 
 import (

@@ -23,7 +23,7 @@ func glob(t *testing.T, pattern string) []string {
 }
 
 var (
-	program    = regexp.MustCompile(`(?m)(?:^ExecStart=/usr/bin/|command: \[)(moqmesh-[a-z]+)`)
+	program    = regexp.MustCompile(`(?m)(?:^ExecStart=/usr/bin/|command: \[)(moqmesh(?:-[a-z]+)?)`)
 	configFile = regexp.MustCompile(`/etc/moqmesh/([a-z]+\.(?:toml|json))`)
 	credential = regexp.MustCompile(`/run/credentials/([a-z-]+\.service)/([a-z.-]+)`)
 )
@@ -72,7 +72,7 @@ func TestCredentialsAreHandedOver(t *testing.T) {
 // writes are the settings that name a file which a program writes, by the file that holds them.
 var writes = map[string]struct{ unit, service, keys string }{
 	"relay.toml":   {"moqmesh-relay", "relay", `coordinator_file|file`},
-	"meter.toml":   {"moqmesh-meter", "agent", `scope_file|coordinator_file|offset_file`},
+	"meter.toml":   {"moqmesh-meter", "agent", `auth.scope_file|cluster.coordinator_file|offset_file`},
 	"control.toml": {"moqmesh-control", "control", `store`},
 	"archive.toml": {"moqmesh-archive", "archive", `folder|file`},
 	"hls.toml":     {"moqmesh-hls", "hls", `file`},
@@ -114,7 +114,7 @@ func TestFilesAreWritable(t *testing.T) {
 
 // Each program that can get certificates from an ACME authority may keep them in the default folder.
 func TestCertificatesCanBeKept(t *testing.T) {
-	for _, name := range []string{"relay", "control", "ingest", "hls"} {
+	for _, name := range []string{"relay", "control", "ingest", "archive", "hls"} {
 		if !strings.Contains(golden.Read(t, "systemd/moqmesh-"+name+".service"), "\nStateDirectory=moqmesh\n") {
 			t.Errorf("the service moqmesh-%s may not write to /var/lib/moqmesh", name)
 		}
@@ -126,10 +126,29 @@ func TestCertificatesCanBeKept(t *testing.T) {
 	}
 }
 
-// Without netlink the ingest starts, and refuses every offer of WHIP.
-func TestIngestMayListAddresses(t *testing.T) {
-	if !regexp.MustCompile(`(?m)^RestrictAddressFamilies=.*AF_NETLINK`).MatchString(golden.Read(t, "systemd/moqmesh-ingest.service")) {
-		t.Error("moqmesh-ingest may not use netlink")
+// Go lists network interfaces over netlink. Without it the relay finds no peers in DNS, and the ingest refuses WebRTC.
+func TestUnitsMayListInterfaces(t *testing.T) {
+	testtool.Slow(t)
+	lists := regexp.MustCompile(`\bnet\.(Interfaces|InterfaceAddrs)\b|"github.com/pion/(ice|webrtc)/`)
+	netlink := regexp.MustCompile(`(?m)^RestrictAddressFamilies=.*AF_NETLINK`)
+	const ourFiles = `{{if and .Module (eq .Module.Path "github.com/moqmesh/moqmesh")}}` +
+		`{{range .GoFiles}}{{$.Dir}}/{{println .}}{{end}}{{end}}`
+	for _, name := range glob(t, "systemd/*.service") {
+		unit := golden.Read(t, name)
+		main := "../cmd/" + program.FindStringSubmatch(unit)[1]
+		files, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", ourFiles, main).Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var callers []string
+		for file := range strings.SplitSeq(strings.TrimSpace(string(files)), "\n") {
+			if lists.MatchString(golden.Read(t, file)) {
+				callers = append(callers, file)
+			}
+		}
+		if allowed := netlink.MatchString(unit); allowed != (len(callers) > 0) {
+			t.Errorf("%s allows netlink: %v; files that list interfaces: %q", name, allowed, callers)
+		}
 	}
 }
 
@@ -155,7 +174,7 @@ func TestUnitsVerify(t *testing.T) {
 	for _, name := range glob(t, "systemd/*.service") {
 		// Neither the programs nor the user are installed here.
 		text := regexp.MustCompile(`(?m)^User=.*$`).ReplaceAllString(golden.Read(t, name), "")
-		text = regexp.MustCompile(`/usr/bin/moqmesh-[a-z]+`).ReplaceAllString(text, "/bin/true")
+		text = regexp.MustCompile(`/usr/bin/moqmesh[a-z-]*`).ReplaceAllString(text, "/bin/true")
 		path := filepath.Join(dir, filepath.Base(name))
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

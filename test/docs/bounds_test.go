@@ -25,5 +25,5 @@ func TestBounds(t *testing.T) {
 	} {
 		table += fmt.Sprintf("| %s | %s | %s |\n", row[0], row[1], row[2])
 	}
-	golden.Table(t, "configuration.md", "bounds", table)
+	golden.Table(t, "reference/configuration.md", "bounds", table)
 }

@@ -96,7 +96,7 @@ func unknownNames(known map[string]string, expr string) (unknown []string) {
 func documented(t *testing.T) map[string]string {
 	t.Helper()
 	labels := make(map[string]string)
-	for _, row := range rows(golden.Read(t, "metrics.md")) {
+	for _, row := range rows(golden.Read(t, "reference/metrics.md")) {
 		if name := strings.Trim(row[0], "`"); strings.HasPrefix(name, "moqmesh_") && len(row) == 4 {
 			labels[name] = row[2]
 		}

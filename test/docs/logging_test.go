@@ -73,7 +73,7 @@ func TestLoggingListsEveryKey(t *testing.T) {
 		}
 	}
 	var listed []string
-	for _, row := range rows(section(t, golden.Read(t, "logging.md"), "## Keys")) {
+	for _, row := range rows(section(t, golden.Read(t, "reference/logging.md"), "## Keys")) {
 		key := strings.Trim(row[0], "`")
 		listed = append(listed, key)
 		if used[key] == "" {

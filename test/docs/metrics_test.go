@@ -114,6 +114,6 @@ func seriesTable(text, prefix string) string {
 }
 
 func TestMetricsListsEverySeries(t *testing.T) {
-	golden.Table(t, "metrics.md", "series", seriesTable(scrape(t), "moqmesh_relay_"))
-	golden.Table(t, "metrics.md", "control series", seriesTable(scrapeControl(t), "moqmesh_control_"))
+	golden.Table(t, "reference/metrics.md", "series", seriesTable(scrape(t), "moqmesh_relay_"))
+	golden.Table(t, "reference/metrics.md", "control series", seriesTable(scrapeControl(t), "moqmesh_control_"))
 }

@@ -36,7 +36,7 @@ func packages(t *testing.T) []string {
 }
 
 func TestArchitectureNamesEachPackageOnce(t *testing.T) {
-	doc, _, _ := strings.Cut(golden.Read(t, "architecture.md"), "\n## ")
+	doc, _, _ := strings.Cut(golden.Read(t, "internals/packages.md"), "\n## ")
 	named := make(map[string]int)
 	for _, m := range regexp.MustCompile("`([a-z]+(?:/[a-z0-9-]+)*)`").FindAllStringSubmatch(doc, -1) {
 		named[m[1]]++
@@ -46,12 +46,12 @@ func TestArchitectureNamesEachPackageOnce(t *testing.T) {
 			continue
 		}
 		if n := named[dir]; n != 1 {
-			t.Errorf("architecture.md names package %s %d times, want once", dir, n)
+			t.Errorf("packages.md names package %s %d times, want once", dir, n)
 		}
 	}
 	for name := range named {
 		if _, err := os.Stat(path.Join("..", name)); err != nil {
-			t.Errorf("architecture.md names %s, which is not there", name)
+			t.Errorf("packages.md names %s, which is not there", name)
 		}
 	}
 }

@@ -11,12 +11,12 @@ import (
 // documents to the code.
 func TestPromisedSeriesAndKeys(t *testing.T) {
 	var series, keys []string
-	for _, row := range rows(golden.Read(t, "metrics.md")) {
+	for _, row := range rows(golden.Read(t, "reference/metrics.md")) {
 		if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") && !strings.Contains(row[0]+row[1], " ") {
 			series = append(series, strings.Trim(row[0], "`")+" "+row[1])
 		}
 	}
-	for _, page := range []string{"ingest.md", "recording.md", "hls.md"} {
+	for _, page := range []string{"reference/ingest.md", "reference/archive.md", "reference/hls.md"} {
 		for _, row := range rows(golden.Read(t, page)) {
 			if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") {
 				name := strings.Trim(row[0], "`")
@@ -27,7 +27,7 @@ func TestPromisedSeriesAndKeys(t *testing.T) {
 			}
 		}
 	}
-	for _, row := range rows(section(t, golden.Read(t, "logging.md"), "## Keys")) {
+	for _, row := range rows(section(t, golden.Read(t, "reference/logging.md"), "## Keys")) {
 		keys = append(keys, strings.Trim(row[0], "`"))
 	}
 	keys = append(keys, "time", "level", "msg") // of every line

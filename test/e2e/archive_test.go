@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
@@ -36,10 +36,11 @@ import (
 type archiveSite struct {
 	t                     *testing.T
 	dir, public, internal string
+	env                   []string // additional variables of its programs
 }
 
 func newArchiveSite(t *testing.T) *archiveSite {
-	s := &archiveSite{t, t.TempDir(), testproc.FreeAddr(t), testproc.FreeAddr(t)}
+	s := &archiveSite{t: t, dir: t.TempDir(), public: testproc.FreeAddr(t), internal: testproc.FreeAddr(t)}
 	s.run("token", "generate", "--out", "key.jwk")
 	s.write("cluster.jwt", string(s.run("token", "sign", "--key", "key.jwk", "--cluster", "--publish", "**", "--subscribe", "**")))
 	return s
@@ -54,7 +55,7 @@ func (s *archiveSite) write(name, content string) {
 
 func (s *archiveSite) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(testproc.Program(s.t, program), args...)
-	cmd.Dir = s.dir
+	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), s.env...)
 	return cmd
 }
 
@@ -326,7 +327,7 @@ func (s *archiveSite) watchHLS(folder, secret string) (size int64) {
 		if err != nil {
 			s.t.Fatal(err)
 		}
-		get(fmt.Sprintf("%s%s%d.m4s", folder, strings.TrimSuffix(uri, "media.m3u8"), p.Segments[len(p.Segments)-1].Sequence))
+		get(hlscheck.Resolve(folder+uri, p.Segments[0].URI))
 	}
 	return size
 }
@@ -336,17 +337,17 @@ func (s *archiveSite) watchHLS(folder, secret string) (size int64) {
 func TestArchiveInAFleet(t *testing.T) {
 	t.Parallel()
 	s := newArchiveSite(t)
-	origin, admin := testproc.FreeAddr(t), testproc.FreeAddr(t)
-	p := testfleet.StartPlane(t, origin, testproc.FreeAddr(t))
-	p.RelayEnv = []string{"MOQ_AUTH_KEY=" + filepath.Join(s.dir, "key.jwk")}
-	account := p.Must("POST", "/v1/accounts", testfleet.OperatorKey, "")
-	key, scope := account["key"].(string), account["scope"].(string)
-	stream := p.Must("POST", "/v1/streams", key, `{"namespace":"cam.hang","seats":1,"record":true}`)["id"].(string)
-	p.Agent("east-origin", admin)
-	p.Relay("east-origin", origin, admin, p.NodeToken(origin))
+	f := testfleet.NewSite(t)
+	f.KeepHomeRegion(t)
+	f.Rewrite(t, testfleet.OriginHost, "relay.toml", "[auth]", fmt.Sprintf("[auth]\nkey = %q", s.dir+"/key.jwk"))
+	f.StartControl(t)
+	stream := f.OpenAccount(t, `{"namespace":"cam.hang","seats":1,"record":true}`)
+	f.StartHosts(t, testfleet.OriginHost)
+	origin, key, scope := f.Addr[testfleet.OriginHost], f.Account, f.Scope
+	s.env = []string{"SSL_CERT_FILE=" + f.Path(testfleet.APIHost, "etc/moqmesh/tls/relays-ca.pem")}
 	s.write("meter.key", testfleet.MeterKey)
 	for _, name := range []string{"archive", "hls"} {
-		testproc.Start(t, "agent of "+name, s.command("moqmesh-meter", "--relay-id", name+"1", "--api", "http://"+p.Addr, "--key-file", "meter.key",
+		testproc.Start(t, "agent of "+name, s.command("moqmesh-meter", "--relay-id", name+"1", "--api", f.API, "--key-file", "meter.key",
 			"--log", name+".jsonl", "--scope-file", name+".json"))
 		testproc.Eventually(t, "the agent writes the scope file", func() error {
 			_, err := os.Stat(filepath.Join(s.dir, name+".json"))
@@ -358,7 +359,7 @@ func TestArchiveInAFleet(t *testing.T) {
 	hlsAddr, hlsInternal := testproc.FreeAddr(t), testproc.FreeAddr(t)
 	hls := testproc.Start(t, "HLS server", s.command("moqmesh-hls", "--connect", "https://"+origin+"/", "--connect-token-file", "cluster.jwt", "--connect-tls-insecure",
 		"--listen", hlsAddr, "--internal-listen", hlsInternal, "--auth-scope-file", "hls.json", "--session-log-file", "hls.jsonl", "--cdn-secret-file", "cdn.secret"))
-	archive := s.archive("--connect", "https://"+origin+"/", "--api-url", "http://"+p.Addr, "--api-key-file", "meter.key",
+	archive := s.archive("--connect", "https://"+origin+"/", "--api-url", f.API, "--api-key-file", "meter.key",
 		"--listen", s.public, "--auth-scope-file", "archive.json", "--session-log-file", "archive.jsonl")
 
 	with := func(grant map[string]any, args ...string) *exec.Cmd {
@@ -366,18 +367,18 @@ func TestArchiveInAFleet(t *testing.T) {
 		cmd.Env = append(cmd.Environ(), "MOQ_JWT="+grant["token"].(string), "MOQMESH_ARCHIVE=http://"+s.public+"/"+scope)
 		return cmd
 	}
-	publisher := p.Must("POST", "/v1/tokens/publisher", key, `{"stream":"`+stream+`"}`)
+	publisher := f.Call(t, "POST", "/v1/tokens/publisher", key, `{"stream":"`+stream+`"}`)
 	testproc.Start(t, "publisher", with(publisher, "publish", "https://"+origin+"/"+scope, "--tls-insecure", "--name", "cam.hang", "--media", "--loop", testmedia.Clip(t)))
 	archive.AwaitLog(t, "msg=recording")
 
 	seat := func() map[string]any {
-		return p.Must("POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`","subject":"viewer"}`)
+		return f.Call(t, "POST", "/v1/tokens/viewer", key, `{"stream":"`+stream+`","subject":"viewer"}`)
 	}
 	earlier := seat()
 	if out, err := with(earlier, "clip", "--name", "cam.hang", "-o", "clip.mp4").CombinedOutput(); testproc.ExitCode(err) != 3 {
 		t.Errorf("without the right to rewind: %v\n%s", err, out)
 	}
-	p.Must("PATCH", "/v1/streams/"+stream, key, `{"rewind":true}`)
+	f.Call(t, "PATCH", "/v1/streams/"+stream, key, `{"rewind":true}`)
 	viewer := seat()
 	testproc.Eventually(t, "four seconds are recorded", func() error {
 		var r apitypes.Recording
@@ -399,7 +400,8 @@ func TestArchiveInAFleet(t *testing.T) {
 	testproc.Terminate(t, hls)
 	testproc.Terminate(t, archive)
 	testproc.Eventually(t, "the account is billed for the clip and for HLS", func() error {
-		usage, err := p.Ask("GET", "/v1/usage", key, "")
+		var usage map[string]any
+		err := f.Ask("GET", "/v1/usage", key, nil, &usage)
 		var sent float64
 		rows, _ := usage["usage"].([]any)
 		for _, row := range rows {

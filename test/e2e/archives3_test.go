@@ -17,9 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/archive/bucket"
-	"github.com/moqmesh/moqmesh/internal/archive/conf"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/archivetest"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -28,7 +26,7 @@ import (
 type seaweed struct {
 	t        *testing.T
 	args     []string
-	settings conf.S3
+	settings archivetest.S3
 	*testproc.Process
 }
 
@@ -39,7 +37,7 @@ func startSeaweed(t *testing.T) *seaweed {
 	if err := os.WriteFile(identities, []byte(doc), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := &seaweed{t: t, settings: conf.S3{Region: "us-east-1", AccessKey: "id", SecretKey: "secret"}, args: []string{
+	s := &seaweed{t: t, settings: archivetest.S3{Region: "us-east-1", AccessKey: "id", SecretKey: "secret"}, args: []string{
 		"server", "-dir", dir, "-s3", "-s3.config", identities, "-ip", "127.0.0.1", "-ip.bind", "127.0.0.1", "-s3.port.iceberg", "0",
 		"-master.telemetry=false", "-master.volumeSizeLimitMB", "64", "-volume.max", "100",
 	}}
@@ -70,13 +68,7 @@ func (s *seaweed) start() {
 	s.Process = testproc.Start(s.t, "weed", cmd)
 }
 
-func (s *seaweed) bucket() *bucket.Bucket {
-	b, err := bucket.New(s.t.Context(), s.settings)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return b
-}
+func (s *seaweed) bucket() *archivetest.Bucket { return archivetest.OpenBucket(s.t, s.settings) }
 
 func content(text string) *io.SectionReader {
 	return io.NewSectionReader(strings.NewReader(text), 0, int64(len(text)))
@@ -102,7 +94,7 @@ func TestBucketRules(t *testing.T) {
 	if err := b.Put(ctx, key, content("new"), true); err != nil || get(0, 100) != "new <nil>" {
 		t.Errorf("replaced: %v, %s", err, get(0, 100))
 	}
-	for folder, want := range map[string][]store.Entry{"a%2Fb~": {{Name: "run", Folder: true}}, "a%2Fb~/run": {{Name: "chunk", Size: 3}}, "none": nil} {
+	for folder, want := range map[string][]archivetest.Entry{"a%2Fb~": {{Name: "run", Folder: true}}, "a%2Fb~/run": {{Name: "chunk", Size: 3}}, "none": nil} {
 		if got, err := b.List(ctx, folder); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s has %+v, %v", folder, got, err)
 		}

@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -36,9 +35,9 @@ func (f *meteredFleet) awaitSessions(want int) (sent int64) {
 }
 
 // awaitListed waits until a relay has listed its viewers' sessions, so that they are logged even if it is killed.
-func (f *meteredFleet) awaitListed(node string, want int) {
-	testproc.Eventually(f.t, node+" lists its open sessions", func() error {
-		open, _, err := sessionlog.ReadOpen(filepath.Join(f.dir, node+".jsonl"))
+func (f *meteredFleet) awaitListed(host string, want int) {
+	testproc.Eventually(f.t, host+" lists its open sessions", func() error {
+		open, _, err := sessionlog.ReadOpen(f.Path(host, "var/log/moqmesh/sessions.jsonl"))
 		if open = slices.DeleteFunc(open, func(r sessionlog.Record) bool { return r.Kind != sessionlog.Viewer }); err == nil && len(open) != want {
 			err = fmt.Errorf("%d viewers, want %d", len(open), want)
 		}
@@ -47,8 +46,8 @@ func (f *meteredFleet) awaitListed(node string, want int) {
 }
 
 // checkpointed returns the bytes of viewers in a relay's list of open sessions, which survives a crash.
-func (f *meteredFleet) checkpointed(node string) (sent int64) {
-	open, _, err := sessionlog.ReadOpen(filepath.Join(f.dir, node+".jsonl"))
+func (f *meteredFleet) checkpointed(host string) (sent int64) {
+	open, _, err := sessionlog.ReadOpen(f.Path(host, "var/log/moqmesh/sessions.jsonl"))
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -61,10 +60,10 @@ func (f *meteredFleet) checkpointed(node string) (sent int64) {
 }
 
 // awaitCheckpoint waits until that list has all bytes that the relay has sent to viewers so far.
-func (f *meteredFleet) awaitCheckpoint(node string) {
-	sent := f.doors[node].Returned.Load()
-	testproc.Eventually(f.t, node+" writes a checkpoint", func() error {
-		if got := f.checkpointed(node); got < sent {
+func (f *meteredFleet) awaitCheckpoint(host string) {
+	sent := f.doors[host].Down.Count().Offered
+	testproc.Eventually(f.t, host+" writes a checkpoint", func() error {
+		if got := f.checkpointed(host); got < sent {
 			return fmt.Errorf("%d of %d bytes", got, sent)
 		}
 		return nil
@@ -86,8 +85,8 @@ func (f *meteredFleet) awaitBilled() {
 func TestBillAgreesWithTheWire(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
 	f := startMeteredFleet(t, testproc.Program(t, ""))
-	_, leaveOrigin := f.watch("origin", audienceOfEach())
-	_, leaveEdge := f.watch("edge", audienceOfEach())
+	_, leaveOrigin := f.watch(originHost, audienceOfEach())
+	_, leaveEdge := f.watch(edgeHost, audienceOfEach())
 	f.awaitBilled()
 	if testtool.Long {
 		time.Sleep(3 * time.Minute)
@@ -99,18 +98,20 @@ func TestBillAgreesWithTheWire(t *testing.T) {
 	if billed > wire || billed < wire*99/100 {
 		t.Errorf("%d bytes billed, %d on the wire", billed, wire)
 	}
-	f.running["edge"].Stop()
+	f.Relays[edgeHost].Stop()
 	var link, account int64
 	testproc.Eventually(t, "the link is metered", func() error {
-		if link, account = f.linkBilled(); link < f.link.Returned.Load()*98/100 {
-			return fmt.Errorf("%d of %d bytes", link, f.link.Returned.Load())
+		if link, account = f.linkBilled(); link < f.link.Down.Count().Offered*98/100 {
+			return fmt.Errorf("%d of %d bytes", link, f.link.Down.Count().Offered)
 		}
 		return nil
 	})
-	if link > f.link.Returned.Load() || account < link/2 {
-		t.Errorf("the link: %d bytes metered, %d of them for the account, %d on the wire", link, account, f.link.Returned.Load())
+	linkWire := f.link.Down.Count().Offered
+	if link > linkWire || account < link/2 {
+		t.Errorf("the link: %d bytes metered, %d of them for the account, %d on the wire", link, account, linkWire)
 	}
-	t.Logf("viewers: %d bytes billed, %d on the wire; link: %d metered, %d for the account, %d on the wire", billed, wire, link, account, f.link.Returned.Load())
+	t.Logf("viewers: %d bytes billed, %d on the wire; link: %d metered, %d for the account, %d on the wire",
+		billed, wire, link, account, linkWire)
 }
 
 // An agent, the API and a relay are killed, and for a while all three are dead. The long form runs for three minutes,
@@ -127,29 +128,30 @@ func TestBillSurvivesKills(t *testing.T) {
 	}
 	until := func(d time.Duration) { time.Sleep(time.Until(monthEnds.Add(d))) } // at once in the short form
 	f := startMeteredFleet(t, programs, env)
-	_, leaveOrigin := f.watch("origin", audienceOfEach())
-	_, leaveEdge := f.watch("edge", audienceOfEach())
+	_, leaveOrigin := f.watch(originHost, audienceOfEach())
+	_, leaveEdge := f.watch(edgeHost, audienceOfEach())
 	began := time.Now()
 	f.awaitBilled()
-	f.awaitListed("edge", audienceOfEach())
+	f.awaitListed(edgeHost, audienceOfEach())
 
 	until(-50 * time.Second)
-	f.kill("edge-agent")
+	f.Meters[edgeHost].Kill()
 	until(-20 * time.Second)
-	f.kill("api")
+	f.Control.Kill()
 	until(0)
 	firstMonth := f.wire()
-	f.awaitCheckpoint("edge") // with bytes that the API has not heard of
+	f.awaitCheckpoint(edgeHost) // with bytes that the API has not heard of
 	until(18 * time.Second)
-	f.kill("edge")
-	tenSeconds := f.doors["edge"].Returned.Load() * int64(10*time.Second) / int64(time.Since(began))
+	f.Relays[edgeHost].Kill()
+	tenSeconds := f.doors[edgeHost].Down.Count().Offered * int64(10*time.Second) / int64(time.Since(began))
 	leaveEdge()
-	unrecorded := f.doors["edge"].Returned.Load() - f.checkpointed("edge")
+	unrecorded := f.doors[edgeHost].Down.Count().Offered - f.checkpointed(edgeHost)
 	until(25 * time.Second)
-	for _, name := range []string{"edge", "api", "edge-agent"} {
-		f.start(name)
-	}
-	_, leaveEdge = f.watch("edge", audienceOfEach())
+	f.StartRelay(t, edgeHost)
+	f.AwaitScope(t, edgeHost)
+	f.StartControl(t)
+	f.StartMeter(t, edgeHost)
+	_, leaveEdge = f.watch(edgeHost, audienceOfEach())
 	until(100 * time.Second)
 	leaveOrigin()
 	leaveEdge()
@@ -175,9 +177,10 @@ func TestBillSurvivesKills(t *testing.T) {
 func TestQuotaCutsOff(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
 	f := startMeteredFleet(t, testproc.Program(t, ""))
-	viewers, _ := f.watch("edge", audienceOfEach())
+	viewers, _ := f.watch(edgeHost, audienceOfEach())
 	limit := f.wire() + int64(audienceOfEach())*50_000
-	f.must("PATCH", "/v1/accounts/"+f.scope, testfleet.OperatorKey, fmt.Sprintf(`{"max_month_bytes":%d,"over_limit":"cut_off"}`, limit), new(any))
+	f.Must(t, "PATCH", "/v1/accounts/"+f.Scope, testfleet.OperatorKey,
+		fmt.Sprintf(`{"max_month_bytes":%d,"over_limit":"cut_off"}`, limit), new(any))
 	testproc.Eventually(t, "the limit is reached", func() error {
 		if sent := f.wire(); sent < limit {
 			return fmt.Errorf("%d of %d bytes", sent, limit)

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,11 +19,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
-	"github.com/moqmesh/moqmesh/internal/archive/store"
+	"github.com/moqmesh/moqmesh/archive/archivetest"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/internal/test/testrecording"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
@@ -39,7 +37,7 @@ func TestClipsUnderAMemoryCap(t *testing.T) {
 		downloads, seconds, limit = 256, 3600, 1<<30
 	}
 	s := newArchiveSite(t)
-	s.seed("a/cam", testrecording.Recording{Seconds: seconds, GroupSeconds: 10, Bitrate: 6e6})
+	s.seed("a/cam", archivetest.Recording{Seconds: seconds, GroupSeconds: 10, Bitrate: 6e6})
 	relay, _ := s.relay()
 	archive := testproc.Start(t, "archive", capMemory(t, limit, s.command("moqmesh-archive", "--connect", "https://"+relay+"/", "--connect-token-file", "cluster.jwt",
 		"--connect-tls-insecure", "--folder", "recordings", "--retention-min-free", "0", "--record", "b/**", "--cache", strconv.Itoa(limit/8),
@@ -87,7 +85,7 @@ func TestClipsUnderAMemoryCap(t *testing.T) {
 func TestClipOfADamagedRecording(t *testing.T) {
 	t.Parallel()
 	s := newArchiveSite(t)
-	s.seed("cam", testrecording.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5})
+	s.seed("cam", archivetest.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5})
 	relay, _ := s.relay()
 	s.archive("--connect", "https://"+relay+"/", "--listen", s.public, "--auth-public", "**/.rewind/*")
 	chunks, _ := filepath.Glob(filepath.Join(s.dir, "recordings/cam/r/video/*/0*"))
@@ -103,15 +101,8 @@ func TestClipOfADamagedRecording(t *testing.T) {
 }
 
 // seed writes a recording into the folder before the archive starts.
-func (s *archiveSite) seed(broadcast string, r testrecording.Recording) {
-	kept, err := store.Open(s.t.Context(), filepath.Join(s.dir, "recordings"), store.Options{Log: slog.New(slog.DiscardHandler)})
-	if err == nil {
-		r.Write(s.t, kept, broadcast)
-		err = kept.Close()
-	}
-	if err != nil {
-		s.t.Fatal(err)
-	}
+func (s *archiveSite) seed(broadcast string, r archivetest.Recording) {
+	r.Seed(s.t, filepath.Join(s.dir, "recordings"), broadcast)
 }
 
 // awaitGapless waits until the one recording of an account has so many seconds, and returns its length. It must have no gaps.

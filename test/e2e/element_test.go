@@ -20,7 +20,7 @@ import (
 	"github.com/moqmesh/moqmesh/web"
 )
 
-// strictPage opens an empty page with the strictest policy that docs/embedding.md allows. The page lacks some globals, and
+// strictPage opens an empty page with the strictest policy that docs/reference/embedding.md allows. The page lacks some globals, and
 // has both elements defined.
 func strictPage(t *testing.T, b *testbrowser.Browser, r *testrelay.Relay, without ...string) testbrowser.Page {
 	t.Helper()

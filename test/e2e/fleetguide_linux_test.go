@@ -28,7 +28,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestFleetGuide runs the commands of docs/fleet.md from top to bottom, each block on the machines that its first line
+// TestFleetGuide runs the commands of docs/tasks/fleet.md from top to bottom, each block on the machines that its first line
 // names. They have a systemd each, and a network with an ACME authority and no way out.
 func TestFleetGuide(t *testing.T) {
 	t.Parallel()
@@ -54,7 +54,7 @@ func TestFleetGuide(t *testing.T) {
 			g.awaitUp(t)
 		},
 	}
-	for _, section := range strings.Split(golden.Read(t, testtool.Root("docs/fleet.md")), "\n## ")[1:] {
+	for _, section := range strings.Split(golden.Read(t, testtool.Root("docs/tasks/fleet.md")), "\n## ")[1:] {
 		title, _, _ := strings.Cut(section, "\n")
 		began, output := time.Now(), ""
 		for _, block := range guideBlock.FindAllString(section, -1) {
@@ -80,7 +80,7 @@ var (
 // guideDesk is the reader's own machine. The authority and the webhook run there, too.
 const guideDesk = "acme.example.com"
 
-// guideSite is what the reader of docs/fleet.md has before the first command.
+// guideSite is what the reader of docs/tasks/fleet.md has before the first command.
 type guideSite struct {
 	machines map[string]*testnet.Machine // by host name
 	webhook  string                      // URL

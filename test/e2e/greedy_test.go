@@ -46,9 +46,7 @@ func greedyFleet(t *testing.T, limits conf.AccountLimits) (*testfleet.Site, gree
 		limits.Streams, limits.NameBytes, limits.StreamKeys, limits.Tokens, limits.ClosedTokens, limits.Waiting))
 	f.StartControl(t)
 	var account struct{ Scope, Key string }
-	if err := f.Ask("POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{"name": strings.Repeat("<", 200)}, &account); err != nil {
-		t.Fatal(err)
-	}
+	f.Must(t, "POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{"name": strings.Repeat("<", 200)}, &account)
 	testproc.Terminate(t, f.Control)
 	g := greedy{account.Scope, account.Key, limits}
 	g.fill(t, f.Path(testfleet.Hosts[0], "var/lib/moqmesh/control.db"))
@@ -106,9 +104,7 @@ func newStreamWorks(t *testing.T, f *testfleet.Site) time.Duration {
 	stream := f.OpenStream(t)
 	f.PublishAt(t, stream, testfleet.Hosts[1])
 	var seat struct{ Broadcast, Token string }
-	if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
-		t.Fatal(err)
-	}
+	f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
 	var viewers []*testproc.Process
 	for _, host := range testfleet.Hosts[1:] {
 		cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", "https://"+f.Addr[host]+"/"+f.Scope, "--name", seat.Broadcast, "--json", "--count", "1",

@@ -59,7 +59,7 @@ func (b encoderBench) record(t *testing.T, name string, packets int, kinds ...st
 func (b encoderBench) gstreamer(t *testing.T, sink, name, token string) *exec.Cmd {
 	t.Helper()
 	launch := testtool.Find(t, "gst-launch-1.0", "apt-get install gstreamer1.0-tools gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad")
-	page, err := os.ReadFile(testtool.Root("docs", "encoders.md"))
+	page, err := os.ReadFile(testtool.Root("docs", "tasks/encoders.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -136,3 +138,21 @@ func homeWithToken(t *testing.T, b *testbrowser.Browser) {
 }
 
 const player = `document.querySelector("moq-player")`
+
+// Below a path of a proxy, the relay's page plays over a WebSocket and shares links with that path.
+func TestRelaysPageBelowAPath(t *testing.T) {
+	t.Parallel()
+	b := testbrowser.Shared(t)
+	r := testrelay.Start(t, testrelay.Config{})
+	target, err := url.Parse(r.URL("http"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httptest.NewServer(http.StripPrefix("/live", httputil.NewSingleHostReverseProxy(target)))
+	t.Cleanup(proxy.Close)
+	testproc.Start(t, "publisher", r.Ours(t, "publish", "--media", "--loop", "--name", "film.hang", testmedia.Clip(t)))
+	link := proxy.URL + "/live/#film.hang"
+	p := b.OpenURL(t, "home", link)
+	p.Become(t, player+`?.stats.frames > 0`)
+	expect(t, p, player+`.parentElement.querySelector("details code").textContent`, link)
+}

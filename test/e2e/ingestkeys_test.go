@@ -49,16 +49,16 @@ func TestIngestRefuses(t *testing.T) {
 // TestIngestStreamKey: an encoder with nothing but a stream key publishes that key's stream, until the key is withdrawn.
 func TestIngestStreamKey(t *testing.T) {
 	t.Parallel()
-	origin, edge, admin := testproc.FreeAddr(t), testproc.FreeAddr(t), testproc.FreeAddr(t)
-	p := testfleet.StartPlane(t, origin, edge)
-	p.Agent("east-origin", admin)
-	p.Relay("east-origin", origin, admin, p.NodeToken(origin))
-	account := p.Must("POST", "/v1/accounts", testfleet.OperatorKey, "")["key"].(string)
-	stream := p.Must("POST", "/v1/streams", account, `{"namespace":"demo/cam","public":true}`)["id"].(string)
-	key := p.Must("POST", "/v1/streams/"+stream+"/keys", account, "")
+	f := testfleet.NewSite(t)
+	f.KeepHomeRegion(t)
+	f.StartControl(t)
+	stream := f.OpenAccount(t, `{"namespace":"demo/cam","public":true}`)
+	f.StartHosts(t, testfleet.OriginHost)
+	origin, edge := f.Addr[testfleet.OriginHost], f.Addr[testfleet.EdgeHost]
+	key := f.Call(t, "POST", "/v1/streams/"+stream+"/keys", f.Account, "")
 
 	rtmp := testproc.FreeAddr(t)
-	in := testproc.Start(t, "ingest", exec.Command(testproc.Program(t, "moqmesh-ingest"), "--api", "http://"+p.Addr, "--tls-insecure", "--rtmp", rtmp))
+	in := testproc.Start(t, "ingest", f.Command("moqmesh-ingest", "--api", f.API, "--rtmp", rtmp))
 	publishes := func() bool { return regexp.MustCompile(`encoder publishes.*broadcast=demo/cam`).Match(in.Tail()) }
 	var encoder *testproc.Process
 	testproc.Eventually(t, "the relay has heard of the account, and takes the encoder", func() error {
@@ -74,7 +74,7 @@ func TestIngestStreamKey(t *testing.T) {
 		encoder.Stop()
 		return testproc.ErrNotYet
 	})
-	d := p.Must("POST", "/v1/play/"+stream+"/admit", "", "")
+	d := f.Call(t, "POST", "/v1/play/"+stream+"/admit", "", "")
 	url := strings.Replace(d["relays"].([]any)[0].(map[string]any)["url"].(string), edge, origin, 1) // no edge runs
 	viewer := exec.Command(testproc.Program(t, "moqmesh"), "subscribe", url, "--tls-insecure", "--name", d["broadcast"].(string),
 		"--media", "--count", "10")
@@ -83,7 +83,7 @@ func TestIngestStreamKey(t *testing.T) {
 		t.Errorf("a viewer got %d bytes without H.264", len(film))
 	}
 
-	p.Must("DELETE", "/v1/streams/"+stream+"/keys/"+key["id"].(string), account, "")
+	f.Call(t, "DELETE", "/v1/streams/"+stream+"/keys/"+key["id"].(string), f.Account, "")
 	if err := encoder.Wait(testproc.Timeout); encoder.Running() || err == nil {
 		t.Errorf("an encoder whose key was withdrawn: %v, want that it is disconnected", err)
 	}

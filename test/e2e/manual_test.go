@@ -40,7 +40,7 @@ func matches(shown, got string) bool {
 // TestManual runs the examples of each page in order, in one shell, as somebody does who follows it.
 func TestManual(t *testing.T) {
 	t.Parallel()
-	for page, tools := range map[string][]string{"getting-started.md": {"curl"}, "tokens.md": nil, "media.md": {"ffmpeg", "ffprobe", "timeout"}, "recording.md": {"ffmpeg", "ffprobe"}} {
+	for page, tools := range map[string][]string{"start/getting-started.md": {"curl"}, "tasks/tokens.md": nil, "tasks/media.md": {"ffmpeg", "ffprobe", "timeout"}, "tasks/recording.md": {"ffmpeg", "ffprobe"}} {
 		t.Run(page, func(t *testing.T) {
 			testproc.Need(t, append(tools, "bash")...)
 			followPage(t, golden.Read(t, testtool.Root("docs", page)))

@@ -26,9 +26,7 @@ func TestOneViewerPerSeat(t *testing.T) {
 	f.AwaitPublisher(t, "east-origin")
 	share := func(name string) (viewers []*testproc.Process) {
 		var seat struct{ Broadcast, Token string }
-		if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
-			t.Fatal(err)
-		}
+		f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
 		for n, host := range []string{testfleet.Hosts[2], testfleet.Hosts[2], testfleet.Hosts[4]} {
 			cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", "https://"+f.Addr[host]+"/"+f.Scope, "--name", seat.Broadcast, "--json",
 				"--tls-root", f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
@@ -38,9 +36,7 @@ func TestOneViewerPerSeat(t *testing.T) {
 		return viewers
 	}
 	before := share("before")
-	if err := f.Ask("PATCH", "/v1/streams/"+stream, f.Account, map[string]any{"one_viewer_per_seat": true}, nil); err != nil {
-		t.Fatal(err)
-	}
+	f.Must(t, "PATCH", "/v1/streams/"+stream, f.Account, map[string]any{"one_viewer_per_seat": true}, nil)
 	after := share("after")
 	testproc.EventuallyWithin(t, 2*time.Minute, "two are evicted", func() error {
 		evicted := 0

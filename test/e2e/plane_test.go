@@ -15,6 +15,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -23,28 +24,33 @@ import (
 // operator is told of agents that die and of nodes that never came.
 func TestControlPlane(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
-	origin, edge := testproc.FreeAddr(t), testproc.FreeAddr(t)
-	began := time.Now()
-	p := testfleet.StartPlane(t, origin, edge)
-	if _, err := p.Ask("POST", "/v1/fleet/heartbeat", "", `{"node":"east-edge1","seq":1,"relay_ok":true}`); err == nil || !strings.HasPrefix(err.Error(), "401 ") {
+	f := testfleet.NewSite(t) // the relays of the west are never started
+	hook, began := f.CollectAlerts(t), time.Now()
+	f.StartControl(t)
+	err := f.Ask("POST", "/v1/fleet/heartbeat", "", `{"node":"east-edge1","seq":1,"relay_ok":true}`, nil)
+	if err == nil || !strings.Contains(err.Error(), ": 401 ") {
 		t.Errorf("a heartbeat without the key: %v, want 401", err)
 	}
-	if _, err := p.Ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, `{"node":"east-edge1","seq":"one","relay_ok":true}`); err == nil || !strings.HasPrefix(err.Error(), "400 ") || !strings.Contains(err.Error(), "seq") {
+	err = f.Ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey,
+		`{"node":"east-edge1","seq":"one","relay_ok":true}`, nil)
+	if err == nil || !strings.Contains(err.Error(), ": 400 ") || !strings.Contains(err.Error(), "seq") {
 		t.Errorf("a heartbeat with a word for a number: %v, want 400 that names the field", err)
 	}
 
-	originAdmin, edgeAdmin := testproc.FreeAddr(t), testproc.FreeAddr(t)
-	p.Agent("east-origin", originAdmin)
-	agent := p.Agent("east-edge1", edgeAdmin)
-	p.Relay("east-origin", origin, originAdmin, p.NodeToken(origin))
-	if edge := p.Relay("east-edge1", edge, edgeAdmin, p.NodeToken(edge)); len(listens(t, edge)) == 0 || len(listens(t, agent)) > 0 {
+	for _, host := range []string{testfleet.OriginHost, testfleet.EdgeHost} {
+		useNodeToken(t, f, host)
+		f.StartMeter(t, host)
+		f.StartRelay(t, host)
+	}
+	stream := f.OpenAccount(t, `{"namespace":"demo/cam","public":true}`)
+	f.AwaitScope(t, testfleet.OriginHost)
+	f.AwaitScope(t, testfleet.EdgeHost)
+	key, edge, agent := f.Account, f.Relays[testfleet.EdgeHost], f.Meters[testfleet.EdgeHost]
+	if len(listens(t, edge)) == 0 || len(listens(t, agent)) > 0 {
 		t.Errorf("the relay listens at %v and its agent at %v, which needs no inbound port", listens(t, edge), listens(t, agent))
 	}
 
-	account := p.Must("POST", "/v1/accounts", testfleet.OperatorKey, "")
-	key := account["key"].(string)
-	stream := p.Must("POST", "/v1/streams", key, `{"namespace":"demo/cam","public":true}`)["id"].(string)
-	pub := p.Must("POST", "/v1/tokens/publisher", key, `{"stream":"`+stream+`"}`)
+	pub := f.Call(t, "POST", "/v1/tokens/publisher", key, `{"stream":"`+stream+`"}`)
 	moqmesh := func(command string, v map[string]any, url string, args ...string) *exec.Cmd {
 		cmd := exec.Command(testproc.Program(t, "moqmesh"), append([]string{command, url, "--tls-insecure", "--name", v["broadcast"].(string)}, args...)...)
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+v["token"].(string))
@@ -56,7 +62,7 @@ func TestControlPlane(t *testing.T) {
 
 	var d map[string]any
 	testproc.Eventually(t, "the edge is offered", func() (err error) {
-		d = p.Must("POST", "/v1/play/"+stream+"/admit", "", "")
+		d = f.Call(t, "POST", "/v1/play/"+stream+"/admit", "", "")
 		if relays := d["relays"].([]any); len(relays) == 0 || relays[0].(map[string]any)["id"] != "east-edge1" || d["degraded"] != nil {
 			err = fmt.Errorf("%v", d["relays"])
 		}
@@ -69,14 +75,14 @@ func TestControlPlane(t *testing.T) {
 
 	viewer := testproc.Start(t, "viewer", moqmesh("subscribe", d, url, "--once"))
 	testproc.Eventually(t, "the API knows where the viewer is", func() error {
-		for _, v := range p.Must("GET", "/v1/tokens", key, "")["tokens"].([]any) {
+		for _, v := range f.Call(t, "GET", "/v1/tokens", key, "")["tokens"].([]any) {
 			if v := v.(map[string]any); v["id"] == d["token_id"] && fmt.Sprint(v["nodes"]) == "[east-edge1]" {
 				return nil
 			}
 		}
 		return testproc.ErrNotYet
 	})
-	p.Must("DELETE", "/v1/tokens/"+d["token_id"].(string), key, "")
+	f.Call(t, "DELETE", "/v1/tokens/"+d["token_id"].(string), key, "")
 	kicked := time.Now()
 	if err := viewer.Wait(testproc.Timeout); viewer.Running() {
 		t.Errorf("a kicked viewer goes on watching: %v", err)
@@ -92,7 +98,7 @@ func TestControlPlane(t *testing.T) {
 		return fmt.Errorf("it ended with status %d", testproc.ExitCode(err))
 	})
 	testproc.Eventually(t, "the sessions are in the usage", func() error {
-		if v := p.Must("GET", "/v1/usage", key, "")["usage"]; !strings.Contains(fmt.Sprint(v), "kind:viewer") {
+		if v := f.Call(t, "GET", "/v1/usage", key, "")["usage"]; !strings.Contains(fmt.Sprint(v), "kind:viewer") {
 			return fmt.Errorf("%v", v)
 		}
 		return nil
@@ -100,27 +106,37 @@ func TestControlPlane(t *testing.T) {
 
 	agent.Signal(syscall.SIGKILL)
 	killed := time.Now()
-	alert := p.Await("relay.down", "east-edge1")
+	alert := hook.Await(t, "relay.down", "east-edge1", "")
 	if took := time.Since(killed); testtool.Long && took < 3*time.Second {
 		t.Errorf("alerted %v after the agent was killed, want about 6 s", took)
 	}
 	if alert["reason"] != "no heartbeat" || alert["region"] != "east" || alert["role"] != "edge" || alert["last_heartbeat_s_ago"] != 6.0 {
 		t.Errorf("after the agent was killed: %v", alert)
 	}
-	alert = p.Await("relay.down", "west-edge1")
+	alert = hook.Await(t, "relay.down", "west-edge1", "")
 	if took := time.Since(began); alert["reason"] != "never heard from" || testtool.Long && took < 30*time.Second {
 		t.Errorf("%v after the start: %v, want never heard from after 30 s", took, alert)
 	}
-	p.Agent("east-edge1", edgeAdmin)
+	f.StartMeter(t, testfleet.EdgeHost)
 	testproc.Eventually(t, "the edge is up again", func() error { // the alert waits until a minute after the last
-		if v := fmt.Sprint(p.Must("GET", "/v1/status", "", "")["regions"]); !strings.Contains(v, "id:east-edge1") || strings.Count(v, "status:up") != 2 {
+		v := fmt.Sprint(f.Call(t, "GET", "/v1/status", "", "")["regions"])
+		if !strings.Contains(v, "id:east-edge1") || strings.Count(v, "status:up") != 2 {
 			return errors.New(v)
 		}
 		return nil
 	})
-	if p.Hook.Wrong > 0 {
-		t.Errorf("%d alerts with a wrong signature", p.Hook.Wrong)
-	}
+}
+
+// useNodeToken takes away a relay's client certificate. The API knows it by a token, and other relays by its address.
+func useNodeToken(t *testing.T, f *testfleet.Site, host string) {
+	t.Helper()
+	token := testproc.Run(t, "node-token", f.Command("moqmesh-control", "node-token", "https://"+f.Addr[host]+"/",
+		"--meter-key-file", f.Path(host, "run/credentials/moqmesh-control.service/meter.key")))
+	client := f.Path(host, "etc/moqmesh/tls/client")
+	f.Rewrite(t, host, "relay.toml", fmt.Sprintf("[connect.tls]\ncert = %q\nkey = %q", client+".pem", client+".key"),
+		fmt.Sprintf("[connect]\nbind = %q", testrelay.SourceAddr+":0"))
+	f.Rewrite(t, host, "relay.toml", "[cluster]", fmt.Sprintf("[cluster]\ninternal_peers = [%q]", testrelay.SourceAddr))
+	f.Rewrite(t, host, "relay.toml", "/cluster/connect", "/cluster/connect?token="+strings.TrimSpace(string(token)))
 }
 
 // listens tells the TCP ports at which a program waits for others, as Linux writes them.

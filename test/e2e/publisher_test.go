@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
@@ -46,6 +47,25 @@ func TestPublisher(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestPublisherAfterSuspendedAudio: the timestamps of the audio catch up with those of the video.
+func TestPublisherAfterSuspendedAudio(t *testing.T) {
+	t.Parallel()
+	p := testbrowser.Shared(t).OpenURL(t, "publisher", servePlayer(t, http.NewServeMux()))
+	p.Evaluate(t, `(async () => {
+		const { Studio } = await import("/moqmesh/publish/studio.js"), later = setTimeout;
+		window.setTimeout = (call, ms, ...rest) => later(call, 60 * ms, ...rest); // audio may take long to begin on a busy machine
+		window.AudioContext = class extends AudioContext { constructor(options) { super(options); window.context = this; } };
+		window.sent = {};
+		const track = (name, { timescale }) => ({ group: (sequence) => ({ sequence, write(time) { sent[name] = time / timescale; }, close() {} }) });
+		new Studio(await navigator.mediaDevices.getUserMedia({ video: { height: 90 }, audio: true }), null, { track }, reportError);
+	})()`, nil)
+	p.Become(t, `sent.audio > 0`)
+	p.Evaluate(t, `context.suspend()`, nil)
+	p.Become(t, `sent.video > sent.audio + 2`)
+	p.Evaluate(t, `context.resume()`, nil)
+	p.Become(t, `Math.abs(sent.video - sent.audio) < 0.2`)
 }
 
 // TestPublisherAtSeveralRelays: the broadcast is at every relay that takes it, and goes on without the first.

@@ -82,6 +82,37 @@ func TestPlayerRewinds(t *testing.T) {
 	}
 }
 
+// TestPlayerCrossesRuns: an encoder is restarted with another video size. A viewer who comes later rewinds into the first run, and
+// plays on into the second, with either engine.
+func TestPlayerCrossesRuns(t *testing.T) {
+	t.Parallel()
+	b := testbrowser.Shared(t)
+	origin, edge := testmedia.StartRecorded(t)
+	name := testproc.Unique("runs") + ".hang"
+	source := map[string]any{"src": edge.URL("https") + name, "certificate": edge.Fingerprint}
+	pages := []testbrowser.Page{strictPage(t, b, edge), strictPage(t, b, edge, "VideoDecoder")}
+	first := testmedia.Publish(t, origin, name, loopClip(t, "-c:a copy -c:v libx264 -preset ultrafast -g 15 -s 160x90"))
+	addPlayer(t, pages[0], source)
+	pages[0].Become(t, player+`.seekable.length === 1 && `+player+`.seekable.end(0) > 3`)
+	testproc.Terminate(t, first)
+	testmedia.Publish(t, origin, name, loopClip(t, "-c copy"))
+	pages[0].Become(t, player+`.videoWidth === 320`) // a viewer who came between the runs would get the recording from its start
+	addPlayer(t, pages[1], source)
+	for _, p := range pages {
+		p.Become(t, player+`.state === "live" && `+player+`.videoWidth === 320 && `+player+`.seekable.length === 1`)
+		p.Evaluate(t, player+`.pause(); `+player+`.currentTime = 1`, nil)
+		p.Become(t, player+`.videoWidth === 160 && !`+player+`.seeking`)
+		p.Evaluate(t, `events.length = 0; `+player+`.play()`, nil)
+	}
+	for _, p := range pages {
+		p.Become(t, player+`.videoWidth === 320 && `+player+`.currentTime > 3`)
+		awaitReplayFrames(t, p)
+		expect(t, p, `events.filter((type) => ["ended", "error"].includes(type))`, "")
+		p.Evaluate(t, player+`.seekToLive()`, nil)
+		awaitFrames(t, p)
+	}
+}
+
 // awaitReplayFrames waits for ten more pictures of a recording.
 func awaitReplayFrames(t *testing.T, p testbrowser.Page) {
 	t.Helper()

@@ -23,10 +23,7 @@ func TestUnreachedEdge(t *testing.T) {
 	const host, node, reason = "edge1.west.example.com", "west-edge1", fleet.Unreachable
 	f := testfleet.NewSite(t)
 	hook := f.CollectAlerts(t)
-	inside := testproc.FreeAddr(t)
-	for range 2 { // QUIC and HTTPS
-		f.Rewrite(t, host, "relay.toml", `"`+f.Addr[host]+`"`, `"`+inside+`"`)
-	}
+	inside := f.Rebind(t, host)
 	for _, host := range testfleet.Hosts[1:] { // whatever else this machine does
 		f.Rewrite(t, host, "relay.toml", "[internal]\n", "[admission]\nenabled = false\n[internal]\n")
 	}
@@ -40,9 +37,7 @@ func TestUnreachedEdge(t *testing.T) {
 	stream := f.OpenStream(t)
 	offered := func() (ids []string) {
 		var seat struct{ Relays []struct{ ID string } }
-		if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
-			t.Fatal(err)
-		}
+		f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
 		for _, r := range seat.Relays {
 			ids = append(ids, r.ID)
 		}
@@ -60,14 +55,14 @@ func TestUnreachedEdge(t *testing.T) {
 	})
 
 	f.AwaitReasons(t, map[string]string{node: string(reason)})
-	testproc.Eventually(t, "the operator is told", func() error { return hook.Has(fleet.RelayDown, node, string(reason)) })
+	hook.Await(t, fleet.RelayDown, node, string(reason))
 	t.Logf("seen and told after %v", time.Since(began).Round(time.Second))
 	if got := offered(); !slices.Equal(got, []string{"east-edge1"}) {
 		t.Errorf("viewers are sent to %v", got)
 	}
 	port.open.Store(true)
 	f.AwaitReasons(t, map[string]string{node: ""})
-	testproc.Eventually(t, "the operator is told that it is back", func() error { return hook.Has(fleet.RelayUp, node, "") })
+	hook.Await(t, fleet.RelayUp, node, "")
 	if got := offered(); !slices.Contains(got, node) {
 		t.Errorf("it is reached again, and viewers are sent to %v", got)
 	}

@@ -81,11 +81,11 @@ func startUpgrade(t *testing.T, source, bin string) *upgrade {
 	}
 	u.Start(t)
 	u.stream = u.OpenStream(t)
-	u.must(t, "PATCH", "/v1/streams/"+u.stream, u.Account, map[string]any{"seats": 12345}, nil)
+	u.Must(t, "PATCH", "/v1/streams/"+u.stream, u.Account, map[string]any{"seats": 12345}, nil)
 	u.PublishAt(t, u.stream, testfleet.Hosts[1])
-	u.must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.kicked)
-	u.must(t, "DELETE", "/v1/tokens/"+u.kicked.ID, u.Account, nil, nil)
-	u.must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.seat)
+	u.Must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.kicked)
+	u.Must(t, "DELETE", "/v1/tokens/"+u.kicked.ID, u.Account, nil, nil)
+	u.Must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.seat)
 	for _, edge := range []string{testfleet.Hosts[2], testfleet.Hosts[4]} {
 		came, cmd := new(testrelay.Arrivals), u.subscribe(edge, u.seat)
 		cmd.Stdout = came
@@ -110,13 +110,6 @@ func (u *upgrade) checkReports(t *testing.T, want string) {
 		"NODE_EXTRA_CA_CERTS="+u.Path(testfleet.Hosts[0], "etc/moqmesh/tls/relays-ca.pem"))
 	if got := string(testproc.Run(t, "player", cmd)); got != want+"\n" {
 		t.Errorf("the player's reports: %q, want %q", got, want)
-	}
-}
-
-func (u *upgrade) must(t *testing.T, method, path, key string, body, into any) {
-	t.Helper()
-	if err := u.Ask(method, path, key, body, into); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -159,10 +152,10 @@ func (u *upgrade) checkKept(t *testing.T) {
 	u.AwaitState(t, "up")
 	u.awaitFrames(t)
 	var list struct{ Streams []struct{ Seats int } }
-	if u.must(t, "GET", "/v1/streams", u.Account, nil, &list); len(list.Streams) != 1 || list.Streams[0].Seats != 12345 {
+	if u.Must(t, "GET", "/v1/streams", u.Account, nil, &list); len(list.Streams) != 1 || list.Streams[0].Seats != 12345 {
 		t.Errorf("the streams are %+v", list.Streams)
 	}
-	u.must(t, "POST", "/v1/tokens/refresh", u.seat.Token, nil, nil)
+	u.Must(t, "POST", "/v1/tokens/refresh", u.seat.Token, nil, nil)
 	if err := testproc.Start(t, "kicked", u.subscribe(testfleet.Hosts[4], u.kicked)).Wait(testproc.Timeout); testproc.ExitCode(err) != 3 {
 		t.Errorf("a viewer who was kicked is not refused: %v", err)
 	}
@@ -175,7 +168,7 @@ func (u *upgrade) checkKept(t *testing.T) {
 				Sessions int
 			}
 		}
-		u.must(t, "GET", "/v1/usage", u.Account, nil, &report)
+		u.Must(t, "GET", "/v1/usage", u.Account, nil, &report)
 		for _, sum := range report.Usage {
 			if sum.Kind == "viewer" && sum.Sessions >= want {
 				u.sessions = sum.Sessions

@@ -16,7 +16,7 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"github.com/moqmesh/moqmesh/internal/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
@@ -45,7 +45,7 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 	}))
 	t.Cleanup(receiver.Close)
 	var hook apitypes.NewWebhook
-	f.must("POST", "/v1/webhooks", f.key, `{"url":"`+receiver.URL+`"}`, &hook)
+	f.Must(t, "POST", "/v1/webhooks", f.Account, `{"url":"`+receiver.URL+`"}`, &hook)
 	signed, err := standardwebhooks.NewWebhook(hook.Secret)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 		want = append(want, event)
 		testproc.Eventually(t, event, func() error {
 			s = apitypes.StreamStatus{}
-			err := f.ask("GET", "/v1/streams/"+f.stream+"/status", f.key, "", &s)
+			err := f.Ask("GET", "/v1/streams/"+f.stream+"/status", f.Account, "", &s)
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil && (!so(s) || !slices.Equal(got, want)) {
@@ -74,15 +74,15 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 	van, stopVan := context.WithCancel(t.Context())
 	defer stopVan()
 	f.publish(van, "van")
-	_, leave := f.watch("edge", 3)
+	_, leave := f.watch(edgeHost, 3)
 	live := await("stream.live >van", func(s apitypes.StreamStatus) bool {
 		return s.Live && s.Encoder == "van" && s.Viewers == 3 && s.Bitrate != nil && *s.Bitrate > 0
 	})
 	t.Logf("%d bit/s, of which 160000 are frames", *live.Bitrate)
 	leave()
 
-	f.kill("api")
-	f.start("api")
+	f.Control.Kill()
+	f.StartControl(t)
 	studio, stopStudio := context.WithCancel(t.Context())
 	defer stopStudio()
 	f.publish(studio, "studio")

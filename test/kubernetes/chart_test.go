@@ -24,6 +24,7 @@ func TestChart(t *testing.T) {
 	}{
 		{"relays", "DaemonSet", "privileged", relayValues, runRelays, false},
 		{"fleet", "StatefulSet", "restricted", fleetValues, runFleet, true},
+		{"members", "StatefulSet", "restricted", memberValues, runFleet, true},
 		{"relays", "StatefulSet", "restricted", relayValues, runRelays, true},
 		{"fleet", "DaemonSet", "privileged", fleetValues, runFleet, true},
 	} {
@@ -87,8 +88,9 @@ func checkWorkload(t *testing.T, n namespace, w workload) {
 		}
 	}
 	update, rollout := w.Spec.UpdateStrategy, w.Spec.Strategy
-	expect(update.Type+rollout.Type == "RollingUpdate" && update.RollingUpdate.MaxUnavailable+rollout.RollingUpdate.MaxUnavailable <= 1,
-		"one pod at a time")
+	rolling := update.Type+rollout.Type == "RollingUpdate" &&
+		update.RollingUpdate.MaxUnavailable+rollout.RollingUpdate.MaxUnavailable <= 1
+	expect(rolling || main.Name == "puller" && w.Spec.Replicas == 1, "one pod at a time")
 	expect(slices.ContainsFunc(list[budget](t, n, "policy/v1", "poddisruptionbudgets"), func(b budget) bool {
 		limit := b.Spec.MaxUnavailable
 		if w.Kind == "DaemonSet" {

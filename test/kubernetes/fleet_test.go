@@ -65,6 +65,17 @@ func runFleet(t *testing.T, s *site) {
 	testproc.Start(t, "encoder", testmedia.Encoder(t, "120", "-f", "flv", "rtmp://"+ingest.addr("rtmp")+"/live/"+streamKey.Key))
 	s.expectVideo(t, path, seat.Token, seat.Broadcast, edge)
 
+	if workloads["hls"].Kind == "StatefulSet" {
+		testproc.Eventually(t, "the services are members", func() error {
+			var fleet struct{ Services []struct{ ID, Status string } }
+			must(t, api(1, string(operatorKey)).call("GET", "/v1/fleet", nil, &fleet))
+			if got := fmt.Sprint(fleet.Services); got != "[{live-archive-0 up} {live-hls-0 up} {live-ingest-0 up}]" {
+				return fmt.Errorf("services %s", got)
+			}
+			return nil
+		})
+	}
+
 	controls[1].terminate(t)()
 	s.update(t, edge, s.watch(t, path, seat.Token, seat.Broadcast, edge), "--set", "fleet.file.spare_links=false")
 	testproc.Eventually(t, "both sessions at the deleted pod are billed", func() error {

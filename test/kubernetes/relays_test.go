@@ -6,7 +6,9 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net"
 	"os/exec"
 	"strconv"
@@ -68,6 +70,20 @@ func runRelays(t *testing.T, s *site) {
 	expectRecording(t, hls, "/live/obs")
 	ingest.process().AwaitLog(t, `"msg":"encoder publishes"`) // JSON, as its Secret says
 	ingest.terminate(t)()
+
+	camera := []byte("live/door=rtsp://camera.test/") // announced, but never dialled: nobody watches it
+	s.putSecret(t, "POST", "cameras", map[string][]byte{"MOQMESH_INGEST_PULL_ON_DEMAND": camera})
+	puller := s.schedule(t, workloads["puller"])[0]
+	s.start(t, puller)
+	testproc.Eventually(t, "the camera is announced", func() error {
+		var routes json.RawMessage
+		err := a.api("internal").call("GET", "/routes?format=json", nil, &routes)
+		if err == nil && !bytes.Contains(routes, []byte("live/door")) {
+			err = fmt.Errorf("routes %s", routes)
+		}
+		return err
+	})
+	puller.terminate(t)()
 	archive.terminate(t)()
 
 	// A publisher stays until drain_timeout, which is now short, and its broadcast goes on at its other relay.

@@ -16,7 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// site is a release with the Secrets that docs/kubernetes.md asks for.
+// site is a release with the Secrets that docs/tasks/kubernetes.md asks for.
 type site struct {
 	*runner
 	ca     *testcert.CA // stands for the public ones
@@ -59,16 +59,16 @@ func (s *site) issuePublic(t *testing.T, method string) *testcert.Cert {
 	return cert
 }
 
-// examples returns the first group of each match in docs/kubernetes.md; there must be one.
+// examples returns the first group of each match in docs/tasks/kubernetes.md; there must be one.
 func examples(t *testing.T, pattern string) (found []string) {
 	t.Helper()
-	page, err := os.ReadFile(testtool.Root("docs", "kubernetes.md"))
+	page, err := os.ReadFile(testtool.Root("docs", "tasks/kubernetes.md"))
 	must(t, err)
 	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(string(page), -1) {
 		found = append(found, m[1])
 	}
 	if len(found) == 0 {
-		t.Fatalf("docs/kubernetes.md has nothing like %s", pattern)
+		t.Fatalf("docs/tasks/kubernetes.md has nothing like %s", pattern)
 	}
 	return found
 }

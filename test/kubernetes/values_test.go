@@ -5,6 +5,7 @@ package kubernetes
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -29,7 +30,9 @@ func relayValues(kind string) object {
 				"listen":    object{"tls": object{"scopes": object{"encoder.test": []string{"live/**"}}}},
 			},
 		},
-		"ingest": object{"enabled": true, "replicas": 1, "envFromSecrets": []string{"ingest"}},
+		"ingest": object{
+			"enabled": true, "replicas": 1, "envFromSecrets": []string{"ingest"}, "cameraSecret": "cameras",
+		},
 		"archive": object{"enabled": true, "config": object{
 			"record": object{"broadcasts": []string{"live/obs"}}, "retention": object{"min_free": 0}, "auth": object{"public": "live/**/.rewind/*"},
 		}},
@@ -47,6 +50,22 @@ func fleetValues(kind string) object {
 		"home": "east", "regions": []object{{"id": "east", "origin": object{"id": origin}, "edges": []object{{"id": edge}}}},
 	}}
 	return v
+}
+
+// memberValues are those of such a fleet whose services are members.
+func memberValues(kind string) object {
+	v := fleetValues(kind)
+	v["fleet"].(object)["members"] = true
+	return v
+}
+
+func TestRegionOfOneRelay(t *testing.T) {
+	t.Parallel()
+	v := memberValues("DaemonSet")
+	v["fleet"].(object)["file"].(object)["regions"] = []object{{"id": "east", "origin": object{"id": "a", "viewers": true}}}
+	if out, err := helm(t, os.DevNull, "template", "live", chart, "--values", writeJSON(t, v)); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
 }
 
 func relayIDs(kind string) (origin, edge string) {
@@ -83,6 +102,7 @@ func TestBadValues(t *testing.T) {
 			[]string{"'relays' not allowed", "'replica' not allowed", "'DaemonSet', 'StatefulSet'", "/relay/port", "/relay/drainSeconds",
 				"/tls/publicSecret", "/image/tag", "/fleet/domain", "/control/replicas"}},
 		{"relay.config.limits.session=5", []string{"relay.config: unknown setting limits.session"}},
+		{"control.config.shutdown_patience=1h", []string{"drain_timeout is set by the chart"}},
 		{"relay.config.drain_timeout=1h", []string{"drain_timeout is set by the chart"}},
 		{"relay.config.cluster.connect[0]=https://a.example/?jwt=hunter2", []string{"cluster.connect holds a credential"}},
 		{"relay.config.cluster.connect[0].token=hunter2", []string{"cluster.connect holds a credential"}},
@@ -117,6 +137,46 @@ func TestArchiveSecret(t *testing.T) {
 			if got := strings.Count(out, text); got != want {
 				t.Errorf("%s occurs %d times, want %d", text, got, want)
 			}
+		}
+	}
+}
+
+// TestValuesRendered looks for text in the objects that values lead to.
+func TestValuesRendered(t *testing.T) {
+	t.Parallel()
+	const (
+		camera   = "ingest.cameraSecret=,ingest.replicas=2,ingest.config.pull[0]=door=rtsp://camera.example/"
+		onDemand = "ingest.cameraSecret=,ingest.config.pull_on_demand[0]=door=rtsp://camera.example/"
+		secret   = "ingest.cameraSecret=cameras"
+	)
+	values := writeJSON(t, fleetValues("StatefulSet"))
+	header := regexp.MustCompile(`kind: (\w+)\nmetadata:\n  name: live-(.*)`)
+	for _, tc := range []struct{ set, text, objects string }{
+		{"", `"path":"/ready/renewals"`, "StatefulSet/control"},
+		{"", "periodSeconds: 2, failureThreshold: 1800", "StatefulSet/archive"},
+		{"", "serviceAccountName", ""},
+		{"archive.serviceAccountName=s3", `serviceAccountName: "s3"`, "StatefulSet/archive"},
+		{"hls.replicas=1", "index.own", ""},
+		{"hls.replicas=2", "index.own = false", "ConfigMap/hls"},
+		{"hls.config.index.part=300ms", `hls.part = "300ms"`, "ConfigMap/hls"},
+		{"agent.config.log.level=debug", `log.level = "debug"`, "ConfigMap/relay"},
+		{"hls.replicas=2,hls.config.index.own=true", "index.own = true", "ConfigMap/hls"},
+		{"ingest.cameraSecret=", "puller", ""},
+		{camera, "camera.example", "ConfigMap/puller"},
+		{camera, "replicas: 1\n  strategy: { type: Recreate }", "Deployment/puller"},
+		{onDemand, "camera.example", "ConfigMap/puller"},
+		{secret, `secretRef: { name: "cameras" }`, "Deployment/puller"},
+		{secret, "component: puller", "PodDisruptionBudget/puller ConfigMap/puller Deployment/puller"},
+	} {
+		out, err := helm(t, os.DevNull, "template", "live", chart, "--values", values, "--set", tc.set)
+		var objects []string
+		for doc := range strings.SplitSeq(out, "\n---\n") {
+			if m := header.FindStringSubmatch(doc); m != nil && strings.Contains(doc, tc.text) {
+				objects = append(objects, m[1]+"/"+m[2])
+			}
+		}
+		if got := strings.Join(objects, " "); err != nil || got != tc.objects {
+			t.Errorf("--set %q: %q is in %q, %v; want %q", tc.set, tc.text, got, err, tc.objects)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func TestArchive(t *testing.T) {
 		./moqmesh check configs/dev.toml
 		gunzip <man/moqmesh.1.gz | grep 'moqmesh publish' >/dev/null # all of it: gunzip fails on a closed pipe
 		grep -q quic-go licenses.txt
-		ls README.md docs/fleet.md completions/zsh/_moqmesh deploy/systemd/moqmesh-relay.service deploy/compose.yaml \
+		ls README.md docs/tasks/fleet.md completions/zsh/_moqmesh deploy/systemd/moqmesh-relay.service deploy/compose.yaml \
 			deploy/helm/moqmesh/{Chart.yaml,templates/_config.tpl,settings/relay.txt}`, archive)
 	relayFrom(t, dir, "/")
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 )
 
-// row is one row of the table in docs/architecture.md.
+// row is one row of the table in docs/internals/packages.md.
 type row struct {
 	name     string
 	packages []string
@@ -26,7 +26,7 @@ type row struct {
 // rows reads that table, the top row first.
 func rows(t *testing.T) (table []row) {
 	t.Helper()
-	first, _, _ := strings.Cut(golden.Read(t, "docs/architecture.md"), "\n## ")
+	first, _, _ := strings.Cut(golden.Read(t, "docs/internals/packages.md"), "\n## ")
 	for line := range strings.Lines(first) {
 		cells := strings.Split(line, "|")
 		if len(cells) != 5 || !strings.Contains(cells[2], "`") {
@@ -90,7 +90,7 @@ func TestPurePackages(t *testing.T) {
 		}
 	}
 	if len(dirs) == 0 {
-		t.Fatalf("docs/architecture.md has none of the rows %q", pure)
+		t.Fatalf("docs/internals/packages.md has none of the rows %q", pure)
 	}
 	for _, dir := range dirs {
 		fset, files := sources(t, dir)
@@ -141,7 +141,7 @@ func TestImportsBetweenFolders(t *testing.T) {
 	top := func(dir string) string {
 		parts := strings.Split(dir, "/")
 		if parts[0] == "internal" {
-			return "internal/" + parts[1]
+			return dir
 		}
 		return parts[0]
 	}

@@ -32,18 +32,18 @@ func (r importRule) allows(path string) bool {
 
 func importRules(t *testing.T) (rules []importRule) {
 	t.Helper()
-	_, section, _ := strings.Cut(golden.Read(t, "docs/architecture.md"), "\n## Narrower imports\n")
+	_, section, _ := strings.Cut(golden.Read(t, "docs/internals/packages.md"), "\n## Narrower imports\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	for line := range strings.Lines(section) {
 		if cells := strings.Split(strings.Trim(line, "| \n"), " | "); strings.HasPrefix(line, "| `") {
 			if len(cells) != 3 {
-				t.Fatalf("docs/architecture.md: want three cells in %q", line)
+				t.Fatalf("docs/internals/packages.md: want three cells in %q", line)
 			}
 			rules = append(rules, importRule{patterns(cells[0]), patterns(cells[1]), patterns(cells[2])})
 		}
 	}
 	if len(rules) == 0 {
-		t.Fatal(`docs/architecture.md has no table "Narrower imports"`)
+		t.Fatal(`docs/internals/packages.md has no table "Narrower imports"`)
 	}
 	return rules
 }

@@ -24,7 +24,7 @@ func TestStormAtTheAPI(t *testing.T) {
 	const viewers, target, interval = 5000, 25 * time.Second, 2 * time.Second
 	preferUs(t)
 	a := openBox(t).gather(0, 0)
-	a.must("PATCH", "/v1/streams/"+a.stream, a.key, map[string]any{"seats": viewers}, nil)
+	a.Must(a.t, "PATCH", "/v1/streams/"+a.stream, a.key, map[string]any{"seats": viewers}, nil)
 
 	ctx, stop := context.WithCancel(t.Context())
 	var agent, crowd sync.WaitGroup
@@ -34,7 +34,7 @@ func TestStormAtTheAPI(t *testing.T) {
 		for range timing.Ticks(ctx, interval/10) {
 			beat.Seq++
 			sent := time.Now()
-			if err := a.ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, beat, nil); err != nil {
+			if err := a.Ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, beat, nil); err != nil {
 				t.Error(err)
 			}
 			slowestBeat = max(slowestBeat, time.Since(sent))

@@ -3,15 +3,7 @@
 package timing
 
 import (
-	"bytes"
-	"encoding/json"
-	"fmt"
-	"io"
 	"maps"
-	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -25,11 +17,9 @@ import (
 
 // box is a control API on SQLite, as viewers and agents reach it.
 type box struct {
-	t      *testing.T
-	url    string
-	key    string // of an account
-	client *http.Client
-	pid    int
+	*testfleet.Site
+	t   *testing.T
+	key string // of an account
 }
 
 const boxFleet = `{"home":"east","regions":[
@@ -38,68 +28,15 @@ const boxFleet = `{"home":"east","regions":[
 
 func openBox(t *testing.T) *box {
 	t.Helper()
-	dir, addr := t.TempDir(), testproc.FreeAddr(t)
-	for name, text := range map[string]string{"fleet.json": boxFleet, "meter.key": testfleet.MeterKey, "operators": testfleet.OperatorKey} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	cmd := exec.Command(testproc.Program(t, "moqmesh-control"), "--listen", addr, "--internal-listen", "", "--fleet-file", "fleet.json", "--meter-key-file", "meter.key",
-		"--operator-key-file", "operators", "--calls-per-address", "0")
-	cmd.Dir = dir
-	b := &box{t: t, url: "http://" + addr, client: &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
-	t.Cleanup(b.client.CloseIdleConnections)
-	b.pid = testproc.Start(t, "control", cmd).Cmd.Process.Pid
-	testproc.Eventually(t, "the API serves", func() error { return b.ask("GET", "/v1/status", "", nil, nil) })
-	var account struct{ Key string }
-	b.must("POST", "/v1/accounts", testfleet.OperatorKey, nil, &account)
-	b.key = account.Key
-	return b
-}
-
-// ask makes a call and decodes the answer into into, unless that is nil.
-func (b *box) ask(method, path, key string, body, into any) error {
-	var text io.Reader
-	if body != nil {
-		encoded, err := json.Marshal(body)
-		if err != nil {
-			return err
-		}
-		text = bytes.NewReader(encoded)
-	}
-	req, err := http.NewRequestWithContext(b.t.Context(), method, b.url+path, text)
-	if err != nil {
-		return err
-	}
-	if key != "" {
-		req.Header.Set("Authorization", "Bearer "+key)
-	}
-	res, err := b.client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	answer, err := io.ReadAll(res.Body)
-	if err == nil && res.StatusCode/100 != 2 {
-		err = fmt.Errorf("%s %s: %s: %s", method, path, res.Status, answer)
-	}
-	if err != nil || into == nil {
-		return err
-	}
-	return json.Unmarshal(answer, into)
-}
-
-func (b *box) must(method, path, key string, body, into any) {
-	b.t.Helper()
-	if err := b.ask(method, path, key, body, into); err != nil {
-		b.t.Fatal(err)
-	}
+	f := testfleet.StartAPI(t, boxFleet, "MOQMESH_API_CALLS_PER_ADDRESS=0")
+	f.Client.Timeout = 20 * time.Second
+	return &box{Site: f, t: t, key: f.Call(t, "POST", "/v1/accounts", testfleet.OperatorKey, nil)["key"].(string)}
 }
 
 // used is the CPU time of the API so far.
 func (b *box) used() time.Duration {
 	b.t.Helper()
-	p, err := proc.ReadProcess(b.pid)
+	p, err := proc.ReadProcess(b.Control.PID())
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -136,7 +73,7 @@ func (b *box) gather(seated, waiting int) *audience {
 	b.t.Helper()
 	a := &audience{box: b, seats: seated}
 	var stream struct{ ID string }
-	b.must("POST", "/v1/streams", b.key, map[string]any{"namespace": testproc.Unique("audience"), "public": true, "seats": seated}, &stream)
+	b.Must(b.t, "POST", "/v1/streams", b.key, map[string]any{"namespace": testproc.Unique("audience"), "public": true, "seats": seated}, &stream)
 	a.stream, a.asked = stream.ID, time.Now()
 	a.come(seated + waiting)
 	if len(a.seated) != seated || len(a.waiting) != waiting {
@@ -150,7 +87,7 @@ func (a *audience) admit(ticket string) (v seatOrTicket, err error) {
 	if ticket != "" {
 		body = map[string]string{"ticket": ticket}
 	}
-	err = a.ask("POST", "/v1/play/"+a.stream+"/admit", "", body, &v)
+	err = a.Ask("POST", "/v1/play/"+a.stream+"/admit", "", body, &v)
 	return v, err
 }
 
@@ -215,7 +152,7 @@ var calls = map[string]func(a *audience, count int){
 	},
 	"a token is renewed": func(a *audience, count int) {
 		a.each(count, func(n int) error {
-			return a.ask("POST", "/v1/tokens/refresh", a.seated[(n*37)%len(a.seated)].Token, nil, nil)
+			return a.Ask("POST", "/v1/tokens/refresh", a.seated[(n*37)%len(a.seated)].Token, nil, nil)
 		})
 	},
 	"somebody new comes": func(a *audience, count int) { a.come(count) },
@@ -261,7 +198,7 @@ func compare(t *testing.T, name string, large *audience) {
 			switch name {
 			case seatedLater:
 				a.seats += batch
-				a.must("PATCH", "/v1/streams/"+a.stream, a.key, map[string]any{"seats": a.seats}, nil)
+				a.Must(a.t, "PATCH", "/v1/streams/"+a.stream, a.key, map[string]any{"seats": a.seats}, nil)
 			case waitsOn: // the first call in ten seconds is also written down
 				calls[name](a, batch)
 				times = 20

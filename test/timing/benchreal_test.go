@@ -17,6 +17,7 @@ func TestBenchRealCase(t *testing.T) {
 	const compare = "compare --quick --relays moqmesh-relay --duration 1s --schemes https --loads "
 	for name, c := range map[string]struct{ args, want string }{
 		"chain":       {compare + "hd-chain", `\| hd-chain \| moq-lite-05 \| https \| \d`},
+		"objects":     {compare + "sd-objects --protocols moq-transport-18", `\| sd-objects \| moq-transport-18 \| https \| [1-9]`},
 		"first frame": {compare + "first-frame", `\| https \| moqmesh-relay \| \d+\.\d \|`},
 		"idle":        {compare + "idle", `\| https \| moqmesh-relay \| \d+ \| \d+ \|`},
 		"storm":       {"storm --viewers 10 --watchers 3 --ramp 0s --duration 20s", `\| frames lost by the watchers \| \d+ \|`},

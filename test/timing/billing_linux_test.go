@@ -5,12 +5,8 @@ package timing
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -24,35 +20,31 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
-	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/timing"
-	"github.com/moqmesh/moqmesh/internal/usagewire"
+	"github.com/moqmesh/moqmesh/internal/usage/usagewire"
 	"github.com/moqmesh/moqmesh/relay/sessionlog"
 )
 
 // largeFleet is an API for 1,000 relays in 10 regions, and 1,000 accounts with a stream each.
 type largeFleet struct {
+	*testfleet.Site
 	t       *testing.T
-	url     string
-	pid     int
-	client  *http.Client
 	nodes   []string
 	streams []control.Stream
 }
 
 // onBothStores runs a test against SQLite and PostgreSQL. database returns the CPU time of the database server.
 func onBothStores(t *testing.T, test func(f *largeFleet, database func() time.Duration)) {
-	t.Run("sqlite", func(t *testing.T) { test(startLargeFleet(t, "store.db"), func() time.Duration { return 0 }) })
+	t.Run("sqlite", func(t *testing.T) { test(startLargeFleet(t), func() time.Duration { return 0 }) })
 	t.Run("postgres", func(t *testing.T) {
 		server := testpostgres.Start(t)
-		test(startLargeFleet(t, server.Database()), func() time.Duration { return treeTime(t, server.PID()) })
+		f := startLargeFleet(t, "MOQMESH_API_STORE="+server.Database())
+		test(f, func() time.Duration { return treeTime(t, server.PID()) })
 	})
 }
 
-func startLargeFleet(t *testing.T, at string) *largeFleet {
-	dir, addr := t.TempDir(), testproc.FreeAddr(t)
-	f := &largeFleet{t: t, url: "http://" + addr, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 3000}}}
-	t.Cleanup(f.client.CloseIdleConnections)
+func startLargeFleet(t *testing.T, env ...string) *largeFleet {
+	f := &largeFleet{t: t}
 	var regions []string
 	for r := range 10 {
 		var nodes []string
@@ -62,18 +54,7 @@ func startLargeFleet(t *testing.T, at string) *largeFleet {
 		}
 		regions = append(regions, fmt.Sprintf(`{"id":"r%d","origin":%s,"edges":[%s]}`, r, nodes[0], strings.Join(nodes[1:], ",")))
 	}
-	for name, content := range map[string]string{
-		"fleet.json": `{"home":"r0","regions":[` + strings.Join(regions, ",") + `]}`, "meter.key": testfleet.MeterKey, "operators": testfleet.OperatorKey,
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	cmd := exec.Command(testproc.Program(t, "moqmesh-control"))
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "MOQMESH_API_LISTEN="+addr, "MOQMESH_API_INTERNAL_LISTEN=", "MOQMESH_API_STORE="+at,
-		"MOQMESH_API_FLEET_FILE=fleet.json", "MOQMESH_API_METER_KEY_FILE=meter.key", "MOQMESH_API_OPERATOR_KEY_FILE=operators")
-	testproc.Start(t, "control", cmd).AwaitLog(t, "listening")
-	f.pid = cmd.Process.Pid
+	f.Site = testfleet.StartAPI(t, `{"home":"r0","regions":[`+strings.Join(regions, ",")+`]}`, env...)
 	for n := range 1000 {
 		var account control.Account
 		var stream control.Stream
@@ -91,21 +72,8 @@ func (f *largeFleet) call(method, path string, body, into any) {
 	if method == "POST" && (strings.HasPrefix(path, "/v1/usage") || path == "/v1/fleet/heartbeat") {
 		key = testfleet.MeterKey
 	}
-	sent, _ := json.Marshal(body)
-	req, _ := http.NewRequest(method, f.url+path, bytes.NewReader(sent))
-	req.Header.Set("Authorization", "Bearer "+key)
-	res, err := f.client.Do(req)
-	if err != nil {
+	if err := f.Ask(method, path, key, body, into); err != nil {
 		f.t.Error(err)
-		return
-	}
-	defer func() { _ = res.Body.Close() }()
-	answer, err := io.ReadAll(res.Body)
-	if err == nil && into != nil {
-		err = json.Unmarshal(answer, into)
-	}
-	if err != nil || res.StatusCode/100 != 2 {
-		f.t.Errorf("%s %s: %s %.200s %v", method, path, res.Status, answer, err)
 	}
 }
 
@@ -210,9 +178,9 @@ func TestMeterOfALargeFleet(t *testing.T) {
 		const window = 12 * time.Second
 		var api, all []float64
 		for range 5 {
-			own, other := treeTime(f.t, f.pid), database()
+			own, other := treeTime(f.t, f.Control.PID()), database()
 			time.Sleep(window)
-			own, other = treeTime(f.t, f.pid)-own, database()-other
+			own, other = treeTime(f.t, f.Control.PID())-own, database()-other
 			api, all = append(api, own.Seconds()/window.Seconds()), append(all, (own+other).Seconds()/window.Seconds())
 		}
 		stop()

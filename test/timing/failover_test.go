@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -44,8 +45,8 @@ func TestPlayerLeavesADeadRelay(t *testing.T) {
 	for range 2 {
 		r := testrelay.Start(t, testrelay.Config{})
 		link := testrelay.NewProxy(t, r.Addr)
-		link.Delay.Store(int64(20 * time.Millisecond))
-		front := "https://" + link.Front.LocalAddr().String() + "/"
+		link.Reshape(netpath.Shape{Delay: 20 * time.Millisecond})
+		front := "https://" + link.Addr() + "/"
 		urls, fronts, hashes, relays[front] = append(urls, r.URL("moqt")), append(fronts, front), append(hashes, r.Fingerprint), r
 	}
 	publish := exec.Command(testproc.Program(t, "moqmesh"), "publish", urls[0], urls[1], "--tls-insecure", "--name", name, "--media")

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -22,8 +23,8 @@ func TestFirstPicture(t *testing.T) {
 	testmedia.Publish(t, r, name, testmedia.ClockSource(t, testmedia.TwoRenditions...))
 	r.AwaitAnnounced(t, name)
 	link := testrelay.NewProxy(t, r.Addr)
-	link.Delay.Store(int64(rtt / 2))
-	p := testbrowser.Shared(t).Open(t, "first", map[string]string{"src": "https://" + link.Front.LocalAddr().String() + "/" + name, "certificate": r.Fingerprint})
+	link.Reshape(netpath.Shape{Delay: rtt / 2})
+	p := testbrowser.Shared(t).Open(t, "first", map[string]string{"src": "https://" + link.Addr() + "/" + name, "certificate": r.Fingerprint})
 	p.Wait(t, "Boolean(window.firstPicture)", nil)
 	var trips []float64
 	for range 5 {

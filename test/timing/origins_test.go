@@ -75,12 +75,8 @@ func encodeAndWatch(t *testing.T, f *testfleet.Site, stream string) (viewers []t
 	t.Helper()
 	var key struct{ Key string }
 	var seat struct{ Broadcast, Token string }
-	if err := f.Ask("POST", "/v1/streams/"+stream+"/keys", f.Account, map[string]any{}, &key); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Ask("POST", "/v1/play/"+stream+"/admit", "", nil, &seat); err != nil {
-		t.Fatal(err)
-	}
+	f.Must(t, "POST", "/v1/streams/"+stream+"/keys", f.Account, map[string]any{}, &key)
+	f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
 	run := func(name, program string, out *testrelay.Arrivals, args ...string) *testproc.Process {
 		cmd := exec.Command(testproc.Program(t, program), args...)
 		cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+f.Path(testfleet.Hosts[0], "etc/moqmesh/tls/relays-ca.pem"), "MOQ_JWT="+seat.Token)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -33,7 +34,7 @@ func TestPlayer(t *testing.T) {
 	publisher := testmedia.Publish(t, r, name, encoder)
 	r.AwaitAnnounced(t, name)
 	link := testrelay.NewProxy(t, r.Addr)
-	p := b.Open(t, "film", map[string]string{"src": "https://" + link.Front.LocalAddr().String() + "/" + name, "certificate": r.Fingerprint, "clock": "1"})
+	p := b.Open(t, "film", map[string]string{"src": "https://" + link.Addr() + "/" + name, "certificate": r.Fingerprint, "clock": "1"})
 	p.Wait(t, "window.film && window.film().frames > 30", nil)
 	var started float64
 	if p.Evaluate(t, "performance.now()", &started); started > 4000 {
@@ -70,9 +71,9 @@ func TestPlayer(t *testing.T) {
 	p.Wait(t, "document.hidden", nil)
 	time.Sleep(time.Second) // what is on its way
 	clock(t, p)
-	before := link.Carried.Load()
+	before := link.Bytes()
 	time.Sleep(hidden)
-	rate := float64(link.Carried.Load()-before) / hidden.Seconds()
+	rate := float64(link.Bytes()-before) / hidden.Seconds()
 	if c = clock(t, p); float64(len(c.Heard)) < hidden.Seconds()/2 {
 		t.Errorf("%d tones in %v while the page was hidden", len(c.Heard), hidden)
 	}
@@ -89,14 +90,14 @@ func TestPlayer(t *testing.T) {
 	}
 
 	p.Wait(t, "window.film().quality === 360", nil)
-	link.Rate.Store(750_000 / 8)
+	link.Reshape(netpath.Shape{Rate: 750_000 / 8, Queue: 64_000})
 	narrowed := time.Now()
 	p.Wait(t, "window.film().quality === 180", nil)
 	switched := time.Since(narrowed)
 	if t.Logf("the lower quality plays after %v", switched.Round(time.Millisecond)); switched > 30*time.Second {
 		t.Error("want 30 s at most")
 	}
-	link.Rate.Store(0)
+	link.Reshape(netpath.Shape{})
 	// The narrow link drops audio too, and the jitter buffer grows by as much as the audio stalls. So only the switch
 	// back up, over a clear link, shows whether a change of rendition disturbs the audio.
 	t.Logf("over the narrow link: %v", clock(t, p))

@@ -4,13 +4,13 @@ package timing
 
 import (
 	"encoding/json"
+	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"testing/fstest"
+	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
@@ -18,41 +18,53 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
-// TestReadme follows the README from ffmpeg to a browser, first at an open relay and then with tokens for one broadcast.
+// TestReadme follows the README from "moqmesh up" over ffmpeg to a browser, using only what the terminal shows. The service
+// runs as an ordinary user.
 func TestReadme(t *testing.T) {
-	testproc.Need(t, "ffmpeg", "bash")
-	b, r := testbrowser.Shared(t), openReadme(t)
-	start := func(name, line string) *testproc.Process { return testproc.Start(t, name, r.shell(line)) }
-	const plays = `document.querySelector("moq-player")?.stats.frames > 10`
+	testproc.Need(t, "ffmpeg", "bash", "script")
+	b, readme := testbrowser.Shared(t), strings.ReplaceAll(golden.Read(t, testtool.Root("README.md")), "\\\n", "")
+	home := t.TempDir()
+	testproc.Run(t, "cp", exec.Command("bash", "-ec", `cp -r "$0" "$1/bin"; chmod -R a+rwX "$1/.."`, testproc.Program(t, ""), home))
+	line := "bin/moqmesh up"
+	for _, flag := range []string{"--port", "--rtmp-port", "--srt-port", "--whip-port"} {
+		line += " " + flag + " " + testproc.FreePort(t)
+	}
+	if os.Geteuid() == 0 {
+		line = "setpriv --reuid 65534 --regid 65534 --clear-groups " + line
+	}
+	terminal := exec.Command("script", "--quiet", "--return", "--command", "exec "+line, "/dev/null")
+	terminal.Dir, terminal.Env = home, []string{"HOME=" + home, "PATH=" + os.Getenv("PATH")}
+	keyboard, err := terminal.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	began := time.Now()
+	up := testproc.Start(t, "up", terminal)
+	up.AwaitLog(t, "Data and logs are in "+home)
+	if took := time.Since(began); took > 10*time.Second {
+		t.Errorf("ready after %v", took)
+	} else {
+		t.Logf("ready after %v", took)
+	}
+	printed := func(label string) string {
+		find(t, readme, `(?m)^    (`+label+`)  `)
+		return find(t, golden.Read(t, up.LogPath), `(?m)^  `+label+` +(\S+)`)
+	}
 
-	relay := start("relay", r.command(t, "bin/moqmesh-relay configs/"))
-	start("ingest", r.command(t, "bin/moqmesh-ingest")).AwaitLog(t, "msg=listening")
-	relay.AwaitLog(t, "msg=listening")
-	ffmpeg := r.command(t, "ffmpeg")
-	encoder := start("ffmpeg", ffmpeg)
-	b.OpenURL(t, "open", r.find(t, `<(http://.*?)>`)).Become(t, plays)
-	encoder.Stop()
-	relay.Stop()
-
-	testproc.Run(t, "generate", r.shell(r.command(t, "bin/moqmesh token generate")))
-	sign := func(right string) string {
-		return strings.TrimSpace(string(testproc.Run(t, "sign", r.shell(r.command(t, "bin/moqmesh token sign --key private.jwk "+right)))))
+	ffmpeg := find(t, readme, `(?m)^    (ffmpeg .*)rtmp://\S+/STREAM_KEY$`) + printed("Server") + "/" + printed("Stream key")
+	testproc.Start(t, "ffmpeg", exec.Command("bash", "-c", "exec "+ffmpeg))
+	const player = `document.querySelector("moq-player")`
+	p := b.OpenURL(t, "watch", printed("Browser"))
+	p.Become(t, player+`?.stats?.frames > 10 && `+player+`.seekable.length === 1 && `+player+`.seekable.end(0) > 8`)
+	p.Evaluate(t, player+`.currentTime = 1`, nil)
+	p.Become(t, player+`.state !== "live" && !`+player+`.seeking && `+player+`.currentTime > 2`)
+	if _, err := io.WriteString(keyboard, "\x03"); err != nil { // Ctrl-C
+		t.Fatal(err)
 	}
-	publish, subscribe := sign("--publish"), sign("--subscribe")
-	start("closed relay", r.command(t, "bin/moqmesh-relay --listen")).AwaitLog(t, "msg=listening")
-	stream := func(name string) *testproc.Process {
-		key := strings.NewReplacer("cam.hang", name, "TOKEN", publish).Replace(r.find(t, "the key `(.*?TOKEN)`"))
-		return start("ffmpeg with a token", strings.Replace(ffmpeg, "cam.hang", "'"+key+"'", 1))
-	}
-	if other := stream("other.hang"); other.Wait(testproc.Timeout) == nil || other.Running() {
-		t.Error("the token allows another broadcast")
-	}
-	stream("cam.hang")
-	b.OpenURL(t, "closed", r.find(t, `<(http://.*?)>`)).Says(t, "You need a token")
-	b.OpenURL(t, "token", strings.Replace(r.find(t, "`(http://.*?TOKEN)`"), "TOKEN", subscribe, 1)).Become(t, plays)
+	up.Succeed(t)
 }
 
-// TestReadmeDemo runs the README's first command, and kills the origin that its page plays from with a click.
+// TestReadmeDemo runs the README's demo, and kills the origin that its page plays from with a click.
 func TestReadmeDemo(t *testing.T) {
 	b := testbrowser.Shared(t)
 	demo, out := testproc.ToFile(t, "demo", exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
@@ -73,45 +85,12 @@ func TestReadmeDemo(t *testing.T) {
 	testproc.Terminate(t, demo)
 }
 
-// readme is the README's walk-through with free ports, and a folder in which its commands run.
-type readme struct{ text, dir string }
-
-func openReadme(t *testing.T) readme {
-	t.Helper()
-	rtmp := ":" + testproc.FreePort(t)
-	ports := strings.NewReplacer(":4443", ":"+testproc.FreePort(t), ":4480", ":"+testproc.FreePort(t),
-		":1935", rtmp, "rtmp://127.0.0.1/", "rtmp://127.0.0.1"+rtmp+"/", "[::]", "127.0.0.1")
-	_, text, _ := strings.Cut(golden.Read(t, testtool.Root("README.md")), "\n## From OBS to a browser\n")
-	r := readme{text: strings.ReplaceAll(ports.Replace(text), "\\\n", ""), dir: t.TempDir()}
-	if err := os.CopyFS(r.dir, fstest.MapFS{
-		"configs/dev.toml": {Data: []byte(ports.Replace(golden.Read(t, testtool.Root("configs/dev.toml"))))},
-	}); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink(testproc.Program(t, ""), filepath.Join(r.dir, "bin")); err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
 // find returns the group of a pattern's first match.
-func (r readme) find(t *testing.T, pattern string) string {
+func find(t *testing.T, text, pattern string) string {
 	t.Helper()
-	m := regexp.MustCompile(pattern).FindStringSubmatch(r.text)
+	m := regexp.MustCompile(pattern).FindStringSubmatch(text)
 	if m == nil {
-		t.Fatalf("the README has nothing like %s", pattern)
+		t.Fatalf("nothing like %s in\n%s", pattern, text)
 	}
 	return m[1]
-}
-
-// command returns the first line of an indented block that begins with prefix.
-func (r readme) command(t *testing.T, prefix string) string {
-	t.Helper()
-	return r.find(t, `(?m)^    (`+regexp.QuoteMeta(prefix)+`.*)`)
-}
-
-func (r readme) shell(line string) *exec.Cmd {
-	cmd := exec.Command("bash", "-c", "exec "+line)
-	cmd.Dir = r.dir
-	return cmd
 }

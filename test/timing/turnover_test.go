@@ -46,7 +46,7 @@ func (e *beating) run(ctx context.Context, b *box) error {
 		e.mu.Unlock()
 		beat.Seq++
 		var reply heartbeat.Reply
-		if err := b.ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, beat, &reply); err != nil {
+		if err := b.Ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, beat, &reply); err != nil {
 			return err
 		}
 		beat.Closed = reply.Close

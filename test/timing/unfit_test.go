@@ -85,9 +85,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		}
 	}
 	addAccount := func() { // which changes the scope file
-		if err := f.Ask("POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil); err != nil {
-			t.Fatal(err)
-		}
+		f.Must(t, "POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil)
 	}
 	wrong := newWrongClock(t, f)
 	lacks := []lack{
@@ -167,7 +165,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 		if !strings.Contains(page, l.reason) {
 			t.Errorf("the page does not say %q", l.reason)
 		}
-		testproc.Eventually(t, "the operator is told of "+l.reason, func() error { return hook.Has(kind, node, l.reason) })
+		hook.Await(t, kind, node, l.reason)
 	}
 
 	for i, l := range lacks {
@@ -216,9 +214,7 @@ func offeredEdges(t *testing.T, f *testfleet.Site) []string {
 	var v struct {
 		Relays []struct{ ID string } `json:"viewer_relays"`
 	}
-	if err := f.Ask("GET", "/v1/fleet", testfleet.OperatorKey, nil, &v); err != nil {
-		t.Fatal(err)
-	}
+	f.Must(t, "GET", "/v1/fleet", testfleet.OperatorKey, nil, &v)
 	var ids []string
 	for _, r := range v.Relays {
 		ids = append(ids, strings.TrimSpace(r.ID))

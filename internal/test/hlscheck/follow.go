@@ -24,6 +24,9 @@ type Viewer struct {
 	// LongFrames allows parts whose one frame lasts longer than the part target, and so than the playlist says.
 	LongFrames bool
 
+	// OnSample is given each sample of a complete segment, one call at a time for a rendition; nil = nobody is.
+	OnSample func(r *Rendition, payload []byte)
+
 	// Renditions has what was seen, in the order of the multivariant playlist, once Follow has returned.
 	Renditions []*Rendition
 	mu         sync.Mutex // guards their Playlist
@@ -35,6 +38,9 @@ type Rendition struct {
 	Playlist *Playlist // the newest version
 	Segments []Segment // all that were complete
 	Samples  int
+	// Jumps are by how many seconds timestamps have moved at each discontinuity.
+	Jumps []float64
+	Leads []float64 // by how many seconds the first frame after each jump is decoded before it is shown
 
 	v         *Viewer
 	parts     map[string][]byte // that were read, until their segment has been
@@ -51,7 +57,7 @@ func (v *Viewer) Follow(ctx context.Context, url string) {
 		return
 	}
 	for _, uri := range uris {
-		v.Renditions = append(v.Renditions, &Rendition{URL: resolve(url, uri), v: v, parts: make(map[string][]byte), timescale: make(map[string]float64)})
+		v.Renditions = append(v.Renditions, &Rendition{URL: Resolve(url, uri), v: v, parts: make(map[string][]byte), timescale: make(map[string]float64)})
 	}
 	var following sync.WaitGroup
 	for _, r := range v.Renditions {
@@ -74,7 +80,7 @@ func (r *Rendition) follow(ctx context.Context) {
 		if r.Playlist != nil && r.Playlist.Hint != "" {
 			hint = r.Playlist.Hint
 			hinted.Go(func() {
-				if status, body := r.v.Get(ctx, resolve(r.URL, hint)); status == http.StatusOK {
+				if status, body := r.v.Get(ctx, Resolve(r.URL, hint)); status == http.StatusOK {
 					early = body
 				}
 			})
@@ -147,7 +153,7 @@ func (r *Rendition) checkReports(wrong *faults, p *Playlist) {
 	}
 	reported := make(map[string]map[string]string)
 	for uri, a := range p.Reports {
-		reported[resolve(r.URL, uri)] = a
+		reported[Resolve(r.URL, uri)] = a
 	}
 	r.v.mu.Lock()
 	defer r.v.mu.Unlock()
@@ -187,7 +193,7 @@ func (r *Rendition) read(ctx context.Context, p *Playlist) {
 }
 
 func (r *Rendition) get(ctx context.Context, uri string) []byte {
-	status, body := r.v.Get(ctx, resolve(r.URL, uri))
+	status, body := r.v.Get(ctx, Resolve(r.URL, uri))
 	if status != http.StatusOK {
 		if ctx.Err() == nil {
 			r.v.T.Errorf("%s: %s has the status %d: %s", r.URL, uri, status, body)
@@ -200,8 +206,26 @@ func (r *Rendition) get(ctx context.Context, uri string) []byte {
 // fragment is what a moof says, in seconds.
 type fragment struct {
 	start, duration float64
+	lead            float64 // by which the first sample is decoded before it is shown
 	samples         int
 	key             bool
+	payloads        [][]byte
+}
+
+// postponed returns how much later a file begins to decode than the one without the mark d. Playlists list both with the same
+// duration, since they are shown for the same time.
+func (r *Rendition) postponed(ctx context.Context, s Segment, uri string, first fragment) float64 {
+	if !decodedLate.MatchString(uri) {
+		return 0
+	}
+	plain := r.fragments(ctx, s, r.get(ctx, decodedLate.ReplaceAllString(uri, "$1$2")))
+	if len(plain) == 0 {
+		return 0
+	}
+	if moved := first.start + first.lead - plain[0].start - plain[0].lead; math.Abs(moved) > 1e-5 {
+		r.v.T.Errorf("%s: %s is shown %f s later than without its mark", r.URL, uri, moved)
+	}
+	return first.start - plain[0].start
 }
 
 func (r *Rendition) fragments(ctx context.Context, s Segment, data []byte) (all []fragment) {
@@ -222,8 +246,10 @@ func (r *Rendition) fragments(ctx context.Context, s Segment, data []byte) (all 
 	for _, p := range parts {
 		t, scale := p.Tracks[0], r.timescale[s.Map]
 		f := fragment{start: float64(t.BaseTime) / scale, samples: len(t.Samples), key: !t.Samples[0].IsNonSyncSample}
+		f.lead = float64(t.Samples[0].PTSOffset) / scale
 		for _, sample := range t.Samples {
 			f.duration += float64(sample.Duration) / scale
+			f.payloads = append(f.payloads, sample.Payload)
 		}
 		all = append(all, f)
 	}
@@ -240,6 +266,9 @@ func (r *Rendition) checkPart(ctx context.Context, p *Playlist, s Segment, part 
 		return
 	}
 	f := all[0]
+	if f.duration += r.postponed(ctx, s, part.URI, f); ctx.Err() != nil {
+		return
+	}
 	long := r.v.LongFrames && f.samples == 1 && f.duration > p.PartTarget
 	if f.key != part.Independent || math.Abs(f.duration-part.Duration) > rounding && !long {
 		r.v.T.Errorf("%s: part %+v has %+v", r.URL, part, f)
@@ -248,6 +277,7 @@ func (r *Rendition) checkPart(ctx context.Context, p *Playlist, s Segment, part 
 
 // checkSegment demands that a segment is its parts, lasts as long as is said, and continues the one before (A7.3).
 func (r *Rendition) checkSegment(ctx context.Context, s Segment) {
+	before := r.end
 	if n := len(r.Segments); s.Gap || n > 0 && r.Segments[n-1].Discontinuity != s.Discontinuity {
 		r.end = 0
 	}
@@ -258,6 +288,13 @@ func (r *Rendition) checkSegment(ctx context.Context, s Segment) {
 	all := r.fragments(ctx, s, data)
 	if ctx.Err() != nil || len(all) == 0 {
 		return
+	}
+	start := all[0].start - r.postponed(ctx, s, s.URI, all[0])
+	if ctx.Err() != nil {
+		return
+	}
+	if before != r.end {
+		r.Jumps, r.Leads = append(r.Jumps, all[0].start-before), append(r.Leads, all[0].lead)
 	}
 	var joined []byte
 	for _, part := range s.Parts {
@@ -271,9 +308,12 @@ func (r *Rendition) checkSegment(ctx context.Context, s Segment) {
 			r.v.T.Errorf("%s: segment %d: a fragment begins at %f, and the one before ends at %f", r.URL, s.Sequence, f.start, r.end)
 		}
 		r.end, r.Samples = f.start+f.duration, r.Samples+f.samples
+		for i := 0; i < f.samples && r.v.OnSample != nil; i++ {
+			r.v.OnSample(r, f.payloads[i])
+		}
 	}
-	if math.Abs(r.end-all[0].start-s.Duration) > rounding {
-		r.v.T.Errorf("%s: segment %d lasts %f s, and is listed with %f", r.URL, s.Sequence, r.end-all[0].start, s.Duration)
+	if math.Abs(r.end-start-s.Duration) > rounding {
+		r.v.T.Errorf("%s: segment %d lasts %f s, and is listed with %f", r.URL, s.Sequence, r.end-start, s.Duration)
 	}
 }
 

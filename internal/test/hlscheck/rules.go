@@ -3,6 +3,7 @@ package hlscheck
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,15 @@ import (
 
 // rounding is how far durations in a playlist may be off, in seconds.
 const rounding = 0.0011
+
+// maxDrift is how fast dates may move against the media, to follow the source's clock.
+const maxDrift = 0.001
+
+// replacement matches the URI of a segment that was cut short, or is silence.
+var replacement = regexp.MustCompile(`\d[cz][\ds-]+d?\.m4s$`)
+
+// decodedLate matches the URI of a segment or first part whose decoding begins with its presentation.
+var decodedLate = regexp.MustCompile(`(\d)d((?:\.0)?\.m4s)$`)
 
 // faults collects what is wrong.
 type faults []string
@@ -47,7 +57,7 @@ func (p *Playlist) Check() []string {
 		if i > 0 {
 			before := p.Segments[i-1]
 			f.unless(s.Map == before.Map || s.Discontinuity != before.Discontinuity, "segment %d has another map and no discontinuity", s.Sequence)
-			f.unless(s.Discontinuity != before.Discontinuity || math.Abs(s.Date.Sub(before.Date).Seconds()-before.Duration) < 0.002,
+			f.unless(s.Discontinuity != before.Discontinuity || math.Abs(s.Date.Sub(before.Date).Seconds()-before.Duration) < 0.002+maxDrift*p.Target,
 				"segment %d has a date %v after one of %v s", s.Sequence, s.Date.Sub(before.Date), before.Duration)
 		}
 		p.checkParts(&f, s)
@@ -55,8 +65,8 @@ func (p *Playlist) Check() []string {
 			complete++
 		}
 	}
-	if p.PartTarget > 0 && p.Segments[0].Sequence > 0 {
-		f.unless(complete >= 6 && p.Length() >= 3*p.Target, "a window of %d segments and %.1f s", complete, p.Length())
+	if p.PartTarget > 0 && p.Segments[0].Sequence > 1 { // the window has moved
+		f.unless(complete >= 6 && p.Length() >= 3*p.Target-rounding, "a window of %d segments and %.1f s", complete, p.Length())
 	}
 	return f
 }
@@ -75,6 +85,7 @@ func (p *Playlist) checkParts(f *faults, s Segment) {
 func (p *Playlist) CheckAfter(old *Playlist) []string {
 	var f faults
 	f.unless(p.Target == old.Target && p.PartTarget == old.PartTarget && p.Control == old.Control && p.Version == old.Version, "the header has changed")
+	f.unless(p.Type == old.Type, "the type has changed from %q to %q", old.Type, p.Type)
 	f.unless(p.Ended || !old.Ended, "the end has been removed")
 	first := p.Segments[0].Sequence
 	f.unless(first >= old.Segments[0].Sequence, "the media sequence goes back")
@@ -91,15 +102,17 @@ func (p *Playlist) CheckAfter(old *Playlist) []string {
 		same := is.Discontinuity == was.Discontinuity && is.Map == was.Map && is.Date.Equal(was.Date)
 		if was.URI != "" {
 			same = same && is.URI == was.URI && is.Duration == was.Duration && is.Gap == was.Gap && (is.Parts == nil || slices.Equal(is.Parts, was.Parts))
-		} else {
+		} else if !replacement.MatchString(is.URI) { // at a takeover, servers keep only what the archive has
 			same = same && (is.Parts == nil || len(is.Parts) >= len(was.Parts) && slices.Equal(is.Parts[:len(was.Parts)], was.Parts))
 		}
 		f.unless(same, "segment %d has changed from %+v to %+v", was.Sequence, was, is)
 	}
 	if sequence, part := old.Next(); old.PartTarget > 0 && sequence >= first && sequence-first < len(p.Segments) {
 		s := p.Segments[sequence-first]
-		f.unless(s.Gap || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %q has not come true", old.Hint)
-		f.unless(old.Hint == "" || s.Gap || s.Map == old.hinted.Map && s.Discontinuity == old.hinted.Discontinuity, "the hint %s came before its map or discontinuity", old.Hint)
+		// A server need not keep a hint when its plans change (section 6.2.6), as at a takeover or when media stays away.
+		replanned := s.Gap || replacement.MatchString(s.URI) || sequence > first && s.Discontinuity != p.Segments[sequence-first-1].Discontinuity && s.Discontinuity != old.hinted.Discontinuity
+		f.unless(replanned || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %q has not come true", old.Hint)
+		f.unless(old.Hint == "" || s.Gap || replanned && strings.Contains(s.Map+old.hinted.Map, "/") || s.Map == old.hinted.Map && s.Discontinuity == old.hinted.Discontinuity, "the hint %s came before its map or discontinuity", old.Hint)
 	}
 	return f
 }
@@ -125,8 +138,8 @@ func (p *Playlist) Merge(old *Playlist) error {
 	return nil
 }
 
-// resolve returns the URL of a relative URI in the playlist at a URL.
-func resolve(playlist, uri string) string {
+// Resolve returns the URL of a relative URI in the playlist at a URL.
+func Resolve(playlist, uri string) string {
 	folder := playlist[:strings.LastIndexByte(playlist, '/')]
 	for strings.HasPrefix(uri, "../") {
 		folder, uri = folder[:strings.LastIndexByte(folder, '/')], uri[len("../"):]

@@ -38,7 +38,7 @@ func TestFaultsAreFound(t *testing.T) {
 		{"TARGETDURATION:2", "TARGETDURATION:3", "header has changed"},
 		{`URI="0.2.m4s"`, `URI="x.m4s"`, "segment 0 has changed"},
 		{"02.000Z", "02.100Z", "has a date"},
-		{"MEDIA-SEQUENCE:0", "MEDIA-SEQUENCE:1", "a window of"},
+		{"MEDIA-SEQUENCE:0", "MEDIA-SEQUENCE:2", "a window of"},
 		{"0.m4s\n#EXT-X-PROGRAM", "0.m4s\n#EXT-X-MAP:URI=\"b.mp4\"\n#EXT-X-PROGRAM", "another map"},
 		{`#EXT-X-PRELOAD-HINT:TYPE=PART,URI="1.1.m4s"` + "\n", "", "hint"},
 		{`#EXT-X-PRELOAD`, `#EXT-X-PART:DURATION=1.0,URI="y.m4s"` + "\n#EXT-X-PRELOAD", "not come true"},

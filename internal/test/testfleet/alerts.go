@@ -2,14 +2,17 @@ package testfleet
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
@@ -54,16 +57,22 @@ func (f *Site) AwaitReasons(t *testing.T, want map[string]string) (at map[string
 // AlertLog notes the alerts that the operator gets.
 type AlertLog struct {
 	mu     sync.Mutex
-	alerts []fleet.Alert
+	alerts []map[string]any
 }
 
-// CollectAlerts gives the API that is started later a webhook.
+// CollectAlerts gives the API that is started later a webhook. An alert with a wrong signature fails the test.
 func (f *Site) CollectAlerts(t *testing.T) *AlertLog {
 	t.Helper()
+	const secret = "whsec_c2VjcmV0LW9mLTI0LWJ5dGVzLW9yLW1vcmU="
+	verifier, err := standardwebhooks.NewWebhook(secret)
+	if err != nil {
+		t.Fatal(err)
+	}
 	o := new(AlertLog)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var a fleet.Alert
-		if err := json.NewDecoder(r.Body).Decode(&a); err != nil {
+		var a map[string]any
+		body, err := io.ReadAll(r.Body)
+		if err := errors.Join(err, verifier.Verify(body, r.Header), json.Unmarshal(body, &a)); err != nil {
 			t.Errorf("an alert: %v", err)
 		}
 		o.mu.Lock()
@@ -71,24 +80,25 @@ func (f *Site) CollectAlerts(t *testing.T) *AlertLog {
 		o.alerts = append(o.alerts, a)
 	}))
 	t.Cleanup(server.Close)
-	file := f.Path(Hosts[0], "run/credentials/moqmesh-control.service/alert-webhook.url")
-	if err := os.WriteFile(file, []byte(server.URL), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	f.Write(t, APIHost, "run/credentials/moqmesh-control.service/alert-webhook.url", server.URL)
+	f.Write(t, APIHost, "alert.secret", secret)
+	f.Env = append(f.Env, "MOQMESH_API_OPERATOR_ALERT_SECRET_FILE="+f.Path(APIHost, "alert.secret"))
 	return o
 }
 
-func (o *AlertLog) Has(kind fleet.AlertType, node, reason string) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	var others []string
-	for _, a := range o.alerts {
-		if a.Type == kind && a.Node == node && strings.HasPrefix(a.Reason, reason) {
-			return nil
+// Await returns the first alert of a type about a node whose reason has the given prefix, once it has arrived.
+func (o *AlertLog) Await(t *testing.T, kind fleet.AlertType, node, reason string) (alert map[string]any) {
+	t.Helper()
+	testproc.Eventually(t, fmt.Sprintf("alert %s about %s", kind, node), func() error {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		for _, alert = range o.alerts {
+			got, _ := alert["reason"].(string)
+			if alert["type"] == string(kind) && alert["node"] == node && strings.HasPrefix(got, reason) {
+				return nil
+			}
 		}
-		if a.Node == node || a.Type == fleet.AlertsMore {
-			others = append(others, fmt.Sprintf("%s: %s", a.Type, a.Reason))
-		}
-	}
-	return fmt.Errorf("%w: of %s he was told %q", testproc.ErrNotYet, node, others)
+		return fmt.Errorf("none with the reason %q among %v", reason, o.alerts)
+	})
+	return alert
 }

@@ -1,13 +1,14 @@
-// Package testfleet runs fleets for tests: a [Site] from the files in configs/fleet, a small [Plane] of one region, and a
-// [Stage] with a simulated API for browsers.
+// Package testfleet runs a fleet for tests. A [Site] is the control API, relays and agents, configured by the files in
+// configs/fleet; a test changes the settings that it is about, and starts the hosts that it needs. A [Stage] is for
+// tests of players: it has plain relays and a fake API, whose answers the test controls.
 package testfleet
 
 import (
 	"bytes"
 	"crypto/tls"
-	"encoding/json"
+	"crypto/x509"
+	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -26,16 +27,20 @@ import (
 
 // Credentials of a control plane.
 const (
-	MeterKey      = "meter-0123456789abcdef"
-	OperatorKey   = "ok_0123456789abcdef"
-	AdminKey      = "admin-0123456789abcdef"
-	controlSecret = "c2VjcmV0LW9mLTI0LWJ5dGVzLW9yLW1vcmU="
+	MeterKey    = "meter-0123456789abcdef"
+	OperatorKey = "ok_0123456789abcdef"
+	AdminKey    = "admin-0123456789abcdef"
+)
+
+// The API's host, and the relays of the home region.
+const (
+	APIHost    = "api.example.com"
+	OriginHost = "origin.east.example.com"
+	EdgeHost   = "edge1.east.example.com"
 )
 
 // Hosts are the hosts of configs/fleet, the API's first.
-var Hosts = []string{
-	"api.example.com", "origin.east.example.com", "edge1.east.example.com", "origin.west.example.com", "edge1.west.example.com",
-}
+var Hosts = []string{APIHost, OriginHost, EdgeHost, "origin.west.example.com", "edge1.west.example.com"}
 
 // NodeOf is the id of the relay on a host.
 func NodeOf(host string) string {
@@ -55,8 +60,10 @@ type Site struct {
 	Relays  map[string]*testproc.Process // by host
 	Meters  map[string]*testproc.Process // likewise
 	Control *testproc.Process
-	source  string // the tree whose configs/fleet it is
-	Bin     string // folder of the programs that are started from now on
+	source  string       // the tree whose configs/fleet it is
+	Bin     string       // folder of the programs that are started from now on
+	Env     []string     // their additional variables
+	Client  *http.Client // for the API
 }
 
 func NewSite(t *testing.T) *Site {
@@ -71,7 +78,11 @@ func NewSiteOf(t *testing.T, source, bin string) *Site {
 	for _, host := range Hosts {
 		f.Addr[host] = testproc.FreeAddr(t)
 	}
-	f.API = "https://" + f.Addr[Hosts[0]]
+	f.Client = &http.Client{
+		Timeout:   testproc.Timeout,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: f.CA.Pool()}, DisableKeepAlives: true},
+	}
+	f.API = "https://" + f.Addr[APIHost]
 	for _, host := range Hosts {
 		f.Install(t, host)
 	}
@@ -81,10 +92,14 @@ func NewSiteOf(t *testing.T, source, bin string) *Site {
 // Path is where a file of a host is here.
 func (f *Site) Path(host, name string) string { return filepath.Join(f.dir, host, name) }
 
-// Install puts the files on a host that docs/fleet.md names.
+// Install puts the files on a host that docs/tasks/fleet.md names.
 func (f *Site) Install(t *testing.T, host string) {
 	t.Helper()
-	server, client := f.CA.Server(t, "127.0.0.1"), f.CA.Client(t, host)
+	issue := func(name string, usage x509.ExtKeyUsage) *testcert.Cert {
+		expires := time.Now().AddDate(1, 0, 0) // some tests shift the programs' clock by months
+		return f.CA.Issue(t, testcert.Request{CommonName: name, Names: []string{name}, NotAfter: expires, Usage: usage})
+	}
+	server, client := issue("127.0.0.1", x509.ExtKeyUsageServerAuth), issue(host, x509.ExtKeyUsageClientAuth)
 	files := map[string]string{
 		"etc/moqmesh/tls/relays-ca.pem": string(f.CA.PEM()),
 		"etc/moqmesh/tls/client.pem":    string(client.CertPEM),
@@ -96,7 +111,9 @@ func (f *Site) Install(t *testing.T, host string) {
 		files["etc/moqmesh/tls/"+name+".key"] = string(server.KeyPEM)
 	}
 	for _, unit := range []string{"relay", "meter", "control"} {
-		for name, secret := range map[string]string{"admin.key": "admin-0123456789abcdef", "meter.key": "meter-0123456789abcdef", "operator.key": "ok_0123456789abcdef", "alert-webhook.url": ""} {
+		for name, secret := range map[string]string{
+			"admin.key": AdminKey, "meter.key": MeterKey, "operator.key": OperatorKey, "alert-webhook.url": "",
+		} {
 			files["run/credentials/moqmesh-"+unit+".service/"+name] = secret + "\n"
 		}
 	}
@@ -108,14 +125,35 @@ func (f *Site) Install(t *testing.T, host string) {
 		files["etc/moqmesh/"+name] = f.settle(t, host, string(text))
 	}
 	for name, text := range files {
-		path := f.Path(host, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		f.Write(t, host, name, text)
 	}
+}
+
+// Write creates or replaces a file on a host.
+func (f *Site) Write(t *testing.T, host, name, text string) {
+	t.Helper()
+	path := f.Path(host, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// KeepHomeRegion leaves only [OriginHost] and [EdgeHost] in the fleet file.
+func (f *Site) KeepHomeRegion(t *testing.T) {
+	t.Helper()
+	f.Write(t, APIHost, "etc/moqmesh/fleet.json", fmt.Sprintf(`{"home": "east", "regions": [{"id": "east",
+		"origin": {"id": "east-origin", "url": "https://%s/"}, "edges": [{"id": "east-edge1", "url": "https://%s/"}]}]}`,
+		f.Addr[OriginHost], f.Addr[EdgeHost]))
+}
+
+// Rebind moves the listeners of a relay to a new address, so that the test can put a proxy at its public one.
+func (f *Site) Rebind(t *testing.T, host string) (addr string) {
+	t.Helper()
+	addr = testproc.FreeAddr(t)
+	for range 2 { // QUIC and HTTPS
+		f.Rewrite(t, host, "relay.toml", `"`+f.Addr[host]+`"`, `"`+addr+`"`)
+	}
+	return addr
 }
 
 // settle gives a configuration the paths, addresses and name of a host.
@@ -125,7 +163,7 @@ func (f *Site) settle(t *testing.T, host, text string) string {
 	for _, dir := range []string{"/etc/moqmesh/", "/var/lib/moqmesh/", "/var/log/moqmesh/", "/run/moqmesh/", "/run/credentials/"} {
 		own = append(own, dir, f.Path(host, dir)+"/")
 	}
-	if host != Hosts[0] {
+	if host != APIHost {
 		node := NodeOf(host)
 		own = append(own, `node = "east-edge1"`, `node = "`+node+`"`, `node = "https://edge1.east.example.com/"`, `node = "https://`+f.Addr[host]+`/"`)
 	}
@@ -146,12 +184,26 @@ func (f *Site) port(t *testing.T, at string) string {
 	return f.Addr[at]
 }
 
-// run starts a program on a host, which trusts the authority as everybody trusts public ones.
+// Command prepares one of our programs, which trusts the site's CA as it would a public one.
+func (f *Site) Command(program string, args ...string) *exec.Cmd {
+	cmd := exec.Command(filepath.Join(f.Bin, program), args...)
+	cmd.Env = append(append(os.Environ(), f.Env...), "SSL_CERT_FILE="+f.Path(APIHost, "etc/moqmesh/tls/relays-ca.pem"))
+	return cmd
+}
+
 func (f *Site) run(t *testing.T, host, program string, args ...string) *testproc.Process {
 	t.Helper()
-	cmd := exec.Command(filepath.Join(f.Bin, program), args...)
-	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
-	return testproc.Start(t, program+"-"+host, cmd)
+	return testproc.Start(t, program+"-"+host, f.Command(program, args...))
+}
+
+// StartHosts starts the agent and the relay of each host, and waits until they know the site's account.
+func (f *Site) StartHosts(t *testing.T, hosts ...string) {
+	t.Helper()
+	for _, host := range hosts {
+		f.StartMeter(t, host)
+		f.StartRelay(t, host)
+		f.AwaitScope(t, host)
+	}
 }
 
 // Start starts the API, then an agent and a relay on each of [Hosts] and on more, and waits until all are up.
@@ -167,7 +219,7 @@ func (f *Site) Start(t *testing.T, more ...string) {
 
 func (f *Site) StartControl(t *testing.T) {
 	t.Helper()
-	host := Hosts[0]
+	host := APIHost
 	f.Control = f.run(t, host, "moqmesh-control", "serve", f.Path(host, "etc/moqmesh/control.toml"))
 	testproc.Eventually(t, "control API", func() error { return f.Ask("GET", "/v1/status", "", nil, nil) })
 }
@@ -186,9 +238,7 @@ func (f *Site) StartRelay(t *testing.T, host string) {
 	t.Helper()
 	p := f.run(t, host, "moqmesh-relay", f.Path(host, "etc/moqmesh/relay.toml"))
 	f.Relays[host] = p
-	if err := os.WriteFile(f.Path(host, "run/moqmesh/relay.pid"), fmt.Appendln(nil, p.Cmd.Process.Pid), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	f.Write(t, host, "run/moqmesh/relay.pid", fmt.Sprintln(p.PID()))
 }
 
 // Rewrite changes a file on a host.
@@ -199,41 +249,7 @@ func (f *Site) Rewrite(t *testing.T, host, name, from, to string) {
 	if err != nil || !bytes.Contains(text, []byte(from)) {
 		t.Fatalf("%s has no %s: %v", path, from, err)
 	}
-	if err := os.WriteFile(path, bytes.Replace(text, []byte(from), []byte(to), 1), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// Ask makes a call of the API and decodes the answer into into, unless that is nil.
-func (f *Site) Ask(method, path, key string, body, into any) error {
-	var text bytes.Buffer
-	if body != nil {
-		if err := json.NewEncoder(&text).Encode(body); err != nil {
-			return err
-		}
-	}
-	req, err := http.NewRequest(method, f.API+path, &text)
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Authorization", "Bearer "+key)
-	req.Header.Set("Content-Type", "application/json")
-	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: f.CA.Pool()}, DisableKeepAlives: true}}
-	res, err := client.Do(req)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
-	switch {
-	case err != nil:
-		return err
-	case res.StatusCode/100 != 2:
-		return fmt.Errorf("%s %s: %s: %s", method, path, res.Status, answer)
-	case into == nil:
-		return nil
-	}
-	return json.Unmarshal(answer, into)
+	f.Write(t, host, "etc/moqmesh/"+name, strings.Replace(string(text), from, to, 1))
 }
 
 // AwaitState waits until the fleet is up, degraded or down.
@@ -263,7 +279,7 @@ func (f *Site) AwaitPublisher(t *testing.T, node string) {
 				}
 			}
 		}
-		if err := f.Ask("GET", "/v1/fleet", "ok_0123456789abcdef", nil, &fleet); err != nil {
+		if err := f.Ask("GET", "/v1/fleet", OperatorKey, nil, &fleet); err != nil {
 			return err
 		}
 		for _, r := range fleet.Regions {
@@ -284,7 +300,7 @@ func (f *Site) AwaitAlert(t *testing.T, kind string) {
 		var fleet struct {
 			Alerts []struct{ Type, Scope string }
 		}
-		if err := f.Ask("GET", "/v1/fleet", "ok_0123456789abcdef", nil, &fleet); err != nil {
+		if err := f.Ask("GET", "/v1/fleet", OperatorKey, nil, &fleet); err != nil {
 			return err
 		}
 		for _, a := range fleet.Alerts {
@@ -299,19 +315,11 @@ func (f *Site) AwaitAlert(t *testing.T, kind string) {
 // OpenStream makes an account with a stream that everybody may watch.
 func (f *Site) OpenStream(t *testing.T) (id string) {
 	t.Helper()
-	var account struct{ Scope, Key string }
-	if err := f.Ask("POST", "/v1/accounts", "ok_0123456789abcdef", map[string]any{}, &account); err != nil {
-		t.Fatal(err)
-	}
-	f.Account, f.Scope = account.Key, account.Scope
-	var stream struct{ ID string }
-	if err := f.Ask("POST", "/v1/streams", f.Account, map[string]any{"namespace": "demo", "public": true}, &stream); err != nil {
-		t.Fatal(err)
-	}
+	id = f.OpenAccount(t, `{"namespace":"demo","public":true}`)
 	for _, host := range Hosts[1:] {
 		f.AwaitScope(t, host)
 	}
-	return stream.ID
+	return id
 }
 
 // PublishAt publishes where the API says, which has to become the relay of a host.
@@ -335,7 +343,7 @@ func (f *Site) PublishAt(t *testing.T, stream, host string) {
 // AwaitScope waits until a relay knows the account.
 func (f *Site) AwaitScope(t *testing.T, host string) {
 	t.Helper()
-	port := admin.Client{URL: "http://" + f.Addr[host+"127.0.0.1:4481"], Key: func() string { return "admin-0123456789abcdef" }}
+	port := admin.Client{URL: "http://" + f.Addr[host+"127.0.0.1:4481"], Key: func() string { return AdminKey }}
 	testproc.Eventually(t, "account known at "+host, func() error {
 		text, err := os.ReadFile(f.Path(host, "var/lib/moqmesh/scope.json"))
 		if err != nil {
@@ -375,7 +383,7 @@ func (f *Site) WatchAt(t *testing.T, stream string, nodes ...string) {
 	})
 	for _, r := range seat.Relays {
 		cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", r.URL, "--name", seat.Broadcast, "--json", "--count", "20",
-			"--tls-root", f.Path(Hosts[0], "etc/moqmesh/tls/relays-ca.pem"))
+			"--tls-root", f.Path(APIHost, "etc/moqmesh/tls/relays-ca.pem"))
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
 		testproc.Start(t, "viewer-"+r.ID, cmd).Succeed(t)
 	}

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
@@ -40,7 +42,7 @@ type Stage struct {
 type Edge struct {
 	*testrelay.Relay
 	id, region string
-	wire       *testrelay.Proxy
+	wire       *udpproxy.Proxy
 	admin      admin.Client
 }
 
@@ -55,7 +57,7 @@ func StartStage(t *testing.T, b *testbrowser.Browser, life time.Duration) *Stage
 	s.publish(t)
 	for i, region := range []string{"east", "west"} {
 		e := s.addEdge(t, region)
-		e.wire.Delay.Store(int64(time.Duration(i) * 30 * time.Millisecond))
+		e.wire.Reshape(netpath.Shape{Delay: time.Duration(i) * 30 * time.Millisecond})
 	}
 	s.open(t)
 	return s
@@ -63,53 +65,38 @@ func StartStage(t *testing.T, b *testbrowser.Browser, life time.Duration) *Stage
 
 func (s *Stage) publish(t *testing.T) {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "publisher.toml")
-	text := fmt.Sprintf("url = %q\nbroadcast = %q\n", s.Origin.URL("http"), Scope+"/demo")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := tempFile(t, "publisher.toml", fmt.Sprintf("url = %q\nbroadcast = %q\n", s.Origin.URL("http"), Scope+"/demo"))
 	testproc.Start(t, "publisher", exec.Command(testproc.Program(t, "moqmesh"), "demo-publisher", file))
 	s.Origin.AwaitAnnounced(t, Scope+"/demo")
 }
 
-const edgeConfig = `[listen]
-bind = %[1]q
-tls.generate = ["localhost"]
-[web.http]
-listen = %[1]q
-[auth]
-key = %[2]q
-[cluster]
-connect = [%[3]q]
-[admin]
-listen = %[4]q
-key_file = %[5]q
-`
-
 func (s *Stage) addEdge(t *testing.T, region string) *Edge {
 	t.Helper()
-	dir, addr, port := t.TempDir(), testproc.FreeAddr(t), testproc.FreeAddr(t)
+	port := testproc.FreeAddr(t)
 	public, err := s.API.key.Public()
 	if err != nil {
 		t.Fatal(err)
 	}
-	file, jwk, key := filepath.Join(dir, "edge.toml"), filepath.Join(dir, "api.jwk"), filepath.Join(dir, "admin.key")
-	for name, text := range map[string]string{
-		jwk: string(public.JSON()), key: AdminKey, file: fmt.Sprintf(edgeConfig, addr, jwk, s.Origin.URL("http"), port, key),
-	} {
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	r := testrelay.StartKind(t, testrelay.Kinds["ours"], testrelay.Config{
+		Key: tempFile(t, "api.jwk", string(public.JSON())),
+		More: fmt.Sprintf("[cluster]\nconnect = [%q]\n[admin]\nlisten = %q\nkey_file = %q\n",
+			s.Origin.URL("http"), port, tempFile(t, "admin.key", AdminKey)),
+	})
 	e := &Edge{
-		Relay: &testrelay.Relay{Kind: testrelay.Kinds["ours"], Addr: addr}, id: region + "-edge", region: region,
+		Relay: r, id: region + "-edge", region: region, wire: testrelay.NewProxy(t, r.Addr),
 		admin: admin.Client{URL: "http://" + port, Key: func() string { return AdminKey }},
 	}
-	e.Process = testproc.Start(t, e.id, exec.Command(e.Program(t), file))
-	e.AwaitReady(t)
-	e.wire = testrelay.NewProxy(t, addr)
 	s.Edges = append(s.Edges, e)
 	return e
+}
+
+func tempFile(t *testing.T, name, text string) (path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
 // open serves the API and the page.
@@ -118,7 +105,7 @@ func (s *Stage) open(t *testing.T) {
 	var hashes []string
 	var connect []string
 	for _, e := range s.Edges {
-		at := "https://" + e.wire.Front.LocalAddr().String()
+		at := "https://" + e.wire.Addr()
 		s.API.Relays = append(s.API.Relays, SeatRelay{URL: at + "/" + Scope, Region: e.region, ID: e.id})
 		hashes, connect = append(hashes, e.Fingerprint), append(connect, at)
 	}

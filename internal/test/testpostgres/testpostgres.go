@@ -179,6 +179,12 @@ func (s *Server) Database() string {
 	return s.create("")
 }
 
+// Encoded is Database with another encoding than UTF8.
+func (s *Server) Encoded(encoding string) string {
+	s.t.Helper()
+	return s.create(" TEMPLATE template0 ENCODING " + encoding)
+}
+
 // Copy is Database with all that is in another one, which nobody may be connected to.
 func (s *Server) Copy(of string) string {
 	s.t.Helper()

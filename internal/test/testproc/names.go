@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/fsutil"
 	"github.com/moqmesh/moqmesh/internal/ports"
 )
 
@@ -43,9 +43,9 @@ func FreeAddr(t *testing.T) string {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { lock.Close() })
-		if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+		if err := fsutil.TryLock(lock, fsutil.Exclusive); err == nil {
 			return addrs[0]
-		} else if !errors.Is(err, syscall.EWOULDBLOCK) {
+		} else if !errors.Is(err, fsutil.ErrLocked) {
 			t.Fatal(err)
 		}
 	}

@@ -14,41 +14,31 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/launch"
 )
 
 // Process is a child program that never outlives the test that started it. What it writes
 // to stderr goes to a file of the test's, which is shown when the test fails.
 type Process struct {
-	Name    string
-	Cmd     *exec.Cmd
+	*launch.Process
 	LogPath string
-	Exited  chan struct{} // closed once the program is gone
-	Err     error         // how it ended; valid after exited
 }
 
 // Start runs cmd in a process group of its own and ends the group with the test.
 func Start(t *testing.T, name string, cmd *exec.Cmd) *Process {
 	t.Helper()
-	p := &Process{Name: name, Cmd: cmd, Exited: make(chan struct{})}
-	p.LogPath = filepath.Join(t.TempDir(), name+".log")
+	p := &Process{LogPath: filepath.Join(t.TempDir(), name+".log")}
 	log, err := os.Create(p.LogPath)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd.Stderr = log
-	if cmd.Stdout == nil {
-		cmd.Stdout = log
+	cmd.Stderr, cmd.SysProcAttr = log, &syscall.SysProcAttr{Setpgid: true}
+	p.Process, err = launch.Start(name, cmd)
+	_ = log.Close() // the child has its own copy
+	if err != nil {
+		t.Fatal(err)
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if err := cmd.Start(); err != nil {
-		log.Close()
-		t.Fatalf("start %s: %v", name, err)
-	}
-	go func() {
-		p.Err = cmd.Wait()
-		log.Close()
-		close(p.Exited)
-	}()
 	t.Cleanup(func() {
 		p.Stop()
 		if log := p.Tail(); t.Failed() && len(log) > 0 {
@@ -60,38 +50,15 @@ func Start(t *testing.T, name string, cmd *exec.Cmd) *Process {
 
 // Stop asks the program to end, and ends its whole group if it has not done so in time.
 func (p *Process) Stop() {
-	p.Signal(syscall.SIGTERM)
-	select {
-	case <-p.Exited:
-	case <-time.After(2 * time.Second):
-	}
-	_ = syscall.Kill(-p.Cmd.Process.Pid, syscall.SIGKILL) // also what it left behind, if anything
-	<-p.Exited
-}
-
-func (p *Process) Running() bool {
-	select {
-	case <-p.Exited:
-		return false
-	default:
-		return true
-	}
-}
-
-func (p *Process) Signal(s syscall.Signal) {
-	if p.Running() {
-		_ = syscall.Kill(p.Cmd.Process.Pid, s) // it may end meanwhile
-	}
+	p.Process.Stop(syscall.SIGTERM, 2*time.Second)
+	_ = syscall.Kill(-p.PID(), syscall.SIGKILL) // what it left behind, if anything
 }
 
 // Wait returns how the program ended, or an error when it has not ended within limit.
 func (p *Process) Wait(limit time.Duration) error {
 	select {
 	case <-p.Exited:
-		if p.Err != nil {
-			return fmt.Errorf("%s: %w", p.Name, p.Err)
-		}
-		return nil
+		return p.Process.Wait()
 	case <-time.After(limit):
 		return fmt.Errorf("%s: still running after %v", p.Name, limit)
 	}

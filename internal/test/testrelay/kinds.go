@@ -30,6 +30,8 @@ type Config struct {
 	Timeout  string   // of handshake and SETUP; nothing = the default
 	Drain    string   // how long sessions may stay at shutdown; nothing = the default
 	Full     bool     // our relay takes no viewers
+	Key      string   // file of the key for tokens; if set, nothing is public
+	More     string   // further sections of the file
 	Addr     string   // UDP and TCP, chosen by Start
 	rewind   bool     // anybody may read replays
 	tcp      string   // plain qmux over TCP, chosen by Start
@@ -97,11 +99,11 @@ func NewerConfig(c Config) string {
 	if c.Timeout != "" {
 		fmt.Fprintf(&b, "timeout = %q\n", c.Timeout)
 	}
-	public := "**"
-	if c.Public != "" {
-		public = c.Public
+	auth := fmt.Sprintf("public = %q", cmp.Or(c.Public, "**"))
+	if c.Key != "" {
+		auth = fmt.Sprintf("key = %q", c.Key)
 	}
-	fmt.Fprintf(&b, "[web.http]\nlisten = %q\n[auth]\npublic = %q\n", c.Addr, public)
+	fmt.Fprintf(&b, "%s[web.http]\nlisten = %q\n[auth]\n%s\n", c.More, c.Addr, auth)
 	if c.rewind {
 		b.WriteString("public_subscribe = \"**/.rewind/*\"\n")
 	}

@@ -95,11 +95,17 @@ func (m Mesh) AwaitWay(t *testing.T, r *Node, broadcast string, want ...string) 
 }
 
 // WatchEverywhere has viewers at all relays at once get a good second whole.
+//
+// With the older Rust relay they join one after another. It subscribes with a max age of 0, so a backlog that another viewer pulls
+// at that moment passes only in part, and the newer Rust relay does not send the rest when the max age is raised.
 func (m Mesh) WatchEverywhere(t *testing.T, broadcast string) {
 	t.Helper()
 	viewers := map[string]Viewer{}
+	inTurn := slices.ContainsFunc(m.Sorted(), func(n *Node) bool { return n.Plan.Kind == RustOlder })
 	for _, r := range m.Sorted() {
-		viewers[r.Name] = Watch(t, r.Relay, broadcast)
+		if viewers[r.Name] = Watch(t, r.Relay, broadcast); inTurn {
+			viewers[r.Name].Await(t, StreamGroup)
+		}
 	}
 	for name, v := range viewers {
 		t.Logf("%s watched at %s", broadcast, name)

@@ -5,9 +5,12 @@
 package testtool
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -93,6 +96,17 @@ func SlowWithRace(t testing.TB) {
 	t.Helper()
 	if Race && testing.Short() {
 		t.Skipf("%s", SlowWithRaceMessage)
+	}
+}
+
+// TuneForSimulation is for the TestMain of a package whose tests run in simulated time. They make much garbage on a
+// small heap, and spend half of their CPU time waking other processors. So "make test", which keeps all processors busy
+// with packages, gives them one; the race detector and the longer tiers run them on all.
+func TuneForSimulation() {
+	flag.Parse()
+	debug.SetGCPercent(400)
+	if testing.Short() && !Race {
+		runtime.GOMAXPROCS(1)
 	}
 }
 
