@@ -61,6 +61,8 @@ func (e *entry) urgency(current, best *received) urgency {
 		return moveNow
 	case best.presence == down && !samePublisher: // it would gain nothing
 		return stay
+	case best.presence == down && current.link.Health != Down: // relays upstream need our subscriptions to notice the fault
+		return stay
 	case unproven:
 		return stay
 	case current.grade == uphill && !current.partial() && !best.partial():
