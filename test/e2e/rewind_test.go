@@ -83,7 +83,7 @@ func TestPlayerRewinds(t *testing.T) {
 }
 
 // TestPlayerCrossesRuns: an encoder is restarted with another video size. A viewer who comes later rewinds into the first run, and
-// plays on into the second, with either engine.
+// plays on into the second, with either engine. At the seek, the SourceBuffers are busy and hold the same timestamps of the second run.
 func TestPlayerCrossesRuns(t *testing.T) {
 	t.Parallel()
 	b := testbrowser.Shared(t)
@@ -97,10 +97,15 @@ func TestPlayerCrossesRuns(t *testing.T) {
 	testproc.Terminate(t, first)
 	testmedia.Publish(t, origin, name, loopClip(t, "-c copy"))
 	pages[0].Become(t, player+`.videoWidth === 320`) // a viewer who came between the runs would get the recording from its start
+	pages[1].Evaluate(t, `(({ addSourceBuffer }) => {
+		MediaSource.prototype.addSourceBuffer = function (type) { window.buffers = this.sourceBuffers; return addSourceBuffer.call(this, type); };
+	})(MediaSource.prototype)`, nil)
 	addPlayer(t, pages[1], source)
+	pages[1].Become(t, `part("video").buffered.length > 0 && part("video").currentTime > 2`)
+	const occupyBuffers = `for (const buffer of window.buffers ?? []) if (!buffer.updating) buffer.remove(0, 0.001); `
 	for _, p := range pages {
 		p.Become(t, player+`.state === "live" && `+player+`.videoWidth === 320 && `+player+`.seekable.length === 1`)
-		p.Evaluate(t, player+`.pause(); `+player+`.currentTime = 1`, nil)
+		p.Evaluate(t, occupyBuffers+player+`.pause(); `+player+`.currentTime = 1`, nil)
 		p.Become(t, player+`.videoWidth === 160 && !`+player+`.seeking`)
 		p.Evaluate(t, `events.length = 0; `+player+`.play()`, nil)
 	}

@@ -16,7 +16,8 @@ const MOST = 600;
 const PATIENCE = 3;
 
 /** @typedef {{ buffer: SourceBuffer, queue: (BufferSource | string)[], codec: string, init?: BufferSource, stale?: boolean, waits?: boolean,
- *   ignored?: number }} Track queue: a string in it is the type of what follows; waits: for a key frame; ignored: groups in a row */
+ *   ignored?: number, emptying?: boolean }} Track queue: a string in it is the type of what follows; waits: for a key frame;
+ *   ignored: groups in a row; emptying: its stale media is being removed */
 
 const Source = globalThis.ManagedMediaSource ?? globalThis.MediaSource;
 
@@ -183,6 +184,7 @@ export class Buffers {
   #feed(track) {
     const { buffer, queue } = track;
     if (buffer.updating || this.#source.readyState !== "open") return;
+    track.emptying = track.stale;
     if (track.stale) {
       track.stale = false;
       return buffer.remove(0, Infinity);
@@ -237,7 +239,7 @@ export class Buffers {
   #followClock({ position, running }) {
     const video = this.#video, { buffered } = video, wanted = position / 1000;
     const range = Array.from({ length: buffered.length }, (_, i) => i).find((i) => buffered.end(i) > wanted && buffered.start(i) < wanted + ADRIFT);
-    if (range === undefined || [...this.#tracks.values()].some((track) => track.stale)) return false;
+    if (range === undefined) return false;
     const to = Math.max(wanted, buffered.start(range)), stuck = video.currentTime < buffered.start(range);
     if (this.#sought || stuck || Math.abs(to - video.currentTime) > (running ? ADRIFT : ASIDE)) video.currentTime = to;
     this.#sought = false;
@@ -245,10 +247,15 @@ export class Buffers {
     return running;
   }
 
+  /** Removal is asynchronous (Media Source Extensions, "Range Removal"). A seek meanwhile would show a frame of the old media. */
+  get #holdsStaleMedia() {
+    return [...this.#tracks.values()].some((track) => track.stale || track.emptying);
+  }
+
   /** Keeps the element at the position. Call it when the clock starts or stops. */
   steer() {
     const video = this.#video;
-    if (video.buffered.length === 0 || this.#paused) return;
+    if (video.buffered.length === 0 || this.#paused || this.#holdsStaleMedia) return;
     if (!(this.#clock ? this.#followClock(this.#clock) : this.#followLive())) return video.pause();
     if (video.paused) video.play().catch(({ name }) => { if (name === "NotAllowedError") video.muted = true; }); // browsers want a click before sound
     if (!video.requestVideoFrameCallback) this.#shown(video.currentTime * 1000);

@@ -51,7 +51,8 @@ export class Buffers {
     #private;
 }
 /**
- * queue: a string in it is the type of what follows; waits: for a key frame; ignored: groups in a row
+ * queue: a string in it is the type of what follows; waits: for a key frame;
+ *  ignored: groups in a row; emptying: its stale media is being removed
  */
 export type Track = {
     buffer: SourceBuffer;
@@ -61,4 +62,5 @@ export type Track = {
     stale?: boolean;
     waits?: boolean;
     ignored?: number;
+    emptying?: boolean;
 };
