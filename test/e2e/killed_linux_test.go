@@ -55,6 +55,11 @@ func TestKilledClients(t *testing.T) {
 		select {
 		case <-all:
 		case <-time.After(testproc.Timeout):
+			for _, c := range clients {
+				if !c.Running() {
+					t.Errorf("%v has exited: %v", c.Cmd, c.Err)
+				}
+			}
 			t.Fatalf("round %d: some viewers get nothing", n)
 		}
 		for _, c := range clients {

@@ -51,7 +51,11 @@ func Start(t *testing.T, name string, cmd *exec.Cmd) *Process {
 // Stop asks the program to end, and ends its whole group if it has not done so in time.
 func (p *Process) Stop() {
 	p.Process.Stop(syscall.SIGTERM, 2*time.Second)
-	_ = syscall.Kill(-p.PID(), syscall.SIGKILL) // what it left behind, if anything
+	// The program may have exited long ago. Its ID is reused only once its group is empty (POSIX, "Process ID Reuse"),
+	// so a process with that ID belongs to somebody else.
+	if errors.Is(syscall.Kill(p.PID(), 0), syscall.ESRCH) {
+		_ = syscall.Kill(-p.PID(), syscall.SIGKILL) // what it left behind, if anything
+	}
 }
 
 // Wait returns how the program ended, or an error when it has not ended within limit.
