@@ -6,6 +6,7 @@
 //
 // It behaves like a media element, and can seek where an archive records the broadcast. docs/reference/embedding.md lists its attributes, properties and events.
 
+import { Captions } from "./captions/captions.js";
 import { adoptProperties, BaseElement, define, reflect } from "./element.js";
 import { audioLabels } from "./media/metadata.js";
 import { Awake } from "./player/awake.js";
@@ -39,6 +40,7 @@ export class MoqPlayer extends BaseElement {
   #descriptor = /** @type {import("./player/pass.js").Descriptor | null} */ (null);
   #hls = /** @type {NativeHLS | null} */ (null); // plays in place of the screen, which is closed then
   #failing = /** @type {number | null} */ (null); // since when nothing answers
+  #captions = new Captions();
   #awake = new Awake();
   #over = new AbortController();
   #stale = false;
@@ -67,6 +69,7 @@ export class MoqPlayer extends BaseElement {
     const screen = this.#screen = new Screen(controls, () => queueMicrotask(() => this.#refresh()), this.run);
     const seat = this.#seat = this.#makeSeat();
     this.#name = "";
+    screen.captioned = () => this.#showCaptions();
     screen.rewind.paused = this.#paused;
     screen.rewind.seek(this.#start);
     screen.film.audioTrack = this.#audioTrack;
@@ -281,6 +284,9 @@ export class MoqPlayer extends BaseElement {
     if (this.#screen && !this.#over.signal.aborted) this.#screen.film.audioTrack = name;
   }
 
+  /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
+  get textTracks() { return this.#captions.textTracks; }
+
   /** The relays to choose from, as the API lists them. */
   get relays() {
     return this.#seat?.relays ?? [];
@@ -340,7 +346,14 @@ export class MoqPlayer extends BaseElement {
       controls.video.addEventListener(type, () => { if (this.shadowRoot.pictureInPictureElement) this.#setPaused(controls.video.paused); });
     }
     for (const type of ["enterpictureinpicture", "leavepictureinpicture"]) controls.video.addEventListener(type, () => this.#tell(type));
+    this.#captions.mount(controls.video);
+    this.textTracks.addEventListener("change", () => this.#refresh());
     return controls;
+  }
+
+  #showCaptions() {
+    if (this.#hls) this.#captions.showNative(this.#controls.video);
+    else this.#captions.showEmbedded(this.#screen.captions, this.currentTime, !this.ended && (this.#paused || this.#rendition !== undefined));
   }
 
   /** Unmutes at a volume. @param {number} volume */
@@ -434,6 +447,7 @@ export class MoqPlayer extends BaseElement {
     this.#text = fill(this.#words[state], { name: seat.name, position: seat.position, reason: state === "unsupported" ? screen.failures.video : seat.reason });
     this.#awake.wanted = playing && (this.#hls ? output.size[0] > 0 : tracks.qualities.length > 0) && !document.hidden;
     const over = state === "ended" || !this.#hls && screen.film.ended && !screen.rewind.playback;
+    this.#showCaptions();
     this.#controls.show({
       ...tracks, state, text: this.#text, words: this.#words, controls: this.controls, poster: over || output.frames === 0 && !this.#hls?.size[0] ? this.poster : "",
       position: seekable && { start: seekable[0], end: seekable[1], time: this.currentTime, complete, rewound: complete || behindLive || state !== "live" },

@@ -189,5 +189,10 @@ func (l linked) licences() ([]byte, error) {
 			fmt.Fprintf(&b, "\n%s\n%s %s, %s\n\n%s\n", strings.Repeat("=", 80), m.Path, m.Version, name, m.licences[name])
 		}
 	}
+	captions, err := os.ReadFile("web/captions/cea608.LICENSE") // of the player, which the programs embed
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(&b, "\n%s\n%s", strings.Repeat("=", 80), captions)
 	return b.Bytes(), nil
 }

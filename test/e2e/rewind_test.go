@@ -142,6 +142,11 @@ func TestPlayerFallsBackToHLS(t *testing.T) {
 		addPlayer(t, p, map[string]any{"src": site + "/cam.hang", "hls": "/hls/index.m3u8"})
 		awaitReplayFrames(t, p)
 		expect(t, p, `[`+player+`.stats.transport, `+player+`.videoWidth, part("#seek").hidden]`, "HLS,320,false")
+		// Chromium finds no captions in HLS, so the test adds a track as a browser would.
+		p.Evaluate(t, `window.native = part("video").addTextTrack("captions", "CC1"); native.addCue(new VTTCue(0, 999, "<i>Hello</i>"))`, nil)
+		p.Become(t, player+`.textTracks.length === 1`)
+		p.Evaluate(t, player+`.textTracks[0].mode = "showing"`, nil)
+		p.Become(t, `native.mode === "showing" && `+player+`.textTracks[0].activeCues[0]?.text === "Hello"`)
 		p.Evaluate(t, player+`.currentTime = `+player+`.duration - 0.5`, nil)
 		p.Become(t, player+`.ended`)
 		p.Click(t, "#resume")

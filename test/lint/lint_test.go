@@ -83,7 +83,7 @@ func hasExtension(extensions ...string) func(string) bool {
 }
 
 func isJavaScript(file string) bool {
-	return hasExtension(".js", ".mjs", ".cjs")(file) && path.Dir(file) != "web/bundle" // which is generated
+	return hasExtension(".js", ".mjs", ".cjs")(file) && path.Dir(file) != "web/bundle" && file != "web/captions/cea608.js" // which are generated
 }
 
 func isJavaScriptSource(file string) bool {

@@ -57,14 +57,17 @@ export class Buffers {
   #timer;
   #shown;
   #failed;
+  #captions;
   #over = false;
   #clock = /** @type {import("./playback.js").PlaybackClock | null} */ (null); // null: it plays live
   #sought = false; // it has yet to go to the position of that clock
   /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
   needsVideo = true;
 
-  /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void }} screen */
-  constructor({ video, shown, failed }) {
+  /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void,
+   *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
+  constructor({ video, shown, failed, captions }) {
+    this.#captions = captions;
     this.#video = video;
     this.#shown = shown;
     this.#failed = failed;
@@ -168,6 +171,7 @@ export class Buffers {
     if (track.waits && !first) return;
     track.waits = false;
     if (first && rendition.kind === "video") this.#checkKept(track);
+    this.#captions?.putFragment(rendition, payload, first);
     track.queue.push(payload);
     this.#feed(track);
   }
@@ -268,6 +272,7 @@ export class Buffers {
 
   /** Another publisher, whose times begin anew. */
   restart() {
+    this.#captions?.interrupt();
     for (const track of this.#tracks.values()) {
       track.queue = setupOf(track);
       track.stale = true;

@@ -1,5 +1,6 @@
 // Catalogs in the format of hang: which pictures and sounds a broadcast has.
 
+import { declaredChannels } from "../captions/channels.js";
 import { displayOf } from "./metadata.js";
 
 /** One quality of the pictures or the sound.
@@ -19,6 +20,7 @@ import { displayOf } from "./metadata.js";
  * @property {string} label
  * @property {string} [language] of audio, as in BCP 47
  * @property {import("./metadata.js").Display} [display] aspect ratio and colour space of video
+ * @property {[string, string][]} [captions] the CEA-608 channels in the video, with their languages
  * @property {number} [rotation] by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
  * @property {boolean} [flip] after that, left and right are swapped */
 
@@ -86,7 +88,7 @@ function rendition(kind, name, r) {
     name, kind, codec: r.codec, description: r.description ? bytesOf(r.description) : undefined, container, init: head, timescale,
     width: number(r.codedWidth), height: number(r.codedHeight), sampleRate: number(r.sampleRate), channels: number(r.numberOfChannels),
     hold: Math.min(number(r.jitter) + number(r.delay), LONGEST), label: String(r.label ?? ""),
-    language: String(r.language ?? ""), display: displayOf(r),
+    language: String(r.language ?? ""), display: displayOf(r), captions: declaredChannels(r.accessibility),
   };
 }
 

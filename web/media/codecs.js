@@ -12,13 +12,16 @@ export class Codecs {
   #pace = new Pace();
   #picture;
   #sound;
+  #captions;
   #timer;
   #clock = /** @type {import("./playback.js").PlaybackClock | null} */ (null); // null: it plays live
   /** Sound plays on without pictures. */
   needsVideo = false;
 
-  /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void }} screen */
-  constructor({ canvas, shown, sounds, failed }) {
+  /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void,
+   *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
+  constructor({ canvas, shown, sounds, failed, captions }) {
+    this.#captions = captions;
     const decoded = (/** @type {string} */ kind) => (/** @type {number} */ pts) => this.#pace.decoded(performance.now(), pts, kind);
     this.#sound = new Sound(sounds, decoded("sound"));
     this.#picture = new Picture(canvas, () => this.position, shown, failed, decoded("picture"));
@@ -102,6 +105,7 @@ export class Codecs {
 
   /** Takes frames in order. @param {import("./catalog.js").Rendition} rendition @param {import("./samples.js").Sample[]} samples */
   put(rendition, samples) {
+    this.#captions?.put(rendition, samples);
     for (const sample of samples) {
       if (rendition.kind === "video") this.#picture.put(rendition, sample);
       else this.#sound.put(sample);
@@ -125,6 +129,7 @@ export class Codecs {
 
   /** Another publisher. */
   restart() {
+    this.#captions?.interrupt();
     this.#pace.restart();
     this.#sound.clear();
   }

@@ -1,5 +1,6 @@
 // Decodes a broadcast onto the player's canvas by WebCodecs, or into its video element by Media Source Extensions.
 
+import { EmbeddedCaptions } from "../captions/embedded.js";
 import { clock } from "../chooser/clock.js";
 import * as buffers from "../media/buffers.js";
 import * as codecs from "../media/codecs.js";
@@ -22,6 +23,9 @@ export class Screen {
   frames = 0;
   /** Why the browser cannot play a kind; "" = it can. */
   failures = { video: "", audio: "" };
+  captions = new EmbeddedCaptions();
+  /** Is called for each frame of video that has captions. */
+  captioned = () => {};
   film;
   rewind;
   #canvas;
@@ -147,8 +151,10 @@ export class Screen {
 
   /** @param {boolean} byCodecs */
   #open(byCodecs) {
-    const canvas = this.#canvas, video = this.#video;
+    const canvas = this.#canvas, video = this.#video, { captions } = this;
     const shown = (/** @type {number} */ pts) => {
+      captions.shown(pts);
+      if (captions.channels.size > 0) this.captioned();
       if (pts === this.#pts) return;
       this.#pts = pts;
       this.#shownAt = performance.timeOrigin + performance.now();
@@ -158,7 +164,7 @@ export class Screen {
     const failed = (/** @type {Error} */ err) => this.#failed("video", err.message);
     canvas.hidden = !byCodecs;
     video.hidden = byCodecs;
-    const engine = byCodecs ? new codecs.Codecs({ canvas, shown, failed, sounds: this.#changed }) : new buffers.Buffers({ video, shown, failed });
+    const engine = byCodecs ? new codecs.Codecs({ canvas, shown, failed, captions, sounds: this.#changed }) : new buffers.Buffers({ video, shown, failed, captions });
     engine.volume = this.#volume;
     return engine;
   }

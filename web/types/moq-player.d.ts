@@ -81,6 +81,8 @@ export class MoqPlayer extends HTMLElement {
     set audioTrack(name: string);
     /** The name of the audio track that plays; "" = none. @returns {string} */
     get audioTrack(): string;
+    /** The captions, as a media element lists them. Set a track's mode to "showing" to switch it on. @returns {TextTrackList} */
+    get textTracks(): TextTrackList;
     /** The relays to choose from, as the API lists them. */
     get relays(): import("./chooser/relays.js").Relay[];
     /** What an engineer asks about: the latency (null: unknown), how far behind the newest frame it plays, frames shown, relay,

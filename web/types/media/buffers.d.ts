@@ -1,11 +1,13 @@
 /** Whether the browser has what it takes. */
 export const works: boolean;
 export class Buffers {
-    /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void }} screen */
-    constructor({ video, shown, failed }: {
+    /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void,
+     *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
+    constructor({ video, shown, failed, captions }: {
         video: HTMLVideoElement;
         shown: (pts: number) => void;
         failed: (err: Error) => void;
+        captions?: import("../captions/embedded.js").EmbeddedCaptions;
     });
     /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
     needsVideo: boolean;

@@ -60,6 +60,10 @@ export type Rendition = {
      */
     display?: import("./metadata.js").Display;
     /**
+     * the CEA-608 channels in the video, with their languages
+     */
+    captions?: [string, string][];
+    /**
      * by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
      */
     rotation?: number;

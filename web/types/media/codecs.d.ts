@@ -1,12 +1,14 @@
 /** Whether the browser has what it takes. Over plain HTTP it has not. */
 export const works: boolean;
 export class Codecs {
-    /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void }} screen */
-    constructor({ canvas, shown, sounds, failed }: {
+    /** @param {{ canvas: HTMLCanvasElement, shown: (pts: number) => void, sounds: (allowed: boolean) => void, failed: (err: Error) => void,
+     *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
+    constructor({ canvas, shown, sounds, failed, captions }: {
         canvas: HTMLCanvasElement;
         shown: (pts: number) => void;
         sounds: (allowed: boolean) => void;
         failed: (err: Error) => void;
+        captions?: import("../captions/embedded.js").EmbeddedCaptions;
     });
     /** Sound plays on without pictures. */
     needsVideo: boolean;

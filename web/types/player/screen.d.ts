@@ -14,6 +14,9 @@ export class Screen {
         video: string;
         audio: string;
     };
+    captions: EmbeddedCaptions;
+    /** Is called for each frame of video that has captions. */
+    captioned: () => void;
     film: Film;
     rewind: Rewind;
     /** The qualities of what plays, the best first, and the index of the one that is on. */
@@ -46,5 +49,6 @@ export class Screen {
     close(): void;
     #private;
 }
+import { EmbeddedCaptions } from "../captions/embedded.js";
 import { Film } from "../media/film.js";
 import { Rewind } from "./rewind.js";
