@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/moqmesh/moqmesh/internal/unsent"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
@@ -31,7 +32,7 @@ const maxHandshakes = 1024
 
 func (r *Relay) listenSockets(cfg *conf.Relay) error {
 	if addr := string(cfg.Listen.TCP.Bind); addr != "" {
-		ln, err := net.Listen("tcp", addr)
+		ln, err := unsent.Listen(addr)
 		if err != nil {
 			return bindError("listen.tcp.bind", addr, err)
 		}
@@ -41,7 +42,7 @@ func (r *Relay) listenSockets(cfg *conf.Relay) error {
 		r.addSocket(ln, "tcp", socketListener{})
 	}
 	if addr := string(cfg.Listen.TCP.TLS); addr != "" {
-		ln, err := net.Listen("tcp", addr)
+		ln, err := unsent.Listen(addr)
 		if err != nil {
 			return bindError("listen.tcp.tls", addr, err)
 		}

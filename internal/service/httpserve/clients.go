@@ -101,6 +101,9 @@ func (c *client) countLocked() (evicted []*client) {
 	return c.all.pool.Put(c.account, c, max((c.requests+requestsPerConnection-1)/requestsPerConnection, 1))
 }
 
+// NetConn returns the connection that c wraps.
+func (c *client) NetConn() net.Conn { return c.Conn }
+
 func (c *client) Write(p []byte) (int, error) {
 	c.all.mu.Lock()
 	c.all.pool.Touch(c)

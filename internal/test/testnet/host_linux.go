@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/unsent"
 )
 
 // Host is a machine on a network of its own.
@@ -105,12 +106,18 @@ func (h *Host) Dial(ctx context.Context, network, addr string) (conn net.Conn, e
 }
 
 // Listen takes TCP connections at a port of the host until the test ends.
-func (h *Host) Listen(t testing.TB) (ln net.Listener) {
+func (h *Host) Listen(t testing.TB) net.Listener {
+	t.Helper()
+	return h.ListenAt(t, h.Addr)
+}
+
+// ListenAt is Listen for another IP address of the host.
+func (h *Host) ListenAt(t testing.TB, ip string) (ln net.Listener) {
 	t.Helper()
 	var err error
 	elsewhere(func() {
 		if err = h.enter(); err == nil {
-			ln, err = net.Listen("tcp", net.JoinHostPort(h.Addr, "0"))
+			ln, err = unsent.Listen(net.JoinHostPort(ip, "0"))
 		}
 	})
 	if err != nil {

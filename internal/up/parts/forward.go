@@ -15,7 +15,7 @@ import (
 // gets the client's address in X-Forwarded-For, whatever the client has put there. If it does not answer, the client
 // gets the status 502 and the text down.
 func Forward(path string, target *url.URL, down string) http.Handler {
-	return &httputil.ReverseProxy{
+	return withShortQueues(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			to := *target
 			to.Path += strings.TrimPrefix(r.In.URL.Path, path)
@@ -36,5 +36,5 @@ func Forward(path string, target *url.URL, down string) http.Handler {
 			http.Error(w, down, http.StatusBadGateway)
 		},
 		ErrorLog: log.New(io.Discard, "", 0), // it would have a line for each client that leaves early
-	}
+	})
 }

@@ -23,6 +23,8 @@ type Conn struct {
 	end   context.CancelCauseFunc
 	ready chan struct{} // closed once the peer's parameters are in
 
+	throttle throttled // pipe, or nil
+
 	work  chan struct{} // the writer has something to do
 	rearm chan struct{} // the deadlines of keepTime have changed
 
@@ -90,6 +92,7 @@ func New(pipe Pipe, cfg Config) *Conn {
 		peerLimit:  [2]uint64{uint64(cfg.MaxStreams), uint64(cfg.MaxUniStreams)},
 		window:     recvWindow{limit: uint64(cfg.ConnWindow)},
 	}
+	c.throttle, _ = pipe.(throttled)
 	c.writable.L = &c.mu
 	c.ctx, c.end = context.WithCancelCause(context.Background())
 	if cfg.Version == wire.Legacy {

@@ -21,7 +21,9 @@
 //
 // The sender takes credit when it queues: what is queued may always be sent,
 // and urgency alone decides the order. The lowest urgency goes first; within
-// one urgency streams take turns, a record each.
+// one urgency streams take turns, a record each. Over TCP the kernel is given little
+// more than it can send. While that holds the pipe up, records are short, and on
+// data streams Write waits until its bytes have left and TryWrite refuses to queue.
 //
 // Versions qmux-00 to 02 have flow control both ways. The legacy framing has
 // none: there only our own bounds hold.

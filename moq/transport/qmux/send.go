@@ -17,6 +17,7 @@ type sendStream struct {
 	sent   uint64     // bytes in frames so far
 	credit sendCredit // of this stream
 
+	awaited   bool   // Write waits until buf is sent
 	closed    bool   // FIN follows what is queued
 	err       error  // why writing fails; set by Reset and STOP_SENDING
 	resetCode uint64 // of the RESET_STREAM to send, with err
@@ -50,6 +51,9 @@ func (s *sendStream) Write(p []byte) (int, error) {
 			n += k
 		}
 		if n == len(p) {
+			if s.heldBackLocked() {
+				return n, s.awaitSentLocked()
+			}
 			return n, nil
 		}
 		s.c.writable.Wait()
@@ -63,7 +67,7 @@ func (s *sendStream) TryWrite(p []byte) error {
 	if err := s.writeErrLocked(); err != nil {
 		return err
 	}
-	if len(p) > s.roomLocked(s.c.cfg.QueueBytes) {
+	if len(p) > s.roomLocked(s.c.cfg.QueueBytes) || s.heldBackLocked() {
 		return core.ErrNoCredit
 	}
 	s.queueLocked(p)

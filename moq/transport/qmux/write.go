@@ -143,7 +143,7 @@ func (c *Conn) appendDataLocked(b []byte) []byte {
 		return b
 	}
 	data := s.pending()
-	n := min(len(data), wire.MaxRecord-len(b)-wire.MaxStreamHeader, wire.MaxStreamPayload)
+	n := min(len(data), c.recordSize()-len(b)-wire.MaxStreamHeader, wire.MaxStreamPayload)
 	if n < len(data) && n < minFragment {
 		return b // the next record has room for more
 	}
@@ -152,6 +152,9 @@ func (c *Conn) appendDataLocked(b []byte) []byte {
 	b = append(b, data[:n]...)
 	s.consume(n)
 	c.dequeuedLocked(n)
+	if s.awaited && n == len(data) {
+		c.writable.Broadcast()
+	}
 	switch {
 	case fin:
 		c.schedule.remove(s)

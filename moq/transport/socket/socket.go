@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/unsent"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/wire"
 	qwire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -43,11 +44,13 @@ func Agreed(c *tls.Conn) string {
 func New(c net.Conn, cfg qmux.Config) *qmux.Conn {
 	cfg.Version = qwire.V01
 	cfg.LocalAddr, cfg.RemoteAddr = c.LocalAddr(), c.RemoteAddr()
-	return qmux.New(&pipe{socket: c, in: bufio.NewReaderSize(c, qwire.MaxRecord), over: make(chan struct{})}, cfg)
+	return qmux.New(&pipe{Limiter: unsent.NewLimiter(c), socket: c, in: bufio.NewReaderSize(c, qwire.MaxRecord), over: make(chan struct{})}, cfg)
 }
 
 // pipe implements [qmux.Pipe] over a socket.
 type pipe struct {
+	*unsent.Limiter
+
 	socket net.Conn
 	in     *bufio.Reader
 	record []byte // the last record read
@@ -87,8 +90,10 @@ func (p *pipe) read() ([]byte, error) {
 // WriteMessage sends p as one record.
 func (p *pipe) WriteMessage(b []byte) error {
 	p.out = qwire.AppendRecord(p.out[:0], b)
-	_, err := p.socket.Write(p.out)
-	return err
+	if _, err := p.socket.Write(p.out); err != nil {
+		return err
+	}
+	return p.Wrote(len(p.out))
 }
 
 // Close ends our half and waits up to closeTime for the peer to end the other. Closing immediately

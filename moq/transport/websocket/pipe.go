@@ -14,6 +14,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/moqmesh/moqmesh/internal/unsent"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/socket"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -39,6 +40,8 @@ var ErrSilent = fmt.Errorf("no WebSocket frame for 30 s: %w", qmux.ErrIdle)
 
 // pipe implements qmux.Pipe. Each message is a binary WebSocket message.
 type pipe struct {
+	*unsent.Limiter
+
 	ws     *websocket.Conn
 	socket net.Conn   // below ws; its deadline detects silence, and closing it unblocks everything
 	conn   *qmux.Conn // above
@@ -61,6 +64,7 @@ var _ qmux.Pipe = (*pipe)(nil)
 // socket itself.
 func (p *pipe) open(ws *websocket.Conn, socket net.Conn, direct bool, cfg qmux.Config) *qmux.Conn {
 	p.ws, p.socket, p.client = ws, socket, cfg.Client
+	p.Limiter = unsent.NewLimiter(socket)
 	p.pingDue = make(chan struct{}, 1)
 	if direct {
 		p.frames = socket
@@ -147,6 +151,9 @@ func readAll(r io.Reader, b []byte) ([]byte, error) {
 func (p *pipe) WriteMessage(b []byte) error {
 	p.writing.Store(true)
 	err := p.ws.Write(context.Background(), websocket.MessageBinary, b)
+	if err == nil {
+		err = p.Wrote(len(b))
+	}
 	p.writing.Store(false)
 	if said := p.pinged.Swap(nil); said != nil && err == nil && p.frames != nil {
 		_, err = p.frames.Write(pong(*said, p.client))

@@ -3,12 +3,12 @@ package listener
 import (
 	"context"
 	"log/slog"
-	"net"
 	"net/http"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/unsent"
 )
 
 // Server is an HTTP server with its listener.
@@ -19,7 +19,7 @@ type Server struct {
 
 // ListenHTTP opens a TCP socket for an HTTP server. timeout bounds the reading of a request; 0 = no bound.
 func ListenHTTP(name, addr string, forClients bool, store *certs.Store, h http.Handler, timeout time.Duration, log *slog.Logger) (*Server, error) {
-	ln, err := net.Listen("tcp", addr)
+	ln, err := unsent.Listen(addr)
 	if err != nil {
 		return nil, err
 	}

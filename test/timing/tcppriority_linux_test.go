@@ -1,0 +1,151 @@
+//go:build timing
+
+package timing
+
+import (
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/test/testnet"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/moq/transport/qmux"
+	"github.com/moqmesh/moqmesh/moq/transport/websocket"
+)
+
+// serveOn answers requests on a listener until the test ends, and returns its URL.
+func serveOn(t *testing.T, ln net.Listener, h http.Handler) string {
+	s := &httptest.Server{Listener: ln, Config: &http.Server{Handler: h}}
+	s.Start()
+	t.Cleanup(s.Close)
+	return s.URL
+}
+
+// saturatedSocket is a WebSocket over a line, on which the server sends as much as it can at a low priority.
+type saturatedSocket struct {
+	server, client *qmux.Conn
+	received       atomic.Int64
+}
+
+func (s *saturatedSocket) Write(p []byte) (int, error) {
+	s.received.Add(int64(len(p)))
+	return len(p), nil
+}
+
+func (s *saturatedSocket) await(t *testing.T, bytes int64) {
+	t.Helper()
+	testproc.Eventually(t, "data arrives", func() error {
+		if s.received.Load() < bytes {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+}
+
+func saturateSocket(t *testing.T, shape netpath.Shape, proxied bool) *saturatedSocket {
+	t.Helper()
+	near, far := testnet.NewHost(t, "server", "10.199.0.1"), testnet.NewHost(t, "client", "10.199.0.2")
+	line := testnet.NewLine(t, near, far, 1)
+	line.Reshape(shape)
+	alpns, accepted := []string{"moq-lite-05"}, make(chan *qmux.Conn, 1)
+	var handler http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if conn, _, err := websocket.Accept(w, r, websocket.AcceptOptions{ALPNs: alpns}); err == nil {
+			accepted <- conn
+		}
+	})
+	if proxied {
+		inner := httptest.NewServer(handler)
+		t.Cleanup(inner.Close)
+		handler = parts.Forward("/", &url.URL{Scheme: "http", Host: inner.Listener.Addr().String(), Path: "/"}, "")
+	}
+	ln := near.ListenAt(t, line.Server)
+	serveOn(t, ln, handler)
+	client, _, err := websocket.Dial(t.Context(), "ws://"+ln.Addr().String(), nil, websocket.DialOptions{
+		ALPNs: alpns, DialContext: far.Dial, Conn: qmux.Config{ConnWindow: 32 << 20, StreamWindow: 16 << 20},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &saturatedSocket{server: <-accepted, client: client}
+	var running sync.WaitGroup // all of them fail when the test ends
+	t.Cleanup(func() {
+		line.Reshape(netpath.Shape{})
+		running.Wait()
+	})
+	running.Go(func() { _ = s.server.Run(t.Context()) })
+	running.Go(func() { _ = s.client.Run(t.Context()) })
+	out, in := s.open(t, 5)
+	running.Go(func() { _, _ = io.Copy(s, in) })
+	running.Go(func() {
+		for frame := make([]byte, 20_000); ; {
+			if _, err := out.Write(frame); err != nil {
+				return
+			}
+		}
+	})
+	return s
+}
+
+// open returns both ends of a new stream, once its first byte has arrived.
+func (s *saturatedSocket) open(t *testing.T, urgency int8) (io.Writer, io.Reader) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), testproc.Timeout)
+	defer cancel()
+	if err := s.server.Ready(ctx); err != nil {
+		t.Fatal(err)
+	}
+	out, err := s.server.OpenUniStream()
+	if err != nil {
+		t.Fatal(err)
+	}
+	out.SetPriority(urgency)
+	if err := out.TryWrite([]byte{0}); err != nil {
+		t.Fatal(err)
+	}
+	in, err := s.client.AcceptUniStream(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out, in
+}
+
+// TestPrioritiesOverTCP: on a slow line an urgent stream waits for little more than what is in flight.
+// A long, fast line is still filled. Both also hold behind the proxy of "moqmesh up".
+func TestPrioritiesOverTCP(t *testing.T) {
+	for name, proxied := range map[string]bool{"direct": false, "proxied": true} {
+		t.Run("slow, "+name, func(t *testing.T) {
+			t.Parallel()
+			s := saturateSocket(t, netpath.Shape{Rate: 750_000 / 8, Delay: 20 * time.Millisecond, Queue: 15_000}, proxied)
+			s.await(t, 300_000)
+			ahead := int64(1 << 30) // the least of some, since a lost packet holds everything up
+			for range 3 {
+				before := s.received.Load()
+				s.open(t, 3)
+				ahead = min(ahead, s.received.Load()-before)
+			}
+			if t.Logf("%d bytes came before the urgent one", ahead); ahead > 64_000 {
+				t.Error("want 64,000 before it at most")
+			}
+		})
+		t.Run("long, "+name, func(t *testing.T) {
+			const rate = 40e6 / 8
+			s := saturateSocket(t, netpath.Shape{Rate: rate, Delay: 50 * time.Millisecond, Queue: rate / 2}, proxied)
+			s.await(t, rate/2)
+			began, before := time.Now(), s.received.Load()
+			s.await(t, before+rate)
+			share := float64(s.received.Load()-before) / time.Since(began).Seconds() / rate
+			if t.Logf("%.0f %% of the line is used", 100*share); share < 0.4 {
+				t.Error("want 40 % even on a busy machine")
+			}
+		})
+	}
+}
