@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq/route"
 	"github.com/moqmesh/moqmesh/moq/wire"
 )
@@ -120,9 +121,10 @@ func (o *Origin) announcedLocked(path string) string {
 // with locks held, so it must not block or call back. Call SeparateWith before the origin is used.
 func (o *Origin) SeparateWith(separated func(parent, path string) bool) { o.separated = separated }
 
-// serves reports whether what is announced at a path may answer for that path or one below it.
+// serves reports whether what is announced at a path may answer for that path or one below it. Transcoded renditions come
+// only from those who announce them.
 func (o *Origin) serves(announced, path string) bool {
-	return announced == path || o.separated == nil || !o.separated(announced, path)
+	return announced == path || !transcoded.Within(path) && (o.separated == nil || !o.separated(announced, path))
 }
 
 // isTop reports whether no parent of a path can serve it. The right to publish a broadcast does not include its replays.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/replay/rights"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -32,13 +33,19 @@ type Grant struct {
 	ScopeFile func() *token.ScopeFile `json:"-"`
 }
 
-// MayPublish reports whether the grant allows announcing a path, which is relative to Root.
-func (g Grant) MayPublish(path string) bool { return g.covers(g.Publish, path) }
+// MayPublish reports whether the grant allows announcing a path, which is relative to Root. Only a Peer may announce
+// transcoded renditions.
+func (g Grant) MayPublish(path string) bool {
+	return (g.Peer || !transcoded.Within(g.Root) && !transcoded.Within(path)) && g.covers(g.Publish, path)
+}
 
 // MaySubscribe reports whether the grant allows seeing and reading a path, which is relative to Root. Unlike Subscribe.Match,
 // it knows that a path with the segment ".rewind" needs a pattern that names this segment, and that a token for a
-// stream does not reach the streams below it.
-func (g Grant) MaySubscribe(path string) bool { return g.covers(g.Subscribe, path) }
+// stream does not reach the streams below it. Transcoded renditions count as their source.
+func (g Grant) MaySubscribe(path string) bool {
+	path, _ = transcoded.Source(path)
+	return g.covers(g.Subscribe, path)
+}
 
 // ClosedBy reports whether a scope file, which may be nil, no longer accepts the grant's token or the key that signed it.
 func (g Grant) ClosedBy(file *token.ScopeFile) bool {

@@ -1,16 +1,19 @@
-// Package rights has the rules that narrow what the patterns of a token say: the right to rewind, and the boundaries between
-// streams.
+// Package rights has the rules that narrow what the patterns of a token say: the right to rewind, the boundaries between
+// streams, and who has the transcoded renditions of a broadcast.
 //
 // A pattern covers a path that has the segment ".rewind" only if it names that segment itself, as in cam.hang/.rewind/* or
 // **/.rewind/*. So ** and cam.hang/**, which were written before there were recordings, do not give access to them.
 //
-// Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply both rules.
+// Transcoded renditions can be read by exactly those who may read their source, and published only by members of the cluster.
+//
+// Programs that hold an auth.Grant call its MaySubscribe and MayPublish, which apply these rules.
 package rights
 
 import (
 	"slices"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -30,6 +33,12 @@ func Replays(patterns token.Patterns) token.Patterns {
 // At is [token.Scope.At] under the rule. At a path that has the segment ".rewind", the patterns that remain no longer show
 // whether they named it, so those that did not are left out first.
 func At(s token.Scope, path string) token.Scope {
+	if source, ok := transcoded.Source(path); ok {
+		if !At(s, source).Subscribe.Match("") {
+			return token.Scope{Root: path}
+		}
+		return token.Scope{Root: path, Subscribe: token.Patterns{token.Everything}}
+	}
 	if replay.Within(path) {
 		s = token.Scope{Publish: Replays(s.Publish.Under(s.Root)), Subscribe: Replays(s.Subscribe.Under(s.Root))}
 	}

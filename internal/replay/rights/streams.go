@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -32,6 +33,7 @@ func Upward(path string) iter.Seq[string] {
 // Separated reports whether another stream begins between a path of an account and one below it, or at the lower one. Both are
 // absolute and clean. file may be nil.
 func Separated(file *token.ScopeFile, upper, lower string) bool {
+	lower, _ = transcoded.Source(lower)
 	if lower = replay.Broadcast(lower); len(lower) <= len(upper) {
 		return false
 	}
