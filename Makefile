@@ -41,7 +41,7 @@ SLOW_FILES = $(shell grep -rlE --include='*_test.go' --exclude-dir='.?*' '$(SHOR
 SLOW_TESTS = $(shell awk -F '[^[:alnum:]_]' '/^func / { name = $$2 ~ /^Test/ ? $$2 : ".*" } /$(SHORTENS)/ { print name }' $(SLOW_FILES) | paste -sd '|' -)
 # With -short, the race detector runs on the product's packages that start goroutines, themselves or in their tests.
 STARTS_GO := ^[[:space:]]*go [a-z]|\.Go[(]
-CONCURRENT = $(sort $(dir $(shell grep -rlE --include='*.go' '$(STARTS_GO)' ./archive ./bench ./cluster ./cmd ./control ./hls ./ingest ./internal ./meter ./moq ./relay)))
+CONCURRENT = $(sort $(dir $(shell grep -rlE --include='*.go' '$(STARTS_GO)' ./archive ./bench ./cluster ./cmd ./control ./hls ./ingest ./internal ./meter ./moq ./relay ./transcode)))
 RACING    = $(if $(SHORT),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(LONGEST) $(CONCURRENT)),./...)
 # Packages start in the order given. These take longest, so they go first; the second list only in "make test".
 LONGEST  := ./relay ./cluster ./control ./moq/client

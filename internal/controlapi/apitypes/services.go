@@ -7,9 +7,10 @@ import (
 
 // The kinds of services.
 const (
-	IngestService  = "ingest"
-	ArchiveService = "archive"
-	HLSService     = "hls"
+	IngestService    = "ingest"
+	ArchiveService   = "archive"
+	HLSService       = "hls"
+	TranscodeService = "transcode"
 )
 
 // Limits of a [ServiceReport].
@@ -19,13 +20,14 @@ const (
 	MaxServiceViewers = 100_000
 )
 
-// ServiceReport is what an ingest, an archive or an HLS server tells the control API every two seconds.
+// ServiceReport is what a service tells the control API every two seconds.
 type ServiceReport struct {
-	Kind    string   `json:"kind" pattern:"^[a-z]{1,20}$" doc:"ingest, archive or hls"`
+	Kind    string   `json:"kind" pattern:"^[a-z]{1,20}$" doc:"ingest, archive, hls or transcode"`
 	Region  string   `json:"region,omitempty" maxLength:"63"`
 	URLs    []string `json:"urls,omitempty" maxItems:"8" doc:"its public addresses"`
 	Version string   `json:"version,omitempty" maxLength:"500"`
 	Unready string   `json:"unready,omitempty" maxLength:"500" doc:"why it cannot do its work; absent = it can"`
+	Full    bool     `json:"full,omitempty" doc:"a transcoder takes no more broadcasts"`
 
 	ScopeRev *uint64 `json:"scope_rev,omitempty" doc:"revision of the scope file in use; absent = it needs none"`
 	RulesRev *uint64 `json:"rules_rev,omitempty" doc:"revision of the streams that it knows; absent = it needs none"`
@@ -45,6 +47,14 @@ type ServiceReport struct {
 type ServiceOrders struct {
 	Warning string       `json:"warning,omitempty" doc:"for the service's log"`
 	Public  *PublicRules `json:"public,omitempty" doc:"for an HLS server; absent = this instance does not know"`
+
+	Transcode *TranscodeRules `json:"transcode,omitempty" doc:"for a transcoder; absent = it keeps those that it has"`
+}
+
+// TranscodeRules say which broadcasts transcoders stand by for.
+type TranscodeRules struct {
+	Rev     uint64            `json:"rev" doc:"revision of the streams"`
+	Streams map[string]string `json:"streams,omitempty" doc:"their ids by path"`
 }
 
 // PublicRules say what an HLS server serves without a token.

@@ -59,4 +59,6 @@ const (
 	Link Kind = "link"
 	// Restream is what an archive has sent to another platform.
 	Restream Kind = "restream"
+	// Transcode is the time for which a transcoder has encoded a rendition.
+	Transcode Kind = "transcode"
 )

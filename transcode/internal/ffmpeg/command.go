@@ -1,0 +1,110 @@
+// Package ffmpeg runs the system's ffmpeg, one process for each rendition. It decodes customers' media, so it gets two pipes,
+// limits, and none of our environment.
+package ffmpeg
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	// DefaultEncoder is the encoder whose options are built in.
+	DefaultEncoder = "libx264"
+	// SampleRate is that of Opus, and of the AAC that is made of it.
+	SampleRate = 48_000
+	// MaxPixels is the size of the largest picture that is decoded.
+	MaxPixels = 4096 * 2304
+
+	// pixelsPerThread is how many pixels a second one thread of an encoder is given: 720p at 30 frames a second gets two.
+	pixelsPerThread = 20e6
+	maxThreads      = 8
+
+	// atEvenTimes makes a key frame of each picture that is an even number of milliseconds after the first. ffmpeg's own
+	// "source" misses the recovery points of intra refresh. With +showall the decoder returns the first picture of such video too.
+	atEvenTimes = "expr:not(mod(round(t*1000),2))"
+)
+
+// Program is an installed ffmpeg, and how to use it.
+type Program struct {
+	Path    string
+	Encoder string   // of H.264
+	Options []string // for the encoder; they override ours
+	Filter  string   // follows the scaler; "" = none
+	Memory  int64    // bytes for each process; 0 = no limit
+}
+
+// Output is what a process makes: H.264 if it has a size, or else AAC.
+type Output struct {
+	Bitrate       int
+	Width, Height int
+	Deinterlace   bool
+	Channels      int
+}
+
+// Start starts a process, which is killed when ctx ends. The caller must call Read until that fails, or else Close.
+//
+// Video begins with a key frame. Pictures that are to become key frames have even times, and all others odd ones.
+func (p Program) Start(ctx context.Context, in Input, out Output) (*Process, error) {
+	// Probing and a decoder's threads would each hold pictures back.
+	input := "-probesize 32 -analyzeduration 0 -threads 1 -f matroska"
+	if out.Width == 0 {
+		return p.start(ctx, arguments(input, audioOptions(out)), in.header())
+	}
+	return p.start(ctx, arguments(fmt.Sprintf("-flags2 +showall -max_pixels %d %s", MaxPixels, input), p.videoOptions(out, in.FrameRate)), in.header())
+}
+
+func arguments(input string, output []string) []string {
+	return slices.Concat(
+		strings.Fields("-v error -nostdin -filter_threads 1 -copyts -protocol_whitelist pipe "+input+" -i pipe:0"), output,
+		strings.Fields("-flush_packets 1 -flvflags no_duration_filesize -f flv pipe:1"))
+}
+
+// audioOptions has the resampler fill gaps and trim overlaps, so that counting samples gives the source's time.
+func audioOptions(out Output) []string {
+	return strings.Fields(fmt.Sprintf("-af aresample=async=1:min_hard_comp=0.04:first_pts=0 -c:a aac -ar %d -ac %d -b:a %d",
+		SampleRate, out.Channels, out.Bitrate))
+}
+
+func (p Program) videoOptions(out Output, frameRate float64) []string {
+	filter := fmt.Sprintf("scale=%d:%d:out_range=tv,setsar=1,format=yuv420p", out.Width, out.Height)
+	if out.Deinterlace {
+		filter = "field=top," + filter // unlike yadif, it does not wait for the next picture
+	}
+	if p.Filter != "" {
+		filter += "," + p.Filter
+	}
+	threads := min(1+int(float64(out.Width*out.Height)*frameRate/pixelsPerThread), maxThreads)
+	options := fmt.Sprintf("-enc_time_base 1:1000 -force_key_frames "+atEvenTimes+" -g 8192 -bf 0 -threads %d -b:v %d -maxrate %[2]d -bufsize %d",
+		threads, out.Bitrate, out.Bitrate/2)
+	if p.Encoder == DefaultEncoder { // with zerolatency, x264 spends its bits by the frame rate and ignores timestamps
+		options += " -preset veryfast -tune zerolatency -forced-idr 1 -x264-params scenecut=0:fps=" + strconv.FormatFloat(frameRate, 'f', 3, 64)
+	}
+	return slices.Concat([]string{"-vf", filter, "-c:v", p.Encoder}, strings.Fields(options), p.Options)
+}
+
+// Check encodes a few pictures, to find out whether the program and its encoder work.
+func (p Program) Check(ctx context.Context) error {
+	const width, height, pictures = 256, 144, 4
+	output := p.videoOptions(Output{Bitrate: 150_000, Width: width, Height: height}, 25)
+	input := fmt.Sprintf("-f rawvideo -pixel_format monob -video_size %dx%d", width, height)
+	process, err := p.start(ctx, arguments(input, output), make([]byte, pictures*width*height/8))
+	if err != nil {
+		return err
+	}
+	process.CloseInput()
+	for read := 0; ; read++ {
+		switch _, err := process.Read(); {
+		case errors.Is(err, io.EOF) && read == pictures:
+			return nil
+		case errors.Is(err, io.EOF):
+			return fmt.Errorf("%s returned %d of %d pictures", p.Path, read, pictures)
+		case err != nil:
+			return err
+		}
+	}
+}

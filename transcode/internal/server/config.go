@@ -1,0 +1,121 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/config"
+	"github.com/moqmesh/moqmesh/internal/logging"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/member/memberconf"
+	"github.com/moqmesh/moqmesh/internal/service/relaylink"
+	"github.com/moqmesh/moqmesh/token"
+	"github.com/moqmesh/moqmesh/transcode/internal/ffmpeg"
+	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
+)
+
+// Config configures a transcoder.
+type Config struct {
+	InternalListen config.HostPort `key:"internal.listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
+
+	Transcode  Transcode           `key:"transcode"`
+	FFmpeg     FFmpeg              `key:"ffmpeg"`
+	Limits     Limits              `key:"limits"`
+	Connect    relaylink.Config    `key:"connect"`
+	API        memberconf.API      `key:"api"`
+	Member     memberconf.Config   `key:"member"`
+	SessionLog httpgate.SessionLog `key:"session_log"`
+	Logging    logging.Config      `key:"log"`
+}
+
+// Transcode says what is offered.
+type Transcode struct {
+	Broadcasts []string      `key:"broadcasts" flag:"transcode" help:"patterns of the broadcasts to transcode, such as \"live/**\", besides the streams of the control API that ask for it"`
+	Ladder     []string      `key:"ladder" flag:"ladder" help:"sizes and bitrates of the renditions; a broadcast gets those below its own"`
+	Cost       uint64        `key:"cost" flag:"cost" help:"price at which the worker stands by; relays choose the cheapest that has room"`
+	Linger     time.Duration `key:"linger" flag:"linger" help:"how long a rendition is still encoded after its last viewer has left"`
+}
+
+// FFmpeg says how video is encoded.
+type FFmpeg struct {
+	Path    string `key:"path" flag:"ffmpeg" help:"the program: a path, or a name to find in PATH"`
+	Encoder string `key:"encoder" help:"its H.264 encoder, such as h264_nvenc or libopenh264"`
+	Options string `key:"options" help:"further options for the encoder, separated by spaces, such as \"-preset faster\""`
+	Filter  string `key:"filter" help:"filters between the scaler and the encoder, such as \"format=nv12,hwupload\""`
+}
+
+// Limits bound what broadcasts can make the worker use.
+type Limits struct {
+	Broadcasts int          `key:"broadcasts" help:"watched broadcasts that the worker takes at once; 0 = one for each core"`
+	Memory     config.Bytes `key:"ffmpeg_memory" help:"memory of each ffmpeg, on Linux; 0 = no limit"`
+}
+
+func (l Limits) places() int { return cmp.Or(l.Broadcasts, runtime.GOMAXPROCS(0)) }
+
+const (
+	// standbyCost is above the cost of any route, so relays that cannot compare publishers' prices also prefer a worker at work.
+	standbyCost = 10_000_000
+	maxCost     = 100_000_000
+)
+
+// Default is the configuration when no source says anything.
+func Default() Config {
+	return Config{
+		Transcode:  Transcode{Ladder: ladder.Default, Cost: standbyCost, Linger: 10 * time.Second},
+		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder},
+		Limits:     Limits{Memory: 1 << 30},
+		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
+	}
+}
+
+// Schema describes the settings of moqmesh-transcode.
+func Schema(version string) *config.Schema[Config] {
+	return config.New(Default(), config.Options{
+		Program: "moqmesh-transcode", Version: version, Prefix: "MOQMESH_TRANSCODE_",
+		Summary: "moqmesh-transcode makes smaller renditions of live broadcasts, and AAC from Opus, while viewers want them.",
+	})
+}
+
+// Validate reports everything that is wrong with c. It reads no files.
+func (c Config) Validate() config.Problems {
+	found, t := slices.Concat(c.Connect.Validate(), c.SessionLog.Validate(), c.Member.Validate(c.API)), c.Transcode
+	found.AddIf(!c.Member.Enabled() && c.API != memberconf.API{}, "member.id", "missing: api.url and api.key_file belong to it")
+	found.AddIf(!c.Member.Enabled() && len(t.Broadcasts) == 0, "transcode.broadcasts", `missing: want patterns such as "live/**", or member.id`)
+	_, err := token.ParsePatterns(t.Broadcasts)
+	found.Add("transcode.broadcasts", err)
+	_, err = ladder.Parse(t.Ladder)
+	found.Add("transcode.ladder", err)
+	found.AddIf(t.Cost < 1 || t.Cost > maxCost, "transcode.cost", "want 1 to %d", maxCost)
+	found.AddIf(t.Linger < time.Second || t.Linger > time.Hour, "transcode.linger", "want 1s to 1h")
+	found.AddIf(c.Limits.Broadcasts < 0, "limits.broadcasts", "want at least 1, or 0")
+	found.AddIf(c.Limits.Memory != 0 && c.Limits.Memory < 128<<20, "limits.ffmpeg_memory", "want at least 128MiB, or 0")
+	return found
+}
+
+// CheckFiles reads the files that a valid configuration names and tries its encoder. It reports what cannot be used.
+func (c Config) CheckFiles(ctx context.Context) config.Problems {
+	if len(c.Validate()) > 0 {
+		return nil // the same mistakes would be reported again
+	}
+	return slices.Concat(c.Connect.CheckFiles(), c.API.CheckFiles(), c.SessionLog.CheckFiles(), c.checkFFmpeg(ctx))
+}
+
+func (c Config) program() ffmpeg.Program {
+	f := c.FFmpeg
+	return ffmpeg.Program{Path: f.Path, Encoder: f.Encoder, Options: strings.Fields(f.Options), Filter: f.Filter, Memory: int64(c.Limits.Memory)}
+}
+
+func (c Config) checkFFmpeg(ctx context.Context) (found config.Problems) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	_, err := exec.LookPath(c.FFmpeg.Path)
+	if found.AddIf(err != nil, "ffmpeg.path", "%q is not a program on this machine: install ffmpeg, or give its path", c.FFmpeg.Path); err == nil {
+		found.Add("ffmpeg.encoder", c.program().Check(ctx))
+	}
+	return found
+}

@@ -1,0 +1,59 @@
+package server
+
+import (
+	"errors"
+	"log/slog"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/controlapi/tokenid"
+	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/share"
+	"github.com/moqmesh/moqmesh/internal/usage"
+	"github.com/moqmesh/moqmesh/internal/usage/usagerecord"
+)
+
+// asMember describes the transcoder as a member of a fleet.
+func (s *Server) asMember(log *slog.Logger) member.Service {
+	return member.Service{
+		Kind: apitypes.TranscodeService, API: s.cfg.API, SessionLog: s.cfg.SessionLog.File,
+		Ready: s.ready, Describe: s.describe, Obey: s.obey, Log: log,
+	}
+}
+
+func (s *Server) ready() error {
+	if s.cfg.Member.Enabled() && s.rules.Load() == nil {
+		return errors.New("the control API has not said which streams to transcode")
+	}
+	return s.link.Ready()
+}
+
+func (s *Server) describe(r *apitypes.ServiceReport) {
+	r.Full = s.worker.Full()
+	if rules := s.rules.Load(); rules != nil {
+		r.RulesRev = &rules.Rev
+	}
+}
+
+func (s *Server) obey(orders apitypes.ServiceOrders) {
+	if orders.Transcode != nil {
+		s.rules.Store(orders.Transcode)
+		s.worker.Review()
+	}
+}
+
+func (s *Server) selects(broadcast string) (stream string, ok bool) {
+	if rules := s.rules.Load(); rules != nil {
+		stream = rules.Streams[broadcast]
+	}
+	return stream, stream != "" || s.patterns.Match(broadcast)
+}
+
+// meter bills the time for which a rendition is encoded.
+func (s *Server) meter(broadcast, stream, rendition string) (end func()) {
+	client := usage.Client{Scope: share.Account(broadcast), Subject: broadcast + " " + rendition, Kind: usagerecord.Transcode, Transport: "pipe"}
+	if stream != "" {
+		client.TokenID = tokenid.New(stream, "transcode")
+	}
+	_, end = s.usage.Transfer(client)
+	return end
+}

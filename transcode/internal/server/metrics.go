@@ -1,0 +1,43 @@
+package server
+
+import (
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/moqmesh/moqmesh/internal/build"
+)
+
+// MetricPrefix begins the name of each series.
+const MetricPrefix = "moqmesh_transcode_"
+
+// Metrics are the series of a transcoder, besides those of Go and of the process. The names of counters end in _total.
+var Metrics = []struct {
+	Name, Help string
+	read       func(*Server) int64
+}{
+	{"build_info", "Version of the program, in the label version.", func(*Server) int64 { return 1 }},
+	{"relays", "Relays that are connected.", func(s *Server) int64 { return int64(s.link.Sessions()) }},
+	{"offers", "Broadcasts that the worker has taken, or stands by for.", func(s *Server) int64 { return s.worker.Offers.Load() }},
+	{"broadcasts", "Broadcasts that it has taken.", func(s *Server) int64 { return s.worker.Jobs.Load() }},
+	{"broadcasts_limit", "Broadcasts that it can take.", func(s *Server) int64 { return int64(s.cfg.Limits.places()) }},
+	{"encoders", "Renditions that are being encoded.", func(s *Server) int64 { return s.worker.Encoders.Load() }},
+	{"refusals_total", "Requests that reached it while it was full.", func(s *Server) int64 { return s.worker.Refused.Load() }},
+	{"failures_total", "Times that an encoder failed, or lost its source.", func(s *Server) int64 { return s.worker.Failures.Load() }},
+	{"skipped_groups_total", "Groups that encoders left out or cut short.", func(s *Server) int64 { return s.worker.Skipped.Load() }},
+}
+
+func (s *Server) collectors() (all []prometheus.Collector) {
+	for _, m := range Metrics {
+		opts, read := prometheus.Opts{Name: MetricPrefix + m.Name, Help: m.Help}, func() float64 { return float64(m.read(s)) }
+		if m.Name == "build_info" {
+			opts.ConstLabels = prometheus.Labels{"version": build.Read().Version}
+		}
+		if strings.HasSuffix(m.Name, "_total") {
+			all = append(all, prometheus.NewCounterFunc(prometheus.CounterOpts(opts), read))
+		} else {
+			all = append(all, prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts), read))
+		}
+	}
+	return all
+}

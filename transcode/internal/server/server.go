@@ -1,0 +1,80 @@
+// Package server joins a worker to its relays and to the control API.
+package server
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/proc"
+	"github.com/moqmesh/moqmesh/internal/service/expiry"
+	"github.com/moqmesh/moqmesh/internal/service/httpgate"
+	"github.com/moqmesh/moqmesh/internal/service/httpserve"
+	"github.com/moqmesh/moqmesh/internal/service/member"
+	"github.com/moqmesh/moqmesh/internal/service/relaylink"
+	"github.com/moqmesh/moqmesh/token"
+	"github.com/moqmesh/moqmesh/transcode/internal/ladder"
+	"github.com/moqmesh/moqmesh/transcode/internal/worker"
+)
+
+// Server is the program.
+type Server struct {
+	cfg      Config
+	patterns token.Patterns
+	rules    atomic.Pointer[apitypes.TranscodeRules] // nil = the control API has not answered
+	link     *relaylink.Link
+	usage    *httpgate.Gate
+	worker   *worker.Worker
+	member   *member.Member
+	expiry   expiry.Watch
+	ports    httpserve.Group
+}
+
+// New reads the files of a valid configuration, tries its encoder, and opens its listener. The caller must call Run.
+func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err error) {
+	if problems := cfg.checkFFmpeg(ctx); problems != nil {
+		return nil, problems
+	}
+	s := &Server{cfg: cfg}
+	s.patterns, _ = token.ParsePatterns(cfg.Transcode.Broadcasts)
+	steps, _ := ladder.Parse(cfg.Transcode.Ladder)
+	budget := proc.Budget()
+	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: budget / 16, CacheCeiling: budget / 6, Log: log}); err != nil {
+		return nil, err
+	}
+	if cfg.Connect.TokenFile == "" && cfg.Connect.TLS.Cert == "" {
+		log.Warn("no credentials: relays ignore renditions unless they count this worker as a member of the cluster",
+			"cure", "set connect.token_file or connect.tls.cert")
+	}
+	if s.usage, err = httpgate.New(ctx, httpgate.Auth{}, cfg.SessionLog, log); err != nil {
+		return nil, err
+	}
+	s.worker = worker.New(worker.Config{
+		Origin: s.link.Origin, Program: cfg.program(), Ladder: steps, Cost: cfg.Transcode.Cost, Places: cfg.Limits.places(),
+		Linger: cfg.Transcode.Linger, Select: s.selects, Meter: s.meter, Log: log,
+	})
+	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
+		return nil, err
+	}
+	s.expiry = expiry.Watch{Log: log, List: s.link.Credentials}
+	monitoring := httpserve.Monitoring(func(context.Context) error { return s.ready() }, append(s.collectors(), s.expiry)...)
+	s.ports, err = httpserve.Listen(ctx, log, httpserve.InternalPort(cfg.InternalListen, monitoring))
+	return s, err
+}
+
+// Run works until ctx ends or the listener fails.
+func (s *Server) Run(ctx context.Context) error {
+	defer s.member.Start(ctx)()
+	var background sync.WaitGroup
+	defer background.Wait()
+	lasting, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop() // after the last encoder
+	background.Go(func() { s.link.Run(lasting) })
+	background.Go(func() { s.usage.Run(lasting) })
+	return s.ports.Run(ctx, s.expiry.Run, func(ctx context.Context) error {
+		s.worker.Run(ctx)
+		return nil
+	})
+}

@@ -1,0 +1,136 @@
+package worker
+
+import (
+	"cmp"
+	"encoding/binary"
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/media/container"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/transcode/internal/encode"
+)
+
+// transcodeAll returns a source and its one rendition, each as a viewer got it.
+func transcodeAll(t *testing.T, args string, edit func(*camera)) (source, made *viewer, format container.Track) {
+	s := newStudio(t, nil)
+	c := s.publish("cam", args)
+	if edit != nil {
+		edit(c)
+	}
+	from, _ := s.only(c.b)
+	b, _ := s.take("cam")
+	format, _ = s.only(b)
+	source, made = s.watch(c.b, from), s.watch(b, format)
+	for n := 1; ; n++ {
+		if from.Video || n == 1 {
+			made.awaitGroups(t, n)
+		}
+		if !c.step() {
+			break
+		}
+	}
+	must(t, c.w.Close())
+	<-source.done
+	<-made.done
+	if failures, skipped := s.Failures.Load(), s.Skipped.Load(); failures+skipped > 0 {
+		t.Errorf("%d failures, %d skipped groups", failures, skipped)
+	}
+	return source, made, format
+}
+
+func TestVideoKeepsGroupsAndTimestamps(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		args          string
+		width, height int
+	}{
+		"B-frames, irregular GOPs": {x264 + "-bf 3 -g 99 -force_key_frames 0.5,0.9,2.1 -f mpegts", 96, 54},
+		"variable frame rate":      {x264 + "-bf 0 -vf select=gt(mod(n\\,7)\\,1) -vsync vfr" + mp4, 96, 54},
+		"portrait":                 {x264 + "-vf transpose -f mpegts", 54, 96},
+		"anamorphic, interlaced":   {x264 + "-vf setsar=3/4 -flags +ildct -f mpegts", 72, 54},
+		"intra refresh":            {x264 + "-tune zerolatency -intra-refresh 1 -f mpegts", 96, 54},
+		"10 bits, 4:2:2":           {x264 + "-pix_fmt yuv422p10le" + mp4, 96, 54},
+		"H.265, open GOPs":         {picture + "-c:v libx265 -preset ultrafast -x265-params log-level=none" + mp4, 96, 54},
+		"VP9":                      {picture + "-c:v libvpx-vp9 -deadline realtime -cpu-used 8" + mp4, 96, 54},
+		"AV1":                      {picture + "-c:v libaom-av1 -usage realtime -cpu-used 8" + mp4, 96, 54},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if name != "B-frames, irregular GOPs" {
+				testtool.Slow(t)
+			}
+			source, made, format := transcodeAll(t, c.args, nil)
+			if format.Width != c.width || format.Height != c.height {
+				t.Errorf("%dx%d, want %dx%d", format.Width, format.Height, c.width, c.height)
+			}
+			want, got := source.got(), made.got()
+			slices.SortFunc(want, func(a, b encode.Sample) int { return cmp.Compare(a.PTS, b.PTS) })
+			if len(got) != len(want) || len(source.groups()) < 4 {
+				t.Fatalf("%d of %d pictures in the groups %v", len(got), len(want), source.groups())
+			}
+			var group uint64
+			for i, w := range want {
+				if w.Key {
+					group = w.Group
+				}
+				if g := got[i]; g.PTS != w.PTS || g.DTS != w.PTS || g.Key != w.Key || g.Group != group {
+					t.Fatalf("picture %d: at %d, key %v, group %d; want %d, %v, %d", i, g.PTS, g.Key, g.Group, w.PTS, w.Key, group)
+				}
+			}
+			const thumbnails = "-i - -vsync passthrough -s 8x8 -pix_fmt gray -f rawvideo"
+			if d := difference(runFFmpeg(t, source.file, thumbnails), runFFmpeg(t, made.file, thumbnails)); d > 10 {
+				t.Errorf("the pictures differ by %.1f levels on average", d)
+			}
+		})
+	}
+}
+
+func difference(a, b []byte) (mean float64) {
+	if len(a) != len(b) || len(a) == 0 {
+		return math.Inf(1)
+	}
+	for i := range a {
+		mean += math.Abs(float64(a[i])-float64(b[i])) / float64(len(a))
+	}
+	return mean
+}
+
+// Without B-frames in the source, each picture comes out before the next goes in.
+func TestNoPictureIsHeldBack(t *testing.T) {
+	t.Parallel()
+	s := newStudio(t, nil)
+	c := s.publish("cam", plain)
+	b, _ := s.take("cam")
+	format, _ := s.only(b)
+	v := s.watch(b, format)
+	for n := 15; n <= 45; n += 15 {
+		await(t, "all pictures so far", func() bool { return len(v.got()) == n })
+		c.step()
+	}
+}
+
+// The source is silent up to 3 s. The tone must begin at that time in the AAC too, whatever was lost before.
+func TestAACStaysInTime(t *testing.T) {
+	t.Parallel()
+	const rate = 48_000
+	for name, lost := range map[string]int{"whole": 0, "a gap of half a second": 25} {
+		t.Run(name, func(t *testing.T) {
+			source, made, format := transcodeAll(t, "-f lavfi -i sine=r=48000:d=1,adelay=3000 -c:a libopus -metadata:s language=spa"+mp4,
+				func(c *camera) { c.samples = slices.Delete(c.samples, 30, 30+lost) })
+			if format.Codec != "mp4a.40.2" || format.Channels != 1 || format.Parsed.Language != "es" {
+				t.Errorf("%s with %d channels in %q", format.Codec, format.Channels, format.Parsed.Language)
+			}
+			if !slices.Equal(made.groups(), source.groups()) {
+				t.Errorf("groups %v, want %v", made.groups(), source.groups())
+			}
+			pcm, onset := runFFmpeg(t, made.file, "-i - -f s16le"), 0
+			for 2*onset < len(pcm) && int16(binary.LittleEndian.Uint16(pcm[2*onset:])) < 2000 {
+				onset++
+			}
+			if at := float64(made.got()[0].PTS-source.got()[0].PTS+int64(onset)) / rate; math.Abs(at-3) > 0.01 {
+				t.Errorf("the tone begins at %.3f s, want 3", at)
+			}
+		})
+	}
+}

@@ -1,0 +1,85 @@
+package worker
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// The tests here are not parallel: a script cannot be run while the child of another test holds it open for writing.
+
+// traced puts a script in front of ffmpeg, which notes the id of each process in a link, since it cannot write to files.
+func traced(t *testing.T, c *Config) (newest func() *os.Process) {
+	script := filepath.Join(t.TempDir(), "ffmpeg")
+	must(t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\nln -sfn $$ \"$0.pid\"\nexec %s \"$@\"\n", c.Program.Path), 0o755))
+	c.Program.Path = script
+	return func() *os.Process {
+		text, err := os.Readlink(script + ".pid")
+		must(t, err)
+		pid, err := strconv.Atoi(text)
+		must(t, err)
+		p, err := os.FindProcess(pid)
+		must(t, err)
+		return p
+	}
+}
+
+// running returns a viewer who has the first group of a rendition, and the ffmpeg that makes it.
+func running(t *testing.T) (studio, *camera, *viewer, *os.Process) {
+	var newest func() *os.Process
+	s := newStudio(t, func(c *Config) { newest = traced(t, c) })
+	c := s.publish("cam", plain)
+	b, _ := s.take("cam")
+	format, _ := s.only(b)
+	v := s.watch(b, format)
+	await(t, "a group", func() bool { return len(v.got()) == 15 })
+	return s, c, v, newest()
+}
+
+func TestFFmpegHasOnlyPipesAndLimits(t *testing.T) {
+	t.Setenv("MOQMESH_TRANSCODE_CONNECT", "https://relay.example/?jwt=secret")
+	_, _, _, p := running(t)
+	folder := fmt.Sprintf("/proc/%d/", p.Pid)
+	files, _ := filepath.Glob(folder + "fd/*")
+	for _, file := range files {
+		if target, _ := os.Readlink(file); !strings.HasPrefix(target, "pipe:") && target != os.DevNull {
+			t.Errorf("it has %s open", target)
+		}
+	}
+	if env, err := os.ReadFile(folder + "environ"); err != nil || strings.Contains(string(env), "secret") {
+		t.Errorf("its environment: %q, %v", env, err)
+	}
+	limits, _ := os.ReadFile(folder + "limits")
+	if !regexp.MustCompile(`Max file size +0 +0 .*\nMax data size +1073741824 +1073741824`).Match(limits) {
+		t.Errorf("its limits:\n%s", limits)
+	}
+}
+
+func TestFFmpegIsReplaced(t *testing.T) {
+	for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGSTOP} {
+		t.Run(signal.String(), func(t *testing.T) {
+			if signal == syscall.SIGSTOP {
+				testtool.Slow(t)
+			}
+			s, c, v, p := running(t)
+			must(t, p.Signal(signal))
+			for range 3 {
+				c.step()
+			}
+			last := v.groups()[0] + 3
+			await(t, "the newest group", func() bool { got := v.got(); return len(got)%15 == 0 && got[len(got)-1].Group == last })
+			if n := s.Failures.Load(); n != 1 {
+				t.Errorf("%d failures, want 1", n)
+			}
+			v.leave()
+			runFFmpeg(t, v.file, "-i - -f null")
+		})
+	}
+}
