@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
@@ -37,18 +38,19 @@ type (
 		Renditions map[string]hangAudioRendition `json:"renditions"`
 	}
 	hangVideoRendition struct {
-		Codec        string          `json:"codec"`
-		Description  string          `json:"description,omitempty"` // hex
-		Width        int             `json:"codedWidth,omitempty"`
-		Height       int             `json:"codedHeight,omitempty"`
-		AspectWidth  int             `json:"displayAspectWidth,omitempty"`
-		AspectHeight int             `json:"displayAspectHeight,omitempty"`
-		Colour       *colorSpace     `json:"colorSpace,omitempty"` // ours
-		FrameRate    float64         `json:"framerate,omitempty"`
-		Bitrate      int             `json:"bitrate,omitempty"`
-		Jitter       int             `json:"jitter,omitempty"` // ms that a player has to buffer at least
-		Container    hangContainer   `json:"container"`
-		HLS          *hlsindex.Field `json:"hls,omitempty"`
+		Codec        string              `json:"codec"`
+		Description  string              `json:"description,omitempty"` // hex
+		Width        int                 `json:"codedWidth,omitempty"`
+		Height       int                 `json:"codedHeight,omitempty"`
+		AspectWidth  int                 `json:"displayAspectWidth,omitempty"`
+		AspectHeight int                 `json:"displayAspectHeight,omitempty"`
+		Colour       *colorSpace         `json:"colorSpace,omitempty"`    // ours
+		Captions     []cea608.Descriptor `json:"accessibility,omitempty"` // ours, as in MSF
+		FrameRate    float64             `json:"framerate,omitempty"`
+		Bitrate      int                 `json:"bitrate,omitempty"`
+		Jitter       int                 `json:"jitter,omitempty"` // ms that a player has to buffer at least
+		Container    hangContainer       `json:"container"`
+		HLS          *hlsindex.Field     `json:"hls,omitempty"`
 	}
 	hangAudioRendition struct {
 		Codec       string          `json:"codec"`
@@ -81,7 +83,7 @@ func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
 			}
 			root.Video.Renditions[t.name] = hangVideoRendition{
 				Codec: t.Codec, Description: hex.EncodeToString(t.Description), Width: t.Width, Height: t.Height,
-				AspectWidth: t.displaySize().Width, AspectHeight: t.displaySize().Height, Colour: t.Colour.space(),
+				AspectWidth: t.displaySize().Width, AspectHeight: t.displaySize().Height, Colour: t.Colour.space(), Captions: t.captions.Accessibility(),
 				FrameRate: round(t.FrameRate), Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
 			}
 			continue
@@ -120,27 +122,28 @@ type (
 		Data string `json:"data"`
 	}
 	msfTrack struct {
-		Name          string      `json:"name"`
-		Packaging     string      `json:"packaging"`
-		Live          bool        `json:"isLive"`
-		Role          string      `json:"role"`
-		RenderGroup   int         `json:"renderGroup"`        // played together
-		AltGroup      int         `json:"altGroup,omitempty"` // qualities of one thing
-		Codec         string      `json:"codec"`
-		Width         int         `json:"width,omitempty"`
-		Height        int         `json:"height,omitempty"`
-		DisplayWidth  int         `json:"displayWidth,omitempty"`
-		DisplayHeight int         `json:"displayHeight,omitempty"`
-		Colour        *colorSpace `json:"colorSpace,omitempty"` // ours
-		Language      string      `json:"lang,omitempty"`
-		FrameRate     float64     `json:"framerate,omitempty"`
-		Bitrate       int         `json:"bitrate,omitempty"`
-		Jitter        int         `json:"jitter,omitempty"` // not in the draft: @moq/watch reads it
-		SampleRate    int         `json:"samplerate,omitempty"`
-		Channels      string      `json:"channelConfig,omitempty"`
-		Timescale     uint32      `json:"timescale"`
-		Init          string      `json:"initData"`
-		InitRef       string      `json:"initRef"`
+		Name          string              `json:"name"`
+		Packaging     string              `json:"packaging"`
+		Live          bool                `json:"isLive"`
+		Role          string              `json:"role"`
+		RenderGroup   int                 `json:"renderGroup"`        // played together
+		AltGroup      int                 `json:"altGroup,omitempty"` // qualities of one thing
+		Codec         string              `json:"codec"`
+		Width         int                 `json:"width,omitempty"`
+		Height        int                 `json:"height,omitempty"`
+		DisplayWidth  int                 `json:"displayWidth,omitempty"`
+		DisplayHeight int                 `json:"displayHeight,omitempty"`
+		Colour        *colorSpace         `json:"colorSpace,omitempty"` // ours
+		Language      string              `json:"lang,omitempty"`
+		Captions      []cea608.Descriptor `json:"accessibility,omitempty"`
+		FrameRate     float64             `json:"framerate,omitempty"`
+		Bitrate       int                 `json:"bitrate,omitempty"`
+		Jitter        int                 `json:"jitter,omitempty"` // not in the draft: @moq/watch reads it
+		SampleRate    int                 `json:"samplerate,omitempty"`
+		Channels      string              `json:"channelConfig,omitempty"`
+		Timescale     uint32              `json:"timescale"`
+		Init          string              `json:"initData"`
+		InitRef       string              `json:"initRef"`
 	}
 )
 
@@ -160,6 +163,7 @@ func msfCatalog(tracks []*outgoing, complete bool, run, version string) []byte {
 		if t.Video {
 			m.Role, m.AltGroup, m.Width, m.Height, m.FrameRate = "video", 1, t.Width, t.Height, round(t.FrameRate)
 			m.DisplayWidth, m.DisplayHeight, m.Colour = t.displaySize().Width, t.displaySize().Height, t.Colour.space()
+			m.Captions = t.captions.Accessibility()
 		} else {
 			m.SampleRate, m.Channels, m.Language = t.SampleRate, strconv.Itoa(t.Channels), t.Language
 		}

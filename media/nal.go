@@ -38,25 +38,6 @@ func randomAccess(units [][]byte, hevc bool) bool {
 
 func isIDR(unit []byte) bool { return h264.NALUType(unit[0]&0x1F) == h264.NALUTypeIDR }
 
-// hasRecoveryPoint looks through the messages of an SEI (H.264, section 7.3.2.3).
-func hasRecoveryPoint(sei []byte) bool {
-	const recoveryPoint = 6
-	f := fields{b: h264.EmulationPreventionRemove(sei[1:])}
-	number := func() (n int) {
-		for c := 0xFF; c == 0xFF; n += c {
-			c = int(f.uint(1))
-		}
-		return n
-	}
-	for len(f.b) > 2 {
-		if number() == recoveryPoint {
-			return true
-		}
-		f.take(number())
-	}
-	return false
-}
-
 // sliceHeader starts to read a slice of H.264 (section 7.3.3), up to its type.
 func sliceHeader(unit []byte) (f bitFields, intra bool) {
 	const longest = 32 // of the fields that are read here and by callers

@@ -11,6 +11,7 @@ import (
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4"
 	"github.com/bluenviron/mediacommon/v2/pkg/formats/fmp4/seekablebuffer"
 
+	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/moq"
 )
 
@@ -38,8 +39,9 @@ type outgoing struct {
 	duration   uint32 // of the last frame, as the source says
 	step       uint32 // between the last two frames
 	maxPTS     int64
-	bitrate    int   // in the catalog; 0 = unknown
-	bytes      int64 // since the key frame at measured
+	captions   cea608.Channels // in the catalog
+	bitrate    int             // in the catalog; 0 = unknown
+	bytes      int64           // since the key frame at measured
 	measured   int64
 
 	// Audio:
@@ -126,6 +128,13 @@ func (o *outgoing) measureBitrate(s Sample) (grown bool) {
 	}
 	o.bytes += int64(len(s.Payload))
 	return grown
+}
+
+// detectCaptions reports whether a sample starts captions on a channel that the catalog does not have.
+func (o *outgoing) detectCaptions(s Sample) bool {
+	before := o.captions
+	o.captions = before.Union(o.captionChannels(s.Payload))
+	return o.captions != before
 }
 
 // maxBoundaries bounds by how many groups audio can lag behind video and still be aligned with it.

@@ -227,6 +227,7 @@ func (w *Writer) place(now time.Time, t *Track, s Sample) error {
 		o.jumped, o.measured = true, 0
 	}
 	changed = o.measureJitter(s) || changed
+	changed = o.detectCaptions(s) || changed
 	// Players need bitrates only to choose a rendition, and some restart their audio with each catalog.
 	changed = t.Video && w.renditions() > 1 && o.measureBitrate(s) || changed
 	w.index.now = now

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
@@ -90,6 +91,7 @@ func (x Index) Bytes() []byte {
 			codecs = append(codecs, c)
 		}
 	}
+	b = appendCaptions(b, variants)
 	for _, v := range variants {
 		if v.Video != hasVideo {
 			continue
@@ -108,7 +110,29 @@ func (x Index) Bytes() []byte {
 		if codecs != nil {
 			b = append(b, `,AUDIO="audio"`...)
 		}
+		if v.Captions != (cea608.Channels{}) { // otherwise not NONE, since captions may begin later
+			b = append(b, `,CLOSED-CAPTIONS="cc"`...)
+		}
 		b = fmt.Appendf(b, "\n%s\n", uri(v))
+	}
+	return b
+}
+
+// appendCaptions declares the channels of all variants. Those that a player may select by itself must differ in their language
+// (section 4.4.6.1.1).
+func appendCaptions(b []byte, variants []Variant) []byte {
+	var channels cea608.Channels
+	for _, v := range variants {
+		channels = channels.Union(v.Captions)
+	}
+	seen := make(map[string]bool)
+	for name, tag := range channels.All() {
+		automatic := "YES"
+		if tag = cmp.Or(sanitise(tag), cea608.Undetermined); seen[tag] {
+			automatic = "NO"
+		}
+		seen[tag] = true
+		b = fmt.Appendf(b, "#EXT-X-MEDIA:TYPE=CLOSED-CAPTIONS,GROUP-ID=\"cc\",NAME=%q,LANGUAGE=%q,AUTOSELECT=%s,INSTREAM-ID=%q\n", name, tag, automatic, name)
 	}
 	return b
 }

@@ -140,7 +140,7 @@ func Variants(spans []Span) (all []playlist.Variant) {
 		var segments []playlist.Segment
 		for _, s := range spans {
 			if own, ok := s.rendition(r.HLS.Name); ok {
-				segments = append(segments, s.segments(own)...)
+				segments, r.Captions = append(segments, s.segments(own)...), r.Captions.Union(own.Captions)
 			}
 		}
 		if len(segments) > 0 {

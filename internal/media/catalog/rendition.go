@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+
+	"github.com/moqmesh/moqmesh/internal/media/cea608"
 )
 
 // The containers that can be read.
@@ -30,6 +32,7 @@ type Rendition struct {
 	FrameRate            float64
 	SampleRate, Channels int
 	Language             string
+	Captions             cea608.Channels
 	HLS                  json.RawMessage
 }
 
@@ -44,6 +47,9 @@ func (e Entry) Rendition() Rendition {
 		r.readMSF(o)
 	}
 	r.Codec, r.FrameRate, r.Language = Get[string](o, "codec"), Get[float64](o, "framerate"), Get[string](o, "lang")
+	for _, d := range o.List("accessibility") {
+		r.Captions = r.Captions.Union(cea608.Descriptor{Scheme: Get[string](d, "scheme"), Value: Get[string](d, "value")}.Channels())
+	}
 	return r
 }
 

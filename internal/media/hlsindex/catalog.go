@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/catalog"
+	"github.com/moqmesh/moqmesh/internal/media/cea608"
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/replay"
 )
@@ -71,6 +72,7 @@ type Rendition struct {
 	Codec                   string
 	Width, Height, Channels int
 	FrameRate               float64
+	Captions                cea608.Channels
 	HLS                     *Field // nil = none, or one without our fields
 	// Native says that a hang catalog has the rendition in CMAF.
 	Native bool
@@ -98,7 +100,7 @@ func (r Rendition) Describe() Described {
 	}
 	return Described{r.Name, kind, r.Skew.Milliseconds(), catalog.Encode(map[string]any{
 		"codec": r.Codec, "codedWidth": r.Width, "codedHeight": r.Height, "numberOfChannels": r.Channels, "framerate": r.FrameRate,
-		"container": map[string]any{"init": r.Init}, "hls": r.HLS,
+		"container": map[string]any{"init": r.Init}, "hls": r.HLS, "accessibility": r.Captions.Accessibility(),
 	})}
 }
 
@@ -172,6 +174,7 @@ func newRendition(from catalog.Rendition) (r Rendition, err error) {
 	r = Rendition{
 		Track: Track{Name: from.Name, Video: from.Video, Timescale: init.Timescale, Init: from.Init},
 		Key:   from.Key, Codec: from.Codec, Width: from.Width, Height: from.Height, Channels: from.Channels, FrameRate: from.FrameRate,
+		Captions: from.Captions,
 	}
 	var f Field
 	if json.Unmarshal(from.HLS, &f) == nil && f.Valid() { // the draft: a field that cannot be read counts as absent

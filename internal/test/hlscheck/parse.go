@@ -170,7 +170,7 @@ func Renditions(text string) (uris []string, err error) {
 		tag, value, _ := strings.Cut(line, ":")
 		a := Attributes(value)
 		switch {
-		case tag == "#EXT-X-MEDIA":
+		case tag == "#EXT-X-MEDIA" && a["TYPE"] != "CLOSED-CAPTIONS":
 			uris = append(uris, a["URI"])
 		case tag == "#EXT-X-STREAM-INF":
 			peak, _ := strconv.Atoi(a["BANDWIDTH"])

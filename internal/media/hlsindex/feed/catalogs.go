@@ -197,7 +197,7 @@ func (l *lister) list(ctx context.Context) error {
 			}
 			if l.probes[r.Key], waits = p, waits || !p.done && !p.late; p.done {
 				t, err = p.track, nil
-				t.FrameRate = r.FrameRate
+				t.FrameRate, t.Captions = r.FrameRate, r.Captions
 			}
 		}
 		if err != nil {
