@@ -58,6 +58,7 @@ type (
 		SampleRate  int             `json:"sampleRate"`
 		Channels    int             `json:"numberOfChannels"`
 		Language    string          `json:"language,omitempty"` // ours
+		Bitrate     int             `json:"bitrate,omitempty"`
 		Jitter      int             `json:"jitter,omitempty"`
 		Container   hangContainer   `json:"container"`
 		HLS         *hlsindex.Field `json:"hls,omitempty"`
@@ -93,7 +94,7 @@ func hangCatalog(tracks []*outgoing, clock *hangClock, run string) []byte {
 		}
 		root.Audio.Renditions[t.name] = hangAudioRendition{
 			Codec: t.Codec, Description: hex.EncodeToString(t.Description), SampleRate: t.SampleRate, Channels: t.Channels,
-			Language: t.Language, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
+			Language: t.Language, Bitrate: t.bitrate, Jitter: t.jitterMillis(), Container: container, HLS: t.index.Field(t.name),
 		}
 	}
 	return encode(root)

@@ -31,6 +31,10 @@ type outgoing struct {
 	dts    int64         // of the last sample
 	jitter time.Duration // in the catalog
 
+	bitrate  int   // in the catalog; 0 = unknown
+	bytes    int64 // since measured
+	measured int64 // a decode time; 0 = the measurement starts anew
+
 	// Video:
 	continuous bool   // there has been a key frame since the last restart
 	jumped     bool   // the source's time has, since the last frame
@@ -40,9 +44,6 @@ type outgoing struct {
 	step       uint32 // between the last two frames
 	maxPTS     int64
 	captions   cea608.Channels // in the catalog
-	bitrate    int             // in the catalog; 0 = unknown
-	bytes      int64           // since the key frame at measured
-	measured   int64
 
 	// Audio:
 	held         []Sample        // the first half of a fragment
@@ -115,10 +116,14 @@ func (o *outgoing) measureJitter(s Sample) bool {
 
 func (o *outgoing) jitterMillis() int { return int((o.jitter + time.Millisecond - 1).Milliseconds()) }
 
+// maxBitrateSpan ends a measurement within a group, so that long groups do not keep the bitrate unknown.
+const maxBitrateSpan = 4 * time.Second
+
 // measureBitrate reports whether the last groups, of a second at least, took noticeably more than the catalog says.
 func (o *outgoing) measureBitrate(s Sample) (grown bool) {
-	if span := o.Time(s.DTS - o.measured); !o.continuous || s.Key && span >= time.Second {
-		if o.continuous && o.measured > 0 {
+	running := o.measured > 0 && (o.continuous || !o.Video)
+	if span := o.Time(s.DTS - o.measured); !running || s.Key && span >= time.Second || span >= maxBitrateSpan {
+		if running {
 			bitrate := int(8000 * o.bytes / span.Milliseconds())
 			if grown = bitrate > o.bitrate+o.bitrate/4; grown {
 				o.bitrate = bitrate

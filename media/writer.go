@@ -58,6 +58,8 @@ type Writer struct {
 	line      timeline
 	clock     wallClock
 	newest    boundary // the video group with the highest number; zero = none yet
+
+	bitrateGrown bool // with the last sample
 }
 
 // boundary is the start of a video group.
@@ -228,8 +230,10 @@ func (w *Writer) place(now time.Time, t *Track, s Sample) error {
 	}
 	changed = o.measureJitter(s) || changed
 	changed = o.detectCaptions(s) || changed
-	// Players need bitrates only to choose a rendition, and some restart their audio with each catalog.
-	changed = t.Video && w.renditions() > 1 && o.measureBitrate(s) || changed
+	// Some players restart their audio with each catalog. So the bitrate of audio waits for the next one, and that of video for the
+	// next sample, with which the first group's end names the index.
+	changed = changed || w.bitrateGrown
+	w.bitrateGrown = o.measureBitrate(s) && t.Video
 	w.index.now = now
 	var err error
 	if changed || w.index.Decided() && !w.index.named {

@@ -226,3 +226,30 @@ func TestJitterLeavesOutAPause(t *testing.T) {
 		t.Errorf("the jitter is %d ms, want 40", got)
 	}
 }
+
+// TestSingleRenditionHasBitrates: players and transcoders need them for one rendition too, also if its key frames are rare.
+func TestSingleRenditionHasBitrates(t *testing.T) {
+	for _, keyInterval := range []int64{2000, 60_000} {
+		b := newBench(t)
+		b.check(b.w.Tracks(b.now, []*Track{b.video, b.audio}))
+		var early uint64
+		for at := int64(0); at < 9000; at += 40 {
+			b.check(b.w.Sample(b.now, b.video, Sample{DTS: at, PTS: at, Key: at%keyInterval == 0, Payload: make([]byte, 5000)}))
+			b.check(b.w.Sample(b.now, b.audio, Sample{DTS: at, PTS: at, Duration: 40, Key: true, Payload: make([]byte, 320)}))
+			if b.now = b.now.Add(40 * time.Millisecond); at == 400 {
+				early = b.w.hang.next
+			}
+		}
+		var root struct {
+			Video, Audio struct {
+				Renditions map[string]struct{ Bitrate int }
+			}
+		}
+		later := b.w.hang.next - early
+		b.check(b.w.Close())
+		b.check(json.Unmarshal(catalog(t, b.b), &root))
+		if root.Video.Renditions["video"].Bitrate != 1_000_000 || root.Audio.Renditions["audio"].Bitrate != 64_000 || later != 1 {
+			t.Errorf("key frames every %d ms: %+v after %d more catalogs, want 1000 and 64 kbit/s after one", keyInterval, root, later)
+		}
+	}
+}
