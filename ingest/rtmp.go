@@ -151,10 +151,14 @@ func receiveRTMP(read func() (message.Message, error), l *rtmpchunk.Limiter, to 
 		alive()
 		msg, err := read()
 		if err != nil {
-			if !l.Skippable(err) {
+			switch last := l.Whole; {
+			case !l.Skippable(err):
 				return err
+			case last.Kind == message.TypeDataAMF3: // which the library does not read
+				warn(to, warnData("RTMP data in AMF3"))
+			default:
+				warn(to, warnMessage)
 			}
-			warn(to, warnMessage)
 			continue
 		}
 		switch m := msg.(type) {
@@ -162,6 +166,8 @@ func receiveRTMP(read func() (message.Message, error), l *rtmpchunk.Limiter, to 
 			if m.Name == "deleteStream" {
 				return errFinished
 			}
+		case *message.DataAMF0:
+			skipRTMPData(to, m.Payload)
 		case *message.Audio: // or video: see rtmpchunk
 			if err := tracks.take(l.Whole.Kind == message.TypeVideo, m.DTS, l.Whole.First, m.AU); err != nil {
 				return err

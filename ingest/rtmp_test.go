@@ -179,7 +179,7 @@ func TestRTMPFaultCostsOneMessage(t *testing.T) {
 		"AC-3":                   {audio(0, "\x91ac-3abc"), 2, warnAudioCodec("AC-3")},
 		"a short OpusHead":       {audio(0, "\x90OpusOpusHead\x01\x06"), 2, warnAudioConfig("Opus")},
 		"AAC without parameters": {audio(0, aacFrame), 2, warnAudioConfig("AAC")},
-		"AMF3 data":              {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnMessage},
+		"AMF3 data":              {chunks(15, 0, "\x00\x02\x00\x01a"), 2, warnData("RTMP data in AMF3")},
 		"a command frame":        {video(0, "\x57\x00"), 2, warnMessage},
 		"a false size":           {video(0, videoFrame+word(-1)), 2, falseSize},
 		"older librtmp": {append(header(3, message.TypeVideo, rtmpchunk.ExtendedTimestamp, len(late)),

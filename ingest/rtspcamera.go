@@ -105,7 +105,11 @@ func (cam *camera) setup(c *gortsplib.Client, u *base.URL) error {
 	cam.mu.Unlock()
 	var refused error
 	for i, m := range desc.Medias {
-		if m.IsBackChannel || m.Type == description.MediaTypeApplication { // its loudspeaker, and events of ONVIF
+		if m.IsBackChannel { // its loudspeaker
+			continue
+		}
+		if m.Type != description.MediaTypeVideo && m.Type != description.MediaTypeAudio { // such as events of ONVIF
+			cam.warn(warnData(fmt.Sprintf("the camera's data track %.40q", m.Formats[0].RTPMap())))
 			continue
 		}
 		f, track := cam.choose(m)

@@ -23,6 +23,7 @@ func TestCameraHabits(t *testing.T) {
 	t.Parallel()
 	refresh := encode(t, "-an -c:v libx264 -bf 0 -x264-params intra-refresh=1:slices=3")
 	h265 := encode(t, "-an -c:v libx265 -x265-params log-level=error:info=0")
+	const events = "\r\na=control:0\r\nm=application 0 RTP/AVP 107\r\na=rtpmap:107 vnd.onvif.metadata/90000"
 	for name, tc := range map[string]struct {
 		media    []testsend.Media
 		sent     []testpack.Frame
@@ -33,6 +34,7 @@ func TestCameraHabits(t *testing.T) {
 		"a marker a slice":  {[]testsend.Media{{RTP: testpack.RTP{Markers: testpack.MarkUnits}}}, refresh.video, refresh, nil},
 		"an empty sprop":    {[]testsend.Media{{RTP: testpack.RTP{Codec: testpack.H265}, Parameters: ";sprop-sps=;sprop-pps="}}, h265.video, h265, nil},
 		"H.265, no markers": {[]testsend.Media{{RTP: testpack.RTP{Codec: testpack.H265, Markers: testpack.MarkNothing}}}, h265.video, h265, nil},
+		"a data track":      {[]testsend.Media{{Parameters: events}}, refresh.video, refresh, []string{"vnd.onvif.metadata"}},
 		"refused audio":     {[]testsend.Media{{}, {RTP: testpack.RTP{Codec: testpack.Opus}, Refuse: 404}}, refresh.video, refresh, []string{"Opus track with status 404"}},
 	} {
 		t.Run(name, func(t *testing.T) {

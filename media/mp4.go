@@ -84,6 +84,9 @@ func (r *mp4Reader) box(name string, start, size int64) error {
 	case name == "ftyp" && r.live != nil: // another file follows the first, and counts its offsets from here
 		r.origin = start
 		return r.seek(offset + size)
+	case name == "emsg":
+		skipData(r.to, "the MP4 has event messages (emsg)")
+		return r.seek(offset + size)
 	case !wanted:
 		return r.seek(offset + size)
 	}

@@ -32,3 +32,11 @@ func TestReadUnfinishedMP4(t *testing.T) {
 		}
 	}
 }
+
+func TestEventMessagesAreNamed(t *testing.T) {
+	in := load(t, "", film(t, "f.mp4", "-movflags", "empty_moov+frag_keyframe+skip_trailer"))
+	got := new(listener)
+	if err := Read(bytes.NewReader(append(in, box("emsg")...)), got); err != nil || warned(&got.warnings, WarnTrack, "emsg") != 1 {
+		t.Errorf("%v, with the warnings %v; want one of emsg", err, got.warnings.List())
+	}
+}
