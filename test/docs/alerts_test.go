@@ -15,7 +15,7 @@ const alertRules = "../deploy/prometheus/alerts.yaml"
 // Alerts on a series that is not there are silent for ever.
 func TestAlertsNameSeriesThatExist(t *testing.T) {
 	rules, known, seen := golden.Read(t, alertRules), documented(t), 0
-	for _, row := range rows(golden.Read(t, "reference/archive.md") + golden.Read(t, "reference/hls.md")) {
+	for _, row := range rows(golden.Read(t, "reference/archive.md") + golden.Read(t, "reference/hls.md") + golden.Read(t, "reference/transcode.md")) {
 		if name := strings.Trim(row[0], "`"); strings.HasPrefix(name, "moqmesh_") {
 			known[name] = row[1]
 		}

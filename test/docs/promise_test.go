@@ -16,7 +16,7 @@ func TestPromisedSeriesAndKeys(t *testing.T) {
 			series = append(series, strings.Trim(row[0], "`")+" "+row[1])
 		}
 	}
-	for _, page := range []string{"reference/ingest.md", "reference/archive.md", "reference/hls.md"} {
+	for _, page := range []string{"reference/ingest.md", "reference/archive.md", "reference/hls.md", "reference/transcode.md"} {
 		for _, row := range rows(golden.Read(t, page)) {
 			if len(row) > 1 && strings.HasPrefix(row[0], "`moqmesh_") {
 				name := strings.Trim(row[0], "`")

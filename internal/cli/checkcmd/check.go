@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/meter"
 	relayconf "github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/transcode"
 )
 
 // Command is "moqmesh check".
@@ -33,5 +34,5 @@ func checkMain(ctx context.Context, args []string, std cli.Streams) int {
 }
 
 func programs() []service.Checker {
-	return []service.Checker{relayconf.Settings(), ingest.Settings(), hls.Settings(), archive.Settings(), controlconf.Settings(), meter.Settings()}
+	return []service.Checker{relayconf.Settings(), ingest.Settings(), hls.Settings(), archive.Settings(), controlconf.Settings(), meter.Settings(), transcode.Settings()}
 }

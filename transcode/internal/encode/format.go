@@ -23,14 +23,14 @@ import (
 var codecs = map[string]struct{ id, config string }{
 	"avc1": {"V_MPEG4/ISO/AVC", "avcC"}, "avc3": {"V_MPEG4/ISO/AVC", "avcC"},
 	"hvc1": {"V_MPEGH/ISO/HEVC", "hvcC"}, "hev1": {"V_MPEGH/ISO/HEVC", "hvcC"},
-	"av01": {"V_AV1", "av1C"}, "vp09": {"V_VP9", ""}, "vp08": {"V_VP8", ""},
+	"av01": {"V_AV1", "av1C"}, "vp09": {"V_VP9", ""},
 }
 
 // CheckVideo returns why a track of video cannot be transcoded, or nil.
 func CheckVideo(t container.Track) error {
 	switch width, height := t.Parsed.Size(); {
 	case codecs[t.Parsed.Format()].id == "":
-		return fmt.Errorf("unsupported codec %q: want H.264, H.265, AV1, VP8 or VP9", t.Parsed.Format())
+		return fmt.Errorf("unsupported codec %q: want H.264, H.265, AV1 or VP9", t.Parsed.Format())
 	case int64(width)*int64(height) > ffmpeg.MaxPixels:
 		return fmt.Errorf("%dx%d is larger than 4096x2304", width, height)
 	case t.Parsed.Transfer == cmaf.TransferPQ || t.Parsed.Transfer == cmaf.TransferHLG:

@@ -54,14 +54,14 @@ func (v *videoStamper) in(s Sample) (int64, error) {
 		return 0, errNoMedia
 	}
 	ms := rescale(s.PTS, v.timescale, 1000) + v.offset
-	if step := ms - v.latest; v.latest == 0 || step > maxStep || step < -maxStep || s.Key && step <= 0 {
+	if step := ms - v.latest; v.latest == 0 || step > maxStep || step < -maxStep || s.Key && step <= 1 {
 		resumed := v.latest + resumeStep
 		ms, v.offset = resumed, v.offset+resumed-ms
 	}
 	if ms < resumeStep || v.latest == 0 && !s.Key {
 		return 0, errUndecodable
 	}
-	if s.Key != (ms%2 == 0) {
+	if ms &^= 1; !s.Key {
 		ms++
 	}
 	at, taken := v.find(ms)

@@ -21,9 +21,13 @@ import (
 
 // Config configures a transcoder.
 type Config struct {
+	Broadcasts []string      `key:"broadcasts" flag:"transcode" help:"patterns of the broadcasts to transcode, such as \"live/**\", besides the streams of the control API that ask for it"`
+	Ladder     []string      `key:"ladder" help:"sizes and bitrates of the renditions; a broadcast gets those below its own"`
+	Cost       uint64        `key:"cost" help:"price at which the worker stands by; relays choose the cheapest that has room"`
+	Linger     time.Duration `key:"linger" help:"how long a rendition is still encoded after its last viewer has left"`
+
 	InternalListen config.HostPort `key:"internal.listen" help:"TCP address for /metrics, /health and /ready in plain HTTP; keep it on loopback"`
 
-	Transcode  Transcode           `key:"transcode"`
 	FFmpeg     FFmpeg              `key:"ffmpeg"`
 	Limits     Limits              `key:"limits"`
 	Connect    relaylink.Config    `key:"connect"`
@@ -31,14 +35,6 @@ type Config struct {
 	Member     memberconf.Config   `key:"member"`
 	SessionLog httpgate.SessionLog `key:"session_log"`
 	Logging    logging.Config      `key:"log"`
-}
-
-// Transcode says what is offered.
-type Transcode struct {
-	Broadcasts []string      `key:"broadcasts" flag:"transcode" help:"patterns of the broadcasts to transcode, such as \"live/**\", besides the streams of the control API that ask for it"`
-	Ladder     []string      `key:"ladder" flag:"ladder" help:"sizes and bitrates of the renditions; a broadcast gets those below its own"`
-	Cost       uint64        `key:"cost" flag:"cost" help:"price at which the worker stands by; relays choose the cheapest that has room"`
-	Linger     time.Duration `key:"linger" flag:"linger" help:"how long a rendition is still encoded after its last viewer has left"`
 }
 
 // FFmpeg says how video is encoded.
@@ -66,7 +62,7 @@ const (
 // Default is the configuration when no source says anything.
 func Default() Config {
 	return Config{
-		Transcode:  Transcode{Ladder: ladder.Default, Cost: standbyCost, Linger: 10 * time.Second},
+		Ladder: ladder.Default, Cost: standbyCost, Linger: 10 * time.Second,
 		FFmpeg:     FFmpeg{Path: "ffmpeg", Encoder: ffmpeg.DefaultEncoder},
 		Limits:     Limits{Memory: 1 << 30},
 		SessionLog: httpgate.DefaultSessionLog, Logging: logging.Default,
@@ -83,15 +79,15 @@ func Schema(version string) *config.Schema[Config] {
 
 // Validate reports everything that is wrong with c. It reads no files.
 func (c Config) Validate() config.Problems {
-	found, t := slices.Concat(c.Connect.Validate(), c.SessionLog.Validate(), c.Member.Validate(c.API)), c.Transcode
+	found := slices.Concat(c.Connect.Validate(), c.SessionLog.Validate(), c.Member.Validate(c.API))
 	found.AddIf(!c.Member.Enabled() && c.API != memberconf.API{}, "member.id", "missing: api.url and api.key_file belong to it")
-	found.AddIf(!c.Member.Enabled() && len(t.Broadcasts) == 0, "transcode.broadcasts", `missing: want patterns such as "live/**", or member.id`)
-	_, err := token.ParsePatterns(t.Broadcasts)
-	found.Add("transcode.broadcasts", err)
-	_, err = ladder.Parse(t.Ladder)
-	found.Add("transcode.ladder", err)
-	found.AddIf(t.Cost < 1 || t.Cost > maxCost, "transcode.cost", "want 1 to %d", maxCost)
-	found.AddIf(t.Linger < time.Second || t.Linger > time.Hour, "transcode.linger", "want 1s to 1h")
+	found.AddIf(!c.Member.Enabled() && len(c.Broadcasts) == 0, "broadcasts", `missing: want patterns such as "live/**", or member.id`)
+	_, err := token.ParsePatterns(c.Broadcasts)
+	found.Add("broadcasts", err)
+	_, err = ladder.Parse(c.Ladder)
+	found.Add("ladder", err)
+	found.AddIf(c.Cost < 1 || c.Cost > maxCost, "cost", "want 1 to %d", maxCost)
+	found.AddIf(c.Linger < time.Second || c.Linger > time.Hour, "linger", "want 1s to 1h")
 	found.AddIf(c.Limits.Broadcasts < 0, "limits.broadcasts", "want at least 1, or 0")
 	found.AddIf(c.Limits.Memory != 0 && c.Limits.Memory < 128<<20, "limits.ffmpeg_memory", "want at least 128MiB, or 0")
 	return found

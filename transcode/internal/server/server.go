@@ -38,8 +38,8 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		return nil, problems
 	}
 	s := &Server{cfg: cfg}
-	s.patterns, _ = token.ParsePatterns(cfg.Transcode.Broadcasts)
-	steps, _ := ladder.Parse(cfg.Transcode.Ladder)
+	s.patterns, _ = token.ParsePatterns(cfg.Broadcasts)
+	steps, _ := ladder.Parse(cfg.Ladder)
 	budget := proc.Budget()
 	if s.link, err = relaylink.New(ctx, cfg.Connect, relaylink.Options{Publishes: true, CacheBytes: budget / 16, CacheCeiling: budget / 6, Log: log}); err != nil {
 		return nil, err
@@ -52,8 +52,8 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 		return nil, err
 	}
 	s.worker = worker.New(worker.Config{
-		Origin: s.link.Origin, Program: cfg.program(), Ladder: steps, Cost: cfg.Transcode.Cost, Places: cfg.Limits.places(),
-		Linger: cfg.Transcode.Linger, Select: s.selects, Meter: s.meter, Log: log,
+		Origin: s.link.Origin, Program: cfg.program(), Ladder: steps, Cost: cfg.Cost, Places: cfg.Limits.places(),
+		Linger: cfg.Linger, Select: s.selects, Meter: s.meter, Log: log,
 	})
 	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ func (r *rendition) run(ctx context.Context, source *moq.Broadcast) {
 	w := r.job.worker
 	e := &encode.Encoder{Program: w.cfg.Program, Broadcast: source, From: r.plan.from, Output: r.plan.output, Skipped: func() {
 		w.Skipped.Add(1)
-		r.job.warn("groups skipped: the encoder is too slow, or the source is late or damaged", "rendition", r.plan.origin.Name)
+		r.job.warn("groups skipped: the encoder is too slow, or the source is late or damaged", "track", r.plan.origin.Name)
 	}}
 	for err := error(nil); ctx.Err() == nil; r.pause(ctx, err) {
 		if !errors.Is(err, encode.ErrFormatChanged) {
@@ -107,7 +107,7 @@ var errUnwanted = errors.New("no subscribers")
 
 func (r *rendition) encodeWhileWanted(ctx context.Context, e *encode.Encoder, to *moq.TrackWriter) error {
 	j, cfg := r.job, r.job.worker.cfg
-	cfg.Log.Debug("encoder started", "broadcast", j.path, "rendition", r.plan.origin.Name)
+	cfg.Log.Debug("encoder started", "broadcast", j.path, "track", r.plan.origin.Name)
 	defer cfg.Meter(j.path, j.stream, r.plan.origin.Name)()
 	j.worker.Encoders.Add(1)
 	defer j.worker.Encoders.Add(-1)
@@ -140,6 +140,6 @@ func (r *rendition) pause(ctx context.Context, err error) {
 	if timing.Sleep(ctx, backoff.After(r.failures, minRetry, longest)) == nil {
 		r.failedAt = time.Now()
 		r.job.worker.Failures.Add(1)
-		r.job.warn("encoder failed; starting it again", "rendition", r.plan.origin.Name, "err", err)
+		r.job.warn("encoder failed; starting it again", "track", r.plan.origin.Name, "err", err)
 	}
 }
