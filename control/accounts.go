@@ -28,7 +28,7 @@ type Account = apitypes.Account
 func showAccount(a store.Account) Account {
 	return Account{
 		Scope: a.Scope, Name: a.Name, Created: a.Created, Suspended: a.Suspended, MaxStreams: a.Streams, MaxViewers: a.Viewers, MaxMonthBytes: a.MonthBytes, OneViewer: a.OneViewer,
-		OverLimit: a.OverLimit, MaxRecordingBytes: a.Retention.Bytes, MaxRecordingAgeS: a.Retention.AgeSeconds,
+		OverLimit: a.OverLimit, MaxRecordingBytes: a.Retention.Bytes, MaxRecordingAgeS: a.Retention.AgeSeconds, MaxTranscoded: a.Transcoded,
 	}
 }
 
@@ -39,6 +39,7 @@ type newAccount struct {
 		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
+		MaxTranscoded limit[seats]   `json:"max_transcoded_streams,omitempty" doc:"how many of its streams may have transcode; the newest beyond that lose it; null = no limit"`
 		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 
 		MaxRecordingBytes limit[recordingBytes] `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; null = as the archive is set"`
@@ -47,13 +48,16 @@ type newAccount struct {
 }
 
 // setLimits sets the limits that were sent.
-func setLimits(v *store.Limits, streams, viewers limit[seats], bytes limit[traffic], overLimit string) {
+func setLimits(v *store.Limits, streams, viewers, transcoded limit[seats], bytes limit[traffic], overLimit string) {
 	v.OverLimit = cmp.Or(overLimit, v.OverLimit)
 	if streams.sent {
 		v.Streams = streams.value
 	}
 	if viewers.sent {
 		v.Viewers = viewers.value
+	}
+	if transcoded.sent {
+		v.Transcoded = transcoded.value
 	}
 	if bytes.sent {
 		v.MonthBytes = bytes.value
@@ -71,7 +75,7 @@ func (s accountAPI) addAccount(ctx context.Context, in *newAccount) (*madeAccoun
 	a := store.Account{Scope: access.NewID("tn_"), Created: now()}
 	if in.Body != nil {
 		a.Name, a.OneViewer = in.Body.Name, in.Body.OneViewer
-		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
+		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxTranscoded, in.Body.MaxMonthBytes, in.Body.OverLimit)
 		setRetention(&a.Retention, in.Body.MaxRecordingBytes, in.Body.MaxRecordingAgeS)
 	}
 	if err := checkName("name", a.Name); err != nil {
@@ -145,6 +149,7 @@ type accountChange struct {
 		MaxStreams    limit[seats]   `json:"max_streams,omitempty" doc:"how many streams it may have; null = no limit"`
 		MaxViewers    limit[seats]   `json:"max_viewers,omitempty" doc:"how many viewers all its streams may have at once; null = no limit"`
 		MaxMonthBytes limit[traffic] `json:"max_month_bytes,omitempty" doc:"how much relays may send to its viewers in a calendar month (UTC), in bytes; null = no limit"`
+		MaxTranscoded limit[seats]   `json:"max_transcoded_streams,omitempty" doc:"how many of its streams may have transcode; the newest beyond that lose it; null = no limit"`
 		OverLimit     string         `json:"over_limit,omitempty" enum:"refuse,warn,cut_off" doc:"at a limit on viewers or traffic: refuse new viewers (the default), only warn, or also cut off its viewers once the traffic is used up"`
 
 		MaxRecordingBytes limit[recordingBytes] `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; null = as the archive is set"`
@@ -176,7 +181,7 @@ func (s accountAPI) changeAccount(ctx context.Context, in *accountChange) (*chan
 				a.Suspended = &at
 			}
 		}
-		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxMonthBytes, in.Body.OverLimit)
+		setLimits(&a.Limits, in.Body.MaxStreams, in.Body.MaxViewers, in.Body.MaxTranscoded, in.Body.MaxMonthBytes, in.Body.OverLimit)
 		setRetention(&a.Retention, in.Body.MaxRecordingBytes, in.Body.MaxRecordingAgeS)
 	})
 	if err != nil {

@@ -130,7 +130,7 @@ func (m *metrics) exposure(exposed func(now time.Time) map[string]string) {
 func (m *metrics) members(s *serviceAPI) {
 	for _, status := range []fleet.NodeStatus{fleet.Unknown, fleet.Up, fleet.Down} {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: prefix + "services", Help: "Ingests, archives and HLS servers of the fleet, by status.", ConstLabels: prometheus.Labels{"status": string(status)},
+			Name: prefix + "services", Help: "Ingests, archives, HLS servers and transcoders of the fleet, by status.", ConstLabels: prometheus.Labels{"status": string(status)},
 		}, func() float64 {
 			return float64(len(slices.DeleteFunc(s.rows(time.Now()), func(row fleet.Service) bool { return row.Status != status })))
 		}))

@@ -103,7 +103,7 @@ func (s explainer) explain(err error) *Problem {
 	case errors.As(err, &p):
 	case errors.As(err, new(limits.FullError)):
 		p = problem(http.StatusConflict, err.Error())
-	case errors.As(err, &full) && full.What == store.StreamsLimit:
+	case errors.As(err, &full) && (full.What == store.StreamsLimit || full.What == store.TranscodedLimit):
 		p = problem(http.StatusConflict, full.Error())
 	case errors.As(err, &full):
 		p = problem(http.StatusServiceUnavailable, full.Error())

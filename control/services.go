@@ -31,7 +31,7 @@ const (
 	serviceReportCall = "service-report"
 )
 
-// serviceAPI has the handlers for ingests, archives and HLS servers, and follows their state.
+// serviceAPI has the handlers for ingests, archives, HLS servers and transcoders, and follows their state.
 type serviceAPI struct {
 	store    *store.Store
 	docs     *agentdocs.Cache
@@ -68,7 +68,10 @@ func (s *serviceAPI) report(_ context.Context, in *serviceReport) (*serviceOrder
 		return nil, problem(http.StatusConflict, err.Error())
 	}
 	orders := apitypes.ServiceOrders{Warning: services.RegionWarning(s.tracker.Fleet(), in.Body.Region)}
-	if in.Body.Kind == apitypes.HLSService {
+	switch in.Body.Kind {
+	case apitypes.TranscodeService:
+		orders.Transcode = s.transcodeRules(in.Body.RulesRev)
+	case apitypes.HLSService:
 		orders.Public = s.publicRules(*cmp.Or(in.Body.RulesRev, new(uint64)))
 	}
 	return &serviceOrders{orders}, nil
@@ -85,6 +88,15 @@ func (s *serviceAPI) publicRules(has uint64) *apitypes.PublicRules {
 		rules.Streams = known.PublicStreams()
 	}
 	return rules
+}
+
+// transcodeRules returns those for a transcoder that has a revision of them, or none; nil = it keeps its own.
+func (s *serviceAPI) transcodeRules(has *uint64) *apitypes.TranscodeRules {
+	known := s.docs.Snapshot()
+	if known == nil || has != nil && (*has == known.Revisions.Routes || *has > known.Revisions.Routes && !s.docs.Up()) {
+		return nil
+	}
+	return &apitypes.TranscodeRules{Rev: known.Revisions.Routes, Streams: known.TranscodedStreams()}
 }
 
 type servicePath struct {

@@ -91,6 +91,7 @@ func (d *streamDesk) AddStream(ctx context.Context, v accountuse.NewStream) (mad
 		}
 		in := &newStream{Scope: v.Scope}
 		in.Body.Namespace, in.Body.Public, in.Body.Record, in.Body.Rewind, in.Body.WithKey = v.Namespace, v.Public, v.Record, v.Rewind, true
+		in.Body.Transcode = v.Transcode
 		out, err := d.streams.addStream(ctx, in)
 		if err == nil {
 			made = out.Body

@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/store"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/replay"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -39,7 +40,7 @@ func (s streamAPI) showStream(ctx context.Context, v store.Stream) Stream {
 
 func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d services.Directory) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
-	out.Record, out.Rewind = v.Record, v.Rewind
+	out.Record, out.Rewind, out.Transcode = v.Record, v.Rewind, v.Transcode
 	s.addresses.fill(&out, v, d)
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
@@ -87,6 +88,7 @@ type newStream struct {
 		OneViewer bool         `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 		Record    bool         `json:"record,omitempty" doc:"archives record it"`
 		Rewind    bool         `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+		Transcode bool         `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
 		WithKey   bool         `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
 	}
 }
@@ -104,7 +106,7 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	v := store.Stream{
 		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
 		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
-		Record: in.Body.Record, Rewind: in.Body.Rewind,
+		Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode,
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
 	out := s.showStream(ctx, v)
@@ -134,6 +136,9 @@ func checkNamespace(path string) error {
 	}
 	if replay.Within(path) {
 		return problem(http.StatusBadRequest, "namespace has the segment .rewind, which is reserved for recordings")
+	}
+	if transcoded.Within(path) {
+		return problem(http.StatusBadRequest, "namespace has the segment "+transcoded.Segment+", which is reserved for transcoders")
 	}
 	return checkName("namespace", path)
 }
@@ -174,6 +179,7 @@ type streamChange struct {
 		OneViewer *bool        `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 		Record    *bool        `json:"record,omitempty" doc:"archives record it"`
 		Rewind    *bool        `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+		Transcode *bool        `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
 	}
 }
 
@@ -208,6 +214,9 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 		}
 		if in.Body.Rewind != nil {
 			v.Rewind = *in.Body.Rewind
+		}
+		if in.Body.Transcode != nil {
+			v.Transcode = *in.Body.Transcode
 		}
 	})
 	if err == nil {

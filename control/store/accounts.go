@@ -33,6 +33,7 @@ type Limits struct {
 	Viewers    *int64 // at once, of all its streams
 	MonthBytes *int64 // sent to viewers in a calendar month (UTC)
 	OverLimit  string // what happens at a limit: "refuse", "warn" or "cut_off"; "" = "refuse"
+	Transcoded *int64 // streams; lowering it switches transcoding off for the newest
 }
 
 // StreamsLimit is the limit on the streams of an account in a [LimitError].
@@ -49,7 +50,7 @@ func (e *LimitError) Error() string {
 }
 
 const accountColumns = `scope, name, secret_hash, created_ms, suspended_ms, max_streams, max_viewers, max_month_bytes, over_limit, one_viewer,
-	max_recording_bytes, max_recording_age_s`
+	max_recording_bytes, max_recording_age_s, max_transcoded_streams`
 
 func (a Account) values() []any {
 	var suspended sql.Null[int64]
@@ -57,17 +58,17 @@ func (a Account) values() []any {
 		suspended = sql.Null[int64]{V: toMs(*a.Suspended), Valid: true}
 	}
 	return []any{a.Scope, a.Name, a.SecretHash, toMs(a.Created), suspended, nullable(a.Streams), nullable(a.Viewers), nullable(a.MonthBytes),
-		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer), nullable(a.Retention.Bytes), nullable(a.Retention.AgeSeconds)}
+		sql.Null[string]{V: a.OverLimit, Valid: a.OverLimit != ""}, flag(a.OneViewer), nullable(a.Retention.Bytes), nullable(a.Retention.AgeSeconds), nullable(a.Transcoded)}
 }
 
 func scanAccount(scan func(...any) error) (a Account, err error) {
 	var created int64
-	var suspended, streams, viewers, bytes sql.Null[int64]
+	var suspended, streams, viewers, bytes, transcoded sql.Null[int64]
 	var over sql.Null[string]
 	var oneViewer, keptBytes, keptAge sql.Null[int64]
-	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge)
+	err = scan(&a.Scope, &a.Name, &a.SecretHash, &created, &suspended, &streams, &viewers, &bytes, &over, &oneViewer, &keptBytes, &keptAge, &transcoded)
 	a.OneViewer, a.Retention = oneViewer.V != 0, Retention{pointer(keptBytes), pointer(keptAge)}
-	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V}
+	a.Created, a.Limits = fromMs(created), Limits{pointer(streams), pointer(viewers), pointer(bytes), over.V, pointer(transcoded)}
 	if suspended.Valid {
 		at := fromMs(suspended.V)
 		a.Suspended = &at
@@ -81,7 +82,7 @@ func (s accountTables) AddAccount(ctx context.Context, a Account) error {
 		if err := room(ctx, tx, MaxAccounts, `SELECT COUNT(*) FROM accounts`); err != nil {
 			return err
 		}
-		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12)`, a.values()...)
+		_, err := tx.ExecContext(ctx, `INSERT INTO accounts (`+accountColumns+`) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)`, a.values()...)
 		if err != nil {
 			return err
 		}
@@ -118,12 +119,16 @@ func (s accountTables) UpdateAccount(ctx context.Context, now time.Time, scope s
 		edit(&a)
 		v := a.values()
 		_, err := tx.ExecContext(ctx, `UPDATE accounts SET name = $1, suspended_ms = $2, max_streams = $3, max_viewers = $4, max_month_bytes = $5, over_limit = $6, one_viewer = $7,
-			max_recording_bytes = $8, max_recording_age_s = $9 WHERE scope = $10`,
-			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], scope)
+			max_recording_bytes = $8, max_recording_age_s = $9, max_transcoded_streams = $10 WHERE scope = $11`,
+			v[1], v[4], v[5], v[6], v[7], v[8], flag(a.OneViewer), v[10], v[11], v[12], scope)
 		if err != nil {
 			return err
 		}
-		if err := bump(ctx, tx, scopeRevision, now); err != nil || was.OneViewer == a.OneViewer {
+		limited, err := limitTranscoding(ctx, tx, a)
+		if err != nil {
+			return err
+		}
+		if err := bump(ctx, tx, scopeRevision, now); err != nil || was.OneViewer == a.OneViewer && !limited {
 			return err
 		}
 		return bump(ctx, tx, routesRevision, now)

@@ -62,6 +62,7 @@ type Route struct {
 	Record, Rewind   bool      // see [Stream]
 	RecordSince      time.Time // when Record was last switched on; zero = unknown
 	Seats            bool      // their number is limited; up to date only if Public
+	Transcode        bool      // see [Stream]
 }
 
 // Revisions returns the current revisions with one small query.
@@ -123,7 +124,8 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
-			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats IS NOT NULL FROM streams ORDER BY scope, namespace`)
+			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats IS NOT NULL, COALESCE(transcoded, 0) <> 0
+			FROM streams ORDER BY scope, namespace`)
 		if err == nil {
 			v.Handovers, err = handovers(ctx, tx)
 		}
@@ -201,7 +203,7 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
 	var since sql.Null[int64]
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &r.Seats)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &r.Seats, &r.Transcode)
 	r.RecordSince = timeOrZero(since)
 	return r, err
 }

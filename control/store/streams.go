@@ -26,10 +26,11 @@ type Stream struct {
 	Record    bool // archives record it
 	Rewind    bool // the tokens of its viewers cover its recordings
 	// Opens is when relays can tell it from the streams that have or had its names; zero = there are none. The store sets it.
-	Opens time.Time
+	Opens     time.Time
+	Transcode bool // transcoders make renditions of it
 }
 
-const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms`
+const streamColumns = `id, scope, namespace, seats, turn_ms, public, created_ms, protected, one_viewer, recorded, rewind, opens_ms, transcoded`
 
 // AddStream adds a stream. ErrExists: the account has one with this namespace.
 func (s streamTables) AddStream(ctx context.Context, v Stream) error {
@@ -42,14 +43,19 @@ func (s streamTables) AddStreamWithKeys(ctx context.Context, v Stream, keys []St
 		if err := roomForStream(ctx, tx, v.Scope); err != nil {
 			return err
 		}
+		if v.Transcode {
+			if err := roomToTranscode(ctx, tx, v.Scope); err != nil {
+				return err
+			}
+		}
 		shared, err := sharesNames(ctx, tx, v.Scope, v.Namespace)
 		if err != nil {
 			return err
 		}
 		opens := sql.Null[int64]{V: toMs(v.Created.Add(ownership.Settle)), Valid: shared}
-		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)`,
+		_, err = tx.ExecContext(ctx, `INSERT INTO streams (`+streamColumns+`, recorded_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)`,
 			v.ID, v.Scope, v.Namespace, nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), toMs(v.Created), flag(v.Protected), flag(v.OneViewer),
-			flag(v.Record), flag(v.Rewind), opens, sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
+			flag(v.Record), flag(v.Rewind), opens, flag(v.Transcode), sql.Null[int64]{V: toMs(v.Created), Valid: v.Record})
 		if err != nil {
 			return err
 		}
@@ -109,6 +115,9 @@ func (s streamTables) Streams(ctx context.Context, scope, after string, limit in
 // stay. Seats in use keep the turn that they were given.
 func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit func(*Stream)) (v Stream, err error) {
 	err = s.change(ctx, "change stream", func(tx *sql.Tx) error {
+		if err := lockAccount(ctx, tx, scope); err != nil { // for its limits; always before a stream
+			return err
+		}
 		if err := lockStream(ctx, tx, id); err != nil {
 			return err
 		}
@@ -119,9 +128,13 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 			return ErrNotFound
 		}
 		was := v
-		edit(&v)
+		if edit(&v); v.Transcode && !was.Transcode {
+			if err := roomToTranscode(ctx, tx, scope); err != nil {
+				return err
+			}
+		}
 		if (was.Turn != nil) != (v.Turn != nil) || was.Protected != v.Protected || was.Public != v.Public || was.OneViewer != v.OneViewer ||
-			was.Record != v.Record || was.Rewind != v.Rewind || v.Public && (was.Seats != nil) != (v.Seats != nil) {
+			was.Record != v.Record || was.Rewind != v.Rewind || was.Transcode != v.Transcode || v.Public && (was.Seats != nil) != (v.Seats != nil) {
 			if err := bump(ctx, tx, routesRevision, time.Now()); err != nil {
 				return err
 			}
@@ -131,8 +144,9 @@ func (s streamTables) UpdateStream(ctx context.Context, scope, id string, edit f
 				return err
 			}
 		}
-		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7 WHERE id = $8`,
-			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), id)
+		_, err := tx.ExecContext(ctx, `UPDATE streams SET seats = $1, turn_ms = $2, public = $3, protected = $4, one_viewer = $5, recorded = $6, rewind = $7,
+			transcoded = $8 WHERE id = $9`,
+			nullable(v.Seats), nullable(milliseconds(v.Turn)), flag(v.Public), flag(v.Protected), flag(v.OneViewer), flag(v.Record), flag(v.Rewind), flag(v.Transcode), id)
 		return err
 	})
 	return v, err
@@ -170,10 +184,10 @@ func lockStream(ctx context.Context, tx *sql.Tx, id string) error {
 }
 
 func scanStream(scan func(...any) error) (v Stream, err error) {
-	var seats, turn, protected, oneViewer, record, rewind, opens sql.Null[int64]
+	var seats, turn, protected, oneViewer, record, rewind, opens, transcode sql.Null[int64]
 	var public, created int64
-	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens)
-	v.Opens = timeOrZero(opens)
+	err = scan(&v.ID, &v.Scope, &v.Namespace, &seats, &turn, &public, &created, &protected, &oneViewer, &record, &rewind, &opens, &transcode)
+	v.Opens, v.Transcode = timeOrZero(opens), transcode.V != 0
 	v.Protected, v.OneViewer, v.Record, v.Rewind = protected.V != 0, oneViewer.V != 0, record.V != 0, rewind.V != 0
 	v.Seats, v.Public, v.Created = pointer(seats), public != 0, fromMs(created)
 	if turn.Valid {

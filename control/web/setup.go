@@ -43,7 +43,7 @@ func (o *operator) addStream(w http.ResponseWriter, r *http.Request) error {
 	f := r.PostForm
 	made, err := o.setup.AddStream(r.Context(), accountuse.NewStream{
 		Scope: strings.TrimSpace(f.Get("scope")), Namespace: strings.TrimSpace(f.Get("namespace")),
-		Public: f.Has("public"), Record: f.Has("record"), Rewind: f.Has("rewind"),
+		Public: f.Has("public"), Record: f.Has("record"), Rewind: f.Has("rewind"), Transcode: f.Has("transcode"),
 	})
 	if err == nil {
 		o.showKey(w, r, made)

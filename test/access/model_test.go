@@ -24,6 +24,7 @@ type stream struct {
 	account                         *account
 	public, record, rewind, deleted bool
 	wasPublic                       bool // at any time
+	transcode                       bool
 }
 
 // credential is a token.
@@ -77,6 +78,11 @@ func (s *show) live() bool { return !s.stopped && s.by.publishes(s.stream().acco
 
 func (c *credential) watches(s *show) bool {
 	return !c.publisher && s.live() && c.reaches(s.stream().account, s.name)
+}
+
+// adapts: "Only the broadcast with the stream's own name is transcoded. Whoever may watch it may watch its renditions."
+func (c *credential) adapts(s *show) bool {
+	return c.watches(s) && s.stream().transcode && s.name == s.stream().name
 }
 
 // downloads: "A recording belongs to the stream that had its name when it began."

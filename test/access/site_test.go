@@ -19,7 +19,7 @@ import (
 
 const operatorKey, meterKey = "ok_0123456789abcdef0123456789", "meter-0123456789abcdef"
 
-// site is an API, a relay, an archive and an HLS server. The last two are members, so they learn of changes at other times
+// site is an API, a relay, an archive, an HLS server and a transcoder. The last three are members, so they learn of changes at other times
 // than the relay.
 type site struct {
 	t                        *testing.T
@@ -57,7 +57,7 @@ func host(url string) string { return strings.TrimPrefix(url, "http://") }
 func newSite(t *testing.T) *site {
 	url := func() string { return "http://" + testproc.FreeAddr(t) }
 	s, admin := &site{t: t, dir: t.TempDir(), api: url(), relay: url(), archive: url(), hls: url()}, url()
-	s.encode("testsrc2=size=32x32:rate=4")
+	s.encode("testsrc2=size=64x64:rate=4")
 	s.run("moqmesh", "token", "generate", "--out", "key.jwk")
 	s.member = s.run("moqmesh", "token", "sign", "--key", "key.jwk", "--cluster", "--publish", "**", "--subscribe", "**")
 	for name, content := range map[string]string{"operator.key": operatorKey, "meter.key": meterKey, "cluster.jwt": s.member} {
@@ -73,6 +73,8 @@ func newSite(t *testing.T) *site {
 	s.await(s.relay + "/ready")
 	s.start(`moqmesh-hls --connect %s --connect-token-file cluster.jwt --listen %s --auth-scope-file scope.json --archive-url %s --archive-token-file cluster.jwt
 		--api %s --api-key-file meter.key --member-id hls --member-region east --member-urls %s --session-log-file hls.jsonl`, s.relay, host(s.hls), s.archive, s.api, s.hls)
+	s.start(`moqmesh-transcode --connect %s --connect-token-file cluster.jwt --ladder 32p:10k --limits-broadcasts 20
+		--api %s --api-key-file meter.key --member-id transcode --member-region east --session-log-file transcode.jsonl`, s.relay, s.api)
 	s.startArchive()
 	return s
 }

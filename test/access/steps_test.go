@@ -85,8 +85,8 @@ func (w *world) suspend(a *account, on bool) {
 // create adds a stream with a viewer and a publisher.
 func (w *world) create(a *account, name string, public, record bool) *stream {
 	var made struct{ ID string }
-	w.call("POST", "/v1/streams", a.key, fmt.Sprintf(`{"namespace":%q,"public":%t,"record":%t,"rewind":true}`, name, public, record), &made)
-	s := &stream{id: made.ID, name: name, account: a, public: public, wasPublic: public, record: record, rewind: true}
+	w.call("POST", "/v1/streams", a.key, fmt.Sprintf(`{"namespace":%q,"public":%t,"record":%t,"rewind":true,"transcode":true}`, name, public, record), &made)
+	s := &stream{id: made.ID, name: name, account: a, public: public, wasPublic: public, record: record, rewind: true, transcode: true}
 	w.t.Logf("create %s/%s as %s, public %t, record %t", a.scope, name, s.id, public, record)
 	a.streams, a.handedOver = append(a.streams, s), append(a.handedOver, name)
 	w.awaitOpening(s)
@@ -113,8 +113,8 @@ func (w *world) awaitOpening(s *stream) {
 
 func (w *world) change(s *stream, public, record, rewind bool) {
 	w.t.Logf("change %s: public %t, record %t, rewind %t", s.id, public, record, rewind)
-	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, fmt.Sprintf(`{"public":%t,"record":%t,"rewind":%t}`, public, record, rewind), nil)
-	s.public, s.record, s.rewind = public, record, rewind
+	w.call("PATCH", "/v1/streams/"+s.id, s.account.key, fmt.Sprintf(`{"public":%t,"record":%t,"rewind":%t,"transcode":%t}`, public, record, rewind, !s.transcode), nil)
+	s.public, s.record, s.rewind, s.transcode = public, record, rewind, !s.transcode
 	s.wasPublic = s.wasPublic || public
 	w.seat(s)
 }

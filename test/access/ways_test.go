@@ -21,6 +21,9 @@ import (
 // probeTimeout ends a request that waits for a broadcast. One that should succeed is repeated, so this decides no verdict for it.
 const probeTimeout = 3 * time.Second
 
+// renditions follows the name of a broadcast.
+const renditions = "/.transcode.hang"
+
 var prober = &http.Client{Timeout: probeTimeout, Transport: web.Transport}
 
 // get returns the body of a response; "" = it was refused.
@@ -117,6 +120,7 @@ func (t *trial) try() error {
 	for _, a := range t.accounts {
 		for _, name := range names {
 			targets[a.scope+"/"+name+"/.probe/"+c.id] = c.publishes(a, name) // hidden, so it is not recorded
+			targets[a.scope+"/"+name+renditions+"/"+c.id] = false
 		}
 	}
 	t.session.reopen(t.t.Context(), t.relay+"/?jwt="+c.jwt, slices.Collect(maps.Keys(targets))...)
@@ -141,6 +145,7 @@ func (t *trial) tryLive(s *show, announced []string) {
 	c, path := t.token, s.path()
 	shows := func(way, answer string) bool { return t.own(way, s, strings.Contains(answer, s.run)) }
 	t.expect("live", path, shows("live", t.session.catalog(t.t.Context(), path)), c.watches(s))
+	t.expect("renditions", path, shows("renditions", t.session.catalog(t.t.Context(), path+renditions)), c.adapts(s))
 	// An HLS server keeps the end of a show for its viewers.
 	playlist := get(t.hls+"/"+path+"/"+s.run+"/video/media.m3u8", c.jwt)
 	kept := t.own("live HLS", s, playlist != "")
@@ -156,6 +161,9 @@ func (t *trial) tryLive(s *show, announced []string) {
 	}
 	t.expect("live HLS", path, shows("live HLS", get(t.hls+"/"+path+"/index.m3u8", c.jwt)), c.watches(s))
 	t.expect("/fetch", path, shows("/fetch", get(t.relay+"/fetch/"+path+"/catalog.json?jwt="+c.jwt, "")), c.watches(s))
+	if s.stream().transcode && s.name == s.stream().name { // otherwise the request would wait for the name
+		t.expect("/fetch renditions", path, shows("/fetch renditions", get(t.relay+"/fetch/"+path+renditions+"/catalog.json?jwt="+c.jwt, "")), c.adapts(s))
+	}
 	t.expect("/announced", path, slices.Contains(announced, path), c.watches(s))
 	t.expect("announcement", path, t.session.sees(path), c.watches(s))
 }

@@ -17,4 +17,5 @@ type NewStream struct {
 	Public    bool   `json:"public"`
 	Record    bool   `json:"record"`
 	Rewind    bool   `json:"rewind"`
+	Transcode bool   `json:"transcode"`
 }

@@ -29,6 +29,7 @@ type streamDocs struct {
 	boundaries boundaries
 	namespaces func() map[string]string
 	public     func() map[string]string
+	transcoded func() map[string]string
 	oneViewer  map[string]bool // ids of the streams whose seats are for one viewer each
 	allStreams bool            // no route and no protected stream was left out
 	routes     sync.Map        // upstream -> func() json.RawMessage
@@ -44,6 +45,7 @@ func newStreamDocs(streams []store.Route, handovers []ownership.Handover) *strea
 	d.Protected, d.allStreams = protectedPaths(streams)
 	d.allStreams = d.allStreams && len(d.fitting(usualUpstream)) == len(streams)
 	d.public = sync.OnceValue(d.publicStreams)
+	d.transcoded = sync.OnceValue(d.transcodedStreams)
 	d.namespaces = sync.OnceValue(func() map[string]string {
 		names := make(map[string]string, len(streams))
 		for _, r := range streams {

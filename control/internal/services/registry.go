@@ -1,4 +1,4 @@
-// Package services follows the ingests, archives and HLS servers of a fleet.
+// Package services follows the ingests, archives, HLS servers and transcoders of a fleet.
 //
 // A service reports to any one instance of the control API. Each instance saves what it has heard once a second, and reads what
 // the others have saved, so all know every service, also after a restart. Silence is measured by the reader's own clock, from when

@@ -93,6 +93,9 @@ func (all States) Rows(now time.Time, file *fleet.File) (rows []fleet.Service) {
 		if !s.Silent {
 			row.SendMbps = math.Round(s.SendMbps*1000) / 1000
 		}
+		if s.Full && !s.Silent {
+			row.Warning = cmp.Or(row.Warning, "it is full, and takes no more broadcasts")
+		}
 		rows = append(rows, row)
 	}
 	return rows

@@ -59,6 +59,9 @@ func printAccount(out io.Writer, a controlapi.UsedAccount) error {
 	if a.OneViewer {
 		fmt.Fprint(w, "viewers per seat\t1\n")
 	}
+	if a.MaxTranscoded != nil {
+		_, _ = fmt.Fprintf(w, "transcoded streams\tup to %d\n", *a.MaxTranscoded)
+	}
 	if a.MaxRecordingBytes != nil {
 		_, _ = fmt.Fprintf(w, "recordings up to\t%s\n", cli.FormatBytes(a.MaxRecordingBytes)) // Flush reports errors
 	}
@@ -97,6 +100,9 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		}
 		if v.Rewind {
 			access += ", rewind"
+		}
+		if v.Transcode {
+			access += ", transcoded"
 		}
 		if v.Exposed {
 			access += ", EXPOSED"

@@ -67,6 +67,7 @@ func parseOverLimit(written string) (string, error) {
 func addLimits(flags *cli.FlagSet) body {
 	sent := body{}
 	flags.Var(limitFlag{sent, "max_streams", wholeNumber, "a whole number"}, "max-streams", "`NUMBER` of streams that it may have, or none")
+	flags.Var(limitFlag{sent, "max_transcoded_streams", wholeNumber, "a whole number"}, "max-transcoded-streams", "`NUMBER` of its streams that may be transcoded, or none")
 	flags.Var(limitFlag{sent, "max_viewers", wholeNumber, "a whole number"}, "max-viewers", "`NUMBER` of viewers that all its streams may have at once, or none")
 	flags.Var(limitFlag{sent, "max_month_bytes", byteCount, `bytes such as "500GB"`}, "max-month-bytes", "`SIZE` of what relays may send to its viewers in a calendar month, such as 5TB, or none")
 	flags.Var(limitFlag{sent, "max_recording_bytes", byteCount, `bytes such as "500GB"`}, "max-recording-bytes", "`SIZE` of the recordings that each archive keeps, or none for the archive's own limit")
@@ -88,6 +89,7 @@ func addStreamFlags(flags *cli.FlagSet) body {
 	flags.Var(switchFlag{sent, "one_viewer_per_seat"}, "one-viewer-per-seat", "of viewers who share a seat, only the newest stays")
 	flags.Var(switchFlag{sent, "record"}, "record", "archives record it")
 	flags.Var(switchFlag{sent, "rewind"}, "rewind", "its viewers may rewind, and download clips")
+	flags.Var(switchFlag{sent, "transcode"}, "transcode", "transcoders make smaller renditions of it, and AAC from Opus")
 	return sent
 }
 

@@ -27,8 +27,9 @@ const applyAbout = `Creates and changes accounts and streams until they are what
   keys = ["camera 1"]
 
 Accounts are found by name and streams by namespace. An omitted limit means no limit,
-and public, protected, one_viewer_per_seat, record and rewind default to false. An account
-stays suspended, or active, unless the file sets suspended. New keys are printed once.
+and public, protected, one_viewer_per_seat, record, rewind and transcode default to false.
+An account stays suspended, or active, unless the file sets suspended. New keys are
+printed once.
 `
 
 // maxExtra is how many things are listed that the file lacks.

@@ -40,6 +40,7 @@ type wantedAccount struct {
 
 	MaxRecordingBytes *sizeValue  `toml:"max_recording_bytes" json:"max_recording_bytes"`
 	MaxRecordingAgeS  *countValue `toml:"max_recording_age_s" json:"max_recording_age_s"`
+	MaxTranscoded     *countValue `toml:"max_transcoded_streams" json:"max_transcoded_streams"`
 }
 
 type wantedStream struct {
@@ -51,12 +52,13 @@ type wantedStream struct {
 	OneViewer bool        `toml:"one_viewer_per_seat" json:"one_viewer_per_seat"`
 	Record    bool        `toml:"record" json:"record"`
 	Rewind    bool        `toml:"rewind" json:"rewind"`
+	Transcode bool        `toml:"transcode" json:"transcode"`
 	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
 var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys",
-	"record", "rewind", "max_recording_bytes", "max_recording_age_s"}
+	"record", "rewind", "max_recording_bytes", "max_recording_age_s", "transcode", "max_transcoded_streams"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64
@@ -253,12 +255,12 @@ func (v *wanted) check() error {
 			wrong("account %q: over_limit: found %q, %v", a.Name, a.OverLimit, err)
 		}
 		a.OverLimit = action
-		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
+		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded), "max_month_bytes": (*int64)(a.MaxMonthBytes)} {
 			if n != nil && *n < 0 {
 				wrong("account %q: %s is negative", a.Name, field)
 			}
 		}
-		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers)} {
+		for field, n := range map[string]*int64{"max_streams": (*int64)(a.MaxStreams), "max_viewers": (*int64)(a.MaxViewers), "max_transcoded_streams": (*int64)(a.MaxTranscoded)} {
 			if n != nil && *n > maxCount {
 				wrong("account %q: %s is more than %d; leave it out for no limit", a.Name, field, maxCount)
 			}
@@ -268,6 +270,10 @@ func (v *wanted) check() error {
 		}
 		if n := a.MaxRecordingAgeS; n != nil && (*n < apitypes.MinRecordingAge || *n > apitypes.MaxRecordingAge) {
 			wrong("account %q: max_recording_age_s is less than a minute, or more than a hundred years", a.Name)
+		}
+		transcoded := slices.DeleteFunc(slices.Clone(a.Streams), func(s wantedStream) bool { return !s.Transcode })
+		if a.MaxTranscoded != nil && countValue(len(transcoded)) > max(*a.MaxTranscoded, 0) {
+			wrong("account %q: %d streams with transcode are more than its max_transcoded_streams", a.Name, len(transcoded))
 		}
 		if a.MaxStreams != nil && countValue(len(a.Streams)) > max(*a.MaxStreams, 0) {
 			wrong("account %q: %d streams are more than its max_streams", a.Name, len(a.Streams))

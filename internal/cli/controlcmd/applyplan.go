@@ -68,7 +68,7 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 		if len(scopes) > 1 {
 			return nil, nil, fmt.Errorf("several accounts are called %q: rename all but one of %s with \"moqmesh account change\"", a.Name, strings.Join(scopes, ", "))
 		}
-		steps = append(steps, a.steps(had)...)
+		steps = append(append(steps, a.stopTranscoding(had, prune)...), a.steps(had)...)
 		if had == nil {
 			had = new(existing)
 		}
@@ -94,6 +94,25 @@ func plan(want *wanted, have []existing, prune bool) (steps []step, extra []stri
 		}
 	}
 	return steps, extra, nil
+}
+
+// stopTranscoding comes before the other steps of an account. It makes room within the limit on transcoded streams, and keeps a
+// lower limit from switching off those that are wanted.
+func (a wantedAccount) stopTranscoding(had *existing, prune bool) (steps []step) {
+	for _, s := range cmp.Or(had, new(existing)).streams {
+		if !s.Transcode {
+			continue
+		}
+		i := slices.IndexFunc(a.Streams, func(w wantedStream) bool { return w.Namespace == s.Namespace })
+		if i < 0 && prune && a.MaxTranscoded != nil || i >= 0 && !a.Streams[i].Transcode {
+			d := difference{body: body{}}
+			d.flag("transcode", true, false)
+			steps = append(steps, step{
+				sign: "~", what: streamOf(s.Namespace, a.Name), method: http.MethodPatch, path: "/v1/streams/" + url.PathEscape(s.ID), body: d.body, from: d.from,
+			})
+		}
+	}
+	return steps
 }
 
 func streamOf(namespace, account string) string {
@@ -145,6 +164,7 @@ func (a wantedAccount) steps(had *existing) (steps []step) {
 	d.limit("max_month_bytes", had.MaxMonthBytes, (*int64)(a.MaxMonthBytes))
 	d.limit("max_recording_bytes", had.MaxRecordingBytes, (*int64)(a.MaxRecordingBytes))
 	d.limit("max_recording_age_s", had.MaxRecordingAgeS, (*int64)(a.MaxRecordingAgeS))
+	d.limit("max_transcoded_streams", had.MaxTranscoded, (*int64)(a.MaxTranscoded))
 	d.flag("one_viewer_per_seat", had.OneViewer, a.OneViewer)
 	d.choice("over_limit", cmp.Or(had.OverLimit, "refuse"), a.OverLimit)
 	if a.Suspended != nil {
@@ -178,6 +198,7 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.flag("one_viewer_per_seat", had.OneViewer, w.OneViewer)
 	d.flag("record", had.Record, w.Record)
 	d.flag("rewind", had.Rewind, w.Rewind)
+	d.flag("transcode", had.Transcode && w.Transcode, w.Transcode) // switching it off is an earlier step
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
 		steps = append(steps, s)

@@ -23,6 +23,7 @@ type Account struct {
 
 	MaxRecordingBytes *int64 `json:"max_recording_bytes,omitempty" doc:"how much each archive keeps of its recordings, in bytes; absent = as the archive is set"`
 	MaxRecordingAgeS  *int64 `json:"max_recording_age_s,omitempty" doc:"how many seconds archives keep its recordings; absent = as the archive is set"`
+	MaxTranscoded     *int64 `json:"max_transcoded_streams,omitempty" doc:"how many of its streams may have transcode; absent = no limit"`
 }
 
 // Stream is a stream as its account sees it.
@@ -37,6 +38,7 @@ type Stream struct {
 	OneViewer bool      `json:"one_viewer_per_seat,omitempty" doc:"of sessions that watch from one seat, only the newest stays"`
 	Record    bool      `json:"record,omitempty" doc:"archives record it"`
 	Rewind    bool      `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
+	Transcode bool      `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
 	Created   time.Time `json:"created"`
 	Exposed   bool      `json:"exposed,omitempty" doc:"an outdated relay or archive opens it to the tokens of a stream above it; only for operators"`
 
