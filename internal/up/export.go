@@ -1,6 +1,7 @@
 package up
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ const (
 
 // Export writes configuration files with which the programs of a server run on their own, into a folder that is new or
 // empty. They use the data and keys in the state folder.
-func Export(o Options, dir string) error {
+func Export(ctx context.Context, o Options, dir string) error {
 	record, p, err := load(o)
 	switch {
 	case err != nil:
@@ -49,6 +50,7 @@ func Export(o Options, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+	p.findFFmpeg(ctx)
 	return writeFiles(state.Folder(dir), p.standalone(dir))
 }
 
@@ -77,6 +79,9 @@ func (p *plan) standalone(dir string) map[string]layers {
 	set(ingestPart, p.ownTLS("tls."), values{"api.url": api, "whip": p.listen(p.WHIPPort), "connect.inner": []string{relayURL + "=tcp://" + p.inner.relayTCP + "/"}})
 	set(archivePart, p.ownTLS("tls."), values{"api.url": api, "listen": p.listen(ownArchivePort)})
 	set(hlsPart, p.ownTLS("tls."), values{"listen": nil}, values{"api.url": api, hlsListen: p.listen(ownHLSPort), "archive.url": p.webURL(ownArchivePort)})
+	if p.noTranscoder == "" {
+		set(transcodePart, values{"api.url": api})
+	}
 	all[ingestPart].defaults["member.urls"] = p.ingestURLs(p.webURL(p.WHIPPort))
 	all[archivePart].defaults["member.urls"] = []string{p.webURL(ownArchivePort)}
 	all[hlsPart].defaults["member.urls"] = []string{p.webURL(ownHLSPort)}

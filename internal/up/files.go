@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/meter"
 	relayconf "github.com/moqmesh/moqmesh/relay/conf"
+	"github.com/moqmesh/moqmesh/transcode"
 )
 
 // merged returns the settings of a part.
@@ -69,7 +70,7 @@ type program interface {
 func programs() map[string]program {
 	return map[string]program{
 		relayPart: relayconf.Settings(), meterPart: meter.Settings(), controlPart: controlconf.Settings(),
-		ingestPart: ingest.Settings(), archivePart: archive.Settings(), hlsPart: hls.Settings(),
+		ingestPart: ingest.Settings(), archivePart: archive.Settings(), hlsPart: hls.Settings(), transcodePart: transcode.Settings(),
 	}
 }
 

@@ -19,7 +19,8 @@ type plan struct {
 	inner  innerPorts
 	pin    string // SHA-256 of the self-signed certificate, without a name
 
-	overriding []string // flags whose settings are in the file too
+	overriding   []string // flags whose settings are in the file too
+	noTranscoder string   // why a server runs none; "" = it does
 }
 
 // innerPorts are the addresses on loopback.
@@ -30,16 +31,17 @@ type innerPorts struct {
 
 // The parts, by the names of their programs and files.
 const (
-	relayPart   = "relay"
-	meterPart   = "meter"
-	controlPart = "control"
-	ingestPart  = "ingest"
-	archivePart = "archive"
-	hlsPart     = "hls"
-	fleetPart   = "fleet" // only a file
+	relayPart     = "relay"
+	meterPart     = "meter"
+	controlPart   = "control"
+	ingestPart    = "ingest"
+	archivePart   = "archive"
+	hlsPart       = "hls"
+	transcodePart = "transcode"
+	fleetPart     = "fleet" // only a file
 )
 
-var allParts = []string{relayPart, meterPart, controlPart, ingestPart, archivePart, hlsPart}
+var allParts = []string{relayPart, meterPart, controlPart, ingestPart, archivePart, hlsPart, transcodePart}
 
 var innerPortCount = 7 + len(allParts)
 
@@ -83,6 +85,9 @@ func (p *plan) layers() map[string]layers {
 	all := map[string]layers{relayPart: p.relay(), meterPart: p.meter()}
 	if p.member == nil {
 		all[controlPart], all[ingestPart], all[archivePart], all[hlsPart] = p.control(), p.ingest(), p.archive(), p.hls()
+		if p.noTranscoder == "" {
+			all[transcodePart] = p.transcode()
+		}
 	}
 	for part, l := range all {
 		l.defaults["internal.listen"] = p.inner.internal[part]
@@ -112,9 +117,11 @@ func (p *plan) apiURL() string {
 
 // metered adds the files through which a part learns of accounts and reports their usage.
 func (p *plan) metered(part string, v values) values {
-	v["auth.scope_file"], v["session_log.file"] = p.folder.Path(state.ScopeFile(part)), p.folder.Path("usage/"+part+".jsonl")
+	v["auth.scope_file"], v["session_log.file"] = p.folder.Path(state.ScopeFile(part)), p.usageLog(part)
 	return v
 }
+
+func (p *plan) usageLog(part string) string { return p.folder.Path("usage/" + part + ".jsonl") }
 
 func (p *plan) relay() layers {
 	certificate := []string{p.folder.Path(state.Certificate)}

@@ -71,6 +71,9 @@ func (m *machine) prepare(ctx context.Context) (err error) {
 	if err := m.chooseRole(); err != nil {
 		return err
 	}
+	if m.findFFmpeg(ctx); m.noTranscoder != "" && ctx.Err() == nil {
+		m.say("Running without a transcoder, so viewers get only the renditions that encoders send. %s", m.noTranscoder)
+	}
 	for part := range m.layers() {
 		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != fleetPart {
 			return fmt.Errorf("moqmesh-%s is missing from %s: install all programs there, or name their folder with --bin", part, m.options.Bin)

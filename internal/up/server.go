@@ -45,8 +45,12 @@ func (m *machine) runServer(ctx context.Context) error {
 	if err := m.startRelay(ctx); err != nil {
 		return err
 	}
+	services := []parts.Part{m.part(archivePart, "/ready"), m.part(hlsPart, "/ready")}
+	if m.noTranscoder == "" {
+		services = append(services, m.part(transcodePart, "/health"))
+	}
 	// The ingest has a stage of its own to stop first: recordings and playlists then get their ends.
-	readers, err := m.runner.Start(m.part(archivePart, "/ready"), m.part(hlsPart, "/ready"))
+	readers, err := m.runner.Start(services...)
 	if err != nil {
 		return err
 	}
@@ -92,7 +96,7 @@ func (m *machine) retry(ctx context.Context, what string, step func() error) err
 	}
 }
 
-// writeServerKeys creates the keys that are missing, and the token with which the archive and the HLS server connect
+// writeServerKeys creates the keys that are missing, and the token with which the services connect
 // to the relay. That does not expire: it never leaves this machine, and lies beside the key that signs it.
 func writeServerKeys(f state.Folder) error {
 	_, operatorErr := f.Ensure(state.OperatorKey, parts.NewKey("ok_"))
@@ -153,7 +157,7 @@ func (m *machine) provision(ctx context.Context, api *controlapi.Client) error {
 		return err
 	}
 	if streams = slices.DeleteFunc(streams, func(s controlapi.Stream) bool { return s.Namespace != firstStream }); len(streams) == 0 {
-		stream, _, err := api.AddStream(ctx, m.record.Account.ID, controlapi.Fields{"namespace": firstStream, "record": true, "rewind": true})
+		stream, _, err := api.AddStream(ctx, m.record.Account.ID, controlapi.Fields{"namespace": firstStream, "record": true, "rewind": true, "transcode": true})
 		if err != nil {
 			return err
 		}

@@ -35,13 +35,14 @@ type Settings struct {
 	Key  string          `key:"tls.key" help:"PEM file of its private key"`
 	ACME certs.Authority `key:"acme"`
 
-	Relay   config.Table `key:"relay" flag:"-" help:"further settings of the relay"`
-	Meter   config.Table `key:"meter" flag:"-" help:"further settings of its agent"`
-	Control config.Table `key:"control" flag:"-" help:"further settings of the control API"`
-	Ingest  config.Table `key:"ingest" flag:"-" help:"further settings of the ingest"`
-	Archive config.Table `key:"archive" flag:"-" help:"further settings of the archive"`
-	HLS     config.Table `key:"hls" flag:"-" help:"further settings of the HLS server"`
-	Fleet   config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts and prices_per_gb"`
+	Relay     config.Table `key:"relay" flag:"-" help:"further settings of the relay"`
+	Meter     config.Table `key:"meter" flag:"-" help:"further settings of its agent"`
+	Control   config.Table `key:"control" flag:"-" help:"further settings of the control API"`
+	Ingest    config.Table `key:"ingest" flag:"-" help:"further settings of the ingest"`
+	Archive   config.Table `key:"archive" flag:"-" help:"further settings of the archive"`
+	HLS       config.Table `key:"hls" flag:"-" help:"further settings of the HLS server"`
+	Transcode config.Table `key:"transcode" flag:"-" help:"further settings of the transcoder, which runs if ffmpeg is installed"`
+	Fleet     config.Table `key:"fleet" flag:"-" help:"further keys of the fleet file, such as alerts and prices_per_gb"`
 }
 
 // Schema describes the settings.

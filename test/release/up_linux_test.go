@@ -126,6 +126,7 @@ func TestUpFromThePackage(t *testing.T) {
 		await 'curl -fLo clip.mp4 "$clip"'; ffprobe -v error clip.mp4
 		curl -fsSu ":$(printed Password)" -o page "$(printed Page)"
 		await 'api "usage?from=2020-01-01T00:00:00Z" | jq -e ".usage[] | select(.kind == \"viewer\") | .sent_bytes > 0"'`)
+	s.run("live", `await 'moqmesh fleet --json | jq -e ".services[] | select(.kind == \"transcode\") | .status == \"up\""'`) // ffmpeg works in the unit
 
 	for _, edge := range edges {
 		join := s.run("live", "moqmesh fleet invite --region west --name "+edge+".example.com 2>/dev/null")
@@ -168,7 +169,7 @@ func (s *upSite) deadServices() {
 		s.run("live", `for part in archive hls ingest; do chmod -x /usr/bin/moqmesh-$part; kill -9 $(</var/lib/moqmesh-up/run/$part.pid); done
 			for part in archive hls ingest; do await "journalctl | grep 'type=service.down node=$part'"; done`)
 	})
-	s.run("live", `chmod +x /usr/bin/moqmesh-*; await 'moqmesh fleet --json | jq -e "[.services[].status] == [\"up\", \"up\", \"up\"]"'`)
+	s.run("live", `chmod +x /usr/bin/moqmesh-*; await 'moqmesh fleet --json | jq -e "[.services[].status] == [\"up\", \"up\", \"up\", \"up\"]"'`)
 }
 
 func (s *upSite) exported() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path"
 	"strings"
 
@@ -19,9 +20,18 @@ Stop "moqmesh up", and run each of these as a service:
   moqmesh-archive %[1]s/archive.toml
   moqmesh-hls %[1]s/hls.toml
   moqmesh-ingest %[1]s/ingest.toml
-
+%[3]s
 The API keeps its address. The relay, the archive, HLS and WHIP get ports of their own.
 `
+
+func (c *command) printExported(dir string) error {
+	transcoder := ""
+	if _, err := os.Stat(dir + "/transcode.toml"); err == nil {
+		transcoder = "  moqmesh-transcode " + dir + "/transcode.toml\n"
+	}
+	_, err := fmt.Fprintf(c.std.Out, exported, dir, c.options.Folder, transcoder)
+	return err
+}
 
 // print writes the summary. Without secrets, which must not reach a journal, it says how to get them.
 func (c *command) print(s up.Summary) {

@@ -4,7 +4,6 @@ package upcmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -23,7 +22,7 @@ var Up = cli.Command{Name: "up", Summary: "run a complete streaming service on t
 const upAbout = `Runs a relay, the control API, an ingest, an archive and an HLS server, and prints where
 to stream, where to watch, and the operator's page. With the public host NAME of this
 machine it gets a certificate from Let's Encrypt. Without one, only this machine can
-connect.
+connect. If ffmpeg is installed, it also runs a transcoder.
 
 Keys, accounts and recordings are kept in the state folder. So are NAME and the settings
 among the flags, so "moqmesh up" alone continues as before, also on a machine that has
@@ -124,8 +123,8 @@ func upMain(ctx context.Context, args []string, std cli.Streams) int {
 			c.print(s)
 		}
 	case *export != "":
-		if err = up.Export(c.options, *export); err == nil {
-			_, err = fmt.Fprintf(std.Out, exported, *export, c.options.Folder)
+		if err = up.Export(ctx, c.options, *export); err == nil {
+			err = c.printExported(*export)
 		}
 	default:
 		err = c.run(ctx)
