@@ -1,5 +1,5 @@
-# A relay's host, or with "up -d control" that of the control API, or of the "ingest", "archive" or "hls", with the files
-# of configs/fleet in /etc/moqmesh. See docs/tasks/fleet.md, which also says what the host has to allow.
+# A relay's host, or with "up -d control" that of the control API, or of the "ingest", "archive", "hls" or "transcode",
+# with the files of configs/fleet in /etc/moqmesh. See docs/tasks/fleet.md, which also says what the host has to allow.
 #
 #   docker build -f deploy/Dockerfile -t moqmesh .
 #   docker compose -f deploy/compose.yaml up -d
@@ -97,6 +97,15 @@ services:
       --session-log-file=/var/log/moqmesh/hls.jsonl, --auth-scope-file=/var/lib/moqmesh/hls-scope.json]
     volumes: *files
     secrets: [meter.key]
+
+  transcode:
+    <<: *service
+    profiles: [transcode]
+    image: moqmesh-transcode # see Dockerfile.transcode
+    command: [moqmesh-transcode, /etc/moqmesh/transcode.toml]
+    volumes: *files
+    secrets:
+      - { source: meter.key, target: /run/credentials/moqmesh-transcode.service/meter.key }
 
 volumes: # named, whatever the project is called
   state: { name: moqmesh-state }

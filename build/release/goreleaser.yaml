@@ -24,6 +24,7 @@ builds:
   - { <<: *program, id: moqmesh-ingest, main: ./cmd/moqmesh-ingest, binary: moqmesh-ingest }
   - { <<: *program, id: moqmesh-archive, main: ./cmd/moqmesh-archive, binary: moqmesh-archive }
   - { <<: *program, id: moqmesh-hls, main: ./cmd/moqmesh-hls, binary: moqmesh-hls }
+  - { <<: *program, id: moqmesh-transcode, main: ./cmd/moqmesh-transcode, binary: moqmesh-transcode }
   - <<: *program
     id: moqmesh
     main: ./cmd/moqmesh
@@ -67,7 +68,8 @@ nfpms:
       Publishers send a broadcast once; any number of viewers watch it in under
       a second, in browsers too. Has the relay, the control API of a fleet,
       the agent beside each relay, the ingest for encoders, the archive,
-      the HLS server, and the tool.
+      the HLS server, the transcoder, and the tool.
+    suggests: [ffmpeg] # only the transcoder uses it
     license: Apache-2.0
     section: net
     priority: optional

@@ -20,7 +20,7 @@ import (
 const ours = "github.com/moqmesh/moqmesh"
 
 // programs are those of a release. Each says about itself what its man page and completions need.
-var programs = []string{"moqmesh", "moqmesh-relay", "moqmesh-control", "moqmesh-meter", "moqmesh-ingest", "moqmesh-archive", "moqmesh-hls"}
+var programs = []string{"moqmesh", "moqmesh-relay", "moqmesh-control", "moqmesh-meter", "moqmesh-ingest", "moqmesh-archive", "moqmesh-hls", "moqmesh-transcode"}
 
 // completions is where packages put the script of a shell.
 var completions = map[string]string{"bash": "%s", "zsh": "_%s", "fish": "%s.fish"}

@@ -1,5 +1,5 @@
 # Alerts for Prometheus. Scrape the relays' internal listeners as job moqmesh-relay, the
-# others' as jobs moqmesh-control, moqmesh-archive and moqmesh-hls. The control API alerts by
+# others' as jobs moqmesh-control, moqmesh-archive, moqmesh-hls and moqmesh-transcode. The control API alerts by
 # itself, too, as far as agents can tell; these rules see what goes on inside, and whether the API
 # is there at all.
 groups:
@@ -82,10 +82,23 @@ groups:
         expr: increase(moqmesh_control_alert_deliveries_total{outcome="dropped"}[15m]) > 0
         annotations: { summary: "{{ $labels.instance }} cannot deliver alerts to the operator's webhook" }
 
+  - name: moqmesh-transcode
+    rules:
+      - alert: TranscodersFull
+        expr: sum(moqmesh_transcode_broadcasts) >= sum(moqmesh_transcode_broadcasts_limit)
+        for: 5m
+        annotations: { summary: "all transcoders are full: further broadcasts get no renditions" }
+      - alert: TranscoderSkips
+        expr: increase(moqmesh_transcode_skipped_groups_total[2m]) > 0 or increase(moqmesh_transcode_failures_total[2m]) > 0
+        for: 10m
+        annotations: { summary: "renditions of {{ $labels.instance }} have gaps: see its log and its CPU" }
+
   - name: moqmesh-archive-and-hls
     rules:
       - alert: ServiceDown
-        expr: up{job=~"moqmesh-archive|moqmesh-hls"} == 0 or moqmesh_archive_relays == 0 or moqmesh_hls_ready == 0
+        expr: >-
+          up{job=~"moqmesh-archive|moqmesh-hls|moqmesh-transcode"} == 0
+          or moqmesh_archive_relays == 0 or moqmesh_hls_ready == 0 or moqmesh_transcode_relays == 0
         for: 1m
         annotations: { summary: "{{ $labels.instance }} does not answer, or reaches no relay" }
       - alert: ArchiveLosesGroups

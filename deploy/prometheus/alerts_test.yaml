@@ -158,6 +158,24 @@ tests:
         alertname: RestreamFails
         exp_alerts: [{ exp_labels: { broadcast: cam, host: dead }, exp_annotations: { summary: "dead does not get cam" } }]
 
+  - name: transcoders
+    interval: 30s
+    input_series:
+      - { series: 'moqmesh_transcode_broadcasts{instance="a"}', values: "2x40" }
+      - { series: 'moqmesh_transcode_broadcasts{instance="b"}', values: "1x20 2x20" }
+      - { series: 'moqmesh_transcode_broadcasts_limit{instance="a"}', values: "2x40" }
+      - { series: 'moqmesh_transcode_broadcasts_limit{instance="b"}', values: "2x40" }
+      - { series: 'moqmesh_transcode_skipped_groups_total{instance="a"}', values: "0+1x40" }
+      - { series: 'moqmesh_transcode_skipped_groups_total{instance="b"}', values: "0x30 5x10" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: TranscodersFull, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: TranscodersFull
+        exp_alerts: [{ exp_annotations: { summary: "all transcoders are full: further broadcasts get no renditions" } }]
+      - eval_time: 16m
+        alertname: TranscoderSkips
+        exp_alerts: [{ exp_labels: { instance: a }, exp_annotations: { summary: "renditions of a have gaps: see its log and its CPU" } }]
+
   - name: retention
     interval: 30s
     input_series:

@@ -71,11 +71,12 @@ func TestCredentialsAreHandedOver(t *testing.T) {
 
 // writes are the settings that name a file which a program writes, by the file that holds them.
 var writes = map[string]struct{ unit, service, keys string }{
-	"relay.toml":   {"moqmesh-relay", "relay", `coordinator_file|file`},
-	"meter.toml":   {"moqmesh-meter", "agent", `auth.scope_file|cluster.coordinator_file|offset_file`},
-	"control.toml": {"moqmesh-control", "control", `store`},
-	"archive.toml": {"moqmesh-archive", "archive", `folder|file`},
-	"hls.toml":     {"moqmesh-hls", "hls", `file`},
+	"relay.toml":     {"moqmesh-relay", "relay", `coordinator_file|file`},
+	"meter.toml":     {"moqmesh-meter", "agent", `auth.scope_file|cluster.coordinator_file|offset_file`},
+	"control.toml":   {"moqmesh-control", "control", `store`},
+	"archive.toml":   {"moqmesh-archive", "archive", `folder|file`},
+	"hls.toml":       {"moqmesh-hls", "hls", `file`},
+	"transcode.toml": {"moqmesh-transcode", "transcode", `file`},
 }
 
 // What a program writes is where its unit and its container let it write, and where the others that use it find it.
@@ -101,8 +102,8 @@ func TestFilesAreWritable(t *testing.T) {
 			}
 		}
 	}
-	if seen != 9 {
-		t.Errorf("%d files found, want 9", seen)
+	if seen != 10 {
+		t.Errorf("%d files found, want 10", seen)
 	}
 	// A folder of two units is there until both have ended, with what is in it.
 	for _, name := range []string{"relay", "meter"} {
@@ -159,8 +160,8 @@ func TestComposeMapsNoPorts(t *testing.T) {
 	_, services, _ := strings.Cut(compose, "\nservices:\n")
 	services, _, _ = strings.Cut(services, "\nvolumes:")
 	programs := strings.Count(services, "    command: [")
-	if programs != 8 || strings.Count(services, "    <<: *service\n") != programs || strings.Contains(services, "ports:") {
-		t.Errorf("want eight services, each with all of x-service and no ports:\n%s", services)
+	if programs != 9 || strings.Count(services, "    <<: *service\n") != programs || strings.Contains(services, "ports:") {
+		t.Errorf("want nine services, each with all of x-service and no ports:\n%s", services)
 	}
 	if !strings.Contains(compose, "x-service: &service\n") || !strings.Contains(compose, "\n  network_mode: host\n") {
 		t.Error("x-service is not in the host's network")
@@ -192,7 +193,7 @@ func TestUnitsVerify(t *testing.T) {
 func TestComposeFile(t *testing.T) {
 	compose := testtool.Find(t, "docker-compose", "apt-get install docker-compose")
 	cmd := exec.CommandContext(t.Context(), compose, "-f", "compose.yaml", "--profile", "control", "--profile", "ingest",
-		"--profile", "archive", "--profile", "hls", "config", "--quiet")
+		"--profile", "archive", "--profile", "hls", "--profile", "transcode", "config", "--quiet")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

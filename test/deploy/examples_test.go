@@ -40,6 +40,7 @@ func TestExamplesAgree(t *testing.T) {
 	want("ingest", "api.url", api)
 	want("usage", "api.url", api)
 	want("hls", "api.url", api)
+	want("transcode", "api.url", api)
 	want("control", "public_url", api)
 	want("archive", "member.urls", setting(t, "hls", "archive.url"))
 	want("archive", "api.url", api)

@@ -43,7 +43,7 @@ func runFleet(t *testing.T, s *site) {
 	}
 	var account, stream, streamKey struct{ ID, Key string }
 	must(t, api(0, string(operatorKey)).call("POST", "/v1/accounts", nil, &account))
-	must(t, api(0, account.Key).call("POST", "/v1/streams", object{"namespace": "demo/cam", "public": true, "record": true, "rewind": true}, &stream))
+	must(t, api(0, account.Key).call("POST", "/v1/streams", object{"namespace": "demo/cam", "public": true, "record": true, "rewind": true, "transcode": true}, &stream))
 	must(t, api(0, account.Key).call("POST", "/v1/streams/"+stream.ID+"/keys", nil, &streamKey))
 
 	var seat struct {
@@ -66,10 +66,14 @@ func runFleet(t *testing.T, s *site) {
 	s.expectVideo(t, path, seat.Token, seat.Broadcast, edge)
 
 	if workloads["hls"].Kind == "StatefulSet" {
+		s.start(t, s.schedule(t, workloads["transcode"])[0])
+		testproc.Eventually(t, "the edge has the transcoder's catalog", func() error {
+			return s.get(edge, "/fetch"+path+"/"+seat.Broadcast+"/.transcode.hang/catalog.json?jwt="+seat.Token)
+		})
 		testproc.Eventually(t, "the services are members", func() error {
 			var fleet struct{ Services []struct{ ID, Status string } }
 			must(t, api(1, string(operatorKey)).call("GET", "/v1/fleet", nil, &fleet))
-			if got := fmt.Sprint(fleet.Services); got != "[{live-archive-0 up} {live-hls-0 up} {live-ingest-0 up}]" {
+			if got := fmt.Sprint(fleet.Services); got != "[{live-archive-0 up} {live-hls-0 up} {live-ingest-0 up} {live-transcode-0 up}]" {
 				return fmt.Errorf("services %s", got)
 			}
 			return nil

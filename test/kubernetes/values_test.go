@@ -56,6 +56,7 @@ func fleetValues(kind string) object {
 func memberValues(kind string) object {
 	v := fleetValues(kind)
 	v["fleet"].(object)["members"] = true
+	v["transcode"] = object{"enabled": true, "replicas": 1, "image": "registry.example/moqmesh-transcode:1"}
 	return v
 }
 
@@ -110,6 +111,7 @@ func TestBadValues(t *testing.T) {
 		{"ingest.config.srt_passphrase=hunter2", []string{"srt_passphrase holds a credential"}},
 		{"archive.config.push.to[0]=cam=rtmp://a.example/live/hunter2", []string{"push.to holds a credential"}},
 		{"fleet.enabled=false", []string{"archive.config.auth is missing"}},
+		{"transcode.enabled=true", []string{"transcode.image is missing"}},
 		{"relay.internalPort=4443", []string{"must differ"}},
 		{"relay.replicas=3", []string{"no relay has the id live-relay-2"}},
 		{"fleet.file.regions[0].origin.url=https://a.example/", []string{"must be https://live-relay-0.relays.test:4443/"}},

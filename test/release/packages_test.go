@@ -66,7 +66,7 @@ func TestArchive(t *testing.T) {
 	archive, dir := released(t, "moqmesh_*_linux_"+runtime.GOARCH+".tar.gz"), t.TempDir()
 	shell(t, filepath.Dir(archive), "sha256sum --check --quiet SHA256SUMS")
 	shell(t, dir, `tar -xzf "$1" --strip-components=1
-		for program in moqmesh-relay moqmesh-control moqmesh-meter moqmesh-ingest moqmesh-archive moqmesh-hls; do ./$program --version; done
+		for program in moqmesh-relay moqmesh-control moqmesh-meter moqmesh-ingest moqmesh-archive moqmesh-hls moqmesh-transcode; do ./$program --version; done
 		./moqmesh check configs/dev.toml
 		gunzip <man/moqmesh.1.gz | grep 'moqmesh publish' >/dev/null # all of it: gunzip fails on a closed pipe
 		grep -q quic-go licenses.txt

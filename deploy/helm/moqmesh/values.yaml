@@ -107,3 +107,15 @@ hls:
   tolerations: []
   podAnnotations: {}
   service: { type: ClusterIP, annotations: {} }
+
+transcode:
+  enabled: false
+  image: "" # required: repository and tag of an image with ffmpeg, as deploy/Dockerfile.transcode builds it
+  replicas: 2 # in a fleet they are always members
+  config: {} # without a fleet: {broadcasts: ["**"]}
+  secrets: []
+  envFromSecrets: []
+  resources: { requests: { cpu: "2", memory: 2Gi }, limits: { cpu: "2", memory: 2Gi } } # a broadcast for each CPU of the limit
+  nodeSelector: {}
+  tolerations: []
+  podAnnotations: {}

@@ -35,7 +35,7 @@ drwx------ root root
 grep -Eqx '[0-9a-f]{64}' etc/moqmesh/secrets/admin.key
 [ -z "$(find etc/moqmesh -name '*.toml')" ] || fail 'the package configures something'
 if grep -E '^(start|restart|enable)' told; then fail 'a service was started'; fi
-on systemd-analyze verify /usr/lib/systemd/system/moqmesh-{relay,meter,control,ingest,archive,hls,meter@hls}.service >verified 2>&1 || cat verified
+on systemd-analyze verify /usr/lib/systemd/system/moqmesh-{relay,meter,control,ingest,archive,hls,transcode,meter@hls}.service >verified 2>&1 || cat verified
 if grep moqmesh verified; then fail units; fi
 for file in man/man1/moqmesh-relay.1.gz bash-completion/completions/moqmesh fish/vendor_completions.d/moqmesh.fish \
 	doc/moqmesh/copyright moqmesh/examples/fleet/relay.toml; do

@@ -180,12 +180,13 @@ scope-check.toml: |
   auth.scope_file = "/var/lib/moqmesh/scope.json"
 {{- end }}
 
-{{/* moqmesh.serviceFiles is the data of the ConfigMap of the archive or the HLS servers. It takes the component. */}}
+{{/* moqmesh.serviceFiles is the data of the ConfigMap of the archive, HLS servers or transcoders. It takes the component. */}}
 {{- define "moqmesh.serviceFiles" -}}
 {{- $root := first . }}
 {{- $name := last . }}
 {{- $values := $root.Values }}
 {{- $v := get $values $name }}
+{{- $member := or $values.fleet.members (eq $name "transcode") }}
 {{- $log := "/var/lib/moqmesh/sessions.jsonl" }}
 {{- $relays := list (printf "https://%s:%d/" (include "moqmesh.host" (list $root "relay")) (int $values.relay.port)) }}
 {{- $own := dict "internal.listen" "[::]:4492"
@@ -200,8 +201,11 @@ scope-check.toml: |
     {{- $url := include "moqmesh.relayURL" (list $root .origin.id) }}
     {{- $relays = ternary (prepend $relays $url) (append $relays $url) (eq .id $values.fleet.file.home) }}
   {{- end }}
-  {{- $own = merge $own (dict "auth.scope_file" "/var/lib/moqmesh/scope.json" "session_log.file" $log) }}
-  {{- if $values.fleet.members }}
+  {{- $_ := set $own "session_log.file" $log }}
+  {{- if ne $name "transcode" }}
+    {{- $_ := set $own "auth.scope_file" "/var/lib/moqmesh/scope.json" }}
+  {{- end }}
+  {{- if $member }}
     {{- /* The pod's name replaces the id. */}}
     {{- $own = merge $own (dict "member.id" $name "api.url" (include "moqmesh.controlURL" $root) "api.key_file" "/etc/moqmesh/keys/meter.key") }}
   {{- end }}
@@ -215,7 +219,7 @@ scope-check.toml: |
       {{- $_ := set $own "auth.key" "/etc/moqmesh/archive/archive.jwk" }}
     {{- end }}
   {{- end }}
-{{- else if and $values.archive.enabled $values.archive.port }}
+{{- else if and (eq $name "hls") $values.archive.enabled $values.archive.port }}
   {{- $_ := set $own "archive.url" (printf "http://%s:%d/" (include "moqmesh.host" (list $root "archive")) (int $values.archive.port)) }}
 {{- end }}
 {{- $defaults := dict }}
@@ -228,7 +232,7 @@ scope-check.toml: |
 {{- end -}}
 {{ $name }}.toml: |
   {{- include "moqmesh.toml" (dict "root" $root "program" $name "own" $own "defaults" $defaults) | trim | nindent 2 }}
-{{- if and $values.fleet.enabled (not $values.fleet.members) }}
+{{- if and $values.fleet.enabled (not $member) }}
 meter.toml: |
   api.url = {{ include "moqmesh.controlPods" $root }}
   api.key_file = "/etc/moqmesh/keys/meter.key"

@@ -95,7 +95,7 @@ spec:
 {{- $values := (first .).Values }}
 {{- $v := get $values (last .) -}}
 name: {{ last . }}
-image: {{ printf "%s:%s" $values.image.repository $values.image.tag | quote }}
+image: {{ $v.image | default (printf "%s:%s" $values.image.repository $values.image.tag) | quote }}
 imagePullPolicy: {{ $values.image.pullPolicy }}
 resources: {{ toJson $v.resources }}
 securityContext:

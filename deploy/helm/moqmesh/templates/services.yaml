@@ -1,14 +1,21 @@
-{{- /* The archive and the HLS servers: members of the cluster by the internal certificate, with an agent in a fleet. */}}
-{{- range $name := list "archive" "hls" }}
-{{- $v := get $.Values $name }}
+{{- /* The archive, HLS servers and transcoders: members of the cluster by the internal certificate, with an agent in a fleet. */}}
+{{- range $name := list "archive" "hls" "transcode" }}
+{{- $v := get $.Values $name | default dict }}
 {{- if $v.enabled }}
 {{- $archive := eq $name "archive" }}
 {{- $fleet := $.Values.fleet.enabled }}
-{{- $member := and $.Values.fleet.enabled $.Values.fleet.members }}
-{{- $archiveSecret := and (or $fleet (not $archive)) $.Values.hls.archiveSecret }}
+{{- $transcode := eq $name "transcode" }}
+{{- $member := and $fleet (or $transcode $.Values.fleet.members) }}
+{{- $archiveSecret := and (not $transcode) (or $fleet (not $archive)) $.Values.hls.archiveSecret }}
 {{- $files := include "moqmesh.serviceFiles" (list $ $name) }}
 {{- if and $v.port (not $fleet) (not $v.envFromSecrets) (not (regexMatch `(?m)^ *(auth|cdn)\.` $files)) }}
   {{- fail (printf "%s.config.auth is missing: it says who may read from %s.port" $name $name) }}
+{{- end }}
+{{- if and $transcode (not $v.image) }}
+  {{- fail "transcode.image is missing: it needs ffmpeg, which the other image lacks" }}
+{{- end }}
+{{- if and $transcode (not $fleet) (not $v.config.broadcasts) }}
+  {{- fail "transcode.config.broadcasts is missing: it says what is transcoded" }}
 {{- end }}
 ---
 apiVersion: v1
