@@ -9,13 +9,14 @@ package main
 import (
 	"context"
 
+	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/service"
 	"github.com/moqmesh/moqmesh/relay"
 	"github.com/moqmesh/moqmesh/relay/conf"
 )
 
 func main() {
-	relaxTimers()
+	proc.RelaxTimers()
 	go tuneHeap(context.Background())
 	service.Main(run)
 }

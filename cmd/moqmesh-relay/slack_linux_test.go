@@ -16,7 +16,7 @@ import (
 
 // TestTimerSlack: the relay relaxes its timers, unless somebody has chosen otherwise.
 func TestTimerSlack(t *testing.T) {
-	for inherited, want := range map[int]int{defaultSlack: timerSlack, 70_000: 70_000} {
+	for inherited, want := range map[int]int{50_000: 500_000, 70_000: 70_000} {
 		t.Run(fmt.Sprint(inherited), func(t *testing.T) {
 			runtime.LockOSThread() // never unlocked: the thread ends with the test
 			if err := unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(inherited), 0, 0, 0); err != nil {

@@ -1,4 +1,4 @@
-package main
+package proc
 
 import (
 	"os"
@@ -14,12 +14,12 @@ const (
 	timerSlack   = 500_000
 )
 
-// relaxTimers starts the program anew, in its place, with timers that may be half a
+// RelaxTimers starts the program anew, in its place, with timers that may be half a
 // millisecond late. While a relay works Go's monitor thread wakes every 20 µs and slack,
 // and each time something else loses its processor: about once for each frame that goes
 // out, for up to a quarter of the CPU. That thread runs before any code of ours does, and takes
 // its slack from whoever starts the program. An operator who has chosen one has the word.
-func relaxTimers() {
+func RelaxTimers() {
 	slack, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0)
 	if err != nil || slack != defaultSlack {
 		return
