@@ -15,6 +15,7 @@ import (
 
 // Main runs the program moqmesh-transcode, and exits.
 func Main() {
+	proc.RelaxTimers()
 	proc.LimitHeap()
 	service.Main(run)
 }

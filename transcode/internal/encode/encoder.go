@@ -53,9 +53,10 @@ type Encoder struct {
 // track. It can be called again, and never writes a group twice.
 func (e *Encoder) Run(ctx context.Context, w *moq.TrackWriter) error {
 	for {
+		floor := e.floor
 		if err := e.runOnce(ctx, w); errors.Is(err, io.EOF) {
 			return nil
-		} else if !errors.Is(err, errJump) {
+		} else if !errors.Is(err, errJump) || e.floor == floor { // the same group would jump again
 			return err
 		}
 	}

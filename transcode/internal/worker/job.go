@@ -15,7 +15,8 @@ import (
 // job keeps the catalog of an offer in step with that of its source, for as long as anybody reads it or one of its renditions.
 type job struct {
 	*offer
-	catalog *moq.TrackWriter
+	catalog  *moq.TrackWriter
+	replaced context.CancelFunc // called when the source gets another publisher; guarded by worker.mu
 
 	mu         sync.Mutex // guards what follows, and the tracks of the renditions; taken after worker.mu
 	listing    feed.Listing
@@ -77,7 +78,10 @@ func (j *job) follow(ctx context.Context) {
 	defer running.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	source := j.currentSource(stop)
+	j.worker.mu.Lock()
+	source := j.source
+	j.replaced = stop
+	j.worker.mu.Unlock()
 	err := feed.Source{Broadcast: source}.Listings(ctx, func(l feed.Listing) error {
 		plans, err := planFor(l, j.worker.cfg.Ladder)
 		if err != nil {

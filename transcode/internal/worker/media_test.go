@@ -47,7 +47,7 @@ func TestVideoKeepsGroupsAndTimestamps(t *testing.T) {
 		width, height int
 	}{
 		"B-frames, irregular GOPs": {x264 + "-bf 3 -g 99 -force_key_frames 0.5,0.9,2.1 -f mpegts", 96, 54},
-		"variable frame rate":      {x264 + "-bf 0 -vf select=gt(mod(n\\,7)\\,1) -vsync vfr" + mp4, 96, 54},
+		"variable frame rate":      {x264 + "-bf 0 -vf select=gt(mod(n\\,7)\\,1) -fps_mode vfr" + mp4, 96, 54},
 		"portrait":                 {x264 + "-vf transpose -f mpegts", 54, 96},
 		"anamorphic, interlaced":   {x264 + "-vf setsar=3/4 -flags +ildct -f mpegts", 72, 54},
 		"intra refresh":            {x264 + "-tune zerolatency -intra-refresh 1 -f mpegts", 96, 54},
@@ -78,7 +78,7 @@ func TestVideoKeepsGroupsAndTimestamps(t *testing.T) {
 					t.Fatalf("picture %d: at %d, key %v, group %d; want %d, %v, %d", i, g.PTS, g.Key, g.Group, w.PTS, w.Key, group)
 				}
 			}
-			const thumbnails = "-i - -vsync passthrough -s 8x8 -pix_fmt gray -f rawvideo"
+			const thumbnails = "-i - -fps_mode passthrough -s 8x8 -pix_fmt gray -f rawvideo"
 			if d := difference(runFFmpeg(t, source.file, thumbnails), runFFmpeg(t, made.file, thumbnails)); d > 10 {
 				t.Errorf("the pictures differ by %.1f levels on average", d)
 			}

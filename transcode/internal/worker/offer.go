@@ -18,9 +18,8 @@ type offer struct {
 	versions     atomic.Uint64 // of the catalog, through all jobs
 
 	// Guarded by worker.mu:
-	source   *moq.Broadcast
-	replaced context.CancelFunc // tells the job of another source; nil = it reads none yet
-	job      *job               // nil = the offer is idle
+	source *moq.Broadcast
+	job    *job // nil = the offer is idle
 }
 
 func (w *Worker) announce(ctx context.Context, path, stream string, source *moq.Broadcast) *offer {
@@ -38,18 +37,10 @@ func (w *Worker) announce(ctx context.Context, path, stream string, source *moq.
 }
 
 func (o *offer) setSourceLocked(source *moq.Broadcast) {
-	if source != o.source && o.replaced != nil {
-		o.replaced()
+	if source != o.source && o.job != nil && o.job.replaced != nil {
+		o.job.replaced()
 	}
 	o.source = source
-}
-
-// currentSource returns the source, and calls replaced when another publisher takes over.
-func (o *offer) currentSource(replaced context.CancelFunc) *moq.Broadcast {
-	o.worker.mu.Lock()
-	defer o.worker.mu.Unlock()
-	o.replaced = replaced
-	return o.source
 }
 
 // Open takes a request for a track.
