@@ -56,6 +56,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"crowd":                 testCrowd,
 	"removal closes":        testRemovalCloses,
 	"kick against renewal":  testKickAgainstRenewal,
+	"transcoding limit":     testTranscodingLimit,
 	"ends at once":          testEndsAtOnce,
 	"gone meanwhile":        testGoneMeanwhile,
 }
