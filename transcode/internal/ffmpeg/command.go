@@ -83,6 +83,9 @@ func (p Program) videoOptions(out Output, frameRate float64) []string {
 		threads, out.Bitrate, out.Bitrate/2)
 	if p.Encoder == DefaultEncoder { // with zerolatency, x264 spends its bits by the frame rate and ignores timestamps
 		options += " -preset veryfast -tune zerolatency -forced-idr 1 -x264-params scenecut=0:fps=" + strconv.FormatFloat(frameRate, 'f', 3, 64)
+		if out.Width*out.Height <= 176*144 { // x264 could choose level 1b, whose codec string Chromium refuses
+			options += " -level 3.0"
+		}
 	}
 	return slices.Concat([]string{"-vf", filter, "-c:v", p.Encoder}, strings.Fields(options), p.Options)
 }

@@ -96,6 +96,16 @@ func difference(a, b []byte) (mean float64) {
 	return mean
 }
 
+func TestTinyRenditionAvoidsLevel1b(t *testing.T) {
+	t.Parallel()
+	s := newStudio(t, func(c *Config) { c.Ladder[1].Bitrate = 120_000 })
+	s.publish("cam", plain)
+	b, _ := s.take("cam")
+	if format, _ := s.only(b); format.Codec != "avc1.64001e" {
+		t.Errorf("codec %s", format.Codec)
+	}
+}
+
 // Without B-frames in the source, each picture comes out before the next goes in.
 func TestNoPictureIsHeldBack(t *testing.T) {
 	t.Parallel()
