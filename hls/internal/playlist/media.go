@@ -127,6 +127,12 @@ func (m *Media) Start() time.Duration {
 	return start
 }
 
+// Playable reports whether a live playlist has media, and not gaps or silence, from where low-latency players start.
+func (m *Media) Playable() bool {
+	from := max(m.since(holdBack*m.PartTarget)-1, 0)
+	return m.OpenParts() > holdBack || !slices.ContainsFunc(m.Segments[from:], func(s Segment) bool { return s.Missing || s.File.Silent() })
+}
+
 // Append writes the playlist. With delta, a recording that still grows leaves out what the client has already.
 func (m *Media) Append(b []byte, delta bool) []byte {
 	b = m.appendHeader(b)

@@ -16,6 +16,8 @@ import (
 type Variant struct {
 	hlsindex.Rendition
 	Peak, Average int // bit/s
+	// Transcoded is its name if a transcoder makes it of the rendition in HLS; "" = it is that rendition.
+	Transcoded string
 }
 
 // Measure returns the variant of a rendition with these segments. The sizes are those of the index, which are the same at every
@@ -71,8 +73,8 @@ func (x Index) Bytes() []byte {
 	if x.Start > 0 {
 		b = fmt.Appendf(b, "#EXT-X-START:TIME-OFFSET=-%.3f\n", x.Start.Seconds())
 	}
-	variants := slices.SortedFunc(slices.Values(x.Variants), func(a, b Variant) int { return Compare(a.Rendition, b.Rendition) })
-	uri := func(v Variant) string { return x.Folder + v.HLS.Name + "/" + x.File }
+	variants := arrange(x.Variants)
+	uri := func(v Variant) string { return x.Folder + v.folder() + "/" + x.File }
 	hasVideo := slices.ContainsFunc(variants, func(v Variant) bool { return v.Video })
 	var audio Variant // the most that any takes
 	var codecs []string

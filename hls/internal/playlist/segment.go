@@ -21,6 +21,7 @@ type Segment struct {
 	Missing    bool         // it is listed as a gap
 	HasSilence bool         // it is audio, and silence can stand in for it
 	Parts      []parts.Part // nil in a recording
+	Completed  time.Time    // when this server added it to a live playlist
 }
 
 // Until returns the segment once the record after it is known.
@@ -62,7 +63,7 @@ func (s Segment) Own() *hlsindex.Record {
 // FileOf returns the file of a part, or that of the segment if part is negative. A takeover does not rename the parts before it.
 func (s Segment) FileOf(part int) File {
 	if part >= 0 && (part >= len(s.Parts) || !s.Parts[part].Trailing) {
-		s.File.Frames = 0
+		s.File.Frames, s.File.Kept = 0, 0
 	}
 	return s.File
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"iter"
 	"sync"
 	"time"
 
@@ -28,6 +29,8 @@ type assembly struct {
 	next func() (*hlsindex.Record, <-chan struct{})
 	// progress is told the parts so far, while the segment is open; nil = nobody is.
 	progress func([]parts.Part)
+	// reached is told the decode time of each further frame; nil = nobody is.
+	reached func(dts int64)
 	// admit is told the bytes of the segment with each further frame. Its error ends the assembly.
 	admit func(size int64) error
 	// cut is given the segment as far as it has come, if the assembly fails; nil = nobody is.
@@ -68,7 +71,9 @@ func (a assembly) run(ctx context.Context, track *feed.Track) (_ []parts.Part, e
 			if err := a.admit(span.Bytes + int64(held.Size)); err != nil {
 				return nil, err
 			}
-			span.Add(held.Frame)
+			if span.Add(held.Frame); a.reached != nil {
+				a.reached(a.record.Deferred.Apply(held.Last))
+			}
 			listed := len(builder.Parts)
 			if builder.Add(held.Media); a.progress != nil && len(builder.Parts) > listed {
 				a.progress(builder.Parts)
@@ -107,18 +112,25 @@ type frameReader struct {
 	stop   func()
 }
 
+type frameSeq = iter.Seq2[feed.Frame, error]
+
 func readFrames(ctx context.Context, track *feed.Track, init *cmaf.Init, from *hlsindex.Record) *frameReader {
+	return startReader(ctx, func(ctx context.Context) frameSeq { return track.Frames(ctx, init, from.Group, from.Frame) }, from)
+}
+
+// startReader reads frames, and skips those before a record unless that is nil.
+func startReader(ctx context.Context, open func(context.Context) frameSeq, from *hlsindex.Record) *frameReader {
 	ctx, cancel := context.WithCancel(ctx)
 	var reading sync.WaitGroup
 	frames := make(chan feed.Frame)
 	r := &frameReader{frames: frames, stop: func() { cancel(); reading.Wait() }}
 	reading.Go(func() {
 		defer close(frames)
-		for f, err := range track.Frames(ctx, init, from.Group, from.Frame) {
+		for f, err := range open(ctx) {
 			if r.err = err; err != nil {
 				return
 			}
-			if from.Compare(f.Frame) > 0 { // a piece of the segment before
+			if from != nil && from.Compare(f.Frame) > 0 { // a piece of the segment before
 				continue
 			}
 			select {

@@ -38,6 +38,11 @@ type attachment struct {
 
 // serve keeps the playlists of the run up to date until it has ended, or ctx has.
 func (r *run) serve(ctx context.Context) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if !r.recorded {
+		r.service.working.Go(func() { feed.Offers(ctx, r.service.origin, r.broadcast, r.setOffer) })
+	}
 	var lost time.Time
 	var followed, finished *moq.Broadcast // the last of each; one that has finished may still be announced
 	for {

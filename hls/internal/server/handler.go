@@ -170,7 +170,9 @@ func (r *run) answer(ctx context.Context, q request, query string) (a response, 
 		return response{playlist: d, maxAge: target / 2}, err
 	}
 	x, err := r.rendition(ctx, q.rendition)
-	if err != nil {
+	if errors.Is(err, errNotFound) {
+		return r.answerTranscoded(ctx, q, query)
+	} else if err != nil {
 		return a, err
 	}
 	switch {

@@ -217,7 +217,8 @@ func (w *liveWorker) assemble(ctx context.Context, s playlist.Segment, next func
 	g.Go(func() (err error) {
 		list := func(so []parts.Part) { w.list(r, so) }
 		cut := func(summary hlsindex.Summary, so []parts.Part) { w.keep(unfinished{r.Sequence, summary, so}) }
-		made, err = assembly{field: w.field, record: s.Own(), timeout: liveTimeout, next: next, progress: list, admit: w.admit, cut: cut}.run(ctx, w.track)
+		reached := func(dts int64) { w.reach(position{r.Sequence, dts}) }
+		made, err = assembly{field: w.field, record: s.Own(), timeout: liveTimeout, next: next, progress: list, reached: reached, admit: w.admit, cut: cut}.run(ctx, w.track)
 		return err
 	})
 	err := g.Wait()
@@ -227,6 +228,20 @@ func (w *liveWorker) assemble(ctx context.Context, s playlist.Segment, next func
 func (w *liveWorker) admit(size int64) error {
 	w.run.heard.Store(time.Now().UnixNano())
 	return w.making.raise(size)
+}
+
+// position is a decode time within a segment.
+type position struct {
+	sequence uint64
+	dts      int64
+}
+
+// reach tells transcoded renditions how far the open segment goes at least.
+func (x *rendition) reach(p position) {
+	x.run.mu.Lock()
+	defer x.run.mu.Unlock()
+	x.reached = p
+	x.advanced.Open()
 }
 
 // keep remembers how far the open segment has come, in case its publisher does not return.
@@ -268,6 +283,7 @@ func (w *liveWorker) closeTrack() {
 // listed already.
 func (x *rendition) appendLocked(s playlist.Segment) {
 	m := &x.media
+	s.Completed = time.Now()
 	if x.unfinished = (unfinished{}); s.Missing || s.File.Silent() {
 		s = x.replaceLocked(s)
 	}

@@ -32,6 +32,8 @@ type rendition struct {
 
 	drained    bool // the index of the current span has ended, and all of it is listed
 	unfinished unfinished
+	reached    position  // of the last live frame
+	advanced   gate.Gate // opens when reached or media changes
 
 	inits      map[string][]byte // by URI
 	lastInit   []byte
@@ -124,6 +126,7 @@ func (x *rendition) mapLocked(init []byte) string {
 func (x *rendition) publishLocked() {
 	clear(x.versions)
 	x.changed.Open()
+	x.advanced.Open()
 	x.run.reviewLocked()
 }
 
@@ -175,6 +178,7 @@ func (x *rendition) playlist(v version) *document {
 				m.Reports = append(m.Reports, other.media.Report(other.field.Name))
 			}
 		}
+		m.Reports = append(m.Reports, r.transcodedReportsLocked(x.field.Name)...)
 		if len(x.versions) == maxVersions {
 			clear(x.versions)
 		}

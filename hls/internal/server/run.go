@@ -51,6 +51,8 @@ type run struct {
 	continued  bool            // this server has continued the playlists with another publisher
 	handedOver bool            // the name has passed to another stream, which must not continue them
 
+	transcoding transcoding // of a live run
+
 	timeline *timeline.Timeline // of a recording; nil = not known yet
 	version  int                // counts its changes, and those of the playlists
 	views    map[viewKey]*view
@@ -163,6 +165,9 @@ func (r *run) release(cause error) {
 	if r.patience != nil {
 		r.patience.Stop()
 	}
+	for _, t := range r.transcoding.played {
+		t.stop()
+	}
 	r.memory.Release()
 	r.changed.Open()
 }
@@ -207,6 +212,7 @@ func (r *run) index(ctx context.Context) (d *document, target time.Duration, err
 	if err := r.await(ctx, func() bool { return r.settled }); err != nil {
 		return nil, 0, err
 	}
+	r.awaitOffers(ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var entries []hlsindex.Rendition
@@ -226,12 +232,12 @@ func (r *run) index(ctx context.Context) (d *document, target time.Duration, err
 	if entries == nil {
 		return nil, 0, errLate
 	}
-	folder := r.id + "/"
+	folder, transcoded := r.id+"/", r.transcodedVariantsLocked()
 	return newDocument(func() []byte {
 		variants := make([]playlist.Variant, len(entries))
 		for i, entry := range entries {
 			variants[i] = playlist.Measure(entry, segments[i])
 		}
-		return playlist.Index{Folder: folder, File: playlistName(false, 0), Variants: variants, Start: start}.Bytes()
+		return playlist.Index{Folder: folder, File: playlistName(false, 0), Variants: append(variants, transcoded...), Start: start}.Bytes()
 	}), target, nil
 }

@@ -26,14 +26,18 @@ func (x *rendition) answerMedia(ctx context.Context, q request) (a response, err
 	if err != nil {
 		return a, err
 	}
-	a = response{media: s.Parts, shift: hlsindex.Units(time.Duration(q.media.Shift)*time.Millisecond, s.Timescale)}
+	return mediaResponse(s, q), nil
+}
+
+func mediaResponse(s playlist.Segment, q request) response {
+	a := response{media: s.Parts, shift: hlsindex.Units(time.Duration(q.media.Shift)*time.Millisecond, s.Timescale)}
 	if q.media.DecodeLate && q.part <= 0 {
 		a.lateStep = max(hlsindex.Units(time.Millisecond, s.Timescale), 1) // decode times stay distinct in containers that count ms
 	}
 	if q.kind == partFile {
 		a.media = []parts.Part{s.Parts[q.part]} // a subslice would keep the other parts in memory
 	}
-	return a, nil
+	return a
 }
 
 // liveSegment returns the segment that has the file of a request, with its parts.
@@ -54,20 +58,25 @@ func (x *rendition) liveSegment(ctx context.Context, q request) (s playlist.Segm
 			return s, err
 		}
 	}
+	return s, checkFile(s, q)
+}
+
+// checkFile fails unless a live segment has the file of a request.
+func checkFile(s playlist.Segment, q request) error {
 	s.File.Shift, s.File.DecodeLate = q.media.Shift, q.media.DecodeLate // another server's playlist may differ in these
 	switch {
 	case s.Folder.Run != q.run, q.part < 0 && (s.Missing || s.Next == nil):
 	case q.part >= 0 && (q.part >= len(s.Parts) || s.Parts[q.part].Data == nil):
 	case s.FileOf(q.part) == q.media:
-		return s, nil
+		return nil
 	}
-	return s, errNotFound
+	return errNotFound
 }
 
 // recordedSegment returns the first segment in the file of a request, with the parts of all of them.
 func (x *rendition) recordedSegment(ctx context.Context, q request) (s playlist.Segment, err error) {
 	file, last := q.media, max(q.media.Through, q.media.Sequence)
-	if q.kind == partFile || last-file.Sequence >= recorded.MaxJoined {
+	if q.kind == partFile || file.Encoding != 0 || file.Kept != 0 || last-file.Sequence >= recorded.MaxJoined {
 		return s, errNotFound
 	}
 	if file.Silent() {

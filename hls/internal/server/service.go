@@ -232,6 +232,8 @@ func (s *Service) startLocked(key runKey, stream string) (*run, error) {
 	}
 	if r.recorded {
 		r.recording, r.spans, r.views = r.id, []timeline.Span{timeline.First("", r.id, r.id)}, make(map[viewKey]*view)
+	} else {
+		r.transcoding = transcoding{offers: make(map[string]offer), played: make(map[string]*transcodedRendition), pending: r.began}
 	}
 	r.used.Store(time.Now().UnixNano())
 	s.runs[key] = append(s.runs[key], r)

@@ -116,6 +116,7 @@ func (r *run) sweep(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.noteReplayLocked(now)
+	r.sweepTranscodedLocked(now)
 	if now.Sub(time.Unix(0, r.used.Load())) > idleTimeout || r.over != nil && now.Sub(r.overSince) > lingerTime {
 		r.stop(errStopped)
 	}

@@ -75,6 +75,12 @@ func (s *Service) servedRun(ctx context.Context, q request) (id string, err erro
 // checkAvailable fails for a segment that left the live playlist too long ago.
 func (r *run) checkAvailable(ctx context.Context, q request) error {
 	x, err := r.rendition(ctx, q.rendition)
+	if errors.Is(err, errNotFound) {
+		var t *transcodedRendition
+		if t, err = r.play(ctx, q.rendition); err == nil {
+			x = t.original
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/internal/media/cea608"
+	"github.com/moqmesh/moqmesh/internal/transcoded"
 )
 
 // The containers that can be read.
@@ -33,6 +34,8 @@ type Rendition struct {
 	SampleRate, Channels int
 	Language             string
 	Captions             cea608.Channels
+	Bitrate              int // bit/s
+	Transcoded           transcoded.Origin
 	HLS                  json.RawMessage
 }
 
@@ -47,6 +50,7 @@ func (e Entry) Rendition() Rendition {
 		r.readMSF(o)
 	}
 	r.Codec, r.FrameRate, r.Language = Get[string](o, "codec"), Get[float64](o, "framerate"), Get[string](o, "lang")
+	r.Bitrate, r.Transcoded = int(Get[uint32](o, "bitrate")), Get[transcoded.Origin](o, "transcoded")
 	for _, d := range o.List("accessibility") {
 		r.Captions = r.Captions.Union(cea608.Descriptor{Scheme: Get[string](d, "scheme"), Value: Get[string](d, "value")}.Channels())
 	}

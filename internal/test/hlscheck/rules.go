@@ -3,6 +3,7 @@ package hlscheck
 import (
 	"fmt"
 	"math"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,7 +17,7 @@ const rounding = 0.0011
 const maxDrift = 0.001
 
 // replacement matches the URI of a segment that was cut short, or is silence.
-var replacement = regexp.MustCompile(`\d[cz][\ds-]+d?\.m4s$`)
+var replacement = regexp.MustCompile(`\d[ckz][\ds-]+d?\.m4s$`)
 
 // decodedLate matches the URI of a segment or first part whose decoding begins with its presentation.
 var decodedLate = regexp.MustCompile(`(\d)d((?:\.0)?\.m4s)$`)
@@ -111,6 +112,11 @@ func (p *Playlist) CheckAfter(old *Playlist) []string {
 		s := p.Segments[sequence-first]
 		// A server need not keep a hint when its plans change (section 6.2.6), as at a takeover or when media stays away.
 		replanned := s.Gap || replacement.MatchString(s.URI) || sequence > first && s.Discontinuity != p.Segments[sequence-first-1].Discontinuity && s.Discontinuity != old.hinted.Discontinuity
+		// Nor can it know which worker will transcode a segment.
+		if len(s.Parts) > 0 && part == 0 {
+			encoding, _, transcoded := strings.Cut(path.Base(s.Parts[0].URI), "_")
+			replanned = replanned || transcoded && !strings.Contains(old.Hint, encoding)
+		}
 		f.unless(replanned || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %q has not come true", old.Hint)
 		f.unless(old.Hint == "" || s.Gap || replanned && strings.Contains(s.Map+old.hinted.Map, "/") || s.Map == old.hinted.Map && s.Discontinuity == old.hinted.Discontinuity, "the hint %s came before its map or discontinuity", old.Hint)
 	}

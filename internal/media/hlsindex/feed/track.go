@@ -90,6 +90,18 @@ func (t *Track) Refused() bool {
 	return t.ended && !t.finished && t.next == 0
 }
 
+// Failed reports whether the subscription has ended with an error.
+func (t *Track) Failed() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.ended && !t.finished
+}
+
+// Has reports whether a group is here.
+func (t *Track) Has(group uint64) bool {
+	return slices.Contains(t.track.Sequences(group, group+1), group)
+}
+
 // Passed reports whether a group after the given one has arrived.
 func (t *Track) Passed(group uint64) bool {
 	t.mu.Lock()
@@ -113,7 +125,7 @@ func (t *Track) awaitOvertaken(ctx context.Context, group uint64) bool {
 	t.mu.Unlock()
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
-	return t.arrived.Wait(ctx, &t.mu, func() bool { return slices.Contains(t.track.Sequences(group, group+1), group) }) == nil
+	return t.arrived.Wait(ctx, &t.mu, func() bool { return t.Has(group) }) == nil
 }
 
 // First waits for a group from the given one on, and returns the lowest that is here. ok is false at the end of the track.
@@ -152,6 +164,21 @@ func (t *Track) Frames(ctx context.Context, init *cmaf.Init, group uint64, first
 				ahead.request(ctx, group+1)
 			}
 			group, first, length = group+1, 0, 0
+		}
+	}
+}
+
+// SparseFrames is Frames for a track that may leave out a group, but not two in a row.
+func (t *Track) SparseFrames(ctx context.Context, init *cmaf.Init, group uint64, first int) iter.Seq2[Frame, error] {
+	return func(yield func(Frame, error) bool) {
+		for skipped, more := false, true; more; group, first = group+1, 0 {
+			maySkip := !skipped
+			skipped = false
+			more = t.read(ctx, init, group, first, func(f Frame, err error) bool {
+				skipped = maySkip && errors.Is(err, moq.ErrNotFound)
+				return !skipped && yield(f, err)
+			})
+			more = more || skipped
 		}
 	}
 }

@@ -1,0 +1,150 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/moqmesh/moqmesh/hls/internal/aligned"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+)
+
+// idleTargets is for how many target durations a transcoded rendition outlasts its last request. One can block for three.
+const idleTargets = 4
+
+// transcodedRendition is the playlist of a transcoded rendition, while players request it. The mutex of the run guards it.
+type transcodedRendition struct {
+	*rendition
+	original *rendition
+	began    time.Time
+	used     time.Time
+	stop     context.CancelFunc
+	warm     bool               // players can start on the playlist, or have waited long enough for that
+	expired  []playlist.Segment // have left the playlist, and are still available
+}
+
+// answerTranscoded returns a file of a rendition that the publisher does not have.
+func (r *run) answerTranscoded(ctx context.Context, q request, query string) (a response, err error) {
+	t, err := r.play(ctx, q.rendition)
+	if err != nil {
+		return a, err
+	}
+	switch {
+	case q.kind == mediaPlaylistFile:
+		return t.answerPlaylist(ctx, q, query)
+	case r.deleted(q.run):
+		return a, errNotFound
+	case q.kind == initFile:
+		a.media, err = t.init(q.file)
+		return a, err
+	}
+	s, err := t.segment(ctx, q)
+	if err != nil {
+		return a, err
+	}
+	return mediaResponse(s, q), nil
+}
+
+// play returns a transcoded rendition once it is warm, and starts it if need be.
+func (r *run) play(ctx context.Context, name string) (*transcodedRendition, error) {
+	t := r.startTranscoded(name)
+	if t == nil {
+		r.awaitOffers(ctx)
+		if t = r.startTranscoded(name); t == nil {
+			return nil, errNotFound
+		}
+	}
+	_, err := t.await(ctx, func(*playlist.Media) bool { return t.warm })
+	return t, err
+}
+
+func (r *run) startTranscoded(name string) *transcodedRendition {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if t := r.transcoding.played[name]; t != nil {
+		t.used = time.Now()
+		return t
+	}
+	o, offered := r.transcoding.offers[name]
+	original := r.originalLocked(o)
+	if !offered || original == nil || r.over != nil {
+		return nil
+	}
+	field := original.field
+	field.Name = name
+	ctx, stop := context.WithCancel(context.Background())
+	t := &transcodedRendition{rendition: newRendition(r, field, r.spans[len(r.spans)-1].HLS), original: original, began: time.Now(), used: time.Now(), stop: stop}
+	t.media.Target, t.media.PartTarget = original.media.Target, original.media.PartTarget
+	r.transcoding.played[name] = t
+	w := &transcodedWorker{transcodedRendition: t, offer: o, heard: t.began, making: reservation{run: r}}
+	r.service.working.Go(func() { w.work(ctx) })
+	return t
+}
+
+// segment returns the one that has the file of a request.
+func (t *transcodedRendition) segment(ctx context.Context, q request) (s playlist.Segment, err error) {
+	sequence, ok := t.original.sequenceOf(q.run, q.media.Sequence)
+	if !ok {
+		return s, errNotFound
+	}
+	s, err = t.awaitSegment(ctx, sequence, q.part)
+	t.run.mu.Lock()
+	if i := slices.IndexFunc(t.expired, func(s playlist.Segment) bool { return s.Sequence == sequence }); i >= 0 && errors.Is(err, errNotFound) {
+		s, err = t.expired[i], nil
+	}
+	_, field, _ := t.original.spanLocked(sequence)
+	t.run.mu.Unlock()
+	if err != nil {
+		return s, err
+	}
+	if q.media.Silent() && !s.File.Silent() && s.Next != nil { // another server has lost the segment
+		s = aligned.Lost(s)
+		s.Parts = silentParts(s, field)
+	}
+	return s, checkFile(s, q)
+}
+
+// placeLocked gives a segment its folder and its map.
+func (t *transcodedRendition) placeLocked(s playlist.Segment) playlist.Segment {
+	s.Folder.Rendition, s.Map = t.field.Name, t.mapLocked(s.Init)
+	return s
+}
+
+// addLocked lists a complete segment, and moves the window.
+func (t *transcodedRendition) addLocked(s playlist.Segment) {
+	m := &t.media
+	if s.File.Silent() {
+		_, field, _ := t.original.spanLocked(s.Sequence)
+		s.Parts = silentParts(s, field)
+	}
+	if s.Missing = s.Parts == nil; s.Missing {
+		s.Parts = parts.Pad(nil, s.Duration, m.PartTarget)
+	}
+	if t.readyLocked() && m.Next() != s.Sequence { // the original has jumped
+		m.Segments, t.expired = nil, nil
+	}
+	all := slices.Concat(t.expired, m.Segments, []playlist.Segment{t.placeLocked(s)})
+	first := max(playlist.WindowStart(all, m.Target), len(t.expired))
+	m.Segments, m.Open = slices.Clone(all[first:]), nil
+	oldest := first
+	for left := t.availabilityLocked(); oldest > 0 && left >= 0; left -= all[oldest].Duration {
+		oldest--
+	}
+	t.expired = slices.Clone(all[oldest:first])
+	size := 0
+	for _, s := range all[oldest:] {
+		size += parts.Size(s.Parts)
+	}
+	t.pinLocked(int64(size))
+}
+
+// showLocked makes a change visible. The past was not encoded, so the first playlist waits until players would start on media.
+func (t *transcodedRendition) showLocked() {
+	if !t.warm && t.readyLocked() {
+		current := t.media.Next() >= t.original.media.Next()
+		t.warm = t.media.Ended || current && t.media.Playable() || time.Since(t.began) >= encoderTimeout
+	}
+	t.publishLocked()
+}

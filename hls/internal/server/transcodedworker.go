@@ -1,0 +1,222 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/moqmesh/moqmesh/hls/internal/aligned"
+	"github.com/moqmesh/moqmesh/hls/internal/parts"
+	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+)
+
+// encoderTimeout is how long a transcoder may bring no frame for a segment that is complete in the source.
+const encoderTimeout = 3 * time.Second
+
+var errNotTranscoded = errors.New("no transcoder has encoded it in time")
+
+// transcodedWorker makes a segment for each one of the original.
+type transcodedWorker struct {
+	*transcodedRendition
+	offer    offer       // that was used last
+	track    *feed.Track // of that offer; nil = not subscribed
+	sequence uint64      // of the segment that it makes
+	heard    time.Time   // when the last frame came
+	// decodable is the track whose frames are listed without a hole since its last key frame; "" = none is.
+	decodable string
+	making    reservation
+}
+
+// work holds the playlist's memory until ctx ends.
+func (w *transcodedWorker) work(ctx context.Context) {
+	for w.extend(ctx) {
+	}
+	w.unsubscribe()
+	w.run.mu.Lock()
+	if w.making.release(); ctx.Err() == nil {
+		w.media.Ended = true
+		w.showLocked()
+	}
+	w.run.mu.Unlock()
+	<-ctx.Done()
+	w.run.mu.Lock()
+	defer w.run.mu.Unlock()
+	w.pinLocked(0)
+}
+
+// sourceLocked returns the original's segment; ok is false if that has not begun, or has left its playlist.
+func (w *transcodedWorker) sourceLocked() (s aligned.Source, ok bool) {
+	m := &w.original.media
+	if s.Segment, ok = listed(m, w.sequence); !ok && !m.Ended && len(m.Open) > 0 && m.Open[0].Sequence == w.sequence {
+		s.Segment, ok = m.Open[0], true
+	}
+	if s.Reached = -1; w.original.reached.sequence == w.sequence {
+		s.Reached = w.original.reached.dts
+	}
+	return s, ok
+}
+
+// awaitSource waits until the original's segment is complete or as wanted. ok is false if it never will be.
+func (w *transcodedWorker) awaitSource(ctx context.Context, want func(aligned.Source) bool) (s aligned.Source, ok bool) {
+	m := &w.original.media
+	err := w.run.changed.Wait(ctx, &w.run.mu, func() bool {
+		s, ok = w.sourceLocked()
+		return ok && (s.Next != nil || want != nil && want(s)) || m.Ended || w.sequence < m.Next()
+	})
+	return s, ok && err == nil
+}
+
+// offerLocked returns the track to make a segment of. One that has left the catalog may still bring its last frames.
+func (w *transcodedWorker) offerLocked(s aligned.Source) (o offer, ok bool) {
+	fits := func(o offer) bool {
+		return o.Video == w.offer.Video && w.run.madeOfLocked(o, s.Folder.Run, s.Track) && !s.Gap() &&
+			(!o.Video || o.Parsed.Timescale == s.Timescale && (s.BeginsGroup() || o.Name == w.decodable))
+	}
+	if o, ok = w.run.transcoding.offers[w.field.Name]; ok && o.withdrawn.IsZero() && fits(o) {
+		return o, true
+	}
+	return w.offer, w.track != nil && w.track.Has(s.Group) && fits(w.offer)
+}
+
+// extend makes the next segment, and reports whether another may follow.
+func (w *transcodedWorker) extend(ctx context.Context) bool {
+	w.run.mu.Lock()
+	w.sequence = max(w.sequence, w.original.media.Segments[0].Sequence)
+	over := w.original.media.Ended && w.sequence >= w.original.media.Next()
+	w.run.mu.Unlock()
+	if over || ctx.Err() != nil {
+		return false
+	}
+	cutter := w.attempt(ctx)
+	source, ok := w.awaitSource(ctx, nil)
+	if !ok {
+		return true
+	}
+	s, missing := aligned.Lost(aligned.Describe(source.Segment, w.offer.track())), source.Duration
+	if cutter != nil {
+		s, missing = cutter.Finish(source.Segment)
+	}
+	w.run.mu.Lock()
+	defer w.run.mu.Unlock()
+	if !source.Gap() {
+		if w.decodable = s.Track; s.Missing || missing > 0 && !source.Next.Gap() && source.Next.Deferred.By == 0 {
+			w.decodable = ""
+		}
+		if missing > w.media.PartTarget && w.warm { // an encoder always holds a few frames back when its input stops
+			w.run.service.lost(w.run, s.Track, errNotTranscoded)
+		}
+	}
+	w.making.release()
+	w.addLocked(s)
+	w.sequence++
+	if next, ok := w.sourceLocked(); ok {
+		if o, ok := w.offerLocked(next); ok {
+			w.openLocked(next, o, nil)
+		}
+	}
+	w.showLocked()
+	return true
+}
+
+// attempt reads the segment from the track that is offered, or from its successor while no part is listed; nil = none was offered.
+func (w *transcodedWorker) attempt(ctx context.Context) (cutter *aligned.Cutter) {
+	for tried := ""; cutter == nil || len(cutter.Parts()) == 0; tried = w.offer.Name {
+		var o offer
+		untried := func(s aligned.Source) (ok bool) {
+			o, ok = w.offerLocked(s)
+			return ok && o.Name != tried
+		}
+		source, ok := w.awaitSource(ctx, untried)
+		w.run.mu.Lock()
+		ok = ok && untried(source)
+		_, field, _ := w.original.spanLocked(w.sequence)
+		w.run.mu.Unlock()
+		if !ok {
+			break
+		}
+		cutter = aligned.NewCutter(source.Segment, o.track(), o.Parsed, field.PartTarget())
+		if w.subscribe(ctx, o, source.Group); w.track != nil {
+			w.read(ctx, cutter, source.Group)
+		}
+	}
+	return cutter
+}
+
+// read gives frames to a cutter until it wants no more, or the transcoder fails.
+func (w *transcodedWorker) read(ctx context.Context, cutter *aligned.Cutter, group uint64) {
+	frames := w.track.Frames
+	if !w.offer.Video { // where each packet of Opus is a group, some have no AAC
+		frames = w.track.SparseFrames
+	}
+	in := startReader(ctx, func(ctx context.Context) frameSeq { return frames(ctx, w.offer.Parsed, group, 0) }, nil)
+	defer in.stop()
+	var held *feed.Frame
+	for {
+		source, ok, changed := w.progress(cutter.Parts())
+		arrivals, timeout := in.frames, (<-chan time.Time)(nil)
+		switch {
+		case !ok:
+			return
+		case held != nil:
+			verdict := cutter.Offer(source, held.Frame, held.Media)
+			if verdict == aligned.Consumed && w.making.raise(cutter.Bytes) == nil {
+				held = nil
+				continue
+			} else if verdict != aligned.Wait {
+				return
+			}
+			arrivals = nil
+		case source.Next != nil:
+			timeout = time.After(max(encoderTimeout-min(time.Since(w.heard), time.Since(source.Completed)), retryPeriod))
+		}
+		select {
+		case f, ok := <-arrivals:
+			if !ok {
+				return
+			}
+			held, w.heard = &f, time.Now()
+		case <-changed:
+		case <-timeout:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// progress lists the parts so far, and returns the original's segment. While that is open, changed is closed when it has grown.
+func (w *transcodedWorker) progress(so []parts.Part) (source aligned.Source, ok bool, changed <-chan struct{}) {
+	w.run.mu.Lock()
+	defer w.run.mu.Unlock()
+	if source, ok = w.sourceLocked(); ok && len(so) > w.media.OpenParts() && w.readyLocked() && w.media.Next() == w.sequence {
+		w.openLocked(source, w.offer, so)
+		w.showLocked()
+	}
+	if source.Next == nil {
+		changed = w.original.advanced.Next()
+	}
+	return source, ok, changed
+}
+
+func (w *transcodedWorker) openLocked(source aligned.Source, o offer, so []parts.Part) {
+	source.Next = nil
+	s := aligned.Describe(source.Segment, o.track())
+	s.Parts = so
+	w.media.Open = []playlist.Segment{w.placeLocked(s)}
+}
+
+// subscribe starts the encoder of an offer, unless the subscription to it has a group or may still bring it.
+func (w *transcodedWorker) subscribe(ctx context.Context, o offer, group uint64) {
+	if w.track == nil || o.Name != w.offer.Name || o.source != w.offer.source || w.track.Failed() && !w.track.Has(group) {
+		w.unsubscribe()
+		w.offer = o
+		w.track, _ = o.source.Subscribe(ctx, o.Name) // without it, its segments are reported as lost
+	}
+}
+
+func (w *transcodedWorker) unsubscribe() {
+	if w.track != nil {
+		w.track.Close()
+	}
+}
