@@ -95,6 +95,12 @@ type source struct {
 }
 
 func newRig(t *testing.T) *rig {
+	r := newStoppedRig(t)
+	go r.Run(t.Context())
+	return r
+}
+
+func newStoppedRig(t *testing.T) *rig {
 	r := &rig{t: t}
 	r.Pusher = New(moq.NewOrigin(1, moq.NewCache(64<<20)), nil, r.log.Logger())
 	r.Meter = func(string) (func(int), func()) {
@@ -108,7 +114,6 @@ func newRig(t *testing.T) *rig {
 	}
 	r.Set([]conf.Destination{{Broadcast: "cam.hang", Server: "rtmp://server.invalid/live", Key: "key"}})
 	r.publish()
-	go r.Run(t.Context())
 	return r
 }
 

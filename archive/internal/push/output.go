@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/throttle"
@@ -32,6 +33,7 @@ type output struct {
 	used, heard time.Time // when it last had any sample, and audio
 	lost        time.Time // when its last source ended
 
+	opened   atomic.Pointer[choice] // the tracks with which conn began, for other goroutines; nil = there is no conn
 	warnings throttle.Lines
 }
 
@@ -132,8 +134,9 @@ func (o *output) open(ctx context.Context, tracks choice) error {
 		defer stop()
 		closedc <- c.listen()
 	}()
-	if t := tracks[audio]; t != nil && t.codec.fourCC != "" {
-		o.warn("restreaming Opus, which many platforms do not take", "track", t.Name, "cure", "publish AAC")
+	o.opened.Store(&tracks)
+	if t := tracks[audio]; t.isOpus() {
+		o.warn("restreaming Opus, which many platforms do not take", "track", t.Name, "cure", cureOpus)
 	}
 	return nil
 }
@@ -170,5 +173,6 @@ func (o *output) disconnect() {
 		o.conn.close()
 		o.endCount()
 	}
+	o.opened.Store(nil)
 	o.conn, o.closedc, o.muxer = nil, nil, muxer{warn: o.muxer.warn}
 }

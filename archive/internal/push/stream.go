@@ -51,7 +51,9 @@ type listing struct {
 func (s *stream) run(ctx context.Context, origin *moq.Origin) error {
 	s.work, ctx = errgroup.WithContext(ctx)
 	listings := make(chan listing)
-	s.work.Go(func() error { return s.followCatalog(ctx, listings) })
+	published := make(chan listing)
+	s.work.Go(func() error { return s.followCatalog(ctx, published) })
+	s.work.Go(func() error { s.replaceOpus(ctx, origin, published, listings); return nil })
 	s.work.Go(func() error { return s.awaitSuccessor(ctx, origin) })
 	s.work.Go(func() error { return s.send(ctx, listings) })
 	return s.work.Wait()
@@ -115,16 +117,34 @@ func (s *stream) sourceError(what string, err error) error {
 
 // read sends the samples of a track to out, and closes out after the last.
 func (s *stream) read(ctx context.Context, t *track, start moq.Start, out chan<- sample) error {
+	if t.isTranscoded() {
+		s.readTranscoded(ctx, t, out)
+	} else if err := s.subscribe(ctx, s.source, t, start, func(one sample) { deliver(ctx, out, one) }); err != nil {
+		return s.sourceError(fmt.Sprintf("track %q", t.Name), err)
+	}
+	close(out)
+	return nil
+}
+
+func deliver[T any](ctx context.Context, to chan<- T, v T) {
+	select {
+	case to <- v:
+	case <-ctx.Done():
+	}
+}
+
+// subscribe calls take with each sample of a track. It returns nil when the track or ctx has ended.
+func (s *stream) subscribe(ctx context.Context, from feed.Source, t *track, start moq.Start, take func(sample)) error {
 	opts := moq.SubscribeOptions{Priority: 128, MaxAge: maxAge, Start: start}
 	reader := container.NewReader(t.init)
 	var groups feed.GroupCount
-	for f, err := range client.Frames(ctx, s.source.Broadcast, moq.TrackKey{Suffix: s.source.Suffix, Name: t.Name}, opts) {
+	for f, err := range client.Frames(ctx, from.Broadcast, moq.TrackKey{Suffix: from.Suffix, Name: t.Name}, opts) {
 		if ctx.Err() != nil {
 			break
 		} else if err != nil {
-			return s.sourceError(fmt.Sprintf("track %q", t.Name), err)
+			return err
 		}
-		if groups.Skips(f.Group) {
+		if groups.Skips(f.Group) && !t.isTranscoded() { // where each packet of Opus is a group, some have no AAC
 			s.warn("groups are missing from a restream", "track", t.Name, "cure", "check the bandwidth from the relay and to the destination")
 		}
 		samples, err := reader.Samples(nil, container.Frame{Index: f.Index, Timestamp: f.Timestamp, Timescale: f.Timescale, Payload: f.Payload})
@@ -132,14 +152,9 @@ func (s *stream) read(ctx context.Context, t *track, start moq.Start, out chan<-
 			s.warn("damaged frame skipped", "track", t.Name, "group", f.Group, "err", err)
 		}
 		for _, one := range samples {
-			select {
-			case out <- sample{one, f.Group}:
-			case <-ctx.Done():
-				return nil
-			}
+			take(sample{one, f.Group})
 		}
 	}
-	close(out)
 	return nil
 }
 

@@ -16,9 +16,14 @@ import (
 // track is a track of the broadcast that RTMP can carry.
 type track struct {
 	container.Track
-	init  *cmaf.Init
-	codec codec
+	init       *cmaf.Init
+	codec      codec
+	transcoder feed.Source // that has the track; zero = the broadcast itself does
 }
+
+func (t *track) isTranscoded() bool { return t != nil && t.transcoder.Broadcast != nil }
+
+func (t *track) isOpus() bool { return t != nil && t.codec.fourCC == "Opus" }
 
 func (t *track) time(units int64) time.Duration {
 	return (&media.Track{Timescale: t.init.Timescale}).Time(units)
@@ -65,7 +70,7 @@ func (t *track) beats(o *track) bool {
 
 // same reports whether two tracks, which can be nil, are one.
 func (t *track) same(o *track) bool {
-	return t == o || t != nil && o != nil && t.Name == o.Name && bytes.Equal(t.Init, o.Init)
+	return t == o || t != nil && o != nil && t.Name == o.Name && t.transcoder == o.transcoder && bytes.Equal(t.Init, o.Init)
 }
 
 // fits reports whether the tracks can go on in a connection that began with others. Servers take new parameter sets, but expect
