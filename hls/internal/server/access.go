@@ -69,6 +69,7 @@ func (s *Service) authorize(r *http.Request, q *request) (auth.Grant, error) {
 	if s.secrets == nil || !s.secrets.Get().has(secret[0]) {
 		return auth.Grant{}, &auth.Refusal{Status: http.StatusForbidden, Code: "cdn-secret", Err: errors.New("the secret is not in cdn.secret_file")}
 	}
+	q.fromCDN = true
 	return auth.Grant{Root: q.broadcast, Holder: "cdn", Public: true}, nil
 }
 

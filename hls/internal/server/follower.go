@@ -85,6 +85,9 @@ func (f *follower) addLocked(group uint64, more []*hlsindex.Record) {
 	if len(f.records) == 0 {
 		f.firstGroup = group
 	}
+	for _, r := range more {
+		f.noteTrackLocked(r.Track)
+	}
 	joined, ok := hlsindex.Join(f.records, more, f.field.Target(), maxMissing)
 	if !ok {
 		joined = more

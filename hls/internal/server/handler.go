@@ -28,6 +28,7 @@ type response struct {
 	media    []parts.Part  // which never changes
 	shift    int64         // is added to its timestamps
 	lateStep int64         // unless it is 0, the first part is decoded late, with this step
+	private  bool          // it depends on the token, even if the broadcast is public
 }
 
 // ServeHTTP answers a player, or a CDN.
@@ -87,7 +88,7 @@ func (s *Service) send(w http.ResponseWriter, r *http.Request, q request, grant 
 		return err
 	}
 	defer end()
-	a.describe(w.Header(), parts.Size(body), compressed, grant.Public)
+	a.describe(w.Header(), parts.Size(body), compressed, grant.Public && !a.private)
 	metered := s.gate.Meter(w, r, grant)
 	defer metered.End()
 	for i, p := range body {
@@ -166,8 +167,7 @@ func (s *Service) answer(ctx context.Context, q request, query string) (a respon
 // answer returns a file of the run.
 func (r *run) answer(ctx context.Context, q request, query string) (a response, err error) {
 	if q.kind == multivariantFile {
-		d, target, err := r.index(ctx)
-		return response{playlist: d, maxAge: target / 2}, err
+		return r.index(ctx, q)
 	}
 	x, err := r.rendition(ctx, q.rendition)
 	if errors.Is(err, errNotFound) {
@@ -175,16 +175,26 @@ func (r *run) answer(ctx context.Context, q request, query string) (a response, 
 	} else if err != nil {
 		return a, err
 	}
+	a, err = x.answer(ctx, q, query, x.answerMedia)
+	var ok bool
+	if ok, a.private = r.permits(ctx, q, x); !ok { // only now is it known which tracks the answer can have
+		return response{}, errNotFound
+	}
+	return a, err
+}
+
+// answer returns a file of the rendition. media returns its segments and parts.
+func (x *rendition) answer(ctx context.Context, q request, query string, media func(context.Context, request) (response, error)) (a response, err error) {
 	switch {
 	case q.kind == mediaPlaylistFile:
 		return x.answerPlaylist(ctx, q, query)
-	case r.deleted(q.run):
+	case x.run.deleted(q.run):
 		return a, errNotFound
 	case q.kind == initFile:
 		a.media, err = x.init(q.file)
 		return a, err
 	}
-	return x.answerMedia(ctx, q)
+	return media(ctx, q)
 }
 
 func (x *rendition) answerPlaylist(ctx context.Context, q request, query string) (response, error) {

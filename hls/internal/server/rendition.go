@@ -18,9 +18,10 @@ import (
 
 // rendition is one media playlist of a run. The mutex of the run guards it.
 type rendition struct {
-	run   *run
-	entry hlsindex.Rendition // in the last catalog that had it
-	field hlsindex.Field     // of the current span; it changes only while no follower runs
+	run        *run
+	entry      hlsindex.Rendition // in the last catalog that had it
+	field      hlsindex.Field     // of the current span; it changes only while no follower runs
+	references []string           // the other broadcasts whose tracks it has had; it only grows
 
 	records []*hlsindex.Record // consecutive
 	indexed gate.Gate          // opens when records changes

@@ -31,6 +31,7 @@ const (
 type request struct {
 	token     string // "" = none in the path
 	stream    string // of the control API, to which its token is limited; "" = none
+	fromCDN   bool   // it has the secret
 	broadcast string
 	recorded  bool
 	run       string // "" = the newest

@@ -81,6 +81,7 @@ func (r *run) setCatalog(c hlsindex.Catalog, from sources, first bool) ([]*rendi
 		} else if x == nil {
 			continue
 		}
+		x.noteTrackLocked(entry.Name)
 		if x.entry = entry; first {
 			x.field = *entry.HLS
 		}
@@ -207,22 +208,23 @@ func (r *run) rendition(ctx context.Context, name string) (x *rendition, err err
 	return x, err
 }
 
-// index returns the multivariant playlist of a live run, and the target duration.
-func (r *run) index(ctx context.Context) (d *document, target time.Duration, err error) {
+// index returns the multivariant playlist of a live run.
+func (r *run) index(ctx context.Context, q request) (response, error) {
 	if err := r.await(ctx, func() bool { return r.settled }); err != nil {
-		return nil, 0, err
+		return response{}, err
 	}
 	r.awaitOffers(ctx)
+	withheld, private := r.withheld(ctx, q)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var entries []hlsindex.Rendition
 	var segments [][]playlist.Segment
-	var start time.Duration
+	var start, target time.Duration
 	for _, entry := range r.catalog.Renditions {
 		if entry.HLS == nil {
 			continue
 		}
-		if x := r.renditionLocked(entry.HLS.Name); x != nil && x.readyLocked() {
+		if x := r.renditionLocked(entry.HLS.Name); x != nil && x.readyLocked() && !slices.Contains(withheld, x) {
 			entries, segments, target = append(entries, entry), append(segments, x.media.Segments), x.field.Target()
 			if entry.Video {
 				start = max(start, x.media.Start())
@@ -230,14 +232,14 @@ func (r *run) index(ctx context.Context) (d *document, target time.Duration, err
 		}
 	}
 	if entries == nil {
-		return nil, 0, errLate
+		return response{}, errLate
 	}
 	folder, transcoded := r.id+"/", r.transcodedVariantsLocked()
-	return newDocument(func() []byte {
+	return response{maxAge: target / 2, private: private, playlist: newDocument(func() []byte {
 		variants := make([]playlist.Variant, len(entries))
 		for i, entry := range entries {
 			variants[i] = playlist.Measure(entry, segments[i])
 		}
 		return playlist.Index{Folder: folder, File: playlistName(false, 0), Variants: append(variants, transcoded...), Start: start}.Bytes()
-	}), target, nil
+	})}, nil
 }

@@ -54,7 +54,9 @@ func (r *run) find(ctx context.Context, finished *moq.Broadcast) (from sources, 
 // liveSources chooses the author to follow: the publisher, or else an archive, or else this server.
 func (r *run) liveSources(ctx context.Context, live feed.Source) (sources, error) {
 	s := r.service
-	c, err := firstCatalog(ctx, live, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Run == "" && len(c.Renditions)+c.Others > 0 })
+	located := live
+	located.Location = &feed.Location{Origin: s.origin, Path: r.broadcast}
+	c, err := firstCatalog(ctx, located, func(c hlsindex.Catalog) bool { return c.Indexed() || c.Run == "" && len(c.Renditions)+c.Others > 0 })
 	switch {
 	case c.Indexed():
 		return sourcesOf(live), nil
@@ -63,15 +65,17 @@ func (r *run) liveSources(ctx context.Context, live feed.Source) (sources, error
 	case len(c.Renditions) == 0:
 		return sources{}, errNoCMAF
 	}
-	if from, ok := r.archiveSources(ctx); ok {
-		return from, nil
+	if !s.cfg.Index.Own || !hasReferences(c) { // an archive neither records nor indexes other broadcasts' tracks
+		if from, ok := r.archiveSources(ctx); ok {
+			return from, nil
+		}
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !s.cfg.Index.Own || r.borrowed || r.archived { // a run whose author is away waits for it
 		return sources{}, errNoIndex
 	}
-	return s.ownSources(live, r.broadcast), nil
+	return s.ownSources(located, r.broadcast), nil
 }
 
 // archiveSources returns those of an archive that writes the index. It may have heard of the broadcast only just now, so the first
@@ -151,7 +155,9 @@ func (s *Service) ownSources(live feed.Source, broadcast string) sources {
 	catalogs := func(ctx context.Context, take func(hlsindex.Catalog) error) error {
 		context.AfterFunc(ctx, func() { local.Close(moq.ErrClosed) })
 		return indexer.Run(ctx, live, hlsindex.NewAuthor(local, opts), func(c hlsindex.Catalog) {
-			c.Run = id
+			if c.Run = id; len(c.Skipped) > 0 {
+				s.warn("skipped", "track left out of HLS", "broadcast", broadcast, "err", errors.Join(c.Skipped...))
+			}
 			_ = take(c) // it does not fail
 		})
 	}

@@ -31,15 +31,10 @@ func (r *run) answerTranscoded(ctx context.Context, q request, query string) (a 
 	if err != nil {
 		return a, err
 	}
-	switch {
-	case q.kind == mediaPlaylistFile:
-		return t.answerPlaylist(ctx, q, query)
-	case r.deleted(q.run):
-		return a, errNotFound
-	case q.kind == initFile:
-		a.media, err = t.init(q.file)
-		return a, err
-	}
+	return t.answer(ctx, q, query, t.answerMedia)
+}
+
+func (t *transcodedRendition) answerMedia(ctx context.Context, q request) (a response, err error) {
 	s, err := t.segment(ctx, q)
 	if err != nil {
 		return a, err

@@ -98,14 +98,17 @@ func (r *run) deleted(id string) bool {
 // handOver keeps the next owner of a name from continuing the live playlists of the former one.
 func (s *Service) handOver(previous, file *token.ScopeFile) {
 	handover.Each(previous, file, func(stream string, opens time.Time, owns func(string) bool) {
+		passes := func(broadcast string) bool { return wire.HasPathPrefix(broadcast, stream) && owns(broadcast) }
 		for _, r := range s.all() {
-			if !r.recorded && r.began.Before(opens) && wire.HasPathPrefix(r.broadcast, stream) && owns(r.broadcast) {
-				r.mu.Lock()
-				if r.handedOver = true; r.continued { // the news may be late
-					r.stop(errDetached)
-				}
-				r.mu.Unlock()
+			if r.recorded || !r.began.Before(opens) {
+				continue
 			}
+			own := passes(r.broadcast)
+			r.mu.Lock()
+			if r.handedOver = r.handedOver || own; own && r.continued || r.refersLocked(passes) { // the news may be late
+				r.stop(errDetached)
+			}
+			r.mu.Unlock()
 		}
 	})
 }

@@ -132,3 +132,17 @@ func (d Documents) Renditions() (all []Rendition) {
 	}
 	return all
 }
+
+// External returns the video and then the audio that the hang catalog has in other broadcasts. Entries leaves them out.
+func (d Documents) External() (all []Rendition) {
+	root := Fields(d.Hang)
+	for _, kind := range []string{Video, Audio} {
+		renditions := Fields(Fields(root[kind])["renditions"])
+		for _, name := range slices.Sorted(maps.Keys(renditions)) {
+			if Get[string](Fields(renditions[name]), "broadcast") != "" {
+				all = append(all, Entry{Name: name, Kind: kind, Hang: renditions[name]}.Rendition())
+			}
+		}
+	}
+	return all
+}

@@ -23,6 +23,7 @@ const (
 // Rendition is a track of video or audio. What the catalog does not say is zero.
 type Rendition struct {
 	Key, Name string // in the catalog, and of the track
+	Broadcast string // that has the track, relative to the catalog's; "" = the same
 	Video     bool
 	Codec     string // as browsers name it
 	Container string
@@ -65,7 +66,7 @@ func (r *Rendition) readHang(o Object) {
 	if description, err := hex.DecodeString(Get[string](o, "description")); err == nil && len(description) > 0 {
 		r.Description = description
 	}
-	r.Init, r.HLS = Get[[]byte](container, "init"), o["hls"]
+	r.Init, r.HLS, r.Broadcast = Get[[]byte](container, "init"), o["hls"], Get[string](o, "broadcast")
 	r.Width, r.Height = Get[int](o, "codedWidth"), Get[int](o, "codedHeight")
 	r.SampleRate, r.Channels = Get[int](o, "sampleRate"), Get[int](o, "numberOfChannels")
 }

@@ -184,7 +184,7 @@ func (l *lister) list(ctx context.Context) error {
 	l.held = &Listing{Documents: l.docs}
 	before, waits, mayProbe := l.probes, false, !l.forHLS || !l.docs.IsReplay()
 	l.probes = make(map[string]*probe)
-	for _, r := range l.docs.Renditions() {
+	for _, r := range l.renditions() {
 		if len(l.held.Tracks) == hlsindex.MaxRenditions || len(l.held.Skipped) == hlsindex.MaxRenditions {
 			l.held.Skipped = append(l.held.Skipped, fmt.Errorf("the catalog has more than %d tracks", hlsindex.MaxRenditions))
 			break
@@ -218,6 +218,27 @@ func (l *lister) list(ctx context.Context) error {
 		l.overdue = time.After(probeWait)
 	}
 	return nil
+}
+
+// renditions returns the video and then the audio, with those of other broadcasts if the source has a location.
+func (l *lister) renditions() []catalog.Rendition {
+	all := l.docs.Renditions()
+	if l.Location == nil {
+		return all
+	}
+	external, err := l.Location.renditions(l.docs)
+	if err != nil {
+		l.held.Skipped = append(l.held.Skipped, err)
+	}
+	var video, audio []catalog.Rendition
+	for _, r := range append(all, external...) {
+		if r.Video {
+			video = append(video, r)
+		} else {
+			audio = append(audio, r)
+		}
+	}
+	return append(video, audio...)
 }
 
 func (l *lister) release() error {

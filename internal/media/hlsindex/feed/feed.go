@@ -15,6 +15,7 @@ import (
 type Source struct {
 	Broadcast *moq.Broadcast
 	Suffix    string
+	Location  *Location // nil = renditions in other broadcasts are left out
 }
 
 // Priorities of requests.
@@ -30,7 +31,11 @@ const maxAge = 30 * time.Second
 func (s Source) key(track string) moq.TrackKey { return moq.TrackKey{Suffix: s.Suffix, Name: track} }
 
 func (s Source) subscribe(track string, priority uint8) (*moq.Subscription, error) {
-	return s.Broadcast.Subscribe(s.key(track), moq.SubscribeOptions{Priority: priority, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}, nil)
+	b, key, err := s.locate(track)
+	if err != nil {
+		return nil, err
+	}
+	return b.Subscribe(key, moq.SubscribeOptions{Priority: priority, MaxAge: maxAge, Start: moq.Start{NoEarlier: true}}, nil)
 }
 
 // Follow reads a track whose newest group makes the others obsolete. It calls take for each frame, one call at a time. It returns

@@ -39,7 +39,11 @@ const reorderWait, maxOvertaken = time.Second, 64
 
 // Hold opens a track to fetch groups of the past. The caller must call Close.
 func (s Source) Hold(name string) (*Track, error) {
-	t, err := s.Broadcast.Hold(s.key(name))
+	b, key, err := s.locate(name)
+	if err != nil {
+		return nil, err
+	}
+	t, err := b.Hold(key)
 	if err != nil {
 		return nil, err
 	}
