@@ -9,6 +9,7 @@ import (
 	"github.com/moqmesh/moqmesh/hls/internal/aligned"
 	"github.com/moqmesh/moqmesh/hls/internal/parts"
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
 // idleTargets is for how many target durations a transcoded rendition outlasts its last request. One can block for three.
@@ -73,7 +74,7 @@ func (r *run) startTranscoded(name string) *transcodedRendition {
 	t := &transcodedRendition{rendition: newRendition(r, field, r.spans[len(r.spans)-1].HLS), original: original, began: time.Now(), used: time.Now(), stop: stop}
 	t.media.Target, t.media.PartTarget = original.media.Target, original.media.PartTarget
 	r.transcoding.played[name] = t
-	w := &transcodedWorker{transcodedRendition: t, offer: o, heard: t.began, making: reservation{run: r}}
+	w := &transcodedWorker{transcodedRendition: t, offer: o, making: reservation{run: r}}
 	r.service.working.Go(func() { w.work(ctx) })
 	return t
 }
@@ -89,7 +90,7 @@ func (t *transcodedRendition) segment(ctx context.Context, q request) (s playlis
 	if i := slices.IndexFunc(t.expired, func(s playlist.Segment) bool { return s.Sequence == sequence }); i >= 0 && errors.Is(err, errNotFound) {
 		s, err = t.expired[i], nil
 	}
-	_, field, _ := t.original.spanLocked(sequence)
+	field := t.fieldLocked(sequence)
 	t.run.mu.Unlock()
 	if err != nil {
 		return s, err
@@ -99,6 +100,16 @@ func (t *transcodedRendition) segment(ctx context.Context, q request) (s playlis
 		s.Parts = silentParts(s, field)
 	}
 	return s, checkFile(s, q)
+}
+
+// fieldLocked returns the targets of the run that has a segment. Its part target was rounded up to video frames, and can exceed
+// the playlist's after a takeover, so audio does without that excess.
+func (t *transcodedRendition) fieldLocked(sequence uint64) hlsindex.Field {
+	_, field, _ := t.original.spanLocked(sequence)
+	if !t.original.entry.Video {
+		field.Part = field.PartTarget().Truncate(100 * time.Millisecond).Milliseconds()
+	}
+	return field
 }
 
 // placeLocked gives a segment its folder and its map.
@@ -111,7 +122,7 @@ func (t *transcodedRendition) placeLocked(s playlist.Segment) playlist.Segment {
 func (t *transcodedRendition) addLocked(s playlist.Segment) {
 	m := &t.media
 	if s.File.Silent() {
-		_, field, _ := t.original.spanLocked(s.Sequence)
+		field := t.fieldLocked(s.Sequence)
 		s.Parts = silentParts(s, field)
 	}
 	if s.Missing = s.Parts == nil; s.Missing {

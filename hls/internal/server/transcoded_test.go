@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -30,6 +31,7 @@ type worker struct {
 	id     string
 	tracks map[string]*moq.TrackWriter
 	kill   func()
+	delay  time.Duration // of each frame; set it before the first request
 }
 
 func (e *encoder) transcode(id string) *worker {
@@ -67,6 +69,7 @@ func (k *worker) encode(ctx context.Context, b *moq.Broadcast, from hlsindex.Ren
 	var group *moq.GroupWriter
 	var next int64 // of the audio
 	write := func(pts int64, duration uint32, key bool) {
+		_ = timing.Sleep(ctx, k.delay)
 		s := cmaf.Sample{DTS: pts, PTS: pts, Duration: duration, Key: key, Payload: []byte(k.id)}
 		_ = group.WriteFrame(moq.Frame{Timestamp: uint64(pts), Payload: cmaf.AppendFragment(nil, 1, 1, []cmaf.Sample{s})}) // until it is killed
 	}
@@ -143,6 +146,21 @@ func TestTranscodedOnDemand(t *testing.T) {
 		}
 		time.Sleep(withdrawnTimeout + sweepPeriod)
 		w.want(s, url, http.StatusNotFound)
+	})
+}
+
+// TestSlowTranscoder: playlists keep up with the source, and keep the rules, behind a worker that falls ever further back.
+func TestSlowTranscoder(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s := w.publish("cam"), w.server()
+		e.transcode("slow").delay = ms(100)
+		wait := w.watch(&hlscheck.Viewer{Get: getter(s), LongFrames: true}, index)
+		e.play(40 * time.Second)
+		e.close()
+		all := wait()
+		if w.expectAligned(all[1], all[3], time.Minute); s.counts.lost.Load() == 0 {
+			w.Error("no segment counts as lost")
+		}
 	})
 }
 

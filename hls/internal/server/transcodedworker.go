@@ -11,7 +11,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 )
 
-// encoderTimeout is how long a transcoder may bring no frame for a segment that is complete in the source.
+// encoderTimeout is by how much a transcoded segment may be later than the original, or than the first request.
 const encoderTimeout = 3 * time.Second
 
 var errNotTranscoded = errors.New("no transcoder has encoded it in time")
@@ -22,7 +22,6 @@ type transcodedWorker struct {
 	offer    offer       // that was used last
 	track    *feed.Track // of that offer; nil = not subscribed
 	sequence uint64      // of the segment that it makes
-	heard    time.Time   // when the last frame came
 	// decodable is the track whose frames are listed without a hole since its last key frame; "" = none is.
 	decodable string
 	making    reservation
@@ -130,7 +129,7 @@ func (w *transcodedWorker) attempt(ctx context.Context) (cutter *aligned.Cutter)
 		source, ok := w.awaitSource(ctx, untried)
 		w.run.mu.Lock()
 		ok = ok && untried(source)
-		_, field, _ := w.original.spanLocked(w.sequence)
+		field := w.fieldLocked(w.sequence)
 		w.run.mu.Unlock()
 		if !ok {
 			break
@@ -152,6 +151,7 @@ func (w *transcodedWorker) read(ctx context.Context, cutter *aligned.Cutter, gro
 	in := startReader(ctx, func(ctx context.Context) frameSeq { return frames(ctx, w.offer.Parsed, group, 0) }, nil)
 	defer in.stop()
 	var held *feed.Frame
+	earliest := time.Now().Add(retryPeriod) // frames that are here already are read in any case
 	for {
 		source, ok, changed := w.progress(cutter.Parts())
 		arrivals, timeout := in.frames, (<-chan time.Time)(nil)
@@ -168,14 +168,14 @@ func (w *transcodedWorker) read(ctx context.Context, cutter *aligned.Cutter, gro
 			}
 			arrivals = nil
 		case source.Next != nil:
-			timeout = time.After(max(encoderTimeout-min(time.Since(w.heard), time.Since(source.Completed)), retryPeriod))
+			timeout = time.After(max(encoderTimeout-min(time.Since(w.began), time.Since(source.Completed)), time.Until(earliest)))
 		}
 		select {
 		case f, ok := <-arrivals:
 			if !ok {
 				return
 			}
-			held, w.heard = &f, time.Now()
+			held = &f
 		case <-changed:
 		case <-timeout:
 			return
