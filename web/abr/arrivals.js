@@ -1,0 +1,102 @@
+// What the arrival of frames and bytes says about a line. No clock: times are given, in milliseconds.
+
+/** A subscription is late while its frames take so much longer than the fastest of the last one or two MEMORY. */
+const LATE = 200, MEMORY = 10_000;
+
+/** A larger step between two timestamps is a gap. A bitrate is the mean of so much media, at least and at most. */
+const GAP = 250, SHORTEST = 1900, LONGEST = 16_000;
+
+/** Without a byte for so long a line is stalled, or out. After an outage it needs a while to catch up. */
+const STALL = 300, OUTAGE = 1000, RECOVERY = 1500;
+
+/** How far back a throughput can be told. */
+const HISTORY = 5000;
+
+/** The frames of one subscription. */
+export class Arrivals {
+  /** When the first frame began to arrive, and the newest group. */
+  began = Infinity;
+  groupBegan = -Infinity;
+  /** Since when all frames have been late. */
+  lateSince = Infinity;
+  /** When the last two groups were given up. */
+  misses = [-Infinity, -Infinity];
+  #first = 0; // timestamp
+  #newest = -Infinity; // timestamp of a whole frame
+  #delay = 0; // of the newest frame, plus the unknown offset of the publisher's clock
+  #least = [Infinity, Infinity]; // delay, in this span and the one before
+  #span = -Infinity; // when it began
+  #bytes = 0;
+  #duration = 0; // of the media in those bytes
+
+  /** A frame has begun to arrive, and is not complete. @param {number} now @param {number} pts */
+  receiving(now, pts) {
+    if (pts < this.#newest - MEMORY) this.#newest = -Infinity; // the publisher's clock has gone back
+    if (pts <= this.#newest) return; // reordered, or of a group that was overtaken
+    if (this.began > now) [this.began, this.#first] = [now, pts];
+    if (now - this.#span > MEMORY) [this.#least, this.#span] = [[Infinity, this.#least[0]], now];
+    this.#delay = now - pts;
+    if (this.lag > MEMORY) this.#least.fill(Infinity);
+    this.#least[0] = Math.min(this.#least[0], this.#delay);
+    this.lateSince = this.lag > LATE ? Math.min(this.lateSince, now) : Infinity;
+  }
+
+  /** A frame has arrived. @param {number} now @param {number} pts @param {number} bytes @param {boolean} first of its group */
+  frame(now, pts, bytes, first) {
+    this.receiving(now, pts);
+    if (first) this.groupBegan = now;
+    if (pts - this.#newest <= GAP) this.#duration += Math.max(0, pts - this.#newest);
+    this.#newest = Math.max(this.#newest, pts);
+    this.#bytes += bytes;
+    if (this.#duration > LONGEST) [this.#bytes, this.#duration] = [this.#bytes / 2, this.#duration / 2];
+  }
+
+  /** A group was given up. @param {number} now */
+  missed(now) {
+    this.misses = [this.misses[1], now];
+  }
+
+  /** By how much the newest frame took longer than the fastest. */
+  get lag() {
+    return Math.max(0, this.#delay - Math.min(...this.#least));
+  }
+
+  /** How much media has arrived. */
+  get progress() {
+    return this.#newest - this.#first;
+  }
+
+  /** In bit/s; 0 = not known yet. */
+  get bitrate() {
+    return this.#duration < SHORTEST ? 0 : (8000 * this.#bytes) / this.#duration;
+  }
+}
+
+/** The bytes of all subscriptions. While frames are late, their rate is the line's capacity. */
+export class Throughput {
+  #samples = /** @type {{ at: number, total: number }[]} */ ([]);
+  #total = 0;
+  #heard = Infinity;
+  /** When the last outage is over for good. A lower bitrate does not help against one. */
+  recovered = -Infinity;
+
+  /** @param {number} now @param {number} bytes since the last call */
+  add(now, bytes) {
+    this.#samples.push({ at: now, total: this.#total += bytes });
+    while (this.#samples[0].at < now - HISTORY) this.#samples.shift();
+    if (bytes === 0) return;
+    if (now - this.#heard >= OUTAGE) this.recovered = now + RECOVERY;
+    this.#heard = now;
+  }
+
+  /** Whether anything arrives. @param {number} now */
+  flowing(now) {
+    return now - this.#heard < STALL;
+  }
+
+  /** The mean from a time on, in bit/s. @param {number} time */
+  since(time) {
+    const first = this.#samples.find(({ at }) => at >= time), last = this.#samples.at(-1);
+    return first && last && last.at > first.at ? (8000 * (last.total - first.total)) / (last.at - first.at) : 0;
+  }
+}

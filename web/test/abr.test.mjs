@@ -1,0 +1,98 @@
+import assert from "node:assert/strict";
+import process from "node:process";
+import test from "node:test";
+import { Arrivals } from "../abr/arrivals.js";
+import { bestFirst, bestForSize } from "../abr/ladder.js";
+import { AdaptiveBitrate } from "../abr/rule.js";
+import { AUDIO, draw, simulate } from "./line.mjs";
+
+/** Tune the rule with SEED=1, and leave the default for checking it. */
+const SEED = Number(process.env.SEED ?? 70_001), LINES = Number(process.env.SEEDS ?? 40);
+
+/** Asserts that something holds on a share of the lines. */
+function onLines(name, share, holds) {
+  test(name, (t) => {
+    const failed = Array.from({ length: LINES }, (_, i) => SEED + i).filter((seed) => !holds(draw(seed)));
+    t.diagnostic(`${LINES - failed.length} of ${LINES}`);
+    assert.ok(LINES - failed.length >= share * LINES, `not on ${failed}`);
+  });
+}
+
+const from = (decisions, second) => decisions.filter(({ at }) => at >= second);
+const switches = (decisions) => decisions.filter(({ play }, i) => i > 0 && play !== decisions[i - 1].play).length;
+const wide = ({ ladder }) => 2 * (ladder[0].rate + AUDIO);
+
+/** Draws a step below the best, and a capacity that carries it with room but not the next. */
+function narrow({ ladder, random }) {
+  const step = Math.floor(random(1, ladder.length));
+  return [step, random(1.35 * (ladder[step].rate + AUDIO), 0.88 * (ladder[step - 1].rate + AUDIO))];
+}
+
+onLines("a wide line plays the best step throughout", 1, (world) => simulate(world, 30, () => wide(world)).every((d) => d.play === 0 && !d.limited));
+
+onLines("a line that narrows settles on the best step that fits", 0.9, (world) => {
+  const [step, rate] = narrow(world), decisions = simulate(world, 90, (s) => (s < 10 ? wide(world) : rate));
+  return from(decisions, 16)[0].play >= step && from(decisions, 35).every((d) => d.play === step && !d.slow);
+});
+
+onLines("a viewer who joins on a narrow line is on a step that fits within 5 s", 0.9, (world) => {
+  const [step, rate] = narrow(world);
+  return simulate(world, 5, () => rate).at(-1).play >= step;
+});
+
+onLines("the best step is back within 20 s, however long the line was narrow", 0.9, (world) => {
+  const [, rate] = narrow(world), until = world.random(20, 120);
+  return simulate(world, until + 20, (s) => (s < until ? rate : wide(world))).at(-1).play === 0;
+});
+
+onLines("any capacity that wavers by a tenth causes few switches", 0.95, (world) => {
+  const mean = world.random(world.ladder.at(-1).rate, 1.3 * world.ladder[0].rate) + AUDIO, period = world.random(0.3, 3);
+  return switches(from(simulate(world, 120, (s) => mean * (1 + 0.1 * Math.sin(s / period))), 30)) <= 4;
+});
+
+onLines("an outage is no reason to step down", 0.95, (world) => {
+  const began = world.random(10, 14);
+  return switches(simulate(world, 25, (s) => (s > began && s < began + 2 ? 0 : wide(world)))) === 0;
+});
+
+for (const [name, share, facts, play] of [
+  ["keeps its video on two thirds of its rate", 0.66, {}, 0],
+  ["becomes audio alone if gaps would stop the audio", 0.66, { partial: false }, 1],
+  ["becomes audio alone on a quarter of its rate", 0.25, {}, 1],
+  ["keeps its video for a muted viewer", 0.25, { audible: false }, 0],
+]) {
+  onLines(`a single rendition ${name}, says why, and recovers`, 0.9, (world) => {
+    world.ladder.length = 1;
+    const decisions = simulate(world, 60, (s) => (s < 10 || s > 40 ? wide(world) : share * world.ladder[0].rate + AUDIO), () => facts);
+    return from(decisions, 25).every((d) => d.at > 40 || d.play === play && d.slow) && !decisions.at(-1).limited;
+  });
+}
+
+onLines("another worker's renditions are taken up at the step of before", 0.95, (world) => {
+  const [, rate] = narrow(world), [source, ...rest] = world.ladder, renamed = [source, ...rest.map((s) => ({ ...s, name: `${s.name}b` }))];
+  const decisions = simulate(world, 33, () => rate, (s) => ({ ladder: s < 30 ? world.ladder : s < 32 ? [source] : renamed }));
+  return from(decisions, 31)[0].play === 0 && from(decisions, 32)[0].play === from(decisions, 29.9)[0].play;
+});
+
+for (const [name, arrival] of Object.entries({
+  "a stall of a second": (pts) => (pts > 5000 && pts < 6000 ? 6000 : pts),
+  "catching up after joining": (pts) => Math.max(pts, 2000 + pts / 2),
+  "fragments of two seconds": (pts) => Math.ceil(pts / 2000) * 2000,
+  "a clock that drifts": (pts) => pts * 1.005,
+})) {
+  test(`${name} is no congestion`, () => {
+    const rule = new AdaptiveBitrate(), video = new Arrivals(), { ladder } = draw(1);
+    for (let now = 0, pts = 0; now < 60_000; now += 100) {
+      let bytes = 0;
+      for (; arrival(pts) <= now; pts += 40, bytes += 5000) video.frame(arrival(pts), pts, 5000, pts % 2000 === 0);
+      assert.equal(rule.decide(now, { ladder, size: [0, 0], bytes, video }).play, 0, `at ${now}`);
+    }
+  });
+}
+
+test("a small player takes the best of the smallest size that fills it", () => {
+  const ladder = [[640, 360, 5], [1920, 1080, 40], [640, 360, 8], [1280, 720, 20]].map(([width, height, bitrate]) => ({ width, height, bitrate })).sort(bestFirst);
+  const sizes = [[0, 0], [3840, 2160], [1300, 731], [1080, 1920], [320, 180]];
+  assert.deepEqual(sizes.map((size) => ladder[bestForSize(ladder, size)].bitrate), [40, 40, 20, 20, 8]);
+  assert.equal(bestForSize(ladder.map((step) => ({ ...step, rotation: 90 })), [1080, 1920]), 0);
+});
