@@ -37,6 +37,10 @@ const PROBE = 1500;
 /** How long a relay may take to connect: one whose round trip is known, and any other. */
 const SHORT = 1500, LONG = 5000;
 
+/** In an outage TCP and QUIC retransmit more and more rarely, for handshakes too. So for REDIAL milliseconds after the only
+ * relay has stopped answering, attempts are begun anew when they take half as long again as the quickest did, or BRISK. */
+const REDIAL = 2500, BRISK = 250;
+
 /** A session of so many milliseconds works, even if nothing is on. */
 const SETTLED = 3000;
 
@@ -84,6 +88,8 @@ export class Chooser extends EventTarget {
   #pulse = new Pulse();
   #stalls = /** @type {Stalls | null} */ (new Stalls()); // null = the API takes no reports of them
   #liveness = new Probe(0); // of the newest link
+  #unanswered = -Infinity; // when the only relay was last found silent
+  #quickest = Infinity; // of all connections
   #renewAt = Infinity;
   #listedAt = -Infinity; // when the API said which relays there are
   #links = /** @type {Link[]} */ ([]); // that are open, the newest last
@@ -208,13 +214,16 @@ export class Chooser extends EventTarget {
     const first = this.#first; // if there is one, the relay is its
     this.#first = null;
     const began = first?.began ?? this.#now();
+    const redials = began - this.#unanswered < REDIAL, usual = relay.url in this.#relays.rtt ? SHORT : LONG;
+    const patience = redials ? Math.min(Math.max(BRISK, 1.5 * this.#quickest), usual) : usual;
     try {
-      const patience = relay.url in this.#relays.rtt ? SHORT : LONG;
       const transport = first?.transport ?? await network.open(relay.url, { ...how, patience });
       if (!first) this.#relays.measured(relay, this.#now() - began);
+      this.#quickest = Math.min(this.#quickest, this.#now() - began);
       network.authorize(transport, relay.url, how.token);
       return new Link(relay, transport, { began, token: how.token, heard: (link, live) => this.#heard(link, live) });
     } catch {
+      if (redials && this.#now() - began > patience / 2) return null; // not refused
       this.#relays.failed(this.#now(), relay);
       this.#relist();
       return null;
@@ -244,7 +253,7 @@ export class Chooser extends EventTarget {
   /** Watches over the newest link until it needs a successor. @param {Link} link */
   async #follow(link) {
     while (!this.#quit.signal.aborted) {
-      await this.#options.clock.sleep(this.#probes(link) ? BEAT : TICK, link.ended);
+      await this.#options.clock.sleep(link.ping ? BEAT : TICK, link.ended);
       const end = link.ended.aborted ? link.ended.reason : this.#look(link);
       if (end) return this.#judge(link, end);
     }
@@ -260,13 +269,11 @@ export class Chooser extends EventTarget {
     this.#stalls?.tick(now);
     this.#reportStalls(link);
     if (this.#pulse.stopped(now)) return { why: "stalled" };
-    if (this.#probes(link) && this.#silent(link)) return { why: "silent" };
+    if (link.ping && this.#silent(link)) {
+      if (this.#descriptor.relays.some(({ url }) => url !== link.relay.url)) return { why: "silent" };
+      this.#unanswered = now;
+    }
     return link.token === this.#descriptor.token ? null : { why: "renewed" };
-  }
-
-  /** Whether the relay can be asked if it lives, and there is another one to go to. @param {Link} link */
-  #probes(link) {
-    return link.ping !== undefined && this.#descriptor.relays.some(({ url }) => url !== link.relay.url);
   }
 
   /** Asks the relay when frames are overdue. Returns whether it has failed to answer. @param {Link} link */

@@ -38,7 +38,7 @@ export async function openEither(url, { hashes, webSocket = url, delay = 500, pa
   let won = false;
   const second = Promise.race([first, sleep(delay)]).catch(() => {}).then(() => {
     if (won) throw new Error("not needed");
-    return within(patience, () => openWebSocket(webSocket, hashes));
+    return within(patience, (signal) => openWebSocket(webSocket, hashes, signal));
   });
   first.then(() => { won = true; }, () => {});
   const both = [first, second];
@@ -51,13 +51,14 @@ export async function openEither(url, { hashes, webSocket = url, delay = 500, pa
 
 /** Opens one over a WebSocket. There browsers trust no certificate by its hash. For an https URL with hashes plain text
  * is tried as well, but only on this machine, or where the page itself came in plain text.
- * @param {string} url ws, wss, or http and https for the same place @param {string[]} [hashes] */
-export async function openWebSocket(url, hashes = []) {
+ * @param {string} url ws, wss, or http and https for the same place @param {string[]} [hashes]
+ * @param {AbortSignal} [signal] gives it up */
+export async function openWebSocket(url, hashes = [], signal = undefined) {
   const address = url.replace(/^http/, "ws");
   const plain = mayBePlain(address);
-  return dial(address, VERSION).catch((err) => {
+  return dial(address, VERSION, signal).catch((err) => {
     if (!url.startsWith("https") || hashes.length === 0 || !plain) throw err;
-    return dial(address.replace(/^wss/, "ws"), VERSION);
+    return dial(address.replace(/^wss/, "ws"), VERSION, signal);
   });
 }
 

@@ -27,9 +27,11 @@ const kindOf = (id) => (isUni(id) ? "uni" : "bidi");
 
 /** Opens a connection that speaks protocol inside.
  * @param {string} url ws or wss @param {string} protocol such as moq-lite-05 */
-export async function dial(url, protocol) {
+export async function dial(url, protocol, /** @type {AbortSignal | undefined} */ signal = undefined) {
+  signal?.throwIfAborted();
   const socket = new WebSocket(url, [`qmux-01.${protocol}`]);
   socket.binaryType = "arraybuffer";
+  signal?.addEventListener("abort", () => socket.close()); // the next one to this host would wait for it (RFC 6455, section 4.1)
   await new Promise((open, refused) => {
     socket.onopen = open;
     socket.onclose = () => refused(new Error("the WebSocket was refused"));

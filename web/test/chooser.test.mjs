@@ -19,7 +19,7 @@ class Viewer {
   constructor(relays, api, ahead) {
     this.relays = relays;
     this.ahead = ahead;
-    const dial = (address) => this.#dial(address);
+    const dial = (address, { patience }) => this.#dial(address, patience);
     const authorize = (transport, _, shown) => { transport.token = shown; };
     this.chooser = new Chooser(this.descriptor(1), {
       clock: this.clock, network: { probe: dial, open: dial, authorize }, api, play: (link) => this.#play(link),
@@ -38,10 +38,10 @@ class Viewer {
     return { relays: Object.keys(this.relays).map((id) => ({ url: url(id), id, region: id })), token: token(n), ahead: this.ahead, stream: "st_x" };
   }
 
-  async #dial(address) {
-    const id = new URL(address).hostname.split(".")[0], { rtt, dead } = this.relays[id];
+  async #dial(address, patience) {
+    const id = new URL(address).hostname.split(".")[0], { rtt, dead, cut } = this.relays[id];
     this.dialled.push(id);
-    await this.clock.sleep(rtt);
+    await this.clock.sleep(cut ? patience : rtt);
     if (dead) throw new Error("unreachable");
     const transport = {};
     transport.closed = new Promise((end, broken) => Object.assign(transport, { end, broken }));
@@ -144,13 +144,26 @@ test("a relay that answers is not left during a short pause of the publisher", a
   assert.equal(v.pings.length, 3);
 });
 
-test("the only relay is never pinged", async () => {
+test("the only relay is dialled briskly in an outage, but not for long", async () => {
+  for (const outage of [2000, 2800, 3600, 20_000]) {
+    const v = new Viewer({ only: { rtt: 80 } });
+    v.pings = [];
+    await v.watch(2000);
+    v.relays.only = { rtt: 80, dead: true, silent: true, cut: true };
+    await v.watch(outage);
+    v.relays.only = { rtt: 80 };
+    if (outage < 4000) assert.equal(await v.watch(400), "on only 80 ms failover");
+    else assert.ok(v.dialled.length < 20, `${v.dialled.length} attempts`);
+  }
+});
+
+test("the only relay is not hurried while it answers", async () => {
   const v = new Viewer({ only: { rtt: 80 } });
   v.pings = [];
   await v.watch(2000);
-  v.relays.only.silent = true;
-  await v.watch(5000);
-  assert.deepEqual(v.pings, []);
+  v.relays.only = { rtt: 80, silent: true, cut: true };
+  await v.watch(2900);
+  assert.equal(v.dialled.length, 2);
 });
 
 test("a session that breaks is replaced at once, on the same relay where there is no other", async () => {
