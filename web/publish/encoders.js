@@ -67,11 +67,11 @@ export class Pictures {
   }
 
   /** @param {EncodedVideoChunk} chunk @param {EncodedVideoChunkMetadata} info @param {VideoEncoderConfig} config */
-  #take(chunk, info, { width, height }) {
+  #take(chunk, info, { width, height, bitrate }) {
     const { description } = info?.decoderConfig ?? {};
     if (description) {
       const avcC = repaired(bytesOf(description)), codec = `avc1.${[...avcC.subarray(1, 4)].map((b) => b.toString(16).padStart(2, "0")).join("")}`;
-      this.#out.begin({ kind: "video", codec, timescale: 90_000, description: avcC, width, height, framerate: RATE });
+      this.#out.begin({ kind: "video", codec, timescale: 90_000, description: avcC, width, height, bitrate, framerate: RATE });
     }
     this.encoded++;
     this.#out.put(chunkOf(chunk));

@@ -11,6 +11,7 @@
  * @property {number} [width] of pictures, likewise
  * @property {number} [height]
  * @property {number} [framerate]
+ * @property {number} [bitrate] that the encoder aims at
  * @property {number} [sampleRate] of sound, likewise
  * @property {number} [channels] */
 

@@ -157,7 +157,7 @@ function hang(tracks, wall) {
     const renditions = tracks.filter(({ format }) => format.kind === kind).map(({ name, format, init }) => [name, {
       codec: format.codec, container: { kind: "cmaf", init },
       ...(kind === "audio" ? { sampleRate: format.sampleRate, numberOfChannels: format.channels, jitter: TOGETHER * PACKET }
-        : { description: hexOf(format.description), codedWidth: format.width, codedHeight: format.height, framerate: format.framerate }),
+        : { description: hexOf(format.description), codedWidth: format.width, codedHeight: format.height, framerate: format.framerate, bitrate: format.bitrate }),
     }]);
     return renditions.length > 0 ? { renditions: Object.fromEntries(renditions) } : undefined;
   };
