@@ -1,4 +1,5 @@
-// The page at a relay's own address: what is live, as far as its visitor may watch, and how to publish.
+// The page at a relay's own address: what is live, as far as its visitor may watch, and how to publish. An address
+// that names a broadcast only plays it.
 
 import { linesOf, relayOf, sharesOf, sourceOf, visit } from "./addresses.js";
 import "./moq-player.js";
@@ -73,7 +74,7 @@ function list() {
   const sought = $("find").value.trim().toLowerCase();
   const playing = [...shown].filter(([, item]) => item.querySelector("moq-player")).map(([name]) => name);
   const found = names.filter((name) => name.toLowerCase().includes(sought)).slice(0, MOST);
-  const all = [...new Set([...found, ...playing])].sort();
+  const all = wanted ? [wanted] : [...new Set([...found, ...playing])].sort();
   for (const [name, item] of shown) {
     if (all.includes(name)) continue;
     item.remove();
@@ -84,9 +85,9 @@ function list() {
     const item = shown.get(name);
     if ($("live").children[i] !== item) $("live").insertBefore(item, $("live").children[i] ?? null); // moving a player would restart it
   });
-  $("finding").hidden = names.length < MANY;
+  $("finding").hidden = wanted !== "" || names.length < MANY;
   const count = names.length === 1 ? "1 broadcast is live" : `${names.length} broadcasts are live`;
-  say(names.length === 0 ? "Nothing is live" : found.length < names.length ? `${count}, ${found.length} are shown` : count);
+  say(wanted ? "" : names.length === 0 ? "Nothing is live" : found.length < names.length ? `${count}, ${found.length} are shown` : count);
 }
 
 async function refresh() {
@@ -103,12 +104,8 @@ async function refresh() {
     return say("The relay does not answer, trying again");
   }
   if (!wanted) return;
-  const name = wanted; // the address names it: play it at once, or as soon as it is live
-  wanted = "";
-  if (!shown.has(name)) shown.set(name, itemOf(name));
-  const item = shown.get(name);
-  if (!item.querySelector("moq-player")) toggle(item, name);
-  item.scrollIntoView({ block: "nearest" });
+  const item = shown.get(wanted); // the address names it: play it at once, or as soon as it is live
+  if (!item.querySelector("moq-player")) toggle(item, wanted);
 }
 
 /** Shows how to publish under the name in the field. */
@@ -145,6 +142,7 @@ async function copyText(code, button) {
 function readAddress() {
   const said = visit(location), changed = said.token !== token;
   ({ name: wanted, token } = said);
+  document.body.classList.toggle("watching", wanted !== "");
   if (!changed) return;
   for (const item of shown.values()) item.remove(); // they play with the other token
   shown.clear();

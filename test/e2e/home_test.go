@@ -79,6 +79,7 @@ func TestRelaysPage(t *testing.T) {
 	p.Evaluate(t, publisher+`.shadowRoot.getElementById("link").value`, &link)
 	viewer := b.OpenURL(t, "shared", link)
 	viewer.Become(t, player+`?.stats.frames > 10`)
+	expect(t, viewer, `[...document.querySelectorAll("h2, input, button, code, moq-publisher")].filter((e) => e.checkVisibility()).length`, "1") // its name
 	if p.Evaluate(t, `document.title`, &title); title != "Live on "+r.Addr {
 		t.Errorf("the page's title is %q: a name was read as HTML", title)
 	}
