@@ -111,6 +111,8 @@ export class Reader {
   #reader;
   #chunks = /** @type {Uint8Array[]} */ ([]);
   #size = 0; // bytes in chunks
+  /** Bytes that it has got from the stream. */
+  received = 0;
 
   /** @param {ReadableStream<Uint8Array>} stream */
   constructor(stream) {
@@ -124,6 +126,7 @@ export class Reader {
       if (done) return false;
       this.#chunks.push(value);
       this.#size += value.length;
+      this.received += value.length;
     }
     return true;
   }

@@ -16,6 +16,7 @@ import { NativeHLS, needsHLS, playsHLS } from "./player/hls.js";
 import { Pass } from "./player/pass.js";
 import { decodes, Screen } from "./player/screen.js";
 import { Seat } from "./player/seat.js";
+import { videoLabels } from "./player/settings.js";
 import { isError, isPlaying, stateOf } from "./player/state.js";
 import { fill, WORDS } from "./player/words.js";
 import { Connection } from "./qmux/connection.js";
@@ -29,8 +30,11 @@ const SOURCE = ["src", "also", "api", "stream", "certificate", "websocket", "run
 /** Milliseconds until everything is tried again when HLS has failed, too. */
 const AGAIN = 5000;
 
+/** The most that the attribute buffer can ask for, in seconds. */
+const MAX_BUFFER = 5;
+
 export class MoqPlayer extends BaseElement {
-  static observedAttributes = ["muted", "volume", "poster", "controls", "token", ...SOURCE];
+  static observedAttributes = ["muted", "volume", "poster", "controls", "buffer", "token", ...SOURCE];
   #controls = /** @type {Controls | null} */ (null);
   #screen = /** @type {Screen | null} */ (null);
   #seat = /** @type {Seat | null} */ (null);
@@ -51,6 +55,7 @@ export class MoqPlayer extends BaseElement {
   #state = /** @type {import("./player/state.js").State} */ ("unset");
   #text = "";
   #size = "0,0";
+  #box = [0, 0]; // of the element, in CSS pixels
   #began = /** @type {number | null} */ (null); // when media first came
   #time = 0;
   #duration = NaN;
@@ -73,6 +78,7 @@ export class MoqPlayer extends BaseElement {
     screen.rewind.paused = this.#paused;
     screen.rewind.seek(this.#start);
     screen.film.audioTrack = this.#audioTrack;
+    screen.film.viewer = () => ({ size: this.#pixels, audible: this.#audible && !screen.failures.audio });
     this.#began = this.#failing = null;
     this.#time = this.#start = 0;
     this.#duration = NaN;
@@ -202,6 +208,10 @@ export class MoqPlayer extends BaseElement {
   }
   set volume(value) { reflect(this, "volume", value); }
 
+  /** Seconds of a live broadcast to buffer at least, up to 5: more latency, fewer interruptions. 0 = as little as the line allows. */
+  get buffer() { return Math.min(Math.max(Number.parseFloat(this.getAttribute("buffer") ?? "") || 0, 0), MAX_BUFFER); }
+  set buffer(value) { reflect(this, "buffer", value); }
+
   /** Whether the player shows its own controls. @returns {boolean} */
   get controls() { return this.getAttribute("controls") !== "none"; }
   /** @param {boolean | "none"} value */
@@ -325,6 +335,11 @@ export class MoqPlayer extends BaseElement {
     return this.#over.signal.aborted ? undefined : this.#hls ?? this.#screen?.rewind;
   }
 
+  /** The size of the player in device pixels; zeros if the video is shown elsewhere. */
+  get #pixels() {
+    return this.shadowRoot.pictureInPictureElement ? [0, 0] : this.#box.map((length) => length * devicePixelRatio);
+  }
+
   get #audible() {
     return !this.muted && this.volume > 0 && (this.#output?.audible ?? false);
   }
@@ -339,13 +354,19 @@ export class MoqPlayer extends BaseElement {
       toggleFullScreen: () => (this.matches(":fullscreen") ? document.exitFullscreen() : this.requestFullscreen?.())?.catch(console.warn),
       toggleFloating: () => (this.shadowRoot.pictureInPictureElement ? document.exitPictureInPicture() : this.requestPictureInPicture()).catch(console.warn),
       setVolume: (volume) => this.#hear(volume),
-      chooseQuality: (index) => { this.#screen.film.quality.fixed = index; },
+      chooseQuality: (index) => {
+        const { film, qualities } = this.#screen;
+        film.audioOnly = index === qualities.list.length;
+        film.quality.fixed = film.audioOnly ? -1 : index;
+      },
+      chooseCaptions: (index) => { this.#captions.showing = index; },
       chooseAudio: (index) => { this.audioTrack = this.audioTrackNames[index]; },
     });
     for (const type of ["play", "pause"]) { // the buttons of the floating window
       controls.video.addEventListener(type, () => { if (this.shadowRoot.pictureInPictureElement) this.#setPaused(controls.video.paused); });
     }
     for (const type of ["enterpictureinpicture", "leavepictureinpicture"]) controls.video.addEventListener(type, () => this.#tell(type));
+    new ResizeObserver(([{ contentRect }]) => { this.#box = [contentRect.width, contentRect.height]; }).observe(this);
     this.#captions.mount(controls.video);
     this.textTracks.addEventListener("change", () => this.#refresh());
     return controls;
@@ -422,11 +443,14 @@ export class MoqPlayer extends BaseElement {
   /** What the controls show of tracks and their faults. A browser that plays HLS chooses by itself. */
   get #tracks() {
     const screen = this.#screen, mayHear = !this.muted && this.volume > 0;
-    if (this.#hls) return { blocked: mayHear && !this.#hls.audible, silent: "", qualities: [], quality: -1, audioTracks: [], audioTrack: -1, floats: false };
-    const { qualities, audioTracks, failures: { audio } } = screen;
+    if (this.#hls) return { blocked: mayHear && !this.#hls.audible, silent: "", qualities: [], quality: -1, audioTracks: [], audioTrack: -1, floats: false, slow: false, audioOnly: false };
+    const { film, qualities, audioTracks, failures: { audio } } = screen, steps = qualities.list.length, live = this.#state === "live";
+    const optional = steps > 0 && audioTracks.now >= 0 && !screen.rewind.playback; // the video is
     return {
       blocked: mayHear && !screen.audible && audioTracks.now >= 0 && !audio, silent: audio, floats: screen.floats,
-      qualities: qualities.list.map((r) => r.label || `${r.height}p`), quality: screen.film.quality.fixed,
+      qualities: videoLabels(qualities.list).concat(optional ? this.#words.audioOnly : []),
+      quality: optional && film.audioOnly ? steps : Math.min(film.quality.fixed, steps - 1),
+      slow: live && film.slow, audioOnly: live && optional && qualities.now < 0 && (film.slow || film.audioOnly),
       audioTracks: audioLabels(audioTracks.list), audioTrack: audioTracks.now,
     };
   }
@@ -435,6 +459,7 @@ export class MoqPlayer extends BaseElement {
   #refresh() {
     const screen = this.#screen, seat = this.#seat, now = performance.now();
     if (!screen || this.#over.signal.aborted) return;
+    screen.film.buffer = this.buffer * 1000;
     const before = this.#state, state = this.#state = this.#chooseWay(now), playing = isPlaying(state);
     const output = this.#output, { seekable, complete, behindLive, seeking } = this.#deck, tracks = this.#tracks;
     const first = playing && this.#began === null, size = String(output.size), resized = size !== this.#size;
@@ -451,7 +476,7 @@ export class MoqPlayer extends BaseElement {
     this.#controls.show({
       ...tracks, state, text: this.#text, words: this.#words, controls: this.controls, poster: over || output.frames === 0 && !this.#hls?.size[0] ? this.poster : "",
       position: seekable && { start: seekable[0], end: seekable[1], time: this.currentTime, complete, rewound: complete || behindLive || state !== "live" },
-      behindLive, audible: this.#audible, volume: this.volume,
+      behindLive, audible: this.#audible, volume: this.volume, captions: this.#captions.labels, caption: this.#captions.showing,
       fullScreen: document.fullscreenEnabled && this.matches(":fullscreen"), facts: factsOf(this.stats, this.#rendition),
     });
 

@@ -36,6 +36,8 @@ export class Group {
   late = false;
   /** Whether it has been read, closed or given up. */
   over = false;
+  /** The timestamp of the frame that has arrived in part; null = none. @type {number | null} */
+  arriving = null;
   #reader;
   #due = Infinity; // when it is too old
   #finish;
@@ -47,6 +49,11 @@ export class Group {
     this.sequence = sequence;
   }
 
+  /** Bytes that were read so far, including those of that frame. */
+  get received() {
+    return this.#reader.received;
+  }
+
   /** @returns {AsyncGenerator<Frame>} */
   async *[Symbol.asyncIterator]() {
     let timestamp = 0;
@@ -55,7 +62,10 @@ export class Group {
         timestamp += await this.#reader.signed();
         const size = await this.#reader.varint();
         if (size > MAX_FRAME) throw new Error(`frame of ${size} bytes`);
-        yield { timestamp, payload: await this.#reader.take(size) };
+        this.arriving = timestamp;
+        const payload = await this.#reader.take(size);
+        this.arriving = null;
+        yield { timestamp, payload };
       }
     } catch (err) {
       if (!this.late) throw err;

@@ -75,7 +75,12 @@ func publishClip(t *testing.T, r *testrelay.Relay) string {
 // loopClip repeats a small film in real time, as MPEG-TS.
 func loopClip(t *testing.T, options string) *exec.Cmd {
 	t.Helper()
-	args := append([]string{"-loglevel", "error", "-re", "-stream_loop", "-1", "-i", testmedia.Clip(t)}, strings.Fields(options+" -f mpegts -")...)
+	return loopFile(t, testmedia.Clip(t), options)
+}
+
+func loopFile(t *testing.T, path, options string) *exec.Cmd {
+	t.Helper()
+	args := append([]string{"-loglevel", "error", "-re", "-stream_loop", "-1", "-i", path}, strings.Fields(options+" -f mpegts -")...)
 	return exec.Command(testproc.Tool(t, "ffmpeg"), args...)
 }
 

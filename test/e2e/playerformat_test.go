@@ -42,7 +42,7 @@ func TestPlayerFollowsTheFormat(t *testing.T) {
 			for _, channel := range []int{0, 2, 0} {
 				p.Wait(t, fmt.Sprintf(shows, channel), nil)
 			}
-			p.Wait(t, "[..."+root+`.querySelectorAll("option")].map((o) => o.text).join() === "English,español"`, nil)
+			p.Wait(t, "[..."+root+`.querySelectorAll("#audio option")].map((o) => o.text).join() === "English,español"`, nil)
 			if log := p.Console(t); strings.Contains(log, "picture:") {
 				t.Errorf("a decoder failed:\n%s", log)
 			}

@@ -53,6 +53,7 @@ export class Buffers {
   #open;
   #kinds = ""; // that the source is for
   #paused = false;
+  #extra = 0; // seconds beyond BEHIND
   #tracks = /** @type {Map<string, Track>} */ (new Map()); // by kind
   #timer;
   #shown;
@@ -94,6 +95,11 @@ export class Buffers {
     if (paused) this.#video.pause();
     else if (this.#paused) this.restart();
     this.#paused = paused;
+  }
+
+  /** @param {number} buffer the least delay, in milliseconds @param {number} reserve a delay to build up gently */
+  cushion(buffer, reserve) {
+    this.#extra = Math.max(Math.max(buffer, reserve) / 1000 - BEHIND, 0);
   }
 
   get position() {
@@ -233,8 +239,8 @@ export class Buffers {
     const video = this.#video, { buffered } = video;
     const end = buffered.end(buffered.length - 1), start = buffered.start(buffered.length - 1);
     const behind = end - video.currentTime;
-    if (behind > JUMP || behind < 0 || video.currentTime < start) video.currentTime = Math.max(start, end - BEHIND);
-    video.playbackRate = behind > HURRY ? 1.1 : 1;
+    if (behind > JUMP + this.#extra || behind < 0 || video.currentTime < start) video.currentTime = Math.max(start, end - BEHIND - this.#extra);
+    video.playbackRate = behind > HURRY + this.#extra ? 1.1 : this.#extra > 0 && behind < BEHIND + this.#extra ? 0.9 : 1;
     return true;
   }
 

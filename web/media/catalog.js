@@ -1,5 +1,6 @@
 // Catalogs in the format of hang: which pictures and sounds a broadcast has.
 
+import { bestFirst } from "../abr/ladder.js";
 import { declaredChannels } from "../captions/channels.js";
 import { displayOf } from "./metadata.js";
 
@@ -18,6 +19,10 @@ import { displayOf } from "./metadata.js";
  * @property {number} channels
  * @property {number} hold milliseconds that a player has to buffer at least
  * @property {string} label
+ * @property {number} [bitrate] in bit/s; 0 = unknown
+ * @property {string} [broadcast] the relative path of another broadcast that has the track
+ * @property {{ from: string, run: string }} [transcoded] in a transcoder's catalog: the track and the run that it is made of
+ * @property {string} [track] once that is merged into its source's: the name of the transcoder's track
  * @property {string} [language] of audio, as in BCP 47
  * @property {import("./metadata.js").Display} [display] aspect ratio and colour space of video
  * @property {[string, string][]} [captions] the CEA-608 channels in the video, with their languages
@@ -32,7 +37,7 @@ const MOST = 64, LONGEST = 10_000;
  *   timestamp 0, in milliseconds since 1970; run: the id under which an archive records it */
 export function read(catalog) {
   const video = list("video", catalog.video), audio = list("audio", catalog.audio);
-  video.sort((a, b) => b.height - a.height);
+  video.sort(bestFirst);
   const turns = Math.round(catalog.video?.rotation / 90) || 0;
   for (const r of video) Object.assign(r, { rotation: (turns & 3) * 90, flip: catalog.video.flip === true });
   const { wall, timescale } = catalog.clock ?? {}, zero = Date.UTC(2020, 0, 1) + (wall / timescale) * 1000;
@@ -56,6 +61,7 @@ export function newestOnly() {
 /** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
 export function alike(a, b) {
   return a.name === b.name && a.codec === b.codec && a.container === b.container && same(a.description, b.description) && same(a.init, b.init) &&
+    a.broadcast === b.broadcast && a.track === b.track &&
     a.rotation === b.rotation && a.flip === b.flip && JSON.stringify(a.display) === JSON.stringify(b.display);
 }
 
@@ -85,11 +91,18 @@ function rendition(kind, name, r) {
   const timescale = head ? timescaleOf(head) : 1e6;
   if (timescale === 0) throw new Error("no time scale");
   return {
-    name, kind, codec: r.codec, description: r.description ? bytesOf(r.description) : undefined, container, init: head, timescale,
+    name, kind, codec: withKnownLevel(r.codec), description: r.description ? bytesOf(r.description) : undefined, container, init: head, timescale,
     width: number(r.codedWidth), height: number(r.codedHeight), sampleRate: number(r.sampleRate), channels: number(r.numberOfChannels),
     hold: Math.min(number(r.jitter) + number(r.delay), LONGEST), label: String(r.label ?? ""),
     language: String(r.language ?? ""), display: displayOf(r), captions: declaredChannels(r.accessibility),
+    bitrate: number(r.bitrate), broadcast: String(r.broadcast ?? ""),
+    transcoded: r.transcoded ? { from: String(r.transcoded.from), run: String(r.transcoded.run ?? "") } : undefined,
   };
+}
+
+/** Chromium refuses H.264's level 1b, which x264 chooses for tiny video. Level 1.1 includes it (H.264, table A-1). @param {string} codec */
+function withKnownLevel(codec) {
+  return codec.replace(/^(avc[13]\.\w{4})09$/, (_, profile) => `${profile}0b`);
 }
 
 /** @param {any} value 0 = unknown */

@@ -78,6 +78,11 @@ export class Codecs {
     if (paused) this.restart();
   }
 
+  /** @param {number} buffer the least delay, in milliseconds @param {number} reserve a delay to build up gently */
+  cushion(buffer, reserve) {
+    Object.assign(this.#pace, { buffer, reserve });
+  }
+
   /** Pictures and sound come and go independently. @param {import("./catalog.js").Rendition[]} _renditions */
   expect(_renditions) {
     return false;
@@ -93,7 +98,8 @@ export class Codecs {
    * @param {boolean} first @param {unknown} way the subscription that brought it */
   open(rendition, payload, first, way) {
     const samples = samplesOf(rendition, payload, first);
-    if (samples.length > 0 && !this.#clock) this.#pace.came(performance.now(), samples[0].pts / 1000, way);
+    if (samples.length === 0 || this.#clock) return samples;
+    if (this.#pace.came(performance.now(), samples[0].pts / 1000, way, rendition.kind === "audio")) this.steer(); // before the decoder drops it as late
     return samples;
   }
 

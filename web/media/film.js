@@ -1,9 +1,13 @@
 // Plays a broadcast of pictures and sound over the sessions that a chooser hands out.
 
+import { Reception } from "../abr/reception.js";
+import { AdaptiveBitrate } from "../abr/rule.js";
 import { Bell } from "../broadcast.js";
 import { join } from "../moq.js";
-import { alike, newestOnly, read } from "./catalog.js";
-import { Lag, Quality } from "./quality.js";
+import { alike } from "./catalog.js";
+import { followCatalog, followTranscoded, subscribeToCatalog } from "./catalogs.js";
+import { Quality } from "./quality.js";
+import { broadcastOf, isRemote, Renditions } from "./renditions.js";
 import { Sequence } from "./sequence.js";
 
 /** Milliseconds: how far behind the newest a group may be, how long a track that is not there is left alone, and how often
@@ -11,8 +15,8 @@ import { Sequence } from "./sequence.js";
 const MAX_AGE = 2000, PAUSE = 500, TICK = 100;
 
 /** Milliseconds: for how long after its last frame a track is resumed where it was, and how long the groups that it has missed
- * may then take, since relays send the newest first. */
-const RESUME = 3000, CATCH_UP = 500;
+ * may then take, since relays send the newest first. Audio that is too late to be played would only hold up the rest. */
+const RESUME = { video: 3000, audio: 1500 }, CATCH_UP = 500;
 
 /** Milliseconds by which two timestamps of one clock differ at most. */
 const SAME_CLOCK = 10_000;
@@ -20,13 +24,19 @@ const SAME_CLOCK = 10_000;
 /** What shows a broadcast: WebCodecs or Media Source Extensions.
  * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
 
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void,
- *   came: number, resumed: number }} Playing came: when its last frame did; resumed: when a subscription began to bring what it had missed */
+/** Milliseconds of jitter buffer on a line at its limit, for a full queue and retransmissions. Over TCP, audio also waits for
+ * those of video. */
+const RESERVE = { WebTransport: 700, WebSocket: 1000 };
 
-/** @param {import("../moq.js").Session} session @param {string} broadcast */
-function subscribeToCatalog(session, broadcast) {
-  return session.subscribe(broadcast, "catalog.json", { priority: 255 });
-}
+/** Priorities of subscriptions. Each lower step of video gets one more, so that a trial takes only what is left. */
+const PRIORITY = { audio: 200, video: 128 };
+
+/** Milliseconds for which a track of another broadcast may bring nothing while the audio goes on: at first, and later. */
+const STARTING = 5000, STARVED = 2000;
+
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, close: () => void,
+ *   came: number, resumed: number, starved: number, held: (() => void)[] | null }} Playing came: when its last frame did;
+ *   resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it */
 
 export class Film extends EventTarget {
   #engine;
@@ -35,17 +45,27 @@ export class Film extends EventTarget {
   #broadcast = "";
   #publisher = ""; // "" = unknown
   #arrival = new Bell(); // rings when the broadcast is announced
-  #catalog = /** @type {ReturnType<typeof read>} */ ({ video: [], audio: [], wall: null });
+  #renditions = new Renditions();
+  #rule = new AdaptiveBitrate();
+  #bytes = 0; // since its last decision
+  #trial = /** @type {Playing | null} */ (null);
   #playing = /** @type {Playing[]} */ ([]); // of a kind, the newest last: those before go on until it has taken over
   #hidden = document.hidden;
   #paused = false;
   #suspended = false;
   #stamp = /** @type {number | null} */ (null); // of the newest frame, in milliseconds
-  #rejected = /** @type {Set<string>} */ (new Set()); // codecs of this publisher that the browser does not decode
   #audio = ""; // the name of the track that the viewer has chosen
   #came = -Infinity; // when the last frame did
   #timer;
   quality = new Quality();
+  /** Whether the viewer has chosen audio alone. */
+  audioOnly = false;
+  /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
+  slow = false;
+  /** The least that the jitter buffer holds, in milliseconds. */
+  buffer = 0;
+  /** Tells the size of the player in device pixels, and whether it can be heard. */
+  viewer = () => ({ size: [0, 0], audible: true });
   /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
   announced = null;
   /** Whether it was live, and is no more. */
@@ -60,13 +80,13 @@ export class Film extends EventTarget {
 
   /** The qualities of the picture, the best first, and the index of the one that plays. */
   get qualities() {
-    const { video } = this.#catalog;
+    const video = this.#list("video");
     return { list: video, now: video.findIndex((r) => r.name === this.#playing.find((p) => p.rendition.kind === "video")?.rendition.name) };
   }
 
   /** The audio tracks, and the index of the one that is chosen. */
   get audioTracks() {
-    const { audio } = this.#catalog;
+    const audio = this.#list("audio");
     return { list: audio, now: Math.max(audio.findIndex((r) => r.name === this.#audio), audio.length > 0 ? 0 : -1) };
   }
 
@@ -84,7 +104,7 @@ export class Film extends EventTarget {
   /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
   set engine(engine) {
     this.#leave(() => false);
-    this.#rejected.clear();
+    this.#renditions.rejected.clear();
     this.#engine = engine;
     if (!this.#suspended) engine.paused = this.#paused;
     this.#choose();
@@ -107,7 +127,7 @@ export class Film extends EventTarget {
 
   /** The id under which an archive records it; "" = the publisher does not say. */
   get run() {
-    return this.#catalog.run ?? "";
+    return this.#renditions.source.run ?? "";
   }
 
   /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
@@ -129,7 +149,8 @@ export class Film extends EventTarget {
   /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
    * @param {number} pts in milliseconds */
   taken(pts) {
-    return this.#catalog.wall === null ? null : this.#catalog.wall + pts;
+    const { wall } = this.#renditions.source;
+    return wall === null ? null : wall + pts;
   }
 
   /** Nobody looks: pictures stop, the sound goes on. @param {boolean} hidden */
@@ -153,7 +174,13 @@ export class Film extends EventTarget {
     this.#broadcast = broadcast;
     this.announced = null;
     this.#say("session", { session, link, broadcast });
-    for (const playing of this.#playing) this.#subscribe(playing); // again, over the new session
+    this.#renditions.forgetFailures();
+    for (const playing of this.#subscribed) this.#subscribe(playing); // again, over the new session
+    followTranscoded(session, broadcast, (catalog) => { if (session === this.#session) this.#renditions.transcoded = catalog; });
+    const take = (/** @type {import("./catalogs.js").Catalog} */ catalog) => {
+      this.#renditions.source = catalog;
+      this.#choose();
+    };
     let stop = () => {};
     link.signal.addEventListener("abort", () => stop());
     // The broadcast is usually live, so asking for its catalog now saves a round trip. It is read only after the announcement,
@@ -167,7 +194,7 @@ export class Film extends EventTarget {
       this.#publisher = publisher;
       this.announced = live ? this.announced ?? performance.now() : null;
       this.ended = !live;
-      stop = live ? this.#read(link, session, broadcast, early) : () => {};
+      stop = live ? followCatalog(session, broadcast, { take, early, lost: () => link.idle() }) : () => {};
       if (!live) early?.then((track) => track?.close());
       early = null;
       this.#arrival.ring();
@@ -182,110 +209,124 @@ export class Film extends EventTarget {
   /** Forgets the publisher. */
   #renew() {
     this.#leave(() => false);
-    this.#catalog = { video: [], audio: [], wall: null };
-    this.#rejected.clear();
+    this.#renditions.source = { video: [], audio: [], wall: null };
+    this.#renditions.rejected.clear();
     this.#stamp = null;
     if (!this.#suspended) this.#engine.restart();
   }
 
-  /** Follows the catalog until the function that it returns is called.
-   * @param {import("../chooser/link.js").Link} link @param {import("../moq.js").Session} session @param {string} broadcast
-   * @param {Promise<import("../moq.js").Track | null> | null} early a subscription to begin with, unless it was refused */
-  #read(link, session, broadcast, early) {
-    const quit = new AbortController();
-    (async () => {
-      for (let track = await early; track || !quit.signal.aborted; track = null) {
-        try {
-          await this.#catalogs(track ?? await subscribeToCatalog(session, broadcast), quit.signal);
-        } catch {
-          // not there yet, or no more
-        }
-        if (quit.signal.aborted) return;
-        link.idle();
-        await new Promise((wake) => { setTimeout(wake, PAUSE); });
-      }
-    })();
-    return () => quit.abort();
-  }
-
-  /** @param {import("../moq.js").Track} track @param {AbortSignal} signal */
-  async #catalogs(track, signal) {
-    if (signal.aborted) return track.close();
-    signal.addEventListener("abort", () => track.close());
-    const isNewest = newestOnly();
-    for await (const group of track) {
-      for await (const { payload } of group) {
-        if (!isNewest(performance.now(), group.sequence)) break;
-        this.#adopt(read(JSON.parse(new TextDecoder().decode(payload))));
-        break; // more of a group would be changes to it, which nobody publishes
-      }
-    }
+  /** @param {"video" | "audio"} kind */
+  #list(kind) {
+    return this.#renditions.list(performance.now(), kind);
   }
 
   /** Plays what is best now of each kind. */
   #choose() {
     if (this.#paused || this.#suspended) return this.#leave(() => false);
-    const { video, audio } = this.#catalog, unseen = this.#hidden && !this.#engine.needsVideo;
-    const sound = audio[this.audioTracks.now], picture = unseen ? undefined : video[this.quality.choose(performance.now(), Math.max(1, video.length))];
+    const { list, now } = this.audioTracks, sound = list[now];
+    const ladder = this.#hidden && !this.#engine.needsVideo || this.audioOnly && sound ? [] : this.#list("video");
+    const { play, trial, limited, slow } = this.#decide(ladder), picture = ladder[play];
+    this.slow = slow;
+    this.#engine.cushion(this.buffer, limited ? RESERVE[this.#session.kind] : 0);
     if (this.#engine.expect([sound, picture].filter(Boolean))) this.#leave(() => false);
     this.#take("audio", sound);
-    this.#take("video", picture);
+    this.#take("video", picture, limited || this.#trial !== null);
+    this.#try(ladder[trial]);
   }
 
-  /** @param {"video" | "audio"} kind @param {import("./catalog.js").Rendition} [rendition] none: nothing of the kind */
-  #take(kind, rendition) {
-    const engine = this.#engine, now = this.#playing.findLast((p) => p.rendition.kind === kind);
-    if (now && rendition && alike(now.rendition, rendition)) return;
-    this.#leave((p) => p.rendition.kind !== kind || (rendition && engine.needs(p.rendition)));
-    if (!rendition) return;
-    const playing = { rendition, sequence: new Sequence((frame) => engine.put(rendition, frame)), lag: new Lag(), close() {}, came: -Infinity, resumed: -Infinity };
+  /** @param {import("./catalog.js").Rendition[]} ladder @returns {import("../abr/rule.js").Decision} */
+  #decide(ladder) {
+    const now = performance.now(), bytes = this.#bytes, { fixed } = this.quality, { size, audible } = this.viewer();
+    this.#bytes = 0;
+    if (ladder.length === 0) return { play: 0, trial: -1, limited: false, slow: false };
+    const facts = {
+      ladder, size, bytes, audible, partial: !this.#engine.needsVideo,
+      video: this.#newest("video")?.reception, audio: this.#newest("audio")?.reception, trial: this.#trial?.reception,
+    };
+    if (fixed < 0) return this.#rule.decide(now, facts);
+    const play = Math.min(fixed, ladder.length - 1); // the rule still tells whether the line carries it
+    return { ...this.#rule.decide(now, { ...facts, ladder: [ladder[play]], audible: false }), play };
+  }
+
+  /** @param {"video" | "audio"} kind @param {import("./catalog.js").Rendition} [wanted] none: nothing of the kind
+   * @param {boolean} [narrow] the line has no room for the one before to go on until this one has caught up */
+  #take(kind, wanted, narrow = false) {
+    const engine = this.#engine, now = this.#newest(kind);
+    if (now && wanted && alike(now.rendition, wanted)) return;
+    const tried = wanted && this.#trial && alike(this.#trial.rendition, wanted) ? this.#trial : null;
+    if (tried) this.#trial = null;
+    this.#leave((p) => p === this.#trial || p.rendition.kind !== kind || (wanted && !narrow && engine.needs(p.rendition)));
+    if (!wanted) return;
+    const playing = tried ?? this.#prepare(wanted), { rendition } = playing;
     this.#playing.push(playing);
     this.#say("begin", kind);
-    engine.begin(rendition).then(() => this.#subscribe(playing), (err) => {
+    engine.begin(rendition).then(() => (tried ? this.#release(playing) : this.#subscribe(playing)), (err) => {
       console.warn(`track "${rendition.name}":`, err.message);
       if (this.#playing.includes(playing)) this.#reject(rendition);
     });
   }
 
-  /** Goes on with another codec, or says that there is none. @param {import("./catalog.js").Rendition} rendition */
-  #reject(rendition) {
-    this.#rejected.add(rendition.codec);
-    if (this.#catalog[rendition.kind].every((r) => this.#rejected.has(r.codec))) return this.#say("failed", rendition);
-    this.#adopt(this.#catalog);
+  /** @param {import("./catalog.js").Rendition} rendition @returns {Playing} */
+  #prepare(rendition) {
+    const engine = this.#engine, sequence = new Sequence((frame) => engine.put(rendition, frame));
+    return { rendition, sequence, reception: new Reception(), close() {}, came: -Infinity, resumed: -Infinity, starved: 0, held: null };
   }
 
-  /** Plays a catalog, without the codecs that were rejected while there are others. @param {ReturnType<typeof read>} catalog */
-  #adopt(catalog) {
-    for (const kind of /** @type {const} */ (["video", "audio"])) {
-      const others = catalog[kind].filter((r) => !this.#rejected.has(r.codec));
-      if (others.length > 0) catalog[kind] = others;
-    }
-    this.#catalog = catalog;
+  /** Receives a rendition without playing it. The rule ends that within seconds. @param {import("./catalog.js").Rendition} [rendition] */
+  #try(rendition) {
+    if (this.#trial && rendition && alike(this.#trial.rendition, rendition)) return;
+    if (this.#trial) this.#leave((p) => p !== this.#trial);
+    if (rendition) this.#subscribe(this.#trial = { ...this.#prepare(rendition), held: [] });
+  }
+
+  /** Hands the engine what a trial has brought. @param {Playing} playing */
+  #release(playing) {
+    const { held } = playing;
+    playing.held = null;
+    if (this.#playing.includes(playing)) for (const deliver of held) deliver();
+  }
+
+  /** Goes on with another codec, or says that there is none. @param {import("./catalog.js").Rendition} rendition */
+  #reject(rendition) {
+    const { rejected } = this.#renditions;
+    rejected.add(rendition.codec);
+    if (this.#list(rendition.kind).every((r) => rejected.has(r.codec))) return this.#say("failed", rendition);
     this.#choose();
+  }
+
+  get #subscribed() {
+    return this.#trial ? [...this.#playing, this.#trial] : this.#playing;
   }
 
   /** Ends all subscriptions but some. @param {(playing: Playing) => boolean} stays */
   #leave(stays) {
-    const all = this.#playing;
-    this.#playing = all.filter(stays);
-    for (const playing of all) if (!this.#playing.includes(playing)) playing.close();
+    const leaving = this.#subscribed.filter((p) => !stays(p));
+    this.#playing = this.#playing.filter((p) => !leaving.includes(p));
+    if (leaving.includes(this.#trial)) this.#trial = null;
+    for (const playing of leaving) {
+      playing.close();
+      if (playing.rendition.kind !== "video") continue;
+      playing.sequence.close();
+      this.#engine.forget(playing.reception);
+    }
   }
 
   /** Subscribes over the newest session. @param {Playing} playing */
   async #subscribe(playing) {
     const session = this.#session, link = this.#link;
-    if (!this.#playing.includes(playing) || !session) return;
-    const { kind } = playing.rendition;
+    if (!this.#subscribed.includes(playing) || !session) return;
+    const { rendition } = playing, step = this.#list("video").findIndex((r) => r.name === rendition.name);
+    const priority = rendition.kind === "audio" ? PRIORITY.audio : Math.min(PRIORITY.video + step, PRIORITY.audio - 1);
     const before = playing.close;
     let over = false, track = /** @type {import("../moq.js").Track | null} */ (null);
     playing.close = () => { over = true; before(); track?.close(); };
     while (!over && !link.signal.aborted && session === this.#session) {
       const announced = this.#arrival.next;
       try {
-        const start = performance.now() - playing.came < RESUME ? playing.sequence.next : -1;
-        track = await session.subscribe(this.#broadcast, playing.rendition.name, { maxAge: MAX_AGE, priority: kind === "audio" ? 200 : 128, start });
+        const start = performance.now() - playing.came < RESUME[rendition.kind] + this.buffer ? playing.sequence.next : -1;
+        track = await session.subscribe(broadcastOf(rendition, this.#broadcast), rendition.track ?? rendition.name, { maxAge: MAX_AGE + this.buffer, priority, start });
         if (over) return track.close();
-        playing.lag = new Lag(); // another relay may be further away
+        playing.reception = new Reception(); // another relay may be further away
         before(); // the session before is not needed any more
         let resumes = start >= 0;
         for await (const group of track) {
@@ -295,6 +336,7 @@ export class Film extends EventTarget {
         }
       } catch {
         // not there yet, or no more
+        if (isRemote(rendition) && !over && !link.signal.aborted) this.#renditions.failed(performance.now(), rendition);
       }
       await Promise.race([announced, new Promise((wake) => { setTimeout(wake, PAUSE); })]);
     }
@@ -303,61 +345,60 @@ export class Film extends EventTarget {
   /** @param {Playing} playing @param {import("../chooser/link.js").Link} link @param {import("../moq.js").Group} group
    * @param {import("../moq.js").Track} track */
   async #group(playing, link, group, track) {
-    const { rendition, sequence } = playing;
+    const { rendition, sequence, reception } = playing;
     if (this.#playing.includes(playing) && sequence.foreign(performance.now(), group.sequence)) {
       group.close();
-      const catalog = this.#catalog;
+      const catalog = this.#renditions.source;
       this.#renew();
-      this.#catalog = catalog;
+      this.#renditions.source = catalog;
       return this.#choose();
     }
     const put = sequence.begin(group.sequence, () => group.close());
     if (!put) return group.close();
-    let first = true;
+    reception.follow(group, track.timescale);
+    const deliver = (/** @type {() => void} */ action) => (playing.held ? playing.held.push(action) : action());
+    let frames = 0;
     try {
       for await (const { payload, timestamp } of group) {
         if (this.#paused || this.#suspended) return;
         link.frame();
         this.#say("came", payload.length);
         this.#came = playing.came = performance.now();
-        this.#stamp = Math.max(this.#stamp ?? 0, (timestamp / track.timescale) * 1000);
-        put(this.#engine.open(rendition, payload, first, track));
-        first = false;
-        if (rendition.kind === "video" && playing.lag.arrived(this.#came, (timestamp / track.timescale) * 1000)) this.#congested(playing, track);
+        const pts = (timestamp / track.timescale) * 1000, first = frames++ === 0;
+        this.#stamp = Math.max(this.#stamp ?? 0, pts);
+        reception.frame(this.#came, pts, payload.length, first);
+        deliver(() => put(this.#engine.open(rendition, payload, first, reception)));
       }
-      put(null);
+      deliver(() => put(null));
     } catch {
       // Given up: the next group goes on.
     }
   }
 
-  /** Takes a lower quality if there is one. The higher one ends at once: it would keep the link full, and the sound waiting.
-   * @param {Playing} playing @param {import("../moq.js").Track} track */
-  #congested(playing, track) {
-    if (playing !== this.#newest) return;
-    this.quality.congested(performance.now());
-    this.#choose();
-    if (playing === this.#newest) return;
-    this.#leave((p) => p !== playing);
-    playing.sequence.close();
-    this.#engine.forget(track);
+  /** The rendition of a kind that was chosen last. @param {"video" | "audio"} kind */
+  #newest(kind) {
+    return this.#playing.findLast((p) => p.rendition.kind === kind);
   }
 
-  /** The quality of the picture that was chosen last. */
-  get #newest() {
-    return this.#playing.findLast((p) => p.rendition.kind === "video");
+  /** Counts what has arrived, and notices a broadcast that has stopped while ours goes on. @param {number} now @param {Playing} playing */
+  #measure(now, playing) {
+    const bytes = playing.reception.poll(now), audio = this.#newest("audio");
+    this.#bytes += bytes;
+    if (bytes > 0) playing.starved = 0;
+    else if (!audio || now - audio.came < PAUSE) playing.starved += TICK;
+    if (isRemote(playing.rendition) && playing.starved > (playing.came < 0 ? STARTING : STARVED)) this.#renditions.failed(now, playing.rendition);
   }
 
-  /** Passes over what is late, and changes the quality where that happens often. */
+  /** Passes over what is late, and adapts to the line. */
   #look() {
-    for (const { rendition, sequence, resumed } of this.#playing) {
-      if (performance.now() - resumed < CATCH_UP) continue;
-      const passed = sequence.advance((frame) => this.#engine.due(frame));
-      if (passed > 0 && rendition.kind === "video") this.quality.missed(performance.now(), passed);
+    const now = performance.now();
+    for (const playing of this.#subscribed) this.#measure(now, playing);
+    for (const { reception, sequence, resumed } of this.#playing) {
+      if (now - resumed >= CATCH_UP && sequence.advance((frame) => this.#engine.due(frame)) > 0) reception.missed(now);
     }
-    const newest = this.#newest;
-    this.#leave((p) => p === newest || p.rendition.kind !== "video" || this.#engine.needs(p.rendition));
-    if (this.#catalog.video.length > 1) this.#choose();
+    const newest = this.#newest("video");
+    this.#leave((p) => p === newest || p === this.#trial || p.rendition.kind !== "video" || this.#engine.needs(p.rendition));
+    this.#choose();
   }
 
   close() {

@@ -20,6 +20,15 @@ const WORK = 33, RELAX = 33, FAR = 1000;
  * fastest of them, for so long; in milliseconds. */
 const NEAR = 50, SETTLED = 500;
 
+/** Milliseconds. A delay that grows at once is heard as a gap. So after WARM_UP only audio makes it do that: when it is UNDERRUN
+ * late, which has left that gap anyway. Everything else makes it grow as gently as it shrinks. On a line with room,
+ * one HICCUP is not worth the latency. */
+const WARM_UP = 3000, UNDERRUN = 200, HICCUP = MEMORY * (1 - SHARE);
+
+/** Milliseconds: so long a pause is an outage, unless there are several within MEMORY. What it has held up is not waited for if
+ * it comes within BACKLOG. */
+const OUTAGE = 1500, BACKLOG = 1500;
+
 export class Pace {
   #ways = /** @type {Map<unknown, { at: number, late: number }[]>} */ (new Map());
   #base = Infinity; // the least of what is remembered
@@ -27,12 +36,39 @@ export class Pace {
   #looked = -Infinity;
   /** Milliseconds that the tracks ask for by themselves. */
   hold = 0;
+  /** Milliseconds that the page asks for. */
+  buffer = 0;
+  /** Milliseconds to build up gently, because the line is at its limit. */
+  reserve = 0;
+  #audio = { ways: /** @type {Set<unknown>} */ (new Set()), began: Infinity, pts: -Infinity };
+  #came = Infinity; // when the last frame did
+  #resumed = -Infinity; // when the last pause ended
+  #backlog = -Infinity; // until when late frames are an outage's
 
-  /** A frame has come. @param {number} now @param {number} pts in milliseconds, as now
-   * @param {unknown} [way] the subscription that brought it */
-  came(now, pts, way) {
-    if (this.#base !== Infinity && Math.abs(now - pts - this.#base) > LEAP) this.#forget();
+  /** A frame has come. Returns whether the position has gone back for it. @param {number} now @param {number} pts in milliseconds, as now
+   * @param {unknown} [way] the subscription that brought it @param {boolean} [audio] */
+  came(now, pts, way, audio = false) {
+    if (this.#base !== Infinity && Math.abs(now - pts - this.#base) > LEAP + this.buffer) this.#forget();
+    if (now - this.#came >= OUTAGE) {
+      if (now - this.#resumed > MEMORY && now - this.#audio.began > WARM_UP) this.#backlog = now + BACKLOG;
+      this.#resumed = now;
+    }
+    this.#came = now;
     this.#note(now, pts, way);
+    return audio && this.#heard(now, pts, way);
+  }
+
+  /** Rebuffers after an underrun, so that late audio is played. @param {number} now @param {number} pts @param {unknown} way */
+  #heard(now, pts, way) {
+    const audio = this.#audio, needed = now - pts - this.#base + WORK;
+    audio.ways.add(way).add("sound");
+    audio.began = Math.min(audio.began, now);
+    if (pts <= audio.pts) return false;
+    audio.pts = pts;
+    const missing = needed - this.#target, tolerated = this.reserve > 0 ? UNDERRUN : HICCUP;
+    if (now - audio.began <= WARM_UP || now < this.#backlog || missing < tolerated || missing > OUTAGE) return false;
+    this.#target = needed;
+    return true;
   }
 
   /** What has come is decoded, which may take longer than the way. @param {number} now @param {number} pts
@@ -43,6 +79,7 @@ export class Pace {
 
   #note(now, pts, way) {
     const late = now - pts, list = this.#ways.get(way) ?? [];
+    if (now < this.#backlog && late > this.#base + this.#target) return;
     this.#base = Math.min(this.#base, late);
     this.#ways.set(way, list);
     list.push({ at: now, late });
@@ -58,10 +95,11 @@ export class Pace {
     if (ways.length === 0) return this.#target;
     this.#base = Math.min(...ways.map((way) => way.least));
     const settled = ways.filter((way) => way.since <= now - SETTLED);
-    const slow = Math.max(...(settled.length > 0 ? settled : ways).map((way) => way.slow));
-    const wanted = Math.max(this.hold, slow - this.#base) + WORK;
-    const less = this.#target - (RELAX * Math.min(passed, 1000)) / 1000;
-    this.#target = settled.length === 0 || less > wanted + FAR ? wanted : Math.max(wanted, less);
+    const counted = settled.length > 0 ? settled : ways, audio = counted.filter((way) => way.audio);
+    const enough = (list) => Math.max(this.hold, this.buffer - WORK, ...list.map((way) => way.slow - this.#base)) + WORK;
+    const needed = enough(audio.length > 0 && now - this.#audio.began > WARM_UP ? audio : counted);
+    const wanted = Math.max(enough(counted), this.reserve), step = (RELAX * Math.min(passed, 1000)) / 1000, less = this.#target - step;
+    this.#target = settled.length === 0 || less > wanted + FAR ? wanted : Math.max(needed, less, Math.min(wanted, this.#target + step));
     return this.#target;
   }
 
@@ -71,12 +109,13 @@ export class Pace {
     while (list[0]?.at < now - MEMORY) list.shift();
     if (list.length === 0) {
       this.#ways.delete(way);
+      this.#audio.ways.delete(way);
       return null;
     }
     const least = list.reduce((least, { late }) => Math.min(least, late), Infinity);
     const from = list.findIndex(({ late }) => late <= least + NEAR);
     const late = list.slice(from).map((f) => f.late).sort((a, b) => a - b);
-    return { least, since: list[from].at, slow: late[Math.floor((late.length - 1) * SHARE)] };
+    return { audio: this.#audio.ways.has(way), least, since: list[from].at, slow: late[Math.floor((late.length - 1) * SHARE)] };
   }
 
   /** The timestamp that is to be on the screen now, in milliseconds; null: nothing has come. @param {number} now */
@@ -97,6 +136,8 @@ export class Pace {
 
   #forget() {
     this.#ways.clear();
+    this.#audio = { ways: new Set(), began: Infinity, pts: -Infinity };
+    this.#backlog = -Infinity;
     this.#base = Infinity;
     this.#target = 0;
     this.#looked = -Infinity;

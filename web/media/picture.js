@@ -11,7 +11,7 @@ const EARLY = 150;
 const PATIENCE = 3;
 
 /** One quality of the picture, or what replaces it.
- * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog }} Stream */
+ * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog, newest: number }} Stream */
 
 export class Picture {
   #canvas;
@@ -50,7 +50,7 @@ export class Picture {
     const config = { codec, description, codedWidth: width || undefined, codedHeight: height || undefined, optimizeForLatency: true, ...display };
     const { supported } = await VideoDecoder.isConfigSupported(config);
     if (!supported) throw new Error(`this browser does not decode ${codec}`);
-    this.#next = { rendition, config, backlog: new Backlog() };
+    this.#next = { rendition, config, backlog: new Backlog(), newest: -Infinity };
   }
 
   /** Forgets all pictures; the canvas keeps the last.
@@ -85,14 +85,15 @@ export class Picture {
       else this.#sought.pts = Math.max(this.#sought.pts, sample.pts);
     }
     stream.backlog.push({ ...sample, config: stream.config });
+    stream.newest = Math.max(stream.newest, sample.pts);
     if (stream === this.#next) this.#change(sample.pts);
     this.#decode();
   }
 
-  /** Goes over to the next stream once that has a picture for now. @param {number} newest timestamp of it */
+  /** Goes over to the next stream once that has a picture for now, or a later one than the stream before. @param {number} newest timestamp of it */
   #change(newest) {
     const position = this.#position(), { backlog } = this.#next;
-    if (backlog.length === 0 || (this.#now && position !== null && newest / 1000 < position)) return;
+    if (backlog.length === 0 || (this.#now && position !== null && newest / 1000 < position && newest <= this.#now.newest)) return;
     if (position !== null) backlog.catchUp(position);
     backlog.follow(this.#now?.backlog);
     this.#now = this.#next;

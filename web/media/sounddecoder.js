@@ -4,7 +4,7 @@ import { downmix } from "./downmix.js";
 import { Stopwatch } from "./pace.js";
 
 /** Packets that wait, and those that the decoder has at a time; of 20 ms and more. */
-const MOST = 100, AHEAD = 4;
+const MOST = 300, AHEAD = 4;
 
 /** Microseconds by which the time of a packet may differ from the end of the one before; more is a gap. */
 const SEAM = 10_000;

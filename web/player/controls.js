@@ -3,6 +3,7 @@
 import { make, setText } from "../element.js";
 import { setIcon } from "./icons.js";
 import { SeekBar, SKIP } from "./seekbar.js";
+import { Settings } from "./settings.js";
 import { isBusy, isError, isPlaying } from "./state.js";
 import { style } from "./style.js";
 import { fill } from "./words.js";
@@ -24,7 +25,8 @@ const STEP = 0.1;
  * @property {() => void} seekToLive
  * @property {(volume: number) => void} setVolume
  * @property {(index: number) => void} chooseQuality -1 = automatic
- * @property {(index: number) => void} chooseAudio */
+ * @property {(index: number) => void} chooseAudio
+ * @property {(index: number) => void} chooseCaptions -1 = off */
 
 /** What there is to show.
  * @typedef {object} View
@@ -43,6 +45,10 @@ const STEP = 0.1;
  * @property {number} quality that was chosen; -1 = automatic
  * @property {string[]} audioTracks
  * @property {number} audioTrack
+ * @property {string[]} captions
+ * @property {number} caption -1 = off
+ * @property {boolean} slow the line does not carry the video
+ * @property {boolean} audioOnly the video is left out
  * @property {boolean} floats picture-in-picture is possible
  * @property {boolean} fullScreen it fills the screen now
  * @property {string} facts */
@@ -58,7 +64,7 @@ export class Controls {
   #state = make("p", { id: "state", role: "status", part: "state" });
   #resume = button("resume");
   #unmute = button("unmute");
-  #note = make("p", { id: "note", part: "note" });
+  #note = make("p", { id: "note", "aria-live": "polite", part: "note" });
   #facts = make("pre", { id: "facts", hidden: "", part: "facts" });
   #play = button("play");
   #sound = button("sound");
@@ -66,8 +72,11 @@ export class Controls {
   #seekBar = new SeekBar((seconds) => this.#actions.seek(seconds), () => this.#actions.prepareSeek());
   #goLive = button("golive");
   #badge = make("span", { id: "badge", "aria-hidden": "true", part: "live" });
-  #audio = make("select", { id: "audio", part: "audio" });
-  #quality = make("select", { id: "quality", part: "quality" });
+  #settings = new Settings({
+    quality: (index) => this.#actions.chooseQuality(index - 1),
+    audio: (index) => this.#actions.chooseAudio(index),
+    subtitles: (index) => this.#actions.chooseCaptions(index - 1),
+  });
   #details = button("details");
   #float = button("float");
   #full = button("full");
@@ -76,7 +85,7 @@ export class Controls {
     make("div", { id: "middle", part: "middle" }, this.#spinner, this.#resume, this.#state),
     this.#unmute, this.#note, this.#facts,
     make("div", { id: "bar", part: "bar" }, this.#seekBar.slider, this.#play, this.#sound, this.#volume, this.#seekBar.time, this.#goLive,
-      this.#badge, this.#audio, this.#quality, this.#details, this.#float, this.#full));
+      this.#badge, this.#settings.button, this.#settings.panel, this.#details, this.#float, this.#full));
   #actions;
   #view = /** @type {View | null} */ (null);
   #touched = performance.now();
@@ -98,11 +107,10 @@ export class Controls {
     this.canvas.onclick = this.video.onclick = () => { if (this.#view?.blocked) actions.setVolume(this.#view.volume); };
     this.#full.onclick = this.canvas.ondblclick = this.video.ondblclick = () => { if (this.#view?.controls) actions.toggleFullScreen(); };
     this.#volume.oninput = () => actions.setVolume(this.#volume.valueAsNumber);
-    this.#quality.onchange = () => actions.chooseQuality(this.#quality.selectedIndex - 1);
-    this.#audio.onchange = () => actions.chooseAudio(this.#audio.selectedIndex);
     // A touch counts at its click, or the bar would appear under the finger and take the click.
     this.#stage.onpointermove = ({ pointerType }) => { if (pointerType !== "touch") this.#wake(); };
     this.#stage.onclick = () => this.#wake();
+    for (const type of ["click", "keydown"]) this.#stage.addEventListener(type, (event) => this.#settings.dismiss(event));
     host.addEventListener("keydown", (event) => this.#key(event));
   }
 
@@ -112,7 +120,7 @@ export class Controls {
     this.#stage.dataset.state = state;
     this.#stage.classList.toggle("bare", !view.controls);
     this.#stage.classList.toggle("stopped", state === "unset" || isError(state) && state !== "unsupported"); // whose audio plays on
-    this.#stage.classList.toggle("idle", view.controls && isPlaying(state) && performance.now() - this.#touched > IDLE);
+    this.#stage.classList.toggle("idle", view.controls && isPlaying(state) && !this.#settings.open && performance.now() - this.#touched > IDLE);
     this.canvas.setAttribute("aria-label", words.picture);
     this.#poster.hidden = !view.poster;
     if (view.poster && this.#poster.getAttribute("src") !== view.poster) this.#poster.src = view.poster;
@@ -124,8 +132,9 @@ export class Controls {
     this.#unmute.hidden = !view.blocked || !isPlaying(state);
     label(this.#unmute, "mute", words.unmute);
     setText(/** @type {Node} */ (this.#unmute.lastChild), words.unmute);
-    this.#note.hidden = !view.silent;
-    setText(this.#note, view.silent && fill(words.silent, { reason: view.silent }));
+    this.#stage.classList.toggle("audio-only", view.audioOnly);
+    setText(this.#note, noteOf(view));
+    this.#note.hidden = !this.#note.textContent;
     setText(this.#facts, view.facts);
     this.#showBar(view, stopped);
   }
@@ -142,8 +151,12 @@ export class Controls {
     this.#volume.value = String(audible ? view.volume : 0);
     this.#volume.setAttribute("aria-label", words.volume);
     setText(this.#badge, words.live);
-    offer(this.#audio, words.audioTrack, view.audioTracks.length > 1 ? view.audioTracks : [], view.audioTrack);
-    offer(this.#quality, words.quality, view.qualities.length > 1 ? [words.automatic, ...view.qualities] : [], view.quality + 1);
+    label(this.#settings.button, "settings", words.settings);
+    this.#settings.show({
+      quality: { name: words.quality, choices: view.qualities.length > 1 ? [words.automatic, ...view.qualities] : [], chosen: view.quality + 1 },
+      audio: { name: words.audioTrack, choices: view.audioTracks.length > 1 ? view.audioTracks : [], chosen: view.audioTrack },
+      subtitles: { name: words.captions, choices: view.captions.length > 0 ? [words.off, ...view.captions] : [], chosen: view.caption + 1 },
+    });
     label(this.#details, "details", words.details);
     this.#details.setAttribute("aria-pressed", String(!this.#facts.hidden));
     this.#float.hidden = !view.floats;
@@ -190,21 +203,17 @@ export class Controls {
   }
 }
 
+/** Why the viewer does not get all of the broadcast; "" = nothing is missing. @param {View} view */
+function noteOf({ words, silent, slow, audioOnly }) {
+  if (silent) return fill(words.silent, { reason: silent });
+  if (slow) return audioOnly ? words.slowAudioOnly : words.slow;
+  return audioOnly ? words.audioOnly : "";
+}
+
 /** @param {HTMLButtonElement} element @param {import("./icons.js").Icon} icon @param {string} text */
 function label(element, icon, text) {
   setIcon(element, icon);
   if (element.title === text) return;
   element.title = text;
   element.setAttribute("aria-label", text);
-}
-
-/** Fills a menu, or hides one without choices. An open menu is left alone while nothing changes.
- * @param {HTMLSelectElement} menu @param {string} name @param {string[]} choices @param {number} chosen */
-function offer(menu, name, choices, chosen) {
-  menu.hidden = choices.length === 0;
-  menu.setAttribute("aria-label", name);
-  const now = JSON.stringify([choices, chosen]);
-  if (menu.dataset.offer === now) return;
-  menu.dataset.offer = now;
-  menu.replaceChildren(...choices.map((text, i) => new Option(text, String(i), false, i === chosen)));
 }

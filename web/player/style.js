@@ -5,7 +5,7 @@ import { styleSheet } from "../element.js";
 export const style = styleSheet(`
   :host { display: block; position: relative; background: #000; color: #fff; font: 14px/1.3 system-ui, sans-serif; aspect-ratio: 16 / 9; overflow: hidden }
   :host([hidden]), [hidden] { display: none !important }
-  #stage { position: absolute; inset: 0; outline: none; container-type: inline-size; -webkit-tap-highlight-color: transparent }
+  #stage { position: absolute; inset: 0; outline: none; container-type: size; -webkit-tap-highlight-color: transparent }
   canvas, video, img { position: absolute; inset: 0; width: 100%; height: 100%; object-fit: contain }
   img { background: #000 }
 
@@ -27,7 +27,9 @@ export const style = styleSheet(`
   #resume svg { width: 36px; height: 36px }
   #unmute, #note { position: absolute; inset: 8px auto auto 8px; margin: 0; background: #000b }
   #unmute { padding: 0 14px 0 10px }
-  #note { padding: 8px; border-radius: 4px }
+  #note { margin-right: 8px; padding: 8px; border-radius: 4px; pointer-events: none }
+  #unmute:not([hidden]) + #note { top: 56px }
+  .audio-only :is(canvas, video) { opacity: .3 }
   #facts { position: absolute; inset: 8px 8px auto auto; max-width: calc(100% - 32px); overflow: hidden; margin: 0; padding: 8px; border-radius: 4px; background: #000b; font-size: 12px }
 
   #bar { position: absolute; inset: auto 0 0; display: flex; gap: 2px; align-items: center; padding: 20px 6px 4px; background: linear-gradient(transparent, #000c); transition: opacity .2s }
@@ -44,9 +46,12 @@ export const style = styleSheet(`
   #time:empty { display: none }
   #golive { padding: 0 10px; white-space: nowrap }
   :not([data-state=live]) > #bar #badge { min-width: 0; padding: 0; overflow: hidden }
-  select { min-width: 0; max-width: 8em; height: 40px; border: 0; background: none; color: inherit; font: inherit; text-overflow: ellipsis }
+  #menu { position: absolute; inset: auto 6px 46px auto; z-index: 1; box-sizing: border-box; width: min(20em, 100cqw - 12px); max-height: calc(100cqh - 50px); overflow-y: auto; padding: 0 12px; border-radius: 8px; background: #111e }
+  #menu label { display: flex; gap: 12px; align-items: center; justify-content: space-between; white-space: nowrap }
+  select { min-width: 0; width: 60%; height: 40px; border: 0; background: none; color: inherit; font: inherit; text-overflow: ellipsis }
   option { color: #000; background: #fff }
   @container (max-width: 480px) { #volume, #details { display: none } }
+  @container (max-width: 400px) { #golive:not([hidden]) ~ #settings:not([hidden]) ~ #float { display: none } }
   .stopped :is(#play, #sound, #volume) { visibility: hidden }
   .bare :is(#bar, #unmute, #resume) { display: none }
 `);

@@ -11,6 +11,7 @@ declare module "react" {
   namespace JSX {
     interface IntrinsicElements {
       "moq-player": Props<MoqPlayer> & Strings<"api" | "stream" | "poster" | "run" | "hls"> & {
+        buffer?: number;
         volume?: number;
         controls?: "none";
         words?: Partial<MoqPlayer["words"]>;

@@ -60,13 +60,46 @@ test("a decoder is measured by one frame at a time", () => {
 test("the quality falls when groups are missed, and rises when none is for long", () => {
   const quality = new Quality();
   assert.equal(quality.choose(0, 3), 0);
-  quality.missed(1000, 2 ** 50);
+  quality.congested(1000);
   assert.equal(quality.choose(1000, 3), 1);
   assert.equal(quality.choose(9000, 3), 1);
   assert.equal(quality.choose(12_000, 3), 0);
-  quality.missed(13_000, 2); // too early
+  quality.congested(13_000); // too early
   assert.equal(quality.choose(13_000, 3), 1);
   assert.equal(quality.choose(24_000, 3), 1, "the next try waits for longer");
   quality.fixed = 2;
   assert.equal(quality.choose(24_000, 3), 2);
+});
+
+/** Plays for 20 s, with frames that arrive at audio(pts) and video(pts), and returns the delay after each 20 ms. */
+function delays(pace, audio, video = audio) {
+  const next = { audio: 0, video: 0 };
+  return Array.from({ length: 1000 }, (_, i) => {
+    for (const [kind, arrival] of Object.entries({ audio, video })) {
+      for (; arrival(next[kind]) <= i * 20; next[kind] += 40) pace.came(i * 20, next[kind], kind, kind === "audio");
+    }
+    return pace.target(i * 20);
+  });
+}
+
+const stall = (length) => (pts) => (pts >= 6000 ? Math.max(pts, 6000 + length) : pts);
+const steepest = (list) => Math.max(...list.slice(150).map((delay, i) => delay - list[149 + i]));
+
+test("neither late video nor a line at its limit interrupts the audio", () => {
+  for (const list of [delays(new Pace(), stall(0), (pts) => pts + (pts > 5000 ? 900 : 0)), delays(Object.assign(new Pace(), { reserve: 700 }), stall(0))]) {
+    assert.ok(steepest(list) < 10 && list.at(-1) > 400, `by ${steepest(list)} to ${list.at(-1)}`);
+  }
+});
+
+test("late audio is waited for at once, but not that of a hiccup or an outage", () => {
+  assert.equal(delays(new Pace(), stall(600))[330], 633);
+  for (const length of [300, 2000]) assert.ok(Math.max(...delays(new Pace(), stall(length))) < 100);
+});
+
+test("a publisher that sends in bursts has no outages", () => {
+  assert.ok(delays(new Pace(), (pts) => Math.ceil(pts / 2000) * 2000).at(-1) > 1800);
+});
+
+test("the page's buffer holds throughout", () => {
+  assert.deepEqual([...new Set(delays(Object.assign(new Pace(), { buffer: 3000 }), stall(2000)))], [3000]);
 });

@@ -32,6 +32,9 @@ export class MoqPlayer extends HTMLElement {
     set volume(value: number);
     /** From 0 to 1. */
     get volume(): number;
+    set buffer(value: number);
+    /** Seconds of a live broadcast to buffer at least, up to 5: more latency, fewer interruptions. 0 = as little as the line allows. */
+    get buffer(): number;
     /** @param {boolean | "none"} value */
     set controls(value: boolean | "none");
     /** Whether the player shows its own controls. @returns {boolean} */

@@ -16,6 +16,8 @@ export class Buffers {
     expect(renditions: import("./catalog.js").Rendition[]): boolean;
     /** @param {boolean} paused the last picture stays */
     set paused(paused: boolean);
+    /** @param {number} buffer the least delay, in milliseconds @param {number} reserve a delay to build up gently */
+    cushion(buffer: number, reserve: number): void;
     get position(): number;
     get behind(): number;
     get audible(): boolean;

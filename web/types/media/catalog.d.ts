@@ -52,6 +52,25 @@ export type Rendition = {
     hold: number;
     label: string;
     /**
+     * in bit/s; 0 = unknown
+     */
+    bitrate?: number;
+    /**
+     * the relative path of another broadcast that has the track
+     */
+    broadcast?: string;
+    /**
+     * in a transcoder's catalog: the track and the run that it is made of
+     */
+    transcoded?: {
+        from: string;
+        run: string;
+    };
+    /**
+     * once that is merged into its source's: the name of the transcoder's track
+     */
+    track?: string;
+    /**
      * of audio, as in BCP 47
      */
     language?: string;

@@ -28,6 +28,8 @@ export class Codecs {
     set volume(volume: number);
     /** @param {boolean} paused the last picture stays */
     set paused(paused: boolean);
+    /** @param {number} buffer the least delay, in milliseconds @param {number} reserve a delay to build up gently */
+    cushion(buffer: number, reserve: number): void;
     /** Pictures and sound come and go independently. @param {import("./catalog.js").Rendition[]} _renditions */
     expect(_renditions: import("./catalog.js").Rendition[]): boolean;
     /** @param {import("./catalog.js").Rendition} rendition */

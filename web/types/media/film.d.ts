@@ -1,7 +1,21 @@
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, close: () => void,
+ *   came: number, resumed: number, starved: number, held: (() => void)[] | null }} Playing came: when its last frame did;
+ *   resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it */
 export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
     quality: Quality;
+    /** Whether the viewer has chosen audio alone. */
+    audioOnly: boolean;
+    /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
+    slow: boolean;
+    /** The least that the jitter buffer holds, in milliseconds. */
+    buffer: number;
+    /** Tells the size of the player in device pixels, and whether it can be heard. */
+    viewer: () => {
+        size: number[];
+        audible: boolean;
+    };
     /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
     announced: number | null;
     /** Whether it was live, and is no more. */
@@ -49,16 +63,19 @@ export class Film extends EventTarget {
  */
 export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
 /**
- * came: when its last frame did; resumed: when a subscription began to bring what it had missed
+ * came: when its last frame did;
+ *  resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it
  */
 export type Playing = {
     rendition: import("./catalog.js").Rendition;
     sequence: Sequence<any>;
-    lag: Lag;
+    reception: Reception;
     close: () => void;
     came: number;
     resumed: number;
+    starved: number;
+    held: (() => void)[] | null;
 };
 import { Quality } from "./quality.js";
 import { Sequence } from "./sequence.js";
-import { Lag } from "./quality.js";
+import { Reception } from "../abr/reception.js";

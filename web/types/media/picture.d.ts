@@ -1,5 +1,5 @@
 /** One quality of the picture, or what replaces it.
- * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog }} Stream */
+ * @typedef {{ rendition: import("./catalog.js").Rendition, config: VideoDecoderConfig, backlog: Backlog, newest: number }} Stream */
 export class Picture {
     /** @param {HTMLCanvasElement} canvas @param {() => number | null} position the timestamp that is on, in milliseconds
      * @param {(pts: number) => void} shown is told of each picture on the canvas
@@ -29,5 +29,6 @@ export type Stream = {
     rendition: import("./catalog.js").Rendition;
     config: VideoDecoderConfig;
     backlog: Backlog;
+    newest: number;
 };
 import { Backlog } from "./backlog.js";

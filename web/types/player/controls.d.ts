@@ -24,6 +24,10 @@ export type Actions = {
      */
     chooseQuality: (index: number) => void;
     chooseAudio: (index: number) => void;
+    /**
+     * -1 = off
+     */
+    chooseCaptions: (index: number) => void;
 };
 /**
  * What there is to show.
@@ -65,6 +69,19 @@ export type View = {
     quality: number;
     audioTracks: string[];
     audioTrack: number;
+    captions: string[];
+    /**
+     * -1 = off
+     */
+    caption: number;
+    /**
+     * the line does not carry the video
+     */
+    slow: boolean;
+    /**
+     * the video is left out
+     */
+    audioOnly: boolean;
     /**
      * picture-in-picture is possible
      */

@@ -8,6 +8,7 @@ declare namespace OUTLINES {
     let sound: string;
     let mute: string;
     let details: string;
+    let settings: string;
     let float: string;
     let enlarge: string;
     let shrink: string;

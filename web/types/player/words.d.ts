@@ -34,10 +34,16 @@ export namespace WORDS {
     let soundOff: string;
     let unmute: string;
     let silent: string;
+    let slow: string;
+    let slowAudioOnly: string;
+    let settings: string;
     let volume: string;
     let audioTrack: string;
     let quality: string;
     let automatic: string;
+    let audioOnly: string;
+    let captions: string;
+    let off: string;
     let details: string;
     let pictureInPicture: string;
     let fullScreen: string;
