@@ -20,7 +20,7 @@ GORELEASER ?= $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
 LINTER   := bin/tools/golangci-lint
 
 # The parts of "make long", each of about 20 minutes at most. CONTRIBUTING.md says what they run.
-LONG_TESTS := $(addprefix long-,units mesh faults services e2e matrix billing outages interop timing playback overload audience)
+LONG_TESTS := $(addprefix long-,units mesh faults services e2e matrix billing outages interop timing playback overload audience lines)
 LONG_RACES := long-race long-race-mesh long-race-faults
 LONG_PARTS := $(LONG_TESTS) $(LONG_RACES) racecontrol quicgo
 
@@ -117,6 +117,7 @@ OUTAGES  := TestFullRelays|TestArchiveOnS3
 PLAYBACK := TestPlay$$|TestLiveInChromium
 OVERLOAD := TestOverload|TestMemoryLimit
 AUDIENCE := TestAudience|TestStormAtTheAPI|TestMeterOfALargeFleet|TestReportOfAMonth
+NARROW   := TestViewersLines
 only      = $(if $(RUN),,-run '^($1)')
 except    = $(if $(RUN),,-skip '^($1)')
 LONG_TAGS := -tags long,e2e,interop,timing
@@ -131,10 +132,11 @@ long-billing:     PART = ./test/e2e/... $(call only,$(BILLING))
 long-outages:     PART = ./test/e2e/... $(call only,$(OUTAGES))
 long-matrix:      PART = ./test/matrix
 long-interop:     PART = ./interop/...
-long-timing:      PART = ./test/timing/... $(call except,$(PLAYBACK)|$(OVERLOAD)|$(AUDIENCE))
+long-timing:      PART = ./test/timing/... $(call except,$(PLAYBACK)|$(OVERLOAD)|$(AUDIENCE)|$(NARROW))
 long-playback:    PART = ./test/timing/... $(call only,$(PLAYBACK))
 long-overload:    PART = ./test/timing/... $(call only,$(OVERLOAD))
 long-audience:    PART = ./test/timing/... $(call only,$(AUDIENCE))
+long-lines:       PART = ./test/timing/... $(call only,$(NARROW))
 long-race:        PART = $(call packages,./...,cluster|test/smoke)
 long-race-mesh:   PART = ./cluster/... $(call except,$(FAULTS)|TestScripts)
 long-race-faults: PART = ./cluster/... $(call only,$(FAULTS)|TestScripts)

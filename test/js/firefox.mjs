@@ -17,7 +17,7 @@ const consoles = new Map(); // lines, by page
 
 serve({
 	async open({ page, url }) {
-		const p = await browser.newPage(), lines = [];
+		const p = await browser.newPage({ type: pages.size > 0 ? "window" : "tab" }), lines = []; // a tab behind another is hidden
 		pages.set(page, p);
 		consoles.set(page, lines);
 		p.on("console", (m) => lines.push(`${m.type()}: ${m.text()}`));
