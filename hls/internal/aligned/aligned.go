@@ -6,9 +6,11 @@ package aligned
 
 import (
 	"hash/fnv"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/playlist"
+	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 )
 
@@ -25,8 +27,9 @@ func Describe(source playlist.Segment, t hlsindex.Track) playlist.Segment {
 		r.Timescale = source.Timescale
 	} else {
 		convert = func(units int64) int64 {
+			// The first frame after rounding must not begin before the source's segment, or it could be in an earlier group.
 			from, to := int64(source.Timescale), int64(t.Timescale)
-			return (units/from*to + units%from*to/from + aacFrame - 1) / aacFrame * aacFrame
+			return (units/from*to + units%from*to/from + aacFrame/2 + aacFrame - 1) / aacFrame * aacFrame
 		}
 		r.DTS = convert(source.DTS)
 		r.Date += (r.Start() - source.Start()).Round(time.Millisecond).Milliseconds()
@@ -50,4 +53,19 @@ func encoding(name []byte) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(name) // it cannot fail
 	return max(h.Sum64(), 1)
+}
+
+// StandIn returns a video segment of the source to list where nothing was transcoded; ok is false if the codecs differ. That is
+// better than a gap, at which Chromium's own player and GStreamer stop. Timestamps continue, so it needs its map but no
+// discontinuity (RFC 8216bis, section 4.4.4.3). Its files stay those of the source.
+func StandIn(source playlist.Segment, transcoded *cmaf.Init) (_ playlist.Segment, ok bool) {
+	init, err := cmaf.ParseInit(source.Init)
+	if err != nil || source.Missing || init.Format() != transcoded.Format() {
+		return source, false
+	}
+	source.Parts = slices.Clone(source.Parts)
+	for i := range source.Parts {
+		source.Parts[i].Data = []byte{} // nil would be a gap
+	}
+	return source, true
 }

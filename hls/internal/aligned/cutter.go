@@ -63,7 +63,7 @@ func (c *Cutter) Offer(source Source, f hlsindex.Frame, samples []cmaf.Sample) (
 }
 
 func (c *Cutter) offerAudio(source Source, s cmaf.Sample) Verdict {
-	s.DTS -= s.DTS % aacFrame
+	s.DTS = (s.DTS + aacFrame/2) / aacFrame * aacFrame
 	switch {
 	case c.frames == 0 && s.DTS < c.end:
 		return Consumed
@@ -106,7 +106,7 @@ func precedes(f hlsindex.Frame, r *hlsindex.Record) bool {
 // follows reports whether a video frame comes after a complete segment.
 func (c *Cutter) follows(f hlsindex.Frame, source Source) bool {
 	next, end := source.Next, source.Next.Previous.End
-	if next.Track == source.Track && next.DTS == end && !next.Gap() && !next.Previous.Cut {
+	if next.Track == source.Track && next.DTS == end && (next.End || !next.Gap()) && !next.Previous.Cut {
 		f.PTS = next.Deferred.Apply(f.PTS)
 		return !precedes(f, next)
 	}

@@ -127,10 +127,10 @@ func (m *Media) Start() time.Duration {
 	return start
 }
 
-// Playable reports whether a live playlist has media, and not gaps or silence, from where low-latency players start.
-func (m *Media) Playable() bool {
+// StartsTranscoded reports whether a live playlist has a transcoder's media from where low-latency players start.
+func (m *Media) StartsTranscoded() bool {
 	from := max(m.since(holdBack*m.PartTarget)-1, 0)
-	return m.OpenParts() > holdBack || !slices.ContainsFunc(m.Segments[from:], func(s Segment) bool { return s.Missing || s.File.Silent() })
+	return m.OpenParts() > holdBack || !slices.ContainsFunc(m.Segments[from:], func(s Segment) bool { return s.Missing || s.File.Silent() || s.File.Encoding == 0 })
 }
 
 // Append writes the playlist. With delta, a recording that still grows leaves out what the client has already.
@@ -158,7 +158,7 @@ func (m *Media) Append(b []byte, delta bool) []byte {
 	}
 	// Shaka Player plays the hinted part: it needs the map of that first, and gives up if there is no such part.
 	for _, open := range m.Open {
-		if len(open.Parts) > 0 || open.Discontinuity != before.Discontinuity {
+		if len(open.Parts) > 0 || open.Discontinuity != before.Discontinuity || open.Map != before.Map {
 			b = m.appendParts(m.appendStart(b, open, before), open)
 		}
 		b = fmt.Appendf(b, "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"%s\"\n", m.appendURI(nil, open, len(open.Parts)))

@@ -76,13 +76,35 @@ func (r *run) startTranscoded(name string) *transcodedRendition {
 	r.transcoding.played[name] = t
 	w := &transcodedWorker{transcodedRendition: t, offer: o, making: reservation{run: r}}
 	r.service.working.Go(func() { w.work(ctx) })
+	r.service.working.Go(func() { t.demand(ctx) })
 	return t
+}
+
+// demand subscribes to each track as soon as it is offered. The segments of a new publisher are known only seconds later, and
+// an encoder that started then would miss them.
+func (t *transcodedRendition) demand(ctx context.Context) {
+	var current offer
+	release := func() {}
+	defer func() { release() }()
+	replaced := func() bool {
+		before := current
+		if current = t.run.transcoding.offers[t.field.Name]; t.media.Ended {
+			current = offer{}
+		}
+		return current.Name != before.Name || current.source != before.source
+	}
+	for t.run.changed.Wait(ctx, &t.run.mu, replaced) == nil && current.Name != "" {
+		if track, err := current.source.Subscribe(ctx, current.Name); err == nil { // otherwise its segments are reported as lost
+			release()
+			release = track.Close
+		}
+	}
 }
 
 // segment returns the one that has the file of a request.
 func (t *transcodedRendition) segment(ctx context.Context, q request) (s playlist.Segment, err error) {
 	sequence, ok := t.original.sequenceOf(q.run, q.media.Sequence)
-	if !ok {
+	if !ok || q.media.Encoding == 0 { // the original serves the segments that stand in
 		return s, errNotFound
 	}
 	s, err = t.awaitSegment(ctx, sequence, q.part)
@@ -131,7 +153,7 @@ func (t *transcodedRendition) addLocked(s playlist.Segment) {
 	if t.readyLocked() && m.Next() != s.Sequence { // the original has jumped
 		m.Segments, t.expired = nil, nil
 	}
-	all := slices.Concat(t.expired, m.Segments, []playlist.Segment{t.placeLocked(s)})
+	all := slices.Concat(t.expired, m.Segments, []playlist.Segment{s})
 	first := max(playlist.WindowStart(all, m.Target), len(t.expired))
 	m.Segments, m.Open = slices.Clone(all[first:]), nil
 	oldest := first
@@ -146,11 +168,11 @@ func (t *transcodedRendition) addLocked(s playlist.Segment) {
 	t.pinLocked(int64(size))
 }
 
-// showLocked makes a change visible. The past was not encoded, so the first playlist waits until players would start on media.
+// showLocked makes a change visible. The past was not encoded, so the first playlist waits until players would start after it.
 func (t *transcodedRendition) showLocked() {
 	if !t.warm && t.readyLocked() {
 		current := t.media.Next() >= t.original.media.Next()
-		t.warm = t.media.Ended || current && t.media.Playable() || time.Since(t.began) >= encoderTimeout
+		t.warm = t.media.Ended || current && t.media.StartsTranscoded() || time.Since(t.began) >= encoderTimeout
 	}
 	t.publishLocked()
 }

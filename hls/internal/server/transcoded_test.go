@@ -124,7 +124,10 @@ func TestTranscodedOnDemand(t *testing.T) {
 		p := w.playlist(s, url)
 		var playable float64
 		for _, segment := range p.Segments {
-			if !segment.Gap {
+			if segment.Encoding() == "" { // the source stands in for the past
+				w.want(s, hlscheck.Resolve(url, segment.URI), http.StatusOK)
+				w.want(s, hlscheck.Resolve(url, fmt.Sprint(segment.Sequence, ".m4s")), http.StatusNotFound)
+			} else {
 				playable += segment.Length()
 				w.want(s, verifyPath, http.StatusNoContent, originalHeader, hlscheck.Resolve(url, segment.Parts[0].URI))
 			}
@@ -149,6 +152,24 @@ func TestTranscodedOnDemand(t *testing.T) {
 	})
 }
 
+// TestNoStandInOfAnotherCodec: a decoder of the rendition could not play the source's segments.
+func TestNoStandInOfAnotherCodec(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s := w.encoder(), w.server()
+		e.videos[0].Init = initOf(90_000, &codecs.MJPEG{Width: 720, Height: 360})
+		w.origin.Publish("cam", e.b)
+		e.list()
+		e.transcode("first")
+		e.play(10 * time.Second)
+		wait := w.watch(&hlscheck.Viewer{Get: getter(s)}, index)
+		e.play(10 * time.Second)
+		e.close()
+		if gaps := wait()[3].Gaps(); gaps < 8 || gaps > 10 {
+			w.Errorf("%v s of gaps, want the time before the first request", gaps)
+		}
+	})
+}
+
 // TestSlowTranscoder: playlists keep up with the source, and keep the rules, behind a worker that falls ever further back.
 func TestSlowTranscoder(t *testing.T) {
 	simulate(t, func(w *world) {
@@ -158,7 +179,7 @@ func TestSlowTranscoder(t *testing.T) {
 		e.play(40 * time.Second)
 		e.close()
 		all := wait()
-		if w.expectAligned(all[1], all[3], time.Minute); s.counts.lost.Load() == 0 {
+		if w.expectAligned(all[1], all[3], 0); s.counts.lost.Load() == 0 {
 			w.Error("no segment counts as lost")
 		}
 	})
@@ -220,7 +241,7 @@ func TestTranscodedAcrossWorkers(t *testing.T) {
 							w.Errorf("%s has frames of the second worker: %t", r.URL, ok)
 						}
 					}
-					w.expectAligned(all[1], all[3], tc.outage+max(tc.keyInterval, time.Second))
+					w.expectAligned(all[1], all[3], max(tc.keyInterval-2*time.Second, 0)) // only the rest of a split group
 				}
 			})
 		})

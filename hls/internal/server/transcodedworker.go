@@ -98,13 +98,8 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 	}
 	w.run.mu.Lock()
 	defer w.run.mu.Unlock()
-	if !source.Gap() {
-		if w.decodable = s.Track; s.Missing || missing > 0 && !source.Next.Gap() && source.Next.Deferred.By == 0 {
-			w.decodable = ""
-		}
-		if missing > w.media.PartTarget && w.warm { // an encoder always holds a few frames back when its input stops
-			w.run.service.lost(w.run, s.Track, errNotTranscoded)
-		}
+	if s = w.placeLocked(s); !source.Gap() {
+		s = w.repairLocked(s, source.Segment, missing)
 	}
 	w.making.release()
 	w.addLocked(s)
@@ -116,6 +111,23 @@ func (w *transcodedWorker) extend(ctx context.Context) bool {
 	}
 	w.showLocked()
 	return true
+}
+
+// repairLocked reports a segment of which some time is missing, and returns what to list for it.
+func (w *transcodedWorker) repairLocked(s, source playlist.Segment, missing time.Duration) playlist.Segment {
+	if missing > w.media.PartTarget && w.warm { // an encoder always holds a few frames back when its input stops
+		w.run.service.lost(w.run, s.Track, errNotTranscoded)
+	}
+	if s.Missing && (source.BeginsGroup() || w.decodable == source.Track || !w.readyLocked()) {
+		if standIn, ok := aligned.StandIn(source, w.offer.Parsed); ok {
+			s, missing = standIn, 0
+		}
+	}
+	pauses := source.Next.Gap() || source.Next.Deferred.By != 0
+	if w.decodable = s.Track; s.Missing || missing > 0 && !pauses {
+		w.decodable = ""
+	}
+	return s
 }
 
 // attempt reads the segment from the track that is offered, or from its successor while no part is listed; nil = none was offered.

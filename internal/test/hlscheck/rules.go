@@ -22,6 +22,24 @@ var replacement = regexp.MustCompile(`\d[ckz][\ds-]+d?\.m4s$`)
 // decodedLate matches the URI of a segment or first part whose decoding begins with its presentation.
 var decodedLate = regexp.MustCompile(`(\d)d((?:\.0)?\.m4s)$`)
 
+// encodingOf returns what identifies a transcoder's track in a URI; "" = the file is not transcoded.
+func encodingOf(uri string) string {
+	name := path.Base(uri)
+	return name[:max(strings.IndexByte(name, '_'), 0)]
+}
+
+// Encoding identifies the transcoder's track that a segment is made of; "" = none.
+func (s Segment) Encoding() string {
+	if len(s.Parts) > 0 {
+		return encodingOf(s.Parts[0].URI)
+	}
+	return encodingOf(s.URI)
+}
+
+func (p *Playlist) transcoded() bool {
+	return slices.ContainsFunc(p.Segments, func(s Segment) bool { return s.Encoding() != "" })
+}
+
 // faults collects what is wrong.
 type faults []string
 
@@ -57,7 +75,7 @@ func (p *Playlist) Check() []string {
 		f.unless(s.URI != "" || !p.Ended, "the playlist ends within segment %d", s.Sequence)
 		if i > 0 {
 			before := p.Segments[i-1]
-			f.unless(s.Map == before.Map || s.Discontinuity != before.Discontinuity, "segment %d has another map and no discontinuity", s.Sequence)
+			f.unless(s.Map == before.Map || (s.Encoding() == "") != (before.Encoding() == "") || s.Discontinuity != before.Discontinuity, "segment %d has another map and no discontinuity", s.Sequence)
 			f.unless(s.Discontinuity != before.Discontinuity || math.Abs(s.Date.Sub(before.Date).Seconds()-before.Duration) < 0.002+maxDrift*p.Target,
 				"segment %d has a date %v after one of %v s", s.Sequence, s.Date.Sub(before.Date), before.Duration)
 		}
@@ -112,11 +130,8 @@ func (p *Playlist) CheckAfter(old *Playlist) []string {
 		s := p.Segments[sequence-first]
 		// A server need not keep a hint when its plans change (section 6.2.6), as at a takeover or when media stays away.
 		replanned := s.Gap || replacement.MatchString(s.URI) || sequence > first && s.Discontinuity != p.Segments[sequence-first-1].Discontinuity && s.Discontinuity != old.hinted.Discontinuity
-		// Nor can it know which worker will transcode a segment.
-		if len(s.Parts) > 0 && part == 0 {
-			encoding, _, transcoded := strings.Cut(path.Base(s.Parts[0].URI), "_")
-			replanned = replanned || transcoded && !strings.Contains(old.Hint, encoding)
-		}
+		// Nor can it know which worker will transcode a segment, if any does.
+		replanned = replanned || part == 0 && (s.Encoding() != encodingOf(old.Hint) || old.Hint == "" && p.transcoded())
 		f.unless(replanned || s.Parts == nil || part >= len(s.Parts) && s.URI == "" || part < len(s.Parts) && s.Parts[part].URI == old.Hint, "the hint %q has not come true", old.Hint)
 		f.unless(old.Hint == "" || s.Gap || replanned && strings.Contains(s.Map+old.hinted.Map, "/") || s.Map == old.hinted.Map && s.Discontinuity == old.hinted.Discontinuity, "the hint %s came before its map or discontinuity", old.Hint)
 	}
