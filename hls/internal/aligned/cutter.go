@@ -1,6 +1,7 @@
 package aligned
 
 import (
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/hls/internal/parts"
@@ -31,18 +32,19 @@ const (
 type Cutter struct {
 	Bytes int64 // of the frames in it
 
-	track    hlsindex.Track
-	builder  *parts.Builder
-	frames   int
-	lead     int64 // by which video is decoded before it is shown, as the source is
-	end      int64 // of the last frame, in decode time
-	complete bool
+	track      hlsindex.Track
+	builder    *parts.Builder
+	parameters []byte
+	frames     int
+	lead       int64 // by which video is decoded before it is shown, as the source is
+	end        int64 // of the last frame, in decode time
+	complete   bool
 }
 
 // NewCutter begins a segment. Offer it the track's frames from the start of the source's group.
 func NewCutter(source playlist.Segment, t hlsindex.Track, init *cmaf.Init, partTarget time.Duration) *Cutter {
 	own := Describe(source, t).Own()
-	return &Cutter{track: t, builder: parts.NewBuilder(init, own, partTarget), end: own.DTS}
+	return &Cutter{track: t, builder: parts.NewBuilder(init, own, partTarget), parameters: parameterSets(init.EntryBox("avcC")), end: own.DTS}
 }
 
 // Parts returns those that are complete.
@@ -93,6 +95,9 @@ func (c *Cutter) offerVideo(source Source, f hlsindex.Frame, s cmaf.Sample) Verd
 	}
 	if s.PTS, s.DTS = f.PTS, f.PTS-max(c.lead, 0); source.Next != nil && s.DTS >= source.Next.Previous.End {
 		s.DTS = 0 // the frame rate varies; the builder puts it right after the frame before
+	}
+	if s.Key {
+		s.Payload = slices.Concat(c.parameters, s.Payload)
 	}
 	return c.add(s)
 }

@@ -170,6 +170,26 @@ func TestNoStandInOfAnotherCodec(t *testing.T) {
 	})
 }
 
+// TestSparseAAC: where each packet of Opus is a group, some groups have no AAC. They are passed over, but a longer hole is not.
+func TestSparseAAC(t *testing.T) {
+	simulate(t, func(w *world) {
+		b := moq.NewBroadcast(w.origin.Cache(), nil)
+		to := must(b.Create("aac", moq.TrackInfo{MaxAge: time.Minute, Timescale: 48_000}))
+		for _, group := range []uint64{1, 2, 4, 7} {
+			must(0, to.WriteGroup(group, moq.Frame{Payload: cmaf.AppendFragment(nil, 1, 1, []cmaf.Sample{{Duration: 1024, Payload: []byte{1}}})}))
+		}
+		track := must(feed.Source{Broadcast: b}.Subscribe(w.ctx, "aac"))
+		defer track.Close()
+		var got []any
+		for f, err := range track.SparseFrames(w.ctx, must(cmaf.ParseInit(w.encoder().audio.Init)), 0, 0) {
+			got = append(got, f.Group, err)
+		}
+		if want := "[1 <nil> 2 <nil> 4 <nil> 6 not found]"; fmt.Sprint(got) != want {
+			w.Errorf("%v, want %s", got, want)
+		}
+	})
+}
+
 // TestSlowTranscoder: playlists keep up with the source, and keep the rules, behind a worker that falls ever further back.
 func TestSlowTranscoder(t *testing.T) {
 	simulate(t, func(w *world) {
