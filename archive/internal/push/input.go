@@ -66,6 +66,8 @@ func earliest(inputs *[2]input) *input {
 		return b
 	case a.held && (b.held || b.idle()):
 		return a
+	case a.held && b.track.isTranscoded() && len(b.samples) == 0 && len(a.samples) == queueLength: // a slow worker must not cost video
+		return a
 	}
 	return nil
 }

@@ -23,6 +23,8 @@ const (
 	maxWait = 500 * time.Millisecond
 	// maxDrain is how long video that a catalog has replaced may take to deliver its rest.
 	maxDrain = 2 * time.Second
+	// queueLength is how many samples of a track are read ahead. Further ones wait in the cache.
+	queueLength = 64
 )
 
 // errEnded means that the broadcast or its tracks have ended, or have been replaced.
@@ -201,7 +203,7 @@ func (s *stream) list(ctx context.Context, l listing) {
 		}
 		if *in, s.tracks[kind] = (input{}), t; t != nil {
 			reading, stop := context.WithCancel(ctx)
-			samples := make(chan sample, 64)
+			samples := make(chan sample, queueLength)
 			*in = input{track: t, stop: stop, samples: samples}
 			s.work.Go(func() error { return s.read(reading, t, start, samples) })
 		}

@@ -78,3 +78,18 @@ func TestOpusWithoutItsAAC(t *testing.T) {
 		}
 	})
 }
+
+func TestSlowWorkerCostsNoVideo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newOpusRig(t)
+		r.transcode("audio")
+		for i := range 400 {
+			r.audio.stopped = i%3 > 0
+			r.play(sampleTime)
+		}
+		r.expect(true, 0, 1)
+		if sent := len(r.taken()[0].times[videoMessage]); sent < 390-queueLength-1 {
+			t.Errorf("%d of 390 video frames were sent", sent)
+		}
+	})
+}
