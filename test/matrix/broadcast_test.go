@@ -20,6 +20,8 @@ type broadcast struct {
 	event event
 	name  string
 	takes []take
+	// transcoded: a worker makes a rendition of it, and AAC of Opus.
+	transcoded bool
 
 	site           *site
 	ingest, status string     // its address, and the URL of its list of encoders

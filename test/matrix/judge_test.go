@@ -37,6 +37,7 @@ type demands struct {
 	// deferred: the last B-frames before a pause may be shown at its end.
 	deferred bool
 	skip     time.Duration // by how much a player may skip ahead to catch up
+	restart  time.Duration // how much audio a transcoder may lose on either side of a cut
 }
 
 // faults are a verdict. Each begins with its kind.
@@ -152,8 +153,8 @@ func (d demands) judgeTimes(f *faults, frames []frame) {
 
 // judgeAudio demands a beep with each flash, and none elsewhere.
 func (d demands) judgeAudio(f *faults, p playback) {
-	const edge = int(audioEdge / frameTime)
-	nearCut := func(i int) bool {
+	nearCut := func(i int, distance time.Duration) bool {
+		edge := int(distance / frameTime)
 		return i < edge || i+edge >= len(p.frames) || !continuous(p.frames[i-edge], p.frames[i+edge], 2*edge) || d.aligning(p.frames[i].label)
 	}
 	stray := slices.Clone(p.beeps)
@@ -164,12 +165,12 @@ func (d demands) judgeAudio(f *faults, p playback) {
 		}
 		if j := slices.IndexFunc(stray, func(b beep) bool { return b.pitch == v.pitch() && (b.at-v.at).Abs() <= maxSkew }); j >= 0 {
 			stray = slices.Delete(stray, j, j+1)
-		} else if !nearCut(i) && v.captured() >= d.audioBy && d.beepSent(v.label) {
+		} else if !nearCut(i, max(audioEdge, d.restart)) && v.captured() >= d.audioBy && d.beepSent(v.label) {
 			silent = append(silent, v.number)
 		}
 	}
 	for _, b := range stray {
-		if i := slices.IndexFunc(p.frames, func(v frame) bool { return v.at >= b.at }); !nearCut(i) {
+		if i := slices.IndexFunc(p.frames, func(v frame) bool { return v.at >= b.at }); !nearCut(i, audioEdge) {
 			v := p.frames[i]
 			flash := label{number: (v.number/flashEvery-v.pitch()+b.pitch)*flashEvery + firstFlash}
 			f.add("lip sync: the beep at frame %v is off by %v", v.label, v.captured()+b.at-v.at-flash.captured())

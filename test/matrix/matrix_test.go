@@ -79,6 +79,9 @@ func (b *broadcast) check(t *testing.T, r reader) {
 			l.relax(&d)
 		}
 	}
+	if b.transcoded {
+		b.relaxForTranscoding(&d, r.output)
+	}
 	d.expect(t, got)
 }
 

@@ -165,7 +165,7 @@ func followHLS(t *testing.T, index string) (files []string) {
 		}
 		var init string
 		for _, s := range r.Segments {
-			if s.Gap {
+			if s.Gap || strings.Contains(r.URL, "/"+step+"/") && s.Encoding() == "" { // the source would hide what the worker has lost
 				continue
 			}
 			if s.Map != init {
@@ -222,7 +222,7 @@ func readRestream(t *testing.T, b *broadcast) (all []playback) {
 		t.Errorf("%d connections, want one and another for each warning", len(streams))
 	}
 	for _, stream := range streams {
-		all = append(all, decodePackets(t, endToEnd, stream, b.way.webRTC))
+		all = append(all, decodePackets(t, endToEnd, stream, b.way.webRTC && !b.transcoded))
 	}
 	return all
 }

@@ -41,6 +41,9 @@ func startSite(t *testing.T, all []*broadcast) {
 			s.startIngest(t, b)
 		}
 	}
+	if all[0].transcoded {
+		s.start(t, "moqmesh-transcode", strings.Fields(fmt.Sprint("--transcode ** --ladder ", step, ":60k --limits-broadcasts ", len(all))))
+	}
 	s.start(t, "moqmesh-archive", append(archive, "--folder", t.ArtifactDir()))
 	s.start(t, "moqmesh-hls", strings.Fields("--listen "+s.hls+" --archive-url http://"+s.archive+public))
 }

@@ -8,5 +8,6 @@ const hls = new Hls({ maxLiveSyncPlaybackRate: Number(query.rate ?? 1) });
 const { video, note } = report(() => hls.playingDate);
 hls.on(Hls.Events.ERROR, (_, { fatal, details }) => note(details, fatal));
 hls.on(Hls.Events.FRAG_LOADED, (_, { part }) => part && window.parts++);
+Object.assign(window, { hls });
 hls.attachMedia(video);
 hls.loadSource(query.url);

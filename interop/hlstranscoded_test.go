@@ -1,0 +1,55 @@
+//go:build interop && long
+
+package interop
+
+import (
+	"fmt"
+	"os/exec"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+)
+
+// TestHLSTranscoded: of a source with Opus and B-frames, hls.js plays AAC, switches to a transcoded rendition, shows
+// its captions, and goes on when the worker is killed. ffmpeg, Shaka Player and Chromium play the playlist too.
+func TestHLSTranscoded(t *testing.T) {
+	testproc.UseDefaults(t) // link probes notice the dead worker
+	b, r := testbrowser.Shared(t), hlsRelay(t)
+	first := testmedia.StartTranscoder(t, r, "--cost", "1")
+	standby := testmedia.StartTranscoder(t, r, "--cost", "1000")
+	url := startService(t, "moqmesh-hls", r, "--auth-public", "**").url + "/cam.hang/index.m3u8"
+	testmedia.Publish(t, r, "cam.hang", exec.Command(testproc.Tool(t, "ffmpeg"), "-v", "error", "-re", "-stream_loop", "-1", "-i", testmedia.CaptionedClip(t),
+		"-f", "lavfi", "-i", "sine=r=48000", "-map", "0:v", "-map", "1", "-c:v", "copy", "-c:a", "libopus", "-pes_payload_size", "0", "-f", "mpegts", "-"))
+	awaitPlaylist(t, url)
+	if n := first.Figure("encoders"); n != 0 {
+		t.Errorf("index.m3u8 has started %d encoders", n)
+	}
+	p := b.Open(t, "hlsjs", map[string]string{"url": url, "rate": "1.5"})
+	awaitHLS(t, p, `s.frames > 150 && s.height === 360 && s.audioBytes > 20000 && hls.levels.every((l) => l.audioCodec === "mp4a.40.2")`)
+
+	// ffmpeg and Chromium start three segments back, where the source stands in. Chromium takes the lowest rendition.
+	decodeHLS(t, url, 100, "-map", "0:p:1:v", "-map", "0:a:0", "-t", "6")
+	p.Evaluate(t, `window.own = Object.assign(document.createElement("video"), { muted: true, autoplay: true, src: hls.url }); document.body.append(own)`, nil)
+	p.Evaluate(t, `hls.loadLevel = 1`, nil)
+	before := awaitHLS(t, p, "s.height === 240")
+	first.Kill()
+	after := awaitHLS(t, p, fmt.Sprintf("s.frames > %d && s.audioBytes > %d && s.height === 240", before.Frames+200, before.AudioBytes+50_000))
+	t.Logf("at the kill %+v, later %+v", before, after)
+	if n := standby.Figure("encoders"); n < 2 {
+		t.Errorf("the standby runs %d encoders, want video and audio", n)
+	}
+
+	// With parts, hls.js 1.7 resets its caption parser in mid-caption (TimelineController.onFragLoading).
+	p.Evaluate(t, `hls.lowLatencyMode = false; window.cc = [...hls.media.textTracks].find((t) => t.label === "CC1")`, nil)
+	for _, text := range testmedia.Captions["CC1"][:2] {
+		awaitHLS(t, p, fmt.Sprintf(`s.height === 240 && [...cc.cues].some((c) => c.text === %q && c.startTime > %f)`, text, after.Time))
+	}
+	var failure string
+	p.Wait(t, "own.error || own.getVideoPlaybackQuality().totalVideoFrames > 400", nil)
+	if p.Evaluate(t, `own.error ? own.error.code + " " + own.error.message : ""`, &failure); failure != "" {
+		t.Errorf("Chromium's player: error %s", failure)
+	}
+	awaitHLS(t, b.Open(t, "shakahls", map[string]string{"url": url}), "s.frames > 100 && s.audioBytes > 20000")
+}
