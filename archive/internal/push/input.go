@@ -39,6 +39,7 @@ type input struct {
 	held    bool          // it has yet to be sent
 	unsent  time.Time     // since when samples have been taken and none sent; zero = the last was sent
 	silent  bool          // it has been waited for in vain, and is not again until it delivers
+	lagging bool          // it is a slow transcoder's, and is not waited for until it has caught up
 }
 
 func (in *input) take(s sample, ok bool) {
@@ -59,6 +60,16 @@ func (in *input) source() <-chan sample {
 	return in.samples
 }
 
+// noteLag keeps a slow transcoder from holding the video back until groups of that are dropped.
+func noteLag(inputs *[2]input) {
+	switch v, a := &inputs[video], &inputs[audio]; {
+	case v.held && a.held && a.track.time(a.head.DTS) >= v.track.time(v.head.DTS):
+		a.lagging = false
+	case a.track.isTranscoded() && len(a.samples) == 0 && len(v.samples) == queueLength:
+		a.lagging = true
+	}
+}
+
 // earliest returns the input whose sample is next; nil = that is not known yet.
 func earliest(inputs *[2]input) *input {
 	switch a, b := &inputs[video], &inputs[audio]; {
@@ -66,11 +77,11 @@ func earliest(inputs *[2]input) *input {
 		return b
 	case a.held && (b.held || b.idle()):
 		return a
-	case a.held && b.track.isTranscoded() && len(b.samples) == 0 && len(a.samples) == queueLength: // a slow worker must not cost video
-		return a
 	}
 	return nil
 }
 
 // idle reports whether no sample is to be expected soon.
-func (in *input) idle() bool { return in.samples == nil || in.silent && len(in.samples) == 0 }
+func (in *input) idle() bool {
+	return in.samples == nil || (in.silent || in.lagging) && len(in.samples) == 0
+}

@@ -218,6 +218,7 @@ func (s *stream) send(ctx context.Context, listings <-chan listing) error {
 			s.list(ctx, *s.next)
 			s.next = nil
 		}
+		noteLag(&s.inputs)
 		if in := earliest(&s.inputs); in != nil {
 			if err := s.pass(ctx, in); err != nil {
 				return err

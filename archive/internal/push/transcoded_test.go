@@ -88,7 +88,7 @@ func TestSlowWorkerCostsNoVideo(t *testing.T) {
 			r.play(sampleTime)
 		}
 		r.expect(true, 0, 1)
-		if sent := len(r.taken()[0].times[videoMessage]); sent < 390-queueLength-1 {
+		if sent := len(r.taken()[0].times[videoMessage]); sent != 390 {
 			t.Errorf("%d of 390 video frames were sent", sent)
 		}
 	})
