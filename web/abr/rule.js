@@ -29,6 +29,10 @@ const WAIT = { first: 4000, usual: 10_000, longest: 60_000, relapse: 15_000 }, S
  * `drop` has arrived over `period`, until a trial brings `resume`. */
 const PARTIAL = { drop: 0.4, resume: 0.6, period: 4000 };
 
+/** When the steps that fit have vanished, as with their transcoder, their successors are awaited for so long: a step that is
+ * known to be too much would cost audio. */
+const HANDOVER = 3000;
+
 /** For how long after its last congestion the lowest step counts as too much. */
 const STRAINED = 5000;
 
@@ -56,6 +60,7 @@ export class AdaptiveBitrate {
   #measured = /** @type {Map<string, number>} */ (new Map());
   #playing = ""; // the name of the step
   #ceiling = /** @type {Step | null} */ (null); // the best that the line carries; null = any
+  #offered = -Infinity; // when the ladder last had a step within that
   #audioOnly = false;
   #trial = /** @type {{ name: string, since: number } | null} */ (null);
   #nextTrial = 0;
@@ -73,6 +78,9 @@ export class AdaptiveBitrate {
     if (video?.bitrate) this.#measured.set(this.#playing, video.bitrate);
     for (const name of this.#measured.keys()) if (!ladder.some((step) => step.name === name)) this.#measured.delete(name);
     this.#audioOnly &&= facts.audible && facts.audio !== undefined;
+    const ceiling = this.#ceiling;
+    if (!ceiling || ladder.some(({ height }) => height <= ceiling.height)) this.#offered = now;
+    else if (facts.audio && facts.partial && now - this.#offered < HANDOVER) return { play: ladder.length, trial: -1, limited: true, slow: false };
 
     const at = Math.max(best, this.#allowed(ladder));
     if (at === best || this.#trial?.name !== ladder[at - 1].name) this.#trial = null;

@@ -68,10 +68,10 @@ for (const [name, share, facts, play] of [
   });
 }
 
-onLines("another worker's renditions are taken up at the step of before", 0.95, (world) => {
+onLines("after a worker's death the source stands in, though not at once, until the step of before is back", 0.95, (world) => {
   const [, rate] = narrow(world), [source, ...rest] = world.ladder, renamed = [source, ...rest.map((s) => ({ ...s, name: `${s.name}b` }))];
-  const decisions = simulate(world, 33, () => rate, (s) => ({ ladder: s < 30 ? world.ladder : s < 32 ? [source] : renamed }));
-  return from(decisions, 31)[0].play === 0 && from(decisions, 32)[0].play === from(decisions, 29.9)[0].play;
+  const decisions = simulate(world, 36, () => rate, (s) => ({ ladder: s < 30 ? world.ladder : s < 35 ? [source] : renamed }));
+  return from(decisions, 31)[0].play === 1 && from(decisions, 34)[0].play === 0 && from(decisions, 35)[0].play === from(decisions, 29.9)[0].play;
 });
 
 for (const [name, arrival] of Object.entries({
