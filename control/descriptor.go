@@ -106,7 +106,7 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 	if err != nil {
 		return nil, err
 	}
-	offer := s.tracker.Offer(at, fresh)
+	offer := s.tracker.Offer(at, v.ID, fresh)
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(),
 		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded,

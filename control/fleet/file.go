@@ -17,6 +17,7 @@ type File struct {
 	DownAfter time.Duration
 	PerRegion int       // edges of one region in a viewer's list, at least 1
 	Selection Selection // which edges a viewer is offered
+	Affinity  bool      // the viewers of a stream gather on few edges
 	Metros    map[string]selection.Place
 	Channels  []Channel // of alerts
 	// NoSpareLinks: relays have no links but those that are in use while all is well.

@@ -33,6 +33,7 @@ func (s *offers) Regions() []selection.Region {
 func (n *node) edge() selection.Edge {
 	e := selection.Edge{
 		ID: n.ID, URL: n.URL, Status: ranks[n.condition], Load: n.load(), Seated: n.seated, Metro: n.Metro, ASN: n.ASN,
+		Sessions: n.beat.Sessions,
 	}
 	if n.orphan { // so are all that pull from it, whether they have noticed or not
 		e.Status = ranks[n.room().condition]
@@ -85,10 +86,19 @@ func (s *offers) Offer(now time.Time) selection.Offer {
 
 // OfferTo returns the list for a viewer by the selection rule of the file.
 func (s *offers) OfferTo(now time.Time, v selection.Viewer) selection.Offer {
-	if s.file.Selection != Measured {
-		return s.Offer(now)
+	return s.OfferStream(now, v, "")
+}
+
+// OfferStream is OfferTo for a viewer of the stream with an id; "" = unknown.
+func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) selection.Offer {
+	regions := s.Regions()
+	if s.file.Affinity && stream != "" {
+		selection.Gather(regions, stream)
 	}
-	return s.speeds.Offer(now, v, s.Regions(), s.file.PerRegion)
+	if s.file.Selection != Measured {
+		return selection.Regions(regions, s.file.PerRegion)
+	}
+	return s.speeds.Offer(now, v, regions, s.file.PerRegion)
 }
 
 // Metro returns the metro in the file that is nearest to a place; "" if there are none.

@@ -250,10 +250,11 @@ func (s *State) Cordon(now time.Time, id string, on bool) error {
 }
 
 // Seated records that a new viewer was given an offer. Its relays count as busier until their next heartbeat, and the
-// one on trial counts as tried.
+// one on trial counts as tried. With affinity only the first of each region counts, which is the one that players take.
 func (s *State) Seated(now time.Time, offer selection.Offer) {
-	for _, r := range offer.Relays {
-		if n := s.nodes[r.ID]; n != nil {
+	for i, r := range offer.Relays {
+		spare := s.file.Affinity && slices.ContainsFunc(offer.Relays[:i], func(o selection.Relay) bool { return o.Region == r.Region })
+		if n := s.nodes[r.ID]; n != nil && !spare {
 			n.seated++
 		}
 	}

@@ -18,6 +18,12 @@ type Edge struct {
 	Seated int     // viewers sent there since then
 	Metro  string  // metro; "" = unknown
 	ASN    uint32  // autonomous system number; 0 = unknown
+	// Sessions is how many it had at its last heartbeat.
+	Sessions int
+
+	// Set by [Gather]:
+	affinity uint64  // for the viewer's stream; the highest is offered first, and 0 = none
+	seat     float64 // the load of one viewer; 0 = unknown
 }
 
 // Status is whether an edge can take viewers, from best to worst.

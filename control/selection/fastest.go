@@ -150,16 +150,17 @@ func (m *Measurements) candidates(now time.Time, v Viewer, regions []Region, sta
 	return list
 }
 
-// better compares candidates in the order of Offer. Ties are broken by load, unless both are measured, and by id.
+// better compares candidates in the order of Offer. Ties are broken by affinity, by load unless both are measured, and by id.
 func better(a, b candidate) int {
 	if a.measured || b.measured {
-		return cmp.Or(first(a.measured, b.measured), cmp.Compare(a.figure, b.figure), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(first(a.measured, b.measured), cmp.Compare(a.figure, b.figure), cmp.Compare(b.affinity, a.affinity), cmp.Compare(a.ID, b.ID))
 	}
 	by := cmp.Compare(a.near, b.near)
 	if a.near == elsewhere { // each metro is a group
 		by = cmp.Or(by, cmp.Compare(a.distance, b.distance))
 	}
-	return cmp.Or(by, first(a.known, b.known), cmp.Compare(a.distance, b.distance), cmp.Compare(a.load(), b.load()), cmp.Compare(a.ID, b.ID))
+	return cmp.Or(by, first(a.known, b.known), cmp.Compare(a.distance, b.distance),
+		cmp.Compare(b.affinity, a.affinity), cmp.Compare(a.load(), b.load()), cmp.Compare(a.ID, b.ID))
 }
 
 // first orders true before false.

@@ -86,14 +86,14 @@ func pick(regions []Region, perRegion int, wanted func(*Region, *Edge) bool) []R
 	return offer
 }
 
-// lighter compares edges by status, load and id.
+// lighter compares edges by status, affinity, load and id.
 func lighter(a, b *Edge) int {
-	return cmp.Or(cmp.Compare(a.Status, b.Status), cmp.Compare(a.load(), b.load()), cmp.Compare(a.ID, b.ID))
+	return cmp.Or(cmp.Compare(a.Status, b.Status), cmp.Compare(b.affinity, a.affinity), cmp.Compare(a.load(), b.load()), cmp.Compare(a.ID, b.ID))
 }
 
 // load is the load at the last heartbeat plus that of the viewers sent there since. Otherwise all viewers between two
 // heartbeats would go to the same edge.
-func (e *Edge) load() float64 { return e.Load + seat*float64(e.Seated) }
+func (e *Edge) load() float64 { return e.Load + cmp.Or(e.seat, seat)*float64(e.Seated) }
 
 // Place is a location in degrees, north and east positive.
 type Place struct {

@@ -170,7 +170,7 @@ func (p *plan) control() layers {
 
 func (p *plan) fleet(relayURL string) layers {
 	origin := values{"id": p.node(), "url": relayURL, "viewers": true}
-	return layers{values{"home": p.Region, "regions": []values{{"id": p.Region, "origin": origin}}}, p.Fleet, nil}
+	return layers{values{"home": p.Region, "regions": []values{{"id": p.Region, "origin": origin}}}, p.Fleet, values{"affinity": true}}
 }
 
 // service returns what makes a part a member of the fleet, with its public addresses.

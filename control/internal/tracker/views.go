@@ -15,15 +15,15 @@ func (t *Tracker) Has(node string) bool {
 	return t.fleet != nil && t.urls[node] != ""
 }
 
-// Offer returns the relays for a viewer. A fresh viewer counts as load there.
-func (t *Tracker) Offer(v selection.Viewer, fresh bool) selection.Offer {
+// Offer returns the relays for a viewer of a stream. A fresh viewer counts as load there.
+func (t *Tracker) Offer(v selection.Viewer, stream string, fresh bool) selection.Offer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.fleet == nil {
 		return t.standalone
 	}
 	now := time.Now()
-	offer := t.fleet.OfferTo(now, v)
+	offer := t.fleet.OfferStream(now, v, stream)
 	if fresh {
 		t.fleet.Seated(now, offer)
 	}
