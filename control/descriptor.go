@@ -26,6 +26,8 @@ type Descriptor struct {
 	Ahead           int               `json:"ahead,omitempty" doc:"number of relays to connect to at once; the others are for when these fail; absent = all"`
 	RelayCertSHA256 string            `json:"relay_cert_sha256,omitempty" doc:"SHA-256 fingerprints of certificates to trust, in hex, separated by commas"`
 	Degraded        bool              `json:"degraded,omitempty" doc:"no relay is known to work"`
+
+	Steering *selection.Steering `json:"steering,omitempty" doc:"prefer earlier relays that are nearly as fast; absent = take the first that answers"`
 }
 
 // Waiting is the response while all seats are taken.
@@ -109,7 +111,7 @@ func (s viewerAPI) describe(at selection.Viewer, t store.Token, v store.Stream, 
 	offer := s.tracker.Offer(at, v.ID, fresh)
 	return &seated{Status: http.StatusOK, Body: Descriptor{
 		Stream: v.ID, Broadcast: v.Namespace, Token: signed, TokenID: t.ID, ExpiresAt: t.Expires.Unix(),
-		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded,
+		Relays: offer.In(v.Scope), Ahead: offer.Ahead, RelayCertSHA256: s.pins.Of(offer.Relays...), Degraded: offer.Degraded, Steering: offer.Steering,
 	}}, nil
 }
 

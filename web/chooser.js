@@ -26,6 +26,7 @@ import { BEAT, Probe } from "./chooser/probe.js";
 import { Pulse, TICK } from "./chooser/pulse.js";
 import { Relays } from "./chooser/relays.js";
 import { Stalls } from "./chooser/stalls.js";
+import { preferred } from "./chooser/steering.js";
 
 /** How long to wait for a relay's close code after the player has failed, in milliseconds. Chromium fails the streams of a
  * closed session before it reports the code, which is lost if the page closes the session in between. */
@@ -65,6 +66,7 @@ const ABSENCE = 30_000;
  * @typedef {object} Descriptor
  * @property {import("./chooser/relays.js").Relay[]} relays at least one
  * @property {number} [ahead] how many of them, from the first, to connect to at once; none = all
+ * @property {import("./chooser/steering.js").Steering} [steering] the order of the relays matters
  * @property {string} [token] for the relays
  * @property {number} [expires_at] when the token does, in seconds since 1970
  * @property {string} [stream] id of the stream at whose API the seat is
@@ -161,28 +163,29 @@ export class Chooser extends EventTarget {
   /** @param {Descriptor} descriptor */
   #take(descriptor) {
     this.#descriptor = descriptor;
-    this.#relays.replace(descriptor.relays);
+    this.#relays.replace(descriptor.relays, descriptor.steering);
     this.#listedAt = this.#seen = this.#now();
     this.#away = false;
     this.#refusal = null;
     if (this.#options.api) this.#renewAt = this.#now() + Math.max(renewIn(descriptor, this.#options.clock.wall()), SOONEST);
   }
 
-  /** Times relays. Returns when the first has answered, whose transport is kept if it is to be used, or when none has.
+  /** Times relays. Returns when the preferred one has answered, whose transport is kept if it is to be used, or when none has.
    * @param {import("./chooser/relays.js").Relay[]} relays @param {boolean} use */
   async #probe(relays, use) {
     const late = new AbortController(), began = this.#now();
     const answers = relays.map(async (relay) => {
       const transport = await this.#options.network.probe(relay.url, { ...this.#how, signal: late.signal });
-      if (late.signal.aborted) return transport.close();
-      this.#relays.measured(relay, this.#now() - began);
-      if (!use || this.#quit.signal.aborted) return transport.close();
-      use = false;
-      this.#first = { relay, transport, began };
+      if (!late.signal.aborted) this.#relays.measured(relay, this.#now() - began);
+      return { relay, transport, began };
     });
     const limit = this.#options.clock.sleep(PROBE, this.#quit.signal);
     this.#timed = Promise.race([Promise.allSettled(answers), limit]).then(() => late.abort());
-    await Promise.race([Promise.any(answers).catch(() => {}), limit]);
+    const answered = use && await Promise.race([Promise.any(answers).catch(() => {}), limit]);
+    const chosen = answered && await preferred(relays, answers, this.#descriptor.steering, this.#options.clock);
+    const kept = this.#quit.signal.aborted ? null : chosen;
+    if (kept) this.#first = kept;
+    for (const answer of answers) answer.then((a) => a === kept || a.transport.close(), () => {});
   }
 
   /** Connects to the best relay, however long that takes. null: closed. @returns {Promise<Link | null>} */
@@ -194,7 +197,8 @@ export class Chooser extends EventTarget {
         await (this.#renewing ?? clock.sleep(this.#renewAt - this.#now(), quit));
         continue;
       }
-      const choice = this.#first ?? this.#relays.next(this.#now(), clock.random());
+      const same = this.#shown && !this.#move.failover ? this.#relays.stay(this.#now(), this.#shown.relay) : undefined;
+      const choice = this.#first ?? same ?? this.#relays.next(this.#now(), clock.random());
       if ("relay" in choice) {
         const link = await this.#open(choice.relay);
         if (link) return link;

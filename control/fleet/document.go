@@ -115,6 +115,8 @@ type Overview struct {
 	ViewerRelays []selection.Relay `json:"viewer_relays"`
 	Degraded     bool              `json:"degraded,omitempty"` // no edge is known to work
 	Currency     string            `json:"currency,omitempty"` // of cost_per_hour; absent = the fleet file has no prices
+	// PriceOrder has the regions, cheapest first, each with the reason; absent = prices do not steer viewers.
+	PriceOrder []string `json:"price_order,omitempty"`
 
 	Services []Service `json:"services,omitempty"` // by id
 	// Unrecorded are the paths of live streams that should be recorded and are not; at most 100.

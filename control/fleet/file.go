@@ -20,6 +20,8 @@ type File struct {
 	Affinity  bool      // the viewers of a stream gather on few edges
 	Metros    map[string]selection.Place
 	Channels  []Channel // of alerts
+	// LatencyBudget is how much longer a viewer's round trip may be for a cheaper region; 0 = prices do not steer viewers.
+	LatencyBudget time.Duration
 	// NoSpareLinks: relays have no links but those that are in use while all is well.
 	NoSpareLinks bool
 	linkCosts    map[[2]string]uint64
@@ -41,6 +43,8 @@ type Region struct {
 	Edges  []Node // at least one, unless OriginServes
 	// OriginServes: viewers are offered the origin like an edge.
 	OriginServes bool
+	// Prepaid is the rate to viewers that is paid for anyway, and Capacity the most that it can send; in bit/s, 0 = not stated.
+	Prepaid, Capacity uint64
 }
 
 // Serving returns the relays that viewers connect to, in the order of the file.

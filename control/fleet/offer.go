@@ -81,7 +81,7 @@ func (s *offers) Offer(now time.Time) selection.Offer {
 	if s.file.Selection == Measured {
 		regions = s.speeds.Reachable(now, regions)
 	}
-	return selection.Regions(regions, s.file.PerRegion)
+	return s.steer(selection.Regions(regions, s.file.PerRegion))
 }
 
 // OfferTo returns the list for a viewer by the selection rule of the file.
@@ -96,9 +96,9 @@ func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) s
 		selection.Gather(regions, stream)
 	}
 	if s.file.Selection != Measured {
-		return selection.Regions(regions, s.file.PerRegion)
+		return s.steer(selection.Regions(regions, s.file.PerRegion))
 	}
-	return s.speeds.Offer(now, v, regions, s.file.PerRegion)
+	return s.steer(s.speeds.Offer(now, v, regions, s.file.PerRegion))
 }
 
 // Metro returns the metro in the file that is nearest to a place; "" if there are none.

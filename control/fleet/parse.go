@@ -53,19 +53,19 @@ type parser struct {
 
 func (p *parser) whole(root value) {
 	f, ok := p.fields(root, "the file", "home", "regions", "heartbeat_s", "down_after_s", "per_region", "selection", "metros", "link_costs", "link_capacities",
-		"spare_links", "affinity", pricesKey, "alerts")
+		"spare_links", "affinity", budgetKey, pricesKey, "alerts")
 	if !ok {
 		return
 	}
 	p.timing(f)
 	p.file.PerRegion = int(p.integer(f, "", "per_region", DefaultPerRegion, 1, 1000))
 	p.selection(f)
-	p.file.Affinity = p.boolean(f, "affinity", false)
 	p.metros(f)
 	p.regions(f)
 	p.home(f)
 	p.links(f)
 	p.prices(f)
+	p.steering(f)
 	p.channels(f)
 	p.idle(f)
 }

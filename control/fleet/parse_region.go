@@ -30,13 +30,14 @@ func (p *parser) regions(f fields) {
 }
 
 func (p *parser) region(v value) (r Region, ok bool) {
-	f, ok := p.fields(v, "a region", "id", "name", "origin", "edges")
+	f, ok := p.fields(v, "a region", "id", "name", "origin", "edges", "prepaid", "capacity")
 	if !ok {
 		return r, false
 	}
 	r.ID = p.id(f, "region")
 	what := "region " + r.ID
 	r.Name = p.text(f, what, "name", r.ID)
+	r.Prepaid, r.Capacity = p.rate(f, what, "prepaid"), p.rate(f, what, "capacity")
 	if f.has("origin") {
 		r.Origin, r.OriginServes = p.origin(f.values["origin"].value)
 	} else {

@@ -75,6 +75,7 @@ type region struct {
 	nodes   []*node
 	origins []*node // those of the whole fleet
 	damper  damper
+	traffic traffic
 }
 
 // NewState returns the state of a fleet of which nothing is known yet.
@@ -163,7 +164,7 @@ func (s *State) take(now time.Time, f *File) {
 	for _, spec := range f.Regions {
 		r := &region{Region: spec}
 		if i := slices.IndexFunc(regions, func(old *region) bool { return old.ID == r.ID }); i >= 0 {
-			r.damper = regions[i].damper
+			r.damper, r.traffic = regions[i].damper, regions[i].traffic
 		}
 		for role, spec := range spec.nodes() {
 			n := nodes[spec.ID]
@@ -191,6 +192,7 @@ func (s *State) take(now time.Time, f *File) {
 	s.rankOrigins()
 	for _, r := range s.regions {
 		r.origins = s.origins
+		r.noteTraffic()
 	}
 	for id, n := range nodes {
 		if s.nodes[id] == nil {
@@ -214,6 +216,7 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 		n.clock.Take(now, b.At, s.file.DownAfter/2)
 		n.misnamed = s.misnamed(now, n)
 		n.fitness = s.fit(now, n)
+		n.region.noteTraffic()
 		if b.RelayOK {
 			s.publish(now, n, b.Publishers)
 		}

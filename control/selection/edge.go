@@ -43,6 +43,12 @@ type Relay struct {
 	URL    string `json:"url"`
 	Region string `json:"region,omitempty"`
 	ID     string `json:"id,omitempty"`
+	Tier   int    `json:"tier,omitempty" doc:"lower is cheaper; absent = 0"`
+}
+
+// Steering tells a player that the order of its list matters: it waits briefly for earlier relays, and stays where it is at renewals.
+type Steering struct {
+	BudgetMs int64 `json:"budget_ms,omitempty" doc:"how much longer the round trip to a relay of a lower tier may be"`
 }
 
 // Offer is the list of relays for a viewer, in the order in which to try them without measurements. It is empty only if
@@ -55,6 +61,8 @@ type Offer struct {
 	Trial string
 	// Degraded: no edge is known to work, and all are offered in case one does.
 	Degraded bool
+	// Steering is nil if the player takes the first relay that answers.
+	Steering *Steering
 }
 
 // In returns the relays with a scope ("tn_x") appended to their URLs.

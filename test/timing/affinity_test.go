@@ -76,7 +76,7 @@ func startRegion(t *testing.T, edges int, affinity bool) *testfleet.Site {
 	f.Write(t, testfleet.APIHost, "etc/moqmesh/fleet.json", fmt.Sprintf(`{"home": "east", "affinity": %t, "regions": [{"id": "east",
 		"origin": {"id": "east-origin", "url": "https://%s/"}, "edges": [%s]}]}`, affinity, f.Addr[testfleet.OriginHost], strings.Join(list, ",")))
 	f.StartControl(t)
-	f.OpenStream(t)
+	f.OpenAccount(t, `{"namespace": "lobby"}`)
 	f.StartHosts(t, hosts...)
 	f.AwaitState(t, "up")
 	return f

@@ -1,15 +1,14 @@
 // Which relay to connect to next. No clock and no network: times are given, in
 // milliseconds by a clock that only goes forward.
 
+import { allowance } from "./steering.js";
+
 /** A relay as the control API lists it; region and id only where there is a fleet.
- * @typedef {{ url: string, region?: string, id?: string }} Relay */
+ * @typedef {{ url: string, region?: string, id?: string, tier?: number }} Relay */
 
 /** What is known of one.
  * @typedef {{ relay: Relay, rtt: number | null, lost: number | null, full: boolean, until: number }} Entry
  *   rtt: to it, null = it did not answer; lost: when it broke off; until: not to be asked before */
-
-/** Round trips that differ by less are the same: the API's order decides. */
-const SAME = 10;
 
 /** How long a relay that broke off stays behind those that did not. */
 const GRUDGE = 60_000;
@@ -22,14 +21,17 @@ export class Relays {
   #all = /** @type {Entry[]} */ ([]); // in the API's order
   #rounds = 0; // waits since a relay served
   #retry = FULL; // what the relays ask for
+  #steering = /** @type {import("./steering.js").Steering | undefined} */ (undefined);
 
   /** @param {Relay[]} relays in the API's order */
   constructor(relays) {
     this.replace(relays);
   }
 
-  /** Takes a newer list; what is known of relays on both stays. @param {Relay[]} relays */
-  replace(relays) {
+  /** Takes a newer list; what is known of relays on both stays. @param {Relay[]} relays
+   * @param {import("./steering.js").Steering} [steering] */
+  replace(relays, steering) {
+    this.#steering = steering;
     this.#all = relays.map((relay) => ({
       rtt: null, lost: null, full: false, until: 0, ...this.#all.find((e) => e.relay.url === relay.url), relay,
     }));
@@ -72,6 +74,13 @@ export class Relays {
     this.#change(relay, { lost: null, full: false, until: 0 });
   }
 
+  /** Where a viewer continues after a renewal, if the API steers: at the same relay, or else in its region.
+   * @param {number} now @param {Relay} current @returns {{ relay: Relay } | undefined} */
+  stay(now, current) {
+    const open = this.#steering ? this.#order(now).filter((e) => e.until <= now) : [];
+    return open.find((e) => e.relay.url === current.url) ?? open.find((e) => e.relay.region === current.region);
+  }
+
   /** The best relay that may be asked now, or how long to wait until one may.
    * @param {number} now
    * @param {number} [random] from 0 to 1: makes the wait for relays that cannot be reached half as long, up to half as long again.
@@ -93,7 +102,7 @@ export class Relays {
     const broke = (e) => e.lost !== null && now - e.lost < GRUDGE;
     const good = this.#all.filter((e) => !broke(e));
     return [
-      ...nearestFirst(good.filter((e) => e.rtt !== null)),
+      ...nearestFirst(good.filter((e) => e.rtt !== null), this.#steering),
       ...good.filter((e) => e.rtt === null),
       ...this.#all.filter(broke).sort((a, b) => a.lost - b.lost),
     ];
@@ -105,14 +114,14 @@ export class Relays {
   }
 }
 
-/** Sorts by round trip. Those within SAME of the nearest that is left keep the order in which
+/** Sorts by round trip. Those within their allowance of the nearest that is left keep the order in which
  * they came. @param {Entry[]} entries */
-function nearestFirst(entries) {
+function nearestFirst(entries, steering) {
   const sorted = [];
   for (let rest = entries; rest.length > 0;) {
-    const limit = Math.min(...rest.map((e) => e.rtt)) + SAME;
-    sorted.push(...rest.filter((e) => e.rtt < limit));
-    rest = rest.filter((e) => e.rtt >= limit);
+    const nearest = rest.reduce((a, b) => (b.rtt < a.rtt ? b : a));
+    sorted.push(...rest.filter((e) => e.rtt < nearest.rtt + allowance(e.relay, nearest.relay, steering)));
+    rest = rest.filter((e) => !sorted.includes(e));
   }
   return sorted;
 }

@@ -433,3 +433,32 @@ test("a storm: the crowd that a relay turns away returns as a steady stream, not
   assert.ok(times[VIEWERS / 2] < 0.6 * least);
   assert.ok(times[0.95 * VIEWERS] < 1.5 * least);
 });
+
+/** A viewer whose API steers with a budget of 25 ms. */
+class Steered extends Viewer {
+  descriptor(n) {
+    const d = super.descriptor(n);
+    const relays = d.relays.map((r) => ({ ...r, region: r.id.replace(/\d/, ""), tier: this.relays[r.id].tier }));
+    return { ...d, relays: relays.filter((r) => r.tier >= 0).sort((a, b) => a.tier - b.tier), steering: { budget_ms: 25 } };
+  }
+}
+
+test("steering: waits for an earlier relay, and longer if it is cheaper", async () => {
+  for (const [rtt, tier, want] of [[25, 1, "first 25"], [50, 1, "near 20"], [50, 0, "first 50"], [100, 0, "near 20"], [NEVER, 0, "near 20"]]) {
+    const v = new Steered({ first: { rtt, tier }, near: { rtt: 20, tier: 1 } });
+    assert.equal(await v.watch(160), `on ${want} ms`);
+  }
+});
+
+test("steering: a renewal moves nobody to a cheaper region, but a failure does", async () => {
+  let n = 1;
+  const relays = { a2: { rtt: 20, tier: -1 }, a1: { rtt: 20, tier: 1 }, b: { rtt: 50, tier: 2 }, c: { rtt: 22, tier: 2 } };
+  const v = new Steered(relays, { refresh: async () => v.descriptor(++n), report: async () => {} });
+  assert.equal(await v.watch(160), "on a1 20 ms");
+  [relays.b.tier, relays.a2.tier] = [0, 1];
+  assert.equal(await v.watch(100_000), "");
+  relays.a1.tier = -1;
+  assert.equal(await v.watch(100_000), "on a2 20 ms");
+  v.kill("a2");
+  assert.equal(await v.watch(3000), "on b 50 ms failover");
+});

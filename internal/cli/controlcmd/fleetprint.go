@@ -86,6 +86,9 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 	if v.Webhook != nil && v.Webhook.Reason != "" {
 		fmt.Fprintf(out, "\nAlerts do not arrive: %s\n", topology.Printable(v.Webhook.Reason))
 	}
+	if v.PriceOrder != nil {
+		_, _ = fmt.Fprintf(out, "\nRegions by price: %s\n", topology.Printable(strings.Join(v.PriceOrder, ", ")))
+	}
 	var offered []string
 	for _, r := range v.ViewerRelays {
 		offered = append(offered, r.ID)

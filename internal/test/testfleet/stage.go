@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/selection"
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
@@ -127,6 +128,7 @@ type SeatRelay struct {
 	URL    string `json:"url"`
 	Region string `json:"region"`
 	ID     string `json:"id"`
+	Tier   int    `json:"tier,omitempty"`
 }
 
 // Seating answers players as the control API does.
@@ -137,6 +139,8 @@ type Seating struct {
 	hashes string
 	URL    string
 	Plays  string // the broadcast; "" = demo
+
+	Steering *selection.Steering
 
 	mu        sync.Mutex // guards the rest
 	subject   string     // of the seat that the next viewer gets
@@ -177,7 +181,7 @@ func (a *Seating) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 func (a *Seating) seat(w http.ResponseWriter) {
 	_ = json.NewEncoder(w).Encode(map[string]any{ // the page may be gone
 		"broadcast": cmp.Or(a.Plays, "demo"), "token": a.token(), "expires_at": time.Now().Add(a.life).Unix(),
-		"relays": a.Relays, "relay_cert_sha256": a.hashes,
+		"relays": a.Relays, "relay_cert_sha256": a.hashes, "steering": a.Steering,
 	})
 }
 
@@ -210,6 +214,9 @@ func (a *Seating) Report() (refreshed int, timings []Timing) {
 	defer a.mu.Unlock()
 	return a.refreshed, a.timings
 }
+
+// SetRoundTrip moves an edge away from viewers.
+func (e *Edge) SetRoundTrip(d time.Duration) { e.wire.Reshape(netpath.Shape{Delay: d / 2}) }
 
 // Cordon makes an edge refuse new viewers as if it were full, or take them again.
 func (e *Edge) Cordon(t *testing.T, on bool) {
