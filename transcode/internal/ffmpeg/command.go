@@ -66,7 +66,7 @@ func arguments(input string, output []string) []string {
 
 // audioOptions has the resampler fill gaps and trim overlaps, so that counting samples gives the source's time.
 func audioOptions(out Output) []string {
-	return strings.Fields(fmt.Sprintf("-af aresample=async=1:min_hard_comp=0.04:first_pts=0 -c:a aac -ar %d -ac %d -b:a %d",
+	return strings.Fields(fmt.Sprintf("-af aresample=async=1:min_hard_comp=0.04:first_pts=0 -c:a aac -aac_coder fast -ar %d -ac %d -b:a %d",
 		SampleRate, out.Channels, out.Bitrate))
 }
 
