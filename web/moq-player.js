@@ -374,7 +374,7 @@ export class MoqPlayer extends BaseElement {
 
   #showCaptions() {
     if (this.#hls) this.#captions.showNative(this.#controls.video);
-    else this.#captions.showEmbedded(this.#screen.captions, this.currentTime, !this.ended && (this.#paused || this.#rendition !== undefined));
+    else this.#captions.showEmbedded(this.#screen.captions, this.currentTime, !this.ended && (this.#paused || this.#rendition !== undefined), this.#screen.size);
   }
 
   /** Unmutes at a volume. @param {number} volume */

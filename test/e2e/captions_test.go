@@ -46,6 +46,8 @@ func TestPlayerShowsCaptions(t *testing.T) {
 	for _, p := range pages {
 		p.Become(t, player+`.paused`)
 		p.Screenshot(t, "captions")
+		p.Evaluate(t, `Object.assign(`+player+`.style, { width: "320px", height: "640px" }); 0`, nil)
+		p.Become(t, `Math.abs(part("#captions").offsetHeight - 320 * `+player+`.videoHeight / `+player+`.videoWidth) < 2`) // on the picture
 		p.Evaluate(t, `tracks[0].mode = "disabled"; tracks[1].mode = "showing"`, nil)
 		p.Become(t, jsonOf(t, testmedia.Captions["CC3"])+`.includes(part("#captions").textContent)`)
 		p.Evaluate(t, `tracks[1].mode = "hidden"`, nil)

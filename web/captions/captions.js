@@ -43,8 +43,9 @@ export class Captions {
   }
 
   /** Shows the captions of the frame on the screen. @param {import("./embedded.js").EmbeddedCaptions} embedded
-   * @param {number} seconds the player's currentTime @param {boolean} visible whether there is video that they belong to */
-  showEmbedded(embedded, seconds, visible) {
+   * @param {number} seconds the player's currentTime @param {boolean} visible whether there is video that they belong to
+   * @param {number[]} size of the picture */
+  showEmbedded(embedded, seconds, visible, size) {
     this.#list([...embedded.channels].sort().map(([id, language]) => ({ id, language, label: language ? `${id} (${language})` : id })));
     let shown = /** @type {import("./decoder.js").Line[] | null} */ (null);
     for (const [id, entry] of this.#tracks) {
@@ -54,6 +55,7 @@ export class Captions {
       entry.show(lines.map((line) => line.text).join("\n"), seconds);
       if (mode === "showing") shown ??= lines;
     }
+    if (shown) this.#overlay.fit(size);
     this.#overlay.draw(shown ?? []);
   }
 

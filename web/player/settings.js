@@ -50,12 +50,13 @@ export class Settings {
   }
 }
 
-/** Names video renditions by their height, and by their bitrate where that is not enough.
+/** Names video renditions by their shorter side, and by their bitrate where that is not enough.
  * @param {import("../media/catalog.js").Rendition[]} renditions */
 export function videoLabels(renditions) {
-  return renditions.map(({ label, height, bitrate, name }) => {
+  return renditions.map(({ label, width, height, bitrate, name }) => {
     if (label || !height) return label || name;
-    if (renditions.filter((r) => r.height === height).length === 1) return `${height}p`;
-    return `${height}p, ${bitrate ? `${Math.round(bitrate / 1000)} kbit/s` : name}`;
+    const size = `${Math.min(width || height, height)}p`;
+    if (renditions.filter((r) => r.height === height).length === 1) return size;
+    return `${size}, ${bitrate ? `${Math.round(bitrate / 1000)} kbit/s` : name}`;
   });
 }

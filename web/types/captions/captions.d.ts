@@ -10,8 +10,9 @@ export class Captions {
     /** Puts the captions over a video element in a shadow tree. @param {HTMLVideoElement} video */
     mount(video: HTMLVideoElement): void;
     /** Shows the captions of the frame on the screen. @param {import("./embedded.js").EmbeddedCaptions} embedded
-     * @param {number} seconds the player's currentTime @param {boolean} visible whether there is video that they belong to */
-    showEmbedded(embedded: import("./embedded.js").EmbeddedCaptions, seconds: number, visible: boolean): void;
+     * @param {number} seconds the player's currentTime @param {boolean} visible whether there is video that they belong to
+     * @param {number[]} size of the picture */
+    showEmbedded(embedded: import("./embedded.js").EmbeddedCaptions, seconds: number, visible: boolean, size: number[]): void;
     /** Mirrors the tracks of an element that plays HLS. The browser decodes and draws them. @param {HTMLVideoElement} video */
     showNative(video: HTMLVideoElement): void;
     #private;

@@ -1,4 +1,4 @@
-/** Names video renditions by their height, and by their bitrate where that is not enough.
+/** Names video renditions by their shorter side, and by their bitrate where that is not enough.
  * @param {import("../media/catalog.js").Rendition[]} renditions */
 export function videoLabels(renditions: import("../media/catalog.js").Rendition[]): string[];
 /** What can be chosen in a row; no choices hide it. @typedef {{ name: string, choices: string[], chosen: number }} Offer */
