@@ -20,6 +20,9 @@ import (
 // platforms are those whose programs differ in what they link.
 var platforms = []string{"linux", "darwin", "windows"}
 
+// captionLicence is that of a library in the player, which the programs embed.
+const captionLicence = "web/captions/cea608.LICENSE"
+
 // module is what "go list" says of the module of a package, and what we found in it.
 type module struct {
 	Path, Version, Dir string
@@ -189,7 +192,7 @@ func (l linked) licences() ([]byte, error) {
 			fmt.Fprintf(&b, "\n%s\n%s %s, %s\n\n%s\n", strings.Repeat("=", 80), m.Path, m.Version, name, m.licences[name])
 		}
 	}
-	captions, err := os.ReadFile("web/captions/cea608.LICENSE") // of the player, which the programs embed
+	captions, err := os.ReadFile(captionLicence)
 	if err != nil {
 		return nil, err
 	}

@@ -2,8 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
+	"os"
 	"slices"
+	"strings"
 )
 
 // The parts of a CycloneDX 1.6 document that we fill in. Without a serial number and a date, which it may lack, it is
@@ -59,6 +62,11 @@ func (l linked) bom(version string) ([]byte, error) {
 		refs[m.Path] = c.Ref
 		doc.Components = append(doc.Components, c)
 	}
+	captions, err := captionParser()
+	if err != nil {
+		return nil, err
+	}
+	doc.Components = append(doc.Components, captions)
 	for _, name := range programs {
 		purl := root + "#cmd/" + name
 		doc.Metadata.Component.Components = append(doc.Metadata.Component.Components,
@@ -70,4 +78,16 @@ func (l linked) bom(version string) ([]byte, error) {
 		doc.Dependencies = append(doc.Dependencies, contains)
 	}
 	return json.MarshalIndent(doc, "", "  ")
+}
+
+// captionParser describes the npm package in the player. The first line of its licence has its name and version.
+func captionParser() (component, error) {
+	c := component{Type: "library"}
+	text, err := os.ReadFile(captionLicence)
+	if err == nil {
+		_, err = fmt.Sscan(string(text), &c.Name, &c.Version)
+	}
+	c.PURL = "pkg:npm/" + strings.Replace(c.Name, "@", "%40", 1) + "@" + c.Version
+	c.Ref = c.PURL
+	return c, err
 }

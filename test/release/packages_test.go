@@ -88,6 +88,9 @@ func TestSBOM(t *testing.T) {
 	for _, c := range sbom.Components {
 		versions[c.Name] = c.Version
 	}
+	if versions["@svta/cml-608"] == "" {
+		t.Error("the player's caption parser is missing")
+	}
 	for _, name := range []string{"github.com/quic-go/quic-go", "modernc.org/sqlite", "github.com/datarhei/gosrt"} {
 		if !strings.HasPrefix(versions[name], "v") {
 			t.Errorf("%s has the version %q", name, versions[name])
