@@ -59,7 +59,7 @@ func New(ctx context.Context, cfg Config, opts Options) (*Link, error) {
 		return nil, fmt.Errorf("connect.token_file: %w", err)
 	}
 	if token != "" && !claimsCluster(token) && cfg.TLS.Cert == "" {
-		opts.Log.Warn("the token is not that of a member of the cluster: relays may treat us as a viewer, and ignore replays",
+		opts.Log.Warn("the token is not that of a member of the cluster: relays may treat us as a viewer, and ignore replays and renditions",
 			"file", cfg.TokenFile, "cure", "sign one with 'moqmesh token sign --cluster'")
 	}
 	settings := cfg.TLS.client()

@@ -58,7 +58,7 @@ func Parse(steps []string) (l Ladder, err error) {
 func parseStep(text string) (Step, error) {
 	parts := stepForm.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
 	if parts == nil {
-		return Step{}, fmt.Errorf("want a size and a bitrate, such as %q", Default[1])
+		return Step{}, fmt.Errorf("want a size, and a bitrate in k or M, such as %q", Default[1])
 	}
 	lines, _ := strconv.Atoi(parts[1])
 	bitrate, _ := strconv.ParseFloat(parts[2], 64)

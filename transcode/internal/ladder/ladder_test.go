@@ -10,8 +10,8 @@ import (
 func TestParse(t *testing.T) {
 	for text, want := range map[string]string{
 		"240:400K, 720P : 2.5M": "[{720 2500000} {240 400000}]",
-		"480p":                  "a size and a bitrate",
-		"480p:1000":             "a size and a bitrate",
+		"480p":                  "a size, and a bitrate in k or M",
+		"480p:1000":             "a size, and a bitrate in k or M",
 		"481p:1M":               "an even size",
 		"480p:1k":               "from 10k to 50M",
 		"480p:1M,480p:2M":       "480p twice",

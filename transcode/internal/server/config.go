@@ -111,7 +111,22 @@ func (c Config) checkFFmpeg(ctx context.Context) (found config.Problems) {
 	defer cancel()
 	_, err := exec.LookPath(c.FFmpeg.Path)
 	if found.AddIf(err != nil, "ffmpeg.path", "%q is not a program on this machine: install ffmpeg, or give its path", c.FFmpeg.Path); err == nil {
-		found.Add("ffmpeg.encoder", c.program().Check(ctx))
+		found.Add(c.tryEncoder(ctx))
 	}
 	return found
+}
+
+// tryEncoder returns the setting with which encoding fails, if it does.
+func (c Config) tryEncoder(ctx context.Context) (key string, err error) {
+	p := c.program()
+	if err = p.Check(ctx); err == nil {
+		return "", nil
+	}
+	if p.Options = nil; c.FFmpeg.Options != "" && p.Check(ctx) == nil {
+		return "ffmpeg.options", err
+	}
+	if p.Filter = ""; c.FFmpeg.Filter != "" && p.Check(ctx) == nil {
+		return "ffmpeg.filter", err
+	}
+	return "ffmpeg.encoder", err
 }

@@ -58,6 +58,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (_ *Server, err erro
 	if s.member, err = member.New(ctx, cfg.Member, s.asMember(log)); err != nil {
 		return nil, err
 	}
+	log.Info("transcoder started", "limit", cfg.Limits.places(), "cost", cfg.Cost)
 	s.expiry = expiry.Watch{Log: log, List: s.link.Credentials}
 	monitoring := httpserve.Monitoring(func(context.Context) error { return s.ready() }, append(s.collectors(), s.expiry)...)
 	s.ports, err = httpserve.Listen(ctx, log, httpserve.InternalPort(cfg.InternalListen, monitoring))

@@ -76,6 +76,9 @@ func (w *Worker) Run(ctx context.Context) {
 			if live[ev.Path] = ev.Broadcast; ev.Broadcast == nil {
 				delete(live, ev.Path)
 			}
+			if _, selected := w.cfg.Select(ev.Path); selected && ev.Change == moq.Started {
+				w.cfg.Log.Info("standing by", "broadcast", ev.Path)
+			}
 			w.review(ctx, ev.Path, ev.Broadcast)
 		}
 		select {
