@@ -142,3 +142,28 @@ func TestReplacedBeforeInfo(t *testing.T) {
 		})
 	}
 }
+
+// TestSkippedCatalogVersion: a track without a maximum age ends soon after its last group, even if an earlier one never came.
+func TestSkippedCatalogVersion(t *testing.T) {
+	eachVersion(t, lite.V05, func(t *testing.T, v lite.Version) {
+		relay := newSide(3)
+		peer := relay.announcer(t, v)
+		s := relay.subscribe(t, moq.SubscribeOptions{})
+		info, _ := accept(t, peer)
+		_, _ = info.Write(lite.TrackInfo{Timescale: 1000}.Append(nil, v))
+		_ = info.Close()
+		answers, _ := accept(t, peer)
+		_, _ = answers.Write(lite.SubscribeEnd{Group: 3, Streams: 2}.Append(lite.SubscribeStart{}.Append(nil, v), v))
+		for _, group := range []uint64{0, 2} {
+			say(t, peer, append(lite.AppendFrameHeader(lite.AppendGroupStream(nil, v, lite.GroupHeader{Sequence: group}), v, 0, 2), "{}"...))
+		}
+		_ = answers.Close()
+		began := time.Now()
+		for more := true; more; {
+			_, more, _ = s.NextGroup(t.Context())
+		}
+		if _, _, complete, err := s.End(); !complete || time.Since(began) > 200*time.Millisecond {
+			t.Errorf("after %v: complete %v, %v", time.Since(began), complete, err)
+		}
+	})
+}

@@ -280,7 +280,7 @@ func (c *pull) finish(ctx context.Context, err error) error {
 	}
 	info, err := c.w.Track().Info(ctx)
 	if err == nil {
-		err = c.in.Settle(ctx, info.MaxAge, c.rest)
+		err = c.in.Settle(ctx, info.MaxAge, func(count, lowest uint64) (bool, time.Duration) { return c.rest(info, count, lowest) })
 	}
 	c.stream.Close() // tells the peer that everything has arrived
 	if err != nil {
@@ -294,7 +294,8 @@ func (c *pull) finish(ctx context.Context, err error) error {
 // no other one follows. Groups can arrive after the peer's FIN. Up to 04 that can be any group,
 // from 05 to 06 those below the start, because some peers report the first group sent, not the
 // lowest. From 07 on the peer counts all streams. Without a start nothing was sent.
-func (c *pull) rest(count, lowest uint64) (missing bool, quiet time.Duration) {
+func (c *pull) rest(info moq.TrackInfo, count, lowest uint64) (missing bool, quiet time.Duration) {
+	newest, _, begun := c.w.Track().Largest()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
@@ -304,6 +305,9 @@ func (c *pull) rest(count, lowest uint64) (missing bool, quiet time.Duration) {
 		return count < c.counted, 0
 	case !c.started:
 		return false, 0
+	case info.MaxAge == 0 && begun && newest+1 == c.end && count < c.end-min(c.from, lowest, c.end):
+		// The peer skips a version of a catalog that the next one follows at once, and does not say so.
+		return false, ingress.GraceFor(c.s.peer.Conn.Stats().RTT)
 	case min(c.from, lowest) > c.in.Floor:
 		quiet = ingress.GraceFor(c.s.peer.Conn.Stats().RTT)
 	}
