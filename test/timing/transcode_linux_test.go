@@ -36,7 +36,7 @@ func TestTranscoderCost(t *testing.T) {
 			if strings.HasPrefix(c.name, "1080p") {
 				testtool.LongOnly(t)
 			} else if !testtool.Long {
-				rounds = 1
+				rounds = 3
 			}
 			m := testrelay.NewMesh(t, map[string]testrelay.Plan{"origin": {}, "edge": {Dials: []string{"origin"}}})
 			origin := m["origin"]
