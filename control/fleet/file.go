@@ -22,6 +22,8 @@ type File struct {
 	Channels  []Channel // of alerts
 	// LatencyBudget is how much longer a viewer's round trip may be for a cheaper region; 0 = prices do not steer viewers.
 	LatencyBudget time.Duration
+	// NearOrigins: publishers are sent first to the origin of the region that their stream or token names.
+	NearOrigins bool
 	// NoSpareLinks: relays have no links but those that are in use while all is well.
 	NoSpareLinks bool
 	linkCosts    map[[2]string]uint64

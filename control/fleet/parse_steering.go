@@ -7,9 +7,10 @@ import (
 
 const budgetKey, maxBudgetMs = "latency_budget_ms", 500
 
-// steering reads the rules that order a viewer's list. It needs the regions and the prices.
+// steering reads the rules that order the lists of viewers and publishers. It needs the regions and the prices.
 func (p *parser) steering(f fields) {
 	p.file.Affinity = p.boolean(f, "affinity", false)
+	p.file.NearOrigins = p.boolean(f, "near_origins", false)
 	p.file.LatencyBudget = time.Duration(p.integer(f, "", budgetKey, 0, 0, maxBudgetMs)) * time.Millisecond
 	switch on := p.file.LatencyBudget > 0; {
 	case on && !f.has(pricesKey):
