@@ -63,6 +63,7 @@ type Route struct {
 	RecordSince      time.Time // when Record was last switched on; zero = unknown
 	Seats            bool      // their number is limited; up to date only if Public
 	Transcode        bool      // see [Stream]
+	Region           string    // see [Stream]
 }
 
 // Revisions returns the current revisions with one small query.
@@ -124,7 +125,7 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
 			COALESCE(one_viewer, 0) <> 0 OR scope IN (SELECT scope FROM accounts WHERE one_viewer <> 0),
-			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats IS NOT NULL, COALESCE(transcoded, 0) <> 0
+			COALESCE(recorded, 0) <> 0, COALESCE(rewind, 0) <> 0, recorded_ms, seats IS NOT NULL, COALESCE(transcoded, 0) <> 0, COALESCE(region, '')
 			FROM streams ORDER BY scope, namespace`)
 		if err == nil {
 			v.Handovers, err = handovers(ctx, tx)
@@ -203,7 +204,7 @@ func scanClosed(scan func(...any) error) (c Closed, err error) {
 
 func scanRoute(scan func(...any) error) (r Route, err error) {
 	var since sql.Null[int64]
-	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &r.Seats, &r.Transcode)
+	err = scan(&r.Scope, &r.Namespace, &r.Stream, &r.Turns, &r.Protected, &r.Public, &r.OneViewer, &r.Record, &r.Rewind, &since, &r.Seats, &r.Transcode, &r.Region)
 	r.RecordSince = timeOrZero(since)
 	return r, err
 }

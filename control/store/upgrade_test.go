@@ -236,6 +236,7 @@ var earlierRows = []struct {
 	{8, `INSERT INTO account_keys (id, scope, name, secret_hash, created_ms) VALUES ('key_b', 'tn_a', 'site', 'i', 1)`},
 	{9, `INSERT INTO changes (id, at_ms, who, operator, call, target, origin, details) VALUES ('1', 1, 'anna', 1, 'cordon', 'fleet/n/cordon', '::1', '{}')`},
 	{10, `UPDATE streams SET protected = 1`},
+	{22, `UPDATE streams SET region = 'west'`},
 	{7, `INSERT INTO stream_keys (id, stream, name, secret_hash, created_ms) VALUES ('key_a', 'st_a', 'camera', 'h', 1)`},
 }
 
@@ -295,8 +296,8 @@ func testEarlierSchema(t *testing.T, schema int64, at func() string) {
 		if diff := cmp.Diff(rows(before.Bytes()), rows(after.Bytes())); diff != "" {
 			t.Errorf("(-had +has):\n%s", diff)
 		}
-		if v, err := s.Stream(t.Context(), "st_a"); err != nil || v.Protected != (schema >= 10) {
-			t.Errorf("protected = %v, %v", v.Protected, err)
+		if v, err := s.Stream(t.Context(), "st_a"); err != nil || v.Protected != (schema >= 10) || (v.Region == "west") != (schema >= 22) {
+			t.Errorf("protected = %v, region = %q, %v", v.Protected, v.Region, err)
 		}
 		must(t, s.SetNote(t.Context(), noon, "figures", "1"))
 		if got, err := s.Note(t.Context(), "figures"); err != nil || got != "1" {
