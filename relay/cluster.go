@@ -98,6 +98,7 @@ func (r *Relay) dialPeer(ctx context.Context, req cluster.Request) (cluster.Dial
 		Counters:  &r.sessions.Tiers.Get(c.Cluster.Tier).Counters,
 		Log:       r.log.With("conn", id, "peer", string(req.Peer)),
 		OnPayload: metered.Received,
+		OnSent:    metered.Sent,
 	})(ctx, req)
 	if d.Conn = id; err == nil {
 		d.Session = meteredLink{d.Session, metered}

@@ -22,7 +22,7 @@ type links struct {
 	totals map[linkKey]*linkTotal
 }
 
-// linkKey is a peer, and the account whose broadcasts were pulled from it; "" = the link's own traffic.
+// linkKey is a peer, and the account whose broadcasts crossed the link; "" = the link's own traffic.
 type linkKey struct{ peer, scope string }
 
 type linkTotal struct {
@@ -38,20 +38,28 @@ type Link struct {
 	sent, received uint64 // as last read
 
 	mu      sync.Mutex
-	payload map[string]uint64 // received since the last reading, by account
+	payload map[string]traffic // since the last reading, by account
 }
+
+// traffic is bytes in both directions.
+type traffic struct{ sent, received uint64 }
 
 // Link prepares to meter a session with the peer at a URL, which must not contain a token.
 func (m *Meter) Link(peer string) *Link {
 	if m == nil {
 		return nil
 	}
-	return &Link{meter: m, peer: peer, payload: make(map[string]uint64)}
+	return &Link{meter: m, peer: peer, payload: make(map[string]traffic)}
 }
 
 // Received counts payload of a broadcast, whose account is the first segment of its path.
-func (l *Link) Received(broadcast string, n int) {
-	if l == nil || n == 0 {
+func (l *Link) Received(broadcast string, n int) { l.count(broadcast, traffic{received: uint64(n)}) }
+
+// Sent is [Link.Received] for what the peer pulls.
+func (l *Link) Sent(broadcast string, n int) { l.count(broadcast, traffic{sent: uint64(n)}) }
+
+func (l *Link) count(broadcast string, n traffic) {
+	if l == nil || n == (traffic{}) {
 		return
 	}
 	scope, _, _ := strings.Cut(broadcast, "/")
@@ -60,7 +68,8 @@ func (l *Link) Received(broadcast string, n int) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.payload[scope] += uint64(n)
+	had := l.payload[scope]
+	l.payload[scope] = traffic{had.sent + n.sent, had.received + n.received}
 }
 
 // Begin meters the session, which has been opened, until end is called.
@@ -81,29 +90,41 @@ func (l *Link) Begin(stats func() session.Stats) (end func()) {
 	}
 }
 
-// readLinkLocked adds what a link has carried since the last reading to the totals. The bytes that it received on the
+// readLinkLocked adds what a link has carried since the last reading to the totals. In each direction, the bytes on the
 // wire are divided among the accounts in proportion to their payload.
 func (m *Meter) readLinkLocked(now time.Time, l *Link) {
 	l.mu.Lock()
 	payload := l.payload
-	l.payload = make(map[string]uint64, len(payload))
+	l.payload = make(map[string]traffic, len(payload))
 	l.mu.Unlock()
 	stats := l.stats()
 	sent, received := stats.BytesSent-l.sent, stats.BytesReceived-l.received
 	l.sent, l.received = stats.BytesSent, stats.BytesReceived
 
-	var all uint64
+	var all traffic
 	for _, n := range payload {
-		all += n
+		all = traffic{all.sent + n.sent, all.received + n.received}
 	}
-	rest := received
+	all = traffic{all.sent + all.received/payloadPerAck, all.received + all.sent/payloadPerAck}
+	rest := traffic{sent, received}
 	for scope, n := range payload {
-		hi, lo := bits.Mul64(received, n)
-		share, _ := bits.Div64(hi, lo, all) // n <= all, so the quotient fits
-		m.addLinkLocked(now, linkKey{l.peer, scope}, 0, share)
-		rest -= share
+		own := traffic{share(sent, n.sent, all.sent), share(received, n.received, all.received)}
+		m.addLinkLocked(now, linkKey{l.peer, scope}, own.sent, own.received)
+		rest = traffic{rest.sent - own.sent, rest.received - own.received}
 	}
-	m.addLinkLocked(now, linkKey{peer: l.peer}, sent, rest)
+	m.addLinkLocked(now, linkKey{peer: l.peer}, rest.sent, rest.received)
+}
+
+// payloadPerAck estimates the bytes of payload for each byte that acknowledges them: QUIC answers every second packet
+// (RFC 9000, 13.2.2) with some 40 bytes. These are the link's own traffic. Otherwise a small broadcast would be charged
+// with the acknowledgements of all that flows the other way.
+const payloadPerAck = 64
+
+// share returns wire * part / all, where part <= all.
+func share(wire, part, all uint64) uint64 {
+	hi, lo := bits.Mul64(wire, part)
+	n, _ := bits.Div64(hi, lo, max(all, 1))
+	return n
 }
 
 func (m *Meter) addLinkLocked(now time.Time, key linkKey, sent, received uint64) {

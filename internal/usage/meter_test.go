@@ -3,6 +3,7 @@ package usage
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -148,6 +149,25 @@ func TestLinksAreDividedAmongAccounts(t *testing.T) {
 		}
 		if len(open) != len(want) {
 			t.Errorf("open: %+v", open)
+		}
+	})
+}
+
+// TestLinksAreDividedInBothDirections: the accounts that send do not pay for the acknowledgements of the one that receives.
+func TestLinksAreDividedInBothDirections(t *testing.T) {
+	running(t, func(t *testing.T, m *Meter, out *memoryLog) {
+		l := m.Link("https://origin.example/")
+		l.Sent("tn_a/cam", 40)
+		l.Sent("tn_b/cam", 20)
+		l.Received("tn_c/cam", 64_000)
+		l.Begin(func() session.Stats { return session.Stats{BytesReceived: 70_000, BytesSent: 1166} })()
+		_, open := out.after(4 * time.Second)
+		got := make(map[string]traffic)
+		for _, r := range open {
+			got[r.Scope] = traffic{r.SentBytes, r.ReceivedBytes}
+		}
+		if want := (map[string]traffic{"tn_a": {44, 0}, "tn_b": {22, 0}, "tn_c": {0, 70_000}, "": {1100, 0}}); !maps.Equal(got, want) {
+			t.Errorf("metered %v, want %v", got, want)
 		}
 	})
 }

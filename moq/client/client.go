@@ -77,6 +77,8 @@ type Config struct {
 	OnGoaway func(uri string)
 	// OnPayload is that of [session.Config].
 	OnPayload func(broadcast string, bytes int)
+	// OnSent is that of [session.Config].
+	OnSent func(broadcast string, bytes int)
 	// OnAnnounce is that of [session.Config].
 	OnAnnounce func()
 	// Credentials is called for each attempt, so that renewed ones are used from the next session on. The token is for a
@@ -162,7 +164,7 @@ func Dial(ctx context.Context, url string, cfg Config) (*Client, error) {
 			Metrics: cfg.Origin.IsRelay(), Objects: cfg.Origin.IsRelay(),
 		},
 		AssignedID: cfg.ServerID, LinkCost: cfg.LinkCost, Capacity: cfg.Capacity, Upstream: cfg.Upstream,
-		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload,
+		Limits: cfg.Limits, Counters: cfg.Counters, Log: cfg.Log, OnGoaway: cfg.OnGoaway, OnPayload: cfg.OnPayload, OnSent: cfg.OnSent,
 		OnAnnounce: cfg.OnAnnounce,
 	})
 	if err != nil {

@@ -42,6 +42,8 @@ type Config struct {
 	// OnPayload is called when payload of a broadcast arrives in moq-lite, with the peer's path for it. It can be nil,
 	// is called concurrently and must not block.
 	OnPayload func(broadcast string, bytes int)
+	// OnSent is the same for payload that is sent.
+	OnSent func(broadcast string, bytes int)
 	// OnAnnounce is called after an announcement to the peer was counted. A moq-lite server asks for announcements only
 	// once it has accepted the session. It can be nil, and must not block.
 	OnAnnounce func()

@@ -89,7 +89,7 @@ func (s *Session) copyFrames(ctx context.Context, w io.Writer, f *moq.Fetched, m
 			b = lite.AppendFrameHeader(b, s.v, int64(p.Timestamp)-int64(p.Previous), p.Size)
 		}
 		b = append(b, p.Payload...)
-		s.peer.Counters().Egress.Bytes.Add(uint64(len(p.Payload)))
+		s.peer.Sent(m.Broadcast, len(p.Payload))
 		if _, err := w.Write(b); err != nil {
 			return err
 		}

@@ -131,7 +131,7 @@ func (s *Session) fetchObjects(ctx context.Context, q *request, t *moq.Track, m 
 			b = appendObject(b, cmp.Or(p.Object, &moq.Object{ID: p.ID(), Stamped: true, Priority: info.Priority}), p.Timestamp, p.Size)
 		}
 		if b = append(b, p.Payload...); ok {
-			s.peer.Counters().Egress.Bytes.Add(uint64(len(p.Payload)))
+			s.peer.Sent(m.Broadcast, len(p.Payload))
 			_, err = q.Write(b)
 		} else {
 			err = f.Wait(ctx)

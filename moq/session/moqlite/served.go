@@ -22,7 +22,12 @@ type served struct {
 	began     bool   // SUBSCRIBE_START was sent
 	ended     bool   // SUBSCRIBE_END was sent
 	uncounted bool   // streams do not match groups, and answerStreams was not sent yet
+
+	broadcast string
 }
+
+// Broadcast implements [egress.Named].
+func (v *served) Broadcast() string { return v.broadcast }
 
 // AppendHeader appends the header of a group stream.
 func (v *served) AppendHeader(b []byte, r *moq.GroupReader, _ int) []byte {

@@ -88,7 +88,7 @@ func (s *Session) subscribe(ctx context.Context, q *request, m lite.Subscribe) (
 	if announced && s.v.HasTrackInfo() {
 		s.lookups.put(m.Broadcast, found, s.peer.Limits.Requests)
 	}
-	v := &served{s: s, id: m.ID, stream: q.Stream, objects: q.objects}
+	v := &served{s: s, id: m.ID, broadcast: m.Broadcast, stream: q.Stream, objects: q.objects}
 	if s.v < lite.V05 {
 		v.answers = lite.SubscribeOK{Preferences: lite.Preferences{Priority: m.Priority}}.Append(nil, s.v)
 	}

@@ -13,6 +13,20 @@ func skip(c *core.Counters, a moq.Amount) {
 	stale(c, a)
 }
 
+// Named is a [Subscriber] that knows the peer's path for its broadcast.
+type Named interface{ Broadcast() string }
+
+// sent counts payload.
+func (v *Delivery) sent(bytes int) {
+	v.sender.counters.Load().Egress.Bytes.Add(uint64(bytes))
+	if v.sender.OnSent == nil {
+		return
+	}
+	if named, ok := v.peer.(Named); ok {
+		v.sender.OnSent(named.Broadcast(), bytes)
+	}
+}
+
 // reset counts an aborted group.
 func reset(c *core.Counters, rest moq.Amount) {
 	c.GroupsReset.Add(rest.Groups)

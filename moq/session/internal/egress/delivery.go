@@ -211,7 +211,7 @@ func (v *Delivery) sendDatagrams() {
 			continue
 		}
 		v.sender.counters.Load().Egress.Datagrams.Add(1)
-		v.sender.counters.Load().Egress.Bytes.Add(uint64(len(g.Payload)))
+		v.sent(len(g.Payload))
 	}
 }
 

@@ -178,10 +178,9 @@ func (g *groupSender) next() (run []byte, last bool, err error) {
 }
 
 func (g *groupSender) count(bytes int) {
-	egress := &g.v.sender.counters.Load().Egress
-	egress.Bytes.Add(uint64(bytes))
+	g.v.sent(bytes)
 	if n := g.r.Frames(); n != g.frames {
-		egress.Frames.Add(uint64(n - g.frames))
+		g.v.sender.counters.Load().Egress.Frames.Add(uint64(n - g.frames))
 		g.frames = n
 	}
 }

@@ -121,7 +121,7 @@ func (g *rewoundGroup) copy(ctx context.Context, w io.Writer, f *moq.Fetched) er
 		}
 		if len(b) > 0 {
 			n, err := w.Write(b)
-			v.sender.counters.Load().Egress.Bytes.Add(uint64(n))
+			v.sent(n)
 			if err != nil {
 				return err
 			}

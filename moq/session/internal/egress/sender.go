@@ -36,6 +36,8 @@ type Sender struct {
 	ToRelay func() bool
 	// OnFlatten, if not nil, is called by [Delivery.Flattens]. It must not block.
 	OnFlatten func(track string)
+	// OnSent is that of [core.Config], for subscribers that are [Named]; it can be nil.
+	OnSent func(broadcast string, bytes int)
 
 	conn       core.Conn
 	openGroups int

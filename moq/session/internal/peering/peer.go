@@ -73,6 +73,7 @@ func (p *Peer) Init(conn, sending core.Conn, cfg core.Config) {
 	p.replayFetches = make(chan struct{}, maxReplayFetches)
 	p.Sender.ToRelay = p.Link.toRelay
 	p.Sender.OnFlatten = p.flattened
+	p.Sender.OnSent = cfg.OnSent
 }
 
 // Serve runs a session until its connection ends, and returns the reason. All goroutines of the
@@ -98,6 +99,14 @@ func (p *Peer) Received(broadcast string, bytes int) {
 	p.Counters().Ingress.Bytes.Add(uint64(bytes))
 	if p.Config.OnPayload != nil {
 		p.Config.OnPayload(broadcast, bytes)
+	}
+}
+
+// Sent counts payload of a broadcast that was fetched. The sender counts that of subscriptions.
+func (p *Peer) Sent(broadcast string, bytes int) {
+	p.Counters().Egress.Bytes.Add(uint64(bytes))
+	if p.Config.OnSent != nil {
+		p.Config.OnSent(broadcast, bytes)
 	}
 }
 
