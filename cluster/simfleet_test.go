@@ -31,11 +31,17 @@ type simFleet struct {
 
 func startFleet(t *testing.T, linkCosts string, prepare ...func(*simmesh.Mesh) *simmesh.Mesh) simFleet {
 	t.Helper()
+	return startFleetNear(t, "", linkCosts, prepare...)
+}
+
+// startFleetNear is startFleet with a publisher that names a region; "" = near origins are off.
+func startFleetNear(t *testing.T, near, linkCosts string, prepare ...func(*simmesh.Mesh) *simmesh.Mesh) simFleet {
+	t.Helper()
 	var listed, names []string
 	for _, r := range regions {
 		listed = append(listed, fmt.Sprintf(`{"id": %[1]q, "origin": {"id": %[1]q, "url": "https://%[1]s/"}, "edges": [{"id": "%[1]s1", "url": "https://%[1]s1/"}]}`, r))
 	}
-	file, err := fleet.Parse([]byte(`{"home": "east", "link_costs": ` + linkCosts + `, "regions": [` + strings.Join(listed, ",") + `]}`))
+	file, err := fleet.Parse([]byte(`{"home": "east", "near_origins": ` + fmt.Sprint(near != "") + `, "link_costs": ` + linkCosts + `, "regions": [` + strings.Join(listed, ",") + `]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,10 +64,10 @@ func startFleet(t *testing.T, linkCosts string, prepare ...func(*simmesh.Mesh) *
 	}
 	f.Start()
 	var origins []string
-	for _, o := range state.Origins() {
+	for _, o := range state.OriginsNear(near).All {
 		origins = append(origins, o.ID)
 	}
-	f.publisher = f.Publish("east", cam)
+	f.publisher = f.Publish(origins[0], cam)
 	f.publisher.Spread(origins...)
 	time.Sleep(3 * time.Second)
 	for _, r := range regions {
@@ -103,16 +109,7 @@ func TestFleetLosesAnOrigin(t *testing.T) {
 		for _, dead := range regions {
 			t.Run(name+"/"+dead, func(t *testing.T) {
 				inBubble(t, func(t *testing.T) {
-					f := startFleet(t, costs)
-					f.Relay(dead).Crash()
-					time.Sleep(12 * time.Second) // beyond the idle timeout of its sessions
-					for region, v := range f.viewers {
-						tally := v.Tally(f.publisher)
-						t.Logf("%s: %v", region, tally.Longest)
-						if tally.Longest > 2*time.Second || tally.Resets > 0 || len(tally.Missing) > 0 || v.Since(f.publisher, time.Now().Add(-time.Second)) == 0 {
-							t.Errorf("the viewer in the %s got %+v", region, tally)
-						}
-					}
+					startFleet(t, costs).outlives(t, dead, 2*time.Second)
 				})
 			})
 		}

@@ -20,8 +20,15 @@ type addressBook struct {
 	publicURL string // "" = not set
 }
 
-func (b addressBook) directory() services.Directory {
-	return b.services.States(time.Now()).Directory(cmp.Or(b.tracker.Fleet(), new(fleet.File)).Home)
+func (b addressBook) directory() services.Directory { return b.directoryNear("") }
+
+// directoryNear is the directory for a stream that names a region, or "".
+func (b addressBook) directoryNear(region string) services.Directory {
+	file := cmp.Or(b.tracker.Fleet(), new(fleet.File))
+	if file.IgnoresRegion(region) != "" {
+		region = ""
+	}
+	return b.services.States(time.Now()).Directory(file.Home, region)
 }
 
 // fill adds the addresses of a stream to its document.

@@ -40,7 +40,7 @@ func (s streamAPI) addStreamKey(ctx context.Context, in *newStreamKey) (*madeStr
 		return nil, err
 	}
 	out.Body.Key = access.NewStreamKey()
-	out.Body.Ingest = s.addresses.directory().Ingest(out.Body.Key)
+	out.Body.Ingest = s.addresses.directoryNear(v.Region).Ingest(out.Body.Key)
 	about(ctx, "streams", v.ID, "keys", out.Body.ID)
 	err = s.limits.AddStreamKey(ctx, v.Scope, store.StreamKey{
 		ID: out.Body.ID, Stream: v.ID, Name: out.Body.Name,

@@ -39,6 +39,14 @@ func (d *streamDesk) SomeStreams() (some []web.Stream, count int) {
 	return some, len(known.Streams)
 }
 
+// OriginRegions returns the regions to choose from for a new stream; none unless the choice has an effect.
+func (d *streamDesk) OriginRegions() []string {
+	if file := d.tracker.Fleet(); file != nil && file.NearOrigins {
+		return file.OriginRegions()
+	}
+	return nil
+}
+
 // Setup returns nil if there is no such stream.
 func (d *streamDesk) Setup(ctx context.Context, id string) (*accountuse.Setup, error) {
 	return d.setups.get(ctx, id, func(ctx context.Context, _ time.Time) (*accountuse.Setup, error) {
@@ -91,7 +99,7 @@ func (d *streamDesk) AddStream(ctx context.Context, v accountuse.NewStream) (mad
 		}
 		in := &newStream{Scope: v.Scope}
 		in.Body.Namespace, in.Body.Public, in.Body.Record, in.Body.Rewind, in.Body.WithKey = v.Namespace, v.Public, v.Record, v.Rewind, true
-		in.Body.Transcode = v.Transcode
+		in.Body.Transcode, in.Body.Region = v.Transcode, v.Region
 		out, err := d.streams.addStream(ctx, in)
 		if err == nil {
 			made = out.Body

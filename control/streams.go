@@ -35,12 +35,13 @@ type streamAPI struct {
 type Stream = apitypes.Stream
 
 func (s streamAPI) showStream(ctx context.Context, v store.Stream) Stream {
-	return s.showStreamWith(ctx, v, s.addresses.directory())
+	return s.showStreamWith(ctx, v, s.addresses.directoryNear(v.Region))
 }
 
 func (s streamAPI) showStreamWith(ctx context.Context, v store.Stream, d services.Directory) Stream {
 	out := Stream{ID: v.ID, Namespace: v.Namespace, Seats: v.Seats, Public: v.Public, Protected: v.Protected, OneViewer: v.OneViewer, Created: v.Created}
 	out.Record, out.Rewind, out.Transcode = v.Record, v.Rewind, v.Transcode
+	out.Region, out.RegionIgnored = v.Region, s.addresses.tracker.Fleet().IgnoresRegion(v.Region)
 	s.addresses.fill(&out, v, d)
 	if callerOf(ctx).scope == "" {
 		out.Scope = v.Scope
@@ -89,6 +90,7 @@ type newStream struct {
 		Record    bool         `json:"record,omitempty" doc:"archives record it"`
 		Rewind    bool         `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 		Transcode bool         `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
+		Region    string       `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
 		WithKey   bool         `json:"with_key,omitempty" doc:"also create a stream key, and return it with addresses that are ready to use"`
 	}
 }
@@ -99,6 +101,9 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	if err := checkNamespace(in.Body.Namespace); err != nil {
 		return nil, err
 	}
+	if err := s.checkRegion(in.Body.Region); err != nil {
+		return nil, err
+	}
 	scope := cmp.Or(callerOf(ctx).scope, in.Scope)
 	if scope == "" {
 		return nil, problem(http.StatusBadRequest, "scope is missing: an operator names the account that the stream is for")
@@ -106,14 +111,14 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	v := store.Stream{
 		ID: access.NewID("st_"), Scope: scope, Namespace: in.Body.Namespace,
 		Seats: in.Body.Seats.value, Turn: turn(in.Body.TurnS.value), Public: in.Body.Public, Protected: in.Body.Protected, OneViewer: in.Body.OneViewer, Created: now(),
-		Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode,
+		Record: in.Body.Record, Rewind: in.Body.Rewind, Transcode: in.Body.Transcode, Region: in.Body.Region,
 	}
 	about(ctx, "accounts", scope, "streams", v.ID)
 	out := s.showStream(ctx, v)
 	var keys []store.StreamKey
 	if in.Body.WithKey {
 		out.Key, out.KeyID = access.NewStreamKey(), access.NewID("key_")
-		out.Ingest = s.addresses.directory().Ingest(out.Key)
+		out.Ingest = s.addresses.directoryNear(v.Region).Ingest(out.Key)
 		keys = append(keys, store.StreamKey{ID: out.KeyID, Stream: v.ID, SecretHash: access.Hash(out.Key), Created: v.Created})
 	}
 	if err := s.limits.AddStream(ctx, v, keys...); err != nil {
@@ -122,6 +127,13 @@ func (s streamAPI) addStream(ctx context.Context, in *newStream) (*oneStream, er
 	s.docs.RefreshNow(ctx)
 	out.Exposed = s.exposed(ctx, v)
 	return &oneStream{out}, nil
+}
+
+func (s streamAPI) checkRegion(id string) error {
+	if err := s.addresses.tracker.Fleet().CheckRegion(id); err != nil {
+		return problem(http.StatusBadRequest, err.Error())
+	}
+	return nil
 }
 
 // checkNamespace accepts paths that a token can grant.
@@ -158,9 +170,12 @@ func (s streamAPI) listStreams(ctx context.Context, in *streamFilter) (*streamLi
 	all, err := s.store.Streams(ctx, cmp.Or(callerOf(ctx).scope, in.Scope), in.After, pageSize)
 	out := new(streamList)
 	out.Body.Streams = make([]Stream, len(all))
-	directory := s.addresses.directory()
+	directories := make(map[string]services.Directory) // by region
 	for i, v := range all {
-		out.Body.Streams[i] = s.showStreamWith(ctx, v, directory)
+		if _, ok := directories[v.Region]; !ok {
+			directories[v.Region] = s.addresses.directoryNear(v.Region)
+		}
+		out.Body.Streams[i] = s.showStreamWith(ctx, v, directories[v.Region])
 	}
 	return out, err
 }
@@ -180,6 +195,7 @@ type streamChange struct {
 		Record    *bool        `json:"record,omitempty" doc:"archives record it"`
 		Rewind    *bool        `json:"rewind,omitempty" doc:"the tokens of its viewers also cover its recordings"`
 		Transcode *bool        `json:"transcode,omitempty" doc:"transcoders make smaller renditions of it, and AAC from Opus"`
+		Region    *string      `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin its publishers use; empty = home"`
 	}
 }
 
@@ -192,6 +208,11 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 	v, err := ownStream(ctx, s.store, in.ID)
 	if err != nil {
 		return nil, err
+	}
+	if region := in.Body.Region; region != nil && *region != v.Region { // it may keep one that has left the file
+		if err := s.checkRegion(*region); err != nil {
+			return nil, err
+		}
 	}
 	v, err = s.store.UpdateStream(ctx, v.Scope, v.ID, func(v *store.Stream) {
 		if in.Body.Seats.sent {
@@ -217,6 +238,9 @@ func (s streamAPI) changeStream(ctx context.Context, in *streamChange) (*oneStre
 		}
 		if in.Body.Transcode != nil {
 			v.Transcode = *in.Body.Transcode
+		}
+		if in.Body.Region != nil {
+			v.Region = *in.Body.Region
 		}
 	})
 	if err == nil {

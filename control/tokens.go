@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -31,6 +32,7 @@ type publisherRequest struct {
 		Stream  string `json:"stream" maxLength:"200" doc:"st_…"`
 		TTL     int64  `json:"ttl_s,omitempty" minimum:"60" maximum:"604800" doc:"lifetime of the token in seconds; default: a day"`
 		Encoder string `json:"encoder,omitempty" maxLength:"100" doc:"a name for the encoder, the same when its token is renewed; the status of the stream and webhooks tell encoders apart by it"`
+		Region  string `json:"region,omitempty" maxLength:"63" doc:"id of the region whose origin comes first; default: that of the stream"`
 	}
 }
 
@@ -47,6 +49,7 @@ func (s tokenAPI) publisherToken(ctx context.Context, in *publisherRequest) (*pu
 	if err := checkName("encoder", in.Body.Encoder); err != nil {
 		return nil, err
 	}
+	v.Region = cmp.Or(in.Body.Region, v.Region)
 	t := newPublisher(v, in.Body.TTL)
 	if in.Body.Encoder != "" {
 		t.Subject = encoderMark + in.Body.Encoder
@@ -112,13 +115,14 @@ func (s tokenAPI) publish(v store.Stream, t store.Token, save func(store.Token) 
 		return nil, err
 	}
 	out := new(publisherAnswer)
-	one, all := s.tracker.Origins()
-	out.Body.Stream, out.Body.Broadcast, out.Body.URL = v.ID, v.Namespace, one.URL+v.Scope
-	for _, r := range all {
+	origins := s.tracker.Origins(v.Region)
+	out.Body.RegionIgnored = origins.Ignored
+	out.Body.Stream, out.Body.Broadcast, out.Body.URL = v.ID, v.Namespace, origins.One.URL+v.Scope
+	for _, r := range origins.All {
 		out.Body.URLs = append(out.Body.URLs, r.URL+v.Scope)
 	}
 	out.Body.Token, out.Body.TokenID, out.Body.ExpiresAt = signed, t.ID, t.Expires.Unix()
-	out.Body.RelayCertSHA256 = s.pins.Of(append([]selection.Relay{one}, all...)...)
+	out.Body.RelayCertSHA256 = s.pins.Of(append([]selection.Relay{origins.One}, origins.All...)...)
 	return out, nil
 }
 

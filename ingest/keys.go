@@ -94,6 +94,9 @@ func (s *Server) ask(ctx context.Context, key string) (p place, again bool, err 
 	if err := json.Unmarshal(answer, &got); err != nil || got.URL == "" || got.Broadcast == "" {
 		return place{}, false, fmt.Errorf("%w of use", errAPI)
 	}
+	if got.RegionIgnored != "" {
+		s.log.Info("region of the stream ignored", "broadcast", got.Broadcast, "reason", got.RegionIgnored)
+	}
 	for i, named := range got.URLs {
 		got.URLs[i] = s.cfg.innerURL(named)
 	}

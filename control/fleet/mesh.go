@@ -17,6 +17,9 @@ const maxSpareCost = 1 << 26
 // without home.
 const deputies = 2
 
+// maxEdgeSpares limits the spare links of an edge, each of which announces every broadcast.
+const maxEdgeSpares = 16
+
 // Mesh returns all relays that the one at a URL dials: the one of [State.Peers] first, then those that give it a second
 // route. ok is false for a relay that is not in the file.
 //
@@ -55,12 +58,22 @@ func (s *topology) others(n *node) []Peer {
 
 // spareOfEdge returns the first origin that an edge does not pull from. Home comes first, since any other may pull
 // through the edge's own origin and then be no second route.
-func (s *topology) spareOfEdge(n *node) []Peer {
-	i := slices.IndexFunc(s.origins, func(to *node) bool { return to != s.upstream(n) && !to.cordoned && (n.Joined || !to.Joined) })
-	if i < 0 || s.file.NoSpareLinks {
+//
+// With near origins it returns the further ones too: the only one that is sure to be a second route is the publisher's.
+func (s *topology) spareOfEdge(n *node) (list []Peer) {
+	most := 1
+	switch {
+	case s.file.NoSpareLinks:
 		return nil
+	case s.file.NearOrigins:
+		most = maxEdgeSpares
 	}
-	return []Peer{s.peer(n, s.origins[i], true)}
+	for _, to := range s.origins {
+		if len(list) < most && to != s.upstream(n) && !to.cordoned && (!to.Joined || n.Joined && list == nil) {
+			list = append(list, s.peer(n, to, true))
+		}
+	}
+	return list
 }
 
 // peer returns the link that a node dials to another.

@@ -1,10 +1,13 @@
 package fleet
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/moqmesh/moqmesh/control/selection"
 )
 
 // TestAlertsAreEarned: whatever happens in whatever order, each relay.down stands for
@@ -12,12 +15,14 @@ import (
 // than agreed, and in the end the operator was told how things are.
 func TestAlertsAreEarned(t *testing.T) {
 	file := load(t, "two.json")
+	file.NearOrigins = true
 	rapid.Check(t, func(t *rapid.T) {
 		w := &witness{t: t, reported: make(map[string]AlertType), last: make(map[string][]time.Time), well: make(map[string]bool)}
 		w.sim = newSim(t, file, w.hear)
 		for range rapid.IntRange(1, 60).Draw(t, "events") {
 			w.event()
 			w.look()
+			w.publish()
 		}
 		w.settle()
 	})
@@ -101,6 +106,23 @@ func (w *witness) look() {
 		}
 		if n.cordoned && (n.status == Up || n.status == Saturated) {
 			w.t.Fatalf("%s is shown as %s, but cordoned", id, n.status)
+		}
+	}
+}
+
+// publish: a publisher gets the origin that it names whenever that works, and then each other one that works, once.
+func (w *witness) publish() {
+	for _, r := range w.sim.state.regions {
+		var working []string
+		for _, other := range append([]*region{r}, w.sim.state.regions...) {
+			if n := other.nodes[0]; n.condition != Down && !n.cordoned && !slices.Contains(working, other.ID) {
+				working = append(working, other.ID)
+			}
+		}
+		got := w.sim.state.OriginsNear(r.ID)
+		listed := slices.EqualFunc(got.All, working, func(o selection.Relay, id string) bool { return o.Region == id })
+		if len(got.All) == 0 || working != nil && !listed || (got.Ignored == "") != slices.Contains(working, r.ID) {
+			w.t.Fatalf("a publisher in %s gets %+v while %v work", r.ID, got, working)
 		}
 	}
 }

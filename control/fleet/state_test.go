@@ -153,12 +153,13 @@ func (s *script) show(what string, words []string) {
 			line += fmt.Sprintf(", %s %s %d/%d", r.ID, r.State, r.EdgesUp, r.Edges)
 		}
 		s.say("%s", line)
-	case "origins": // for publishers
+	case "origins": // for publishers, who may name a region
 		var ids []string
-		for _, r := range s.sim.state.Origins() {
+		entry := s.sim.state.OriginsNear(strings.Join(words, ""))
+		for _, r := range entry.All {
 			ids = append(ids, r.ID)
 		}
-		s.say("origins %s; source %s", strings.Join(ids, " "), s.sim.state.Source().ID)
+		s.say("origins %s; source %s", strings.Join(ids, " "), strings.TrimSuffix(entry.One.ID+"; "+entry.Ignored, "; "))
 	case "mesh": // of some nodes, or all
 		for _, id := range s.all(words) {
 			list, _ := s.sim.state.Mesh(s.sim.state.nodes[id].URL)

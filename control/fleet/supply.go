@@ -13,7 +13,7 @@ const MaxOrigins = 4
 // then the nearest to it. If there is none, or the fleet has no spare links, it returns home.
 func (s *topology) Origins() (list []selection.Relay) {
 	for _, n := range s.origins {
-		if n.condition != Down && !n.cordoned && !n.Joined && !s.file.NoSpareLinks && len(list) < MaxOrigins {
+		if n.takesPublishers() && !s.file.NoSpareLinks && len(list) < MaxOrigins {
 			list = append(list, n.relay())
 		}
 	}
@@ -22,6 +22,8 @@ func (s *topology) Origins() (list []selection.Relay) {
 	}
 	return list
 }
+
+func (n *node) takesPublishers() bool { return n.condition != Down && !n.cordoned && !n.Joined }
 
 // Source returns the origin for a publisher that takes only one: home, or the origin that stands in for it.
 func (s *topology) Source() selection.Relay { return s.source().relay() }

@@ -21,6 +21,7 @@ var (
 // setupDesk is implemented by a [Desk] that can create streams, and reach their keys and recordings.
 type setupDesk interface {
 	SomeStreams() (some []Stream, count int)
+	OriginRegions() []string
 	Setup(ctx context.Context, stream string) (*accountuse.Setup, error)
 	AddStream(ctx context.Context, v accountuse.NewStream) (apitypes.Stream, error)
 	AddKey(ctx context.Context, stream string) (apitypes.Stream, error)
@@ -43,7 +44,7 @@ func (o *operator) addStream(w http.ResponseWriter, r *http.Request) error {
 	f := r.PostForm
 	made, err := o.setup.AddStream(r.Context(), accountuse.NewStream{
 		Scope: strings.TrimSpace(f.Get("scope")), Namespace: strings.TrimSpace(f.Get("namespace")),
-		Public: f.Has("public"), Record: f.Has("record"), Rewind: f.Has("rewind"), Transcode: f.Has("transcode"),
+		Public: f.Has("public"), Record: f.Has("record"), Rewind: f.Has("rewind"), Transcode: f.Has("transcode"), Region: f.Get("region"),
 	})
 	if err == nil {
 		o.showKey(w, r, made)

@@ -25,6 +25,7 @@ type streamsView struct {
 	Some    []Stream // of all, live or not
 	Count   int      // of all
 	Owners  *owners  // nil = the operator cannot create streams
+	Regions []string // to choose from for a new stream
 }
 
 // owners are the accounts to choose from for a new stream.
@@ -104,6 +105,7 @@ func (o *operator) addCreation(r *http.Request, v *streamsView) {
 	if v.Some, v.Count = o.setup.SomeStreams(); !o.acts(r) {
 		return
 	}
+	v.Regions = o.setup.OriginRegions()
 	list, err := o.usage.AccountList(r.Context())
 	if v.Failed = err != nil; err == nil {
 		some, count := list.Find(accountuse.Search{Limit: shownAccounts})

@@ -18,4 +18,5 @@ type NewStream struct {
 	Record    bool   `json:"record"`
 	Rewind    bool   `json:"rewind"`
 	Transcode bool   `json:"transcode"`
+	Region    string `json:"region,omitempty"`
 }

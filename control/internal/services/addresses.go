@@ -19,10 +19,13 @@ type Directory struct {
 type archive struct{ id, url string }
 
 // Directory chooses a service for each protocol: one that is not down, then one in the home region, then the first by id.
-// So addresses stay the same from call to call.
-func (all States) Directory(home string) (d Directory) {
+// So addresses stay the same from call to call. An ingest in the region near, unless that is "", comes before one at home.
+func (all States) Directory(home, near string) (d Directory) {
 	rank := func(s State) (n int) {
 		if s.Status == fleet.Down {
+			n += 4
+		}
+		if near == "" || s.Region != near || s.Kind != apitypes.IngestService {
 			n += 2
 		}
 		if s.Region != home {

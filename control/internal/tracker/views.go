@@ -30,14 +30,15 @@ func (t *Tracker) Offer(v selection.Viewer, stream string, fresh bool) selection
 	return offer
 }
 
-// Origins returns the relay for a publisher that takes only one, and all that can take a publisher, best first.
-func (t *Tracker) Origins() (one selection.Relay, all []selection.Relay) {
+// Origins returns where a publisher connects that names a region, or "".
+func (t *Tracker) Origins(region string) fleet.Entry {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.fleet == nil {
-		return t.standalone.Relays[0], t.standalone.Relays[:1]
+		var none *fleet.File
+		return fleet.Entry{One: t.standalone.Relays[0], All: t.standalone.Relays[:1], Ignored: none.IgnoresRegion(region)}
 	}
-	return t.fleet.Source(), t.fleet.Origins()
+	return t.fleet.OriginsNear(region)
 }
 
 // Status returns the public status; false without a fleet file.

@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/text"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -103,6 +104,12 @@ func printStreams(out io.Writer, all []controlapi.Stream) error {
 		}
 		if v.Transcode {
 			access += ", transcoded"
+		}
+		if v.Region != "" {
+			access += ", region " + text.Printable(v.Region)
+		}
+		if v.RegionIgnored != "" {
+			access += " (ignored: " + text.Printable(v.RegionIgnored) + ")"
 		}
 		if v.Exposed {
 			access += ", EXPOSED"

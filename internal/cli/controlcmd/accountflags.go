@@ -90,6 +90,10 @@ func addStreamFlags(flags *cli.FlagSet) body {
 	flags.Var(switchFlag{sent, "record"}, "record", "archives record it")
 	flags.Var(switchFlag{sent, "rewind"}, "rewind", "its viewers may rewind, and download clips")
 	flags.Var(switchFlag{sent, "transcode"}, "transcode", "transcoders make smaller renditions of it, and AAC from Opus")
+	flags.Func("region", "`ID` of the region whose origin its publishers use, or \"\" for home", func(written string) error {
+		sent["region"] = text.Trim(written)
+		return nil
+	})
 	return sent
 }
 

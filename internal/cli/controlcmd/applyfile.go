@@ -53,12 +53,13 @@ type wantedStream struct {
 	Record    bool        `toml:"record" json:"record"`
 	Rewind    bool        `toml:"rewind" json:"rewind"`
 	Transcode bool        `toml:"transcode" json:"transcode"`
+	Region    string      `toml:"region" json:"region"`
 	Keys      []string    `toml:"keys" json:"keys"` // names of stream keys
 }
 
 // wantedFields are all names in such a file.
 var wantedFields = []string{"accounts", "name", "suspended", "max_streams", "max_viewers", "max_month_bytes", "over_limit", "streams", "namespace", "seats", "turn_s", "public", "protected", "one_viewer_per_seat", "keys",
-	"record", "rewind", "max_recording_bytes", "max_recording_age_s", "transcode", "max_transcoded_streams"}
+	"record", "rewind", "max_recording_bytes", "max_recording_age_s", "transcode", "max_transcoded_streams", "region"}
 
 // sizeValue is a number of bytes, as a number or with a unit.
 type sizeValue int64

@@ -145,7 +145,7 @@ func (d *difference) flag(field string, had, want bool) {
 func (d *difference) choice(field, had, want string) {
 	if had != want {
 		d.body[field] = want
-		d.from = append(d.from, fmt.Sprintf("%s %s -> %s", field, had, want))
+		d.from = append(d.from, fmt.Sprintf("%s %s -> %s", field, cmp.Or(had, "none"), cmp.Or(want, "none")))
 	}
 }
 
@@ -199,6 +199,7 @@ func (w wantedStream) steps(account string, of *existing) (steps []step) {
 	d.flag("record", had.Record, w.Record)
 	d.flag("rewind", had.Rewind, w.Rewind)
 	d.flag("transcode", had.Transcode && w.Transcode, w.Transcode) // switching it off is an earlier step
+	d.choice("region", had.Region, w.Region)
 	if len(d.body) > 0 {
 		s.body, s.from = d.body, d.from
 		steps = append(steps, s)

@@ -178,7 +178,7 @@ func streamChangeMain(ctx context.Context, args []string, std cli.Streams) int {
 	body := addStreamFlags(c.flags)
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		if len(body) == 0 {
-			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record, --rewind or --transcode")
+			return c.flags.UsageErrorf("nothing to change: name --seats, --turn, --public, --protected, --one-viewer-per-seat, --record, --rewind, --transcode or --region")
 		}
 		return stream.Change(ctx, body)
 	})
@@ -195,10 +195,14 @@ func streamTokenMain(ctx context.Context, args []string, std cli.Streams) int {
 	c := newStreamCall("token", "STREAM", "Prints the relay, the broadcast and a token that is valid for a day, as \"moqmesh publish\"\ntakes them.\n")
 	c.withJSON()
 	encoder := c.flags.String("encoder", "", "`NAME` of the encoder, for the status of the stream and for webhooks")
+	region := c.flags.String("region", "", "`ID` of the region whose origin comes first, in place of the stream's")
 	return c.one(ctx, args, std, 1, func(stream controlapi.StreamResource, _ []string) error {
 		body := body{}
 		if *encoder != "" { // older APIs refuse the field
 			body["encoder"] = *encoder
+		}
+		if id := text.Trim(*region); id != "" {
+			body["region"] = id
 		}
 		v, doc, err := stream.PublisherToken(ctx, body)
 		if err != nil || c.json {
@@ -207,6 +211,9 @@ func streamTokenMain(ctx context.Context, args []string, std cli.Streams) int {
 		lines := fmt.Sprintf("relay      %s\nbroadcast  %s\ntoken      %s\n", v.URL, text.Printable(v.Broadcast), v.Token)
 		if len(v.URLs) > 1 {
 			lines += "origins    " + strings.Join(v.URLs, " ") + "\n"
+		}
+		if v.RegionIgnored != "" {
+			lines += "region     ignored: " + text.Printable(v.RegionIgnored) + "\n"
 		}
 		_, err = fmt.Fprint(std.Out, lines)
 		return err

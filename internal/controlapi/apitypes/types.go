@@ -42,6 +42,9 @@ type Stream struct {
 	Created   time.Time `json:"created"`
 	Exposed   bool      `json:"exposed,omitempty" doc:"an outdated relay or archive opens it to the tokens of a stream above it; only for operators"`
 
+	Region        string `json:"region,omitempty" doc:"id of the region whose origin its publishers use; absent = home"`
+	RegionIgnored string `json:"region_ignored,omitempty" doc:"why region has no effect; absent = it has"`
+
 	Ingest IngestAddresses `json:"ingest,omitzero" required:"false" doc:"where encoders send it; absent = the fleet has no ingest with an address"`
 	HLS    string          `json:"hls,omitempty" doc:"its playlist; TOKEN in it stands for a viewer's token"`
 	Watch  string          `json:"watch,omitempty" doc:"a page that plays it; unless it is public, append #token= and a viewer's token"`
@@ -96,6 +99,7 @@ type PublisherAnswerBody struct {
 	Broadcast       string   `json:"broadcast" doc:"path to publish at, below the URL"`
 	URL             string   `json:"url" doc:"relay to connect to, for a publisher that takes only one"`
 	URLs            []string `json:"urls" nullable:"false" doc:"origins that can take the broadcast, best first; the token is valid at each"`
+	RegionIgnored   string   `json:"region_ignored,omitempty" doc:"why urls do not begin with the region that the request or the stream names"`
 	Token           string   `json:"token" doc:"JWT for the relay"`
 	TokenID         string   `json:"token_id"`
 	ExpiresAt       int64    `json:"expires_at" doc:"expiry of the token, in Unix seconds"`
