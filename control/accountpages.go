@@ -22,6 +22,7 @@ const (
 type accountPages struct {
 	store    *store.Store
 	accounts accountAPI
+	copies   *copyCounter
 
 	list     pageCache[*accountuse.List]
 	details  pageCache[*accountuse.Detail]
@@ -110,14 +111,18 @@ func statusOf(s store.Stream, saved map[string]onair.Status) onair.Status {
 // OnAir returns the streams that are live or watched.
 func (d *accountPages) OnAir(ctx context.Context) (*accountuse.OnAir, error) {
 	return d.onAir.get(ctx, "", func(ctx context.Context, at time.Time) (*accountuse.OnAir, error) {
+		copies, err := d.copies.all(ctx)
+		if err != nil {
+			return nil, err
+		}
 		active, err := d.store.OnAir().Active(ctx)
 		var all []accountuse.Stream
 		for _, s := range active {
 			if s.Live || s.Viewers > 0 {
-				all = append(all, accountuse.Stream{Status: s})
+				all = append(all, accountuse.Stream{Status: s, Copies: copiesOf(copies.Streams, s.Stream).Copies})
 			}
 		}
-		return &accountuse.OnAir{At: at, Count: len(all), Busiest: accountuse.Busiest(all, maxShownStreams)}, err
+		return &accountuse.OnAir{At: at, Count: len(all), Copies: copies.Copies, Fewest: copies.Fewest, Busiest: accountuse.Busiest(all, maxShownStreams)}, err
 	})
 }
 
@@ -132,7 +137,11 @@ func (d *accountPages) Audience(ctx context.Context, id string) (*accountuse.Aud
 		if err != nil {
 			return nil, err
 		}
-		v := &accountuse.Audience{Status: statusOf(s, saved), At: at}
+		copies, err := d.copies.all(ctx)
+		if err != nil {
+			return nil, err
+		}
+		v := &accountuse.Audience{Status: statusOf(s, saved), At: at, Relays: copiesOf(copies.Streams, id).Viewers}
 		if v.Minutes, err = d.store.OnAir().History(ctx, at, id, onair.Minutes); err != nil {
 			return nil, err
 		}

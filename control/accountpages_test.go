@@ -91,7 +91,7 @@ func TestPagesOfStreams(t *testing.T) {
 		})
 		i.pass(watchPeriod, map[string][]string{"origin": {encoder, ann}})
 
-		i.open(testOperator, "/streams?id=st_gone").reads("There is no stream st_gone", "cam "+cam+" live since 1 Jan 00:00", "1 2 2.0 Mbit/s "+scope)
+		i.open(testOperator, "/streams?id=st_gone").reads("There is no stream st_gone", "cam "+cam+" live since 1 Jan 00:00", "1 2 2.0 Mbit/s – "+scope)
 		page := i.open(testOperator, "/streams?id="+cam)
 		page.reads("live since 1 Jan 00:00", "Viewers now 1", "Peak since it went live 2", "2.0 Mbit/s encoder van", "Viewers at most 2, around 1 Jan 00:00:00",
 			"00:02:00 UTC 1 2.0 Mbit/s", "00:01:00 UTC 1 –", "00:00:00 UTC 2 –")

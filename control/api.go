@@ -146,6 +146,7 @@ func (s *Server) register(api huma.API) {
 	add(s, api, call{method: "DELETE", path: "/v1/members/{id}", who: operatorKey, name: "remove-member", summary: "End the access of a relay that has joined"}, s.joins.remove)
 
 	add(s, api, call{method: "GET", path: "/v1/fleet", who: operatorKey, name: "fleet", summary: "Show the state of the fleet, for operators"}, relays.overview)
+	add(s, api, call{method: "GET", path: "/v1/fleet/copies", who: operatorKey, name: "copies", summary: "Show at how many relays each stream has viewers"}, relays.copies.list)
 	add(s, api, call{method: "GET", path: "/v1/costs", who: operatorKey, name: "costs", summary: "Show what the traffic of regions and links has cost, and each account's share"}, s.costs.costs)
 	add(s, api, call{method: "GET", path: "/v1/playback", who: operatorKey, name: "playback", summary: "Show what players report in each region: time to the first frame, and stalls"}, s.players.playbackFigures)
 	add(s, api, call{method: "POST", path: "/v1/fleet/{node}/cordon", who: operatorKey, role: Operate, name: "cordon", summary: "Close a relay to new viewers, or reopen it"}, relays.cordon)

@@ -24,6 +24,7 @@ type fleetAPI struct {
 	operators  *access.Operators
 	boundaries boundaryWatcher
 	services   *serviceAPI
+	copies     *copyCounter
 }
 
 type fleetDocument struct{ Body fleet.Overview }

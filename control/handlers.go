@@ -83,7 +83,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 		s.docs, s.tracker, &s.pins, enforcers, new(agentdocs.Handouts), agents, reports, s.raise, s.warn,
 	}
 	s.services = &serviceAPI{store: s.store, docs: s.docs, tracker: s.tracker, registry: registry, limits: s.limits, raise: s.raise, warn: s.warn}
-	s.relays = fleetAPI{s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services}
+	s.relays = fleetAPI{s.store, s.docs, s.tracker, s.alerts, &s.operators, s.boundaries, s.services, &copyCounter{tracker: s.tracker}}
 	s.costs = costAPI{s.store, s.tracker}
 	s.usage = &usageAPI{
 		store: s.store, docs: s.docs, tracker: s.tracker, rates: rates, services: registry,
@@ -91,7 +91,7 @@ func (s *Server) wire(proxies forwarded.Proxies, guard webhook.Guard) {
 	}
 	s.usage.writer = ledger.NewWriter(s.store.Ledger(), s.usage.booked)
 	s.desk = desk{
-		&accountPages{store: s.store, accounts: s.accounts}, s.audit, s.players, s.relays, s.tokens, s.streams, s.costs,
+		&accountPages{store: s.store, accounts: s.accounts, copies: s.relays.copies}, s.audit, s.players, s.relays, s.tokens, s.streams, s.costs,
 		s.docs, s.tracker, &s.operators, s.explain, new(recentCosts),
 	}
 }

@@ -120,6 +120,7 @@ func Days(rows []ledger.Row) (days []Day) {
 type Stream struct {
 	onair.Status
 	Usage
+	Copies int // relays with viewers; set only in [OnAir]
 }
 
 // Busiest returns up to limit streams: the live ones first, then by viewers and traffic.
@@ -145,6 +146,8 @@ type OnAir struct {
 	At      time.Time
 	Count   int // of all of them
 	Busiest []Stream
+	// Copies and Fewest are as in [apitypes.Copies].
+	Copies, Fewest int
 }
 
 // Audience is a stream with its history.
@@ -152,4 +155,5 @@ type Audience struct {
 	onair.Status
 	At             time.Time
 	Minutes, Hours []onair.Point
+	Relays         map[string]int // its viewers at each
 }

@@ -80,18 +80,28 @@ func (t *Tracker) EachSession(do func(id string, nodes []string)) {
 
 // SessionsByStream returns the number of sessions by stream and node. Tokens of earlier releases do not say their stream.
 func (t *Tracker) SessionsByStream() map[string]map[string]int {
+	return t.countByStream(func(string, string) bool { return true })
+}
+
+// ViewersByStream is SessionsByStream for viewers at relays whose agents report. It leaves out HLS servers and archives.
+func (t *Tracker) ViewersByStream() map[string]map[string]int {
+	return t.countByStream(func(id, node string) bool { return t.fleet != nil && t.fleet.Reports(node) && !tokenid.IsPublisher(id) })
+}
+
+// countByStream calls counts with the lock held.
+func (t *Tracker) countByStream(counts func(id, node string) bool) map[string]map[string]int {
 	all := make(map[string]map[string]int)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.live.Each(func(id string, nodes []string) {
 		stream := store.StreamOfToken(id)
-		if stream == "" {
-			return
-		}
-		if all[stream] == nil {
-			all[stream] = make(map[string]int)
-		}
 		for _, n := range nodes {
+			if stream == "" || !counts(id, n) {
+				continue
+			}
+			if all[stream] == nil {
+				all[stream] = make(map[string]int)
+			}
 			all[stream][n]++
 		}
 	})
