@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/token"
@@ -92,6 +93,19 @@ func TestSettingsReachTheParts(t *testing.T) {
 	check(t, validate(p.standalone("/etc")).Err())
 	p.Cert, p.Key = "a.pem", "a.key"
 	check(t, validate(p.standalone("/etc")).Err())
+}
+
+func TestAffinityIsOnUnlessTurnedOff(t *testing.T) {
+	for settings, want := range map[string]bool{"": true, "[fleet]\nper_region = 3": true, "[fleet]\naffinity = false": false} {
+		_, p, err := load(Options{Folder: folderWith(t, settings)})
+		check(t, err)
+		_, content, err := p.layers()[fleetPart].file(fleetPart)
+		check(t, err)
+		f, err := fleet.Parse(content)
+		if check(t, err); f.Affinity != want {
+			t.Errorf("with %q the fleet file is %s", settings, content)
+		}
+	}
 }
 
 // Later releases have to read this record.
