@@ -66,6 +66,7 @@ func (t *beatBuilder) beat(now time.Time, o observation, d done) heartbeat.Beat 
 		}
 		b.Publishers, b.RelayBoundaries = publishers(o.relay.Publishers), o.relay.Boundaries
 		b.Admission, b.Links = verdict(o.relay.Admission), fitLinks(o.links)
+		b.MaxSendMbps = o.relay.Admission.MaxSendMbps
 	}
 	if o.ok || o.gone { // otherwise the sessions are unknown
 		b.Live = t.live(o.relay.Live)

@@ -91,6 +91,25 @@ func TestAffinitySpillsOver(t *testing.T) {
 	}
 }
 
+// Idle edges do not show how heavy a stream is, and a heartbeat does not show those who have just come.
+func TestAffinityInARushOnIdleEdges(t *testing.T) {
+	for _, perBeat := range []int{10, 30, 60, 100, 1000} {
+		c, reported := newCrowd(t, Regions, 4, func() float64 { return 0 }), make(map[string]int)
+		for i := range 260 {
+			if c.arrive("final", 0); (i+1)%perBeat != 0 {
+				continue
+			}
+			for id, count := range c.sessions {
+				_, _ = c.Beat(begin, heartbeat.Beat{Node: id, RelayOK: true, Sessions: count, SendMbps: float64(reported[id]+count) / 2, MaxSendMbps: 100})
+				reported[id] = count
+			}
+		}
+		if slices.Max(slices.Collect(maps.Values(c.sessions))) > 85 {
+			t.Errorf("%d viewers of 1 %% for each heartbeat: %v", perBeat, c.sessions)
+		}
+	}
+}
+
 // The viewers of a lost edge meet the new ones at their second edge, and other streams stay where they are.
 func TestAffinityAfterALoss(t *testing.T) {
 	idle := func() float64 { return 0 }

@@ -30,6 +30,7 @@ type node struct {
 	spent      bool                           // that time was granted, and the relay has not answered since
 	pressed    bool                           // CPU or memory is above its limit
 	seated     int                            // viewers sent there since the last heartbeat
+	arrivals   arrivals                       // with affinity
 	troubled   time.Time                      // since when the relay lacks a link; zero = it has them
 	starving   time.Time                      // since when no link brings it broadcasts; zero = one does
 	bereft     time.Time                      // when its upstream was last lost; zero = never
@@ -82,6 +83,7 @@ func (n *node) take(now, deadline time.Time, b heartbeat.Beat) bool {
 		n.spent, n.starting = true, now.Add(StartGrace)
 	}
 	n.beat, n.links, n.seated = b, linksOf(b), 0
+	n.arrivals.heartbeat()
 	n.pressed = n.applyLoadRule()
 	if n.trouble() == "" {
 		n.troubled = time.Time{}
@@ -175,6 +177,9 @@ func (n *node) cause() time.Time {
 func (n *node) load() (most float64) {
 	if n.beat.Admission != nil {
 		most = n.beat.Admission.Busy
+	}
+	if limit := n.beat.MaxSendMbps; limit > 0 { // Busy shows nothing of it until it is exceeded
+		most = max(most, min(n.beat.SendMbps/float64(limit), 1))
 	}
 	for _, share := range []*float64{n.beat.CPU, n.beat.Mem} {
 		if share != nil {

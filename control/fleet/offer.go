@@ -90,15 +90,26 @@ func (s *offers) OfferTo(now time.Time, v selection.Viewer) selection.Offer {
 }
 
 // OfferStream is OfferTo for a viewer of the stream with an id; "" = unknown.
-func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) selection.Offer {
+func (s *offers) OfferStream(now time.Time, v selection.Viewer, stream string) (offer selection.Offer) {
 	regions := s.Regions()
-	if s.file.Affinity && stream != "" {
+	gathers := s.file.Affinity && stream != ""
+	if gathers {
+		for _, r := range regions {
+			for i, e := range r.Edges {
+				r.Edges[i].Arriving = s.nodes[e.ID].arrivals.of(stream)
+			}
+		}
 		selection.Gather(regions, stream)
 	}
-	if s.file.Selection != Measured {
-		return s.steer(selection.Regions(regions, s.file.PerRegion))
+	if s.file.Selection == Measured {
+		offer = s.speeds.Offer(now, v, regions, s.file.PerRegion)
+	} else {
+		offer = selection.Regions(regions, s.file.PerRegion)
 	}
-	return s.steer(s.speeds.Offer(now, v, regions, s.file.PerRegion))
+	if gathers {
+		offer.Stream = stream
+	}
+	return s.steer(offer)
 }
 
 // Metro returns the metro in the file that is nearest to a place; "" if there are none.

@@ -258,7 +258,9 @@ func (s *State) Seated(now time.Time, offer selection.Offer) {
 	for i, r := range offer.Relays {
 		spare := s.file.Affinity && slices.ContainsFunc(offer.Relays[:i], func(o selection.Relay) bool { return o.Region == r.Region })
 		if n := s.nodes[r.ID]; n != nil && !spare {
-			n.seated++
+			if n.seated++; offer.Stream != "" {
+				n.arrivals.add(offer.Stream)
+			}
 		}
 	}
 	s.speeds.Tried(now, offer.Trial)

@@ -45,6 +45,8 @@ type Beat struct {
 	SendMbps  float64    `json:"send_mbps"`           // sum of all sessions in Mbit/s; not negative
 	Admission *Admission `json:"admission,omitempty"` // nil = not reported by the relay
 	Links     []PeerLink `json:"links,omitempty"`     // with other relays; at most MaxLinks
+	// MaxSendMbps is the SendMbps above which the relay refuses new viewers; 0 = no limit.
+	MaxSendMbps uint64 `json:"max_send_mbps,omitempty"`
 	// CPU and Mem are the relay's use of what is available to it, 0 to 1; nil = unknown.
 	CPU *float64 `json:"cpu"`
 	Mem *float64 `json:"mem"`

@@ -10,9 +10,12 @@ const (
 	gatherMargin = 0.1
 	// gatherCeiling is the load above which it does not, so that no edge saturates while another has room.
 	gatherCeiling = 0.7
+	// rushCeiling is the load that the arriving viewers of one stream may bring an edge to if each takes a whole [seat]. What
+	// they really take is known only afterwards.
+	rushCeiling = 0.8
 
 	// A viewer's load is estimated from at least minSample sessions, since that of a nearly idle edge is mostly fixed. It is at
-	// least minSeat, in case a rush is for a heavier stream than those that the edge has.
+	// least minSeat, in case new viewers watch heavier streams than those that the edge has.
 	minSample, minSeat = 50, 0.002
 )
 
@@ -26,16 +29,21 @@ func Gather(regions []Region, stream string) {
 		var total, up float64
 		for i := range r.Edges {
 			e := &r.Edges[i]
-			if e.seat = min(max(e.Load/float64(max(e.Sessions, minSample)), minSeat), seat); e.Status == Up {
+			if e.seat = min(max(e.Load/float64(max(e.Sessions, minSample)), minSeat), seat); e.rushed() {
+				e.seat = seat
+			}
+			if e.Status == Up {
 				total, up = total+e.load(), up+1
 			}
 		}
 		for i := range r.Edges {
 			e := &r.Edges[i]
-			if e.affinity = 0; e.Status == Up && e.load() <= min(total/up+gatherMargin, gatherCeiling) {
+			if e.affinity = 0; e.Status == Up && !e.rushed() && e.load() <= min(total/up+gatherMargin, gatherCeiling) {
 				hash := sha256.Sum256([]byte(stream + " " + e.ID))
 				e.affinity = binary.BigEndian.Uint64(hash[:]) | 1
 			}
 		}
 	}
 }
+
+func (e *Edge) rushed() bool { return e.Load+seat*float64(e.Arriving) > rushCeiling }

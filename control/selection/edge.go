@@ -20,6 +20,8 @@ type Edge struct {
 	ASN    uint32  // autonomous system number; 0 = unknown
 	// Sessions is how many it had at its last heartbeat.
 	Sessions int
+	// Arriving is how many viewers of the same stream were sent there too recently for Load to show them.
+	Arriving int
 
 	// Set by [Gather]:
 	affinity uint64  // for the viewer's stream; the highest is offered first, and 0 = none
@@ -63,6 +65,8 @@ type Offer struct {
 	Degraded bool
 	// Steering is nil if the player takes the first relay that answers.
 	Steering *Steering
+	// Stream is the id of the stream whose affinity has ordered the list; "" = none has.
+	Stream string
 }
 
 // In returns the relays with a scope ("tn_x") appended to their URLs.

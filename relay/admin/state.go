@@ -60,6 +60,8 @@ type Admission struct {
 	Busy      float64 `json:"busy"`     // 0 to 1, smoothed
 	SinceS    float64 `json:"since_s"`  // seconds since Saturated last changed
 	Cordoned  bool    `json:"cordoned"` // an operator has refused new viewers
+	// MaxSendMbps is admission.max_send_mbps; 0 = no limit.
+	MaxSendMbps uint64 `json:"max_send_mbps,omitempty"`
 }
 
 // Bounds of a request.

@@ -149,7 +149,8 @@ type State struct {
 // State returns the state now.
 func (t *Table) State() State {
 	s := t.admitter.state(time.Now())
-	s.Enabled = t.cfg().Admission.Enabled
+	c := t.cfg().Admission
+	s.Enabled, s.MaxSendMbps = c.Enabled, c.MaxSendMbps
 	return s
 }
 
