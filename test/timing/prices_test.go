@@ -1,0 +1,103 @@
+//go:build timing
+
+package timing
+
+import (
+	"crypto/sha256"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
+	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// TestCheaperRegionFills: west is cheaper and 15 ms further away. It gets Chromium's viewers until it nears its capacity, and
+// keeps them when their tokens are renewed.
+func TestCheaperRegionFills(t *testing.T) {
+	testtool.LongOnly(t)
+	const player, capacity = `document.querySelector("moq-player")`, 1.0 // Mbit/s
+	b := testbrowser.Shared(t)
+	f, stream := startPricedRegions(t, capacity)
+	var pages []testbrowser.Page
+	watch := func(want string) {
+		seat := f.Call(t, "POST", "/v1/tokens/viewer", f.Account, map[string]any{"stream": stream})
+		p := b.OpenURL(t, fmt.Sprint("viewer", len(pages)), f.API+"/watch/"+stream)
+		p.Become(t, player+`.error != null`) // it has no token yet, and the page has finished loading
+		p.Evaluate(t, fmt.Sprintf(`window.regions = []; %s.addEventListener("relay", e => regions.push(e.detail.region)); location.hash = "token=%s"`, player, seat["token"]), nil)
+		p.Become(t, player+`.state === "live"`)
+		var regions []string
+		if p.Evaluate(t, `regions`, &regions); !slices.Equal(slices.Compact(regions), []string{want}) {
+			t.Fatalf("viewer %d plays from %v, want %s", len(pages), regions, want)
+		}
+		pages = append(pages, p)
+	}
+	full := func() bool {
+		var v fleet.Overview
+		f.Must(t, "GET", "/v1/fleet", testfleet.OperatorKey, nil, &v)
+		t.Logf("%d viewers, west sends %.1f Mbit/s: %v", len(pages), v.Regions[1].Nodes[0].SendMbps, v.PriceOrder)
+		return slices.Contains(v.PriceOrder, "west (near its capacity)")
+	}
+	for range 3 { // each takes a good third of the capacity
+		if full() {
+			t.Fatal("west is full too early")
+		}
+		watch("west")
+		time.Sleep(6 * time.Second) // a rate takes two heartbeats to measure
+	}
+	if !full() {
+		t.Fatal("west is not near its capacity")
+	}
+	watch("east")
+	watch("east")
+
+	for _, p := range pages[:3] {
+		p.Evaluate(t, `window.held = location.hash`, nil)
+	}
+	time.Sleep(time.Minute) // the life of a token
+	for i, p := range pages[:3] {
+		var got string
+		if p.Evaluate(t, `[location.hash !== held, `+player+`.state, ...new Set(regions)].join()`, &got); got != "true,live,west" {
+			t.Errorf("viewer %d: renewed, state and regions are %s", i, got)
+		}
+	}
+	if !full() {
+		t.Error("west has lost viewers")
+	}
+}
+
+// startPricedRegions starts east and west with a relay each, at round trips of 10 and 25 ms, and publishes a private stream.
+func startPricedRegions(t *testing.T, westMbps float64) (f *testfleet.Site, stream string) {
+	const east, west = testfleet.OriginHost, "origin.west.example.com"
+	f = testfleet.NewSite(t)
+	cert := f.CA.Issue(t, testcert.Request{Names: []string{"127.0.0.1"}, Usage: x509.ExtKeyUsageServerAuth}) // short-lived, so WebTransport takes its hash
+	f.Env = []string{"MOQMESH_API_TOKEN_TTL=1m", fmt.Sprintf("MOQMESH_API_RELAY_CERT_SHA256=%x", sha256.Sum256(cert.TLS.Leaf.Raw))}
+	f.Write(t, testfleet.APIHost, "etc/moqmesh/fleet.json", fmt.Sprintf(`{"home": "east", "latency_budget_ms": 25,
+		"prices_per_gb": {"currency": "USD", "viewers": 0.08, "from": {"west": {"viewers": 0.005}}}, "regions": [
+		{"id": "east", "origin": {"id": "east-origin", "url": "https://%s/", "viewers": true}},
+		{"id": "west", "origin": {"id": "west-origin", "url": "https://%s/", "viewers": true}, "capacity": "%g Mbit/s"}]}`, f.Addr[east], f.Addr[west], westMbps))
+	for host, roundTrip := range map[string]time.Duration{east: 10 * time.Millisecond, west: 25 * time.Millisecond} {
+		f.Write(t, host, "etc/moqmesh/tls/relay.pem", string(cert.CertPEM))
+		f.Write(t, host, "etc/moqmesh/tls/relay.key", string(cert.KeyPEM))
+		testrelay.StartProxy(t, udpproxy.Config{Listen: f.Addr[host], Server: f.Rebind(t, host)}).Reshape(netpath.Shape{Delay: roundTrip / 2})
+	}
+	f.StartControl(t)
+	stream = f.OpenAccount(t, `{"namespace": "cam"}`)
+	f.StartHosts(t, east, west)
+	f.AwaitState(t, "up")
+	var to struct{ URL, Broadcast, Token string }
+	f.Must(t, "POST", "/v1/tokens/publisher", f.Account, map[string]any{"stream": stream}, &to)
+	testmedia.PipeInto(t, f.Command("moqmesh", "publish", to.URL, "--name", to.Broadcast, "--jwt", to.Token, "--media"),
+		testmedia.Encoder(t, "600", "-b:v", "330k", "-maxrate", "330k", "-bufsize", "100k", "-f", "mpegts", "-"))
+	f.AwaitPublisher(t, "east-origin")
+	return f, stream
+}
