@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Change makes a call with a body and decodes its answer into v, unless that is nil.
@@ -95,6 +96,12 @@ func (a *Client) ResolveScope(ctx context.Context, q url.Values) error {
 func (a *Client) Fleet(ctx context.Context) (v fleet.Overview, doc []byte, err error) {
 	doc, err = a.Ask(ctx, http.MethodGet, "/v1/fleet", "", &v)
 	return v, doc, err
+}
+
+// Copies returns how viewers are spread over relays, with the first page of streams.
+func (a *Client) Copies(ctx context.Context) (v apitypes.Copies, err error) {
+	_, err = a.Ask(ctx, http.MethodGet, "/v1/fleet/copies", "", &v)
+	return v, err
 }
 
 // Tokens returns one page of the valid tokens that match a query, and the answer as it came.

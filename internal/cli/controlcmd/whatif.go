@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -19,7 +20,8 @@ import (
 
 const whatIfAbout = `Runs the routing tables of a fleet in memory, makes a change, and says who is cut off,
 which links gain how much, and what it costs. The real fleet is not touched. Changes
-can be repeated and combined.
+can be repeated and combined. It also says what affinity, steering by price and near
+origins would each save after the change.
 
 With an operator's key, the load is the present one, from the control API. Without a
 key, or with --streams, --mbps or --viewers, every edge has the same load.
@@ -51,12 +53,9 @@ func newWhatIf() *whatIf {
 		return nil
 	})
 	c.change("move", "REGION,REGION=PERCENT", "viewers of the first region move to the second", func(v []string) error {
-		percent, err := strconv.ParseFloat(strings.TrimSuffix(v[2], "%"), 64)
-		if err != nil || !(percent > 0 && percent <= 100) {
-			return errors.New("want a percentage above 0, up to 100")
-		}
-		q.Moves = append(q.Moves, whatif.Move{From: v[0], To: v[1], Share: percent / 100})
-		return nil
+		share, err := parsePercent(v[2])
+		q.Moves = append(q.Moves, whatif.Move{From: v[0], To: v[1], Share: share})
+		return err
 	})
 	c.change("add-region", "REGION=EDGES", "a new region with so many edges", func(v []string) error {
 		edges, err := strconv.Atoi(v[1])
@@ -79,7 +78,17 @@ func newWhatIf() *whatIf {
 		d.SetViewerPrice(v[0], v[1])
 		return nil
 	})
+	c.addSteeringFlags()
 	return c
+}
+
+// parsePercent returns a share, up to 1.
+func parsePercent(s string) (float64, error) {
+	percent, err := strconv.ParseFloat(strings.TrimSuffix(s, "%"), 64)
+	if err != nil || !(percent > 0 && percent <= 100) {
+		return 0, errors.New("want a percentage above 0, up to 100")
+	}
+	return percent / 100, nil
 }
 
 // change adds a flag whose value has the commas and equals signs of form. take gets what is between them.
@@ -187,7 +196,7 @@ func (c *whatIf) readFiles(ctx context.Context) error {
 			q.Then.Lost = append(q.Then.Lost, n.ID)
 		}
 	}
-	return nil
+	return c.checkRoundTrips()
 }
 
 func (c *whatIf) statesLoad() bool {
@@ -235,6 +244,9 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	stated := q.Steering.RoundTrips
+	q.Steering.RoundTrips = whatif.RoundTrips(v)
+	maps.Copy(q.Steering.RoundTrips, stated)
 	present, trouble, flows := whatif.Present(v)
 	switch q.Now = trouble; {
 	case c.statesLoad():
@@ -246,6 +258,12 @@ func (c *whatIf) load(ctx context.Context) (string, error) {
 		if q.File.RegionOf(id) == "" && e.Viewers > 0 {
 			return "", fmt.Errorf("the API has viewers at %q, which %s lacks: name the file in use, and the new one with --with", id, c.file)
 		}
+	}
+	copies, err := api.Copies(ctx)
+	if err == nil {
+		present.AddCopies(q.File, copies.Copies, copies.Watched, audienceSizes(copies))
+	} else if cli.ExitStatus(err) != cli.ExitNotFound { // as from an API of an earlier release
+		return "", err
 	}
 	q.Load = present
 	return "present, from the control API", nil

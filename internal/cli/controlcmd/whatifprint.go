@@ -61,6 +61,9 @@ func (p prediction) print(to io.Writer) error {
 	} else {
 		say("\nCost: unknown, as the fleet file has no prices_per_gb")
 	}
+	for _, line := range p.ruleLines() {
+		say("%s", line)
+	}
 	if p.Restless {
 		say("Warning: routes were still changing when the simulation ended")
 	}

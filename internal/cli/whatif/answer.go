@@ -3,7 +3,6 @@ package whatif
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -22,6 +21,8 @@ type Answer struct {
 	PerDay     Change[float64]            `json:"cost_per_day"`
 	// Restless: routes were still changing when the simulation ended.
 	Restless bool `json:"restless,omitempty"`
+	// Rules is nil unless the question has Steering.
+	Rules *Rules `json:"rules,omitempty"`
 }
 
 // Change is a value before and after.
@@ -62,9 +63,8 @@ type Region struct {
 // gigabytesPerDay is what 1 Mbit/s amounts to.
 const gigabytesPerDay = 1e6 / 8 * 24 * 3600 / fleet.Gigabyte
 
-// rounded removes the noise that sums of fractions leave.
 func rounded(before, after float64) Change[float64] {
-	return Change[float64]{math.Round(before*1e6) / 1e6, math.Round(after*1e6) / 1e6}
+	return Change[float64]{round(before), round(after)}
 }
 
 // priced returns rates, and what they cost in a day at the prices of a gigabyte.
@@ -96,9 +96,11 @@ func compare(was, is outcome) Answer {
 		}
 	}
 	slices.SortStableFunc(a.Links, func(a, b Link) int { return cmp.Compare(b.Mbps.After-b.Mbps.Before, a.Mbps.After-a.Mbps.Before) })
-	for _, id := range union(was.origins, is.origins) {
+	for _, id := range union(was.relays, is.relays) {
 		ends := [2]string{Publishers, id}
-		a.Publishers[id] = rounded(was.flows[ends], is.flows[ends])
+		if was.flows[ends]+is.flows[ends] > 0 || slices.Contains(was.origins, id) || slices.Contains(is.origins, id) {
+			a.Publishers[id] = rounded(was.flows[ends], is.flows[ends])
+		}
 	}
 	return a
 }
@@ -108,7 +110,7 @@ func directions(links []link) map[[2]string]Link {
 	all := make(map[[2]string]Link)
 	for _, l := range links {
 		all[[2]string{l.ID, l.dialler}] = Link{Sender: l.ID, Receiver: l.dialler, Spare: l.Spare, Capacity: float64(l.Capacity) / 1e6}
-		all[[2]string{l.dialler, l.ID}] = Link{Sender: l.dialler, Receiver: l.ID, Spare: l.Spare}
+		all[[2]string{l.dialler, l.ID}] = Link{Sender: l.dialler, Receiver: l.ID, Spare: l.Spare, Capacity: float64(l.back) / 1e6}
 	}
 	return all
 }

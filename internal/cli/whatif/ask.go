@@ -20,6 +20,11 @@ type Question struct {
 	Then    Trouble     // what fails besides; Cordoned is not used
 	Moves   []Move
 
+	// Publishers has the share of the streams that is published in each region; the rest is at home. Empty = they are spread
+	// like the viewers. It matters only with near origins.
+	Publishers map[string]float64
+	Steering   *Steering // nil = the answer has no Rules
+
 	// HopIDs has the hop ids of all relays and of the [Publishers]; nil = any. Together with the names of streams they
 	// decide between routes of the same price.
 	HopIDs map[string]uint64
@@ -46,14 +51,39 @@ func Ask(q Question) (Answer, error) {
 		return Answer{}, err
 	}
 
+	placedIn := q.File // so that the change does not alter what was before
+	if len(q.Publishers) > 0 {
+		placedIn = changed
+	}
+	streams, err := placePublishers(q.Load.Streams, placedIn, q.Publishers, was)
+	if err != nil {
+		return Answer{}, err
+	}
+	return q.answer(changed, streams, was, will), nil
+}
+
+// answer runs the meshes for a question that has been checked.
+func (q Question) answer(changed *fleet.File, streams []Stream, was, will audience) Answer {
 	hopIDs := make(map[string]uint64)
 	maps.Copy(hopIDs, q.HopIDs)
-	m := newMesh(q.Load.Streams, hopIDs)
+	m := newMesh(streams, hopIDs)
 	before := m.observe(q.File, newNetwork(q.File, q.Now), was)
-	after := m.observe(q.File, newNetwork(changed, q.Now).without(q.Then), will)
+	near, restless := q.File.NearOrigins, m.restless
+	observe := func(f *fleet.File) outcome {
+		if f.NearOrigins != near { // it applies to broadcasts that begin afterwards
+			m, near = newMesh(streams, hopIDs), f.NearOrigins
+		}
+		o := m.observe(q.File, newNetwork(f, q.Now).without(q.Then), maps.Clone(will))
+		restless = restless || m.restless
+		return o
+	}
+	after := observe(changed)
 	a := compare(before, after)
-	a.Restless = m.restless
-	return a, nil
+	if q.Steering != nil {
+		a.Rules = &Rules{after.affinity(q.Load), after.prices(*q.Steering), after.nearOrigins(streams, observe)}
+	}
+	a.Restless = restless
+	return a
 }
 
 // outcome is a mesh that has settled.
@@ -63,6 +93,8 @@ type outcome struct {
 	flows     map[[2]string]float64 // Mbit/s by sender and receiver; the sender can be Publishers
 	viewers   map[string]float64    // Mbit/s by region
 	displaced []Displaced
+
+	local, remote float64 // see NearOrigins
 }
 
 // observe makes the mesh a network, seats an audience, and returns what then flows.
@@ -71,6 +103,7 @@ func (m *mesh) observe(before *fleet.File, n network, a audience) outcome {
 	o := outcome{network: n, ways: make(map[string][]string), flows: make(map[[2]string]float64), viewers: make(map[string]float64)}
 	o.displaced = a.rehouse(before, n, m.serves)
 	m.watch(a)
+	o.local, o.remote = m.crossings(n.file, true), m.crossings(n.file, false)
 	for _, id := range n.relays {
 		o.ways[id] = m.way(id, 0)
 		o.viewers[n.file.RegionOf(id)] += a[id].Viewers

@@ -17,6 +17,14 @@ type Move struct {
 // audience is the load of each edge.
 type audience map[string]EdgeLoad
 
+// in returns the Mbit/s to the viewers of a region; "" = of all.
+func (a audience) in(f *fleet.File, region string) (mbps float64) {
+	for _, id := range edgesOf(f, region) {
+		mbps += a[id].Viewers
+	}
+	return mbps
+}
+
 // spread gives edges equal parts of some viewers, who may watch all that they did before.
 func (a audience) spread(viewers EdgeLoad, over []string) {
 	for _, id := range over {
@@ -133,12 +141,15 @@ func (n network) refuge(from string, serves func(string) bool) []string {
 	}
 	slices.SortStableFunc(regions, func(a, b fleet.Region) int { return cmp.Compare(distance(a), distance(b)) })
 	for _, r := range regions {
-		open := slices.DeleteFunc(edgesOf(n.file, r.ID), func(id string) bool { return !serves(id) || slices.Contains(n.cordoned, id) })
-		if len(open) > 0 {
+		if open := n.openEdges(r.ID, serves); len(open) > 0 {
 			return open
 		}
 	}
 	return []string{}
+}
+
+func (n network) openEdges(region string, serves func(string) bool) []string {
+	return slices.DeleteFunc(edgesOf(n.file, region), func(id string) bool { return !serves(id) || slices.Contains(n.cordoned, id) })
 }
 
 // distance is the route cost between two regions: that of their link, or else of the way through home.

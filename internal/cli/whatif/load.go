@@ -14,12 +14,17 @@ const MaxStreams = 24
 type Load struct {
 	Streams []Stream // at least one, each with a name of its own
 	Edges   map[string]EdgeLoad
+
+	Audiences map[string]Audiences // by region
+	Watched   int                  // streams with viewers; 0 = there are no Audiences
+	Reported  *int                 // copies that the control API counts; nil = unknown
 }
 
 // Stream is what takes one route: a broadcast, or several.
 type Stream struct {
-	Name string
-	Mbps float64
+	Name   string
+	Mbps   float64
+	Region string // of its publisher; set by [Ask]
 }
 
 // EdgeLoad is the traffic of an edge, in Mbit/s.
@@ -39,7 +44,7 @@ func (e EdgeLoad) pulls(stream int) float64 {
 func streamsOf(mbps float64, count int) []Stream {
 	all := make([]Stream, count)
 	for i := range all {
-		all[i] = Stream{fmt.Sprintf("stream/%d", i), mbps / float64(count)}
+		all[i] = Stream{Name: fmt.Sprintf("stream/%d", i), Mbps: mbps / float64(count)}
 	}
 	return all
 }
@@ -48,7 +53,11 @@ func streamsOf(mbps float64, count int) []Stream {
 // least 1.
 func EvenLoad(f *fleet.File, streams int, mbps float64, viewers int) Load {
 	l := Load{Streams: streamsOf(float64(streams)*mbps, min(streams, MaxStreams)), Edges: make(map[string]EdgeLoad)}
+	l.Audiences = make(map[string]Audiences)
 	for _, r := range f.Regions {
+		if all := viewers * len(r.Serving()); all > 0 {
+			l.Audiences[r.ID], l.Watched = evenAudiences(all, streams, mbps), max(l.Watched, min(all, streams))
+		}
 		for _, e := range r.Serving() {
 			pulls, _ := l.take(0, float64(min(streams, viewers))*mbps, float64(streams)*mbps)
 			l.Edges[e.ID] = EdgeLoad{float64(viewers) * mbps, pulls}

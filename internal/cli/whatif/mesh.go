@@ -74,11 +74,13 @@ func (m *mesh) become(n network) {
 		}
 		s.upstream = l.Upstream
 		s.set(route.Link{ID: far.hop, Trusted: true, Own: route.PriceOf(l.Cost), Capacity: l.Capacity})
-		s.far.set(route.Link{ID: near.hop, Trusted: true, Declared: route.PriceOf(l.Egress)})
+		s.far.set(route.Link{ID: near.hop, Trusted: true, Declared: route.PriceOf(l.Egress), Capacity: l.back})
 		wanted[s], wanted[s.far] = true, true
 	}
-	for i, id := range n.origins {
-		wanted[m.byID[id].publish(i > 0)] = true
+	for stream, s := range m.streams {
+		for i, id := range n.originsFor(s.Region) {
+			wanted[m.byID[id].publish(stream, i > 0)] = true
+		}
 	}
 	for _, r := range m.relays {
 		for _, s := range slices.Clone(r.sessions) {

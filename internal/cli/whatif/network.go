@@ -3,6 +3,7 @@ package whatif
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -19,6 +20,7 @@ type Trouble struct {
 type link struct {
 	dialler string
 	fleet.Peer
+	back uint64 // the capacity away from the dialler; see [fleet.State.Inbound]
 }
 
 // joins reports whether the link is between two relays.
@@ -32,7 +34,8 @@ type network struct {
 	cordoned []string
 	relays   []string // in the order of the file
 	links    []link
-	origins  []string // to which publishers are connected, the first choice first
+	origins  []string            // to which publishers are connected, the first choice first
+	near     map[string][]string // the same for those who name a region, with near origins
 }
 
 // epoch is when simulated time begins.
@@ -47,8 +50,12 @@ func newNetwork(f *fleet.File, t Trouble) network {
 			n.relays = append(n.relays, node.ID)
 			peers, _ := state.Mesh(node.URL)
 			for _, p := range peers {
+				l := link{dialler: node.ID, Peer: p}
+				if f.NearOrigins && node.ID == r.Origin.ID {
+					l.back = p.Capacity
+				}
 				if p.ID != node.ID { // two relays with one URL
-					n.links = append(n.links, link{node.ID, p})
+					n.links = append(n.links, l)
 				}
 			}
 		}
@@ -72,21 +79,44 @@ func (n network) without(t Trouble) network {
 	n.links = slices.DeleteFunc(slices.Clone(n.links), func(l link) bool {
 		return lost(l.dialler) || lost(l.ID) || slices.ContainsFunc(t.Cut, l.joins)
 	})
-	if n.origins = slices.DeleteFunc(slices.Clone(n.origins), lost); len(n.origins) > 0 {
-		return n
+	api := sync.OnceValue(n.stateForPublishers)
+	remaining := func(had []string, region string) []string {
+		if had = slices.DeleteFunc(slices.Clone(had), lost); len(had) == 0 {
+			for _, o := range api().OriginsNear(region).All {
+				if n.has(o.ID) {
+					had = append(had, o.ID)
+				}
+			}
+		}
+		return had
 	}
-	closed := slices.Clone(n.cordoned) // for publishers, a lost origin is like a cordoned one
+	if n.origins = remaining(n.origins, ""); n.file.NearOrigins {
+		near := make(map[string][]string)
+		for _, r := range n.file.Regions {
+			near[r.ID] = remaining(n.near[r.ID], r.ID)
+		}
+		n.near = near
+	}
+	return n
+}
+
+// stateForPublishers treats lost origins as cordoned, which is the same to publishers.
+func (n network) stateForPublishers() *fleet.State {
+	closed := slices.Clone(n.cordoned)
 	for _, r := range n.file.Regions {
 		if !n.has(r.Origin.ID) {
 			closed = append(closed, r.Origin.ID)
 		}
 	}
-	for _, o := range stateOf(n.file, closed).Origins() {
-		if n.has(o.ID) {
-			n.origins = append(n.origins, o.ID)
-		}
+	return stateOf(n.file, closed)
+}
+
+// originsFor returns the origins of the publishers of a region.
+func (n network) originsFor(region string) []string {
+	if origins, ok := n.near[region]; ok {
+		return origins
 	}
-	return n
+	return n.origins
 }
 
 func (n network) has(relay string) bool { return slices.Contains(n.relays, relay) }

@@ -8,14 +8,14 @@ import (
 
 // relay is a routing table, and what the sessions of a real relay do for it.
 type relay struct {
-	mesh      *mesh
-	id        string
-	hop       uint64
-	table     *route.Table
-	sessions  []*session
-	byPeer    map[route.Peer]*session
-	publisher *session // nil = publishers are not connected here
-	streams   []demand // by index in mesh.streams
+	mesh       *mesh
+	id         string
+	hop        uint64
+	table      *route.Table
+	sessions   []*session
+	byPeer     map[route.Peer]*session
+	publishers map[string]*session // by their region
+	streams    []demand            // by index in mesh.streams
 }
 
 // demand is who wants a stream at a relay, and where the relay gets it.
@@ -41,7 +41,7 @@ func newRelay(m *mesh, id string) *relay {
 	hop := m.hop(id)
 	return &relay{
 		mesh: m, id: id, hop: hop, table: route.New(route.Config{Self: hop}),
-		byPeer: make(map[route.Peer]*session), streams: make([]demand, len(m.streams)),
+		publishers: make(map[string]*session), byPeer: make(map[route.Peer]*session), streams: make([]demand, len(m.streams)),
 	}
 }
 
@@ -65,20 +65,21 @@ func (r *relay) close(s *session) {
 	r.note(r.table.Lose(r.mesh.now, s.peer))
 }
 
-// publish connects the publishers of all streams, or changes their price.
-func (r *relay) publish(standby bool) *session {
-	if r.publisher == nil || r.publisher.closed {
-		r.publisher = r.open()
+// publish connects the publisher of a stream, or changes its price. Those of one region share a session.
+func (r *relay) publish(stream int, standby bool) *session {
+	region := r.mesh.streams[stream].Region
+	s := r.publishers[region]
+	if s == nil || s.closed {
+		s = r.open()
+		r.publishers[region] = s
 	}
 	l := route.Link{ID: r.mesh.hop(Publishers)}
 	if standby {
 		l.Declared = route.PriceOf(standbyCost)
 	}
-	r.publisher.set(l)
-	for i := range r.streams {
-		r.publisher.receive(message{stream: i, on: true, route: route.Route{Hops: []uint64{l.ID}}})
-	}
-	return r.publisher
+	s.set(l)
+	s.receive(message{stream: stream, on: true, route: route.Route{Hops: []uint64{l.ID}}})
+	return s
 }
 
 func (r *relay) watch(stream int, on bool) {
