@@ -49,6 +49,7 @@ func linksOf(file *fleet.File) (names []string, entries map[string]peers.Entry) 
 func TestWhatIfNamesRealRoutes(t *testing.T) {
 	testtool.Slow(t)
 	const priced, plain, bare = `"link_costs": ` + allPairs, `"link_costs": {}`, `"spare_links": false`
+	const near = `"near_origins": true, `
 	lose := func(ids ...string) whatif.Trouble { return whatif.Trouble{Lost: ids} }
 	cut := func(a, b string) whatif.Trouble { return whatif.Trouble{Cut: [][2]string{{a, b}}} }
 	for name, c := range map[string]struct {
@@ -65,6 +66,8 @@ func TestWhatIfNamesRealRoutes(t *testing.T) {
 		"a spare link takes over":  {settings: plain, then: cut("south", "east")},
 		"an edge's link is cut":    {settings: priced, then: cut("south2", "south")},
 		"a link gets dearer":       {settings: priced, changed: `"link_costs": {"east": {"south": 50, "west": 10}, "west": {"south": 70}}`},
+		"a near origin is lost":    {settings: near + priced, then: lose("south")},
+		"near, and home is lost":   {settings: near + plain, then: lose("east")},
 		// Afresh, south would pull from east, for 13 in place of 17. But it has the copy of west for 6.
 		"a link gets cheaper": {settings: priced, changed: `"link_costs": {"east": {"south": 12, "west": 10}, "west": {"south": 5}}`},
 		"the publisher is cheaper than a link": {
@@ -90,11 +93,12 @@ func tryWhatIf(t *testing.T, q whatif.Question) {
 		m.Link(name).Configure(e)
 	}
 	m.Start()
-	publisher := m.Publish("east", cam)
+	q.Publishers = map[string]float64{"south": 1} // without near origins it has no effect
 	var origins []string
-	for _, o := range fleet.NewState(time.Now(), q.File).Origins() {
+	for _, o := range fleet.NewState(time.Now(), q.File).OriginsNear("south").All {
 		origins = append(origins, o.ID)
 	}
+	publisher := m.Publish(origins[0], cam)
 	publisher.Spread(origins...)
 
 	q.Load, q.HopIDs = whatif.EvenLoad(q.File, 1, 5, 1), map[string]uint64{whatif.Publishers: publisher.ID()}

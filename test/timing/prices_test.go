@@ -25,7 +25,7 @@ import (
 // keeps them when their tokens are renewed.
 func TestCheaperRegionFills(t *testing.T) {
 	testtool.LongOnly(t)
-	const player, capacity = `document.querySelector("moq-player")`, 1.0 // Mbit/s
+	const player, capacity = `document.querySelector("moq-player")`, 0.9 // Mbit/s
 	b := testbrowser.Shared(t)
 	f, stream := startPricedRegions(t, capacity)
 	var pages []testbrowser.Page
@@ -44,7 +44,7 @@ func TestCheaperRegionFills(t *testing.T) {
 	full := func() bool {
 		var v fleet.Overview
 		f.Must(t, "GET", "/v1/fleet", testfleet.OperatorKey, nil, &v)
-		t.Logf("%d viewers, west sends %.1f Mbit/s: %v", len(pages), v.Regions[1].Nodes[0].SendMbps, v.PriceOrder)
+		t.Logf("%d viewers, west sends %.2f Mbit/s: %v", len(pages), v.Regions[1].Nodes[0].SendMbps, v.PriceOrder)
 		return slices.Contains(v.PriceOrder, "west (near its capacity)")
 	}
 	for range 3 { // each takes a good third of the capacity

@@ -147,6 +147,11 @@ func (s *session) announce(stream int) {
 	r, told := s.relay, s.told[stream]
 	reader := route.Reader{ID: s.far.relay.hop, Upstream: s.upstream, Metrics: true}
 	c, ok := r.table.Offer(r.mesh.streams[stream].Name, reader)
+	if ok && r.mesh.stale(c.Hops) {
+		if serving, _ := r.table.Serving(r.mesh.streams[stream].Name); !r.mesh.stale(serving.Hops) && s.pulled[stream] {
+			return // the new route follows after a delay, and a withdrawal would drive the subscriber away
+		}
+	}
 	switch ok = ok && !r.mesh.stale(c.Hops); {
 	case !ok && told != nil:
 		s.told[stream] = nil
