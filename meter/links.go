@@ -38,11 +38,13 @@ func (g *linkGauge) take(now time.Time, links []admin.Link) []heartbeat.PeerLink
 		switch i := slices.IndexFunc(g.are, func(old heartbeat.PeerLink) bool { return old.URL == l.URL && old.Inbound == l.Inbound }); {
 		case !l.Up:
 		case !due && i >= 0:
-			is.Mbps, is.Loss = g.are[i].Mbps, g.are[i].Loss
+			is.Mbps, is.Loss, is.BackMbps = g.are[i].Mbps, g.are[i].Loss, g.are[i].BackMbps
 		case due && known && passed > 0 && was.Session == l.Session:
 			bytes := l.Received - was.Received
 			if l.Inbound {
 				bytes = l.Sent - was.Sent
+			} else {
+				is.BackMbps = float64(l.Sent-was.Sent) * 8 / 1e6 / passed.Seconds()
 			}
 			is.Mbps = new(float64(bytes) * 8 / 1e6 / passed.Seconds())
 			is.Loss = mediaLoss(was, l)
@@ -78,7 +80,7 @@ func fitLinks(links []heartbeat.PeerLink) (fit []heartbeat.PeerLink) {
 			if l.Inbound != inbound || len(l.URL) > heartbeat.MaxURL {
 				continue
 			}
-			if room -= jsonLen(l.URL) + 120; room < 0 || len(fit) >= heartbeat.MaxLinks {
+			if room -= jsonLen(l.URL) + 155; room < 0 || len(fit) >= heartbeat.MaxLinks {
 				return fit
 			}
 			fit = append(fit, l)

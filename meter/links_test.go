@@ -35,6 +35,9 @@ func TestLinkGauge(t *testing.T) {
 		for _, l := range g.take(at(step.seconds), step.links) {
 			got = append(got, shown(l.Mbps), shown(l.Loss))
 		}
+		if out, in := g.are[0], g.are[1]; in.BackMbps != 0 || in.Mbps != nil && out.BackMbps != *in.Mbps {
+			t.Errorf("reading %d: %v and %v Mbit/s go back", i, out.BackMbps, in.BackMbps)
+		}
 		if strings.Join(got, " ") != step.want {
 			t.Errorf("reading %d: %v, want %s", i, got, step.want)
 		}

@@ -170,6 +170,8 @@ type Link struct {
 	RTTms float64  `json:"rtt_ms,omitempty"`
 	Mbps  *float64 `json:"mbps,omitempty"` // what the pulling relay receives
 	Loss  *float64 `json:"loss,omitempty"` // share of the packets towards it, 0 to 1
-	// CostPerHour is the price of Mbps in money; absent = one of them is unknown.
+	// BackMbps is what the dialling origin sends; absent without near origins.
+	BackMbps float64 `json:"back_mbps,omitempty"`
+	// CostPerHour is the price of Mbps and BackMbps in money; absent = rate or price is unknown.
 	CostPerHour *float64 `json:"cost_per_hour,omitempty"`
 }

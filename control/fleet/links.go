@@ -38,6 +38,7 @@ func (s *topology) link(n *node, p Peer) Link {
 	l := Link{From: n.ID, To: p.ID, Cost: p.Cost, Spare: p.Spare, Capacity: p.Capacity}
 	if pulls, ok := n.reports(p.URL, false); ok {
 		l.Up, l.RTTms, l.Mbps, l.Loss = &pulls.Up, pulls.RTTms, pulls.Mbps, pulls.Loss
+		l.BackMbps = n.sendsBack(s.file, pulls)
 	}
 	// The other end sends the content, so it knows better what was lost.
 	if sends, ok := s.nodes[p.ID].reports(n.URL, true); ok && sends.Up {
@@ -46,6 +47,15 @@ func (s *topology) link(n *node, p Peer) Link {
 		}
 	}
 	return l
+}
+
+// sendsBack returns the Mbit/s that a near origin sends over a link that it dials. Other relays send little but
+// acknowledgements that way.
+func (n *node) sendsBack(f *File, l heartbeat.PeerLink) float64 {
+	if !f.NearOrigins || n.role != Origin {
+		return 0
+	}
+	return min(l.BackMbps, n.beat.SendMbps)
 }
 
 // reports returns what a node says about its link with the relay at a URL.

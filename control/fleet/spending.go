@@ -10,8 +10,9 @@ func perHour(mbps, price float64) *float64 {
 }
 
 // toPeers returns the Mbit/s that a relay sends to those who pull from it: relays, archives and HLS servers.
-func (n *node) toPeers() (mbps float64) {
+func (n *node) toPeers(f *File) (mbps float64) {
 	for _, l := range n.beat.Links {
+		mbps += n.sendsBack(f, l)
 		if l.Inbound && l.Mbps != nil {
 			mbps += *l.Mbps
 		}
@@ -30,6 +31,8 @@ func (s *State) addCosts(doc *Overview) {
 		for i := range links {
 			if l := &links[i]; l.Mbps != nil {
 				l.CostPerHour = perHour(*l.Mbps, f.LinkPrice(l.To, l.From))
+				*l.CostPerHour += *perHour(l.BackMbps, f.LinkPrice(l.From, l.To))
+				toRelays[l.From] += l.BackMbps
 				toRelays[l.To] += *l.Mbps
 			}
 		}
@@ -38,7 +41,7 @@ func (s *State) addCosts(doc *Overview) {
 		r, toViewers := &doc.Regions[i], 0.0
 		for _, n := range r.Nodes {
 			if !n.Brief().Lost() {
-				toViewers += max(0, n.SendMbps-max(toRelays[n.ID], s.nodes[n.ID].toPeers()))
+				toViewers += max(0, n.SendMbps-max(toRelays[n.ID], s.nodes[n.ID].toPeers(f)))
 			}
 		}
 		r.CostPerHour = perHour(toViewers, f.ViewerPrice(r.ID))

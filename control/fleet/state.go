@@ -192,7 +192,7 @@ func (s *State) take(now time.Time, f *File) {
 	s.rankOrigins()
 	for _, r := range s.regions {
 		r.origins = s.origins
-		r.noteTraffic()
+		r.noteTraffic(f)
 	}
 	for id, n := range nodes {
 		if s.nodes[id] == nil {
@@ -216,7 +216,7 @@ func (s *State) Beat(now time.Time, b heartbeat.Beat) ([]Alert, error) {
 		n.clock.Take(now, b.At, s.file.DownAfter/2)
 		n.misnamed = s.misnamed(now, n)
 		n.fitness = s.fit(now, n)
-		n.region.noteTraffic()
+		n.region.noteTraffic(s.file)
 		if b.RelayOK {
 			s.publish(now, n, b.Publishers)
 		}

@@ -20,7 +20,7 @@ const (
 type traffic struct{ beyondPrepaid, nearCapacity bool }
 
 // noteTraffic is called when a rate or a threshold may have changed.
-func (r *region) noteTraffic() {
+func (r *region) noteTraffic(f *File) {
 	if r.Prepaid == 0 && r.Capacity == 0 {
 		r.traffic = traffic{}
 		return
@@ -28,7 +28,7 @@ func (r *region) noteTraffic() {
 	var rate float64
 	for _, n := range r.serving() {
 		if !n.lost {
-			rate += 1e6 * max(n.beat.SendMbps-n.toPeers(), 0)
+			rate += 1e6 * max(n.beat.SendMbps-n.toPeers(f), 0)
 		}
 	}
 	reached := func(before bool, threshold float64) bool {

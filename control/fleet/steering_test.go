@@ -71,3 +71,17 @@ func TestPricesSteerOnlyWithABudget(t *testing.T) {
 		}
 	}
 }
+
+// What a near origin sends home is the traffic of a link, and takes nothing of the capacity for viewers.
+func TestTrafficTowardsHome(t *testing.T) {
+	f, err := Parse(fmt.Appendf(nil, strings.Replace(pricedFleet, "0.08,", `0.08, "between_regions": 0.02,`, 1), `"latency_budget_ms": 25, "near_origins": true,`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, home := NewState(begin, f), heartbeat.PeerLink{URL: "https://a.example/", Up: true, Mbps: new(0.0), BackMbps: 800}
+	_, _ = s.Beat(begin, heartbeat.Beat{Node: "host", Seq: 1, RelayOK: true, SendMbps: 1000, Links: []heartbeat.PeerLink{home}})
+	v := s.Overview(begin)
+	if got := fmt.Sprintf("%s %.2f %.2f", v.PriceOrder[0], *v.Regions[2].CostPerHour, v.CostPerHour()); got != "host (0.005 USD a GB) 0.45 7.65" {
+		t.Errorf("first region, cost of its viewers, and total: %s", got)
+	}
+}

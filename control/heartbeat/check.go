@@ -63,7 +63,8 @@ func checkLinks(all []PeerLink) error {
 		return fmt.Errorf("field %q holds more than %d links", "links", MaxLinks)
 	}
 	for _, l := range all {
-		if err := cmp.Or(length("links.url", l.URL, MaxURL), notNegative("links.rtt_ms", l.RTTms), share("links.mbps", l.Mbps), share("links.loss", l.Loss)); err != nil {
+		if err := cmp.Or(length("links.url", l.URL, MaxURL), notNegative("links.rtt_ms", l.RTTms), share("links.mbps", l.Mbps), share("links.loss", l.Loss),
+			notNegative("links.back_mbps", l.BackMbps)); err != nil {
 			return err
 		}
 	}

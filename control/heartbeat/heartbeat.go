@@ -70,6 +70,8 @@ type PeerLink struct {
 	// the media (from earlier releases: of those sent); both not negative, nil = unknown.
 	Mbps *float64 `json:"mbps,omitempty"`
 	Loss *float64 `json:"loss,omitempty"`
+	// BackMbps is what this relay sends over a link that it has dialled, with acknowledgements; not negative.
+	BackMbps float64 `json:"back_mbps,omitempty"`
 }
 
 // Live is a change of the list of token ids with a session. Each list has at most MaxIDs; the rest follows in later

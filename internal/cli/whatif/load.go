@@ -95,6 +95,8 @@ func Present(v fleet.Overview) (l Load, t Trouble, ok bool) {
 		} else if link.Mbps != nil {
 			pulled[link.From] += *link.Mbps
 			relayed[link.To] += *link.Mbps
+			pulled[link.To] += link.BackMbps
+			relayed[link.From] += link.BackMbps
 		}
 	}
 	toViewers := func(n fleet.NodeFull) float64 { return max(0, n.SendMbps-relayed[n.ID]) }
