@@ -117,6 +117,8 @@ type Overview struct {
 	Currency     string            `json:"currency,omitempty"` // of cost_per_hour; absent = the fleet file has no prices
 	// PriceOrder has the regions, cheapest first, each with the reason; absent = prices do not steer viewers.
 	PriceOrder []string `json:"price_order,omitempty"`
+	// NearOrigins: publishers that name a region connect there first.
+	NearOrigins bool `json:"near_origins,omitempty"`
 
 	Services []Service `json:"services,omitempty"` // by id
 	// Unrecorded are the paths of live streams that should be recorded and are not; at most 100.
