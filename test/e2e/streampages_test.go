@@ -72,4 +72,7 @@ func TestStreamFromTheOperatorsPages(t *testing.T) {
 	if log := p.Console(t); strings.Contains(log, "uncaught") || strings.Contains(log, "Content Security Policy") {
 		t.Error(log)
 	}
+	p.Click(t, `nav a[href$="streams"]`)
+	shows("[data-label=Copies]")
+	lookAt(t, p, "list")
 }
