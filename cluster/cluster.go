@@ -36,6 +36,7 @@ type Cluster struct {
 	lost       peers.Lost
 	links      map[peers.Key]*link
 	inbound    map[*Inbound]struct{}
+	capacities map[uint64]uint64     // of inbound sessions in bit/s, by hop id
 	dialled    map[*Dialled]struct{} // open sessions that we dialled
 	up         int                   // number of links, in both directions
 	alone      time.Time             // since when there is no link; zero = there is one, or Run has not started
@@ -181,6 +182,7 @@ func (c *Cluster) follow(ctx context.Context, owner peers.Owner) {
 // followList applies the list of ConnectAPI.
 func (c *Cluster) followList(ctx context.Context) {
 	c.follow(ctx, peers.API)
+	c.limitInbound(c.listed().Inbound)
 	if c.cfg.Protect != nil {
 		c.cfg.Protect(c.listed().Protected)
 	}

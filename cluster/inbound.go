@@ -22,6 +22,10 @@ type Inbound struct {
 	// SetLinkCost is that of [Session]. With it, a price for the peer from another session applies to this one too;
 	// nil = it does not.
 	SetLinkCost func(price lite.Optional)
+	// SetCapacity limits what we pull over it, in bit/s, or with 0 does not; nil = it cannot be limited.
+	SetCapacity func(bits uint64)
+
+	capacity uint64 // as last set; guarded by Cluster.mu
 }
 
 // Join registers a session opened by a peer, until leave is called. An error means that the session must be rejected,
@@ -35,6 +39,7 @@ func (c *Cluster) Join(in Inbound) (leave func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.inbound[&in] = struct{}{}
+	in.limit(c.capacities[in.Setup.Hop])
 	c.linkUpLocked()
 	return sync.OnceFunc(func() {
 		c.neighbours.removeInbound(&in)
@@ -46,12 +51,34 @@ func (c *Cluster) Join(in Inbound) (leave func(), err error) {
 	}), nil
 }
 
+// limitInbound replaces the capacities of the sessions that peers have opened, or will.
+func (c *Cluster) limitInbound(list []peers.Inbound) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.capacities = make(map[uint64]uint64, len(list))
+	for _, p := range list {
+		if p.ID != 0 { // that of all peers without one
+			c.capacities[p.ID] = p.Capacity
+		}
+	}
+	for in := range c.inbound {
+		in.limit(c.capacities[in.Setup.Hop])
+	}
+}
+
+func (in *Inbound) limit(bits uint64) {
+	if in.SetCapacity != nil && bits != in.capacity {
+		in.capacity = bits
+		in.SetCapacity(bits)
+	}
+}
+
 // status returns the status of the link. node is the relay that announces itself with the same hop id; "" = none, or
 // several.
 func (in *Inbound) status(node peers.Key, shared quote) LinkStatus {
 	s := LinkStatus{
 		Peer: in.Remote, Inbound: true, State: Connected, Since: in.Since,
-		Price: 1, HopID: in.Setup.Hop, Conn: in.Conn, Proto: in.Proto, Remote: in.Remote,
+		Price: 1, HopID: in.Setup.Hop, Conn: in.Conn, Proto: in.Proto, Remote: in.Remote, Capacity: in.capacity,
 	}
 	if node != "" {
 		s.Peer = string(node)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/moq/wire/lite"
 )
 
@@ -94,6 +95,27 @@ func TestGossipDoesNotDialBack(t *testing.T) {
 		synctest.Wait()
 		if discovered.open() {
 			t.Error("the session of gossip stays beside the peer's own")
+		}
+	})
+}
+
+func TestInboundCapacityFollowsTheList(t *testing.T) {
+	run(t, Config{}, func(t *testing.T, w *world) {
+		var got [3]uint64
+		join := func(i int, id uint64) {
+			if _, err := w.cluster.Join(Inbound{Setup: lite.Setup{Hop: id}, SetCapacity: func(bits uint64) { got[i] = bits }}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		join(0, neighbourID)
+		w.cluster.limitInbound([]peers.Inbound{{ID: neighbourID, Capacity: 1e6}, {Capacity: 2e6}})
+		join(1, neighbourID)
+		join(2, 0)
+		if got != [3]uint64{1e6, 1e6, 0} {
+			t.Errorf("capacities of an earlier session, a later one and a stranger: %v", got)
+		}
+		if w.cluster.limitInbound(nil); got != [3]uint64{} {
+			t.Errorf("capacities after the list has dropped them: %v", got)
 		}
 	})
 }

@@ -32,9 +32,10 @@ type peerList struct {
 
 // meshDocument is the answer to relays that ask for it. Others refuse a whole list for one field that they do not know.
 type meshDocument struct {
-	Version   int        `json:"version"`
-	Peers     []meshPeer `json:"peers" nullable:"false"`
-	Protected []string   `json:"protected,omitempty" doc:"paths of the broadcasts to pull over two routes"`
+	Version   int             `json:"version"`
+	Peers     []meshPeer      `json:"peers" nullable:"false"`
+	Protected []string        `json:"protected,omitempty" doc:"paths of the broadcasts to pull over two routes"`
+	Inbound   []peers.Inbound `json:"inbound,omitempty" doc:"relays that dial the caller, by hop id, with the capacity in bit/s of what it pulls from them"`
 }
 
 type meshPeer struct {
@@ -54,7 +55,7 @@ func (s agentAPI) connect(_ context.Context, in *connectRequest) (*peerList, err
 	out := &peerList{Status: http.StatusOK, CacheControl: "no-cache", ContentType: "application/json", Vary: peers.VersionHeader}
 	var doc any = urlsOf(list)
 	if mesh {
-		doc, out.ContentType = s.meshOf(list), meshType
+		doc, out.ContentType = s.meshOf(in.Node, list), meshType
 	}
 	body, err := json.Marshal(doc)
 	if err != nil {
@@ -77,10 +78,13 @@ func urlsOf(list []fleet.Peer) []string {
 	return urls
 }
 
-func (s agentAPI) meshOf(list []fleet.Peer) meshDocument {
+func (s agentAPI) meshOf(url string, list []fleet.Peer) meshDocument {
 	doc := meshDocument{Version: 2, Peers: make([]meshPeer, len(list))}
 	for i, p := range list {
 		doc.Peers[i] = meshPeer{URL: p.URL, Cost: p.Cost, Egress: p.Egress, Upstream: p.Upstream, Capacity: p.Capacity}
+	}
+	for _, l := range s.tracker.Inbound(url) {
+		doc.Inbound = append(doc.Inbound, peers.Inbound{ID: l.HopID, Capacity: l.Capacity})
 	}
 	if t := s.docs.Snapshot(); t != nil {
 		doc.Protected = t.Protected

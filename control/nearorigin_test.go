@@ -1,9 +1,11 @@
 package control
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
@@ -89,6 +91,18 @@ func TestEncodersGetTheIngestOfTheirRegion(t *testing.T) {
 		v := read[struct{ Streams []Stream }](i.call("GET", "/v1/streams", key, "")).Streams[0]
 		if made := i.call("POST", "/v1/streams/"+v.ID+"/keys", key, "{}").body; !strings.HasPrefix(v.Ingest.RTMP, want) || !strings.Contains(made, want) {
 			t.Errorf("listed %+v, a new key %s; want %s", v.Ingest, made, want)
+		}
+	}
+}
+
+func TestHomeLearnsTheCapacityFromANearOrigin(t *testing.T) {
+	for file, want := range map[string]string{nearOrigins: "[{7 5000000}]", twoRegions: "[]"} {
+		cfg := fleetSettings(t)
+		cfg.FleetFile = write(t, "fleet.json", strings.Replace(file, "{", `{"link_capacities":{"east":{"west":"5Mbit"}},`, 1))
+		i := start(t, cfg)
+		i.beat(heartbeat.Beat{Node: "west-origin", Seq: 1, RelayID: "7"})
+		if got := fmt.Sprint(i.s.tracker.Inbound("https://origin.east.example/")); got != want {
+			t.Errorf("inbound %s, want %s", got, want)
 		}
 	}
 }

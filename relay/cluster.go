@@ -145,11 +145,14 @@ func (r *Relay) joinCluster(s *sessions.Session, e session.Engine, g auth.Grant,
 	if !g.Peer {
 		return func() {}, nil
 	}
-	leave, err = r.cluster.Join(cluster.Inbound{
+	in := cluster.Inbound{
 		Conn: s.ID, Remote: s.From(), Proto: e.Protocol(), Setup: setup,
 		Since: s.Started, Stats: s.Conn.Stats, SetLinkCost: e.SetLinkCost,
-	})
-	if err != nil {
+	}
+	if limited, ok := e.(interface{ SetLinkCapacity(bits uint64) }); ok {
+		in.SetCapacity = limited.SetLinkCapacity
+	}
+	if leave, err = r.cluster.Join(in); err != nil {
 		e.Close(session.CodeUnauthorized, errSameID.Error())
 	}
 	return leave, err

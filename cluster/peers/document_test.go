@@ -8,9 +8,12 @@ import (
 
 func TestParseDocument(t *testing.T) {
 	for in, want := range map[string]string{
-		`["a"]`:                       "{[https://a/] []}",
-		`{"version": 2, "peers": []}`: "{[] []}",
-		`{"version": 2, "peers": ["a"], "protected": ["x/cam"], "later": 1}`: "{[https://a/] [x/cam]}",
+		`["a"]`:                       "{[https://a/] [] []}",
+		`{"version": 2, "peers": []}`: "{[] [] []}",
+		`{"version": 2, "peers": ["a"], "protected": ["x/cam"], "later": 1}`:                  "{[https://a/] [x/cam] []}",
+		`{"version": 2, "peers": [], "inbound": [{"id": 7, "capacity": 50000}]}`:              "[{7 50000}]",
+		`{"version": 2, "peers": [], "inbound": [{"id": -1}]}`:                                "inbound: want an array",
+		`{"version": 2, "peers": [], "inbound": [` + strings.Repeat(`{},`, MaxPeers) + `{}]}`: "1025 peers, more than 1024",
 		`{"peers": ["a"]}`:                              "not a JSON array of peers",
 		`{"version": 3, "peers": ["a"]}`:                "not a JSON array of peers",
 		`{"version": 2}`:                                "peers: not a JSON array of peers",

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/cluster/peers"
 	"github.com/moqmesh/moqmesh/control/selection"
 )
 
@@ -73,4 +75,26 @@ func (s *topology) OriginsNear(region string) Entry {
 		}
 	}
 	return Entry{One: all[0], All: all}
+}
+
+// InboundLink is a link as the relay that is dialled sees it.
+type InboundLink struct {
+	HopID    uint64 // of the relay that dials
+	Capacity uint64 // from that one, in bit/s
+}
+
+// Inbound returns the capacities of the links that other origins dial to the relay at a URL. Near origins send over
+// these. One is missing until its heartbeat has told its hop id.
+func (s *topology) Inbound(url string) (list []InboundLink) {
+	n := s.at(url)
+	if n == nil || n.role != Origin || !s.file.NearOrigins {
+		return nil
+	}
+	for _, from := range s.origins[slices.Index(s.origins, n)+1:] {
+		capacity := s.file.capacities[pair(n.region.ID, from.region.ID)]
+		if id, err := strconv.ParseUint(from.beat.RelayID, 10, 64); err == nil && capacity > 0 && len(list) < peers.MaxPeers {
+			list = append(list, InboundLink{HopID: id, Capacity: capacity})
+		}
+	}
+	return list
 }

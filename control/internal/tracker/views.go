@@ -41,6 +41,16 @@ func (t *Tracker) Origins(region string) fleet.Entry {
 	return t.fleet.OriginsNear(region)
 }
 
+// Inbound is [fleet.State.Inbound].
+func (t *Tracker) Inbound(url string) []fleet.InboundLink {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.fleet == nil {
+		return nil
+	}
+	return t.fleet.Inbound(url)
+}
+
 // Status returns the public status; false without a fleet file.
 func (t *Tracker) Status(now time.Time) (v fleet.Status, ok bool) {
 	t.mu.Lock()

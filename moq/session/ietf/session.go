@@ -100,6 +100,9 @@ func (s *Session) Offers() int { return s.peer.Link.Offers() }
 // applies, or 1.
 func (s *Session) SetLinkCost(cost lite.Optional) { s.peer.Link.SetCost(cost) }
 
+// SetLinkCapacity changes [core.Config.Capacity].
+func (s *Session) SetLinkCapacity(bits uint64) { s.peer.Link.SetCapacity(bits) }
+
 // Idle reports whether neither side has a subscription and no answer is pending. Announcements do
 // not count.
 func (s *Session) Idle() bool {

@@ -54,6 +54,9 @@ func (k *Link) SetCost(cost lite.Optional) {
 	k.Change(func(l *route.Link) { l.Own = route.Price{Cost: cost.V, Set: cost.OK} })
 }
 
+// SetCapacity sets how much we can pull from the peer, in bit/s; 0 = no limit.
+func (k *Link) SetCapacity(bits uint64) { k.Change(func(l *route.Link) { l.Capacity = bits }) }
+
 // relay returns the peer's place in the origin if it is known to be a relay, or else nil.
 func (k *Link) relay() *moq.Neighbour {
 	k.mu.Lock()
