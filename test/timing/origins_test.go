@@ -27,9 +27,17 @@ var threeRegions = []string{"east", "west", "south"}
 
 // TestAnyOriginDies kills each origin of a fleet of three regions in turn, home included, with an encoder on the ingest;
 // then again without the API, from which the restarted relays get no links. Every edge resumes within 2 s.
-func TestAnyOriginDies(t *testing.T) {
-	f := startThreeRegions(t)
+func TestAnyOriginDies(t *testing.T) { killEachOrigin(t, "") }
+
+// TestNearOriginDies is the same for a stream that enters in the south.
+func TestNearOriginDies(t *testing.T) { killEachOrigin(t, "south") }
+
+func killEachOrigin(t *testing.T, near string) {
+	f := testfleet.NewSite(t)
+	f.Rewrite(t, testfleet.APIHost, "fleet.json", "{", fmt.Sprintf(`{"near_origins": %t,`, near != ""))
+	f.StartThreeRegions(t)
 	stream := f.OpenStream(t)
+	f.Call(t, "PATCH", "/v1/streams/"+stream, f.Account, map[string]any{"region": near})
 	viewers := encodeAndWatch(t, f, stream)
 	for _, api := range []string{"up", "down"} {
 		if api == "down" {
@@ -52,22 +60,6 @@ func TestAnyOriginDies(t *testing.T) {
 			f.StartRelay(t, host)
 		}
 	}
-}
-
-// startThreeRegions adds a region to configs/fleet, with a priced link to home and a spare one to the west.
-func startThreeRegions(t *testing.T) *testfleet.Site {
-	t.Helper()
-	f := testfleet.NewSite(t)
-	south := []string{"origin.south.example.com", "edge1.south.example.com"}
-	for _, host := range south {
-		f.Addr[host] = testproc.FreeAddr(t)
-		f.Install(t, host)
-	}
-	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"regions": [`, fmt.Sprintf(`"regions": [ { "id": "south",
-		"origin": { "id": "south-origin", "url": "https://%s/" }, "edges": [ { "id": "south-edge1", "url": "https://%s/" } ] },`, f.Addr[south[0]], f.Addr[south[1]]))
-	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"west": 10`, `"west": 10, "south": 50`)
-	f.Start(t, south...)
-	return f
 }
 
 // encodeAndWatch starts an ingest, an encoder of 10 pictures a second with a stream key, and a viewer in each region.

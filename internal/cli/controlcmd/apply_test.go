@@ -19,6 +19,7 @@ namespace = "demo/cam"
 seats = 10
 public = true
 protected = true
+region = "east"
 keys = ["camera 1", "../x"]
 
 [[accounts.streams]]
@@ -51,7 +52,7 @@ func TestApply(t *testing.T) {
 		return out
 	}
 	save(applied)
-	apply("|--dry-run", `+ account "Example TV"`, `+ stream "demo/cam" of "Example TV": seats - -> 10, public false -> true, protected false -> true`, "8 changes, none made")
+	apply("|--dry-run", `+ account "Example TV"`, `+ stream "demo/cam" of "Example TV": seats - -> 10, public false -> true, protected false -> true, region none -> east`, "8 changes, none made")
 	if out := c.do("account"); strings.Contains(out, "tn_") {
 		t.Errorf("a dry run made\n%s", out)
 	}
@@ -77,7 +78,7 @@ func TestApply(t *testing.T) {
 		t.Fatal(err)
 	}
 	file = json
-	out := apply("", `~ account "Example TV": max_viewers 50 -> 60`, `+ key "camera 2"`, "2 changes made", `stream "demo/other" of "Example TV" is not in the file`, `account "Second"`)
+	out := apply("", `~ account "Example TV": max_viewers 50 -> 60`, `+ key "camera 2"`, "region east -> none", "3 changes made", `stream "demo/other" of "Example TV" is not in the file`, `account "Second"`)
 	if strings.Count(out, "    sk_") != 1 {
 		t.Errorf("the new key is not printed once:\n%s", out)
 	}

@@ -217,6 +217,20 @@ func (f *Site) Start(t *testing.T, more ...string) {
 	f.AwaitState(t, "up")
 }
 
+// StartThreeRegions is Start with a southern region, which has a priced link to home and a spare one to the west.
+func (f *Site) StartThreeRegions(t *testing.T) {
+	t.Helper()
+	south := []string{"origin.south.example.com", "edge1.south.example.com"}
+	for _, host := range south {
+		f.Addr[host] = testproc.FreeAddr(t)
+		f.Install(t, host)
+	}
+	f.Rewrite(t, APIHost, "fleet.json", `"regions": [`, fmt.Sprintf(`"regions": [ { "id": "south",
+		"origin": { "id": "south-origin", "url": "https://%s/" }, "edges": [ { "id": "south-edge1", "url": "https://%s/" } ] },`, f.Addr[south[0]], f.Addr[south[1]]))
+	f.Rewrite(t, APIHost, "fleet.json", `"west": 10`, `"west": 10, "south": 50`)
+	f.Start(t, south...)
+}
+
 func (f *Site) StartControl(t *testing.T) {
 	t.Helper()
 	host := APIHost

@@ -1,0 +1,116 @@
+//go:build e2e && long
+
+package e2e
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/relay/topology"
+)
+
+// TestStandbyAtAnotherNearOrigin: a stream outlives its origin, and then its publisher.
+func TestStandbyAtAnotherNearOrigin(t *testing.T) {
+	testproc.UseDefaults(t)
+	f := startNearFleet(t, "")
+	primary := f.publish("primary", "", "0")
+	f.publish("standby", "west", "10000000")
+	f.awaitEntry(southOrigin, originHost, westOrigin)
+	flows := f.watch()
+	flows()
+	f.Relays[southOrigin].Signal(syscall.SIGKILL)
+	flows()
+	primary.Signal(syscall.SIGKILL)
+	flows()
+	f.awaitEntry(westOrigin, originHost)
+	flows()
+}
+
+// TestCapacityFromANearOrigin: a stream that does not fit into the link that the south dials reaches home through the west.
+func TestCapacityFromANearOrigin(t *testing.T) {
+	t.Parallel()
+	f := startNearFleet(t, `"link_capacities": {"east": {"south": "50kbit"}},`)
+	f.publish("primary", "", "0")
+	f.awaitEntry(southOrigin, originHost, westOrigin)
+	flows := f.watch()
+	testproc.EventuallyWithin(t, 2*time.Minute, "home avoids the full link", func() error {
+		routes, err := f.routes(originHost)
+		full := slices.IndexFunc(routes, func(c topology.Candidate) bool { return c.Surcharge > 0 && c.Health == "" })
+		if err == nil && (full < 1 || len(routes[0].Hops) != len(routes[full].Hops)+1) {
+			err = fmt.Errorf("routes %+v", routes)
+		}
+		return err
+	})
+	flows()
+}
+
+// serve starts a member of the fleet at home, and waits until it has reported.
+func (f nearFleet) serve(kind, flags string) {
+	args := append(strings.Fields(flags), "--api-key-file", f.secret("meter.key"), "--member-id", kind, "--member-region", "east")
+	cmd := f.Command("moqmesh-"+kind, args...)
+	cmd.Dir = f.t.TempDir()
+	testproc.Start(f.t, kind, cmd)
+	testproc.Eventually(f.t, kind, func() error {
+		if !strings.Contains(fmt.Sprint(f.Call(f.t, "GET", "/v1/fleet", testfleet.OperatorKey, nil)), "kind:"+kind) {
+			return testproc.ErrNotYet
+		}
+		return nil
+	})
+}
+
+// TestServicesAndANearOrigin: an ingest follows the stream's region, also after that origin has restarted. An archive, a
+// transcoder and an HLS server at home get the stream.
+func TestServicesAndANearOrigin(t *testing.T) {
+	for scheme, format := range map[string]string{"rtmp": "flv", "srt": "mpegts"} {
+		t.Run(scheme, func(t *testing.T) {
+			f := startNearFleet(t, "")
+			f.operate("stream", "change", f.stream, "--record", "--transcode")
+			in, hls := testproc.FreeAddr(t), testproc.FreeAddr(t)
+			home := fmt.Sprintf("--connect https://%s/ --connect-tls-cert %[2]s.pem --connect-tls-key %[2]s.key", f.Addr[originHost], f.Path(originHost, "etc/moqmesh/tls/client"))
+			f.serve("ingest", fmt.Sprintf("--api %s --%s %s --member-urls %[2]s://%[3]s", f.API, scheme, in))
+			f.serve("archive", home+" --folder recordings --api-url "+f.API)
+			f.serve("transcode", home+" --ladder 90p:50k --api "+f.API)
+			f.serve("hls", home+" --auth-scope-file scope.json --listen "+hls+" --api "+f.API)
+			var key struct{ Ingest map[string]string }
+			f.Must(t, "POST", "/v1/streams/"+f.stream+"/keys", f.Account, "{}", &key)
+			testproc.Start(t, "encoder", testmedia.Encoder(t, "600", "-tune", "zerolatency", "-f", format, key.Ingest[scheme]))
+			f.awaitStatus("recorded", func(s apitypes.StreamStatus) bool { return s.Live && s.Recording })
+			f.awaitEntry(southOrigin, originHost, westOrigin)
+			token := f.Call(t, "POST", "/v1/play/"+f.stream+"/admit", "", nil)["token"].(string)
+			f.awaitText("http://"+hls+"/t/"+token+"/"+f.Scope+"/demo/index.m3u8", "320x180")
+			f.awaitText("https://"+f.Addr["edge1.south.example.com"]+"/fetch/"+f.Scope+"/demo/.transcode.hang/catalog.json?jwt="+token, "90p")
+
+			flows := f.watch("--track", "video")
+			flows()
+			f.Relays[southOrigin].Signal(syscall.SIGKILL)
+			flows()
+			f.StartRelay(t, southOrigin)
+			f.awaitEntry(southOrigin, originHost, westOrigin)
+			flows()
+		})
+	}
+}
+
+func (f nearFleet) awaitText(url, want string) {
+	testproc.Eventually(f.t, want, func() error {
+		res, err := f.Client.Get(url)
+		if err != nil {
+			return err
+		}
+		defer res.Body.Close()
+		body, err := io.ReadAll(res.Body)
+		if err == nil && !strings.Contains(string(body), want) {
+			err = fmt.Errorf("%s: %s", res.Status, body)
+		}
+		return err
+	})
+}
