@@ -119,7 +119,7 @@ func (c *comparison) round(ctx context.Context, round int, relays []*running) er
 	for _, at := range c.report.cells() {
 		for i := range relays {
 			r := relays[(turn+i)%len(relays)]
-			if !at.has(r.ours()) {
+			if !at.has(r.Name) {
 				continue
 			}
 			measure := c.fanout
@@ -163,6 +163,9 @@ func (c *comparison) fanoutOn(ctx context.Context, s stage, at cell) (*FanoutRes
 		"--ramp", c.cfg.Ramp.String(), "--grace", c.grace(load).String(), "--tls-insecure", "--json")
 	if load.ObjectStreams {
 		args = append(args, "--object-streams")
+	}
+	if load.Broadcasts > 0 {
+		args = append(args, "--broadcasts", strconv.Itoa(load.Broadcasts), "--ingest-pid", strconv.Itoa(s.ingestPID))
 	}
 	if s.publisher != s.viewers {
 		args = append(args, "--ingest", urlOf(at.scheme, s.publisher))

@@ -32,6 +32,8 @@ type FanoutConfig struct {
 	Path string
 	// PID is the relay's process, whose use of the machine is read; 0 = unknown.
 	PID int
+	// IngestPID is the process of the relay at Ingest, whose use is added to that of PID; 0 = it is not.
+	IngestPID int
 	// Load is what goes through.
 	Load Load
 	// Ramp is the time over which the viewers connect, Warmup how long frames flow
@@ -111,7 +113,7 @@ func Fanout(ctx context.Context, cfg FanoutConfig) (*FanoutResult, error) {
 	}
 	win := cfg.Load.window(cfg.Warmup, cfg.Window)
 	f := &fanout{cfg: cfg, clock: newClock(), win: win, latency: newPhases(win, cfg.Phases), late: newLatencies()}
-	f.served, f.finished = newCountdown(cfg.Load.Viewers), newCountdown(cfg.Load.Viewers)
+	f.served, f.finished = newCountdown(cfg.Load.subscriptions()), newCountdown(cfg.Load.subscriptions())
 	return f.run(ctx)
 }
 
@@ -155,19 +157,17 @@ func (f *fanout) run(ctx context.Context) (*FanoutResult, error) {
 	defer g.Wait()
 	defer stop()
 
-	track, err := f.publish(ctx, g)
+	publishers, err := f.connect(ctx, g)
 	if err != nil {
-		return nil, fmt.Errorf("publish: %w", err)
+		return nil, err
 	}
-	if err := f.connect(ctx, g); err != nil {
-		return nil, fmt.Errorf("connect viewers: %w", err)
-	}
-	p := &publisher{load: f.cfg.Load, track: track, clock: f.clock, late: f.late, win: f.win}
-	if err := p.leadIn(ctx, f.served.zero); err != nil {
+	if err := leadIn(ctx, publishers, f.served.zero); err != nil {
 		return nil, err
 	}
 	f.clock.begin()
-	g.Go(func() error { return p.run(ctx) })
+	for _, p := range publishers {
+		g.Go(func() error { return p.run(ctx) })
+	}
 	used, err := f.measure(ctx)
 	stop()
 	g.Wait() // what ended a session too early is measure's error
@@ -190,7 +190,7 @@ func (f *fanout) measure(ctx context.Context) (u used, err error) {
 	if err := f.clock.until(ctx, f.cfg.Load.due(f.win.first)); err != nil {
 		return u, err
 	}
-	whole, before := newMeters(f.cfg.PID), busyNow()
+	whole, before := newMeters(f.cfg.PID, f.cfg.IngestPID), busyNow()
 	if err := whole.begin(); err != nil {
 		return u, err
 	}
@@ -222,7 +222,7 @@ func (f *fanout) measurePhase(ctx context.Context, i int) (usages, error) {
 	if f.cfg.OnPhase != nil {
 		f.cfg.OnPhase(i)
 	}
-	m := newMeters(f.cfg.PID)
+	m := newMeters(f.cfg.PID, f.cfg.IngestPID)
 	if err := m.begin(); err != nil {
 		return usages{}, err
 	}
@@ -237,13 +237,13 @@ func (f *fanout) result(u used) *FanoutResult {
 	load, perViewer := f.cfg.Load, f.win.frames()
 	r := &FanoutResult{
 		URL: config.RedactURL(f.cfg.URL), Ingest: config.RedactURL(f.cfg.Ingest), Transport: f.transport, Version: f.cfg.Protocol, Load: load,
-		Expected: perViewer * uint64(load.Viewers),
-		Groups:   Groups{Expected: perViewer / uint64(load.GroupFrames) * uint64(load.Viewers)},
+		Expected: perViewer * uint64(len(f.viewers)),
+		Groups:   Groups{Expected: perViewer / uint64(load.GroupFrames) * uint64(len(f.viewers))},
 		Latency:  f.latency.quantiles(), Late: f.late.quantiles(),
 		Relay: u.relay, Self: u.self, Others: u.others,
 	}
 	if f.cfg.Phases > 0 {
-		r.Phases = f.latency.results(load.Viewers, u.phases)
+		r.Phases = f.latency.results(len(f.viewers), u.phases)
 	}
 	var arrived, bytes uint64
 	var shares []float64
@@ -270,6 +270,9 @@ func (r *FanoutResult) Print(w io.Writer) error {
 	l := r.Load
 	fmt.Fprintf(w, "%s over %s: %v frames/s of %d bytes, %d a group, to %d viewers\n",
 		r.Version, r.Transport, l.Rate, l.FrameBytes, l.GroupFrames, l.Viewers)
+	if l.Broadcasts > 0 {
+		_, _ = fmt.Fprintf(w, "broadcasts  %d, each watched once\n", l.Broadcasts)
+	}
 	fmt.Fprintf(w, "delivered   %d of %d frames (%.3f %%), %.1f Mbit/s; by viewer %.3f to %.3f %%\n",
 		r.Delivered, r.Expected, 100*r.Share, r.Bitrate/1e6, 100*r.PerViewer.Min, 100*r.PerViewer.Max)
 	fmt.Fprintf(w, "groups      %d whole, %d cut, %d skipped\n", r.Groups.Whole, r.Groups.Cut, r.Groups.Skipped)

@@ -34,7 +34,11 @@ func serveOrigin(t *testing.T, origin *moq.Origin) string {
 			Server: true, Version: lite.V05, Setup: lite.Setup{Hop: origin.ID()},
 		})
 		if err == nil {
-			s.Run(ctx, session.Access{Origin: origin})
+			access := session.Access{Origin: origin}
+			if in.URL != nil {
+				access.Root = strings.Trim(in.URL.Path, "/")
+			}
+			s.Run(ctx, access)
 		}
 	}).String()
 }

@@ -20,6 +20,10 @@ type Load struct {
 	// Upstream is the number of further relays between the publisher and that of the viewers. It needs Paths, and
 	// only our relay is measured so.
 	Upstream int `json:"upstream_relays,omitempty"`
+	// Broadcasts, unless 0, is a number of broadcasts that are each watched once. They are shared equally among the
+	// viewers, and among as many publishers. A comparison sends them over the link between two relays, counts the CPU
+	// time of both, and with Paths puts only that link behind a path.
+	Broadcasts int `json:"broadcasts,omitempty"`
 }
 
 // Shapes are the loads that relays are compared with: chat messages and audio
@@ -57,6 +61,8 @@ func (l Load) Check() error {
 		return fmt.Errorf("group size %d: want 1 to 8192 frames and at most 16 MiB", l.GroupFrames)
 	case l.Viewers < 1 || l.Viewers > 100_000:
 		return fmt.Errorf("viewers %d: want 1 to 100000", l.Viewers)
+	case l.Broadcasts < 0 || l.Broadcasts > 100_000 || l.Broadcasts%l.Viewers != 0:
+		return fmt.Errorf("broadcasts %d: want a multiple of the %d viewers, at most 100000", l.Broadcasts, l.Viewers)
 	}
 	return nil
 }

@@ -28,6 +28,8 @@ type Mesh struct {
 const (
 	// peerSource is the address from which relays dial. Ours tells them from clients by it.
 	peerSource = "127.0.0.2"
+	// dialFromPeerSource is the variable that makes a relay do so.
+	dialFromPeerSource = "MOQ_CONNECT_BIND=" + peerSource + ":0"
 	// firstHopID is that of the first relay of a mesh; the others follow.
 	firstHopID = 101
 )
@@ -89,7 +91,7 @@ func (n *network) add(name string, r Relay) (*member, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.env = []string{"MOQ_CONNECT_BIND=" + peerSource + ":0"}
+	r.env = []string{dialFromPeerSource}
 	m := &member{running: &running{Relay: r, addr: addrs[0]}, name: name, file: filepath.Join(n.dir, name+".toml")}
 	n.members = append(n.members, m)
 	return m, nil

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"time"
@@ -59,27 +60,54 @@ type usages struct {
 	relay *Usage // nil = unknown
 }
 
-// meters read this process and a relay's, whose ID 0 means unknown.
-type meters struct{ self, relay meter }
+// meters read this process and those of relays, whose use they add up.
+type meters struct {
+	self   meter
+	relays []*meter
+}
 
-func newMeters(relay int) *meters {
-	return &meters{self: meter{pid: os.Getpid()}, relay: meter{pid: relay}}
+// newMeters takes process IDs, of which 0 means unknown.
+func newMeters(relays ...int) *meters {
+	m := &meters{self: meter{pid: os.Getpid()}}
+	for _, pid := range relays {
+		if pid != 0 {
+			m.relays = append(m.relays, &meter{pid: pid})
+		}
+	}
+	return m
 }
 
 func (m *meters) begin() error {
-	if err := m.self.begin(); err != nil || m.relay.pid == 0 {
-		return err
+	err := m.self.begin()
+	for _, relay := range m.relays {
+		err = cmp.Or(err, relay.begin())
 	}
-	return m.relay.begin()
+	return err
 }
 
 func (m *meters) end() (u usages, err error) {
-	if u.self, err = m.self.end(); err != nil || m.relay.pid == 0 {
+	if u.self, err = m.self.end(); err != nil || len(m.relays) == 0 {
 		return u, err
 	}
-	relay, err := m.relay.end()
-	u.relay = &relay
-	return u, err
+	u.relay = new(Usage)
+	for _, relay := range m.relays {
+		one, err := relay.end()
+		if err != nil {
+			return u, err
+		}
+		u.relay.add(one)
+	}
+	return u, nil
+}
+
+// add takes in what another process used during the same span.
+func (u *Usage) add(o Usage) {
+	u.Span = max(u.Span, o.Span)
+	u.CPU += o.CPU
+	u.RSS += o.RSS
+	u.Voluntary += o.Voluntary
+	u.Involuntary += o.Involuntary
+	u.Threads += o.Threads
 }
 
 // increase is the growth of a count that may lose what ended threads had counted.

@@ -40,21 +40,30 @@ func (c *comparison) moqLoadOn(ctx context.Context, s stage, at cell) (*FanoutRe
 	ctx, stop := context.WithCancel(ctx)
 	g, ctx := errgroup.WithContext(ctx)
 	defer func() { stop(); _ = g.Wait() }() // an early end is the cause of ctx
-	name := fmt.Sprintf("second-%d", time.Now().UnixNano())
-	start := func(addr string, read func(io.Reader) error, more ...string) {
+	start := func(addr, name string, read func(io.Reader) error, more ...string) {
 		cmd := c.moqLoadCommand(ctx, addr, at, name, more...)
 		g.Go(func() error { return runReading(cmd, read) })
 	}
-	start(s.publisher, new(loadLog).read, "--connections", "1", "--broadcasts", "1", "--subscribe", "0")
-	// The sessions of a process share a socket, and would share its path.
+	pairs, watched := at.load.Broadcasts > 0, at.load.subscriptions()/at.load.Viewers
+	// The sessions of a process share a socket, and would share its path. They also pick from the same broadcasts.
 	logs, each := make([]loadLog, 1), at.load.Viewers
-	if at.load.Paths {
+	if at.load.Paths || pairs {
 		logs, each = make([]loadLog, at.load.Viewers), 1
 	}
 	served := newCountdown(len(logs))
+	var name string
 	for i := range logs {
-		logs[i].viewers, logs[i].served = each, served.tick
-		start(s.viewers, logs[i].read, "--connections", strconv.Itoa(each), "--broadcasts", "0", "--subscribe", "1", "--startup", c.cfg.Ramp.String())
+		if i == 0 || pairs {
+			name = fmt.Sprintf("second-%d", time.Now().UnixNano())
+			start(s.publisher, name, new(loadLog).read, "--connections", "1", "--broadcasts", strconv.Itoa(watched), "--subscribe", "0")
+		}
+		if pairs { // a publisher's frames are due from its start, so this spreads them as connectPairs does
+			if err := timing.Sleep(ctx, at.load.due(1)/time.Duration(len(logs))); err != nil {
+				return nil, err
+			}
+		}
+		logs[i].viewers, logs[i].served = each*watched, served.tick
+		start(s.viewers, name, logs[i].read, "--connections", strconv.Itoa(each), "--broadcasts", "0", "--subscribe", strconv.Itoa(watched), "--startup", c.cfg.Ramp.String())
 	}
 	select {
 	case <-served.zero:
@@ -65,7 +74,7 @@ func (c *comparison) moqLoadOn(ctx context.Context, s stage, at cell) (*FanoutRe
 	if err := timing.Sleep(ctx, max(c.cfg.Warmup, loadReports)); err != nil {
 		return nil, err
 	}
-	m, from := newMeters(s.pid), time.Now()
+	m, from := newMeters(s.pid, s.ingestPID), time.Now()
 	if err := m.begin(); err != nil {
 		return nil, err
 	}
@@ -113,7 +122,7 @@ type loadLine struct {
 	At            int64  `json:"timestamp_ms"`
 	Subscriptions int    `json:"subscriptions"`
 	Frames        uint64 `json:"frames_recv"`
-	Lost          uint64 `json:"frames_lost"`
+	Lost          int64  `json:"frames_lost"` // falls when a group turns out to be late, even below 0
 	Latency       struct {
 		P50 float64 `json:"p50"`
 		P99 float64 `json:"p99"`
@@ -170,7 +179,7 @@ func judgeLines(windows [][]loadLine, at cell, relay Usage) (*FanoutResult, erro
 		}
 		first, last := lines[0], lines[len(lines)-1]
 		r.Delivered += last.Frames - first.Frames
-		r.Expected += last.Frames - first.Frames + increase(first.Lost, last.Lost)
+		r.Expected += last.Frames - first.Frames + uint64(max(last.Lost-first.Lost, 0))
 		rate += float64(last.Frames-first.Frames) * 1000 / float64(last.At-first.At)
 		for _, line := range lines[1:] {
 			if line.Latency.P50 > 0 {

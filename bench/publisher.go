@@ -20,12 +20,13 @@ const trackName = "load"
 
 // publisher writes frames at their due times.
 type publisher struct {
-	load  Load
-	track *moq.TrackWriter
-	clock *clock     // of stamps: frame 0 is due at its zero
-	late  *latencies // how late frames of the window were written
-	win   window
-	first uint64 // the group of frame 0; those before it are the lead-in
+	load   Load
+	track  *moq.TrackWriter
+	clock  *clock        // of stamps: frame 0 is due at its zero
+	offset time.Duration // by which every frame is due later
+	late   *latencies    // how late frames of the window were written
+	win    window
+	first  uint64 // the group of frame 0; those before it are the lead-in
 }
 
 func newTrack(b *moq.Broadcast) (*moq.TrackWriter, error) {
@@ -34,24 +35,29 @@ func newTrack(b *moq.Broadcast) (*moq.TrackWriter, error) {
 
 const (
 	leadInEvery = 100 * time.Millisecond
+	// leadInRate is the most groups a second of all publishers together.
+	leadInRate = 2000
 	// leadInLongest bounds the wait for viewers that a relay does not serve. They count as loss.
 	leadInLongest = 10 * time.Second
 )
 
 // leadIn writes groups without a stamp until served is closed. A subscription starts at the newest
 // group, so one that is still on its way when the measurement begins would miss frames.
-func (p *publisher) leadIn(ctx context.Context, served <-chan struct{}) error {
+func leadIn(ctx context.Context, publishers []*publisher, served <-chan struct{}) error {
+	pause := max(leadInEvery, time.Duration(len(publishers))*time.Second/leadInRate)
 	for end := time.Now().Add(leadInLongest); time.Now().Before(end); {
-		if err := p.track.WriteGroup(p.first, moq.Frame{Payload: []byte{0}}); err != nil {
-			return fmt.Errorf("write the lead-in: %w", err)
+		for _, p := range publishers {
+			if err := p.track.WriteGroup(p.first, moq.Frame{Payload: []byte{0}}); err != nil {
+				return fmt.Errorf("write the lead-in: %w", err)
+			}
+			p.first++
 		}
-		p.first++
 		select {
 		case <-served:
 			return nil
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-time.After(leadInEvery):
+		case <-time.After(pause):
 		}
 	}
 	return nil
@@ -62,7 +68,7 @@ func (p *publisher) run(ctx context.Context) error {
 	var group *moq.GroupWriter
 	frame := make([]byte, p.load.FrameBytes)
 	for n := uint64(0); n < p.win.end; n++ {
-		due := p.load.due(n)
+		due := p.load.due(n) + p.offset
 		if err := p.clock.until(ctx, due); err != nil {
 			return err
 		}

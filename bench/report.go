@@ -118,8 +118,10 @@ type cell struct {
 	generator        string // as in Measurement
 }
 
-// has reports whether a relay, one of ours or not, is measured in the row.
-func (c cell) has(ours bool) bool { return ours || c.load.Upstream == 0 }
+// has reports whether a relay is measured in the row. A link needs one that reads our keys for a cluster.
+func (c cell) has(relay string) bool {
+	return Relay{Name: relay}.ours() || c.load.Upstream == 0 && (c.load.Broadcasts == 0 || slices.Contains(tunedNames, relay))
+}
 
 // cells are all rows, in their order.
 func (r *Report) cells() (all []cell) {

@@ -23,10 +23,10 @@ const (
 )
 
 // Compared are the default loads of a comparison. The first is the real case: video from an uplink to viewers at home.
-var Compared = append([]Load{
+var Compared = slices.Concat([]Load{
 	{Name: "hd-path", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 24, Paths: true},
 	{Name: "hd-chain", Rate: 30, FrameBytes: 25000, GroupFrames: 60, Viewers: 24, Paths: true, Upstream: 2},
-}, Shapes...)
+}, Shapes, linkLoads)
 
 // objectLoads have a stream for each object. They are measured only on request, since they need MoQ Transport.
 var objectLoads = []Load{
@@ -40,7 +40,7 @@ func ComparedNamed(names []string) (picked []Load, err error) {
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(l Load) bool { return l.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd, hd, audio-objects or sd-objects", name)
+			return nil, fmt.Errorf("unknown load %q, want hd-path, hd-chain, chat, audio, sd, hd, link-hd, link-small, link-hd-path, link-small-path, audio-objects or sd-objects", name)
 		}
 		picked = append(picked, all[i])
 	}
@@ -54,21 +54,25 @@ func (r Relay) ours() bool { return strings.HasPrefix(r.Name, "moqmesh-relay") }
 type stage struct {
 	publisher, viewers string // addresses to dial
 	pid                int    // of the relay that serves the viewers
+	ingestPID          int    // of the publishers' relay, if that is measured too
 }
 
 // withStage runs f with the paths and further relays that a load needs around r.
 func (c *comparison) withStage(ctx context.Context, r *running, load Load, f func(context.Context, stage) error) (err error) {
-	if !load.Paths {
-		return f(ctx, stage{r.addr, r.addr, r.pid()})
+	if !load.Paths && load.Broadcasts == 0 {
+		return f(ctx, stage{publisher: r.addr, viewers: r.addr, pid: r.pid()})
 	}
 	ctx, stop := context.WithCancel(ctx)
 	g, ctx := errgroup.WithContext(ctx)
 	defer func() { stop(); err = errors.Join(err, g.Wait()) }()
 	first, last := r, r
-	if load.Upstream > 0 {
-		if first, last, err = c.startChain(ctx, g, r.Relay, load.Upstream+1); err != nil {
+	if load.Upstream > 0 || load.Broadcasts > 0 {
+		if first, last, err = c.startChain(ctx, g, r.Relay, max(load.Upstream, 1)+1, load.Paths); err != nil {
 			return err
 		}
+	}
+	if load.Broadcasts > 0 {
+		return f(ctx, stage{publisher: first.addr, viewers: last.addr, pid: last.pid(), ingestPID: first.pid()})
 	}
 	s := stage{pid: last.pid()}
 	if s.publisher, err = openAccess(ctx, g, "127.0.0.1", first.addr, shapeOf(publisherMbps, pathRTT)); err != nil {
@@ -107,23 +111,29 @@ func fanoutBehindPaths(ctx context.Context, cfg FanoutConfig) (r *FanoutResult, 
 	return r, err
 }
 
-// startChain runs n relays until ctx ends. Each dials the one before it over a path.
-func (c *comparison) startChain(ctx context.Context, g *errgroup.Group, r Relay, n int) (first, last *running, err error) {
+// startChain runs n relays until ctx ends. Each dials the one before it, over a path or directly.
+func (c *comparison) startChain(ctx context.Context, g *errgroup.Group, r Relay, n int, paths bool) (first, last *running, err error) {
 	dir, err := os.MkdirTemp("", "moqmesh-bench-")
 	if err != nil {
 		return nil, nil, err
 	}
 	g.Go(func() error { <-ctx.Done(); return os.RemoveAll(dir) })
 	for i := range n {
-		cluster := fmt.Sprintf("[connect]\ntls.insecure = true\n[cluster]\nid = %d\ninternal_peers = [%q]\n", firstHopID+i, peerSource)
+		cluster := fmt.Sprintf("[connect]\ntls.insecure = true\n[cluster]\nid = %d\n", firstHopID+i)
+		if r.ours() {
+			cluster += fmt.Sprintf("internal_peers = [%q]\n", peerSource)
+		}
 		if last != nil {
-			addr, err := openAccess(ctx, g, peerSource, last.addr, shapeOf(peerMbps, pathRTT))
-			if err != nil {
-				return nil, nil, err
+			addr := last.addr
+			if paths {
+				if addr, err = openAccess(ctx, g, peerSource, addr, shapeOf(peerMbps, pathRTT)); err != nil {
+					return nil, nil, err
+				}
 			}
 			cluster += fmt.Sprintf("connect = [%q]\n", urlOf("moqt", addr))
 		}
 		link := r
+		link.env = append(slices.Clip(r.env), dialFromPeerSource)
 		link.Name, link.Config = fmt.Sprintf("%s-%d", r.Name, i+1), func(addr string) string { return r.Config(addr) + cluster }
 		run, err := link.start(ctx, dir, c.cfg.RelayCPUs)
 		if err != nil {

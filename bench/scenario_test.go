@@ -27,8 +27,8 @@ func TestJudgeLines(t *testing.T) {
 		return log.since(time.UnixMilli(1000))
 	}
 	a := read(`{"timestamp_ms":500}
-{"timestamp_ms":1000,"frames_recv":10,"latency_ms":null}
-{"timestamp_ms":2000,"frames_recv":40,"latency_ms":{"p50":30,"p99":50}}`)
+{"timestamp_ms":1000,"frames_recv":10,"frames_lost":-3,"latency_ms":null}
+{"timestamp_ms":2000,"frames_recv":40,"frames_lost":-3,"latency_ms":{"p50":30,"p99":50}}`)
 	b := read(`{"timestamp_ms":1200,"frames_recv":5}
 {"timestamp_ms":1700,"frames_recv":15,"frames_lost":10,"latency_ms":{"p50":40,"p99":60}}`)
 	relay := Usage{Span: 2 * time.Second, CPU: 20 * time.Millisecond}

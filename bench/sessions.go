@@ -56,30 +56,58 @@ func (f *fanout) dial(ctx context.Context, g *errgroup.Group, url string, origin
 	return c, nil
 }
 
+// ingest is the URL of the publishers' relay.
+func (f *fanout) ingest() string { return cmp.Or(f.cfg.Ingest, f.cfg.URL) }
+
 // publish announces the broadcast and returns its track.
 func (f *fanout) publish(ctx context.Context, g *errgroup.Group) (*moq.TrackWriter, error) {
+	tracks, err := f.publishAt(ctx, g, f.ingest(), f.cfg.Path)
+	if err != nil {
+		return nil, err
+	}
+	return tracks[0], nil
+}
+
+// publishAt announces broadcasts in one session, and returns their tracks.
+func (f *fanout) publishAt(ctx context.Context, g *errgroup.Group, url string, paths ...string) (tracks []*moq.TrackWriter, err error) {
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
-	c, err := f.dial(ctx, g, cmp.Or(f.cfg.Ingest, f.cfg.URL), origin)
+	c, err := f.dial(ctx, g, url, origin)
 	if err != nil {
 		return nil, err
 	}
 	f.transport = c.Transport
-	b := moq.NewBroadcast(origin.Cache(), nil)
-	track, err := newTrack(b)
-	if err != nil {
-		return nil, err
+	for _, path := range paths {
+		b := moq.NewBroadcast(origin.Cache(), nil)
+		track, err := newTrack(b)
+		if err != nil {
+			return nil, err
+		}
+		origin.Publish(path, b)
+		tracks = append(tracks, track)
 	}
-	origin.Publish(f.cfg.Path, b)
-	return track, nil
+	return tracks, nil
 }
 
-// connect brings the viewers up, spread over the ramp, and returns when all have
-// found the broadcast.
-func (f *fanout) connect(ctx context.Context, g *errgroup.Group) error {
-	for range f.cfg.Load.Viewers {
+func (f *fanout) newPublisher(track *moq.TrackWriter, offset time.Duration) *publisher {
+	return &publisher{load: f.cfg.Load, track: track, clock: f.clock, offset: offset, late: f.late, win: f.win}
+}
+
+// connect announces the broadcasts and brings the viewers up, spread over the ramp. It returns when all have
+// found their broadcasts.
+func (f *fanout) connect(ctx context.Context, g *errgroup.Group) ([]*publisher, error) {
+	for range f.cfg.Load.subscriptions() {
 		f.viewers = append(f.viewers, &viewer{load: f.cfg.Load, win: f.win, clock: f.clock, latency: f.latency, served: f.served.tick})
 	}
-	return rampUp(ctx, len(f.viewers), f.cfg.Ramp, func(dialCtx context.Context, i int) error { return f.view(ctx, dialCtx, g, f.viewers[i]) })
+	if f.cfg.Load.Broadcasts > 0 {
+		return f.connectPairs(ctx, g)
+	}
+	track, err := f.publish(ctx, g)
+	if err != nil {
+		return nil, fmt.Errorf("publish: %w", err)
+	}
+	return []*publisher{f.newPublisher(track, 0)}, rampUp(ctx, len(f.viewers), f.cfg.Ramp, func(finding context.Context, i int) error {
+		return f.view(ctx, finding, g, f.cfg.URL, []string{f.cfg.Path}, f.viewers[i:])
+	})
 }
 
 // rampUp opens n sessions, spread over ramp, and returns the first error.
@@ -98,26 +126,28 @@ func rampUp(ctx context.Context, n int, ramp time.Duration, open func(ctx contex
 	return dials.Wait()
 }
 
-// view connects one viewer and sets it to work. finding bounds the way there.
-func (f *fanout) view(ctx, finding context.Context, g *errgroup.Group, v *viewer) error {
+// view opens a session in which viewers[i] watches paths[i]. finding bounds the way there.
+func (f *fanout) view(ctx, finding context.Context, g *errgroup.Group, url string, paths []string, viewers []*viewer) error {
 	finding, cancel := context.WithTimeout(finding, 30*time.Second)
 	defer cancel()
-	origin := moq.NewOrigin(session.RandomID(), moq.NewHeadCache(viewerCache, viewerHead))
-	w := origin.Watch(f.cfg.Path, moq.Reader{})
-	defer w.Close()
-	if _, err := f.dial(ctx, g, f.cfg.URL, origin); err != nil {
-		return err
+	origin := moq.NewOrigin(session.RandomID(), moq.NewHeadCache(viewerCache*int64(len(paths)), viewerHead))
+	if _, err := f.dial(ctx, g, url, origin); err != nil {
+		return fmt.Errorf("connect viewers: %w", err)
 	}
-	ev, err := w.Wait(finding)
-	if err != nil {
-		return fmt.Errorf("wait for the announcement of %s: %w", f.cfg.Path, err)
-	}
-	g.Go(func() error {
-		if err := v.run(ctx, ev.Broadcast); err != nil {
-			return err
+	for i, path := range paths {
+		w := origin.Watch(path, moq.Reader{})
+		ev, err := w.Wait(finding)
+		w.Close()
+		if err != nil {
+			return fmt.Errorf("connect viewers: wait for the announcement of %s: %w", path, err)
 		}
-		f.finished.tick()
-		return nil
-	})
+		g.Go(func() error {
+			if err := viewers[i].run(ctx, ev.Broadcast); err != nil {
+				return err
+			}
+			f.finished.tick()
+			return nil
+		})
+	}
 	return nil
 }

@@ -30,7 +30,7 @@ func (r *Report) SVG() []byte {
 	for _, at := range r.cells() {
 		p.label(at.name()+" "+at.protocol+" "+at.scheme, float64(len(r.Relays)*plotBar)/2)
 		for i, a := range r.Relays {
-			if at.has(Relay{Name: a.Name}.ours()) {
+			if at.has(a.Name) {
 				p.bar(i, r.spread(a.Name, at, frameCPU))
 			}
 		}

@@ -73,7 +73,7 @@ func (r *Report) figures(b *strings.Builder) {
 	b.WriteString("\n## Figures\n\n| load | protocol | scheme | relay | µs of CPU a frame | median latency, ms | p99 latency | delivered, least | others, cores |\n|---|---|---|---|---|---|---|---|---|\n")
 	for _, at := range r.cells() {
 		for _, a := range r.Relays {
-			if !at.has(Relay{Name: a.Name}.ours()) {
+			if !at.has(a.Name) {
 				continue
 			}
 			fmt.Fprintf(b, "%s %s | %s | %s | %v | %.3f %% | %s |\n", at, a.Name,

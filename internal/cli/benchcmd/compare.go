@@ -40,7 +40,7 @@ func benchCompare(ctx context.Context, args []string, std cli.Streams) error {
 	f.StringVar(&out, "out", "bench/results", "`FOLDER` for the report")
 	f.Var(cli.ListFlag(&relays, ","), "relays", "`NAMES` of relays, separated by commas (default: all that are found)")
 	f.Var(cli.ListFlag(&cfg.Protocols, ","), "protocols", "protocol `VERSIONS`, separated by commas (default moq-lite-05)")
-	f.Var(cli.ListFlag(&loads, ","), "loads", "`NAMES` of loads, separated by commas (default hd-path,hd-chain,chat,audio,sd,hd,first-frame,idle; MoQ Transport also has audio-objects and sd-objects)")
+	f.Var(cli.ListFlag(&loads, ","), "loads", "`NAMES` of loads, separated by commas (default "+strings.Join(CompareLoads(), ", ")+"; MoQ Transport also has audio-objects and sd-objects)")
 	f.Var(cli.ListFlag(&cfg.Schemes, ","), "schemes", "`SCHEMES` of URLs, which choose the transports (default moqt,https)")
 	f.Var(cli.ListFlag(&cfg.Generators, ","), "generators", "`NAMES` of load generators: fanout, moq-load (default: both; fanout with --quick)")
 	f.IntVar(&cfg.Rounds, "rounds", 5, "`NUMBER` of times to measure everything")
