@@ -45,6 +45,8 @@ type StormConfig struct {
 	Limit time.Duration
 	// Overload slows the relay down, measures its capacity first, and makes each round last until Limit.
 	Overload bool
+	// Baseline repeats each round with admission off.
+	Baseline bool
 	Rounds   int
 	// RelayCPUs, LoadCPUs and Progress are those of CompareConfig. This process moves to LoadCPUs.
 	RelayCPUs, LoadCPUs string
@@ -68,6 +70,8 @@ func (c StormConfig) Check() error {
 		return fmt.Errorf("duration %v: want more than 0", c.Limit)
 	case c.Scheme != "moqt" && c.Scheme != "https":
 		return fmt.Errorf("scheme %q: want moqt or https", c.Scheme)
+	case c.Baseline && c.Overload:
+		return errors.New("an overload has no baseline, since not all viewers can get in")
 	case len(c.Tool) == 0:
 		return errors.New("no command for the viewers")
 	}
@@ -108,21 +112,31 @@ func Storm(ctx context.Context, cfg StormConfig) (*StormReport, error) {
 		}
 	}
 	r.Viewers = cfg.Viewers
-	one := comparison{cfg: CompareConfig{Relays: []Relay{cfg.Relay}, RelayCPUs: cfg.RelayCPUs}}
+	open := cfg
+	open.Relay.Config = OurConfig
 	for n := 1; n <= cfg.Rounds; n++ {
-		err := one.withRelays(ctx, func(up []*running) error {
-			round, err := cfg.round(ctx, up[0])
-			if err == nil {
-				r.Rounds = append(r.Rounds, round)
-				_, _ = fmt.Fprintf(cfg.Progress, "%d: %s\n", n, round)
-			}
-			return err
-		})
+		err := cfg.appendRound(ctx, &r.Rounds, strconv.Itoa(n))
+		if err == nil && cfg.Baseline {
+			err = open.appendRound(ctx, &r.Baseline, fmt.Sprintf("%d, admission off", n))
+		}
 		if err != nil {
 			return r, fmt.Errorf("round %d: %w", n, err)
 		}
 	}
 	return r, nil
+}
+
+// appendRound measures a storm on a fresh relay.
+func (c StormConfig) appendRound(ctx context.Context, rounds *[]StormRound, name string) error {
+	one := comparison{cfg: CompareConfig{Relays: []Relay{c.Relay}, RelayCPUs: c.RelayCPUs}}
+	return one.withRelays(ctx, func(up []*running) error {
+		round, err := c.round(ctx, up[0])
+		if err == nil {
+			*rounds = append(*rounds, round)
+			_, _ = fmt.Fprintf(c.Progress, "%s: %s\n", name, round)
+		}
+		return err
+	})
 }
 
 // capacity is the number of viewers that would take all of a core. A frame costs less under load, so the estimate from a

@@ -105,8 +105,8 @@ func TestStormTable(t *testing.T) {
 		{Crowd: Arrivals{In: 10, All: 2 * time.Second, Failures: map[string]int{"full": 4}}},
 		{Crowd: Arrivals{In: 10, All: 3 * time.Second}},
 		{Crowd: Arrivals{In: 7}, Generator: 0.99},
-	}}
-	for _, want := range []string{"| got in | 10 (7–10) |", "| all are in after, s | 3.0 (2.0–never) |", "| failed: full | 0 (0–4) |", "nearly all of a core"} {
+	}, Baseline: []StormRound{{Crowd: Arrivals{All: time.Second}}, {Crowd: Arrivals{All: 2 * time.Second}}}}
+	for _, want := range []string{"| ratio of the two | 1.75 (1.50–2.00) |", "| got in | 10 (7–10) |", "| all are in after, s | 3.0 (2.0–never) |", "| failed: full | 0 (0–4) |", "nearly all of a core"} {
 		if !strings.Contains(r.Table(), want) {
 			t.Errorf("no %q in\n%s", want, r.Table())
 		}

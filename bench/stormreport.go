@@ -24,6 +24,8 @@ type StormReport struct {
 	Slowed   string       `json:"slowed,omitempty"`
 	Capacity int          `json:"capacity,omitempty"`
 	Rounds   []StormRound `json:"rounds"`
+	// Baseline are the same rounds with admission off, where they were asked for.
+	Baseline []StormRound `json:"baseline,omitempty"`
 }
 
 func newStormReport(ctx context.Context, cfg StormConfig) *StormReport {
@@ -57,7 +59,7 @@ func (r *StormReport) Table() string {
 		for _, round := range r.Rounds {
 			all = append(all, figure(round))
 		}
-		fmt.Fprintf(&b, "| %s | %s |\n", name, strings.ReplaceAll(spreadOf(all).format(verb), "+Inf", "never"))
+		stormRow(&b, name, verb, all)
 	}
 	row("the last one began to dial after, s", "%.1f", func(x StormRound) float64 { return x.Crowd.LastBegun.Seconds() })
 	row("got in", "%.0f", func(x StormRound) float64 { return float64(x.Crowd.In) })
@@ -65,6 +67,7 @@ func (r *StormReport) Table() string {
 		row("half are in after, s", "%.1f", func(x StormRound) float64 { return secondsOrNever(x.Crowd.Half) })
 		row("95 % are in after, s", "%.1f", func(x StormRound) float64 { return secondsOrNever(x.Crowd.Most) })
 		row("all are in after, s", "%.1f", func(x StormRound) float64 { return secondsOrNever(x.Crowd.All) })
+		r.baseline(&b)
 	} else {
 		served := func(x StormRound) float64 { return float64(x.Crowd.Served + x.Watchers.Served) }
 		row("served at the end, with the watchers", "%.0f", served)
@@ -90,6 +93,24 @@ func (r *StormReport) Table() string {
 		b.WriteString("\nThe generator used nearly all of a core. If it had only one, the times are partly its own.\n")
 	}
 	return b.String()
+}
+
+func stormRow(b *strings.Builder, name, verb string, rounds []float64) {
+	if len(rounds) > 0 {
+		fmt.Fprintf(b, "| %s | %s |\n", name, strings.ReplaceAll(spreadOf(rounds).format(verb), "+Inf", "never"))
+	}
+}
+
+// baseline writes the rows that compare each round with its repetition without admission.
+func (r *StormReport) baseline(b *strings.Builder) {
+	var times, ratios []float64
+	for i, off := range r.Baseline[:min(len(r.Baseline), len(r.Rounds))] {
+		if times = append(times, secondsOrNever(off.Crowd.All)); off.Crowd.All > 0 {
+			ratios = append(ratios, secondsOrNever(r.Rounds[i].Crowd.All)/off.Crowd.All.Seconds())
+		}
+	}
+	stormRow(b, "the same with admission off, s", "%.1f", times)
+	stormRow(b, "ratio of the two", "%.2f", ratios)
 }
 
 // busyGenerator is the average share of a core from which a generator has been saturated for much of a storm.

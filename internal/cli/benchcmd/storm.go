@@ -43,6 +43,7 @@ func benchStorm(ctx context.Context, args []string, std cli.Streams) error {
 	f.DurationVar(&cfg.Limit, "duration", 45*time.Second, "longest `TIME` of a round")
 	f.BoolVar(&cfg.Overload, "overload", false, "play hd to more viewers than the relay can serve, which is slowed down for this")
 	f.BoolVar(&cfg.Browsers, "browsers", false, browsersHelp)
+	f.BoolVar(&cfg.Baseline, "baseline", false, "repeat each round with admission off, and compare the times")
 	f.IntVar(&cfg.Rounds, "rounds", 1, "`NUMBER` of storms, each on a fresh relay")
 	f.StringVar(&cfg.Scheme, "scheme", "https", "`SCHEME` of the viewers' URL: moqt or https")
 	f.StringVar(&program, "program", "", "`FILE` of another build of moqmesh-relay to measure instead")
