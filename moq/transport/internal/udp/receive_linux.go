@@ -1,10 +1,12 @@
 package udp
 
 import (
+	"cmp"
 	"encoding/binary"
 	"net"
 	"os"
 	"strconv"
+	"sync"
 	"syscall"
 	"unsafe"
 
@@ -12,45 +14,120 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// batch is the most packets that are read in one call; quic-go asks for as many.
+// batch is the most datagrams that are read in one call.
 const batch = 8
 
-// incoming is a call of recvmmsg(2).
-type incoming struct {
+// readBuffers is the memory of a call of recvmmsg(2). A socket holds it only until it has to wait, so idle ones share a
+// few.
+type readBuffers struct {
 	messages [batch]message
 	headers  [batch]struct { // struct mmsghdr
 		unix.Msghdr
 		size uint32
 	}
-	want, got uintptr
-	errno     syscall.Errno
-	receive   func(fd uintptr) bool // call, bound once
+	control [batch][128]byte // ECN, the destination address and the segment size
+	data    [batch][1 << 16]byte
+}
+
+var spareBuffers = sync.Pool{New: func() any {
+	b := new(readBuffers)
+	b.reset(batch)
+	return b
+}}
+
+// reset prepares the first n headers, whose lengths the kernel overwrites.
+func (b *readBuffers) reset(n int) {
+	for i := range n {
+		b.headers[i].Msghdr = b.messages[i].header(b.data[i][:], b.control[i][:])
+	}
+}
+
+// incoming is what a socket has read. With UDP_GRO a datagram holds several packets of one sender, which all have the
+// same control messages and, except for a shorter last one, the same size (udp(7)).
+type incoming struct {
+	*readBuffers     // nil while the socket waits
+	got, next    int // datagrams
+	errno        syscall.Errno
+	receive      func(fd uintptr) bool // call, bound at the first read
+
+	// Of the datagram before next:
+	rest    []byte // not handed out yet
+	segment int
+	oob     []byte
+	from    *net.UDPAddr
 }
 
 func (in *incoming) call(fd uintptr) (done bool) {
-	in.got, _, in.errno = unix.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&in.headers)), in.want, unix.MSG_DONTWAIT, 0, 0)
-	return in.errno != unix.EAGAIN
+	if in.readBuffers == nil {
+		in.readBuffers = spareBuffers.Get().(*readBuffers)
+	}
+	in.reset(in.got)
+	got, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&in.headers)), batch, unix.MSG_DONTWAIT, 0, 0)
+	if in.got, in.next, in.errno = int(got), 0, errno; errno != 0 {
+		spareBuffers.Put(in.readBuffers)
+		in.readBuffers, in.got, in.rest, in.oob = nil, 0, nil, nil
+	}
+	return errno != unix.EAGAIN
 }
 
-// ReadBatch waits for packets and reads each into the first buffer of a message.
+// ReadBatch waits for a packet and copies it into the first buffer of the first message. quic-go replaces each buffer that
+// was filled, so further ones would only leave the processor's cache while they wait.
 func (c *conn) ReadBatch(ms []ipv4.Message, _ int) (int, error) {
 	in := &c.in
-	ms = ms[:min(len(ms), batch)]
-	in.want = uintptr(len(ms))
-	for i := range ms {
-		in.headers[i].Msghdr = in.messages[i].header(ms[i].Buffers[0], ms[i].OOB)
+	if len(in.rest) == 0 {
+		if err := c.nextDatagram(); err != nil {
+			return 0, err
+		}
 	}
-	if err := c.raw.Read(in.receive); err != nil {
-		return 0, err
+	packet := in.rest[:min(in.segment, len(in.rest))]
+	in.rest = in.rest[len(packet):]
+	m := &ms[0]
+	m.N, m.NN, m.Addr = copy(m.Buffers[0], packet), copy(m.OOB, in.oob), in.from
+	return 1, nil
+}
+
+func (c *conn) nextDatagram() error {
+	in := &c.in
+	if in.receive == nil {
+		in.receive = in.call
+		_ = c.raw.Control(coalesce) // if the socket is closed, the read says so
 	}
-	if in.errno != 0 {
-		return 0, &net.OpError{Op: "read", Net: "udp", Source: c.LocalAddr(), Err: os.NewSyscallError("recvmmsg", in.errno)}
+	if in.next == in.got {
+		if err := c.raw.Read(in.receive); err != nil {
+			return err
+		}
+		if in.errno != 0 {
+			return &net.OpError{Op: "read", Net: "udp", Source: c.LocalAddr(), Err: os.NewSyscallError("recvmmsg", in.errno)}
+		}
 	}
-	for i := range ms[:in.got] {
-		h := &in.headers[i]
-		ms[i].N, ms[i].NN, ms[i].Flags, ms[i].Addr = int(h.size), int(h.Controllen), int(h.Flags), c.sender(&in.messages[i])
+	i := in.next
+	in.next++
+	in.rest, in.oob, in.from = in.data[i][:in.headers[i].size], in.control[i][:in.headers[i].Controllen], c.sender(&in.messages[i])
+	in.segment = cmp.Or(segmentSize(in.oob), len(in.rest))
+	return nil
+}
+
+// coalesce turns UDP_GRO on where the kernel has it, except in a [Group]. There a datagram is steered by its first packet,
+// and packets of the sender's other connections would reach a socket that answers them with a stateless reset.
+func coalesce(fd uintptr) {
+	if grouped, err := unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEPORT); err == nil && grouped == 0 {
+		_ = unix.SetsockoptInt(int(fd), unix.SOL_UDP, unix.UDP_GRO, 1)
 	}
-	return int(in.got), nil
+}
+
+// segmentSize returns the size of the packets in a datagram with these control messages; 0 = it is a single packet.
+func segmentSize(oob []byte) int {
+	for len(oob) >= unix.SizeofCmsghdr {
+		header, data, rest, err := unix.ParseOneSocketControlMessage(oob)
+		if err != nil {
+			break
+		}
+		if header.Level == unix.SOL_UDP && header.Type == unix.UDP_GRO && len(data) >= 4 {
+			return int(binary.NativeEndian.Uint32(data))
+		}
+		oob = rest
+	}
+	return 0
 }
 
 // sender returns the address of a message that was received.

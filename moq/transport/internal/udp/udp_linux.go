@@ -11,8 +11,8 @@ import (
 )
 
 // Direct returns pc with the two methods replaced that quic-go uses for packets: WriteMsgUDP, which
-// then ignores deadlines unless it has to wait, and ReadBatch, for one goroutine at a time. Anything
-// but a *net.UDPConn is returned as it is.
+// then ignores deadlines unless it has to wait, and ReadBatch, for one goroutine at a time, after which
+// no other method may read. Anything but a *net.UDPConn is returned as it is.
 func Direct(pc net.PacketConn) net.PacketConn {
 	socket, ok := pc.(*net.UDPConn)
 	if !ok {
@@ -23,7 +23,6 @@ func Direct(pc net.PacketConn) net.PacketConn {
 		return pc
 	}
 	c := &conn{UDPConn: socket, raw: raw, zones: make(map[uint32]string)}
-	c.in.receive = c.in.call
 	if raw.Control(func(fd uintptr) { c.family, err = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_DOMAIN) }) != nil || err != nil {
 		return pc
 	}
