@@ -13,7 +13,6 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/moqmesh/moqmesh/internal/backoff"
-	"github.com/moqmesh/moqmesh/internal/lab/gro"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -88,9 +87,6 @@ type seat struct {
 }
 
 func newAudience(cfg HoldConfig) *audience {
-	if cfg.Dial.Listen == nil {
-		cfg.Dial.Listen = gro.Listen
-	}
 	return &audience{
 		cfg: cfg, began: time.Now(), turns: make(chan struct{}, dialsAtOnce*runtime.GOMAXPROCS(0)),
 		count: Arrivals{Failures: make(map[string]int)}, seats: make([]seat, cfg.Sessions),

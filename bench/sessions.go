@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/moqmesh/moqmesh/internal/lab/gro"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/client"
 	"github.com/moqmesh/moqmesh/moq/session"
@@ -39,11 +38,7 @@ func dial(ctx context.Context, url string, trust transport.DialConfig, version s
 
 // dial opens one session; g runs it until it ends, which ends the measurement.
 func (f *fanout) dial(ctx context.Context, g *errgroup.Group, url string, origin *moq.Origin) (*client.Client, error) {
-	trust := f.cfg.Dial
-	if trust.Listen == nil {
-		trust.Listen = gro.Listen
-	}
-	c, err := dial(ctx, url, trust, f.cfg.Protocol, origin)
+	c, err := dial(ctx, url, f.cfg.Dial, f.cfg.Protocol, origin)
 	if err != nil {
 		return nil, err
 	}

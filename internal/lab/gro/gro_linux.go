@@ -2,14 +2,12 @@ package gro
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"net"
 	"os"
 	"sync"
 	"syscall"
 
-	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 )
 
@@ -18,14 +16,12 @@ import (
 // the kernel cuts it, and on loopback it does so on the sender's time: the relay
 // would pay for each packet of ours.
 type coalesced struct {
-	*net.UDPConn
 	raw syscall.RawConn
 
 	piece   *piece // nil while the socket waits
 	rest    []byte // of the piece, not handed out yet
 	size    int    // of the packets in rest; the last may be shorter
 	control []byte // the control messages that hold for rest
-	from    *net.UDPAddr
 }
 
 // piece is a buffer for one read. Sockets share them, so that the few in use stay in the processor's cache.
@@ -35,19 +31,6 @@ type piece struct {
 }
 
 var pieces = sync.Pool{New: func() any { return new(piece) }}
-
-// Listen opens a socket on any port, for one reader at a time.
-func Listen(network string) (net.PacketConn, error) {
-	conn, err := net.ListenUDP(network, nil)
-	if err != nil {
-		return nil, err
-	}
-	c, err := coalesce(conn)
-	if err != nil {
-		return nil, errors.Join(err, conn.Close())
-	}
-	return c, nil
-}
 
 // Packets returns a function that waits for the next packet of a socket. The packet is valid until the next call.
 func Packets(conn *net.UDPConn) (next func() ([]byte, error)) {
@@ -70,31 +53,7 @@ func coalesce(conn *net.UDPConn) (*coalesced, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ask for coalesced packets: %w", err)
 	}
-	return &coalesced{UDPConn: conn, raw: raw}, nil
-}
-
-// ReadBatch fills the first message. quic-go finds it by its name and calls it instead of reading the socket. It
-// replaces the buffers that were filled, so the others would have waited since the last frame and left the cache.
-func (c *coalesced) ReadBatch(list []ipv4.Message, _ int) (n int, err error) {
-	packet, err := c.next()
-	if err != nil {
-		return 0, err
-	}
-	m := &list[0]
-	m.N, m.NN, m.Addr = copy(m.Buffers[0], packet), copy(m.OOB, c.control), c.from
-	return 1, nil
-}
-
-// TryWriteMsgUDP sends b to an IPv4 address if that takes no waiting. The quic-go that build/quic makes finds it by its
-// name, and saves waking a goroutine for each acknowledgement.
-func (c *coalesced) TryWriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (sent bool) {
-	ip := addr.IP.To4()
-	if ip == nil {
-		return false
-	}
-	to := &syscall.SockaddrInet4{Addr: [4]byte(ip), Port: addr.Port}
-	err := c.raw.Control(func(fd uintptr) { sent = syscall.Sendmsg(int(fd), b, oob, to, 0) == nil })
-	return err == nil && sent
+	return &coalesced{raw: raw}, nil
 }
 
 // next waits for a packet.
@@ -142,18 +101,12 @@ func (c *coalesced) receive(fd int) error {
 	if c.piece == nil {
 		c.piece = pieces.Get().(*piece)
 	}
-	n, control, _, from, err := syscall.Recvmsg(fd, c.piece.data[:], c.piece.control[:], 0)
+	n, control, _, _, err := syscall.Recvmsg(fd, c.piece.data[:], c.piece.control[:], 0)
 	if err != nil {
 		pieces.Put(c.piece)
 		c.piece, c.rest, c.control = nil, nil, nil
 		return err
 	}
 	c.rest, c.control = c.piece.data[:n], c.piece.control[:control]
-	switch from := from.(type) {
-	case *syscall.SockaddrInet4:
-		c.from = &net.UDPAddr{IP: from.Addr[:], Port: from.Port}
-	case *syscall.SockaddrInet6:
-		c.from = &net.UDPAddr{IP: from.Addr[:], Port: from.Port}
-	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"net"
 	"testing"
 
-	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -13,7 +12,11 @@ import (
 
 // TestCoalesced sends packets in one system call and reads them one by one.
 func TestCoalesced(t *testing.T) {
-	pc, err := Listen("udp4")
+	pc, err := net.ListenUDP("udp4", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := coalesce(pc)
 	if err != nil {
 		testtool.Missing(t, "UDP_GRO", "Linux 5.0 or later: "+err.Error())
 	}
@@ -38,22 +41,12 @@ func TestCoalesced(t *testing.T) {
 
 	var sizes []int
 	var got []byte
-	list := make([]ipv4.Message, 3)
-	for i := range list {
-		list[i].Buffers, list[i].OOB = [][]byte{make([]byte, 1500)}, make([]byte, 100)
-	}
 	for len(got) < len(sent) {
-		n, err := pc.(*coalesced).ReadBatch(list, 0)
-		if err != nil || n == 0 {
-			t.Fatalf("ReadBatch = %d, %v", n, err)
+		packet, err := c.next()
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, m := range list[:n] {
-			sizes = append(sizes, m.N)
-			got = append(got, m.Buffers[0][:m.N]...)
-			if m.Addr.String() != sender.LocalAddr().String() {
-				t.Errorf("from %v, want %v", m.Addr, sender.LocalAddr())
-			}
-		}
+		sizes, got = append(sizes, len(packet)), append(got, packet...)
 	}
 	if !bytes.Equal(got, sent) || len(sizes) != 4 || sizes[0] != 1000 || sizes[3] != 500 {
 		t.Errorf("packets of %v bytes, the right ones: %v; want 1000, 1000, 1000, 500", sizes, bytes.Equal(got, sent))
@@ -64,11 +57,11 @@ func TestCoalesced(t *testing.T) {
 	if _, err := sender.Write(nil); err != nil {
 		t.Fatal(err)
 	}
-	if n, err := pc.(*coalesced).ReadBatch(list, 0); n != 1 || err != nil || list[0].N != 0 {
-		t.Errorf("an empty packet: %d, %v, %d bytes", n, err, list[0].N)
+	if packet, err := c.next(); err != nil || len(packet) != 0 {
+		t.Errorf("an empty packet: %v, %d bytes", err, len(packet))
 	}
 	pc.Close()
-	if n, err := pc.(*coalesced).ReadBatch(list, 0); n != 0 || err == nil {
-		t.Errorf("after Close: %d, %v, want an error", n, err)
+	if _, err := c.next(); err == nil {
+		t.Error("no error after Close")
 	}
 }
