@@ -5,7 +5,6 @@
 package unsent
 
 import (
-	"context"
 	"math"
 	"net"
 	"sync/atomic"
@@ -24,16 +23,10 @@ const (
 	congestedFor = 250 * time.Millisecond
 )
 
-// Listen opens a TCP listener whose connections can be limited. Go's default, Multipath TCP, queues above the TCP socket.
-func Listen(addr string) (net.Listener, error) {
-	var lc net.ListenConfig
-	lc.SetMultipathTCP(false)
-	return lc.Listen(context.Background(), "tcp", addr)
-}
-
 // Limiter holds the writer of a socket back. Only that writer may use it, except for Congested.
 type Limiter struct {
 	socket    syscall.RawConn // nil = no limit
+	conn      *conn           // nil = writes are not gathered
 	limit     int             // set on the socket; 0 = none yet
 	unchecked int             // bytes written since the last check
 	waited    time.Time
@@ -42,15 +35,18 @@ type Limiter struct {
 
 // NewLimiter returns a limiter for the socket below c, which it finds through NetConn methods like that of TLS.
 func NewLimiter(c net.Conn) *Limiter {
+	l := new(Limiter)
 	for {
 		switch layer := c.(type) {
+		case *conn:
+			l.conn, c = layer, layer.TCPConn
 		case interface{ NetConn() net.Conn }:
 			c = layer.NetConn()
 		case *net.TCPConn:
-			socket, _ := layer.SyscallConn() // nil if it is not open, which the first write reports
-			return &Limiter{socket: socket}
+			l.socket, _ = layer.SyscallConn() // nil if it is not open, which the first write reports
+			return l
 		default:
-			return new(Limiter)
+			return l
 		}
 	}
 }

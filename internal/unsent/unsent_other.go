@@ -9,5 +9,7 @@ func (l *Limiter) hasRoom(uintptr) bool {
 	return true
 }
 
+func (l *Limiter) tryWrite([]byte) int { return 0 }
+
 // LimitUnread does nothing on this system.
 func LimitUnread(string, string, syscall.RawConn) error { return nil }

@@ -3,6 +3,7 @@ package qmux
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
 )
@@ -14,6 +15,7 @@ type sendStream struct {
 
 	buf    []byte // queued, from head on not yet sent
 	head   int
+	shared bool       // buf may be the caller's, so it is not reused
 	sent   uint64     // bytes in frames so far
 	credit sendCredit // of this stream
 
@@ -74,6 +76,25 @@ func (s *sendStream) TryWrite(p []byte) error {
 	return nil
 }
 
+// TryWriteShared queues p without copying it, if Write would not have to wait; p must not change any more. As with Write,
+// what is queued counts as sent.
+func (s *sendStream) TryWriteShared(p []byte, sent func()) bool {
+	s.c.mu.Lock()
+	defer s.c.mu.Unlock()
+	congested := s.c.throttle != nil && s.c.throttle.Congested()
+	if congested || len(p) == 0 || s.writeErrLocked() != nil || len(p) > s.roomLocked(s.c.cfg.QueueBytes/2) {
+		return false
+	}
+	if len(s.buf) > 0 {
+		s.queueLocked(p)
+	} else {
+		s.buf, s.shared = slices.Clip(p), true
+		s.queuedLocked(len(p))
+	}
+	sent()
+	return true
+}
+
 func (s *sendStream) writeErrLocked() error {
 	switch {
 	case s.err != nil:
@@ -97,7 +118,11 @@ func (s *sendStream) queueLocked(p []byte) {
 		return
 	}
 	s.buf = append(s.buf, p...)
-	n := len(p)
+	s.queuedLocked(len(p))
+}
+
+// queuedLocked counts n more bytes in buf.
+func (s *sendStream) queuedLocked(n int) {
 	s.credit.used += uint64(n)
 	s.c.credit.used += uint64(n)
 	s.c.queued += n
@@ -116,8 +141,8 @@ func (s *sendStream) consume(n int) {
 		return
 	}
 	s.head, s.buf = 0, s.buf[:0]
-	if cap(s.buf) > maxKeptBuffer {
-		s.buf = nil
+	if s.shared || cap(s.buf) > maxKeptBuffer {
+		s.buf, s.shared = nil, false
 	}
 }
 

@@ -1,7 +1,6 @@
 package qmux
 
 import (
-	"fmt"
 	"time"
 
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -13,26 +12,6 @@ const (
 	// minFragment is the least stream data worth splitting off for the rest of a record.
 	minFragment = 64
 )
-
-// writeLoop is the one writer of the pipe.
-func (c *Conn) writeLoop() {
-	buf := make([]byte, 0, wire.MaxRecord)
-	for {
-		message, over := c.nextMessage(buf)
-		switch {
-		case len(message) > 0:
-			if err := c.pipe.WriteMessage(message); err != nil {
-				c.finish(fmt.Errorf("write: %w", err), nil)
-				return
-			}
-			c.bytesSent.Add(uint64(len(message)))
-		case over:
-			return
-		default:
-			<-c.work
-		}
-	}
-}
 
 // nextMessage fills buf with what is most urgent. over means that nothing will
 // follow an empty message.

@@ -13,8 +13,8 @@ func QuickAck(c net.Conn) {
 	if t, ok := c.(*tls.Conn); ok {
 		c = t.NetConn()
 	}
-	t, ok := c.(*net.TCPConn)
-	if !ok {
+	t, ok := c.(syscall.Conn)
+	if !ok || c.LocalAddr().Network() != "tcp" {
 		return
 	}
 	raw, err := t.SyscallConn()

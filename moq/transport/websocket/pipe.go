@@ -148,11 +148,23 @@ func readAll(r io.Reader, b []byte) ([]byte, error) {
 }
 
 // WriteMessage sends p as one binary message.
-func (p *pipe) WriteMessage(b []byte) error {
+func (p *pipe) WriteMessage(b []byte) error { return p.WriteMessages([][]byte{b}) }
+
+// WriteMessages sends binary messages together.
+func (p *pipe) WriteMessages(messages [][]byte) error {
 	p.writing.Store(true)
-	err := p.ws.Write(context.Background(), websocket.MessageBinary, b)
+	size := 0
+	err := p.Gather(func() error {
+		for _, b := range messages {
+			if err := p.ws.Write(context.Background(), websocket.MessageBinary, b); err != nil {
+				return err
+			}
+			size += len(b)
+		}
+		return nil
+	})
 	if err == nil {
-		err = p.Wrote(len(b))
+		err = p.Wrote(size)
 	}
 	p.writing.Store(false)
 	if said := p.pinged.Swap(nil); said != nil && err == nil && p.frames != nil {

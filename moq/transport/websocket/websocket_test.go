@@ -18,6 +18,7 @@ import (
 	"github.com/coder/websocket"
 	"go.uber.org/goleak"
 
+	"github.com/moqmesh/moqmesh/internal/unsent"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
@@ -49,6 +50,11 @@ func (a *acceptor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (a *acceptor) serve(t *testing.T, tls bool) *httptest.Server {
 	t.Helper()
 	s := httptest.NewUnstartedServer(a)
+	ln, err := unsent.Listen("127.0.0.1:0") // as a relay does
+	if err = errors.Join(err, s.Listener.Close()); err != nil {
+		t.Fatal(err)
+	}
+	s.Listener = ln
 	if tls {
 		s.StartTLS()
 	} else {

@@ -222,8 +222,8 @@ func (g *groupSender) queue() bool {
 // Sharing is implemented by the streams of some transports.
 type Sharing interface {
 	// TryWriteShared queues p without copying it; p must not change any more. sent is called when
-	// the last byte has been sent or the peer has stopped the stream. It must not block or use the
-	// stream.
+	// the last byte counts as sent, which can be at once, or the peer has stopped the stream. It must
+	// not block or use the stream.
 	TryWriteShared(p []byte, sent func()) bool
 }
 
