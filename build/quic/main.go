@@ -47,6 +47,7 @@ var lines = []struct{ file, in, line string }{
 	{"received_packet_queue.go", "Push", "if q.pushBacklog(p, source) { return true }"},
 	{"received_packet_queue.go", "Pop", "q.settleBacklog()"},
 	{"received_packet_queue.go", "Clear", "q.endBacklog()"},
+	{"streams_map_incoming.go", "newIncomingStreamsMap", "queueMaxStreams = batchStreamCredit(maxStreams, queueMaxStreams)"},
 	{"server.go", "baseServer", "refusals refusals"},
 	{"server.go", "handleInitialImpl", "s.watchRefusals(p, hdr)"},
 	{"server.go", "refuseNewConn", "if s.refuseWithReason(p, hdr) { return }"},
