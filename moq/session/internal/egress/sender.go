@@ -5,6 +5,7 @@ package egress
 import (
 	"context"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -186,9 +187,12 @@ func (d *Sender) pump(v *Delivery) {
 		if v.replay && opts.Start.Kind == moq.StartAt { // it would lower the start of the feed that all share
 			opts.Start = v.opts.Start
 		}
-		v.opts, v.priority = *opts, opts.Priority
+		v.opts = *opts
 		v.sub.Update(v.opts)
-		d.rank()
+		if v.priority != opts.Priority {
+			v.priority = opts.Priority
+			d.rank()
+		}
 	}
 	if v.serve() {
 		d.remove(v)
@@ -201,15 +205,27 @@ func (d *Sender) admit(v *Delivery) {
 		return
 	}
 	v.admitted = true
-	d.all = append(d.all, v)
-	d.rank()
+	i := sort.Search(len(d.all), func(i int) bool { return d.all[i].rank() < v.rank() })
+	if d.all = slices.Insert(d.all, i, v); d.ranksWith(v, i-1) {
+		v.setUrgency(d.all[i-1].urgency)
+	} else {
+		d.rank()
+	}
+}
+
+// ranksWith reports whether there is a subscription at i that has the urgency of v. Then v comes and goes without changing
+// that of any other, of which a link has thousands.
+func (d *Sender) ranksWith(v *Delivery, i int) bool {
+	return i >= 0 && i < len(d.all) && d.all[i].rank() == v.rank() && d.all[i].replay == v.replay
 }
 
 func (d *Sender) remove(v *Delivery) {
 	v.over = true
 	v.sub.Close()
-	d.all = slices.DeleteFunc(d.all, func(o *Delivery) bool { return o == v })
-	d.rank()
+	i := slices.Index(d.all, v)
+	if d.all = slices.Delete(d.all, i, i+1); !d.ranksWith(v, i-1) && !d.ranksWith(v, i) {
+		d.rank()
+	}
 	close(v.donec)
 }
 
