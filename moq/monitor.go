@@ -3,6 +3,7 @@ package moq
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/moq/route"
@@ -26,8 +27,11 @@ const (
 // Guarded by Origin.mu.
 type monitor struct {
 	on       bool
-	trusting bool                     // see TrustLinks
-	flows    map[string]*flow         // by path
+	trusting bool             // see TrustLinks
+	flows    map[string]*flow // by path
+	order    []*flow          // the same, sorted by path unless added is set
+	added    bool
+	samples  []sample                 // an empty buffer, or nil while it is in use
 	orphans  map[*Broadcast]time.Time // see orphan.go; when they last had data
 	sampled  time.Time                // zero while there are no flows
 	rated    time.Time
@@ -37,6 +41,7 @@ type monitor struct {
 
 // flow is a monitored broadcast.
 type flow struct {
+	path     string
 	over     []*Neighbour  // that it is pulled from: the serving one first
 	lone     bool          // its only route is its publisher, which is probed only while frames are overdue
 	idle     bool          // it has no readers, and is only probed; see [route.Table.Sought]
@@ -106,12 +111,12 @@ func (o *Origin) monitorLocked(path string, n *name) {
 	}
 	if f == nil {
 		serving, _ := o.table.Serving(path)
-		f = &flow{advanced: o.now, hops: serving.Hops}
+		f = &flow{path: path, advanced: o.now, hops: serving.Hops}
 		if len(m.flows) == 0 {
 			m.sampled, m.rated = o.now, o.now
 			o.signalLocked()
 		}
-		m.flows[path] = f
+		m.flows[path], m.order, m.added = f, append(m.order, f), true
 	}
 	for _, nb := range over {
 		nb.use(1)
@@ -170,6 +175,7 @@ func (m *monitor) due() time.Time {
 // sample is the progress of a flow.
 type sample struct {
 	path    string
+	f       *flow
 	b       *Broadcast // nil if the path has none
 	forgive bool
 	progress
@@ -198,10 +204,9 @@ func (o *Origin) sample(now time.Time) {
 				over = append(over, *done)
 			}
 		}
-		maps.DeleteFunc(o.monitor.flows, func(_ string, f *flow) bool { // readers may return with another publisher
-			return !f.used() && !f.idle && f.pending == nil && now.Sub(f.unused) >= gapLongest
-		})
-		report = o.monitor.onSwitch
+		o.monitor.prune(now)
+		clear(samples)
+		o.monitor.samples, report = samples[:0], o.monitor.onSwitch
 		return append(changes, o.rateLocked(now)...)
 	})
 	for _, s := range over {
@@ -209,6 +214,17 @@ func (o *Origin) sample(now time.Time) {
 			report(s)
 		}
 	}
+}
+
+// prune removes the flows that have had no readers for a while. Until then readers may return with another publisher.
+func (m *monitor) prune(now time.Time) {
+	m.order = slices.DeleteFunc(m.order, func(f *flow) bool {
+		over := !f.used() && !f.idle && f.pending == nil && now.Sub(f.unused) >= gapLongest
+		if over {
+			delete(m.flows, f.path)
+		}
+		return over
+	})
 }
 
 // beginSamples lists the flows, sorted, and the orphans, if a sample is due.
@@ -220,9 +236,13 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 		return nil, nil
 	}
 	m.sampled = now
-	for _, path := range slices.Sorted(maps.Keys(m.flows)) {
-		f, s := m.flows[path], sample{path: path}
-		if n := o.names[path]; n != nil {
+	if m.added { // a stable sort is quick on a list that is nearly in order
+		slices.SortStableFunc(m.order, func(a, b *flow) int { return strings.Compare(a.path, b.path) })
+	}
+	samples, m.samples, m.added = m.samples, nil, false
+	for _, f := range m.order {
+		s := sample{path: f.path, f: f}
+		if n := o.names[f.path]; n != nil {
 			s.b = n.b
 		}
 		s.forgive, f.forgive = f.forgive, false
@@ -234,7 +254,7 @@ func (o *Origin) beginSamples(now time.Time) (samples []sample, orphans []*Broad
 // overdueLocked has the link of a flow probed closely while its frames are overdue, since that alone does not tell a
 // fault from a pause.
 func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
-	f := o.monitor.flows[s.path]
+	f := s.f
 	if !f.used() || s.b != nil && s.b.IsReplay() { // a replay is not read in real time
 		return nil
 	}
@@ -259,7 +279,7 @@ func (o *Origin) overdueLocked(s sample, now time.Time) []route.Change {
 
 // judgeLocked leaves a route that is too slow, or delivers nothing.
 func (o *Origin) judgeLocked(s sample, now time.Time) []route.Change {
-	f := o.monitor.flows[s.path]
+	f := s.f
 	f.bytes += s.bytes
 	if len(f.over) == 0 || f.forgive || o.monitor.trusting {
 		return nil

@@ -71,7 +71,7 @@ func (o *Origin) followRouteLocked(path string, to route.Choice, switched bool) 
 
 // closeGapLocked follows the progress of a flow, and returns its switch when the gap is known.
 func (o *Origin) closeGapLocked(s sample, now time.Time) *Switch {
-	f := o.monitor.flows[s.path]
+	f := s.f
 	gap, done := (now.Sub(f.advanced) - sampleEvery).Round(sampleEvery), f.pending
 	if s.advanced {
 		f.advanced, f.flowed = now, true
