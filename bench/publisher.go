@@ -81,8 +81,9 @@ func (p *publisher) run(ctx context.Context) error {
 			return fmt.Errorf("write frame %d: %w", n, err)
 		}
 	}
+	err := p.clock.until(ctx, p.load.due(p.win.end)+p.offset) // ending subscriptions is no part of the window
 	p.track.Finish()
-	return nil
+	return err
 }
 
 // write adds frame n to its group and returns the group that is then open.
