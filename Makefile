@@ -190,7 +190,7 @@ soak: build ## 1,000 viewers, some of them stopped, and 5,000 idle sessions, int
 	taskset -c 1 ./bin/moqmesh bench soak --relay-cpus 0 --out bench/results
 	$(MAKE) play
 
-profile: build ## record the profile that the compiler optimises the relay by, 2 minutes
+profile: build ## record the profile that the compiler optimises the relay by, 3 minutes
 	bench/profile
 
 dist: $(QUIC) ## static programs for amd64 and arm64, into dist/
