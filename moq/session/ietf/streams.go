@@ -43,7 +43,7 @@ func (s *Session) settleStreams(ctx context.Context) error {
 
 // open implements requests.
 func (t *streams) open(ctx context.Context, ask func(id uint64) moqt.Message) (exchange, error) {
-	stream, err := t.s.peer.Conn.OpenStream(ctx)
+	stream, err := t.s.peer.OpenRequest(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("open stream: %w", err)
 	}

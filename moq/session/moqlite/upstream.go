@@ -78,7 +78,7 @@ func (s *Session) request(ctx context.Context, kind lite.BidiStream, class core.
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.peer.Limits.Request, moq.ErrTimeout)
 	defer cancel()
-	stream, err := s.peer.Conn.OpenStream(ctx)
+	stream, err := s.peer.OpenRequest(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("open stream: %w", cmp.Or(context.Cause(ctx), err))
 	}

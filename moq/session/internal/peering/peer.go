@@ -56,7 +56,7 @@ type Peer struct {
 
 	replayFetches chan struct{} // a token for each fetch of a replay that we have open
 
-	warnSilent, warnSurplus, warnFlattened sync.Once
+	warnSilent, warnSurplus, warnFlattened, warnNoStream sync.Once
 }
 
 // Init sets up a peer that has connected. Groups are sent over sending, which is conn or a wrapper
@@ -252,6 +252,19 @@ func (p *Peer) CountTimeout(err error) {
 func (p *Peer) Silent(path string) {
 	p.Counters().SilentRoutes.Add(1)
 	p.warnSilent.Do(func() { p.Log.Warn("peer leaves requests unanswered", "broadcast", path) })
+}
+
+// OpenRequest opens the stream of a request. The first time that this is given up after more than a moment, it logs that
+// the peer's limit on streams is the cause.
+func (p *Peer) OpenRequest(ctx context.Context) (core.Stream, error) {
+	began := time.Now()
+	stream, err := p.Conn.OpenStream(ctx)
+	if err != nil && !core.Ended(err) && time.Since(began) >= time.Second {
+		p.warnNoStream.Do(func() {
+			p.Log.Warn("peer allows no more streams, so further tracks cannot be requested", "cure", "raise quic.max_streams at both ends")
+		})
+	}
+	return stream, err
 }
 
 // Surplus counts a refused announcement, and logs the first. Most protocols have no way to tell the
