@@ -38,7 +38,7 @@ func serveOrigin(t *testing.T, origin *moq.Origin) string {
 			if in.URL != nil {
 				access.Root = strings.Trim(in.URL.Path, "/")
 			}
-			s.Run(ctx, access)
+			_ = s.Run(ctx, access)
 		}
 	}).String()
 }
