@@ -39,7 +39,7 @@ func (g *linkGauge) take(now time.Time, links []admin.Link) []heartbeat.PeerLink
 		case !l.Up:
 		case !due && i >= 0:
 			is.Mbps, is.Loss, is.BackMbps = g.are[i].Mbps, g.are[i].Loss, g.are[i].BackMbps
-		case due && known && passed > 0 && was.Session == l.Session:
+		case due && known && passed > 0 && continues(was, l):
 			bytes := l.Received - was.Received
 			if l.Inbound {
 				bytes = l.Sent - was.Sent
@@ -56,6 +56,12 @@ func (g *linkGauge) take(now time.Time, links []admin.Link) []heartbeat.PeerLink
 	}
 	g.are = next
 	return next
+}
+
+// continues reports whether two readings are of one session. A relay that restarts uses the same numbers again.
+func continues(was, is admin.Link) bool {
+	return is.Session == was.Session && is.Sent >= was.Sent && is.Received >= was.Received &&
+		is.PacketsSent >= was.PacketsSent && is.PacketsReceived >= was.PacketsReceived
 }
 
 // mediaLoss returns the lost share of the packets between two readings, in the direction that carried more if the relay

@@ -28,7 +28,8 @@ func TestLinkGauge(t *testing.T) {
 		{12, link(1, 99e6, 99e6, 1000, 999), "16.000 0.010 8.000 0.010"}, // the same until the next period ends
 		{20, link(1, 10e6, 20e6, 100, 1), "0.000 - 0.000 -"},             // nothing was sent
 		{30, link(2, 1e6, 1e6, 10, 0), "- - - -"},                        // another session
-		{40, link(0, 0, 0, 0, 0), "- - - -"},
+		{40, link(2, 1e3, 1e3, 5, 0), "- - - -"},                         // the relay has restarted, and used the number again
+		{50, link(0, 0, 0, 0, 0), "- - - -"},
 		{35, link(2, 1e6, 1e6, 10, 0), "- - - -"}, // the clock was set back
 	} {
 		var got []string
