@@ -28,6 +28,9 @@ func (c *whatIf) addSteeringFlags() {
 		if err != nil {
 			return errors.New("want a whole number of milliseconds")
 		}
+		if v[0] == v[1] {
+			return errors.New("want two different regions")
+		}
 		q.Steering.RoundTrips[whatif.Pair(v[0], v[1])] = time.Duration(ms) * time.Millisecond
 		return nil
 	})

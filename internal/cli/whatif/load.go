@@ -52,14 +52,15 @@ func streamsOf(mbps float64, count int) []Stream {
 // EvenLoad returns a load in which every edge has so many viewers, who are spread over streams of one rate. streams is at
 // least 1.
 func EvenLoad(f *fleet.File, streams int, mbps float64, viewers int) Load {
-	l := Load{Streams: streamsOf(float64(streams)*mbps, min(streams, MaxStreams)), Edges: make(map[string]EdgeLoad)}
+	pulled := min(streams, max(viewers, 1)) // the same at every edge; others would take publishers' shares, and carry nothing
+	l := Load{Streams: streamsOf(float64(pulled)*mbps, min(pulled, MaxStreams)), Edges: make(map[string]EdgeLoad)}
 	l.Audiences = make(map[string]Audiences)
 	for _, r := range f.Regions {
 		if all := viewers * len(r.Serving()); all > 0 {
 			l.Audiences[r.ID], l.Watched = evenAudiences(all, streams, mbps), max(l.Watched, min(all, streams))
 		}
 		for _, e := range r.Serving() {
-			pulls, _ := l.take(0, float64(min(streams, viewers))*mbps, float64(streams)*mbps)
+			pulls, _ := l.take(0, float64(min(streams, viewers))*mbps, float64(pulled)*mbps)
 			l.Edges[e.ID] = EdgeLoad{float64(viewers) * mbps, pulls}
 		}
 	}

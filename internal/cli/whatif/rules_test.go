@@ -68,6 +68,17 @@ func TestStreamsStartAtNearOrigins(t *testing.T) {
 	}
 }
 
+// Streams that nobody watches do not take the publishers' shares.
+func TestNearOriginsWithMoreStreamsThanViewers(t *testing.T) {
+	f := fleetOf(t, 3, 1, `"near_origins": true`)
+	for _, streams := range []int{10, 50, 5000} {
+		got := rates(ask(t, Question{File: f, Load: EvenLoad(f, streams, 5, 10), Publishers: map[string]float64{"r1": 0.4}}))
+		if got["o1>o0"].After != 20 {
+			t.Errorf("%d streams: %v, want 20 Mbit/s towards home", streams, got)
+		}
+	}
+}
+
 func TestCapacityTowardsHome(t *testing.T) {
 	f := fleetOf(t, 3, 1, `"near_origins": true, "link_costs": {"r1": {"r2": 1}}, "link_capacities": {"r1": {"r0": "30 Mbit/s"}}`)
 	got := rates(ask(t, Question{File: f, Load: EvenLoad(f, 10, 5, 100), Publishers: map[string]float64{"r1": 1}}))
