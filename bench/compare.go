@@ -190,6 +190,9 @@ func (c *comparison) fanoutOn(ctx context.Context, s stage, at cell) (*FanoutRes
 
 // grace is how long late frames are waited for.
 func (c *comparison) grace(load Load) time.Duration {
+	if load.Broadcasts > 0 { // the last publisher's frames are due at the very end, and the wait ends when all have come
+		return max(c.cfg.Grace, maxAge)
+	}
 	if load.Paths {
 		return c.cfg.Grace + time.Duration(load.Upstream+2)*pathRTT
 	}

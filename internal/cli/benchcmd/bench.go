@@ -74,7 +74,7 @@ func benchFanout(ctx context.Context, args []string, std cli.Streams) error {
 	f.SizeVar(&cfg.Load.FrameBytes, "frame-size", 300, "`BYTES` of a frame's payload")
 	f.IntVar(&cfg.Load.GroupFrames, "group-size", 1, "`FRAMES` in a group")
 	f.IntVar(&cfg.Load.Viewers, "viewers", 100, "`NUMBER` of viewers")
-	f.IntVar(&cfg.Load.Broadcasts, "broadcasts", 0, "`NUMBER` of broadcasts to share among the viewers, each watched once (default: one that all watch)")
+	f.IntVar(&cfg.Load.Broadcasts, "broadcasts", 0, "`NUMBER` of broadcasts that are each watched once; a multiple of --viewers (default: one that all watch)")
 	f.BoolVar(&cfg.Load.ObjectStreams, "object-streams", false, "send each frame on a stream of its own; needs a --protocol of MoQ Transport")
 	f.BoolVar(&cfg.Load.Paths, "paths", false, "put the publisher behind 20 Mbit/s and each viewer behind 50, with 20 ms of round trip each")
 	f.DurationVar(&cfg.Window, "duration", 10*time.Second, "`TIME` to measure")
