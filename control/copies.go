@@ -3,8 +3,10 @@ package control
 import (
 	"context"
 	"maps"
+	"net/http"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -75,6 +77,9 @@ type copiesDocument struct{ Body apitypes.Copies }
 func (c *copyCounter) list(ctx context.Context, in *copiesQuery) (*copiesDocument, error) {
 	if c.tracker.Fleet() == nil {
 		return nil, errNoFleet
+	}
+	if in.Stream != "" && !strings.HasPrefix(in.Stream, "st_") {
+		return nil, problem(http.StatusBadRequest, "stream must be an id that begins with st_, not a name")
 	}
 	all, err := c.all(ctx)
 	if err != nil {

@@ -26,7 +26,8 @@ func TestCopies(t *testing.T) {
 			t.Errorf("%+v", v)
 		}
 		i.open(testOperator, "/streams").reads("Copies of all streams: 2.", "watched: 1.")
-		i.open(testOperator, "/streams?id="+cam).reads("Copies: 2,", "east-edge1", "has 2.")
+		i.open(testOperator, "/streams?id="+cam).reads("Copies: 2,", "Viewers at east-edge1", ": 2.")
+		i.call("GET", "/v1/fleet/copies?stream=cam", testOperator, "").want(400)
 
 		delete(sessions, "east-origin")
 		i.call("POST", "/v1/fleet/heartbeat", testMeter, `{"node":"east-origin","seq":1000,"relay_ok":false}`).want(200)

@@ -117,6 +117,8 @@ type Overview struct {
 	Currency     string            `json:"currency,omitempty"` // of cost_per_hour; absent = the fleet file has no prices
 	// PriceOrder has the regions, cheapest first, each with the reason; absent = prices do not steer viewers.
 	PriceOrder []string `json:"price_order,omitempty"`
+	// Affinity: the edges in ViewerRelays are an example, since they depend on the stream.
+	Affinity bool `json:"affinity,omitempty"`
 	// NearOrigins: publishers that name a region connect there first.
 	NearOrigins bool `json:"near_origins,omitempty"`
 
@@ -174,6 +176,8 @@ type Link struct {
 	Loss  *float64 `json:"loss,omitempty"` // share of the packets towards it, 0 to 1
 	// BackMbps is what the dialling origin sends; absent without near origins.
 	BackMbps float64 `json:"back_mbps,omitempty"`
+	// BackCostPerHour is the part of CostPerHour that BackMbps causes.
+	BackCostPerHour float64 `json:"back_cost_per_hour,omitempty"`
 	// CostPerHour is the price of Mbps and BackMbps in money; absent = rate or price is unknown.
 	CostPerHour *float64 `json:"cost_per_hour,omitempty"`
 }

@@ -61,7 +61,8 @@ func (s *State) Overview(now time.Time) Overview {
 	offer := s.Offer(now)
 	doc := Overview{
 		State: s.health(), Condition: s.condition(), Home: s.file.Home, At: clock(now), Links: []Link{}, Alerts: slices.Clone(s.alerts), Events: s.listEvents(),
-		StandIn: s.standIn(), ViewerRelays: offer.Relays, Degraded: offer.Degraded, PriceOrder: s.priceOrder(), NearOrigins: s.file.NearOrigins,
+		StandIn: s.standIn(), ViewerRelays: offer.Relays, Degraded: offer.Degraded, PriceOrder: s.priceOrder(),
+		Affinity: s.file.Affinity, NearOrigins: s.file.NearOrigins,
 	}
 	if doc.Alerts == nil {
 		doc.Alerts = []Alert{}

@@ -1,6 +1,9 @@
 package fleet
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // gigabytesAnHour is what 1 Mbit/s amounts to.
 const gigabytesAnHour = 1e6 / 8 * 3600 / Gigabyte
@@ -31,7 +34,8 @@ func (s *State) addCosts(doc *Overview) {
 		for i := range links {
 			if l := &links[i]; l.Mbps != nil {
 				l.CostPerHour = perHour(*l.Mbps, f.LinkPrice(l.To, l.From))
-				*l.CostPerHour += *perHour(l.BackMbps, f.LinkPrice(l.From, l.To))
+				l.BackCostPerHour = *perHour(l.BackMbps, f.LinkPrice(l.From, l.To))
+				*l.CostPerHour += l.BackCostPerHour
 				toRelays[l.From] += l.BackMbps
 				toRelays[l.To] += *l.Mbps
 			}
@@ -58,6 +62,20 @@ func (o *Overview) AddServices(f *File, all []Service) {
 			}
 		}
 	}
+}
+
+// PaidLinks returns each direction of a link that costs something at present, as a link over which From pulls. Only From, To
+// and CostPerHour are set.
+func (o Overview) PaidLinks() (paid []Link) {
+	for _, l := range slices.Concat(o.Links, o.OtherLinks) {
+		if l.CostPerHour != nil && *l.CostPerHour > l.BackCostPerHour {
+			paid = append(paid, Link{From: l.From, To: l.To, CostPerHour: new(*l.CostPerHour - l.BackCostPerHour)})
+		}
+		if l.BackCostPerHour > 0 {
+			paid = append(paid, Link{From: l.To, To: l.From, CostPerHour: &l.BackCostPerHour})
+		}
+	}
+	return paid
 }
 
 // CostPerHour returns what the traffic of all links and regions costs at its present rates.

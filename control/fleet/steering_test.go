@@ -84,4 +84,7 @@ func TestTrafficTowardsHome(t *testing.T) {
 	if got := fmt.Sprintf("%s %.2f %.2f", v.PriceOrder[0], *v.Regions[2].CostPerHour, v.CostPerHour()); got != "host (0.005 USD a GB) 0.45 7.65" {
 		t.Errorf("first region, cost of its viewers, and total: %s", got)
 	}
+	if paid := v.PaidLinks(); len(paid) != 1 || paid[0].To != "host" || *paid[0].CostPerHour != 7.2 {
+		t.Errorf("%+v, want only what is pulled from host", paid)
+	}
 }

@@ -58,10 +58,8 @@ func costTableOf(v fleet.Overview, past apitypes.Costs, err error) *costTable {
 	for _, r := range v.Regions {
 		row(r.ID, "", "").now = r.CostPerHour
 	}
-	for _, l := range slices.Concat(v.Links, v.OtherLinks) {
-		if l.CostPerHour != nil && *l.CostPerHour > 0 {
-			row("", l.From, l.To).now = l.CostPerHour
-		}
+	for _, l := range v.PaidLinks() {
+		row("", l.From, l.To).now = l.CostPerHour
 	}
 	for _, item := range past.Items {
 		age := int(today.Sub(item.Day) / (24 * time.Hour))

@@ -187,6 +187,9 @@ func (b branch) Flow() string {
 			all[0] += " of " + rate(float64(b.Link.Capacity)/1e6)
 		}
 	}
+	if b.Link.BackMbps >= 0.1 {
+		all = append(all, short(b.Link.BackMbps)+" back")
+	}
 	if b.Link.RTTms > 0 {
 		all = append(all, short(b.Link.RTTms)+" ms")
 	}

@@ -147,7 +147,7 @@ func TestNearOrigin(t *testing.T) {
 	f.publish("standby", "west", "10000000")
 	f.awaitCosts(map[string]float64{
 		"east": 9, "west": 9, "south": 9, "south-edge1 south-origin": 1, "west-origin east-origin": 2,
-		"south-origin east-origin": 5, // sent by the relay that dials
+		"east-origin south-origin": 5, // sent by the relay that dials
 	})
 	f.awaitEntry(southOrigin, originHost, westOrigin)
 	flows()

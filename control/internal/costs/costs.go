@@ -47,9 +47,16 @@ func Items(file *fleet.File, usage []ledger.Row, links []ledger.LinkDay, split S
 			add(itemKey{day: r.Start, region: r.Region}, r.Scope, r.Sent, file.ViewerPrice(r.Region))
 		}
 	}
+	sendsBack := make(map[string]bool) // media, over links that it dials
+	for _, r := range file.Regions {
+		sendsBack[r.Origin.ID] = file.NearOrigins
+	}
 	for _, l := range links {
 		key := itemKey{day: l.Day, from: l.Node, to: l.Peer}
 		add(key, l.Scope, l.Received, file.LinkPrice(l.Peer, l.Node))
+		if sendsBack[l.Node] {
+			key.from, key.to = l.Peer, l.Node
+		}
 		add(key, l.Scope, l.Sent, file.LinkPrice(l.Node, l.Peer))
 	}
 	items = make([]apitypes.CostItem, 0, len(all))

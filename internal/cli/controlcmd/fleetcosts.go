@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
@@ -77,10 +76,8 @@ func printPresentCosts(out io.Writer, v fleet.Overview) error {
 			line(trafficName(r.ID, "", ""), *r.CostPerHour)
 		}
 	}
-	for _, l := range slices.Concat(v.Links, v.OtherLinks) {
-		if l.CostPerHour != nil && *l.CostPerHour > 0 {
-			line(trafficName("", l.From, l.To), *l.CostPerHour)
-		}
+	for _, l := range v.PaidLinks() {
+		line(trafficName("", l.From, l.To), *l.CostPerHour)
 	}
 	line("all", v.CostPerHour())
 	return w.Flush()

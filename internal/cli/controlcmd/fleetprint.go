@@ -94,6 +94,9 @@ func printFleet(out io.Writer, v fleet.Overview) error {
 		offered = append(offered, r.ID)
 	}
 	list := cmp.Or(strings.Join(offered, ", "), "nothing")
+	if v.Affinity && len(offered) > 0 {
+		list += " (edges depend on the stream)"
+	}
 	if why := v.Hopes(); why != "" && len(offered) > 0 {
 		list += " (" + why + ")"
 	}
