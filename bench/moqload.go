@@ -113,7 +113,7 @@ func (c *comparison) moqLoadCommand(ctx context.Context, addr string, at cell, n
 		"--name", name, "--fps", strconv.FormatFloat(load.Rate, 'g', -1, 64), "--report", loadReports.String(), "--output", "/dev/stdout",
 		"--frame-size", strconv.Itoa(load.FrameBytes), "--group-size", strconv.Itoa(load.GroupFrames - 1),
 	}, more...)
-	if load.Paths { // these share its processors, and would look congested while dozens of processes take their turns
+	if load.Paths && load.Broadcasts > 0 { // the link shares its processors, and would look congested while dozens of processes take their turns
 		return launch.Pinned(ctx, c.cfg.LoadCPUs, "nice", append([]string{"-n", "19", c.cfg.secondProgram()}, args...)...)
 	}
 	return launch.Pinned(ctx, c.cfg.LoadCPUs, c.cfg.secondProgram(), args...)
