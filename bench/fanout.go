@@ -237,13 +237,13 @@ func (f *fanout) result(u used) *FanoutResult {
 	load, perViewer := f.cfg.Load, f.win.frames()
 	r := &FanoutResult{
 		URL: config.RedactURL(f.cfg.URL), Ingest: config.RedactURL(f.cfg.Ingest), Transport: f.transport, Version: f.cfg.Protocol, Load: load,
-		Expected: perViewer * uint64(len(f.viewers)),
-		Groups:   Groups{Expected: perViewer / uint64(load.GroupFrames) * uint64(len(f.viewers))},
+		Expected: perViewer * uint64(load.subscriptions()),
+		Groups:   Groups{Expected: perViewer / uint64(load.GroupFrames) * uint64(load.subscriptions())},
 		Latency:  f.latency.quantiles(), Late: f.late.quantiles(),
 		Relay: u.relay, Self: u.self, Others: u.others,
 	}
 	if f.cfg.Phases > 0 {
-		r.Phases = f.latency.results(len(f.viewers), u.phases)
+		r.Phases = f.latency.results(load.subscriptions(), u.phases)
 	}
 	var arrived, bytes uint64
 	var shares []float64
