@@ -12,7 +12,8 @@ const creditSteps = 256
 func batchStreamCredit(limit uint64, send func(protocol.StreamType, protocol.StreamNum)) func(protocol.StreamType, protocol.StreamNum) {
 	sent, step := protocol.StreamNum(limit), protocol.StreamNum(limit/creditSteps)
 	return func(kind protocol.StreamType, next protocol.StreamNum) {
-		if kind == protocol.StreamTypeBidi || next-sent >= step {
+		last := sent+step > protocol.MaxStreamCount // no whole part is left
+		if kind == protocol.StreamTypeBidi || next-sent >= step || last {
 			sent = next
 			send(kind, next)
 		}
