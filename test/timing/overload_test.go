@@ -102,7 +102,7 @@ func fill(t *testing.T, r *testrelay.Relay, name string, watched *overload, seat
 		if now.busy > 0.85 || now.asked.Before(settled) {
 			continue
 		}
-		viewers := 10
+		viewers := max(10, total/12) // a share, so that the time to fill hardly depends on what a viewer costs
 		if now.busy < 0.3 {
 			viewers = 60
 		}
