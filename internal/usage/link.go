@@ -105,7 +105,7 @@ func (m *Meter) readLinkLocked(now time.Time, l *Link) {
 	for _, n := range payload {
 		all = traffic{all.sent + n.sent, all.received + n.received}
 	}
-	all = traffic{all.sent + all.received/payloadPerAck, all.received + all.sent/payloadPerAck}
+	all = traffic{withAcks(sent, all.sent, all.received), withAcks(received, all.received, all.sent)}
 	rest := traffic{sent, received}
 	for scope, n := range payload {
 		own := traffic{share(sent, n.sent, all.sent), share(received, n.received, all.received)}
@@ -119,6 +119,12 @@ func (m *Meter) readLinkLocked(now time.Time, l *Link) {
 // (RFC 9000, 13.2.2) with some 40 bytes. These are the link's own traffic. Otherwise a small broadcast would be charged
 // with the acknowledgements of all that flows the other way.
 const payloadPerAck = 64
+
+// withAcks adds the acknowledgements of the opposite direction to a payload, as far as the bytes on the wire leave room for
+// them. Packets that arrive in a burst share one, so there can be far fewer than estimated.
+func withAcks(wire, payload, opposite uint64) uint64 {
+	return min(payload+opposite/payloadPerAck, max(wire, payload))
+}
 
 // share returns wire * part / all, where part <= all.
 func share(wire, part, all uint64) uint64 {

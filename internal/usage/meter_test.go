@@ -171,3 +171,21 @@ func TestLinksAreDividedInBothDirections(t *testing.T) {
 		}
 	})
 }
+
+// TestFewAcknowledgementsTakeNoPayload: a fast link acknowledges a whole burst at once, far less than the estimate.
+func TestFewAcknowledgementsTakeNoPayload(t *testing.T) {
+	running(t, func(t *testing.T, m *Meter, out *memoryLog) {
+		l := m.Link("https://origin.example/")
+		l.Sent("tn_a/cam", 1000)
+		l.Received("tn_b/cam", 640_000)
+		l.Begin(func() session.Stats { return session.Stats{BytesReceived: 660_000, BytesSent: 2100} })()
+		_, open := out.after(4 * time.Second)
+		sent := make(map[string]uint64)
+		for _, r := range open {
+			sent[r.Scope] = r.SentBytes
+		}
+		if sent["tn_a"] != 1000 || sent[""] != 1100 {
+			t.Errorf("sent %v, want 1000 for tn_a and 1100 for the link", sent)
+		}
+	})
+}
