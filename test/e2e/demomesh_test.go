@@ -11,10 +11,11 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-// TestDemoMesh cuts the link that brings the film and kills the origin of home, each by a click, and logs the pauses
+// TestDemoMesh cuts the link that brings the film and kills the origin of home, each by a click, and checks the pauses
 // that the page counts. It has to see both before they heal, so it wants an idle machine. The README's picture is the
 // top of its screenshot demo-origin-killed.
 func TestDemoMesh(t *testing.T) {
+	testproc.UseDefaults(t) // without link probes, a relay's death is noticed only when it is about to start again
 	b := testbrowser.Shared(t)
 	demo, urls := startDemo(t, exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
 	p := b.OpenURL(t, "demo", urls.Page)
@@ -27,10 +28,14 @@ func TestDemoMesh(t *testing.T) {
 	from, edge := stations[len(stations)-2], stations[len(stations)-1]
 	after := func(name string) {
 		goesOn(t, p)
-		var pause, route string
-		p.Evaluate(t, `document.getElementById("pause").textContent`, &pause)
+		var pause float64
+		var route string
+		p.Evaluate(t, `parseFloat(document.getElementById("pause").textContent)`, &pause)
 		p.Evaluate(t, routeShown, &route)
-		t.Logf("%s: longest pause %s, route %s", name, pause, route)
+		t.Logf("%s: longest pause %.0f ms, route %s", name, pause, route)
+		if pause > 3000 {
+			t.Errorf("%s: the video paused for %.0f ms of a fault of 10 s, want 3,000 at most", name, pause)
+		}
 		p.Screenshot(t, "demo-"+name)
 	}
 
