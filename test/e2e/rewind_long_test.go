@@ -60,8 +60,7 @@ func TestPlayerRewindsPastAStoppedTrack(t *testing.T) {
 			"-re -f lavfi -i testsrc2=size=320x180:rate=15:d=%d -re -f lavfi -i sine=r=48000:d=%d -c:v libx264 -preset ultrafast -tune zerolatency "+
 			"-g 15 -pix_fmt yuv420p -c:a aac -ac 2 -max_interleave_delta 200000 -f mpegts -", seconds[0], seconds[1]))...))
 		for engine, without := range engines {
-			t.Run(stopped+" "+engine, func(t *testing.T) {
-				t.Parallel()
+			t.Run(stopped+" "+engine, func(t *testing.T) { // not parallel: it would queue behind other tests until the broadcast is over
 				p := strictPage(t, b, edge, without...)
 				addPlayer(t, p, map[string]any{"src": edge.URL("https") + name, "certificate": edge.Fingerprint})
 				p.Become(t, player+`.seekable.length === 1 && `+player+`.seekable.end(0) > 15`)
