@@ -204,6 +204,35 @@ func TestInterruptions(t *testing.T) {
 	}
 }
 
+// Segments stay available after they have left the playlist, also when the broadcast has ended since.
+func TestFormerSegmentsOutlastTheBroadcast(t *testing.T) {
+	simulate(t, func(w *world) {
+		e, s := w.publish("cam"), w.server()
+		seen := w.watch(&hlscheck.Viewer{Get: getter(s)}, index)
+		e.play(4 * time.Second)
+		e.mute = true
+		e.play(6 * time.Second)
+		e.mute = false
+		e.play(4 * time.Second)
+		url := strings.Replace(w.folder(s, "cam"), "video", "audio", 1) + "media.m3u8"
+		listed := w.playlist(s, url).Segments
+		e.play(8 * time.Second)
+		e.close()
+		seen()
+		time.Sleep(time.Second)
+		silent, first := 0, w.playlist(s, url).Segments[0].Sequence
+		for _, segment := range listed {
+			if segment.Sequence < first {
+				w.want(s, hlscheck.Resolve(url, segment.URI), http.StatusOK)
+				silent += strings.Count(segment.URI, "z")
+			}
+		}
+		if silent == 0 {
+			t.Error("no silent segment has left the playlist")
+		}
+	})
+}
+
 // A server that joins a minute later lists six real segments at once. From then on each request goes to both, and the viewer gets
 // the answers in turn.
 func TestTwoServers(t *testing.T) {

@@ -191,8 +191,11 @@ func (x *rendition) former(sequence uint64) playlist.Segment {
 
 // load returns the parts of consecutive segments that no playlist holds.
 func (x *rendition) load(ctx context.Context, segments ...playlist.Segment) ([]parts.Part, error) {
-	if segments[0].File.Silent() { // which is cheap to make
-		return x.loadOne(segments[0])
+	if s := segments[0]; s.File.Silent() { // which is cheap to make, and needs no publisher
+		x.run.mu.Lock()
+		_, field, _ := x.spanLocked(s.Sequence)
+		x.run.mu.Unlock()
+		return silentParts(s, field), nil
 	}
 	var size int64
 	for _, s := range segments {
