@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
+	"github.com/moqmesh/moqmesh/moq"
 )
 
 // sameClock fails if a track's samples have been held back or left out for long, because they are far from the other's. The
@@ -31,6 +32,7 @@ type sample struct {
 // input is a track with its next sample.
 type input struct {
 	track   *track
+	start   moq.Start
 	stop    context.CancelFunc
 	resumed bool          // it has brought a sample that was not sent before
 	samples <-chan sample // nil = there are no more
@@ -58,6 +60,12 @@ func (in *input) source() <-chan sample {
 		return nil
 	}
 	return in.samples
+}
+
+// joinedAfter reports whether the subscription has just begun, and with a group that starts after a time of the source.
+func (in *input) joinedAfter(at time.Duration) bool {
+	joined := in.held && !in.resumed && in.start.Kind == moq.StartLatest && !in.track.isTranscoded()
+	return joined && in.head.group > 0 && in.track.time(in.head.DTS)-at > maxStartSkew
 }
 
 // noteLag keeps a slow transcoder from holding the video back until groups of that are dropped.

@@ -162,3 +162,30 @@ func TestRestreamIsMetered(t *testing.T) {
 		}
 	})
 }
+
+// The tracks are subscribed to separately, and their groups arrive in any order.
+func TestFirstGroupHasItsAudio(t *testing.T) {
+	for name, before := range map[string]struct{ frames, packets int }{"the video is late": {0, 10}, "the audio is a group ahead": {10, 11}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newStoppedRig(t)
+				write := func(s *source, samples int) {
+					for range samples {
+						check(t, s.write())
+					}
+				}
+				write(r.video, before.frames)
+				write(r.audio, before.packets)
+				go r.Run(t.Context())
+				time.Sleep(2 * time.Second)
+				write(r.video, 20-before.frames)
+				write(r.audio, 20-before.packets)
+				time.Sleep(2 * time.Second)
+				r.expect(true, 0, 1)
+				if s := r.taken()[0]; len(s.times[videoMessage]) != 20 || len(s.times[audioMessage]) != 20 || s.silent > 0 {
+					t.Errorf("%d packets are silent; want 2 s of both tracks: %v", s.silent, s.times)
+				}
+			})
+		})
+	}
+}

@@ -21,6 +21,10 @@ const (
 	maxAge = 10 * time.Second
 	// maxWait is how long a sample waits for an earlier one of the other track.
 	maxWait = 500 * time.Millisecond
+	// maxKeyWait is how long audio waits for the key frame with which a source begins. Until that comes, audio is discarded.
+	maxKeyWait = 3 * time.Second
+	// maxStartSkew is how far apart the groups of two tracks can begin and still belong together.
+	maxStartSkew = 200 * time.Millisecond
 	// maxDrain is how long video that a catalog has replaced may take to deliver its rest.
 	maxDrain = 2 * time.Second
 	// queueLength is how many samples of a track are read ahead. Further ones wait in the cache.
@@ -198,15 +202,21 @@ func (s *stream) list(ctx context.Context, l listing) {
 		if anew && continued && l.added[kind] && in.samples == nil { // it may have several groups by now
 			start = moq.Start{Kind: moq.StartFresh}
 		}
-		if in.stop != nil {
-			in.stop()
-		}
-		if *in, s.tracks[kind] = (input{}), t; t != nil {
-			reading, stop := context.WithCancel(ctx)
-			samples := make(chan sample, queueLength)
-			*in = input{track: t, stop: stop, samples: samples}
-			s.work.Go(func() error { return s.read(reading, t, start, samples) })
-		}
+		s.replaceInput(ctx, kind, t, start)
+	}
+}
+
+// replaceInput stops reading the track of a kind, and reads t unless it is nil.
+func (s *stream) replaceInput(ctx context.Context, kind int, t *track, start moq.Start) {
+	in := &s.inputs[kind]
+	if in.stop != nil {
+		in.stop()
+	}
+	if *in, s.tracks[kind] = (input{}), t; t != nil {
+		reading, stop := context.WithCancel(ctx)
+		samples := make(chan sample, queueLength)
+		*in = input{track: t, start: start, stop: stop, samples: samples}
+		s.work.Go(func() error { return s.read(reading, t, start, samples) })
 	}
 }
 
@@ -217,6 +227,10 @@ func (s *stream) send(ctx context.Context, listings <-chan listing) error {
 		if s.next != nil && s.due(time.Now()) {
 			s.list(ctx, *s.next)
 			s.next = nil
+		}
+		// If a group has begun between the subscriptions to video and audio, the first video would be silent.
+		if m := &s.muxer; m.anchored && s.marks[audio].track == nil && b.joinedAfter(m.zero+m.start) {
+			s.replaceInput(ctx, audio, b.track, moq.Start{Kind: moq.StartAt, Group: b.head.group - 1})
 		}
 		noteLag(&s.inputs)
 		if in := earliest(&s.inputs); in != nil {
@@ -230,6 +244,8 @@ func (s *stream) send(ctx context.Context, listings <-chan listing) error {
 		switch {
 		case over && listings == nil:
 			return errEnded
+		case b.held && !s.muxer.anchored && s.next == nil:
+			late = time.After(maxKeyWait)
 		case a.held || b.held || s.next != nil, over && s.tracks != choice{}: // in the second case, for a catalog with other tracks
 			late = time.After(maxWait)
 		case s.conn != nil && !s.sending.Load():
