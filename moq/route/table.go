@@ -180,14 +180,15 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 
 // Withdraw removes an announcement because the peer has withdrawn it. If that is a relay, other
 // routes through it are hidden for a moment. Routes through a publisher may still be valid, as it
-// may have moved. Unknown names are ignored.
+// may have moved. So may those through a relay whose link is not healthy: the message can be seconds
+// old, and the relay have the name again. Unknown names are ignored.
 func (t *Table) Withdraw(now time.Time, p Peer, name string) []Change {
 	at := t.epoch.at(now)
 	k, e := t.links[p], t.names[name]
 	if k == nil || e == nil || k.gone || !t.remove(e, k) {
 		return nil
 	}
-	if k.relay() && k.ID != 0 && !e.announcedBy(k.ID) {
+	if k.relay() && k.ID != 0 && k.Health == Healthy && !e.announcedBy(k.ID) {
 		e.noteWithdrawal(k.ID, at)
 	}
 	return t.review(nil, e, at, true)
