@@ -10,6 +10,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
+	"github.com/moqmesh/moqmesh/moq"
 )
 
 const (
@@ -38,10 +39,11 @@ func (x *rendition) serve(ctx context.Context, from sources) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		err := from.index.Records(ctx, x.field.Track, func(group uint64, records []*hlsindex.Record) { f.take(ctx, group, records) })
-		if err == nil {
-			close(f.indexEnded)
+		if err != nil && !x.neverRecorded(err) {
+			return err
 		}
-		return err
+		close(f.indexEnded)
+		return nil
 	})
 	g.Go(func() error {
 		if x.run.recorded {
@@ -59,6 +61,18 @@ func (x *rendition) serve(ctx context.Context, from sources) error {
 	}
 	x.run.reviewLocked()
 	return nil
+}
+
+// neverRecorded reports whether an error means that a finished recording lacks the index that its catalog names.
+func (x *rendition) neverRecorded(err error) bool {
+	x.run.mu.Lock()
+	defer x.run.mu.Unlock()
+	if !x.run.recorded || !x.run.catalog.Ended || len(x.records) > 0 || !errors.Is(err, moq.ErrNotFound) {
+		return false
+	}
+	x.run.service.warn("unrecorded index", "a recording lacks an HLS index, so playlists leave out that rendition of the run",
+		"broadcast", x.run.broadcast, "run", x.run.recording, "track", x.field.Track)
+	return true
 }
 
 // take adds records of the current run. If they begin its span, it first gets what is missing of the spans before.

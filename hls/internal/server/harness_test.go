@@ -258,6 +258,7 @@ type path struct {
 	late    func(track string, group uint64) time.Duration // by how much later groups overtake it; nil = none do
 	catalog func(root map[string]any)                      // changes it; nil = no
 	absent  string                                         // a track that is not found for the first 50 ms
+	lacking string                                         // the suffix of tracks that are never found
 	keep    bool                                           // groups never expire, and the catalog does not end
 }
 
@@ -308,6 +309,9 @@ func (w *world) copyTrack(from, to *moq.Broadcast, key moq.TrackKey, p path) {
 	isCatalog := key.Name == media.HangCatalog
 	if p.keep && !isCatalog {
 		info.MaxAge = moq.Unlimited
+	}
+	if p.lacking != "" && strings.HasSuffix(key.Name, p.lacking) {
+		return
 	}
 	if key.Name == p.absent {
 		time.Sleep(ms(50))

@@ -339,6 +339,25 @@ func TestRunsWithoutAnIndex(t *testing.T) {
 	})
 }
 
+// Nor does one whose catalog names an index that never reached the archive.
+func TestRunWhoseIndexWasNotRecorded(t *testing.T) {
+	simulate(t, func(w *world) {
+		defer w.archive(t.TempDir())()
+		for i, p := range []path{{lacking: ".hls"}, {}} {
+			e := w.marked("ab"[i])
+			off := e.air(p)
+			e.play(5 * time.Second)
+			time.Sleep(ms(50))
+			off()
+			time.Sleep(2 * time.Second)
+		}
+		time.Sleep(time.Minute)
+		s := w.server()
+		w.want(s, rewind, http.StatusOK)
+		w.expect("the recording", w.programme(getter(s), rewind)(), "[b0-49]")
+	})
+}
+
 func TestTakeoverWithoutMedia(t *testing.T) {
 	simulate(t, func(w *world) {
 		primary, standby := w.marked('a'), w.marked('b')
