@@ -140,7 +140,10 @@ func TestNarrowedPathIsFound(t *testing.T) {
 						capacity := share * float64(size*rate)
 						viewer.line.Set(simlink.Line{Delay: delay, Rate: int(capacity), Queue: int(2 * capacity)})
 						play(2)
-						if got := float64(r.newest.Load().Conn.Stats().SendRate) / 8; math.Abs(got/capacity-1) > 0.15 {
+						// The way back is as narrow, and each of the viewer's MTU probes holds up its acknowledgements.
+						// That can move its bytes from one round, of about half a second, to the next.
+						const probe = 1500
+						if got := float64(r.newest.Load().Conn.Stats().SendRate) / 8; math.Abs(got-capacity) > max(0.15*capacity, 2*probe) {
 							t.Errorf("the estimate is %.0f bytes a second, want %.0f", got, capacity)
 						}
 					})

@@ -34,6 +34,9 @@ func (s *Sender) updateEstimate(now time.Duration, r round) {
 		rate = s.roundRate
 	}
 	switch {
+	case s.queuedRounds > 0 && now < s.until && s.roundRate > slowerBelow*s.most:
+		// The link was busy for all of the round. If it had become faster, the round would show that, not only its best sample.
+		s.most, s.until = max(min(rate, s.most), s.roundRate), now+knownFor
 	case r.congested || s.queuedRounds > 0 || r.held && r.fastest > 0.9*rate:
 		s.most, s.until = max(rate, s.roundRate), now+knownFor
 	case rate > 1.1*s.most:

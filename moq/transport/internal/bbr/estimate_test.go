@@ -38,3 +38,16 @@ func TestEstimate(t *testing.T) {
 		}
 	}
 }
+
+// Acknowledgements that were held up arrive close together, and make a sample that is faster than the link.
+func TestEstimateFollowsBusyRounds(t *testing.T) {
+	s := New(0, packet, 40*ms)
+	s.limitEstimate(time.Second, 12_800)
+	s.bandwidth, s.queuedRounds = [2]float64{15_200}, 4
+	for _, c := range []struct{ round, want uint64 }{{12_000, 12_800}, {15_000, 15_000}} {
+		s.roundRate = float64(c.round)
+		if s.updateEstimate(2*time.Second, round{limited: true}); s.Estimate() != c.want {
+			t.Errorf("after a round at %d bytes a second the estimate is %d, want %d", c.round, s.Estimate(), c.want)
+		}
+	}
+}
