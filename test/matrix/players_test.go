@@ -102,9 +102,13 @@ func (p players) watch(t *testing.T, b *broadcast, start string) []playback {
 			got.addFrame(row[:], 0)
 		}
 		if n := len(got.frames); n > 0 && got.frames[n-1].captured() >= length-time.Second {
-			break
+			return []playback{got}
 		}
 	}
+	var state string
+	p.Evaluate(t, fmt.Sprintf(`(({ state, currentTime, duration, seeking, stats }) =>
+		JSON.stringify({ state, currentTime, duration, seeking, stats }))(players[%d].element)`, id), &state)
+	t.Log("the player has not reached the end:", state)
 	return []playback{got}
 }
 
