@@ -95,7 +95,7 @@ func (w *liveWorker) fill(ctx context.Context, window []playlist.Segment) error 
 		if s := &window[i]; !s.Missing {
 			fetching.Go(func() error {
 				var err error
-				s.Parts, err = w.fetch(ctx, w.source, *s, windowTimeout)
+				s.Parts, err = w.fetchListed(ctx, *s)
 				return w.judge(ctx, s, err)
 			})
 		}
@@ -112,6 +112,21 @@ func (w *liveWorker) fill(ctx context.Context, window []playlist.Segment) error 
 	}
 	w.publishLocked()
 	return nil
+}
+
+// fetchListed makes a segment of the first window. The index can be ahead of the media, so groups that cannot be fetched are
+// awaited from the subscription.
+func (w *liveWorker) fetchListed(ctx context.Context, s playlist.Segment) ([]parts.Part, error) {
+	last := max(s.Group, s.Next.Group)
+	coming := w.track != nil && s.Track == w.trackName && !w.track.Passed(last)
+	made, err := w.fetch(ctx, w.source, s, windowTimeout)
+	if !coming || !errors.Is(err, moq.ErrNotFound) {
+		return made, err
+	}
+	waiting, cancel := context.WithTimeout(ctx, liveTimeout)
+	defer cancel()
+	w.track.First(waiting, last)
+	return w.fetch(ctx, w.source, s, windowTimeout)
 }
 
 // judge marks a segment as missing after an error. It returns the error if that is not about the segment: the source is gone.

@@ -79,6 +79,29 @@ func TestVariedSources(t *testing.T) {
 	}
 }
 
+// The index can list a segment before its last groups have arrived, and not every publisher can be asked for them.
+func TestFirstPlaylistWaitsForLateMedia(t *testing.T) {
+	simulate(t, func(w *world) {
+		e := w.publishOver("cam", path{delay: func(track string) time.Duration {
+			return map[string]time.Duration{"video": ms(1500)}[track]
+		}})
+		e.keyInterval = func() time.Duration { return ms(100) }
+		e.play(5 * time.Second)
+		var seen []func() []*hlscheck.Rendition
+		for range 8 {
+			seen = append(seen, w.watch(&hlscheck.Viewer{Get: getter(w.server())}, index))
+			e.play(ms(250))
+		}
+		e.play(2 * time.Second)
+		e.close()
+		for i, renditions := range seen {
+			if gaps := renditions()[1].Gaps(); gaps > 0 {
+				t.Errorf("server %d lists %v s of gaps", i, gaps)
+			}
+		}
+	})
+}
+
 func TestTargets(t *testing.T) {
 	testtool.SlowWithRace(t)
 	for _, c := range []struct {
