@@ -111,7 +111,8 @@ test("to leave the loop is to unsubscribe", async () => {
   assert.equal((await subscription.reader.read()).done, true);
 });
 
-test("a slow page loses the oldest groups", async () => {
+test("a slow page loses the oldest groups", async (t) => {
+  t.mock.method(performance, "now", () => 0); // on a busy machine they would also be dropped for their age
   const { transport, track } = await subscribed();
   for (let sequence = 0; sequence < 20; sequence++) transport.group("000200" + sequence.toString(16).padStart(2, "0"));
   while (track.dropped < 12) await new Promise((done) => { setImmediate(done); });
