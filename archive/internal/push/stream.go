@@ -21,7 +21,8 @@ const (
 	maxAge = 10 * time.Second
 	// maxWait is how long a sample waits for an earlier one of the other track.
 	maxWait = 500 * time.Millisecond
-	// maxKeyWait is how long audio waits for the key frame with which a source begins. Until that comes, audio is discarded.
+	// maxKeyWait is how long audio waits for the key frame with which a source begins. After that, audio is discarded
+	// until it comes.
 	maxKeyWait = 3 * time.Second
 	// maxStartSkew is how far apart the groups of two tracks can begin and still belong together.
 	maxStartSkew = 200 * time.Millisecond
