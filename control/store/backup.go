@@ -37,8 +37,8 @@ func tablesOf(schema int64) []string {
 	return slices.DeleteFunc(slices.Clone(tables), func(table string) bool { return since[table] > schema })
 }
 
-// derived lists columns that are not in a backup, because they follow from other rows or are soon set again.
-var derived = map[string]string{"streams": "taken", "seats": "counted", "waiting": "slow"}
+// derived lists columns that are not in a backup, because they follow from other rows, are soon set again or only save work.
+var derived = map[string]string{"streams": "taken", "seats": "counted", "waiting": "slow", "closed": "after_rev"}
 
 // header is the first line of a backup.
 type header struct {

@@ -110,7 +110,7 @@ func (s *Store) Shared(ctx context.Context) (Shared, error) {
 }
 
 // SharedSince is Shared for a caller that has an earlier result. The parts whose revision is the same are taken from it.
-// Closed is in no order: the database takes four times as long to return it in one.
+// Closed has the tokens that expire last first.
 func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	tx, err := s.read.BeginTx(ctx, s.snapshot())
 	if err != nil {
@@ -120,7 +120,7 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 	v := last
 	v.Revisions, err = revisions(ctx, tx)
 	if err == nil && v.Revisions.Scope != last.Revisions.Scope {
-		err = v.readScopes(ctx, tx)
+		err = v.readScopes(ctx, tx, last)
 	}
 	if err == nil && v.Revisions.Routes != last.Revisions.Routes {
 		v.Routes, err = list(ctx, tx, scanRoute, `SELECT scope, namespace, id, turn_ms IS NOT NULL, COALESCE(protected, 0) <> 0, public <> 0,
@@ -138,11 +138,8 @@ func (s *Store) SharedSince(ctx context.Context, last Shared) (Shared, error) {
 }
 
 // readScopes reads what belongs to the revision of the scopes.
-func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
+func (v *Shared) readScopes(ctx context.Context, q querier, last Shared) (err error) {
 	if v.Keys, err = signingKeys(ctx, q); err != nil {
-		return err
-	}
-	if v.Closed, err = list(ctx, q, scanClosed, `SELECT id, scope, expires_ms FROM closed`); err != nil {
 		return err
 	}
 	var restored sql.Null[int64]
@@ -150,6 +147,12 @@ func (v *Shared) readScopes(ctx context.Context, q querier) (err error) {
 		return err
 	}
 	v.Restored = timeOrZero(restored)
+	if !v.Restored.Equal(last.Restored) || v.Revisions.Scope < last.Revisions.Scope {
+		last.Closed = nil // the store has been replaced
+	}
+	if v.Closed, err = closedSince(ctx, q, last.Closed, last.Revisions.Scope); err != nil {
+		return err
+	}
 	if v.Deleted, err = deletedAccounts(ctx, q); err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ var suite = map[string]func(t *testing.T, s *Store){
 	"turns":                 testTurns,
 	"renewal":               testRenewal,
 	"hold":                  testHold,
+	"closed since":          testClosedSince,
 	"kick":                  testKick,
 	"absence":               testAbsence,
 	"absence under a limit": testAbsenceUnderAnAccountsLimit,

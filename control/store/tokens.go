@@ -90,8 +90,9 @@ func closeTokens(ctx context.Context, tx *sql.Tx, now time.Time, where string, a
 // refuse is closeTokens without a new revision for agents. It returns the number of tokens.
 func refuse(ctx context.Context, tx *sql.Tx, now time.Time, where string, args ...any) (int64, error) {
 	args = append([]any{toMs(now)}, args...)
-	r, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms)
-		SELECT id, scope, expires_ms FROM tokens WHERE expires_ms + 0 > $1 AND `+where+` ON CONFLICT (id) DO NOTHING`, args...)
+	r, err := tx.ExecContext(ctx, `INSERT INTO closed (id, scope, expires_ms, after_rev)
+		SELECT id, scope, expires_ms, (SELECT value FROM revisions WHERE name = 'scope')
+		FROM tokens WHERE expires_ms + 0 > $1 AND `+where+` ON CONFLICT (id) DO NOTHING`, args...)
 	if err != nil {
 		return 0, err
 	}

@@ -39,7 +39,7 @@ type accountDocs struct {
 func (t *Snapshot) truncated() bool { return !t.allClosed || !t.allStreams || !t.boundaries.complete }
 
 // newSnapshot creates the documents for agents, except those of before that have not changed; before may be nil. The
-// scope file names up to closedShare closed tokens of each account.
+// scope file names up to closedShare closed tokens of each account, in the order of [store.Store.SharedSince].
 func newSnapshot(v store.Shared, before *Snapshot, closedShare int) (t *Snapshot, err error) {
 	t = &Snapshot{Shared: v}
 	t.limits = sync.OnceValues(t.recordingLimits)
@@ -70,12 +70,6 @@ func newAccountDocs(v store.Shared, streams *streamDocs, closedShare int) (*acco
 		account.Closed = make(map[string]int64)
 		file.Scopes[scope] = account
 	}
-	slices.SortFunc(v.Closed, func(a, b store.Closed) int {
-		if order := b.Expires.Compare(a.Expires); order != 0 {
-			return order
-		}
-		return cmp.Compare(a.ID, b.ID)
-	})
 	fitting := func(all []store.Closed) []store.Closed {
 		return fairShare(all, cmp.Or(closedShare, maxClosed), maxClosed, func(c store.Closed) string { return c.Scope }, func(store.Closed) int { return 1 })
 	}

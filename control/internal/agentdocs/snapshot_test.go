@@ -23,9 +23,9 @@ func TestOrdersFitAReply(t *testing.T) {
 		v.Scopes = append(v.Scopes, "tn_"+rand.Text()[:16])
 	}
 	for n := range 2 * maxClosed {
-		v.Closed = append(v.Closed, store.Closed{ID: store.TokenID("st_"+rand.Text()[:16], rand.Text()[:16]), Scope: v.Scopes[n%len(v.Scopes)], Expires: now.Add(time.Duration(n) * time.Second)})
+		v.Closed = append(v.Closed, store.Closed{ID: store.TokenID("st_"+rand.Text()[:16], rand.Text()[:16]), Scope: v.Scopes[n%len(v.Scopes)], Expires: now.Add(time.Duration(2*maxClosed-n) * time.Second)})
 	}
-	newest := v.Closed[len(v.Closed)-1]
+	newest := v.Closed[0]
 	for n := range 100_000 {
 		v.Routes = append(v.Routes, store.Route{Scope: v.Scopes[n%len(v.Scopes)], Namespace: fmt.Sprintf("stream/%d/%s", n, strings.Repeat("&", n%50))})
 	}
@@ -52,10 +52,11 @@ func TestOrdersFitAReply(t *testing.T) {
 // relays.
 func TestAccountsDoNotCrowdOthersOut(t *testing.T) {
 	now := time.Now()
-	v := store.Shared{Scopes: []string{"tn_greedy", "tn_modest"}, Closed: []store.Closed{{ID: "modest", Scope: "tn_modest", Expires: now.Add(time.Minute)}}}
+	v := store.Shared{Scopes: []string{"tn_greedy", "tn_modest"}}
 	for n := range maxClosed {
 		v.Closed = append(v.Closed, store.Closed{ID: fmt.Sprint(n), Scope: "tn_greedy", Expires: now.Add(time.Hour)})
 	}
+	v.Closed = append(v.Closed, store.Closed{ID: "modest", Scope: "tn_modest", Expires: now.Add(time.Minute)})
 	for n := range store.MaxStreams {
 		v.Routes = append(v.Routes, store.Route{Scope: "tn_greedy", Namespace: fmt.Sprint(n, strings.Repeat("&", 1000))})
 	}
