@@ -352,9 +352,13 @@ func TestRunWhoseIndexWasNotRecorded(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 		time.Sleep(time.Minute)
-		s := w.server()
+		s, log := w.server(), new(testlog.Log)
+		s.log = log.Logger()
 		w.want(s, rewind, http.StatusOK)
 		w.expect("the recording", w.programme(getter(s), rewind)(), "[b0-49]")
+		if !strings.Contains(log.String(), "lacks an HLS index") {
+			t.Errorf("the log has no warning:\n%s", log)
+		}
 	})
 }
 
