@@ -23,6 +23,8 @@ export class Arrivals {
   misses = [-Infinity, -Infinity];
   #first = 0; // timestamp
   #newest = -Infinity; // timestamp of a whole frame
+  #completed = 0; // when that arrived
+  #skipped = 0; // media at the end of groups that were overtaken
   #delay = 0; // of the newest frame, plus the unknown offset of the publisher's clock
   #least = [Infinity, Infinity]; // delay, in this span and the one before
   #span = -Infinity; // when it began
@@ -46,7 +48,8 @@ export class Arrivals {
     this.receiving(now, pts);
     if (first) this.groupBegan = now;
     if (pts - this.#newest <= GAP) this.#duration += Math.max(0, pts - this.#newest);
-    this.#newest = Math.max(this.#newest, pts);
+    else if (first) this.#skipped += Math.max(0, pts - Math.max(this.#newest, this.#first) - (now - Math.max(this.#completed, this.began)));
+    if (pts > this.#newest) [this.#newest, this.#completed] = [pts, now];
     this.#bytes += bytes;
     if (this.#duration > LONGEST) [this.#bytes, this.#duration] = [this.#bytes / 2, this.#duration / 2];
   }
@@ -61,9 +64,9 @@ export class Arrivals {
     return Math.max(0, this.#delay - Math.min(...this.#least));
   }
 
-  /** How much media has arrived. */
+  /** How much media has arrived. A gap before a group counts only for as long as it took, as between slides. */
   get progress() {
-    return this.#newest - this.#first;
+    return this.#newest - this.#first - this.#skipped;
   }
 
   /** In bit/s; 0 = not known yet. */

@@ -74,6 +74,25 @@ onLines("after a worker's death the source stands in, though not at once, until 
   return from(decisions, 31)[0].play === 1 && from(decisions, 34)[0].play === 0 && from(decisions, 35)[0].play === from(decisions, 29.9)[0].play;
 });
 
+onLines("a trial that begins late in a group, after a worker's death, does not pass on a narrow line", 0.95, (world) => {
+  const [step, rate] = narrow(world), [source, ...rest] = world.ladder, renamed = [source, ...rest.map((s) => ({ ...s, name: `${s.name}b` }))];
+  return [20.6, 23, 24.6, 27, 28.6].every((death) => {
+    const decisions = simulate(world, death + 7, () => rate, (s) => ({ ladder: s < death ? world.ladder : s < death + 2.5 ? [source] : renamed }));
+    return from(decisions, death).every((d) => d.play >= step || d.at < death + 2.5);
+  });
+});
+
+for (const [name, frames, want] of [
+  ["leaves out the skipped end of a group", [[0, 0], [100, 40], [400, 2000], [500, 2040]], 380],
+  ["includes the time between slides", [[0, 0], [10, 1000], [1010, 2000]], 2000],
+]) {
+  test(`progress ${name}`, () => {
+    const video = new Arrivals();
+    for (const [now, pts] of frames) video.frame(now, pts, 5000, pts % 2000 === 0);
+    assert.equal(video.progress, want);
+  });
+}
+
 for (const [name, arrival] of Object.entries({
   "a stall of a second": (pts) => (pts > 5000 && pts < 6000 ? 6000 : pts),
   "catching up after joining": (pts) => Math.max(pts, 2000 + pts / 2),

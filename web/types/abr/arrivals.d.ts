@@ -15,7 +15,7 @@ export class Arrivals {
     missed(now: number): void;
     /** By how much the newest frame took longer than the fastest. */
     get lag(): number;
-    /** How much media has arrived. */
+    /** How much media has arrived. A gap before a group counts only for as long as it took, as between slides. */
     get progress(): number;
     /** In bit/s; 0 = not known yet. */
     get bitrate(): number;
