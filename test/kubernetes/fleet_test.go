@@ -65,11 +65,9 @@ func runFleet(t *testing.T, s *site) {
 	testproc.Start(t, "encoder", testmedia.Encoder(t, "120", "-f", "flv", "rtmp://"+ingest.addr("rtmp")+"/live/"+streamKey.Key))
 	s.expectVideo(t, path, seat.Token, seat.Broadcast, edge)
 
-	if workloads["hls"].Kind == "StatefulSet" {
+	members := workloads["hls"].Kind == "StatefulSet"
+	if members {
 		s.start(t, s.schedule(t, workloads["transcode"])[0])
-		testproc.Eventually(t, "the edge has the transcoder's catalog", func() error {
-			return s.get(edge, "/fetch"+path+"/"+seat.Broadcast+"/.transcode.hang/catalog.json?jwt="+seat.Token)
-		})
 		testproc.Eventually(t, "the services are members", func() error {
 			var fleet struct{ Services []struct{ ID, Status string } }
 			must(t, api(1, string(operatorKey)).call("GET", "/v1/fleet", nil, &fleet))
@@ -99,6 +97,11 @@ func runFleet(t *testing.T, s *site) {
 	})
 	s.expectVideo(t, path, seat.Token, seat.Broadcast, edge)
 	expectRecording(t, hls, "/t/"+seat.Token+path+"/"+seat.Broadcast)
+	if members { // only now, because a fetch is billed as a session
+		testproc.Eventually(t, "the edge has the transcoder's catalog", func() error {
+			return s.get(edge, "/fetch"+path+"/"+seat.Broadcast+"/.transcode.hang/catalog.json?jwt="+seat.Token)
+		})
+	}
 
 	s.syncVolumes(t, controls[0])
 	controls[0].process().AwaitLog(t, `reloaded" source=/etc/moqmesh/config/fleet.json`)

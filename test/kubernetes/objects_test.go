@@ -41,6 +41,7 @@ type podTemplate struct {
 
 type container struct {
 	Name, RestartPolicy string
+	Image               string
 	Command             []string
 	Env                 []struct {
 		Name, Value string

@@ -200,11 +200,16 @@ func (r *runner) command(t *testing.T, p *pod, c container, argv []string) *exec
 	for _, lib := range libs {
 		mount(lib, lib, "ro")
 	}
+	if strings.Contains(c.Image, "moqmesh-transcode") { // deploy/Dockerfile.transcode adds Debian's ffmpeg
+		mount(filepath.Dir(testproc.Tool(t, "ffmpeg")), "/bin", "ro")
+		mount("/usr/lib", "/usr/lib", "ro")
+		mount("/etc/alternatives", "/etc/alternatives", "ro") // links to some of its libraries
+	}
 	for _, m := range c.VolumeMounts {
 		mount(filepath.Join(p.dir, m.Name), m.MountPath, map[bool]string{true: "ro", false: "rw"}[m.ReadOnly])
 	}
 	user := p.Spec.SecurityContext
-	script += fmt.Sprintf(`exec env PATH=/usr/bin %s --root '%s' --setuid %d --setgid %d "$@"`, testproc.Tool(t, "unshare"), root, user.RunAsUser, user.RunAsGroup)
+	script += fmt.Sprintf(`exec env PATH=/usr/bin:/bin %s --root '%s' --setuid %d --setgid %d "$@"`, testproc.Tool(t, "unshare"), root, user.RunAsUser, user.RunAsGroup)
 
 	cmd := exec.Command(testproc.Tool(t, "unshare"), append([]string{"--mount", "--uts", "sh", "-c", script, "sh"}, argv...)...)
 	cmd.Env = append(r.environment(t, p, c), "PATH="+os.Getenv("PATH"), "GODEBUG=netdns=go")
