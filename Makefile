@@ -144,8 +144,9 @@ long-race-faults: PART = ./cluster/... $(call only,$(FAULTS)|TestScripts)
 $(LONG_TESTS): programs
 	@$(LONG_TEST) $(PART) $(REPORT)
 
+# One package for each processor: these tests mostly compute, and with less they run into the programs' own timeouts.
 $(LONG_RACES): programs
-	@$(WITH_CC); $(TEST) -p $(AT_ONCE) -race -timeout 2h $(PART) $(REPORT)
+	@$(WITH_CC); $(TEST) -race -timeout 2h $(PART) $(REPORT)
 
 # Each part runs even if an earlier one fails. RUN looks for its tests in all packages instead.
 long: programs ## the long forms of all tests, for hours; CONTRIBUTING.md lists its parts, such as long-mesh
