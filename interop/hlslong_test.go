@@ -142,7 +142,7 @@ func TestHLSOfOthers(t *testing.T) {
 // TestHLSBehindNginx: with the manual's configuration, 100 viewers with a token each cause one request for a part. An expired token
 // gets nothing, not even what is in the cache, and nobody gets a run that the archive has withdrawn.
 func TestHLSBehindNginx(t *testing.T) {
-	t.Parallel()
+	testtool.ParallelUnlessLong(t) // the viewers have to keep up with the playlist
 	nginx := testtool.Find(t, "nginx", "apt-get install nginx-light")
 	r, dir, front := hlsRelay(t), t.TempDir(), testproc.FreeAddr(t)
 	key, sign := hlsKey(t)

@@ -30,7 +30,8 @@ func TestHLSTranscoded(t *testing.T) {
 	awaitHLS(t, p, `s.frames > 150 && s.height === 360 && s.audioBytes > 20000 && hls.levels.every((l) => l.audioCodec === "mp4a.40.2")`)
 
 	// ffmpeg and Chromium start three segments back, where the source stands in. Chromium takes the lowest rendition.
-	decodeHLS(t, url, 100, "-map", "0:p:1:v", "-map", "0:a:0", "-t", "6")
+	// A rendition's first playlist is held for up to 3 s, so ffmpeg's video can begin up to four segments after its audio.
+	decodeHLS(t, url, 100, "-map", "0:p:1:v", "-map", "0:a:0", "-t", "8")
 	p.Evaluate(t, `window.own = Object.assign(document.createElement("video"), { muted: true, autoplay: true, src: hls.url }); document.body.append(own)`, nil)
 	p.Evaluate(t, `hls.loadLevel = 1`, nil)
 	before := awaitHLS(t, p, "s.height === 240")
