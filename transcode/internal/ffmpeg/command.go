@@ -22,6 +22,8 @@ const (
 
 	// pixelsPerThread is how many pixels a second one thread of an encoder is given: 720p at 30 frames a second gets two.
 	pixelsPerThread = 20e6
+	// pixelsPerScaler is the same for the scaler and its source: 1080p gets two. They work on slices, and hold no picture back.
+	pixelsPerScaler = 40e6
 	maxThreads      = 8
 
 	// atEvenTimes makes a key frame of each picture that is an even number of milliseconds after the first. ffmpeg's own
@@ -53,14 +55,21 @@ func (p Program) Start(ctx context.Context, in Input, out Output) (*Process, err
 	// Probing and a decoder's threads would each hold pictures back.
 	input := "-probesize 32 -analyzeduration 0 -threads 1 -f matroska"
 	if out.Width == 0 {
-		return p.start(ctx, arguments(input, audioOptions(out)), in.header())
+		return p.start(ctx, arguments(1, input, audioOptions(out)), in.header())
 	}
-	return p.start(ctx, arguments(fmt.Sprintf("-flags2 +showall -max_pixels %d %s", MaxPixels, input), p.videoOptions(out, in.FrameRate)), in.header())
+	input = fmt.Sprintf("-flags2 +showall -max_pixels %d %s", MaxPixels, input)
+	scalers := threads(in.Width*in.Height, in.FrameRate, pixelsPerScaler)
+	return p.start(ctx, arguments(scalers, input, p.videoOptions(out, in.FrameRate)), in.header())
 }
 
-func arguments(input string, output []string) []string {
+// threads returns how many threads share pictures of a size, if each takes perThread pixels a second.
+func threads(pixels int, frameRate, perThread float64) int {
+	return min(1+int(float64(pixels)*frameRate/perThread), maxThreads)
+}
+
+func arguments(filterThreads int, input string, output []string) []string {
 	return slices.Concat(
-		strings.Fields("-v error -nostdin -filter_threads 1 -copyts -protocol_whitelist pipe "+input+" -i pipe:0"), output,
+		strings.Fields(fmt.Sprintf("-v error -nostdin -filter_threads %d -copyts -protocol_whitelist pipe %s -i pipe:0", filterThreads, input)), output,
 		strings.Fields("-flush_packets 1 -flvflags no_duration_filesize -f flv pipe:1"))
 }
 
@@ -78,9 +87,8 @@ func (p Program) videoOptions(out Output, frameRate float64) []string {
 	if p.Filter != "" {
 		filter += "," + p.Filter
 	}
-	threads := min(1+int(float64(out.Width*out.Height)*frameRate/pixelsPerThread), maxThreads)
 	options := fmt.Sprintf("-enc_time_base 1:1000 -force_key_frames "+atEvenTimes+" -g 8192 -bf 0 -threads %d -b:v %d -maxrate %[2]d -bufsize %d",
-		threads, out.Bitrate, out.Bitrate/2)
+		threads(out.Width*out.Height, frameRate, pixelsPerThread), out.Bitrate, out.Bitrate/2)
 	if p.Encoder == DefaultEncoder { // with zerolatency, x264 spends its bits by the frame rate and ignores timestamps
 		options += " -preset veryfast -tune zerolatency -forced-idr 1 -x264-params scenecut=0:fps=" + strconv.FormatFloat(frameRate, 'f', 3, 64)
 		if out.Width*out.Height <= 176*144 { // x264 could choose level 1b, whose codec string Chromium refuses
@@ -95,7 +103,7 @@ func (p Program) Check(ctx context.Context) error {
 	const width, height, pictures = 256, 144, 4
 	output := p.videoOptions(Output{Bitrate: 150_000, Width: width, Height: height}, 25)
 	input := fmt.Sprintf("-f rawvideo -pixel_format monob -video_size %dx%d", width, height)
-	process, err := p.start(ctx, arguments(input, output), make([]byte, pictures*width*height/8))
+	process, err := p.start(ctx, arguments(1, input, output), make([]byte, pictures*width*height/8))
 	if err != nil {
 		return err
 	}
