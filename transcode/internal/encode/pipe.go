@@ -15,6 +15,8 @@ const (
 	// or does not take them.
 	stuckAfter  = 10 * time.Second
 	maxHeldBack = 32
+	// startTimeout replaces stuckAfter until the first packet. On an overloaded host, loading ffmpeg alone can take longer.
+	startTimeout = 30 * time.Second
 )
 
 // pipe passes samples through one ffmpeg.
@@ -27,6 +29,7 @@ type pipe struct {
 	busy   bool        // we are waiting for it to take a packet, or to exit
 	stuck  *time.Timer // kills the process; it runs while that owes us something
 	owes   bool
+	begun  bool // it has returned a packet
 }
 
 // transcode passes the samples of read through a new ffmpeg to emit, until one of them fails. It returns the first error.
@@ -58,10 +61,13 @@ func (p *pipe) update(change func()) {
 	defer p.mu.Unlock()
 	change()
 	owed := p.owes
-	if p.owes = p.busy || p.held > maxHeldBack; !p.owes {
+	switch p.owes = p.busy || p.held > maxHeldBack; {
+	case !p.owes:
 		p.stuck.Stop()
-	} else if !owed {
+	case !owed && p.begun:
 		p.stuck.Reset(stuckAfter)
+	case !owed:
+		p.stuck.Reset(startTimeout)
 	}
 }
 
@@ -102,6 +108,9 @@ func (p *pipe) drain(emit func(s Sample, config []byte) error) error {
 		var s Sample
 		var ok bool
 		p.update(func() {
+			if !p.begun {
+				p.begun, p.owes = true, false
+			}
 			if s, ok = p.stamps.out(packet); ok {
 				p.held, p.owes = 0, false
 			}

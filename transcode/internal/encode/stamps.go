@@ -29,7 +29,7 @@ const (
 var (
 	errJump        = errors.New("the source's time has jumped")
 	errUndecodable = errors.New("the picture refers to one before the first")
-	errNoMedia     = errors.New("ffmpeg returns nothing: the source may be damaged")
+	errNoMedia     = errors.New("ffmpeg returns nothing: the source may be damaged, or the host overloaded")
 )
 
 func rescale(n, from, to int64) int64 { return n/from*to + n%from*to/from }

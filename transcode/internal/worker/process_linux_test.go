@@ -83,3 +83,19 @@ func TestFFmpegIsReplaced(t *testing.T) {
 		})
 	}
 }
+
+// On an overloaded host, ffmpeg can take longer to start than it may hang later on. Its successor would take just as long.
+func TestSlowStartOfFFmpegIsNoFailure(t *testing.T) {
+	testtool.Slow(t)
+	s := newStudio(t, func(c *Config) {
+		script := filepath.Join(t.TempDir(), "ffmpeg")
+		must(t, os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\nmkdir \"$0.once\" && sleep 11\nexec %s \"$@\"\n", c.Program.Path), 0o755))
+		c.Program.Path = script
+	})
+	s.publish("cam", plain)
+	b, _ := s.take("cam")
+	s.only(b)
+	if n := s.Failures.Load(); n != 0 {
+		t.Errorf("%d failures, want none", n)
+	}
+}
