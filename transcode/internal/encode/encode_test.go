@@ -118,3 +118,43 @@ func TestLateLostAndStalledGroups(t *testing.T) {
 		}
 	})
 }
+
+// A scene cut just before a key frame, or audio that resumes there, makes a group so short that the next one can overtake it.
+func TestShortGroupIsOvertaken(t *testing.T) {
+	for _, video := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var skipped int
+			s, w, write := openTest(t, video, &skipped)
+			go func() {
+				for _, group := range []uint64{1, 2, 4} {
+					time.Sleep(2 * time.Second)
+					_ = write(group, 2).Close()
+				}
+				time.Sleep(20 * time.Millisecond)
+				_ = write(3, 1).Close()
+				w.Finish()
+			}()
+			var got []uint64
+			for sample, err := s.next(t.Context()); err == nil; sample, err = s.next(t.Context()) {
+				got = append(got, sample.Group)
+			}
+			if want := []uint64{1, 1, 2, 2, 3, 4, 4}; !slices.Equal(got, want) || skipped != 0 {
+				t.Errorf("video %t: groups %v with %d skipped, want %v", video, got, skipped, want)
+			}
+		})
+	}
+}
+
+func TestSparseGroupNumbersAddNoDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, w, write := openTest(t, true, new(int))
+		defer w.Finish()
+		began := time.Now()
+		for _, group := range []uint64{2, 4, 6} {
+			_ = write(group, 1).Close()
+			if sample, err := s.next(t.Context()); err != nil || sample.Group != group || time.Since(began) > 0 {
+				t.Errorf("got group %d after %v, want %d at once: %v", sample.Group, time.Since(began), group, err)
+			}
+		}
+	})
+}

@@ -16,7 +16,7 @@ import (
 const (
 	// maxLag is how long a group is still read after a later one has arrived.
 	maxLag = time.Second
-	// pollPeriod is how often that is checked while nothing arrives. It is also how long an overtaken packet of audio is waited for.
+	// pollPeriod is how often that is checked while nothing arrives. It is also how long an overtaken group is waited for.
 	pollPeriod = 100 * time.Millisecond
 	// maxWaiting bounds the groups that have arrived and are not read yet.
 	maxWaiting = 1024
@@ -40,6 +40,8 @@ type source struct {
 	current *moq.GroupReader
 	frames  int // read of the current or last group
 	samples []cmaf.Sample
+
+	consecutive bool // no number is missing before the current or last group
 }
 
 type arrival struct {
@@ -108,13 +110,15 @@ func (s *source) add(now time.Time, g moq.GroupReader) {
 func (s *source) advance(now time.Time) {
 	for len(s.waiting) > 0 {
 		next, waited := s.waiting[0], now.Sub(s.waiting[0].at)
-		overtook := !s.video && s.frames == 1 && next.Sequence() > s.floor // usual where each packet is a group
+		// A short group is often overtaken by the next. Some publishers always skip numbers, and waiting would only delay them.
+		overtook := next.Sequence() > s.floor && (s.consecutive || !s.video && s.frames == 1)
 		if s.current != nil && waited < maxLag || overtook && waited < pollPeriod {
 			return
 		}
 		if s.current != nil {
 			s.skipped()
 		}
+		s.consecutive = next.Sequence() == s.floor
 		s.current, s.frames, s.floor = &next.GroupReader, 0, next.Sequence()+1
 		s.waiting = slices.Delete(s.waiting, 0, 1)
 	}
