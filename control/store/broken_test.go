@@ -1,8 +1,12 @@
 package store
 
 import (
+	"context"
 	"database/sql"
+	"errors"
+	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -17,6 +21,22 @@ func TestLastWords(t *testing.T) {
 			t.Errorf("%s is taken for the answer of a database", code)
 		}
 	}
+}
+
+func TestTimeoutJustBeforeCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := open(t, filepath.Join(t.TempDir(), "db"))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		err := s.change(ctx, "test", func(*sql.Tx) error {
+			<-ctx.Done()
+			synctest.Wait() // until database/sql has rolled back
+			return nil
+		})
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want a timeout", err)
+		}
+	})
 }
 
 // TestBrokenConnection: a call whose connection breaks under it is one to make again, whether the database went

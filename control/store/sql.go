@@ -97,6 +97,9 @@ func transact(ctx context.Context, at beginner, what string, do func(tx *sql.Tx)
 			saved()
 		}
 	}
+	if errors.Is(err, sql.ErrTxDone) && ctx.Err() != nil { // database/sql rolls back when the context ends, and does not say why
+		err = ctx.Err()
+	}
 	return explain(what, err)
 }
 
