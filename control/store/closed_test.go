@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -38,6 +39,27 @@ func testClosedSince(t *testing.T, s *Store) {
 		if !slices.Equal(got.Closed, want.Closed) || !slices.IsSortedFunc(got.Closed, func(a, b Closed) int { return b.Expires.Compare(a.Expires) }) {
 			t.Fatalf("step %d: closed = %v, want %v, those that expire last first", step, got.Closed, want.Closed)
 		}
+	}
+}
+
+// A restored store can have as many closed tokens as the reader knows, and the same oldest one, but others besides.
+func TestClosedTokensAreReadAgainAfterARestore(t *testing.T) {
+	ctx := t.Context()
+	closing := func(id string) *Store {
+		s := open(t, filepath.Join(t.TempDir(), "db"))
+		must(t, fillStream(ctx, s, 1, 0, 0))
+		_, err := s.write.ExecContext(ctx, `INSERT INTO closed VALUES ('oldest', 'tn_a', $1, 1), ($2, 'tn_a', $1 + 1, 1)`, toMs(minute(60)), id)
+		must(t, err)
+		return s
+	}
+	known, err := closing("lost").SharedSince(ctx, Shared{})
+	must(t, err)
+	var backup bytes.Buffer
+	must(t, closing("restored").Backup(ctx, noon, &backup))
+	s := open(t, filepath.Join(t.TempDir(), "db"))
+	must(t, s.Restore(ctx, minute(1), &backup))
+	if got, err := s.SharedSince(ctx, known); err != nil || len(got.Closed) != 2 || got.Closed[0].ID != "restored" {
+		t.Errorf("closed = %v, want restored and oldest: %v", got.Closed, err)
 	}
 }
 
