@@ -38,6 +38,9 @@ func (p *parser) region(v value) (r Region, ok bool) {
 	what := "region " + r.ID
 	r.Name = p.text(f, what, "name", r.ID)
 	r.Prepaid, r.Capacity = p.rate(f, what, "prepaid"), p.rate(f, what, "capacity")
+	if r.Capacity > 0 && r.Prepaid > r.Capacity {
+		p.warn(f.at("prepaid"), "%s: prepaid is above capacity, so viewers are sent elsewhere before it is used up", what)
+	}
 	if f.has("origin") {
 		r.Origin, r.OriginServes = p.origin(f.values["origin"].value)
 	} else {

@@ -72,6 +72,19 @@ func TestPricesSteerOnlyWithABudget(t *testing.T) {
 	}
 }
 
+func TestPrepaidAboveCapacity(t *testing.T) {
+	for prepaid, want := range map[string]bool{"1 Gbit/s": false, "10 Gbit/s": true} {
+		file := strings.Replace(pricedFleet, `"capacity"`, `"prepaid": "`+prepaid+`", "capacity"`, 1)
+		f, err := Parse(fmt.Appendf(nil, file, `"latency_budget_ms": 25,`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(f.Warnings); strings.Contains(got, "region host: prepaid is above") != want || strings.Contains(got, "region commit: prepaid") {
+			t.Errorf("%s: warnings are %s", prepaid, got)
+		}
+	}
+}
+
 // What a near origin sends home is the traffic of a link, and takes nothing of the capacity for viewers.
 func TestTrafficTowardsHome(t *testing.T) {
 	f, err := Parse(fmt.Appendf(nil, strings.Replace(pricedFleet, "0.08,", `0.08, "between_regions": 0.02,`, 1), `"latency_budget_ms": 25, "near_origins": true,`))
