@@ -203,11 +203,12 @@ func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 	return first, t.start.named.Set, first != math.MaxUint64 && !(t.start.due && !t.complete)
 }
 
-// notePromisedLocked remembers an expired group that First may have promised before it arrived. A reader that asks for the
-// newest group in moq-lite-06 does so with MaxAge 0, raises that when it is told its start, and then waits for all groups
-// from there.
+// notePromisedLocked remembers an expired group that First may promise. A reader that asks for the newest group in
+// moq-lite-06 does so with MaxAge 0, raises that when it is told its start, and then waits for all groups from there.
 func (s *Subscription) notePromisedLocked(g *Group) {
-	if !g.arrivedAt.IsZero() && s.earlyLocked(g) && len(s.promised) < maxOvertaken {
+	// A group that was here before the reader expires sooner than a lower one that arrives afterwards.
+	recent := s.t.b.sourced && g.arrival < s.joined && !s.behindLocked(g, overlap)
+	if (recent || s.earlyLocked(g)) && len(s.promised) < maxOvertaken {
 		s.promised = append(s.promised, g)
 	}
 }

@@ -1,6 +1,7 @@
 package moq
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -160,5 +161,57 @@ func TestPromisedGroupsFollowALongerMaxAge(t *testing.T) {
 	got = append(got, served(s)...)
 	if slices.Sort(got); !slices.Equal(got, []uint64{1, 2, 3, 4, 5}) {
 		t.Errorf("the reader got the groups %v, want 1 to 5", got)
+	}
+}
+
+// The reader subscribes at any point of a source's first groups, and may see a group before its time of arrival is set.
+func TestNoPromisedGroupIsLeftOut(t *testing.T) {
+	const groups = 8
+	random := rand.New(rand.NewPCG(48, 1))
+	for range 500 {
+		src := &opener{}
+		b := NewBroadcast(NewCache(0), src)
+		subscribe := func() *Subscription {
+			s, err := b.Subscribe(TrackKey{Name: "audio"}, SubscribeOptions{Start: Start{Kind: StartFresh}}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return s
+		}
+		s, order, joins := subscribe(), random.Perm(groups), random.IntN(groups)
+		w := src.opened[0]
+		if err := w.SetInfo(TrackInfo{MaxAge: time.Hour, Timescale: 3}); err != nil {
+			t.Fatal(err)
+		}
+		w.SetStart(0)
+		var got []uint64
+		var first Limit
+		maybeRead := func(surely bool) {
+			if surely || random.IntN(2) == 0 {
+				if got = append(got, served(s)...); len(got) > 0 && !first.Set {
+					first.V, _, first.Set = s.First()
+				}
+			}
+		}
+		for i, n := range order {
+			if i == joins {
+				s, got, first = subscribe(), nil, Limit{}
+			}
+			g, err := w.Group(uint64(n))
+			if err != nil {
+				t.Fatal(err)
+			}
+			maybeRead(false)
+			g.Arrives(moved)
+			if err := g.WriteFrame(Frame{Timestamp: uint64(n), Payload: []byte("x")}); err != nil {
+				t.Fatal(err)
+			}
+			maybeRead(i == groups-1)
+		}
+		s.Update(SubscribeOptions{Start: Start{Kind: StartAt, Group: first.V}, MaxAge: time.Minute})
+		got = slices.DeleteFunc(append(got, served(s)...), func(n uint64) bool { return n < first.V })
+		if slices.Sort(got); !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}[first.V:]) {
+			t.Fatalf("joining after %d of the groups %v, the reader was told %d and got %v", joins, order, first.V, got)
+		}
 	}
 }
