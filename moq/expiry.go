@@ -52,6 +52,11 @@ func (s *Subscription) earlyLocked(g *Group) bool {
 	if start := s.t.start.named; !s.t.b.sourced || g.arrival < s.joined || start.Set && g.Sequence < start.V {
 		return false
 	}
+	return s.inFirstBurstLocked(g)
+}
+
+// inFirstBurstLocked reports whether g arrived soon after the first one that the reader has checked for expiry.
+func (s *Subscription) inFirstBurstLocked(g *Group) bool {
 	if s.since.IsZero() {
 		s.since = g.arrivedAt
 	}

@@ -206,11 +206,19 @@ func (s *Subscription) First() (sequence uint64, stated, ok bool) {
 // notePromisedLocked remembers an expired group that First may promise. A reader that asks for the newest group in
 // moq-lite-06 does so with MaxAge 0, raises that when it is told its start, and then waits for all groups from there.
 func (s *Subscription) notePromisedLocked(g *Group) {
-	// A group that was here before the reader expires sooner than a lower one that arrives afterwards.
-	recent := s.t.b.sourced && g.arrival < s.joined && !s.behindLocked(g, overlap)
-	if (recent || s.earlyLocked(g)) && len(s.promised) < maxOvertaken {
+	if s.t.b.sourced && len(s.promised) < maxOvertaken && s.mayPromiseLocked(g) {
 		s.promised = append(s.promised, g)
 	}
+}
+
+func (s *Subscription) mayPromiseLocked(g *Group) bool {
+	switch {
+	case g.arrival < s.joined: // it expires sooner than a lower group that arrives afterwards
+		return !s.behindLocked(g, overlap)
+	case g.Sequence > s.lowest: // also below the source's start: another reader may have asked for more of the past
+		return s.inFirstBurstLocked(g)
+	}
+	return s.earlyLocked(g)
 }
 
 // returnPromisedLocked parks those groups, so that they are judged again.

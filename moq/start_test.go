@@ -168,7 +168,7 @@ func TestPromisedGroupsFollowALongerMaxAge(t *testing.T) {
 func TestNoPromisedGroupIsLeftOut(t *testing.T) {
 	const groups = 8
 	random := rand.New(rand.NewPCG(48, 1))
-	for range 500 {
+	for range 5000 {
 		src := &opener{}
 		b := NewBroadcast(NewCache(0), src)
 		subscribe := func() *Subscription {
@@ -183,7 +183,7 @@ func TestNoPromisedGroupIsLeftOut(t *testing.T) {
 		if err := w.SetInfo(TrackInfo{MaxAge: time.Hour, Timescale: 3}); err != nil {
 			t.Fatal(err)
 		}
-		w.SetStart(0)
+		w.SetStart(random.Uint64N(groups)) // lower groups follow if another reader has asked for them
 		var got []uint64
 		var first Limit
 		maybeRead := func(surely bool) {
