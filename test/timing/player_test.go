@@ -42,7 +42,7 @@ func TestPlayer(t *testing.T) {
 	}
 	p.Wait(t, "window.film().behind < 130", nil) // a browser that has just started is slow, and the player catches up gently
 	clock(t, p)
-	time.Sleep(5 * time.Second)
+	time.Sleep(25 * time.Second) // one stall enlarges the jitter buffer for 10 s, and must not decide the median
 	c := clock(t, p)
 	late, says := c.late(), c.says()
 	t.Logf("%v, %d not read", c, c.Unread)
