@@ -128,7 +128,7 @@ func (a *Arrivals) newest() (group uint64) {
 }
 
 // Intact waits until everything below the group that is the newest now has come, and fails
-// where it has not: newer groups may overtake older ones for as long as these are kept.
+// where it has not. The viewer skips a group that comes more than 3 s after a newer one.
 func (v Viewer) Intact(t *testing.T) {
 	t.Helper()
 	upTo := v.Came.newest()
