@@ -1,12 +1,9 @@
 // Plays sound. Until the page may sound (browsers want a click first) it says so, and pictures go on alone.
 
+import { outputLatency } from "./outputlatency.js";
 import { SoundDecoder } from "./sounddecoder.js";
 
 const GESTURES = ["click", "keydown"]; // what browsers count, on touch screens too
-
-/** Seconds for which a context has to run before its outputLatency is read. In Firefox 153 a read while the audio device is
- * being opened can block the page for good. */
-const SETTLE = /Firefox\//.test(globalThis.navigator?.userAgent ?? "") ? 2 : 0;
 
 /** Resolves when the worker's script runs. @param {Worker} worker @returns {Promise<Worker>} */
 function started(worker) {
@@ -125,7 +122,7 @@ export class Sound {
   get position() {
     if (!this.allowed || !this.#heard) return null;
     const { position, at } = this.#heard;
-    const now = this.#context.currentTime, latency = now - this.#started >= SETTLE ? this.#context.outputLatency || 0 : 0;
+    const now = this.#context.currentTime, latency = outputLatency(this.#context, now - this.#started);
     return position / 1000 + (now - at - latency) * 1000;
   }
 
