@@ -3,10 +3,15 @@
 package e2e
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -14,7 +19,10 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
+	"github.com/moqmesh/moqmesh/internal/test/testpack"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testsend"
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
@@ -98,6 +106,83 @@ func TestServicesAndANearOrigin(t *testing.T) {
 			flows()
 		})
 	}
+}
+
+// TestWHIPAndWebhooksAtANearOrigin: a WHIP call follows the stream's region and survives the failure of that origin. The
+// account is told when the call begins and ends, and nothing in between.
+func TestWHIPAndWebhooksAtANearOrigin(t *testing.T) {
+	f := startNearFleet(t, "", "MOQMESH_API_WEBHOOK_NETWORKS=127.0.0.1")
+	awaitEvents := f.receiveWebhooks()
+	f.serve("ingest", fmt.Sprintf("--api %s --whip %s --member-urls http://%[2]s/whip/", f.API, testproc.FreeAddr(t)))
+	var key struct{ Ingest map[string]string }
+	f.Must(t, "POST", "/v1/streams/"+f.stream+"/keys", f.Account, "{}", &key)
+	hangUp := sendSilence(t, key.Ingest["whip"])
+	awaitEvents("stream.live")
+	f.awaitEntry(southOrigin, originHost, westOrigin)
+	flows := f.watch("--track", "audio")
+	flows()
+
+	f.Relays[southOrigin].Signal(syscall.SIGKILL)
+	flows()
+	f.StartRelay(t, southOrigin)
+	f.awaitEntry(southOrigin, originHost, westOrigin)
+	flows()
+
+	hangUp()
+	awaitEvents("stream.live", "stream.idle")
+}
+
+// receiveWebhooks registers a webhook for the account. await waits until exactly these events have arrived.
+func (f nearFleet) receiveWebhooks() (await func(want ...string)) {
+	var mu sync.Mutex
+	var got []string
+	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var e apitypes.Event
+		if err := json.NewDecoder(r.Body).Decode(&e); err != nil {
+			f.t.Error(err)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		got = append(got, e.Type)
+	}))
+	f.t.Cleanup(receiver.Close)
+	f.Must(f.t, "POST", "/v1/webhooks", f.Account, `{"url":"`+receiver.URL+`"}`, nil)
+	return func(want ...string) {
+		f.t.Helper()
+		testproc.EventuallyWithin(f.t, 2*time.Minute, fmt.Sprint("the events ", want), func() error {
+			mu.Lock()
+			defer mu.Unlock()
+			if !slices.Equal(got, want) {
+				return fmt.Errorf("got %q", got)
+			}
+			return nil
+		})
+	}
+}
+
+// sendSilence sends Opus to a WHIP endpoint until hangUp is called.
+func sendSilence(t *testing.T, url string) (hangUp func()) {
+	const period, samples = 20 * time.Millisecond, 960
+	call := testsend.DialWHIP(t, testsend.Post(t, url), &testpack.RTP{Codec: testpack.Opus})
+	ctx, cancel := context.WithCancel(t.Context())
+	var sending sync.WaitGroup
+	sending.Go(func() {
+		silence := testpack.Frame{Units: [][]byte{{0xf8, 0xff, 0xfe}}}
+		for range timing.Ticks(ctx, period) {
+			silence.PTS += samples
+			if err := call.Tracks[0].Write(silence); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	hangUp = func() {
+		cancel()
+		sending.Wait()
+		call.Close()
+	}
+	t.Cleanup(hangUp)
+	return hangUp
 }
 
 func (f nearFleet) awaitText(url, want string) {

@@ -29,8 +29,9 @@ type nearFleet struct {
 	stream string
 }
 
-func startNearFleet(t *testing.T, settings string) nearFleet {
+func startNearFleet(t *testing.T, settings string, env ...string) nearFleet {
 	f := nearFleet{Site: testfleet.NewSite(t), t: t}
+	f.Env = env
 	f.Rewrite(t, testfleet.APIHost, "fleet.json", "{", `{"near_origins": true, "down_after_s": 60, `+settings)
 	f.StartThreeRegions(t)
 	f.stream = f.OpenStream(t)
