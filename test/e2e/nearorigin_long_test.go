@@ -96,16 +96,20 @@ func TestServicesAndANearOrigin(t *testing.T) {
 			token := f.Call(t, "POST", "/v1/play/"+f.stream+"/admit", "", nil)["token"].(string)
 			f.awaitText("http://"+hls+"/t/"+token+"/"+f.Scope+"/demo/index.m3u8", "320x180")
 			f.awaitText("https://"+f.Addr["edge1.south.example.com"]+"/fetch/"+f.Scope+"/demo/.transcode.hang/catalog.json?jwt="+token, "90p")
-
-			flows := f.watch("--track", "video")
-			flows()
-			f.Relays[southOrigin].Signal(syscall.SIGKILL)
-			flows()
-			f.StartRelay(t, southOrigin)
-			f.awaitEntry(southOrigin, originHost, westOrigin)
-			flows()
+			f.watchThroughRestart("video")
 		})
 	}
+}
+
+// watchThroughRestart checks that a track keeps flowing while the near origin is killed, and after the stream has returned to it.
+func (f nearFleet) watchThroughRestart(track string) {
+	flows := f.watch("--track", track)
+	flows()
+	f.Relays[southOrigin].Signal(syscall.SIGKILL)
+	flows()
+	f.StartRelay(f.t, southOrigin)
+	f.awaitEntry(southOrigin, originHost, westOrigin)
+	flows()
 }
 
 // TestWHIPAndWebhooksAtANearOrigin: a WHIP call follows the stream's region and survives the failure of that origin. The
@@ -119,15 +123,7 @@ func TestWHIPAndWebhooksAtANearOrigin(t *testing.T) {
 	hangUp := sendSilence(t, key.Ingest["whip"])
 	awaitEvents("stream.live")
 	f.awaitEntry(southOrigin, originHost, westOrigin)
-	flows := f.watch("--track", "audio")
-	flows()
-
-	f.Relays[southOrigin].Signal(syscall.SIGKILL)
-	flows()
-	f.StartRelay(t, southOrigin)
-	f.awaitEntry(southOrigin, originHost, westOrigin)
-	flows()
-
+	f.watchThroughRestart("audio")
 	hangUp()
 	awaitEvents("stream.live", "stream.idle")
 }
