@@ -26,6 +26,15 @@ func TestFirefox(t *testing.T) {
 		expect(t, p, player+`.shadowRoot.querySelector("canvas").getContext("2d").getImageData(9, 9, 1, 1).data.slice(0, 3).some((v) => v > 50)`, "true")
 	})
 	t.Run("from Chromium", func(t *testing.T) { seeAndHear(t, firefox, r, publishFromPage(t, chromium, r)) })
+	t.Run("without reading the output latency", func(t *testing.T) { // a read can deadlock, but only at times
+		p := firefox.Open(t, "film", map[string]string{"src": r.URL("https") + publishClip(t, r), "certificate": r.Fingerprint})
+		p.Evaluate(t, `window.reads = 0, void Object.defineProperty(AudioContext.prototype, "outputLatency", {
+			get() { window.reads++; return 0; } })`, nil)
+		p.Wait(t, "window.film && window.film().frames > 0", nil)
+		p.Click(t, "moq-player #stage")
+		p.Wait(t, "window.film().sounding > 0 && window.film().frames > (window.until ??= window.film().frames + 100)", nil)
+		expect(t, p, "window.reads", "0")
+	})
 	if testtool.Long {
 		name := publishClip(t, r)
 		for i := range 20 {
