@@ -31,6 +31,9 @@ type firstAnswers struct {
 	// From schema 9 on.
 	SecondKey, StreamKey, SuspendedKey string
 	Changes                            []any
+
+	// From schema 23 on.
+	Joined []string // the ids of relays that have joined
 }
 
 // moveToNow shifts all times in a store so that its last token was issued now.
@@ -61,7 +64,7 @@ func moveToNow(t *testing.T, at string) (by time.Duration) {
 // TestReleasedStores: with the store of each release this API gives the same responses, and relays accept the issued
 // tokens.
 func TestReleasedStores(t *testing.T) {
-	for _, schema := range []string{"schema-1", "schema-9", "schema-17"} {
+	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23"} {
 		t.Run(schema, func(t *testing.T) { testReleasedStore(t, "store/testdata/"+schema+"/") })
 	}
 }
@@ -170,8 +173,9 @@ func (i *instance) seatsAsFirst(had firstAnswers) {
 func (i *instance) relaysAsFirst(had firstAnswers, then time.Time) {
 	i.t.Helper()
 	i.beatAll(1)
-	if got := i.offered(had.Keys["a"], had.Streams["free"]); !slices.Equal(got, []string{"east-edge1"}) {
-		i.t.Errorf("offered %v, want east-edge1 alone", got)
+	want := append([]string{"east-edge1"}, had.Joined...)
+	if got := i.offered(had.Keys["a"], had.Streams["free"]); !slices.Equal(got, want) {
+		i.t.Errorf("offered %v, want %v", got, want)
 	}
 	relay := i.scopeFile(heartbeat.Beat{Node: "east-edge1", Seq: 2})
 	for _, given := range []struct{ Token string }{had.Publisher, had.Anna, had.Bert} {

@@ -96,7 +96,7 @@ func counted(t *testing.T, s *Store) {
 // TestReleasedSchemas opens the stores and restores the backups that each release wrote.
 func TestReleasedSchemas(t *testing.T) {
 	testtool.SlowWithRace(t)
-	for _, schema := range []string{"schema-1", "schema-9", "schema-17"} {
+	for _, schema := range []string{"schema-1", "schema-9", "schema-17", "schema-23"} {
 		dir := "testdata/" + schema + "/"
 		backups := func(t *testing.T, empty func() string) {
 			for _, name := range []string{"backup.jsonl", "postgres.jsonl"} {

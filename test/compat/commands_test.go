@@ -50,6 +50,7 @@ func TestPromisedCommands(t *testing.T) {
 	kept(t, "ingest-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-ingest", "--help"), -1))
 	kept(t, "archive-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-archive", "--help"), -1))
 	kept(t, "hls-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-hls", "--help"), -1))
+	kept(t, "transcode-settings.txt", setting.FindAllString(helpOf(t, "moqmesh-transcode", "--help"), -1))
 
 	commands, flags := toolCommands(t)
 	control, _, _ := strings.Cut(helpOf(t, "moqmesh-control", "-h"), "\nCommands that")

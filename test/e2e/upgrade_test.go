@@ -20,9 +20,9 @@ import (
 // they are, and so do a publisher and a viewer at each edge, which are programs of that release.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	releases := []string{"ca913fe"}
+	releases := []string{"a85475f"}
 	if testtool.Long {
-		releases = append(releases, "991beaa", "2cab715")
+		releases = append(releases, "ca913fe", "991beaa", "2cab715")
 	}
 	for _, release := range releases {
 		t.Run(release, func(t *testing.T) { upgradeFrom(t, release) })

@@ -31,5 +31,10 @@ export class API {
         rtt_ms: number;
         first_frame_ms?: number;
     }[]): Promise<void>;
+    /** Says how often frames have stopped. An API that does not know this refuses it. @param {string} token
+     * @param {{ id: string } & import("./chooser/stalls.js").Period} period id: of the relay in use */
+    reportStalls(token: string, period: {
+        id: string;
+    } & import("./chooser/stalls.js").Period): Promise<void>;
     #private;
 }

@@ -2,6 +2,7 @@
  * @typedef {object} Descriptor
  * @property {import("./chooser/relays.js").Relay[]} relays at least one
  * @property {number} [ahead] how many of them, from the first, to connect to at once; none = all
+ * @property {import("./chooser/steering.js").Steering} [steering] the order of the relays matters
  * @property {string} [token] for the relays
  * @property {number} [expires_at] when the token does, in seconds since 1970
  * @property {string} [stream] id of the stream at whose API the seat is
@@ -10,6 +11,7 @@
  * @property {(link: Link) => unknown} play plays over a link until its signal aborts; a promise that rejects gives
  *   the link up. A second call can come while the first still plays: show the frames that are newer
  * @property {{ refresh(token: string): Promise<Descriptor>, report(token: string, timings: object[]): Promise<void>,
+ *   reportStalls?(token: string, period: object): Promise<void>,
  *   admit?(stream: string, options: object): Promise<Descriptor> }} [api] where tokens are renewed and timings sent; none = neither
  * @property {() => Promise<Descriptor>} [seat] gets another seat for a page that has lost its own while it slept or was
  *   cut off. By default the API admits it to the same stream, if that is public
@@ -47,6 +49,10 @@ export type Descriptor = {
      */
     ahead?: number;
     /**
+     * the order of the relays matters
+     */
+    steering?: import("./chooser/steering.js").Steering;
+    /**
      * for the relays
      */
     token?: string;
@@ -75,6 +81,7 @@ export type Options = {
     api?: {
         refresh(token: string): Promise<Descriptor>;
         report(token: string, timings: object[]): Promise<void>;
+        reportStalls?(token: string, period: object): Promise<void>;
         admit?(stream: string, options: object): Promise<Descriptor>;
     };
     /**

@@ -1,9 +1,23 @@
 export class MoqPublisher extends HTMLElement {
+    static observedAttributes: string[];
     connectedCallback(): void;
-    set muted(muted: boolean);
-    /** Whether viewers hear silence. */
-    get muted(): boolean;
     disconnectedCallback(): void;
+    /** @param {string} name @param {string | null} before @param {string | null} now */
+    attributeChangedCallback(name: string, before: string | null, now: string | null): void;
+    set src(value: string);
+    get src(): string;
+    set also(value: string);
+    get also(): string;
+    set token(value: string);
+    get token(): string;
+    set certificate(value: string);
+    get certificate(): string;
+    set camera(value: string);
+    get camera(): string;
+    set microphone(value: string);
+    get microphone(): string;
+    set facing(value: string);
+    get facing(): string;
     /** What an engineer asks about: pictures encoded and left out, the transport ("" = not connected). */
     get stats(): {
         transport: string;
@@ -11,9 +25,14 @@ export class MoqPublisher extends HTMLElement {
         dropped: number;
         sound: boolean;
     };
+    set muted(muted: boolean);
+    /** Whether viewers hear silence. */
+    get muted(): boolean;
+    /** Shows the camera and the level of the microphone, and publishes nothing. */
+    preview(): Promise<void>;
     /** Asks for the camera or the screen, and publishes it until stop. @param {"camera" | "screen"} source */
     publish(source: "camera" | "screen"): Promise<void>;
-    /** Ends what is published. */
+    /** Ends what is published or previewed. */
     stop(): void;
     #private;
 }

@@ -23,13 +23,17 @@ export function join(transport: WebTransport | Connection, options?: {
 /** A run of frames: read it once with `for await`, which throws where the relay gave it up, or where the page
  * has fallen behind by more than the subscription's maxAge. */
 export class Group {
-    /** @param {Reader} reader @param {number} sequence */
-    constructor(reader: Reader, sequence: number);
+    /** @param {Reader} reader @param {number} sequence @param {() => void} [finish] ends the request that has fetched it */
+    constructor(reader: Reader, sequence: number, finish?: () => void);
     /** Whether the page was too slow for it: what was not read yet is lost. */
     late: boolean;
     /** Whether it has been read, closed or given up. */
     over: boolean;
+    /** The timestamp of the frame that has arrived in part; null = none. @type {number | null} */
+    arriving: number | null;
     sequence: number;
+    /** Bytes that were read so far, including those of that frame. */
+    get received(): number;
     /** Takes no more of it. */
     close(): void;
     /** For the track: another came that is newer. @param {number} due when this one is too old */
@@ -83,19 +87,40 @@ export class Session {
      * is there. One that comes again while it is there has another way or publisher. To leave the
      * loop is to follow no longer.
      * @param {string} prefix
-     * @returns {AsyncGenerator<{ name: string, live: boolean }>} */
-    announced(prefix: string): AsyncGenerator<{
+     * @param {{ publishers?: boolean }} [options] publishers: also tell who publishes, by a text that is the same at every relay;
+     *   "" = unknown
+     * @returns {AsyncGenerator<{ name: string, live: boolean, publisher?: string }>} */
+    announced(prefix: string, { publishers }?: {
+        publishers?: boolean;
+    }): AsyncGenerator<{
         name: string;
         live: boolean;
+        publisher?: string;
     }>;
+    /** Resolves when the relay has answered, which it does without asking anybody else.
+     * @param {string} name of a broadcast that this session may read */
+    ping(name: string): Promise<void>;
     /** Subscribes to a track from its newest group on. Throws where it is not there.
      * @param {string} broadcast @param {string} name
-     * @param {{ maxAge?: number, priority?: number }} [options] maxAge: how far behind the newest a
-     *   group may be, in milliseconds; priority: 0 to 255, higher is more urgent */
-    subscribe(broadcast: string, name: string, { maxAge, priority }?: {
+     * @param {{ maxAge?: number, priority?: number, start?: number }} [options] maxAge: how far behind the newest a
+     *   group may be, in milliseconds; priority: 0 to 255, higher is more urgent; start: the group to begin with instead */
+    subscribe(broadcast: string, name: string, { maxAge, priority, start }?: {
         maxAge?: number;
         priority?: number;
+        start?: number;
     }): Promise<Track>;
+    /** Fetches one group: of a live track a recent one, of a replay any. It resolves when the group begins to arrive, and throws an
+     * error with the name NotFoundError if the group does not exist.
+     * @param {string} broadcast @param {string} name @param {number} sequence
+     * @param {{ priority?: number, signal?: AbortSignal }} [options] signal: cancels it, also while it is read; its loop then throws
+     * @returns {Promise<Group>} */
+    fetch(broadcast: string, name: string, sequence: number, { priority, signal }?: {
+        priority?: number;
+        signal?: AbortSignal;
+    }): Promise<Group>;
+    /** Asks how many units a second has in the timestamps of a track.
+     * @param {string} broadcast @param {string} name @returns {Promise<number>} */
+    timescale(broadcast: string, name: string): Promise<number>;
     #private;
 }
 /**

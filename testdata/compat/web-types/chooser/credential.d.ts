@@ -6,6 +6,11 @@ export function renewIn({ token, expires_at }: {
     token?: string;
     expires_at?: number;
 }, wall: number): number;
+/** What a JWT says, unverified: that is the relay's business. @returns {{ iat?: number, exp?: number }} */
+export function claims(token: any): {
+    iat?: number;
+    exp?: number;
+};
 /** A relay's URL with the token in it. @param {string} url @param {string} [token] */
 export function withToken(url: string, token?: string): string;
 /** Lets the SETUP that a client will write on a transport carry the token, whichever client that is.

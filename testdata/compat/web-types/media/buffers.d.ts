@@ -1,25 +1,38 @@
 /** Whether the browser has what it takes. */
 export const works: boolean;
 export class Buffers {
-    /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void }} screen */
-    constructor({ video, shown, failed }: {
+    /** @param {{ video: HTMLVideoElement, shown: (pts: number) => void, failed: (err: Error) => void,
+     *   captions?: import("../captions/embedded.js").EmbeddedCaptions }} screen */
+    constructor({ video, shown, failed, captions }: {
         video: HTMLVideoElement;
         shown: (pts: number) => void;
         failed: (err: Error) => void;
+        captions?: import("../captions/embedded.js").EmbeddedCaptions;
     });
+    /** An element plays only where all its SourceBuffers have data, so a hidden page needs pictures too. */
+    needsVideo: boolean;
+    /** Prepares for what is to play together. Returns whether everything has to begin again: a source that plays takes no further
+     * SourceBuffer, and stalls on one that gets no data. @param {import("./catalog.js").Rendition[]} renditions */
+    expect(renditions: import("./catalog.js").Rendition[]): boolean;
+    /** @param {boolean} paused the last picture stays */
+    set paused(paused: boolean);
+    /** @param {number} buffer the least delay, in milliseconds @param {number} reserve a delay to build up gently */
+    cushion(buffer: number, reserve: number): void;
     get position(): number;
     get behind(): number;
     get audible(): boolean;
     /** @param {number} volume */
     set volume(volume: number);
     /** @param {import("./catalog.js").Rendition} rendition */
-    begin({ kind, codec, container, init }: import("./catalog.js").Rendition): Promise<void>;
+    begin(rendition: import("./catalog.js").Rendition): Promise<void>;
     open(_rendition: any, payload: any, first: any): {
         payload: any;
         first: any;
     };
     /** Another rendition writes over the one before. */
     needs(): boolean;
+    /** A track without frames is taken out by expect. */
+    rest(): void;
     /** The distance to the newest frame is fixed here. */
     forget(): void;
     /** What comes late is no harm here: it leaves a gap that is jumped over. */
@@ -30,19 +43,28 @@ export class Buffers {
         payload: Uint8Array;
         first: boolean;
     }): void;
+    /** Forgets what it has, and plays by a clock from now on; null: live. @param {import("./playback.js").PlaybackClock | null} clock */
+    follow(clock: import("./playback.js").PlaybackClock | null): void;
+    /** Whether it has reached the position of its clock, which waits for that after a seek. */
+    get settled(): boolean;
+    /** Keeps the element at the position. Call it when the clock starts or stops. */
+    steer(): void;
     /** Another publisher, whose times begin anew. */
     restart(): void;
     close(): void;
     #private;
 }
 /**
- * waits: for a key frame
+ * queue: a string in it is the type of what follows; waits: for a key frame;
+ *  ignored: groups in a row; emptying: its stale media is being removed
  */
 export type Track = {
     buffer: SourceBuffer;
-    queue: BufferSource[];
+    queue: (BufferSource | string)[];
     codec: string;
     init?: BufferSource;
     stale?: boolean;
     waits?: boolean;
+    ignored?: number;
+    emptying?: boolean;
 };

@@ -1,11 +1,15 @@
 /** What can be played of a catalog, the best pictures first.
- * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null }} wall: the time of
- *   timestamp 0, in milliseconds since 1970 */
+ * @param {any} catalog @returns {{ video: Rendition[], audio: Rendition[], wall: number | null, run?: string }} wall: the time of
+ *   timestamp 0, in milliseconds since 1970; run: the id under which an archive records it */
 export function read(catalog: any): {
     video: Rendition[];
     audio: Rendition[];
     wall: number | null;
+    run?: string;
 };
+/** Returns a function that tells whether a group of a catalog track is the newest: relays send the newest first.
+ * @returns {(now: number, sequence: number) => boolean} */
+export function newestOnly(): (now: number, sequence: number) => boolean;
 /** Whether a decoder that is set up for one plays the other. @param {Rendition} a @param {Rendition} b */
 export function alike(a: Rendition, b: Rendition): boolean;
 /** The boxes of an MP4, each as its name and what is in it. @param {Uint8Array} bytes @returns {Generator<[string, Uint8Array]>} */
@@ -47,4 +51,43 @@ export type Rendition = {
      */
     hold: number;
     label: string;
+    /**
+     * in bit/s; 0 = unknown
+     */
+    bitrate?: number;
+    /**
+     * the relative path of another broadcast that has the track
+     */
+    broadcast?: string;
+    /**
+     * in a transcoder's catalog: the track and the run that it is made of
+     */
+    transcoded?: {
+        from: string;
+        run: string;
+    };
+    /**
+     * once that is merged into its source's: the name of the transcoder's track
+     */
+    track?: string;
+    /**
+     * of audio, as in BCP 47
+     */
+    language?: string;
+    /**
+     * aspect ratio and colour space of video
+     */
+    display?: import("./metadata.js").Display;
+    /**
+     * the CEA-608 channels in the video, with their languages
+     */
+    captions?: [string, string][];
+    /**
+     * by how many degrees pictures are turned clockwise: 0, 90, 180 or 270
+     */
+    rotation?: number;
+    /**
+     * after that, left and right are swapped
+     */
+    flip?: boolean;
 };

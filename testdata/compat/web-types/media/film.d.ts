@@ -1,15 +1,51 @@
-/** What shows a broadcast: WebCodecs or Media Source Extensions.
- * @typedef {import("./codecs.js").Codecs | import("./buffers.js").Buffers} Engine */
-/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, lag: Lag, close: () => void }} Playing */
+/** @typedef {{ rendition: import("./catalog.js").Rendition, sequence: Sequence<any>, reception: Reception, close: () => void,
+ *   came: number, resumed: number, starved: number, held: (() => void)[] | null }} Playing came: when its last frame did;
+ *   resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it */
 export class Film extends EventTarget {
     /** @param {Engine} engine */
     constructor(engine: Engine);
     quality: Quality;
+    /** Whether the viewer has chosen audio alone. */
+    audioOnly: boolean;
+    /** Whether the line is too slow for the lowest rendition, or for the one that the viewer has chosen. */
+    slow: boolean;
+    /** The least that the jitter buffer holds, in milliseconds. */
+    buffer: number;
+    /** Tells the size of the player in device pixels, and whether it can be heard. */
+    viewer: () => {
+        size: number[];
+        audible: boolean;
+    };
+    /** When the relay announced the broadcast; null: it is not live. @type {number | null} */
+    announced: number | null;
+    /** Whether it was live, and is no more. */
+    ended: boolean;
     /** The qualities of the picture, the best first, and the index of the one that plays. */
     get qualities(): {
         list: import("./catalog.js").Rendition[];
         now: number;
     };
+    /** The audio tracks, and the index of the one that is chosen. */
+    get audioTracks(): {
+        list: import("./catalog.js").Rendition[];
+        now: number;
+    };
+    /** Chooses an audio track, also one that is not there yet. @param {string} name */
+    set audioTrack(name: string);
+    /** The name of the audio track that the viewer has chosen; "" = none. */
+    get audioTrack(): string;
+    /** Goes on with another engine. The caller has closed the one before. @param {Engine} engine */
+    set engine(engine: Engine);
+    /** A film that is paused receives nothing, and resumes with the newest group. @param {boolean} paused */
+    set paused(paused: boolean);
+    /** A film that is suspended receives nothing, and leaves the engine to a recording. @param {boolean} suspended */
+    set suspended(suspended: boolean);
+    /** The id under which an archive records it; "" = the publisher does not say. */
+    get run(): string;
+    /** The timestamp of the newest frame, in milliseconds; null: nothing comes. */
+    get edge(): number;
+    /** The timestamp that is on. The engine counts in those within the frames, which some publishers take from another clock. */
+    get position(): number;
     /** Whether anything comes. */
     get flows(): boolean;
     /** When the picture at a timestamp was taken, in milliseconds since 1970; null: the publisher does not say.
@@ -26,12 +62,20 @@ export class Film extends EventTarget {
  * What shows a broadcast: WebCodecs or Media Source Extensions.
  */
 export type Engine = import("./codecs.js").Codecs | import("./buffers.js").Buffers;
+/**
+ * came: when its last frame did;
+ *  resumed: when a subscription began to bring what it had missed; held: what a trial has brought, until the engine takes it
+ */
 export type Playing = {
     rendition: import("./catalog.js").Rendition;
     sequence: Sequence<any>;
-    lag: Lag;
+    reception: Reception;
     close: () => void;
+    came: number;
+    resumed: number;
+    starved: number;
+    held: (() => void)[] | null;
 };
 import { Quality } from "./quality.js";
 import { Sequence } from "./sequence.js";
-import { Lag } from "./quality.js";
+import { Reception } from "../abr/reception.js";

@@ -1,9 +1,13 @@
 export class Pace {
     /** Milliseconds that the tracks ask for by themselves. */
     hold: number;
-    /** A frame has come. @param {number} now @param {number} pts in milliseconds, as now
-     * @param {unknown} [way] the subscription that brought it */
-    came(now: number, pts: number, way?: unknown): void;
+    /** Milliseconds that the page asks for. */
+    buffer: number;
+    /** Milliseconds to build up gently, because the line is at its limit. */
+    reserve: number;
+    /** A frame has come. Returns whether the position has gone back for it. @param {number} now @param {number} pts in milliseconds, as now
+     * @param {unknown} [way] the subscription that brought it @param {boolean} [audio] */
+    came(now: number, pts: number, way?: unknown, audio?: boolean): boolean;
     /** What has come is decoded, which may take longer than the way. @param {number} now @param {number} pts
      * @param {"sound" | "picture"} decoder */
     decoded(now: number, pts: number, decoder: "sound" | "picture"): void;

@@ -2,6 +2,8 @@
 export class Sequence<T> {
     /** @param {(frame: T) => void} out takes the frames in order */
     constructor(out: (frame: T) => void);
+    /** The group at which another subscription has to begin so that no frame is missing; -1 = none has come. */
+    get next(): number;
     /** Whether a group that comes is of another publisher. @param {number} now @param {number} number */
     foreign(now: number, number: number): boolean;
     /** A group has come. Returns what takes its frames, and null at its end; null: it is too late for it.

@@ -12,8 +12,9 @@ export class Sound {
     clear(): void;
     /** @param {import("./samples.js").Sample} sample */
     put(sample: import("./samples.js").Sample): void;
-    /** Tells which timestamp belongs to now. @param {number} position in milliseconds */
-    follow(position: number): void;
+    /** Tells which timestamp belongs to now. @param {number} position in milliseconds
+     * @param {boolean} [held] time stands still there: what waits is kept, and nothing sounds */
+    follow(position: number, held?: boolean): void;
     /** The timestamp that is heard now, in milliseconds; null: none is. */
     get position(): number;
     close(): void;

@@ -27,6 +27,10 @@ export type Format = {
     height?: number;
     framerate?: number;
     /**
+     * that the encoder aims at
+     */
+    bitrate?: number;
+    /**
      * of sound, likewise
      */
     sampleRate?: number;

@@ -1,0 +1,124 @@
+//go:build e2e
+
+package compat
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/moqmesh/moqmesh/internal/controlapi"
+	"github.com/moqmesh/moqmesh/internal/test/golden"
+	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/up"
+)
+
+// releasedState is what testdata/compat/record-state notes about a server.
+type releasedState struct {
+	Summary   any            `json:"summary"`
+	StreamKey string         `json:"stream_key"`
+	Responses map[string]any `json:"responses"` // the API's responses to the first account, by path
+}
+
+// TestReleasedStateFolders starts "moqmesh up" on the folder of each release. It keeps its settings, keys, usage and
+// recording.
+func TestReleasedStateFolders(t *testing.T) {
+	t.Parallel()
+	archives, err := filepath.Glob(filepath.Join(promised, "state-*", "folder.tar.gz"))
+	if err != nil || len(archives) == 0 {
+		t.Fatalf("state folders of releases: %q, %v", archives, err)
+	}
+	for _, archive := range archives {
+		dir := filepath.Dir(archive)
+		t.Run(filepath.Base(dir), func(t *testing.T) {
+			then := golden.JSON[releasedState](t, filepath.Join(dir, "expected.json"))
+			output := startUp(t, archive)
+			if diff := cmp.Diff(then.Summary, golden.JSON[any](t, output), golden.AddedFields); diff != "" {
+				t.Errorf("the summary (-then +now):\n%s", diff)
+			}
+			server := golden.JSON[up.Summary](t, output)
+			if server.Ingest.SRT != "" {
+				t.Error("SRT is on, although the first start turned it off with a flag")
+			}
+			base, err := url.Parse(server.API)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for path, want := range then.Responses {
+				curl := exec.Command(testproc.Tool(t, "curl"), "-fsS", "--oauth2-bearer", server.AccountKey, base.Host+path)
+				var got any
+				if err := json.Unmarshal(testproc.Run(t, "curl", curl), &got); err != nil {
+					t.Fatal(err)
+				}
+				if diff := cmp.Diff(want, got, golden.AddedFields); diff != "" {
+					t.Errorf("GET %s (-then +now):\n%s", path, diff)
+				}
+			}
+			encoder := &controlapi.Client{Base: base, Key: then.StreamKey}
+			if _, err := encoder.Post(t.Context(), "/v1/tokens/ingest", []byte("{}"), testproc.Timeout); err != nil {
+				t.Errorf("the stream key: %v", err)
+			}
+			awaitClip(t, &controlapi.Client{Base: base, Key: server.AccountKey}, server.Stream)
+		})
+	}
+}
+
+// startUp runs "moqmesh up" on an unpacked state folder, and returns the file with its summary.
+func startUp(t *testing.T, archive string) (output string) {
+	t.Helper()
+	folder := t.TempDir()
+	testproc.Run(t, "tar", exec.Command(testproc.Tool(t, "tar"), "-xzf", archive, "-C", folder))
+	server, output := testproc.ToFile(t, "up", exec.Command(testproc.Program(t, "moqmesh"), "up", "--json",
+		"--state", folder, "--port", testproc.FreePort(t), "--rtmp-port", testproc.FreePort(t)))
+	printed := func(context.Context) bool { return json.Valid([]byte(golden.Read(t, output))) }
+	if err := server.Await(t.Context(), testproc.Timeout, printed); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { testproc.Terminate(t, server) })
+	return output
+}
+
+// awaitClip waits until the only recording of a stream can be downloaded with video and audio.
+func awaitClip(t *testing.T, api *controlapi.Client, stream string) {
+	t.Helper()
+	recordings, err := api.Recordings(t.Context(), "", stream)
+	if err != nil || len(recordings) != 1 {
+		t.Fatalf("recordings: %v, %v; want one", recordings, err)
+	}
+	path := "/v1/recordings/" + recordings[0].ID + "/clip"
+	testproc.Eventually(t, "a clip", func() error {
+		var clip struct{ URL string }
+		if _, err := api.Change(t.Context(), "POST", path, controlapi.Fields{}, &clip); err != nil {
+			return err
+		}
+		mp4, err := download(clip.URL)
+		if err != nil {
+			return err
+		}
+		for _, box := range []string{"avcC", "mp4a", "mdat"} {
+			if !bytes.Contains(mp4, []byte(box)) {
+				return fmt.Errorf("it has no %s box", box)
+			}
+		}
+		return nil
+	})
+}
+
+// TestPromisedUpSettings checks the keys of up.toml and their variables, which the help text does not list.
+func TestPromisedUpSettings(t *testing.T) {
+	var names []string
+	for _, key := range up.Schema.Keys() {
+		names = append(names, "key "+key.Name)
+		if key.Env != "" {
+			names = append(names, "env "+key.Env)
+		}
+	}
+	kept(t, "up-settings.txt", names)
+}

@@ -1,0 +1,35 @@
+/** The frames of one subscription. */
+export class Arrivals {
+    /** When the first frame began to arrive, and the newest group. */
+    began: number;
+    groupBegan: number;
+    /** Since when all frames have been late. */
+    lateSince: number;
+    /** When the last two groups were given up. */
+    misses: number[];
+    /** A frame has begun to arrive, and is not complete. @param {number} now @param {number} pts */
+    receiving(now: number, pts: number): void;
+    /** A frame has arrived. @param {number} now @param {number} pts @param {number} bytes @param {boolean} first of its group */
+    frame(now: number, pts: number, bytes: number, first: boolean): void;
+    /** A group was given up. @param {number} now */
+    missed(now: number): void;
+    /** By how much the newest frame took longer than the fastest. */
+    get lag(): number;
+    /** How much media has arrived. A gap before a group counts only for as long as it took, as between slides. */
+    get progress(): number;
+    /** In bit/s; 0 = not known yet. */
+    get bitrate(): number;
+    #private;
+}
+/** The bytes of all subscriptions. While frames are late, their rate is the line's capacity. */
+export class Throughput {
+    /** When the last outage is over for good. A lower bitrate does not help against one. */
+    recovered: number;
+    /** @param {number} now @param {number} bytes since the last call */
+    add(now: number, bytes: number): void;
+    /** Whether anything arrives. @param {number} now */
+    flowing(now: number): boolean;
+    /** The mean from a time on, in bit/s. @param {number} time */
+    since(time: number): number;
+    #private;
+}

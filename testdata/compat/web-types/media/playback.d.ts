@@ -1,0 +1,74 @@
+/** @typedef {import("./replay.js").RecordedTrack} RecordedTrack */
+/** What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
+ * @typedef {{ reader: TrackReader, begun: boolean, from: number, fed: number }} Lane */
+/** What an engine plays by. @typedef {{ readonly position: number, readonly running: boolean }} PlaybackClock */
+/** @typedef {object} Options
+ * @property {Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">} clock
+ * @property {import("./quality.js").Quality} quality
+ * @property {() => string} audioTrack the name of the one that the viewer has chosen
+ * @property {(bytes: number) => void} came
+ * @property {(rendition: import("./catalog.js").Rendition) => void} failed no track of its kind can be decoded
+ * @property {() => void} changed is called when the clock starts or stops, or a seek is done */
+export class Playback {
+    /** Call seek to start it. @param {import("./replay.js").Replay} replay @param {import("./film.js").Engine} engine @param {Options} options */
+    constructor(replay: import("./replay.js").Replay, engine: import("./film.js").Engine, options: Options);
+    /** Whether the media at the position that was sought is still on its way. */
+    seeking: boolean;
+    /** Whether it has played to the end of a run that is over, or up to until. */
+    finished: boolean;
+    /** Where the run went off the air. No frame from there on is played. */
+    until: number;
+    /** @returns {number} */
+    get position(): number;
+    get running(): boolean;
+    /** @param {boolean} paused */
+    set paused(paused: boolean);
+    /** @param {import("./film.js").Engine} engine that replaces one that is closed */
+    set engine(engine: import("./film.js").Engine);
+    /** The renditions of a kind to choose from at the position, and the index of the one that plays. @param {"video" | "audio"} kind */
+    choices(kind: "video" | "audio"): {
+        list: import("./catalog.js").Rendition[];
+        now: number;
+    };
+    /** @param {number} time @param {boolean} [paused] */
+    seek(time: number, paused?: boolean): void;
+    /** Does what is due. Call it about twenty times a second. */
+    tick(): void;
+    close(): void;
+    #private;
+}
+export type RecordedTrack = import("./replay.js").RecordedTrack;
+/**
+ * What is fed of a kind. begun: the engine is ready for it; from: the position at which it began; fed: the highest time that it has had.
+ */
+export type Lane = {
+    reader: TrackReader;
+    begun: boolean;
+    from: number;
+    fed: number;
+};
+/**
+ * What an engine plays by.
+ */
+export type PlaybackClock = {
+    readonly position: number;
+    readonly running: boolean;
+};
+export type Options = {
+    clock: Pick<typeof import("../chooser/clock.js").clock, "now" | "sleep">;
+    quality: import("./quality.js").Quality;
+    /**
+     * the name of the one that the viewer has chosen
+     */
+    audioTrack: () => string;
+    came: (bytes: number) => void;
+    /**
+     * no track of its kind can be decoded
+     */
+    failed: (rendition: import("./catalog.js").Rendition) => void;
+    /**
+     * is called when the clock starts or stops, or a seek is done
+     */
+    changed: () => void;
+};
+import { TrackReader } from "./trackreader.js";

@@ -1,0 +1,60 @@
+/** prefix: under which this relay has the runs of the broadcast.
+ * @typedef {{ session: import("../moq.js").Session, link: import("../chooser/link.js").Link, prefix: string }} Connection */
+/** @typedef {object} RecordedTrack
+ * @property {import("./catalog.js").Rendition} rendition
+ * @property {string} timeline the name of that track
+ * @property {number} start
+ * @property {number} end Infinity until it has ended */
+export class Replay {
+    /** @param {string} run @param {Pick<typeof import("../chooser/clock.js").clock, "sleep">} clock @param {() => void} changed */
+    constructor(run: string, clock: Pick<typeof import("../chooser/clock.js").clock, "sleep">, changed: () => void);
+    /** The best pictures first. @type {RecordedTrack[]} */
+    tracks: RecordedTrack[];
+    /** Whether the run is over. */
+    ended: boolean;
+    /** The spans of the broadcast; null: the archive lists none; undefined: it has not answered on this connection.
+     * @type {import("./spans.js").Listing | null | undefined} */
+    listing: import("./spans.js").Listing | null | undefined;
+    set connection(connection: Connection);
+    /** Where it is announced; null: nowhere at the moment. */
+    get connection(): Connection;
+    /** When the newest group begins, of the timelines that are followed; -Infinity: unknown. */
+    get newest(): number;
+    /** A time that the run is known to have reached. */
+    get reached(): number;
+    /** A track's timeline, which is empty until it has arrived. It is followed from the first call on: it can be megabytes.
+     * @param {RecordedTrack} track */
+    timeline({ timeline: name }: RecordedTrack): Timeline;
+    /** Yields the payloads of a group. Throws as Session.fetch does, and when the connection changes.
+     * @param {RecordedTrack} track @param {{ sequence: number }} group @param {AbortSignal} signal */
+    fetch({ rendition }: RecordedTrack, group: {
+        sequence: number;
+    }, signal: AbortSignal): AsyncGenerator<Uint8Array<ArrayBufferLike>, void, unknown>;
+    /** Says that no frame of a group is due, so that the chooser does not take the silence for a dead relay. @param {object} group */
+    rest(group: object, link?: import("../chooser/link.js").Link): void;
+    /** Asks the relay for the first group that the recording has from one on.
+     * @param {RecordedTrack} track @param {number} start @param {AbortSignal} signal */
+    firstFrom({ rendition }: RecordedTrack, start: number, signal: AbortSignal): Promise<number>;
+    #private;
+}
+/**
+ * prefix: under which this relay has the runs of the broadcast.
+ */
+export type Connection = {
+    session: import("../moq.js").Session;
+    link: import("../chooser/link.js").Link;
+    prefix: string;
+};
+export type RecordedTrack = {
+    rendition: import("./catalog.js").Rendition;
+    /**
+     * the name of that track
+     */
+    timeline: string;
+    start: number;
+    /**
+     * Infinity until it has ended
+     */
+    end: number;
+};
+import { Timeline } from "./timeline.js";

@@ -1,0 +1,94 @@
+export class Controls {
+    /** @param {HTMLElement} host @param {Actions} actions */
+    constructor(host: HTMLElement, actions: Actions);
+    canvas: HTMLCanvasElement;
+    video: HTMLVideoElement;
+    /** @param {View} view */
+    show(view: View): void;
+    #private;
+}
+/**
+ * What a viewer can do.
+ */
+export type Actions = {
+    togglePlay: () => void;
+    toggleSound: () => void;
+    toggleFullScreen: () => void;
+    toggleFloating: () => void;
+    seek: (seconds: number) => void;
+    prepareSeek: () => void;
+    seekToLive: () => void;
+    setVolume: (volume: number) => void;
+    /**
+     * -1 = automatic
+     */
+    chooseQuality: (index: number) => void;
+    chooseAudio: (index: number) => void;
+    /**
+     * -1 = off
+     */
+    chooseCaptions: (index: number) => void;
+};
+/**
+ * What there is to show.
+ */
+export type View = {
+    state: import("./state.js").State;
+    /**
+     * the state in words
+     */
+    text: string;
+    words: import("./words.js").Words;
+    controls: boolean;
+    /**
+     * its URL; "" = none now
+     */
+    poster: string;
+    /**
+     * null: it cannot seek
+     */
+    position: import("./seekbar.js").Position | null;
+    /**
+     * it can go back to the live broadcast
+     */
+    behindLive: boolean;
+    audible: boolean;
+    /**
+     * the browser wants a click before it plays sound
+     */
+    blocked: boolean;
+    /**
+     * why the audio cannot be played; "" = it can
+     */
+    silent: string;
+    volume: number;
+    qualities: string[];
+    /**
+     * that was chosen; -1 = automatic
+     */
+    quality: number;
+    audioTracks: string[];
+    audioTrack: number;
+    captions: string[];
+    /**
+     * -1 = off
+     */
+    caption: number;
+    /**
+     * the line does not carry the video
+     */
+    slow: boolean;
+    /**
+     * the video is left out
+     */
+    audioOnly: boolean;
+    /**
+     * picture-in-picture is possible
+     */
+    floats: boolean;
+    /**
+     * it fills the screen now
+     */
+    fullScreen: boolean;
+    facts: string;
+};

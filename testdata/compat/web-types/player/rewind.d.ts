@@ -1,0 +1,50 @@
+/** What it needs of the live broadcast.
+ * @typedef {Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "suspended" | "paused">} Live */
+/** @typedef {import("../media/playback.js").Options & { run: string }} Options run: the one to play; "" = the newest */
+export class Rewind {
+    /** @param {Live} live @param {import("../media/film.js").Engine} engine @param {Options} options */
+    constructor(live: Live, engine: import("../media/film.js").Engine, options: Options);
+    /** What plays in place of the live broadcast. @type {Playback | null} */
+    playback: Playback | null;
+    /** The ids of the runs that are announced, the oldest first. */
+    get runs(): string[];
+    /** From when to when the player can seek; null: it cannot. @returns {[number, number] | null} */
+    get seekable(): [number, number] | null;
+    /** null: there is no recording to tell it by. */
+    get currentTime(): number;
+    /** Whether the recording has an end. */
+    get complete(): boolean;
+    get seeking(): boolean;
+    /** Whether it plays a recording, and could show the live broadcast instead. */
+    get behindLive(): boolean;
+    /** @returns {import("./state.js").Recording | null} null: it shows the live broadcast, if there is one */
+    get state(): import("./state.js").Recording | null;
+    /** A pause keeps the position, if there is a recording. @param {boolean} paused */
+    set paused(paused: boolean);
+    /** @param {import("../media/film.js").Engine} engine */
+    set engine(engine: import("../media/film.js").Engine);
+    /** Follows the runs that a relay announces, while the session lasts. It announces none that the token may not read.
+     * @param {Omit<import("../media/replay.js").Connection, "prefix">} connection @param {string} broadcast */
+    watch({ session, link }: Omit<import("../media/replay.js").Connection, "prefix">, broadcast: string): Promise<void>;
+    /** Begins to load what a seek needs. */
+    prepare(): void;
+    /** Returns whether it seeks. Before anything has played, it sets where a recording begins. @param {number} seconds */
+    seek(seconds: number): boolean;
+    /** Returns whether it has left a recording. */
+    seekToLive(): boolean;
+    /** Does what is due. Call it about twenty times a second. */
+    tick(): void;
+    close(): void;
+    #private;
+}
+/**
+ * What it needs of the live broadcast.
+ */
+export type Live = Pick<import("../media/film.js").Film, "announced" | "ended" | "run" | "edge" | "position" | "suspended" | "paused">;
+/**
+ * run: the one to play; "" = the newest
+ */
+export type Options = import("../media/playback.js").Options & {
+    run: string;
+};
+import { Playback } from "../media/playback.js";

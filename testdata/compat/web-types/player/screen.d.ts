@@ -1,0 +1,54 @@
+/** Whether the browser can decode what relays send. */
+export const decodes: boolean;
+export class Screen {
+    /** @param {{ canvas: HTMLCanvasElement, video: HTMLVideoElement }} surfaces @param {() => void} changed
+     * @param {string} [run] the recording to play in place of the live broadcast */
+    constructor({ canvas, video }: {
+        canvas: HTMLCanvasElement;
+        video: HTMLVideoElement;
+    }, changed: () => void, run?: string);
+    /** Pictures that were shown. */
+    frames: number;
+    /** Why the browser cannot play a kind; "" = it can. */
+    failures: {
+        video: string;
+        audio: string;
+    };
+    captions: EmbeddedCaptions;
+    /** Is called for each frame of video that has captions. */
+    captioned: () => void;
+    film: Film;
+    rewind: Rewind;
+    /** The qualities of what plays, the best first, and the index of the one that is on. */
+    get qualities(): {
+        list: import("../media/catalog.js").Rendition[];
+        now: number;
+    };
+    /** The same for its audio tracks. */
+    get audioTracks(): {
+        list: import("../media/catalog.js").Rendition[];
+        now: number;
+    };
+    /** Whether anything plays. */
+    get flows(): boolean;
+    /** Milliseconds from the source to the screen; null: unknown. */
+    get latency(): number;
+    get behind(): number;
+    /** Bits a second. */
+    get bitrate(): number;
+    /** The size of the picture; zeros before the first. @returns {[number, number]} */
+    get size(): [number, number];
+    /** Whether the browser lets the page play sound. */
+    get audible(): boolean;
+    /** @param {number} volume 0 to 1 */
+    set volume(volume: number);
+    /** Whether picture-in-picture is possible. It takes the video element, which plays only CMAF. */
+    get floats(): boolean;
+    /** Enters picture-in-picture. */
+    float(): Promise<PictureInPictureWindow>;
+    close(): void;
+    #private;
+}
+import { EmbeddedCaptions } from "../captions/embedded.js";
+import { Film } from "../media/film.js";
+import { Rewind } from "./rewind.js";

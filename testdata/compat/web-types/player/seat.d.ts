@@ -1,0 +1,54 @@
+/** @typedef {import("../chooser/link.js").Link} Link */
+/** @typedef {object} Options
+ * @property {(name: string) => string | null} attribute of the element
+ * @property {() => ((url: string) => string) | undefined} webSocket the element's property
+ * @property {Pass} [pass] for the control API
+ * @property {(link: Link, broadcast: string) => Promise<void>} play
+ * @property {(type: "relay" | "waiting" | "refused" | "token", detail: any) => void} tell is called after each change */
+export class Seat {
+    /** @param {Options} options */
+    constructor(options: Options);
+    /** The URL of the relay in use, and the name of the broadcast. */
+    relay: string;
+    name: string;
+    /** @type {import("./state.js").Obstacle | null} */
+    obstacle: import("./state.js").Obstacle | null;
+    /** @type {import("./state.js").Denial | null} */
+    denial: import("./state.js").Denial | null;
+    /** The place in the queue, and why there is no seat. */
+    position: number;
+    reason: string;
+    /** The newest session, and when it began; null: there is none. */
+    get session(): {
+        transport: WebTransport;
+        since: number;
+    };
+    get relays(): import("../chooser/relays.js").Relay[];
+    /** Takes a seat and plays, again and again, until close. */
+    run(): Promise<void>;
+    close(): void;
+    /** Asks the relay of src why nothing comes, unless it was asked a moment ago. */
+    explain(): Promise<void>;
+    #private;
+}
+export type Link = import("../chooser/link.js").Link;
+export type Options = {
+    /**
+     * of the element
+     */
+    attribute: (name: string) => string | null;
+    /**
+     * the element's property
+     */
+    webSocket: () => ((url: string) => string) | undefined;
+    /**
+     * for the control API
+     */
+    pass?: Pass;
+    play: (link: Link, broadcast: string) => Promise<void>;
+    /**
+     * is called after each change
+     */
+    tell: (type: "relay" | "waiting" | "refused" | "token", detail: any) => void;
+};
+import { Pass } from "./pass.js";
