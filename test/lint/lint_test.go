@@ -67,15 +67,9 @@ func TestNewFiles(t *testing.T) {
 // half of it is unchanged.
 func newFiles(t *testing.T) []string {
 	t.Helper()
-	git := func(args ...string) *exec.Cmd {
-		return exec.Command(testproc.Tool(t, "git"), append([]string{"-C", testtool.Root()}, args...)...)
-	}
-	if git("cat-file", "-e", exempt).Run() != nil {
-		testtool.Missing(t, "commit "+exempt, "git fetch --unshallow")
-	}
-	added := testproc.Run(t, "git", git("diff", "-z", "--name-only", "--find-renames", "-l0", "--diff-filter=A", exempt))
-	untracked := testproc.Run(t, "git", git("ls-files", "-z", "--others", "--exclude-standard"))
-	return strings.FieldsFunc(string(added)+string(untracked), func(r rune) bool { return r == 0 })
+	testproc.NeedCommit(t, exempt)
+	added := gitFiles(t, "diff", "--name-only", "--find-renames", "-l0", "--diff-filter=A", exempt)
+	return append(added, gitFiles(t, "ls-files", "--others", "--exclude-standard")...)
 }
 
 func hasExtension(extensions ...string) func(string) bool {

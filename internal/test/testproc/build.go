@@ -39,13 +39,19 @@ func Program(t *testing.T, name string) string {
 	return filepath.Join(dir, name)
 }
 
+// NeedCommit ends the test unless the clone has a commit.
+func NeedCommit(t *testing.T, commit string) {
+	t.Helper()
+	if err := exec.Command(Tool(t, "git"), "-C", testtool.Root(), "cat-file", "-e", commit).Run(); err != nil {
+		testtool.Missing(t, "commit "+commit, "git fetch --unshallow")
+	}
+}
+
 // BuildCommit returns the source tree of an earlier commit, and the folder of the programs that match a pattern, built from it.
 func BuildCommit(t *testing.T, commit, pattern string) (source, bin string) {
 	t.Helper()
 	git := Tool(t, "git")
-	if err := exec.Command(git, "-C", testtool.Root(), "cat-file", "-e", commit).Run(); err != nil {
-		testtool.Missing(t, "commit "+commit, "git fetch --unshallow")
-	}
+	NeedCommit(t, commit)
 	source, bin = t.TempDir(), t.TempDir()
 	Run(t, "git", exec.Command(git, "clone", "--quiet", "--shared", "--no-checkout", testtool.Root(), source))
 	Run(t, "git", exec.Command(git, "-C", source, "checkout", "--quiet", commit))
