@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -255,13 +256,16 @@ func (s *Server) handler() http.Handler {
 	for name, needed := range map[string][]string{"Beat": {"node", "seq", "relay_ok"}, "Live": nil, "UsageReport": {"records"}, "RunningReport": {"records"}, "Record": {"id"}} {
 		api.OpenAPI().Components.Schemas.Map()[name].Required = needed
 	}
-	document, err := json.Marshal(api.OpenAPI())
-	if err != nil { // these are our own types
-		panic(err)
-	}
+	document := sync.OnceValue(func() []byte { // encoding it would double the time that New takes
+		encoded, err := json.Marshal(api.OpenAPI())
+		if err != nil { // these are our own types
+			panic(err)
+		}
+		return encoded
+	})
 	mux.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/openapi+json")
-		w.Write(document)
+		_, _ = w.Write(document())
 	})
 	s.pages(mux)
 	return browsers(problems(mux))
