@@ -27,6 +27,7 @@ import (
 // TestPromisedAPI compiles programs outside the module that use every exported name of a release
 // as it was: a name that is gone or has another type fails here. New names pass.
 func TestPromisedAPI(t *testing.T) {
+	testtool.DependOnTree(t)
 	prefix := testtool.Root("testdata/compat/api-")
 	if golden.Release() {
 		commit := strings.TrimSpace(execute(t, testtool.Root(), "git", "rev-parse", "--short=7", "HEAD"))
@@ -39,8 +40,11 @@ func TestPromisedAPI(t *testing.T) {
 		t.Fatalf("programs of releases: %q, %v", programs, err)
 	}
 	for _, program := range programs {
-		cmd := exec.CommandContext(t.Context(), "go", "build", "-mod=mod", "-gcflags=-e", ".") // -e: all errors
-		cmd.Dir = outside(t, program)
+		// The file lies outside the module, so it cannot use internal packages. Ours are in the build cache.
+		file := filepath.Join(t.TempDir(), "program.go")
+		write(t, file, strings.Replace(golden.Read(t, program), "\npackage main\n", "\npackage unlinked\n", 1))
+		cmd := exec.CommandContext(t.Context(), "go", "build", "-gcflags=-e", file) // -e: all errors
+		cmd.Dir = testtool.Root()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%s does not compile (%v):\n%s", program, err, out)
 		}

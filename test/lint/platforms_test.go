@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -34,6 +35,13 @@ func TestOtherPlatforms(t *testing.T) {
 	}
 }
 
+// TestPlainQUIC checks that all packages and their tests compile with unmodified quic-go, as plain go commands build.
+func TestPlainQUIC(t *testing.T) {
+	testtool.DependOnTree(t)
+	t.Setenv("GOWORK", "off")
+	typeCheck(t, runtime.GOOS, runtime.GOARCH, "-test", "./...")
+}
+
 // listed is a package as "go list" prints it.
 type listed struct {
 	ImportPath, Dir, Name string
@@ -41,9 +49,10 @@ type listed struct {
 	ImportMap             map[string]string // of vendored packages
 }
 
-// typeCheck reports the type errors of the packages that match a pattern, and of all that they import.
-func typeCheck(t *testing.T, system, arch, pattern string) {
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-json=ImportPath,Dir,Name,GoFiles,ImportMap", pattern)
+// typeCheck reports the type errors of the packages that args select in "go list", and of all that they import.
+func typeCheck(t *testing.T, system, arch string, args ...string) {
+	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-json=ImportPath,Dir,Name,GoFiles,ImportMap")
+	cmd.Args = append(cmd.Args, args...)
 	cmd.Env = append(os.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0")
 	cmd.Dir, cmd.Stderr = "../..", t.Output()
 	out, err := cmd.StdoutPipe()
@@ -61,7 +70,7 @@ func typeCheck(t *testing.T, system, arch, pattern string) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if p.ImportPath != "unsafe" {
+		if p.ImportPath != "unsafe" && !strings.HasSuffix(p.ImportPath, ".test") { // the main package of a test is generated
 			done[p.ImportPath] = done.check(t, p, arch)
 		}
 		if p.Name == "main" {

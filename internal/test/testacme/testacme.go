@@ -49,7 +49,7 @@ var program = sync.OnceValues(func() (string, error) {
 	}
 	defer os.RemoveAll(bin)
 	cmd := exec.Command("go", "install", module)
-	cmd.Env = append(os.Environ(), "GOBIN="+bin, "GOWORK=off", "GOFLAGS=")
+	cmd.Env = append(os.Environ(), "GOBIN="+bin, "GOWORK=off") // with our flags, the standard library is in the cache
 	cmd.Stderr = os.Stderr
 	if err := cmd.Run(); err != nil {
 		return "", err
