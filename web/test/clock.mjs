@@ -5,6 +5,9 @@ export async function calm() {
   for (let i = 0; i < 20; i++) await new Promise((done) => { setImmediate(done); });
 }
 
+/** Lets all pending promise jobs run, which Node does before it calls an immediate. */
+const settle = () => new Promise((done) => { setImmediate(done); });
+
 export class FakeClock {
   #now = 0;
   #sleepers = /** @type {{ at: number, wake: () => void }[]} */ ([]);
@@ -31,14 +34,14 @@ export class FakeClock {
   /** Lets time pass, sleeper by sleeper. @param {number} milliseconds */
   async pass(milliseconds) {
     const end = this.#now + milliseconds;
-    await calm();
+    await settle();
     for (;;) {
       this.#sleepers.sort((a, b) => a.at - b.at);
       if (!(this.#sleepers[0]?.at <= end)) break;
       const { at, wake } = this.#sleepers.shift();
       this.#now = Math.max(this.#now, at);
       wake();
-      await calm();
+      await settle();
     }
     this.#now = end;
   }
