@@ -42,7 +42,7 @@ func complete(t *testing.T, got *simmesh.Viewer, p *simmesh.Publisher) {
 // Relays that speak a draft of MoQ Transport among themselves agree on the cheapest way,
 // and a viewer loses nothing when it breaks.
 func TestDraftsRerouteAfterCut(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	eachDraft(t, []string{"a-b", "b-d", "a-c:2", "c-d"}, func(t *testing.T, m *simmesh.Mesh) {
 		p := m.Publish("a", cam)
 		got := m.Subscribe("d", cam)
@@ -110,7 +110,7 @@ func TestDraftsAnonymousPublisher(t *testing.T) {
 // Who is asked to leave goes another way before the session ends, and who is sent to
 // another relay follows.
 func TestDraftsGoaway(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	eachDraft(t, []string{"b-a", "c-a", "d-b"}, func(t *testing.T, m *simmesh.Mesh) {
 		p := m.Publish("a", cam)
 		got := m.Subscribe("d", cam)

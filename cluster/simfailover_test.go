@@ -309,7 +309,7 @@ func TestPublisherReturnsAtDearerRelay(t *testing.T) {
 
 // Eight broadcasts meet a link with room for five.
 func TestCapacity(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	const rate = 200_000
 	for _, link := range []string{"e-a", "a-o"} {
 		t.Run(link, func(t *testing.T) {

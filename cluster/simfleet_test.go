@@ -108,6 +108,7 @@ func TestFleetLosesAnOrigin(t *testing.T) {
 	for name, costs := range map[string]string{"spare links": noPairs, "priced pairs": allPairs} {
 		for _, dead := range regions {
 			t.Run(name+"/"+dead, func(t *testing.T) {
+				testtool.SlowUnless(t, costs == noPairs && dead == "east")
 				inBubble(t, func(t *testing.T) {
 					startFleet(t, costs).outlives(t, dead, 2*time.Second)
 				})

@@ -12,7 +12,7 @@ import (
 // TestNearOrigin: all edges share the publisher's copy in the south, and lose nothing whichever origin dies. A standby
 // at home, which is nearer to most of them, is not used.
 func TestNearOrigin(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	for costs, links := range map[string]string{
 		noPairs:  "east1-east west-east west1-west south-east south1-south",
 		allPairs: "east1-east west-east west1-west south-west south1-south",
@@ -35,6 +35,7 @@ func TestProtectedAtANearOrigin(t *testing.T) {
 	for name, costs := range map[string]string{"spare links": noPairs, "priced pairs": allPairs} {
 		for _, c := range [][2]string{{"south", "east"}, {"south", "west"}, {"west", "east"}, {"west", "south"}} {
 			t.Run(name+"/"+c[0]+" without "+c[1], func(t *testing.T) {
+				testtool.SlowUnless(t, costs == allPairs && c == [2]string{"south", "east"})
 				inBubble(t, func(t *testing.T) {
 					f := startFleetNear(t, c[0], costs, protect)
 					for _, region := range regions {

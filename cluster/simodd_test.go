@@ -27,7 +27,7 @@ func TestOddOrders(t *testing.T) {
 				p := m.Publish("a", cam)
 				viewers := []*simmesh.Viewer{m.Subscribe("f", cam), m.Subscribe("a", cam)}
 				o := &oddOrders{m: m, rng: rand.New(rand.NewPCG(seed, 7)), down: map[string]bool{}}
-				for range 40 {
+				for range testtool.Rounds(10, 40, 40) {
 					o.event()
 					time.Sleep(time.Duration(o.rng.IntN(4000)) * time.Millisecond)
 				}

@@ -83,6 +83,7 @@ func TestGhostsOfAFullMesh(t *testing.T) {
 	for _, death := range deaths {
 		for _, id := range []uint64{0, 99} {
 			t.Run(fmt.Sprintf("%s, id %d", death.name, id), func(t *testing.T) {
+				testtool.SlowUnless(t, death.name == "told" && id == 0)
 				inBubble(t, func(t *testing.T) {
 					m := simmesh.New(t, latency, full(6)...)
 					p := m.Publish("r2", cam)
@@ -158,6 +159,7 @@ func TestTogglesInARing(t *testing.T) {
 	const perToggle = 5 // each end of a link announces and withdraws at most once, and one route can become a fallback
 	for _, pause := range []time.Duration{latency / 4, 3 * latency, 10 * latency} {
 		t.Run(pause.String(), func(t *testing.T) {
+			testtool.SlowUnless(t, pause < latency)
 			few, many := toggle(t, 100, pause), toggle(t, 1000, pause)
 			for i := range many {
 				if many[i] > perToggle*1000 || many[i] > 11*few[i] {
@@ -185,6 +187,7 @@ func TestOneCopyOverTheDearLinks(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
+			testtool.SlowUnless(t, tt.name == "two ingresses")
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.New(t, latency, tt.links...)
 				p := m.Publish("a", cam)
@@ -234,7 +237,7 @@ func TestTheWholeWayIsPriced(t *testing.T) {
 // TestLongPartition has viewers: one of three is cut off for much longer than others are remembered, and
 // its viewers go on when it is back.
 func TestLongPartition(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "a-b", "b-c", "c-a")
 		p := m.Publish("a", cam)

@@ -143,7 +143,7 @@ func TestReplacedSessionLosesNothing(t *testing.T) {
 
 // TestHundredCostChanges: announcements that only change in place disturb nobody.
 func TestHundredCostChanges(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	inBubble(t, func(t *testing.T) {
 		m := simmesh.New(t, latency, "b-a", "c-b")
 		p := m.Publish("a", cam)

@@ -25,12 +25,7 @@ func TestScale(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprint(size.relays), func(t *testing.T) {
-			if size.relays > 20 {
-				testtool.Slow(t)
-			}
-			if size.relays > 3 {
-				testtool.SlowWithRace(t)
-			}
+			testtool.SlowUnless(t, size.relays == 3)
 			inBubble(t, func(t *testing.T) {
 				s := &scale{t: t, m: simmesh.Prepare(t, latency, size.layout(size.relays)...), rng: rand.New(rand.NewPCG(1, 2))}
 				s.travel = time.Duration(size.hops) * latency

@@ -22,6 +22,7 @@ func TestSilentRelay(t *testing.T) {
 		"moq-transport": func(m *simmesh.Mesh) { m.Speak(moqt.Draft18) },
 	} {
 		t.Run(name, func(t *testing.T) {
+			testtool.SlowUnless(t, name == "moq-lite")
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.Prepare(t, latency, links...)
 				speak(m)

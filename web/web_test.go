@@ -14,6 +14,9 @@ import (
 // TestModules runs test/*.test.mjs in Node.
 func TestModules(t *testing.T) {
 	node := testtool.Node(t)
+	if testing.Short() {
+		t.Setenv("SEEDS", "4") // random lines for adaptive bitrate, in place of 40
+	}
 	files, err := filepath.Glob("test/*.test.mjs") // Node 20 takes no pattern, and later versions no folder
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no tests: %v", err)

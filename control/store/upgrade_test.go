@@ -126,6 +126,7 @@ func TestReleasedSchemas(t *testing.T) {
 			backups(t, file)
 		})
 		t.Run(schema+"/postgres", func(t *testing.T) {
+			testtool.Slow(t)
 			server := testpostgres.Start(t)
 			at := server.Database()
 			server.Load(at, dir+"postgres.sql")

@@ -246,6 +246,7 @@ func TestStoppedViewer(t *testing.T) {
 	testtool.SlowWithRace(t)
 	for v := lite.V03; v <= lite.V07WIP; v++ {
 		t.Run(v.String(), func(t *testing.T) {
+			testtool.SlowUnless(t, v == lite.V06)
 			run := func(stopped int) (worst time.Duration, lost uint64) {
 				synctest.Test(t, func(t *testing.T) { worst, lost = latencies(t, v, stopped) })
 				return worst, lost

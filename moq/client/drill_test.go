@@ -145,6 +145,7 @@ func TestShortLifeOverLossyLink(t *testing.T) {
 	testtool.SlowWithRace(t)
 	for v := lite.V01; v <= lite.V07WIP; v++ {
 		t.Run(v.String(), func(t *testing.T) {
+			testtool.SlowUnless(t, v == lite.V06)
 			for seed := range uint64(10) {
 				synctest.Test(t, func(t *testing.T) {
 					r := simulate(t, v, seed, session.Limits{})

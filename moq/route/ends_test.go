@@ -40,7 +40,7 @@ func TestEndIsHeardOnce(t *testing.T) {
 	for name, public := range map[string]bool{"peers": false, "public": true} {
 		t.Run(name, func(t *testing.T) {
 			var slowest time.Duration
-			for seed := range uint64(*seeds / 40) {
+			for seed := range uint64(meshCount() / 40) {
 				m := sparse(seed, 34, public)
 				stop := m.nodes[m.rng.IntN(34)].publish("cam", 9, 0)
 				m.run(20 * time.Second)

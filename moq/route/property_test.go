@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -12,21 +13,17 @@ import (
 )
 
 var (
-	seeds = flag.Int("route.seeds", defaultSeeds(), "random meshes for each property")
+	seeds = flag.Int("route.seeds", 0, "random meshes for each property; 0 = as many as the tier runs")
 	only  = flag.Int("route.seed", -1, "the one seed to run, its story told")
 )
 
-func defaultSeeds() int {
-	if testtool.Long {
-		return 3000
-	}
-	return 400
-}
+// meshCount returns on how many random meshes each property is checked.
+func meshCount() int { return cmp.Or(*seeds, testtool.Rounds(100, 400, 3000)) }
 
 // eachMesh builds a random mesh for each seed, causes failures, waits, and checks the result.
 func eachMesh(t *testing.T, k kindOfMesh, look func(t *testing.T, seed int, m *mesh)) {
 	t.Helper()
-	for seed := range *seeds {
+	for seed := range meshCount() {
 		if *only >= 0 && seed != *only {
 			continue
 		}
@@ -83,7 +80,7 @@ func TestMixedMeshSettles(t *testing.T) {
 		m.loopFree(t, seed)
 	})
 	t.Logf("seeds that do not come to rest: %v", restless)
-	if len(restless) > *seeds/1000 {
+	if len(restless) > meshCount()/1000 {
 		t.Error("want at most 1 in 1,000")
 	}
 }
@@ -126,8 +123,8 @@ func TestRoutesIgnoreHistory(t *testing.T) {
 			differ++
 		}
 	})
-	t.Logf("%d of %d meshes use other routes", differ, *seeds)
-	if differ > *seeds/100 {
+	t.Logf("%d of %d meshes use other routes", differ, meshCount())
+	if differ > meshCount()/100 {
 		t.Error("want at most 1 %")
 	}
 }

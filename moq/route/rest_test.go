@@ -83,7 +83,7 @@ var swing = crowd{
 
 // TestSwingComesToRest: ten seconds after the last viewer has come, no route changes any more.
 func TestSwingComesToRest(t *testing.T) {
-	for seed := range uint64(*seeds / 4) {
+	for seed := range uint64(meshCount() / 4) {
 		c := swing
 		c.apart, c.wide = seed%2 == 0, seed%4 < 2
 		c.rests(t, seed)
@@ -92,7 +92,7 @@ func TestSwingComesToRest(t *testing.T) {
 
 // TestCrowdComesToRest: the same for random meshes of three to eight relays.
 func TestCrowdComesToRest(t *testing.T) {
-	for seed := range uint64(*seeds) {
+	for seed := range uint64(meshCount()) {
 		randomCrowd(rand.New(rand.NewPCG(seed, 7))).rests(t, seed)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // relays builds a mesh of relays with ids from 101, connected by links such as "0-1:10".
@@ -126,6 +128,7 @@ func TestSameWinnerEverywhere(t *testing.T) {
 // eighth receives each end once from each peer and announces nothing outdated. All can be published
 // again.
 func TestMassWithdrawal(t *testing.T) {
+	testtool.Slow(t)
 	m := relays(8, full(8)...)
 	m.names = nil
 	for i := range 100 {

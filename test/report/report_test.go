@@ -7,10 +7,13 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // TestReport feeds the report with what "go test" really prints.
 func TestReport(t *testing.T) {
+	testtool.Slow(t)
 	dir, files := t.TempDir(), fstest.MapFS{"go.mod": {Data: []byte("module m\n")}}
 	for name, body := range map[string]string{
 		"good":    `t.Log("chatter")`,

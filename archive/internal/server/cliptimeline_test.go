@@ -55,7 +55,7 @@ func (c savedClip) stretches(t *testing.T, studios ...*studio) (all []aired) {
 
 // The standby has B-frames, other parameter sets and another timescale. It is on the air from 2.55 s to 6.55 s.
 func TestClipFollowsTheTimeline(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	const noise = "noise=alls=60:allf=t" // no two frames are alike, and a download takes several writes
 	show := newFilm(t, "64x36", "-vf", noise, "-profile:v", "baseline")
 	other := newFilm(t, "64x36", "-vf", noise, "-video_track_timescale", "90000", "-af", "volume=0.3", "-x264-params", "b-adapt=0")

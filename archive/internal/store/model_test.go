@@ -27,7 +27,7 @@ func TestRetentionModel(t *testing.T) {
 	if testtool.Long {
 		seeds = 500
 	} else if testing.Short() {
-		seeds = 4
+		seeds = 1
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

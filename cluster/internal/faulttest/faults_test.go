@@ -87,7 +87,7 @@ func TestScripts(t *testing.T) {
 
 // No seed may break an invariant, and one in a hundred may end too expensive.
 func TestRandomFaults(t *testing.T) {
-	testtool.Slow(t)
+	testtool.SlowWithRace(t)
 	var (
 		mu           sync.Mutex // guards what follows
 		runs, broken int
@@ -126,7 +126,9 @@ func TestRandomFaults(t *testing.T) {
 
 func faultSeeds(t *testing.T) (seeds []uint64) {
 	ranges := "0-35"
-	if testtool.Long && !testtool.Race {
+	if testing.Short() {
+		ranges = "0-1"
+	} else if testtool.Long && !testtool.Race {
 		ranges = "0-1999"
 	}
 	for r := range strings.SplitSeq(cmp.Or(*seedsFlag, ranges), ",") {

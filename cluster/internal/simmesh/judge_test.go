@@ -34,7 +34,7 @@ func TestHealthyMeshPasses(t *testing.T) {
 
 // Each check fails when the mesh is broken in a way that the script does not explain.
 func TestChecksCanFail(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	partition := func(j *judge) { j.m.Partition("e") }
 	cheaperLink := func(j *judge) { j.m.Link("e-o").cost = "0" } // the relays are not told
 	stranger := func(j *judge) {

@@ -16,7 +16,7 @@ import (
 
 // TestOrdersFitAReply: the documents for agents fit into a reply, whatever the size of the store.
 func TestOrdersFitAReply(t *testing.T) {
-	testtool.SlowWithRace(t)
+	testtool.Slow(t)
 	now := time.Now()
 	v := store.Shared{Revisions: store.Revisions{Scope: 1 << 41, Routes: 1 << 41}}
 	for range store.MaxAccounts {

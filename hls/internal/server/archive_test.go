@@ -58,6 +58,7 @@ func TestArchiveAsAuthor(t *testing.T) {
 func TestTrackThatIsListedBeforeItExists(t *testing.T) {
 	for _, track := range []string{"video", "audio", media.HangCatalog} {
 		t.Run(track, func(t *testing.T) {
+			testtool.SlowUnless(t, track == "video")
 			simulate(t, func(w *world) {
 				defer w.archive(t.TempDir())()
 				e := w.encoder()

@@ -44,7 +44,7 @@ func TestVariedSources(t *testing.T) {
 	testtool.SlowWithRace(t)
 	seeds := 18
 	if testing.Short() {
-		seeds = 6
+		seeds = 2
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

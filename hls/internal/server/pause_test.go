@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/cmaf"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/media"
 )
 
@@ -114,7 +115,10 @@ func numbers(from, to int) (all []int) {
 func TestPauseWithBFrames(t *testing.T) {
 	for before, deferred := range map[int][]int{99: {96, 97, 98}, 100: nil, 101: nil, 102: {101}, 104: {101, 102, 103}, 111: {109, 110}} {
 		for _, length := range []time.Duration{ms(1200), 2 * time.Second, 7 * time.Second} {
-			t.Run(fmt.Sprint(length, " before ", before), func(t *testing.T) { inputPause{before, length, 0}.run(t, path{}, nil, deferred) })
+			t.Run(fmt.Sprint(length, " before ", before), func(t *testing.T) {
+				testtool.SlowUnless(t, before == 104)
+				inputPause{before, length, 0}.run(t, path{}, nil, deferred)
+			})
 		}
 	}
 	t.Run("the archive's index", func(t *testing.T) {

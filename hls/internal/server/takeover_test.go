@@ -130,15 +130,8 @@ func TestTakeoverWithoutAnArchive(t *testing.T) {
 // Publishers take turns at random. A server that starts at any time has the same playlists and media as one that has seen it all,
 // and the recording has the frames that were live.
 func TestTakeoversWithAnArchive(t *testing.T) {
-	seeds := 2
-	if testtool.Long {
-		seeds = 60
-	}
-	for seed := range seeds {
+	for seed := range testtool.Rounds(1, 2, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			if seed > 0 {
-				testtool.SlowWithRace(t)
-			}
 			simulate(t, func(w *world) { takeTurns(w, rand.New(rand.NewPCG(uint64(seed), 1))) })
 		})
 	}

@@ -99,6 +99,7 @@ func TestOddTimestamps(t *testing.T) {
 		"one is out of range":  {lost: 1, odd: func(p *importer, _ func()) { p.edit = moveFrame(p.dts+500, 1e13) }},
 	} {
 		t.Run(name, func(t *testing.T) {
+			testtool.SlowUnless(t, name == "they begin anew")
 			simulate(t, func(w *world) {
 				dir := t.TempDir()
 				stop := w.archive(dir)

@@ -19,6 +19,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex"
 	"github.com/moqmesh/moqmesh/internal/media/hlsindex/feed"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq"
@@ -232,6 +233,7 @@ func TestTranscodedAcrossWorkers(t *testing.T) {
 		"joined groups":    {ms(200), 0, ms(900), ms(300)},
 	} {
 		t.Run(name, func(t *testing.T) {
+			testtool.SlowUnless(t, name == "within a segment")
 			simulate(t, func(w *world) {
 				e := w.encoder()
 				e.writer.HLSTarget, e.reorder, e.keyInterval = 2*time.Second, tc.reorder, func() time.Duration { return tc.keyInterval }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // fleetOf returns regions r0, r1, … with origins o0, o1, … and edges e0-0, e0-1, …
@@ -63,7 +64,7 @@ func rates(a Answer) map[string]Change[float64] {
 // The single points of failure are those relays and links without which the routing tables leave somebody out.
 func TestSinglePointsAgreeWithTables(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
-	for i := range 40 {
+	for i := range testtool.Rounds(8, 40, 40) {
 		regions := 1 + rng.IntN(6)
 		f := fleetOf(t, regions, 1+rng.IntN(2), fmt.Sprintf(`"spare_links": %v, %s`, i%2 == 0, randomCosts(rng, regions, 0.4)))
 		var want []string

@@ -90,6 +90,25 @@ func Slow(t testing.TB) {
 	}
 }
 
+// SlowUnless is [Slow] for all cases of a table but the samples, which "make test" runs.
+func SlowUnless(t testing.TB, sample bool) {
+	t.Helper()
+	if !sample {
+		Slow(t)
+	}
+}
+
+// Rounds returns how many rounds a generator runs in this tier: "make test", "make full" or "make long".
+func Rounds[N int | uint64](short, full, long N) N {
+	switch {
+	case testing.Short():
+		return short
+	case Long:
+		return long
+	}
+	return full
+}
+
 // SlowWithRace keeps a test out of "make race" that computes for a long time under the race detector. "make test" runs
 // it without the detector, "make long" with it.
 func SlowWithRace(t testing.TB) {

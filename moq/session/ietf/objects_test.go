@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/simlink"
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session/core"
 	"github.com/moqmesh/moqmesh/moq/wire/moqt"
@@ -123,6 +124,7 @@ func TestLowerPriorityGivesWay(t *testing.T) {
 		scheme    string
 	}{{"layers", 1, false, "moqt"}, {"large objects", 1, true, "moqt"}, {"small objects", 5, true, "moqt"}, {"WebTransport", 5, true, "https"}} {
 		t.Run(tt.name, func(t *testing.T) {
+			testtool.SlowUnless(t, tt.name == "layers")
 			throughRelays(t, func(t *testing.T, c *chain) {
 				p := c.publish(moqt.Draft22, nil)
 				c.scheme = tt.scheme

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 const ms = time.Millisecond
@@ -140,6 +142,7 @@ func TestLargePictureYields(t *testing.T) {
 				continue // a burst overflows such a queue before round trips show it
 			}
 			t.Run(fmt.Sprintf("%v with a queue of %v", rtt, queue), func(t *testing.T) {
+				testtool.SlowUnless(t, rtt == 80*ms && queue == 50*ms)
 				t.Parallel()
 				beside := func(p *path, f *flow) ([]float64, time.Duration) {
 					g := greedy(p, newReno(), 3*time.Second)

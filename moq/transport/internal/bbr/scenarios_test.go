@@ -94,6 +94,7 @@ var sharedPaths = [][2]time.Duration{{20 * ms, 50 * ms}, {40 * ms, 200 * ms}, {8
 // TestScenariosShared: beside a download a small stream gets what it needs, and a large one about half of the link. The
 // exception is BBRv1 at a short queue, which ignores the losses that it causes and leaves CUBIC as little.
 func TestScenariosShared(t *testing.T) {
+	testtool.Slow(t)
 	for _, rival := range []string{"reno", "cubic", "bbr"} {
 		if rival == "reno" && !testtool.Long { // paths_test.go has it on exact paths
 			continue
