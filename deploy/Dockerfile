@@ -7,7 +7,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION=devel
-RUN make build VERSION=$VERSION GO="env CGO_ENABLED=0 go"
+RUN make build VERSION=$VERSION
 RUN go run ./build/release -licenses /doc/licenses.txt && cp LICENSE /doc/
 # Folders that the image's user may write to, also when they become volumes.
 RUN mkdir -p /state/lib/moqmesh /state/log/moqmesh

@@ -2,6 +2,8 @@
 
 package compat
 
+//go:generate go test -count=1 -tags e2e -run ^TestWeb(Bundles|Types)$DOLLAR . -rewrite
+
 import (
 	"os"
 	"os/exec"

@@ -139,7 +139,7 @@ func skipReason(output []string) (reason string, accepted bool) {
 			return "slow: make full", true
 		}
 		if reason == testtool.SlowWithRaceMessage {
-			return "slow with the race detector: make long", true
+			return "slow with the race detector: make long-race", true
 		}
 		if reason == testtool.LongOnlyMessage {
 			return "further cases: make long", true

@@ -110,7 +110,7 @@ func Rounds[N int | uint64](short, full, long N) N {
 }
 
 // SlowWithRace keeps a test out of "make race" that computes for a long time under the race detector. "make test" runs
-// it without the detector, "make long" with it.
+// it without the detector, "make long-race" with it.
 func SlowWithRace(t testing.TB) {
 	t.Helper()
 	if Race && testing.Short() {
