@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/moqmesh/moqmesh/internal/certs"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -51,51 +52,51 @@ func Export(ctx context.Context, o Options, dir string) error {
 		return err
 	}
 	p.findFFmpeg(ctx)
-	return writeFiles(state.Folder(dir), p.standalone(dir))
+	return plan.WriteFiles(state.Folder(dir), p.standalone(dir))
 }
 
 // standalone returns the settings of parts that have public ports and certificates of their own.
-func (p *plan) standalone(dir string) map[string]layers {
+func (p *layout) standalone(dir string) map[string]plan.Layers {
 	all, api, relayURL := p.layers(), p.webURL(p.Port), p.url("https", ownRelayPort)+"/"
 	relayWeb, hlsListen := "web.https.listen", "tls.listen"
 	if p.local() {
 		relayWeb, hlsListen = "web.http.listen", "listen"
 	}
-	set := func(part string, changes ...values) {
+	set := func(part string, changes ...plan.Values) {
 		for _, v := range changes {
-			maps.Copy(all[part].fixed, v)
+			maps.Copy(all[part].Fixed, v)
 		}
 	}
-	set(relayPart, values{"web.http.listen": nil, "web.trusted_proxies": nil}, p.ownTLS("listen.tls."),
-		values{"listen.bind": p.listen(ownRelayPort), relayWeb: p.listen(ownRelayPort), "cluster.node": relayURL})
+	set(plan.RelayPart, plan.Values{"web.http.listen": nil, "web.trusted_proxies": nil}, p.ownTLS("listen.tls."),
+		plan.Values{"listen.bind": p.listen(ownRelayPort), relayWeb: p.listen(ownRelayPort), "cluster.node": relayURL})
 	if p.local() {
-		set(relayPart, values{"listen.tls.generate": p.tls().Generate})
-		set(ingestPart, values{"rtmps": nil})
+		set(plan.RelayPart, plan.Values{"listen.tls.generate": p.tls().Generate})
+		set(plan.IngestPart, plan.Values{"rtmps": nil})
 	} else if p.Cert != "" {
-		set(relayPart, p.ownTLS("web.https."))
+		set(plan.RelayPart, p.ownTLS("web.https."))
 	}
-	set(meterPart, values{"api.url": []string{api}, "relay_pid_file": nil})
-	set(controlPart, p.ownTLS("tls."), values{"listen": p.listen(p.Port), "trusted_proxies": nil, "fleet_file": filepath.Join(dir, "fleet.json")})
-	set(ingestPart, p.ownTLS("tls."), values{"api.url": api, "whip": p.listen(p.WHIPPort), "connect.inner": []string{relayURL + "=tcp://" + p.inner.relayTCP + "/"}})
-	set(archivePart, p.ownTLS("tls."), values{"api.url": api, "listen": p.listen(ownArchivePort)})
-	set(hlsPart, p.ownTLS("tls."), values{"listen": nil}, values{"api.url": api, hlsListen: p.listen(ownHLSPort), "archive.url": p.webURL(ownArchivePort)})
+	set(plan.MeterPart, plan.Values{"api.url": []string{api}, "relay_pid_file": nil})
+	set(plan.ControlPart, p.ownTLS("tls."), plan.Values{"listen": p.listen(p.Port), "trusted_proxies": nil, "fleet_file": filepath.Join(dir, "fleet.json")})
+	set(plan.IngestPart, p.ownTLS("tls."), plan.Values{"api.url": api, "whip": p.listen(p.WHIPPort), "connect.inner": []string{relayURL + "=tcp://" + p.inner.relayTCP + "/"}})
+	set(plan.ArchivePart, p.ownTLS("tls."), plan.Values{"api.url": api, "listen": p.listen(ownArchivePort)})
+	set(plan.HLSPart, p.ownTLS("tls."), plan.Values{"listen": nil}, plan.Values{"api.url": api, hlsListen: p.listen(ownHLSPort), "archive.url": p.webURL(ownArchivePort)})
 	if p.noTranscoder == "" {
-		set(transcodePart, values{"api.url": api})
+		set(plan.TranscodePart, plan.Values{"api.url": api})
 	}
-	all[ingestPart].defaults["member.urls"] = p.ingestURLs(p.webURL(p.WHIPPort))
-	all[archivePart].defaults["member.urls"] = []string{p.webURL(ownArchivePort)}
-	all[hlsPart].defaults["member.urls"] = []string{p.webURL(ownHLSPort)}
-	all[fleetPart] = p.fleet(relayURL)
+	all[plan.IngestPart].Defaults["member.urls"] = p.ingestURLs(p.webURL(p.WHIPPort))
+	all[plan.ArchivePart].Defaults["member.urls"] = []string{p.webURL(ownArchivePort)}
+	all[plan.HLSPart].Defaults["member.urls"] = []string{p.webURL(ownHLSPort)}
+	all[plan.FleetPart] = p.fleet(relayURL)
 	return all
 }
 
 // ownTLS returns the settings with which a program gets the certificate itself. prefix names their table.
-func (p *plan) ownTLS(prefix string) values {
-	v := values{prefix + "cert": nil, prefix + "key": nil}
+func (p *layout) ownTLS(prefix string) plan.Values {
+	v := plan.Values{prefix + "cert": nil, prefix + "key": nil}
 	if t := p.tls(); t.Cert != nil {
 		v[prefix+"cert"], v[prefix+"key"] = t.Cert, t.Key
 	} else if a := t.Authority; t.ACME != nil {
-		maps.Copy(v, values{
+		maps.Copy(v, plan.Values{
 			prefix + "acme": t.ACME, "acme.directory": a.Directory, "acme.root": a.Root, "acme.email": a.Email,
 			"acme.folder": a.Folder, "acme.eab_key_id": a.KeyID, "acme.eab_key_file": a.KeyFile,
 		})

@@ -33,7 +33,7 @@ const (
 
 // router forwards each request on the public port to its part. The first segment of a broadcast's name is a scope
 // such as tn_x, so it cannot be one of these.
-func (p *plan) router() http.Handler {
+func (p *layout) router() http.Handler {
 	to := func(path, scheme, addr, name string) http.Handler {
 		return parts.Forward(path, &url.URL{Scheme: scheme, Host: addr, Path: "/"}, "The "+name+" is not answering.")
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/service"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -31,9 +32,9 @@ type Options struct {
 	Secrets bool
 }
 
-// load returns the record of the folder with the new flags, and the plan that follows from it, without inner
+// load returns the record of the folder with the new flags, and the layout that follows from it, without inner
 // ports. It writes nothing.
-func load(o Options) (state.Record, *plan, error) {
+func load(o Options) (state.Record, *layout, error) {
 	record, err := o.Folder.Load()
 	if err != nil {
 		return record, nil, err
@@ -55,7 +56,7 @@ func load(o Options) (state.Record, *plan, error) {
 	} else if o.Folder.Has(state.SettingsFile) {
 		args = append(args, o.Folder.Path(state.SettingsFile))
 	}
-	p := &plan{folder: o.Folder, member: record.Member}
+	p := &layout{folder: o.Folder, member: record.Member}
 	_, report, err := Schema.Load(config.Sources{Args: args, Env: os.LookupEnv, ReadFile: config.ReadFile}, func(s *Settings, _ *config.Report) config.Problems {
 		if s.Name == "" && o.DefaultName != "" {
 			s.Name, flags["name"] = o.DefaultName, o.DefaultName
@@ -81,7 +82,7 @@ func overriding(flags map[string]string, file string) (found []string) {
 
 // take completes the settings, and reports what is wrong with them or with the files that follow from them. A member
 // is judged like a server, so that one settings file can serve both.
-func (p *plan) take(s *Settings) config.Problems {
+func (p *layout) take(s *Settings) config.Problems {
 	found := s.complete(p.folder.Path("acme"))
 	if p.Settings = *s; found != nil {
 		return found
@@ -90,12 +91,12 @@ func (p *plan) take(s *Settings) config.Problems {
 }
 
 // exampleServer returns the settings of a server's parts, to be judged and not run.
-func exampleServer(s Settings, folder state.Folder) map[string]layers {
+func exampleServer(s Settings, folder state.Folder) map[string]plan.Layers {
 	var examples []string // looking for free ports could keep a running part from one
 	for i := range innerPortCount {
 		examples = append(examples, fmt.Sprint(loopback, ":", i+1))
 	}
-	server := plan{Settings: s, folder: folder, inner: innerPortsAt(examples)}
+	server := layout{Settings: s, folder: folder, inner: innerPortsAt(examples)}
 	return server.layers()
 }
 
@@ -110,7 +111,7 @@ func Checker() service.Checker {
 			if s.Name == "" { // it may be on the command line
 				s.Name = "live.example.com"
 			}
-			return (&plan{folder: "/"}).take(s)
+			return (&layout{folder: "/"}).take(s)
 		},
 		Check: func(ctx context.Context, s Settings) config.Problems {
 			return checkFiles(ctx, exampleServer(s, "/"))

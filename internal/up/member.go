@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -99,7 +100,7 @@ func (m *machine) serveFleet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	key, _, err := clusterKey(m.folder)
+	key, _, err := plan.ClusterKey(m.folder)
 	if err != nil {
 		return err
 	}
@@ -170,7 +171,7 @@ func (m *machine) askToJoin(ctx context.Context) (got apitypes.Membership, err e
 	if err != nil {
 		return got, err
 	}
-	_, public, err := clusterKey(m.folder)
+	_, public, err := plan.ClusterKey(m.folder)
 	if err != nil {
 		return got, err
 	}
@@ -187,7 +188,7 @@ func statusOf(err error) int {
 
 // forgetKeys deletes what would give this machine access again if the API's store were restored from a backup.
 func (m *machine) forgetKeys() (err error) {
-	for _, name := range []string{state.MemberKey, state.ClusterKey, state.ClusterToken, state.PeerCache, state.ScopeFile(relayPart)} {
+	for _, name := range []string{state.MemberKey, state.ClusterKey, state.ClusterToken, state.PeerCache, state.ScopeFile(plan.RelayPart)} {
 		if failed := os.Remove(m.folder.Path(name)); !errors.Is(failed, fs.ErrNotExist) {
 			err = errors.Join(err, failed)
 		}
@@ -215,7 +216,7 @@ func (m *machine) keepCheckingIn(ctx context.Context, api *controlapi.Client) er
 }
 
 // clientCertificate describes the certificate that the settings file gives the relay, for links to older relays.
-func (p *plan) clientCertificate() string {
+func (p *layout) clientCertificate() string {
 	cert, _ := p.Relay.Get("connect.tls.cert").(string)
 	key, _ := p.Relay.Get("connect.tls.key").(string)
 	pair, err := tls.LoadX509KeyPair(cert, key)

@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/notify"
 	"github.com/moqmesh/moqmesh/internal/service/servertls"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -28,7 +29,7 @@ const (
 
 // machine is one run of the command.
 type machine struct {
-	*plan
+	*layout
 	options   Options
 	record    state.Record
 	log       *slog.Logger
@@ -62,7 +63,7 @@ func (m *machine) say(format string, args ...any) {
 
 // prepare finds every mistake that it can before it saves the flags or starts anything.
 func (m *machine) prepare(ctx context.Context) (err error) {
-	if m.record, m.plan, err = load(m.options); err != nil {
+	if m.record, m.layout, err = load(m.options); err != nil {
 		return err
 	}
 	for _, flag := range m.overriding {
@@ -75,7 +76,7 @@ func (m *machine) prepare(ctx context.Context) (err error) {
 		m.say("Running without a transcoder, so viewers get only the renditions that encoders send. %s", m.noTranscoder)
 	}
 	for part := range m.layers() {
-		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != fleetPart {
+		if _, err := exec.LookPath(filepath.Join(m.options.Bin, "moqmesh-"+part)); err != nil && part != plan.FleetPart {
 			return fmt.Errorf("moqmesh-%s is missing from %s: install all programs there, or name their folder with --bin", part, m.options.Bin)
 		}
 	}
@@ -136,7 +137,7 @@ func (m *machine) run(ctx context.Context, lock state.Lock) error {
 // part describes a program that is ready when its internal listener answers at a path.
 func (m *machine) part(name, path string) parts.Part {
 	p := parts.Part{Name: "moqmesh-" + name, File: name, Program: "moqmesh-" + name, Ready: func(context.Context) bool { return true }}
-	if addr, _ := m.layers()[name].merged().Get("internal.listen").(string); addr != "" {
+	if addr, _ := m.layers()[name].Merged().Get("internal.listen").(string); addr != "" {
 		p.Ready = launch.Serves("http://" + addr + path)
 	}
 	return p
@@ -159,12 +160,12 @@ func (m *machine) require(ctx context.Context, p parts.Part) error {
 
 // startRelay starts the agent, and then the relay, which needs the accounts that the agent fetches.
 func (m *machine) startRelay(ctx context.Context) error {
-	agent := m.part(meterPart, "")
-	agent.Ready = launch.FileExists(m.folder.Path(state.ScopeFile(relayPart)))
+	agent := m.part(plan.MeterPart, "")
+	agent.Ready = launch.FileExists(m.folder.Path(state.ScopeFile(plan.RelayPart)))
 	if err := m.require(ctx, agent); err != nil {
 		return err
 	}
-	return m.require(ctx, m.part(relayPart, "/health"))
+	return m.require(ctx, m.part(plan.RelayPart, "/health"))
 }
 
 func (m *machine) awaitCertificate(ctx context.Context) error {
@@ -182,5 +183,5 @@ func (m *machine) ready(s Summary) {
 }
 
 func (m *machine) writeFiles() error {
-	return writeFiles(state.Folder(m.folder.Path("run")), m.layers())
+	return plan.WriteFiles(state.Folder(m.folder.Path("run")), m.layers())
 }

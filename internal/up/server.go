@@ -4,15 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
-	"github.com/moqmesh/moqmesh/token"
 )
 
 // The names of what the first start creates.
@@ -26,14 +25,14 @@ const settleTimeout = 15 * time.Second
 
 // runServer runs the first server of a fleet until ctx ends.
 func (m *machine) runServer(ctx context.Context) error {
-	if err := errors.Join(writeServerKeys(m.folder), m.writeFiles(), m.folder.Write(state.APIAddress, m.apiURL())); err != nil {
+	if err := errors.Join(plan.WriteServerKeys(m.folder), m.writeFiles(), m.folder.Write(state.APIAddress, m.apiURL())); err != nil {
 		return err
 	}
 	api, err := m.folder.API()
 	if err != nil {
 		return err
 	}
-	control := m.part(controlPart, "/health")
+	control := m.part(plan.ControlPart, "/health")
 	control.Command = "serve"
 	if err := m.require(ctx, control); err != nil {
 		return err
@@ -45,16 +44,16 @@ func (m *machine) runServer(ctx context.Context) error {
 	if err := m.startRelay(ctx); err != nil {
 		return err
 	}
-	services := []parts.Part{m.part(archivePart, "/ready"), m.part(hlsPart, "/ready")}
+	services := []parts.Part{m.part(plan.ArchivePart, "/ready"), m.part(plan.HLSPart, "/ready")}
 	if m.noTranscoder == "" {
-		services = append(services, m.part(transcodePart, "/health"))
+		services = append(services, m.part(plan.TranscodePart, "/health"))
 	}
 	// The ingest has a stage of its own to stop first: recordings and playlists then get their ends.
 	readers, err := m.runner.Start(services...)
 	if err != nil {
 		return err
 	}
-	ingest, err := m.runner.Start(m.part(ingestPart, "/ready"))
+	ingest, err := m.runner.Start(m.part(plan.IngestPart, "/ready"))
 	if err != nil {
 		return err
 	}
@@ -94,41 +93,6 @@ func (m *machine) retry(ctx context.Context, what string, step func() error) err
 			return context.Cause(ctx)
 		}
 	}
-}
-
-// writeServerKeys creates the keys that are missing, and the token with which the services connect
-// to the relay. That does not expire: it never leaves this machine, and lies beside the key that signs it.
-func writeServerKeys(f state.Folder) error {
-	_, operatorErr := f.Ensure(state.OperatorKey, parts.NewKey("ok_"))
-	_, meterErr := f.Ensure(state.MeterKey, parts.NewKey(""))
-	key, public, err := clusterKey(f)
-	if err := errors.Join(operatorErr, meterErr, err); err != nil {
-		return err
-	}
-	signed, err := parts.ClusterToken(key, "services", time.Time{}, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Write(state.PublicKey, public), f.Write(state.ClusterToken, signed))
-}
-
-// clusterKey returns the key with which this machine signs its cluster tokens, and the public half as a JWK.
-func clusterKey(f state.Folder) (key *token.Key, public string, err error) {
-	if key, err = token.GenerateKey("ES256", parts.NewKey(token.MemberKeyPrefix), nil); err != nil {
-		return nil, "", err
-	}
-	jwk, err := f.Ensure(state.ClusterKey, string(key.JSON()))
-	if err != nil {
-		return nil, "", err
-	}
-	if key, err = token.ParseKey([]byte(jwk)); err != nil {
-		return nil, "", fmt.Errorf("%s: %w", f.Path(state.ClusterKey), err)
-	}
-	half, err := key.Public()
-	if err != nil {
-		return nil, "", err
-	}
-	return key, string(half.JSON()), nil
 }
 
 // provision creates the first account and stream, once. It takes over what an interrupted start has left.

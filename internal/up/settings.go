@@ -1,6 +1,6 @@
 // Package up runs a whole service on one machine, or one more relay for it, from a state folder.
 //
-// [Run] turns [Settings] into the ordinary configuration files of the programs (plan.go), checks the ports and the name
+// [Run] turns [Settings] into the ordinary configuration files of the programs (layout.go), checks the ports and the name
 // (ports.go, dns.go), and runs the programs as child processes. They stay separate, because a relay measures its own
 // load, and a crash of the ingest must not reach viewers. This process owns the certificate and the public TCP port
 // (front.go). The parts reach each other over loopback, so they work before DNS and the certificate do.

@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/timing"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -61,7 +62,7 @@ func Show(ctx context.Context, o Options) (Summary, error) {
 	return p.summarize(ctx, record)
 }
 
-func (p *plan) baseSummary() Summary {
+func (p *layout) baseSummary() Summary {
 	s := Summary{Folder: string(p.folder), Node: p.node(), Region: p.Region, Relay: p.relayURL(), API: p.webURL(p.Port)}
 	if p.member != nil {
 		s.Member, s.Region, s.API = true, p.member.Region, p.member.API
@@ -75,7 +76,7 @@ func (p *plan) baseSummary() Summary {
 }
 
 // summarize asks the API for the addresses of the first stream.
-func (p *plan) summarize(ctx context.Context, record state.Record) (Summary, error) {
+func (p *layout) summarize(ctx context.Context, record state.Record) (Summary, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	s := p.baseSummary()
@@ -145,7 +146,7 @@ func validKey[T any](ctx context.Context, saved state.Credential, of controlapi.
 func awaitReports(ctx context.Context, api *controlapi.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	missing := []string{ingestPart, archivePart, hlsPart}
+	missing := []string{plan.IngestPart, plan.ArchivePart, plan.HLSPart}
 	for range timing.Ticks(ctx, 100*time.Millisecond) {
 		v, _, _ := api.Fleet(ctx) // an API that is down has heard from nobody
 		missing = slices.DeleteFunc(missing, func(id string) bool {

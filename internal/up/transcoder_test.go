@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
@@ -22,7 +23,7 @@ func TestTranscoderNeedsAWorkingFFmpeg(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.findFFmpeg(t.Context())
-		if _, runs := p.layers()[transcodePart]; runs != (reason == "") || !strings.Contains(p.noTranscoder, reason) {
+		if _, runs := p.layers()[plan.TranscodePart]; runs != (reason == "") || !strings.Contains(p.noTranscoder, reason) {
 			t.Errorf("%s: runs %v, %q; want the reason %q", setting, runs, p.noTranscoder, reason)
 		}
 	}

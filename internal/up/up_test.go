@@ -17,6 +17,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/launch"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -86,7 +87,7 @@ func TestSettingsReachTheParts(t *testing.T) {
 		"ingest.member.urls": "[rtmps://live.example.com:1936 rtmp://live.example.com:1935 https://live.example.com/whip/]",
 	} {
 		part, key, _ := strings.Cut(key, ".")
-		if got := fmt.Sprint(p.layers()[part].merged().Get(key)); got != want {
+		if got := fmt.Sprint(p.layers()[part].Merged().Get(key)); got != want {
 			t.Errorf("%s has %s = %s, want %s", part, key, got, want)
 		}
 	}
@@ -99,7 +100,7 @@ func TestAffinityIsOnUnlessTurnedOff(t *testing.T) {
 	for settings, want := range map[string]bool{"": true, "[fleet]\nper_region = 3": true, "[fleet]\naffinity = false": false} {
 		_, p, err := load(Options{Folder: folderWith(t, settings)})
 		check(t, err)
-		_, content, err := p.layers()[fleetPart].file(fleetPart)
+		_, content, err := p.layers()[plan.FleetPart].File(plan.FleetPart)
 		check(t, err)
 		f, err := fleet.Parse(content)
 		if check(t, err); f.Affinity != want {
@@ -148,7 +149,7 @@ func TestRouter(t *testing.T) {
 		t.Cleanup(s.Close)
 		return s.Listener.Addr().String()
 	}
-	p := plan{Settings: Settings{WHIPPort: 1}, inner: innerPorts{api: part("api"), relayWeb: part("relay"), hls: part("hls"), archive: part("archive"), whip: part("ingest")}}
+	p := layout{Settings: Settings{WHIPPort: 1}, inner: innerPorts{api: part("api"), relayWeb: part("relay"), hls: part("hls"), archive: part("archive"), whip: part("ingest")}}
 	for path, want := range map[string]string{
 		"/": "api / ", "/v1/streams?a=b": "api /v1/streams?a=b ", "/hlsx": "api /hlsx ", "/tn_a?ws": "relay /tn_a?ws ", "/fetch/tn_a": "relay /fetch/tn_a ",
 		"/hls/tn_a/a%2Fb/index.m3u8": "hls /tn_a/a%2Fb/index.m3u8 /hls", "/archive/clip/x": "archive /clip/x /archive", "/whip/sk_a": "ingest /sk_a /whip",
@@ -182,7 +183,7 @@ func TestTokenRenewsWithoutTheAPI(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		key, err := token.GenerateKey("ES256", "k", nil)
 		check(t, err)
-		m := &machine{plan: &plan{folder: folderWith(t, ""), member: &state.Member{ID: "a"}}}
+		m := &machine{layout: &layout{folder: folderWith(t, ""), member: &state.Member{ID: "a"}}}
 		check(t, m.signToken(key))
 		go func() { _ = m.renewToken(t.Context(), key) }()
 		file := token.ScopeFile{Members: map[string]*token.Key{"k": key}}

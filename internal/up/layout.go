@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/ports"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
-// plan is everything that the configuration files follow from.
-type plan struct {
+// layout is everything that the configuration files follow from.
+type layout struct {
 	Settings
 	folder state.Folder
 	member *state.Member // nil on the first server
@@ -29,19 +29,7 @@ type innerPorts struct {
 	internal                                           map[string]string // by part
 }
 
-// The parts, by the names of their programs and files.
-const (
-	relayPart     = "relay"
-	meterPart     = "meter"
-	controlPart   = "control"
-	ingestPart    = "ingest"
-	archivePart   = "archive"
-	hlsPart       = "hls"
-	transcodePart = "transcode"
-	fleetPart     = "fleet" // only a file
-)
-
-var allParts = []string{relayPart, meterPart, controlPart, ingestPart, archivePart, hlsPart, transcodePart}
+var allParts = []string{plan.RelayPart, plan.MeterPart, plan.ControlPart, plan.IngestPart, plan.ArchivePart, plan.HLSPart, plan.TranscodePart}
 
 var innerPortCount = 7 + len(allParts)
 
@@ -70,45 +58,35 @@ func innerPortsAt(free []string) innerPorts {
 	return p
 }
 
-// values are settings by their dotted keys. nil keeps a key unset.
-type values = map[string]any
-
-// layers are the sources of a part's settings.
-type layers struct {
-	fixed    values       // connect the parts, and cannot be changed
-	user     config.Table // from the settings file
-	defaults values
-}
-
 // layers returns the settings of all parts of this machine.
-func (p *plan) layers() map[string]layers {
-	all := map[string]layers{relayPart: p.relay(), meterPart: p.meter()}
+func (p *layout) layers() map[string]plan.Layers {
+	all := map[string]plan.Layers{plan.RelayPart: p.relay(), plan.MeterPart: p.meter()}
 	if p.member == nil {
-		all[controlPart], all[ingestPart], all[archivePart], all[hlsPart] = p.control(), p.ingest(), p.archive(), p.hls()
+		all[plan.ControlPart], all[plan.IngestPart], all[plan.ArchivePart], all[plan.HLSPart] = p.control(), p.ingest(), p.archive(), p.hls()
 		if p.noTranscoder == "" {
-			all[transcodePart] = p.transcode()
+			all[plan.TranscodePart] = p.transcode()
 		}
 	}
 	for part, l := range all {
-		l.defaults["internal.listen"] = p.inner.internal[part]
+		l.Defaults["internal.listen"] = p.inner.internal[part]
 	}
 	if p.member == nil {
-		all[fleetPart] = p.fleet(p.relayURL())
+		all[plan.FleetPart] = p.fleet(p.relayURL())
 	}
 	return all
 }
 
 // node returns the id of the relay in the fleet.
-func (p *plan) node() string {
+func (p *layout) node() string {
 	if p.member != nil {
 		return p.member.ID
 	}
 	return "origin"
 }
 
-func (p *plan) relayURL() string { return p.url("https", p.Port) + "/" }
+func (p *layout) relayURL() string { return p.url("https", p.Port) + "/" }
 
-func (p *plan) apiURL() string {
+func (p *layout) apiURL() string {
 	if p.member != nil {
 		return p.member.API
 	}
@@ -116,48 +94,48 @@ func (p *plan) apiURL() string {
 }
 
 // metered adds the files through which a part learns of accounts and reports their usage.
-func (p *plan) metered(part string, v values) values {
+func (p *layout) metered(part string, v plan.Values) plan.Values {
 	v["auth.scope_file"], v["session_log.file"] = p.folder.Path(state.ScopeFile(part)), p.usageLog(part)
 	return v
 }
 
-func (p *plan) usageLog(part string) string { return p.folder.Path("usage/" + part + ".jsonl") }
+func (p *layout) usageLog(part string) string { return p.folder.Path("usage/" + part + ".jsonl") }
 
-func (p *plan) relay() layers {
+func (p *layout) relay() plan.Layers {
 	certificate := []string{p.folder.Path(state.Certificate)}
-	fixed := p.metered(relayPart, values{
+	fixed := p.metered(plan.RelayPart, plan.Values{
 		"listen.bind": p.listen(p.Port), "listen.tls.cert": certificate, "listen.tls.key": certificate, "listen.tls.acme": nil,
 		"web.http.listen": p.inner.relayWeb, "web.trusted_proxies": []string{loopback},
 		"admin.listen": p.inner.admin, "admin.key_file": p.folder.Path(state.AdminKey),
 		"cluster.node": p.relayURL(),
 	})
-	defaults := values{}
+	defaults := plan.Values{}
 	if p.member == nil {
 		fixed["listen.tcp.bind"], fixed["auth.key"] = p.inner.relayTCP, p.folder.Path(state.PublicKey)
 		defaults["drain_timeout"] = "1s" // every broadcast ends with this relay, so viewers have nowhere to move
-		return layers{fixed, p.Relay, defaults}
+		return plan.Layers{fixed, p.Relay, defaults}
 	}
 	fixed["cluster.token"], fixed["cluster.connect_api_cache"] = p.folder.Path(state.ClusterToken), p.folder.Path(state.PeerCache)
 	fixed["cluster.connect_api"] = p.apiURL() + "v1/cluster/connect?token=" + url.QueryEscape(p.member.NodeToken)
 	if p.local() { // so is the whole fleet, whose self-signed certificates change with each start
 		defaults["connect.tls.insecure"] = true
 	}
-	return layers{fixed, p.Relay, defaults}
+	return plan.Layers{fixed, p.Relay, defaults}
 }
 
-func (p *plan) meter() layers {
+func (p *layout) meter() plan.Layers {
 	key := state.MeterKey
 	if p.member != nil {
 		key = state.MemberKey
 	}
-	return layers{p.metered(relayPart, values{
+	return plan.Layers{p.metered(plan.RelayPart, plan.Values{
 		"node": p.node(), "api.key_file": p.folder.Path(key), "relay_pid_file": p.folder.Path("run/relay.pid"),
 		"admin.url": "http://" + p.inner.admin, "admin.key_file": p.folder.Path(state.AdminKey),
-	}), p.Meter, values{"api.url": []string{p.apiURL()}}}
+	}), p.Meter, plan.Values{"api.url": []string{p.apiURL()}}}
 }
 
-func (p *plan) control() layers {
-	fixed := values{
+func (p *layout) control() plan.Layers {
+	fixed := plan.Values{
 		"listen": p.inner.api, "public_url": p.webURL(p.Port), "trusted_proxies": []string{loopback}, "tls": nil,
 		"fleet_file": p.folder.Path("run/fleet.json"), "store": p.folder.Path(state.Store), "store_file": nil,
 		"meter_key_file": p.folder.Path(state.MeterKey), "operator_key_file": p.folder.Path(state.OperatorKey),
@@ -165,24 +143,24 @@ func (p *plan) control() layers {
 	if p.pin != "" {
 		fixed["relay_cert_sha256"] = []string{p.pin}
 	}
-	return layers{fixed, p.Control, values{}}
+	return plan.Layers{fixed, p.Control, plan.Values{}}
 }
 
-func (p *plan) fleet(relayURL string) layers {
-	origin := values{"id": p.node(), "url": relayURL, "viewers": true}
-	return layers{values{"home": p.Region, "regions": []values{{"id": p.Region, "origin": origin}}}, p.Fleet, values{"affinity": true}}
+func (p *layout) fleet(relayURL string) plan.Layers {
+	origin := plan.Values{"id": p.node(), "url": relayURL, "viewers": true}
+	return plan.Layers{plan.Values{"home": p.Region, "regions": []plan.Values{{"id": p.Region, "origin": origin}}}, p.Fleet, plan.Values{"affinity": true}}
 }
 
 // service returns what makes a part a member of the fleet, with its public addresses.
-func (p *plan) service(part string, urls ...string) (fixed, defaults values) {
-	return values{
+func (p *layout) service(part string, urls ...string) (fixed, defaults plan.Values) {
+	return plan.Values{
 		"api.url": p.apiURL(), "api.key_file": p.folder.Path(state.MeterKey), "member.id": part, "member.region": p.Region,
 		"connect.urls": []string{"tcp://" + p.inner.relayTCP + "/"}, "tls.cert": nil, "tls.acme": nil,
-	}, values{"member.urls": urls} // a CDN may stand in front
+	}, plan.Values{"member.urls": urls} // a CDN may stand in front
 }
 
 // ingestURLs returns the public addresses of the ingest.
-func (p *plan) ingestURLs(whip string) (urls []string) {
+func (p *layout) ingestURLs(whip string) (urls []string) {
 	for _, at := range []struct {
 		scheme string
 		port   int
@@ -197,8 +175,8 @@ func (p *plan) ingestURLs(whip string) (urls []string) {
 	return urls
 }
 
-func (p *plan) ingest() layers {
-	fixed, defaults := p.service(ingestPart, p.ingestURLs(p.webURL(p.Port)+"whip/")...)
+func (p *layout) ingest() plan.Layers {
+	fixed, defaults := p.service(plan.IngestPart, p.ingestURLs(p.webURL(p.Port)+"whip/")...)
 	fixed["rtmp"], fixed["rtmps"], fixed["srt"] = p.listen(p.RTMPPort), p.listen(p.RTMPSPort), p.listen(p.SRTPort)
 	fixed["connect.inner"] = []string{p.relayURL() + "=tcp://" + p.inner.relayTCP + "/"}
 	if fixed["whip"], fixed["whip_udp"] = nil, p.listen(p.WHIPPort); p.WHIPPort != 0 {
@@ -208,19 +186,19 @@ func (p *plan) ingest() layers {
 		certificate := []string{p.folder.Path(state.Certificate)}
 		fixed["tls.cert"], fixed["tls.key"] = certificate, certificate
 	}
-	return layers{fixed, p.Ingest, defaults}
+	return plan.Layers{fixed, p.Ingest, defaults}
 }
 
-func (p *plan) archive() layers {
-	fixed, defaults := p.service(archivePart, p.webURL(p.Port)+"archive/")
+func (p *layout) archive() plan.Layers {
+	fixed, defaults := p.service(plan.ArchivePart, p.webURL(p.Port)+"archive/")
 	fixed["listen"], fixed["connect.token_file"] = p.inner.archive, p.folder.Path(state.ClusterToken)
 	defaults["folder"] = p.folder.Path("recordings")
-	return layers{p.metered(archivePart, fixed), p.Archive, defaults}
+	return plan.Layers{p.metered(plan.ArchivePart, fixed), p.Archive, defaults}
 }
 
-func (p *plan) hls() layers {
-	fixed, defaults := p.service(hlsPart, p.webURL(p.Port)+"hls/")
+func (p *layout) hls() plan.Layers {
+	fixed, defaults := p.service(plan.HLSPart, p.webURL(p.Port)+"hls/")
 	fixed["listen"], fixed["connect.token_file"] = p.inner.hls, p.folder.Path(state.ClusterToken)
 	fixed["archive.url"] = "http://" + p.inner.archive + "/"
-	return layers{p.metered(hlsPart, fixed), p.HLS, defaults}
+	return plan.Layers{p.metered(plan.HLSPart, fixed), p.HLS, defaults}
 }
