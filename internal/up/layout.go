@@ -2,10 +2,10 @@ package up
 
 import (
 	"net"
-	"net/url"
 	"slices"
 	"strconv"
 
+	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/ports"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
@@ -60,20 +60,41 @@ func innerPortsAt(free []string) innerPorts {
 
 // layers returns the settings of all parts of this machine.
 func (p *layout) layers() map[string]plan.Layers {
-	all := map[string]plan.Layers{plan.RelayPart: p.relay(), plan.MeterPart: p.meter()}
-	if p.member == nil {
-		all[plan.ControlPart], all[plan.IngestPart], all[plan.ArchivePart], all[plan.HLSPart] = p.control(), p.ingest(), p.archive(), p.hls()
-		if p.noTranscoder == "" {
-			all[plan.TranscodePart] = p.transcode()
+	shared, relay := p.shared(), p.relay()
+	all := make(map[string]plan.Layers)
+	add := func(part string, user config.Table, l plan.Layers) {
+		l.User = user
+		all[part] = l
+	}
+	add(plan.RelayPart, p.Relay, shared.Relay(relay))
+	add(plan.MeterPart, p.Meter, shared.Agent(relay))
+	if p.member != nil {
+		if p.local() { // so is the whole fleet, whose self-signed certificates change with each start
+			all[plan.RelayPart].Defaults["connect.tls.insecure"] = true
 		}
+		return all
 	}
-	for part, l := range all {
-		l.Defaults["internal.listen"] = p.inner.internal[part]
+	web := p.webURL(p.Port)
+	add(plan.ControlPart, p.Control, shared.Control(plan.Control{
+		Listen: p.inner.api, Internal: p.inner.internal[plan.ControlPart], PublicURL: web, RelayFingerprint: p.pin,
+	}))
+	add(plan.IngestPart, p.Ingest, p.ingest())
+	archive := p.service(plan.ArchivePart, p.inner.archive, web+"archive/")
+	add(plan.ArchivePart, p.Archive, shared.Archive(archive))
+	add(plan.HLSPart, p.HLS, shared.HLS(p.service(plan.HLSPart, p.inner.hls, web+"hls/"), archive))
+	if p.noTranscoder == "" {
+		add(plan.TranscodePart, p.Transcode, shared.Transcoder(p.service(plan.TranscodePart, "")))
 	}
-	if p.member == nil {
-		all[plan.FleetPart] = p.fleet(p.relayURL())
-	}
+	all[plan.FleetPart] = p.fleet(p.relayURL())
 	return all
+}
+
+// shared returns the plan of this machine.
+func (p *layout) shared() plan.Plan {
+	return plan.Plan{
+		Folder: p.folder, RunDir: p.folder.Path("run"), API: p.apiURL(), Home: p.Region,
+		Origins: []string{"tcp://" + p.inner.relayTCP + "/"},
+	}
 }
 
 // node returns the id of the relay in the fleet.
@@ -93,70 +114,26 @@ func (p *layout) apiURL() string {
 	return "http://" + p.inner.api + "/"
 }
 
-// metered adds the files through which a part learns of accounts and reports their usage.
-func (p *layout) metered(part string, v plan.Values) plan.Values {
-	v["auth.scope_file"], v["session_log.file"] = p.folder.Path(state.ScopeFile(part)), p.usageLog(part)
-	return v
-}
-
-func (p *layout) usageLog(part string) string { return p.folder.Path("usage/" + part + ".jsonl") }
-
-func (p *layout) relay() plan.Layers {
-	certificate := []string{p.folder.Path(state.Certificate)}
-	fixed := p.metered(plan.RelayPart, plan.Values{
-		"listen.bind": p.listen(p.Port), "listen.tls.cert": certificate, "listen.tls.key": certificate, "listen.tls.acme": nil,
-		"web.http.listen": p.inner.relayWeb, "web.trusted_proxies": []string{loopback},
-		"admin.listen": p.inner.admin, "admin.key_file": p.folder.Path(state.AdminKey),
-		"cluster.node": p.relayURL(),
-	})
-	defaults := plan.Values{}
-	if p.member == nil {
-		fixed["listen.tcp.bind"], fixed["auth.key"] = p.inner.relayTCP, p.folder.Path(state.PublicKey)
-		defaults["drain_timeout"] = "1s" // every broadcast ends with this relay, so viewers have nowhere to move
-		return plan.Layers{fixed, p.Relay, defaults}
+func (p *layout) relay() plan.Relay {
+	r := plan.Relay{
+		Name: plan.RelayPart, ID: p.node(), URL: p.relayURL(), Joined: p.member != nil,
+		Listen: p.listen(p.Port), Web: p.inner.relayWeb, TCP: p.inner.relayTCP, Admin: p.inner.admin,
+		Internal: p.inner.internal[plan.RelayPart], AgentInternal: p.inner.internal[plan.MeterPart],
 	}
-	fixed["cluster.token"], fixed["cluster.connect_api_cache"] = p.folder.Path(state.ClusterToken), p.folder.Path(state.PeerCache)
-	fixed["cluster.connect_api"] = p.apiURL() + "v1/cluster/connect?token=" + url.QueryEscape(p.member.NodeToken)
-	if p.local() { // so is the whole fleet, whose self-signed certificates change with each start
-		defaults["connect.tls.insecure"] = true
+	if r.Joined {
+		r.PeersURL = plan.PeersURL(p.apiURL(), p.member.NodeToken)
 	}
-	return plan.Layers{fixed, p.Relay, defaults}
-}
-
-func (p *layout) meter() plan.Layers {
-	key := state.MeterKey
-	if p.member != nil {
-		key = state.MemberKey
-	}
-	return plan.Layers{p.metered(plan.RelayPart, plan.Values{
-		"node": p.node(), "api.key_file": p.folder.Path(key), "relay_pid_file": p.folder.Path("run/relay.pid"),
-		"admin.url": "http://" + p.inner.admin, "admin.key_file": p.folder.Path(state.AdminKey),
-	}), p.Meter, plan.Values{"api.url": []string{p.apiURL()}}}
-}
-
-func (p *layout) control() plan.Layers {
-	fixed := plan.Values{
-		"listen": p.inner.api, "public_url": p.webURL(p.Port), "trusted_proxies": []string{loopback}, "tls": nil,
-		"fleet_file": p.folder.Path("run/fleet.json"), "store": p.folder.Path(state.Store), "store_file": nil,
-		"meter_key_file": p.folder.Path(state.MeterKey), "operator_key_file": p.folder.Path(state.OperatorKey),
-	}
-	if p.pin != "" {
-		fixed["relay_cert_sha256"] = []string{p.pin}
-	}
-	return plan.Layers{fixed, p.Control, plan.Values{}}
+	return r
 }
 
 func (p *layout) fleet(relayURL string) plan.Layers {
-	origin := plan.Values{"id": p.node(), "url": relayURL, "viewers": true}
-	return plan.Layers{plan.Values{"home": p.Region, "regions": []plan.Values{{"id": p.Region, "origin": origin}}}, p.Fleet, plan.Values{"affinity": true}}
+	l := p.shared().Fleet(plan.Region{ID: p.Region, Origin: plan.Relay{ID: p.node(), URL: relayURL}})
+	l.User = p.Fleet
+	return l
 }
 
-// service returns what makes a part a member of the fleet, with its public addresses.
-func (p *layout) service(part string, urls ...string) (fixed, defaults plan.Values) {
-	return plan.Values{
-		"api.url": p.apiURL(), "api.key_file": p.folder.Path(state.MeterKey), "member.id": part, "member.region": p.Region,
-		"connect.urls": []string{"tcp://" + p.inner.relayTCP + "/"}, "tls.cert": nil, "tls.acme": nil,
-	}, plan.Values{"member.urls": urls} // a CDN may stand in front
+func (p *layout) service(part, listen string, urls ...string) plan.Service {
+	return plan.Service{Listen: listen, Internal: p.inner.internal[part], URLs: urls}
 }
 
 // ingestURLs returns the public addresses of the ingest.
@@ -175,30 +152,20 @@ func (p *layout) ingestURLs(whip string) (urls []string) {
 	return urls
 }
 
+// ingest returns the settings of the ingest, with all protocols that have a port.
 func (p *layout) ingest() plan.Layers {
-	fixed, defaults := p.service(plan.IngestPart, p.ingestURLs(p.webURL(p.Port)+"whip/")...)
-	fixed["rtmp"], fixed["rtmps"], fixed["srt"] = p.listen(p.RTMPPort), p.listen(p.RTMPSPort), p.listen(p.SRTPort)
-	fixed["connect.inner"] = []string{p.relayURL() + "=tcp://" + p.inner.relayTCP + "/"}
-	if fixed["whip"], fixed["whip_udp"] = nil, p.listen(p.WHIPPort); p.WHIPPort != 0 {
-		fixed["whip"], defaults["whip_public"] = p.inner.whip, []string{net.JoinHostPort(p.Name, strconv.Itoa(p.WHIPPort))}
+	urls := p.ingestURLs(p.webURL(p.Port) + "whip/")
+	l := p.shared().Ingest(p.service(plan.IngestPart, p.listen(p.RTMPPort), urls...)).With(plan.Values{
+		"rtmps": p.listen(p.RTMPSPort), "srt": p.listen(p.SRTPort), "whip": nil, "whip_udp": p.listen(p.WHIPPort),
+		"connect.inner": []string{p.relayURL() + "=tcp://" + p.inner.relayTCP + "/"},
+	})
+	if p.WHIPPort != 0 {
+		l.Fixed["whip"] = p.inner.whip
+		l.Defaults["whip_public"] = []string{net.JoinHostPort(p.Name, strconv.Itoa(p.WHIPPort))}
 	}
 	if p.RTMPSPort != 0 {
 		certificate := []string{p.folder.Path(state.Certificate)}
-		fixed["tls.cert"], fixed["tls.key"] = certificate, certificate
+		l.Fixed["tls.cert"], l.Fixed["tls.key"] = certificate, certificate
 	}
-	return plan.Layers{fixed, p.Ingest, defaults}
-}
-
-func (p *layout) archive() plan.Layers {
-	fixed, defaults := p.service(plan.ArchivePart, p.webURL(p.Port)+"archive/")
-	fixed["listen"], fixed["connect.token_file"] = p.inner.archive, p.folder.Path(state.ClusterToken)
-	defaults["folder"] = p.folder.Path("recordings")
-	return plan.Layers{p.metered(plan.ArchivePart, fixed), p.Archive, defaults}
-}
-
-func (p *layout) hls() plan.Layers {
-	fixed, defaults := p.service(plan.HLSPart, p.webURL(p.Port)+"hls/")
-	fixed["listen"], fixed["connect.token_file"] = p.inner.hls, p.folder.Path(state.ClusterToken)
-	fixed["archive.url"] = "http://" + p.inner.archive + "/"
-	return plan.Layers{p.metered(plan.HLSPart, fixed), p.HLS, defaults}
+	return l
 }

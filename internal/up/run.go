@@ -63,7 +63,8 @@ func (m *machine) say(format string, args ...any) {
 
 // prepare finds every mistake that it can before it saves the flags or starts anything.
 func (m *machine) prepare(ctx context.Context) (err error) {
-	if m.record, m.layout, err = load(m.options); err != nil {
+	m.record, m.layout, err = load(m.options)
+	if err != nil {
 		return err
 	}
 	for _, flag := range m.overriding {

@@ -1,8 +1,8 @@
-// Package plan has the configuration files of programs that run together.
 package plan
 
 import (
 	"encoding/json"
+	"maps"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
@@ -28,9 +28,19 @@ type Values = map[string]any
 
 // Layers are the sources of a part's settings.
 type Layers struct {
-	Fixed    Values       // connect the parts, and cannot be changed
-	User     config.Table // from the settings file
+	Fixed    Values       // settings that connect the parts, which users cannot change
+	User     config.Table // settings from the user's file
 	Defaults Values
+}
+
+// With returns a copy in which some settings are replaced, including fixed ones.
+func (l Layers) With(changes Values) Layers {
+	l.Fixed, l.Defaults = maps.Clone(l.Fixed), maps.Clone(l.Defaults)
+	for key, value := range changes {
+		l.Fixed[key] = value
+		delete(l.Defaults, key)
+	}
+	return l
 }
 
 // Merged returns the settings of a part.
