@@ -63,7 +63,7 @@ func memberOf(m store.Member) apitypes.Member {
 }
 
 func membershipOf(m store.Member) *membership {
-	return &membership{apitypes.Membership{Member: memberOf(m), NodeToken: access.NodeToken(m.SecretHash, m.URL)}}
+	return &membership{apitypes.Membership{Member: memberOf(m), NodeToken: apitypes.NodeToken(m.SecretHash, m.URL)}}
 }
 
 func (s joinAPI) join(ctx context.Context, in *joinRequest) (*membership, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/internal/access"
 	"github.com/moqmesh/moqmesh/control/store"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // memberKeyPrefix begins the key of a relay that has joined.
@@ -39,7 +40,7 @@ func (s gate) isMemberToken(url, nodeToken string) bool {
 	known := s.docs.Snapshot()
 	return known != nil && slices.ContainsFunc(known.Members, func(m store.Member) bool {
 		return !m.Removed && strings.TrimRight(m.URL, "/") == strings.TrimRight(url, "/") &&
-			subtle.ConstantTimeCompare([]byte(access.NodeToken(m.SecretHash, m.URL)), []byte(nodeToken)) == 1
+			subtle.ConstantTimeCompare([]byte(apitypes.NodeToken(m.SecretHash, m.URL)), []byte(nodeToken)) == 1
 	})
 }
 

@@ -2,6 +2,7 @@ package control
 
 import (
 	"github.com/moqmesh/moqmesh/control/internal/access"
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
 
 // Role says what an operator may do. Each includes the ones before it.
@@ -19,7 +20,7 @@ func ParseKeys(doc []byte) ([]string, error) { return access.ParseKeys(doc) }
 
 // NodeToken returns the token with which the relay at a URL reads its list of peers. It is derived from the agents' key
 // and valid as long as that key is.
-func NodeToken(meterKey, nodeURL string) string { return access.NodeToken(meterKey, nodeURL) }
+func NodeToken(meterKey, nodeURL string) string { return apitypes.NodeToken(meterKey, nodeURL) }
 
 // NewOperatorKey returns a new key for the file of operator keys.
 func NewOperatorKey() string { return access.NewOperatorKey() }

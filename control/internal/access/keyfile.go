@@ -2,15 +2,13 @@ package access
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
 	"crypto/subtle"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 	"github.com/moqmesh/moqmesh/internal/source"
 	"github.com/moqmesh/moqmesh/internal/text"
 )
@@ -115,15 +113,7 @@ func (k *AgentKeys) Has(key string) bool {
 func (k *AgentKeys) OwnsToken(node, token string) bool {
 	found := 0
 	for _, known := range k.keys() {
-		found |= subtle.ConstantTimeCompare([]byte(NodeToken(known, node)), []byte(token))
+		found |= subtle.ConstantTimeCompare([]byte(apitypes.NodeToken(known, node)), []byte(token))
 	}
 	return found == 1
-}
-
-// NodeToken returns the token with which the relay at a URL reads its list of peers. It is derived from the agents' key
-// and valid as long as that key is.
-func NodeToken(meterKey, nodeURL string) string {
-	mac := hmac.New(sha256.New, []byte(meterKey))
-	mac.Write([]byte("connect " + strings.TrimRight(nodeURL, "/")))
-	return "nt_" + hex.EncodeToString(mac.Sum(nil))
 }
