@@ -25,9 +25,23 @@ func ServeAdmin(ctx context.Context, ln net.Listener, port string, wires []*Wire
 	for _, w := range wires {
 		pairs = append(pairs, "//"+w.Addr()+"/", "//"+w.Server()+"/")
 	}
-	addresses := strings.NewReplacer(pairs...)
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: port})
-	proxy.ErrorLog = log.New(io.Discard, "", 0) // the agent reports a relay that is away
+	return serveReplacing(ctx, ln, port, strings.NewReplacer(pairs...))
+}
+
+// ServePeers passes a relay's calls on to the control API until ctx ends, and closes ln. In the list of peers, the
+// addresses of that relay's wires take the place of the relays that they lead to.
+func ServePeers(ctx context.Context, ln net.Listener, api string, wires []*Wire) error {
+	var pairs []string
+	for _, w := range wires {
+		pairs = append(pairs, "//"+w.Server()+"/", "//"+w.Addr()+"/")
+	}
+	return serveReplacing(ctx, ln, api, strings.NewReplacer(pairs...))
+}
+
+// serveReplacing is a proxy for an HTTP server that replaces addresses in its responses.
+func serveReplacing(ctx context.Context, ln net.Listener, server string, addresses *strings.Replacer) error {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server})
+	proxy.ErrorLog = log.New(io.Discard, "", 0) // the client reports a server that is away
 	proxy.ModifyResponse = func(res *http.Response) error {
 		doc, err := io.ReadAll(io.LimitReader(res.Body, admin.MaxBody))
 		err = errors.Join(err, res.Body.Close())

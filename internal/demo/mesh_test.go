@@ -53,8 +53,20 @@ func TestPageCuts(t *testing.T) {
 
 func TestAgentSeesRelaysForWires(t *testing.T) {
 	w := newWire(t)
+	expectReplaced(t, ServeAdmin, w, w.Addr(), originAddr)
+}
+
+func TestRelayDialsWiresForPeers(t *testing.T) {
+	w := newWire(t)
+	expectReplaced(t, ServePeers, w, originAddr, w.Addr())
+}
+
+type proxyFunc func(context.Context, net.Listener, string, []*Wire) error
+
+// expectReplaced checks that a proxy turns an address in a response into another.
+func expectReplaced(t *testing.T, serve proxyFunc, w *Wire, from, to string) {
 	port := httptest.NewServer(http.HandlerFunc(func(res http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(res, `{"url":"moqt://`+w.Addr()+`/"}`)
+		_, _ = io.WriteString(res, `{"url":"moqt://`+from+`/"}`)
 	}))
 	defer port.Close()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -63,14 +75,14 @@ func TestAgentSeesRelaysForWires(t *testing.T) {
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	served := make(chan error, 1)
-	go func() { served <- ServeAdmin(ctx, ln, port.Listener.Addr().String(), []*Wire{w}) }()
+	go func() { served <- serve(ctx, ln, port.Listener.Addr().String(), []*Wire{w}) }()
 	res, err := port.Client().Get("http://" + ln.Addr().String() + "/v1/state")
 	if err != nil {
 		t.Fatal(err)
 	}
 	doc, err := io.ReadAll(res.Body)
-	if _ = res.Body.Close(); err != nil || !strings.Contains(string(doc), originAddr) {
-		t.Errorf("the agent reads %s, %v", doc, err)
+	if _ = res.Body.Close(); err != nil || !strings.Contains(string(doc), to) {
+		t.Errorf("the client reads %s, %v", doc, err)
 	}
 	stop()
 	if err := <-served; err != nil {

@@ -20,6 +20,8 @@ import (
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/up/parts"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // Command is "moqmesh demo".
@@ -31,7 +33,8 @@ edge relay each, an agent beside each relay, the control API, a publisher of a s
 film, and a page that plays it from the nearest edge. It draws the mesh with the route
 of the film: click a relay to kill it, or a link to cut it. An archive records the film,
 so that you can rewind it, and an HLS server serves it. You can publish your camera
-there, too. Configuration files, logs and recordings are in a folder that is deleted
+there, too. An ingest takes RTMP from your own encoder, which is transcoded if ffmpeg
+is installed. Configuration files, logs and recordings are in a folder that is deleted
 when you stop the demo with Ctrl-C.
 
 Only this machine can open the page, unless you set --listen.
@@ -48,8 +51,11 @@ type demoRun struct {
 	doors        []net.Listener // of the page: for this machine and, if they are let in, for others
 	relays       []*demoRelay
 	api, metrics string // addresses of the control API
-	certificate  string // SHA-256 of the relays'
-	services     demoServices
+	plan         plan.Plan
+	archive, hls plan.Service
+	ingest       plan.Service
+	transcoder   plan.Service
+	encoder      encoderURLs
 	runner       parts.Runner
 	mesh         demo.Mesh
 	camera       *demo.Camera
@@ -134,7 +140,7 @@ func (d *demoRun) run(ctx context.Context) error {
 
 // serve starts the parts, and serves the page until ctx ends.
 func (d *demoRun) serve(ctx context.Context) error {
-	d.say("Starting a control API, four relays, an archive, an HLS server and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
+	d.say("Starting a control API, four relays, the media services and a publisher. Their configuration and logs are in\n%s until the end.\n", d.dir)
 	if err := d.startFleet(ctx); err != nil {
 		return err
 	}
@@ -172,10 +178,10 @@ func (d *demoRun) startFleet(ctx context.Context) error {
 	var agents, relays []parts.Part
 	for _, r := range d.relays {
 		agents = append(agents, parts.Part{
-			Name: r.name + "'s agent", File: r.name + "-agent", Program: "moqmesh-meter", Ready: launch.FileExists(d.file(r.name + ".scope.json")),
+			Name: r.Name + "'s agent", File: r.Name + "-agent", Program: "moqmesh-meter", Ready: launch.FileExists(d.file(state.ScopeFile(r.Name))),
 		})
 		relays = append(relays, parts.Part{
-			Name: r.name, File: r.name, Program: "moqmesh-relay", Ready: launch.Serves("http://" + r.public + "/ready"),
+			Name: r.Name, File: r.Name, Program: "moqmesh-relay", Ready: launch.Serves("http://" + r.Listen + "/ready"),
 			Kill: r.kill, Env: []string{fmt.Sprintf("GOMEMLIMIT=%dMiB", demoRelayMB)},
 		})
 	}

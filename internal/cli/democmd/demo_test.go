@@ -33,6 +33,34 @@ func TestDemoPartFails(t *testing.T) {
 	}
 }
 
+func TestDemoSaysWhatIsMissing(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	t.Setenv("PATH", t.TempDir())
+	var notices strings.Builder
+	d := demoRun{relays: demoRelays(), host: "127.0.0.1", bin: t.TempDir(), notices: &notices}
+	defer d.close()
+	if err := d.prepare("127.0.0.1:0", netip.AddrPort{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		install  string
+		services int
+		notice   string
+	}{
+		{"moqmesh-hls", 2, "moqmesh-ingest is missing from " + d.bin},
+		{"moqmesh-ingest", 3, "moqmesh-transcode is missing from " + d.bin},
+		{"moqmesh-transcode", 3, "install ffmpeg"},
+	} {
+		if err := os.WriteFile(filepath.Join(d.bin, step.install), nil, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		notices.Reset()
+		if n := len(d.services(t.Context())); n != step.services || !strings.Contains(notices.String(), step.notice) {
+			t.Errorf("%d services and %q, want %+v", n, &notices, step)
+		}
+	}
+}
+
 func TestDemoNetwork(t *testing.T) {
 	f := cli.NewFlags("moqmesh demo", "", "")
 	for text, want := range map[string]string{

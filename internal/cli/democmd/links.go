@@ -2,41 +2,66 @@ package democmd
 
 import (
 	"context"
-	"fmt"
 	"net"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
 	"github.com/moqmesh/moqmesh/internal/demo"
 	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
+	"github.com/moqmesh/moqmesh/internal/up/plan"
 )
 
-// link gives a relay the links that the control API would, each over a wire that the page can cut. It returns them as
-// entries of cluster.connect.
-func (d *demoRun) link(r *demoRelay, state *fleet.State) (entries string, err error) {
-	list, _ := state.Mesh("https://" + r.public)
-	for _, p := range list {
-		proxy, err := udpproxy.Listen(udpproxy.Config{Server: d.relay(p.ID).public})
-		if err != nil {
-			return "", err
-		}
-		w := &demo.Wire{Proxy: proxy, From: r.name, To: p.ID, Spare: p.Spare}
-		d.mesh.Wires = append(d.mesh.Wires, w)
-		entries += fmt.Sprintf("  { url = \"moqt://%s/\", cost = %d, upstream = %v },  # to %s\n", w.Addr(), p.Cost, p.Upstream, p.ID)
+// openLinks opens a wire, which the page can cut, for each link that the control API will give to the relays.
+func (d *demoRun) openLinks(fleetFile plan.Layers) error {
+	_, content, err := fleetFile.File(plan.FleetPart)
+	if err != nil {
+		return err
 	}
-	d.mesh.Relays = append(d.mesh.Relays, demo.Relay{ID: r.name, Region: r.region, Edge: r.edge, Routes: "http://" + r.internal + "/routes"})
-	r.agentPort, err = net.Listen("tcp", "127.0.0.1:0")
-	return entries, err
+	file, err := fleet.Parse(content)
+	if err != nil {
+		return err
+	}
+	d.mesh.CutFor = demoAgain
+	for _, r := range d.relays {
+		peers, _ := fleet.NewState(time.Now(), file).Mesh(r.URL)
+		if err := d.link(r, peers); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// runLinks runs the wires, and the ports at which agents reach their relays.
-func (d *demoRun) runLinks(ctx context.Context, parts *errgroup.Group) {
+// link opens the wires from a relay to its peers, and the proxies that hide the wires from the control API.
+func (d *demoRun) link(r *demoRelay, peers []fleet.Peer) (err error) {
+	for _, p := range peers {
+		proxy, err := udpproxy.Listen(udpproxy.Config{Server: d.relay(p.ID).Listen})
+		if err != nil {
+			return err
+		}
+		w := &demo.Wire{Proxy: proxy, From: r.Name, To: p.ID, Spare: p.Spare}
+		d.mesh.Wires = append(d.mesh.Wires, w)
+		r.wires = append(r.wires, w)
+	}
+	routes := "http://" + r.Internal + "/routes"
+	d.mesh.Relays = append(d.mesh.Relays, demo.Relay{ID: r.Name, Region: r.region, Edge: r.edge, Routes: routes})
+	r.agentPort, err = net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	r.peersPort, err = net.Listen("tcp", "127.0.0.1:0")
+	return err
+}
+
+// runLinks runs the wires, and the proxies of each relay.
+func (d *demoRun) runLinks(ctx context.Context, tasks *errgroup.Group) {
 	for _, w := range d.mesh.Wires {
-		parts.Go(func() error { return w.Run(ctx) })
+		tasks.Go(func() error { return w.Run(ctx) })
 	}
 	for _, r := range d.relays {
-		parts.Go(func() error { return demo.ServeAdmin(ctx, r.agentPort, r.admin, d.mesh.Wires) })
+		tasks.Go(func() error { return demo.ServeAdmin(ctx, r.agentPort, r.Admin, d.mesh.Wires) })
+		tasks.Go(func() error { return demo.ServePeers(ctx, r.peersPort, d.api, r.wires) })
 	}
 }
 
@@ -45,8 +70,10 @@ func (d *demoRun) closeLinks() {
 		w.Close()
 	}
 	for _, r := range d.relays {
-		if r.agentPort != nil {
-			_ = r.agentPort.Close() // it may have been served, and closed
+		for _, port := range []net.Listener{r.agentPort, r.peersPort} {
+			if port != nil {
+				_ = port.Close() // it may have been served, and closed
+			}
 		}
 	}
 }

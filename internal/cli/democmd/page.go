@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/cli"
 	"github.com/moqmesh/moqmesh/internal/demo"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // demoNetwork reads the address at which other devices reach the demo; without a port any will do.
@@ -75,7 +76,7 @@ func (d *demoRun) address(everybody bool) string {
 
 // servePage serves the page until ctx ends.
 func (d *demoRun) servePage(ctx context.Context, stream string) error {
-	cert, err := tls.LoadX509KeyPair(d.file("relays.pem"), d.file("relays.key"))
+	cert, err := tls.LoadX509KeyPair(d.file(state.Certificate), d.file(state.Certificate))
 	if err != nil {
 		return err
 	}
@@ -94,25 +95,25 @@ func (d *demoRun) page(stream string) demo.Page {
 		Links: []demo.Link{{Text: "Status", URL: "/status"}, {Text: "The film as HLS", URL: "/" + d.hlsPath(), Note: "for a television, VLC or ffplay: " + d.address(true) + d.hlsPath()}},
 		Behind: map[string]string{
 			"/v1/": api + "/v1/", "/status": api + "/status", "/operator": api + "/operator", "/operator/": api + "/operator/",
-			"/hls/": "http://" + d.services.hls + "/",
+			"/hls/": "http://" + d.hls.Listen + "/",
 		},
 	}
 	for _, r := range d.relays {
-		at := "/relays/" + r.name
-		p.Behind[at+"/routes"] = "http://" + r.internal + "/routes"
-		p.Links = append(p.Links, demo.Link{Text: "Routes of " + r.name, URL: at + "/routes"})
-		p.Behind[at+"/"] = "http://" + r.public + "/" // viewers use the edges, a camera an origin
-		p.WebSockets["https://"+r.public] = at
-		p.Connect = append(p.Connect, "https://"+r.public)
+		at := "/relays/" + r.Name
+		p.Behind[at+"/routes"] = "http://" + r.Internal + "/routes"
+		p.Links = append(p.Links, demo.Link{Text: "Routes of " + r.Name, URL: at + "/routes"})
+		p.Behind[at+"/"] = "http://" + r.Listen + "/" // viewers use the edges, a camera an origin
+		p.WebSockets["https://"+r.Listen] = at
+		p.Connect = append(p.Connect, "https://"+r.Listen)
 	}
-	p.Links = append(p.Links, demo.Link{Text: "Operator", URL: "/operator", Note: "asks for a password: cat " + d.file("operator.key")})
+	p.Links = append(p.Links, demo.Link{Text: "Operator", URL: "/operator", Note: "asks for a password: cat " + d.file(state.OperatorKey)})
 	return p
 }
 
 // kill kills a relay; it starts again by itself.
 func (d *demoRun) kill(relay string) error {
 	for _, r := range d.relays {
-		if r.name != relay {
+		if r.Name != relay {
 			continue
 		}
 		select {

@@ -22,6 +22,13 @@ type demoURLs struct {
 	Metrics   string            `json:"metrics"` // likewise
 	Routes    map[string]string `json:"routes"`  // by relay
 	Directory string            `json:"directory"`
+	Encoder   encoderURLs       `json:"encoder,omitzero"`
+}
+
+// encoderURLs are where the user's own encoder sends a stream, and where that plays. Without an ingest they are empty.
+type encoderURLs struct {
+	RTMP  string `json:"rtmp"`
+	Watch string `json:"watch"`
 }
 
 // say tells a person how far it is.
@@ -36,14 +43,14 @@ func (d *demoRun) print() {
 	api, edge := "http://"+d.api, d.relays[1]
 	u := demoURLs{
 		Page: d.address(false), Status: api + "/status", Operator: api + "/operator", API: api + "/v1/openapi.json",
-		Health: "http://" + edge.public + "/health", Metrics: "http://" + edge.internal + "/metrics",
-		Routes: make(map[string]string), Directory: d.dir, HLS: d.address(false) + d.hlsPath(),
+		Health: "http://" + edge.Listen + "/health", Metrics: "http://" + edge.Internal + "/metrics",
+		Routes: make(map[string]string), Directory: d.dir, HLS: d.address(false) + d.hlsPath(), Encoder: d.encoder,
 	}
 	if len(d.doors) > 1 {
 		u.Network = d.address(true)
 	}
 	for _, r := range d.relays {
-		u.Routes[r.name] = "http://" + r.internal + "/routes"
+		u.Routes[r.Name] = "http://" + r.Internal + "/routes"
 	}
 	if d.asJSON {
 		_ = json.NewEncoder(d.std.Out).Encode(u)
@@ -54,12 +61,15 @@ func (d *demoRun) print() {
 			d.say("\n%s", code)
 		}
 	}
-	_, _ = io.WriteString(d.std.Out, u.text(edge.name))
+	_, _ = io.WriteString(d.std.Out, u.text(edge.Name))
 }
 
 // text ends with what to open.
 func (u demoURLs) text(edge string) string {
 	var b strings.Builder
+	if u.Encoder.RTMP != "" {
+		fmt.Fprintf(&b, "\nOBS or ffmpeg on this machine can send to\n  %s\nwhich plays at\n  %s\n", u.Encoder.RTMP, u.Encoder.Watch)
+	}
 	fmt.Fprintf(&b, "\nKill any relay, in the page or here, and the picture comes over another route:\n  kill -9 $(cat %s/%s.pid)\nCtrl-C ends the demo.\n\n", u.Directory, edge)
 	fmt.Fprintf(&b, "    As HLS:      %s\n    Watch it:    %s\n    The fleet:   %s\n", u.HLS, u.Page, u.Status)
 	if u.Network != "" {

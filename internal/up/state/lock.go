@@ -35,10 +35,8 @@ func (f Folder) Lock(ctx context.Context, waiting func()) (l Lock, err error) {
 	} else if err != nil {
 		return l, err
 	}
-	for _, dir := range []string{"secrets", "run", "cache", "logs", "usage"} {
-		if err := os.MkdirAll(f.Path(dir), 0o700); err != nil {
-			return l, err
-		}
+	if err := f.MakeSubfolders(); err != nil {
+		return l, err
 	}
 	if l.owner, err = f.lock(ctx, ownerLock, ownerTimeout, func() {}); errors.Is(err, fsutil.ErrLocked) {
 		return l, running

@@ -78,6 +78,16 @@ func (f Folder) ShowCommand() string {
 // Path returns the path of a file in the folder.
 func (f Folder) Path(name string) string { return filepath.Join(string(f), name) }
 
+// MakeSubfolders creates the subfolders that are missing.
+func (f Folder) MakeSubfolders() error {
+	for _, dir := range []string{"secrets", "run", "cache", "logs", "usage"} {
+		if err := os.MkdirAll(f.Path(dir), 0o700); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Has reports whether a file exists.
 func (f Folder) Has(name string) bool {
 	_, err := os.Stat(f.Path(name))
