@@ -110,16 +110,14 @@ func newGuideSite(t *testing.T) *guideSite {
 	authority := testacme.NewOn(t, desk.Host, guideDesk, addrs)
 	authority.Start(t, 80, 443)
 	roots := golden.Read(t, authority.Root) + string(authority.IssuerPEM(t)) + g.startWebhook(t)
-	for name, m := range g.machines {
+	for _, m := range g.machines {
 		for file, text := range map[string]string{
 			"/etc/hosts": hosts, "/etc/ssl/certs/ca-certificates.crt": roots,
-			"/etc/systemd/system.conf": "[Manager]\nDefaultEnvironment=MOQ_ADMISSION=false\n", // see TestMain
 		} {
 			if err := os.WriteFile(m.Path(file), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
-		g.run(t, "systemctl daemon-reload", name)
 		if m != desk { // the unpacked archive
 			testproc.Run(t, "cp", exec.Command("cp", "-r", testproc.Program(t, "")+"/.", testtool.Root("configs"), testtool.Root("deploy"), m.Path("/root")))
 		}

@@ -24,9 +24,6 @@ func TestUnreachedEdge(t *testing.T) {
 	f := testfleet.NewSite(t)
 	hook := f.CollectAlerts(t)
 	inside := f.Rebind(t, host)
-	for _, host := range testfleet.Hosts[1:] { // whatever else this machine does
-		f.Rewrite(t, host, "relay.toml", "[internal]\n", "[admission]\nenabled = false\n[internal]\n")
-	}
 	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `{ "home"`, `{ "selection": "measured", "metros": { "nyc": { "lat": 40.7, "lon": -74 } }, "home"`)
 	for _, id := range []string{"east-edge1", node} {
 		f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"id": "`+id+`"`, `"metro": "nyc", "id": "`+id+`"`)

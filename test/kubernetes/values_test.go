@@ -24,10 +24,8 @@ func relayValues(kind string) object {
 			"kind": kind, "drainSeconds": 100, "secrets": []string{"tokens"},
 			"service": object{"annotations": object{"example.com/host": "$(POD_NAME).relays.test"}},
 			"config": object{
-				"cluster":   object{"probes": false}, // a stall of the busy machine would move routes
-				"admission": object{"busy": 1},       // never; without a rule, the control API would go by the machine's load
-				"limits":    object{"sessions": 2000000},
-				"listen":    object{"tls": object{"scopes": object{"encoder.test": []string{"live/**"}}}},
+				"limits": object{"sessions": 2000000},
+				"listen": object{"tls": object{"scopes": object{"encoder.test": []string{"live/**"}}}},
 			},
 		},
 		"ingest": object{
