@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/archivetest"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -112,31 +113,33 @@ func TestBucketRules(t *testing.T) {
 // from the bucket alone.
 func TestArchiveOnS3(t *testing.T) {
 	t.Parallel()
-	weed, s := startSeaweed(t), newArchiveSite(t)
-	origin, _ := s.relay()
-	edge, _ := s.relay(origin)
-	args := append(s.recordsNoise(), "--connect", "https://"+origin+"/", "--s3-url", weed.settings.URL, "--s3-access-key", "id", "--s3-secret-key", "secret")
-	archive, metrics := s.archive(args...), "http://"+s.internal+"/metrics"
-	n := publishNoise(t, origin)
-	n.during(t, func() {
-		s.awaitGroups(350)
+	weed, f := startSeaweed(t), testfleet.New(t, testfleet.Options{NoAPI: true, Edges: 1})
+	edge, archive, metrics := f.Edges[0], f.Archive, f.Archive.InternalURL("/metrics")
+	f.RecordNoise()
+	archive.Set(testfleet.Settings{"s3.url": weed.settings.URL, "s3.access_key": "id", "s3.secret_key": "secret"})
+	f.StartRelays(t)
+	f.Start(t, archive)
+	n := testfleet.PublishNoise(t, f.Origin)
+	n.During(t, func() {
+		f.AwaitGroups(t, 350)
 		weed.Stop()
 		time.Sleep(5 * time.Minute)
 		archive.AwaitLog(t, "archive cannot upload")
 		weed.start()
 	})
-	recording := n.end(s)
-	s.await(metrics, "moqmesh_archive_upload_backlog 0\n")
-	second := append([]string{"--folder", "second", "--connect-token-file", "cluster.jwt"}, args...)
-	testproc.Start(t, "second", s.command("moqmesh-archive", second...)).AwaitLog(t, "another archive uses it")
-	if out, err := s.command("moqmesh-archive", append([]string{"verify"}, args...)...).CombinedOutput(); err != nil || strings.HasPrefix(string(out), "0 ") {
+	recording := n.End(t, archive)
+	testfleet.Await(t, metrics, "moqmesh_archive_upload_backlog 0\n")
+	second := archive.Command(t, "--folder", "second", "--internal-listen", testproc.FreeAddr(t))
+	testproc.Start(t, "second", second).AwaitLog(t, "another archive uses it")
+	verify := f.Command("moqmesh-archive", "verify", "--s3-url", weed.settings.URL, "--s3-access-key", "id", "--s3-secret-key", "secret")
+	if out, err := verify.CombinedOutput(); err != nil || strings.HasPrefix(string(out), "0 ") {
 		t.Errorf("verify of the bucket: %v\n%s", err, out)
 	}
-	testproc.Terminate(t, archive)
-	if err := os.RemoveAll(filepath.Join(s.dir, "recordings")); err != nil {
+	testproc.Terminate(t, archive.Process)
+	if err := os.RemoveAll(f.Folder.Path("recordings")); err != nil {
 		t.Fatal(err)
 	}
-	s.archive(args...)
-	s.await("http://"+edge+"/announced/cam/.rewind", recording.Run)
-	n.expectReplay(t, edge, recording.Path)
+	f.Start(t, archive)
+	testfleet.Await(t, edge.URL("/announced/cam/.rewind"), recording.Run)
+	n.ExpectReplay(t, edge, recording.Path)
 }

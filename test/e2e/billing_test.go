@@ -35,9 +35,9 @@ func (f *meteredFleet) awaitSessions(want int) (sent int64) {
 }
 
 // awaitListed waits until a relay has listed its viewers' sessions, so that they are logged even if it is killed.
-func (f *meteredFleet) awaitListed(host string, want int) {
-	testproc.Eventually(f.t, host+" lists its open sessions", func() error {
-		open, _, err := sessionlog.ReadOpen(f.Path(host, "var/log/moqmesh/sessions.jsonl"))
+func (f *meteredFleet) awaitListed(relay *testfleet.Relay, want int) {
+	testproc.Eventually(f.t, relay.Name+" lists its open sessions", func() error {
+		open, _, err := sessionlog.ReadOpen(relay.SessionLog())
 		if open = slices.DeleteFunc(open, func(r sessionlog.Record) bool { return r.Kind != sessionlog.Viewer }); err == nil && len(open) != want {
 			err = fmt.Errorf("%d viewers, want %d", len(open), want)
 		}
@@ -46,8 +46,8 @@ func (f *meteredFleet) awaitListed(host string, want int) {
 }
 
 // checkpointed returns the bytes of viewers in a relay's list of open sessions, which survives a crash.
-func (f *meteredFleet) checkpointed(host string) (sent int64) {
-	open, _, err := sessionlog.ReadOpen(f.Path(host, "var/log/moqmesh/sessions.jsonl"))
+func (f *meteredFleet) checkpointed(relay *testfleet.Relay) (sent int64) {
+	open, _, err := sessionlog.ReadOpen(relay.SessionLog())
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -60,10 +60,10 @@ func (f *meteredFleet) checkpointed(host string) (sent int64) {
 }
 
 // awaitCheckpoint waits until that list has all bytes that the relay has sent to viewers so far.
-func (f *meteredFleet) awaitCheckpoint(host string) {
-	sent := f.doors[host].Down.Count().Offered
-	testproc.Eventually(f.t, host+" writes a checkpoint", func() error {
-		if got := f.checkpointed(host); got < sent {
+func (f *meteredFleet) awaitCheckpoint(relay *testfleet.Relay) {
+	sent := f.doors[relay].Down.Count().Offered
+	testproc.Eventually(f.t, relay.Name+" writes a checkpoint", func() error {
+		if got := f.checkpointed(relay); got < sent {
 			return fmt.Errorf("%d of %d bytes", got, sent)
 		}
 		return nil
@@ -85,8 +85,8 @@ func (f *meteredFleet) awaitBilled() {
 func TestBillAgreesWithTheWire(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
 	f := startMeteredFleet(t, testproc.Program(t, ""))
-	_, leaveOrigin := f.watch(originHost, audienceOfEach())
-	_, leaveEdge := f.watch(edgeHost, audienceOfEach())
+	_, leaveOrigin := f.watch(f.Origin, audienceOfEach())
+	_, leaveEdge := f.watch(f.edge, audienceOfEach())
 	f.awaitBilled()
 	if testtool.Long {
 		time.Sleep(3 * time.Minute)
@@ -98,7 +98,7 @@ func TestBillAgreesWithTheWire(t *testing.T) {
 	if billed > wire || billed < wire*99/100 {
 		t.Errorf("%d bytes billed, %d on the wire", billed, wire)
 	}
-	f.Relays[edgeHost].Stop()
+	f.edge.Stop()
 	var link, account int64
 	testproc.Eventually(t, "the link is metered", func() error {
 		if link, account = f.linkBilled(); link < f.link.Down.Count().Offered*98/100 {
@@ -128,30 +128,29 @@ func TestBillSurvivesKills(t *testing.T) {
 	}
 	until := func(d time.Duration) { time.Sleep(time.Until(monthEnds.Add(d))) } // at once in the short form
 	f := startMeteredFleet(t, programs, env)
-	_, leaveOrigin := f.watch(originHost, audienceOfEach())
-	_, leaveEdge := f.watch(edgeHost, audienceOfEach())
+	_, leaveOrigin := f.watch(f.Origin, audienceOfEach())
+	_, leaveEdge := f.watch(f.edge, audienceOfEach())
 	began := time.Now()
 	f.awaitBilled()
-	f.awaitListed(edgeHost, audienceOfEach())
+	f.awaitListed(f.edge, audienceOfEach())
 
 	until(-50 * time.Second)
-	f.Meters[edgeHost].Kill()
+	f.edge.Agent.Kill()
 	until(-20 * time.Second)
 	f.Control.Kill()
 	until(0)
 	firstMonth := f.wire()
-	f.awaitCheckpoint(edgeHost) // with bytes that the API has not heard of
+	f.awaitCheckpoint(f.edge) // with bytes that the API has not heard of
 	until(18 * time.Second)
-	f.Relays[edgeHost].Kill()
-	tenSeconds := f.doors[edgeHost].Down.Count().Offered * int64(10*time.Second) / int64(time.Since(began))
+	f.edge.Kill()
+	tenSeconds := f.doors[f.edge].Down.Count().Offered * int64(10*time.Second) / int64(time.Since(began))
 	leaveEdge()
-	unrecorded := f.doors[edgeHost].Down.Count().Offered - f.checkpointed(edgeHost)
+	unrecorded := f.doors[f.edge].Down.Count().Offered - f.checkpointed(f.edge)
 	until(25 * time.Second)
-	f.StartRelay(t, edgeHost)
-	f.AwaitScope(t, edgeHost)
-	f.StartControl(t)
-	f.StartMeter(t, edgeHost)
-	_, leaveEdge = f.watch(edgeHost, audienceOfEach())
+	f.Start(t, f.edge.Part)
+	f.edge.AwaitAccount(t)
+	f.Start(t, f.Control, f.edge.Agent)
+	_, leaveEdge = f.watch(f.edge, audienceOfEach())
 	until(100 * time.Second)
 	leaveOrigin()
 	leaveEdge()
@@ -177,7 +176,7 @@ func TestBillSurvivesKills(t *testing.T) {
 func TestQuotaCutsOff(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
 	f := startMeteredFleet(t, testproc.Program(t, ""))
-	viewers, _ := f.watch(edgeHost, audienceOfEach())
+	viewers, _ := f.watch(f.edge, audienceOfEach())
 	limit := f.wire() + int64(audienceOfEach())*50_000
 	f.Must(t, "PATCH", "/v1/accounts/"+f.Scope, testfleet.OperatorKey,
 		fmt.Sprintf(`{"max_month_bytes":%d,"over_limit":"cut_off"}`, limit), new(any))

@@ -21,6 +21,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/archive/archivetest"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -36,15 +37,14 @@ func TestClipsUnderAMemoryCap(t *testing.T) {
 	if testtool.Long {
 		downloads, seconds, limit = 256, 3600, 1<<30
 	}
-	s := newArchiveSite(t)
-	s.seed("a/cam", archivetest.Recording{Seconds: seconds, GroupSeconds: 10, Bitrate: 6e6})
-	relay, _ := s.relay()
-	archive := testproc.Start(t, "archive", capMemory(t, limit, s.command("moqmesh-archive", "--connect", "https://"+relay+"/", "--connect-token-file", "cluster.jwt",
-		"--connect-tls-insecure", "--folder", "recordings", "--retention-min-free", "0", "--record", "b/**", "--cache", strconv.Itoa(limit/8),
-		"--listen", s.public, "--internal-listen", s.internal, "--auth-public", "**/.rewind/*")))
-	s.await("http://"+s.internal+"/ready", "ok")
-	testproc.Start(t, "publisher", s.command("moqmesh", "publish", "http://"+relay+"/", "--name", "b/cam.hang", "--media", "--loop", testmedia.Clip(t)))
-	s.awaitGapless("b", 2)
+	f := testfleet.New(t, testfleet.Options{NoAPI: true})
+	archivetest.Recording{Seconds: seconds, GroupSeconds: 10, Bitrate: 6e6}.Seed(t, f.Folder.Path("recordings"), "a/cam")
+	f.StartRelays(t)
+	archive := f.Archive
+	archive.Set(testfleet.Settings{"record.broadcasts": "b/**", "cache.capacity": limit / 8})
+	archive.StartCommand(t, capMemory(t, limit, archive.Command(t)))
+	testproc.Start(t, "publisher", f.Command("moqmesh", "publish", f.Origin.URL("/"), "--name", "b/cam.hang", "--media", "--loop", testmedia.Clip(t)))
+	awaitGapless(t, archive, "b", 2)
 
 	var loading, cutting sync.WaitGroup
 	defer loading.Wait()
@@ -52,7 +52,7 @@ func TestClipsUnderAMemoryCap(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	load := func(query string, offset int) {
-		body, err := openRange(ctx, "http://"+s.public+"/clip/a/cam"+query, offset)
+		body, err := openRange(ctx, archive.URL("/clip/a/cam"+query), offset)
 		if err != nil {
 			t.Error(err)
 			return
@@ -66,16 +66,16 @@ func TestClipsUnderAMemoryCap(t *testing.T) {
 		cutting.Go(func() { load(fmt.Sprint("?from=", i+1), 0) })
 	}
 	all := fmt.Sprintf("moqmesh_archive_clip_downloads %d\n", downloads+8)
-	s.await("http://"+s.internal+"/metrics", all)
-	s.run("clip", "http://"+s.public+"/b/cam.hang", "--to", "2", "-o", "b.mp4")
-	if info, err := testmedia.Probe(t, filepath.Join(s.dir, "b.mp4")); err != nil || info.Video != "h264" {
+	testfleet.Await(t, archive.InternalURL("/metrics"), all)
+	testproc.Run(t, "clip", f.Command("moqmesh", "clip", archive.URL("/b/cam.hang"), "--to", "2", "-o", "b.mp4"))
+	if info, err := testmedia.Probe(t, f.Folder.Path("b.mp4")); err != nil || info.Video != "h264" {
 		t.Errorf("the other account's clip: %+v, %v", info, err)
 	}
 	if cutting.Wait(); t.Failed() {
 		return
 	}
-	recorded := s.awaitGapless("b", s.awaitGapless("b", 0)+2)
-	s.await("http://"+s.internal+"/metrics", all)
+	recorded := awaitGapless(t, archive, "b", awaitGapless(t, archive, "b", 0)+2)
+	testfleet.Await(t, archive.InternalURL("/metrics"), all)
 	peak, _ := strconv.Atoi(submatch(fmt.Sprintf("/proc/%d/status", archive.Cmd.Process.Pid), `VmHWM:\s*(\d+) kB`))
 	if t.Logf("peak RSS %d MiB of %d; the other account has recorded %.0f s", peak>>10, limit>>20, recorded); peak == 0 || peak<<10 > limit {
 		t.Error("the archive has died, or taken too much")
@@ -84,32 +84,27 @@ func TestClipsUnderAMemoryCap(t *testing.T) {
 
 func TestClipOfADamagedRecording(t *testing.T) {
 	t.Parallel()
-	s := newArchiveSite(t)
-	s.seed("cam", archivetest.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5})
-	relay, _ := s.relay()
-	s.archive("--connect", "https://"+relay+"/", "--listen", s.public, "--auth-public", "**/.rewind/*")
-	chunks, _ := filepath.Glob(filepath.Join(s.dir, "recordings/cam/r/video/*/0*"))
+	f := testfleet.New(t, testfleet.Options{NoAPI: true})
+	archivetest.Recording{Seconds: 4, GroupSeconds: 2, Bitrate: 1e5}.Seed(t, f.Folder.Path("recordings"), "cam")
+	archive := f.Archive
+	f.Start(t, f.Origin.Part, archive)
+	chunks, _ := filepath.Glob(f.Folder.Path("recordings/cam/r/video/*/0*"))
 	if err := os.Remove(chunks[0]); err != nil {
 		t.Fatal(err)
 	}
 	for _, partial := range []bool{false, true} {
-		out, err := s.command("moqmesh", "clip", "http://"+s.public+"/cam", "-o", "clip.mp4", fmt.Sprint("--partial=", partial)).CombinedOutput()
+		out, err := f.Command("moqmesh", "clip", archive.URL("/cam"), "-o", "clip.mp4", fmt.Sprint("--partial=", partial)).CombinedOutput()
 		if (err == nil) != partial || !strings.Contains(string(out), "damaged in the archive: video 0-3.961") {
 			t.Errorf("--partial=%t: %v\n%s", partial, err, out)
 		}
 	}
 }
 
-// seed writes a recording into the folder before the archive starts.
-func (s *archiveSite) seed(broadcast string, r archivetest.Recording) {
-	r.Seed(s.t, filepath.Join(s.dir, "recordings"), broadcast)
-}
-
 // awaitGapless waits until the one recording of an account has so many seconds, and returns its length. It must have no gaps.
-func (s *archiveSite) awaitGapless(account string, seconds float64) float64 {
+func awaitGapless(t *testing.T, archive *testfleet.Part, account string, seconds float64) float64 {
 	var page apitypes.Recordings
-	testproc.Eventually(s.t, "the recording has grown", func() error {
-		body, err := bodyOf("http://" + s.public + "/recordings/" + account)
+	testproc.Eventually(t, "the recording has grown", func() error {
+		body, err := testfleet.Get(archive.URL("/recordings/" + account))
 		if err != nil || json.Unmarshal([]byte(body), &page) != nil || len(page.Recordings) != 1 || page.Recordings[0].To < seconds {
 			return errors.Join(err, errors.New(body))
 		}
@@ -117,7 +112,7 @@ func (s *archiveSite) awaitGapless(account string, seconds float64) float64 {
 	})
 	for _, track := range page.Recordings[0].Tracks {
 		if len(track.Gaps) > 0 {
-			s.t.Errorf("track %s has the gaps %v", track.Name, track.Gaps)
+			t.Errorf("track %s has the gaps %v", track.Name, track.Gaps)
 		}
 	}
 	return page.Recordings[0].To

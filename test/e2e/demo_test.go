@@ -20,6 +20,8 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
@@ -69,6 +71,7 @@ func TestDemo(t *testing.T) {
 	p.Screenshot(t, "demo-camera")
 	p.Evaluate(t, publisher+`.stop()`, nil)
 	rewindDemo(t, p, urls)
+	sendToDemo(t, urls)
 	killWatched(t, p, urls.Directory)
 	signalPart(t, urls.Directory, "publisher", syscall.SIGSTOP)
 	p.Says(t, "Waiting for pictures")
@@ -90,12 +93,21 @@ func rewindDemo(t *testing.T, p testbrowser.Page, urls demoURLs) {
 	p.Says(t, "Live from ")
 	p.Become(t, `document.getElementById("links").textContent.includes(`+quote(urls.HLS)+`)`)
 	testproc.Eventually(t, "the film is served as HLS", func() error {
-		list, err := bodyOf(urls.HLS)
+		list, err := testfleet.Get(urls.HLS)
 		if err == nil && !strings.Contains(list, "media.m3u8") {
 			err = errors.New(list)
 		}
 		return err
 	})
+}
+
+// sendToDemo has an encoder send to the address that the demo prints. Its stream gets a smaller rendition.
+func sendToDemo(t *testing.T, urls demoURLs) {
+	t.Helper()
+	send := testmedia.Encoder(t, "600", "-tune", "zerolatency", "-f", "flv", urls.Encoder.RTMP)
+	defer testproc.Start(t, "encoder", send).Stop()
+	testfleet.Await(t, strings.Replace(urls.HLS, "/demo/", "/encoder/", 1), "256x144")
+	testfleet.Await(t, urls.Encoder.Watch, "moq-player")
 }
 
 // routeShown is the route that the page has drawn.
@@ -153,7 +165,10 @@ func endDemo(t *testing.T, demo *testproc.Process, urls demoURLs) {
 }
 
 // demoURLs is what the demo prints.
-type demoURLs struct{ Page, Network, Status, API, Directory, HLS string }
+type demoURLs struct {
+	Page, Network, Status, API, Directory, HLS string
+	Encoder                                    struct{ RTMP, Watch string }
+}
 
 // startDemo starts the demo, and returns once everything runs.
 func startDemo(t *testing.T, cmd *exec.Cmd) (demo *testproc.Process, urls demoURLs) {

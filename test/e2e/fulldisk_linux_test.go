@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -25,15 +26,16 @@ import (
 func TestFullDisk(t *testing.T) {
 	testtool.NeedRoot(t)
 	b, disk := testbrowser.Shared(t), t.TempDir()
-	cmd := exec.Command("unshare", "--mount", "sh", "-c", `mount -t tmpfs -o size=32m tmpfs "$TMPDIR" && exec "$0" demo --json`, testproc.Program(t, "moqmesh"))
-	cmd.Env = append(os.Environ(), "TMPDIR="+disk, "MOQMESH_API_TOKEN_TTL=1m")
-	f := demoFleetOf(t, cmd)
-	f.dir = fmt.Sprintf("/proc/%d/root%s", cmd.Process.Pid, f.dir)
-	f.openStream(t, 1)
-	p := b.OpenURL(t, "full-disk", f.page(t))
+	f := testfleet.New(t, testfleet.Options{Edges: 2})
+	f.Control.Set(testfleet.Settings{"store": filepath.Join(disk, "control.db"), "token_ttl": "1m"})
+	mount := []string{"--mount", "sh", "-c", `mount -t tmpfs -o size=32m tmpfs "$0" && TMPDIR="$0" exec "$@"`, disk}
+	f.Control.StartCommand(t, exec.Command("unshare", append(mount, f.Control.Command(t).Args...)...))
+	stream := f.StartWithStream(t, map[string]any{"public": true, "seats": 1})
+	stream.PublishFilm()
+	p := b.OpenURL(t, "full-disk", stream.ServePage())
 	p.Says(t, "Live from ")
 
-	filler, err := os.Create(filepath.Join(filepath.Dir(f.dir), "filler"))
+	filler, err := os.Create(fmt.Sprintf("/proc/%d/root%s/filler", f.Control.PID(), disk))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +46,7 @@ func TestFullDisk(t *testing.T) {
 	full := time.Now()
 	says := func(text string) func() error {
 		return func() error {
-			if _, answer := f.ask(t, "GET", "/status", "", ""); !strings.Contains(string(answer), text) {
+			if _, answer := f.Try(t, "GET", "/status", ""); !strings.Contains(string(answer), text) {
 				return testproc.ErrNotYet
 			}
 			return nil
@@ -54,7 +56,7 @@ func TestFullDisk(t *testing.T) {
 	for tick := time.Tick(5 * time.Second); time.Since(full) < 2*time.Minute; <-tick {
 		testproc.EventuallyWithin(t, 3*time.Second, "the page plays", func() error { return p.Status("Live from ") })
 	}
-	if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusServiceUnavailable {
+	if status, answer := f.Try(t, "POST", "/v1/play/"+stream.ID+"/admit", ""); status != http.StatusServiceUnavailable {
 		t.Errorf("somebody new is answered %d %s", status, answer)
 	}
 	if err := filler.Truncate(0); err != nil {
@@ -64,7 +66,7 @@ func TestFullDisk(t *testing.T) {
 	for tick, back := time.Tick(5*time.Second), time.Now(); time.Since(back) < 30*time.Second; <-tick {
 		testproc.EventuallyWithin(t, 3*time.Second, "the page plays", func() error { return p.Status("Live from ") })
 	}
-	if status, answer := f.ask(t, "POST", "/v1/play/"+f.stream+"/admit", "", ""); status != http.StatusAccepted {
+	if status, answer := f.Try(t, "POST", "/v1/play/"+stream.ID+"/admit", ""); status != http.StatusAccepted {
 		t.Errorf("somebody else gets the seat: %d %s", status, answer)
 	}
 }

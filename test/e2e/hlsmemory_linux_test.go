@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
@@ -26,15 +27,16 @@ func TestHLSUnderAMemoryCap(t *testing.T) {
 	if testtool.Long {
 		limit, broadcasts, bitrate = 256<<20, 8, "12M"
 	}
-	s := newArchiveSite(t)
+	f := testfleet.New(t, testfleet.Options{NoAPI: true})
 	testproc.Run(t, "ffmpeg", exec.Command(testproc.Tool(t, "ffmpeg"), "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=640x360:rate=25,noise=alls=60:allf=t",
-		"-t", "2", "-c:v", "libx264", "-preset", "ultrafast", "-g", "50", "-b:v", bitrate, filepath.Join(s.dir, "large.mp4")))
-	relay, _ := s.relay()
-	server := testproc.Start(t, "hls", capMemory(t, limit, s.command("moqmesh-hls", "--connect", "https://"+relay+"/", "--connect-token-file", "cluster.jwt",
-		"--connect-tls-insecure", "--listen", s.public, "--internal-listen", s.internal, "--auth-public", "**")))
+		"-t", "2", "-c:v", "libx264", "-preset", "ultrafast", "-g", "50", "-b:v", bitrate, f.Folder.Path("large.mp4")))
+	f.StartRelays(t)
+	server := f.HLS
+	server.Set(testfleet.Settings{"archive.url": nil})
+	server.StartCommand(t, capMemory(t, limit, server.Command(t)))
 	publish := func(name, file string) (playlist string) {
-		testproc.Start(t, "publisher", s.command("moqmesh", "publish", "http://"+relay+"/", "--name", name, "--media", "--loop", file))
-		uris, err := hlscheck.Renditions(s.await("http://"+s.public+"/"+name+"/index.m3u8", "#EXTM3U"))
+		testproc.Start(t, "publisher", f.Command("moqmesh", "publish", f.Origin.URL("/"), "--name", name, "--media", "--loop", file))
+		uris, err := hlscheck.Renditions(testfleet.Await(t, server.URL("/"+name+"/index.m3u8"), "#EXTM3U"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,12 +49,12 @@ func TestHLSUnderAMemoryCap(t *testing.T) {
 	var segment string
 	for i := range 2 * limit / (256 << 10) {
 		if i%128 == 0 {
-			segment = s.newestSegment(large)
-			if _, err := bodyOf("http://" + s.public + s.newestSegment(other)); err != nil {
+			segment = newestSegment(t, server, large)
+			if _, err := testfleet.Get(server.URL(newestSegment(t, server, other))); err != nil {
 				t.Fatalf("the other account, beside %d connections: %v", i, err)
 			}
 		}
-		stall(t, s.public, segment)
+		stall(t, server.Addr, segment)
 	}
 	limits := []string{"connections_evicted_total"}
 	if testtool.Long {
@@ -60,13 +62,13 @@ func TestHLSUnderAMemoryCap(t *testing.T) {
 	}
 	for _, series := range limits {
 		testproc.Eventually(t, series+" counts", func() error {
-			if metrics, _ := bodyOf("http://" + s.internal + "/metrics"); !regexp.MustCompile(regexp.QuoteMeta(series) + " [1-9]").MatchString(metrics) {
+			if metrics, _ := testfleet.Get(server.InternalURL("/metrics")); !regexp.MustCompile(regexp.QuoteMeta(series) + " [1-9]").MatchString(metrics) {
 				return testproc.ErrNotYet
 			}
 			return nil
 		})
 	}
-	s.newestSegment(other)
+	newestSegment(t, server, other)
 	peak, _ := strconv.Atoi(submatch(fmt.Sprintf("/proc/%d/status", server.Cmd.Process.Pid), `VmHWM:\s*(\d+) kB`))
 	if t.Logf("peak RSS %d MiB of %d", peak>>10, limit>>20); peak == 0 || peak<<10 > limit {
 		t.Error("the server has died, or taken too much")
@@ -74,11 +76,11 @@ func TestHLSUnderAMemoryCap(t *testing.T) {
 }
 
 // newestSegment returns the path of the last segment of a media playlist.
-func (s *archiveSite) newestSegment(playlist string) string {
-	body, err := bodyOf("http://" + s.public + playlist)
+func newestSegment(t *testing.T, server *testfleet.Part, playlist string) string {
+	body, err := testfleet.Get(server.URL(playlist))
 	segments := regexp.MustCompile(`(?m)^\d+\.m4s$`).FindAllString(body, -1)
 	if len(segments) == 0 {
-		s.t.Fatalf("%s has no segment: %v\n%s", playlist, err, body)
+		t.Fatalf("%s has no segment: %v\n%s", playlist, err, body)
 	}
 	return filepath.Dir(playlist) + "/" + segments[len(segments)-1]
 }

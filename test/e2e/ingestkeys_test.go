@@ -49,16 +49,17 @@ func TestIngestRefuses(t *testing.T) {
 // TestIngestStreamKey: an encoder with nothing but a stream key publishes that key's stream, until the key is withdrawn.
 func TestIngestStreamKey(t *testing.T) {
 	t.Parallel()
-	f := testfleet.NewSite(t)
-	f.KeepHomeRegion(t)
-	f.StartControl(t)
+	f := testfleet.New(t, testfleet.Options{})
+	f.Start(t, f.Control)
 	stream := f.OpenAccount(t, `{"namespace":"demo/cam","public":true}`)
-	f.StartHosts(t, testfleet.OriginHost)
-	origin, edge := f.Addr[testfleet.OriginHost], f.Addr[testfleet.EdgeHost]
+	f.StartRelays(t)
 	key := f.Call(t, "POST", "/v1/streams/"+stream+"/keys", f.Account, "")
 
-	rtmp := testproc.FreeAddr(t)
-	in := testproc.Start(t, "ingest", f.Command("moqmesh-ingest", "--api", f.API, "--rtmp", rtmp))
+	in, rtmp := f.Ingest, f.Ingest.Addr
+	in.Set(testfleet.Settings{ // the API's URL is all that an ingest needs for stream keys
+		"connect.urls": nil, "api.key_file": nil, "member.id": nil, "member.region": nil, "member.urls": nil,
+	})
+	f.Start(t, in)
 	publishes := func() bool { return regexp.MustCompile(`encoder publishes.*broadcast=demo/cam`).Match(in.Tail()) }
 	var encoder *testproc.Process
 	testproc.Eventually(t, "the relay has heard of the account, and takes the encoder", func() error {
@@ -75,7 +76,7 @@ func TestIngestStreamKey(t *testing.T) {
 		return testproc.ErrNotYet
 	})
 	d := f.Call(t, "POST", "/v1/play/"+stream+"/admit", "", "")
-	url := strings.Replace(d["relays"].([]any)[0].(map[string]any)["url"].(string), edge, origin, 1) // no edge runs
+	url := d["relays"].([]any)[0].(map[string]any)["url"].(string)
 	viewer := exec.Command(testproc.Program(t, "moqmesh"), "subscribe", url, "--tls-insecure", "--name", d["broadcast"].(string),
 		"--media", "--count", "10")
 	viewer.Env = append(viewer.Environ(), "MOQ_JWT="+d["token"].(string))

@@ -20,6 +20,8 @@ import (
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
+const originHost = testfleet.OriginHost
+
 const southOrigin, westOrigin = "origin.south.example.com", "origin.west.example.com"
 
 // nearFleet has three regions, with home in the east, and a stream whose region is the south.

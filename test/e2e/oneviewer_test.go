@@ -6,8 +6,6 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -19,24 +17,22 @@ import (
 // the switch all do.
 func TestOneViewerPerSeat(t *testing.T) {
 	t.Parallel()
-	f := testfleet.NewSite(t)
-	f.Start(t)
-	stream := f.OpenStream(t)
-	f.PublishAt(t, stream, testfleet.Hosts[1])
+	f := testfleet.New(t, testfleet.Options{Edges: 2})
+	stream := f.StartWithStream(t, map[string]any{"public": true})
+	stream.Publish(t.Context(), f.Origin.Addr, "")
 	f.AwaitPublisher(t, "east-origin")
 	share := func(name string) (viewers []*testproc.Process) {
 		var seat struct{ Broadcast, Token string }
-		f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
-		for n, host := range []string{testfleet.Hosts[2], testfleet.Hosts[2], testfleet.Hosts[4]} {
-			cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", "https://"+f.Addr[host]+"/"+f.Scope, "--name", seat.Broadcast, "--json",
-				"--tls-root", f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
+		f.Must(t, "POST", "/v1/play/"+stream.ID+"/admit", "", nil, &seat)
+		for n, edge := range []*testfleet.Relay{f.Edges[0], f.Edges[0], f.Edges[1]} {
+			cmd := f.Command("moqmesh", "subscribe", edge.URL("/"+f.Scope), "--name", seat.Broadcast, "--json")
 			cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
 			viewers = append(viewers, testproc.Start(t, fmt.Sprint(name, n), cmd))
 		}
 		return viewers
 	}
 	before := share("before")
-	f.Must(t, "PATCH", "/v1/streams/"+stream, f.Account, map[string]any{"one_viewer_per_seat": true}, nil)
+	f.Must(t, "PATCH", "/v1/streams/"+stream.ID, f.Account, map[string]any{"one_viewer_per_seat": true}, nil)
 	after := share("after")
 	testproc.EventuallyWithin(t, 2*time.Minute, "two are evicted", func() error {
 		evicted := 0

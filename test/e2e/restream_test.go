@@ -8,13 +8,12 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
@@ -22,13 +21,13 @@ import (
 // TestRestream sends a broadcast to ffmpeg while other destinations hang, refuse, come and go, and other codecs to our ingest.
 func TestRestream(t *testing.T) {
 	t.Parallel()
-	s := newArchiveSite(t)
-	relay, _ := s.relay()
+	f := testfleet.New(t, testfleet.Options{NoAPI: true})
+	f.StartRelays(t)
 	ffmpeg := testproc.Tool(t, "ffmpeg")
 	film := func(name string, codecs ...string) {
 		args := []string{"-v", "error", "-f", "lavfi", "-i", "testsrc2=size=128x72:rate=10", "-f", "lavfi", "-i", "sine=r=48000", "-t", "2", "-g", "5"}
-		testproc.Run(t, "ffmpeg", exec.Command(ffmpeg, append(append(args, codecs...), filepath.Join(s.dir, name+".mp4"))...))
-		testproc.Start(t, name, s.command("moqmesh", "publish", "http://"+relay+"/"+name+".hang", "--media", "--loop", name+".mp4"))
+		testproc.Run(t, "ffmpeg", exec.Command(ffmpeg, append(append(args, codecs...), f.Folder.Path(name+".mp4"))...))
+		testproc.Start(t, name, f.Command("moqmesh", "publish", f.Origin.URL("/"+name+".hang"), "--media", "--loop", name+".mp4"))
 	}
 	film("usual", "-c:v", "libx264", "-preset", "veryfast", "-c:a", "aac")
 	film("enhanced", "-c:v", "libx265", "-preset", "ultrafast", "-x265-params", "log-level=error:open-gop=0", "-c:a", "libopus")
@@ -38,27 +37,29 @@ func TestRestream(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = hanging.Close() }()
-	server, secure := testproc.FreeAddr(t), testproc.FreeAddr(t)
-	received := filepath.Join(s.dir, "received.flv")
+	server, secure := testproc.FreeAddr(t), f.Ingest.Addr
+	received := f.Folder.Path("received.flv")
 	receiver := testproc.Start(t, "ffmpeg", exec.Command(ffmpeg, "-v", "warning", "-listen", "1", "-i", "rtmp://"+server+"/live/SECRET1", "-c", "copy", "-flush_packets", "1", received))
 	ca := testcert.NewCA(t, "ca")
-	cert, key := ca.Server(t, "127.0.0.1").Write(t, s.dir, "ingest")
-	testproc.Start(t, "ingest", s.command("moqmesh-ingest", "--connect", "http://"+relay+"/", "--rtmps", secure, "--tls-cert", cert, "--tls-key", key))
+	cert, key := ca.Server(t, "127.0.0.1").Write(t, string(f.Folder), "ingest")
+	f.Ingest.Set(testfleet.Settings{"rtmp": nil, "rtmps": secure, "tls.cert": cert, "tls.key": key})
+	archive := f.Archive
+	archive.Set(testfleet.Settings{"push.root": ca.Write(t, string(f.Folder), "ca")})
 	configure := func(others ...string) {
 		to := append([]string{"usual.hang=rtmp://" + server + "/live/SECRET1"}, others...)
-		s.write("archive.toml", fmt.Sprintf("[push]\nroot = %q\nto = [\"%s\"]\n", ca.Write(t, s.dir, "ca"), strings.Join(to, `", "`)))
+		archive.Set(testfleet.Settings{"push.to": to})
 	}
 	configure("usual.hang=rtmp://"+hanging.Addr().String()+"/live/SECRET2", "usual.hang=rtmps://"+secure+"/live/refused?token=SECRET3")
-	archive := s.archive("--connect", "https://"+relay+"/", "archive.toml")
-	s.await("http://"+s.internal+"/metrics", `push_sending{broadcast="usual.hang",entry="1",host="`+server+`"} 1`)
+	f.Start(t, f.Ingest, archive)
+	testfleet.Await(t, archive.InternalURL("/metrics"), `push_sending{broadcast="usual.hang",entry="1",host="`+server+`"} 1`)
 	archive.AwaitLog(t, "the server refuses the stream")
 
 	configure("enhanced.hang=rtmps://" + secure + "/live/copy.hang")
-	archive.Signal(syscall.SIGHUP)
-	s.await("http://"+relay+"/announced", "copy.hang")
-	recorder := testproc.Start(t, "recorder", s.command("moqmesh", "subscribe", "http://"+relay+"/copy.hang", "--media", "-o", "copy.mp4"))
+	archive.Reload(t)
+	testfleet.Await(t, f.Origin.URL("/announced"), "copy.hang")
+	recorder := testproc.Start(t, "recorder", f.Command("moqmesh", "subscribe", f.Origin.URL("/copy.hang"), "--media", "-o", "copy.mp4"))
 	testproc.Eventually(t, "both tracks come through the ingest", func() error {
-		got, err := testmedia.Probe(t, filepath.Join(s.dir, "copy.mp4"))
+		got, err := testmedia.Probe(t, f.Folder.Path("copy.mp4"))
 		if err != nil || got.Video != "hevc" || got.Audio != "opus" || got.Packets["video"] == 0 || got.Packets["audio"] == 0 {
 			return errors.Join(fmt.Errorf("recorded %+v", got), err)
 		}
@@ -74,7 +75,7 @@ func TestRestream(t *testing.T) {
 	if !receiver.Running() { // it takes one connection
 		t.Errorf("the connection to ffmpeg has not lasted:\n%s", receiver.Tail())
 	}
-	testproc.Terminate(t, archive)
+	testproc.Terminate(t, archive.Process)
 	<-receiver.Exited
 
 	if out, err := exec.Command(ffmpeg, "-v", "warning", "-i", received, "-f", "null", "-").CombinedOutput(); err != nil || len(out) > 0 {

@@ -17,13 +17,16 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
 // A publisher comes, is replaced and goes, while the API is killed once. The status and signed webhooks say so.
 func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 	t.Parallel()
-	f := startIdleFleet(t, testproc.Program(t, ""), "MOQMESH_API_WEBHOOK_NETWORKS=127.0.0.1")
+	f := testfleet.New(t, testfleet.Options{Edges: 1})
+	f.Control.Set(testfleet.Settings{"webhook_networks": "127.0.0.1"})
+	stream := f.StartWithStream(t, nil)
 	var (
 		mu       sync.Mutex
 		verifier *standardwebhooks.Webhook
@@ -37,7 +40,7 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 		mu.Lock()
 		defer mu.Unlock()
 		var e apitypes.Event
-		if err := errors.Join(verifier.Verify(body, r.Header), json.Unmarshal(body, &e)); err != nil || e.Status == nil || e.Status.Stream != f.stream {
+		if err := errors.Join(verifier.Verify(body, r.Header), json.Unmarshal(body, &e)); err != nil || e.Status == nil || e.Status.Stream != stream.ID {
 			t.Errorf("%s: %v", body, err)
 		} else if id := r.Header.Get("Webhook-Id"); !slices.Contains(ids, id) {
 			ids, got = append(ids, id), append(got, fmt.Sprint(e.Type, " ", e.PreviousEncoder, ">", e.Status.Encoder))
@@ -60,7 +63,7 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 		want = append(want, event)
 		testproc.Eventually(t, event, func() error {
 			s = apitypes.StreamStatus{}
-			err := f.Ask("GET", "/v1/streams/"+f.stream+"/status", f.Account, "", &s)
+			err := f.Ask("GET", "/v1/streams/"+stream.ID+"/status", f.Account, "", &s)
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil && (!so(s) || !slices.Equal(got, want)) {
@@ -73,8 +76,8 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 
 	van, stopVan := context.WithCancel(t.Context())
 	defer stopVan()
-	f.publish(van, "van")
-	_, leave := f.watch(edgeHost, 3)
+	stream.Publish(van, f.Origin.Addr, "van")
+	_, leave := stream.Watch(f.Edges[0].Addr, 3)
 	live := await("stream.live >van", func(s apitypes.StreamStatus) bool {
 		return s.Live && s.Encoder == "van" && s.Viewers == 3 && s.Bitrate != nil && *s.Bitrate > 0
 	})
@@ -82,10 +85,10 @@ func TestStatusAndWebhooksFollowAPublisher(t *testing.T) {
 	leave()
 
 	f.Control.Kill()
-	f.StartControl(t)
+	f.Start(t, f.Control)
 	studio, stopStudio := context.WithCancel(t.Context())
 	defer stopStudio()
-	f.publish(studio, "studio")
+	stream.Publish(studio, f.Origin.Addr, "studio")
 	stopVan()
 	await("stream.encoder_changed van>studio", func(s apitypes.StreamStatus) bool {
 		return s.Live && s.Encoder == "studio" && s.Since.Equal(live.Since)

@@ -1,6 +1,3 @@
-// Package testfleet runs a fleet for tests. A [Site] is the control API, relays and agents, configured by the files in
-// configs/fleet; a test changes the settings that it is about, and starts the hosts that it needs. A [Stage] is for
-// tests of players: it has plain relays and a fake API, whose answers the test controls.
 package testfleet
 
 import (
@@ -21,15 +18,6 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
-	"github.com/moqmesh/moqmesh/relay/admin"
-	"github.com/moqmesh/moqmesh/token"
-)
-
-// Credentials of a control plane.
-const (
-	MeterKey    = "meter-0123456789abcdef"
-	OperatorKey = "ok_0123456789abcdef"
-	AdminKey    = "admin-0123456789abcdef"
 )
 
 // The API's host, and the relays of the home region.
@@ -51,19 +39,14 @@ func NodeOf(host string) string {
 // Site is configs/fleet on one machine: each host has a folder in place of its /etc, /var and
 // /run, and an address in place of its name.
 type Site struct {
+	base
 	dir     string
 	Addr    map[string]string // by host, and port 443 there
 	CA      *testcert.CA
-	API     string // URL
-	Account string // key of an account, as is
-	Scope   string
 	Relays  map[string]*testproc.Process // by host
 	Meters  map[string]*testproc.Process // likewise
 	Control *testproc.Process
-	source  string       // the tree whose configs/fleet it is
-	Bin     string       // folder of the programs that are started from now on
-	Env     []string     // their additional variables
-	Client  *http.Client // for the API
+	source  string // the tree whose configs/fleet it is
 }
 
 func NewSite(t *testing.T) *Site {
@@ -74,7 +57,11 @@ func NewSite(t *testing.T) *Site {
 // NewSiteOf prepares a fleet with the files of a source tree and the programs in bin.
 func NewSiteOf(t *testing.T, source, bin string) *Site {
 	t.Helper()
-	f := &Site{source: source, Bin: bin, dir: t.TempDir(), Addr: map[string]string{}, CA: testcert.NewCA(t, "everybody's"), Relays: map[string]*testproc.Process{}, Meters: map[string]*testproc.Process{}}
+	f := &Site{
+		source: source, base: base{Bin: bin}, dir: t.TempDir(), Addr: map[string]string{},
+		CA:     testcert.NewCA(t, "everybody's"),
+		Relays: map[string]*testproc.Process{}, Meters: map[string]*testproc.Process{},
+	}
 	for _, host := range Hosts {
 		f.Addr[host] = testproc.FreeAddr(t)
 	}
@@ -138,14 +125,6 @@ func (f *Site) Write(t *testing.T, host, name, text string) {
 	}
 }
 
-// KeepHomeRegion leaves only [OriginHost] and [EdgeHost] in the fleet file.
-func (f *Site) KeepHomeRegion(t *testing.T) {
-	t.Helper()
-	f.Write(t, APIHost, "etc/moqmesh/fleet.json", fmt.Sprintf(`{"home": "east", "regions": [{"id": "east",
-		"origin": {"id": "east-origin", "url": "https://%s/"}, "edges": [{"id": "east-edge1", "url": "https://%s/"}]}]}`,
-		f.Addr[OriginHost], f.Addr[EdgeHost]))
-}
-
 // Rebind moves the listeners of a relay to a new address, so that the test can put a proxy at its public one.
 func (f *Site) Rebind(t *testing.T, host string) (addr string) {
 	t.Helper()
@@ -186,8 +165,8 @@ func (f *Site) port(t *testing.T, at string) string {
 
 // Command prepares one of our programs, which trusts the site's CA as it would a public one.
 func (f *Site) Command(program string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(f.Bin, program), args...)
-	cmd.Env = append(append(os.Environ(), f.Env...), "SSL_CERT_FILE="+f.Path(APIHost, "etc/moqmesh/tls/relays-ca.pem"))
+	cmd := f.command(program, args...)
+	cmd.Env = append(cmd.Env, "SSL_CERT_FILE="+f.Path(APIHost, "etc/moqmesh/tls/relays-ca.pem"))
 	return cmd
 }
 
@@ -266,47 +245,6 @@ func (f *Site) Rewrite(t *testing.T, host, name, from, to string) {
 	f.Write(t, host, "etc/moqmesh/"+name, strings.Replace(string(text), from, to, 1))
 }
 
-// AwaitState waits until the fleet is up, degraded or down.
-func (f *Site) AwaitState(t *testing.T, want string) {
-	t.Helper()
-	testproc.Eventually(t, "fleet "+want, func() error {
-		var status struct{ State string }
-		if err := f.Ask("GET", "/v1/status", "", nil, &status); err != nil {
-			return err
-		}
-		if status.State != want {
-			return fmt.Errorf("it is %q", status.State)
-		}
-		return nil
-	})
-}
-
-// AwaitPublisher waits until the API has heard from a relay that somebody publishes there.
-func (f *Site) AwaitPublisher(t *testing.T, node string) {
-	t.Helper()
-	testproc.Eventually(t, "publisher at "+node, func() error {
-		var fleet struct {
-			Regions []struct {
-				Nodes []struct {
-					ID         string
-					Publishers map[string]int
-				}
-			}
-		}
-		if err := f.Ask("GET", "/v1/fleet", OperatorKey, nil, &fleet); err != nil {
-			return err
-		}
-		for _, r := range fleet.Regions {
-			for _, n := range r.Nodes {
-				if n.ID == node && n.Publishers[f.Scope] > 0 {
-					return nil
-				}
-			}
-		}
-		return fmt.Errorf("there are %v", fleet.Regions)
-	})
-}
-
 // AwaitAlert waits until the operator was told something.
 func (f *Site) AwaitAlert(t *testing.T, kind string) {
 	t.Helper()
@@ -357,22 +295,7 @@ func (f *Site) PublishAt(t *testing.T, stream, host string) {
 // AwaitScope waits until a relay knows the account.
 func (f *Site) AwaitScope(t *testing.T, host string) {
 	t.Helper()
-	port := admin.Client{URL: "http://" + f.Addr[host+"127.0.0.1:4481"], Key: func() string { return AdminKey }}
-	testproc.Eventually(t, "account known at "+host, func() error {
-		text, err := os.ReadFile(f.Path(host, "var/lib/moqmesh/scope.json"))
-		if err != nil {
-			return err
-		}
-		file, err := token.ParseScopeFile(text)
-		if err != nil {
-			return err
-		}
-		state, err := port.State(t.Context())
-		if _, listed := file.Scopes[f.Scope]; err == nil && (!listed || state.ScopeRev < file.Rev) {
-			err = testproc.ErrNotYet
-		}
-		return err
-	})
+	f.awaitScope(t, f.Path(host, "var/lib/moqmesh/scope.json"), f.Addr[host+"127.0.0.1:4481"])
 }
 
 // WatchAt waits until the API offers these edges and no others, and watches at each.
@@ -401,4 +324,20 @@ func (f *Site) WatchAt(t *testing.T, stream string, nodes ...string) {
 		cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
 		testproc.Start(t, "viewer-"+r.ID, cmd).Succeed(t)
 	}
+}
+
+// StartAPI starts only the control API, with another fleet file and more variables, for tests that put load on it.
+// It serves plain HTTP, and the site's client reuses connections.
+func StartAPI(t *testing.T, fleetFile string, env ...string) *Site {
+	t.Helper()
+	f := NewSite(t)
+	f.API, f.Env = "http://"+f.Addr[APIHost], env
+	f.Client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 3000}}
+	t.Cleanup(f.Client.CloseIdleConnections)
+	f.Write(t, APIHost, "etc/moqmesh/fleet.json", fleetFile)
+	for _, key := range []string{"tls.cert", "tls.key", "tls.root"} {
+		f.Rewrite(t, APIHost, "control.toml", key, "# "+key)
+	}
+	f.StartControl(t)
+	return f
 }

@@ -3,13 +3,9 @@ package testfleet
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -20,9 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
-	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
-	"github.com/moqmesh/moqmesh/relay/admin"
 	"github.com/moqmesh/moqmesh/token"
 )
 
@@ -44,7 +38,7 @@ type Edge struct {
 	*testrelay.Relay
 	id, region string
 	wire       *udpproxy.Proxy
-	admin      admin.Client
+	part       *Relay
 }
 
 // StartStage starts everything. The first edge is the nearest. life is that of tokens.
@@ -54,50 +48,27 @@ func StartStage(t *testing.T, b *testbrowser.Browser, life time.Duration) *Stage
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Stage{b: b, Origin: testrelay.Start(t, testrelay.Config{}), API: &Seating{key: key, life: life, subject: "first"}}
-	s.publish(t)
+	public, err := key.Public()
+	must(t, err)
+	f := New(t, Options{NoAPI: true, Edges: 2})
+	f.Write(t, "api.jwk", string(public.JSON()))
+	for _, edge := range f.Edges {
+		edge.GenerateCertificate()
+		edge.Set(Settings{"auth.key": "api.jwk", "auth.public": nil})
+		edge.Set(Settings{"drain_timeout": nil}) // its viewers can move to the other edge
+	}
+	f.StartRelays(t)
+	s := &Stage{b: b, Origin: f.Origin.ForClients(t), API: &Seating{key: key, life: life, subject: "first"}}
+	f.publishFilm(t, Settings{"url": f.Origin.PublicURL(), "broadcast": Scope + "/demo"})
+	s.Origin.AwaitAnnounced(t, Scope+"/demo")
 	for i, region := range []string{"east", "west"} {
-		e := s.addEdge(t, region)
+		r := f.Edges[i]
+		e := &Edge{Relay: r.ForClients(t), part: r, id: region + "-edge", region: region, wire: testrelay.NewProxy(t, r.Addr)}
+		s.Edges = append(s.Edges, e)
 		e.wire.Reshape(netpath.Shape{Delay: time.Duration(i) * 30 * time.Millisecond})
 	}
 	s.open(t)
 	return s
-}
-
-func (s *Stage) publish(t *testing.T) {
-	t.Helper()
-	file := tempFile(t, "publisher.toml", fmt.Sprintf("url = %q\nbroadcast = %q\n", s.Origin.URL("http"), Scope+"/demo"))
-	testproc.Start(t, "publisher", exec.Command(testproc.Program(t, "moqmesh"), "demo-publisher", file))
-	s.Origin.AwaitAnnounced(t, Scope+"/demo")
-}
-
-func (s *Stage) addEdge(t *testing.T, region string) *Edge {
-	t.Helper()
-	port := testproc.FreeAddr(t)
-	public, err := s.API.key.Public()
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := testrelay.StartKind(t, testrelay.Kinds["ours"], testrelay.Config{
-		Key: tempFile(t, "api.jwk", string(public.JSON())),
-		More: fmt.Sprintf("[cluster]\nconnect = [%q]\n[admin]\nlisten = %q\nkey_file = %q\n",
-			s.Origin.URL("http"), port, tempFile(t, "admin.key", AdminKey)),
-	})
-	e := &Edge{
-		Relay: r, id: region + "-edge", region: region, wire: testrelay.NewProxy(t, r.Addr),
-		admin: admin.Client{URL: "http://" + port, Key: func() string { return AdminKey }},
-	}
-	s.Edges = append(s.Edges, e)
-	return e
-}
-
-func tempFile(t *testing.T, name, text string) (path string) {
-	t.Helper()
-	path = filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
 }
 
 // open serves the API and the page.
@@ -114,13 +85,7 @@ func (s *Stage) open(t *testing.T) {
 	api := httptest.NewServer(s.API)
 	t.Cleanup(api.Close)
 	s.API.URL = api.URL
-	h, err := demo.Page{API: api.URL, Stream: "st_demo", Connect: append(connect, api.URL)}.Handler()
-	if err != nil {
-		t.Fatal(err)
-	}
-	page := httptest.NewServer(h)
-	t.Cleanup(page.Close)
-	s.page = page.URL
+	s.page = servePage(t, demo.Page{API: api.URL, Stream: "st_demo", Connect: append(connect, api.URL)})
 }
 
 // SeatRelay is a relay as the control API lists it to players.
@@ -221,9 +186,7 @@ func (e *Edge) SetRoundTrip(d time.Duration) { e.wire.Reshape(netpath.Shape{Dela
 // Cordon makes an edge refuse new viewers as if it were full, or take them again.
 func (e *Edge) Cordon(t *testing.T, on bool) {
 	t.Helper()
-	if err := e.admin.Cordon(t.Context(), on); err != nil {
-		t.Fatal(err)
-	}
+	e.part.Cordon(t, on)
 }
 
 // Watch opens the page, which remembers when it draws a picture.
