@@ -116,7 +116,7 @@ func (w *world) misuse(a *account, l *link, own string) {
 func TestCustomerNeedsOnlyTheAPI(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 0)
-	w.start("moqmesh-ingest --api %s --api-key-file meter.key --member-id ingest --rtmp %[2]s --member-urls rtmp://%[2]s --connect-tls-insecure", w.api, testproc.FreeAddr(t))
+	w.fleet.Start(t, w.fleet.Ingest)
 	a := w.addAccount()
 	await := func(path string, parts ...string) {
 		t.Helper()
@@ -138,7 +138,7 @@ func TestCustomerNeedsOnlyTheAPI(t *testing.T) {
 	testproc.Eventually(t, "the stream plays", func() error {
 		if encoder == nil || !encoder.Running() { // the relay refuses it until it knows the account
 			encoder = testproc.Start(t, testproc.Unique("ffmpeg"), exec.Command(testproc.Tool(t, "ffmpeg"),
-				"-v", "error", "-re", "-stream_loop", "-1", "-i", w.dir+"/in.mp4", "-c", "copy", "-f", "flv", made.Ingest.RTMP))
+				"-v", "error", "-re", "-stream_loop", "-1", "-i", w.fleet.Folder.Path("in.mp4"), "-c", "copy", "-f", "flv", made.Ingest.RTMP))
 		}
 		_, err := request("GET", made.HLS, "", "")
 		return err

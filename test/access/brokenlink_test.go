@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
@@ -15,9 +16,11 @@ import (
 // never hear that the broadcast has ended, and members of the cluster keep it in their caches.
 func TestSuccessorBehindABrokenLink(t *testing.T) {
 	t.Parallel()
-	w, edge := newWorld(t, 0), "http://"+testproc.FreeAddr(t)
-	w.start(`moqmesh-relay --listen %[1]s --web-http-listen %[1]s --listen-tls-generate localhost --auth-scope-file scope.json --auth-key key.jwk
-		--cluster-connect https://%s/ --cluster-token cluster.jwt --connect-tls-insecure --drain-timeout 0s`, host(edge), host(w.relay))
+	w := newWorld(t, 0)
+	relay := w.fleet.AddRelay(t, "edge", w.fleet.Origin)
+	relay.Set(testfleet.Settings{"auth.scope_file": w.fleet.HLS.ScopeFile()})
+	w.fleet.Start(t, relay.Part)
+	edge := relay.URL("")
 	a := w.addAccount()
 	private := w.create(a, "show", false, false)
 	path, run, viewer := a.shows[0].path(), a.shows[0].run, w.seat(private)
@@ -36,8 +39,8 @@ func TestSuccessorBehindABrokenLink(t *testing.T) {
 		})
 	}
 
-	w.must(w.origin.Cmd.Process.Signal(syscall.SIGSTOP))
-	defer func() { w.must(w.origin.Cmd.Process.Signal(syscall.SIGCONT)) }()
+	w.must(w.fleet.Origin.Cmd.Process.Signal(syscall.SIGSTOP))
+	defer func() { w.must(w.fleet.Origin.Cmd.Process.Signal(syscall.SIGCONT)) }()
 	w.remove(private)
 	var made struct{ ID string }
 	w.call("POST", "/v1/streams", a.key, `{"namespace":"show","public":true}`, &made)

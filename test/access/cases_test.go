@@ -118,7 +118,7 @@ func TestKickEndsADownload(t *testing.T) {
 	w.must(err)
 	defer func() { _ = res.Body.Close() }()
 	w.kick(a.tokens[0])
-	w.archiver.AwaitLog(t, "download ended with its token")
+	w.fleet.Archive.AwaitLog(t, "download ended with its token")
 	if _, err := io.ReadAll(res.Body); err == nil {
 		t.Errorf("all %d bytes have arrived", res.ContentLength)
 	}
@@ -132,8 +132,8 @@ func TestRunsWithoutOwners(t *testing.T) {
 	w.create(a, "show", true, true)
 	below := w.create(a, "show/backstage", false, true)
 	w.check()
-	w.archiver.Stop()
-	manifests, err := filepath.Glob(filepath.Join(w.dir, "recordings/*/*/run.json"))
+	w.fleet.Archive.Stop()
+	manifests, err := filepath.Glob(w.fleet.Folder.Path("recordings/*/*/run.json"))
 	if len(manifests) != 2 {
 		t.Fatalf("manifests: %q, %v", manifests, err)
 	}
@@ -145,7 +145,7 @@ func TestRunsWithoutOwners(t *testing.T) {
 	}
 	w.remove(below)
 	w.create(a, "show/backstage", true, true)
-	w.startArchive()
+	w.fleet.Start(w.t, w.fleet.Archive)
 	w.completeHandovers()
 	w.check()
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // names lie above, below and beside each other.
@@ -160,7 +161,7 @@ func (w *world) kick(c *credential) {
 
 func (w *world) revokeKeys() {
 	w.t.Log("revoke the signing keys")
-	w.run("moqmesh-control", "revoke-keys", "--store", "control.db")
+	w.run("moqmesh-control", "revoke-keys", "--store", state.Store)
 	for _, l := range w.links {
 		l.revoked = true
 	}
@@ -182,7 +183,7 @@ func (w *world) publish(s *stream, name string) {
 	next := &show{name: name, by: w.keep(&credential{stream: s, publisher: true}, answer), runs: make(map[string]bool)}
 	testproc.Eventually(w.t, next.path()+" is on the air", func() error {
 		if p := w.publishers[next]; p == nil || !p.Running() { // the relay refuses it until it has the scope file
-			cmd := w.command("moqmesh", "publish", w.relay+"/"+a.scope, "--name", name, "--media", "--loop", "in.mp4")
+			cmd := w.fleet.Command("moqmesh", "publish", w.relay+"/"+a.scope, "--name", name, "--media", "--loop", "in.mp4")
 			cmd.Env = append(os.Environ(), "MOQ_JWT="+next.by.jwt)
 			w.publishers[next] = testproc.Start(w.t, testproc.Unique("publisher"), cmd)
 		}
@@ -215,7 +216,7 @@ func (w *world) eraseSome(a *account) {
 			if s.runs[r.Run] && n == 2 {
 				w.order("delete", r.ID)
 			} else if s.runs[r.Run] {
-				jwt := w.run("moqmesh", "token", "sign", "--key", "key.jwk", "--publish", "**/.rewind/*")
+				jwt := w.run("moqmesh", "token", "sign", "--key", state.ClusterKey, "--publish", "**/.rewind/*")
 				w.t.Log(w.run("moqmesh", "recordings", w.archive+"/"+s.path(), "--jwt", jwt, "--delete", "--run", r.Run), r.Run)
 			}
 		}
@@ -224,19 +225,19 @@ func (w *world) eraseSome(a *account) {
 }
 
 func (w *world) order(command, id string) {
-	w.t.Log(w.run("moqmesh", "recording", command, id, "--api", w.api, "--key-file", "operator.key"), " of ", id)
+	w.t.Log(w.run("moqmesh", "recording", command, id, "--api", w.api, "--key-file", state.OperatorKey), " of ", id)
 }
 
 // eraseStream gives the order, and deletes other streams, while the archive is dead.
 func (w *world) eraseStream(s *stream, removed ...*stream) {
-	w.archiver.Signal(syscall.SIGKILL)
-	_ = w.archiver.Wait(testproc.Timeout) // it says that it was killed
+	w.fleet.Archive.Signal(syscall.SIGKILL)
+	_ = w.fleet.Archive.Wait(testproc.Timeout) // it says that it was killed
 	w.order("delete-stream", s.id)
 	s.account.erase(func(other *show) bool { return other.stream() == s })
 	for _, other := range removed {
 		w.remove(other)
 	}
-	w.startArchive()
+	w.fleet.Start(w.t, w.fleet.Archive)
 }
 
 func (w *world) eraseAccount(a *account, key string) {

@@ -5,12 +5,12 @@ package access
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 func TestTranscodingIsMeteredAndLimited(t *testing.T) {
@@ -42,7 +42,7 @@ func TestTranscodingIsMeteredAndLimited(t *testing.T) {
 		t.Errorf("recordings: %s", list)
 	}
 
-	w.run("moqmesh", "account", "change", a.scope, "--max-transcoded-streams", "1", "--api", w.api, "--key-file", "operator.key")
+	w.run("moqmesh", "account", "change", a.scope, "--max-transcoded-streams", "1", "--api", w.api, "--key-file", state.OperatorKey)
 	second.transcode = false
 	w.check()
 	for _, c := range [][4]string{
@@ -56,11 +56,11 @@ func TestTranscodingIsMeteredAndLimited(t *testing.T) {
 	}
 
 	// The one place passes to a stream that comes first in the file.
-	w.must(os.WriteFile(filepath.Join(w.dir, "accounts.toml"), []byte(`[[accounts]]
+	w.must(os.WriteFile(w.fleet.Folder.Path("accounts.toml"), []byte(`[[accounts]]
 		name = "Example"
 		max_transcoded_streams = 1
 		streams = [{namespace = "showcase", public = true, rewind = true, transcode = true}, {namespace = "show", public = true, rewind = true, record = true}]`), 0o600))
-	w.run("moqmesh", "apply", "accounts.toml", "--api", w.api, "--key-file", "operator.key")
+	w.run("moqmesh", "apply", "accounts.toml", "--api", w.api, "--key-file", state.OperatorKey)
 	first.transcode, second.transcode = false, true
 	w.check()
 }
