@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/token"
 )
@@ -156,7 +157,7 @@ func credentials(t *testing.T) map[string]string {
 	f.must(err)
 	vars := map[string]string{
 		"TOKEN": signed, "TOKEN_FILE": f.write("token", signed+"\r\n"), "JWK": f.write("jwk", key.Encode()),
-		"METER_KEY":    f.write("meter", strings.Repeat("m", 40)),
+		"METER_KEY":    f.write("meter", testfleet.MeterKey),
 		"OPERATOR_KEY": f.write("operator", f.exits(0, f.command("moqmesh-control", "operator-key"))),
 	}
 	request := testcert.Request{Names: []string{"127.0.0.1"}, Usage: x509.ExtKeyUsageServerAuth, NotBefore: issued, NotAfter: expires}
@@ -167,13 +168,10 @@ func credentials(t *testing.T) map[string]string {
 // startSite runs the relay and the API that the programs depend on, and adds their URLs to the credentials.
 func startSite(t *testing.T) map[string]string {
 	vars := credentials(t)
-	relay := run(t, program{name: "relay", settings: "listen = {bind = '$PUBLIC', tls.generate = 'localhost'}\n" +
-		"auth = {key = '$JWK', public = '**'}\ndrain_timeout = '0s'\n"}, vars)
-	api := run(t, program{name: "control", settings: "listen = '$PUBLIC'\nrelays = ['https://127.0.0.1:1/']\n" +
-		"meter_key_file = '$METER_KEY'\n"}, vars)
-	relay.tellsSystemd("READY=1")
-	api.tellsSystemd("READY=1")
-	vars["RELAY"], vars["API"] = "moqt://"+relay.vars["PUBLIC"]+"/", api.proxy("http://"+api.vars["PUBLIC"])
+	f := testfleet.New(t, testfleet.Options{})
+	f.Origin.Set(testfleet.Settings{"auth.key": vars["JWK"], "auth.public": "**", "auth.scope_file": nil})
+	f.Start(t, f.Control, f.Origin.Part)
+	vars["RELAY"], vars["API"] = "moqt://"+f.Origin.Addr+"/", folder{T: t}.proxy(f.API)
 	return vars
 }
 
