@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 )
 
@@ -38,8 +39,8 @@ func (b *balancer) set(all ...*child) {
 func TestTwoInstances(t *testing.T) {
 	database := testpostgres.Start(t)
 	settings := []string{"FLEET_FILE=fleet.json", "STORE=" + database.Database(), "CALLS_PER_ADDRESS=0"}
-	dir := folder(t, oneRegion)
-	a, b := spawn(t, dir, settings...), spawn(t, dir, settings...)
+	f := newFleet(t, oneRegion)
+	a, b := spawn(t, f, settings...), spawn(t, f, settings...)
 	const seats = 200
 	_, key, stream := a.stream(`{"namespace":"demo/cam","public":true,"seats":200}`)
 	front := &balancer{instances: []*child{a, b}}
@@ -77,11 +78,11 @@ func TestTwoInstances(t *testing.T) {
 
 	database.Kill()
 	b.eventually("viewers are told to come back", func() bool { return seen(503) > 0 })
-	if status, answer := b.ask("POST", "/v1/fleet/heartbeat", testMeterKey, `{"node":"east-edge1","seq":1,"relay_ok":true}`); status != 200 {
+	if status, answer := b.ask("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, `{"node":"east-edge1","seq":1,"relay_ok":true}`); status != 200 {
 		t.Errorf("a beat without the database: %d %s", status, answer)
 	}
 	database.Run()
-	a = spawn(t, dir, settings...)
+	a = spawn(t, f, settings...)
 	front.set(a, b)
 	a.eventually("the stream is full", func() bool { return seen(202) > 0 })
 	close(stop)

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
@@ -43,7 +43,7 @@ func (a *agents) beat(ctx context.Context, to *child, node string) error {
 	if err != nil {
 		return err
 	}
-	r.Header.Set("Authorization", "Bearer "+testMeterKey)
+	r.Header.Set("Authorization", "Bearer "+testfleet.MeterKey)
 	res, err := a.client.Do(r)
 	if err != nil {
 		return err
@@ -164,7 +164,7 @@ type pair struct {
 	hook     *webhook
 	agents   *agents
 	settings []string
-	dir      string
+	fleet    *testfleet.Fleet
 	hosts    [2]host   // where they run; nil = here
 	addrs    [2]string // of the hosts
 	both     [2]*child
@@ -182,8 +182,8 @@ var (
 // prepare makes what the instances are started with.
 func (p *pair) prepare(store string) {
 	p.t.Helper()
-	p.dir = folder(p.t, twoRegions)
-	if err := os.WriteFile(filepath.Join(p.dir, "hook"), []byte(p.hook.URL), 0o600); err != nil {
+	p.fleet = newFleet(p.t, twoRegions)
+	if err := os.WriteFile(p.fleet.Folder.Path("hook"), []byte(p.hook.URL), 0o600); err != nil {
 		p.t.Fatal(err)
 	}
 	p.settings = append(p.settings, "FLEET_FILE=fleet.json", "OPERATOR_ALERT_URL_FILE=hook", "STORE="+store)
@@ -221,7 +221,7 @@ func (p *pair) start(i int) {
 	if p.hosts[i] != nil {
 		settings = append(slices.Clone(settings), "LISTEN="+p.addrs[i]+":0")
 	}
-	c := spawnOn(p.t, p.hosts[i], p.dir, settings...)
+	c := spawnOn(p.t, p.hosts[i], p.fleet, settings...)
 	p.both[i] = c
 	p.wait.Go(func() { p.agents.report(p.t.Context(), c) })
 }

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -19,18 +18,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testlog"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // patience is how long a test waits for what must come.
 const patience = testproc.Timeout
-
-// Credentials of the tests.
-const (
-	testMeterKey    = "meter-secret-0123456789"
-	testOperatorKey = "ok_operator-secret-0123456789"
-)
 
 // child is an API in a process of its own.
 type child struct {
@@ -49,37 +44,34 @@ type host interface {
 	Dial(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-// folder holds the files that every instance of a test uses.
-func folder(t *testing.T, fleet string) string {
+// newFleet configures what all instances of a test share. Each chooses its ports, and the test's variables name the
+// store and the relays.
+func newFleet(t *testing.T, fleetFile string) *testfleet.Fleet {
 	t.Helper()
-	dir := t.TempDir()
-	for name, content := range map[string]string{"meter.key": testMeterKey, "operators": testOperatorKey, "fleet.json": fleet} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
+	f := testfleet.New(t, testfleet.Options{})
+	f.Write(t, "fleet.json", fleetFile)
+	f.Control.Set(testfleet.Settings{
+		"listen": "127.0.0.1:0", "internal.listen": "127.0.0.1:0", "public_url": nil, "store": nil, "fleet_file": nil,
+	})
+	return f
 }
 
-// spawn starts an API in dir with more settings, and returns when it listens.
-func spawn(t *testing.T, dir string, settings ...string) *child {
+// spawn starts an API of a fleet with more settings, and returns when it listens.
+func spawn(t *testing.T, f *testfleet.Fleet, settings ...string) *child {
 	t.Helper()
-	return spawnOn(t, nil, dir, settings...)
+	return spawnOn(t, nil, f, settings...)
 }
 
 // spawnOn is spawn on another host; nil = here.
-func spawnOn(t *testing.T, h host, dir string, settings ...string) *child {
+func spawnOn(t *testing.T, h host, f *testfleet.Fleet, settings ...string) *child {
 	t.Helper()
-	exe := testproc.Program(t, "moqmesh-control")
-	c := &child{t: t, cmd: exec.Command(exe), over: make(chan struct{}), client: http.DefaultClient}
+	c := &child{t: t, cmd: f.Control.Command(t), over: make(chan struct{}), client: http.DefaultClient}
 	if h != nil {
 		h.Place(c.cmd)
 		c.client = &http.Client{Transport: &http.Transport{DialContext: h.Dial}}
 		t.Cleanup(c.client.CloseIdleConnections)
 	}
-	c.cmd.Dir, c.cmd.Stderr, c.cmd.Stdout = dir, &c.log, &c.log
-	c.cmd.Env = append(os.Environ(), "MOQMESH_API_LISTEN=127.0.0.1:0", "MOQMESH_API_INTERNAL_LISTEN=127.0.0.1:0",
-		"MOQMESH_API_METER_KEY_FILE=meter.key", "MOQMESH_API_OPERATOR_KEY_FILE=operators")
+	c.cmd.Stderr, c.cmd.Stdout = &c.log, &c.log
 	for _, s := range settings {
 		c.cmd.Env = append(c.cmd.Env, "MOQMESH_API_"+s)
 	}
@@ -180,20 +172,20 @@ func (c *child) must(method, path, key, body string) (v map[string]any) {
 // stream makes an account with a public stream and returns both ids and the key.
 func (c *child) stream(settings string) (scope, key, id string) {
 	c.t.Helper()
-	account := c.must("POST", "/v1/accounts", testOperatorKey, "")
+	account := c.must("POST", "/v1/accounts", testfleet.OperatorKey, "")
 	key = account["key"].(string)
 	return account["scope"].(string), key, c.must("POST", "/v1/streams", key, settings)["id"].(string)
 }
 
 // TestCrash: after kill -9 everything that was answered holds.
 func TestCrash(t *testing.T) {
-	dir := folder(t, "")
-	c := spawn(t, dir, "RELAYS=https://relay.example")
+	f := newFleet(t, "")
+	c := spawn(t, f, "RELAYS=https://relay.example")
 	_, key, stream := c.stream(`{"namespace":"demo/cam","public":true,"seats":1}`)
 	d := c.must("POST", "/v1/play/"+stream+"/admit", "", "")
 	c.kill()
 
-	c = spawn(t, dir, "RELAYS=https://relay.example")
+	c = spawn(t, f, "RELAYS=https://relay.example")
 	c.must("GET", "/v1/streams", key, "")
 	if status, answer := c.ask("POST", "/v1/play/"+stream+"/admit", "", ""); status != 202 {
 		t.Errorf("the seat is lost: %d %s", status, answer)
@@ -207,8 +199,8 @@ func TestCrash(t *testing.T) {
 // TestCrashUnderTraffic: whatever moment the process is killed at, the store is whole
 // and no seat is given twice.
 func TestCrashUnderTraffic(t *testing.T) {
-	dir := folder(t, "")
-	c := spawn(t, dir, "RELAYS=https://relay.example", "CALLS_PER_ADDRESS=0")
+	f := newFleet(t, "")
+	c := spawn(t, f, "RELAYS=https://relay.example", "CALLS_PER_ADDRESS=0")
 	_, key, stream := c.stream(`{"namespace":"demo/cam","public":true,"seats":40}`)
 	var mu sync.Mutex
 	seated := 0
@@ -241,7 +233,7 @@ func TestCrashUnderTraffic(t *testing.T) {
 		}()
 		wg.Wait()
 		close(enough)
-		c = spawn(t, dir, "RELAYS=https://relay.example", "CALLS_PER_ADDRESS=0")
+		c = spawn(t, f, "RELAYS=https://relay.example", "CALLS_PER_ADDRESS=0")
 	}
 	for {
 		status, answer := c.ask("POST", "/v1/play/"+stream+"/admit", "", "")
@@ -262,11 +254,11 @@ func TestCrashUnderTraffic(t *testing.T) {
 }
 
 func TestFaultyFleet(t *testing.T) {
-	dir := folder(t, `{"home":"r1","regions":[{"id":"r1","name":"R","origin":{"id":"r1-edge1","url":"https://a.example"},"edges":[{"id":"r1-edge1","url":"http://b.example"}]}]}`)
+	f := newFleet(t, `{"home":"r1","regions":[{"id":"r1","name":"R","origin":{"id":"r1-edge1","url":"https://a.example"},"edges":[{"id":"r1-edge1","url":"http://b.example"}]}]}`)
 	var out bytes.Buffer
-	cmd := exec.Command(testproc.Program(t, "moqmesh-control"))
-	cmd.Dir, cmd.Stderr = dir, &out
-	cmd.Env = append(os.Environ(), "MOQMESH_API_FLEET_FILE=fleet.json", "MOQMESH_API_METER_KEY_FILE=meter.key", "MOQMESH_API_LISTEN=127.0.0.1:0")
+	cmd := f.Command("moqmesh-control")
+	cmd.Stderr = &out
+	cmd.Env = append(os.Environ(), "MOQMESH_API_FLEET_FILE=fleet.json", "MOQMESH_API_METER_KEY_FILE="+state.MeterKey, "MOQMESH_API_LISTEN=127.0.0.1:0")
 	err := cmd.Run()
 	if cmd.ProcessState.ExitCode() != 1 {
 		t.Errorf("ended with %v, want status 1", err)
@@ -281,7 +273,7 @@ func TestFaultyFleet(t *testing.T) {
 			t.Errorf("a line that is no refusal: %s", line)
 		}
 	}
-	if _, err := os.Stat(filepath.Join(dir, "moqmesh-control.db")); err == nil {
+	if _, err := os.Stat(f.Folder.Path("moqmesh-control.db")); err == nil {
 		t.Error("a store was made all the same")
 	}
 }

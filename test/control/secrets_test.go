@@ -9,15 +9,16 @@ import (
 	"net/http/httptest"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testpostgres"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 const oneRegion = `{"home":"east","regions":[{"id":"east","name":"East","origin":{"id":"east-origin","url":"https://o.example"},
@@ -35,18 +36,18 @@ func TestSecretsStaySecret(t *testing.T) {
 	}))
 	defer hook.Close()
 	secrets := map[string]string{
-		"meter key": testMeterKey, "operator key": testOperatorKey, "password of PostgreSQL": "pg-password",
+		"meter key": testfleet.MeterKey, "operator key": testfleet.OperatorKey, "password of PostgreSQL": "pg-password",
 		"webhook": "webhook-path-0123456789", "alert secret": "whsec_c2VjcmV0LW9mLTI0LWJ5dGVzLW9yLW1vcmU=",
 	}
-	dir := folder(t, oneRegion)
+	f := newFleet(t, oneRegion)
 	for name, content := range map[string]string{
 		"store.url": database.Database(), "hook.url": hook.URL + "/" + secrets["webhook"], "hook.secret": secrets["alert secret"],
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content+"\n"), 0o600); err != nil {
+		if err := os.WriteFile(f.Folder.Path(name), []byte(content+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c := spawn(t, dir, "FLEET_FILE=fleet.json", "STORE_FILE=store.url", "LOG_LEVEL=debug",
+	c := spawn(t, f, "FLEET_FILE=fleet.json", "STORE_FILE=store.url", "LOG_LEVEL=debug",
 		"OPERATOR_ALERT_URL_FILE=hook.url", "OPERATOR_ALERT_SECRET_FILE=hook.secret")
 
 	var shown strings.Builder // every answer that is not to hold a secret
@@ -60,23 +61,23 @@ func TestSecretsStaySecret(t *testing.T) {
 	jwt := d["token"].(string)
 	secrets["viewer's token"] = jwt[strings.LastIndex(jwt, ".")+1:]
 
-	for _, key := range []string{"", testMeterKey, testOperatorKey, account, jwt, account + "x"} {
+	for _, key := range []string{"", testfleet.MeterKey, testfleet.OperatorKey, account, jwt, account + "x"} {
 		for _, path := range []string{"/v1/accounts", "/v1/streams", "/v1/tokens/viewer", "/v1/tokens/publisher", "/v1/tokens/refresh?jwt=" + jwt, "/v1/fleet/heartbeat", "/v1/usage", "/v1/measurements", "/none"} {
-			look("POST", path, key, `{"unknown":"`+account+`","namespace":"`+testMeterKey+`"`)
-			look("POST", path, key, `{"unknown":"`+account+`","subject":5,"seats":"`+testOperatorKey+`"}`)
+			look("POST", path, key, `{"unknown":"`+account+`","namespace":"`+testfleet.MeterKey+`"`)
+			look("POST", path, key, `{"unknown":"`+account+`","subject":5,"seats":"`+testfleet.OperatorKey+`"}`)
 		}
-		for _, path := range []string{"/v1/accounts", "/v1/streams", "/v1/tokens", "/v1/usage", "/v1/fleet", "/v1/status", "/status", "/operator", "/v1/openapi.json", "/v1/cluster/connect?node=x&token=" + testMeterKey} {
+		for _, path := range []string{"/v1/accounts", "/v1/streams", "/v1/tokens", "/v1/usage", "/v1/fleet", "/v1/status", "/status", "/operator", "/v1/openapi.json", "/v1/cluster/connect?node=x&token=" + testfleet.MeterKey} {
 			look("GET", path, key, "")
 		}
 	}
-	look("POST", "/v1/fleet/heartbeat", testMeterKey, `{"node":"east-edge1","seq":1,"relay_ok":true,"admission":{"enabled":true,"saturated":false,"busy":0,"since_s":1}}`)
-	look("POST", "/v1/fleet/heartbeat", testMeterKey, `{"node":"east-edge1","seq":2,"relay_ok":true,"admission":{"enabled":true,"saturated":true,"busy":1,"since_s":1}}`)
+	look("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, `{"node":"east-edge1","seq":1,"relay_ok":true,"admission":{"enabled":true,"saturated":false,"busy":0,"since_s":1}}`)
+	look("POST", "/v1/fleet/heartbeat", testfleet.MeterKey, `{"node":"east-edge1","seq":2,"relay_ok":true,"admission":{"enabled":true,"saturated":true,"busy":1,"since_s":1}}`)
 	c.eventually("an alert was tried twice", func() bool { return alerts.Load() >= 2 })
 
 	database.Kill()
 	look("POST", "/v1/play/"+stream+"/admit", "", "")
 	look("POST", "/v1/tokens/refresh", jwt, "")
-	if err := os.WriteFile(filepath.Join(dir, "operators"), []byte("short"), 0o600); err != nil {
+	if err := os.WriteFile(f.Folder.Path(state.OperatorKey), []byte("short"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c.cmd.Process.Signal(syscall.SIGHUP)
@@ -92,7 +93,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copied := string(testproc.Run(t, "backup", exec.Command(testproc.Program(t, "moqmesh-control"), "backup", "-", "--store-file", filepath.Join(dir, "store.url"))))
+	copied := string(testproc.Run(t, "backup", exec.Command(testproc.Program(t, "moqmesh-control"), "backup", "-", "--store-file", f.Folder.Path("store.url"))))
 	for _, m := range regexp.MustCompile(`\\"d\\":\\"([^\\]+)`).FindAllStringSubmatch(copied, -1) {
 		secrets["signing key"] = m[1]
 	}
