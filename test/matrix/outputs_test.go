@@ -21,6 +21,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/media/timeline"
 	"github.com/moqmesh/moqmesh/internal/replay"
 	"github.com/moqmesh/moqmesh/internal/test/hlscheck"
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
@@ -120,7 +121,7 @@ func (b *broadcast) playlist() string { return "http://" + b.site.hls + "/" + b.
 // livePlaylist waits until it is there.
 func (b *broadcast) livePlaylist(t *testing.T) string {
 	b.reach(t, 0)
-	awaitURL(t, b.playlist())
+	testfleet.Await(t, b.playlist(), "")
 	return b.playlist()
 }
 

@@ -8,69 +8,72 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
 // site is one set of programs, which several broadcasts share.
 type site struct {
+	fleet        *testfleet.Fleet
 	relay        *testrelay.Relay
 	archive, hls string // addresses
 	programs     []*testproc.Process
 }
 
 func startSite(t *testing.T, all []*broadcast) {
-	kind := testrelay.Kinds["ours"]
-	kind.Config = func(c testrelay.Config) string { // members of the cluster may publish and read replays
-		return testrelay.NewerConfig(c) + "[cluster]\ninternal_peers = [\"127.0.0.1/32\"]\n"
-	}
-	s := &site{relay: testrelay.StartKind(t, kind, testrelay.Config{})}
-	for _, addr := range []*string{&s.archive, &s.hls} {
-		*addr = testproc.FreeAddr(t)
-	}
-	const public = " --auth-public ** --auth-public **/.rewind/*"
-	archive := strings.Fields("--record ** --retention-min-free 0 --listen " + s.archive + public)
+	f := testfleet.New(t, testfleet.Options{NoAPI: true})
+	f.StartRelays(t)
+	s := &site{fleet: f, relay: f.Origin.ForClients(t), archive: f.Archive.Addr, hls: f.HLS.Addr}
+	var pushes []string
 	for _, b := range all {
 		b.site, b.platform = s, startPlatform(t)
-		archive = append(archive, "--push", b.name+"=rtmp://"+b.platform.addr+"/live/key")
-		if b.way.flag != "" {
+		pushes = append(pushes, b.name+"=rtmp://"+b.platform.addr+"/live/key")
+		if b.way.setting != "" {
 			s.startIngest(t, b)
 		}
 	}
 	if all[0].transcoded {
-		s.start(t, "moqmesh-transcode", strings.Fields(fmt.Sprint("--transcode ** --ladder ", step, ":60k --limits-broadcasts ", len(all))))
+		f.Transcoder.Set(testfleet.Settings{"broadcasts": "**", "ladder": fmt.Sprint(step, ":60k"), "limits.broadcasts": len(all)})
+		s.start(t, f.Transcoder)
 	}
-	s.start(t, "moqmesh-archive", append(archive, "--folder", t.ArtifactDir()))
-	s.start(t, "moqmesh-hls", strings.Fields("--listen "+s.hls+" --archive-url http://"+s.archive+public))
+	f.Archive.Set(testfleet.Settings{"record.broadcasts": "**", "push.to": pushes, "folder": t.ArtifactDir()})
+	s.start(t, f.Archive)
+	s.start(t, f.HLS)
 }
 
 // startIngest starts one for a single broadcast. On a starved machine, a shared UDP socket would overflow.
 func (s *site) startIngest(t *testing.T, b *broadcast) {
-	var args []string
-	if b.way.flag != "--pull" {
-		b.ingest = testproc.FreeAddr(t)
-		args = []string{b.way.flag, b.ingest}
+	ingest := s.fleet.AddIngest(t, testproc.Unique("ingest"))
+	ingest.Set(testfleet.Settings{"rtmp": nil})
+	if b.way.setting == "pull" {
+		ingest.Set(testfleet.Settings{"pull": b.startCameras(t)})
+	} else {
+		b.ingest = ingest.Addr
+		ingest.Set(testfleet.Settings{b.way.setting: b.ingest})
 	}
-	for _, k := range b.takes {
-		if e := k.encoder(); b.ingest == "" && b.cameras[e] == nil {
-			b.cameras[e] = startCamera(t)
-			args = append(args, b.way.flag, b.streamKey(e)+"=rtsp://"+b.cameras[e].addr+"/stream")
-		}
-	}
-	b.status = "http://" + s.start(t, "moqmesh-ingest", args) + "/encoders"
+	s.start(t, ingest)
+	b.status = ingest.InternalURL("/encoders")
 }
 
-// start connects a program to the relay, and waits until it is ready.
-func (s *site) start(t *testing.T, program string, args []string) (internal string) {
-	internal = testproc.FreeAddr(t)
-	args = append(args, "--connect", s.relay.URL("moqt"), "--connect-tls-fingerprint", s.relay.Fingerprint, "--internal-listen", internal)
-	s.programs = append(s.programs, testproc.Start(t, program, exec.Command(testproc.Program(t, program), args...)))
-	awaitURL(t, "http://"+internal+"/ready")
-	return internal
+// startCameras starts a camera for each encoder, and returns them as entries of the ingest's setting pull.
+func (b *broadcast) startCameras(t *testing.T) (sources []string) {
+	for _, k := range b.takes {
+		if e := k.encoder(); b.cameras[e] == nil {
+			b.cameras[e] = startCamera(t)
+			sources = append(sources, b.streamKey(e)+"=rtsp://"+b.cameras[e].addr+"/stream")
+		}
+	}
+	return sources
+}
+
+// start starts a service whose log the judge reads.
+func (s *site) start(t *testing.T, service *testfleet.Part) {
+	s.fleet.Start(t, service)
+	s.programs = append(s.programs, service.Process)
 }
 
 // log returns what the programs have logged about a broadcast.
@@ -103,14 +106,4 @@ func get(ctx context.Context, url string) (status int, body []byte) {
 		return 0, []byte(err.Error())
 	}
 	return res.StatusCode, body
-}
-
-func awaitURL(t *testing.T, url string) {
-	t.Helper()
-	testproc.Eventually(t, url, func() error {
-		if status, body := get(t.Context(), url); status != http.StatusOK {
-			return fmt.Errorf("status %d: %s", status, body)
-		}
-		return nil
-	})
 }

@@ -27,7 +27,7 @@ import (
 type way struct {
 	name        string
 	send        func(*testing.T, *broadcast, take)
-	flag        string // of the ingest; "" = none is needed
+	setting     string // the ingest's setting for this way; "" = no ingest is needed
 	rtp, webRTC bool
 	endsRun     bool // hanging up is a clean end, and not a lost connection
 }
@@ -35,10 +35,10 @@ type way struct {
 var ways = []way{
 	{name: "file", send: sendFile, endsRun: true},
 	{name: "pipe", send: sendPipe, endsRun: true},
-	{name: "RTMP", send: sendRTMP, flag: "--rtmp"},
-	{name: "SRT", send: sendSRT, flag: "--srt", endsRun: true},
-	{name: "WHIP", send: sendWHIP, flag: "--whip", rtp: true, webRTC: true},
-	{name: "RTSP", send: sendRTSP, flag: "--pull", rtp: true},
+	{name: "RTMP", send: sendRTMP, setting: "rtmp"},
+	{name: "SRT", send: sendSRT, setting: "srt", endsRun: true},
+	{name: "WHIP", send: sendWHIP, setting: "whip", rtp: true, webRTC: true},
+	{name: "RTSP", send: sendRTSP, setting: "pull", rtp: true},
 }
 
 var costs = [...]string{primary: "0", standby: "10000000"}
