@@ -3,79 +3,22 @@
 package timing
 
 import (
-	"bufio"
-	"cmp"
-	"os/exec"
-	"slices"
-	"strconv"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
-	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/internal/test/testrelay"
-	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 )
 
 // TestLiveInChromium: a page behind a network that loses packets gets nearly every frame within half a second.
 func TestLiveInChromium(t *testing.T) {
 	b := testbrowser.Shared(t)
-	paths, watched, least := []struct{ mbits, loss, rtt string }{{"3", "2", "80ms"}, {"3", "0.5", "80ms"}, {"6", "1", "20ms"}, {"6", "5", "80ms"}}, 30*time.Second, 0.97
-	if !testtool.Long {
-		paths, watched = paths[:1], 6*time.Second
-	}
+	paths, watched, least := []struct{ mbits, loss, rtt string }{{"3", "2", "80ms"}}, 6*time.Second, 0.97
 	for _, path := range paths {
 		t.Run(path.mbits+" Mbit of "+path.loss+" % lost over "+path.rtt, func(t *testing.T) {
-			if share := watchLive(t, b, path.mbits, path.loss, path.rtt, watched); share < least {
+			if share := testtiming.WatchLive(t, b, path.mbits, path.loss, path.rtt, watched); share < least {
 				t.Errorf("%.1f %% of the frames arrived within 500 ms, want %.0f", 100*share, 100*least)
 			}
 		})
 	}
-}
-
-// watchLive returns the share of the frames that a page gets within 500 ms.
-func watchLive(t *testing.T, b *testbrowser.Browser, mbits, loss, rtt string, watched time.Duration) float64 {
-	const rate, groupSize = 30, 30
-	r := testrelay.Start(t, testrelay.Config{})
-	name := testproc.Unique("live")
-	speed, err := strconv.ParseFloat(mbits, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	testproc.Start(t, "publisher", r.Ours(t, "publish", "--synthetic", "--name", name, "--rate", strconv.Itoa(rate),
-		"--group-size", strconv.Itoa(groupSize), "--frame-size", strconv.Itoa(int(speed*1e6/8/rate))))
-	r.AwaitAnnounced(t, name)
-
-	network := exec.Command(testproc.Program(t, "moqmesh"), "bench", "path", r.URL("https"), "--open", "--rows", mbits+"/"+loss, "--rtts", rtt)
-	out, err := network.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	testproc.Start(t, "network", network)
-	lines := bufio.NewScanner(out)
-	if !lines.Scan() {
-		t.Fatal("the network did not start")
-	}
-	p := b.Open(t, "live", map[string]string{"url": "https://" + lines.Text() + "/", "hash": r.Fingerprint, "name": name})
-	p.Wait(t, "window.frames.length > 0", nil)
-	time.Sleep(watched)
-	var frames [][2]float64 // group, milliseconds
-	p.Evaluate(t, "window.frames", &frames)
-
-	// The first group is one that the page joined, the last is under way.
-	first, last := frames[0][0]+1, slices.MaxFunc(frames, func(x, y [2]float64) int { return cmp.Compare(x[0], y[0]) })[0]-1
-	var took []float64
-	inTime := 0
-	for _, f := range frames {
-		if f[0] >= first && f[0] <= last {
-			took = append(took, f[1])
-			if f[1] <= 500 {
-				inTime++
-			}
-		}
-	}
-	slices.Sort(took)
-	share := float64(inTime) / ((last - first + 1) * groupSize)
-	t.Logf("%.1f %% of %.0f frames within 500 ms, median %.0f ms", 100*share, (last-first+1)*groupSize, took[len(took)/2])
-	return share
 }

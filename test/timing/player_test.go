@@ -5,7 +5,6 @@ package timing
 import (
 	"fmt"
 	"math"
-	"os/exec"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,18 +15,14 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
-
-// careful makes a browser want a click before it lets a page sound, as it does by itself.
-func careful(cmd *exec.Cmd) {
-	cmd.Args = append(cmd.Args, "--autoplay-policy=document-user-activation-required")
-}
 
 // TestPlayer measures one broadcast in the player: how soon it starts and how late it is, with and without audio, in a hidden
 // window, over a link that gets narrow, and when it ends.
 func TestPlayer(t *testing.T) {
-	b := testbrowser.Launch(t, careful)
+	b := testbrowser.Launch(t, testtiming.RequireClick)
 	r := testrelay.Start(t, testrelay.Config{})
 	name := testproc.Unique("clock") + ".hang"
 	encoder := testmedia.ClockSource(t, testmedia.TwoRenditions...)
@@ -41,10 +36,10 @@ func TestPlayer(t *testing.T) {
 		t.Errorf("30 frames were shown %.0f ms after the page began to load, want them to start within 3 s", started)
 	}
 	p.Wait(t, "window.film().behind < 130", nil) // a browser that has just started is slow, and the player catches up gently
-	clock(t, p)
+	testtiming.ReadClock(t, p)
 	time.Sleep(25 * time.Second) // one stall enlarges the jitter buffer for 10 s, and must not decide the median
-	c := clock(t, p)
-	late, says := c.late(), c.says()
+	c := testtiming.ReadClock(t, p)
+	late, says := c.Late(), c.Says()
 	t.Logf("%v, %d not read", c, c.Unread)
 	if late == 0 || late > 300 {
 		t.Errorf("pictures are %.0f ms late, want 300 at most", late)
@@ -58,9 +53,9 @@ func TestPlayer(t *testing.T) {
 
 	p.Click(t, "moq-player #sound")
 	c = listen(t, p, 5)
-	t.Logf("sound is %+.0f ms behind the picture", c.apart())
-	if math.Abs(c.apart()) > 80 {
-		t.Errorf("sound is %+.0f ms behind the picture", c.apart())
+	t.Logf("sound is %+.0f ms behind the picture", c.Apart())
+	if math.Abs(c.Apart()) > 80 {
+		t.Errorf("sound is %+.0f ms behind the picture", c.Apart())
 	}
 
 	hidden := 5 * time.Second
@@ -70,11 +65,11 @@ func TestPlayer(t *testing.T) {
 	p.Hide(t, true)
 	p.Wait(t, "document.hidden", nil)
 	time.Sleep(time.Second) // what is on its way
-	clock(t, p)
+	testtiming.ReadClock(t, p)
 	before := link.Bytes()
 	time.Sleep(hidden)
 	rate := float64(link.Bytes()-before) / hidden.Seconds()
-	if c = clock(t, p); float64(len(c.Heard)) < hidden.Seconds()/2 {
+	if c = testtiming.ReadClock(t, p); float64(len(c.Heard)) < hidden.Seconds()/2 {
 		t.Errorf("%d tones in %v while the page was hidden", len(c.Heard), hidden)
 	}
 	if rate > 50_000 {
@@ -100,13 +95,13 @@ func TestPlayer(t *testing.T) {
 	link.Reshape(netpath.Shape{})
 	// The narrow link drops audio too, and the jitter buffer grows by as much as the audio stalls. So only the switch
 	// back up, over a clear link, shows whether a change of rendition disturbs the audio.
-	t.Logf("over the narrow link: %v", clock(t, p))
+	t.Logf("over the narrow link: %v", testtiming.ReadClock(t, p))
 	listen(t, p, 2)
 	p.Wait(t, "window.film().quality === 360", nil)
 	c = listen(t, p, 2)
-	t.Logf("up again: %v; the sound moved by %.0f ms at most", c, c.jump())
-	if c.jump() > 100 {
-		t.Errorf("the sound jumped by %.0f ms", c.jump())
+	t.Logf("up again: %v; the sound moved by %.0f ms at most", c, c.Jump())
+	if c.Jump() > 100 {
+		t.Errorf("the sound jumped by %.0f ms", c.Jump())
 	}
 
 	if err := encoder.Process.Signal(syscall.SIGTERM); err != nil {
@@ -128,10 +123,10 @@ func TestPlayer(t *testing.T) {
 }
 
 // listen waits until the page has heard so many tones.
-func listen(t *testing.T, p testbrowser.Page, tones int) (c clockReading) {
+func listen(t *testing.T, p testbrowser.Page, tones int) (c testtiming.ClockReading) {
 	t.Helper()
 	testproc.Eventually(t, "the page sounds", func() error {
-		next := clock(t, p)
+		next := testtiming.ReadClock(t, p)
 		c.Seen, c.Heard = append(c.Seen, next.Seen...), append(c.Heard, next.Heard...)
 		if len(c.Heard) < tones {
 			return testproc.ErrNotYet

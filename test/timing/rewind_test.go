@@ -14,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 )
 
 // TestSeekToPicture measures the time from a seek to its picture, through two relays from an archive's disk. No group is sought
@@ -38,18 +39,18 @@ func TestSeekToPicture(t *testing.T) {
 				}
 			}
 			t.Logf("seek to picture: %.0f ms", times)
-			if median(times) > target {
+			if testtiming.Median(times) > target {
 				t.Errorf("the median is above %d ms", target)
 			}
 			for _, step := range []string{"true", "document.querySelector('moq-player').seekToLive()"} {
 				p.Evaluate(t, step, nil)
 				time.Sleep(2 * time.Second)
-				clock(t, p)
+				testtiming.ReadClock(t, p)
 				time.Sleep(5 * time.Second)
-				c := clock(t, p)
+				c := testtiming.ReadClock(t, p)
 				t.Log(c)
-				rewound := slices.ContainsFunc(c.Seen, func(s seen) bool { return s.Late > 10_000 })
-				if len(c.Seen) < 100 || rewound != (step == "true") || without == "" && (len(c.Heard) < 4 || math.Abs(c.apart()) > 80) {
+				rewound := slices.ContainsFunc(c.Seen, func(s testtiming.Frame) bool { return s.Late > 10_000 })
+				if len(c.Seen) < 100 || rewound != (step == "true") || without == "" && (len(c.Heard) < 4 || math.Abs(c.Apart()) > 80) {
 					t.Error("want 20 pictures a second, and each tone within 80 ms of its picture")
 				}
 			}

@@ -5,7 +5,6 @@ package timing
 import (
 	"context"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -21,14 +20,6 @@ import (
 	"github.com/moqmesh/moqmesh/moq/transport/qmux"
 	"github.com/moqmesh/moqmesh/moq/transport/websocket"
 )
-
-// serveOn answers requests on a listener until the test ends, and returns its URL.
-func serveOn(t *testing.T, ln net.Listener, h http.Handler) string {
-	s := &httptest.Server{Listener: ln, Config: &http.Server{Handler: h}}
-	s.Start()
-	t.Cleanup(s.Close)
-	return s.URL
-}
 
 // saturatedSocket is a WebSocket over a line, on which the server sends as much as it can at a low priority.
 type saturatedSocket struct {
@@ -68,7 +59,7 @@ func saturateSocket(t *testing.T, shape netpath.Shape, proxied bool) *saturatedS
 		handler = parts.Forward("/", &url.URL{Scheme: "http", Host: inner.Listener.Addr().String(), Path: "/"}, "")
 	}
 	ln := near.ListenAt(t, line.Server)
-	serveOn(t, ln, handler)
+	testnet.Serve(t, ln, handler)
 	client, _, err := websocket.Dial(t.Context(), "ws://"+ln.Addr().String(), nil, websocket.DialOptions{
 		ALPNs: alpns, DialContext: far.Dial, Conn: qmux.Config{ConnWindow: 32 << 20, StreamWindow: 16 << 20},
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 	"github.com/moqmesh/moqmesh/internal/transcoded"
 	"github.com/moqmesh/moqmesh/moq/client"
@@ -58,15 +59,15 @@ func TestTranscoderCost(t *testing.T) {
 				own, children := cpuWithChildren(t, busy.PID())
 				delays, _ := v.next(t, 120)
 				ownAfter, childrenAfter := cpuWithChildren(t, busy.PID())
-				added, load = append(added, median(delays)), append(load, float64(childrenAfter-children)/float64(time.Since(began)))
+				added, load = append(added, testtiming.Median(delays)), append(load, float64(childrenAfter-children)/float64(time.Since(began)))
 				share = append(share, float64(ownAfter-own)/float64(childrenAfter-children))
 				busy.Kill()
 				_, gap := v.next(t, 10)
 				gaps = append(gaps, gap)
 			}
 			t.Logf("added latency %v; ffmpeg %.0f %% of a core, the worker %.1f %% of that; after a kill %v of %v",
-				median(added), 100*median(load), 100*median(share), median(gaps), gaps)
-			if median(added) > 100*time.Millisecond || median(gaps) > 4*time.Second {
+				testtiming.Median(added), 100*testtiming.Median(load), 100*testtiming.Median(share), testtiming.Median(gaps), gaps)
+			if testtiming.Median(added) > 100*time.Millisecond || testtiming.Median(gaps) > 4*time.Second {
 				t.Error("want at most 100 ms and 4 s")
 			}
 		})

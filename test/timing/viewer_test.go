@@ -12,6 +12,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 )
 
 // TestViewerLeavesKilledRelay kills the relay that a page watches. It plays from the next one within 1.5 s.
@@ -109,14 +110,14 @@ func TestPlayerMoves(t *testing.T) {
 	p := b.Open(t, "film", map[string]string{"api": s.API.URL, "stream": "st_demo", "clock": "1"})
 	from, to := s.API.Relays[0].URL, s.API.Relays[1].URL
 	p.Wait(t, fmt.Sprintf("window.film && window.film().frames > 60 && window.film().relay === %q", from), nil)
-	clock(t, p)
+	testtiming.ReadClock(t, p)
 	s.Edges[0].Process.Signal(syscall.SIGTERM)
 	p.Wait(t, fmt.Sprintf("window.film().relay === %q", to), nil)
 	leavesEarly(t, s.Edges[0])
 	var moved testmedia.PlayerState
 	p.Evaluate(t, "window.film()", &moved)
 	p.Wait(t, fmt.Sprintf("window.film().frames > %d", moved.Frames+10), nil) // else a gap would have no end
-	frozen := clock(t, p).frozen()
+	frozen := testtiming.ReadClock(t, p).Frozen()
 	t.Logf("frozen for %.0f ms", frozen)
 	if frozen > 1000 {
 		t.Errorf("the picture stood still for %.0f ms, want 1000 at most", frozen)

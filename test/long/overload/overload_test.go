@@ -1,6 +1,6 @@
-//go:build timing && long
+//go:build long
 
-package timing
+package overload
 
 import (
 	"bytes"
@@ -20,6 +20,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
@@ -38,7 +39,7 @@ func TestOverload(t *testing.T) {
 	if runtime.NumCPU() < 2 {
 		testtool.Missing(t, "a second CPU", "one is for the relay, one for the load")
 	}
-	preferUs(t)
+	testtiming.PreferUs(t)
 	r, internal, admin := startCrowded(t)
 	heartbeats := takePulse(t, admin)
 	watched := watchOverload(t, internal)
@@ -129,16 +130,6 @@ func startCrowded(t *testing.T) (r *testrelay.Relay, internal, admin string) {
 	r = &testrelay.Relay{Kind: testrelay.Kinds["ours"], Addr: c.Addr, Process: testproc.Start(t, "relay", cmd)}
 	r.AwaitReady(t)
 	return r, internal, admin
-}
-
-// preferUs asks the kernel to prefer this session's programs to those of others, if we may.
-func preferUs(t *testing.T) {
-	const file = "/proc/self/autogroup"
-	if err := os.WriteFile(file, []byte("-15"), 0o644); err != nil {
-		t.Logf("not preferred to other programs: %v", err)
-		return
-	}
-	t.Cleanup(func() { os.WriteFile(file, []byte("0"), 0o644) })
 }
 
 // loader is a load on the second CPU.

@@ -1,6 +1,6 @@
-//go:build timing && long
+//go:build long
 
-package timing
+package audience
 
 import (
 	"maps"
@@ -13,6 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 )
 
 // box is a control API on SQLite, as viewers and agents reach it.
@@ -173,7 +174,7 @@ var calls = map[string]func(a *audience, count int){
 // come: that takes less than one CPU.
 func TestAudience(t *testing.T) {
 	const seated, waiting = 20_000, 5000
-	preferUs(t)
+	testtiming.PreferUs(t)
 	b := openBox(t)
 	began := time.Now()
 	large := b.gather(seated, waiting)

@@ -1,6 +1,6 @@
-//go:build timing && long
+//go:build long
 
-package timing
+package lines
 
 import (
 	"cmp"
@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
+	"github.com/moqmesh/moqmesh/internal/test/testlines"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
@@ -36,18 +37,18 @@ func TestViewersLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Two cores carry half a dozen browsers at a time.
-	shifts := [][]*lineViewer{
-		append(viewersOf(ofThree, unshaped, byHLS, byWebTransport, byWebSocket, byFirefox), viewersOf(ofOne, byWebTransport)...),
-		append(viewersOf(ofOne, byWebSocket, byFirefox), viewersOf(ofWorker, byWebTransport, byWebSocket, byFirefox, unshaped)...),
+	shifts := [][]*testlines.Viewer{
+		append(testlines.ViewersOf(testlines.OfThree, testlines.Unshaped, testlines.ByHLS, testlines.ByWebTransport, testlines.ByWebSocket, testlines.ByFirefox), testlines.ViewersOf(testlines.OfOne, testlines.ByWebTransport)...),
+		append(testlines.ViewersOf(testlines.OfOne, testlines.ByWebSocket, testlines.ByFirefox), testlines.ViewersOf(testlines.OfWorker, testlines.ByWebTransport, testlines.ByWebSocket, testlines.ByFirefox, testlines.Unshaped)...),
 	}
 	for i := range shifts {
-		shifts[i] = slices.DeleteFunc(shifts[i], func(v *lineViewer) bool { return !picked.MatchString(v.String()) })
+		shifts[i] = slices.DeleteFunc(shifts[i], func(v *testlines.Viewer) bool { return !picked.MatchString(v.String()) })
 	}
-	ladder, results := encodeLadder(t, 5*time.Minute), new(lineResults)
+	ladder, results := testlines.EncodeLadder(t, 5*time.Minute), new(lineResults)
 	for round := range rounds {
 		for i, viewers := range shifts {
 			if len(viewers) > 0 {
-				t.Run(fmt.Sprintf("round %d.%d", round+1, i+1), func(t *testing.T) { lineRound{newLineLab(t, ladder, viewers), results}.run(t) })
+				t.Run(fmt.Sprintf("round %d.%d", round+1, i+1), func(t *testing.T) { lineRound{testlines.NewLab(t, ladder, viewers), results}.run(t) })
 			}
 		}
 	}
@@ -55,45 +56,45 @@ func TestViewersLines(t *testing.T) {
 }
 
 type lineRound struct {
-	*lineLab
+	*testlines.Lab
 	results *lineResults
 }
 
 func (r lineRound) run(t *testing.T) {
-	r.startService(t, "moqmesh-hls", "--auth-public", "**", "--listen", "0.0.0.0:8888")
-	worker := r.startWorkers(t)
-	r.reshape(fixedLine(4000))
-	r.open(t)
+	r.StartService(t, "moqmesh-hls", "--auth-public", "**", "--listen", "0.0.0.0:8888")
+	worker := r.StartWorkers(t)
+	r.Reshape(testlines.FixedLine(4000))
+	r.Open(t)
 	time.Sleep(4 * time.Second)
 	r.outage(t)
-	r.narrow(t, "750", fixedLine(750), 42*time.Second)
-	r.narrow(t, "380", fixedLine(380), 22*time.Second)
-	r.widen(t, "4,000", fixedLine(4000))
+	r.narrow(t, "750", testlines.FixedLine(750), 42*time.Second)
+	r.narrow(t, "380", testlines.FixedLine(380), 22*time.Second)
+	r.widen(t, "4,000", testlines.FixedLine(4000))
 	r.narrow(t, "mobile 850", mobileLine(850), 30*time.Second)
-	if slices.ContainsFunc(r.viewers, func(v *lineViewer) bool { return v.source == ofWorker }) {
+	if slices.ContainsFunc(r.Viewers, func(v *testlines.Viewer) bool { return v.Source == testlines.OfWorker }) {
 		r.kill(t, worker)
 	}
 	r.widen(t, "mobile 2,500", mobileLine(2500))
 }
 
 // observe lets time pass, and then calls record with what each viewer got.
-func (r lineRound) observe(t *testing.T, phase string, d time.Duration, record func(*lineViewer, viewing)) {
+func (r lineRound) observe(t *testing.T, phase string, d time.Duration, record func(*testlines.Viewer, testlines.Viewing)) {
 	from := time.Now()
 	time.Sleep(d)
 	r.collect(t, phase, from, from.Add(d), record)
 }
 
-func (r lineRound) collect(t *testing.T, phase string, from, to time.Time, record func(*lineViewer, viewing)) {
-	for _, v := range r.viewers {
-		seen := v.viewing(t, from, to)
+func (r lineRound) collect(t *testing.T, phase string, from, to time.Time, record func(*testlines.Viewer, testlines.Viewing)) {
+	for _, v := range r.Viewers {
+		seen := v.Viewing(t, from, to)
 		t.Logf("%s: %s: %s", phase, v, seen)
 		record(v, seen)
 	}
 }
 
 func (r lineRound) narrow(t *testing.T, phase string, s netpath.Shape, d time.Duration) {
-	r.reshape(s)
-	r.observe(t, phase, d, func(v *lineViewer, seen viewing) {
+	r.Reshape(s)
+	r.observe(t, phase, d, func(v *testlines.Viewer, seen testlines.Viewing) {
 		r.results.add(phase+": frozen, %", v, 100*seen.Frozen/d.Seconds())
 		r.results.add(phase+": silent, %", v, 100*seen.Silent/d.Seconds())
 		r.results.add(phase+": latency, s", v, seen.Latency)
@@ -101,20 +102,20 @@ func (r lineRound) narrow(t *testing.T, phase string, s netpath.Shape, d time.Du
 }
 
 func (r lineRound) widen(t *testing.T, phase string, s netpath.Shape) {
-	r.reshape(s)
+	r.Reshape(s)
 	from := time.Now()
-	below := func(v *lineViewer) (below bool) {
-		if v.way != byHLS { // which can take a minute
-			v.page.Evaluate(t, fmt.Sprintf("player.stats.quality < %d || window.height < %[1]d", bestHeight), &below)
+	below := func(v *testlines.Viewer) (below bool) {
+		if v.Way != testlines.ByHLS { // which can take a minute
+			v.Page.Evaluate(t, fmt.Sprintf("player.stats.quality < %d || window.height < %[1]d", testlines.BestHeight), &below)
 		}
 		return below
 	}
 	for waiting := true; waiting; time.Sleep(time.Second) {
-		waiting = time.Since(from) < 25*time.Second && slices.ContainsFunc(r.viewers, below)
+		waiting = time.Since(from) < 25*time.Second && slices.ContainsFunc(r.Viewers, below)
 	}
-	r.collect(t, phase, from, time.Now(), func(v *lineViewer, seen viewing) {
+	r.collect(t, phase, from, time.Now(), func(v *testlines.Viewer, seen testlines.Viewing) {
 		after := math.Inf(1)
-		if n := len(seen.Switches); n > 0 && seen.Switches[n-1].Height == bestHeight {
+		if n := len(seen.Switches); n > 0 && seen.Switches[n-1].Height == testlines.BestHeight {
 			after = seen.Switches[n-1].After
 		}
 		r.results.add(phase+": best rendition after, s", v, after)
@@ -122,31 +123,31 @@ func (r lineRound) widen(t *testing.T, phase string, s netpath.Shape) {
 }
 
 func (r lineRound) outage(t *testing.T) {
-	for _, v := range r.viewers {
-		if v.way != unshaped {
-			v.line.Cut(2 * time.Second)
+	for _, v := range r.Viewers {
+		if v.Way != testlines.Unshaped {
+			v.Line.Cut(2 * time.Second)
 		}
 	}
-	r.observe(t, "outage", 8*time.Second, func(v *lineViewer, seen viewing) { r.results.add("outage: silent, s", v, seen.Silent) })
+	r.observe(t, "outage", 8*time.Second, func(v *testlines.Viewer, seen testlines.Viewing) { r.results.add("outage: silent, s", v, seen.Silent) })
 }
 
 func (r lineRound) kill(t *testing.T, worker *testproc.Process) {
 	worker.Signal(syscall.SIGKILL)
-	r.observe(t, "worker killed", 6*time.Second, func(v *lineViewer, seen viewing) {
-		if v.source != ofWorker {
+	r.observe(t, "worker killed", 6*time.Second, func(v *testlines.Viewer, seen testlines.Viewing) {
+		if v.Source != testlines.OfWorker {
 			return
 		}
 		r.results.add("worker killed: silent, s", v, seen.Silent)
 		r.results.add("worker killed: frozen, s", v, seen.Frozen)
 		back := max(seen.Thawed, seen.Frozen)
 		for i, s := range seen.Switches {
-			if s.Height == bestHeight { // the source stands in
+			if s.Height == testlines.BestHeight { // the source stands in
 				back = math.Inf(1)
-			} else if i > 0 && seen.Switches[i-1].Height == bestHeight {
+			} else if i > 0 && seen.Switches[i-1].Height == testlines.BestHeight {
 				back = s.After
 			}
 		}
-		if v.way != unshaped {
+		if v.Way != testlines.Unshaped {
 			r.results.add("worker killed: renditions back after, s", v, back)
 		}
 	})
@@ -165,7 +166,7 @@ type lineResults struct {
 	values   map[[2]string][]float64
 }
 
-func (r *lineResults) add(measure string, v *lineViewer, value float64) {
+func (r *lineResults) add(measure string, v *testlines.Viewer, value float64) {
 	if r.values == nil {
 		r.values = map[[2]string][]float64{}
 	}
@@ -177,7 +178,7 @@ func (r *lineResults) add(measure string, v *lineViewer, value float64) {
 }
 
 // report logs a Markdown table of the medians. One that misses its target is bold, and fails the test.
-func (r *lineResults) report(t *testing.T, viewers []*lineViewer) {
+func (r *lineResults) report(t *testing.T, viewers []*testlines.Viewer) {
 	var table strings.Builder
 	table.WriteString("| | target |")
 	for _, v := range viewers {
@@ -195,7 +196,7 @@ func (r *lineResults) report(t *testing.T, viewers []*lineViewer) {
 			if values := slices.Sorted(slices.Values(r.values[[2]string{measure, v.String()}])); len(values) > 0 {
 				median := values[len(values)/2]
 				cell = strings.Replace(fmt.Sprintf("%.1f", median), "+Inf", "not reached", 1)
-				if limited && median > target && v.way != byHLS && (v.source != ofOne || !strings.Contains(measure, "frozen")) {
+				if limited && median > target && v.Way != testlines.ByHLS && (v.Source != testlines.OfOne || !strings.Contains(measure, "frozen")) {
 					t.Errorf("%s: %s: %.2f, want %v at most", v, measure, median, target)
 					cell = "**" + cell + "**"
 				}

@@ -1,6 +1,6 @@
-//go:build timing && long
+//go:build long
 
-package timing
+package audience
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/moqmesh/moqmesh/control/heartbeat"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
@@ -22,7 +23,7 @@ import (
 // told 503, and ask again as the player does. Meanwhile an agent's heartbeats are answered before the next is due.
 func TestStormAtTheAPI(t *testing.T) {
 	const viewers, target, interval = 5000, 25 * time.Second, 2 * time.Second
-	preferUs(t)
+	testtiming.PreferUs(t)
 	a := openBox(t).gather(0, 0)
 	a.Must(a.t, "PATCH", "/v1/streams/"+a.stream, a.key, map[string]any{"seats": viewers}, nil)
 

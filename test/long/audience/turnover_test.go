@@ -1,6 +1,6 @@
-//go:build timing && long
+//go:build long
 
-package timing
+package audience
 
 import (
 	"context"
