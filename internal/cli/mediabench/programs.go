@@ -92,7 +92,7 @@ func (p *programs) program(name string) string { return filepath.Join(p.cfg.Prog
 
 // startRelay starts a relay for everybody, on the processors of the load.
 func (p *programs) startRelay(ctx context.Context, addr string, args ...string) error {
-	args = append(args, "--listen", addr, "--listen-tls-generate", "localhost", "--web-http-listen", addr, "--auth-public", "**", "--admission=false")
+	args = append(args, "--listen", addr, "--listen-tls-generate", "localhost", "--web-http-listen", addr, "--auth-public", "**")
 	cmd := p.command(ctx, "", p.program("moqmesh-relay"), args...)
 	cmd.Env = append(os.Environ(), "GOGC=50") // or its heap would still be growing, and faulting in pages, when we measure
 	_, err := p.start(ctx, "the relay", cmd, addr)
