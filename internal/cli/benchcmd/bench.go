@@ -28,6 +28,7 @@ func benchMain(ctx context.Context, args []string, std cli.Streams) int {
 	list := []cli.Command{
 		{Name: "fanout", Summary: "load any relay with one publisher and many viewers", Main: benchFanoutMain},
 		{Name: "compare", Summary: "compare several relays and write a report", Main: benchCompareMain},
+		{Name: "regress", Summary: "compare this build with a release, and fail if it is worse", Main: benchRegressMain},
 		{Name: "capacity", Summary: "find how many viewers a relay serves on one core", Main: benchCapacityMain},
 		{Name: "path", Summary: "compare relays by a live stream over bad networks", Main: benchPathMain},
 		{Name: "failover", Summary: "break meshes, and measure what a viewer sees", Main: benchFailoverMain},

@@ -66,7 +66,7 @@ func benchSoak(ctx context.Context, args []string, std cli.Streams) error {
 
 // ourRelay is the one that lies beside this program.
 func ourRelay(self string) bench.Relay {
-	return bench.Relay{Name: "moqmesh-relay", Program: filepath.Join(filepath.Dir(self), "moqmesh-relay"), Config: bench.OurConfig}
+	return relayIn(filepath.Dir(self), bench.OurConfig)
 }
 
 // soakAndWrite keeps the result also when it is bad.
