@@ -8,8 +8,12 @@ import (
 // Track is what is stored of a track, hidden or not.
 type Track struct {
 	Account string
-	Pages   []Page // the oldest first
-	Open    int64  // bytes that are still being written: they count, but cannot be removed
+	// Pages is the number of pages, and Bytes their size.
+	Pages int
+	Bytes int64
+	// Page returns a page, counted from the oldest. It is called only for pages up to a limit.
+	Page func(page int) Page
+	Open int64 // bytes that are still being written: they count, but cannot be removed
 	// Chunks returns those of a page; nil = its index is not available. It is called only for pages near a limit.
 	Chunks func(page int) []Chunk
 }
@@ -63,12 +67,11 @@ func (c Cut) Rules(from, to int64) iter.Seq2[Rule, int64] {
 type cursor struct {
 	Cut
 	track  *Track
-	size   int64 // of all its pages
 	inPage int64 // bytes of Cut.Chunks
 }
 
-func (c *cursor) done() bool  { return c.Pages == len(c.track.Pages) }
-func (c *cursor) page() *Page { return &c.track.Pages[c.Pages] }
+func (c *cursor) done() bool { return c.Pages == c.track.Pages }
+func (c *cursor) page() Page { return c.track.Page(c.Pages) }
 
 // set makes c a copy of another cursor.
 func (c *cursor) set(o *cursor) {

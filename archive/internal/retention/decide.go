@@ -38,9 +38,6 @@ func (t Terms) beyond(p Policy, now int64, tracks []Track) []*cursor {
 	all := make([]*cursor, len(tracks))
 	for i := range tracks {
 		c := &cursor{track: &tracks[i]}
-		for _, page := range c.track.Pages {
-			c.size += page.Bytes
-		}
 		t.expire(c, Age, now, p.Age)
 		t.expire(c, AccountAge, now, p.of(c.track.Account).Age)
 		all[i] = c
@@ -76,7 +73,7 @@ func (t Terms) expire(c *cursor, rule Rule, now int64, age time.Duration) {
 }
 
 // clockOf converts now to the clock by which a page is dated.
-func (t Terms) clockOf(p *Page, now int64) int64 {
+func (t Terms) clockOf(p Page, now int64) int64 {
 	switch {
 	case p.Steady:
 		return t.Now - p.Skew
@@ -93,7 +90,7 @@ func shrinkTo(tracks []*cursor, rule Rule, limit int64) {
 	}
 	excess := -limit
 	for _, c := range tracks {
-		excess += c.size - c.Bytes + c.track.Open
+		excess += c.track.Bytes - c.Bytes + c.track.Open
 	}
 	shrink(tracks, rule, excess)
 }
@@ -103,7 +100,7 @@ func makeRoom(all []*cursor, d Disk, reserve int64) {
 	needed, sizes := reserve-d.Free, make(map[string]int64)
 	for _, c := range all {
 		needed -= c.Bytes
-		sizes[c.track.Account] += c.size - c.Bytes
+		sizes[c.track.Account] += c.track.Bytes - c.Bytes
 	}
 	if d.Size == 0 || needed <= 0 {
 		return

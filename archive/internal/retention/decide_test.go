@@ -4,11 +4,13 @@ import "testing"
 
 // trackOf has pages of two chunks of 10 bytes, one each millisecond from a date on. It notes which indexes are read.
 func trackOf(pages int, from int64, read map[int]bool) (t Track) {
-	for i := range int64(pages) {
-		t.Pages = append(t.Pages, Page{Chunk: Chunk{20, from + 2*i, from + 2*i + 1}, Count: 2})
+	t.Pages, t.Bytes = pages, 20*int64(pages)
+	t.Page = func(i int) Page {
+		first := from + 2*int64(i)
+		return Page{Chunk: Chunk{20, first, first + 1}, Count: 2}
 	}
 	t.Chunks = func(i int) []Chunk {
-		p := t.Pages[i]
+		p := t.Page(i)
 		read[i] = true
 		return []Chunk{{10, p.First, p.First}, {10, p.Last, p.Last}}
 	}

@@ -55,7 +55,7 @@ type moment struct {
 	date int64
 }
 
-func (p *Page) at(date int64) moment { return moment{p.Boot, date + p.Skew} }
+func (p Page) at(date int64) moment { return moment{p.Boot, date + p.Skew} }
 
 func (m moment) before(o moment) bool {
 	return cmp.Or(cmp.Compare(m.boot, o.boot), cmp.Compare(m.date, o.date)) < 0

@@ -52,7 +52,12 @@ func (r *Run) purge(ctx context.Context) (err error) {
 
 func (t *Track) purge(ctx context.Context) (err error) {
 	t.mu.Lock()
-	due := slices.DeleteFunc(slices.Clone(t.state.Pages), func(p *page) bool { return p.Deleted == p.Condemned && !p.spent() })
+	var due []*page
+	for _, p := range t.state.Pages {
+		if p.Deleted != p.Condemned || p.spent() {
+			due = append(due, p)
+		}
+	}
 	t.mu.Unlock()
 	// The manifest goes first, so that a crash leaves nothing listed that is gone. On a full disk it has to follow instead.
 	_ = t.save()

@@ -2,6 +2,7 @@ package store
 
 import (
 	"os"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -121,4 +122,31 @@ func TestManyChunks(t *testing.T) {
 			t.Errorf("log:\n%s", log)
 		}
 	})
+}
+
+// TestRetentionCopiesNoHistory counts what a pass allocates for pages that no limit reaches. With a copy of each, a
+// large archive spends its time collecting garbage, and requests wait for that.
+func TestRetentionCopiesNoHistory(t *testing.T) {
+	const pages, maxBytesPerPage = 20_000, 32
+	s, _ := open(t, t.TempDir(), Options{})
+	w := video(t, s, "cam", "run")
+	check(t, w.Close())
+	now := time.Now().UnixMilli()
+	for n := range int64(pages) {
+		extent := Extent{Bytes: 1, Groups: 1, First: now, Last: now}
+		w.state.Pages = append(w.state.Pages, &page{Number: n, Chunks: 1, Extent: extent})
+	}
+	policy := Policy{Limits: Limits{Age: time.Hour, Bytes: 2 * pages}, MinFree: 1}
+	s.Retain(t.Context(), policy) // saves the manifests
+
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	s.Retain(t.Context(), policy)
+	runtime.ReadMemStats(&after)
+	if got := (after.TotalAlloc - before.TotalAlloc) / pages; got > maxBytesPerPage {
+		t.Errorf("a pass allocates %d bytes for each page, want at most %d", got, maxBytesPerPage)
+	}
+	if got := w.Extent().Groups; got != pages {
+		t.Errorf("%d groups are left, want all %d", got, pages)
+	}
 }

@@ -16,11 +16,20 @@ type stock struct {
 	track   *Track
 	pages   []*page // one for each of Pages
 	freeing int64   // bytes of condemned chunks whose files remain
+
+	// now is the moment of the pass, and date the time of day then.
+	now  time.Time
+	date int64
+	// described holds only the pages that are open or that a limit has reached: an archive can have millions.
+	described map[int]retention.Page
+	// hiding counts the pages up to the last one in which an earlier pass has hidden chunks.
+	hiding int
 }
 
 // takeStock describes the track at the moment now, for which terms were made.
 func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Terms) *stock {
-	s, loaded := &stock{track: t}, make(map[int][]retention.Chunk)
+	s := &stock{track: t, now: now, date: terms.Now, described: make(map[int]retention.Page)}
+	loaded := make(map[int][]retention.Chunk)
 	s.Account = share.Account(t.run.Broadcast)
 	s.Chunks = func(i int) []retention.Chunk {
 		if _, ok := loaded[i]; !ok {
@@ -30,27 +39,68 @@ func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Te
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	s.pages = make([]*page, 0, len(t.state.Pages))
 	for _, p := range t.state.Pages {
-		e := p.kept()
-		if p.writing {
-			s.Open = int64(p.chunks[len(p.chunks)-1].Size)
-			e.Bytes -= s.Open
+		t.correctDatesLocked(p, now, terms.Latest)
+		s.freeing += p.freeing
+		s.Open += p.unsealedBytes()
+		if p.sealed() <= p.Condemned {
+			continue
 		}
-		entry := retention.Page{Chunk: retention.Chunk{Bytes: e.Bytes, First: e.First, Last: e.Last}, Count: p.sealed() - p.Condemned, Boot: p.Boot, Skew: p.Skew}
-		if entry.Steady = !p.began.IsZero(); entry.Steady {
-			own := p.beganAt + now.Sub(p.began).Milliseconds()
-			entry.Skew = terms.Now - own
-			t.noteSkewLocked(p, terms.Latest-own)
-		} else if p.Skew > 0 && p.NotAfter == 0 && e.Last+p.Skew > terms.Latest+retention.ClockTolerance.Milliseconds() {
-			p.NotAfter = max(terms.Latest, e.Last) // the jump that the skew made up for has been undone
-			t.file.dirty.Store(true)
+		if p.Open { // it grows during the pass
+			s.described[len(s.pages)] = s.describeLocked(p)
 		}
-		entry.NotAfter = p.NotAfter
-		if s.freeing += p.freeing; entry.Count > 0 {
-			s.Pages, s.pages = append(s.Pages, entry), append(s.pages, p)
+		s.pages = append(s.pages, p)
+		s.Bytes += p.hidden.Bytes + p.Bytes - p.unsealedBytes()
+		if max(p.Unlisted, p.closed) > p.Condemned || len(p.closing) > 0 {
+			s.hiding = len(s.pages)
 		}
 	}
+	s.Pages, s.Page = len(s.pages), s.page
 	return s
+}
+
+// page describes a page when a limit first reaches it, and gives the same answer for the rest of the pass.
+func (s *stock) page(i int) retention.Page {
+	if _, ok := s.described[i]; !ok {
+		s.track.mu.Lock()
+		defer s.track.mu.Unlock()
+		s.described[i] = s.describeLocked(s.pages[i])
+	}
+	return s.described[i]
+}
+
+func (s *stock) describeLocked(p *page) retention.Page {
+	e := p.kept()
+	entry := retention.Page{
+		Chunk: retention.Chunk{Bytes: e.Bytes - p.unsealedBytes(), First: e.First, Last: e.Last},
+		Count: p.sealed() - p.Condemned, Boot: p.Boot, Skew: p.Skew, NotAfter: p.NotAfter, Steady: !p.began.IsZero(),
+	}
+	if entry.Steady {
+		entry.Skew = s.date - p.clockAt(s.now)
+	}
+	return entry
+}
+
+// unsealedBytes returns the size of the chunk that is being written.
+func (p *page) unsealedBytes() int64 {
+	if !p.writing {
+		return 0
+	}
+	return int64(p.chunks[len(p.chunks)-1].Size)
+}
+
+// clockAt returns the date of a moment by the clock of a page that this process has written.
+func (p *page) clockAt(now time.Time) int64 { return p.beganAt + now.Sub(p.began).Milliseconds() }
+
+// correctDatesLocked notes in a page how changes of the clock affect its dates.
+func (t *Track) correctDatesLocked(p *page, now time.Time, latest int64) {
+	if !p.began.IsZero() {
+		t.noteSkewLocked(p, latest-p.clockAt(now))
+	} else if p.Skew > 0 && p.NotAfter == 0 && p.kept().Last+p.Skew > latest+retention.ClockTolerance.Milliseconds() {
+		p.NotAfter = max(latest, p.kept().Last) // the jump that the skew made up for has been undone
+		t.file.dirty.Store(true)
+	}
 }
 
 // noteSkewLocked tells later processes how far the dates of a page are behind.
@@ -63,9 +113,9 @@ func (t *Track) noteSkewLocked(p *page, skew int64) {
 }
 
 func (s *stock) load(ctx context.Context, i int) (list []retention.Chunk) {
-	p := s.pages[i]
+	p, count := s.pages[i], s.page(i).Count
 	_ = s.track.withChunks(ctx, p, func(chunks []chunk.Summary) { // the error is logged
-		for _, c := range chunks[p.Condemned:][:s.Pages[i].Count] {
+		for _, c := range chunks[p.Condemned:][:count] {
 			list = append(list, retention.Chunk{Bytes: int64(c.Size), First: c.Spans[0].Arrival, Last: c.Last})
 		}
 	})
@@ -79,7 +129,7 @@ func (s *stock) load(ctx context.Context, i int) (list []retention.Chunk) {
 func (s *stock) within(c retention.Cut, page int) int {
 	switch {
 	case page < c.Pages:
-		return s.Pages[page].Count
+		return s.page(page).Count
 	case page == c.Pages:
 		return c.Chunks
 	}
@@ -93,15 +143,17 @@ func (s *stock) carryOut(ctx context.Context, v retention.Verdict, grace time.Du
 	if v.Hide.Bytes > 0 {
 		t.run.pinZero()
 	}
-	for i, p := range s.pages {
+	affected := min(max(v.Hide.Pages+1, s.hiding), len(s.pages))
+	for i, p := range s.pages[:affected] {
+		toHide, toDelete := s.within(v.Hide, i), s.within(v.Delete, i)
 		t.mu.Lock()
-		unlist := p.Condemned + s.within(v.Hide, i)
+		unlist := p.Condemned + toHide
 		if first && (t.state.Ended || i < len(s.pages)-1) {
 			p.closeAfter(unlist, 0)
 		} else {
 			p.closeAfter(unlist, grace)
 		}
-		condemn := min(p.Condemned+s.within(v.Delete, i), p.closed)
+		condemn := min(p.Condemned+toDelete, p.closed)
 		t.mu.Unlock()
 		back, gone := t.divide(ctx, p, condemn, unlist)
 		restored, condemned = restored+back, condemned+gone
