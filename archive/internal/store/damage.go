@@ -34,11 +34,12 @@ func (t *Track) partFailed(ctx context.Context, p part, cause error) error {
 		return fs.ErrNotExist
 	}
 	t.withPageOf(p, func(page *page) {
-		if page.damaged == nil {
-			page.damaged = make(map[uint64]string)
+		notes := page.editNotes()
+		if notes.damaged == nil {
+			notes.damaged = make(map[uint64]string)
 		}
-		if len(page.damaged) < maxDamaged {
-			page.damaged[p.Group] = p.key
+		if len(notes.damaged) < maxDamaged {
+			notes.damaged[p.Group] = p.key
 		}
 	})
 	_ = s.readFailed(ctx, cause) // it names files, which are for the log only
@@ -48,8 +49,8 @@ func (t *Track) partFailed(ctx context.Context, p part, cause error) error {
 // partRead notes that all frames of a part were good.
 func (t *Track) partRead(p part) {
 	t.withPageOf(p, func(page *page) {
-		if page.damaged[p.Group] == p.key {
-			delete(page.damaged, p.Group)
+		if page.readNotes().damaged[p.Group] == p.key {
+			delete(page.notes.damaged, p.Group)
 		}
 	})
 }
@@ -70,7 +71,9 @@ func (r *Run) Unreadable() (groups int) {
 	for _, t := range r.Tracks() {
 		t.mu.Lock()
 		for _, p := range t.state.Pages {
-			groups += max(p.missing, len(p.damaged))
+			if p.notes != nil {
+				groups += max(p.notes.missing, len(p.notes.damaged))
+			}
 		}
 		t.mu.Unlock()
 	}
@@ -80,8 +83,11 @@ func (r *Run) Unreadable() (groups int) {
 // notePresent compares the chunks that exist with those that are kept, and returns the bytes that are missing.
 func (p *page) notePresent(chunks []chunk.Summary) (lost int64) {
 	kept, present := p.kept(), extentOf(chunks)
-	if p.missing, lost = 0, kept.Bytes-present.Bytes; lost > 0 {
-		p.missing = max(kept.Groups-present.Groups, 1)
+	lost = kept.Bytes - present.Bytes
+	if lost > 0 {
+		p.editNotes().missing = max(kept.Groups-present.Groups, 1)
+	} else if p.notes != nil {
+		p.notes.missing = 0
 	}
 	return lost
 }

@@ -75,10 +75,16 @@ type page struct {
 	Open      bool   `json:"open,omitempty"`      // chunks are being added
 	Local     bool   `json:"local,omitempty"`     // not all of its files are in a bucket
 
-	chunks    []chunk.Summary // nil once the page is closed and its index is saved
 	writing   bool            // the last chunk is not sealed
+	chunks    []chunk.Summary // nil once the page is closed and its index is saved
 	uploading int             // files in the queue
+	// notes is nil for a page from an earlier process, until editNotes is called.
+	notes *pageNotes
+}
 
+// pageNotes is the state of a page that this process has written, cut or found damaged. Most pages of a large archive
+// have none, which halves their memory.
+type pageNotes struct {
 	hidden  Extent     // of the chunks that are unlisted, but not condemned
 	closed  int        // how many of the unlisted chunks are past their grace
 	closing []deadline // of the others, the oldest first
@@ -88,6 +94,22 @@ type page struct {
 
 	missing int               // groups that begin in chunks without a file
 	damaged map[uint64]string // groups that a read has failed for, with the key of the chunk
+}
+
+// readNotes returns a copy of the page's notes, or empty ones.
+func (p *page) readNotes() pageNotes {
+	if p.notes == nil {
+		return pageNotes{}
+	}
+	return *p.notes
+}
+
+// editNotes returns the page's notes, which it creates if there are none.
+func (p *page) editNotes() *pageNotes {
+	if p.notes == nil {
+		p.notes = new(pageNotes)
+	}
+	return p.notes
 }
 
 // MarshalJSON stores hidden chunks like listed ones, so that hiding changes no file.
@@ -100,7 +122,7 @@ func (p *page) MarshalJSON() ([]byte, error) {
 
 // kept adds up the chunks that are listed or hidden.
 func (p *page) kept() Extent {
-	sum := p.hidden
+	sum := p.readNotes().hidden
 	sum.add(p.Extent)
 	return sum
 }
@@ -114,13 +136,13 @@ func (p *page) sealed() int {
 }
 
 // firstReadable is the index of the first chunk that readers get.
-func (p *page) firstReadable() int { return max(p.Condemned, p.closed) }
+func (p *page) firstReadable() int { return max(p.Condemned, p.readNotes().closed) }
 
 // summarise sets the totals of the page.
 func (p *page) summarise(chunks []chunk.Summary) {
 	p.Chunks, p.MinGroup, p.MaxGroup = len(chunks), 1<<64-1, 0
 	p.Unlisted, p.Condemned, p.Deleted = min(p.Unlisted, p.Chunks), min(p.Condemned, p.Chunks), min(p.Deleted, p.Chunks)
-	p.hidden, p.Extent = extentOf(chunks[p.Condemned:p.Unlisted]), extentOf(chunks[p.Unlisted:])
+	p.editNotes().hidden, p.Extent = extentOf(chunks[p.Condemned:p.Unlisted]), extentOf(chunks[p.Unlisted:])
 	for _, c := range chunks {
 		for _, s := range c.Spans {
 			p.MinGroup, p.MaxGroup = min(p.MinGroup, s.Group), max(p.MaxGroup, s.Group)

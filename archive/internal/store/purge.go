@@ -98,7 +98,7 @@ func (t *Track) deleteChunks(ctx context.Context, p *page) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p.Deleted, p.freeing = p.Condemned, 0 // a restart may delete them again, which does no harm
+	p.Deleted, p.editNotes().freeing = p.Condemned, 0 // a restart may delete them again, which does no harm
 	return nil
 }
 

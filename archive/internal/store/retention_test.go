@@ -3,6 +3,7 @@ package store
 import (
 	"os"
 	"runtime"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -145,6 +146,9 @@ func TestRetentionCopiesNoHistory(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	if got := (after.TotalAlloc - before.TotalAlloc) / pages; got > maxBytesPerPage {
 		t.Errorf("a pass allocates %d bytes for each page, want at most %d", got, maxBytesPerPage)
+	}
+	if slices.ContainsFunc(w.state.Pages[1:], func(p *page) bool { return p.notes != nil }) {
+		t.Error("a pass leaves notes on pages that no limit reaches")
 	}
 	if got := w.Extent().Groups; got != pages {
 		t.Errorf("%d groups are left, want all %d", got, pages)

@@ -42,7 +42,9 @@ func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Te
 	s.pages = make([]*page, 0, len(t.state.Pages))
 	for _, p := range t.state.Pages {
 		t.correctDatesLocked(p, now, terms.Latest)
-		s.freeing += p.freeing
+		if p.notes != nil {
+			s.freeing += p.notes.freeing
+		}
 		s.Open += p.unsealedBytes()
 		if p.sealed() <= p.Condemned {
 			continue
@@ -51,8 +53,12 @@ func (t *Track) takeStock(ctx context.Context, now time.Time, terms retention.Te
 			s.described[len(s.pages)] = s.describeLocked(p)
 		}
 		s.pages = append(s.pages, p)
-		s.Bytes += p.hidden.Bytes + p.Bytes - p.unsealedBytes()
-		if max(p.Unlisted, p.closed) > p.Condemned || len(p.closing) > 0 {
+		s.Bytes += p.Bytes - p.unsealedBytes()
+		if p.notes == nil {
+			continue
+		}
+		s.Bytes += p.notes.hidden.Bytes
+		if max(p.Unlisted, p.notes.closed) > p.Condemned || len(p.notes.closing) > 0 {
 			s.hiding = len(s.pages)
 		}
 	}
@@ -74,7 +80,7 @@ func (s *stock) describeLocked(p *page) retention.Page {
 	e := p.kept()
 	entry := retention.Page{
 		Chunk: retention.Chunk{Bytes: e.Bytes - p.unsealedBytes(), First: e.First, Last: e.Last},
-		Count: p.sealed() - p.Condemned, Boot: p.Boot, Skew: p.Skew, NotAfter: p.NotAfter, Steady: !p.began.IsZero(),
+		Count: p.sealed() - p.Condemned, Boot: p.Boot, Skew: p.Skew, NotAfter: p.NotAfter, Steady: p.steady(),
 	}
 	if entry.Steady {
 		entry.Skew = s.date - p.clockAt(s.now)
@@ -90,12 +96,17 @@ func (p *page) unsealedBytes() int64 {
 	return int64(p.chunks[len(p.chunks)-1].Size)
 }
 
-// clockAt returns the date of a moment by the clock of a page that this process has written.
-func (p *page) clockAt(now time.Time) int64 { return p.beganAt + now.Sub(p.began).Milliseconds() }
+// steady reports whether this process has written the page.
+func (p *page) steady() bool { return p.notes != nil && !p.notes.began.IsZero() }
+
+// clockAt returns the date of a moment by the clock of a steady page.
+func (p *page) clockAt(now time.Time) int64 {
+	return p.notes.beganAt + now.Sub(p.notes.began).Milliseconds()
+}
 
 // correctDatesLocked notes in a page how changes of the clock affect its dates.
 func (t *Track) correctDatesLocked(p *page, now time.Time, latest int64) {
-	if !p.began.IsZero() {
+	if p.steady() {
 		t.noteSkewLocked(p, latest-p.clockAt(now))
 	} else if p.Skew > 0 && p.NotAfter == 0 && p.kept().Last+p.Skew > latest+retention.ClockTolerance.Milliseconds() {
 		p.NotAfter = max(latest, p.kept().Last) // the jump that the skew made up for has been undone
@@ -153,7 +164,7 @@ func (s *stock) carryOut(ctx context.Context, v retention.Verdict, grace time.Du
 		} else {
 			p.closeAfter(unlist, grace)
 		}
-		condemn := min(p.Condemned+toDelete, p.closed)
+		condemn := min(p.Condemned+toDelete, p.readNotes().closed)
 		t.mu.Unlock()
 		back, gone := t.divide(ctx, p, condemn, unlist)
 		restored, condemned = restored+back, condemned+gone
@@ -172,30 +183,34 @@ type deadline struct {
 
 // closeAfter closes the first chunks to readers once they have been off the list for grace, and opens all others.
 func (p *page) closeAfter(unlisted int, grace time.Duration) {
-	p.closed = min(p.firstReadable(), unlisted)
-	known := p.closed
-	for i := range p.closing {
-		known = min(p.closing[i].chunks, unlisted)
-		p.closing[i].chunks = known
+	notes := p.editNotes()
+	notes.closed = min(p.firstReadable(), unlisted)
+	known := notes.closed
+	for i := range notes.closing {
+		known = min(notes.closing[i].chunks, unlisted)
+		notes.closing[i].chunks = known
 	}
 	if unlisted > known {
-		p.closing = append(p.closing, deadline{unlisted, time.Now()})
+		notes.closing = append(notes.closing, deadline{unlisted, time.Now()})
 	}
-	for len(p.closing) > 0 && time.Since(p.closing[0].since) >= grace {
-		p.closed, p.closing = p.closing[0].chunks, p.closing[1:]
+	for len(notes.closing) > 0 && time.Since(notes.closing[0].since) >= grace {
+		notes.closed, notes.closing = notes.closing[0].chunks, notes.closing[1:]
 	}
 }
 
 // divide sets how many chunks of a page are condemned and unlisted. It needs the index unless all that is kept fares alike.
 func (t *Track) divide(ctx context.Context, p *page, condemn, unlist int) (restored, condemned int64) {
 	set := func(hidden, listed Extent) {
+		notes := p.editNotes()
 		restored = max(listed.Bytes-p.Bytes, 0)
 		if condemn > p.Condemned {
 			condemned = max(p.kept().Bytes-hidden.Bytes-listed.Bytes, 0)
-			p.missing, p.damaged = 0, nil // what remains of them is found again
+			notes.missing, notes.damaged = 0, nil // what remains of them is found again
 			t.file.dirty.Store(true)
 		}
-		p.Condemned, p.Unlisted, p.hidden, p.Extent, p.freeing = condemn, unlist, hidden, listed, p.freeing+condemned
+		p.Condemned, p.Unlisted, p.Extent = condemn, unlist, listed
+		notes.hidden = hidden
+		notes.freeing += condemned
 		t.changed.Open()
 	}
 	needsIndex := false

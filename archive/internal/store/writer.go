@@ -133,7 +133,7 @@ func (w *Writer) create(r chunk.Record) error {
 	}
 	if w.page == nil {
 		p := &page{Number: r.Arrival / 1000, MinGroup: r.Group, Open: true, Local: true, chunks: []chunk.Summary{}}
-		p.Boot, p.began, p.beganAt = w.run.store.boot, time.Now(), w.run.Now()
+		p.Boot, p.notes = w.run.store.boot, &pageNotes{began: time.Now(), beganAt: w.run.Now()}
 		w.update(func() {
 			if pages := w.state.Pages; len(pages) > 0 {
 				p.Number = max(p.Number, pages[len(pages)-1].Number+1)
@@ -212,7 +212,7 @@ func (w *Writer) advance() error {
 		err = w.run.store.files.sync(w.file)
 	}
 	if w.file == nil && w.page != nil {
-		if now-w.page.beganAt >= pageTime.Milliseconds() {
+		if now-w.page.notes.beganAt >= pageTime.Milliseconds() {
 			err = errors.Join(err, w.closePage())
 		} else if err == nil {
 			err = w.savePage() // in case that has failed before
