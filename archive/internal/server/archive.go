@@ -123,6 +123,7 @@ func newServer(ctx context.Context, cfg conf.Config, l link, origin *moq.Origin,
 	if err := s.Reload(cfg); err != nil {
 		return nil, err
 	}
+	<-s.reloadc // Reload has asked for a pass of retention, which is this one
 	s.store.Apply(ctx, s.policy())
 	if err := s.listen(ctx, cfg); err != nil {
 		return nil, err

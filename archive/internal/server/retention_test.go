@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/archive/internal/conf"
+	"github.com/moqmesh/moqmesh/archive/internal/store"
 	"github.com/moqmesh/moqmesh/internal/config"
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
 )
@@ -75,6 +76,29 @@ func TestListSaysWhatIsMissing(t *testing.T) {
 		r.start()
 		if time.Sleep(10 * time.Second); r.only().Unreadable != 3 {
 			t.Errorf("listed %+v, want 3 unreadable groups", r.only())
+		}
+	})
+}
+
+// TestStartAppliesLimitsOnce: the first requests do not wait for a repetition of the start's pass of retention.
+func TestStartAppliesLimitsOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.stop()
+		s, err := newServer(t.Context(), r.cfg, r.link, r.origin, store.Options{Log: r.log.Logger(), Sync: r.sync})
+		check(t, err)
+		t.Cleanup(func() { check(t, s.close()) })
+		hidden := &s.store.Counters.Hidden
+		hidden.Store(-1) // each pass sets it
+		go s.retain(t.Context())
+		synctest.Wait()
+		if hidden.Load() != -1 {
+			t.Error("a second pass follows at once")
+		}
+		time.Sleep(time.Second)
+		synctest.Wait()
+		if hidden.Load() == -1 {
+			t.Error("no pass removes the files of what the start has deleted")
 		}
 	})
 }

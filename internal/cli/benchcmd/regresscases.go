@@ -116,6 +116,7 @@ func (r regression) archive(ctx context.Context, folder string) ([]figure, error
 		{"lost by a kill, s", got.Lost.Seconds(), 0.1, "0"},
 		{"30 days: start, ms", millis(got.Start), 20, ""},
 		{"30 days: memory, MB", float64(got.IdleMemory) / 1e6, 10, ""},
+		{"30 days: CPU of a retention pass, ms", millis(got.IdleCPU), 20, ""},
 		{"30 days: list one broadcast, ms", millis(got.List), 0.5, "1"},
 	}, nil
 }

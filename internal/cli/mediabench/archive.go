@@ -37,6 +37,8 @@ type ArchiveResult struct {
 	// list the 30 days of one broadcast.
 	Start, List time.Duration
 	IdleMemory  uint64
+	// IdleCPU is the CPU time from the end of that start until idleTime after the listings.
+	IdleCPU time.Duration
 }
 
 const (
@@ -44,6 +46,8 @@ const (
 	settleTime = 12 * time.Second
 	// downTime is how long a recorder stays away after it was killed.
 	downTime = 10 * time.Second
+	// idleTime is long enough for the first pass of retention after a start.
+	idleTime = 3 * time.Second
 )
 
 // recorder is a program that records into the folder "recordings" of its programs.
@@ -175,6 +179,10 @@ func (r *ArchiveResult) measureCrash(ctx context.Context, p *programs, rec recor
 		return err
 	}
 	r.Start = time.Since(began)
+	started, err := proc.ReadProcess(process.PID())
+	if err != nil {
+		return err
+	}
 	var lists [5]time.Duration
 	for i := range lists {
 		began := time.Now()
@@ -185,8 +193,11 @@ func (r *ArchiveResult) measureCrash(ctx context.Context, p *programs, rec recor
 	}
 	slices.Sort(lists[:])
 	r.List = lists[len(lists)/2]
+	if err := timing.Sleep(ctx, idleTime); err != nil {
+		return err
+	}
 	idle, err := proc.ReadProcess(process.PID())
-	r.IdleMemory = idle.RSS
+	r.IdleMemory, r.IdleCPU = idle.RSS, idle.CPU-started.CPU
 	return err
 }
 
