@@ -37,10 +37,13 @@ func TestSlowLine(t *testing.T) {
 	for _, v := range l.Viewers {
 		v.Page.Become(t, `player.stats.quality === 180 && window.height === 180 && `+note+` === ""`)
 	}
+	widened := time.Now()
+	frozen := alone.Viewing(t, narrowed, widened).Frozen
 	for _, v := range l.Viewers {
-		seen := v.Viewing(t, narrowed, time.Now())
-		if t.Logf("%s: %s", v, seen); seen.Silent > time.Since(narrowed).Seconds()/3 {
-			t.Error("want silence for a third of the time at most, even on a busy machine")
+		seen := v.Viewing(t, narrowed, widened)
+		t.Logf("%s: %s", v, seen)
+		if seen.Silent > frozen/2 {
+			t.Errorf("want silence for at most half of the %.1f s that video without priority was frozen", frozen)
 		}
 	}
 }

@@ -24,29 +24,80 @@ import (
 // saturatedSocket is a WebSocket over a line, on which the server sends as much as it can at a low priority.
 type saturatedSocket struct {
 	server, client *qmux.Conn
-	received       atomic.Int64
+	counter
 }
 
-func (s *saturatedSocket) Write(p []byte) (int, error) {
-	s.received.Add(int64(len(p)))
+// counter counts the bytes that are written to it.
+type counter struct{ received atomic.Int64 }
+
+func (c *counter) Write(p []byte) (int, error) {
+	c.received.Add(int64(len(p)))
 	return len(p), nil
 }
 
-func (s *saturatedSocket) await(t *testing.T, bytes int64) {
+func (c *counter) await(t *testing.T, bytes int64) {
 	t.Helper()
 	testproc.Eventually(t, "data arrives", func() error {
-		if s.received.Load() < bytes {
+		if c.received.Load() < bytes {
 			return testproc.ErrNotYet
 		}
 		return nil
 	})
 }
 
+// rate returns the bytes per second with which an amount arrives, once half as much has ended the slow start.
+func (c *counter) rate(t *testing.T, amount int64) float64 {
+	t.Helper()
+	c.await(t, amount/2)
+	began, before := time.Now(), c.received.Load()
+	c.await(t, before+amount)
+	return float64(c.received.Load()-before) / time.Since(began).Seconds()
+}
+
+func layLine(t *testing.T, shape netpath.Shape) (near, far *testnet.Host, line *testnet.Line) {
+	t.Helper()
+	near, far = testnet.NewHost(t, "server", "10.199.0.1"), testnet.NewHost(t, "client", "10.199.0.2")
+	line = testnet.NewLine(t, near, far, 1)
+	line.Reshape(shape)
+	return near, far, line
+}
+
+// flood writes until that fails.
+func flood(w io.Writer) {
+	for frame := make([]byte, 20_000); ; {
+		if _, err := w.Write(frame); err != nil {
+			return
+		}
+	}
+}
+
+// plainTCPRate returns the bytes per second of a plain download over a line.
+func plainTCPRate(t *testing.T, shape netpath.Shape) float64 {
+	t.Helper()
+	var running sync.WaitGroup
+	defer running.Wait()
+	near, far, line := layLine(t, shape)
+	ln := near.ListenAt(t, line.Server)
+	defer func() { _ = ln.Close() }()
+	client, err := far.Dial(t.Context(), "tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = client.Close() }()
+	server, err := ln.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = server.Close() }()
+	var c counter
+	running.Go(func() { flood(server) })
+	running.Go(func() { _, _ = io.Copy(&c, client) })
+	return c.rate(t, int64(shape.Rate))
+}
+
 func saturateSocket(t *testing.T, shape netpath.Shape, proxied bool) *saturatedSocket {
 	t.Helper()
-	near, far := testnet.NewHost(t, "server", "10.199.0.1"), testnet.NewHost(t, "client", "10.199.0.2")
-	line := testnet.NewLine(t, near, far, 1)
-	line.Reshape(shape)
+	near, far, line := layLine(t, shape)
 	alpns, accepted := []string{"moq-lite-05"}, make(chan *qmux.Conn, 1)
 	var handler http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if conn, _, err := websocket.Accept(w, r, websocket.AcceptOptions{ALPNs: alpns}); err == nil {
@@ -76,13 +127,7 @@ func saturateSocket(t *testing.T, shape netpath.Shape, proxied bool) *saturatedS
 	running.Go(func() { _ = s.client.Run(t.Context()) })
 	out, in := s.open(t, 5)
 	running.Go(func() { _, _ = io.Copy(s, in) })
-	running.Go(func() {
-		for frame := make([]byte, 20_000); ; {
-			if _, err := out.Write(frame); err != nil {
-				return
-			}
-		}
-	})
+	running.Go(func() { flood(out) })
 	return s
 }
 
@@ -112,6 +157,9 @@ func (s *saturatedSocket) open(t *testing.T, urgency int8) (io.Writer, io.Reader
 // TestPrioritiesOverTCP: on a slow line an urgent stream waits for little more than what is in flight.
 // A long, fast line is still filled. Both also hold behind the proxy of "moqmesh up".
 func TestPrioritiesOverTCP(t *testing.T) {
+	const rate = 40e6 / 8
+	long := netpath.Shape{Rate: rate, Delay: 50 * time.Millisecond, Queue: rate / 2}
+	plain := plainTCPRate(t, long)
 	for name, proxied := range map[string]bool{"direct": false, "proxied": true} {
 		t.Run("slow, "+name, func(t *testing.T) {
 			t.Parallel()
@@ -128,14 +176,10 @@ func TestPrioritiesOverTCP(t *testing.T) {
 			}
 		})
 		t.Run("long, "+name, func(t *testing.T) {
-			const rate = 40e6 / 8
-			s := saturateSocket(t, netpath.Shape{Rate: rate, Delay: 50 * time.Millisecond, Queue: rate / 2}, proxied)
-			s.await(t, rate/2)
-			began, before := time.Now(), s.received.Load()
-			s.await(t, before+rate)
-			share := float64(s.received.Load()-before) / time.Since(began).Seconds() / rate
-			if t.Logf("%.0f %% of the line is used", 100*share); share < 0.4 {
-				t.Error("want 40 % even on a busy machine")
+			got := saturateSocket(t, long, proxied).rate(t, rate)
+			t.Logf("%.0f %% of the line is used, and %.0f %% by plain TCP", 100*got/rate, 100*plain/rate)
+			if got < 0.4*plain {
+				t.Error("want at least 0.4 times the rate of plain TCP")
 			}
 		})
 	}

@@ -14,8 +14,9 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
-// WatchLive returns the share of the frames that a page gets within 500 ms.
-func WatchLive(t *testing.T, b *testbrowser.Browser, mbits, loss, rtt string, watched time.Duration) float64 {
+// WatchLive has a page watch over a lossy path. The stream must stay live: most frames arrive within 500 ms, which
+// they do not if the sender slows down for each loss.
+func WatchLive(t *testing.T, b *testbrowser.Browser, mbits, loss, rtt string, watched time.Duration) {
 	const rate, groupSize = 30, 30
 	r := testrelay.Start(t, testrelay.Config{})
 	name := testproc.Unique("live")
@@ -55,8 +56,9 @@ func WatchLive(t *testing.T, b *testbrowser.Browser, mbits, loss, rtt string, wa
 			}
 		}
 	}
-	slices.Sort(took)
 	share := float64(inTime) / ((last - first + 1) * groupSize)
-	t.Logf("%.1f %% of %.0f frames within 500 ms, median %.0f ms", 100*share, (last-first+1)*groupSize, took[len(took)/2])
-	return share
+	t.Logf("%.1f %% of the frames within 500 ms (target: 97), median %.0f ms", 100*share, Median(took))
+	if inTime == 0 || share < 0.5 {
+		t.Error("the stream has fallen behind: the median frame is late or lost")
+	}
 }

@@ -171,7 +171,7 @@ var calls = map[string]func(a *audience, count int){
 
 // TestAudience measures what calls take of the API's CPU time, at a stream with 100 viewers and at a large one,
 // in turn. Then 200 viewers a second leave the large one, as agents report it, and as many
-// come: that takes less than one CPU.
+// come and get their seats.
 func TestAudience(t *testing.T) {
 	const seated, waiting = 20_000, 5000
 	testtiming.PreferUs(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/test/testlines"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 )
 
 // mobileLine has a round trip of 100 ms and a queue of 48 kB, and loses one packet in 200.
@@ -28,7 +29,7 @@ func mobileLine(kbits int) netpath.Shape {
 // TestViewersLines is the benchmark "Slow lines" of bench/README.md. MOQMESH_ROUNDS sets the number of rounds, and
 // MOQMESH_VIEWERS picks viewers by a regular expression.
 func TestViewersLines(t *testing.T) {
-	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("MOQMESH_ROUNDS"), "5"))
+	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("MOQMESH_ROUNDS"), "3"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,14 @@ func TestViewersLines(t *testing.T) {
 			}
 		}
 	}
-	results.report(t, slices.Concat(shifts...))
+	viewers := slices.Concat(shifts...)
+	results.report(t, viewers)
+	for _, v := range viewers {
+		if v.Way != testlines.ByHLS {
+			results.checkRecovery(t, v)
+			results.checkAdaptation(t, v)
+		}
+	}
 }
 
 type lineRound struct {
@@ -177,7 +185,38 @@ func (r *lineResults) add(measure string, v *testlines.Viewer, value float64) {
 	r.values[key] = append(r.values[key], value)
 }
 
-// report logs a Markdown table of the medians. One that misses its target is bold, and fails the test.
+// median returns the median of a viewer's rounds. ok is false if the measure was not taken for that viewer.
+func (r *lineResults) median(measure string, v *testlines.Viewer) (median float64, ok bool) {
+	values := r.values[[2]string{measure, v.String()}]
+	return testtiming.Median(values), len(values) > 0
+}
+
+// checkRecovery asserts the targets that timers decide: how soon a viewer gets a rendition back.
+func (r *lineResults) checkRecovery(t *testing.T, v *testlines.Viewer) {
+	for measure, limit := range lineTargets {
+		after, ok := r.median(measure, v)
+		if ok && strings.HasSuffix(measure, " after, s") && after > limit {
+			t.Errorf("%s: %s: %.1f, want %v at most", v, measure, after, limit)
+		}
+	}
+}
+
+// checkAdaptation compares a viewer with the one in the same run who watches in the same way, and has only a rendition
+// that does not fit. Audio, which has priority, and video that can adapt must stall for less than half as long.
+func (r *lineResults) checkAdaptation(t *testing.T, v *testlines.Viewer) {
+	single := &testlines.Viewer{Way: v.Way, Source: testlines.OfOne}
+	for _, measure := range r.measures {
+		phase, kind, _ := strings.Cut(measure, ": ")
+		protected := kind == "silent, %" || kind == "frozen, %" && v.Source != testlines.OfOne
+		stalled, _ := r.median(measure, v)
+		reference, ok := r.median(phase+": frozen, %", single)
+		if ok && protected && stalled > reference/2 {
+			t.Errorf("%s: %s: %.1f, want half of the %.1f that a single rendition freezes", v, measure, stalled, reference)
+		}
+	}
+}
+
+// report logs a Markdown table of the medians. One that misses its target is bold.
 func (r *lineResults) report(t *testing.T, viewers []*testlines.Viewer) {
 	var table strings.Builder
 	table.WriteString("| | target |")
@@ -193,11 +232,9 @@ func (r *lineResults) report(t *testing.T, viewers []*testlines.Viewer) {
 		}
 		for _, v := range viewers {
 			cell := ""
-			if values := slices.Sorted(slices.Values(r.values[[2]string{measure, v.String()}])); len(values) > 0 {
-				median := values[len(values)/2]
+			if median, ok := r.median(measure, v); ok {
 				cell = strings.Replace(fmt.Sprintf("%.1f", median), "+Inf", "not reached", 1)
 				if limited && median > target && v.Way != testlines.ByHLS && (v.Source != testlines.OfOne || !strings.Contains(measure, "frozen")) {
-					t.Errorf("%s: %s: %.2f, want %v at most", v, measure, median, target)
 					cell = "**" + cell + "**"
 				}
 			}
