@@ -16,6 +16,9 @@ const MinRounds = 3
 // tolerance is the factor by which builds may differ in every round, as they do by the layout of their code.
 const tolerance = 1.03
 
+// maxMargin is the largest factor that scatter may hide in costs that are called the same.
+const maxMargin = 1.5
+
 // studentT holds the 99.5th percentiles of Student's t for MinRounds and more. The last serves for all that follow.
 var studentT = []float64{9.925, 5.841, 4.604, 4.032, 3.707, 3.499, 3.355, 3.250, 3.169, 3.106, 3.055, 3.012, 2.977}
 
@@ -27,6 +30,7 @@ const (
 	Same      Verdict = "same"
 	Better    Verdict = "better"
 	Worse     Verdict = "WORSE"
+	Noisy     Verdict = "too noisy"
 	Undecided Verdict = "too few rounds"
 )
 
@@ -58,12 +62,15 @@ func Judge(rounds []Pair, resolution float64) Result {
 	}
 	t := studentT[min(len(rounds)-MinRounds, len(studentT)-1)]
 	oneStep := 1 + resolution/max(r.Median.Baseline, resolution)
-	r.Noise = max(tolerance*math.Exp(t*standardError(logRatios)), oneStep)
+	margin := tolerance * math.Exp(t*standardError(logRatios))
+	r.Noise = max(margin, oneStep)
 	switch {
 	case r.Ratio > r.Noise:
 		r.Verdict = Worse
 	case r.Ratio < 1/r.Noise:
 		r.Verdict = Better
+	case margin > maxMargin:
+		r.Verdict = Noisy
 	default:
 		r.Verdict = Same
 	}
