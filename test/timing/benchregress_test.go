@@ -13,9 +13,9 @@ import (
 
 // TestBenchRegress compares the build with itself. A single round has no verdict, so no figure can fail the test.
 func TestBenchRegress(t *testing.T) {
-	for _, name := range []string{"fanout", "meter", "link", "storm", "archive", "lines"} {
+	for _, name := range []string{"fanout", "link", "storm", "archive", "meter", "lines"} {
 		t.Run(name, func(t *testing.T) {
-			if name != "fanout" && name != "meter" {
+			if name != "fanout" && name != "link" {
 				testtool.LongOnly(t)
 			}
 			if name == "archive" {

@@ -58,7 +58,7 @@ func WatchLive(t *testing.T, b *testbrowser.Browser, mbits, loss, rtt string, wa
 	}
 	share := float64(inTime) / ((last - first + 1) * groupSize)
 	t.Logf("%.1f %% of the frames within 500 ms (target: 97), median %.0f ms", 100*share, Median(took))
-	if inTime == 0 || share < 0.5 {
+	if len(took) == 0 || share < 0.5 {
 		t.Error("the stream has fallen behind: the median frame is late or lost")
 	}
 }
