@@ -103,7 +103,7 @@ func (f *Fleet) bookMonth(ctx context.Context) error {
 		for n := range f.streams {
 			records = append(records, f.session(node, n, from, now))
 		}
-		for batch := range slices.Chunk(records, 100) {
+		for batch := range slices.Chunk(records, 10) { // larger ones reach the timeout of a slow store
 			if err := f.upload(ctx, "/v1/usage", node, batch); err != nil {
 				return err
 			}
