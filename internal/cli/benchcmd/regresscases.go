@@ -133,7 +133,10 @@ func (r regression) meter(ctx context.Context, folder string) (figures []figure,
 	scale := meterbench.TargetSize / float64(cfg.Size)
 	err = meterbench.With(ctx, cfg, func(f *meterbench.Fleet) error {
 		cores, err := f.Meter(ctx, warmup, window, f.CPU)
-		figures = []figure{{"cores per 1,000 agents", scale * cores, 0.01, fmt.Sprint(meterbench.TargetCores)}}
+		figures = []figure{
+			{"cores per 1,000 agents", scale * cores, 0.01, fmt.Sprint(meterbench.TargetCores)},
+			{"calls answered with 503", float64(f.Postponed.Load()), 1, "0"},
+		}
 		return err
 	})
 	if err != nil {

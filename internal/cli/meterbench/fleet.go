@@ -13,11 +13,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/launch"
 	"github.com/moqmesh/moqmesh/internal/ports"
+	"github.com/moqmesh/moqmesh/internal/timing"
 )
 
 const (
@@ -40,6 +42,9 @@ type Config struct {
 
 // Fleet is a running control API, with accounts and streams.
 type Fleet struct {
+	// Postponed counts the calls of agents that the API had no time for, and answered with 503.
+	Postponed atomic.Int64
+
 	api             *launch.Process
 	operator, agent controlapi.Client
 	nodes           []string
@@ -137,7 +142,7 @@ func (f *Fleet) post(ctx context.Context, path string, body, reply any) error {
 	if err != nil {
 		return err
 	}
-	doc, err = f.agent.Post(ctx, path, doc, timeout)
+	doc, err = f.deliver(ctx, path, doc)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -145,4 +150,21 @@ func (f *Fleet) post(ctx context.Context, path string, body, reply any) error {
 		return nil
 	}
 	return json.Unmarshal(doc, reply)
+}
+
+// deliver sends a document again after a 503, as an agent does with its records.
+func (f *Fleet) deliver(ctx context.Context, path string, doc []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for {
+		answer, err := f.agent.Post(ctx, path, doc, timeout)
+		problem, _ := errors.AsType[controlapi.Problem](err)
+		if problem.Status != http.StatusServiceUnavailable {
+			return answer, err
+		}
+		f.Postponed.Add(1)
+		if timing.Sleep(ctx, beatInterval) != nil {
+			return nil, err
+		}
+	}
 }

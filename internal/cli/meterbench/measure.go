@@ -31,7 +31,7 @@ func (f *Fleet) CPU() (time.Duration, error) {
 	return p.CPU, err
 }
 
-// Meter runs all agents, and returns the cores that cpu counts in a window after a warm-up. Every call must succeed.
+// Meter runs all agents, and returns the cores that cpu counts in a window after a warm-up.
 func (f *Fleet) Meter(
 	ctx context.Context, warmup, window time.Duration, cpu func() (time.Duration, error),
 ) (cores float64, err error) {

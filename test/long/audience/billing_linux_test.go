@@ -67,6 +67,7 @@ func TestMeterOfALargeFleet(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Logf("%.2f cores for the API with its database (target: %v)", cores, meterbench.TargetCores)
+		t.Logf("%d calls were answered with 503 (target: 0)", f.Postponed.Load())
 		booked, err := f.Booked(t.Context())
 		if err != nil || booked < 6*time.Minute {
 			t.Errorf("booked %v of each session, want six minutes: %v", booked, err)
