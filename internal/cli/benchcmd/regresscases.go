@@ -121,7 +121,7 @@ func (r regression) archive(ctx context.Context, folder string) ([]figure, error
 	}, nil
 }
 
-// meter runs a quarter of the fleet that the targets are for, which a slow core can carry, and scales the figures up.
+// meter runs a part of the fleet that the targets are for, which a slow core can carry, and scales the figures up.
 func (r regression) meter(ctx context.Context, folder string) (figures []figure, err error) {
 	cfg := meterbench.Config{
 		Program: filepath.Join(folder, controlProgram), CPUs: r.serverCPUs, Size: meterbench.TargetSize / 4,
@@ -142,6 +142,8 @@ func (r regression) meter(ctx context.Context, folder string) (figures []figure,
 	if err != nil {
 		return nil, err
 	}
+	cfg.Size = min(cfg.Size, 50) // booking a month takes far longer than its reports
+	scale = meterbench.TargetSize / float64(cfg.Size)
 	err = meterbench.With(ctx, cfg, func(f *meterbench.Fleet) error {
 		reports, err := f.ReportMonth(ctx)
 		target := fmt.Sprint(meterbench.TargetReport.Seconds())
