@@ -1,6 +1,6 @@
 # "make" lists the targets. CONTRIBUTING.md describes the tests, and build/go.mk has the compiler's settings.
 #
-# All targets that test take PKG=./relay to pick packages, RUN=REGEXP to pick tests, and V=1 to print their logs.
+# RUN=REGEXP picks tests, V=1 prints their logs, and PKG=./relay picks packages where a target tests several.
 .DEFAULT_GOAL := help
 include build/go.mk
 
@@ -64,7 +64,7 @@ interop: programs ## with other people's programs, which interop/install install
 	@$(PROCESS_TEST) -tags interop ./interop $(REPORT)
 
 timing: programs ## assertions on real time; leave the machine alone meanwhile
-	@$(TEST) -p 1 -timeout 20m -tags timing $(or $(PKG),./test/timing ./test/long/...) $(REPORT)
+	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
 
 ci: ## all tests above; installs what is missing, on Debian as root
 	.ci/run

@@ -16,7 +16,7 @@ import (
 func TestMain(m *testing.M) { testproc.Main(m) }
 
 // TestMatrix has a round for each way in. The first has every way in, event and output; all together have every combination.
-// To run one broadcast: make long-matrix RUN=TestMatrix//SRT-takeover.
+// To run one broadcast: make long PKG=./test/matrix RUN=TestMatrix//SRT-takeover.
 func TestMatrix(t *testing.T) {
 	for n := range ways {
 		t.Run(fmt.Sprint("round ", n), func(t *testing.T) {

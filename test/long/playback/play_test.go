@@ -16,7 +16,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testtiming"
 )
 
-// playTime is how long TestPlay watches: ten minutes, or two hours with "make play".
+// playTime is how long TestPlay watches: ten minutes, or as long as MOQMESH_PLAY says.
 func playTime(t *testing.T) time.Duration {
 	t.Helper()
 	if text := os.Getenv("MOQMESH_PLAY"); text != "" {
