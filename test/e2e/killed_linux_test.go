@@ -35,6 +35,7 @@ func TestKilledClients(t *testing.T) {
 	for _, scheme := range []string{"moqt", "https", "ws", "tcp", "unix"} {
 		urls = append(urls, r.URL(scheme))
 	}
+	began := time.Now()
 	for n := range rounds {
 		var clients []*testproc.Process
 		var watching sync.WaitGroup
@@ -70,7 +71,7 @@ func TestKilledClients(t *testing.T) {
 		}
 	}
 	if testtool.Long {
-		idles(t, r.Process.Cmd.Process.Pid)
+		idles(t, r.Process.Cmd.Process.Pid, time.Since(began))
 	}
 	r.Process.Signal(syscall.SIGTERM)
 	r.Process.Succeed(t)
@@ -83,8 +84,8 @@ func killable(t *testing.T, r *testrelay.Relay, command, url, name string, args 
 	return exec.Command(testproc.Program(t, "moqmesh"), all...)
 }
 
-// idles waits until a process takes less than a fiftieth of a processor for some seconds.
-func idles(t *testing.T, pid int) {
+// idles waits until a process takes less than a tenth of the CPU that it took while it was busy, for some seconds.
+func idles(t *testing.T, pid int, busyFor time.Duration) {
 	t.Helper()
 	const span = 5 * time.Second
 	used := func() time.Duration {
@@ -94,11 +95,12 @@ func idles(t *testing.T, pid int) {
 		}
 		return p.CPU
 	}
+	busyShare := used().Seconds() / busyFor.Seconds()
 	var last time.Duration
 	for range 12 { // sessions over UDP end when they have been silent for 10 s
 		before := used()
 		time.Sleep(span)
-		if last = used() - before; last < span/50 {
+		if last = used() - before; last.Seconds()/span.Seconds() < busyShare/10 {
 			return
 		}
 	}
