@@ -15,7 +15,6 @@ import (
 // TestHLSTranscoded: of a source with Opus and B-frames, hls.js plays AAC, switches to a transcoded rendition, shows
 // its captions, and goes on when the worker is killed. ffmpeg, Shaka Player and Chromium play the playlist too.
 func TestHLSTranscoded(t *testing.T) {
-	testproc.UseDefaults(t) // link probes notice the dead worker
 	b, r := testbrowser.Shared(t), hlsRelay(t)
 	first := testmedia.StartTranscoder(t, r, "--cost", "1")
 	standby := testmedia.StartTranscoder(t, r, "--cost", "1000")

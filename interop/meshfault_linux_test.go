@@ -57,7 +57,6 @@ const (
 //	  ╲   ╱
 //	    c
 func TestMeshCut(t *testing.T) {
-	testproc.UseDefaults(t)
 	for _, middle := range []string{"ours", testrelay.Rust} {
 		t.Run(middle, func(t *testing.T) {
 			m, links := startHosts(t, map[string]testrelay.Plan{

@@ -84,8 +84,7 @@ func setup(env *testscript.Env) error {
 		return err
 	}
 	addrs, stop, err := startRelay("--listen", "127.0.0.1:0", "--listen-tls-generate", "127.0.0.1",
-		"--web-http-listen", "127.0.0.1:0", "--internal-listen", "127.0.0.1:0", "--auth-public", "anon/**", "--auth-key", keyFile,
-		"--admission=false") // the machine may be busy with other tests
+		"--web-http-listen", "127.0.0.1:0", "--internal-listen", "127.0.0.1:0", "--auth-public", "anon/**", "--auth-key", keyFile)
 	if err != nil {
 		return err
 	}

@@ -64,7 +64,7 @@ func serveArchive(t *testing.T, folder string) map[string]string {
 		testproc.Eventually(t, name, func() error { _, err := download("http://" + at[name+"-internal"] + "/ready"); return err })
 	}
 	at["relay"], at["archive"], at["hls"] = testproc.FreeAddr(t), testproc.FreeAddr(t), testproc.FreeAddr(t)
-	start("relay", "--listen-tls-generate", "localhost", "--web-http-listen", at["relay"], "--internal-peer", "127.0.0.1", "--cluster-probes=false")
+	start("relay", "--listen-tls-generate", "localhost", "--web-http-listen", at["relay"], "--internal-peer", "127.0.0.1")
 	start("archive", "--connect", "http://"+at["relay"], "--folder", copied)
 	start("hls", "--connect", "http://"+at["relay"], "--archive-url", "http://"+at["archive"])
 	return at

@@ -95,7 +95,7 @@ func TestPromisedFields(t *testing.T) {
 		t.Fatal(err)
 	}
 	testproc.Start(t, "relay", exec.Command(testproc.Program(t, "moqmesh-relay"), "--listen", addr, "--listen-tls-generate", "localhost",
-		"--web-http-listen", addr, "--internal-listen", internal, "--auth-public", "**", "--admission=false", "--session-log-file", log,
+		"--web-http-listen", addr, "--internal-listen", internal, "--auth-public", "**", "--session-log-file", log,
 		"--admin-listen", admin, "--admin-key-file", keyFile))
 	operator := "http://" + internal
 	testproc.Eventually(t, "relay ready", func() error { _, err := documentFields(operator + "/nodes"); return err })

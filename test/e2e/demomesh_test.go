@@ -15,7 +15,6 @@ import (
 // that the page counts. It has to see both before they heal, so it wants an idle machine. The README's picture is the
 // top of its screenshot demo-origin-killed.
 func TestDemoMesh(t *testing.T) {
-	testproc.UseDefaults(t) // without link probes, a relay's death is noticed only when it is about to start again
 	b := testbrowser.Shared(t)
 	demo, urls := startDemo(t, exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
 	p := b.OpenURL(t, "demo", urls.Page)

@@ -28,7 +28,6 @@ import (
 
 // TestStandbyAtAnotherNearOrigin: a stream outlives its origin, and then its publisher.
 func TestStandbyAtAnotherNearOrigin(t *testing.T) {
-	testproc.UseDefaults(t)
 	f := startNearFleet(t, "")
 	primary := f.publish("primary", "", "0")
 	f.publish("standby", "west", "10000000")

@@ -123,7 +123,6 @@ func relayFrom(t *testing.T, root, bin string) {
 	testproc.Need(t, "ip")
 	out := shell(t, root, `chmod 755 .; timeout --signal KILL 120 unshare --net --pid --fork --kill-child bash -ec "$2" "$1"`, bin, `
 		ip link set lo up
-		export MOQ_ADMISSION=false # other tests keep this machine busy
 		run() { chroot --userspec=65532:65532 . "$0/$1" "${@:2}"; }
 		run moqmesh-relay --listen 127.0.0.1:4443 --listen-tls-generate 127.0.0.1 --auth-public anon &
 		printf 'one\ntwo\n' | run moqmesh publish https://127.0.0.1:4443/anon --tls-insecure --name words --on-demand &

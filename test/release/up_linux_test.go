@@ -63,9 +63,7 @@ func newUpSite(t *testing.T, names ...string) *upSite {
 	}
 	authority := testacme.NewOn(t, s.machines["desk"].Host, "desk.example.com", addrs)
 	authority.Start(t, 80, 443)
-	if s.env = "MOQMESH_UP_ACME_DIRECTORY=" + authority.Directory; !testtool.Long {
-		s.env += " MOQ_ADMISSION=false MOQ_CLUSTER_PROBES=false" // beside other tests, as with testproc.Main
-	}
+	s.env = "MOQMESH_UP_ACME_DIRECTORY=" + authority.Directory
 	for name := range s.machines {
 		s.write(name, "/etc/hosts", hosts)
 		s.write(name, "/etc/ssl/certs/ca-certificates.crt", golden.Read(t, authority.Root)+string(authority.IssuerPEM(t)))

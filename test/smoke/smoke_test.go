@@ -13,7 +13,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 )
 
-func TestMain(m *testing.M) { testproc.MainWithDefaults(m) }
+func TestMain(m *testing.M) { testproc.Main(m) }
 
 // TestBroadcastReachesViewer starts the fleet of configs/fleet: the API, and origins and edges with their agents. A publisher
 // sends to where the API says, a viewer gets whole groups from each edge that it is offered, and their sessions are metered.

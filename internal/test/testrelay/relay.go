@@ -72,11 +72,7 @@ func StartKind(t *testing.T, k Kind, c Config) *Relay {
 		t.Fatal(err)
 	}
 	r := &Relay{Kind: k, Addr: c.Addr, tcp: c.tcp, unix: c.unix}
-	cmd := exec.Command(k.Program(t), file)
-	if c.Full {
-		cmd.Env = append(os.Environ(), "MOQ_ADMISSION=true")
-	}
-	r.Process = testproc.Start(t, "relay", cmd)
+	r.Process = testproc.Start(t, "relay", exec.Command(k.Program(t), file))
 	r.AwaitReady(t)
 	return r
 }

@@ -9,4 +9,4 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
 
-func TestMain(m *testing.M) { testproc.MainWithDefaults(m) }
+func TestMain(m *testing.M) { testproc.Main(m) }
