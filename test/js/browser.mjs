@@ -4,11 +4,21 @@ import { readFile } from "node:fs/promises";
 import { chromium } from "playwright-core";
 import { serve } from "./driver.mjs";
 
+const disabledFeatures = [
+	// Each window would load the pop-ups of its address bar, which takes almost two seconds of CPU time.
+	"WebUIOmniboxPopup", "WebUIOmniboxAimPopup",
+	// Chromium reads only the last --disable-features, so this list repeats Playwright's.
+	"AimEnabled", "AvoidCorsURLLoaderRestartOnRedirect", "AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose",
+	"HttpsFirstBalancedModeAutoEnable", "HttpsUpgrades", "LensOverlay", "MediaRouter", "NetworkTimeServiceQuerying",
+	"OptimizationHints", "PaintHolding", "PreconnectToSearch", "ThirdPartyStoragePartitioning",
+];
+
 const browser = await chromium.launch({
 	executablePath: process.argv[2],
 	args: [
 		"--enable-quic",
 		"--disable-gpu", // without one Chromium emulates it, which takes more CPU time than everything under test
+		`--disable-features=${disabledFeatures.join(",")}`,
 		"--autoplay-policy=no-user-gesture-required",
 		"--use-fake-device-for-media-stream",
 		"--use-fake-ui-for-media-stream",
