@@ -183,7 +183,7 @@ func startDemo(t *testing.T, cmd *exec.Cmd) (demo *testproc.Process, urls demoUR
 	if err := json.NewDecoder(out).Decode(&urls); err != nil {
 		t.Fatal(err)
 	}
-	go io.Copy(io.Discard, out)
+	go func() { _, _ = io.Copy(io.Discard, out) }()
 	return demo, urls
 }
 
