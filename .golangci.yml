@@ -3,7 +3,7 @@ version: "2"
 
 run:
   build-tags: [e2e, interop, timing, long, lint]
-  timeout: 20m # the first run on a slow machine compiles everything
+  timeout: 60m # CI runs it at the lowest priority, beside the process tests
 
 linters:
   default: none
