@@ -40,7 +40,8 @@ bundle: $(QUIC) ## web/bundle and web/types, after a change in web/
 ## Test
 
 test: programs ## units, simulated meshes and one run of the real programs, in their short forms; needs only Go
-	@{ $(TEST) -p $(AT_ONCE) -short $(or $(PKG),$(UNITS)) $(if $(PKG),,&& $(PROCESS_TEST) ./test/smoke); } $(REPORT)
+	@{ $(TEST) -p $(AT_ONCE) -short $(or $(PKG),$(UNITS)); units=$$?; \
+		$(if $(PKG),,$(PROCESS_TEST) ./test/smoke &&) exit $$units; } $(REPORT)
 
 full: programs ## the packages that "make test" shortens, in full
 	@$(TEST) -p $(AT_ONCE) -timeout 30m $(or $(PKG),$(SLOWEST) $(SHORTENED)) $(REPORT)
