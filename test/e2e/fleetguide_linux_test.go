@@ -22,11 +22,21 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/golden"
 	"github.com/moqmesh/moqmesh/internal/test/testacme"
 	"github.com/moqmesh/moqmesh/internal/test/testcert"
-	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testnet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
+
+// guideHosts are the hosts of configs/fleet, the API's first.
+var guideHosts = []string{
+	"api.example.com", "origin.east.example.com", "edge1.east.example.com", "origin.west.example.com", "edge1.west.example.com",
+}
+
+// nodeOf is the id of the relay on a host.
+func nodeOf(host string) string {
+	name, region, _ := strings.Cut(strings.TrimSuffix(host, ".example.com"), ".")
+	return region + "-" + name
+}
 
 // TestFleetGuide runs the commands of docs/tasks/fleet.md from top to bottom, each block on the machines that its first line
 // names. They have a systemd each, and a network with an ACME authority and no way out.
@@ -69,7 +79,7 @@ func TestFleetGuide(t *testing.T) {
 	for title := range after {
 		t.Errorf("the page has no section %q", title)
 	}
-	g.run(t, `! journalctl | grep 'Failed with result'`, testfleet.Hosts...)
+	g.run(t, `! journalctl | grep 'Failed with result'`, guideHosts...)
 }
 
 var (
@@ -91,8 +101,8 @@ func newGuideSite(t *testing.T) *guideSite {
 	t.Helper()
 	g := &guideSite{machines: map[string]*testnet.Machine{}}
 	addrs, hosts := map[string]netip.Addr{}, "127.0.0.1 localhost\n"
-	for i, name := range append([]string{guideDesk}, testfleet.Hosts...) {
-		h := testnet.NewHost(t, strings.TrimPrefix(testfleet.NodeOf(name), "-"), fmt.Sprintf("10.9.0.%d", i+1))
+	for i, name := range append([]string{guideDesk}, guideHosts...) {
+		h := testnet.NewHost(t, strings.TrimPrefix(nodeOf(name), "-"), fmt.Sprintf("10.9.0.%d", i+1))
 		for _, other := range g.machines {
 			testnet.Join(t, h, other.Host, 0)
 		}
@@ -153,8 +163,8 @@ func (g *guideSite) follow(t *testing.T, block string) string {
 	t.Helper()
 	where, _, _ := strings.Cut(block, "\n")
 	hosts := map[string][]string{
-		"# on your machine": {guideDesk}, "# on each host": testfleet.Hosts, "# on the API's host": testfleet.Hosts[:1],
-		"# on each relay": testfleet.Hosts[1:], "# on east-edge1": {"edge1.east.example.com"},
+		"# on your machine": {guideDesk}, "# on each host": guideHosts, "# on the API's host": guideHosts[:1],
+		"# on each relay": guideHosts[1:], "# on east-edge1": {"edge1.east.example.com"},
 	}[where]
 	if hosts == nil {
 		t.Fatalf("this block does not say where it runs:\n%s", block)
@@ -175,7 +185,7 @@ func (g *guideSite) run(t *testing.T, script string, hosts ...string) string {
 	output := make([]string, len(hosts))
 	for i, host := range hosts {
 		all.Go(func() (err error) {
-			own := guideHost.ReplaceAllStringFunc(script, strings.NewReplacer("edge1.west.example.com", host, "west-edge1", testfleet.NodeOf(host)).Replace)
+			own := guideHost.ReplaceAllStringFunc(script, strings.NewReplacer("edge1.west.example.com", host, "west-edge1", nodeOf(host)).Replace)
 			if output[i], err = g.machines[host].Shell(own); err != nil {
 				return fmt.Errorf("%s: %w\n%s\n\n%s", host, err, own, output[i])
 			}
@@ -190,8 +200,8 @@ func (g *guideSite) run(t *testing.T, script string, hosts ...string) string {
 
 func (g *guideSite) copyKeys(t *testing.T) {
 	t.Helper()
-	for i, host := range testfleet.Hosts {
-		own := []string{testfleet.NodeOf(host) + ".pem", testfleet.NodeOf(host) + ".key"}
+	for i, host := range guideHosts {
+		own := []string{nodeOf(host) + ".pem", nodeOf(host) + ".key"}
 		if i == 0 {
 			own = []string{"operator.key"}
 		}

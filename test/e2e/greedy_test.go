@@ -5,9 +5,6 @@ package e2e
 import (
 	"database/sql"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +14,7 @@ import (
 	"github.com/moqmesh/moqmesh/control/conf"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // TestAccountAtEveryLimit: beside an account that is at every limit, another one's new stream works on all relays, and the
@@ -38,19 +36,20 @@ const openTokens = 1000
 
 // greedyFleet starts a fleet with such an account. All its names are as long as they can be, and JSON takes six bytes for
 // each of theirs: that is above the limit for names, as in a store of an earlier release.
-func greedyFleet(t *testing.T, limits conf.AccountLimits) (*testfleet.Site, greedy) {
+func greedyFleet(t *testing.T, limits conf.AccountLimits) (*testfleet.Fleet, greedy) {
 	t.Helper()
-	f := testfleet.NewSite(t)
-	f.Rewrite(t, testfleet.Hosts[0], "control.toml", "status_name =", fmt.Sprintf(
-		"account = {streams = %d, name_bytes = %d, stream_keys = %d, tokens = %d, closed_tokens = %d, waiting = %d}\nstatus_name =",
-		limits.Streams, limits.NameBytes, limits.StreamKeys, limits.Tokens, limits.ClosedTokens, limits.Waiting))
-	f.StartControl(t)
+	f := testfleet.NewTwoRegions(t)
+	f.Control.Set(testfleet.Settings{
+		"account.streams": limits.Streams, "account.name_bytes": limits.NameBytes, "account.stream_keys": limits.StreamKeys,
+		"account.tokens": limits.Tokens, "account.closed_tokens": limits.ClosedTokens, "account.waiting": limits.Waiting,
+	})
+	f.Start(t, f.Control)
 	var account struct{ Scope, Key string }
 	f.Must(t, "POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{"name": strings.Repeat("<", 200)}, &account)
-	testproc.Terminate(t, f.Control)
+	testproc.Terminate(t, f.Control.Process)
 	g := greedy{account.Scope, account.Key, limits}
-	g.fill(t, f.Path(testfleet.Hosts[0], "var/lib/moqmesh/control.db"))
-	f.Start(t)
+	g.fill(t, f.Folder.Path(state.Store))
+	f.StartAll(t)
 	for _, call := range []struct {
 		path  string
 		body  map[string]any
@@ -98,19 +97,17 @@ func (g greedy) fill(t *testing.T, store string) {
 }
 
 // newStreamWorks returns the time from the creation of an account until its stream has been watched at every relay.
-func newStreamWorks(t *testing.T, f *testfleet.Site) time.Duration {
+func newStreamWorks(t *testing.T, f *testfleet.Fleet) time.Duration {
 	t.Helper()
 	began := time.Now()
 	stream := f.OpenStream(t)
-	f.PublishAt(t, stream, testfleet.Hosts[1])
+	f.PublishAt(t, stream, f.Origin)
 	var seat struct{ Broadcast, Token string }
 	f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
 	var viewers []*testproc.Process
-	for _, host := range testfleet.Hosts[1:] {
-		cmd := exec.Command(filepath.Join(f.Bin, "moqmesh"), "subscribe", "https://"+f.Addr[host]+"/"+f.Scope, "--name", seat.Broadcast, "--json", "--count", "1",
-			"--tls-root", f.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
-		cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
-		viewers = append(viewers, testproc.Start(t, "viewer-"+host, cmd))
+	for _, r := range f.Relays {
+		cmd := f.ClientCommand(seat.Token, "subscribe", r.AccountURL(), "--name", seat.Broadcast, "--json", "--count", "1")
+		viewers = append(viewers, testproc.Start(t, "viewer-"+r.ID(), cmd))
 	}
 	for _, v := range viewers {
 		v.Succeed(t)

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 )
@@ -20,18 +19,18 @@ func TestIngestOutlastsRevokedKeys(t *testing.T) {
 	encoder := testproc.Start(t, "encoder", testmedia.Encoder(t, "600", "-f", "flv", "rtmp://"+rtmp+"/live/"+key))
 	f.AwaitPublisher(t, "east-origin")
 
-	testproc.Run(t, "revoke-keys", f.Command("moqmesh-control", "revoke-keys", f.Path(testfleet.APIHost, "etc/moqmesh/control.toml")))
+	testproc.Run(t, "revoke-keys", f.Control.Command(t, "revoke-keys"))
 	testproc.Eventually(t, "the relay accepts the publisher a second time", func() error {
 		if !encoder.Running() {
 			t.Fatal("the encoder was disconnected")
 		}
-		if bytes.Count(f.Relays[testfleet.OriginHost].Tail(), []byte("root="+f.Scope+"/cam ")) < 2 {
+		if bytes.Count(f.Origin.Tail(), []byte("root="+f.Scope+"/cam ")) < 2 {
 			return testproc.ErrNotYet
 		}
 		return nil
 	})
 	d := f.Call(t, "POST", "/v1/tokens/viewer", f.Account, `{"stream":"`+stream+`"}`)
-	viewer := f.Command("moqmesh", "subscribe", "https://"+f.Addr[testfleet.OriginHost]+"/"+f.Scope, "--name", "cam", "--media", "--count", "20")
+	viewer := f.Command("moqmesh", "subscribe", f.Origin.AccountURL(), "--name", "cam", "--media", "--count", "20")
 	viewer.Env = append(viewer.Env, "MOQ_JWT="+d["token"].(string))
 	if video := testproc.Run(t, "viewer", viewer); !bytes.Contains(video, []byte("avc1")) || !encoder.Running() {
 		t.Fatalf("a viewer got %d bytes; the encoder runs: %v", len(video), encoder.Running())

@@ -28,29 +28,29 @@ import (
 
 // TestStandbyAtAnotherNearOrigin: a stream outlives its origin, and then its publisher.
 func TestStandbyAtAnotherNearOrigin(t *testing.T) {
-	f := startNearFleet(t, "")
+	f := startNearFleet(t, nil)
 	primary := f.publish("primary", "", "0")
 	f.publish("standby", "west", "10000000")
-	f.awaitEntry(southOrigin, originHost, westOrigin)
+	f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 	flows := f.watch()
 	flows()
-	f.Relays[southOrigin].Signal(syscall.SIGKILL)
+	f.Relay(southOrigin).Signal(syscall.SIGKILL)
 	flows()
 	primary.Signal(syscall.SIGKILL)
 	flows()
-	f.awaitEntry(westOrigin, originHost)
+	f.awaitEntry(westOrigin, homeOrigin)
 	flows()
 }
 
 // TestCapacityFromANearOrigin: a stream that does not fit into the link that the south dials reaches home through the west.
 func TestCapacityFromANearOrigin(t *testing.T) {
 	t.Parallel()
-	f := startNearFleet(t, `"link_capacities": {"east": {"south": "50kbit"}},`)
+	f := startNearFleet(t, testfleet.Settings{"link_capacities.east.south": "50kbit"})
 	f.publish("primary", "", "0")
-	f.awaitEntry(southOrigin, originHost, westOrigin)
+	f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 	flows := f.watch()
 	testproc.EventuallyWithin(t, 2*time.Minute, "home avoids the full link", func() error {
-		routes, err := f.routes(originHost)
+		routes, err := f.routes(homeOrigin)
 		full := slices.IndexFunc(routes, func(c topology.Candidate) bool { return c.Surcharge > 0 && c.Health == "" })
 		if err == nil && (full < 1 || len(routes[0].Hops) != len(routes[full].Hops)+1) {
 			err = fmt.Errorf("routes %+v", routes)
@@ -60,18 +60,10 @@ func TestCapacityFromANearOrigin(t *testing.T) {
 	flows()
 }
 
-// serve starts a member of the fleet at home, and waits until it has reported.
-func (f nearFleet) serve(kind, flags string) {
-	args := append(strings.Fields(flags), "--api-key-file", f.secret("meter.key"), "--member-id", kind, "--member-region", "east")
-	cmd := f.Command("moqmesh-"+kind, args...)
-	cmd.Dir = f.t.TempDir()
-	testproc.Start(f.t, kind, cmd)
-	testproc.Eventually(f.t, kind, func() error {
-		if !strings.Contains(fmt.Sprint(f.Call(f.t, "GET", "/v1/fleet", testfleet.OperatorKey, nil)), "kind:"+kind) {
-			return testproc.ErrNotYet
-		}
-		return nil
-	})
+// setIngest has the ingest take one protocol, which encoders reach at url, and publish where the API says.
+func (f nearFleet) setIngest(protocol, url string) {
+	f.Ingest.Set(testfleet.Settings{"rtmp": nil, "connect.urls": nil})
+	f.Ingest.Set(testfleet.Settings{protocol: f.Ingest.Addr, "member.urls": []string{url}})
 }
 
 // TestServicesAndANearOrigin: an ingest follows the stream's region, also after that origin has restarted. An archive, a
@@ -79,22 +71,19 @@ func (f nearFleet) serve(kind, flags string) {
 func TestServicesAndANearOrigin(t *testing.T) {
 	for scheme, format := range map[string]string{"rtmp": "flv", "srt": "mpegts"} {
 		t.Run(scheme, func(t *testing.T) {
-			f := startNearFleet(t, "")
+			f := startNearFleet(t, nil)
 			f.operate("stream", "change", f.stream, "--record", "--transcode")
-			in, hls := testproc.FreeAddr(t), testproc.FreeAddr(t)
-			home := fmt.Sprintf("--connect https://%s/ --connect-tls-cert %[2]s.pem --connect-tls-key %[2]s.key", f.Addr[originHost], f.Path(originHost, "etc/moqmesh/tls/client"))
-			f.serve("ingest", fmt.Sprintf("--api %s --%s %s --member-urls %[2]s://%[3]s", f.API, scheme, in))
-			f.serve("archive", home+" --folder recordings --api-url "+f.API)
-			f.serve("transcode", home+" --ladder 90p:50k --api "+f.API)
-			f.serve("hls", home+" --auth-scope-file scope.json --listen "+hls+" --api "+f.API)
+			f.setIngest(scheme, scheme+"://"+f.Ingest.Addr)
+			f.Transcoder.Set(testfleet.Settings{"ladder": "90p:50k"})
+			f.StartServices(t, f.Ingest, f.Archive, f.Transcoder, f.HLS)
 			var key struct{ Ingest map[string]string }
 			f.Must(t, "POST", "/v1/streams/"+f.stream+"/keys", f.Account, "{}", &key)
 			testproc.Start(t, "encoder", testmedia.Encoder(t, "600", "-tune", "zerolatency", "-f", format, key.Ingest[scheme]))
 			f.awaitStatus("recorded", func(s apitypes.StreamStatus) bool { return s.Live && s.Recording })
-			f.awaitEntry(southOrigin, originHost, westOrigin)
+			f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 			token := f.Call(t, "POST", "/v1/play/"+f.stream+"/admit", "", nil)["token"].(string)
-			f.awaitText("http://"+hls+"/t/"+token+"/"+f.Scope+"/demo/index.m3u8", "320x180")
-			f.awaitText("https://"+f.Addr["edge1.south.example.com"]+"/fetch/"+f.Scope+"/demo/.transcode.hang/catalog.json?jwt="+token, "90p")
+			f.awaitText(f.HLS.URL("/t/"+token+"/"+f.Scope+"/demo/index.m3u8"), "320x180")
+			f.awaitText(f.Relay("south-edge1").URL("/fetch/"+f.Scope+"/demo/.transcode.hang/catalog.json?jwt="+token), "90p")
 			f.watchThroughRestart("video")
 		})
 	}
@@ -104,24 +93,25 @@ func TestServicesAndANearOrigin(t *testing.T) {
 func (f nearFleet) watchThroughRestart(track string) {
 	flows := f.watch("--track", track)
 	flows()
-	f.Relays[southOrigin].Signal(syscall.SIGKILL)
+	f.Relay(southOrigin).Signal(syscall.SIGKILL)
 	flows()
-	f.StartRelay(f.t, southOrigin)
-	f.awaitEntry(southOrigin, originHost, westOrigin)
+	f.Start(f.t, f.Relay(southOrigin).Part)
+	f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 	flows()
 }
 
 // TestWHIPAndWebhooksAtANearOrigin: a WHIP call follows the stream's region and survives the failure of that origin. The
 // account is told when the call begins and ends, and nothing in between.
 func TestWHIPAndWebhooksAtANearOrigin(t *testing.T) {
-	f := startNearFleet(t, "", "MOQMESH_API_WEBHOOK_NETWORKS=127.0.0.1")
+	f := startNearFleet(t, nil, "MOQMESH_API_WEBHOOK_NETWORKS=127.0.0.1")
 	awaitEvents := f.receiveWebhooks()
-	f.serve("ingest", fmt.Sprintf("--api %s --whip %s --member-urls http://%[2]s/whip/", f.API, testproc.FreeAddr(t)))
+	f.setIngest("whip", f.Ingest.URL("/whip/"))
+	f.StartServices(t, f.Ingest)
 	var key struct{ Ingest map[string]string }
 	f.Must(t, "POST", "/v1/streams/"+f.stream+"/keys", f.Account, "{}", &key)
 	hangUp := sendSilence(t, key.Ingest["whip"])
 	awaitEvents("stream.live")
-	f.awaitEntry(southOrigin, originHost, westOrigin)
+	f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 	f.watchThroughRestart("audio")
 	hangUp()
 	awaitEvents("stream.live", "stream.idle")

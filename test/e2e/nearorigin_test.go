@@ -4,10 +4,8 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -17,38 +15,32 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 	"github.com/moqmesh/moqmesh/relay/topology"
 )
 
-const originHost = testfleet.OriginHost
-
-const southOrigin, westOrigin = "origin.south.example.com", "origin.west.example.com"
+const homeOrigin, southOrigin, westOrigin = "east-origin", "south-origin", "west-origin"
 
 // nearFleet has three regions, with home in the east, and a stream whose region is the south.
 type nearFleet struct {
-	*testfleet.Site
+	*testfleet.Fleet
 	t      *testing.T
 	stream string
 }
 
-func startNearFleet(t *testing.T, settings string, env ...string) nearFleet {
-	f := nearFleet{Site: testfleet.NewSite(t), t: t}
+func startNearFleet(t *testing.T, fleetFile testfleet.Settings, env ...string) nearFleet {
+	f := nearFleet{Fleet: testfleet.NewThreeRegions(t), t: t}
 	f.Env = env
-	f.Rewrite(t, testfleet.APIHost, "fleet.json", "{", `{"near_origins": true, "down_after_s": 60, `+settings)
-	f.StartThreeRegions(t)
+	f.SetFleetFile(t, testfleet.Settings{"near_origins": true})
+	f.SetFleetFile(t, fleetFile)
+	f.StartAll(t)
 	f.stream = f.OpenStream(t)
-	f.AwaitScope(t, southOrigin)
-	f.AwaitScope(t, "edge1.south.example.com")
 	f.operate("stream", "change", f.stream, "--region", "south")
 	return f
 }
 
-func (f nearFleet) secret(name string) string {
-	return f.Path(testfleet.APIHost, "run/credentials/moqmesh-control.service/"+name)
-}
-
 func (f nearFleet) operate(args ...string) []byte {
-	return testproc.Run(f.t, "moqmesh", f.Command("moqmesh", append(args, "--api", f.API, "--key-file", f.secret("operator.key"))...))
+	return testproc.Run(f.t, "moqmesh", f.Command("moqmesh", append(args, "--api", f.API, "--key-file", state.OperatorKey)...))
 }
 
 // publish starts a publisher at all the origins that come with its token.
@@ -66,7 +58,7 @@ func (f nearFleet) watch(flags ...string) (flows func()) {
 	var viewers []testrelay.Viewer
 	for _, region := range []string{"east", "west", "south"} {
 		token := f.Call(f.t, "POST", "/v1/play/"+f.stream+"/admit", "", nil)["token"].(string)
-		url, came := "https://"+f.Addr["edge1."+region+".example.com"]+"/"+f.Scope, new(testrelay.Arrivals)
+		url, came := f.Relay(region+"-edge1").AccountURL(), new(testrelay.Arrivals)
 		cmd := f.Command("moqmesh", append([]string{"subscribe", url, "--name", "demo", "--jwt", token, "--json"}, flags...)...)
 		cmd.Stdout = came
 		viewers = append(viewers, testrelay.Viewer{Process: testproc.Start(f.t, "viewer-"+region, cmd), Came: came})
@@ -79,13 +71,9 @@ func (f nearFleet) watch(flags ...string) (flows func()) {
 }
 
 // routes returns a relay's routes to the stream, best first.
-func (f nearFleet) routes(host string) ([]topology.Candidate, error) {
-	res, err := http.Get("http://" + f.Addr[host+"127.0.0.1:4480"] + "/routes?format=json&why=" + f.Scope + "/demo")
+func (f nearFleet) routes(id string) ([]topology.Candidate, error) {
+	got, err := f.Relay(id).Routes("demo")
 	if err != nil {
-		return nil, err
-	}
-	var got topology.Routes
-	if err := errors.Join(json.NewDecoder(res.Body).Decode(&got), res.Body.Close()); err != nil {
 		return nil, err
 	}
 	return got.Why.Candidates, nil
@@ -94,9 +82,9 @@ func (f nearFleet) routes(host string) ([]topology.Candidate, error) {
 // awaitEntry waits until the first origin takes the stream from a publisher, and the others from relays.
 func (f nearFleet) awaitEntry(origins ...string) {
 	f.t.Helper()
-	for i, host := range origins {
-		testproc.EventuallyWithin(f.t, 2*time.Minute, "the route of "+host, func() error {
-			routes, err := f.routes(host)
+	for i, id := range origins {
+		testproc.EventuallyWithin(f.t, 2*time.Minute, "the route of "+id, func() error {
+			routes, err := f.routes(id)
 			if err == nil && (len(routes) == 0 || (routes[0].Source == topology.FromClient) != (i == 0)) {
 				err = fmt.Errorf("routes %+v", routes)
 			}
@@ -140,10 +128,10 @@ func (f nearFleet) awaitCosts(prices map[string]float64) {
 // TestNearOrigin: a stream enters in the south and is billed from there. A standby in the west changes neither.
 func TestNearOrigin(t *testing.T) {
 	t.Parallel()
-	f := startNearFleet(t, `"prices_per_gb": {"currency": "USD", "viewers": 9, "within_region": 1, "between_regions": 2,
-		"from": {"south": {"between_regions": 5}}},`)
+	f := startNearFleet(t, testfleet.Settings{"prices_per_gb": json.RawMessage(`{"currency": "USD", "viewers": 9,
+		"within_region": 1, "between_regions": 2, "from": {"south": {"between_regions": 5}}}`)})
 	f.publish("primary", "", "0")
-	f.awaitEntry(southOrigin, originHost, westOrigin)
+	f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 	flows := f.watch()
 	flows()
 	f.awaitStatus("live", func(s apitypes.StreamStatus) bool { return s.Live && s.Encoder == "primary" && s.Viewers == 3 })
@@ -152,6 +140,6 @@ func TestNearOrigin(t *testing.T) {
 		"east": 9, "west": 9, "south": 9, "south-edge1 south-origin": 1, "west-origin east-origin": 2,
 		"east-origin south-origin": 5, // sent by the relay that dials
 	})
-	f.awaitEntry(southOrigin, originHost, westOrigin)
+	f.awaitEntry(southOrigin, homeOrigin, westOrigin)
 	flows()
 }

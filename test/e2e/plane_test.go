@@ -17,6 +17,7 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
+	"github.com/moqmesh/moqmesh/internal/up/state"
 )
 
 // TestControlPlane runs a fleet of our programs: what is published at the home origin is
@@ -24,9 +25,9 @@ import (
 // operator is told of agents that die and of nodes that never came.
 func TestControlPlane(t *testing.T) {
 	testtool.ParallelUnlessLong(t)
-	f := testfleet.NewSite(t) // the relays of the west are never started
+	f := testfleet.NewTwoRegions(t) // the relays of the west are never started
 	hook, began := f.CollectAlerts(t), time.Now()
-	f.StartControl(t)
+	f.Start(t, f.Control)
 	err := f.Ask("POST", "/v1/fleet/heartbeat", "", `{"node":"east-edge1","seq":1,"relay_ok":true}`, nil)
 	if err == nil || !strings.Contains(err.Error(), ": 401 ") {
 		t.Errorf("a heartbeat without the key: %v, want 401", err)
@@ -37,15 +38,15 @@ func TestControlPlane(t *testing.T) {
 		t.Errorf("a heartbeat with a word for a number: %v, want 400 that names the field", err)
 	}
 
-	for _, host := range []string{testfleet.OriginHost, testfleet.EdgeHost} {
-		useNodeToken(t, f, host)
-		f.StartMeter(t, host)
-		f.StartRelay(t, host)
+	for _, r := range []*testfleet.Relay{f.Origin, f.Edges[0]} {
+		useNodeToken(t, f, r)
+		r.Agent.Set(testfleet.Settings{"internal.listen": nil})
+		f.Start(t, r.Agent, r.Part)
 	}
 	stream := f.OpenAccount(t, `{"namespace":"demo/cam","public":true}`)
-	f.AwaitScope(t, testfleet.OriginHost)
-	f.AwaitScope(t, testfleet.EdgeHost)
-	key, edge, agent := f.Account, f.Relays[testfleet.EdgeHost], f.Meters[testfleet.EdgeHost]
+	f.Origin.AwaitAccount(t)
+	f.Edges[0].AwaitAccount(t)
+	key, edge, agent := f.Account, f.Edges[0].Process, f.Edges[0].Agent.Process
 	if len(listens(t, edge)) == 0 || len(listens(t, agent)) > 0 {
 		t.Errorf("the relay listens at %v and its agent at %v, which needs no inbound port", listens(t, edge), listens(t, agent))
 	}
@@ -117,7 +118,7 @@ func TestControlPlane(t *testing.T) {
 	if took := time.Since(began); alert["reason"] != "never heard from" || testtool.Long && took < 30*time.Second {
 		t.Errorf("%v after the start: %v, want never heard from after 30 s", took, alert)
 	}
-	f.StartMeter(t, testfleet.EdgeHost)
+	f.Start(t, f.Edges[0].Agent)
 	testproc.Eventually(t, "the edge is up again", func() error { // the alert waits until a minute after the last
 		v := fmt.Sprint(f.Call(t, "GET", "/v1/status", "", "")["regions"])
 		if !strings.Contains(v, "id:east-edge1") || strings.Count(v, "status:up") != 2 {
@@ -128,15 +129,14 @@ func TestControlPlane(t *testing.T) {
 }
 
 // useNodeToken takes away a relay's client certificate. The API knows it by a token, and other relays by its address.
-func useNodeToken(t *testing.T, f *testfleet.Site, host string) {
+func useNodeToken(t *testing.T, f *testfleet.Fleet, r *testfleet.Relay) {
 	t.Helper()
-	token := testproc.Run(t, "node-token", f.Command("moqmesh-control", "node-token", "https://"+f.Addr[host]+"/",
-		"--meter-key-file", f.Path(host, "run/credentials/moqmesh-control.service/meter.key")))
-	client := f.Path(host, "etc/moqmesh/tls/client")
-	f.Rewrite(t, host, "relay.toml", fmt.Sprintf("[connect.tls]\ncert = %q\nkey = %q", client+".pem", client+".key"),
-		fmt.Sprintf("[connect]\nbind = %q", testrelay.SourceAddr+":0"))
-	f.Rewrite(t, host, "relay.toml", "[cluster]", fmt.Sprintf("[cluster]\ninternal_peers = [%q]", testrelay.SourceAddr))
-	f.Rewrite(t, host, "relay.toml", "/cluster/connect", "/cluster/connect?token="+strings.TrimSpace(string(token)))
+	token := testproc.Run(t, "node-token", f.Command("moqmesh-control", "node-token", r.PublicURL(), "--meter-key-file", state.MeterKey))
+	r.Set(testfleet.Settings{
+		"connect.tls.cert": nil, "connect.tls.key": nil,
+		"connect.bind": testrelay.SourceAddr + ":0", "cluster.internal_peers": []string{testrelay.SourceAddr},
+		"cluster.connect_api": f.API + "/v1/cluster/connect?token=" + strings.TrimSpace(string(token)),
+	})
 }
 
 // listens tells the TCP ports at which a program waits for others, as Linux writes them.

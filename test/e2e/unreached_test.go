@@ -20,17 +20,16 @@ import (
 // rule viewers are sent elsewhere and the operator is told, until it is open.
 func TestUnreachedEdge(t *testing.T) {
 	t.Parallel()
-	const host, node, reason = "edge1.west.example.com", "west-edge1", fleet.Unreachable
-	f := testfleet.NewSite(t)
+	const node, reason = "west-edge1", fleet.Unreachable
+	f := testfleet.NewTwoRegions(t)
 	hook := f.CollectAlerts(t)
-	inside := f.Rebind(t, host)
-	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `{ "home"`, `{ "selection": "measured", "metros": { "nyc": { "lat": 40.7, "lon": -74 } }, "home"`)
-	for _, id := range []string{"east-edge1", node} {
-		f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `"id": "`+id+`"`, `"metro": "nyc", "id": "`+id+`"`)
+	f.SetFleetFile(t, testfleet.Settings{"selection": "measured", "metros.nyc.lat": 40.7, "metros.nyc.lon": -74})
+	for _, edge := range f.Edges {
+		f.SetFleetEntry(t, edge.ID(), testfleet.Settings{"metro": "nyc"})
 	}
-	f.Rewrite(t, testfleet.Hosts[0], "control.toml", "status_name", "calls_per_address = 0\nstatus_name") // it is asked all the time
-	port := forward(t, f.Addr[host], inside)
-	f.Start(t)
+	f.Control.Set(testfleet.Settings{"calls_per_address": 0}) // it is asked all the time
+	port := forward(t, f.Relay(node).Addr, f.Relay(node).Rebind(t))
+	f.StartAll(t)
 	stream := f.OpenStream(t)
 	offered := func() (ids []string) {
 		var seat struct{ Relays []struct{ ID string } }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -59,7 +58,7 @@ func upgradeFrom(t *testing.T, release string) {
 
 // upgrade is a fleet with what its upgrade has to keep.
 type upgrade struct {
-	*testfleet.Site
+	*testfleet.Fleet
 	stream   string
 	seat     upgradeSeat // of the viewers
 	kicked   upgradeSeat
@@ -75,21 +74,22 @@ type upgradeSeat struct {
 
 func startUpgrade(t *testing.T, source, bin string) *upgrade {
 	t.Helper()
-	u := &upgrade{Site: testfleet.NewSiteOf(t, source, bin)}
-	for _, host := range testfleet.Hosts[1:] {
-		u.Rewrite(t, host, "relay.toml", "[listen]\n", "drain_timeout = \"1s\"\n[listen]\n")
+	u := &upgrade{Fleet: testfleet.NewFromExamples(t, source)}
+	u.Bin = bin
+	for _, r := range u.Relays {
+		r.Set(testfleet.Settings{"drain_timeout": "1s"})
 	}
-	u.Start(t)
+	u.StartAll(t)
 	u.stream = u.OpenStream(t)
 	u.Must(t, "PATCH", "/v1/streams/"+u.stream, u.Account, map[string]any{"seats": 12345}, nil)
-	u.PublishAt(t, u.stream, testfleet.Hosts[1])
+	u.PublishAt(t, u.stream, u.Origin)
 	u.Must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.kicked)
 	u.Must(t, "DELETE", "/v1/tokens/"+u.kicked.ID, u.Account, nil, nil)
 	u.Must(t, "POST", "/v1/play/"+u.stream+"/admit", "", nil, &u.seat)
-	for _, edge := range []string{testfleet.Hosts[2], testfleet.Hosts[4]} {
+	for _, edge := range u.Edges {
 		came, cmd := new(testrelay.Arrivals), u.subscribe(edge, u.seat)
 		cmd.Stdout = came
-		u.viewers = append(u.viewers, testrelay.Viewer{Process: testproc.Start(t, "viewer-"+edge, cmd), Came: came})
+		u.viewers = append(u.viewers, testrelay.Viewer{Process: testproc.Start(t, "viewer-"+edge.ID(), cmd), Came: came})
 	}
 	u.checkKept(t)
 	return u
@@ -107,34 +107,31 @@ func (u *upgrade) checkReports(t *testing.T, want string) {
 	t.Helper()
 	cmd := exec.Command(testtool.Node(t), "--no-warnings", "--input-type=module", "--eval", playerReports)
 	cmd.Env = append(os.Environ(), "MODULE="+testtool.Root("web/api.js"), "API="+u.API, "TOKEN="+u.seat.Token,
-		"NODE_EXTRA_CA_CERTS="+u.Path(testfleet.Hosts[0], "etc/moqmesh/tls/relays-ca.pem"))
+		"NODE_EXTRA_CA_CERTS="+u.CAFile())
 	if got := string(testproc.Run(t, "player", cmd)); got != want+"\n" {
 		t.Errorf("the player's reports: %q, want %q", got, want)
 	}
 }
 
-func (u *upgrade) subscribe(host string, seat upgradeSeat) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(u.Bin, "moqmesh"), "subscribe", "https://"+u.Addr[host]+"/"+u.Scope, "--name", seat.Broadcast,
-		"--json", "--tls-root", u.Path(host, "etc/moqmesh/tls/relays-ca.pem"))
-	cmd.Env = append(os.Environ(), "MOQ_JWT="+seat.Token)
-	return cmd
+func (u *upgrade) subscribe(edge *testfleet.Relay, seat upgradeSeat) *exec.Cmd {
+	return u.ClientCommand(seat.Token, "subscribe", edge.AccountURL(), "--name", seat.Broadcast, "--json", "--tls-root", u.CAFile())
 }
 
 func (u *upgrade) replaceAPI(t *testing.T) {
 	t.Helper()
-	testproc.Terminate(t, u.Control)
+	testproc.Terminate(t, u.Control.Process)
 	u.awaitFrames(t)
-	u.StartControl(t)
+	u.Start(t, u.Control)
 }
 
 // replaceRelays begins in the middle, so that new relays pull from old ones and old ones from new ones.
 func (u *upgrade) replaceRelays(t *testing.T) {
 	t.Helper()
-	for _, host := range []string{testfleet.Hosts[3], testfleet.Hosts[1], testfleet.Hosts[2], testfleet.Hosts[4]} {
-		testproc.Terminate(t, u.Meters[host])
-		u.StartMeter(t, host)
-		testproc.Terminate(t, u.Relays[host])
-		u.StartRelay(t, host)
+	for _, id := range []string{"west-origin", "east-origin", "east-edge1", "west-edge1"} {
+		for _, part := range []*testfleet.Part{u.Relay(id).Agent, u.Relay(id).Part} {
+			testproc.Terminate(t, part.Process)
+			u.Start(t, part)
+		}
 		u.awaitFrames(t)
 	}
 }
@@ -156,7 +153,7 @@ func (u *upgrade) checkKept(t *testing.T) {
 		t.Errorf("the streams are %+v", list.Streams)
 	}
 	u.Must(t, "POST", "/v1/tokens/refresh", u.seat.Token, nil, nil)
-	if err := testproc.Start(t, "kicked", u.subscribe(testfleet.Hosts[4], u.kicked)).Wait(testproc.Timeout); testproc.ExitCode(err) != 3 {
+	if err := testproc.Start(t, "kicked", u.subscribe(u.Relay("west-edge1"), u.kicked)).Wait(testproc.Timeout); testproc.ExitCode(err) != 3 {
 		t.Errorf("a viewer who was kicked is not refused: %v", err)
 	}
 	u.WatchAt(t, u.stream, "east-edge1", "west-edge1")

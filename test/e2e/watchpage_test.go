@@ -3,13 +3,13 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/controlapi"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
@@ -18,29 +18,11 @@ import (
 
 // startOneServer runs a fleet of one relay, with an archive and an ingest. It returns a private stream that is recorded,
 // and the address for RTMP.
-func startOneServer(t *testing.T) (f *testfleet.Site, stream, rtmp string) {
-	const host = testfleet.OriginHost
-	f, rtmp = testfleet.NewSite(t), testproc.FreeAddr(t)
-	relay, clips := "https://"+f.Addr[host]+"/", testproc.FreeAddr(t)
-	f.Write(t, testfleet.APIHost, "etc/moqmesh/fleet.json",
-		fmt.Sprintf(`{"home": "east", "regions": [{"id": "east", "origin": {"id": "east-origin", "url": %q, "viewers": true}}]}`, relay))
-	f.StartControl(t)
-	stream = f.OpenAccount(t, `{"namespace":"cam","record":true,"rewind":true}`)
-	f.StartHosts(t, host)
-	key, tls := f.Path(host, "run/credentials/moqmesh-meter.service/meter.key"), f.Path(host, "etc/moqmesh/tls")
-	testproc.Start(t, "archive", f.Command("moqmesh-archive", "--connect", relay, "--folder", t.TempDir(), "--retention-min-free", "0",
-		"--connect-tls-cert", tls+"/client.pem", "--connect-tls-key", tls+"/client.key", "--api-url", f.API, "--api-key-file", key,
-		"--listen", clips, "--tls-cert", tls+"/api.pem", "--tls-key", tls+"/api.key", "--auth-scope-file", f.Path(host, "var/lib/moqmesh/archive.json"),
-		"--member-id", "archive1", "--member-region", "east", "--member-urls", "https://"+clips+"/"))
-	testproc.Start(t, "ingest", f.Command("moqmesh-ingest", "--api", f.API, "--rtmp", rtmp,
-		"--api-key-file", key, "--member-id", "ingest1", "--member-urls", "rtmp://"+rtmp))
-	testproc.Eventually(t, "both services are up", func() error {
-		if all := fmt.Sprint(f.Call(t, "GET", "/v1/fleet", testfleet.OperatorKey, "")["services"]); strings.Count(all, "status:up") != 2 {
-			return errors.New(all)
-		}
-		return nil
-	})
-	return f, stream, rtmp
+func startOneServer(t *testing.T) (f *testfleet.Fleet, stream, rtmp string) {
+	f = testfleet.New(t, testfleet.Options{TLS: true})
+	stream = f.StartWithStream(t, controlapi.Fields{"record": true, "rewind": true}).ID
+	f.StartServices(t, f.Archive, f.Ingest)
+	return f, stream, f.Ingest.Addr
 }
 
 // lookAt checks that a page fits a desktop and a phone, and takes screenshots in both colour schemes.

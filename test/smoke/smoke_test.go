@@ -15,13 +15,13 @@ import (
 
 func TestMain(m *testing.M) { testproc.Main(m) }
 
-// TestBroadcastReachesViewer starts the fleet of configs/fleet: the API, and origins and edges with their agents. A publisher
+// TestBroadcastReachesViewer starts a fleet of two regions: the API, and origins and edges with their agents. A publisher
 // sends to where the API says, a viewer gets whole groups from each edge that it is offered, and their sessions are metered.
 func TestBroadcastReachesViewer(t *testing.T) {
-	fleet := testfleet.NewSite(t)
-	fleet.Start(t)
+	fleet := testfleet.NewTwoRegions(t)
+	fleet.StartAll(t)
 	stream := fleet.OpenStream(t)
-	fleet.PublishAt(t, stream, "origin.east.example.com")
+	fleet.PublishAt(t, stream, fleet.Origin)
 	fleet.WatchAt(t, stream, "east-edge1", "west-edge1")
 	testproc.Eventually(t, "both viewers are metered", func() error {
 		var report struct {

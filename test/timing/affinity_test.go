@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -29,7 +28,7 @@ func TestAffinityCopies(t *testing.T) {
 			var ids []string
 			for i := range streams {
 				id := f.Call(t, "POST", "/v1/streams", f.Account, fmt.Sprintf(`{"namespace": "room%d"}`, i))["id"].(string)
-				f.PublishAt(t, id, testfleet.OriginHost)
+				f.PublishAt(t, id, f.Origin)
 				ids = append(ids, id)
 			}
 			copies := make(map[string]bool)
@@ -60,7 +59,7 @@ func TestAffinityRush(t *testing.T) {
 		t.Run(fmt.Sprint("within ", rush), func(t *testing.T) {
 			f := startRegion(t, 4, true, fmt.Sprint("MOQ_ADMISSION_MAX_SEND_MBPS=", limit))
 			stream := f.Call(t, "POST", "/v1/streams", f.Account, `{"namespace": "final"}`)["id"].(string)
-			f.PublishAt(t, stream, testfleet.OriginHost)
+			f.PublishAt(t, stream, f.Origin)
 			var all []func() error
 			seated, arrivals := make(map[string]int), time.Tick(rush/viewers)
 			for range viewers {
@@ -96,7 +95,7 @@ func TestAffinityRush(t *testing.T) {
 }
 
 // watchFirstOffer starts a viewer at the first edge that the API offers. playing returns nil once it has a frame.
-func watchFirstOffer(t *testing.T, f *testfleet.Site, stream string) (edge string, playing func() error) {
+func watchFirstOffer(t *testing.T, f *testfleet.Fleet, stream string) (edge string, playing func() error) {
 	var seat struct {
 		Broadcast, Token string
 		Relays           []testfleet.SeatRelay
@@ -120,21 +119,12 @@ func watchFirstOffer(t *testing.T, f *testfleet.Site, stream string) (edge strin
 }
 
 // startRegion starts a fleet of one region, with an account. env is for its relays.
-func startRegion(t *testing.T, edges int, affinity bool, env ...string) *testfleet.Site {
-	f, hosts := testfleet.NewSite(t), []string{testfleet.OriginHost}
-	var list []string
-	for i := range edges {
-		host := fmt.Sprintf("edge%d.east.example.com", i+1)
-		f.Addr[host] = testproc.FreeAddr(t)
-		f.Install(t, host)
-		hosts, list = append(hosts, host), append(list, fmt.Sprintf(`{"id": %q, "url": "https://%s/"}`, testfleet.NodeOf(host), f.Addr[host]))
-	}
-	f.Write(t, testfleet.APIHost, "etc/moqmesh/fleet.json", fmt.Sprintf(`{"home": "east", "affinity": %t, "regions": [{"id": "east",
-		"origin": {"id": "east-origin", "url": "https://%s/"}, "edges": [%s]}]}`, affinity, f.Addr[testfleet.OriginHost], strings.Join(list, ",")))
-	f.StartControl(t)
+func startRegion(t *testing.T, edges int, affinity bool, env ...string) *testfleet.Fleet {
+	f := testfleet.New(t, testfleet.Options{TLS: true, Edges: edges})
+	f.SetFleetFile(t, testfleet.Settings{"affinity": affinity})
+	f.Start(t, f.Control)
 	f.OpenAccount(t, `{"namespace": "lobby"}`)
 	f.Env = env
-	f.StartHosts(t, hosts...)
-	f.AwaitState(t, "up")
+	f.StartRelays(t)
 	return f
 }

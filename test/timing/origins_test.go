@@ -3,13 +3,7 @@
 package timing
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
-	"net"
-	"net/http"
-	"os"
-	"os/exec"
 	"slices"
 	"syscall"
 	"testing"
@@ -33,9 +27,9 @@ func TestAnyOriginDies(t *testing.T) { killEachOrigin(t, "") }
 func TestNearOriginDies(t *testing.T) { killEachOrigin(t, "south") }
 
 func killEachOrigin(t *testing.T, near string) {
-	f := testfleet.NewSite(t)
-	f.Rewrite(t, testfleet.APIHost, "fleet.json", "{", fmt.Sprintf(`{"near_origins": %t,`, near != ""))
-	f.StartThreeRegions(t)
+	f := testfleet.NewThreeRegions(t)
+	f.SetFleetFile(t, testfleet.Settings{"near_origins": near != ""})
+	f.StartAll(t)
 	stream := f.OpenStream(t)
 	f.Call(t, "PATCH", "/v1/streams/"+stream, f.Account, map[string]any{"region": near})
 	viewers := encodeAndWatch(t, f, stream)
@@ -44,10 +38,10 @@ func killEachOrigin(t *testing.T, near string) {
 			f.Control.Signal(syscall.SIGKILL)
 		}
 		for _, dead := range threeRegions {
-			host := "origin." + dead + ".example.com"
+			origin := f.Relay(dead + "-origin")
 			awaitSecondRoutes(t, f)
 			began := time.Now()
-			f.Relays[host].Signal(syscall.SIGKILL)
+			origin.Signal(syscall.SIGKILL)
 			for _, v := range viewers {
 				v.Await(t, 30)
 			}
@@ -57,45 +51,28 @@ func killEachOrigin(t *testing.T, near string) {
 					t.Error("want 2 s at most")
 				}
 			}
-			f.StartRelay(t, host)
+			f.Start(t, origin.Part)
 		}
 	}
 }
 
 // encodeAndWatch starts an ingest, an encoder of 10 pictures a second with a stream key, and a viewer in each region.
-func encodeAndWatch(t *testing.T, f *testfleet.Site, stream string) (viewers []testrelay.Viewer) {
+func encodeAndWatch(t *testing.T, f *testfleet.Fleet, stream string) (viewers []testrelay.Viewer) {
 	t.Helper()
 	var key struct{ Key string }
 	var seat struct{ Broadcast, Token string }
 	f.Must(t, "POST", "/v1/streams/"+stream+"/keys", f.Account, map[string]any{}, &key)
 	f.Must(t, "POST", "/v1/play/"+stream+"/admit", "", nil, &seat)
-	run := func(name, program string, out *testrelay.Arrivals, args ...string) *testproc.Process {
-		cmd := exec.Command(testproc.Program(t, program), args...)
-		cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+f.Path(testfleet.Hosts[0], "etc/moqmesh/tls/relays-ca.pem"), "MOQ_JWT="+seat.Token)
-		if out != nil {
-			cmd.Stdout = out
-		}
-		return testproc.Start(t, name, cmd)
-	}
-	rtmp := testproc.FreeAddr(t)
-	run("ingest", "moqmesh-ingest", nil, "--api", f.API, "--rtmp", rtmp)
-	testproc.Eventually(t, "the ingest listens", func() error {
-		conn, err := net.Dial("tcp", rtmp)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	})
-	for _, host := range []string{"origin.south.example.com", "edge1.south.example.com"} {
-		f.AwaitScope(t, host)
-	}
-	testproc.Start(t, "encoder", testmedia.Encoder(t, "3600", "-tune", "zerolatency", "-f", "flv", "rtmp://"+rtmp+"/live/"+key.Key))
-	edge := func(region string) string { return "https://" + f.Addr["edge1."+region+".example.com"] + "/" + f.Scope }
-	run("catalog", "moqmesh", nil, "subscribe", edge("east"), "--name", seat.Broadcast, "--media", "--count", "1").Succeed(t) // now there are tracks
-	for _, region := range threeRegions {
+	f.Ingest.Set(testfleet.Settings{"connect.urls": nil}) // it publishes where the API says
+	f.Start(t, f.Ingest)
+	testproc.Start(t, "encoder", testmedia.Encoder(t, "3600", "-tune", "zerolatency", "-f", "flv", "rtmp://"+f.Ingest.Addr+"/live/"+key.Key))
+	catalog := f.ClientCommand(seat.Token, "subscribe", f.Edges[0].AccountURL(), "--name", seat.Broadcast, "--media", "--count", "1")
+	testproc.Start(t, "catalog", catalog).Succeed(t) // now there are tracks
+	for _, edge := range f.Edges {
 		came := new(testrelay.Arrivals)
-		viewer := run("viewer-"+region, "moqmesh", came, "subscribe", edge(region), "--name", seat.Broadcast, "--track", "video", "--json")
-		viewers = append(viewers, testrelay.Viewer{Process: viewer, Came: came})
+		cmd := f.ClientCommand(seat.Token, "subscribe", edge.AccountURL(), "--name", seat.Broadcast, "--track", "video", "--json")
+		cmd.Stdout = came
+		viewers = append(viewers, testrelay.Viewer{Process: testproc.Start(t, "viewer-"+edge.ID(), cmd), Came: came})
 	}
 	for _, v := range viewers {
 		v.Await(t, 10)
@@ -104,18 +81,14 @@ func encodeAndWatch(t *testing.T, f *testfleet.Site, stream string) (viewers []t
 }
 
 // awaitSecondRoutes waits until each edge pulls from its own origin and has a second route, and each origin has the encoder.
-func awaitSecondRoutes(t *testing.T, f *testfleet.Site) {
+func awaitSecondRoutes(t *testing.T, f *testfleet.Fleet) {
 	t.Helper()
 	for _, region := range threeRegions {
 		for _, role := range []string{"origin", "edge1"} {
-			host := role + "." + region + ".example.com"
-			testproc.Eventually(t, "routes of "+host, func() error {
-				res, err := http.Get("http://" + f.Addr[host+"127.0.0.1:4480"] + "/routes?format=json&why=" + f.Scope + "/demo")
+			r := f.Relay(region + "-" + role)
+			testproc.Eventually(t, "routes of "+r.ID(), func() error {
+				got, err := r.Routes("demo")
 				if err != nil {
-					return err
-				}
-				var got topology.Routes
-				if err := errors.Join(json.NewDecoder(res.Body).Decode(&got), res.Body.Close()); err != nil {
 					return err
 				}
 				routes := got.Why.Candidates

@@ -3,18 +3,17 @@
 package timing
 
 import (
-	"crypto/sha256"
-	"crypto/x509"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
+	"github.com/moqmesh/moqmesh/internal/certs"
 	"github.com/moqmesh/moqmesh/internal/lab/netpath"
 	"github.com/moqmesh/moqmesh/internal/lab/udpproxy"
 	"github.com/moqmesh/moqmesh/internal/test/testbrowser"
-	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testmedia"
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
@@ -76,24 +75,22 @@ func TestCheaperRegionFills(t *testing.T) {
 }
 
 // startPricedRegions starts east and west with a relay each, at round trips of 10 and 25 ms, and publishes a private stream.
-func startPricedRegions(t *testing.T, westMbps float64) (f *testfleet.Site, stream string) {
-	const east, west = testfleet.OriginHost, "origin.west.example.com"
-	f = testfleet.NewSite(t)
-	cert := f.CA.Issue(t, testcert.Request{Names: []string{"127.0.0.1"}, Usage: x509.ExtKeyUsageServerAuth}) // short-lived, so WebTransport takes its hash
-	f.Env = []string{"MOQMESH_API_TOKEN_TTL=1m", fmt.Sprintf("MOQMESH_API_RELAY_CERT_SHA256=%x", sha256.Sum256(cert.TLS.Leaf.Raw))}
-	f.Write(t, testfleet.APIHost, "etc/moqmesh/fleet.json", fmt.Sprintf(`{"home": "east", "latency_budget_ms": 25,
-		"prices_per_gb": {"currency": "USD", "viewers": 0.08, "from": {"west": {"viewers": 0.005}}}, "regions": [
-		{"id": "east", "origin": {"id": "east-origin", "url": "https://%s/", "viewers": true}},
-		{"id": "west", "origin": {"id": "west-origin", "url": "https://%s/", "viewers": true}, "capacity": "%g Mbit/s"}]}`, f.Addr[east], f.Addr[west], westMbps))
-	for host, roundTrip := range map[string]time.Duration{east: 10 * time.Millisecond, west: 25 * time.Millisecond} {
-		f.Write(t, host, "etc/moqmesh/tls/relay.pem", string(cert.CertPEM))
-		f.Write(t, host, "etc/moqmesh/tls/relay.key", string(cert.KeyPEM))
-		testrelay.StartProxy(t, udpproxy.Config{Listen: f.Addr[host], Server: f.Rebind(t, host)}).Reshape(netpath.Shape{Delay: roundTrip / 2})
+func startPricedRegions(t *testing.T, westMbps float64) (f *testfleet.Fleet, stream string) {
+	f = testfleet.New(t, testfleet.Options{TLS: true, Regions: []testfleet.Region{{ID: "west"}}})
+	f.SetFleetFile(t, testfleet.Settings{
+		"latency_budget_ms": 25,
+		"prices_per_gb":     json.RawMessage(`{"currency": "USD", "viewers": 0.08, "from": {"west": {"viewers": 0.005}}}`),
+	})
+	f.SetFleetEntry(t, "west", testfleet.Settings{"capacity": fmt.Sprint(westMbps, " Mbit/s")})
+	var hashes []string
+	for id, roundTrip := range map[string]time.Duration{"east-origin": 10 * time.Millisecond, "west-origin": 25 * time.Millisecond} {
+		r := f.Relay(id)
+		cert := r.IssueCertificate(t, testfleet.ServerCertificate, time.Now().Add(time.Hour)) // short-lived, so WebTransport takes its hash
+		hashes = append(hashes, certs.Fingerprint(cert.Raw))
+		testrelay.StartProxy(t, udpproxy.Config{Listen: r.Addr, Server: r.Rebind(t)}).Reshape(netpath.Shape{Delay: roundTrip / 2})
 	}
-	f.StartControl(t)
-	stream = f.OpenAccount(t, `{"namespace": "cam"}`)
-	f.StartHosts(t, east, west)
-	f.AwaitState(t, "up")
+	f.Control.Set(testfleet.Settings{"token_ttl": "1m", "relay_cert_sha256": hashes})
+	stream = f.StartWithStream(t, nil).ID
 	var to struct{ URL, Broadcast, Token string }
 	f.Must(t, "POST", "/v1/tokens/publisher", f.Account, map[string]any{"stream": stream}, &to)
 	testmedia.PipeInto(t, f.Command("moqmesh", "publish", to.URL, "--name", to.Broadcast, "--jwt", to.Token, "--media"),

@@ -5,16 +5,13 @@ package timing
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -23,127 +20,135 @@ import (
 	"time"
 
 	"github.com/moqmesh/moqmesh/control/fleet"
-	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testfleet"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/relay/admin"
 )
 
 // lack is what keeps an edge from serving.
 type lack struct {
 	reason     string
-	take, mend func(host string)
+	prepare    func(*testfleet.Relay) // prepare changes settings before the first start; it may be nil
+	take, mend func(*testfleet.Relay)
 	saturated  bool // it is there, and has no room
+}
+
+const lackCount = 11
+
+// lacksOf returns the ways to make an edge of a fleet unfit.
+func lacksOf(t *testing.T, f *testfleet.Fleet) [lackCount]lack {
+	type edge = *testfleet.Relay
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	kill := func(p *testfleet.Part) {
+		p.Signal(syscall.SIGKILL)
+		_ = p.Wait(testproc.Timeout) // with the error that it was killed
+	}
+	restart := func(r edge, changes testfleet.Settings) { // without its agent's notice, who would tell of that
+		r.Agent.Signal(syscall.SIGSTOP)
+		defer r.Agent.Signal(syscall.SIGCONT)
+		kill(r.Part)
+		r.Set(changes)
+		f.Start(t, r.Part)
+	}
+	rename := func(r edge, url string) { restart(r, testfleet.Settings{"cluster.node": url}) }
+	limitMemory := func(r edge, megabytes any) {
+		kill(r.Agent)
+		r.Agent.Set(testfleet.Settings{"mem_limit_mb": megabytes})
+		f.Start(t, r.Agent)
+	}
+	renewClientCertificate := func(r edge, expires time.Time) {
+		r.IssueCertificate(t, testfleet.ClientCertificate, expires)
+		restart(r, nil)
+	}
+	addAccount := func() { // which changes the scope file
+		f.Must(t, "POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil)
+	}
+	past, tomorrow := time.Now().Add(-time.Minute), time.Now().AddDate(0, 0, 1)
+	wrong := newWrongClock(t, f)
+	return [...]lack{{
+		reason: "no heartbeat",
+		take:   func(r edge) { kill(r.Agent) },
+		mend:   func(r edge) { f.Start(t, r.Agent) },
+	}, {
+		reason: "admin port not answering",
+		take:   func(r edge) { kill(r.Part) },
+		mend:   func(r edge) { f.Start(t, r.Part) },
+	}, {
+		reason: "wrong cluster.node",
+		take:   func(r edge) { rename(r, f.Relay("east-edge1").PublicURL()) },
+		mend:   func(r edge) { rename(r, r.PublicURL()) },
+	}, {
+		reason: "nothing to pull from",
+		take:   func(r edge) { renewClientCertificate(r, past) },
+		mend:   func(r edge) { renewClientCertificate(r, tomorrow) },
+	}, {
+		reason: "wrong cluster.node",
+		take:   func(r edge) { rename(r, "https://edge1.wset.example.com/") },
+		mend:   func(r edge) { rename(r, r.PublicURL()) },
+	}, {
+		reason:  "clock is off",
+		prepare: func(r edge) { r.Agent.Set(testfleet.Settings{"api.url": wrong.URL}) },
+		take:    func(edge) { wrong.by.Store(int64(-2 * time.Minute)) },
+		mend:    func(edge) { wrong.by.Store(0) },
+	}, {
+		reason: "certificate is not valid",
+		take:   func(r edge) { r.IssueCertificate(t, testfleet.ServerCertificate, past) },
+		mend:   func(r edge) { r.IssueCertificate(t, testfleet.ServerCertificate, tomorrow) },
+	}, {
+		reason: "scope file out of date",
+		take: func(r edge) { // as on a disk that takes nothing
+			check(os.Remove(r.ScopeFile()))
+			check(os.MkdirAll(r.ScopeFile()+"/x", 0o700))
+			addAccount()
+		},
+		mend: func(r edge) { check(os.RemoveAll(r.ScopeFile())) },
+	}, {
+		reason: "scope file out of date",
+		take: func(r edge) { // the relay reads another one
+			scopes, err := os.ReadFile(r.ScopeFile())
+			check(err)
+			f.Write(t, "copy.json", string(scopes))
+			restart(r, testfleet.Settings{"auth.scope_file": "copy.json"})
+			addAccount()
+		},
+		mend: func(r edge) { restart(r, testfleet.Settings{"auth.scope_file": r.ScopeFile()}) },
+	}, {
+		reason: "takes no new viewers", saturated: true,
+		take: func(r edge) { r.Cordon(t, true) },
+		mend: func(r edge) { r.Cordon(t, false) },
+	}, {
+		reason: "too busy for new viewers", saturated: true,
+		// The API judges by memory only if the relay has no verdict.
+		prepare: func(r edge) { r.Set(testfleet.Settings{"admission.enabled": false}) },
+		take:    func(r edge) { limitMemory(r, 5) },
+		mend:    func(r edge) { limitMemory(r, nil) },
+	}}
 }
 
 // TestRelaysThatCannotServe takes from edges what they need to serve, from each another thing. Everybody may soon read
 // why, the operator is told, and viewers are sent elsewhere; what is mended is offered again.
 func TestRelaysThatCannotServe(t *testing.T) {
-	f := testfleet.NewSite(t)
+	f := testfleet.New(t, testfleet.Options{TLS: true, Edges: 1, Regions: []testfleet.Region{{ID: "west", Edges: 1 + lackCount}}})
+	f.SetFleetFile(t, testfleet.Settings{"per_region": 100})  // viewers are offered all edges
+	f.Control.Set(testfleet.Settings{"calls_per_address": 0}) // it is asked all the time
 	hook := f.CollectAlerts(t)
-	port := func(host string) *admin.Client {
-		return &admin.Client{URL: "http://" + f.Addr[host+"127.0.0.1:4481"], Key: func() string { return testfleet.AdminKey }}
-	}
-	restart := func(host string) { // without its agent's notice, who would tell of that
-		f.Meters[host].Signal(syscall.SIGSTOP)
-		defer f.Meters[host].Signal(syscall.SIGCONT)
-		p := f.Relays[host]
-		p.Signal(syscall.SIGKILL)
-		_ = p.Wait(testproc.Timeout) // with the error that it was killed
-		f.StartRelay(t, host)
-		testproc.Eventually(t, "the relay is there again", func() error { _, err := port(host).State(t.Context()); return err })
-	}
-	write := func(host, name string, c *testcert.Cert) {
-		for ext, text := range map[string][]byte{".key": c.KeyPEM, ".pem": c.CertPEM} {
-			if err := os.WriteFile(f.Path(host, "etc/moqmesh/tls/"+name+ext), text, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	old := func(host string, usage x509.ExtKeyUsage) *testcert.Cert {
-		return f.CA.Issue(t, testcert.Request{CommonName: host, Names: []string{"127.0.0.1"}, NotAfter: time.Now().Add(-time.Minute), Usage: usage})
-	}
-	rename := func(from, to string) func(string) {
-		return func(host string) {
-			at := func(name string) string { return strings.Replace(name, "HOST", f.Addr[host], 1) }
-			f.Rewrite(t, host, "relay.toml", `node = "https://`+at(from), `node = "https://`+at(to))
-			restart(host)
-		}
-	}
-	cordon := func(on bool) func(string) {
-		return func(host string) {
-			if err := port(host).Cordon(t.Context(), on); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	limit := func(to, from string) func(string) { // how much memory there is
-		return func(host string) {
-			f.Rewrite(t, host, "meter.toml", from, to)
-			f.Meters[host].Signal(syscall.SIGKILL)
-			f.StartMeter(t, host)
-		}
-	}
-	addAccount := func() { // which changes the scope file
-		f.Must(t, "POST", "/v1/accounts", testfleet.OperatorKey, map[string]any{}, nil)
-	}
-	wrong := newWrongClock(t, f)
-	lacks := []lack{
-		{reason: "no heartbeat", take: func(host string) { f.Meters[host].Signal(syscall.SIGKILL) }, mend: func(host string) { f.StartMeter(t, host) }},
-		{reason: "admin port not answering", take: func(host string) { f.Relays[host].Signal(syscall.SIGKILL) }, mend: func(host string) { f.StartRelay(t, host) }},
-		{reason: "wrong cluster.node", take: rename("HOST", f.Addr["edge1.east.example.com"]), mend: rename(f.Addr["edge1.east.example.com"], "HOST")},
-		{
-			reason: "nothing to pull from", take: func(host string) { write(host, "client", old(host, x509.ExtKeyUsageClientAuth)); restart(host) },
-			mend: func(host string) { write(host, "client", f.CA.Client(t, host)); restart(host) },
-		},
-		{reason: "wrong cluster.node", take: rename("HOST", "edge1.west.exmaple.com"), mend: rename("edge1.west.exmaple.com", "HOST")},
-		{reason: "clock is off", take: func(string) { wrong.by.Store(int64(-2 * time.Minute)) }, mend: func(string) { wrong.by.Store(0) }},
-		{
-			reason: "certificate is not valid", take: func(host string) { write(host, "relay", old(host, x509.ExtKeyUsageServerAuth)) },
-			mend: func(host string) { write(host, "relay", f.CA.Server(t, "127.0.0.1")) },
-		},
-		{
-			reason: "scope file out of date", take: func(host string) { // as on a disk that takes nothing
-				scopes := f.Path(host, "var/lib/moqmesh/scope.json")
-				os.Remove(scopes)
-				if err := os.MkdirAll(scopes+"/x", 0o700); err != nil {
-					t.Fatal(err)
-				}
-				addAccount()
-			}, mend: func(host string) { os.RemoveAll(f.Path(host, "var/lib/moqmesh/scope.json")) },
-		},
-		{
-			reason: "scope file out of date", take: func(host string) { // the relay reads another one
-				if out, err := exec.Command("cp", f.Path(host, "var/lib/moqmesh/scope.json"), f.Path(host, "var/lib/moqmesh/copy.json")).CombinedOutput(); err != nil {
-					t.Fatalf("%v: %s", err, out)
-				}
-				f.Rewrite(t, host, "relay.toml", "/scope.json", "/copy.json")
-				restart(host)
-				addAccount()
-			}, mend: func(host string) { f.Rewrite(t, host, "relay.toml", "/copy.json", "/scope.json"); restart(host) },
-		},
-		{reason: "takes no new viewers", take: cordon(true), mend: cordon(false), saturated: true},
-		{
-			reason: "too busy for new viewers", take: limit("mem_limit_mb = 5\nnode = ", "node = "), mend: limit("node = ", "mem_limit_mb = 5\nnode = "), saturated: true,
-		},
-	}
-	hosts := addEdges(t, f, len(lacks))
+	lacks := lacksOf(t, f)
+	edges := f.Edges[2:] // the first edge of each region stays fit
 	for i, l := range lacks {
-		if l.reason == "too busy for new viewers" { // the API judges by memory only if the relay has no verdict
-			f.Rewrite(t, hosts[i], "relay.toml", "[internal]\n", "[admission]\nenabled = false\n[internal]\n")
-		}
-		if l.reason == "clock is off" {
-			f.Rewrite(t, hosts[i], "meter.toml", f.API, wrong.URL)
+		if l.prepare != nil {
+			l.prepare(edges[i])
 		}
 	}
-	f.Rewrite(t, testfleet.Hosts[0], "control.toml", "status_name", "calls_per_address = 0\nstatus_name") // it is asked all the time
-	f.Start(t, hosts...)
+	f.StartAll(t)
 
 	want := make(map[string]string) // reasons by node
 	since := make(map[string]time.Time)
 	for i, l := range lacks {
-		node := testfleet.NodeOf(hosts[i])
-		l.take(hosts[i])
+		node := edges[i].ID()
+		l.take(edges[i])
 		want[node], since[node] = l.reason, time.Now()
 	}
 	for node, at := range f.AwaitReasons(t, want) {
@@ -158,7 +163,7 @@ func TestRelaysThatCannotServe(t *testing.T) {
 	}
 	page := getPage(t, f, "/status")
 	for i, l := range lacks {
-		node, kind := testfleet.NodeOf(hosts[i]), fleet.RelayDown
+		node, kind := edges[i].ID(), fleet.RelayDown
 		if l.saturated {
 			kind = fleet.RelaySaturated
 		}
@@ -169,8 +174,8 @@ func TestRelaysThatCannotServe(t *testing.T) {
 	}
 
 	for i, l := range lacks {
-		l.mend(hosts[i])
-		want[testfleet.NodeOf(hosts[i])] = ""
+		l.mend(edges[i])
+		want[edges[i].ID()] = ""
 	}
 	f.AwaitReasons(t, want)
 	offered = offeredEdges(t, f)
@@ -191,25 +196,8 @@ func TestRelaysThatCannotServe(t *testing.T) {
 // restart, up to four heartbeats of 2 s, and then down_after_s (6 s).
 const soon = 14 * time.Second
 
-// addEdges puts more edges into the western region, on hosts of their own. Viewers are offered all edges.
-func addEdges(t *testing.T, f *testfleet.Site, count int) (hosts []string) {
-	t.Helper()
-	more := ""
-	for n := range count {
-		host := fmt.Sprintf("edge%d.west.example.com", n+2)
-		hosts = append(hosts, host)
-		f.Addr[host] = testproc.FreeAddr(t)
-		f.Install(t, host)
-		more += fmt.Sprintf(`, { "id": %q, "url": "https://%s/" }`, testfleet.NodeOf(host), f.Addr[host])
-	}
-	last := `"id": "west-edge1", "url": "https://` + f.Addr["edge1.west.example.com"] + `/" }`
-	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", last, last+more)
-	f.Rewrite(t, testfleet.Hosts[0], "fleet.json", `{ "home"`, `{ "per_region": 100, "home"`)
-	return hosts
-}
-
 // offeredEdges are the edges that a new viewer is sent to.
-func offeredEdges(t *testing.T, f *testfleet.Site) []string {
+func offeredEdges(t *testing.T, f *testfleet.Fleet) []string {
 	t.Helper()
 	var v struct {
 		Relays []struct{ ID string } `json:"viewer_relays"`
@@ -223,7 +211,7 @@ func offeredEdges(t *testing.T, f *testfleet.Site) []string {
 }
 
 // getPage is what a browser gets.
-func getPage(t *testing.T, f *testfleet.Site, path string) string {
+func getPage(t *testing.T, f *testfleet.Fleet, path string) string {
 	t.Helper()
 	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: f.CA.Pool()}, DisableKeepAlives: true}}
 	res, err := client.Get(f.API + path)
@@ -245,7 +233,7 @@ type wrongClock struct {
 	by atomic.Int64 // nanoseconds
 }
 
-func newWrongClock(t *testing.T, f *testfleet.Site) *wrongClock {
+func newWrongClock(t *testing.T, f *testfleet.Fleet) *wrongClock {
 	t.Helper()
 	to, err := url.Parse(f.API)
 	if err != nil {

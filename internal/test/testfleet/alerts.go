@@ -20,7 +20,7 @@ import (
 
 // AwaitReasons waits until everybody may read why these relays cannot serve, and returns when that was
 // first so of each; "" = it is up.
-func (f *Site) AwaitReasons(t *testing.T, want map[string]string) (at map[string]time.Time) {
+func (f *Fleet) AwaitReasons(t *testing.T, want map[string]string) (at map[string]time.Time) {
 	t.Helper()
 	at = make(map[string]time.Time)
 	testproc.Eventually(t, fmt.Sprint(want), func() error {
@@ -54,6 +54,25 @@ func (f *Site) AwaitReasons(t *testing.T, want map[string]string) (at map[string
 	return at
 }
 
+// AwaitAlert waits until the operator was told something.
+func (f *Fleet) AwaitAlert(t *testing.T, kind string) {
+	t.Helper()
+	testproc.Eventually(t, "alert "+kind, func() error {
+		var fleet struct {
+			Alerts []struct{ Type, Scope string }
+		}
+		if err := f.Ask("GET", "/v1/fleet", OperatorKey, nil, &fleet); err != nil {
+			return err
+		}
+		for _, a := range fleet.Alerts {
+			if a.Type == kind && a.Scope == f.Scope {
+				return nil
+			}
+		}
+		return fmt.Errorf("there are %v", fleet.Alerts)
+	})
+}
+
 // AlertLog notes the alerts that the operator gets.
 type AlertLog struct {
 	mu     sync.Mutex
@@ -61,7 +80,7 @@ type AlertLog struct {
 }
 
 // CollectAlerts gives the API that is started later a webhook. An alert with a wrong signature fails the test.
-func (f *Site) CollectAlerts(t *testing.T) *AlertLog {
+func (f *Fleet) CollectAlerts(t *testing.T) *AlertLog {
 	t.Helper()
 	const secret = "whsec_c2VjcmV0LW9mLTI0LWJ5dGVzLW9yLW1vcmU="
 	verifier, err := standardwebhooks.NewWebhook(secret)
@@ -80,9 +99,9 @@ func (f *Site) CollectAlerts(t *testing.T) *AlertLog {
 		o.alerts = append(o.alerts, a)
 	}))
 	t.Cleanup(server.Close)
-	f.Write(t, APIHost, "run/credentials/moqmesh-control.service/alert-webhook.url", server.URL)
-	f.Write(t, APIHost, "alert.secret", secret)
-	f.Env = append(f.Env, "MOQMESH_API_OPERATOR_ALERT_SECRET_FILE="+f.Path(APIHost, "alert.secret"))
+	f.Write(t, "alert.url", server.URL)
+	f.Write(t, "alert.secret", secret)
+	f.Control.Set(Settings{"operator_alert_url_file": "alert.url", "operator_alert_secret_file": "alert.secret"})
 	return o
 }
 

@@ -3,17 +3,14 @@ package testfleet
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
-	"github.com/moqmesh/moqmesh/relay/admin"
-	"github.com/moqmesh/moqmesh/token"
 )
 
 // Credentials of a control plane.
@@ -23,25 +20,9 @@ const (
 	AdminKey    = "admin-0123456789abcdef"
 )
 
-// base is what every fleet has, wherever its configuration comes from: programs, and a client of its API.
-type base struct {
-	API     string       // the URL of the control API, without a final slash
-	Client  *http.Client // the client for the API
-	Account string       // the key of the account that OpenAccount has created
-	Scope   string       // the scope of that account
-	Bin     string       // the folder of the programs that are started from now on
-	Env     []string     // additional variables of those programs
-}
-
-func (f *base) command(program string, args ...string) *exec.Cmd {
-	cmd := exec.Command(filepath.Join(f.Bin, program), args...)
-	cmd.Env = append(os.Environ(), f.Env...)
-	return cmd
-}
-
 // Ask calls the API and decodes the response into into, unless that is nil. A string body is sent as it is, any other
 // as JSON. A status outside 2xx is an error that includes the response.
-func (f *base) Ask(method, path, key string, body, into any) error {
+func (f *Fleet) Ask(method, path, key string, body, into any) error {
 	status, answer, err := f.request(method, path, key, body)
 	switch {
 	case err != nil:
@@ -54,7 +35,7 @@ func (f *base) Ask(method, path, key string, body, into any) error {
 	return json.Unmarshal(answer, into)
 }
 
-func (f *base) request(method, path, key string, body any) (int, []byte, error) {
+func (f *Fleet) request(method, path, key string, body any) (int, []byte, error) {
 	var text bytes.Buffer
 	if raw, ok := body.(string); ok {
 		text.WriteString(raw)
@@ -81,7 +62,7 @@ func (f *base) request(method, path, key string, body any) (int, []byte, error) 
 }
 
 // Try makes a call without a body, which the API may refuse, and returns the response.
-func (f *base) Try(t *testing.T, method, path, key string) (status int, answer []byte) {
+func (f *Fleet) Try(t *testing.T, method, path, key string) (status int, answer []byte) {
 	t.Helper()
 	status, answer, err := f.request(method, path, key, nil)
 	must(t, err)
@@ -89,7 +70,7 @@ func (f *base) Try(t *testing.T, method, path, key string) (status int, answer [
 }
 
 // Must is like Ask, but fails the test on an error.
-func (f *base) Must(t *testing.T, method, path, key string, body, into any) {
+func (f *Fleet) Must(t *testing.T, method, path, key string, body, into any) {
 	t.Helper()
 	if err := f.Ask(method, path, key, body, into); err != nil {
 		t.Fatal(err)
@@ -97,14 +78,14 @@ func (f *base) Must(t *testing.T, method, path, key string, body, into any) {
 }
 
 // Call is like Must, but returns the response as a JSON object.
-func (f *base) Call(t *testing.T, method, path, key string, body any) (response map[string]any) {
+func (f *Fleet) Call(t *testing.T, method, path, key string, body any) (response map[string]any) {
 	t.Helper()
 	f.Must(t, method, path, key, body, &response)
 	return response
 }
 
 // OpenAccount creates the fleet's account, and a stream with the given settings, whose id it returns.
-func (f *base) OpenAccount(t *testing.T, stream string) (id string) {
+func (f *Fleet) OpenAccount(t *testing.T, stream string) (id string) {
 	t.Helper()
 	account := f.Call(t, "POST", "/v1/accounts", OperatorKey, "{}")
 	f.Account, f.Scope = account["key"].(string), account["scope"].(string)
@@ -112,7 +93,7 @@ func (f *base) OpenAccount(t *testing.T, stream string) (id string) {
 }
 
 // AwaitState waits until the fleet is up, degraded or down.
-func (f *base) AwaitState(t *testing.T, want string) {
+func (f *Fleet) AwaitState(t *testing.T, want string) {
 	t.Helper()
 	testproc.Eventually(t, "fleet "+want, func() error {
 		var status struct{ State string }
@@ -126,33 +107,21 @@ func (f *base) AwaitState(t *testing.T, want string) {
 	})
 }
 
-func adminClient(addr string) admin.Client {
-	return admin.Client{URL: "http://" + addr, Key: func() string { return AdminKey }}
-}
-
-// awaitScope waits until a relay has loaded a scope file with the fleet's account.
-func (f *base) awaitScope(t *testing.T, scopeFile, adminAddr string) {
+// StartServices starts services, and waits until the API lists that many as up.
+func (f *Fleet) StartServices(t *testing.T, services ...*Part) {
 	t.Helper()
-	port := adminClient(adminAddr)
-	testproc.Eventually(t, "the account is known from "+scopeFile, func() error {
-		text, err := os.ReadFile(scopeFile)
-		if err != nil {
-			return err
+	f.Start(t, services...)
+	testproc.Eventually(t, "the API lists the services as up", func() error {
+		listed := fmt.Sprint(f.Call(t, "GET", "/v1/fleet", OperatorKey, nil)["services"])
+		if strings.Count(listed, "status:up") != len(services) {
+			return errors.New(listed)
 		}
-		file, err := token.ParseScopeFile(text)
-		if err != nil {
-			return err
-		}
-		state, err := port.State(t.Context())
-		if _, listed := file.Scopes[f.Scope]; err == nil && (!listed || state.ScopeRev < file.Rev) {
-			err = testproc.ErrNotYet
-		}
-		return err
+		return nil
 	})
 }
 
 // AwaitPublisher waits until the API has heard from a relay that somebody publishes there.
-func (f *base) AwaitPublisher(t *testing.T, node string) {
+func (f *Fleet) AwaitPublisher(t *testing.T, node string) {
 	t.Helper()
 	testproc.Eventually(t, "publisher at "+node, func() error {
 		var fleet struct {

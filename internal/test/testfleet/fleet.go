@@ -7,15 +7,17 @@
 //	f.Archive.Set(testfleet.Settings{"record.broadcasts": "**"})
 //	f.Start(t, f.Origin.Part, f.Archive)
 //
-// A [Stage] adds a page and a fake API to such a fleet, for tests of players. A [Site] runs the example files of
-// configs/fleet instead of the plan, including those of earlier releases: several regions, with client certificates.
+// A [Stage] adds a page and a fake API to such a fleet, for tests of players.
 package testfleet
 
 import (
 	"net/http"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 
+	"github.com/moqmesh/moqmesh/internal/test/testcert"
 	"github.com/moqmesh/moqmesh/internal/test/testproc"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
@@ -28,35 +30,55 @@ type Settings = plan.Values
 type Options struct {
 	// NoAPI leaves out the control API and the agents. Everybody may then publish, watch and rewind.
 	NoAPI bool
-	// Edges is the number of edge relays. Without any, the origin serves the viewers.
+	// Edges is the number of edge relays in the home region, "east". Without any, the origin serves the viewers.
 	Edges int
+	// Regions are further regions. They need the API.
+	Regions []Region
+	// TLS gives the fleet a certificate authority, as in docs/tasks/fleet.md. The API, the relays and the archive
+	// then serve HTTPS, and client certificates take the place of cluster tokens and node tokens.
+	TLS bool
 }
 
-// Fleet is one region, "east", in a state folder of its own.
+// Fleet is a set of programs in a state folder of its own.
 type Fleet struct {
-	base
 	Folder state.Folder // the state folder, which is the working directory of all commands
-	Origin *Relay
-	Edges  []*Relay
+	Bin    string       // the folder of the programs that are started from now on
+	Env    []string     // additional variables of those programs
+	CA     *testcert.CA // the authority that all programs trust; nil without [Options.TLS]
+
+	API     string       // the URL of the control API, without a final slash
+	Client  *http.Client // the client for the API
+	Account string       // the key of the account that OpenAccount has created
+	Scope   string       // the scope of that account
+
+	Origin *Relay   // the origin of the home region
+	Edges  []*Relay // the edges of all regions
+	Relays []*Relay // the origins and edges of all regions
 
 	Control, Ingest, Archive, HLS, Transcoder *Part
 
-	plan plan.Plan
+	plan      plan.Plan
+	fleetFile plan.Layers
 }
 
 // New configures a fleet, and starts nothing.
 func New(t *testing.T, o Options) *Fleet {
 	t.Helper()
-	f := &Fleet{Folder: state.Folder(t.TempDir())}
-	f.Bin = testproc.Program(t, "")
+	f := &Fleet{Folder: state.Folder(t.TempDir()), Bin: testproc.Program(t, "")}
 	f.Client = &http.Client{Timeout: testproc.Timeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	f.writeKeys(t)
 	f.plan.Home = "east"
+	if o.TLS {
+		f.addAuthority(t)
+	}
 	if !o.NoAPI {
 		f.addControl(t)
 	}
-	f.addRelays(t, o.Edges)
+	f.addRegions(t, append([]Region{{ID: f.plan.Home, Edges: o.Edges}}, o.Regions...))
 	f.addServices(t)
+	if o.TLS {
+		f.useCertificates(t)
+	}
 	return f
 }
 
@@ -72,13 +94,14 @@ func (f *Fleet) writeKeys(t *testing.T) {
 
 func (f *Fleet) addControl(t *testing.T) {
 	p := f.newPart(t, plan.ControlPart, plan.ControlPart)
+	p.https = f.CA != nil
 	f.Control = p
 	f.API = p.URL("")
 	f.plan.API = p.URL("/")
 	p.settings = f.plan.Control(plan.Control{
 		Listen: p.Addr, Internal: p.internal, PublicURL: f.plan.API, RelayFingerprint: f.plan.Fingerprint,
 	})
-	p.ready = serves(p.URL("/health"))
+	p.ready = func() error { return f.Ask("GET", "/health", "", nil, nil) }
 }
 
 func (f *Fleet) addServices(t *testing.T) {
@@ -120,9 +143,20 @@ func (f *Fleet) Start(t *testing.T, parts ...*Part) {
 	}
 }
 
+// StartAll starts the API, then the relays with their agents, and waits until all are up.
+func (f *Fleet) StartAll(t *testing.T) {
+	t.Helper()
+	f.Start(t, f.Control)
+	f.StartRelays(t)
+}
+
 // Command prepares one of our programs, to be run in the fleet's folder.
 func (f *Fleet) Command(program string, args ...string) *exec.Cmd {
-	cmd := f.command(program, args...)
+	cmd := exec.Command(filepath.Join(f.Bin, program), args...)
+	cmd.Env = append(os.Environ(), f.Env...)
+	if f.CA != nil {
+		cmd.Env = append(cmd.Env, "SSL_CERT_FILE="+f.CAFile())
+	}
 	cmd.Dir = string(f.Folder)
 	return cmd
 }

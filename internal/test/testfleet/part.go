@@ -20,6 +20,7 @@ type Part struct {
 	program  string
 	name     string // the name of the part's files
 	internal string // the address of the part's internal listener
+	https    bool   // whether the part serves HTTPS at its address, instead of plain HTTP
 	settings plan.Layers
 	ready    func() error
 }
@@ -34,8 +35,13 @@ func (p *Part) service(scheme string) plan.Service {
 	return plan.Service{Listen: p.Addr, Internal: p.internal, URLs: []string{scheme + "://" + p.Addr}}
 }
 
-// URL returns the URL of a path at the part's address, in plain HTTP.
-func (p *Part) URL(path string) string { return "http://" + p.Addr + path }
+// URL returns the HTTP or HTTPS URL of a path at the part's address.
+func (p *Part) URL(path string) string {
+	if p.https {
+		return "https://" + p.Addr + path
+	}
+	return "http://" + p.Addr + path
+}
 
 // InternalURL returns the URL of a path at the part's internal listener.
 func (p *Part) InternalURL(path string) string { return "http://" + p.internal + path }

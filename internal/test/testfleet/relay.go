@@ -1,7 +1,8 @@
 package testfleet
 
 import (
-	"fmt"
+	"encoding/json"
+	"os"
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/controlapi/apitypes"
@@ -9,32 +10,17 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/up/plan"
 	"github.com/moqmesh/moqmesh/internal/up/state"
+	"github.com/moqmesh/moqmesh/relay/admin"
+	"github.com/moqmesh/moqmesh/relay/topology"
+	"github.com/moqmesh/moqmesh/token"
 )
 
-// Relay is a relay of a [Fleet]. It serves QUIC and plain HTTP at its address.
+// Relay is a relay of a [Fleet]. It serves QUIC and HTTP at its address.
 type Relay struct {
 	*Part
 	Agent *Part // the relay's agent; nil unless the relay is in the fleet file
 
 	node plan.Relay
-}
-
-// addRelays configures the origin and the edges. They get their links from the API, if there is one.
-func (f *Fleet) addRelays(t *testing.T, edges int) {
-	add := func(name string, peers ...*Relay) *Relay {
-		if f.Control == nil {
-			return f.AddRelay(t, name, peers...)
-		}
-		return f.addListedRelay(t, name)
-	}
-	f.Origin = add("east-origin")
-	region := plan.Region{ID: f.plan.Home, Origin: f.Origin.node}
-	for i := range edges {
-		edge := add(fmt.Sprint("east-edge", i+1), f.Origin)
-		f.Edges = append(f.Edges, edge)
-		region.Edges = append(region.Edges, edge.node)
-	}
-	f.writeSettings(t, plan.FleetPart, f.plan.Fleet(region))
 }
 
 func (f *Fleet) newRelay(t *testing.T, name string) *Relay {
@@ -73,11 +59,11 @@ func (f *Fleet) AddRelay(t *testing.T, name string, peers ...*Relay) *Relay {
 	return r
 }
 
-// StartRelays starts the origin and the edges. With an API, which has to be running, it also starts their agents, and
+// StartRelays starts the origins and the edges. With an API, which has to be running, it also starts their agents, and
 // waits until the relays are up and know the fleet's account.
 func (f *Fleet) StartRelays(t *testing.T) {
 	t.Helper()
-	for _, r := range append([]*Relay{f.Origin}, f.Edges...) {
+	for _, r := range f.Relays {
 		if r.Agent != nil {
 			f.Start(t, r.Agent)
 		}
@@ -90,6 +76,12 @@ func (f *Fleet) StartRelays(t *testing.T) {
 		f.AwaitState(t, "up")
 	}
 }
+
+// ID returns the relay's id in the fleet file.
+func (r *Relay) ID() string { return r.node.ID }
+
+// AccountURL returns the URL at which clients of the fleet's account connect to the relay.
+func (r *Relay) AccountURL() string { return r.PublicURL() + r.fleet.Scope }
 
 // PublicURL returns the URL at which clients and peers reach the relay over QUIC.
 func (r *Relay) PublicURL() string { return r.node.URL }
@@ -113,14 +105,40 @@ func (r *Relay) GenerateCertificate() {
 // AwaitAccount waits until the relay knows the fleet's account.
 func (r *Relay) AwaitAccount(t *testing.T) {
 	t.Helper()
-	r.fleet.awaitScope(t, r.ScopeFile(), r.node.Admin)
+	testproc.Eventually(t, r.name+" knows the account", func() error {
+		text, err := os.ReadFile(r.ScopeFile())
+		if err != nil {
+			return err
+		}
+		file, err := token.ParseScopeFile(text)
+		if err != nil {
+			return err
+		}
+		loaded, err := r.admin().State(t.Context())
+		if _, listed := file.Scopes[r.fleet.Scope]; err == nil && (!listed || loaded.ScopeRev < file.Rev) {
+			err = testproc.ErrNotYet
+		}
+		return err
+	})
+}
+
+func (r *Relay) admin() *admin.Client {
+	return &admin.Client{URL: "http://" + r.node.Admin, Key: func() string { return AdminKey }}
+}
+
+// Routes returns the relay's links, and its routes to a broadcast of the fleet's account.
+func (r *Relay) Routes(broadcast string) (routes topology.Routes, err error) {
+	body, err := Get(r.InternalURL("/routes?format=json&why=" + r.fleet.Scope + "/" + broadcast))
+	if err == nil {
+		err = json.Unmarshal([]byte(body), &routes)
+	}
+	return routes, err
 }
 
 // Cordon makes the relay refuse new viewers as if it were full, or take them again.
 func (r *Relay) Cordon(t *testing.T, on bool) {
 	t.Helper()
-	port := adminClient(r.node.Admin)
-	must(t, port.Cordon(t.Context(), on))
+	must(t, r.admin().Cordon(t.Context(), on))
 }
 
 // ForClients returns the running relay in the form that the publishers and viewers of package testrelay take.

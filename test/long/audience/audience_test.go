@@ -4,6 +4,7 @@ package audience
 
 import (
 	"maps"
+	"net/http"
 	"slices"
 	"sync"
 	"testing"
@@ -18,20 +19,19 @@ import (
 
 // box is a control API on SQLite, as viewers and agents reach it.
 type box struct {
-	*testfleet.Site
+	*testfleet.Fleet
 	t   *testing.T
 	key string // of an account
 }
 
-const boxFleet = `{"home":"east","regions":[
-	{"id":"east","origin":{"id":"east-origin","url":"https://o.east.example"},"edges":[{"id":"east-edge1","url":"https://e1.east.example"},{"id":"east-edge2","url":"https://e2.east.example"}]},
-	{"id":"west","origin":{"id":"west-origin","url":"https://o.west.example"},"edges":[{"id":"west-edge1","url":"https://e1.west.example"},{"id":"west-edge2","url":"https://e2.west.example"}]}]}`
-
 func openBox(t *testing.T) *box {
 	t.Helper()
-	f := testfleet.StartAPI(t, boxFleet, "MOQMESH_API_CALLS_PER_ADDRESS=0")
-	f.Client.Timeout = 20 * time.Second
-	return &box{Site: f, t: t, key: f.Call(t, "POST", "/v1/accounts", testfleet.OperatorKey, nil)["key"].(string)}
+	f := testfleet.New(t, testfleet.Options{Edges: 2, Regions: []testfleet.Region{{ID: "west", Edges: 2}}})
+	f.Control.Set(testfleet.Settings{"calls_per_address": 0}) // all viewers come from one address
+	f.Client = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 3000}}
+	t.Cleanup(f.Client.CloseIdleConnections)
+	f.Start(t, f.Control)
+	return &box{Fleet: f, t: t, key: f.Call(t, "POST", "/v1/accounts", testfleet.OperatorKey, nil)["key"].(string)}
 }
 
 // used is the CPU time of the API so far.
