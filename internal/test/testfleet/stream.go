@@ -1,6 +1,7 @@
 package testfleet
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -76,10 +77,14 @@ func (s *Stream) dial(ctx context.Context, wg *sync.WaitGroup, addr, token strin
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	open, closed := context.WithCancel(context.Background())
-	wg.Go(func() { _ = c.Run(ctx); closed() }) // tests look at open
+	open, closed := context.WithCancelCause(context.Background())
+	wg.Go(func() { closed(c.Run(ctx)) })
 	return open
 }
+
+// arrivalGap is the time between two viewers. Faster arrivals are a storm, of which a relay may refuse a part
+// (docs/reference/configuration.md, "A storm of viewers").
+const arrivalGap = 100 * time.Millisecond
 
 // Watch has viewers watch at an address until leave is called, and returns when each has a frame. The contexts end with
 // their sessions.
@@ -89,11 +94,14 @@ func (s *Stream) Watch(addr string, viewers int) (sessions []context.Context, le
 	leave = func() { cancel(); wg.Wait() }
 	s.t.Cleanup(leave)
 	first := make(chan error, viewers)
+	arrivals := time.Tick(arrivalGap)
 	for range viewers {
+		<-arrivals
 		origin := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 		token := s.token("viewer", "")
-		sessions = append(sessions, s.dial(ctx, &wg, addr, token, lite.RoleSubscriber, origin))
-		wg.Go(func() { subscribeUntil(ctx, origin, first) })
+		open := s.dial(ctx, &wg, addr, token, lite.RoleSubscriber, origin)
+		sessions = append(sessions, open)
+		wg.Go(func() { subscribeUntil(open, origin, first) })
 	}
 	for range viewers {
 		if err := <-first; err != nil {
@@ -103,7 +111,7 @@ func (s *Stream) Watch(addr string, viewers int) (sessions []context.Context, le
 	return sessions, leave
 }
 
-// subscribeUntil subscribes to the stream until ctx ends, and says when its first group has come.
+// subscribeUntil subscribes to the stream until ctx ends, and says when its first group has come, or why it has not.
 func subscribeUntil(ctx context.Context, origin *moq.Origin, first chan<- error) {
 	waiting, cancel := context.WithTimeout(ctx, testproc.Timeout)
 	defer cancel()
@@ -111,7 +119,7 @@ func subscribeUntil(ctx context.Context, origin *moq.Origin, first chan<- error)
 	defer w.Close()
 	announced, err := w.Wait(waiting)
 	if err != nil {
-		first <- err
+		first <- cmp.Or(context.Cause(ctx), err)
 		return
 	}
 	sub, err := announced.Broadcast.Subscribe(moq.TrackKey{Name: synthetic.Track}, moq.SubscribeOptions{MaxAge: 5 * time.Second}, nil)
@@ -119,6 +127,6 @@ func subscribeUntil(ctx context.Context, origin *moq.Origin, first chan<- error)
 		defer sub.Close()
 		_, _, err = sub.NextGroup(waiting)
 	}
-	first <- err
+	first <- cmp.Or(context.Cause(ctx), err)
 	<-ctx.Done()
 }

@@ -129,8 +129,8 @@ func TestBillSurvivesKills(t *testing.T) {
 	until := func(d time.Duration) { time.Sleep(time.Until(monthEnds.Add(d))) } // at once in the short form
 	f := startMeteredFleet(t, programs, env)
 	_, leaveOrigin := f.watch(f.Origin, audienceOfEach())
-	_, leaveEdge := f.watch(f.edge, audienceOfEach())
 	began := time.Now()
+	_, leaveEdge := f.watch(f.edge, audienceOfEach())
 	f.awaitBilled()
 	f.awaitListed(f.edge, audienceOfEach())
 
