@@ -136,7 +136,7 @@ func (r regression) run(ctx context.Context, cases []regressCase, std cli.Stream
 			report.judge(c.name, s)
 		}
 	}
-	_, err := fmt.Fprint(std.Out, report.table())
+	_, err := fmt.Fprint(std.Out, report.table()+report.caveat())
 	return errors.Join(report.err(), err)
 }
 

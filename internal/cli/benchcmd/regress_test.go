@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/moqmesh/moqmesh/internal/cli"
+	"github.com/moqmesh/moqmesh/internal/lab/verdict"
 )
 
 // costing returns a case that costs 100 in the folder "old", and misses its target in both builds.
@@ -40,6 +41,27 @@ func TestRegressOutcome(t *testing.T) {
 		err := r.run(t.Context(), c.cases, cli.Streams{Out: &out, Err: io.Discard})
 		if (err != nil) != c.fails || !strings.Contains(out.String(), c.prints) {
 			t.Errorf("%s: error %v, want failure %t and %q in\n%s", name, err, c.fails, c.prints, &out)
+		}
+	}
+}
+
+func TestRegressWarnsWithoutVerdict(t *testing.T) {
+	for name, c := range map[string]struct {
+		costs []float64
+		warns bool
+	}{
+		"steady":    {[]float64{100, 101, 99}, false},
+		"scattered": {[]float64{50, 140, 300}, true},
+		"one round": {[]float64{300}, true},
+	} {
+		s := series{figure: figure{name: "cost", resolution: 1}}
+		for _, cost := range c.costs {
+			s.rounds = append(s.rounds, verdict.Pair{Baseline: 100, Current: cost})
+		}
+		var report regressReport
+		report.judge("case", s)
+		if got := report.caveat(); strings.Contains(got, "without a verdict: 1.") != c.warns || report.err() != nil {
+			t.Errorf("%s: caveat %q and error %v, want a warning %t and no error", name, got, report.err(), c.warns)
 		}
 	}
 }

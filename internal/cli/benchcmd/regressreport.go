@@ -13,6 +13,8 @@ type regressReport struct {
 	rows     strings.Builder
 	failures []error
 	compared bool
+	// undecided counts the figures that are too noisy, or have too few rounds.
+	undecided int
 }
 
 func (r *regressReport) judge(name string, s series) {
@@ -24,6 +26,9 @@ func (r *regressReport) judge(name string, s series) {
 	fmt.Fprintf(&r.rows, "| %s | %s | %.2f | %.2f | %s | %.2f | %s | %s |\n",
 		name, s.name, result.Median.Baseline, result.Median.Current, s.target, result.Ratio, noise, result.Verdict)
 	r.compared = true
+	if result.Verdict == verdict.Noisy || result.Verdict == verdict.Undecided {
+		r.undecided++
+	}
 	if result.Verdict == verdict.Worse {
 		r.failures = append(r.failures, fmt.Errorf("%s: %s: %.2f times the baseline", name, s.name, result.Ratio))
 	}
@@ -41,6 +46,15 @@ func (r *regressReport) fail(name string, err error) {
 func (r *regressReport) table() string {
 	return "| case | figure | baseline | this build | target | ratio | noise | verdict |\n" +
 		"|---|---|---|---|---|---|---|---|\n" + r.rows.String()
+}
+
+// caveat returns a paragraph that keeps a comparison without a verdict from being read as a pass; "" = none is needed.
+func (r *regressReport) caveat() string {
+	if r.undecided == 0 {
+		return ""
+	}
+	return fmt.Sprintf("\nFigures without a verdict: %d. They may hide a regression, so repeat their cases on an idle machine "+
+		"with more --rounds.\n", r.undecided)
 }
 
 func (r *regressReport) err() error {
