@@ -50,7 +50,11 @@ PROCESS_TEST = $(TEST) -p 1 -parallel $(AT_ONCE) -timeout 40m
 
 # The race detector needs cgo. Without a C compiler the rest of the command is skipped, or fails in strict mode.
 # By default the detector sleeps for a second whenever a program exits, and script tests start hundreds.
-WITH_CC = export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0; type -P "$$($(GO) env CC)" >/dev/null || \
+# SQLite and its C library are translated from C, and work on memory that the detector does not watch, outside Go's heap.
+# Instrumenting them would only make the stores' tests several times slower. The driver around them is instrumented.
+UNWATCHED := $(foreach package,sqlite/lib libc,'-gcflags=modernc.org/$(package)=-dwarf=false $(LARGE_HEAP) -race=false')
+WITH_CC = export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOFLAGS="$$GOFLAGS $(UNWATCHED)"; \
+	type -P "$$($(GO) env CC)" >/dev/null || \
 	{ echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; exit; }
 
 # Go starts packages in the order given, so the slowest go first.
@@ -61,7 +65,8 @@ SHORTENED  = $(call packages-with,testtool\.(Slow|SlowUnless|Rounds)\b|testing\.
 CONCURRENT = $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
 
 # $(call packages-with,REGEXP,FOLDERS) lists the packages that have tests, and a Go file that matches.
-packages-with = $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
-	$(sort $(dir $(shell grep -rlE --include='*.go' --exclude-dir='.[a-z]*' --exclude-dir=node_modules '$1' $2))))
+packages-with = $(or $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' \
+	$(sort $(dir $(shell grep -rlE --include='*.go' --exclude-dir='.[a-z]*' --exclude-dir=node_modules '$1' $2)))), \
+	$(error found no package that matches $1))
 
 .PHONY: quick programs linter
