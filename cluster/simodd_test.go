@@ -16,11 +16,7 @@ import (
 // it who does not need to.
 func TestOddOrders(t *testing.T) {
 	testtool.SlowWithRace(t)
-	seeds := uint64(6)
-	if testing.Short() {
-		seeds = 1
-	}
-	for seed := range seeds {
+	for seed := range testtool.Rounds[uint64](1, 6, 6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				m := simmesh.New(t, latency, "a-b", "b-f:2", "c-a:3", "f-c", "b-d", "d-e:0", "e-f", "c-d:5")

@@ -13,7 +13,9 @@ import (
 // TestSlowLine is the short form of TestViewersLines. Viewers of a single rendition get a transcoder's, also after its death,
 // or else audio alone. They hear the broadcast throughout, and return to the source when their lines widen.
 func TestSlowLine(t *testing.T) {
-	l := testlines.NewLab(t, testlines.EncodeLadder(t, 3*time.Minute), append(testlines.ViewersOf(testlines.OfOne, testlines.ByWebSocket), testlines.ViewersOf(testlines.OfWorker, testlines.ByWebSocket, testlines.ByWebTransport)...))
+	viewers := testlines.ViewersOf(testlines.OfOne, testlines.ByWebSocket)
+	viewers = append(viewers, testlines.ViewersOf(testlines.OfWorker, testlines.ByWebSocket, testlines.ByWebTransport)...)
+	l := testlines.NewLab(t, testlines.EncodeLadder(t, 3*time.Minute), viewers)
 	worker, alone, transcoded := l.StartWorkers(t), l.Viewers[0], l.Viewers[1:]
 	l.Reshape(testlines.FixedLine(4000))
 	l.Open(t)

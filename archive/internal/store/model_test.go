@@ -23,13 +23,7 @@ import (
 // even ones a small disk. Repeat one with -run 'TestRetentionModel/^7$'.
 func TestRetentionModel(t *testing.T) {
 	testtool.SlowWithRace(t)
-	seeds := uint64(40)
-	if testtool.Long {
-		seeds = 500
-	} else if testing.Short() {
-		seeds = 1
-	}
-	for seed := range seeds {
+	for seed := range testtool.Rounds[uint64](1, 40, 500) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { newWorld(t, seed).play(80) })
 		})
