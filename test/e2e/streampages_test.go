@@ -23,7 +23,7 @@ func TestStreamFromTheOperatorsPages(t *testing.T) {
 		t.Helper()
 		p.Become(t, `document.readyState === "complete" && document.querySelector("`+selector+`") !== null`)
 	}
-	shows("#service-archive1")
+	shows("#service-archive")
 	lookAt(t, p, "services")
 	p.Click(t, `nav a[href$="streams"]`)
 	shows("#create")
