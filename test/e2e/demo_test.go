@@ -99,6 +99,7 @@ func rewindDemo(t *testing.T, p testbrowser.Page, urls demoURLs) {
 		}
 		return err
 	})
+	testfleet.Await(t, strings.Replace(urls.HLS, "/index.m3u8", "/.rewind/index.m3u8", 1), "#EXT-X-STREAM-INF")
 }
 
 // sendToDemo has an encoder send to the address that the demo prints. Its stream gets a smaller rendition.

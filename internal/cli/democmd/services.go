@@ -37,7 +37,10 @@ func (d *demoRun) services(ctx context.Context) []demoService {
 	d.hls.URLs = []string{d.address(true) + "hls/"}
 	d.ingest.URLs = []string{"rtmp://" + d.ingest.Listen}
 	archive := d.plan.Archive(d.archive).With(plan.Values{"retention.age": "1h", "retention.min_free": "8MB"})
-	hls := d.plan.HLS(d.hls, d.archive).With(plan.Values{"limits.memory": "64MiB"})
+	hls := d.plan.HLS(d.hls, d.archive).With(plan.Values{
+		"limits.memory": "64MiB",
+		"auth.public":   []string{d.mesh.Broadcast + "/**", d.mesh.Broadcast + "/.rewind/*"}, // the film's recording needs no token either
+	})
 	all := []demoService{
 		{"archive", plan.ArchivePart, archive, "http://" + d.archive.Internal + "/ready"},
 		{"HLS server", plan.HLSPart, hls, "http://" + d.hls.Internal + "/ready"},
