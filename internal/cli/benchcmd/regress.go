@@ -86,6 +86,9 @@ func benchRegress(ctx context.Context, args []string, std cli.Streams) error {
 	case r.baseline == "":
 		return f.UsageErrorf("--baseline: want the folder with the programs of a release")
 	}
+	if _, err := os.ReadDir(r.baseline); err != nil {
+		return f.UsageErrorf("--baseline: %w", err)
+	}
 	r.baseline, err = filepath.Abs(r.baseline)
 	if err != nil {
 		return err
@@ -128,6 +131,10 @@ func (r regression) run(ctx context.Context, cases []regressCase, std cli.Stream
 			continue
 		}
 		all, err := r.measure(ctx, c, std.Err)
+		if ctx.Err() != nil {
+			report.interrupt(c.name)
+			break
+		}
 		if err != nil {
 			report.fail(c.name, err)
 			continue

@@ -66,6 +66,22 @@ func TestRegressWarnsWithoutVerdict(t *testing.T) {
 	}
 }
 
+func TestRegressInterrupted(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	stopped := regressCase{name: "second", measure: func(regression, context.Context, string) ([]figure, error) {
+		interrupt()
+		return nil, errors.New("the log of a relay")
+	}}
+	var out strings.Builder
+	r := regression{baseline: "old", current: "new", rounds: 3}
+	err := r.run(ctx, []regressCase{costing(100, nil), stopped, costing(100, nil)}, cli.Streams{Out: &out, Err: io.Discard})
+	const last = "| same |\n| second | interrupted | | | | | | not run |\n"
+	if err == nil || strings.Contains(err.Error(), "log") || !strings.HasSuffix(out.String(), last) {
+		t.Errorf("error %v, want an interruption, and %q at the end of\n%s", err, last, &out)
+	}
+}
+
 func TestRegressTakesTurns(t *testing.T) {
 	order := ""
 	c := regressCase{measure: func(_ regression, _ context.Context, folder string) ([]figure, error) {
@@ -79,7 +95,7 @@ func TestRegressTakesTurns(t *testing.T) {
 }
 
 func TestRegressUsage(t *testing.T) {
-	for args, want := range map[string]string{"": "--baseline", "--rounds 0": "--rounds", "--cases x": "fanout, link"} {
+	for args, want := range map[string]string{"": "--baseline", "--baseline nowhere": "open nowhere", "--rounds 0": "--rounds", "--cases x": "fanout, link"} {
 		err := benchRegress(t.Context(), strings.Fields(args), cli.Streams{})
 		if !errors.As(err, new(*cli.UsageError)) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want a usage error with %q", args, err, want)

@@ -38,6 +38,11 @@ func (r *regressReport) skip(name, why string) {
 	fmt.Fprintf(&r.rows, "| %s | %s | | | | | | not run |\n", name, why)
 }
 
+func (r *regressReport) interrupt(name string) {
+	r.skip(name, "interrupted")
+	r.failures = append(r.failures, errors.New("interrupted before all cases had run"))
+}
+
 func (r *regressReport) fail(name string, err error) {
 	fmt.Fprintf(&r.rows, "| %s | | | | | | | FAILED |\n", name)
 	r.failures = append(r.failures, fmt.Errorf("%s: %s", name, err.Error())) // a wrapped error would set the exit status
