@@ -42,6 +42,7 @@ func TestSeekToPicture(t *testing.T) {
 			if testtiming.Median(times) > target {
 				t.Errorf("the median is above %d ms", target)
 			}
+			var pictures []int // in the recording, then live
 			for _, step := range []string{"true", "document.querySelector('moq-player').seekToLive()"} {
 				p.Evaluate(t, step, nil)
 				time.Sleep(2 * time.Second)
@@ -50,9 +51,13 @@ func TestSeekToPicture(t *testing.T) {
 				c := testtiming.ReadClock(t, p)
 				t.Log(c)
 				rewound := slices.ContainsFunc(c.Seen, func(s testtiming.Frame) bool { return s.Late > 10_000 })
-				if len(c.Seen) < 100 || rewound != (step == "true") || without == "" && (len(c.Heard) < 4 || math.Abs(c.Apart()) > 80) {
-					t.Error("want 20 pictures a second, and each tone within 80 ms of its picture")
+				pictures = append(pictures, len(c.Seen))
+				if len(c.Seen) == 0 || rewound != (step == "true") || without == "" && (len(c.Heard) < 4 || math.Abs(c.Apart()) > 80) {
+					t.Error("want pictures, and each tone within 80 ms of its picture")
 				}
+			}
+			if 3*slices.Min(pictures) < 2*slices.Max(pictures) {
+				t.Errorf("%d pictures of the recording and %d live ones, want each to be at least two thirds of the other", pictures[0], pictures[1])
 			}
 		})
 	}

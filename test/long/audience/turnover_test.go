@@ -92,7 +92,7 @@ func (a *audience) change(rate int, length time.Duration) {
 
 	var mu sync.Mutex // guards there
 	there := slices.Clone(a.seated)
-	var seats, asked, failed atomic.Int64
+	var seats, left, asked, failed atomic.Int64
 	comes := func(ticket string) {
 		for ctx.Err() == nil {
 			v, err := a.admit(ticket)
@@ -132,6 +132,7 @@ func (a *audience) change(rate int, length time.Duration) {
 			mu.Lock()
 			edges[gone%4].leave(there[gone].ID)
 			mu.Unlock()
+			left.Add(1)
 			if gone > rate*int(store.Absence/time.Second) { // as seats are given on
 				wait.Go(func() { comes("") })
 			}
@@ -146,12 +147,13 @@ func (a *audience) change(rate int, length time.Duration) {
 	}
 	sleep(store.Absence + 15*time.Second)
 	cpu, seated, calls, began := a.used(), seats.Load(), asked.Load(), time.Now()
+	leftBefore := left.Load()
 	sleep(length)
 	took := time.Since(began).Seconds()
 	cores, given := (a.used()-cpu).Seconds()/took, float64(seats.Load()-seated)/took
 	t.Logf("%.0f new seats and %.0f calls for seats a second take %.2f CPUs; %d calls failed", given, float64(asked.Load()-calls)/took, cores, failed.Load())
-	if given == 0 {
-		t.Fatal("the seats of those who left are not given to those who wait")
+	if freed := float64(left.Load()-leftBefore) / took; given <= freed/2 {
+		t.Fatalf("%.0f seats a second are freed, but only %.0f are given to those who wait", freed, given)
 	}
 	t.Logf("%d new seats a second would take %.2f CPUs (target: less than 1)", rate, cores*float64(rate)/given)
 }

@@ -130,10 +130,13 @@ func (r lineRound) widen(t *testing.T, phase string, s netpath.Shape) {
 	})
 }
 
+// outageTime is how long the lines are cut.
+const outageTime = 2 * time.Second
+
 func (r lineRound) outage(t *testing.T) {
 	for _, v := range r.Viewers {
 		if v.Way != testlines.Unshaped {
-			v.Line.Cut(2 * time.Second)
+			v.Line.Cut(outageTime)
 		}
 	}
 	r.observe(t, "outage", 8*time.Second, func(v *testlines.Viewer, seen testlines.Viewing) { r.results.add("outage: silent, s", v, seen.Silent) })
@@ -191,8 +194,12 @@ func (r *lineResults) median(measure string, v *testlines.Viewer) (median float6
 	return testtiming.Median(values), len(values) > 0
 }
 
-// checkRecovery asserts the targets that timers decide: how soon a viewer gets a rendition back.
+// checkRecovery asserts the targets that timers decide: how soon a viewer gets its audio and a rendition back.
 func (r *lineResults) checkRecovery(t *testing.T, v *testlines.Viewer) {
+	// Retransmission timers double (RFC 6298 §5.5, RFC 9002 §6.2.1), so a connection resumes within twice the outage.
+	if silent, _ := r.median("outage: silent, s", v); silent > 2*outageTime.Seconds() {
+		t.Errorf("%s: silent for %.1f s after an outage of %v", v, silent, outageTime)
+	}
 	for measure, limit := range lineTargets {
 		after, ok := r.median(measure, v)
 		if ok && strings.HasSuffix(measure, " after, s") && after > limit {
@@ -205,6 +212,9 @@ func (r *lineResults) checkRecovery(t *testing.T, v *testlines.Viewer) {
 // that does not fit. Audio, which has priority, and video that can adapt must stall for less than half as long.
 func (r *lineResults) checkAdaptation(t *testing.T, v *testlines.Viewer) {
 	single := &testlines.Viewer{Way: v.Way, Source: testlines.OfOne}
+	if v.Way == testlines.Unshaped { // on that line every rendition fits
+		single.Way = testlines.ByWebTransport
+	}
 	for _, measure := range r.measures {
 		phase, kind, _ := strings.Cut(measure, ": ")
 		protected := kind == "silent, %" || kind == "frozen, %" && v.Source != testlines.OfOne
