@@ -38,7 +38,7 @@ func (b *balancer) set(all ...*child) {
 // come. Each gets an answer, and never are there more of them than seats.
 func TestTwoInstances(t *testing.T) {
 	database := testpostgres.Start(t)
-	settings := []string{"FLEET_FILE=fleet.json", "STORE=" + database.Database(), "CALLS_PER_ADDRESS=0"}
+	settings := []string{"FLEET_FILE=fleet.json", "STORE=" + database.Database()}
 	f := newFleet(t, oneRegion)
 	a, b := spawn(t, f, settings...), spawn(t, f, settings...)
 	const seats = 200

@@ -65,11 +65,13 @@ func spawn(t *testing.T, f *testfleet.Fleet, settings ...string) *child {
 // spawnOn is spawn on another host; nil = here.
 func spawnOn(t *testing.T, h host, f *testfleet.Fleet, settings ...string) *child {
 	t.Helper()
-	c := &child{t: t, cmd: f.Control.Command(t), over: make(chan struct{}), client: http.DefaultClient}
+	c := &child{t: t, cmd: f.Control.Command(t), over: make(chan struct{})}
+	connections := new(http.Transport)
+	t.Cleanup(connections.CloseIdleConnections)
+	c.client = &http.Client{Transport: &testfleet.Crowd{Transport: connections}}
 	if h != nil {
 		h.Place(c.cmd)
-		c.client = &http.Client{Transport: &http.Transport{DialContext: h.Dial}}
-		t.Cleanup(c.client.CloseIdleConnections)
+		connections.DialContext = h.Dial
 	}
 	c.cmd.Stderr, c.cmd.Stdout = &c.log, &c.log
 	for _, s := range settings {
@@ -200,7 +202,7 @@ func TestCrash(t *testing.T) {
 // and no seat is given twice.
 func TestCrashUnderTraffic(t *testing.T) {
 	f := newFleet(t, "")
-	c := spawn(t, f, "RELAYS=https://relay.example", "CALLS_PER_ADDRESS=0")
+	c := spawn(t, f, "RELAYS=https://relay.example")
 	_, key, stream := c.stream(`{"namespace":"demo/cam","public":true,"seats":40}`)
 	var mu sync.Mutex
 	seated := 0
@@ -233,7 +235,7 @@ func TestCrashUnderTraffic(t *testing.T) {
 		}()
 		wg.Wait()
 		close(enough)
-		c = spawn(t, f, "RELAYS=https://relay.example", "CALLS_PER_ADDRESS=0")
+		c = spawn(t, f, "RELAYS=https://relay.example")
 	}
 	for {
 		status, answer := c.ask("POST", "/v1/play/"+stream+"/admit", "", "")

@@ -27,7 +27,7 @@ func TestUnreachedEdge(t *testing.T) {
 	for _, edge := range f.Edges {
 		f.SetFleetEntry(t, edge.ID(), testfleet.Settings{"metro": "nyc"})
 	}
-	f.Control.Set(testfleet.Settings{"calls_per_address": 0}) // it is asked all the time
+	f.Client.Transport = &testfleet.Crowd{Transport: f.Client.Transport} // the API is asked all the time
 	port := forward(t, f.Relay(node).Addr, f.Relay(node).Rebind(t))
 	f.StartAll(t)
 	stream := f.OpenStream(t)

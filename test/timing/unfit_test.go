@@ -132,8 +132,8 @@ func lacksOf(t *testing.T, f *testfleet.Fleet) [lackCount]lack {
 // why, the operator is told, and viewers are sent elsewhere; what is mended is offered again.
 func TestRelaysThatCannotServe(t *testing.T) {
 	f := testfleet.New(t, testfleet.Options{TLS: true, Edges: 1, Regions: []testfleet.Region{{ID: "west", Edges: 1 + lackCount}}})
-	f.SetFleetFile(t, testfleet.Settings{"per_region": 100})  // viewers are offered all edges
-	f.Control.Set(testfleet.Settings{"calls_per_address": 0}) // it is asked all the time
+	f.SetFleetFile(t, testfleet.Settings{"per_region": 100})             // viewers are offered all edges
+	f.Client.Transport = &testfleet.Crowd{Transport: f.Client.Transport} // the API is asked all the time
 	hook := f.CollectAlerts(t)
 	lacks := lacksOf(t, f)
 	edges := f.Edges[2:] // the first edge of each region stays fit

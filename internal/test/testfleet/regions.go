@@ -42,6 +42,7 @@ func (f *Fleet) addRegions(t *testing.T, regions []Region) {
 	if len(regions) == 1 {
 		return
 	}
+	// The plan has no coordinator file, but operators who install several regions get one from configs/fleet.
 	for _, r := range f.Relays {
 		routes := Settings{"cluster.coordinator_file": f.Folder.Path("cache/" + r.name + "-coordinator.json")}
 		r.Set(routes)

@@ -27,9 +27,9 @@ type box struct {
 func openBox(t *testing.T) *box {
 	t.Helper()
 	f := testfleet.New(t, testfleet.Options{Edges: 2, Regions: []testfleet.Region{{ID: "west", Edges: 2}}})
-	f.Control.Set(testfleet.Settings{"calls_per_address": 0}) // all viewers come from one address
-	f.Client = &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 3000}}
-	t.Cleanup(f.Client.CloseIdleConnections)
+	connections := &http.Transport{MaxIdleConnsPerHost: 3000}
+	t.Cleanup(connections.CloseIdleConnections)
+	f.Client = &http.Client{Timeout: 20 * time.Second, Transport: &testfleet.Crowd{Transport: connections}}
 	f.Start(t, f.Control)
 	return &box{Fleet: f, t: t, key: f.Call(t, "POST", "/v1/accounts", testfleet.OperatorKey, nil)["key"].(string)}
 }
