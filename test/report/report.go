@@ -167,5 +167,8 @@ func (r *report) summarize() bool {
 		fmt.Fprint(r.out, strings.Join(r.reasons[id], ""))
 	}
 	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", r.passed, len(r.failed), skipped)
+	if r.passed+len(r.failed)+skipped == 0 {
+		_, _ = fmt.Fprintln(r.out, "No test ran: check RUN and PKG, and that the test belongs to this target.")
+	}
 	return len(r.failed) == 0 && r.passed+skipped > 0
 }

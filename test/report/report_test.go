@@ -53,7 +53,7 @@ func TestReport(t *testing.T) {
 		{"good bad", false, false, []string{"FAILED m/bad TestA\n    a_test.go:3: want 2\n1 passed, 1 failed, 0 skipped"}},
 		{"crash", false, false, []string{"panic: boom", "FAILED m/crash TestA"}},
 		{"good broken", false, false, []string{"undefined: nonsense", "FAILED m/broken\n"}},
-		{"", false, false, []string{"0 passed"}},
+		{"", false, false, []string{"0 passed", "No test ran"}},
 	} {
 		var in, out strings.Builder
 		for name := range strings.FieldsSeq(tc.packages) {
