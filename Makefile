@@ -83,7 +83,7 @@ ifndef PKG
 endif
 
 quicgo: ## quic-go's own tests, on our copy of it
-	build/quic/test $(if $(RUN),-run '$(RUN)') $(or $(PKG),./...)
+	build/quic/test $(if $(RUN),-run '$(value RUN)') $(or $(PKG),./...)
 
 fuzz: $(QUIC) ## each fuzz target for FUZZTIME
 	.ci/fuzz $(FUZZTIME)

@@ -43,7 +43,7 @@ linter:
 	@GOWORK=off GOBIN=$(CURDIR)/bin/tools $(GO) install -ldflags '-s -w' github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 
 # No result comes from Go's cache, and vetting is left to "make lint".
-TEST   = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(RUN)')
+TEST   = $(GO) test -json -count=1 -vet=off $(if $(RUN),-run '$(value RUN)')
 REPORT = | $(GO) run ./test/report $(if $(V),-v)
 # Process tests run one package at a time, because relays react to an overloaded machine as they would in production.
 PROCESS_TEST = $(TEST) -p 1 -parallel $(AT_ONCE) -timeout 40m
@@ -57,6 +57,10 @@ WITH_CC = export CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOFLAGS="$$GOFLAGS $(UNW
 	type -P "$$($(GO) env CC)" >/dev/null || \
 	{ echo "skipped: a C compiler is missing: apt-get install gcc libc6-dev"; [[ $$MOQMESH_STRICT != 1 ]]; exit; }
 
+# race-build compiles what "make race" needs, without linking or running it.
+race-build: $(QUIC)
+	@$(WITH_CC); $(GO) list -race -test -export $(SLOWEST) $(CONCURRENT) >/dev/null
+
 # Go starts packages in the order given, so the slowest go first.
 SLOWEST   := ./relay ./cluster ./control ./moq/client ./hls/internal/server
 UNITS      = $(SLOWEST) $$($(GO) list -e ./... | grep -v /test/smoke)
@@ -69,4 +73,4 @@ packages-with = $(or $(shell GOWORK=off $(GO) list -e -f '{{if or .TestGoFiles .
 	$(sort $(dir $(shell grep -rlE --include='*.go' --exclude-dir='.[a-z]*' --exclude-dir=node_modules '$1' $2)))), \
 	$(error found no package that matches $1))
 
-.PHONY: quick programs linter
+.PHONY: quick programs linter race-build
