@@ -65,7 +65,7 @@ interop: programs ## with other people's programs, which interop/install install
 	@$(PROCESS_TEST) -tags interop ./interop $(REPORT)
 
 timing: programs ## assertions on real time; leave the machine alone meanwhile
-	@$(TEST) -timeout 20m -tags timing ./test/timing $(REPORT)
+	@$(TEST) -p 1 -timeout 20m -tags timing $(or $(PKG),./test/timing/...) $(REPORT)
 
 ci: ## all tests above; installs what is missing, on Debian as root
 	.ci/run

@@ -1,6 +1,6 @@
 //go:build timing
 
-package timing
+package benchmarks
 
 import (
 	"os/exec"

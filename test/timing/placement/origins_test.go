@@ -1,6 +1,6 @@
 //go:build timing && long
 
-package timing
+package placement
 
 import (
 	"fmt"

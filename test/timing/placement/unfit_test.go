@@ -1,6 +1,6 @@
 //go:build timing
 
-package timing
+package placement
 
 import (
 	"bytes"
