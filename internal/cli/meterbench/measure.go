@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/moqmesh/moqmesh/internal/lab/verdict"
 	"github.com/moqmesh/moqmesh/internal/proc"
 	"github.com/moqmesh/moqmesh/internal/timing"
@@ -94,20 +96,47 @@ func (f *Fleet) ReportMonth(ctx context.Context) (reports []Report, err error) {
 	return reports, nil
 }
 
+// bookMonth uploads the usage of all regions at once and in full batches, since the API rests for up to 3 s whenever
+// it has stored the uploads that were waiting.
 func (f *Fleet) bookMonth(ctx context.Context) error {
-	now := time.Now().UTC()
-	from := now.AddDate(0, 0, -30).Add(-time.Hour)
-	for region := range 3 {
+	const days, watchedRegions, batchSize = 30, 3, 1000
+	var uploads errgroup.Group
+	for region := range watchedRegions {
 		node := region * len(f.nodes) / regions
-		var records []sessionlog.Record
-		for n := range f.streams {
-			records = append(records, f.session(node, n, from, now))
-		}
-		for batch := range slices.Chunk(records, 10) { // larger ones reach the timeout of a slow store
-			if err := f.upload(ctx, "/v1/usage", node, batch); err != nil {
-				return err
+		uploads.Go(func() error {
+			for batch := range slices.Chunk(f.dailySessions(node, days), batchSize) {
+				if err := f.upload(ctx, "/v1/usage", node, batch); err != nil {
+					return err
+				}
 			}
+			return nil
+		})
+	}
+	if err := uploads.Wait(); err != nil {
+		return err
+	}
+	return f.checkBooked(ctx, watchedRegions*days*24*time.Hour)
+}
+
+// dailySessions returns a session of each stream for the whole of each past day, the oldest first.
+func (f *Fleet) dailySessions(node, days int) (records []sessionlog.Record) {
+	now := time.Now().UTC()
+	for day := -days; day < 0; day++ {
+		for range f.streams {
+			records = append(records, f.session(node, len(records), now.AddDate(0, 0, day), now.AddDate(0, 0, day+1)))
 		}
+	}
+	return records
+}
+
+// checkBooked returns an error unless reports show each stream as watched for a time, within 1 %.
+func (f *Fleet) checkBooked(ctx context.Context, want time.Duration) error {
+	booked, err := f.Booked(ctx)
+	if err != nil {
+		return err
+	}
+	if got := booked * openSessions; (got - want).Abs() > want/100 {
+		return fmt.Errorf("the API reports %v of viewing for each stream, want %v", got, want)
 	}
 	return nil
 }
