@@ -25,6 +25,11 @@ func (c *chain) publisher() uint64 {
 	return c.hops[0]
 }
 
+// continues reports whether the hop list begins with all hops of another.
+func (c *chain) continues(start *chain) bool {
+	return len(c.hops) >= len(start.hops) && slices.Equal(c.hops[:len(start.hops)], start.hops)
+}
+
 // same reports whether two hop lists are equal. They may not be shared, as one can belong to a
 // route that has ended.
 func same(a, b *chain) bool {

@@ -68,17 +68,24 @@ const maxWithdrawals = 64
 
 // withdrawal is a relay that has withdrawn the name. Other routes through it are about to end, too.
 type withdrawal struct {
-	relay uint64
-	until instant
+	relay  uint64
+	until  instant
+	spared *chain // the hop list of a route that is not hidden; nil = none
 }
 
-// noteWithdrawal hides routes through a relay.
-func (e *entry) noteWithdrawal(relay uint64, now instant) {
+// noteWithdrawal hides routes through a relay. It spares the source if that does not continue the withdrawn hop list:
+// a congested link can answer its probes and still deliver a withdrawal seconds late, when the relay has found another
+// route. If the source is a leftover after all, its own withdrawal follows.
+func (e *entry) noteWithdrawal(relay uint64, withdrawn *chain, now instant) {
+	d := withdrawal{relay: relay, until: now.add(holdDownTime)}
+	if source := e.current(); source != nil && !source.chain.continues(withdrawn) {
+		d.spared = source.chain
+	}
 	e.dropWithdrawal(relay)
 	if len(e.withdrawals) == maxWithdrawals {
 		e.withdrawals = slices.Delete(e.withdrawals, 0, 1)
 	}
-	e.withdrawals = append(e.withdrawals, withdrawal{relay, now.add(holdDownTime)})
+	e.withdrawals = append(e.withdrawals, d)
 }
 
 // dropWithdrawal is called when the relay announces the name again.
@@ -93,7 +100,7 @@ func (e *entry) announcedBy(relay uint64) bool {
 
 // throughWithdrawn reports whether r leads through a relay that has withdrawn the name.
 func (e *entry) throughWithdrawn(r *received) bool {
-	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return r.through(d.relay) })
+	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return r.through(d.relay) && !same(r.chain, d.spared) })
 }
 
 // expireWithdrawals removes those that are too old.

@@ -185,11 +185,13 @@ func (t *Table) put(e *entry, k *link, r received) bool {
 func (t *Table) Withdraw(now time.Time, p Peer, name string) []Change {
 	at := t.epoch.at(now)
 	k, e := t.links[p], t.names[name]
-	if k == nil || e == nil || k.gone || !t.remove(e, k) {
+	if k == nil || e == nil || k.gone || e.from(p) == nil {
 		return nil
 	}
+	withdrawn := e.from(p).chain
+	t.remove(e, k)
 	if k.relay() && k.ID != 0 && k.Health == Healthy && !e.announcedBy(k.ID) {
-		e.noteWithdrawal(k.ID, at)
+		e.noteWithdrawal(k.ID, withdrawn, at)
 	}
 	return t.review(nil, e, at, true)
 }
