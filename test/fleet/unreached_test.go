@@ -99,9 +99,9 @@ func forward(t *testing.T, from, to string) *publicPort {
 				defer inside.Close()
 				serving.Go(func() {
 					defer outside.Close()
-					io.Copy(outside, inside)
+					_, _ = io.Copy(outside, inside) // until either end hangs up
 				})
-				io.Copy(inside, outside)
+				_, _ = io.Copy(inside, outside) // until either end hangs up
 			})
 		}
 	})
