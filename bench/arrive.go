@@ -144,7 +144,7 @@ func judgeFailure(err error, failures int, browser bool, random float64) (kind s
 	if !told {
 		asked = 2 * time.Second // as the player does
 	}
-	asked = time.Duration(float64(max(asked, 100*time.Millisecond)) * (1 + random/4))
+	asked = time.Duration(float64(max(asked, minRetryWait)) * (1 + random/4))
 	if closed, ok := errors.AsType[*session.CloseError](err); ok && closed.Remote {
 		if closed.Code == codeFull {
 			return "full", asked

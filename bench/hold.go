@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/moqmesh/moqmesh/internal/timing"
 	"github.com/moqmesh/moqmesh/moq"
 	"github.com/moqmesh/moqmesh/moq/session"
 	"github.com/moqmesh/moqmesh/moq/transport"
@@ -35,6 +36,8 @@ type Held struct {
 	Open   int    `json:"open"`   // sessions that are up
 	Ended  int    `json:"ended"`  // sessions that were up, and ended by themselves
 	Frames uint64 `json:"frames"` // whole frames that they read
+	// Postponed counts the handshakes that the relay refused with a time to return, and that were tried again.
+	Postponed int `json:"postponed,omitempty"`
 }
 
 // Check says what is wrong with the configuration, or nil.
@@ -52,7 +55,7 @@ func (c HoldConfig) Check() error {
 
 // Hold opens the sessions, calls ready when all are up, and keeps them until ctx
 // ends. A session that ends by itself is counted and not replaced; one that
-// cannot be opened is an error.
+// cannot be opened is an error. A relay that paces handshakes may postpone each session for up to 30 s.
 func Hold(ctx context.Context, cfg HoldConfig, ready func(Held)) (Held, error) {
 	if err := cfg.Check(); err != nil {
 		return Held{}, err
@@ -74,15 +77,38 @@ type holder struct {
 	cfg         HoldConfig
 	open, ended atomic.Int64
 	frames      atomic.Uint64
+	postponed   atomic.Int64
 }
 
 func (h *holder) held() Held {
-	return Held{Open: int(h.open.Load()), Ended: int(h.ended.Load()), Frames: h.frames.Load()}
+	return Held{Open: int(h.open.Load()), Ended: int(h.ended.Load()), Frames: h.frames.Load(), Postponed: int(h.postponed.Load())}
 }
 
 // openAll opens the sessions, spread over the ramp.
 func (h *holder) openAll(ctx context.Context, running *errgroup.Group) error {
-	return rampUp(ctx, h.cfg.Sessions, h.cfg.Ramp, func(dialCtx context.Context, _ int) error { return h.openOne(ctx, dialCtx, running) })
+	return rampUp(ctx, h.cfg.Sessions, h.cfg.Ramp, func(dialCtx context.Context, _ int) error {
+		return h.obeyRetryHints(dialCtx, func() error { return h.openOne(ctx, dialCtx, running) })
+	})
+}
+
+// admissionTimeout is how long a relay may postpone a session of [Hold]. minRetryWait is the least time between two attempts.
+const admissionTimeout, minRetryWait = 30 * time.Second, 100 * time.Millisecond
+
+// obeyRetryHints calls open, and again whenever the relay has named a time to return. It returns the last result.
+func (h *holder) obeyRetryHints(ctx context.Context, open func() error) error {
+	deadline := time.Now().Add(admissionTimeout)
+	for {
+		err := open()
+		wait, hinted := transport.RetryAfter(err)
+		wait = max(wait, minRetryWait)
+		if !hinted || wait > time.Until(deadline) {
+			return err
+		}
+		if timing.Sleep(ctx, wait) != nil {
+			return err
+		}
+		h.postponed.Add(1)
+	}
 }
 
 // openOne opens a session that runs until ctx ends.

@@ -6,6 +6,10 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/quic-go/quic-go"
 
 	"github.com/moqmesh/moqmesh/moq/transport"
 )
@@ -75,6 +79,37 @@ func TestHoldWatches(t *testing.T) {
 	}
 	if held := end(); held.Open != 3 || held.Frames == 0 {
 		t.Errorf("at the end %+v, want 3 sessions, and frames that they read", held)
+	}
+}
+
+func TestHoldObeysRetryHints(t *testing.T) {
+	for name, c := range map[string]struct {
+		reason    string
+		refusals  int
+		postponed int
+		took      time.Duration
+		opens     bool
+	}{
+		"paced":       {"full; retry-ms=200", 3, 3, 600 * time.Millisecond, true},
+		"a hint of 0": {"full; retry-ms=0", 3, 3, 300 * time.Millisecond, true},
+		"stays full":  {"full; retry-ms=4000", 100, 7, 28 * time.Second, false},
+		"no hint":     {"", 1, 0, 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h, began, attempts := new(holder), time.Now(), 0
+				err := h.obeyRetryHints(t.Context(), func() error {
+					attempts++
+					if attempts > c.refusals {
+						return nil
+					}
+					return &quic.TransportError{Remote: true, ErrorCode: quic.ConnectionRefused, ErrorMessage: c.reason}
+				})
+				if (err == nil) != c.opens || time.Since(began) != c.took || h.held().Postponed != c.postponed {
+					t.Errorf("got %v and %+v after %v, want %+v", err, h.held(), time.Since(began), c)
+				}
+			})
+		})
 	}
 }
 

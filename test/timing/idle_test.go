@@ -43,8 +43,9 @@ func TestIdleSession(t *testing.T) {
 			defer stop()
 			dial := transport.DialConfig{TLS: &tls.Config{InsecureSkipVerify: true}, WebSocketDelay: -1}
 			hold := bench.HoldConfig{URL: c.scheme + "://" + config.Addr + "/", Dial: dial, Protocol: "moq-lite-05", Sessions: sessions, Ramp: 5 * time.Second}
-			_, err := bench.Hold(ctx, hold, func(bench.Held) {
+			_, err := bench.Hold(ctx, hold, func(h bench.Held) {
 				defer stop()
+				t.Logf("%d handshakes were postponed", h.Postponed)
 				time.Sleep(time.Second) // they idle
 				heap, stacks, goroutines := held(t, internal)
 				heap, stacks, goroutines = (heap-heap0)/sessions/1000, (stacks-stacks0)/sessions/1000, (goroutines-goroutines0)/sessions
