@@ -20,7 +20,6 @@ func chromiumCells(t *testing.T, r *testrelay.Relay) {
 		t.Run("camera/"+transport, func(t *testing.T) { cameraCell(t, r, b, transport) })
 	}
 	t.Run("file", func(t *testing.T) { fileCell(t, r, b) })
-	t.Run("shaka", func(t *testing.T) { shakaCells(t, r, b) })
 	t.Run("close", func(t *testing.T) { closeCells(t, b) })
 }
 

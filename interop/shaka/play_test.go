@@ -1,6 +1,6 @@
 //go:build interop
 
-package interop
+package shaka
 
 import (
 	"testing"
@@ -11,6 +11,10 @@ import (
 	"github.com/moqmesh/moqmesh/internal/test/testrelay"
 	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
+
+func TestShaka(t *testing.T) {
+	shakaCells(t, testrelay.Start(t, testrelay.Config{}), testbrowser.Shared(t))
+}
 
 // shakaCells have Shaka Player show what "moqmesh publish --media" publishes, by its MSF catalog: in the draft of MoQ
 // Transport that it takes by itself, and in the older ones that it speaks.

@@ -1,6 +1,6 @@
 //go:build interop && long
 
-package interop
+package shaka
 
 import (
 	"testing"
