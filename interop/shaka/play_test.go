@@ -28,13 +28,7 @@ func shakaCells(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 				testtool.LongOnly(t)
 			}
 			p := b.Open(t, "shaka", map[string]string{"url": r.URL("https"), "http": r.URL("http"), "name": name, "version": version})
-			defer func() {
-				if t.Failed() {
-					var state any
-					p.Evaluate(t, "window.state()", &state)
-					t.Log(state)
-				}
-			}()
+			defer logStateOnFailure(t, p)
 			p.Wait(t, "window.failure || window.frames() >= 50", nil)
 			var state struct {
 				Failure string `json:"failure"`
@@ -44,5 +38,13 @@ func shakaCells(t *testing.T, r *testrelay.Relay, b *testbrowser.Browser) {
 			}
 			p.Screenshot(t, "shaka")
 		})
+	}
+}
+
+func logStateOnFailure(t *testing.T, p testbrowser.Page) {
+	if t.Failed() {
+		var state any
+		p.Evaluate(t, "window.state()", &state)
+		t.Log(state)
 	}
 }

@@ -11,16 +11,20 @@ import (
 )
 
 // TestShakaRewinds: through two relays, Shaka Player seeks by a replay's media timeline to a time before it joined, and back to live.
+//
+// Shaka 5.3.8 stalls if one of its own seeks lands outside its segment index: the parser subscribes again and replaces the
+// index (onSeeking_), but the streaming engine keeps reading the old one. The initial seek does that on a busy machine,
+// so this test runs alone. A jump over a gap can miss the index by a rounding error, which gapPadding prevents.
 func TestShakaRewinds(t *testing.T) {
-	t.Parallel()
 	origin, edge := testmedia.StartRecorded(t)
 	name := testproc.Unique("shaka") + ".hang"
 	testmedia.Publish(t, origin, name, testmedia.LoopedSource(t)("-f", "mpegts", "-"))
 	path := testmedia.AwaitReplay(t, edge, name)
 	testproc.Run(t, "twenty seconds", edge.Ours(t, "subscribe", "--name", name, "--track", "video", "--json", "--count", "600"))
 	p := testbrowser.Shared(t).Open(t, "shaka", map[string]string{"url": edge.URL("https"), "http": edge.URL("http"), "name": path, "version": "auto"})
+	defer logStateOnFailure(t, p)
 	for _, step := range []struct{ do, until string }{
-		{"true", "window.frames() >= 30 && (window.joined = player.seekRange().start)"},
+		{"player.configure('streaming.gapPadding', 0.01)", "window.frames() >= 30 && (window.joined = player.seekRange().start)"},
 		// Shaka 5.3.8 begins its seek range at the first segment that it has received (getSafeSeekRangeStart), whatever the timeline says.
 		// It passes the range to the element on a timer, and the element clamps a seek to the range that it has.
 		{"player.getManifest().presentationTimeline.notifyMinSegmentStartTime(0)", "video.seekable.length > 0 && video.seekable.start(0) < joined - 12"},
