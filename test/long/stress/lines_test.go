@@ -19,17 +19,17 @@ import (
 // version that our client speaks. The viewer prints all, in order, whoever of the two was
 // there first. The long form repeats it: what goes wrong depends on which stream overtakes which.
 func TestEveryLineInOrder(t *testing.T) {
-	t.Parallel()
-	times := 1
-	if testtool.Long {
-		times = 25
+	testtool.ParallelUnlessLong(t)
+	times, atOnce := 1, 3
+	if testtool.Long { // A transfer mostly waits, so many fit on an otherwise idle machine.
+		times, atOnce = 25, 12
 	}
 	versions := append(testrelay.LiteVersions(1, 6), testrelay.Kinds["ours"].OptIn...)
 	versions = append(versions, testrelay.Kinds["ours"].Drafts...)
 	m := testrelay.StartMesh(t, map[string]testrelay.Plan{
 		"near": {Dials: []string{"far"}, Versions: versions, Speaks: "moq-lite-06"}, "far": {Versions: versions},
 	})
-	run, wait := testproc.SideBySide(t, 3)
+	run, wait := testproc.SideBySide(t, atOnce)
 	defer wait()
 	for _, version := range versions {
 		for relays, viewed := range map[string]*testrelay.Relay{"one relay": m["near"].Relay, "two relays": m["far"].Relay} {
