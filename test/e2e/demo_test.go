@@ -28,8 +28,9 @@ import (
 // TestDemo runs the README's first command and watches its page: the picture moves, and the
 // figures are figures. A camera published there is seen. Without WebTransport it moves, too. When the origin hangs
 // the drawing shows another route, when the relay in use is killed the picture comes from the other region, and when the publisher hangs the page says so.
+//
+// The test runs alone: it expects the player to stay at its first relay, which it may leave on a busy machine.
 func TestDemo(t *testing.T) {
-	t.Parallel()
 	b := testbrowser.Shared(t)
 	demo, urls := startDemo(t, exec.Command(testproc.Program(t, "moqmesh"), "demo", "--json"))
 	p := b.OpenURL(t, "demo", urls.Page)
