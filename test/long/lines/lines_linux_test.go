@@ -41,7 +41,7 @@ func TestViewersLines(t *testing.T) {
 	for i := range shifts {
 		shifts[i] = slices.DeleteFunc(shifts[i], func(v *testlines.Viewer) bool { return !picked.MatchString(v.String()) })
 	}
-	ladder, results := testlines.EncodeLadder(t, 6*time.Minute), new(lineResults)
+	ladder, results := testlines.EncodeLadder(t, 5*time.Minute), new(lineResults)
 	for round := range rounds {
 		for i, viewers := range shifts {
 			if len(viewers) > 0 {
@@ -51,10 +51,11 @@ func TestViewersLines(t *testing.T) {
 	}
 	viewers := slices.Concat(shifts...)
 	results.report(t, viewers)
-	ours := slices.DeleteFunc(viewers, func(v *testlines.Viewer) bool { return v.Way == testlines.ByHLS })
-	results.checkRecovery(t, ours)
-	for _, v := range ours {
-		results.checkAdaptation(t, v)
+	for _, v := range viewers {
+		if v.Way != testlines.ByHLS {
+			results.checkRecovery(t, v)
+			results.checkAdaptation(t, v)
+		}
 	}
 }
 
@@ -121,9 +122,6 @@ func (r lineRound) narrow(t *testing.T, phase string, s netpath.Shape, d time.Du
 	})
 }
 
-// climbTimeout is the player's longest wait between trials (WAIT in web/abr/rule.js), and the time to climb the ladder.
-const climbTimeout = 90 * time.Second
-
 func (r lineRound) widen(t *testing.T, phase string, s netpath.Shape) {
 	r.Reshape(s)
 	from := time.Now()
@@ -134,7 +132,7 @@ func (r lineRound) widen(t *testing.T, phase string, s netpath.Shape) {
 		return below
 	}
 	for waiting := true; waiting; time.Sleep(time.Second) {
-		waiting = time.Since(from) < climbTimeout && slices.ContainsFunc(r.Viewers, below)
+		waiting = time.Since(from) < 25*time.Second && slices.ContainsFunc(r.Viewers, below)
 	}
 	r.collect(t, phase, from, time.Now(), func(v *testlines.Viewer, seen testlines.Viewing) {
 		after := math.Inf(1)
@@ -209,31 +207,16 @@ func (r *lineResults) median(measure string, v *testlines.Viewer) (median float6
 	return testtiming.Median(values), len(values) > 0
 }
 
-// checkRecovery asserts what timers decide: how soon viewers get their audio and their renditions back. Every viewer must get
-// its renditions back. Their targets apply to the median of those who adapt, since a failed trial delays a viewer by design.
-func (r *lineResults) checkRecovery(t *testing.T, viewers []*testlines.Viewer) {
-	for _, v := range viewers {
-		// Retransmission timers double (RFC 6298 §5.5, RFC 9002 §6.2.1), so a connection resumes within twice the outage.
-		if silent, _ := r.median("outage: silent, s", v); silent > 2*outageTime.Seconds() {
-			t.Errorf("%s: silent for %.1f s after an outage of %v", v, silent, outageTime)
-		}
+// checkRecovery asserts the targets that timers decide: how soon a viewer gets its audio and a rendition back.
+func (r *lineResults) checkRecovery(t *testing.T, v *testlines.Viewer) {
+	// Retransmission timers double (RFC 6298 §5.5, RFC 9002 §6.2.1), so a connection resumes within twice the outage.
+	if silent, _ := r.median("outage: silent, s", v); silent > 2*outageTime.Seconds() {
+		t.Errorf("%s: silent for %.1f s after an outage of %v", v, silent, outageTime)
 	}
 	for measure, limit := range lineTargets {
-		if !strings.HasSuffix(measure, " after, s") {
-			continue
-		}
-		var times []float64
-		for _, v := range viewers {
-			after, ok := r.median(measure, v)
-			if math.IsInf(after, 1) {
-				t.Errorf("%s: %s: not reached", v, measure)
-			}
-			if ok && v.Way != testlines.Unshaped && v.Source != testlines.OfOne {
-				times = append(times, after)
-			}
-		}
-		if testtiming.Median(times) > limit {
-			t.Errorf("%s: %.1f, want a median of %v at most", measure, times, limit)
+		after, ok := r.median(measure, v)
+		if ok && strings.HasSuffix(measure, " after, s") && after > limit {
+			t.Errorf("%s: %s: %.1f, want %v at most", v, measure, after, limit)
 		}
 	}
 }
