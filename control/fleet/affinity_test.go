@@ -72,6 +72,28 @@ func TestAffinityKeepsRoomsTogether(t *testing.T) {
 	}
 }
 
+func TestMemoryDoesNotRankEdges(t *testing.T) {
+	firstOffers := func(memory ...float64) (edges []string) {
+		c := newCrowd(t, Regions, len(memory), func() float64 { return 0 })
+		for i, used := range memory {
+			beat := heartbeat.Beat{Node: fmt.Sprint("e", i), RelayOK: true, Mem: &used, Admission: &heartbeat.Admission{Enabled: true}}
+			if _, err := c.Beat(begin, beat); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for viewer := range 200 {
+			edges = append(edges, c.arrive(fmt.Sprint("stream", viewer%50), 0)[0].ID)
+		}
+		return edges
+	}
+	want := firstOffers(0, 0, 0, 0)
+	for _, memory := range [][]float64{{0.87, 0.87, 0.87, 0.87}, {0.23, 0.23, 0.51, 0.51}} {
+		if got := firstOffers(memory...); !slices.Equal(got, want) {
+			t.Errorf("with the memory usage %v viewers go to\n%v, want\n%v", memory, got, want)
+		}
+	}
+}
+
 // A rush on one stream fills a region to 70 % in as few as three heartbeats.
 func TestAffinitySpillsOver(t *testing.T) {
 	for seed := range uint64(60) {

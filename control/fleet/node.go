@@ -173,7 +173,8 @@ func (n *node) cause() time.Time {
 	return n.beat.At
 }
 
-// load returns the highest of its load figures.
+// load returns the highest of its load figures. Memory is not among them: caches and other programs fill it, so it says
+// little about the room for viewers.
 func (n *node) load() (most float64) {
 	if n.beat.Admission != nil {
 		most = n.beat.Admission.Busy
@@ -181,10 +182,8 @@ func (n *node) load() (most float64) {
 	if limit := n.beat.MaxSendMbps; limit > 0 { // Busy shows nothing of it until it is exceeded
 		most = max(most, min(n.beat.SendMbps/float64(limit), 1))
 	}
-	for _, share := range []*float64{n.beat.CPU, n.beat.Mem} {
-		if share != nil {
-			most = max(most, *share)
-		}
+	if cpu := n.beat.CPU; cpu != nil {
+		most = max(most, *cpu)
 	}
 	return most
 }
