@@ -14,13 +14,14 @@ import (
 
 // Cluster manages the links of a relay. Create it with New.
 type Cluster struct {
-	cfg    Config
-	own    peers.Key // "" if Node is not set
-	api    *source.Source[*peers.Document]
-	cached peers.Document // stands in for api until that has a value
-	wake   chan struct{}  // the static list has changed; holds one signal
-	joined chan struct{}  // an inbound session has begun or ended; holds one signal
-	dns    dnsState
+	cfg        Config
+	own        peers.Key // "" if Node is not set
+	api        *source.Source[*peers.Document]
+	cached     peers.Document // stands in for api until that has a value
+	wake       chan struct{}  // the static list has changed; holds one signal
+	joined     chan struct{}  // an inbound session has begun or ended; holds one signal
+	aliasFound chan struct{}  // a peer has turned out to be this relay; holds one signal
+	dns        dnsState
 
 	neighbours neighbours
 
@@ -42,6 +43,7 @@ type Cluster struct {
 	alone      time.Time             // since when there is no link; zero = there is one, or Run has not started
 	everUp     bool                  // there has been a link
 	identities identities
+	aliases    aliases
 
 	gossipLimits   gossipLimits
 	refusedAdverts throttle.Lines
@@ -56,6 +58,7 @@ func New(cfg Config) (*Cluster, error) {
 	}
 	c := &Cluster{
 		cfg: cfg, own: own, static: cfg.Static, joined: make(chan struct{}, 1),
+		aliasFound: make(chan struct{}, 1), aliases: make(aliases),
 		wake: make(chan struct{}, 1), dns: dnsState{changed: make(chan struct{}, 1)},
 		set: peers.NewSet(own), adverts: peers.NewAdverts(),
 		links: make(map[peers.Key]*link), inbound: make(map[*Inbound]struct{}), dialled: make(map[*Dialled]struct{}),
@@ -127,6 +130,8 @@ func (c *Cluster) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-c.wake:
 			c.follow(ctx, peers.Static)
+		case <-c.aliasFound:
+			c.followAll(ctx)
 		case <-c.joined:
 			c.follow(ctx, peers.Gossip)
 		case <-c.dns.changed:
@@ -155,6 +160,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 			c.follow(ctx, peers.Gossip)
 		case <-alarm.C:
 			c.raiseAlarm(time.Now())
+			if c.doubtAliases() {
+				c.followAll(ctx)
+			}
 		}
 	}
 }
@@ -179,6 +187,15 @@ func (c *Cluster) follow(ctx context.Context, owner peers.Owner) {
 	}
 }
 
+// followAll applies the peer lists of all owners.
+func (c *Cluster) followAll(ctx context.Context) {
+	c.follow(ctx, peers.Static)
+	c.follow(ctx, peers.DNS)
+	if c.api != nil {
+		c.follow(ctx, peers.API)
+	}
+}
+
 // followList applies the list of ConnectAPI.
 func (c *Cluster) followList(ctx context.Context) {
 	c.follow(ctx, peers.API)
@@ -193,13 +210,13 @@ func (c *Cluster) wishes(owner peers.Owner) (actions []peers.Action) {
 	defer c.mu.Unlock()
 	switch owner {
 	case peers.Static:
-		actions = c.set.Replace(peers.Static, c.static)
+		actions = c.set.Replace(peers.Static, c.aliases.filter(c.static))
 	case peers.API:
-		actions = c.set.Replace(peers.API, c.listed().Peers)
+		actions = c.set.Replace(peers.API, c.aliases.filter(c.listed().Peers))
 	case peers.DNS:
-		actions = c.set.Replace(peers.DNS, c.dns.list())
+		actions = c.set.Replace(peers.DNS, c.aliases.filter(c.dns.list()))
 	}
-	return append(actions, c.set.Replace(peers.Gossip, c.discoveredLocked())...)
+	return append(actions, c.set.Replace(peers.Gossip, c.aliases.filter(c.discoveredLocked()))...)
 }
 
 // act carries out a change of the wanted peers.

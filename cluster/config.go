@@ -48,6 +48,9 @@ type Config struct {
 	Dial Dial
 	// Origin is the relay's namespace, in which relays announce themselves.
 	Origin *moq.Origin
+	// RandomID says that the hop id of Origin was drawn at random. A peer with that id is then this relay itself, and not
+	// one with a copy of its configuration.
+	RandomID bool
 	// Redirect limits where the GOAWAY of a peer may send us.
 	Redirect peers.RedirectPolicy
 	// Handover is how long a session may serve beside its replacement after a GOAWAY. Zero means 10 s.

@@ -81,6 +81,9 @@ func (c *Cluster) checkHopID(peer string, id uint64) error {
 	if id == 0 || id != c.cfg.Origin.ID() {
 		return nil
 	}
+	if c.cfg.RandomID {
+		return errSelf
+	}
 	c.cfg.Counters.Twins.Add(1)
 	if node := cmp.Or(string(c.own), "this relay"); c.first(node, peer) {
 		c.cfg.Log.Error("cluster peer has this relay's own hop id; refusing the session",

@@ -261,6 +261,9 @@ func (l *link) ended(a *attempt, err error) {
 		wait = max(0, l.backoff.Wait(a.uptime(time.Now()), l.c.cfg.random())-a.elapsed(time.Now()))
 		l.retry.Reset(wait)
 	}
+	if l.leadsToSelf(a, err) && l.c.addAlias(l.key) {
+		return
+	}
 	l.report(a, err, wait)
 }
 

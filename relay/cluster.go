@@ -44,7 +44,7 @@ func (r *Relay) makeCluster(cfg conf.Relay) error {
 		Static: static, Token: r.sharedToken, Certificate: r.dials.Fingerprint,
 		Node: cfg.Cluster.NodeURL(), Mesh: cfg.Cluster.Mesh.On, DNS: dns,
 		ConnectAPI: cfg.Cluster.ConnectAPI, ConnectAPICache: cfg.Cluster.ConnectAPICache, Client: r.dials.HTTPClient(),
-		Dial: r.dialPeer, Origin: r.origin, Protect: r.protection.follow,
+		Dial: r.dialPeer, Origin: r.origin, RandomID: cfg.Cluster.ID == nil, Protect: r.protection.follow,
 		Redirect: redirects[cfg.Connect.Goaway.Redirect], Handover: cfg.Connect.Goaway.Handover,
 		Log: r.log, Counters: &r.links,
 	})
@@ -137,9 +137,6 @@ func listenAt(addr string) func(network string) (net.PacketConn, error) {
 	}
 }
 
-// errSameID refuses a peer that has our own hop id.
-var errSameID = errors.New("hop id in use")
-
 // joinCluster registers the session of a peer. After an error it must not be served.
 func (r *Relay) joinCluster(s *sessions.Session, e session.Engine, g auth.Grant, setup lite.Setup) (leave func(), err error) {
 	if !g.Peer {
@@ -153,7 +150,7 @@ func (r *Relay) joinCluster(s *sessions.Session, e session.Engine, g auth.Grant,
 		in.SetCapacity = limited.SetLinkCapacity
 	}
 	if leave, err = r.cluster.Join(in); err != nil {
-		e.Close(session.CodeUnauthorized, errSameID.Error())
+		e.Close(session.CodeUnauthorized, err.Error())
 	}
 	return leave, err
 }
