@@ -188,6 +188,9 @@ func (o *Origin) forgetLocked(path string, n *name) {
 func (o *Origin) serveLocked(path string, n *name) {
 	best, ok := o.table.Serving(path)
 	if !ok {
+		if n.b != nil { // the table keeps a name for as long as it counts as carried
+			o.readersChangedLocked(path)
+		}
 		o.replaceLocked(n, nil)
 		n.serving, n.from = 0, 0
 		return
@@ -246,10 +249,14 @@ func (o *Origin) carryLocked(path string, b *Broadcast) {
 	changed := func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.carries[path] = struct{}{}
-		o.signalLocked()
+		o.readersChangedLocked(path)
 	}
 	b.carried.changed.Store(&changed)
+	o.readersChangedLocked(path)
+}
+
+// readersChangedLocked has the next Advance tell the table whether a path has readers.
+func (o *Origin) readersChangedLocked(path string) {
 	o.carries[path] = struct{}{}
 	o.signalLocked()
 }

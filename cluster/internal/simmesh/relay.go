@@ -237,7 +237,7 @@ func (r *Relay) dialled() (n int) {
 		return 0
 	}
 	for _, l := range r.cluster.Links() {
-		if !l.Inbound && l.HopID != 0 && l.State == cluster.Connected {
+		if !l.Inbound && l.State == cluster.Connected {
 			n++
 		}
 	}

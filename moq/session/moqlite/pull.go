@@ -86,7 +86,12 @@ func (u *upstream) subscribe(ctx context.Context, w *moq.TrackWriter, want moq.D
 
 	answers := make(chan error, 1)
 	u.s.peer.Work.Go(func() { answers <- c.readAnswers() })
-	defer c.stream.Stop(core.StreamCancelled)
+	defer func() {
+		c.stream.Stop(core.StreamCancelled)
+		if err != nil { // the transport keeps a stream until both halves have ended
+			c.stream.Reset(core.StreamCancelled)
+		}
+	}()
 	begun, known := c.in.Begun(), c.known
 	var settled <-chan time.Time
 	young := time.After(ingress.FirstGroupWait)

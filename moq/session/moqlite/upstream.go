@@ -210,14 +210,25 @@ func (u *upstream) readInfo(ctx context.Context, stream core.Stream, kind lite.B
 	}
 	if err != nil {
 		stream.Reset(core.StreamCancelled)
+		stream.Stop(core.StreamCancelled)
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
 		return moq.TrackInfo{}, fmt.Errorf("track info: %w", err)
 	}
 	stream.Close()
+	u.s.peer.Work.Go(func() { awaitFIN(stream, r) })
 	m, err := lite.DecodeTrackInfo(body, u.s.v)
 	return moq.TrackInfo{Priority: m.Priority, MaxAge: m.MaxAge, Timescale: m.Timescale}, err
+}
+
+// awaitFIN reads the end of a stream after its last message, or stops the stream if that does not come. The transport keeps
+// a stream until one of the two has happened, even if the FIN has arrived.
+func awaitFIN(stream core.ReceiveStream, r io.ByteReader) {
+	_ = stream.SetReadDeadline(time.Now().Add(halfCloseTime)) // if this fails, so does the read
+	if _, err := r.ReadByte(); !errors.Is(err, io.EOF) {
+		stream.Stop(core.StreamCancelled)
+	}
 }
 
 // broadcast returns the peer's path for a track's broadcast.
