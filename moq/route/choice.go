@@ -72,7 +72,7 @@ const (
 	Cheaper                      // lower marginal cost, or equal and lower cold cost
 	Here                         // published in this process
 	Shorter                      // fewer hops
-	Tie                          // lower hash of name and hop list
+	Tie                          // lower hash of name and neighbour; without metrics, of name and hop list
 	Newest                       // announced last
 	Guarded                      // the other route's discount does not count, since its neighbour is not lower than we are
 	Dwelling                     // the better route has to wait until the last change has settled

@@ -17,12 +17,16 @@ func (t *Table) choose(e *entry, now instant) {
 		e.why = Only
 		return
 	}
+	e.dwell.better = sooner(e.dwell.better, now)
 	if best != current && t.mayMove(e, current, best, now) {
 		current = best
 		e.serve(best)
 		if best != e.firstFeasible(e.order) { // our own share has moved with us
 			e.waiting = sooner(e.waiting, now.add(dwellShortest))
 		}
+	}
+	if current == best {
+		e.dwell.better = 0
 	}
 	if current.grade > uphill || current.heightOver(t.cfg.Self) == e.from(e.lowest.peer).heightOver(t.cfg.Self) {
 		e.lowest = current.link
@@ -83,8 +87,13 @@ func (t *Table) mayMove(e *entry, current, best *received, now instant) bool {
 		return u == moveNow
 	}
 	_, cold := best.cost()
-	cheaper := cold < e.serving.cold && best.chain.publisher() == current.chain.publisher()
-	if ready := e.dwell.ready(e.name, t.cfg.Self, cheaper); ready > now {
+	samePublisher := best.chain.publisher() == current.chain.publisher()
+	cheaper := samePublisher && cold < e.serving.cold
+	ready := e.dwell.ready(e.name, t.cfg.Self, cheaper)
+	if samePublisher && !cheaper {
+		ready = max(ready, e.dwell.confirmed())
+	}
+	if ready > now {
 		e.waiting = sooner(e.waiting, ready)
 		return false
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // compare returns the order of preference, negative if a is better, and the rule that decided. It is never 0 for two
-// different routes. The rules that break ties are those of the Rust relay, so that a mixed mesh agrees, too.
+// different routes. Without metrics, ties are broken as by the Rust relay, so that a mixed mesh agrees, too.
 func (e *entry) compare(a, b *received) (int, Reason) {
 	if c := cmp.Compare(a.presence, b.presence); c != 0 {
 		return c, Present
@@ -87,11 +87,18 @@ func compareBool(a, b bool) int {
 
 // hash breaks ties between forwarded routes. Routes of clients have none: of two sessions of a
 // publisher the newer one wins.
+//
+// A route with metrics is hashed by its neighbour alone. The other hops can depend on our own choice, because an idle
+// neighbour follows the discount that we cause elsewhere. Two routes would then win the tie in turn, for good.
 func (r *received) hash(name string) uint64 {
-	if !r.forwarded() {
+	hops := r.chain.hops
+	switch {
+	case !r.forwarded():
 		return 0
+	case r.hasMetrics:
+		return wire.RouteHash(name, hops[len(hops)-1:])
 	}
-	return wire.RouteHash(name, r.chain.hops)
+	return wire.RouteHash(name, hops)
 }
 
 // presence is how likely a route is to deliver; lower is better.

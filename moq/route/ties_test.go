@@ -1,0 +1,83 @@
+package route
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
+)
+
+// tiedPrices are so few that most meshes have routes of equal cost.
+var tiedPrices = []int{0, 1, 3}
+
+// A grid of 3 by 3 relays has six equal routes from one corner to the opposite one.
+func TestGridComesToRest(t *testing.T) {
+	const side = 3
+	grid := crowd{relays: side * side, publishers: map[int]uint64{0: 0}, viewers: []int{side*side - 1}}
+	for i := range grid.relays {
+		if i%side > 0 {
+			grid.links = append(grid.links, fmt.Sprintf("%d-%d:1", i-1, i))
+		}
+		if i >= side {
+			grid.links = append(grid.links, fmt.Sprintf("%d-%d:1", i-side, i))
+		}
+	}
+	for seed := range uint64(testtool.Rounds(100, 1000, 10_000)) {
+		grid.ranks = rand.New(rand.NewPCG(seed, 11)).Perm(grid.relays)
+		grid.rests(t, seed)
+	}
+}
+
+// The long form checks each mesh of four relays with each set of viewers and each order of the relays' hashes.
+func TestAllSmallMeshesComeToRest(t *testing.T) {
+	const meshes, audiences, orders = 4 * 4 * 4 * 4 * 4 * 4, 2 * 2 * 2, 4 * 3 * 2
+	for n := 0; n < meshes*audiences*orders && !t.Failed(); n += testtool.Rounds(997, 97, 1) {
+		smallMesh(n).rests(t, uint64(n))
+	}
+}
+
+// smallMesh returns the nth mesh of four relays. The publisher is at the first.
+func smallMesh(n int) crowd {
+	choose := func(options int) int {
+		choice := n % options
+		n /= options
+		return choice
+	}
+	c := crowd{relays: 4, publishers: map[int]uint64{0: 0}, ranks: []int{0, 1, 2, 3}}
+	for a := 1; a < c.relays; a++ {
+		for b := range a {
+			if i := choose(len(tiedPrices) + 1); i < len(tiedPrices) {
+				c.links = append(c.links, fmt.Sprintf("%d-%d:%d", b, a, tiedPrices[i]))
+			}
+		}
+		if choose(2) == 1 {
+			c.viewers = append(c.viewers, a)
+		}
+		other := choose(a + 1)
+		c.ranks[a], c.ranks[other] = c.ranks[other], c.ranks[a]
+	}
+	return c
+}
+
+// The meshes have five to ten relays. In every other one, all links cost the same.
+func TestMeshesWithTiesComeToRest(t *testing.T) {
+	for seed := range uint64(testtool.Rounds(100, 1000, 10_000)) {
+		rng := rand.New(rand.NewPCG(seed, 13))
+		c := crowd{relays: 5 + rng.IntN(6), publishers: map[int]uint64{0: 0}, wide: rng.IntN(2) == 0}
+		prices := [][]int{tiedPrices, {1}}[seed%2]
+		for a := 1; a < c.relays; a++ {
+			parent := max(0, a-1-rng.IntN(3))
+			for b := range a {
+				if b == parent || rng.IntN(1+a-b) == 0 {
+					c.links = append(c.links, fmt.Sprintf("%d-%d:%d", b, a, prices[rng.IntN(len(prices))]))
+				}
+			}
+			if a == c.relays-1 || rng.IntN(4) == 0 {
+				c.viewers = append(c.viewers, a)
+			}
+		}
+		c.ranks = rng.Perm(c.relays)
+		c.rests(t, seed)
+	}
+}
