@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/moqmesh/moqmesh/internal/test/testtool"
 )
 
 // sparse returns a mesh of relays with few links each, with latencies from 1 to 103 ms.
@@ -78,4 +80,34 @@ func (m *mesh) ends(t *testing.T, seed uint64, stop func()) (took time.Duration)
 		t.Errorf("seed %d: not gone everywhere", seed)
 	}
 	return took
+}
+
+// Relays that are short of CPU time read their messages late, so leftover routes outlast every hold-down.
+func TestLateEndIsCheap(t *testing.T) {
+	relays := testtool.Rounds(10, 30, 50)
+	for seed := range uint64(8) {
+		rng := rand.New(rand.NewPCG(seed, 17))
+		c := crowd{relays: relays, links: full(relays), ranks: rng.Perm(relays)}
+		m := c.build(seed)
+		stop := m.nodes[0].publish("cam", 9, 0)
+		m.run(10 * time.Second)
+		for _, i := range rng.Perm(relays)[:int(seed%2)*relays/2] {
+			m.nodes[i].view("cam", 1)
+		}
+		m.run(time.Minute)
+		longest := []time.Duration{5 * time.Second, time.Minute}[seed/2%2]
+		for _, l := range m.links {
+			l.delay = time.Duration(rng.Int64N(int64(longest)))
+		}
+		announcements := (relays - 1) * (relays - 1) // the fewest that spread a name
+		m.messages = 0
+		stop()
+		for len(m.queue) > 0 && m.messages <= 2*announcements {
+			m.run(10 * time.Millisecond)
+		}
+		t.Logf("seed %d: %d messages for the end, %d for the start", seed, m.messages, announcements)
+		if slices.ContainsFunc(m.nodes, func(n *simNode) bool { return len(n.table().Explain("cam")) > 0 }) {
+			t.Errorf("seed %d: relays still have routes", seed)
+		}
+	}
 }

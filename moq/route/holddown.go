@@ -63,7 +63,7 @@ func (g *holdDown) expire(now instant) bool {
 }
 
 // maxWithdrawals is how many relays are remembered that have withdrawn a name. Beyond that the
-// oldest is forgotten, and routes through it may be used.
+// oldest without leftovers is forgotten, and routes through it may be used.
 const maxWithdrawals = 64
 
 // withdrawal is a relay that has withdrawn the name. Other routes through it are about to end, too.
@@ -71,19 +71,50 @@ type withdrawal struct {
 	relay  uint64
 	until  instant
 	spared *chain // the hop list of a route that is not hidden; nil = none
+
+	link     *link  // the connection on which the relay would announce the name again; nil if that is not certain
+	chain    *chain // the withdrawn hop list
+	arrivals uint64 // Table.arrivals at the time of the withdrawal
+	extended bool   // the hold-down is over, and only leftovers are hidden
+}
+
+// hides reports whether a route must not be used because of the withdrawal.
+func (d *withdrawal) hides(r *received) bool {
+	if d.extended {
+		return d.isLeftover(r)
+	}
+	return r.through(d.relay) && !same(r.chain, d.spared)
+}
+
+// isLeftover reports whether a route continues the withdrawn one, and its neighbour has not withdrawn the name since.
+func (d *withdrawal) isLeftover(r *received) bool {
+	return r.arrival <= d.arrivals && r.chain.continues(d.chain)
+}
+
+// extends reports whether a withdrawal outlasts its hold-down. Relays that are short of CPU time pass it on late. If their
+// leftovers were used and announced meanwhile, that work would make them later still.
+func (e *entry) extends(d *withdrawal) bool {
+	if d.link == nil || d.link.gone || d.link.Health != Healthy {
+		return false
+	}
+	return slices.ContainsFunc(e.routes, func(r received) bool { return d.isLeftover(&r) })
 }
 
 // noteWithdrawal hides routes through a relay. It spares the source if that does not continue the withdrawn hop list:
 // a congested link can answer its probes and still deliver a withdrawal seconds late, when the relay has found another
 // route. If the source is a leftover after all, its own withdrawal follows.
-func (e *entry) noteWithdrawal(relay uint64, withdrawn *chain, now instant) {
-	d := withdrawal{relay: relay, until: now.add(holdDownTime)}
-	if source := e.current(); source != nil && !source.chain.continues(withdrawn) {
+func (e *entry) noteWithdrawal(withdrawn *received, arrivals uint64, now instant) {
+	d := withdrawal{relay: withdrawn.link.ID, until: now.add(holdDownTime), chain: withdrawn.chain, arrivals: arrivals}
+	if withdrawn.inUse() { // other implementations may withdraw a route that they still use
+		d.link = withdrawn.link
+	}
+	if source := e.current(); source != nil && !source.chain.continues(d.chain) {
 		d.spared = source.chain
 	}
-	e.dropWithdrawal(relay)
+	e.dropWithdrawal(d.relay)
 	if len(e.withdrawals) == maxWithdrawals {
-		e.withdrawals = slices.Delete(e.withdrawals, 0, 1)
+		oldest := max(0, slices.IndexFunc(e.withdrawals, func(old withdrawal) bool { return !e.extends(&old) }))
+		e.withdrawals = slices.Delete(e.withdrawals, oldest, oldest+1)
 	}
 	e.withdrawals = append(e.withdrawals, d)
 }
@@ -100,12 +131,19 @@ func (e *entry) announcedBy(relay uint64) bool {
 
 // throughWithdrawn reports whether r leads through a relay that has withdrawn the name.
 func (e *entry) throughWithdrawn(r *received) bool {
-	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return r.through(d.relay) && !same(r.chain, d.spared) })
+	return slices.ContainsFunc(e.withdrawals, func(d withdrawal) bool { return d.hides(r) })
 }
 
-// expireWithdrawals removes those that are too old.
-func (e *entry) expireWithdrawals(now instant) bool {
+// expireWithdrawals removes or extends those whose time is over, and reports whether that can reveal a route.
+func (e *entry) expireWithdrawals(now instant) (revealed bool) {
+	for i := range e.withdrawals {
+		if d := &e.withdrawals[i]; d.until.past(now) && e.extends(d) {
+			revealed = revealed || !d.extended
+			d.extended = true
+			d.until = now.add(holdDownTime)
+		}
+	}
 	before := len(e.withdrawals)
 	e.withdrawals = slices.DeleteFunc(e.withdrawals, func(d withdrawal) bool { return d.until.past(now) })
-	return len(e.withdrawals) != before
+	return revealed || len(e.withdrawals) != before
 }

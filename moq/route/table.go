@@ -188,10 +188,10 @@ func (t *Table) Withdraw(now time.Time, p Peer, name string) []Change {
 	if k == nil || e == nil || k.gone || e.from(p) == nil {
 		return nil
 	}
-	withdrawn := e.from(p).chain
+	withdrawn := *e.from(p)
 	t.remove(e, k)
 	if k.relay() && k.ID != 0 && k.Health == Healthy && !e.announcedBy(k.ID) {
-		e.noteWithdrawal(k.ID, withdrawn, at)
+		e.noteWithdrawal(&withdrawn, t.arrivals, at)
 	}
 	return t.review(nil, e, at, true)
 }
