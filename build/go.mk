@@ -21,7 +21,8 @@ endif
 export GOWORK
 QUIC = $(filter $(CURDIR)/.quic/go.work,$(GOWORK))
 
-$(CURDIR)/.quic/go.work: go.mod $(wildcard build/quic/*.go build/quic/_additions/*.go build/quic/_additions/internal/*/*.go)
+$(CURDIR)/.quic/go.work: go.mod $(wildcard build/quic/*.go build/quic/_additions/*.go build/quic/_additions/internal/*/*.go \
+		moq/transport/internal/fairqueue/*.go)
 	@echo "Preparing quic-go"
 	@GOWORK=off $(GO) run ./build/quic .quic
 

@@ -28,6 +28,9 @@ const module = "github.com/quic-go/quic-go"
 // command from compiling them as part of this module.
 const additions = "build/quic/_additions"
 
+// fairQueue is a package of ours that the additions need as well. The copy cannot import it from this module.
+const fairQueue = "moq/transport/internal/fairqueue"
+
 // lines are added at the beginning of a type or function.
 var lines = []struct{ file, in, line string }{
 	{"internal/ackhandler/sent_packet_handler.go", "sentPacketHandler", "controllers controllers; acked ackedSoFar; largeLosses LargeLosses"},
@@ -40,6 +43,12 @@ var lines = []struct{ file, in, line string }{
 	{"send_stream.go", "SendStream", "shared func() // is told when nextFrame's data, which are somebody else's, are sent"},
 	{"send_stream.go", "returnFramesToPool", "s.endShared()"},
 	{"send_stream.go", "popNewStreamFrame", "if f, more, ok := s.popShared(maxDataLen); ok { return f, more }"},
+	{"send_stream.go", "SendStream", "flow *flowEntry // nil if the stream belongs to no flow"},
+	{"framer.go", "framer", "flows *flowScheduler // nil until a stream of a flow has data"},
+	{"framer.go", "queueStream", "if f.queueInFlow(str, urgency) { return }"},
+	{"framer.go", "UpdateStreamPriority", "f.updateFlow(id, (*flowScheduler).applyPriority)"},
+	{"framer.go", "RemoveActiveStream", "f.updateFlow(id, (*flowScheduler).remove)"},
+	{"framer.go", "Handle0RTTRejection", "defer f.clearFlows()"},
 	{"connection.go", "Conn", "arrivals arrivals"},
 	{"connection.go", "handleUnpackedShortHeaderPacket", "c.arrivals.add(pn)"},
 	{"connection.go", "run", "c.sendInline()"},
@@ -163,6 +172,9 @@ func copyTree(from, to string, tests bool) error {
 // extend adds files and lines to the copy in dir.
 func extend(dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(additions)); err != nil { // fails if quic-go has such a file
+		return err
+	}
+	if err := copyTree(fairQueue, filepath.Join(dir, "internal", "fairqueue"), false); err != nil {
 		return err
 	}
 	for _, l := range lines {

@@ -116,6 +116,14 @@ func (s *sendStream) TryWriteShared(p []byte, sent func()) bool {
 	return true
 }
 
+// SetFlow assigns the stream to a flow, before its first write. Flows share the connection equally, and the stream's
+// urgency counts only within its flow. Unmodified quic-go has no flows.
+func (s *sendStream) SetFlow(id uint64) {
+	if q, ok := any(s.s).(interface{ SetFlow(id uint64) }); ok {
+		q.SetFlow(id)
+	}
+}
+
 func (c streamCodes) tryError(err error) error {
 	if errors.Is(err, quic.ErrWouldBlock) {
 		return core.ErrNoCredit

@@ -51,6 +51,9 @@ func (s sendStream) TryWriteShared(p []byte, sent func()) bool {
 	return ok && sharing.TryWriteShared(p, sent)
 }
 
+// SetFlow passes on the call of [egress.SetFlow].
+func (s sendStream) SetFlow(id uint64) { egress.SetFlow(s.SendStream, id) }
+
 // endless is a stream that is never closed, for a peer that fails if it is. The peer receives as
 // many groups as it allows streams.
 type endless struct{ core.SendStream }

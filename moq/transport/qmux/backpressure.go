@@ -25,8 +25,7 @@ func (s *sendStream) heldBackLocked() bool {
 	if s.c.throttle == nil || !s.c.throttle.Congested() || kindOf(s.id) != uni || s.urgency < defaultUrgency {
 		return false
 	}
-	first := s.c.schedule.front()
-	return first != nil && first.urgency <= s.urgency
+	return s.c.schedule.wouldWait(s)
 }
 
 // awaitSentLocked waits until nothing of s is queued.

@@ -1,77 +1,68 @@
 package qmux
 
+import "github.com/moqmesh/moqmesh/moq/transport/internal/fairqueue"
+
 // urgencies is how many levels of SetPriority there are.
 const urgencies = 8
 
 // defaultUrgency is that of a stream nobody ranked (RFC 9218 has the same).
 const defaultUrgency = 3
 
-// schedule holds the streams that have something to send, a list for each
-// urgency. Streams of one urgency take turns.
+// schedule holds the streams that have something to send. The flows of SetFlow come right after the default urgency.
 type schedule struct {
-	levels [urgencies]level
+	flows  fairqueue.Queue[*sendStream] // the streams that belong to a flow
+	others fairqueue.Queue[*sendStream] // all other streams, as a single flow
 }
 
-type level struct{ first, last *sendStream }
+func (q *schedule) queueOf(s *sendStream) *fairqueue.Queue[*sendStream] {
+	if s.inFlow {
+		return &q.flows
+	}
+	return &q.others
+}
 
 // front returns the stream whose turn it is, nil if there is none.
 func (q *schedule) front() *sendStream {
-	for i := range q.levels {
-		if s := q.levels[i].first; s != nil {
-			return s
-		}
+	other, ok := q.others.Next()
+	if ok && other.urgency <= defaultUrgency {
+		return other
 	}
-	return nil
+	if s, ok := q.flows.Next(); ok {
+		return s
+	}
+	return other
+}
+
+// wouldWait reports whether data of s would queue up behind a stream that is at least as urgent. Other flows do not
+// count, since they cannot take the share of its own.
+func (q *schedule) wouldWait(s *sendStream) bool {
+	if s.inFlow {
+		first, ok := q.flows.NextInFlow(&s.entry)
+		return ok && first.urgency <= s.urgency
+	}
+	first := q.front()
+	return first != nil && (first.inFlow || first.urgency <= s.urgency)
 }
 
 // add puts s at the end of its level unless it waits already.
-func (q *schedule) add(s *sendStream) {
-	if s.waiting {
-		return
-	}
-	s.waiting = true
-	l := &q.levels[s.urgency]
-	s.prev, s.next = l.last, nil
-	if l.last == nil {
-		l.first = s
-	} else {
-		l.last.next = s
-	}
-	l.last = s
-}
+func (q *schedule) add(s *sendStream) { q.queueOf(s).Push(&s.entry, s.urgency) }
 
 // remove takes s out if it waits.
-func (q *schedule) remove(s *sendStream) {
-	if !s.waiting {
-		return
-	}
-	s.waiting = false
-	l := &q.levels[s.urgency]
-	if s.prev == nil {
-		l.first = s.next
-	} else {
-		s.prev.next = s.next
-	}
-	if s.next == nil {
-		l.last = s.prev
-	} else {
-		s.next.prev = s.prev
-	}
-	s.prev, s.next = nil, nil
-}
-
-// rotate ends the turn of s.
-func (q *schedule) rotate(s *sendStream) {
-	q.remove(s)
-	q.add(s)
-}
+func (q *schedule) remove(s *sendStream) { q.queueOf(s).Remove(&s.entry) }
 
 // rank moves s to another level.
 func (q *schedule) rank(s *sendStream, urgency int8) {
-	waiting := s.waiting
-	q.remove(s)
 	s.urgency = max(0, min(urgency, urgencies-1))
-	if waiting {
+	if s.entry.Queued() {
 		q.add(s)
 	}
+}
+
+// SetFlow assigns the stream to a flow. Flows share the connection equally, and the stream's urgency counts only within
+// its flow. Call it before the first write.
+func (s *sendStream) SetFlow(id uint64) {
+	s.c.mu.Lock()
+	defer s.c.mu.Unlock()
+	s.inFlow = true
+	s.entry = *fairqueue.NewEntry(s, id)
 }

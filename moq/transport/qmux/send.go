@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/transport/internal/fairqueue"
 )
 
 // sendStream is the sending half of a stream. Conn.mu guards it.
@@ -24,9 +25,9 @@ type sendStream struct {
 	err       error  // why writing fails; set by Reset and STOP_SENDING
 	resetCode uint64 // of the RESET_STREAM to send, with err
 
-	urgency    int8
-	waiting    bool // in the schedule, whose links these are
-	prev, next *sendStream
+	urgency int8
+	inFlow  bool                         // SetFlow has been called
+	entry   fairqueue.Entry[*sendStream] // the position in the schedule
 
 	ctx    context.Context // made when asked for
 	cancel context.CancelCauseFunc

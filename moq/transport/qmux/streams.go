@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/moqmesh/moqmesh/moq/session/core"
+	"github.com/moqmesh/moqmesh/moq/transport/internal/fairqueue"
 	wire "github.com/moqmesh/moqmesh/moq/wire/qmux"
 )
 
@@ -122,6 +123,7 @@ func accept[T any](ctx, conn context.Context, queue <-chan T) (v T, err error) {
 
 func (c *Conn) addSendLocked(s *sendStream, id uint64) {
 	s.c, s.id, s.urgency = c, id, defaultUrgency
+	s.entry = *fairqueue.NewEntry(s, 0)
 	if c.peer != nil {
 		s.credit.limit = sendLimit(c.peer, id, c.ours(id))
 	}

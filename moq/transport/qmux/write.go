@@ -129,6 +129,7 @@ func (c *Conn) appendDataLocked(b []byte) []byte {
 	fin := s.closed && n == len(data)
 	b = wire.AppendStreamHeader(b, c.cfg.Version, s.id, s.sent, n, fin)
 	b = append(b, data[:n]...)
+	s.entry.Sent(n)
 	s.consume(n)
 	c.dequeuedLocked(n)
 	if s.awaited && n == len(data) {
@@ -140,8 +141,6 @@ func (c *Conn) appendDataLocked(b []byte) []byte {
 		c.dropSendLocked(s)
 	case n == len(data):
 		c.schedule.remove(s)
-	default:
-		c.schedule.rotate(s)
 	}
 	return b
 }

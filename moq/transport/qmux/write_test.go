@@ -95,6 +95,31 @@ func TestStreamsOfOneUrgencyTakeTurns(t *testing.T) {
 	}
 }
 
+// Flows take turns whatever their urgencies, after control streams and before streams of a low urgency.
+func TestFlowsTakeTurns(t *testing.T) {
+	c := idleConn(t, Config{Version: wire.V00, Client: true})
+	for _, stream := range []struct {
+		flow    uint64
+		urgency int8
+	}{{1, 4}, {1, 3}, {2, 7}, {2, 6}} {
+		s := must[core.SendStream](t)(c.OpenUniStream())
+		s.(interface{ SetFlow(uint64) }).SetFlow(stream.flow)
+		s.SetPriority(stream.urgency)
+		if err := s.TryWrite(make([]byte, 2000)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	queueUni(t, c, 4, 10)
+	queueUni(t, c, 0, 10)
+	var got []uint64
+	for _, m := range sent(t, c) {
+		got = append(got, m[0].ID>>2)
+	}
+	if want := []uint64{5, 1, 3, 0, 2, 4}; !cmp.Equal(got, want) {
+		t.Errorf("sent in order %v, want %v", got, want)
+	}
+}
+
 // Small frames share a message if the version allows it.
 func TestCoalescing(t *testing.T) {
 	for v, want := range map[wire.Version]int{wire.Legacy: 10, wire.V00: 10, wire.V01: 1, wire.V02: 1} {

@@ -69,7 +69,8 @@ type Delivery struct {
 	donec     chan struct{}                        // closed when the sender is done with it
 
 	opts     moq.SubscribeOptions // as applied to sub
-	admitted bool
+	flowKey  flowKey
+	flow     *flow // nil until the sender has admitted the subscription
 	over     bool
 	priority uint8
 	urgency  int8
@@ -96,6 +97,9 @@ func (d *Sender) Deliver(b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeO
 	v.paused.Store(paused)
 	v.objects, v.layers.top = opts.Objects, moq.DefaultTrackInfo.Priority
 	opts.Relayed = d.ToRelay != nil && d.ToRelay()
+	if opts.Relayed && !v.replay {
+		v.flowKey = flowKey{b, key.Suffix}
+	}
 	if v.replay && opts.Start.Kind == moq.StartAt {
 		return d.rewind(v, b, key, opts)
 	}

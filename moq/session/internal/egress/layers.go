@@ -132,7 +132,7 @@ func (v *Delivery) yieldTo(priority uint8) {
 // hasSpareStream reports whether one of the spareStreams is free.
 func (d *Sender) hasSpareStream() bool {
 	taken := 0
-	for _, v := range d.all {
+	for v := range d.flows.all {
 		taken += max(0, len(v.open)-d.openGroups)
 	}
 	return taken < spareStreams

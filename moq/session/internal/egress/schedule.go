@@ -67,6 +67,7 @@ func (v *Delivery) beginNext() bool {
 	if err != nil {
 		return v.postpone(r)
 	}
+	SetFlow(stream, v.flow.id)
 	v.begin(stream, r)
 	return true
 }
@@ -141,7 +142,7 @@ func (v *Delivery) begin(stream core.SendStream, r moq.GroupReader) {
 	if subgroup {
 		v.startCounting()
 		if v.layers.add(r.Sequence(), h) {
-			v.sender.rank()
+			v.flow.rank()
 		}
 	}
 	if !v.layers.split || !v.started || r.Sequence() > v.newest {

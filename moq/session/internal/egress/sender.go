@@ -5,7 +5,6 @@ package egress
 import (
 	"context"
 	"slices"
-	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,8 +53,8 @@ type Sender struct {
 	over  bool // Run has ended
 
 	// Owned by Run:
-	all     []*Delivery // active subscriptions by descending priority
-	retry   bool        // something waits for credit
+	flows   flows
+	retry   bool // something waits for credit
 	backlog backlog
 	rate    rateLimit
 	scratch []byte
@@ -142,9 +141,9 @@ func (d *Sender) Run(ctx context.Context) error {
 		list = d.take(list)
 		if d.due.Swap(false) {
 			for _, v := range list {
-				d.admit(v)
+				d.flows.admit(v)
 			}
-			list = append(list[:0], d.all...)
+			list = slices.AppendSeq(list[:0], d.flows.all)
 			wait = min(2*wait, retryLast)
 		}
 		begun := d.begun
@@ -167,14 +166,14 @@ func (d *Sender) stop() {
 	d.over = true
 	d.mu.Unlock()
 	for _, v := range d.take(nil) {
-		d.admit(v)
+		d.flows.admit(v)
 	}
-	for _, v := range d.all {
+	for v := range d.flows.all {
 		v.drop(core.StreamSessionClosed)
 		v.sub.Close()
 		close(v.donec)
 	}
-	d.all = nil
+	d.flows = flows{}
 }
 
 // pump sends what v has, and removes it when it has ended.
@@ -182,7 +181,7 @@ func (d *Sender) pump(v *Delivery) {
 	if v.over {
 		return
 	}
-	d.admit(v)
+	d.flows.admit(v)
 	if opts := v.update.Swap(nil); opts != nil {
 		if v.replay && opts.Start.Kind == moq.StartAt { // it would lower the start of the feed that all share
 			opts.Start = v.opts.Start
@@ -191,7 +190,7 @@ func (d *Sender) pump(v *Delivery) {
 		v.sub.Update(v.opts)
 		if v.priority != opts.Priority {
 			v.priority = opts.Priority
-			d.rank()
+			v.flow.rank()
 		}
 	}
 	if v.serve() {
@@ -199,53 +198,11 @@ func (d *Sender) pump(v *Delivery) {
 	}
 }
 
-// admit adds a new subscription.
-func (d *Sender) admit(v *Delivery) {
-	if v.admitted {
-		return
-	}
-	v.admitted = true
-	i := sort.Search(len(d.all), func(i int) bool { return d.all[i].rank() < v.rank() })
-	if d.all = slices.Insert(d.all, i, v); d.ranksWith(v, i-1) {
-		v.setUrgency(d.all[i-1].urgency)
-	} else {
-		d.rank()
-	}
-}
-
-// ranksWith reports whether there is a subscription at i that has the urgency of v. Then v comes and goes without changing
-// that of any other, of which a link has thousands.
-func (d *Sender) ranksWith(v *Delivery, i int) bool {
-	return i >= 0 && i < len(d.all) && d.all[i].rank() == v.rank() && d.all[i].replay == v.replay
-}
-
 func (d *Sender) remove(v *Delivery) {
 	v.over = true
 	v.sub.Close()
-	i := slices.Index(d.all, v)
-	if d.all = slices.Delete(d.all, i, i+1); !d.ranksWith(v, i-1) && !d.ranksWith(v, i) {
-		d.rank()
-	}
+	d.flows.remove(v)
 	close(v.donec)
-}
-
-// rank maps the priorities of the subscriptions to the few that transports have: the highest gets
-// groupUrgency, each lower one a step less. Replays get the last step.
-func (d *Sender) rank() {
-	slices.SortStableFunc(d.all, func(a, b *Delivery) int { return b.rank() - a.rank() })
-	urgency := groupUrgency
-	var above *Delivery
-	for _, v := range d.all {
-		if v.replay {
-			v.setUrgency(lowestUrgency - 1)
-			continue
-		}
-		if above != nil && v.rank() != above.rank() && urgency < lowestUrgency-1 {
-			urgency++
-		}
-		above = v
-		v.setUrgency(urgency)
-	}
 }
 
 // Queued estimates how many bytes are waiting in the transport.
