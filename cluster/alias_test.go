@@ -13,7 +13,7 @@ func answerAsSelf(s *fakeSession) error {
 	return nil
 }
 
-func TestAliasIsDialledOnce(t *testing.T) {
+func TestAliasIsIgnored(t *testing.T) {
 	for name, answer := range map[string]func(*fakeSession) error{
 		"the dialling end notices": answerAsSelf,
 		"the accepting end notices": func(*fakeSession) error {
@@ -31,13 +31,18 @@ func TestAliasIsDialledOnce(t *testing.T) {
 				if err := w.cluster.SetStatic(static(t, "https://alias.example/", "https://b.example/").Static); err != nil {
 					t.Fatal(err)
 				}
-				time.Sleep(time.Hour)
+				time.Sleep(aliasLifetime - time.Second)
 				w.expectSaid(1, "is this relay itself", "peer=https://alias.example/")
 				w.expectSaid(0, "level=WARN")
 				w.expectSaid(0, "level=ERROR")
 				faults := w.count.Failures.Load() + w.count.Rejections.Load() + w.count.Twins.Load()
-				if links := w.cluster.Links(); w.dials() != 2 || faults != 0 || len(links) != 1 {
-					t.Errorf("%d dials, %d faults and the links %+v; want 2, 0 and the link to b", w.dials(), faults, links)
+				if links := w.cluster.Links(); w.dials() != aliasDials+1 || faults != 0 || len(links) != 1 {
+					t.Errorf("%d dials, %d faults and the links %+v; want %d, 0 and the link to b", w.dials(), faults, links, aliasDials+1)
+				}
+				w.answers(nil) // the name moves to another relay
+				time.Sleep(aliasLifetime)
+				if links := w.cluster.Links(); len(links) != 2 || links[0].State != Connected {
+					t.Errorf("links %+v, want both", links)
 				}
 			})
 		})

@@ -160,7 +160,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 			c.follow(ctx, peers.Gossip)
 		case <-alarm.C:
 			c.raiseAlarm(time.Now())
-			if c.doubtAliases() {
+			if c.expireAliases(time.Now()) {
 				c.followAll(ctx)
 			}
 		}

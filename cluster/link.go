@@ -32,6 +32,7 @@ type link struct {
 	full     bool // as load said last
 
 	neighbour uint64 // hop id of the peer in the last session; 0 = unknown
+	selfDials int    // how many dials in a row have reached this relay itself
 
 	id       uint64 // hop id of the peer, as registered in the cluster; 0 = none
 	attempts uint64
@@ -261,7 +262,7 @@ func (l *link) ended(a *attempt, err error) {
 		wait = max(0, l.backoff.Wait(a.uptime(time.Now()), l.c.cfg.random())-a.elapsed(time.Now()))
 		l.retry.Reset(wait)
 	}
-	if l.leadsToSelf(a, err) && l.c.addAlias(l.key) {
+	if l.handleSelf(a, err) {
 		return
 	}
 	l.report(a, err, wait)
