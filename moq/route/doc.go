@@ -61,7 +61,8 @@
 //
 // A name that a relay withdraws is removed immediately, and other routes through that relay are
 // hidden for 2s, except a source that reaches the relay by other hops than the withdrawn route.
-// Leftovers of the withdrawn route stay hidden until their own withdrawal, if the link has metrics and stays healthy.
+// Leftovers of the withdrawn route stay hidden until their own withdrawal, for up to 10min, if the link has
+// metrics and stays healthy.
 // After the last route has ended, longer or more expensive ones to the same
 // publisher are held down for 2s: other relays still announce what they had from us. The routes of
 // a lost connection can linger, see Config.

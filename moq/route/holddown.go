@@ -66,21 +66,24 @@ func (g *holdDown) expire(now instant) bool {
 // oldest without leftovers is forgotten, and routes through it may be used.
 const maxWithdrawals = 64
 
+// maxExtensions limits a withdrawal to ten minutes, in case we have had to refuse the relay's next announcement.
+const maxExtensions = int(10 * time.Minute / holdDownTime)
+
 // withdrawal is a relay that has withdrawn the name. Other routes through it are about to end, too.
 type withdrawal struct {
 	relay  uint64
 	until  instant
 	spared *chain // the hop list of a route that is not hidden; nil = none
 
-	link     *link  // the connection on which the relay would announce the name again; nil if that is not certain
-	chain    *chain // the withdrawn hop list
-	arrivals uint64 // Table.arrivals at the time of the withdrawal
-	extended bool   // the hold-down is over, and only leftovers are hidden
+	link       *link  // the connection on which the relay would announce the name again; nil if that is not certain
+	chain      *chain // the withdrawn hop list
+	arrivals   uint64 // Table.arrivals at the time of the withdrawal
+	extensions int    // how often until has been put off; from the first time on, only leftovers are hidden
 }
 
 // hides reports whether a route must not be used because of the withdrawal.
 func (d *withdrawal) hides(r *received) bool {
-	if d.extended {
+	if d.extensions > 0 {
 		return d.isLeftover(r)
 	}
 	return r.through(d.relay) && !same(r.chain, d.spared)
@@ -94,7 +97,7 @@ func (d *withdrawal) isLeftover(r *received) bool {
 // extends reports whether a withdrawal outlasts its hold-down. Relays that are short of CPU time pass it on late. If their
 // leftovers were used and announced meanwhile, that work would make them later still.
 func (e *entry) extends(d *withdrawal) bool {
-	if d.link == nil || d.link.gone || d.link.Health != Healthy {
+	if d.link == nil || d.link.gone || d.link.Health != Healthy || d.extensions == maxExtensions {
 		return false
 	}
 	return slices.ContainsFunc(e.routes, func(r received) bool { return d.isLeftover(&r) })
@@ -138,8 +141,8 @@ func (e *entry) throughWithdrawn(r *received) bool {
 func (e *entry) expireWithdrawals(now instant) (revealed bool) {
 	for i := range e.withdrawals {
 		if d := &e.withdrawals[i]; d.until.past(now) && e.extends(d) {
-			revealed = revealed || !d.extended
-			d.extended = true
+			revealed = revealed || d.extensions == 0
+			d.extensions++
 			d.until = now.add(holdDownTime)
 		}
 	}
