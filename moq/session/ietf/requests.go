@@ -190,8 +190,16 @@ func (s *Session) refuse(x exchange, kind moqt.Request, err error) {
 	s.decline(x, kind, err)
 	ctx, cancel := context.WithTimeout(s.peer.Conn.Context(), halfCloseTime)
 	defer cancel()
-	for err = nil; err == nil; {
-		_, err = x.receive(ctx)
+	discardRest(ctx, x)
+}
+
+// discardRest reads the peer's half of a request to its end, or stops it when ctx ends. The transport keeps a stream until
+// one of the two has happened.
+func discardRest(ctx context.Context, x exchange) {
+	for {
+		if _, err := x.receive(ctx); err != nil {
+			return
+		}
 	}
 }
 
@@ -219,6 +227,7 @@ func (s *Session) followRequest(ctx context.Context, x exchange, handle func(moq
 				return err
 			case err != io.EOF:
 				cancel(errPeerCancelled)
+				discardRest(reading, x)
 			}
 			return nil
 		}

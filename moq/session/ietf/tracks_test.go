@@ -212,6 +212,10 @@ func TestUpdateOfNamespaces(t *testing.T) {
 			if refused, ok := c.answer().(moqt.RequestError); !ok || refused.Code != moqt.NotSupported {
 				t.Errorf("another prefix is answered with %+v", c.answer())
 			}
+			time.Sleep(5 * time.Second)
+			if _, err := c.streams[c.stream].Write([]byte{0}); err == nil {
+				t.Error("the stream of the ended request is still open")
+			}
 		}
 		if len(r.ended) > 0 {
 			t.Error("the session has ended with", <-r.ended)
