@@ -8,23 +8,32 @@ const urgencies = 8
 // defaultUrgency is that of a stream nobody ranked (RFC 9218 has the same).
 const defaultUrgency = 3
 
-// schedule holds the streams that have something to send. The flows of SetFlow come right after the default urgency.
+// schedule holds the streams that have something to send. The flows of SetFlow are sent at the default urgency, where all
+// other streams of that urgency count as one more flow.
 type schedule struct {
-	flows  fairqueue.Queue[*sendStream] // the streams that belong to a flow
-	others fairqueue.Queue[*sendStream] // all other streams, as a single flow
+	flows  fairqueue.Queue[*sendStream] // the streams that are sent at the default urgency
+	others fairqueue.Queue[*sendStream] // the streams that are sent before or after those
 }
 
 func (q *schedule) queueOf(s *sendStream) *fairqueue.Queue[*sendStream] {
-	if s.inFlow {
+	if s.level() == defaultUrgency {
 		return &q.flows
 	}
 	return &q.others
 }
 
+// level returns the stream's urgency within the whole connection.
+func (s *sendStream) level() int8 {
+	if s.inFlow {
+		return defaultUrgency
+	}
+	return s.urgency
+}
+
 // front returns the stream whose turn it is, nil if there is none.
 func (q *schedule) front() *sendStream {
 	other, ok := q.others.Next()
-	if ok && other.urgency <= defaultUrgency {
+	if ok && other.urgency < defaultUrgency {
 		return other
 	}
 	if s, ok := q.flows.Next(); ok {
@@ -36,12 +45,11 @@ func (q *schedule) front() *sendStream {
 // wouldWait reports whether data of s would queue up behind a stream that is at least as urgent. Other flows do not
 // count, since they cannot take the share of its own.
 func (q *schedule) wouldWait(s *sendStream) bool {
-	if s.inFlow {
-		first, ok := q.flows.NextInFlow(&s.entry)
-		return ok && first.urgency <= s.urgency
+	if first := q.front(); first != nil && first.level() < s.level() {
+		return true
 	}
-	first := q.front()
-	return first != nil && (first.inFlow || first.urgency <= s.urgency)
+	first, ok := q.queueOf(s).NextInFlow(&s.entry)
+	return ok && first.urgency <= s.urgency
 }
 
 // add puts s at the end of its level unless it waits already.
@@ -52,8 +60,10 @@ func (q *schedule) remove(s *sendStream) { q.queueOf(s).Remove(&s.entry) }
 
 // rank moves s to another level.
 func (q *schedule) rank(s *sendStream, urgency int8) {
+	waiting := s.entry.Queued()
+	q.remove(s)
 	s.urgency = max(0, min(urgency, urgencies-1))
-	if s.entry.Queued() {
+	if waiting {
 		q.add(s)
 	}
 }

@@ -111,11 +111,12 @@ func TestFlowsTakeTurns(t *testing.T) {
 	}
 	queueUni(t, c, 4, 10)
 	queueUni(t, c, 0, 10)
+	queueUni(t, c, defaultUrgency, 2000) // a fetch waits for its turn like a flow
 	var got []uint64
 	for _, m := range sent(t, c) {
 		got = append(got, m[0].ID>>2)
 	}
-	if want := []uint64{5, 1, 3, 0, 2, 4}; !cmp.Equal(got, want) {
+	if want := []uint64{5, 1, 3, 6, 0, 2, 4}; !cmp.Equal(got, want) {
 		t.Errorf("sent in order %v, want %v", got, want)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // A client has chosen all priorities of its session, so it has a single flow. The priorities of a relay come from viewers
 // who have nothing to do with each other. Each live broadcast is then a flow, and the transport gives them equal shares.
 type flow struct {
-	id         uint64      // the transport's name for the flow; 0 for the session's common flow
+	id         uint64      // the transport's name for the flow; 0 while it is the session's only one
 	deliveries []*Delivery // the active subscriptions by descending priority
 }
 
@@ -63,6 +63,9 @@ func (fs *flows) find(key flowKey) *flow {
 	}
 	if fs.byBroadcast == nil {
 		fs.byBroadcast = make(map[flowKey]*flow)
+		// The peer may have subscribed before it was known to be a relay. Those subscriptions need a share, too.
+		fs.lastID++
+		fs.common.id = fs.lastID
 	}
 	if fs.byBroadcast[key] == nil {
 		fs.lastID++

@@ -67,7 +67,9 @@ func (v *Delivery) beginNext() bool {
 	if err != nil {
 		return v.postpone(r)
 	}
-	SetFlow(stream, v.flow.id)
+	if !v.replay {
+		SetFlow(stream, v.flow.id)
+	}
 	v.begin(stream, r)
 	return true
 }
