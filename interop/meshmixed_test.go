@@ -92,15 +92,26 @@ func treeFlaw(ways map[string]testrelay.Route, from string) (flaws error) {
 	return flaws
 }
 
-// TestMeshTie gives relays of three makes the same two ways of one price, and demands that
-// they choose alike, for broadcasts of several publishers.
+// TestMeshTie gives the relays d, e and f the same two ways of one price, and demands that they choose alike, for
+// broadcasts of several publishers. Relays of three makes do so on links without metrics, and ours on links with them.
 func TestMeshTie(t *testing.T) {
 	t.Parallel()
 	both := []string{"b", "c"}
-	m := testrelay.StartMesh(t, map[string]testrelay.Plan{
-		"a": {}, "b": {Dials: []string{"a"}}, "c": {Dials: []string{"a"}},
-		"d": {Dials: both}, "e": {Kind: testrelay.Rust, Dials: both}, "f": {Kind: testrelay.RustOlder, Dials: both},
-	})
+	ours, middle := testrelay.Plan{Dials: both}, testrelay.Plan{Dials: []string{"a"}}
+	rust, older := testrelay.Plan{Kind: testrelay.Rust, Dials: both}, testrelay.Plan{Kind: testrelay.RustOlder, Dials: both}
+	rustMiddle := testrelay.Plan{Kind: testrelay.Rust, Dials: []string{"a"}}
+	for name, plans := range map[string]map[string]testrelay.Plan{
+		"with metrics":     {"a": {}, "b": middle, "c": middle, "d": ours, "e": ours, "f": ours},
+		"an old version":   {"a": {}, "b": middle, "c": middle, "d": {Dials: both, Speaks: "moq-lite-05"}, "e": rust, "f": older},
+		"behind moq-relay": {"a": {}, "b": rustMiddle, "c": rustMiddle, "d": ours, "e": rust, "f": older},
+	} {
+		t.Run(name, func(t *testing.T) { breaksTiesAlike(t, plans) })
+	}
+}
+
+func breaksTiesAlike(t *testing.T, plans map[string]testrelay.Plan) {
+	t.Helper()
+	m := testrelay.StartMesh(t, plans)
 	chosen := map[string]int{}
 	for range 6 {
 		name := testproc.Unique("tie")
