@@ -103,7 +103,7 @@ func TestMeshTie(t *testing.T) {
 	for name, plans := range map[string]map[string]testrelay.Plan{
 		"with metrics":     {"a": {}, "b": middle, "c": middle, "d": ours, "e": ours, "f": ours},
 		"an old version":   {"a": {}, "b": middle, "c": middle, "d": {Dials: both, Speaks: "moq-lite-05"}, "e": rust, "f": older},
-		"behind moq-relay": {"a": {}, "b": rustMiddle, "c": rustMiddle, "d": ours, "e": rust, "f": older},
+		"behind moq-relay": {"a": {}, "b": rustMiddle, "c": rustMiddle, "d": ours, "e": rust, "f": rust},
 	} {
 		t.Run(name, func(t *testing.T) { breaksTiesAlike(t, plans) })
 	}
