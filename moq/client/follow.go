@@ -134,6 +134,7 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 	if resuming {
 		giveUp.Reset(resumeWait - p.stuck)
 	}
+	var reached framePosition
 	err := read(ctx, b, key, opts, f.Unordered, func(frame Frame) error {
 		v := p.judge(frame)
 		unproven := resuming && f.publisher == 0 && !f.Unordered && v != repeated
@@ -146,7 +147,8 @@ func (f *Follower) read(ctx context.Context, track string, opts moq.SubscribeOpt
 		if v != repeated {
 			f.progress()
 		}
-		if (v != repeated || f.Repeats) && !yield(frame) {
+		resent := !reached.advance(frame)
+		if (v != repeated || f.Repeats && !resent) && !yield(frame) {
 			return errEnough
 		}
 		return nil

@@ -24,13 +24,9 @@ type Frame struct {
 // as the caller takes them.
 func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.SubscribeOptions) iter.Seq2[Frame, error] {
 	return func(yield func(Frame, error) bool) {
-		group, next := uint64(0), 0
+		var reached framePosition
 		err := read(ctx, b, key, opts, false, func(f Frame) error {
-			if f.Group == group && f.Index < next { // the group was reset and is being sent again
-				return nil
-			}
-			group, next = f.Group, f.Index+1
-			if !yield(f, nil) {
+			if reached.advance(f) && !yield(f, nil) {
 				return errEnough
 			}
 			return nil
@@ -39,6 +35,22 @@ func Frames(ctx context.Context, b *moq.Broadcast, key moq.TrackKey, opts moq.Su
 			yield(Frame{}, err)
 		}
 	}
+}
+
+// framePosition is how far one subscription has got.
+type framePosition struct {
+	group uint64
+	next  int
+}
+
+// advance moves past a frame. It returns false if the subscription has brought that frame before, because its group
+// was reset and is being sent again.
+func (p *framePosition) advance(f Frame) bool {
+	if f.Group == p.group && f.Index < p.next {
+		return false
+	}
+	p.group, p.next = f.Group, f.Index+1
+	return true
 }
 
 // errEnough ends a subscription whose reader has what it wanted.

@@ -215,3 +215,42 @@ func TestGroupThatIsSentAgain(t *testing.T) {
 		}
 	})
 }
+
+// A reader that asks for repeats expects them only at the start of a subscription.
+func TestFollowerSkipsResentFrames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, track := newTrack(t)
+		origin := moq.NewOrigin(1, moq.NewCache(0))
+		origin.Publish("cam", b)
+		follower := &Follower{Origin: origin, Name: "cam", Repeats: true}
+		_, _, _, findErr := follower.Find(t.Context())
+		cut, err := track.Group(0)
+		if err := errors.Join(findErr, err); err != nil {
+			t.Fatal(err)
+		}
+		go func() {
+			whole := frames("a", "b", "c")
+			err := errors.Join(cut.WriteFrame(whole[0]), cut.WriteFrame(whole[1]))
+			synctest.Wait()
+			cut.Abort(moq.ErrCancelled)
+			synctest.Wait()
+			if err := errors.Join(err, track.WriteGroup(0, whole...)); err != nil {
+				t.Error(err)
+			}
+			track.Finish()
+		}()
+		got := ""
+		for range 2 {
+			for f, err := range follower.Frames(t.Context(), "data", moq.SubscribeOptions{MaxAge: moq.Unlimited}) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				got += string(f.Payload)
+			}
+			got += ";"
+		}
+		if want := "abc;abc;"; got != want {
+			t.Errorf("two subscriptions bring %q, want %q", got, want)
+		}
+	})
+}
