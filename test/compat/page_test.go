@@ -82,7 +82,7 @@ func captions(t *testing.T, scopeFile, broadcast string) (url string) {
 	t.Helper()
 	cfg := conf.Default()
 	cfg.Listen.Bind, cfg.Listen.TLS.Generate, cfg.Web.HTTP.Listen = "127.0.0.1:0", []string{"localhost"}, "127.0.0.1:0"
-	cfg.Auth.ScopeFile, cfg.Admission.Enabled = scopeFile, false // whatever else this machine does
+	cfg.Auth.ScopeFile = scopeFile
 	r, err := relay.New(cfg, relay.Options{})
 	if err != nil {
 		t.Fatal(err)

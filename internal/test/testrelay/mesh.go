@@ -31,7 +31,7 @@ type Plan struct {
 	Speaks   string   // the one version in which it dials; nothing = those of versions
 	Rewind   bool     // anybody may read replays
 	Node     bool     // it knows its own URL and gossips
-	Drain    string   // how long sessions may stay when it is asked to end; nothing = not at all
+	Drain    string   // how long sessions may stay when it is asked to end; nothing = the default
 	Linger   string   // how long it keeps broadcasts whose way is lost; nothing = not at all
 	Leaf     string   // program of a relay that knows no clusters; nothing = that of its kind
 }
@@ -108,7 +108,7 @@ func (m Mesh) Sorted() []*Node {
 // config is the relay's settings: those of a relay alone, and its links.
 func (m Mesh) config(t *testing.T, r *Node) string {
 	t.Helper()
-	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: cmp.Or(r.Plan.Drain, "0s"), rewind: r.Plan.Rewind})
+	alone := r.Kind.Config(Config{Addr: r.Addr, Versions: r.Plan.Versions, Drain: r.Plan.Drain, rewind: r.Plan.Rewind})
 	if r.Plan.Leaf != "" {
 		return alone
 	}
@@ -172,6 +172,7 @@ func (r *Node) launch(t *testing.T) {
 	}
 	cmd.Env = append(os.Environ(), variable+"="+r.Source+":0")
 	r.Process = testproc.Start(t, r.Name, r.place(cmd))
+	t.Cleanup(r.Process.Kill) // a graceful stop would wait for the sessions of the other relays
 }
 
 // Kill ends the relay without a word to anybody.
