@@ -58,7 +58,7 @@ func (l *link) leadsToSelf(a *attempt, err error) bool {
 	return errors.Is(err, errSelf) || ok && l.c.cfg.RandomID && closed.Reason == errSelf.Error()
 }
 
-// addAlias has the link to a URL removed. It returns false if there are too many aliases.
+// addAlias records a URL as an alias, so that its link is removed. It returns false if there are too many aliases.
 func (c *Cluster) addAlias(k peers.Key) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

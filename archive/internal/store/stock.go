@@ -17,7 +17,7 @@ type stock struct {
 	pages   []*page // one for each of Pages
 	freeing int64   // bytes of condemned chunks whose files remain
 
-	// now is the moment of the pass, and date the time of day then.
+	// now is the start of the pass, and date is its wall-clock time in Unix milliseconds.
 	now  time.Time
 	date int64
 	// described holds only the pages that are open or that a limit has reached: an archive can have millions.

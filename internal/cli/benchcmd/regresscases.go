@@ -121,7 +121,7 @@ func (r regression) archive(ctx context.Context, folder string) ([]figure, error
 	}, nil
 }
 
-// meter runs a part of the fleet that the targets are for, which a slow core can carry, and scales the figures up.
+// meter simulates a quarter of the target fleet, so that a slow core can carry it, and scales the figures up.
 func (r regression) meter(ctx context.Context, folder string) (figures []figure, err error) {
 	cfg := meterbench.Config{
 		Program: filepath.Join(folder, controlProgram), CPUs: r.serverCPUs, Size: meterbench.TargetSize / 4,

@@ -37,7 +37,7 @@ type ArchiveResult struct {
 	// list the 30 days of one broadcast.
 	Start, List time.Duration
 	IdleMemory  uint64
-	// IdleCPU is the CPU time from the end of that start until idleTime after the listings.
+	// IdleCPU is the CPU time from the end of the startup with a history until idleTime after the listings.
 	IdleCPU time.Duration
 }
 

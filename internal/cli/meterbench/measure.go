@@ -33,7 +33,7 @@ func (f *Fleet) CPU() (time.Duration, error) {
 	return p.CPU, err
 }
 
-// Meter runs all agents, and returns the cores that cpu counts in a window after a warm-up.
+// Meter runs all agents, and returns the average number of cores used in a window after a warm-up. cpu reads the CPU time.
 func (f *Fleet) Meter(
 	ctx context.Context, warmup, window time.Duration, cpu func() (time.Duration, error),
 ) (cores float64, err error) {

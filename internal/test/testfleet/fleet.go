@@ -43,13 +43,13 @@ type Options struct {
 type Fleet struct {
 	Folder state.Folder // the state folder, which is the working directory of all commands
 	Bin    string       // the folder of the programs that are started from now on
-	Env    []string     // additional variables of those programs
+	Env    []string     // additional variables of the programs that are started from now on
 	CA     *testcert.CA // the authority that all programs trust; nil without [Options.TLS]
 
 	API     string       // the URL of the control API, without a final slash
 	Client  *http.Client // the client for the API
 	Account string       // the key of the account that OpenAccount has created
-	Scope   string       // the scope of that account
+	Scope   string       // the scope of the account that OpenAccount has created
 
 	Origin *Relay   // the origin of the home region
 	Edges  []*Relay // the edges of all regions

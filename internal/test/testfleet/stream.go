@@ -45,7 +45,7 @@ func (f *Fleet) StartWithStream(t *testing.T, fields controlapi.Fields) *Stream 
 }
 
 // Publish has an encoder, which may have no name, publish the stream at an address until ctx ends.
-// The result ends with its session.
+// The returned context ends with the publisher's session.
 func (s *Stream) Publish(ctx context.Context, addr, encoder string) context.Context {
 	origin := moq.NewOrigin(session.RandomID(), moq.NewCache(0))
 	b := moq.NewBroadcast(origin.Cache(), nil)

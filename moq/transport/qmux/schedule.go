@@ -12,7 +12,7 @@ const defaultUrgency = 3
 // other streams of that urgency count as one more flow.
 type schedule struct {
 	flows  fairqueue.Queue[*sendStream] // the streams that are sent at the default urgency
-	others fairqueue.Queue[*sendStream] // the streams that are sent before or after those
+	others fairqueue.Queue[*sendStream] // the streams of all other urgencies
 }
 
 func (q *schedule) queueOf(s *sendStream) *fairqueue.Queue[*sendStream] {
