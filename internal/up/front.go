@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -68,9 +67,6 @@ func (p *layout) router() http.Handler {
 
 // serveFront serves the public TCP port and keeps the certificate, until ctx ends.
 func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
-	if err := m.awaitName(ctx); err != nil {
-		return err
-	}
 	server := httpserve.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, Grace: time.Second}
 	if !m.local() {
 		server.TLS = m.certs.Store
@@ -82,34 +78,36 @@ func (m *machine) serveFront(ctx context.Context, handler http.Handler) error {
 	if err != nil {
 		return err
 	}
+	// The check uses the socket that is served afterwards. A second one might fail to bind, because parts are starting,
+	// and each holds a copy of the first between fork and exec.
+	if err := m.awaitName(ctx, ports.Socket("web")); err != nil {
+		ports.Close()
+		return err
+	}
 	return ports.Run(ctx, m.certs.Run, m.followCertificate, expiry.Watch{List: m.certs.Credentials, Log: m.log}.Run)
 }
 
 // awaitName holds the first order of a certificate back while the name is known to lead elsewhere: after a refused
 // order the next one waits for half an hour.
-func (m *machine) awaitName(ctx context.Context) error {
+func (m *machine) awaitName(ctx context.Context, ln *net.TCPListener) error {
 	if m.certs.Store.SHA256() != "" {
 		return nil
 	}
-	ln, err := net.Listen("tcp", m.listen(m.Port))
-	if err != nil {
-		return err
-	}
 	for said := ""; ; {
-		doubt, err := checkName(ctx, m.Name, ln.(*net.TCPListener))
+		doubt, err := checkName(ctx, m.Name, ln)
 		if err == nil {
 			if doubt != nil {
 				m.say("%v.", doubt)
 			}
 			m.say("Requesting a certificate for %s.", m.Name)
-			return ln.Close()
+			return nil
 		}
 		if err.Error() != said && ctx.Err() == nil {
 			said = err.Error()
 			m.say("%s. The certificate will be requested as soon as that is done.", said)
 		}
 		if err := timing.Sleep(ctx, dnsPeriod); err != nil {
-			return errors.Join(err, ln.Close())
+			return err
 		}
 	}
 }

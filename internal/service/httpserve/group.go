@@ -21,7 +21,8 @@ type Port struct {
 	Clients     *Clients        // if not nil, it limits the connections instead
 	Server      Server
 
-	listener net.Listener
+	socket   *net.TCPListener
+	listener net.Listener // the socket, with the limit on connections
 }
 
 // Group is the open ports of a program. The zero value has none.
@@ -40,10 +41,12 @@ func Listen(ctx context.Context, log *slog.Logger, ports ...Port) (Group, error)
 			continue
 		}
 		l, err := lc.Listen(ctx, "tcp", string(p.Addr))
-		switch {
-		case err != nil:
+		if err != nil {
 			g.Close()
 			return Group{}, fmt.Errorf("%s: %w", p.Key, err)
+		}
+		p.socket = l.(*net.TCPListener)
+		switch {
 		case p.Clients != nil:
 			l = sharedListener{l, p.Clients}
 		case p.Connections > 0:
@@ -65,6 +68,16 @@ func (g Group) Addrs() map[string]string {
 		addrs[p.Kind] = p.listener.Addr().String()
 	}
 	return addrs
+}
+
+// Socket returns the socket of a kind of port, or nil. The caller may accept connections on it before Run.
+func (g Group) Socket(kind string) *net.TCPListener {
+	for _, p := range g.ports {
+		if p.Kind == kind {
+			return p.socket
+		}
+	}
+	return nil
 }
 
 // Run serves until a port fails, or until ctx ends, which is no error. Meanwhile it runs the tasks, which must end
