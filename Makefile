@@ -41,7 +41,7 @@ bundle: $(QUIC) ## web/bundle and web/types, after a change in web/
 
 test: programs ## units, simulated meshes and one run of the real programs, in their short forms; needs only Go
 	@{ $(TEST) -p $(AT_ONCE) -short $(or $(PKG),$(UNITS)); units=$$?; \
-		$(if $(PKG),,$(PROCESS_TEST) ./test/smoke ./test/programs &&) exit $$units; } $(REPORT)
+		$(if $(PKG),,$(PROCESS_TEST) $(addprefix ./,$(AFTER_UNITS)) &&) exit $$units; } $(REPORT)
 
 full: programs ## the packages that "make test" shortens, in full
 	@$(TEST) -p $(AT_ONCE) -timeout 30m $(or $(PKG),$(SLOWEST) $(SHORTENED)) $(REPORT)

@@ -64,7 +64,9 @@ race-build: $(QUIC)
 
 # Go starts packages in the order given, so the slowest go first.
 SLOWEST   := ./relay ./cluster ./control ./moq/client ./hls/internal/server
-UNITS      = $(SLOWEST) $$($(GO) list -e ./... | grep -vE '/test/(smoke|programs)$$')
+UNITS      = $(SLOWEST) $$($(GO) list -e ./... | grep -v $(addprefix -e /,$(AFTER_UNITS)))
+# The process tests of "make test", which run after the units.
+AFTER_UNITS := test/smoke test/programs
 # The packages that have short forms, and those of the product that start goroutines.
 SHORTENED  = $(call packages-with,testtool\.(Slow|SlowUnless|Rounds)\b|testing\.Short,.)
 CONCURRENT = $(call packages-with,^[[:space:]]*go [a-z]|\.Go\b,$(addprefix ./,archive bench cluster cmd control hls ingest internal meter moq relay transcode))
