@@ -37,7 +37,7 @@ func TestFrontKeepsItsPortAfterCheckingTheName(t *testing.T) {
 	check(t, err)
 	m := &machine{layout: &layout{}, log: slog.New(slog.DiscardHandler)}
 	m.Name, m.Bind, m.Port = "127.0.0.1", "127.0.0.1", int(netip.MustParseAddrPort(free[0]).Port())
-	missing := filepath.Join(t.TempDir(), "missing.pem")
+	missing := filepath.Join(t.TempDir(), "missing.pem") // the name is checked only while there is no certificate
 	m.certs.Store, err = certs.New(certs.Config{Certs: []string{missing}, Keys: []string{missing}})
 	check(t, err)
 

@@ -78,7 +78,7 @@ type withdrawal struct {
 	link       *link  // the connection on which the relay would announce the name again; nil if that is not certain
 	chain      *chain // the withdrawn hop list
 	arrivals   uint64 // Table.arrivals at the time of the withdrawal
-	extensions int    // how often the hold-down has been extended; once it has, it hides only leftovers
+	extensions int    // how often the withdrawal has been extended; once it has, it hides only leftovers
 }
 
 // hides reports whether a route must not be used because of the withdrawal.

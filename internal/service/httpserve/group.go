@@ -22,7 +22,7 @@ type Port struct {
 	Server      Server
 
 	socket   *net.TCPListener
-	listener net.Listener // the socket, with the limit on connections
+	listener net.Listener // accepts from socket, within the limit on connections
 }
 
 // Group is the open ports of a program. The zero value has none.

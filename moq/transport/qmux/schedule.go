@@ -12,7 +12,7 @@ const defaultUrgency = 3
 // other streams of that urgency count as one more flow.
 type schedule struct {
 	flows  fairqueue.Queue[*sendStream] // the streams that are sent at the default urgency
-	others fairqueue.Queue[*sendStream] // the streams of all other urgencies
+	others fairqueue.Queue[*sendStream] // the streams that are sent at any urgency but the default
 }
 
 func (q *schedule) queueOf(s *sendStream) *fairqueue.Queue[*sendStream] {
