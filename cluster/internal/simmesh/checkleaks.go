@@ -28,6 +28,7 @@ func (j *judge) checkLeaks() {
 	if !j.await(18*time.Second, func() bool { return len(j.relaysWithRoutes()) == 0 }) {
 		j.fail(LeakedRoute, "%v have routes, 20 s after the last publisher left", j.relaysWithRoutes())
 	}
+	j.checkHeap()
 	if !j.suppliesTracks() {
 		return
 	}

@@ -21,7 +21,7 @@ func (j *judge) checkRest() {
 	j.await(never, func() bool { return j.now() >= j.listsRead && !j.recovering() })
 	j.await(j.settings.Duration("rest", restTimeout), right)
 	if j.inspect()[Restless] != "" { // a hold-down may have ended just now
-		j.await(restTime+4*time.Second, right)
+		j.await(j.settings.Duration("still", restTime)+4*time.Second, right)
 	}
 	for c, what := range j.inspect() {
 		j.fail(c, "%s", what)
@@ -52,7 +52,7 @@ func (j *judge) recovering() bool {
 // inspect returns what would be wrong if the mesh stayed as it is.
 func (j *judge) inspect() Failures {
 	f := Failures{}
-	if j.now()-j.lastMove < restTime {
+	if j.now()-j.lastMove < j.settings.Duration("still", restTime) {
 		f.add(Restless, "a route changed at %s", seconds(j.lastMove))
 	}
 	j.inspectLinks(f)
@@ -74,8 +74,8 @@ func (j *judge) inspectLinks(f Failures) {
 		for side, r := range l.relays() {
 			other := l.relays()[1-side]
 			for _, c := range r.origin.Explain(j.paths[0]) {
-				if c.Link.ID == other.id && c.Price != l.price() {
-					f.add(WrongPrice, "%s costs %d, want %d", direction(other, r), c.Price, l.price())
+				if c.Link.ID == other.id && c.Price != l.price(r) {
+					f.add(WrongPrice, "%s costs %d, want %d", direction(other, r), c.Price, l.price(r))
 				}
 			}
 		}

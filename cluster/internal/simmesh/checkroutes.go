@@ -26,7 +26,7 @@ func (j *judge) grow(t *tree, r *Relay, path string) {
 		switch {
 		case from != nil:
 			t.directions = append(t.directions, direction(from, r))
-			t.paid += j.between(from, r).price()
+			t.paid += j.between(from, r).price(r)
 			j.grow(t, from, path)
 		case c.State == route.Serving:
 			t.roots = append(t.roots, r)

@@ -39,6 +39,9 @@ func (j *judge) checkDelivery(d delivery) {
 	if r.name != simscript.Video {
 		return
 	}
+	if n := r.number(*d.frame); r.publisher == 0 && n >= 0 {
+		r.delays[n] = d.at - j.publishers[0].sentAt(r.trackID, n)
+	}
 	gap := d.at - before.last
 	if before.publisher != nobody {
 		j.verdict.Gap = max(j.verdict.Gap, gap)
@@ -85,8 +88,7 @@ func (j *judge) waitingSince(v *scriptViewer, r *reader) time.Duration {
 // faultlessSince returns since when no fault has had an effect anywhere.
 func (j *judge) faultlessSince() time.Duration {
 	badLink := func(l *scriptLink) bool { return len(l.faults) > 0 }
-	badUplink := func(p *scriptPublisher) bool { return !p.left && len(p.uplink.faults) > 0 }
-	if slices.ContainsFunc(j.links, badLink) || slices.ContainsFunc(j.publishers, badUplink) {
+	if slices.ContainsFunc(j.links, badLink) || j.uplinkImpaired() {
 		return never
 	}
 	return max(j.lastFault, j.lastRepair) + longestRecovery
@@ -97,7 +99,7 @@ func (j *judge) checkViewers() {
 	for _, v := range j.viewers {
 		for _, r := range v.readers {
 			since := j.waitingSince(v, r)
-			if now-max(since, j.lastFault) > timeout {
+			if now-max(since, j.lastFault, j.settled()) > timeout {
 				j.fail(Stall, "%s has had no frame since %s, despite a healthy path", v.label(r), seconds(r.last))
 			}
 			if now-max(since, faultless) > unfedTimeout {
@@ -119,7 +121,7 @@ func (j *judge) checkContinuity(v *scriptViewer, r *reader) {
 		if sent > known {
 			break
 		}
-		if !r.seen[frame] && v.hadPath(sent) {
+		if !r.seen[frame] && v.hadPath(sent) && !j.settling(sent) {
 			j.fail(Lost, "%s never got frame %d, sent at %s", v.label(r), frame, seconds(sent))
 		}
 	}
@@ -155,6 +157,8 @@ func (j *judge) checkBounds() {
 	if j.verdict.Gap > j.settings.Duration("gap", never) {
 		j.fail(Gap, "video froze for %s", seconds(j.verdict.Gap))
 	}
+	j.endPeriod()
+	j.checkInTime()
 	alarms := 0
 	for _, r := range j.m.relays {
 		for _, s := range r.Switches() {

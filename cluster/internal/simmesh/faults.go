@@ -30,7 +30,7 @@ func (f *faultyLine) line() simlink.Line {
 		case s.Verb == "narrow" || s.Has("rate"):
 			line.Rate = s.Int("rate", 16_000) / 8
 			line.Queue = max(line.Rate/5, 2500) // 200 ms, but more than one packet
-		case s.Verb == "delay":
+		case s.Verb == "delay" || s.Verb == "busy":
 			line.Delay += time.Duration(s.Int("ms", 400)) * time.Millisecond
 		case s.Verb == "loss":
 			line.Loss = max(line.Loss, float64(s.Int("percent", 20))/100)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
@@ -25,14 +26,15 @@ type format struct {
 	layout        string // "" = plain frames
 }
 
-func formatOf(id trackID, set simscript.Args) format {
+func (j *judge) formatOf(id trackID) format {
+	set := j.settings
 	f := format{trackID: id, interval: never, groupSize: 1, keySize: 40}
 	switch id.name {
 	case simscript.Video:
 		f.interval, f.groupSize = time.Second/time.Duration(set.Int("fps", 10)), set.Int("gop", 10)
 		f.layout = set["layout"]
-		f.size = set.Int("size", 200)
-		f.keySize = set.Int("key", f.size)
+		size, broadcast := set.Int("size", 200), slices.Index(j.paths, id.path)
+		f.size, f.keySize = set.FrameSize(size, broadcast), set.FrameSize(set.Int("key", size), broadcast)
 	case simscript.Audio:
 		f.interval = time.Second / time.Duration(set.Int("audio", 5))
 	case simscript.Catalog:

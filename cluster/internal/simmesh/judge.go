@@ -52,6 +52,13 @@ type judge struct {
 	names         map[uint64]string         // of all hop ids, also former ones
 	farEnds       map[sessionID]*moq.Origin // the neighbour's process when each was first used
 
+	period    period
+	steps     []time.Duration          // when each began or ended
+	serving   map[string][]uint64      // the last hop list in use, by relay and path
+	followed  map[string][]*scriptLink // the links of those at relays with viewers, as of the last sample
+	crossings map[crossing]bool        // what those make up together
+	objects   census                   // what relays held before the first step
+
 	unfinished int           // steps that have not begun or not ended
 	lastFault  time.Duration // when one last began
 	lastRepair time.Duration
@@ -83,13 +90,14 @@ func newJudge(t *testing.T, s simscript.Script, opts Options, v *Verdict) *judge
 	j := &judge{
 		m: Prepare(t, 20*time.Millisecond), opts: opts, settings: s.Settings(), verdict: v, tracks: s.Tracks(),
 		zero: time.Now().Add(warmUp), names: map[uint64]string{}, lastFault: -never, lastRepair: -never,
-		farEnds: map[sessionID]*moq.Origin{},
+		farEnds: map[sessionID]*moq.Origin{}, serving: map[string][]uint64{}, followed: map[string][]*scriptLink{},
 	}
 	for i := range j.settings.Int("n", 1) {
 		j.paths = append(j.paths, fmt.Sprint("cam", i))
 	}
 	j.labelGoroutines()
 	j.buildMesh(s)
+	j.schedule(0, func() { j.objects = j.countObjects() })
 	for _, step := range s {
 		if step.Timed() {
 			j.plan(step)
@@ -115,6 +123,7 @@ func (j *judge) buildMesh(s simscript.Script) {
 	}
 	for _, step := range s.Steps("relay") {
 		m.Relay(step.Target).cacheAge = step.Duration("cache", 0)
+		m.Relay(step.Target).unprobed = step.On("unprobed")
 	}
 	for i, a := range m.relays {
 		for _, b := range m.relays[i+1:] {

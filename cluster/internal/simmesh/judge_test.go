@@ -66,6 +66,23 @@ func TestChecksCanFail(t *testing.T) {
 		{Expect, "3 expect e via=o", nil},
 		{Expect, "3 expect e pub=1", nil},
 		{Expect, "3 idle e-a", nil},
+		{Late, "set n=4 size=1000 quick=1; 3 narrow e-o rate=100000 for=30", func(j *judge) { j.m.Link("a-o").Delay(2 * time.Second) }},
+		{Unfair, "set n=2 size=2000 quick=1; link x-o; 1 view x; 3 narrow x-o rate=170000 for=50", func(j *judge) {
+			j.every(j.now(), 100*time.Millisecond, func() bool {
+				clear(j.viewers[1].readers[0].delays)
+				return true
+			})
+		}},
+		{Churn, "set n=4 size=1000 quick=1; 7 narrow e-a rate=100000 for=40", func(j *judge) {
+			j.schedule(7*time.Second, func() { j.m.Heal("e-a") })
+			var cost uint64
+			j.every(j.now(), 4*time.Second, func() bool { cost = 100 - cost; j.m.Link("e-a").Price(cost); return true })
+		}},
+		{LeakedHeap, "set n=10 tracks=video", func(j *judge) {
+			for _, path := range j.paths {
+				j.m.Relay("a").origin.Watch(path, moq.Reader{})
+			}
+		}},
 		{Restless, "link x-a; link x-o cost=5", func(j *judge) {
 			var cost uint64
 			j.every(j.now(), 3*time.Second, func() bool { cost = 100 - cost; j.m.Link("x-a").Price(cost); return true })

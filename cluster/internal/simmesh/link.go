@@ -21,6 +21,7 @@ type Link struct {
 	names    [2]string
 	from, to *Relay       // from dials
 	cost     string       // as in ?cost=; "" = the default
+	back     string       // what to pays; "" = cost
 	settings *peers.Entry // replace cost; nil = none
 	capacity uint64
 	renewals int
@@ -141,6 +142,9 @@ func (l *Link) entry() (peers.Entry, error) {
 		set := *l.settings
 		set.Key, set.Query = e.Key, e.Query
 		return set, err
+	}
+	if back, err := strconv.ParseUint(l.back, 10, 64); err == nil {
+		e.Egress = peers.Fixed(back)
 	}
 	e.Capacity, e.Upstream = l.capacity, l.upstream
 	return e, err

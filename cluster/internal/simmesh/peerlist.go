@@ -17,12 +17,16 @@ func (p *peerList) set(entries []peers.Entry) error {
 	type peer struct {
 		URL      string  `json:"url"`
 		Cost     *uint64 `json:"cost,omitempty"`
+		Egress   *uint64 `json:"egress,omitempty"`
 		Capacity uint64  `json:"capacity,omitempty"`
 		Upstream bool    `json:"upstream,omitempty"`
 	}
 	list := make([]peer, len(entries))
 	for i, e := range entries {
 		list[i] = peer{URL: e.DialURL(""), Capacity: e.Capacity, Upstream: e.Upstream}
+		if e.Egress.Set {
+			list[i].Egress = &e.Egress.N
+		}
 		if e.Cost.Set {
 			list[i].Cost = &e.Cost.N
 		}

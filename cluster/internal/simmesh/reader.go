@@ -22,19 +22,28 @@ type reader struct {
 	ended     bool          // the subscription that brought it is over
 	exited    bool
 
+	delays map[int]time.Duration // of the video frames of the first publisher, by frame
+
 	skipped []int      // frames that were left out, until they are judged
 	ends    []delivery // likewise, the ends of subscriptions
 	resets  int        // ends that no fault explains
 }
 
-func newReader(f format) *reader { return &reader{format: f, publisher: nobody, seen: map[int]bool{}} }
+func newReader(f format) *reader {
+	return &reader{format: f, publisher: nobody, seen: map[int]bool{}, delays: map[int]time.Duration{}}
+}
+
+// number returns the position of a frame in its track.
+func (r *reader) number(f client.Frame) int {
+	if r.layout != "" && !r.subgroups {
+		return r.mergedFrame(f)
+	}
+	return int(f.Group)*r.groupSize + f.Index
+}
 
 // take records a frame, and returns the check that it fails, or "".
 func (r *reader) take(now time.Duration, f client.Frame) (failed Check) {
-	n := int(f.Group)*r.groupSize + f.Index
-	if r.layout != "" && !r.subgroups {
-		n = r.mergedFrame(f)
-	}
+	n := r.number(f)
 	if len(f.Payload) == 0 || !bytes.Equal(f.Payload, r.payload(int(f.Payload[0]), n)) {
 		return Corrupt
 	}

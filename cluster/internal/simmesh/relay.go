@@ -30,6 +30,7 @@ type Relay struct {
 	name     string
 	number   int
 	cacheAge time.Duration // cache.duration; 0 = no limit
+	unprobed bool          // as with cluster.probes = false
 	list     peerList
 
 	// The rest is reset when the relay is restarted.
@@ -102,6 +103,9 @@ func (r *Relay) start() {
 	r.m.t.Helper()
 	r.draining.Store(false)
 	r.origin.Cache().SetMaxAge(r.cacheAge)
+	if r.unprobed {
+		r.origin.TrustLinks()
+	}
 	if r.m.protect {
 		r.origin.Protect(func(string) bool { return true })
 	}

@@ -35,6 +35,7 @@ func (j *judge) sample() {
 		j.checkDelivery(d)
 	}
 	j.checkLoops(j.sampleRoutes())
+	j.sampleLoad()
 	j.updateReach()
 	j.checkViewers()
 }
@@ -53,6 +54,9 @@ func (j *judge) sampleRoutes() (loops []string) {
 					continue
 				}
 				used = append(used, j.describe(c))
+				if c.State == route.Serving {
+					j.serving[r.name+" "+path] = c.Hops
+				}
 				from := j.relayOf(c.Link.ID)
 				l := j.between(r, from)
 				if c.State == route.Serving && l != nil && j.leadsTo(r, c, from) && !contradicted(c, all) &&

@@ -2,6 +2,7 @@ package simmesh
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/moqmesh/moqmesh/cluster/internal/simscript"
@@ -54,11 +55,20 @@ func (j *judge) addPublisher(s simscript.Step) *scriptPublisher {
 func (j *judge) addTrack(p *scriptPublisher, b *moq.Broadcast, id trackID) {
 	track, err := b.Create(id.name, moq.TrackInfo{Priority: 128, MaxAge: 5 * time.Second, Timescale: 1_000_000})
 	j.m.check(err)
-	w := &writer{format: formatOf(id, j.settings), track: track}
+	w := &writer{format: j.formatOf(id), track: track}
 	p.writers[id] = w
 	if id.name != simscript.Empty {
-		j.every(j.now(), w.interval, func() bool { j.write(p, w); return !p.left })
+		j.every(j.now()+j.phase(w.format), w.interval, func() bool { j.write(p, w); return !p.left })
 	}
+}
+
+// phase returns when a track begins. Broadcasts with their own bitrates also have their key frames at their own times.
+func (j *judge) phase(f format) time.Duration {
+	if f.name != simscript.Video || !j.settings.Has("spread") {
+		return 0
+	}
+	const phases, stride = 20, 7 // frames that are written together share packets, which saves CPU time
+	return f.interval * time.Duration(f.groupSize*(slices.Index(j.paths, f.path)*stride%phases)) / phases
 }
 
 // write publishes the next frame of a track.

@@ -15,7 +15,10 @@ import (
 // scriptViewer reads all tracks of all paths of a script.
 type scriptViewer struct {
 	*scriptClient
-	readers []*reader // for each path video first
+	readers []*reader          // for each path video first
+	videos  map[string]*reader // by path
+	// due counts the frames that had to be in time although a link was full, and inTime those that were.
+	due, inTime int
 	// reachable says for each publisher since when one path from it has been healthy; never = none is.
 	reachable []time.Duration
 	// covered maps each value that reachable has had for the first publisher to the last time that it had it.
@@ -58,6 +61,7 @@ func (j *judge) addViewer(s simscript.Step) *scriptViewer {
 	}
 	v := &scriptViewer{
 		scriptClient: j.connect(s, 1<<50+uint64(len(j.viewers)), lite.RoleSubscriber),
+		videos:       map[string]*reader{},
 		covered:      map[time.Duration]time.Duration{},
 	}
 	j.viewers = append(j.viewers, v)
@@ -65,9 +69,12 @@ func (j *judge) addViewer(s simscript.Step) *scriptViewer {
 	var reading sync.WaitGroup
 	for _, path := range j.paths {
 		for _, track := range j.tracks {
-			r := newReader(formatOf(trackID{path, track}, j.settings))
+			r := newReader(j.formatOf(trackID{path, track}))
 			r.last, r.subgroups = j.now(), subgroups && r.layout != ""
 			v.readers = append(v.readers, r)
+			if track == simscript.Video {
+				v.videos[path] = r
+			}
 			reading.Go(func() { j.subscribe(ctx, v, r) })
 		}
 	}
@@ -81,7 +88,8 @@ func (j *judge) addViewer(s simscript.Step) *scriptViewer {
 func (j *judge) subscribe(ctx context.Context, v *scriptViewer, r *reader) {
 	follower := &client.Follower{Origin: v.origin, Name: r.path}
 	objects := &objectViewer{format: r.format, origin: v.origin, seen: map[string]bool{}}
-	opts := moq.SubscribeOptions{Priority: 128, MaxAge: v.step.Duration("age", 5*time.Second)}
+	priority := uint8(128 + 50*slices.Index(j.paths, r.path)) // it must not favour a broadcast on a link
+	opts := moq.SubscribeOptions{Priority: priority, MaxAge: v.step.Duration("age", 5*time.Second)}
 	for {
 		b, _, _, err := follower.Find(ctx)
 		if err != nil {
@@ -116,9 +124,7 @@ func (j *judge) subscribe(ctx context.Context, v *scriptViewer, r *reader) {
 func (v *scriptViewer) label(r *reader) string { return r.String() + " at " + v.step.Target }
 
 // video returns the reader of a path's video.
-func (v *scriptViewer) video(path string) *reader {
-	return v.readers[slices.IndexFunc(v.readers, func(r *reader) bool { return r.path == path })]
-}
+func (v *scriptViewer) video(path string) *reader { return v.videos[path] }
 
 // watching returns the viewers that have not left.
 func (j *judge) watching() []*scriptViewer {

@@ -18,6 +18,7 @@ func (j *judge) plan(s simscript.Step) {
 	j.schedule(s.At, func() {
 		synctest.Wait()
 		j.trace("begin: %v", s)
+		j.endPeriod()
 		if s.Verb == "term" {
 			j.terminate(s)
 			return
@@ -34,6 +35,7 @@ func (j *judge) planEnd(s simscript.Step, end func()) {
 	}
 	j.schedule(j.now()+s.Duration("for", 0), func() {
 		j.trace("end: %v", s)
+		j.endPeriod()
 		end()
 		j.unfinished--
 	})
@@ -57,7 +59,7 @@ func (j *judge) perform(s simscript.Step) (end func()) {
 		if r := j.m.Relay(s.Target); r.up() {
 			return j.kill(r, s)
 		}
-	case "isolate":
+	case "isolate", "busy":
 		var lines []*faultyLine
 		for _, l := range j.links {
 			if l.side(j.m.Relay(s.Target)) >= 0 {

@@ -27,6 +27,7 @@ type scriptLink struct {
 func (j *judge) addLink(name string, args simscript.Args) *scriptLink {
 	l := &scriptLink{Link: j.m.addLink(name), healthySince: never}
 	l.cost, l.capacity, l.upstream = args["cost"], uint64(args.Int("cap", 0)), args.On("upstream")
+	l.back = args["back"]
 	l.speaks = new(j.versions(args))
 	l.delay, l.apply = time.Duration(args.Int("ms", 20))*time.Millisecond, l.set
 	l.set(l.line())
@@ -34,9 +35,13 @@ func (j *judge) addLink(name string, args simscript.Args) *scriptLink {
 	return l
 }
 
-// price returns what either end has to pay.
-func (l *scriptLink) price() uint64 {
-	n, err := strconv.ParseUint(l.cost, 10, 64)
+// price returns what one end has to pay.
+func (l *scriptLink) price(puller *Relay) uint64 {
+	cost := l.cost
+	if puller == l.to {
+		cost = cmp.Or(l.back, cost)
+	}
+	n, err := strconv.ParseUint(cost, 10, 64)
 	if err != nil || l.unlisted > 0 {
 		return 1
 	}
@@ -96,14 +101,14 @@ func (j *judge) aliveRelays() []*Relay {
 	return slices.DeleteFunc(slices.Clone(j.m.relays), func(r *Relay) bool { return !r.alive() })
 }
 
-// relax extends best to the lowest value with which each relay can be reached over healthy links (Bellman-Ford).
-func relax[T cmp.Ordered](links []*scriptLink, best map[*Relay]T, extend func(T, *scriptLink) T) map[*Relay]T {
+// relax extends best to the lowest value with which each relay can be reached over links (Bellman-Ford).
+func relax[T cmp.Ordered](links []*scriptLink, best map[*Relay]T, extend func(T, *scriptLink, *Relay) T) map[*Relay]T {
 	improved := true
 	pull := func(l *scriptLink, at, from *Relay) {
 		offer, offered := best[from]
 		old, known := best[at]
-		if offered && l.healthySince != never && (!known || extend(offer, l) < old) {
-			best[at], improved = extend(offer, l), true
+		if offered && (!known || extend(offer, l, at) < old) {
+			best[at], improved = extend(offer, l, at), true
 		}
 	}
 	for improved {
@@ -118,9 +123,13 @@ func relax[T cmp.Ordered](links []*scriptLink, best map[*Relay]T, extend func(T,
 	return best
 }
 
+func (j *judge) healthyLinks() []*scriptLink {
+	return slices.DeleteFunc(slices.Clone(j.links), func(l *scriptLink) bool { return l.healthySince == never })
+}
+
 // healthyPaths returns for each relay that a publisher can reach since when a single path to it has been healthy.
 func (j *judge) healthyPaths(p *scriptPublisher) map[*Relay]time.Duration {
-	return relax(j.links, maps.Clone(p.healthySince), func(since time.Duration, l *scriptLink) time.Duration {
+	return relax(j.healthyLinks(), maps.Clone(p.healthySince), func(since time.Duration, l *scriptLink, _ *Relay) time.Duration {
 		return max(since, l.healthySince)
 	})
 }
@@ -131,7 +140,7 @@ func (j *judge) distances(p *scriptPublisher) map[*Relay]uint64 {
 	for r := range p.healthySince {
 		first[r] = p.priceAt(r)
 	}
-	return relax(j.links, first, func(sum uint64, l *scriptLink) uint64 { return sum + l.price() })
+	return relax(j.healthyLinks(), first, func(sum uint64, l *scriptLink, at *Relay) uint64 { return sum + l.price(at) })
 }
 
 // inUse returns the routes that a relay pulls a path from if it has readers.

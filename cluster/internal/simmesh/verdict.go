@@ -29,6 +29,13 @@ const (
 	Loop  Check = "loop"
 )
 
+// Checks while links are narrow.
+const (
+	Late   Check = "late"
+	Unfair Check = "unfair"
+	Churn  Check = "churn"
+)
+
 // Checks that a script asks for.
 const (
 	Gap       Check = "gap"
@@ -57,6 +64,7 @@ const (
 	LeakedSubscription Check = "leaked-subscription"
 	LeakedRoute        Check = "leaked-route"
 	LeakedTrack        Check = "leaked-track"
+	LeakedHeap         Check = "leaked-heap"
 	LeakedGoroutine    Check = "leaked-goroutine"
 )
 
@@ -80,10 +88,12 @@ func (f Failures) String() string {
 
 // Verdict is the outcome of a script.
 type Verdict struct {
-	Failures Failures
-	Frames   int               // received by all viewers
-	Gap      time.Duration     // the longest time that a viewer had no video frame
-	Routes   map[string]string // what each relay used before the viewers left
+	Failures    Failures
+	Frames      int               // received by all viewers
+	Gap         time.Duration     // the longest time that a viewer had no video frame
+	Due, InTime int               // video frames that the check Late has judged, and those that came in time
+	Switches    int               // at relays with viewers, while links were narrow
+	Routes      map[string]string // what each relay used before the viewers left
 }
 
 // Broken reports whether a check other than Expensive has failed.

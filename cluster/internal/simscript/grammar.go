@@ -52,10 +52,10 @@ type verb struct {
 }
 
 var verbs = map[string]verb{
-	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n proto protect gossip api public " +
-		"gap drain alarms stall loop rest tail quick resets"},
-	"link":  {true, listedLink, "cost ms proto cap upstream"},
-	"relay": {true, oneRelay, "cache"},
+	"set": {true, nothing, "tracks layout fps gop size key audio chat catalog n spread proto protect gossip api public " +
+		"gap drain alarms stall loop rest still settle tail quick resets switches"},
+	"link":  {true, listedLink, "cost back ms proto cap upstream"},
+	"relay": {true, oneRelay, "cache unprobed"},
 
 	"pub":    {false, someRelays, "for cost crash proto"},
 	"view":   {false, someRelays, "for age crash proto"},
@@ -76,6 +76,7 @@ var verbs = map[string]verb{
 	"kill":    {false, oneRelay, "for sameid"},
 	"term":    {false, oneRelay, "for sameid"},
 	"isolate": {false, oneRelay, "for"},
+	"busy":    {false, oneRelay, "for ms"},
 
 	"expect": {false, oneRelay, "via pub"},
 	"idle":   {false, anyLink, ""},
@@ -101,11 +102,11 @@ func (v verb) check(key, value string) (err error) {
 		}
 	case "proto":
 		_, err = protocol.ParseVersions([]string{value})
-	case "for", "age", "cache", "chat", "catalog", "gap", "drain", "stall", "loop", "rest", "tail":
+	case "for", "age", "cache", "chat", "catalog", "gap", "drain", "stall", "loop", "rest", "still", "settle", "tail":
 		_, err = parseSeconds(value)
-	case "protect", "gossip", "api", "public", "quick", "upstream", "crash", "sameid":
+	case "protect", "gossip", "api", "public", "quick", "upstream", "crash", "sameid", "unprobed":
 		_, err = strconv.ParseUint(value, 10, 1)
-	case "fps", "gop", "audio", "n":
+	case "fps", "gop", "audio", "n", "spread":
 		n, _ := strconv.Atoi(value)
 		if n < 1 || n > 1000 {
 			return errors.New("not from 1 to 1000")

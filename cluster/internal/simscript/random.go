@@ -10,10 +10,7 @@ import (
 // Random returns the script of a seed: 3 to 7 relays that each have at least two links, publishers, viewers, and
 // 2 to 6 faults. Faults may overlap, and all of them end.
 func Random(seed uint64) Script {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
-	for i := range 3 + g.IntN(5) {
-		g.relays = append(g.relays, string(rune('a'+i)))
-	}
+	g := newGenerator(seed, 7)
 	g.addSettings()
 	g.addLinks()
 	g.addPublishers()
@@ -24,9 +21,41 @@ func Random(seed uint64) Script {
 	if g.chance(25) {
 		g.add("set layout=" + g.oneOf(ByLayer, ByObject))
 	}
+	if g.chance(15) {
+		g.add(seconds(g.faultTime()), "busy", g.relay(), "for=5 ms="+g.oneOf("100", "500", "2000"))
+	}
+	if g.chance(10) {
+		g.add("set", longRest)
+	}
+	if g.chance(30) {
+		return g.withPricesBack(g.script())
+	}
+	return g.script()
+}
+
+// withPricesBack gives half of the links another price for the relay that was dialled.
+func (g *generator) withPricesBack(s Script) Script {
+	for _, l := range s.Steps("link") {
+		if g.chance(50) {
+			l.Args["back"] = g.oneOf("0", "1", "3", "20")
+		}
+	}
+	return s
+}
+
+func newGenerator(seed uint64, maxRelays int) *generator {
+	const minRelays = 3
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0))}
+	for i := range minRelays + g.IntN(maxRelays-minRelays+1) {
+		g.relays = append(g.relays, string(rune('a'+i)))
+	}
+	return g
+}
+
+func (g *generator) script() Script {
 	s, err := Parse(strings.Join(g.steps, ";"))
 	if err != nil {
-		panic(fmt.Sprintf("simscript: seed %d: %v", seed, err))
+		panic(fmt.Sprint("simscript: ", err))
 	}
 	return s
 }
@@ -41,6 +70,7 @@ type generator struct {
 
 const (
 	moqTransport = "proto=moq-transport-22"
+	longRest     = "still=65 rest=365" // longer than the longest dwell, and five minutes to get there
 	standbyCost  = "cost=10000000"
 )
 
