@@ -172,7 +172,8 @@ func (v *Delivery) serve() (over bool) {
 		return true
 	}
 	if n := len(v.open); n > 0 {
-		if v.open = v.feed(); len(v.open) < n {
+		v.open = v.feed()
+		if len(v.open) < n || v.toRelay() && v.lead != v.open[n-1] { // the lead may have fallen too far behind
 			v.order()
 		}
 	}

@@ -28,15 +28,14 @@ func (v *Delivery) feed() []*groupSender {
 	return kept
 }
 
-// order sets the priorities of the open groups: the newest first, each older one a step lower. But
-// a group of one frame that was first stays first until it is sent: half a frame is useless, and
-// over a slow link each new group would overtake it.
+// order sets the priorities of the open groups: the newest first, each older one a step lower. See keepsLead for the
+// exceptions.
 func (v *Delivery) order() {
 	if len(v.open) == 0 {
 		v.lead = nil
 		return
 	}
-	if !slices.Contains(v.open, v.lead) || !v.lead.r.Indivisible() {
+	if !v.keepsLead() {
 		v.lead = v.open[len(v.open)-1]
 	}
 	ahead := append(make([]uint64, 0, lowestUrgency), v.lead.r.Sequence()) // a group can have several streams
@@ -50,6 +49,23 @@ func (v *Delivery) order() {
 		g.setUrgency(v.urgencyOf(g, behind))
 	}
 }
+
+// overtakeAfter is how far a group on its way to a relay can fall behind the live edge until newer ones overtake it.
+// An overtaken group gets only the bandwidth that they leave, so on a well-filled link the last frames of a group would
+// turn a short backlog into a freeze of seconds for every viewer who reads in order.
+const overtakeAfter = time.Second
+
+// keepsLead reports whether the group that was first stays first. Half a frame is useless, and over a slow link each new
+// group would overtake a group of one frame.
+func (v *Delivery) keepsLead() bool {
+	if !slices.Contains(v.open, v.lead) {
+		return false
+	}
+	return v.lead.r.Indivisible() || v.toRelay() && !v.layers.split && !v.sub.Behind(&v.lead.r, overtakeAfter)
+}
+
+// toRelay reports whether the subscription is another relay's, and live.
+func (v *Delivery) toRelay() bool { return v.flowKey.broadcast != nil }
 
 // beginNext starts the next group. It returns false if there is none, or no room for it.
 func (v *Delivery) beginNext() bool {
